@@ -123,6 +123,8 @@ fn a_page_hears_each_mark_once_and_when_it_is_over() {
     let length = player.timeline().document().length;
     player.asked("seek", &Micros(length.0).to_string(), "").expect("a time");
     assert!(player.is_over());
+    player.asked("seek", "1s", "").expect("a time");
+    assert!(player.standing(Time(length.0)).marks.is_empty(), "on the way back nothing happens");
 }
 
 #[test]

@@ -96,13 +96,14 @@ impl Player {
         Ok(())
     }
 
-    /// How the run stands, and what it came past since it stood at `since`.
+    /// How the run stands, and what it came past since it stood at `since`: nothing, where it went back.
     #[inline(never)]
     pub fn standing(&self, since: Time) -> Standing {
         let (timeline, now) = (&self.timeline, self.timeline.now());
         let world = &timeline.run().world;
         let marks = timeline.tape().marks();
-        let new = &marks[marks.partition_point(|mark| mark.at <= since)..marks.partition_point(|mark| mark.at <= now)];
+        let past = &marks[..marks.partition_point(|mark| mark.at <= now)];
+        let new = &past[past.partition_point(|mark| mark.at <= since)..];
         let told = new[new.len().saturating_sub(MAX_TOLD)..].iter().map(|mark| Marked {
             at: mark.at.seconds(),
             kind: match mark.kind {
