@@ -171,7 +171,7 @@ fn lists_of_faults_have_limits() {
     let sides = |sides: Json| cue(json!({"partition": {"sides": sides}}));
     let at = "cues[0].then[0].partition.sides: ";
     document(sides(json!([["a"], ["b"]]))).expect("two sides");
-    assert_eq!(told(sides(json!([["a"]]))), format!("{at}expected two sides or more, and a name on each"));
+    assert_eq!(told(sides(json!([["a"], []]))), format!("{at}expected one side or more, and a name on each"));
     assert_eq!(told(sides(json!([vec!["a"; 256], ["b"]]))), format!("{at}there are 257 names; 256 is the limit"));
     let zones: Vec<String> = (0..65).map(|zone| format!("z{zone}")).collect();
     let mut spread = group("a", "client", 2);

@@ -1,6 +1,6 @@
-//! The hunt for a failure, a frame's worth at a time; and the way back to a run that was left for another one.
+//! The hunt for a failure, a frame's worth at a time.
 
-use crate::timeline::{Found, Hunt, Moment, Timeline};
+use crate::timeline::{Found, Hunt, Timeline};
 
 use super::{Action, Player, STEPS_A_FRAME, Tone};
 
@@ -27,7 +27,10 @@ impl Player {
             return self.tell(Tone::Quiet, "This scenario promises nothing that could break.".to_owned());
         }
         match Hunt::new(&self.moment()) {
-            Ok(hunt) => (self.errand.hunt, self.errand.journey) = (Some(Box::new(hunt)), None),
+            Ok(hunt) => {
+                self.give_up();
+                self.errand.hunt = Some(Box::new(hunt));
+            }
             Err(problem) => self.tell(Tone::Warn, problem.to_string()),
         }
     }
@@ -85,48 +88,11 @@ impl Player {
 
     /// Goes to where the promise breaks.
     fn open_found(&mut self, found: &Found) {
-        let before = self.moment();
-        self.open_run(&found.moment);
+        let before = self.leave();
+        self.open_run(Timeline::with_acts(found.moment.document.clone(), &found.moment), found.moment.cursor);
         self.errand.sought = Some(Box::new(found.broken.clone()));
         let back = if found.faults.is_empty() { "" } else { " Press [ to go there." };
         let told = format!("Found in run {}. {}{back}", found.run, found.takes());
         self.tell_left(before, Tone::Good, told);
-    }
-
-    /// Another run of this scenario, on the way to its cursor.
-    fn open_run(&mut self, moment: &Moment) {
-        match Timeline::with_acts(moment.document.clone(), moment) {
-            Ok(timeline) => {
-                self.become_run(timeline);
-                (self.transport.playing, self.touched) = (false, true);
-                self.go(moment.cursor);
-            }
-            Err(problem) => self.tell(Tone::Warn, problem.to_string()),
-        }
-    }
-
-    /// Says why another run stands where one stood in which something had been done, with the way back to that one.
-    #[inline(never)]
-    pub(super) fn tell_left(&mut self, before: Moment, tone: Tone, told: String) {
-        self.tell(tone, told);
-        if let Some(notice) = self.said.notices.last_mut() {
-            notice.leads = Some(("Back to yours", Action::Return));
-        }
-        self.left = Some(Box::new(before));
-    }
-
-    /// Back to the run that was left.
-    #[inline(never)]
-    pub(super) fn go_home(&mut self) {
-        if let Some(moment) = self.left.take() {
-            self.said.notices.retain(|notice| !matches!(notice.leads, Some((_, Action::Return))));
-            if moment.document == *self.timeline.document() {
-                return self.open_run(&moment);
-            }
-            match Player::at_moment(&moment) {
-                Ok(left) => self.become_player(left),
-                Err(problem) => self.tell(Tone::Warn, problem.to_string()),
-            }
-        }
     }
 }

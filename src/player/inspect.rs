@@ -61,7 +61,7 @@ fn node_inspector(player: &Player, world: &World, id: NodeId) -> Option<Inspecto
     let known = kind(node.kind)?;
     let look = node.look();
     let now = world.now();
-    let troubles = troubles(node, now);
+    let troubles = troubles(world, node);
     let state = match node.status {
         Status::Up if node.slow > 1000 => format!("slow ×{}", Plain(f64::from(node.slow) / 1000.0)),
         Status::Up if look.ready && troubles.is_empty() => "up".to_owned(),
@@ -80,7 +80,7 @@ fn node_inspector(player: &Player, world: &World, id: NodeId) -> Option<Inspecto
     }
     let honest = troubles.is_empty();
     lines.extend(troubles);
-    let serving = node.serving().count();
+    let serving = node.serving().count().min(node.machine.cores as usize);
     lines.push(("cores".to_owned(), format!("{serving} of {} busy", node.machine.cores)));
     lines.push(("queue".to_owned(), format!("{} of {}", node.waiting(), node.machine.inbox)));
     lines.extend(look.lines.into_iter().map(|(name, value)| (name.to_owned(), world.named(&value))));
@@ -110,7 +110,8 @@ fn node_inspector(player: &Player, world: &World, id: NodeId) -> Option<Inspecto
 }
 
 fn wired(world: &World, from: NodeId, link: &Link) -> WiredModel {
-    let trouble = match (link.cut, link.held) {
+    let back = world.node(link.to).and_then(|node| node.link(from)).unwrap_or(link);
+    let trouble = match (link.cut || back.cut, link.held || back.held) {
         (true, _) => ", cut",
         (_, true) => ", held",
         _ => "",
@@ -119,8 +120,8 @@ fn wired(world: &World, from: NodeId, link: &Link) -> WiredModel {
 }
 
 /// What is wrong with a node, as far as nobody in the system can see it.
-fn troubles(node: &Node, now: Time) -> Vec<(String, String)> {
-    let mut lines = Vec::new();
+fn troubles(world: &World, node: &Node) -> Vec<(String, String)> {
+    let (mut lines, now) = (Vec::new(), world.now());
     let mut line = |name: &str, value: String| lines.push((name.to_owned(), value));
     if !node.clock.is_right(now) {
         line("clock", node.clock.words(now));
@@ -134,8 +135,12 @@ fn troubles(node: &Node, now: Time) -> Vec<(String, String)> {
             line("disk", told.to_owned());
         }
     }
+    if world.has_slow_disk(node) {
+        line("disk", format!("{} a write", node.machine.disk));
+    }
     if let Some(lies) = &node.lies {
-        let does = if lies.spoils { "spoils" } else { "loses" };
+        // What holds nothing that could be spoilt is lost.
+        let does = if lies.spoils { "spoils or loses" } else { "loses" };
         line("work", format!("{does} {} % of it", Plain(lies.share * 100.0)));
     }
     lines

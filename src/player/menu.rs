@@ -1,20 +1,20 @@
 //! What can be done to what is pointed at: one list for the context menu, the inspector and the keys.
 
 use crate::components::{KINDS, Node, World};
-use crate::scenario::{Act, Document};
+use crate::scenario::{Act, Document, profile_between};
 use crate::scene::{LayoutKind, Target};
-use crate::sim::{Dist, MAX_CORES, Micros, NodeId, RecordId, Status};
+use crate::sim::{Dist, Link, MAX_CORES, Micros, NodeId, RecordId, Status};
 
 use crate::views::Kind;
 
-use super::several::menu_of_several;
+use super::several::{MAX_CHOSEN, menu_of_several};
 use super::{Action, Choosing, Looking, Player};
 
 /// An entry of a menu.
 #[derive(Clone, Debug, PartialEq)]
 pub struct Entry {
     /// Under which heading it is folded away; none for what is done often.
-    pub group: &'static str,
+    pub group: String,
     /// What it does, in a word or two.
     pub label: String,
     /// The key that does it.
@@ -26,6 +26,11 @@ pub struct Entry {
 }
 
 impl Entry {
+    /// Greyed out as well where the engine would do it, and nothing would come of that.
+    fn idle_if(self, idle: bool, why: &str) -> Entry {
+        Entry { idle: self.idle.or_else(|| idle.then(|| why.to_owned())), ..self }
+    }
+
     /// What choosing it comes to: what it does, or a word on why it does nothing.
     pub fn chosen(&self) -> Action {
         match &self.idle {
@@ -55,12 +60,17 @@ pub fn menu(player: &Player, target: Target) -> Vec<Entry> {
 
 fn entry(world: &World, document: &Document, label: &str, key: char, act: Act) -> Entry {
     let idle = act.check(document, world).err();
-    Entry { group: "", label: label.to_owned(), key: Some(key), action: Action::Act(act), idle }
+    Entry { group: String::new(), label: label.to_owned(), key: Some(key), action: Action::Act(act), idle }
 }
 
 /// Entries under a heading.
-fn under(group: &'static str, entries: impl IntoIterator<Item = Entry>) -> impl Iterator<Item = Entry> {
-    entries.into_iter().map(move |entry| Entry { group, ..entry })
+fn under(group: &str, entries: impl IntoIterator<Item = Entry>) -> impl Iterator<Item = Entry> {
+    entries.into_iter().map(move |entry| Entry { group: group.to_owned(), ..entry })
+}
+
+/// An entry whose key another has.
+fn keyless(entry: Entry) -> Entry {
+    Entry { key: None, ..entry }
 }
 
 fn node_menu(world: &World, document: &Document, id: NodeId) -> Vec<Entry> {
@@ -81,12 +91,19 @@ fn node_menu(world: &World, document: &Document, id: NodeId) -> Vec<Entry> {
         1000 => entry("Slow down ×10", 's', Act::Slow { node: name(), factor: SLOW }),
         _ => entry("Usual speed", 's', Act::Slow { node: name(), factor: 1.0 }),
     });
-    entries.push(isolate(world, document, id, &found.name));
+    entries.extend(isolation(world, document, found));
     let wire = Action::Wire(Some(id));
-    entries.push(Entry { group: "", label: "Wire to…".to_owned(), key: Some('w'), action: wire, idle: None });
+    entries.push(Entry {
+        group: String::new(),
+        label: "Wire to…".to_owned(),
+        key: Some('w'),
+        action: wire,
+        idle: None,
+    });
     entries.push(entry("Remove", 'x', Act::Remove { node: name() }));
     entries.extend(clock_and_disk(world, document, found));
-    entries.extend(work_and_zone(world, document, found));
+    entries.extend(work(world, document, found));
+    entries.extend(with_others(world, document, found));
     entries
 }
 
@@ -105,7 +122,8 @@ fn clock_and_disk(world: &World, document: &Document, node: &Node) -> Vec<Entry>
     let usual = world.templates().get(node.template as usize).map(|template| template.machine.disk.clone());
     let clock = [
         entry("1 s ahead", 'a', clock(Some(SKEW), None, None)),
-        entry("1 s behind", 'b', clock(None, Some(SKEW), None)),
+        entry("1 s behind", 'b', clock(None, Some(SKEW), None))
+            .idle_if(world.now().0 < SKEW.0, "no clock shows less than zero: let a second pass"),
         entry("10 % too fast", 't', clock(None, None, Some(FAST))),
         entry("Set right", 'T', clock(Some(Micros::ZERO), None, Some(0.0))),
     ];
@@ -126,85 +144,148 @@ fn clock_and_disk(world: &World, document: &Document, node: &Node) -> Vec<Entry>
     under("Clock", clock).chain(under("Disk", disk)).collect()
 }
 
-fn work_and_zone(world: &World, document: &Document, node: &Node) -> Vec<Entry> {
+fn work(world: &World, document: &Document, node: &Node) -> Vec<Entry> {
     let entry = |label: &str, key, act| entry(world, document, label, key, act);
     let name = || node.name.to_string();
     let lie = |share, spoil| Act::Lie { node: name(), share, spoil };
     let cores = node.machine.cores;
     let work = [
         entry("Lose half of it, look healthy", 'l', lie(0.5, false)),
-        entry("Spoil half of it, look healthy", 'L', lie(0.5, true)),
+        entry("Spoil half of it, look healthy", 'j', lie(0.5, true)),
         entry("Do all of it", 'o', lie(0.0, false)),
-        entry("Twice the cores", 'm', Act::Cores { node: name(), count: (cores * 2).min(MAX_CORES) }),
-        entry("Half the cores", 'M', Act::Cores { node: name(), count: (cores / 2).max(1) }),
+        entry("Twice the cores", 'u', Act::Cores { node: name(), count: (cores * 2).min(MAX_CORES) }),
+        entry("Half the cores", 'U', Act::Cores { node: name(), count: (cores / 2).max(1) }),
     ];
-    let zone = node.zone.and_then(|zone| world.zones().get(zone));
-    let zone = zone.map(|zone| {
-        let node = || zone.name.to_string();
-        [
-            entry(&format!("Kill all in {}", zone.name), 'z', Act::Kill { node: node(), disk: false }),
-            entry(&format!("Restart all in {}", zone.name), 'Z', Act::Restart { node: node() }),
-            entry(&format!("Cut {} off", zone.name), 'i', Act::Isolate { node: node() }),
-            entry(&format!("Mend the links of {}", zone.name), 'I', Act::Rejoin { node: node() }),
-        ]
-    });
-    under("Work", work).chain(under("Zone", zone.into_iter().flatten())).collect()
+    under("Work", work).collect()
 }
 
-/// Cuts every link of a node, or mends them all.
-fn isolate(world: &World, document: &Document, id: NodeId, name: &str) -> Entry {
-    let links = world.node(id).map_or(&[][..], |node| &node.links[..]);
-    let all_cut = !links.is_empty() && links.iter().all(|link| link.cut);
-    let node = name.to_owned();
-    match all_cut {
-        true => entry(world, document, "Heal all links", 'c', Act::Rejoin { node }),
-        false => entry(world, document, "Cut all links", 'c', Act::Isolate { node }),
+/// What can be done to all with whom a node is in one group, zone or region.
+fn with_others(world: &World, document: &Document, node: &Node) -> Vec<Entry> {
+    let entry = |label: &str, key, act| entry(world, document, label, key, act);
+    let all_in = |name: &str| {
+        let node = || name.to_owned();
+        [
+            entry(&format!("Kill all in {name}"), 'e', Act::Kill { node: node(), disk: false }),
+            entry(&format!("Restart all in {name}"), 'E', Act::Restart { node: node() }),
+            entry(&format!("Cut {name} off"), 'i', Act::Isolate { node: node() }),
+            entry(&format!("Mend the links of {name}"), 'I', Act::Rejoin { node: node() }),
+        ]
+    };
+    let mut entries = Vec::new();
+    if let Some(group) = document.groups.get(node.template as usize) {
+        entries.extend(under("Group", [entry("One more", 'n', Act::Add { what: group.name.clone(), name: None })]));
+        // The inspector asks several times a second what would change anything: too often for a crowd.
+        if (2..=MAX_CHOSEN).contains(&world.members(node.template as usize).len()) {
+            entries.extend(under("Group", all_in(&group.name).map(keyless)));
+        }
+    }
+    if let Some(zone) = node.zone.and_then(|zone| world.zones().get(zone)) {
+        entries.extend(under("Zone", all_in(&zone.name)));
+        entries.extend(under("Region", zone.region.iter().flat_map(|region| all_in(region)).map(keyless)));
+    }
+    entries
+}
+
+/// Cuts every link of a node, or mends them all; both, where some are cut.
+fn isolation(world: &World, document: &Document, node: &Node) -> Vec<Entry> {
+    let cut = entry(world, document, "Cut all links", 'c', Act::Isolate { node: node.name.to_string() });
+    let heal = entry(world, document, "Heal all links", 'c', Act::Rejoin { node: node.name.to_string() });
+    match (&cut.idle, &heal.idle) {
+        (_, Some(_)) => vec![cut],
+        (Some(_), None) => vec![heal],
+        (None, None) => vec![cut, Entry { key: Some('C'), ..heal }],
     }
 }
 
 fn link_menu(world: &World, document: &Document, a: NodeId, b: NodeId) -> Vec<Entry> {
-    let (one, other) = (world.name(a).to_owned(), world.name(b).to_owned());
-    let between = || (one.clone(), other.clone());
-    let back = || (other.clone(), one.clone());
+    let between = |a, b| (world.name(a).to_owned(), world.name(b).to_owned());
+    let way = |a, b| format!("{} → {}", world.name(a), world.name(b));
     let entry = |label: &str, key, act| entry(world, document, label, key, act);
-    let cut = world.node(a).and_then(|node| node.link(b)).is_some_and(|link| link.cut)
-        || world.node(b).and_then(|node| node.link(a)).is_some_and(|link| link.cut);
-    let held = world.node(a).and_then(|node| node.link(b)).is_some_and(|link| link.held);
-    let mut entries = vec![match cut {
-        true => entry("Heal", 'c', Act::Heal { between: between(), one_way: false }),
-        false => entry("Cut", 'c', Act::Cut { between: between(), one_way: false }),
-    }];
-    entries.push(entry(&format!("Cut only {one} → {other}"), 'a', Act::Cut { between: between(), one_way: true }));
-    entries.push(entry(&format!("Cut only {other} → {one}"), 'b', Act::Cut { between: back(), one_way: true }));
-    entries.push(match held {
-        true => entry("Release", 'h', Act::Release { between: between(), one_way: false }),
-        false => entry("Hold messages", 'h', Act::Hold { between: between(), one_way: false }),
-    });
-    let far = Dist::Lognormal { median: Micros::ms(300), p99: Micros::ms(900) };
-    entries.push(entry("Make it far: 300 ms", 's', Act::link(&one, &other).with(Some(far), None)));
-    entries.push(entry("Lose one in five", 'l', Act::link(&one, &other).with(None, Some(0.2))));
-    entries.push(entry("Lose none", 'L', Act::link(&one, &other).with(None, Some(0.0))));
-    entries.push(entry("Unwire", 'x', Act::Unwire { between: between() }));
-    let twists = [
-        ("Double one in five", 'd', twist(&one, &other, Some(0.2), None, None)),
-        ("Double none", 'D', twist(&one, &other, Some(0.0), None, None)),
-        ("Detours for one in five", 'o', twist(&one, &other, None, Some(0.2), None)),
-        ("No detours", 'O', twist(&one, &other, None, Some(0.0), None)),
-        ("Narrow: 2 kB/s", 'n', twist(&one, &other, None, None, Some(2_000))),
-        ("As wide as needed", 'N', twist(&one, &other, None, None, Some(0))),
-    ];
-    entries.extend(under("Network", twists.map(|(label, key, act)| entry(label, key, act))));
+    let cut_only =
+        |a, b, key| entry(&format!("Cut only {}", way(a, b)), key, Act::Cut { between: between(a, b), one_way: true });
+    let mut entries = link_faults(world, document, (a, b), false);
+    entries.splice(1..1, [cut_only(a, b, 'a'), cut_only(b, a, 'b')]);
+    entries.push(entry("Unwire", 'x', Act::Unwire { between: between(a, b) }));
+    for (a, b) in [(a, b), (b, a)] {
+        let faults = link_faults(world, document, (a, b), true);
+        entries.extend(under(&format!("Only {}", way(a, b)), faults.into_iter().map(keyless)));
+    }
     entries.extend(under("Everywhere", [entry("Heal all links", 'e', Act::HealAll {})]));
     entries
 }
 
-/// A `link` that doubles, reorders or has a bandwidth.
-fn twist(a: &str, b: &str, twice: Option<f64>, late: Option<f64>, bytes: Option<u64>) -> Act {
-    let mut act = Act::link(a, b);
-    if let Act::Link { duplicate, reorder, bandwidth, .. } = &mut act {
-        (*duplicate, *reorder, *bandwidth) = (twice, late, bytes);
+/// How long a link takes that was made far.
+const FAR: Dist = Dist::Lognormal { median: Micros::ms(300), p99: Micros::ms(900) };
+/// How many bytes may wait before a link whose queue was made short.
+const SHORT_QUEUE: u32 = 256;
+
+/// What an entry sets of a link.
+enum Setting {
+    Delay(Dist),
+    Loss(f64),
+    Duplicate(f64),
+    Reorder(f64),
+    Bandwidth(u64),
+    Queue(u32),
+}
+
+impl Setting {
+    fn act(self, a: &str, b: &str, only: bool) -> Act {
+        let mut act = Act::link(a, b);
+        if let Act::Link { delay, loss, duplicate, reorder, bandwidth, queue, one_way, .. } = &mut act {
+            *one_way = only;
+            match self {
+                Setting::Delay(law) => *delay = Some(law),
+                Setting::Loss(share) => *loss = Some(share),
+                Setting::Duplicate(share) => *duplicate = Some(share),
+                Setting::Reorder(share) => *reorder = Some(share),
+                Setting::Bandwidth(bytes) => *bandwidth = Some(bytes),
+                Setting::Queue(bytes) => *queue = Some(bytes),
+            }
+        }
+        act
     }
-    act
+}
+
+/// The faults of the way from `a` to `b`, or of both ways, each with what ends it.
+fn link_faults(world: &World, document: &Document, (a, b): (NodeId, NodeId), one_way: bool) -> Vec<Entry> {
+    let (one, other) = (world.name(a), world.name(b));
+    let between = || (one.to_owned(), other.to_owned());
+    let entry = |label: &str, key, act| entry(world, document, label, key, act);
+    let set = |label: &str, key, setting: Setting| entry(label, key, setting.act(one, other, one_way));
+    let link = |from, to| world.node(from).and_then(|node| node.link(to));
+    let any = |is: &dyn Fn(&Link) -> bool| link(a, b).is_some_and(is) || !one_way && link(b, a).is_some_and(is);
+    let usual = profile_between(world, a, b).unwrap_or_default();
+    let often = [
+        match any(&|link| link.cut) {
+            true => entry("Heal", 'c', Act::Heal { between: between(), one_way }),
+            false => entry("Cut", 'c', Act::Cut { between: between(), one_way }),
+        },
+        match any(&|link| link.held) {
+            true => entry("Release", 'h', Act::Release { between: between(), one_way }),
+            false => entry("Hold messages", 'h', Act::Hold { between: between(), one_way }),
+        },
+        match any(&|link| link.profile.delay == FAR) {
+            true => set("Usual delay", 's', Setting::Delay(usual.delay.clone())),
+            false => set("Make it far: 300 ms", 's', Setting::Delay(FAR)),
+        },
+        set("Lose one in five", 'l', Setting::Loss(0.2)),
+        set("Lose none", 'u', Setting::Loss(0.0)),
+    ];
+    let seldom = [
+        set("Double one in five", 'd', Setting::Duplicate(0.2)),
+        set("Double none", 'D', Setting::Duplicate(0.0)),
+        set("Detours for one in five", 'o', Setting::Reorder(0.2)),
+        set("No detours", 'O', Setting::Reorder(0.0)),
+        set("Narrow: 2 kB/s", 'n', Setting::Bandwidth(2_000)),
+        set("As wide as needed", 'N', Setting::Bandwidth(0)),
+        match any(&|link| link.profile.queue == SHORT_QUEUE) {
+            true => set("Usual queue", 'q', Setting::Queue(usual.queue)),
+            false => set("Short queue: 256 bytes", 'q', Setting::Queue(SHORT_QUEUE))
+                .idle_if(!any(&|link| link.profile.bandwidth > 0), "nothing waits before a link that is not narrow"),
+        },
+    ];
+    often.into_iter().chain(under("Network", seldom)).collect()
 }
 
 /// How much later a delayed message comes.
@@ -224,7 +305,7 @@ fn flight_menu(world: &World, document: &Document, RecordId(message): RecordId) 
 fn ended_menu(player: &Player, record: RecordId) -> Vec<Entry> {
     let sent = player.timeline().log().get(record).map(|sent| sent.at);
     let back = sent.map(|at| Entry {
-        group: "",
+        group: String::new(),
         label: "Back to its sending".to_owned(),
         key: Some('b'),
         action: Action::Seek(at),
@@ -308,7 +389,7 @@ pub fn arrangements(player: &Player) -> Vec<Entry> {
             _ if player.arranged(layout) => Some("they stand so already".to_owned()),
             _ => None,
         };
-        Entry { group: "", label: label.to_owned(), key: None, action: Action::Arrange(layout), idle }
+        Entry { group: String::new(), label: label.to_owned(), key: None, action: Action::Arrange(layout), idle }
     };
     ways.map(way).into()
 }
@@ -316,9 +397,9 @@ pub fn arrangements(player: &Player) -> Vec<Entry> {
 /// The palette: one more of each group of the document, which is wired as its like are; under a heading, every kind that
 /// stands alone. Each with a sentence about it.
 pub fn palette(document: &Document) -> Vec<(Entry, &'static str)> {
-    let entry = |group, what, label, about| {
+    let entry = |group: &str, what, label, about| {
         let action = Action::Act(Act::Add { what, name: None });
-        (Entry { group, label, key: None, action, idle: None }, about)
+        (Entry { group: group.to_owned(), label, key: None, action, idle: None }, about)
     };
     let grouped = document.groups.iter().filter_map(|group| {
         let kind = crate::components::kind(&group.kind).filter(|kind| kind.by_hand())?;

@@ -13,6 +13,7 @@ mod hunting;
 mod inside;
 mod inspect;
 mod lecture;
+mod left;
 mod linked;
 mod logbook;
 mod losses;
@@ -89,7 +90,7 @@ pub struct Player {
     /// Whether the person has done anything to the run yet.
     touched: bool,
     /// The run that was left for another one.
-    left: Option<Box<Moment>>,
+    left: Option<Box<left::Left>>,
     /// The scenario as it was fetched from elsewhere.
     source: Option<Rc<Document>>,
     /// Components that can be placed once more.
@@ -260,9 +261,10 @@ impl Player {
     pub fn touched(&self) -> bool {
         self.touched
     }
-    /// How far the tape reaches.
+    /// How far the tape reaches: all courses and bookmarks stand on its scale.
     pub fn length(&self) -> Time {
-        let reached = self.timeline.reached();
+        let marked = self.marks.bookmarks.last().copied().unwrap_or_default();
+        let reached = self.timeline.courses().iter().fold(marked, |far, course| far.max(course.reached));
         let mut length = self.timeline.document().length;
         while length.0 < reached.0 {
             length = Micros(length.0 * 2);
@@ -291,14 +293,14 @@ impl Player {
                 }
             }
             Action::StepOn => {
-                self.transport.playing = false;
+                self.stand_still();
                 if !self.timeline.step() {
                     self.tell(Tone::Quiet, "Nothing is left to happen.".to_owned());
                 }
                 self.after_change();
             }
             Action::StepBack => {
-                self.transport.playing = false;
+                self.stand_still();
                 self.timeline.step_back();
                 self.after_change();
             }
@@ -314,7 +316,7 @@ impl Player {
                 self.begun();
             }
             Action::Reseed(seed) => {
-                let before = self.moment();
+                let before = self.leave();
                 self.restart(seed);
                 self.tell_left(before, Tone::Quiet, format!("Other luck: a run with seed {seed:x}."));
             }
@@ -328,7 +330,7 @@ impl Player {
             | Action::Jump(_)
             | Action::Bookmark) => self.dispatch_past(&past),
             Action::Act(act) => self.act(act),
-            Action::Acts(acts) => acts.into_iter().for_each(|act| self.act(act)),
+            Action::Acts(acts) => self.act_all(acts),
             Action::Select(target) => {
                 self.view.selected = target;
                 if target.is_none() {

@@ -33,11 +33,11 @@ impl Player {
         match builtin(name).and_then(|document| Player::new(Rc::new(document))) {
             Ok(opened) => {
                 // A list that the arrow keys went through has come past others since.
-                let before = if self.touched { Some(Box::new(self.moment())) } else { self.left.take() };
+                let before = if self.touched { Some(self.leave()) } else { self.left.take() };
                 self.become_player(opened);
                 if let Some(before) = before {
-                    let told = format!("“{}” is kept as you left it.", before.document.title);
-                    self.tell_left(*before, Tone::Quiet, told);
+                    let told = format!("“{}” is kept as you left it.", before.history.moment.document.title);
+                    self.tell_left(before, Tone::Quiet, told);
                 }
             }
             Err(problem) => self.tell(Tone::Warn, problem.to_string()),

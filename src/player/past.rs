@@ -1,6 +1,7 @@
 //! Back and forth: what was done is taken back or done again, courses that were left are returned to, and time is gone
 //! through by what happened in it, or backwards.
 
+use crate::scene::Target;
 use crate::sim::{Time, clock};
 use crate::timeline::{Course, CourseId, Cursor, MarkKind};
 
@@ -103,10 +104,11 @@ impl Player {
     }
 
     fn turned(&mut self, cursor: Cursor, told: String) {
-        // The last of these is the one that counts.
-        self.said
-            .notices
-            .retain(|notice| !notice.told.starts_with("Taken back") && !notice.told.starts_with("Done again"));
+        self.move_on();
+        // In another course the same number is another message.
+        for target in [&mut self.view.selected, &mut self.view.hovered] {
+            target.take_if(|target| matches!(target, Target::Flight(_)));
+        }
         self.tell(Tone::Quiet, told);
         (self.transport.owed, self.touched) = (0.0, true);
         self.go(cursor);
@@ -123,8 +125,7 @@ impl Player {
             self.timeline.seek(Cursor { at: to, steps: None });
         }
         if to == Time::ZERO {
-            self.forwards();
-            self.transport.playing = false;
+            self.stand_still();
         }
         self.after_change();
     }
@@ -133,6 +134,12 @@ impl Player {
     pub(super) fn forwards(&mut self) {
         self.transport.backwards = false;
         self.timeline.set_dense(false);
+    }
+
+    /// Time stands, and will go on as usual.
+    pub(super) fn stand_still(&mut self) {
+        self.transport.playing = false;
+        self.forwards();
     }
 
     fn bookmark(&mut self) {
@@ -152,18 +159,19 @@ impl Player {
     /// Goes to the next instant, or the previous one, at which something of this kind happened. What has not happened yet
     /// is waited for, as far as the tape reaches.
     fn jump(&mut self, stop: Stop, on: bool) {
-        self.transport.playing = false;
-        self.forwards();
+        self.stand_still();
         self.move_on();
         let now = self.timeline.now();
         let found = self.stops(stop, |at| if on { at > now } else { at < now });
         let found = if on { found.min() } else { found.max() };
         match found {
+            // Before a bookmark or an act that lies ahead something else may happen.
+            Some(at) if on && stop == Stop::Any && at > self.timeline.tape().until() => self.seek_stop(stop, found),
             Some(at) => self.seek(at),
             None if stop == Stop::Break && self.marks.breaks.is_empty() => {
                 self.tell(Tone::Quiet, "There is no breakpoint yet: ● or B sets one.".to_owned());
             }
-            None if on && matches!(stop, Stop::Any | Stop::Mark(_) | Stop::Break) => self.seek_stop(stop),
+            None if on && matches!(stop, Stop::Any | Stop::Mark(_) | Stop::Break) => self.seek_stop(stop, None),
             None => {
                 let where_ = if on { "after" } else { "before" };
                 self.tell(Tone::Quiet, format!("{} {where_} {} s.", stop.none(), clock(now)));
@@ -171,9 +179,9 @@ impl Player {
         }
     }
 
-    /// The first instant after `from` at which something of this kind is known to have happened.
+    /// The first instant after `from` at which something of this kind has happened by now.
     pub(super) fn first_stop(&self, stop: Stop, from: Time) -> Option<Time> {
-        self.stops(stop, |at| at > from).min()
+        self.stops(stop, |at| at > from && at <= self.timeline.now()).min()
     }
 
     fn stops(&self, stop: Stop, within: impl Fn(Time) -> bool) -> impl Iterator<Item = Time> {

@@ -17,12 +17,27 @@ impl Player {
         }
     }
 
+    /// Does several things at one stroke. One of them may do what the next was to do: that is no reason to refuse.
+    #[inline(never)]
+    pub(super) fn act_all(&mut self, acts: Vec<Act>) {
+        self.move_on();
+        let first = self.timeline.done();
+        if let Some(Err(told)) = acts.into_iter().map(|act| self.attempt(act)).reduce(Result::or) {
+            self.refuse(&told);
+        }
+        self.timeline.join(first);
+    }
+
     /// Does something to the run, or says why it cannot be done.
     pub(super) fn attempt(&mut self, act: Act) -> Result<(), String> {
         let added = matches!(act, Act::Add { .. });
         let wired = if let Act::Wire { between } = &act { Some(between.clone()) } else { None };
         let done = self.timeline.act(act);
         self.touched |= done.is_ok();
+        if done.is_ok() && self.transport.backwards {
+            // Or it would not have been done in the very next frame.
+            self.stand_still();
+        }
         self.after_change();
         if added && done.is_ok() {
             self.greet_newcomer();
@@ -49,6 +64,7 @@ impl Player {
     fn greet_newcomer(&mut self) {
         let Some((id, node)) = self.timeline.run().world.nodes().last() else { return };
         self.view.selected = Some(Target::Node(id));
+        self.view.also.clear();
         if node.links.is_empty() {
             let name = node.name.clone();
             self.view.wire = Some(Wire { from: id, x: f32::NAN, y: f32::NAN });

@@ -171,7 +171,9 @@ impl Player {
             return self.tell(Tone::Quiet, "Nothing is remembered yet: y remembers what is chosen.".to_owned());
         }
         let copied = std::mem::take(&mut self.copied);
+        let first = self.timeline.done();
         let made = self.make_alike(&copied);
+        self.timeline.join(first);
         self.copied = copied;
         self.after_change();
         match made {
@@ -232,24 +234,29 @@ pub(super) fn menu_of_several(player: &Player, chosen: &[NodeId]) -> Vec<Entry> 
         }
         let idle = idle.filter(|_| acts.is_empty());
         let count = if acts.is_empty() { names.len() } else { acts.len() };
-        Entry { group: "", label: format!("{label} {count}"), key: Some(key), action: Action::Acts(acts), idle }
+        Entry {
+            group: String::new(),
+            label: format!("{label} {count}"),
+            key: Some(key),
+            action: Action::Acts(acts),
+            idle,
+        }
     };
     let other = |label: &str, key: char, action: Action| Entry {
-        group: "",
+        group: String::new(),
         label: label.to_owned(),
         key: Some(key),
         action,
         idle: None,
     };
-    let all = |status: Status| chosen.iter().all(|id| world.node(*id).is_some_and(|node| node.status == status));
-    let others = || world.nodes().filter(|(id, _)| !chosen.contains(id)).map(|(_, node)| node.name.to_string());
-    let apart = Act::Partition { sides: vec![names.clone(), others().collect()] };
+    let any = |status: Status| chosen.iter().any(|id| world.node(*id).is_some_and(|node| node.status == status));
+    let apart = Act::Partition { sides: vec![names.clone()] };
     let cut_off = Entry { idle: apart.check(document, world).err(), ..other("Cut them off", 'c', Action::Act(apart)) };
     vec![
         each("Kill", 'k', &|node| Act::Kill { node, disk: false }),
         each("Kill, lose the disks of", 'K', &|node| Act::Kill { node, disk: true }),
         each("Restart", 'r', &|node| Act::Restart { node }),
-        match all(Status::Paused) {
+        match any(Status::Paused) && !any(Status::Up) {
             true => each("Resume", 'p', &|node| Act::Resume { node }),
             false => each("Pause", 'p', &|node| Act::Pause { node }),
         },

@@ -123,12 +123,19 @@ impl Player {
         self.set_out(Cursor { at: at.min(self.length()), steps: None }, None);
     }
 
-    /// Goes on until something of this kind happens, or to the end of the tape.
-    pub(super) fn seek_stop(&mut self, stop: Stop) {
+    /// Goes on until something of this kind happens, or to the end of the tape; no further than to one that is `known`.
+    pub(super) fn seek_stop(&mut self, stop: Stop, known: Option<Time>) {
+        self.give_up();
         let (now, end) = (self.timeline.now(), self.length());
         // At its end the tape is twice as long.
         let to = if end.0 - now.0 < end.0 / 8 { Time(end.0.saturating_mul(2)) } else { end };
-        self.depart(Cursor { at: to, steps: None }, None, Some(stop));
+        self.depart(Cursor { at: known.unwrap_or(to), steps: None }, None, Some(stop));
+    }
+
+    /// Stays where a long way has led so far.
+    pub(super) fn give_up(&mut self) {
+        self.errand.journey = None;
+        self.timeline.give_up();
     }
 
     fn set_out(&mut self, to: Cursor, arrival: Option<Arrival>) {
@@ -229,8 +236,8 @@ impl Player {
                 false
             }
             Action::Pause | Action::Toggle | Action::StepOn | Action::StepBack | Action::PlayBack => {
-                (self.errand.journey, self.transport.playing) = (None, false);
-                self.forwards();
+                self.give_up();
+                self.stand_still();
                 false
             }
             _ => true,

@@ -12,7 +12,8 @@ use super::schema::schema;
 pub use meant::Meant;
 pub(super) use meant::named_in;
 
-pub(super) use commands::{border, check_pairs, check_sides, profile_between};
+pub use commands::profile_between;
+pub(super) use commands::{border, check_pairs, check_sides};
 
 schema! {
     /// Something done to a run. `node` is the name of a node, or of a group: then of each of its members.

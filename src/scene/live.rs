@@ -1,6 +1,7 @@
 //! What changes often: timer arcs, queues, stars, second lines, rings, badges, losses, and what the pointer asks for.
 
 use crate::components::Node;
+use crate::scenario::profile_between;
 use crate::sim::{Micros, NodeId, RecordId, Status, clock};
 
 use super::flights::{again, blame, lost, progress};
@@ -170,7 +171,7 @@ fn second_line(stage: &Stage, layer: &mut Layer, caption: &Caption, node: &Node)
         Status::Paused => ("paused".to_owned(), String::new(), Ink::WarnText),
         Status::Starting => ("starting".to_owned(), String::new(), Ink::Muted),
         Status::Up if node.links.is_empty() => ("not wired".to_owned(), String::new(), Ink::Muted),
-        Status::Up => running(node),
+        Status::Up => running(stage, node),
     };
     if long.is_empty() {
         return;
@@ -191,7 +192,7 @@ fn second_line(stage: &Stage, layer: &mut Layer, caption: &Caption, node: &Node)
 }
 
 /// What a node that runs says under its name: what it is, how much waits, how slow it is; in full and in short.
-fn running(node: &Node) -> (String, String, Ink) {
+fn running(stage: &Stage, node: &Node) -> (String, String, Ink) {
     let look = node.look();
     let waiting = node.waiting();
     let full = waiting >= node.machine.inbox as usize && waiting > 0;
@@ -210,7 +211,7 @@ fn running(node: &Node) -> (String, String, Ink) {
             _ => (format!("{said} · {alone}"), format!("queue {waiting} · ×{times}"), Ink::WarnText),
         };
     }
-    if let Some(ails) = ails(node) {
+    if let Some(ails) = ails(stage, node) {
         let long = if said.is_empty() { ails.to_owned() } else { format!("{said} · {ails}") };
         return (long, if full { said } else { ails.to_owned() }, Ink::WarnText);
     }
@@ -219,13 +220,14 @@ fn running(node: &Node) -> (String, String, Ink) {
 }
 
 /// What is wrong with a node that runs, in a word or two.
-fn ails(node: &Node) -> Option<&'static str> {
+fn ails(stage: &Stage, node: &Node) -> Option<&'static str> {
     match () {
         () if node.lies.as_ref().is_some_and(|lies| lies.spoils) => Some("spoils work"),
         () if node.lies.is_some() => Some("loses work"),
         () if node.disk.full => Some("disk full"),
         () if node.disk.stuck => Some("disk failed"),
         () if node.disk.forgets => Some("fsync lost"),
+        () if stage.world.has_slow_disk(node) => Some("disk slow"),
         () if node.clock != Default::default() => Some("clock wrong"),
         () => None,
     }
@@ -401,6 +403,9 @@ fn tooltip(stage: &Stage, list: &mut DisplayList, target: Target) {
                     format!("{} % take a detour", tenths((link.profile.reorder * 1000.0 + 0.5) as u64))
                 }
                 _ if link.profile.bandwidth > 0 => format!("{} bytes a second", link.profile.bandwidth),
+                _ if profile_between(world, a, b).is_some_and(|usual| usual.delay != link.profile.delay) => {
+                    format!("takes about {}", link.profile.delay.median())
+                }
                 _ if link.profile.fifo => "in order".to_owned(),
                 _ => "may overtake".to_owned(),
             };

@@ -108,7 +108,7 @@ impl Change {
     }
 }
 
-fn percent(share: f64) -> String {
+pub(super) fn percent(share: f64) -> String {
     format!("{} %", super::fixed(share * 100.0, 1).trim_end_matches(".0"))
 }
 

@@ -3,6 +3,7 @@
 use std::hash::{Hash, Hasher};
 use std::rc::Rc;
 
+use super::change::percent;
 use super::{Dist, Micros, NodeId, Plain, Purpose, Stream, Time, Why};
 
 /// How many bytes a second a link may carry; more is as good as any number.
@@ -50,6 +51,25 @@ impl Profile {
     /// Whether it does to messages what needs luck of its own.
     fn twists(&self) -> bool {
         self.duplicate > 0.0 || self.reorder > 0.0
+    }
+
+    /// What it does that `old` did not, for the log: `takes 300ms, loses 20 %`.
+    pub(super) fn beside(&self, old: &Profile) -> String {
+        let carries = match self.bandwidth {
+            0 => "is as wide as needed".to_owned(),
+            bytes => format!("carries {bytes} bytes a second"),
+        };
+        let parts = [
+            (self.delay != old.delay, format!("takes {}", self.delay)),
+            (self.loss != old.loss, format!("loses {}", percent(self.loss))),
+            (self.fifo != old.fifo, if self.fifo { "keeps order" } else { "keeps no order" }.to_owned()),
+            (self.duplicate != old.duplicate, format!("doubles {}", percent(self.duplicate))),
+            (self.reorder != old.reorder, format!("sends {} on a detour", percent(self.reorder))),
+            (self.detour != old.detour, format!("has detours of {}", self.detour)),
+            (self.bandwidth != old.bandwidth, carries),
+            (self.queue != old.queue, format!("lets {} bytes wait", self.queue)),
+        ];
+        parts.into_iter().filter_map(|(differs, told)| differs.then_some(told)).collect::<Vec<_>>().join(", ")
     }
 
     /// What is wrong with it, if anything.

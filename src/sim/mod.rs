@@ -48,5 +48,5 @@ pub use rng::{Purpose, Stream};
 pub use scale::{COUNTS, Scale};
 pub use table::Table;
 pub use time::{LONGEST, Micros, Time, clock};
-pub use world::{Flight, Halt, MAX_EVENTS_AN_INSTANT, MAX_IN_FLIGHT, MAX_LINKS_A_NODE, MAX_NODES, World};
+pub use world::{Flight, Halt, MAX_EVENTS_AN_INSTANT, MAX_IN_FLIGHT, MAX_LINKS_A_NODE, MAX_NODES, Names, World};
 pub use zones::{MAX_ZONES, Zone, Zones};

@@ -200,6 +200,8 @@ pub enum What<P: Payload> {
     Relinked {
         /// To whom.
         to: NodeId,
+        /// What it does otherwise than before: `loses 20 %`.
+        does: Rc<str>,
     },
     /// A setting was changed.
     Dialled {
@@ -337,7 +339,7 @@ impl<P: Payload> What<P> {
             | What::Healed { to }
             | What::Held { to }
             | What::Released { to }
-            | What::Relinked { to } => Some(*to),
+            | What::Relinked { to, .. } => Some(*to),
             _ => None,
         }
     }

@@ -11,6 +11,7 @@ use super::{
     Time, Value, What, Why, Zones,
 };
 use event::Event;
+pub use place::Names;
 
 /// How many nodes a run may ever place.
 pub const MAX_NODES: usize = 100_000;
@@ -169,12 +170,6 @@ impl<P: Payload> World<P> {
     /// The name of a node, even of one that was removed; `?` for a number that was never given.
     pub fn name(&self, id: NodeId) -> &str {
         self.names.get(id.0 as usize).map_or("?", |called| &called.name)
-    }
-    /// Takes over the names of nodes that come later from where this run has been: what is told of them can name them.
-    pub fn foresee(&mut self, later: &World<P>) {
-        if later.names.len() > self.names.len() {
-            self.names = later.names.clone();
-        }
     }
     /// A text of a component with the names of nodes put in: `@7` becomes the name of node 7.
     pub fn named(&self, text: &str) -> String {

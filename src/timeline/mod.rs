@@ -7,6 +7,7 @@ mod moment;
 mod story;
 mod tape;
 mod tree;
+mod turns;
 
 pub use breaks::{Break, MAX_BREAKS};
 pub use frames::{KEYFRAME_STEPS, MAX_BYTES, MAX_KEYFRAMES};
@@ -15,6 +16,7 @@ pub use moment::{Cursor, MAX_ACTS, Moment, OtherCourse, Source, Stamped};
 pub use story::{MAX_STORY, Story};
 pub use tape::{Mark, MarkKind, Tape};
 pub use tree::{Course, CourseId, MAX_BRANCHES};
+pub use turns::Shelved;
 
 use std::rc::Rc;
 
@@ -46,7 +48,7 @@ pub struct Timeline {
     /// The step of the lesson that somebody reads, and from where on its tasks count.
     reads: (usize, Place),
     /// What was taken back, the last of it at the end; until something else is done.
-    undone: Vec<(Stamped, Before)>,
+    undone: Vec<turns::Undone>,
 }
 
 /// Where records go as the run advances.
@@ -179,13 +181,9 @@ impl Timeline {
     pub fn course(&self) -> &Course {
         self.tree.here()
     }
-    /// What an undo would take back, in words: the last act before the cursor.
-    pub fn last_act(&self) -> Option<String> {
-        Some(self.course().told(self.next_act.checked_sub(1)?))
-    }
-    /// What a redo would do again, in words.
-    pub fn next_redo(&self) -> Option<String> {
-        self.undone.last().map(|(stamped, before)| stamped.act.words_with(before.message.as_deref()))
+    /// How many acts lie before the cursor.
+    pub fn done(&self) -> usize {
+        self.next_act
     }
     /// Where the cursor stands: an instant, and the place in it where not all of it has happened yet.
     pub fn cursor(&self) -> Cursor {
@@ -339,64 +337,6 @@ impl Timeline {
         Ok(())
     }
 
-    /// Takes the last act before the cursor back: the course without it runs from now on, and wants to be gone to where one
-    /// stands ([`Timeline::go_on`]). The one with it is kept. `None` when nothing was done.
-    pub fn undo(&mut self) -> Option<Cursor> {
-        let taken = self.next_act.checked_sub(1)?;
-        let (stamped, before) = (self.acts()[taken].clone(), self.tree.here().before[taken].clone());
-        let acts = self.acts()[..taken].to_vec();
-        let cursor = self.turn(&acts, |tree| tree.leave(stamped.at, taken, before.last));
-        self.undone.push((stamped, before));
-        Some(cursor)
-    }
-
-    /// Does again what was taken back last, at the instant when it was done. As [`Timeline::undo`]; `None` when nothing
-    /// was taken back.
-    pub fn redo(&mut self) -> Option<Cursor> {
-        let (stamped, before) = self.undone.pop()?;
-        let shared = self.next_act;
-        let mut acts = self.acts()[..shared].to_vec();
-        acts.push(stamped.clone());
-        let cursor = self.turn(&acts, |tree| {
-            tree.leave(stamped.at, shared, before.last);
-            Rc::make_mut(&mut tree.here_mut().acts).push(stamped);
-        });
-        Some(cursor)
-    }
-
-    /// The course with exactly these acts runs from now on; if it is not kept, one that `begin` begins.
-    fn turn(&mut self, acts: &[Stamped], begin: impl FnOnce(&mut Tree)) -> Cursor {
-        let (cursor, done) = (Cursor { at: self.now(), steps: None }, self.tree.here().acts.clone());
-        match self.tree.with_acts(acts) {
-            Some(id) => {
-                self.tree.turn_to(id);
-            }
-            None => begin(&mut self.tree),
-        }
-        self.set_out(cursor, &done);
-        cursor
-    }
-
-    /// Another course runs from now on, and wants to be gone to the cursor that this gives: where one stands, or as far as
-    /// the course has come. `None` where it is not kept any more.
-    pub fn visit(&mut self, id: CourseId) -> Option<Cursor> {
-        let (here, done) = (self.now(), self.tree.here().acts.clone());
-        if !self.tree.turn_to(id) {
-            return None;
-        }
-        self.undone.clear();
-        let cursor = Cursor { at: here.min(self.reached()), steps: None };
-        self.set_out(cursor, &done);
-        Some(cursor)
-    }
-
-    /// The course in which nothing was done runs from now on, from its beginning.
-    pub fn begin_again(&mut self) {
-        self.undone.clear();
-        self.turn(&[], |tree| tree.leave(Time::ZERO, 0, RecordId(0)));
-        self.seek(Cursor { at: Time::ZERO, steps: Some(0) });
-    }
-
     /// Whether keyframes are also taken between others, for one who goes back step by step.
     pub fn set_dense(&mut self, dense: bool) {
         self.frames.dense = dense;
@@ -410,8 +350,29 @@ impl Timeline {
 
     /// Goes to the best place to go to a cursor from: where it stands, or a keyframe. [`Timeline::go_on`] does the rest.
     pub fn seek_towards(&mut self, cursor: Cursor) {
-        let done = self.tree.here().acts.clone();
+        let done = self.depart();
         self.set_out(cursor, &done);
+    }
+
+    /// The way to a cursor ends here, before it: the log is kept from now on.
+    pub fn give_up(&mut self) {
+        self.log_from = self.log_from.min(self.now());
+    }
+
+    /// Before one sets out the course takes down whom it knows. Its acts.
+    fn depart(&mut self) -> Rc<Vec<Stamped>> {
+        let course = self.tree.here_mut();
+        course.names = self.run.world.names();
+        course.acts.clone()
+    }
+
+    /// Goes on with a run after so many acts, or else from the beginning.
+    fn take_up(&mut self, run: Option<Run>, next_act: usize) {
+        // What began once begins again.
+        if let Some(run) = run.or_else(|| Run::new(self.run.document().clone(), self.seed).ok()) {
+            (self.run, self.next_act) = (run, next_act);
+            self.log.clear();
+        }
     }
 
     /// As [`Timeline::seek_towards`], where the run has come by the first of the acts `done`, in another course perhaps.
@@ -423,19 +384,13 @@ impl Timeline {
         let frame = self.frames.before(cursor, course);
         let stood = (self.now(), self.run.steps());
         if !stays || frame.steps() > self.run.steps() {
-            let taken = match &frame.run {
-                Some(run) => Ok(run.taken_up()),
-                None => Run::new(self.run.document().clone(), self.seed),
-            };
-            // What began once begins again.
-            if let Ok(mut run) = taken {
-                if Rc::ptr_eq(done, course) {
-                    run.world.foresee(&self.run.world);
-                }
-                (self.run, self.next_act) = (run, frame.next_act);
-                self.log.clear();
-            }
+            self.take_up(frame.run.as_ref().map(Run::taken_up), frame.next_act);
         }
+        // No tape with a gap in it.
+        if self.run.steps() > 0 && !self.tree.catch_up(&self.run.world, self.next_act) {
+            self.take_up(None, 0);
+        }
+        self.run.world.foresee(&self.tree.here().names);
         let (step, from) = &mut self.reads;
         if cursor.at < from.0 || cursor.steps.is_some_and(|steps| steps < from.1) {
             *from = (cursor.at, 0);
@@ -476,36 +431,6 @@ impl Timeline {
         let at = self.now();
         self.seek(Cursor { at, steps: Some(steps - 1) });
         true
-    }
-
-    /// The courses beside what was done up to the cursor, as values that can be shared: the latest, as many as have
-    /// [`MAX_ACTS`] acts together. What was done after the cursor is one of them.
-    pub fn others(&self) -> Vec<OtherCourse> {
-        let done = &self.acts()[..self.next_act];
-        let mut room = MAX_ACTS - done.len();
-        let other = |course: &Course| {
-            let shared = tree::common(course.acts(), done);
-            let acts = course.acts()[shared..].to_vec();
-            (shared < done.len() || !acts.is_empty()).then_some(OtherCourse {
-                shared: shared as u32,
-                reached: course.reached,
-                acts,
-            })
-        };
-        let latest = self.courses().iter().rev().filter_map(other).take(MAX_BRANCHES);
-        let fits = latest.take_while(|other| {
-            let left = room.checked_sub(other.acts.len());
-            room = left.unwrap_or(0);
-            left.is_some()
-        });
-        let mut others: Vec<OtherCourse> = fits.collect();
-        others.reverse();
-        others
-    }
-
-    /// Keeps another course beside the one that runs, to be returned to.
-    pub fn keep(&mut self, other: &OtherCourse) {
-        self.tree.add(other);
     }
 
     /// This history with its cursor, as a value that can be shared.

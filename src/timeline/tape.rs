@@ -49,6 +49,7 @@ pub struct Tape {
     story: Story,
     /// The last record that was looked at: a replay shows the same ones again.
     seen: RecordId,
+    until: Time,
     violations: usize,
 }
 
@@ -61,6 +62,10 @@ impl Tape {
     pub fn story(&self) -> &Story {
         &self.story
     }
+    /// No mark is missing before this instant.
+    pub fn until(&self) -> Time {
+        self.until
+    }
 
     /// Whether it has seen this record, and all before it.
     #[inline]
@@ -72,7 +77,7 @@ impl Tape {
         if self.knows(record.id) {
             return;
         }
-        self.seen = record.id;
+        (self.seen, self.until) = (record.id, record.at);
         self.story.see(record);
         let kind = match &record.what {
             What::Crashed { .. } | What::Paused | What::Cut { .. } | What::Held { .. } => MarkKind::Fault,
@@ -118,7 +123,7 @@ impl Tape {
     pub(super) fn leave_branch(&mut self, now: Time, last: RecordId) {
         Rc::make_mut(&mut self.marks).retain(|mark| mark.at <= now && mark.record <= last);
         self.story.leave_branch(last);
-        self.seen = self.seen.min(last);
+        (self.seen, self.until, self.violations) = (self.seen.min(last), self.until.min(now), 0);
     }
 
     fn add(&mut self, mark: Mark) {

@@ -5,12 +5,13 @@ use std::rc::Rc;
 
 use crate::components::World;
 use crate::scenario::Act;
-use crate::sim::{Micros, RecordId, Time};
+use crate::sim::{Micros, Names, RecordId, Time};
 
+use super::frames::lies_on;
 use super::moment::{OtherCourse, Stamped};
 use super::tape::Tape;
 
-/// How many courses are kept besides the one that runs; the oldest goes first.
+/// How many courses are kept besides the one that runs; the oldest goes first, but for the one that all came from.
 pub const MAX_BRANCHES: usize = 32;
 
 /// Values of one dial that come so soon after one another are passed on the way to the last.
@@ -25,7 +26,7 @@ pub struct CourseId(pub u32);
 pub struct Course {
     /// Its name for as long as it is kept.
     pub id: CourseId,
-    /// The course that it left; `None` for the first, or where that was let go.
+    /// The course that it left; `None` for the first.
     pub parent: Option<CourseId>,
     /// When it left that.
     pub from: Time,
@@ -37,6 +38,8 @@ pub struct Course {
     /// What was known before each of its acts that were carried out so far.
     pub(super) before: Rc<Vec<Before>>,
     pub(super) tape: Tape,
+    /// Those that its tape tells of, as they were known when one last set out from it.
+    pub(super) names: Names,
 }
 
 impl Course {
@@ -51,6 +54,19 @@ impl Course {
         self.acts.get(place).map_or_else(String::new, |stamped| stamped.act.words_with(message))
     }
 
+    /// The first of the acts that were done at one stroke with the one at a place.
+    pub(super) fn first_with(&self, place: usize) -> usize {
+        (0..=place).rfind(|place| !self.before.get(*place).is_some_and(|before| before.joined)).unwrap_or(0)
+    }
+
+    /// What was done at one stroke from a place on, in words.
+    pub(super) fn told_whole(&self, place: usize) -> String {
+        match self.before.iter().skip(place + 1).take_while(|before| before.joined).count() {
+            0 => self.told(place),
+            more => format!("{} and {more} more", self.told(place)),
+        }
+    }
+
     /// What it is called: what was done in it first that was not done in the course that it left. A slider on its way
     /// passes many values; the one at which it came to rest tells what was done.
     pub fn name(&self) -> String {
@@ -59,7 +75,8 @@ impl Course {
             own.windows(2).take_while(|two| two[1].at.since(two[0].at) <= DRAG && turns_on(&two[0].act, &two[1].act));
         let first = self.shared + dragged.count();
         match (self.acts.get(first), self.parent) {
-            (Some(_), _) => self.told(first),
+            (Some(_), _) => self.told_whole(first),
+            (None, _) if first > 0 => format!("nothing after {}", self.told_whole(self.first_with(first - 1))),
             (None, Some(_)) => "nothing done".to_owned(),
             (None, None) => "as it began".to_owned(),
         }
@@ -73,12 +90,14 @@ pub(super) struct Before {
     pub last: RecordId,
     /// What the message is that it was done to: afterwards nobody knows it by its number.
     pub message: Option<Rc<str>>,
+    /// Whether it was done at one stroke with the act before it, and so is taken back with it.
+    pub joined: bool,
 }
 
 impl Before {
     /// What is known now.
     pub fn new(act: &Act, world: &World) -> Before {
-        Before { last: world.last_record(), message: act.message_in(world).map(Rc::from) }
+        Before { last: world.last_record(), message: act.message_in(world).map(Rc::from), joined: false }
     }
 }
 
@@ -116,6 +135,7 @@ impl Tree {
             acts: Rc::new(acts),
             before: Rc::default(),
             tape: Tape::default(),
+            names: Names::default(),
         };
         Tree { courses: vec![first], current: 0, next: 1 }
     }
@@ -163,13 +183,33 @@ impl Tree {
             acts: Rc::new(acts),
             before: Rc::new(before),
             tape,
+            names: here.names.clone(),
         };
         self.next += 1;
-        if self.courses.len() > MAX_BRANCHES {
-            self.let_oldest_go();
-        }
         self.courses.push(new);
+        if self.courses.len() > MAX_BRANCHES + 1 {
+            // Neither the first, nor the one that has just been left.
+            self.let_go(if self.current == 1 { 2 } else { 1 });
+        }
         self.current = self.courses.len() - 1;
+    }
+
+    /// The course that runs is taken up in `world`, after so many of its acts. Where it has not come so far itself, it takes
+    /// over what was seen on the way from one that has. `false` where none of these is kept.
+    pub fn catch_up(&mut self, world: &World, done: usize) -> bool {
+        let (now, last, here) = (world.now(), world.last_record(), self.here());
+        let has_seen = |course: &Course| {
+            course.tape.knows(last) && course.before.len() >= done && lies_on(&here.acts, done, now, &course.acts)
+        };
+        if has_seen(here) {
+            return true;
+        }
+        let Some(witness) = self.courses.iter().find(|course| has_seen(course)) else { return false };
+        let (mut tape, before) = (witness.tape.clone(), witness.before[..done].to_vec());
+        tape.leave_branch(now, last);
+        let here = self.here_mut();
+        (here.tape, here.before, here.reached) = (tape, Rc::new(before), here.reached.max(now));
+        true
     }
 
     /// Adds a course that does not run: it left the one with which it has most in common, the oldest of these. Nothing where
@@ -193,6 +233,7 @@ impl Tree {
             acts: Rc::new(acts),
             before: Rc::default(),
             tape: Tape::default(),
+            names: Names::default(),
         };
         self.next += 1;
         self.courses.push(new);
@@ -213,12 +254,8 @@ impl Tree {
         course.id
     }
 
-    fn let_oldest_go(&mut self) {
-        let place = usize::from(self.current == 0);
+    fn let_go(&mut self, place: usize) {
         let gone = self.courses.remove(place);
-        if self.current > place {
-            self.current -= 1;
-        }
         for course in self.courses.iter_mut().filter(|course| course.parent == Some(gone.id)) {
             // What it shares with the one before that is what both share with it.
             (course.parent, course.from) = (gone.parent, course.from.min(gone.from));

@@ -3,7 +3,7 @@
 use crate::components::{Fact, Message, Record, Step, What, World};
 use crate::protocols::Family;
 use crate::protocols::queue::label;
-use crate::sim::{Micros, Payload, Plain, clock};
+use crate::sim::{Micros, Payload, Plain, Why, clock};
 
 /// The word by which conditions name a record's kind; facts have their own.
 pub fn kind_word(what: &What) -> &'static str {
@@ -111,7 +111,7 @@ pub fn is_telling(what: &What) -> bool {
         What::Sent { .. } | What::Duplicated { .. } | What::Arrived { .. } => false,
         What::Fact(fact) => TELLING.contains(&fact.name()),
         // Heartbeats that nobody answers would bury what comes of them.
-        What::Lost { message, .. } => message.family() != Family::Control,
+        What::Lost { message, why, .. } => *why == Why::Dropped || message.family() != Family::Control,
         _ => !is_routine(what),
     }
 }
@@ -168,7 +168,7 @@ fn told(record: &Record, world: &World) -> String {
         What::Healed { to } => format!("the link {me} → {} works again", name(*to)),
         What::Held { to } => format!("the link {me} → {} holds its messages", name(*to)),
         What::Released { to } => format!("the link {me} → {} lets its messages go", name(*to)),
-        What::Relinked { to } => format!("the link {me} → {} has changed", name(*to)),
+        What::Relinked { to, does } => format!("the link {me} → {} now {does}", name(*to)),
         What::Dialled { field, value } => format!("{field} of {me} is now {value}"),
         What::Sent { to, message, .. } => format!("{me} → {} {}", name(*to), world.named(&said(message))),
         What::Duplicated { to, message, .. } => {

@@ -14,6 +14,7 @@ use crate::player::embedding::Embedding;
 use crate::player::{self, Action, Draft, LogFilter, Looking, Player, Save};
 use crate::scene::{Target, Theme};
 use crate::sim::Time;
+use crate::timeline::CourseId;
 use crate::views::Kind;
 
 use super::boot::Settings;
@@ -194,6 +195,8 @@ pub struct App {
     read: Option<(String, usize, Option<Page>)>,
     /// What is to be scrolled to, in which panel.
     seeks: Option<(&'static str, &'static str)>,
+    /// The course that ran when the page was last drawn.
+    course: CourseId,
     /// What had the focus, for somebody who uses keys, before something was laid over the page: it gets it back.
     opener: Option<Element>,
     theme: Option<Theme>,
@@ -225,6 +228,7 @@ impl Component for App {
             unseen: false,
             read: None,
             seeks: None,
+            course: CourseId::default(),
             opener: None,
             theme: None,
             focused: Cell::new(false),
@@ -321,6 +325,10 @@ impl Component for App {
     fn rendered(&mut self, ctx: &Context<App>, first: bool) {
         let AppProps { host, settings } = ctx.props();
         place_styles();
+        let course = host.player().timeline().course().id;
+        if std::mem::replace(&mut self.course, course) != course {
+            super::courses::show_current();
+        }
         if !host.player().views().is_empty() || !host.surfaces.is_empty() {
             dock::attach(host);
         }
@@ -451,6 +459,12 @@ impl App {
             Opens::Menu(at) => {
                 let mut empty = false;
                 if let MenuOf::Target(target) = at.of {
+                    match target {
+                        Target::Node(id) if host.player().chosen().contains(&id) => {}
+                        Target::Node(_) => host.dispatch(Action::Select(None)),
+                        // A component's button would select its component when it has the focus again.
+                        _ => drop(self.opener.take_if(|opener| matches!(opener.matches(".stage .unseen *"), Ok(true)))),
+                    }
                     host.dispatch(Action::Select(Some(target)));
                     empty = player::menu(&host.player(), target).is_empty();
                 }

@@ -5,7 +5,7 @@ use crate::player::{Action, Draft, Lane, Player, lanes};
 use crate::sim::Time;
 
 use super::app::{Msg, Opens};
-use super::dom::{El, Link, button, el};
+use super::dom::{El, Link, button, el, find};
 use super::tape::{along, share};
 
 /// How high a row is, in pixels; the style sheet has it too.
@@ -33,6 +33,14 @@ pub fn courses(player: &Player, link: &Link) -> Option<El> {
     });
     let list = el("ol").set("aria-label", "Courses of events").all(rows);
     Some(el("div").class("courses").add(lines(&lanes, length)).add(list))
+}
+
+/// Scrolls the tree, and not the page under it, until the course that runs is in sight.
+#[inline(never)]
+pub fn show_current() {
+    let Some((tree, row)) = find(".courses").zip(find(".courses li.current")) else { return };
+    let top = row.offset_top();
+    tree.set_scroll_top(tree.scroll_top().max(top + ROW as i32 - tree.client_height()).min(top));
 }
 
 /// The lines, in thousandths of the width and pixels of height.

@@ -251,12 +251,12 @@ pub fn focus(element: &HtmlElement) {
     let _ = element.focus_with_options(&options);
 }
 
-/// Puts what stands in `data-left`, `data-top` and `data-width` into the style of each element. It goes through the
+/// Puts what stands in `data-left`, `data-width` and their like into the style of each element. It goes through the
 /// object model, which a content security policy allows where it forbids style attributes.
 pub fn place_styles() {
     for (selector, attribute, property) in [
         ("[data-left]", "data-left", "left"),
-        ("[data-top]", "data-top", "top"),
+        ("[data-translate]", "data-translate", "translate"),
         ("[data-width]", "data-width", "width"),
         ("[data-height]", "data-height", "height"),
     ] {

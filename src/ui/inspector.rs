@@ -85,9 +85,9 @@ fn kept(model: &Inspector, link: &Link) -> Option<El> {
 }
 
 /// What can be done to it: what is done often, and the rest under headings.
-fn actions(model: &Inspector, link: &Link) -> El {
-    let of = |group: &'static str| model.entries.iter().filter(move |entry| entry.group == group);
-    let folded = |group: &&'static str| {
+fn actions<'m>(model: &'m Inspector, link: &Link) -> El {
+    let of = |group: &'m str| model.entries.iter().filter(move |entry| entry.group == group);
+    let folded = |group: &&'m str| {
         let inside = of(group).map(|entry| action(entry, link));
         el("details").key(*group).add(el("summary").text(group)).all(inside)
     };

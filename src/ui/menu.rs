@@ -95,22 +95,15 @@ fn seldom(player: &Player, hands: &Rc<Hands>, link: &Link) -> Vec<El> {
     ]
 }
 
-/// How wide a menu may be, and how tall an entry is, in pixels.
-const SIZE: (f64, f64) = (260.0, 34.0);
-
 /// The menu, over a veil that closes it.
 #[inline(never)]
 pub fn menu(at: &MenuAt, player: &Player, hands: &Rc<Hands>, link: &Link) -> [El; 2] {
     let entries = entries(at, player);
-    // Kept on the page: a menu near the lower right corner opens up and to the left.
-    let root = web_sys::window().and_then(|window| window.document()).and_then(|document| document.document_element());
-    let (width, height) =
-        root.map_or((800.0, 800.0), |root| (f64::from(root.client_width()), f64::from(root.client_height())));
     let headings = headings(entries.iter().map(|(entry, _)| entry));
     let seldom = if at.of == MenuOf::Page { seldom(player, hands, link) } else { Vec::new() };
-    let alone = entries.iter().filter(|(entry, _)| entry.group.is_empty()).count() + seldom.len();
-    let tall = 16.0 + SIZE.1 * (alone + headings.len()) as f64;
-    let (x, y) = (at.x.min(width - SIZE.0).max(4.0), at.y.min(height - tall).max(4.0));
+    // Kept on the page, also when a heading unfolds: in a translation, 100% is the size that the menu has then.
+    let kept = |at: f64, page: &str| format!("max(4px, min({}px, {page} - 100% - 8px))", at as i64);
+    let keys: Vec<_> = entries.iter().filter_map(|(entry, _)| Some((entry.key?, entry.chosen()))).collect();
     let entry = |(entry, about): &(Entry, &'static str)| {
         let (action, hands) = (entry.chosen(), hands.clone());
         el("button")
@@ -139,8 +132,7 @@ pub fn menu(at: &MenuAt, player: &Player, hands: &Rc<Hands>, link: &Link) -> [El
             .class("menu")
             .asks(ListenerKind::onpointerdown, link, move |event| on_menu.other_touch(event))
             .set("role", "menu")
-            .set("data-left", format!("{}px", x as i64))
-            .set("data-top", format!("{}px", y as i64))
+            .set("data-translate", format!("{} {}", kept(at.x, "100vw"), kept(at.y, "100dvh")))
             .all(seldom)
             .all(entries.iter().filter(|(entry, _)| entry.group.is_empty()).map(entry))
             .all(headings.iter().map(|group| {
@@ -150,16 +142,16 @@ pub fn menu(at: &MenuAt, player: &Player, hands: &Rc<Hands>, link: &Link) -> [El
                     .add(el("summary").set("role", "menuitem").text(group))
                     .all(inside.map(entry))
             }))
-            .asks(ListenerKind::onkeydown, link, key),
+            .asks(ListenerKind::onkeydown, link, move |event| key(event, &keys)),
     ]
 }
 
 /// The headings of entries, each once, in their order.
-pub fn headings<'e>(entries: impl Iterator<Item = &'e Entry>) -> Vec<&'static str> {
+pub fn headings<'e>(entries: impl Iterator<Item = &'e Entry>) -> Vec<&'e str> {
     let mut headings = Vec::new();
     for entry in entries.filter(|entry| !entry.group.is_empty()) {
-        if !headings.contains(&entry.group) {
-            headings.push(entry.group);
+        if !headings.contains(&&*entry.group) {
+            headings.push(&*entry.group);
         }
     }
     headings
@@ -168,13 +160,14 @@ pub fn headings<'e>(entries: impl Iterator<Item = &'e Entry>) -> Vec<&'static st
 /// What can have the focus in a menu: entries, headings, and the entries under those that are unfolded.
 const STOPS: &str = ".menu > button, .menu > a, .menu > details > summary, .menu > details[open] > button";
 
-fn key(event: &Event) -> Option<Msg> {
+fn key(event: &Event, keys: &[(char, Action)]) -> Option<Msg> {
     let event: &KeyboardEvent = event.dyn_ref()?;
     let msg = match event.key().as_str() {
         "Escape" | "Tab" => Some(Msg::Close),
         "ArrowDown" => step(1),
         "ArrowUp" => step(-1),
-        _ => return None,
+        _ if event.ctrl_key() || event.meta_key() || event.alt_key() => return None,
+        pressed => Some(Msg::Choose(keys.iter().find(|(key, _)| pressed.chars().eq([*key]))?.1.clone())),
     };
     event.prevent_default();
     event.stop_propagation();

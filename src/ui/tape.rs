@@ -39,7 +39,7 @@ fn transport(player: &Player, embed: bool, link: &Link) -> El {
         act(words, action, title, dom::without_key(title)).set("aria-disabled", if idle { "true" } else { "false" })
     };
     let undone = player.timeline().next_redo().is_none();
-    let done = player.timeline().last_act().is_none();
+    let done = player.timeline().done() == 0;
     el("div")
         .class("transport")
         .all(wide(act("|◀", Action::Restart, "From the beginning, nothing done", "From the beginning")))

@@ -51,3 +51,35 @@ test("by keys alone", async (t) => {
   await componentIs(page, "sender-1", "paused");
   await componentIs(page, "sender-2", "paused");
 });
+
+test("the menu of one that is not chosen is its own, takes its letters, and stays on the page as it unfolds", async (t) => {
+  const page = await stage.open(t);
+  await standAt(page, 2);
+  const [a, b, other] = [await place(page, "gateway-1"), await place(page, "gateway-2"), await place(page, "client-6")];
+  await page.mouse.click(a.x, a.y);
+  await page.keyboard.down("Shift");
+  await page.mouse.click(b.x, b.y);
+  await page.keyboard.up("Shift");
+  await page.mouse.click(other.x, other.y, { button: "right" });
+  for (const name of ["Group", "Work", "Disk"]) {
+    await page.getByRole("menuitem", { name, exact: true }).click();
+    const { y, height } = await page.locator(".menu").boundingBox();
+    assert.ok(y >= 0 && y + height <= page.viewportSize().height, `${name}: from ${y} to ${y + height}`);
+  }
+  await page.keyboard.press("k");
+  await componentIs(page, "client-6", "crashed");
+  await componentIs(page, "gateway-1", "up");
+});
+
+test("after a link's menu the keys are still for the link", async (t) => {
+  const page = await stage.open(t);
+  await standAt(page, 2);
+  await page.keyboard.press("Tab");
+  await component(page, "sender-1").focus();
+  await page.keyboard.press("ArrowDown");
+  await page.keyboard.press("Enter");
+  await page.locator(".menu button:focus").press("Enter");
+  await page.locator(".stage canvas:focus").press("x");
+  await page.locator("#inspector").getByRole("button", { name: "Unwire" }).waitFor({ state: "detached" });
+  await componentIs(page, "sender-1", "up");
+});

@@ -170,7 +170,7 @@ impl Act {
     }
 }
 
-/// What a partition cuts: each link from one side to another.
+/// What a partition cuts: each link from one side to another; of one side alone, to all others.
 fn partition(world: &World, sides: &[Vec<String>]) -> Result<Vec<Command>, Problem> {
     check_sides(sides).map_err(|told| Problem::new("partition.sides", told))?;
     // By the number of the node.
@@ -189,12 +189,12 @@ fn partition(world: &World, sides: &[Vec<String>]) -> Result<Vec<Command>, Probl
         }
     }
     let side = |node: NodeId| side_of.get(node.0 as usize).copied().flatten();
-    let mut commands = Vec::new();
+    let (mut commands, alone) = (Vec::new(), sides.len() == 1);
     for (place, mine) in side_of.iter().enumerate().filter(|(_, side)| side.is_some()) {
         let a = NodeId(place as u32);
         let links = world.node(a).map_or(&[][..], |node| &node.links);
-        let across = links.iter().filter(|link| side(link.to).is_some_and(|other| Some(other) != *mine));
-        commands.extend(across.map(|link| Command::Cut { a, b: link.to, both: false }));
+        let across = links.iter().filter(|link| side(link.to).map_or(alone, |other| Some(other) != *mine));
+        commands.extend(across.map(|link| Command::Cut { a, b: link.to, both: alone }));
     }
     Ok(standing(sides, commands))
 }
@@ -236,8 +236,8 @@ pub(in crate::scenario) fn border(
 /// A sentence.
 pub(in crate::scenario) fn check_sides(sides: &[Vec<String>]) -> Result<(), String> {
     let names: usize = sides.iter().map(Vec::len).sum();
-    if sides.len() < 2 || sides.iter().any(Vec::is_empty) {
-        return Err("expected two sides or more, and a name on each".to_owned());
+    if sides.is_empty() || sides.iter().any(Vec::is_empty) {
+        return Err("expected one side or more, and a name on each".to_owned());
     }
     if names > MAX_LIST {
         return Err(format!("there are {names} names; {MAX_LIST} is the limit"));
@@ -271,7 +271,7 @@ pub(in crate::scenario) fn check_pairs(one: u64, other: u64) -> Result<(), Strin
 }
 
 /// How a link between two nodes behaves by their templates' rules; if there is none, as links of their kinds do.
-pub(in crate::scenario) fn profile_between(world: &World, a: NodeId, b: NodeId) -> Option<Rc<Profile>> {
+pub fn profile_between(world: &World, a: NodeId, b: NodeId) -> Option<Rc<Profile>> {
     let (a, b) = (world.node(a)?, world.node(b)?);
     let templates = world.templates();
     let rule = templates.get(a.template as usize)?.link_to(b.template);

@@ -64,7 +64,7 @@ impl Act {
             Act::Cores { node, count } => format!("{node}: {count} cores"),
             Act::Partition { sides } => {
                 let sides: Vec<String> = sides.iter().map(|side| side.join(", ")).collect();
-                format!("partition {}", sides.join(" | "))
+                format!("partition {}{}", sides.join(" | "), if sides.len() == 1 { " | all others" } else { "" })
             }
             Act::Isolate { node } => format!("isolate {node}"),
             Act::Rejoin { node } => format!("rejoin {node}"),

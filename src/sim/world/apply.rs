@@ -179,7 +179,10 @@ impl<P: Payload> World<P> {
                 }
             }
             Command::Relink { a, b, profile } => {
-                self.each_way(*a, *b, false, records, |link| link.change(now, profile), |to| What::Relinked { to });
+                let link = self.node(*a).and_then(|node| node.link(*b));
+                let does = link.map_or_else(String::new, |link| profile.beside(&link.profile));
+                let told = |to| What::Relinked { to, does: Rc::from(&*does) };
+                self.each_way(*a, *b, false, records, |link| link.change(now, profile), told);
             }
             Command::Drop { .. } | Command::Hurry { .. } | Command::Delay { .. } | Command::Duplicate { .. } => {
                 self.decide_fate(command, records);

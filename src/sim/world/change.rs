@@ -3,10 +3,16 @@
 use std::rc::Rc;
 
 use super::super::node::Envelope;
-use super::super::{Change, Discipline, Lies, NodeId, Payload, RecordId, Recorder, Refusal, Status, What, Why};
+use super::super::{Change, Discipline, Lies, Node, NodeId, Payload, RecordId, Recorder, Refusal, Status, What, Why};
 use super::World;
 
 impl<P: Payload> World<P> {
+    /// Whether a node's disk takes longer over a write than those of its group usually do.
+    pub fn has_slow_disk(&self, node: &Node<P>) -> bool {
+        let usual = &self.templates[node.template as usize].machine;
+        !Rc::ptr_eq(&node.machine, usual) && node.machine.disk.median() > usual.disk.median()
+    }
+
     /// Whether a change of a node is possible, and would be one.
     pub(super) fn check_change(&self, id: NodeId, change: &Change) -> Result<(), Refusal> {
         change.check().map_err(Refusal::Impossible)?;
@@ -22,7 +28,11 @@ impl<P: Payload> World<P> {
             Change::Cores(count) => node.machine.cores == *count,
         };
         if same {
-            return Err(Refusal::Nothing(format!("{} {} already", self.name(id), change.sentence())));
+            return Err(Refusal::Nothing(format!(
+                "{} {} already",
+                self.name(id),
+                change.sentence().trim_end_matches(" again")
+            )));
         }
         Ok(())
     }
@@ -33,9 +43,12 @@ impl<P: Payload> World<P> {
         self.gauge::<R>(id);
         let Some(node) = self.node_mut(id) else { return };
         let (mut detail, cores) = (0, node.machine.cores);
+        let mut told = change.clone();
         match change {
             Change::Clock { ahead, drift } => {
                 node.clock.set(now, *ahead, *drift);
+                // It cannot be set to before the beginning.
+                told = Change::Clock { ahead: node.clock.ahead(now), drift: *drift };
                 detail = ahead.unsigned_abs();
             }
             Change::Disk(law) => Rc::make_mut(&mut node.machine).disk = law.clone(),
@@ -57,7 +70,7 @@ impl<P: Payload> World<P> {
                 detail = u64::from(*count);
             }
         }
-        self.emit(records, RecordId(0), id, detail, || What::Changed { change: change.clone(), cores });
+        self.emit(records, RecordId(0), id, detail, || What::Changed { change: told, cores });
         if let Change::Cores(_) = change {
             self.share_anew(id);
             self.next_job(id, records);

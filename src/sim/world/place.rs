@@ -9,12 +9,16 @@ use super::super::{
 use super::{Event, Halt, MAX_LINKS, MAX_LINKS_A_NODE, MAX_NODES, World};
 
 /// By what a node can be meant. It outlives the node, as the records that name it do.
-#[derive(Clone, PartialEq)]
+#[derive(Clone, Debug, PartialEq)]
 pub(super) struct Called {
     pub name: Rc<str>,
     template: u32,
     zone: Option<u16>,
 }
+
+/// What the nodes of a run are called, by their numbers; for [`World::foresee`].
+#[derive(Clone, Debug, Default)]
+pub struct Names(Rc<Vec<Called>>);
 
 impl<P: Payload> World<P> {
     /// The nodes of a template that are there, ascending.
@@ -36,16 +40,24 @@ impl<P: Payload> World<P> {
         self.belongs(id, place) || in_group()
     }
 
-    /// Whether a node stands in the zone or region of this name.
-    pub fn stands_in(&self, node: &Node<P>, place: &str) -> bool {
-        node.zone.is_some_and(|zone| self.zones.is_in(zone, place))
+    /// The names of all nodes that it knows of.
+    pub fn names(&self) -> Names {
+        Names(self.names.clone())
+    }
+
+    /// Takes over the names of nodes that come later from where this run has been: what is told of them can name them.
+    /// Nothing, where they are those of another past.
+    pub fn foresee(&mut self, Names(later): &Names) {
+        if !Rc::ptr_eq(later, &self.names) && later.starts_with(&self.names[..self.nodes.len()]) {
+            self.names = later.clone();
+        }
     }
 
     /// The nodes in the zone or region of this name, ascending.
     pub fn in_zone(&self, place: &str) -> impl Iterator<Item = NodeId> {
         let there = self.zones.has(place);
         let nodes = self.nodes().take(if there { usize::MAX } else { 0 });
-        nodes.filter(move |(_, node)| self.stands_in(node, place)).map(|(id, _)| id)
+        nodes.filter(move |(_, node)| node.zone.is_some_and(|zone| self.zones.is_in(zone, place))).map(|(id, _)| id)
     }
 
     /// Whether a node has this name, or is a member of the group or stands in the zone or region that has; also one

@@ -1,0 +1,108 @@
+//! Every fault has an entry, which its key leads to, which is greyed out where it would change nothing, and a way back.
+
+use faultline::player::{Action, Choosing, Entry, Player, Tone, key_action, menu};
+use faultline::scene::Target;
+use faultline::sim::{NodeId, Status};
+
+use crate::wandering::open;
+
+/// What the page takes for itself before it asks the player (`ui::stage::key`).
+const OF_THE_PAGE: &str = "?LBm";
+
+fn node(player: &Player, name: &str) -> NodeId {
+    player.timeline().run().world.find(name).unwrap_or_else(|| panic!("{name} is there"))
+}
+
+fn entry(player: &Player, target: Target, group: &str, label: &str) -> Option<Entry> {
+    menu(player, target).into_iter().find(|entry| entry.group == group && entry.label == label)
+}
+
+fn choose(player: &mut Player, target: Target, group: &str, label: &str) {
+    let entry = entry(player, target, group, label).unwrap_or_else(|| panic!("{group}: {label} is offered"));
+    assert_eq!(entry.idle, None, "{label}");
+    player.dispatch(entry.action);
+    assert!(player.notices().iter().all(|notice| notice.tone != Tone::Warn), "{label}");
+}
+
+#[test]
+fn a_key_does_what_its_entry_says_and_what_was_done_is_not_offered_again() {
+    for (link, name) in [("1~chat.at~2s.end", "sender-1"), ("1~cloud.at~2s.end", "store-1")] {
+        let mut player = open(link);
+        let (world, id) = (&player.timeline().run().world, node(&player, name));
+        let (other, flight) = (world.node(id).unwrap().links[0].to, world.flights().next().unwrap().record);
+        for target in [Target::Node(id), Target::Link(id, other), Target::Flight(flight)] {
+            player.dispatch(Action::Select(Some(target)));
+            for offered in menu(&player, target) {
+                let Entry { group, label, .. } = &offered;
+                if let Some(key) = offered.key {
+                    assert!(!OF_THE_PAGE.contains(key), "{label}");
+                    assert_eq!(key_action(&player, &key.to_string(), false), Some(offered.chosen()), "{label}");
+                }
+                if offered.idle.is_some() || !matches!(offered.action, Action::Act(_)) {
+                    continue;
+                }
+                let mut other = open(link);
+                choose(&mut other, target, group, label);
+                assert_ne!(other.timeline().run().digest(), player.timeline().run().digest(), "{label}");
+                let repeats = ["Delay by 1 s", "Duplicate", "Twice the cores", "Half the cores", "One more"];
+                let greyed = entry(&other, target, group, label).is_none_or(|again| again.idle.is_some());
+                assert!(greyed || repeats.contains(&&**label), "{label}");
+            }
+        }
+    }
+}
+
+#[test]
+fn a_fault_of_one_way_leaves_the_other_alone_and_can_be_ended() {
+    let mut player = open("1~raft.at~2s.end");
+    let (a, b) = (node(&player, "server-1"), node(&player, "server-2"));
+    let way = |player: &Player, from, to| {
+        let link = player.timeline().run().world.node(from).unwrap().link(to).unwrap();
+        (link.profile.clone(), link.cut, link.held)
+    };
+    let usual = way(&player, a, b);
+    for (fault, heading, end) in [
+        ("Cut", "", "Heal"),
+        ("Hold messages", "", "Release"),
+        ("Make it far: 300 ms", "", "Usual delay"),
+        ("Lose one in five", "", "Lose none"),
+        ("Double one in five", "Network", "Double none"),
+        ("Detours for one in five", "Network", "No detours"),
+        ("Narrow: 2 kB/s", "Network", "As wide as needed"),
+    ] {
+        choose(&mut player, Target::Link(a, b), "Only server-2 → server-1", fault);
+        assert!(way(&player, a, b) == usual && way(&player, b, a) != usual, "{fault}");
+        choose(&mut player, Target::Link(a, b), heading, end);
+        assert_eq!(way(&player, b, a), usual, "{end}");
+    }
+}
+
+#[test]
+fn who_comes_later_is_no_bridge_to_several_that_were_cut_off() {
+    let mut player = open("1~raft.at~2s.end");
+    let [a, b, c] = ["server-1", "server-2", "server-3"].map(|name| node(&player, name));
+    player.dispatch(Action::Choose(Choosing::Also(a)));
+    player.dispatch(Action::Choose(Choosing::Also(b)));
+    choose(&mut player, Target::Node(a), "", "Cut them off");
+    choose(&mut player, Target::Node(c), "Group", "One more");
+    let new = node(&player, "server-6");
+    assert_eq!(player.chosen(), [new]);
+    let cut = |(from, to)| player.timeline().run().world.node(from).unwrap().link(to).unwrap().cut;
+    assert_eq!([(a, b), (c, a), (new, a), (b, new), (new, c)].map(cut), [false, true, true, true, false]);
+}
+
+#[test]
+fn the_way_back_is_offered_where_only_some_need_it() {
+    let mut player = open("1~raft.kill~server-1~1s.at~2s.end");
+    let [a, b] = ["server-2", "server-3"].map(|name| node(&player, name));
+    choose(&mut player, Target::Link(a, b), "", "Cut only server-3 → server-2");
+    choose(&mut player, Target::Node(a), "", "Heal all links");
+    choose(&mut player, Target::Link(a, b), "", "Cut");
+    player.dispatch(Action::Choose(Choosing::All));
+    for label in ["Mend all links of 2", "Pause 8", "Resume 8"] {
+        choose(&mut player, Target::Node(a), "", label);
+    }
+    player.dispatch(Action::Undo);
+    let paused = player.timeline().run().world.nodes().filter(|(_, node)| node.status == Status::Paused);
+    assert_eq!(paused.count(), 8, "what one choice did, one undo takes back");
+}

@@ -1,0 +1,196 @@
+//! The time machine as a person uses it: links, menus, undo, other courses and views, in any order.
+
+use faultline::link;
+use faultline::player::{Action, Choosing, Player, Stop, inspector, key_action, lanes, menu, vitals};
+use faultline::scenario::{Act, builtins};
+use faultline::scene::{DisplayList, Target};
+use faultline::sim::{Purpose, Stream, Time};
+use faultline::timeline::{MAX_BRANCHES, Mark, MarkKind, Timeline};
+use faultline::trace::sentence;
+
+const TWO_KILLS: &str = "1~chat.kill~sender-1~2s.kill~gateway-1~6s.at~10s.end";
+
+pub fn open(fragment: &str) -> Player {
+    link::read(fragment).unwrap_or_else(|error| panic!("{fragment}: {}", error.told));
+    let mut player = Player::from_link(fragment, true).unwrap();
+    go(&mut player, [Action::Resize(900.0, 640.0)]);
+    player
+}
+
+/// Does one after another, each to the end of its way.
+fn go(player: &mut Player, actions: impl IntoIterator<Item = Action>) {
+    for action in actions {
+        player.dispatch(action);
+        while player.journey().is_some() {
+            player.frame(0.0);
+        }
+    }
+}
+
+fn seek(seconds: u64) -> Action {
+    Action::Seek(Time(seconds * 1_000_000))
+}
+
+fn kill(name: &str) -> Action {
+    Action::Act(Act::Kill { node: name.to_owned(), disk: false })
+}
+
+fn shared(player: &Player) -> String {
+    let (moment, shown) = player.share();
+    link::write(&moment, &shown).fragment
+}
+
+/// State, verdicts, tape and story are those of a run that went straight there.
+fn is_straight(player: &Player) {
+    let seen = |timeline: &Timeline| {
+        let (run, tape) = (timeline.run(), timeline.tape());
+        let last = run.world.last_record();
+        // A promise may be found broken later than it was.
+        let past = |mark: &&Mark| mark.record <= last && mark.kind != MarkKind::Violation;
+        let marks: Vec<Mark> = tape.marks().iter().filter(past).copied().collect();
+        let story = tape.story().records().iter().filter(|record| record.id <= last);
+        (run.digest(), run.broken(), marks, story.map(|record| sentence(record, &run.world)).collect::<Vec<_>>())
+    };
+    let moment = player.moment();
+    let straight = Timeline::at_moment(moment.document.clone(), &moment).unwrap();
+    let (ours, theirs) = (seen(player.timeline()), seen(&straight));
+    assert_eq!((ours.0, ours.1), (theirs.0, theirs.1), "{}", shared(player));
+    // Where very much has happened, a tape that has seen more has been thinned more.
+    let tape = player.timeline().tape();
+    assert!(tape.story().records().len() > 1_000 || ours == theirs, "{}", shared(player));
+}
+
+fn any<T>(all: impl IntoIterator<Item = T>, luck: &mut Stream) -> Option<T> {
+    let all: Vec<T> = all.into_iter().collect();
+    let place = luck.below(all.len() as u64) as usize;
+    all.into_iter().nth(place)
+}
+
+/// Something that a person could do next.
+fn whim(player: &Player, luck: &mut Stream) -> Option<Action> {
+    let world = &player.timeline().run().world;
+    let (id, node) = any(world.nodes(), luck)?;
+    let target = match luck.below(4) {
+        0 => Target::Link(id, any(&node.links, luck)?.to),
+        1 => Target::Flight(any(world.flights(), luck)?.record),
+        _ => Target::Node(id),
+    };
+    Some(match luck.below(16) {
+        0..4 => any(menu(player, target), luck)?.chosen(),
+        4..7 => Action::Seek(Time(luck.below(4_000_000))),
+        7 | 8 => Action::Undo,
+        9 => Action::Redo,
+        10 | 11 => Action::Visit(any(lanes(player), luck)?.id),
+        12 => any([Action::Select(Some(target)), Action::Choose(Choosing::Also(id))], luck)?,
+        13 => any([Action::Restart, Action::Reseed(7), Action::Return, Action::Return], luck)?,
+        _ => key_action(player, &any(",,.<[*yYk ".chars(), luck)?.to_string(), false)?,
+    })
+}
+
+#[test]
+fn whatever_one_does_in_whichever_scenario_one_sees_what_a_straight_run_shows() {
+    for (seed, name) in (0..).zip(builtins()) {
+        let mut luck = Stream::new(seed, Purpose::Faults);
+        let mut player = open(&format!("1.{name}"));
+        for turn in 1..=60 {
+            let (since, action) = (player.timeline().now(), whim(&player, &mut luck));
+            go(&mut player, action);
+            player.frame(0.01);
+            player.draw(&mut DisplayList::default());
+            drop((player.standing(since), player.view().selected.map(|it| inspector(&player, it)), vitals(&player)));
+            if turn % 10 == 0 {
+                is_straight(&player);
+            }
+            if turn % 25 == 0 {
+                let other = open(&shared(&player));
+                assert_eq!(other.timeline().run().digest(), player.timeline().run().digest(), "{}", shared(&player));
+                player = other;
+            }
+        }
+    }
+}
+
+#[test]
+fn a_course_that_came_with_a_link_has_its_past_and_can_be_undone() {
+    let mut player = open("1~chat.kill~sender-1~2s.kill~gateway-1~50s.at~60s.course~1~60s.kill~gateway-2~50s.end");
+    for action in [Action::Visit(lanes(&player)[1].id), Action::Undo, Action::Undo] {
+        go(&mut player, [action]);
+        is_straight(&player);
+    }
+    assert!(player.timeline().acts().is_empty());
+}
+
+#[test]
+fn redo_gives_back_all_that_undo_took_wherever_one_stands() {
+    for way in [[Action::Undo, seek(0), Action::Redo], [seek(4), Action::Undo, Action::Redo]] {
+        let mut player = open(TWO_KILLS);
+        go(&mut player, way);
+        go(&mut player, [seek(10)]);
+        assert_eq!(player.moment(), open(TWO_KILLS).moment());
+        is_straight(&player);
+    }
+}
+
+#[test]
+fn more_can_be_undone_and_redone_than_courses_are_kept() {
+    let mut player = open("1~chat.at~60s.end");
+    for turn in 1..=MAX_BRANCHES as u64 {
+        go(&mut player, [seek(turn), kill("client-1"), Action::Act(Act::Restart { node: "client-1".to_owned() })]);
+    }
+    let all = player.moment();
+    for action in [Action::Undo, Action::Redo] {
+        for _ in &all.acts {
+            go(&mut player, [action.clone()]);
+            assert_eq!(lanes(&player).len(), player.timeline().courses().len());
+        }
+        is_straight(&player);
+    }
+    assert_eq!((player.moment(), &*lanes(&player)[0].name), (all, "as it began"));
+}
+
+#[test]
+fn back_to_yours_is_back_to_all_of_it() {
+    for away in [Action::Reseed(9), Action::Open("raft".into())] {
+        let mut player = open(TWO_KILLS);
+        go(&mut player, [Action::Undo, Action::Bookmark, seek(1)]);
+        let (link, tree) = (shared(&player), lanes(&player));
+        assert_eq!(tree[1].name, "nothing after kill sender-1");
+        go(&mut player, [away, Action::Return]);
+        assert_eq!((shared(&player), lanes(&player)), (link, tree));
+    }
+}
+
+#[test]
+fn the_log_goes_on_where_a_long_way_was_given_up() {
+    let mut player = open("1~chat.at~60s.bookmark~900s.end");
+    player.dispatch(seek(900));
+    assert!(player.journey().is_some());
+    go(&mut player, [Action::Pause, Action::Speed(10.0), Action::Play]);
+    player.frame(0.1);
+    assert!(!player.timeline().log().is_empty());
+}
+
+#[test]
+fn a_bookmark_ahead_is_reached_and_hides_nothing_before_it() {
+    let mut player = open("1~chat.kill~sender-1~5s.at~5s.bookmark~200s.end");
+    go(&mut player, [Action::Jump(true)]);
+    assert!(player.timeline().now() < Time(7_000_000), "somebody notices");
+    go(&mut player, [Action::LookFor(Stop::Bookmark), Action::Jump(true)]);
+    assert_eq!(player.timeline().now(), Time(200_000_000));
+}
+
+#[test]
+fn each_course_names_its_own_newcomers() {
+    let mut player = open("1~chat.add~senders~extra~5s.at~10s.course~0~10s.add~gateways~other~5s.end");
+    let (new, tree) = (player.timeline().run().world.find("extra").unwrap(), lanes(&player));
+    go(&mut player, [Action::Visit(tree[1].id), seek(3), Action::Visit(tree[0].id)]);
+    assert_eq!(player.timeline().run().world.name(new), "extra");
+}
+
+#[test]
+fn what_is_done_while_time_goes_backwards_is_seen() {
+    let mut player = open(TWO_KILLS);
+    go(&mut player, [Action::PlayBack, kill("gateway-2")]);
+    player.frame(0.1);
+    assert_eq!(player.timeline().last_act().as_deref(), Some("kill gateway-2"));
+}
