@@ -77,6 +77,17 @@ pub trait Check {
     fn due(&self) -> Option<Time> {
         None
     }
+    /// Observes the records of one event and settles; when it is due then. Not to be written anew: it stands here so that
+    /// an event is one call behind `dyn`, and not one for each record.
+    fn follow(&mut self, fresh: &[Record], world: &World, found: &mut Vec<Violation>) -> Option<Time> {
+        for record in fresh {
+            self.observe(record, world, found);
+        }
+        if !fresh.is_empty() {
+            self.settle(world, found);
+        }
+        self.due()
+    }
     /// That instant has come, and everything of it has happened. [`Check::due`] must lie later afterwards.
     fn on_due(&mut self, world: &World, found: &mut Vec<Violation>) {
         let _ = (world, found);

@@ -307,18 +307,20 @@ impl Judge {
             Judge::Watched(watched) => watched.due(),
         }
     }
-    /// Sees the records of one event, or nothing where only time has passed.
-    pub fn see(&mut self, fresh: &[Record], glance: bool, around: &Surroundings, found: &mut Vec<Violation>) {
+    /// Sees the records of one event, or nothing where only time has passed. When it is due then.
+    pub fn see(
+        &mut self,
+        fresh: &[Record],
+        glance: bool,
+        around: &Surroundings,
+        found: &mut Vec<Violation>,
+    ) -> Option<Time> {
         match self {
-            Judge::Check(check) => {
-                for record in fresh {
-                    check.observe(record, around.world, found);
-                }
-                if !fresh.is_empty() {
-                    check.settle(around.world, found);
-                }
+            Judge::Check(check) => check.follow(fresh, around.world, found),
+            Judge::Watched(watched) => {
+                watched.see(fresh, glance, around, found);
+                watched.due()
             }
-            Judge::Watched(watched) => watched.see(fresh, glance, around, found),
         }
     }
     /// Puts on the scale what a copy of it holds.

@@ -534,8 +534,7 @@ impl Run {
         let around = Run::around(&self.world, &self.metrics, &self.last_broken);
         let mut due = None;
         for check in &mut self.checks {
-            check.see(fresh, glance, &around, &mut found);
-            due = Time::first(due, check.due());
+            due = Time::first(due, check.see(fresh, glance, &around, &mut found));
         }
         if !found.is_empty() {
             self.keep(found);

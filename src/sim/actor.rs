@@ -559,18 +559,12 @@ impl<C: Component> Actor<C::Message> for Hosted<C> {
         self.pending.writes.hash(digest);
     }
     fn weigh(&self, scale: &mut Scale) -> usize {
-        let mut digest = Digest::default();
-        self.disk.hash(&mut digest);
-        self.state.hash(&mut digest);
-        if let Some(kept) = &self.kept {
-            kept.hash(&mut digest);
-        }
+        let words = Digest::words_of(&(&self.disk, &self.state)) + self.kept.as_ref().map_or(0, Digest::words_of);
         if let Some(state) = &self.state {
             state.weigh(&self.disk, scale);
         }
         // What stands in the state itself was hashed, too.
-        let words = digest.words() as usize * WEIGHT_OF_A_WORD;
-        let lists = words.saturating_sub(size_of::<C>() + size_of::<C::Disk>());
+        let lists = (words * WEIGHT_OF_A_WORD).saturating_sub(size_of::<C>() + size_of::<C::Disk>());
         size_of::<Self>() + self.pending.bytes() + lists
     }
 }

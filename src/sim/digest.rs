@@ -23,24 +23,25 @@ impl<T: Default + PartialEq + Hash> Hash for Later<T> {
 #[derive(Clone, Copy, PartialEq, Eq)]
 pub struct Digest {
     state: u64,
-    /// How many words went in, without texts and what stands apart.
+    /// How many words went in, without texts.
     words: u64,
-    /// Before what stands apart, while that is being written.
-    before: u64,
-    /// Within how much that stands apart one is.
-    depth: u32,
+    /// Whether that is all that is wanted of it.
+    counting: bool,
 }
 
-/// Mixes in what copies share, and what a `weigh` tells of: its words are not counted.
+/// What a digest comes to that only counts: `Hash` has no other way to ask a hasher anything.
+const NO_FINGERPRINT: u64 = 0;
+
+/// Mixes in what copies share, and what a `weigh` tells of; a digest that only counts passes it over.
 pub fn apart<H: Hasher>(state: &mut H, write: impl FnOnce(&mut H)) {
-    state.write_i128(1);
-    write(state);
-    state.write_i128(0);
+    if state.finish() != NO_FINGERPRINT {
+        write(state);
+    }
 }
 
 impl Default for Digest {
     fn default() -> Digest {
-        Digest { state: 0x243f_6a88_85a3_08d3, words: 0, before: 0, depth: 0 }
+        Digest { state: 0x243f_6a88_85a3_08d3, words: 0, counting: false }
     }
 }
 
@@ -52,12 +53,12 @@ impl Digest {
         let (low, high) = product(self.state ^ word.rotate_left(32), 0xd6e8_feb8_6659_fd93);
         self.state = (low ^ high).wrapping_add(0xa076_1d64_78bd_642f).rotate_left(17) ^ word;
     }
-}
 
-impl Digest {
-    /// How many words were mixed in, without texts and what stands [`apart`]: about how much there is of what was written.
-    pub fn words(&self) -> u64 {
-        self.words
+    /// How many words a value is, without texts and what stands [`apart`]: about how much there is of it.
+    pub(super) fn words_of(value: &impl Hash) -> usize {
+        let mut digest = Digest { counting: true, ..Digest::default() };
+        value.hash(&mut digest);
+        digest.words as usize
     }
 }
 
@@ -65,7 +66,7 @@ impl Hasher for Digest {
     fn finish(&self) -> u64 {
         let mut last = *self;
         last.word(0x5851_f42d_4c95_7f2d);
-        last.state
+        if self.counting { NO_FINGERPRINT } else { last.state }
     }
     fn write(&mut self, bytes: &[u8]) {
         // Texts are shared by those who hold them.
@@ -109,20 +110,6 @@ impl Hasher for Digest {
     fn write_i64(&mut self, i: i64) {
         self.word(i as u64);
     }
-    /// Mixes in nothing: nobody has such numbers. What stands [`apart`] begins with one and ends with zero.
-    fn write_i128(&mut self, begins: i128) {
-        if begins != 0 {
-            self.depth += 1;
-            if self.depth == 1 {
-                self.before = self.words;
-            }
-        } else {
-            self.depth -= 1;
-            if self.depth == 0 {
-                self.words = self.before;
-            }
-        }
-    }
     fn write_isize(&mut self, i: isize) {
         self.word(i as i64 as u64);
     }
@@ -147,16 +134,14 @@ mod tests {
 
     #[test]
     fn what_stands_apart_is_mixed_in_and_not_counted() {
-        let (mut plain, mut within) = (Digest::default(), Digest::default());
-        (1..=5).for_each(|word| plain.word(word));
-        within.word(1);
-        apart(&mut within, |state| {
-            state.word(2);
-            apart(state, |state| state.word(3));
-            state.word(4);
-        });
-        within.word(5);
-        assert_eq!((within.finish(), within.words(), plain.words()), (plain.finish(), 2, 5));
+        struct Shared(u64);
+        impl Hash for Shared {
+            fn hash<H: Hasher>(&self, state: &mut H) {
+                apart(state, |state| state.write_u64(self.0));
+            }
+        }
+        let (plain, within) = ((1u64, 2u64, 3u64), (1u64, Shared(2), 3u64));
+        assert_eq!((of(&within), Digest::words_of(&within), Digest::words_of(&plain)), (of(&plain), 2, 3));
     }
 
     #[test]

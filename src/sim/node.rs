@@ -482,8 +482,6 @@ impl<P: Payload> Node<P> {
 
     /// How many bytes it holds, beside what it puts on the scale.
     pub(super) fn weigh(&self, scale: &mut Scale) -> usize {
-        let mut waiting = Digest::default();
-        (&self.cores, &self.inbox).hash(&mut waiting);
         size_of::<Self>()
             + size_of_val(&*self.links)
             + self.links.iter().map(Link::weight).sum::<usize>()
@@ -492,7 +490,7 @@ impl<P: Payload> Node<P> {
             + self.writes.capacity() * size_of::<(u32, RecordId)>()
             + self.overdue.capacity() * size_of::<Overdue>()
             + self.known.capacity() * size_of::<Known>()
-            + waiting.words() as usize * WEIGHT_OF_A_WORD
+            + Digest::words_of(&(&self.cores, &self.inbox)) * WEIGHT_OF_A_WORD
             + self.actor.weigh(scale)
     }
 

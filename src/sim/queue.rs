@@ -32,8 +32,6 @@ pub struct Queue<E> {
     first: u64,
     len: usize,
     sequence: u64,
-    /// Memory that goes from one bucket to the next, so that none is let go and asked for again.
-    spare: Vec<Entry<E>>,
     /// What stood in the wheel of a copy that is kept, bucket after bucket: of each event how long after `base` it is due,
     /// how many came after it, and its numbers.
     folded: Box<[u8]>,
@@ -81,7 +79,6 @@ impl<E> Default for Queue<E> {
             first: u64::MAX,
             len: 0,
             sequence: 0,
-            spare: Vec::new(),
             folded: Box::default(),
         }
     }
@@ -139,7 +136,6 @@ impl<E: Numbers> Queue<E> {
     pub fn fold(&mut self) {
         self.bottom.drain(..std::mem::take(&mut self.taken));
         self.bottom.shrink_to_fit();
-        self.spare = Vec::new();
         let mut bytes = Vec::new();
         let buckets = std::mem::take(&mut self.wheel).into_iter().flat_map(|level| level.buckets);
         for Entry { at, sequence, event } in buckets.flat_map(|bucket| bucket.entries) {
@@ -164,7 +160,7 @@ impl<E: Numbers> Queue<E> {
     /// How many bytes a copy of it holds.
     pub fn weight(&self) -> usize {
         let buckets = self.wheel.iter().flat_map(|level| &level.buckets).map(|bucket| bucket.entries.capacity());
-        let entries = self.bottom.capacity() + self.spare.capacity() + buckets.sum::<usize>();
+        let entries = self.bottom.capacity() + buckets.sum::<usize>();
         entries * size_of::<Entry<E>>() + self.wheel.len() * size_of::<Level<E>>() + self.folded.len()
     }
 
@@ -280,8 +276,7 @@ impl<E: Numbers> Queue<E> {
     #[inline(never)]
     fn deal_out(&mut self) {
         let start = self.taken + self.bottom[self.taken..].partition_point(|entry| entry.at.0 < self.base);
-        let mut rest = std::mem::take(&mut self.spare);
-        rest.extend(self.bottom.drain(start..));
+        let rest = self.bottom.split_off(start);
         self.limit = self.base;
         if let Some(entry) = rest.first() {
             self.first = entry.at.0;
@@ -291,8 +286,6 @@ impl<E: Numbers> Queue<E> {
             self.taken = 0;
         }
         rest.iter().for_each(|entry| self.place(*entry));
-        rest.clear();
-        self.spare = rest;
     }
 
     /// Lets the bottom have the first bucket of the wheel, dealt out until it is small. The wheel must not be empty.
@@ -300,24 +293,25 @@ impl<E: Numbers> Queue<E> {
     fn refill(&mut self) {
         while let Some((level, slot)) = self.first_bucket() {
             let shift = level as u32 * BITS;
-            let mut bucket = std::mem::take(&mut self.spare);
             let low = &mut self.wheel[level];
             low.occupied &= !(1 << slot);
-            std::mem::swap(&mut bucket, &mut low.buckets[slot].entries);
-            low.buckets[slot].least = u64::MAX;
+            let bucket = &mut low.buckets[slot];
+            bucket.least = u64::MAX;
             // The digit of the level becomes the bucket's, and those below it become zero.
             self.base = ((self.base >> shift) & !63 | slot as u64) << shift;
-            if level == 0 || bucket.len() <= SORTED {
+            if level == 0 || bucket.entries.len() <= SORTED {
+                std::mem::swap(&mut self.bottom, &mut bucket.entries);
                 if level > 0 {
-                    sort(&mut bucket);
+                    sort(&mut self.bottom);
                 }
                 self.limit = self.base.saturating_add(1 << shift);
-                self.spare = std::mem::replace(&mut self.bottom, bucket);
                 return;
             }
-            bucket.iter().for_each(|entry| self.place(*entry));
-            bucket.clear();
-            self.spare = bucket;
+            // It keeps its room: handed on, that of the few large ones would come to all the small ones in turn.
+            let mut entries = std::mem::take(&mut bucket.entries);
+            entries.iter().for_each(|entry| self.place(*entry));
+            entries.clear();
+            self.wheel[level].buckets[slot].entries = entries;
         }
     }
 

@@ -66,6 +66,9 @@ impl Micros {
 
     /// This span times `permille` / 1000, rounded down, never overflowing.
     pub fn scaled(self, permille: u64) -> Micros {
+        if permille == 1000 {
+            return self;
+        }
         let (whole, rest) = (permille / 1000, permille % 1000);
         let part = self.0 / 1000 * rest + self.0 % 1000 * rest / 1000;
         Micros(self.0.saturating_mul(whole).saturating_add(part))

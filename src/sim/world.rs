@@ -25,7 +25,7 @@ pub const MAX_LINKS: usize = 1_000_000;
 pub const MAX_EVENTS_AN_INSTANT: u32 = 1_000_000;
 
 /// How many words a message has that holds no list; what it has beside them stands in a place of its own.
-const WORDS_A_MESSAGE: u64 = 24;
+const WORDS_A_MESSAGE: usize = 24;
 
 /// A message under way.
 #[derive(Clone, Debug, Hash)]
@@ -243,11 +243,8 @@ impl<P: Payload> World<P> {
 
     /// Puts on the scale what a copy holds; nodes are shared with other copies until they are written to.
     pub fn weigh(&self, scale: &mut Scale) {
-        let lists = |flight: &Flight<P>| {
-            let mut digest = Digest::default();
-            flight.message.hash(&mut digest);
-            digest.words().saturating_sub(WORDS_A_MESSAGE) as usize * WEIGHT_OF_A_WORD
-        };
+        let lists =
+            |flight: &Flight<P>| Digest::words_of(&flight.message).saturating_sub(WORDS_A_MESSAGE) * WEIGHT_OF_A_WORD;
         scale.own(
             size_of::<Self>()
                 + self.queue.weight()
@@ -352,7 +349,7 @@ impl<P: Payload> World<P> {
         if self.halted.is_some() {
             return false;
         }
-        if self.nodes.len() >= ahead::LARGE && self.events >= self.read_until {
+        if self.events >= self.read_until && self.is_large() {
             self.read_ahead();
         }
         let Some((at, event)) = self.queue.pop() else { return false };

@@ -62,25 +62,22 @@ struct Scribe<'a> {
 
 impl Sink for Scribe<'_> {
     fn take(&mut self, record: Record) {
-        self.tape.see(&record);
-        self.breaks.see(&record);
-        if record.at >= self.from {
-            self.log.push(record);
-        }
+        self.take_all(&mut vec![record]);
     }
     fn take_all(&mut self, records: &mut Vec<Record>) {
         let Some(last) = records.last() else { return };
-        if last.at >= self.from {
-            return records.drain(..).for_each(|record| self.take(record));
-        }
-        // Most of a seek: all of it has been seen, and is not written down.
+        // In most of a seek all of it has been seen, and is not written down.
         if !self.tape.knows(last.id) || self.breaks.sees() {
             for record in records.iter() {
                 self.tape.see(record);
                 self.breaks.see(record);
             }
         }
-        records.clear();
+        if last.at >= self.from {
+            records.drain(..).for_each(|record| self.log.push(record));
+        } else {
+            records.clear();
+        }
     }
 }
 

@@ -7,7 +7,7 @@ use hdrhistogram::Histogram;
 use super::Reads;
 use super::folded::{Folded, histogram};
 
-use crate::components::{Record, What};
+use crate::components::{Fact, Record, What};
 use crate::sim::{Blocks, Micros, Scale, Time};
 
 /// The width of a window.
@@ -261,7 +261,7 @@ impl Metrics {
                 self.add("messages lost", 1, true);
                 (why.word(), 1, true)
             }
-            What::Fact(_) => {
+            What::Fact(Fact::Operation { .. }) => {
                 return self.reads.measured(record).for_each(|(name, value, counter)| self.add(name, value, counter));
             }
             _ => return,

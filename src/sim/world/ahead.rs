@@ -10,13 +10,21 @@ use super::super::{NodeId, Payload};
 use super::{Event, World};
 
 /// From how many nodes on it saves more than it costs.
-pub(super) const LARGE: usize = 1_000;
+const NODES: usize = 1_000;
+/// The same of events that wait.
+const EVENTS: usize = 10_000;
 /// For how many events at once, at most.
 const AHEAD: usize = 32;
 /// How many of a node's links are read; which of them it will send over is not known yet.
 const LINKS: usize = 8;
 
 impl<P: Payload> World<P> {
+    /// Whether reading ahead pays.
+    #[inline]
+    pub(super) fn is_large(&self) -> bool {
+        self.nodes.len() >= NODES || self.queue.len() >= EVENTS
+    }
+
     /// Reads what the next events are likely to need.
     #[inline(never)]
     pub(super) fn read_ahead(&mut self) {
@@ -33,6 +41,10 @@ impl<P: Payload> World<P> {
             };
         });
         self.read_until = self.events + count as u64;
+        if self.nodes.len() < NODES {
+            black_box(&ids);
+            return;
+        }
         let nodes = || ids[..count].iter().filter_map(|id| self.node(*id));
         let mut read = 0;
         for node in nodes() {
