@@ -16,7 +16,7 @@ export PATH := $(shell $(SETUP) where path):$(PATH)
 # Cargo's progress bar is for people; without a terminal it would be a line a crate.
 export CARGO_TERM_QUIET ?= $(shell [ -t 2 ] && echo false || echo true)
 
-.PHONY: help serve page build release weigh profile test check bench painting embeds peers validation protocols firefox fuzz shot clean
+.PHONY: help serve page build release weigh profile test check bench seeks painting embeds peers validation protocols firefox fuzz shot clean
 
 help:
 	@echo 'make serve   build the page for development, serve it, rebuild it when a file changes (PORT=8080)'
@@ -90,8 +90,14 @@ bench:
 	$(if $(ONLY),,cargo bench --bench memory)
 	$(if $(ONLY),,@$(MAKE) --no-print-directory peers)
 	$(if $(filter painting embeds,$(ONLY)),,RUSTFLAGS=-Csymbol-mangling-version=v0 cargo test --profile bench --bench engine --target wasm32-unknown-unknown -- $(ONLY) --nocapture)
+	$(if $(filter-out seeks,$(ONLY)),,@$(MAKE) seeks)
 	$(if $(filter-out painting,$(ONLY)),,@$(MAKE) painting)
 	$(if $(filter embeds,$(ONLY)),@$(MAKE) embeds)
+
+seeks:
+	@$(SETUP) browser npm
+	@[ -f dist/index.html ] || $(MAKE) build
+	@node tools/seeks.mjs $(or $(FAULTLINE_DIST),dist) $(BESIDE)
 
 painting:
 	@$(SETUP) browser npm
@@ -129,7 +135,7 @@ shot:
 	@$(SETUP) browser npm
 	@node tools/shot.mjs
 
-.PHONY: words screens heap
+.PHONY: seeks words screens heap
 # On the release bundle where there is one, since that is what people have.
 words screens heap: export FAULTLINE_DIST := $(or $(FAULTLINE_DIST),$(firstword $(wildcard $(CURDIR)/dist $(CURDIR)/$(PAGE))))
 words:

@@ -56,8 +56,7 @@ fn clock() -> f64 {
 }
 #[cfg(all(not(unix), not(target_arch = "wasm32")))]
 fn clock() -> f64 {
-    static START: std::sync::LazyLock<std::time::Instant> = std::sync::LazyLock::new(std::time::Instant::now);
-    START.elapsed().as_nanos() as f64
+    wall()
 }
 #[cfg(target_arch = "wasm32")]
 fn clock() -> f64 {
@@ -72,6 +71,23 @@ fn clock() -> f64 {
     let of =
         |name: &str| js_sys::Reflect::get(&used, &name.into()).ok().and_then(|value| value.as_f64()).unwrap_or(0.0);
     (of("user") + of("system")) * 1e3
+}
+
+/// Nanoseconds on the wall since some beginning.
+#[cfg(not(target_arch = "wasm32"))]
+fn wall() -> f64 {
+    static START: std::sync::LazyLock<std::time::Instant> = std::sync::LazyLock::new(std::time::Instant::now);
+    START.elapsed().as_nanos() as f64
+}
+#[cfg(target_arch = "wasm32")]
+fn wall() -> f64 {
+    use wasm_bindgen::prelude::*;
+    #[wasm_bindgen]
+    extern "C" {
+        #[wasm_bindgen(js_namespace = performance)]
+        fn now() -> f64;
+    }
+    now() * 1e6
 }
 
 /// Nanoseconds an event, of which this many happen.
@@ -168,9 +184,10 @@ fn seek_row(table: &mut String) {
     let mut took: Vec<f64> = (0..SEEKS)
         .map(|_| {
             let at = Time(luck.below(TEN_MINUTES.0));
-            let start = clock();
+            // What a person waits. A process's time has that of Node's other threads in it, which compile and collect.
+            let start = wall();
             timeline.seek(Cursor { at, steps: None });
-            (clock() - start) / 1e6
+            (wall() - start) / 1e6
         })
         .collect();
     took.sort_by(f64::total_cmp);

@@ -256,7 +256,7 @@ pub fn focus(element: &HtmlElement) {
 pub fn place_styles() {
     for (selector, attribute, property) in [
         ("[data-left]", "data-left", "left"),
-        ("[data-translate]", "data-translate", "translate"),
+        ("[data-top]", "data-top", "--top"),
         ("[data-width]", "data-width", "width"),
         ("[data-height]", "data-height", "height"),
     ] {

@@ -95,14 +95,20 @@ fn seldom(player: &Player, hands: &Rc<Hands>, link: &Link) -> Vec<El> {
     ]
 }
 
+/// How much room a menu gets to its right, and for each entry, in pixels.
+const WIDTH: usize = 260;
+const ROW: usize = 40;
+
 /// The menu, over a veil that closes it.
 #[inline(never)]
 pub fn menu(at: &MenuAt, player: &Player, hands: &Rc<Hands>, link: &Link) -> [El; 2] {
     let entries = entries(at, player);
     let headings = headings(entries.iter().map(|(entry, _)| entry));
     let seldom = if at.of == MenuOf::Page { seldom(player, hands, link) } else { Vec::new() };
-    // Kept on the page, also when a heading unfolds: in a translation, 100% is the size that the menu has then.
-    let kept = |at: f64, page: &str| format!("max(4px, min({}px, {page} - 100% - 8px))", at as i64);
+    // Kept on the page as it is folded. What unfolds scrolls: if the menu moved, a second click would hit an entry.
+    let rows = entries.iter().filter(|(entry, _)| entry.group.is_empty()).count() + seldom.len() + headings.len();
+    let top = format!("max(4px, min({}px, 100dvh - {}px))", at.y as i64, 20 + ROW * rows);
+    let left = format!("max(4px, min({}px, 100vw - {WIDTH}px))", at.x as i64);
     let keys: Vec<_> = entries.iter().filter_map(|(entry, _)| Some((entry.key?, entry.chosen()))).collect();
     let entry = |(entry, about): &(Entry, &'static str)| {
         let (action, hands) = (entry.chosen(), hands.clone());
@@ -132,7 +138,8 @@ pub fn menu(at: &MenuAt, player: &Player, hands: &Rc<Hands>, link: &Link) -> [El
             .class("menu")
             .asks(ListenerKind::onpointerdown, link, move |event| on_menu.other_touch(event))
             .set("role", "menu")
-            .set("data-translate", format!("{} {}", kept(at.x, "100vw"), kept(at.y, "100dvh")))
+            .set("data-left", left)
+            .set("data-top", top)
             .all(seldom)
             .all(entries.iter().filter(|(entry, _)| entry.group.is_empty()).map(entry))
             .all(headings.iter().map(|group| {

@@ -61,10 +61,11 @@ test("the menu of one that is not chosen is its own, takes its letters, and stay
   await page.mouse.click(b.x, b.y);
   await page.keyboard.up("Shift");
   await page.mouse.click(other.x, other.y, { button: "right" });
+  const opened = await page.locator(".menu").boundingBox();
   for (const name of ["Group", "Work", "Disk"]) {
     await page.getByRole("menuitem", { name, exact: true }).click();
     const { y, height } = await page.locator(".menu").boundingBox();
-    assert.ok(y >= 0 && y + height <= page.viewportSize().height, `${name}: from ${y} to ${y + height}`);
+    assert.ok(y === opened.y && y + height <= page.viewportSize().height, `${name}: from ${y} to ${y + height}`);
   }
   await page.keyboard.press("k");
   await componentIs(page, "client-6", "crashed");
