@@ -183,7 +183,8 @@ mod tests {
         };
         let copy = blocks.clone();
         let (before, whole) = (weighed(&copy), weighed(&copy).beside(None));
-        assert!((12_000..12_100).contains(&whole), "{whole}");
+        // 8 000 of values, 48 for each of 63 blocks, and a few for each place on the scale.
+        assert!((11_024..11_600).contains(&whole), "{whole}");
         (0..64u64).for_each(|n| blocks.push(n));
         blocks.truncate(1_020);
         assert_eq!((copy.len(), copy.last(), blocks.len()), (1_000, Some(&999), 1_020));

@@ -77,7 +77,9 @@ test("after a link's menu the keys are still for the link", async (t) => {
   await standAt(page, 2);
   await page.keyboard.press("Tab");
   await component(page, "sender-1").focus();
+  await page.locator("#inspector", { hasText: "Message sender" }).waitFor();
   await page.keyboard.press("ArrowDown");
+  await page.locator("#inspector").getByRole("button", { name: "Unwire" }).waitFor();
   await page.keyboard.press("Enter");
   await page.locator(".menu button:focus").press("Enter");
   await page.locator(".stage canvas:focus").press("x");

@@ -493,6 +493,7 @@ faultlineWords("zh-Hans", {
   "%1 has a disk that forgets in a crash what it has confirmed": "%1 的磁盘会在崩溃时忘掉已确认的写入",
   "%1 has a disk that keeps what it confirms": "%1 的磁盘会保住已确认的写入",
   "%1 does all of its work again": "%1 又完成所有工作了",
+  "%1 does all of its work": "%1 完成所有工作",
   "%1 spoils %2 % of its work": "%1 弄坏 %2 % 的工作",
   "%1 loses %2 % of its work": "%1 丢掉 %2 % 的工作",
   "%1 has 1 core": "%1 有 1 个核心",
