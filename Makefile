@@ -135,7 +135,7 @@ shot:
 	@$(SETUP) browser npm
 	@node tools/shot.mjs
 
-.PHONY: seeks words screens heap
+.PHONY: words screens heap
 # On the release bundle where there is one, since that is what people have.
 words screens heap: export FAULTLINE_DIST := $(or $(FAULTLINE_DIST),$(firstword $(wildcard $(CURDIR)/dist $(CURDIR)/$(PAGE))))
 words:
