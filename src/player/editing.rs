@@ -7,7 +7,7 @@ use crate::editor::{Editing, Editor, Known, Page, Start};
 use crate::scenario::{Act, Document};
 use crate::scene::{Plan, Target};
 use crate::sim::Time;
-use crate::timeline::{Moment, Stamped, Timeline};
+use crate::timeline::Timeline;
 
 use super::notice::sentence_case;
 use super::{Action, Player, Tone};
@@ -121,14 +121,12 @@ impl Player {
         let here = self.timeline.document();
         let (goes_on, same_speed) = (same_run(here, &document), here.speed == document.speed);
         let seed = if here.seed == document.seed { self.timeline.seed() } else { document.seed };
-        let moment = Moment {
-            document: document.clone(),
-            seed,
-            settings: if goes_on { self.timeline.settings().to_vec() } else { Vec::new() },
-            acts: if goes_on { self.timeline.acts().to_vec() } else { Vec::<Stamped>::new() },
-            cursor: self.timeline.cursor(),
+        let cursor = self.timeline.cursor();
+        let timeline = match goes_on {
+            true => self.timeline.shelved().rewritten(document.clone()).taken_down(),
+            false => Timeline::new(document.clone(), seed, Vec::new()),
         };
-        let timeline = match Timeline::with_acts(document.clone(), &moment) {
+        let timeline = match timeline {
             Ok(timeline) => timeline,
             Err(problem) => {
                 self.tell(Tone::Warn, problem.to_string());
@@ -157,8 +155,8 @@ impl Player {
         self.view.selected = found.map(Target::Node);
         if goes_on {
             self.transport.playing = playing;
-            self.timeline.seek_towards(moment.cursor);
-            self.go(moment.cursor);
+            self.timeline.seek_towards(cursor);
+            self.go(cursor);
         }
         goes_on
     }

@@ -99,6 +99,11 @@ impl Before {
     pub fn new(act: &Act, world: &World) -> Before {
         Before { last: world.last_record(), message: act.message_in(world).map(Rc::from), joined: false }
     }
+
+    /// Records may have other numbers from now on: a course that leaves here takes none along, and catches up.
+    pub fn forget(&mut self) {
+        self.last = RecordId(0);
+    }
 }
 
 /// Whether the second turns what the first has turned.
@@ -208,8 +213,19 @@ impl Tree {
         let (mut tape, before) = (witness.tape.clone(), witness.before[..done].to_vec());
         tape.leave_branch(now, last);
         let here = self.here_mut();
-        (here.tape, here.before, here.reached) = (tape, Rc::new(before), here.reached.max(now));
+        (here.tape, here.reached) = (tape, here.reached.max(now));
+        if here.before.len() < done {
+            here.before = Rc::new(before);
+        }
         true
+    }
+
+    /// Every course keeps what was done in it, and nothing of what was seen.
+    pub fn forget(&mut self) {
+        for course in &mut self.courses {
+            (course.tape, course.names) = Default::default();
+            Rc::make_mut(&mut course.before).iter_mut().for_each(Before::forget);
+        }
     }
 
     /// Adds a course that does not run: it left the one with which it has most in common, the oldest of these. Nothing where

@@ -2,13 +2,14 @@
 
 use std::rc::Rc;
 
-use crate::scenario::Problem;
+use crate::scenario::{Document, Problem};
 use crate::sim::{RecordId, Time};
 
 use super::tree::{self, Before, Tree};
 use super::{Course, CourseId, Cursor, MAX_ACTS, MAX_BRANCHES, Moment, OtherCourse, Stamped, Timeline};
 
 /// What an undo has cut off a course: what it took back, and all that was done after it.
+#[derive(Clone)]
 pub(super) struct Undone {
     told: String,
     acts: Vec<Stamped>,
@@ -20,16 +21,26 @@ pub struct Shelved {
     /// Where one stood.
     pub moment: Moment,
     tree: Tree,
+    undone: Vec<Undone>,
 }
 
 impl Shelved {
+    /// The same things done to another document. What came of them has to be seen anew.
+    #[must_use]
+    pub fn rewritten(mut self, document: Rc<Document>) -> Shelved {
+        self.moment.document = document;
+        self.tree.forget();
+        self.undone.iter_mut().flat_map(|undone| &mut undone.before).for_each(Before::forget);
+        self
+    }
+
     /// The history again, at its beginning.
     ///
     /// # Errors
     /// As [`Timeline::new`].
     pub fn taken_down(&self) -> Result<Timeline, Problem> {
         let mut timeline = Timeline::with_acts(self.moment.document.clone(), &self.moment)?;
-        timeline.tree = self.tree.clone();
+        (timeline.tree, timeline.undone) = (self.tree.clone(), self.undone.clone());
         timeline.run.world.foresee(&self.tree.here().names);
         Ok(timeline)
     }
@@ -147,6 +158,6 @@ impl Timeline {
     pub fn shelved(&self) -> Shelved {
         let mut tree = self.tree.clone();
         tree.here_mut().names = self.run.world.names();
-        Shelved { moment: self.moment(), tree }
+        Shelved { moment: self.moment(), tree, undone: self.undone.clone() }
     }
 }
