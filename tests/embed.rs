@@ -78,6 +78,19 @@ fn what_a_passage_shows_does_not_depend_on_what_was_read_before() {
 }
 
 #[test]
+fn a_figure_that_begins_anew_goes_as_it_went() {
+    for own in ["1.chat", "1~chat.at~5s.speed~2.end", "1~chat.at~5s.from~3s.end"] {
+        for (ask, playing) in [("play", true), ("pause", false)] {
+            let mut player = figure();
+            for (ask, with) in [(ask, ""), ("speed", "30"), ("show", "")] {
+                player.asked(ask, with, own).expect(own);
+            }
+            assert_eq!((player.playing(), player.speed()), (playing, 30.0), "{own}");
+        }
+    }
+}
+
+#[test]
 fn whatever_is_asked_is_done_or_said_to_be_wrong_in_a_sentence() {
     let mut player = figure();
     for (ask, with) in [

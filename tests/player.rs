@@ -249,7 +249,7 @@ fn a_long_way_is_gone_frame_by_frame_and_ends_at_the_same_digest() {
 
     // Stopped on the way, it stands where it is.
     let mut player = Player::from_link(&link.fragment, false).expect("it opens");
-    player.dispatch(Action::Pause);
+    player.dispatch(Action::Toggle);
     assert!(player.journey().is_none() && !player.frame(1.0 / 60.0));
     assert!(player.timeline().now() < Time(900_000_000));
 }

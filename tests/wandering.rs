@@ -1,5 +1,6 @@
 //! The time machine as a person uses it: links, menus, undo, other courses and views, in any order.
 
+use faultline::editor::{Editing, Start};
 use faultline::link;
 use faultline::player::{Action, Choosing, Player, Stop, inspector, key_action, lanes, menu, vitals};
 use faultline::scenario::{Act, builtins};
@@ -157,7 +158,48 @@ fn back_to_yours_is_back_to_all_of_it() {
         assert_eq!(tree[1].name, "nothing after kill sender-1");
         go(&mut player, [away, Action::Return]);
         assert_eq!((shared(&player), lanes(&player)), (link, tree));
+        assert_eq!(player.timeline().next_redo().as_deref(), Some("kill gateway-1"));
     }
+}
+
+#[test]
+fn another_title_leaves_the_history_as_it_is() {
+    let edit = |editing| Action::Edit(std::rc::Rc::new(editing));
+    let mut player = open(TWO_KILLS);
+    let both = ["gateway-2", "sender-2"].map(|node| Act::Pause { node: node.to_owned() });
+    let copy = Start::Copy(player.timeline().document().clone());
+    go(&mut player, [edit(Editing::Begin), edit(Editing::Start(copy))]);
+    go(&mut player, [Action::Acts(both.into()), seek(50), Action::Undo, Action::Undo]);
+    let tree = lanes(&player);
+    go(&mut player, [edit(Editing::Write("title".into(), "Mine".into()))]);
+    assert_eq!((&*player.timeline().document().title, lanes(&player)), ("Mine", tree));
+    for (action, acts) in
+        [(Action::Redo, 2), (Action::Redo, 4), (Action::Undo, 2), (Action::Undo, 1), (Action::Undo, 0)]
+    {
+        go(&mut player, [action]);
+        assert_eq!(player.timeline().acts().len(), acts);
+        is_straight(&player);
+    }
+}
+
+#[test]
+fn a_far_link_is_reached_by_one_who_wants_it_to_stand_still() {
+    for (words, second) in [("at~210s", 210), ("at~210s.from~205s", 205)] {
+        let mut player = Player::from_link(&format!("1~chat.{words}.end"), true).unwrap();
+        assert!(player.journey().is_some());
+        go(&mut player, [Action::Pause]);
+        assert_eq!((player.timeline().now(), player.playing()), (Time(second * 1_000_000), false));
+    }
+}
+
+#[test]
+fn letters_are_for_all_when_all_were_chosen_out_of_nothing() {
+    let mut player = open("1~chat.at~1s.end");
+    for key in ["V", "k"] {
+        let action = key_action(&player, key, false).expect(key);
+        go(&mut player, [action]);
+    }
+    assert_eq!(player.timeline().acts().len(), player.timeline().run().world.nodes().count());
 }
 
 #[test]
@@ -165,7 +207,7 @@ fn the_log_goes_on_where_a_long_way_was_given_up() {
     let mut player = open("1~chat.at~60s.bookmark~900s.end");
     player.dispatch(seek(900));
     assert!(player.journey().is_some());
-    go(&mut player, [Action::Pause, Action::Speed(10.0), Action::Play]);
+    go(&mut player, [Action::Toggle, Action::Speed(10.0), Action::Play]);
     player.frame(0.1);
     assert!(!player.timeline().log().is_empty());
 }

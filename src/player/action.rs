@@ -17,9 +17,9 @@ pub enum Action {
     Open(String),
     /// Runs.
     Play,
-    /// Stands still.
+    /// Stands still; on a long way, at its end.
     Pause,
-    /// The one or the other.
+    /// The one or the other; a long way ends where it has led so far.
     Toggle,
     /// Does the next thing and stands still.
     StepOn,

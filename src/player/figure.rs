@@ -73,7 +73,7 @@ impl Player {
                 Action::Play
             }
             "pause" => Action::Pause,
-            "seek" => Action::Seek(Time(span(with)?.0)),
+            "seek" => return self.seek_named(with),
             "speed" => {
                 let speed = read_number(with.trim()).filter(|speed| (SPEEDS.0..=SPEEDS.1).contains(speed));
                 Action::Speed(speed.ok_or_else(|| format!("a speed is {} to {}, not \"{with}\"", SPEEDS.0, SPEEDS.1))?)
@@ -89,7 +89,7 @@ impl Player {
             "panel" => return self.open_panel(with),
             "act" => return self.act_now(with),
             "show" => return self.show_with(own, with),
-            "load" => return self.show_with(with, ""),
+            "load" => return self.follow_link(read(with)?),
             _ => return Err(format!("a figure cannot be asked to \"{ask}\"{}", nearest_hint(ask, ASKS.into_iter()))),
         };
         self.dispatch(action);
@@ -130,13 +130,33 @@ impl Player {
         }
     }
 
-    /// Whether the run has come to the end of its scenario, and goes on.
+    /// Whether the run has come to the end of its scenario, or is on a way that leads there, and goes on.
     pub fn is_over(&self) -> bool {
-        self.transport.playing && self.timeline.now().0 >= self.timeline.document().length.0
+        let at = self.journey().map_or(self.timeline.now(), |(_, to)| to);
+        self.transport.playing && at.0 >= self.timeline.document().length.0
+    }
+
+    /// Goes a frame's worth of a long way without a frame, for a figure that nobody sees. Whether any of it is left.
+    pub fn hasten(&mut self) -> bool {
+        if self.errand.journey.is_some() {
+            self.travel();
+        }
+        self.errand.journey.is_some()
+    }
+
+    /// Goes to any instant that a link may name.
+    fn seek_named(&mut self, with: &str) -> Result<(), String> {
+        let at = said(&format!("at~{}us", span(with)?.0))?.moment.cursor.at;
+        self.errand.hunt = None;
+        self.reach(at);
+        Ok(())
     }
 
     /// Does something at the instant where the run stands.
     fn act_now(&mut self, with: &str) -> Result<(), String> {
+        if self.errand.journey.is_some() {
+            return Err("the run is still on its way: ask again when it is there".to_owned());
+        }
         let now = format!("{}us", self.timeline.now().0);
         let acts = said(&spoken(with, Some(&now)))?.moment.acts;
         for stamped in acts {
@@ -146,14 +166,21 @@ impl Player {
     }
 
     /// Goes to where a link leads with more words: acts are added to its own, anything else takes the place of its own. It
-    /// plays on if it plays; how it is looked at stays.
+    /// plays on if it plays, and as fast; how it is looked at stays.
     fn show_with(&mut self, link: &str, more: &str) -> Result<(), String> {
-        let link = if link.trim_start_matches('#').is_empty() { OPENING_LINK } else { link };
-        let mut opened = link::read(link).map_err(|error| error.told)?;
+        let (mut opened, playing) = (read(link)?, self.transport.playing);
+        (opened.shown.playing, opened.shown.speed) = (playing, None);
         if !more.trim().is_empty() {
             add(&mut opened, said(&spoken(more, None))?);
-            opened.shown.playing = self.transport.playing;
         }
+        self.follow_link(opened)?;
+        // Also where the link would be played up to.
+        self.transport.playing &= playing;
+        Ok(())
+    }
+
+    /// Goes to where a link leads, and plays if that says so.
+    fn follow_link(&mut self, mut opened: Opened) -> Result<(), String> {
         opened.shown.speed = opened.shown.speed.or(Some(self.transport.speed));
         let player = Player::open_link(&opened, true).map_err(|error| error.told)?;
         let same = player.timeline.document() == self.timeline.document();
@@ -226,9 +253,14 @@ fn span(with: &str) -> Result<Micros, String> {
     Micros::parse(&format!("{with}{}", if seconds { "s" } else { "" }))
 }
 
+/// What the fragment of a link says; an empty one, what the app begins with.
+fn read(link: &str) -> Result<Opened, String> {
+    link::read(if link.trim_start_matches('#').is_empty() { OPENING_LINK } else { link }).map_err(|error| error.told)
+}
+
 /// What words of a link say by themselves.
 fn said(words: &str) -> Result<Opened, String> {
-    link::read(&format!("1~{OPENING}.{words}.end")).map_err(|error| error.told)
+    read(&format!("1~{OPENING}.{words}.end"))
 }
 
 /// Adds what words say to what a link says.
@@ -239,7 +271,7 @@ fn add(opened: &mut Opened, more: Opened) {
         own.insert(own.partition_point(|other| other.at <= stamped.at), stamped);
     }
     if cursor != Cursor::default() {
-        opened.moment.cursor = cursor;
+        (opened.moment.cursor, opened.shown.from) = (cursor, more.shown.from);
     }
     let Shown { speed, selection, .. } = more.shown;
     let shown = &mut opened.shown;

@@ -70,6 +70,10 @@ impl Player {
             Choosing::All => {
                 let all = self.timeline.run().world.nodes().map(|(id, _)| id);
                 self.view.also = all.take(MAX_CHOSEN).collect();
+                // Keys and menus are those of what is selected.
+                if !matches!(self.view.selected, Some(Target::Node(_))) {
+                    self.view.selected = self.view.also.last().map(|id| Target::Node(*id));
+                }
             }
             Choosing::Only => self.view.also.clear(),
             Choosing::Line { row } => self.line_up(row),

@@ -101,6 +101,7 @@ impl Player {
             None => player.set_out(moment.cursor, Some(arrival)),
             Some(from) => {
                 let up_to = Some(moment.cursor);
+                player.transport.playing = true;
                 player.set_out(Cursor { at: from, steps: None }, Some(Arrival { up_to, ..arrival }));
             }
         }
@@ -115,12 +116,17 @@ impl Player {
         Some(((span(journey.from, self.timeline.now()) / whole).clamp(0.0, 1.0), journey.to.at))
     }
 
-    /// Goes to an instant; what a frame cannot do goes on in the next.
+    /// Goes to an instant of the tape; what a frame cannot do goes on in the next.
     pub(super) fn seek(&mut self, at: Time) {
+        self.reach(at.min(self.length()));
+    }
+
+    /// As [`Player::seek`], and the tape grows where it is too short.
+    pub(super) fn reach(&mut self, at: Time) {
         self.transport.owed = 0.0;
         self.study.showing = None;
         self.move_on();
-        self.set_out(Cursor { at: at.min(self.length()), steps: None }, None);
+        self.set_out(Cursor { at, steps: None }, None);
     }
 
     /// Goes on until something of this kind happens, or to the end of the tape; no further than to one that is `known`.
@@ -193,7 +199,6 @@ impl Player {
         if let Some(to) = arrival.up_to {
             let course = (self.timeline.course().id, self.timeline.acts().len());
             self.errand.lead = Some(Lead { to, arrival: Arrival { up_to: None, ..arrival }, course });
-            self.transport.playing = true;
             return;
         }
         self.select_named(&arrival.shown);
@@ -235,7 +240,7 @@ impl Player {
                 self.tell(Tone::Quiet, told.to_owned());
                 false
             }
-            Action::Pause | Action::Toggle | Action::StepOn | Action::StepBack | Action::PlayBack => {
+            Action::Toggle | Action::StepOn | Action::StepBack | Action::PlayBack => {
                 self.give_up();
                 self.stand_still();
                 false

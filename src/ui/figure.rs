@@ -24,6 +24,8 @@ extern "C" {
 struct Around {
     /// The figure's own link, when the page has given it another than the address has.
     own: Option<String>,
+    /// The words that lead to where it begins, if that is not where its link leads.
+    begins: String,
     /// Whether the run begins anew when its scenario is over.
     again: bool,
     /// Whether the page watches.
@@ -39,12 +41,14 @@ thread_local! {
 }
 
 /// What the page around a figure asks for, `with` what belongs to it. Gives how the run stands then, as JSON; or a sentence,
-/// where that cannot be done.
+/// where that cannot be done. To `hasten` it answers whether any of a long way is left: `true` or `false`.
 #[inline(never)]
 pub fn figure(ask: &str, with: &str) -> String {
     let Some(host) = boot::host() else { return "the figure has not started yet".to_owned() };
     let done = match ask {
-        "own" => Ok(()),
+        "hasten" => return host.hasten().to_string(),
+        "own" | "begins" => Ok(()),
+        "show" if with.trim().is_empty() => begin(&host),
         "loop" | "watch" => {
             let on = with != "0";
             AROUND.with_borrow_mut(|around| *if ask == "loop" { &mut around.again } else { &mut around.watched } = on);
@@ -56,10 +60,17 @@ pub fn figure(ask: &str, with: &str) -> String {
     if let Err(told) = done {
         return told;
     }
-    if matches!(ask, "load" | "own") {
-        AROUND.with_borrow_mut(|around| around.own = Some(with.to_owned()));
-    }
+    AROUND.with_borrow_mut(|around| match ask {
+        "load" | "own" => (around.own, around.begins) = (Some(with.to_owned()), String::new()),
+        "begins" => around.begins = with.to_owned(),
+        _ => {}
+    });
     standing(&host)
+}
+
+/// Goes to where the figure begins.
+fn begin(host: &Host) -> Result<(), String> {
+    host.asked("show", &AROUND.with_borrow(|around| around.begins.clone()), &own())
 }
 
 /// The fragment of the figure's own link.
@@ -86,7 +97,7 @@ fn follow(host: &Rc<Host>) {
         let (again, watched) = AROUND.with_borrow(|around| (around.again, around.watched));
         if again && host.player().is_over() {
             AROUND.with_borrow_mut(|around| around.again = false);
-            let began = host.asked("show", "", &own()).is_ok();
+            let began = begin(&host).is_ok();
             // A link to after the end leads nowhere else a second time.
             AROUND.with_borrow_mut(|around| around.again = began && !host.player().is_over());
         } else if watched {

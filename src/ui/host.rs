@@ -189,6 +189,16 @@ impl Host {
         done
     }
 
+    /// See [`Player::hasten`].
+    pub fn hasten(&self) -> bool {
+        let on_the_way = self.player.borrow().journey().is_some();
+        let goes_on = self.player.borrow_mut().hasten();
+        if on_the_way && !goes_on {
+            self.refresh_panels();
+        }
+        goes_on
+    }
+
     /// Calls `refresh` when panels may have something new to show.
     pub fn on_refresh(&self, refresh: Box<dyn Fn()>) {
         self.refresh.borrow_mut().push(refresh);

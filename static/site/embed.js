@@ -205,6 +205,8 @@
         if (this.hasAttribute("watch")) this.ask("watch").catch(console.warn);
         // What the text shows begins from there.
         if (this.#stood) this.ask("own", this.#own || fragment(this.src)).catch(console.warn);
+        const at = this.getAttribute("t");
+        if (this.#stood && !this.#own && at) this.ask("begins", shown([{ at }])).catch(console.warn);
       }
       this.dispatchEvent(new CustomEvent(event, { detail }));
     }

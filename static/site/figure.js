@@ -17,24 +17,20 @@
     return JSON.parse(answer);
   };
 
-  /** What the address says beyond what the app starts with, and how that is asked for; the instant first. */
-  const SAID = {
-    t: (t) => ["show", `at ${t}${/\d$/.test(t) ? "s" : ""}`],
-    speed: (speed) => ["speed", speed],
-    reveal: (groups) => ["reveal", groups],
-    panel: (view) => ["panel", view],
-    loop: (on) => ["loop", on],
-  };
+  /** What the address says beyond what the app starts with; the instant first. */
+  const SAID = ["t", "speed", "reveal", "panel", "loop"];
+  const beginAt = (t) => ["show", "begins"].forEach((what) => ask(what, `at ${t}${/\d$/.test(t) ? "s" : ""}`));
 
   // boot.js calls this when the app has started, before anything is drawn.
   let starts;
   const started = new Promise((start) => (starts = start));
   window.faultlineFigure = () => {
     if (onlyPlay || query.get("panel")) faultlineLater(2); // their style
-    for (const [name, words] of Object.entries(SAID)) {
+    for (const name of SAID) {
       const value = query.get(name);
       try {
-        if (value) ask(...words(value));
+        if (value && name === "t") beginAt(value);
+        else if (value) ask(name, value);
       } catch (error) {
         console.warn(`Faultline passes over ${name}=${value}: ${error.message}`);
       }
@@ -63,20 +59,42 @@
     leave: () => ({ link: touched ? wasm_bindgen.here() : "" }),
     link: () => ({ link: wasm_bindgen.here() }),
   };
+
+  /** Kept at the end of a long way. Out of sight there are no frames to go it by, and timers are slow. */
+  async function arrived() {
+    while (wasm_bindgen.figure("hasten", "") === "true") {
+      const { port1, port2 } = new MessageChannel();
+      await new Promise((go) => ((port1.onmessage = go), port2.postMessage(0)));
+      port1.close();
+    }
+  }
+  /** What may begin a long way, and is answered at its end; and what can only be done there. */
+  const [GOES, WAITS] = [["seek", "show", "load"], ["act", "pick", "link", "leave"]];
+  async function there(before) {
+    await arrived();
+    const standing = ask("state");
+    return { ...standing, marks: [...before.marks, ...standing.marks] };
+  }
+
   // One after another, in the order in which they came.
   let last = started;
   addEventListener("message", ({ source, data }) => {
     if (!around || source !== around || data?.faultline !== VERSION || typeof data.ask !== "string") return;
     const { id, ask: what, with: value } = data;
+    const [answer, refuse] = [(detail) => say({ id, detail }), (error) => say({ id, error: String(error.message ?? error) })];
     last = last.then(async () => {
       try {
         if (what !== "leave") {
           touched ||= !["state", "watch", "theme", "light"].includes(what);
           await faultlineLater(2);
         }
-        say({ id, detail: Object.hasOwn(OWN, what) ? OWN[what]() : ask(what, value) });
+        if (touched && WAITS.includes(what)) await arrived();
+        const detail = Object.hasOwn(OWN, what) ? OWN[what]() : ask(what, value);
+        // What is asked next need not wait for that: it may lead somewhere else.
+        if (GOES.includes(what)) there(detail).then(answer, refuse);
+        else answer(detail);
       } catch (error) {
-        say({ id, error: String(error.message ?? error) });
+        refuse(error);
       }
     });
   });

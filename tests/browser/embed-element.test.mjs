@@ -129,6 +129,17 @@ test("on paper, without scripts, and where nothing is to be loaded, a figure is 
   await runs(asked);
 });
 
+test("far instants are reached before anything is done there, also out of sight", async (t) => {
+  const page = await blog(t, `<div style="height: 120vh"></div>${element('autoplay="0" t="300"')}`);
+  await runs(page);
+  assert.equal((await asks(page, "act", "kill sender-1")).at, 300);
+  const both = (figure) => Promise.all([figure.seek(900), figure.pause(), figure.act("kill gateway-1")]);
+  const [sought, , done] = await page.locator("faultline-figure").evaluate(both);
+  assert.deepEqual([sought.at, done.at], [900, 900]);
+  const { at, playing } = await asks(page, "ask", "show");
+  assert.deepEqual([at, playing], [300, false]);
+});
+
 test("a frame in the strictest sandbox hears the same words, and only from the page that holds it", async (t) => {
   const page = await blog(t, element('sandbox="allow-scripts" t="4" reveal="senders" panel="log" loop="1" speed="nonsense"'));
   const figure = await runs(page);
