@@ -1,8 +1,10 @@
 //! Every fault has an entry, which its key leads to, which is greyed out where it would change nothing, and a way back.
 
+use faultline::components::What;
 use faultline::player::{Action, Choosing, Entry, Player, Tone, key_action, menu};
 use faultline::scene::Target;
-use faultline::sim::{NodeId, Status};
+use faultline::sim::{NodeId, Status, Time};
+use faultline::trace::is_telling;
 
 use crate::wandering::open;
 
@@ -65,6 +67,7 @@ fn a_fault_of_one_way_leaves_the_other_alone_and_can_be_ended() {
         ("Cut", "", "Heal"),
         ("Hold messages", "", "Release"),
         ("Make it far: 300 ms", "", "Usual delay"),
+        ("Long tail: one in ten takes up to 2 s", "", "Usual delay"),
         ("Lose one in five", "", "Lose none"),
         ("Double one in five", "Network", "Double none"),
         ("Detours for one in five", "Network", "No detours"),
@@ -105,4 +108,23 @@ fn the_way_back_is_offered_where_only_some_need_it() {
     player.dispatch(Action::Undo);
     let paused = player.timeline().run().world.nodes().filter(|(_, node)| node.status == Status::Paused);
     assert_eq!(paused.count(), 8, "what one choice did, one undo takes back");
+}
+
+#[test]
+fn a_copy_made_by_hand_is_news_and_those_of_a_link_are_not() {
+    let mut player = open("1~raft.at~2s.end");
+    // One of them is a link of the leader's.
+    for other in ["server-2", "server-3", "server-4", "server-5"] {
+        let link = Target::Link(node(&player, "server-1"), node(&player, other));
+        choose(&mut player, link, "Network", "Double one in five");
+    }
+    player.dispatch(Action::Seek(Time(12_000_000)));
+    while player.timeline().run().world.in_flight() == 0 {
+        player.dispatch(Action::StepOn);
+    }
+    let message = player.timeline().run().world.flights().next().unwrap().record;
+    choose(&mut player, Target::Flight(message), "", "Duplicate");
+    let copies = player.timeline().log().iter().filter(|record| matches!(record.what, What::Duplicated { .. }));
+    let told: Vec<bool> = copies.map(|record| is_telling(&record.what)).collect();
+    assert!(told.len() > 1 && told.iter().position(|told| *told) == Some(told.len() - 1), "{told:?}");
 }

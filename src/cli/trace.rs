@@ -282,7 +282,7 @@ impl Transcript<'_> {
 /// What nobody but a person, a cue or a plan does to a message under way.
 fn by_hand(what: &What) -> bool {
     let dropped = matches!(what, What::Lost { why: Why::Dropped, .. });
-    dropped || matches!(what, What::Hurried { .. } | What::Delayed { .. } | What::Duplicated { .. })
+    dropped || matches!(what, What::Hurried { .. } | What::Delayed { .. } | What::Duplicated { by_hand: true, .. })
 }
 
 /// What there is so much of that it hides the rest.

@@ -216,6 +216,11 @@ fn link_menu(world: &World, document: &Document, a: NodeId, b: NodeId) -> Vec<En
 
 /// How long a link takes that was made far.
 const FAR: Dist = Dist::Lognormal { median: Micros::ms(300), p99: Micros::ms(900) };
+
+/// A delay as one would measure it, by its deciles: nothing is wrong with it but the last tenth.
+fn long_tail() -> Dist {
+    Dist::Empirical([10, 14, 16, 18, 19, 20, 22, 25, 30, 50, 2_000].map(Micros::ms).into())
+}
 /// How many bytes may wait before a link whose queue was made short.
 const SHORT_QUEUE: u32 = 256;
 
@@ -265,7 +270,7 @@ fn link_faults(world: &World, document: &Document, (a, b): (NodeId, NodeId), one
             true => entry("Release", 'h', Act::Release { between: between(), one_way }),
             false => entry("Hold messages", 'h', Act::Hold { between: between(), one_way }),
         },
-        match any(&|link| link.profile.delay == FAR) {
+        match any(&|link| link.profile.delay == FAR || link.profile.delay == long_tail()) {
             true => set("Usual delay", 's', Setting::Delay(usual.delay.clone())),
             false => set("Make it far: 300 ms", 's', Setting::Delay(FAR)),
         },
@@ -273,6 +278,7 @@ fn link_faults(world: &World, document: &Document, (a, b): (NodeId, NodeId), one
         set("Lose none", 'u', Setting::Loss(0.0)),
     ];
     let seldom = [
+        set("Long tail: one in ten takes up to 2 s", 't', Setting::Delay(long_tail())),
         set("Double one in five", 'd', Setting::Duplicate(0.2)),
         set("Double none", 'D', Setting::Duplicate(0.0)),
         set("Detours for one in five", 'o', Setting::Reorder(0.2)),

@@ -100,7 +100,8 @@ schema! {
         },
         /// Cuts everything between the sides, both ways.
         Partition = "partition" {
-            /// Lists of nodes, groups and zones; who is in none of them keeps all links.
+            /// Lists of nodes, groups and zones; who is in none of them keeps all links. One list alone is cut off
+            /// from the rest.
             sides: Vec<Vec<String>>,
         },
         /// Cuts everything between a node, group or zone and the rest.

@@ -225,6 +225,8 @@ pub enum What<P: Payload> {
         to: NodeId,
         /// What.
         message: P,
+        /// Whether a command made the copy, and not the link's luck.
+        by_hand: bool,
         /// When the copy should arrive.
         due: Time,
     },
@@ -325,7 +327,7 @@ impl<P: Payload> What<P> {
     /// For whom, what, and when it should arrive, where a message leaves: one that is sent, or a copy of it.
     pub fn leaving(&self) -> Option<(NodeId, &P, Time)> {
         match self {
-            What::Sent { to, message, due } | What::Duplicated { to, message, due } => Some((*to, message, *due)),
+            What::Sent { to, message, due } | What::Duplicated { to, message, due, .. } => Some((*to, message, *due)),
             _ => None,
         }
     }

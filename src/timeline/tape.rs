@@ -94,6 +94,7 @@ impl Tape {
             What::Removed { .. }
             | What::Dialled { .. }
             | What::Relinked { .. }
+            | What::Duplicated { by_hand: true, .. }
             | What::Hurried { .. }
             | What::Delayed { .. } => MarkKind::Change,
             What::Note(_) => MarkKind::News,

@@ -99,7 +99,7 @@ pub fn arrows(course: &Course) -> Vec<Arrow> {
     for record in course.records() {
         let sent = |arrows: &[Arrow]| arrows.binary_search_by_key(&record.cause, |arrow| arrow.record).ok();
         match &record.what {
-            What::Sent { to, message, due } | What::Duplicated { to, message, due } => arrows.push(Arrow {
+            What::Sent { to, message, due } | What::Duplicated { to, message, due, .. } => arrows.push(Arrow {
                 record: record.id,
                 name: message.name(),
                 from: record.node,

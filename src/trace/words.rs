@@ -108,7 +108,8 @@ pub fn is_routine(what: &What) -> bool {
 /// Whether it belongs to the story of a run: what broke, was lost, was noticed and was done.
 pub fn is_telling(what: &What) -> bool {
     match what {
-        What::Sent { .. } | What::Duplicated { .. } | What::Arrived { .. } => false,
+        What::Sent { .. } | What::Arrived { .. } => false,
+        What::Duplicated { by_hand, .. } => *by_hand,
         What::Fact(fact) => TELLING.contains(&fact.name()),
         // Heartbeats that nobody answers would bury what comes of them.
         What::Lost { message, why, .. } => *why == Why::Dropped || message.family() != Family::Control,

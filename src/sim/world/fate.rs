@@ -62,20 +62,20 @@ impl<P: Payload> World<P> {
             Command::Duplicate { message } => {
                 let Some(flight) = self.flight(*message).cloned() else { return };
                 let at = flight.ends().max(self.now);
-                self.double(flight, at, records);
+                self.double(flight, at, true, records);
             }
             _ => {}
         }
     }
 
     /// Lets a copy of a message fly; its end is at `at`. A copy of one that waits at the end of its link waits there, too.
-    pub(super) fn double<R: Recorder<P>>(&mut self, copy: Flight<P>, at: super::Time, records: &mut R) {
+    pub(super) fn double<R: Recorder<P>>(&mut self, copy: Flight<P>, at: super::Time, by_hand: bool, records: &mut R) {
         if self.in_flight() >= MAX_IN_FLIGHT {
             return;
         }
         let (from, to, due, held) = (copy.from, copy.to, copy.due, copy.held);
         let message = copy.message.clone();
-        let told = || What::Duplicated { to, message, due };
+        let told = || What::Duplicated { to, message, by_hand, due };
         let record = self.emit(records, copy.record, from, u64::from(to.0), told);
         let original = if held { self.slot_of(copy.record) } else { None };
         let slot = self.fly(Flight { record, ..copy });

@@ -49,7 +49,7 @@ impl<P: Payload> World<P> {
         let Some(first) = self.flights[slot as usize].clone() else { return };
         let copy = Flight { due, lost, ..first };
         let at = copy.ends();
-        self.double(copy, at, records);
+        self.double(copy, at, false, records);
     }
 
     /// What a node sends to itself comes at once: there is no link, and so no luck.

@@ -32,7 +32,7 @@ fn line(record: &Record, world: &World, out: &mut String) {
         What::Dialled { field, value } => {
             object.text("field", field).text("value", &value.to_string());
         }
-        What::Sent { to, message, due } | What::Duplicated { to, message, due } => {
+        What::Sent { to, message, due } | What::Duplicated { to, message, due, .. } => {
             object.text("to", name(*to)).plain("due_us", due.0);
             said(&mut object, message, world);
         }
