@@ -273,15 +273,20 @@ impl Client {
         cx.persist(Write::Wrote(conversation, post.clone()), Some(Timer::Written { conversation, post }));
     }
 
+    /// The next in order goes to the disk, and is shown then.
+    fn show(&mut self, cx: &mut Context<Self>, place: u64, post: Post) {
+        let conversation = self.conversation;
+        self.place = Some(place);
+        cx.persist(Write::At(conversation, place), Some(Timer::Show { conversation, place, post }));
+    }
+
     /// Takes what is next in order, as far as it is there.
     fn take(&mut self, cx: &mut Context<Self>) {
         let Some(mut place) = self.place else { return };
         while let Some(post) = self.early.remove(&(place + 1)) {
             place += 1;
-            let conversation = self.conversation;
-            cx.persist(Write::At(conversation, place), Some(Timer::Show { conversation, place, post }));
+            self.show(cx, place, post);
         }
-        self.place = Some(place);
         self.early.retain(|early, _| *early > place);
         if self.early.is_empty() {
             cx.cancel(&Timer::Gap);
@@ -369,7 +374,10 @@ impl Client {
             chat::Message::Deliver { conversation, place, post } => {
                 // Before the first page it is not known from where on to show; the page will have it.
                 if conversation == self.conversation && self.place.is_some() {
-                    self.keep(place, post);
+                    match self.place == place.checked_sub(1) {
+                        true => self.show(cx, place, post),
+                        false => self.keep(place, post),
+                    }
                     self.take(cx);
                 }
             }

@@ -73,7 +73,12 @@ impl Player {
                 Action::Play
             }
             "pause" => Action::Pause,
-            "seek" => return self.seek_named(with),
+            "seek" => {
+                let at = Time(span(with)?.0);
+                self.errand.hunt = None;
+                self.reach(at);
+                return Ok(());
+            }
             "speed" => {
                 let speed = read_number(with.trim()).filter(|speed| (SPEEDS.0..=SPEEDS.1).contains(speed));
                 Action::Speed(speed.ok_or_else(|| format!("a speed is {} to {}, not \"{with}\"", SPEEDS.0, SPEEDS.1))?)
@@ -142,14 +147,6 @@ impl Player {
             self.travel();
         }
         self.errand.journey.is_some()
-    }
-
-    /// Goes to any instant that a link may name.
-    fn seek_named(&mut self, with: &str) -> Result<(), String> {
-        let at = said(&format!("at~{}us", span(with)?.0))?.moment.cursor.at;
-        self.errand.hunt = None;
-        self.reach(at);
-        Ok(())
     }
 
     /// Does something at the instant where the run stands.
