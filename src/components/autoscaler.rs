@@ -30,6 +30,8 @@ crate::config! {
         later:
         /// Whether it also waits until a server has handed over what it has in its memory: people's sessions.
         handover: bool = false, in 0, 0, "";
+        /// How long fewer servers must have been enough before one goes; without that, one quiet instant ends one.
+        stabilization: Micros = Micros::ZERO, in 0, 86400, "";
     }
 }
 
@@ -54,8 +56,8 @@ pub struct Autoscaler {
 }
 
 fn aim(config: &AutoscalerConfig) -> Aim {
-    let AutoscalerConfig { target, least, most, cooldown, .. } = *config;
-    Aim { target: (target * 1000.0 + 0.5) as u64, least, most, cooldown }
+    let AutoscalerConfig { target, least, most, cooldown, stabilization, .. } = *config;
+    Aim { target: (target * 1000.0 + 0.5) as u64, least, most, cooldown, stabilization }
 }
 
 impl Autoscaler {

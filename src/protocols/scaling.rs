@@ -6,7 +6,7 @@
 
 use std::rc::Rc;
 
-use crate::sim::{Micros, NodeId, Time};
+use crate::sim::{Later, Micros, NodeId, Time};
 
 use super::{Family, Form, Wire};
 
@@ -87,6 +87,8 @@ pub struct Aim {
     pub most: u32,
     /// How long nothing is done after something was.
     pub cooldown: Micros,
+    /// How long fewer must have been enough, at every look, before one goes (Kubernetes' `stabilizationWindowSeconds`).
+    pub stabilization: Micros,
 }
 
 /// What is done.
@@ -104,6 +106,8 @@ pub enum Decision {
 #[derive(Clone, Debug, Default, PartialEq, Eq, Hash)]
 pub struct Scaler {
     acted: Option<(Time, bool)>,
+    /// Until when no server goes, since all were wanted not long ago.
+    wanted_until: Later<Time>,
 }
 
 impl Scaler {
@@ -116,7 +120,11 @@ impl Scaler {
         let should = aim.target * u64::from(servers);
         let near = load.abs_diff(should) * 10 <= should && (aim.least..=aim.most).contains(&servers);
         let cooling = self.acted.is_some_and(|(at, _)| now.since(at) < aim.cooldown);
-        if wanted == servers || near || cooling {
+        if (wanted >= servers || near) && aim.stabilization > Micros::ZERO {
+            self.wanted_until.0 = now + aim.stabilization;
+        }
+        let lull = wanted < servers && servers <= aim.most && now < self.wanted_until.0;
+        if wanted == servers || near || cooling || lull {
             return (Decision::Stay, false);
         }
         let out = wanted > servers;
@@ -131,10 +139,20 @@ impl Scaler {
 mod tests {
     use super::*;
 
-    const AIM: Aim = Aim { target: 2_000, least: 2, most: 10, cooldown: Micros::secs(10) };
+    const AIM: Aim = Aim { target: 2_000, least: 2, most: 10, cooldown: Micros::secs(10), stabilization: Micros::ZERO };
 
     fn at(seconds: u64) -> Time {
         Time(seconds * 1_000_000)
+    }
+
+    #[test]
+    fn a_lull_that_is_shorter_than_the_window_ends_no_server() {
+        for (window, goes_at) in [(0, 1), (3, 6)] {
+            let (aim, mut scaler) = (Aim { stabilization: Micros::secs(window), ..AIM }, Scaler::default());
+            let mut looks = (0..).zip([8, 2, 2, 8, 2, 2, 2, 2]);
+            let goes = looks.position(|(second, load)| scaler.decide(&aim, at(second), 4, load).0 == Decision::In);
+            assert_eq!(goes, Some(goes_at));
+        }
     }
 
     #[test]

@@ -2329,6 +2329,7 @@ faultlineWords("zh-Hans", {
   "How long it does nothing after it has done something; none is a mistake.": "做了一件事之后多久什么都不做；没有冷却是错误的。",
   "Whether a server that is to go first finishes what it has; otherwise that is lost, which is a mistake.": "将要离开的服务器是否先完成手里的工作；否则工作会丢失，这是错误的。",
   "Whether it also waits until a server has handed over what it has in its memory: people's sessions.": "是否还要等服务器移交内存中的内容：人们的会话。",
+  "How long fewer servers must have been enough before one goes; without that, one quiet instant ends one.": "更少的服务器须持续够用多久才撤掉一台；不设此项，片刻的空闲就会撤掉一台。",
   "How long what was loaded lives.": "加载的内容有效多久。",
   "How many entries there may be; the least recently used goes for one more.": "最多有多少个条目；再多一个，就去掉最久未使用的。",
   "What protects those behind from everyone loading the same at once; none is a mistake.": "如何避免所有人同时去加载同一内容；没有保护是错误的。",
