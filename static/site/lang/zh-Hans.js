@@ -1948,6 +1948,7 @@ faultlineWords("zh-Hans", {
   "cooldown": "冷却时间",
   "drain": "先做完再离开",
   "handover": "移交",
+  "stabilization": "稳定窗口",
   "ttl": "有效期",
   "size": "大小",
   "protection": "保护方式",
