@@ -67,7 +67,7 @@ fn a_fault_of_one_way_leaves_the_other_alone_and_can_be_ended() {
         ("Cut", "", "Heal"),
         ("Hold messages", "", "Release"),
         ("Make it far: 300 ms", "", "Usual delay"),
-        ("Long tail: one in ten takes up to 2 s", "", "Usual delay"),
+        ("Long tail: up to 2 s", "", "Usual delay"),
         ("Lose one in five", "", "Lose none"),
         ("Double one in five", "Network", "Double none"),
         ("Detours for one in five", "Network", "No detours"),

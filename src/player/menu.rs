@@ -278,7 +278,7 @@ fn link_faults(world: &World, document: &Document, (a, b): (NodeId, NodeId), one
         set("Lose none", 'u', Setting::Loss(0.0)),
     ];
     let seldom = [
-        set("Long tail: one in ten takes up to 2 s", 't', Setting::Delay(long_tail())),
+        set("Long tail: up to 2 s", 't', Setting::Delay(long_tail())),
         set("Double one in five", 'd', Setting::Duplicate(0.2)),
         set("Double none", 'D', Setting::Duplicate(0.0)),
         set("Detours for one in five", 'o', Setting::Reorder(0.2)),

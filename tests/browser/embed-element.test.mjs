@@ -140,6 +140,20 @@ test("far instants are reached before anything is done there, also out of sight"
   assert.deepEqual([at, playing], [300, false]);
 });
 
+test("a loop begins anew where it began, and goes on as fast, though its link stands still", async (t) => {
+  const page = await blog(t, `<faultline-figure src="${app}/#1~chat.at~5s.speed~2.end" t="20" loop="1" watch></faultline-figure>`);
+  await runs(page);
+  await asks(page, "seek", 40);
+  await asks(page, "set", { speed: 30 });
+  const again = (figure) =>
+    new Promise((done) => {
+      figure.addEventListener("state", ({ detail }) => detail.at < 40 && done(detail));
+      figure.play();
+    });
+  const { at, playing, speed } = await page.locator("faultline-figure").evaluate(again);
+  assert.deepEqual([at, playing, speed], [20, true, 30]);
+});
+
 test("a frame in the strictest sandbox hears the same words, and only from the page that holds it", async (t) => {
   const page = await blog(t, element('sandbox="allow-scripts" t="4" reveal="senders" panel="log" loop="1" speed="nonsense"'));
   const figure = await runs(page);

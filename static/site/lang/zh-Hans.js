@@ -315,7 +315,7 @@ faultlineWords("zh-Hans", {
   "Cut only %1 → %2": "只切断 %1 → %2",
   "Release": "放行",
   "Hold messages": "扣住消息",
-  "Long tail: one in ten takes up to 2 s": "长尾：十分之一最长需 2 s",
+  "Long tail: up to 2 s": "长尾：最长 2 s",
   "Make it far: 300 ms": "拉远：300 ms",
   "Lose one in five": "丢失五分之一",
   "Lose none": "不再丢失",
