@@ -4,13 +4,14 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::rc::Rc;
 
 use faultline::components::{Fact, Record, What};
-use faultline::scenario::{Act, Run, builtin};
+use faultline::scenario::{Act, Document, Run, builtin};
 use faultline::sim::Time;
 use faultline::trace::export::{EPOCH, LEAD, Stretch, chrome, csv, jsonl, otlp, shiviz};
 use faultline::trace::{KIND_WORDS, WINDOW};
 use serde_json::Value as Json;
 
 use crate::shared::golden;
+use crate::shared::station::{asks, station};
 
 /// A chat service in which much goes wrong, until ten seconds.
 fn troubled(seed: u64) -> (Vec<Record>, Run) {
@@ -81,7 +82,7 @@ fn chrome_slices_nest_and_every_flow_ends_or_is_said_not_to() {
             let thread = (process, number(event, "tid"));
             assert!(named.contains(&thread), "its name stands before it: {event}");
             let at = number(event, "ts");
-            assert!(at >= from && at <= run.world.now().0 || phase == "B", "{event}");
+            assert!(at >= from && at <= run.world.now().0 || ["B", "b"].contains(&phase), "{event}");
             let (last, open) = threads.entry(thread).or_default();
             assert!(*last <= at, "a thread's time never goes back: {event}");
             *last = at;
@@ -141,7 +142,10 @@ fn otlp_spans_have_parents_that_began_before_them() {
                 let found = attributes.iter().find(|attribute| text(attribute, "key") == key).expect(key);
                 text(&found["value"], "stringValue")
             };
-            assert!(!value("service.name").is_empty());
+            assert!(
+                run.document().groups.iter().any(|group| group.name == value("service.name")),
+                "also if it is gone"
+            );
             let instance = value("service.instance.id");
             for span in resource["scopeSpans"].as_array().expect("scopes").iter().flat_map(|it| it["spans"].as_array())
             {
@@ -159,7 +163,7 @@ fn otlp_spans_have_parents_that_began_before_them() {
         for (id, (span, _)) in &spans {
             assert!(hex(id, 16) && hex(text(span, "traceId"), 32), "{span}");
             let (begun, end) = (nanos(span, "startTimeUnixNano"), nanos(span, "endTimeUnixNano"));
-            assert!(begun <= end && begun >= EPOCH * 1_000_000_000 + from * 1_000, "{span}");
+            assert!(begun <= end && begun >= EPOCH * 1_000_000_000 + from.saturating_sub(LEAD.0) * 1_000, "{span}");
             assert!(end <= EPOCH * 1_000_000_000 + run.world.now().0 * 1_000, "{span}");
             assert!((1..=5).contains(&number(span, "kind")));
             let Some(parent) = span.get("parentSpanId") else { continue };
@@ -294,4 +298,54 @@ fn a_small_stretch_of_each_is_as_accepted() {
     let first = records.partition_point(|record| record.at.0 < from);
     let log = exported(&records[first..], &run, from, shiviz);
     golden::compare("derived/chat.shiviz.log", include_str!("golden/derived/chat.shiviz.log"), &log);
+}
+
+/// A document from one millisecond to another, exported.
+fn export_of(text: &str, (from, until): (u64, u64), export: fn(&Stretch) -> String) -> String {
+    let document = Document::from_toml(text).unwrap_or_else(|problems| panic!("{problems:?}"));
+    let (mut run, mut records) = (Run::new(Rc::new(document), 1).expect("it runs"), Vec::new());
+    run.run_until(Time(until * 1_000), &mut records);
+    exported(&records, &run, from * 1_000, export)
+}
+
+#[test]
+fn chrome_has_a_thread_a_core_and_causes_first_where_nothing_takes_time() {
+    // Many services round to nothing, many requests find no room and are refused.
+    let asker = "limit = 2000, gap.exponential.mean = '1us'".to_owned();
+    let document = station("cores = 4\ninbox = 1\nservice.exponential.mean = '4us'", &[asker], &[]);
+    let json = export_of(&document.replace("100ms", "0us"), (0, 1_000), chrome);
+    let json: Json = serde_json::from_str(&json).expect("JSON");
+    let (mut open, mut flows) = (BTreeMap::<_, u32>::new(), BTreeSet::new());
+    for event in json["traceEvents"].as_array().expect("events") {
+        let depth = open.entry((number(event, "pid"), number(event, "tid"))).or_default();
+        match text(event, "ph") {
+            "B" => *depth += 1,
+            "E" => *depth = depth.checked_sub(1).expect("it was begun"),
+            "s" => assert!(flows.insert(number(event, "id"))),
+            "f" => assert!(flows.contains(&number(event, "id")), "it comes before it has left: {event}"),
+            _ => {}
+        }
+    }
+    assert_eq!(open.keys().map(|(_, thread)| *thread).max(), Some(4));
+    assert!(flows.len() > 3_000, "{}", flows.len());
+}
+
+#[test]
+fn otlp_tells_a_request_that_began_before_the_stretch_and_ends_after_it() {
+    // They arrive at 200 and 300 ms, and take a second each.
+    let told = export_of(&station("", &[asks(2, 100, 1_000)], &[]), (500, 900), otlp);
+    for (part, micros) in [("service", 700_000), ("queue", 600_000)] {
+        assert!(told.contains(&format!(r#"{part}_us","value":{{"intValue":"{micros}""#)), "{told}");
+    }
+    assert!(!export_of(&station("", &[asks(2, 100, 10)], &[]), (500, 900), otlp).contains("spanId"));
+}
+
+#[test]
+fn csv_tells_two_of_one_name_apart() {
+    let again = [(1_000, "{ remove.node = 's-1' }, { add = { what = 's', name = 's-1' } }")];
+    let head = parsed(&export_of(&station("", &[asks(50, 100, 10)], &again), (0, 5_000), csv)).remove(0);
+    assert_eq!(
+        head.iter().filter(|name| name.ends_with("busy_us")).collect::<Vec<_>>(),
+        ["s-1 busy_us", "s-1#2 busy_us"]
+    );
 }

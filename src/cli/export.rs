@@ -1,11 +1,13 @@
 //! `faultline export`: a run in the formats of other tools. `docs/export.md` says what stands in each.
 
+use std::collections::VecDeque;
 use std::path::PathBuf;
 
 use crate::components::Record;
 use crate::scenario::Run;
 use crate::sim::{Micros, Time};
 use crate::trace::export::{LEAD, Stretch, chrome, csv, jsonl, mermaid, otlp, shiviz};
+use crate::trace::load;
 
 use super::out::{Failure, Out};
 use super::play::{Watcher, play};
@@ -13,6 +15,8 @@ use super::{Verdict, Which, input};
 
 /// How many records one export may be made of, with its lead.
 const MAX_EXPORTED: usize = 200_000;
+/// How many for a table, which does not grow with them.
+const MAX_TABLED: usize = 1_000_000;
 
 #[derive(clap::Args)]
 pub struct Arguments {
@@ -51,22 +55,25 @@ enum Format {
 /// Keeps the records of the stretch and its lead.
 struct Keeper {
     from: Time,
-    records: Vec<Record>,
-    full: bool,
+    records: VecDeque<Record>,
+    /// Only those that tell of loads, and of the windows that are not summed up yet.
+    table: bool,
 }
 
 impl Watcher for Keeper {
-    fn step(&mut self, fresh: &[Record], _: &Run) -> Result<(), Failure> {
-        let wanted = fresh.iter().filter(|record| record.at >= self.from);
-        let room = MAX_EXPORTED - self.records.len();
-        self.full |= wanted.clone().nth(room).is_some();
-        self.records.extend(wanted.take(room).cloned());
-        if self.full { Err(too_many()) } else { Ok(()) }
+    fn step(&mut self, fresh: &[Record], run: &Run) -> Result<(), Failure> {
+        let wanted = |record: &&Record| record.at >= self.from && (!self.table || load::reads(record));
+        self.records.extend(fresh.iter().filter(wanted).cloned());
+        while self.table && self.records.front().is_some_and(|record| record.at < run.metrics.kept_from()) {
+            self.records.pop_front();
+        }
+        let most = if self.table { MAX_TABLED } else { MAX_EXPORTED };
+        if self.records.len() > most {
+            let told = format!("there are more than {most} records in it; ask for less with --from and --to");
+            return Err(Failure::told(told));
+        }
+        Ok(())
     }
-}
-
-fn too_many() -> Failure {
-    Failure::told(format!("there are more than {MAX_EXPORTED} records in it; ask for less with --from and --to"))
 }
 
 pub fn main(arguments: &Arguments, out: &mut Out) -> Result<Verdict, Failure> {
@@ -78,10 +85,10 @@ pub fn main(arguments: &Arguments, out: &mut Out) -> Result<Verdict, Failure> {
     let whole = matches!(arguments.format, Format::Shiviz | Format::Jsonl | Format::Mermaid);
     let lead = if whole { Micros::ZERO } else { LEAD };
     let begin = Time(from.0.saturating_sub(lead.0));
-    let mut keeper = Keeper { from: begin, records: Vec::new(), full: false };
+    let mut keeper = Keeper { from: begin, records: VecDeque::new(), table: arguments.format == Format::Csv };
     let run = play(&given.moment, given.until(arguments.to), &mut keeper)?;
     let title = &run.document().title;
-    let stretch = Stretch::new(&keeper.records, &run.world, &run.metrics, title, from);
+    let stretch = Stretch::new(keeper.records.make_contiguous(), &run.world, &run.metrics, title, from);
     let text = match arguments.format {
         Format::Chrome => chrome(&stretch),
         Format::Otlp => otlp(&stretch),

@@ -41,6 +41,11 @@ pub struct Load {
     pub most: u32,
 }
 
+/// Whether [`levels`] or [`windows`] read this record.
+pub fn reads(record: &Record) -> bool {
+    record.before.is_some() || matches!(record.what, What::Placed | What::Served { .. })
+}
+
 /// A time in which nothing changed about what a machine has to do.
 struct Spell {
     node: NodeId,

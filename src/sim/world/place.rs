@@ -40,6 +40,11 @@ impl<P: Payload> World<P> {
         self.belongs(id, place) || in_group()
     }
 
+    /// The name of a node's group, even of one that was removed; `?` for a number that was never given.
+    pub fn group(&self, id: NodeId) -> &str {
+        self.names.get(id.0 as usize).map_or("?", |called| &self.templates[called.template as usize].name)
+    }
+
     /// The names of all nodes that it knows of.
     pub fn names(&self) -> Names {
         Names(self.names.clone())

@@ -15,8 +15,11 @@ const EVENTS: u32 = 0;
 
 /// One event, and where it stands among the others.
 struct Event {
-    /// Node, thread, time; then what ends before what begins; then the order in which they were found.
-    key: (u32, u32, u64, u8, u32),
+    /// Its time, its turn, and the order in which they were found; none for a name. Perfetto takes the events of an instant
+    /// as they stand, so a cause must stand before its effect.
+    key: (Option<(Time, RecordId)>, usize),
+    /// Its process and its thread.
+    track: (u32, u32),
     text: String,
 }
 
@@ -24,19 +27,16 @@ struct Event {
 struct Sheet<'a, 'b> {
     stretch: &'a Stretch<'b>,
     events: Vec<Event>,
-    /// Of each place among the records whether a service of it ended there, and on which thread.
-    lanes: Vec<(NodeId, Vec<Time>)>,
+    /// The record at whose turn within its instant what is put next happens.
+    turn: RecordId,
 }
 
-/// At one instant of a thread: what leaves the slice that ends, its end, the next beginning, what comes to it.
-const LEAVES: u8 = 0;
-const ENDS: u8 = 1;
-const BEGINS: u8 = 2;
-const COMES: u8 = 3;
+/// The turn of a service that begins: after all else of its instant, by which its core has become free and its message has come.
+const LAST: RecordId = RecordId(u64::MAX);
 
 /// The whole file: `{"traceEvents": […], …}`. Times are microseconds of the simulation.
 pub fn chrome(stretch: &Stretch) -> String {
-    let mut sheet = Sheet { stretch, events: Vec::new(), lanes: Vec::new() };
+    let mut sheet = Sheet { stretch, events: Vec::new(), turn: LAST };
     sheet.slices();
     sheet.requests();
     sheet.counters();
@@ -57,22 +57,20 @@ pub fn chrome(stretch: &Stretch) -> String {
 }
 
 impl Sheet<'_, '_> {
-    fn put(&mut self, rank: u8, phase: &str, (node, thread): (NodeId, u32), at: Time, fill: &dyn Fn(&mut Object)) {
+    fn put(&mut self, phase: &str, (node, thread): (NodeId, u32), at: Time, fill: &dyn Fn(&mut Object)) {
         let mut text = String::new();
         let mut event = Object::open(&mut text);
         event.text("ph", phase).plain("pid", node.0 + 1).plain("tid", thread).plain("ts", at.0);
         fill(&mut event);
         event.close();
-        let found = self.events.len() as u32;
-        // Where nothing takes time the order of the records is the order of all.
-        let rank = if thread == EVENTS { 0 } else { rank };
-        self.events.push(Event { key: (node.0 + 1, thread, at.0, rank, found), text });
+        self.events.push(Event { key: (Some((at, self.turn)), self.events.len()), track: (node.0 + 1, thread), text });
     }
 
     /// What each record that ran a handler did: a slice, what came to it, and what left it.
     fn slices(&mut self) {
         let stretch = self.stretch;
         let records = stretch.course.records();
+        let lanes = lanes(records);
         // What each record brought about, in the order of the records.
         let mut effects: Vec<(u32, u32)> =
             (0..records.len()).filter_map(|place| Some((stretch.course.cause(place)? as u32, place as u32))).collect();
@@ -90,28 +88,32 @@ impl Sheet<'_, '_> {
                 .filter(|effect| matches!(effect.what, What::Sent { .. }))
                 .collect();
             let served = || of(place).any(|effect| matches!(records[effect as usize].what, What::Served { .. }));
+            self.turn = record.id;
             match &record.what {
-                What::Served { name, took, .. } => {
-                    let begun = Time(record.at.0 - took.0.min(record.at.0));
+                What::Served { name, .. } => {
+                    let begun = began(record).unwrap_or(record.at);
                     let came = stretch.course.cause(place).map(|arrived| records[arrived]);
-                    let core = (record.node, self.lane(record.node, begun, record.at));
-                    self.put(BEGINS, "B", core, begun, &|event| {
+                    let core = (record.node, lanes[place]);
+                    self.turn = if begun < record.at { LAST } else { record.id };
+                    self.put("B", core, begun, &|event| {
                         event.text("name", name).text("cat", "service");
                     });
                     came.into_iter().for_each(|came| self.flow_end(came, core, begun));
+                    self.turn = record.id;
                     sent.iter().for_each(|sent| self.flow_start(sent, core));
-                    self.put(ENDS, "E", core, record.at, &|_| {});
+                    self.put("E", core, record.at, &|_| {});
                 }
                 // What was served later, or is waiting, came to the slice of its service.
                 What::Arrived { message, .. } if !served() => self.instant(record, message.name(), Some(record), &sent),
                 What::Lost { why, message, .. } => {
-                    self.lost(record, &format!("{} lost: {}", message.name(), why.word()))
+                    self.lost(record, &format!("{} lost: {}", message.name(), why.word()));
+                    self.apart(message.name(), &sent);
                 }
                 What::Crashed { .. } | What::Booted | What::Removed { .. } | What::Paused | What::Resumed
                     if sent.is_empty() =>
                 {
                     let word = super::super::kind_word(&record.what);
-                    self.put(BEGINS, "i", (record.node, EVENTS), record.at, &|event| {
+                    self.put("i", (record.node, EVENTS), record.at, &|event| {
                         event.text("name", word).text("cat", "node").text("s", "p");
                     });
                 }
@@ -127,6 +129,7 @@ impl Sheet<'_, '_> {
                 _ => {}
             }
         }
+        self.turn = LAST;
         self.under_way();
     }
 
@@ -134,24 +137,26 @@ impl Sheet<'_, '_> {
     fn instant(&mut self, record: &Record, name: &str, came: Option<&Record>, sent: &[&Record]) {
         let events = (record.node, EVENTS);
         let (sent, later): (Vec<&Record>, Vec<&Record>) = sent.iter().partition(|sent| sent.at == record.at);
-        if let Some(first) = later.first().copied() {
-            self.put(BEGINS, "B", events, first.at, &|event| {
-                event.text("name", name).text("cat", "event");
-            });
-            later.iter().for_each(|sent| self.flow_start(sent, events));
-            self.put(ENDS, "E", events, first.at, &|_| {});
-        }
-        self.put(BEGINS, "B", events, record.at, &|event| {
+        self.put("B", events, record.at, &|event| {
             event.text("name", name).text("cat", "event");
         });
         came.into_iter().for_each(|came| self.flow_end(came, events, record.at));
         sent.iter().for_each(|sent| self.flow_start(sent, events));
-        self.put(ENDS, "E", events, record.at, &|_| {});
+        self.put("E", events, record.at, &|_| {});
+        self.apart(name, &later);
+    }
+
+    /// A slice for what was sent later than its cause, or elsewhere, as the refusal of a message that found no room.
+    fn apart(&mut self, name: &str, sent: &[&Record]) {
+        if let Some(first) = sent.first() {
+            self.turn = first.id;
+            self.instant(first, name, None, sent);
+        }
     }
 
     fn flow_start(&mut self, sent: &Record, from: (NodeId, u32)) {
         let (What::Sent { message, .. } | What::Duplicated { message, .. }) = &sent.what else { return };
-        self.put(LEAVES, "s", from, sent.at, &|event| {
+        self.put("s", from, sent.at, &|event| {
             event.text("name", message.name()).text("cat", "message").plain("id", sent.id.0);
         });
     }
@@ -162,7 +167,7 @@ impl Sheet<'_, '_> {
         if !self.left_within(came.cause) {
             return;
         }
-        self.put(COMES, "f", to, at, &|event| {
+        self.put("f", to, at, &|event| {
             event.text("name", message.name()).text("cat", "message").plain("id", came.cause.0).text("bp", "e");
         });
     }
@@ -176,7 +181,7 @@ impl Sheet<'_, '_> {
     /// A message that ended otherwise; `args.message` is the flow's number, where it was under way.
     fn lost(&mut self, record: &Record, told: &str) {
         let message = Some(record.cause).filter(|cause| self.left_within(*cause));
-        self.put(BEGINS, "i", (record.node, EVENTS), record.at, &|event| {
+        self.put("i", (record.node, EVENTS), record.at, &|event| {
             event.text("name", told).text("cat", "lost").text("s", "t");
             event.object("args", |args| {
                 if let Some(message) = message {
@@ -194,28 +199,13 @@ impl Sheet<'_, '_> {
                 continue;
             }
             let told = format!("{} under way", flight.message.name());
-            self.put(BEGINS, "i", (flight.from, EVENTS), now, &|event| {
+            self.put("i", (flight.from, EVENTS), now, &|event| {
                 event.text("name", &told).text("cat", "under way").text("s", "t");
                 event.object("args", |args| {
                     args.plain("message", flight.record.0);
                 });
             });
         }
-    }
-
-    /// A thread of the node on which nothing is being served from `begun` on.
-    fn lane(&mut self, node: NodeId, begun: Time, until: Time) -> u32 {
-        let place = self.lanes.iter().position(|(of, _)| *of == node).unwrap_or_else(|| {
-            self.lanes.push((node, Vec::new()));
-            self.lanes.len() - 1
-        });
-        let free = &mut self.lanes[place].1;
-        let lane = free.iter().position(|end| *end <= begun).unwrap_or_else(|| {
-            free.push(Time::ZERO);
-            free.len() - 1
-        });
-        free[lane] = until;
-        lane as u32 + 1
     }
 
     /// Each chain that asks for something: from its beginning to the last thing that was done for it.
@@ -231,11 +221,11 @@ impl Sheet<'_, '_> {
         let found: Vec<(usize, Time)> = ends.iter().enumerate().filter_map(whole).collect();
         for (place, end) in found {
             let root: &Span = &spans[place];
-            if root.sent < self.stretch.from {
+            if end < self.stretch.from {
                 continue;
             }
             for (phase, at) in [("b", root.sent), ("e", end)] {
-                self.put(BEGINS, phase, (root.node, EVENTS), at, &|event| {
+                self.put(phase, (root.node, EVENTS), at, &|event| {
                     event.text("name", root.name).text("cat", "request").text("id", &format!("0x{:x}", root.record.0));
                 });
             }
@@ -244,7 +234,7 @@ impl Sheet<'_, '_> {
 
     fn counters(&mut self) {
         for level in levels(self.stretch.course.records(), self.stretch.world, self.stretch.from) {
-            self.put(BEGINS, "C", (level.node, EVENTS), level.at, &|event| {
+            self.put("C", (level.node, EVENTS), level.at, &|event| {
                 event.text("name", "waiting").object("args", |args| {
                     args.plain("messages", level.waiting);
                 });
@@ -252,28 +242,52 @@ impl Sheet<'_, '_> {
         }
     }
 
-    /// What the processes and threads are called; it stands before everything else of theirs.
+    /// What the processes and threads are called; it stands before everything else.
     fn names(&mut self) {
-        let mut tracks: Vec<(u32, u32)> = self.events.iter().map(|event| (event.key.0, event.key.1)).collect();
+        let mut tracks: Vec<(u32, u32)> = self.events.iter().map(|event| event.track).collect();
         tracks.sort_unstable();
         tracks.dedup();
         let mut last = 0;
         for (process, thread) in tracks {
-            let named = |kind: &str, name: &str| {
+            let mut named = |kind: &str, name: &str| {
                 let mut text = String::new();
                 let mut event = Object::open(&mut text);
                 event.text("ph", "M").plain("pid", process).plain("tid", thread).text("name", kind);
                 event.object("args", |args| json::text(args.name("name"), name));
                 event.close();
-                text
+                self.events.push(Event { key: (None, self.events.len()), track: (process, thread), text });
             };
             if process != last {
                 last = process;
                 let name = self.stretch.world.name(NodeId(process - 1));
-                self.events.push(Event { key: (0, process, 0, 0, 0), text: named("process_name", name) });
+                named("process_name", name);
             }
             let name = if thread == EVENTS { "events".to_owned() } else { format!("core {thread}") };
-            self.events.push(Event { key: (0, process, 1, 0, thread), text: named("thread_name", &name) });
+            named("thread_name", &name);
         }
     }
+}
+
+/// When a service began that ends with this record, had it been done in one piece.
+fn began(record: &Record) -> Option<Time> {
+    let What::Served { took, .. } = record.what else { return None };
+    Some(Time(record.at.0.saturating_sub(took.0)))
+}
+
+/// Of each place among the records, the thread of the service that ends there. Given out in the order of the beginnings,
+/// they are no more than were ever at work at once.
+fn lanes(records: &[&Record]) -> Vec<u32> {
+    let service = |(place, record): (usize, &&Record)| Some((record.node, began(record)?, place));
+    let mut services: Vec<(NodeId, Time, usize)> = records.iter().enumerate().filter_map(service).collect();
+    services.sort_unstable();
+    let mut lanes = vec![EVENTS; records.len()];
+    for of_node in services.chunk_by(|one, other| one.0 == other.0) {
+        let mut free: Vec<Time> = Vec::new();
+        for (_, begun, place) in of_node {
+            let lane = free.iter().position(|end| end <= begun).unwrap_or(free.len());
+            free.resize(free.len().max(lane + 1), Time::ZERO);
+            (free[lane], lanes[*place]) = (records[*place].at, lane as u32 + 1);
+        }
+    }
+    lanes
 }

@@ -1,6 +1,6 @@
 //! Metrics as comma-separated values (RFC 4180): one row a window.
 
-use crate::sim::{Micros, Time};
+use crate::sim::{Micros, NodeId, Time};
 
 use super::super::load::{Load, windows};
 use super::super::metrics::{Point, WINDOW};
@@ -67,13 +67,19 @@ fn loads(stretch: &Stretch, rows: &[(Time, Micros)], columns: &mut Vec<Column>) 
     let Some((from, _)) = rows.get(wide) else { return };
     let loads = windows(stretch.course.records(), stretch.world, *from, WINDOW);
     let mut rest = &loads[..];
-    while let Some(first) = rest.first() {
+    while let Some(first) = rest.first().filter(|_| columns.len() < MAX_COLUMNS) {
         let (mine, others) = rest.split_at(rest.partition_point(|load| load.node == first.node));
         rest = others;
+        // The name of one that was removed may be given again.
+        let name = stretch.world.name(first.node);
+        let name = match (0..first.node.0).filter(|other| stretch.world.name(NodeId(*other)) == name).count() {
+            0 => name.to_owned(),
+            before => format!("{name}#{}", before + 1),
+        };
         for (head, of) in LOADS {
             // The windows of a node follow one another from the first start on.
             let fields = (0..rows.len()).map(|place| mine.get(place.checked_sub(wide)?).map(of)).collect();
-            columns.push((format!("{} {head}", stretch.world.name(first.node)), fields));
+            columns.push((format!("{name} {head}"), fields));
         }
     }
 }

@@ -16,7 +16,7 @@ pub use otlp::{EPOCH, otlp};
 pub use shiviz::shiviz;
 
 use crate::components::{Record, World};
-use crate::sim::{Micros, Time};
+use crate::sim::{Micros, RecordId, Time};
 
 use super::Metrics;
 use super::course::Course;
@@ -49,7 +49,25 @@ impl<'a> Stretch<'a> {
         from: Time,
     ) -> Stretch<'a> {
         let course = Course::new(records.iter());
-        let spans = spans(&course);
+        let mut spans = spans(&course);
+        go_on(&mut spans, &course, world);
         Stretch { course, spans, world, metrics, title, from }
+    }
+}
+
+/// What is under way, waits or is served where the records end lasts until then; no record says so.
+fn go_on(spans: &mut [Span], course: &Course, world: &World) {
+    let now = world.now();
+    let place = |spans: &[Span], sent: RecordId| spans.binary_search_by_key(&sent, |span| span.record).ok();
+    for flight in world.flights() {
+        if let Some(place) = place(spans, flight.record) {
+            spans[place].end = now;
+        }
+    }
+    for kept in world.nodes().flat_map(|(_, node)| node.inbox().chain(node.serving())) {
+        if let Some(place) = course.get(kept.record).and_then(|arrival| place(spans, arrival.cause)) {
+            let (span, begun) = (&mut spans[place], kept.started.unwrap_or(now));
+            (span.end, span.waited, span.served) = (now, begun.since(kept.arrived), now.since(begun));
+        }
     }
 }

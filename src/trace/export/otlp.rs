@@ -22,6 +22,9 @@ const CONSUMER: u32 = 5;
 /// The whole file: `{"resourceSpans": […]}`.
 pub fn otlp(stretch: &Stretch) -> String {
     let spans = &stretch.spans;
+    // A chain is told whole where any of it lies within what is asked for.
+    let mut wanted = vec![false; spans.len()];
+    spans.iter().for_each(|span| wanted[span.root as usize] |= span.end >= stretch.from);
     let mut nodes: Vec<NodeId> = spans.iter().flat_map(|span| [span.node, span.from]).collect();
     nodes.sort_unstable();
     nodes.dedup();
@@ -29,7 +32,7 @@ pub fn otlp(stretch: &Stretch) -> String {
     let mut first = true;
     for node in nodes {
         let mut list = String::new();
-        for span in spans.iter().filter(|span| whole(stretch, span)) {
+        for span in spans.iter().filter(|span| wanted[span.root as usize]) {
             if span.answered.is_some() && span.from == node {
                 asked(stretch, span, &mut list);
             }
@@ -48,21 +51,13 @@ pub fn otlp(stretch: &Stretch) -> String {
     out
 }
 
-/// Whether a span's chain begins within what is asked for.
-fn whole(stretch: &Stretch, span: &Span) -> bool {
-    stretch.spans[span.root as usize].sent >= stretch.from
-}
-
 fn resource(stretch: &Stretch, node: NodeId, list: &str, out: &mut String) {
     let name = stretch.world.name(node);
-    // The group is the service; of one that has gone, what its name says.
-    let template = stretch.world.node(node).map(|node| &stretch.world.templates()[node.template as usize]);
-    let group = template.map_or(name.trim_end_matches(|c: char| c.is_ascii_digit() || c == '-'), |it| &*it.name);
     let mut object = Object::open(out);
     object.object("resource", |resource| {
         let list = resource.name("attributes");
         list.push('[');
-        attribute(list, "service.name", group);
+        attribute(list, "service.name", stretch.world.group(node));
         list.push(',');
         attribute(list, "service.instance.id", name);
         list.push(']');
@@ -83,9 +78,7 @@ fn worked(stretch: &Stretch, span: &Span, list: &mut String) {
     };
     let parent = if span.answered.is_some() { Some(span.record.0 | ASKED) } else { above(stretch, span) };
     let begun = span.arrived.unwrap_or(span.sent);
-    let done = span.arrived.is_some() || span.lost.is_some() || span.begins();
-    let end = if done { span.end } else { stretch.world.now() };
-    let mut object = head(stretch, span, span.record.0, parent, kind, (begun, end.max(begun)), list);
+    let mut object = head(stretch, span, span.record.0, parent, kind, (begun, span.end.max(begun)), list);
     let parts = object.name("attributes");
     parts.push('[');
     let times: [(&str, Option<Micros>); 4] = [
