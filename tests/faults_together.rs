@@ -334,3 +334,36 @@ fn a_member_is_down_since_it_crashed_whatever_it_loses_later() {
     run.run_until(END, &mut ());
     assert_eq!(run.violations().first().map(|violation| violation.at.0 / SECOND.0), Some(8));
 }
+
+#[test]
+fn of_two_that_are_isolated_one_rejoins_without_the_other() {
+    let cues = [
+        (100, "{ isolate.node = 'a-1' }, { isolate.node = 's-1' }"),
+        (200, "{ rejoin.node = 's-1' }"),
+        (1_500, "{ rejoin.node = 'a-1' }"),
+    ];
+    let ran = ran("", &[asks(2, 1_000, 10), asks(1, 500, 10)], &cues);
+    assert_eq!((ran.lost(Why::Cut), ran.served()), (vec![1_050], vec![610, 2_110]));
+}
+
+#[test]
+fn a_link_that_keeps_order_does_not_wait_for_what_has_left_it() {
+    let quick = [(1_100, "{ link = { between = ['a', 's'], delay.constant = '10ms' } }")];
+    let text = station("", &[asks(2, 1_000, 10)], &quick).replace("'100ms'", "'5s'\nfifo = true");
+    let mut run = begin(&text, 1);
+    run.run_until(Time(1_200_000), &mut ());
+    let message = run.world.flights().next().expect("the first is under way").record.0;
+    for (act, second) in [(None, 6_020), (Some(Act::Drop { message }), 2_020), (Some(Act::Hurry { message }), 2_020)] {
+        let mut ran = Ran(run.clone(), Vec::new());
+        act.iter().for_each(|act| ran.0.act(act, &mut ()).expect("it can be done"));
+        ran.0.run_until(END, &mut ran.1);
+        assert_eq!(ran.served().last(), Some(&second), "{act:?}");
+    }
+}
+
+#[test]
+fn a_newcomer_has_a_name_that_a_document_could_give() {
+    let add = Act::Add { what: "s".to_owned(), name: Some("a b".to_owned()) };
+    let told = begin(&station("", &[], &[]), 1).act(&add, &mut ()).expect_err("logs part names by spaces");
+    assert!(told.contains("letters, digits"), "{told}");
+}

@@ -33,7 +33,7 @@ pub use spoken::spoken;
 /// The version of codec and schema, with which every link begins.
 pub const VERSION: u32 = 1;
 /// The revision of the engine and the components: counts up whenever the same document, seed and acts may run otherwise.
-pub const ENGINE: u32 = 3;
+pub const ENGINE: u32 = 4;
 /// How long a link may be, in bytes.
 pub const MAX_LINK: usize = 200_000;
 /// Up to this many characters a link fits every messenger.

@@ -106,8 +106,8 @@ pub enum Decision {
 #[derive(Clone, Debug, Default, PartialEq, Eq, Hash)]
 pub struct Scaler {
     acted: Option<(Time, bool)>,
-    /// Until when no server goes, since all were wanted not long ago.
-    wanted_until: Later<Time>,
+    /// How many were wanted not long ago, and until when that counts: ever fewer, for ever longer.
+    lately: Later<Vec<(u32, Time)>>,
 }
 
 impl Scaler {
@@ -120,10 +120,12 @@ impl Scaler {
         let should = aim.target * u64::from(servers);
         let near = load.abs_diff(should) * 10 <= should && (aim.least..=aim.most).contains(&servers);
         let cooling = self.acted.is_some_and(|(at, _)| now.since(at) < aim.cooldown);
-        if (wanted >= servers || near) && aim.stabilization > Micros::ZERO {
-            self.wanted_until.0 = now + aim.stabilization;
+        let (advised, lately) = (if near { servers } else { wanted }, &mut self.lately.0);
+        lately.retain(|(count, until)| *count > advised && *until > now);
+        if aim.stabilization > Micros::ZERO {
+            lately.push((advised, now + aim.stabilization));
         }
-        let lull = wanted < servers && servers <= aim.most && now < self.wanted_until.0;
+        let lull = wanted < servers && servers <= aim.most && lately.first().is_some_and(|(most, _)| *most >= servers);
         if wanted == servers || near || cooling || lull {
             return (Decision::Stay, false);
         }
@@ -153,6 +155,18 @@ mod tests {
             let goes = looks.position(|(second, load)| scaler.decide(&aim, at(second), 4, load).0 == Decision::In);
             assert_eq!(goes, Some(goes_at));
         }
+    }
+
+    #[test]
+    fn no_fewer_stay_than_the_most_that_were_wanted_within_the_window() {
+        let (aim, mut scaler) =
+            (Aim { stabilization: Micros::secs(3), cooldown: Micros::ZERO, ..AIM }, Scaler::default());
+        let mut servers = 4;
+        let after = (0..).zip([8, 6, 6, 2, 2, 2]).map(|(second, load)| {
+            servers -= u32::from(scaler.decide(&aim, at(second), servers, load).0 == Decision::In);
+            servers
+        });
+        assert_eq!(after.collect::<Vec<_>>(), [4, 4, 4, 3, 3, 2]);
     }
 
     #[test]

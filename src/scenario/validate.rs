@@ -537,10 +537,15 @@ fn fits(kind: &Kind, field: &str, value: &Value) -> Result<(), String> {
         .map_err(|unfit| format!("a {}: {}", kind.name, unfit.told))
 }
 
-pub(super) fn check_name(field: &str, name: &str, found: &mut Reader) {
+/// What is wrong with a name, if anything.
+pub(super) fn wrong_name(name: &str) -> Option<String> {
     let plain = |c: char| c.is_ascii_alphanumeric() || c == '-' || c == '_';
-    if name.is_empty() || name.len() > 40 || !name.chars().all(plain) {
-        let told = format!("expected up to 40 letters, digits, hyphens and underscores, found \"{}\"", short(name));
+    let wrong = name.is_empty() || name.len() > 40 || !name.chars().all(plain);
+    wrong.then(|| format!("expected up to 40 letters, digits, hyphens and underscores, found \"{}\"", short(name)))
+}
+
+pub(super) fn check_name(field: &str, name: &str, found: &mut Reader) {
+    if let Some(told) = wrong_name(name) {
         found.wrong_in(field, &told);
     }
 }

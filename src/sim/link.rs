@@ -182,6 +182,11 @@ impl Link {
         &mut self.more.get_or_insert_default().waiting
     }
 
+    /// All that it carries is due by this instant.
+    pub(super) fn empties_by(&mut self, at: Time) {
+        self.last_due = self.last_due.min(at);
+    }
+
     /// How many bytes it holds, beside itself.
     pub(super) fn weight(&self) -> usize {
         self.more.as_ref().map_or(0, |more| size_of::<More>() + more.waiting.capacity() * size_of::<u32>())

@@ -3,6 +3,7 @@
 use std::rc::Rc;
 
 use crate::components::World;
+use crate::scenario::validate::wrong_name;
 use crate::scenario::validate::{MAX_LINKS_AT_START, MAX_LIST};
 use crate::scenario::{Document, Problem};
 use crate::sim::{Change, Clock, Command, NodeId, Plain, Profile, RecordId, Time};
@@ -43,6 +44,9 @@ impl Act {
                 let template = world.templates().iter().position(|template| *template.name == **what);
                 let names = world.templates().iter().map(|template| &*template.name);
                 let template = template.ok_or_else(|| Problem::unknown("add.what", "group or kind", what, names))?;
+                if let Some(told) = name.as_deref().and_then(wrong_name) {
+                    return Err(Problem::new("add.name", told));
+                }
                 let name = name.as_ref().map(|name| Rc::from(&**name));
                 Ok(vec![Command::Add { template: template as u32, name }])
             }
@@ -76,7 +80,8 @@ impl Act {
                 Ok(standing(&[vec![node.clone()]], cuts.collect()))
             }
             Act::Rejoin { node } => {
-                Ok(ending(world, Some(node), border(world, node)?.map(|(a, b)| Command::Heal { a, b, both: true })))
+                let mended = border(world, node)?.filter(|(a, b)| !stays_isolated(world, node, *a, *b));
+                Ok(ending(world, Some(node), mended.map(|(a, b)| Command::Heal { a, b, both: true })))
             }
             Act::HealAll {} => {
                 let links = world.nodes().flat_map(|(a, node)| node.links.iter().map(move |link| (a, link)));
@@ -206,6 +211,13 @@ fn standing(sides: &[Vec<String>], mut cuts: Vec<Command>) -> Vec<Command> {
         cuts.insert(0, Command::Partition { sides: sides.into(), stands: true });
     }
     cuts
+}
+
+/// Whether `name`, to which `a` belongs, comes back from an isolation of its own while that of `b` goes on.
+fn stays_isolated(world: &World, name: &String, a: NodeId, b: NodeId) -> bool {
+    let isolated = || world.partitions().iter().filter(|sides| sides.len() == 1).map(|sides| &sides[0]);
+    let has = |side: &[String], node| side.iter().any(|name| world.belongs(node, name));
+    isolated().any(|side| side.contains(name)) && isolated().any(|side| has(side, b) && !has(side, a))
 }
 
 /// The ends of the partitions that have this name on a side, or of all, and then what is mended: there may be no link left across.

@@ -34,6 +34,7 @@ impl<P: Payload> World<P> {
             Command::Drop { message } => {
                 let Some(slot) = self.take_off(*message) else { return };
                 let Some(flight) = self.land(slot) else { return };
+                self.close_up(flight.from, flight.to, *message);
                 self.lose(flight.record, flight.from, flight.to, flight.message, Why::Dropped, records);
             }
             Command::Hurry { message } => {
@@ -43,6 +44,7 @@ impl<P: Payload> World<P> {
                 };
                 let (from, to, name) = (flight.from, flight.to, flight.message.name());
                 flight.held = false;
+                self.close_up(from, to, *message);
                 self.emit(records, *message, from, u64::from(to.0), || What::Hurried { to, name });
                 self.arrive(slot, true, records);
             }
@@ -101,6 +103,15 @@ impl<P: Payload> World<P> {
             self.queue.remove(|event| matches!(event, Event::Arrive { flight } if *flight == slot));
         }
         Some(slot)
+    }
+
+    /// Where a link keeps order, what is sent next does not wait for a message that has `left` it.
+    fn close_up(&mut self, from: NodeId, to: NodeId, left: RecordId) {
+        let others = self.flights().filter(|flight| (flight.from, flight.to) == (from, to) && flight.record != left);
+        let last = others.fold(self.now, |last, flight| last.max(flight.due));
+        if let Some(link) = self.node_mut(from).and_then(|node| node.link_mut(to)) {
+            link.empties_by(last);
+        }
     }
 
     fn slot_of(&self, message: RecordId) -> Option<u32> {
