@@ -169,6 +169,8 @@ const PEOPLE: u32 = 77;
 const TEN_MINUTES: Time = Time(Micros::secs(600).0);
 /// How many seeks.
 const SEEKS: usize = 300;
+/// How often each: that tells a long way from a moment at which the machine did something else.
+const ROUNDS_OF_SEEKS: usize = 3;
 
 /// Seeks to any instant of ten minutes in which about ten thousand things happen a second, with everything on: log, tape,
 /// checks, measures. In milliseconds, since a frame is 16; and what they are in the yardstick's events.
@@ -181,21 +183,29 @@ fn seek_row(table: &mut String) {
     plain.run(STRETCH);
     let unit = time(STRETCH, || plain.run(STRETCH));
     let mut luck = Stream::new(1, Purpose::Faults);
-    let mut took: Vec<f64> = (0..SEEKS)
-        .map(|_| {
-            let at = Time(luck.below(TEN_MINUTES.0));
+    let instants: Vec<Time> = (0..SEEKS).map(|_| Time(luck.below(TEN_MINUTES.0))).collect();
+    let mut took: Vec<f64> = instants
+        .repeat(ROUNDS_OF_SEEKS)
+        .into_iter()
+        .map(|at| {
             // What a person waits. A process's time has that of Node's other threads in it, which compile and collect.
             let start = wall();
             timeline.seek(Cursor { at, steps: None });
             (wall() - start) / 1e6
         })
         .collect();
+    let usual = |seek: usize| {
+        let mut rounds: Vec<f64> = took[seek..].iter().step_by(SEEKS).copied().collect();
+        rounds.sort_by(f64::total_cmp);
+        rounds[ROUNDS_OF_SEEKS / 2]
+    };
+    let longest = (0..SEEKS).map(usual).fold(0.0, f64::max);
     took.sort_by(f64::total_cmp);
-    let (middle, worst) = (took[SEEKS / 2], took[SEEKS - 1]);
+    let (middle, worst) = (took[took.len() / 2], took[took.len() - 1]);
     let _ = writeln!(
         table,
         "  {} steps a second, {} keyframes of {:.0} MB: median {middle:.1} ms, worst {worst:.1} ms ({:.0} and {:.0} thousand \
-         of the yardstick's events)",
+         of the yardstick's events); the worst instant in the median of {ROUNDS_OF_SEEKS} rounds {longest:.1} ms",
         timeline.run().steps() * 1_000_000 / timeline.now().0.max(1),
         timeline.keyframes(),
         timeline.held() as f64 / 1e6,

@@ -12,6 +12,7 @@ import { serve } from "./server.mjs";
 const builds = process.argv.slice(2);
 const SECONDS = 600;
 const SEEKS = 300;
+const ROUNDS = 3;
 const PEOPLE = 77;
 
 const faultline = (words, input) => execFileSync("cargo", ["run", "-q", "--", ...words], { input, encoding: "utf8" }).trim();
@@ -37,9 +38,9 @@ for (const root of builds) {
   await started(page);
   runs.push({ root, host, page, first: await page.evaluate(seek, SECONDS * 1000), took: [] });
 }
-for (let time = 1; time <= SEEKS; time++) {
+for (let time = 1; time <= ROUNDS * SEEKS; time++) {
   // The golden ratio strews them evenly, the same ones each time.
-  const ms = Math.round(((time * 0.618033988749895) % 1) * SECONDS * 1000);
+  const ms = Math.round((((time % SEEKS) * 0.618033988749895) % 1) * SECONDS * 1000);
   for (const { page, took } of runs) {
     took.push(await page.evaluate(seek, ms));
     await page.evaluate(() => new Promise((painted) => requestAnimationFrame(() => requestAnimationFrame(painted))));
@@ -52,5 +53,7 @@ console.log("\nSeeks in the page, in Chromium, by the clock on the wall");
 for (const { root, host, first, took } of runs) {
   await host.close();
   const [median, p99, worst] = [0.5, 0.99, 1].map((share) => quantile(took, share).toFixed(1));
+  const usual = took.slice(0, SEEKS).map((_, seek) => quantile(took.filter((_, place) => place % SEEKS === seek), 0.5));
   console.log(`  ${root}: median ${median} ms, p99 ${p99} ms, worst ${worst} ms; the first way to the end ${(first / 1000).toFixed(1)} s`);
+  console.log(`    the worst instant in the median of ${ROUNDS} rounds ${quantile(usual, 1).toFixed(1)} ms`);
 }
