@@ -112,6 +112,7 @@ fn whatever_is_asked_is_done_or_said_to_be_wrong_in_a_sentence() {
     for (ask, with, hint) in [
         ("plai", "", "did you mean \"play\"?"),
         ("seek", "soon", "expected a length of time"),
+        ("seek", "2000000s", "seek an earlier instant"),
         ("speed", "1e9", "0.001 to 100"),
         ("panel", "logs", "space-time, log, trace, charts"),
         ("act", "kill nobody", "nobody"),

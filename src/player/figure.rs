@@ -73,12 +73,7 @@ impl Player {
                 Action::Play
             }
             "pause" => Action::Pause,
-            "seek" => {
-                let at = Time(span(with)?.0);
-                self.errand.hunt = None;
-                self.reach(at);
-                return Ok(());
-            }
+            "seek" => return self.seek_asked(Time(span(with)?.0)),
             "speed" => {
                 let speed = read_number(with.trim()).filter(|speed| (SPEEDS.0..=SPEEDS.1).contains(speed));
                 Action::Speed(speed.ok_or_else(|| format!("a speed is {} to {}, not \"{with}\"", SPEEDS.0, SPEEDS.1))?)
@@ -137,8 +132,7 @@ impl Player {
 
     /// Whether the run has come to the end of its scenario, or is on a way that leads there, and goes on.
     pub fn is_over(&self) -> bool {
-        let at = self.journey().map_or(self.timeline.now(), |(_, to)| to);
-        self.transport.playing && at.0 >= self.timeline.document().length.0
+        self.transport.playing && self.destination().0 >= self.timeline.document().length.0
     }
 
     /// Goes a frame's worth of a long way without a frame, for a figure that nobody sees. Whether any of it is left.
@@ -147,6 +141,20 @@ impl Player {
             self.travel();
         }
         self.errand.journey.is_some()
+    }
+
+    /// Sets out for an instant; past the tape, no further than a link may lead, since what is asked next waits for it.
+    fn seek_asked(&mut self, at: Time) -> Result<(), String> {
+        if at > self.length() {
+            let steps = link::steps_to(self.timeline.run().document(), Time(at.since(self.timeline.reached()).0));
+            if steps > link::MAX_REPLAY {
+                let (seconds, minutes) = (at.0 / 1_000_000, 1 + steps / link::EVENTS_A_SECOND / 60);
+                return Err(format!("the way to {seconds} s takes some {minutes} minutes: seek an earlier instant"));
+            }
+        }
+        self.errand.hunt = None;
+        self.reach(at);
+        Ok(())
     }
 
     /// Does something at the instant where the run stands.

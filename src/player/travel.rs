@@ -116,6 +116,11 @@ impl Player {
         Some(((span(journey.from, self.timeline.now()) / whole).clamp(0.0, 1.0), journey.to.at))
     }
 
+    /// The instant at which the run stands, or to which it is on its way.
+    pub fn destination(&self) -> Time {
+        self.errand.journey.as_ref().map_or(self.timeline.now(), |journey| journey.to.at)
+    }
+
     /// Goes to an instant of the tape; what a frame cannot do goes on in the next.
     pub(super) fn seek(&mut self, at: Time) {
         self.reach(at.min(self.length()));

@@ -20,7 +20,7 @@ use crate::views::Kind;
 use super::boot::Settings;
 use super::breaks::breaks;
 use super::dock::{self, DockHands, dock};
-use super::dom::{El, Link, button, el, find, focus, place_styles};
+use super::dom::{El, Link, active, button, el, find, focus, place_styles, to_top, window_height};
 use super::embedding::embedding;
 use super::files;
 use super::hands::Hands;
@@ -349,7 +349,7 @@ impl Component for App {
         }
         let wants = match self.over {
             Over::Nothing => None,
-            Over::Share(_) => find(".dialog .copied button"),
+            Over::Share(_) => find(".dialog :is(.copied button, .waits)"),
             Over::Help => find(".dialog .keys"),
             Over::Languages => find(".languages button"),
             Over::Breaks(_) => find(".breaks select"),
@@ -376,6 +376,9 @@ impl Component for App {
 impl App {
     fn refreshed(&mut self, host: &Shared) {
         self.turned(&host.player());
+        if let Over::Share(offer) = &mut self.over {
+            self.fresh |= offer.catch_up(&host.player());
+        }
         let selected = host.player().view().selected;
         // On a narrow screen what is selected is what one wants to see, unless one has tapped it with a task to be done: then
         // its tab says that there is something new.
@@ -573,21 +576,6 @@ impl App {
         }
         all
     }
-}
-
-fn window_height() -> f64 {
-    let inner = web_sys::window().and_then(|window| window.inner_height().ok());
-    inner.and_then(|height| height.as_f64()).unwrap_or(800.0)
-}
-
-fn to_top(selector: &str) {
-    find(selector).iter().for_each(|panel| panel.set_scroll_top(0));
-}
-
-/// What has the focus, if anything on the page has.
-fn active() -> Option<Element> {
-    let document = web_sys::window()?.document()?;
-    document.active_element().filter(|active| active.tag_name() != "BODY")
 }
 
 /// The page's colours are the stage's.

@@ -266,3 +266,20 @@ pub fn place_styles() {
         }
     }
 }
+
+/// How high the window is, in CSS pixels.
+pub fn window_height() -> f64 {
+    let inner = web_sys::window().and_then(|window| window.inner_height().ok());
+    inner.and_then(|height| height.as_f64()).unwrap_or(800.0)
+}
+
+/// Scrolls a panel to its top.
+pub fn to_top(selector: &str) {
+    find(selector).iter().for_each(|panel| panel.set_scroll_top(0));
+}
+
+/// What has the focus, if anything on the page has.
+pub fn active() -> Option<Element> {
+    let document = web_sys::window()?.document()?;
+    document.active_element().filter(|active| active.tag_name() != "BODY")
+}

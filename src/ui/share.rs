@@ -18,6 +18,7 @@ use super::dom::{El, Link, button, el, find};
 use super::files::files;
 use super::host::Shared;
 use super::overlay::{address, dialog, to_clipboard};
+use super::stage::journey;
 
 /// What can happen in the dialog.
 #[derive(Clone, Copy, Debug)]
@@ -34,8 +35,10 @@ pub enum Sharing {
     Send,
 }
 
-/// What the dialog offers: the moment at which it was opened.
+/// What the dialog offers: the moment at which it was opened; on a long way, the one that it leads to.
 pub struct Offer {
+    /// The run is not there yet, and nothing is offered.
+    waits: bool,
     sights: Vec<Sight>,
     chosen: usize,
     /// Whether bookmarks and other courses of events go along.
@@ -51,6 +54,7 @@ impl Offer {
     /// What can be shared now.
     pub fn new(player: &Player) -> Offer {
         let mut offer = Offer {
+            waits: player.journey().is_some(),
             sights: sights(player),
             chosen: 0,
             along: true,
@@ -61,6 +65,15 @@ impl Offer {
         };
         offer.write(player);
         offer
+    }
+
+    /// Makes the offer that has waited for the end of a way, if that has come. Whether it did.
+    pub fn catch_up(&mut self, player: &Player) -> bool {
+        let arrived = self.waits && player.journey().is_none();
+        if arrived {
+            *self = Offer::new(player);
+        }
+        arrived
     }
 
     fn write(&mut self, player: &Player) {
@@ -122,7 +135,7 @@ impl Held {
     pub fn hold(&mut self, holds: bool, host: &Shared) {
         let (here, plays) = {
             let player = host.player();
-            ((player.timeline().document().clone(), player.timeline().now()), player.playing())
+            ((player.timeline().document().clone(), player.destination()), player.playing())
         };
         if holds && plays {
             host.dispatch(Action::Pause);
@@ -150,6 +163,14 @@ fn can_send() -> bool {
 /// The dialog.
 #[inline(never)]
 pub fn share(offer: &Offer, host: &Shared, link: &Link) -> [El; 2] {
+    if offer.waits {
+        let told = el("p").text("The link is made when the run is there.");
+        return dialog(
+            "Share",
+            el("div").class("waits").set("tabindex", "-1").all(journey(&host.player())).add(told),
+            link,
+        );
+    }
     let tell = |what: Sharing| Msg::Share(what);
     let sight = |(place, sight): (usize, &Sight)| {
         let input = el("input").set("type", "radio").set("name", "sight").checked(place == offer.chosen).tells(

@@ -111,7 +111,7 @@ fn held(player: &Player, (key, name, tip): &(char, &str, &str), link: &Link) -> 
 }
 
 /// How far it is on a way that takes a while.
-fn journey(player: &Player) -> Option<El> {
+pub fn journey(player: &Player) -> Option<El> {
     let (share, to) = player.journey()?;
     let told = format!("Replaying to {} s", crate::sim::clock(to));
     let share = ((share * 100.0) as u32).to_string();

@@ -243,3 +243,14 @@ test("a link to a late moment goes there before one's eyes, arrives, and says so
   await notice(again, /replayed to the same digest/);
   assert.equal(await clock(again), 1200);
 });
+
+test("what is shared on a long way is where it leads, and the run plays on afterwards", async (t) => {
+  const page = await stage.open(t, "#1~chat.at~12000s.play.end");
+  await page.locator(".journey").waitFor();
+  await page.locator("#share").dispatchEvent("click");
+  await page.locator(".dialog .waits progress").waitFor();
+  assert.match(await page.locator("#link-moment").inputValue({ timeout: 120_000 }), /at~12000s/);
+  await page.locator("#copy-moment:focus").waitFor();
+  await page.keyboard.press("Escape");
+  await clockPasses(page, 12_000.1);
+});
