@@ -101,7 +101,7 @@ fn run_tells_digest_messages_measures_and_checks() {
     let measure = run["measures"].as_array().unwrap().iter().find(|one| one["name"] == "delivery").unwrap();
     assert_eq!(keys(measure), ["count", "max", "mean", "name", "p50", "p90", "p99", "rate"]);
     assert!(measure["p50"].as_f64() <= measure["p99"].as_f64() && measure["p99"].as_f64() <= measure["max"].as_f64());
-    assert_eq!(keys(&run["checks"][0]), ["first", "holds", "name", "promise", "violations"]);
+    assert_eq!(keys(&run["checks"][0]), ["doubt", "first", "holds", "name", "promise", "violations"]);
 }
 
 #[test]
@@ -500,7 +500,7 @@ fn what_no_dial_turns_is_set_by_its_group() {
 #[test]
 fn a_run_is_verified_against_the_time_machine_and_against_another_build() {
     let told = faultline(&["verify", "chat", "--until", "6s"]);
-    assert!(said(&told).contains("straight on and after going back 2 times"), "{}", said(&told));
+    assert!(said(&told).contains("straight on and after going back 12 times"), "{}", said(&told));
 
     let path = concat!(env!("CARGO_TARGET_TMPDIR"), "/verify.jsonl");
     let records = faultline(&["export", "chat", "--format", "jsonl", "--to", "1s"]);
@@ -508,6 +508,9 @@ fn a_run_is_verified_against_the_time_machine_and_against_another_build() {
     let against = ["verify", "chat", "--until", "1s", "--against", path];
     let same = faultline(&against);
     assert!(said(&same).starts_with(&format!("the same {} lines", said(&records).lines().count())));
+
+    std::fs::write(path, said(&records).replace(" → ", " to ")).expect("there is room for it");
+    assert_eq!(said(&faultline(&against)), said(&same), "other words are the same run");
 
     // Another build in which one message took a little longer.
     let place = said(&records).lines().position(|line| line.contains("\"kind\":\"arrived\"")).unwrap();
@@ -519,4 +522,34 @@ fn a_run_is_verified_against_the_time_machine_and_against_another_build() {
     let told = String::from_utf8_lossy(&other.stdout);
     assert_eq!(other.status.code(), Some(1));
     assert!(told.starts_with(&format!("line {} differs:", place + 1)), "{told}");
+}
+
+#[test]
+fn a_check_that_has_not_looked_does_not_say_that_all_is_well() {
+    let store = |loses_disk: &str| {
+        format!(
+            "name = 'store'\ntitle = 'A store'
+groups = [{{ name = 'c', kind = 'kv-client', config = {{ rate = 1000, keys = 50 }} }},
+    {{ name = 's', kind = 'kv-store', service.constant = '10us', disk.constant = '10us' }}]
+links = [{{ between = ['c', 's'], delay.constant = '100us' }}]
+checks = [{{ linearizable = {{ name = 'store', model = 'kv', every = '20s' }} }}]
+cues = [{{ at = '{loses_disk}', then = [{{ kill = {{ node = 's', disk = true }} }}, {{ restart.node = 's' }}] }}]"
+        )
+    };
+    // Before the loss; after it, but before the first judgement; after more than is kept.
+    for (at, until, status, word) in
+        [("5s", "4s", 0, "store holds"), ("5s", "15s", 1, "IS BROKEN"), ("50s", "60s", 3, "IS UNKNOWN: It held until")]
+    {
+        let output = fed(&["run", "-", "--until", until], &store(at));
+        assert!(
+            output.status.code() == Some(status) && String::from_utf8_lossy(&output.stdout).contains(word),
+            "{output:?}"
+        );
+    }
+}
+
+#[test]
+fn a_table_of_a_long_run_begins_with_summaries() {
+    let table = faultline(&["export", "chat", "--format", "csv", "--to", "21min"]);
+    assert!(said(&table).lines().nth(1).is_some_and(|row| row.starts_with("0,10000000,")));
 }

@@ -2,7 +2,7 @@
 
 use std::rc::Rc;
 
-use faultline::check::{CHECKS, Check, Conserved, Violation};
+use faultline::check::{CHECKS, Check, Conserved, Judged, Violation};
 use faultline::components::{Fact, Message, Record, What};
 use faultline::player::{Action, Player, verdict};
 use faultline::scenario::schema::{self, Schema};
@@ -233,9 +233,9 @@ fn the_page_says_the_names_of_a_documents_own_promises() {
     let document = Rc::new(chat(SENDERS_UP));
     let mut player = Player::new(document.clone()).expect("no problems");
     player.dispatch(Action::Seek(secs(5)));
-    assert_eq!(verdict(&document, &player), Some((true, "a-sender".to_owned())));
+    assert_eq!(verdict(&document, &player), Some((Judged::Holds, "a-sender".to_owned())));
     player.dispatch(Action::Act(kill("senders")));
-    assert_eq!(verdict(&document, &player), Some((false, "1 promise broken".to_owned())));
+    assert_eq!(verdict(&document, &player), Some((Judged::Broken, "1 promise broken".to_owned())));
 }
 
 #[test]
@@ -427,4 +427,25 @@ fn facts_and_messages_have_the_names_that_sums_go_by() {
     check.settle(&world, &mut found);
     assert_eq!(found.len(), 1, "{found:?}");
     assert_eq!(check.due(), None);
+}
+
+#[test]
+fn what_is_waited_for_too_often_at_once_is_unknown_unless_one_wait_stands_for_all() {
+    for (holds, judged) in [(r#""crashed""#, Judged::Holds), (r#""arrived", "count": 500"#, Judged::Unknown)] {
+        let rule = format!(
+            r#"[{{"eventually": {{"name": "x", "within": "60s", "after": {{"happened": {{"what": "sent"}}}},
+            "holds": {{"happened": {{"what": {holds}}}}}}}}}]"#
+        );
+        let mut run = run(chat(&rule), 1);
+        run.run_until(secs(3), &mut ());
+        assert_eq!(run.judged(), judged, "{holds}");
+    }
+}
+
+#[test]
+fn a_wait_that_the_clock_began_blames_nobody() {
+    let rule = r#"[{"eventually": {"name": "x", "within": "1s", "after": {"after": "2s"}, "holds": {"happened": {"what": "crashed"}}}}]"#;
+    let mut run = run(chat(rule), 1);
+    run.run_until(secs(4), &mut ());
+    assert!(run.violations()[0].told.contains("within 1s of the instant 2"), "{:?}", run.violations());
 }

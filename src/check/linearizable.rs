@@ -7,15 +7,18 @@ use crate::components::{Datum, Fact, Record, Step, What, World};
 use crate::sim::{Micros, NodeId, RecordId, Scale, Time};
 
 use super::linear::{Event, History, Kind, Model, Value, Values, Verdict};
-use super::{Check, Violation};
+use super::{Check, Doubt, Violation};
 
-/// How many events of operations are kept; with more of them it judges what it has and then no more.
+/// How many events of operations are kept; with more of them it judges what it has and then is in doubt.
 pub const MAX_EVENTS: usize = 40_000;
 /// How many steps one judgement may take; one that takes more is no verdict. A step is some tens to hundreds of
 /// nanoseconds.
 pub const MAX_STEPS: u64 = 1 << 21;
 /// How many events are kept together: full ones are shared between keyframes.
 const CHUNK: usize = 256;
+
+const TOO_MANY: &str = "there were more operations than are kept";
+const TOO_HARD: &str = "there were too many orders to try";
 
 /// One event of an operation.
 #[derive(Clone, Debug)]
@@ -42,6 +45,12 @@ pub struct Linearizable {
     due: Time,
     /// It has told, or there is no room for more.
     over: bool,
+    /// Up to when they were found to be linearizable.
+    sure: Time,
+    /// The last judgement ran out of steps.
+    undecided: bool,
+    /// An event found no room.
+    overflown: bool,
 }
 
 /// What does not change.
@@ -72,11 +81,22 @@ impl Linearizable {
         };
         let (name, at) = (name.to_owned(), at.map(str::to_owned));
         let (due, terms) = (Time(every.0), Terms { name, promise, model, initial, every, at });
-        Linearizable { terms: Rc::new(terms), events: Vec::new(), count: 0, judged: 0, due, over: false }
+        Linearizable {
+            terms: Rc::new(terms),
+            events: Vec::new(),
+            count: 0,
+            judged: 0,
+            due,
+            over: false,
+            sure: Time::ZERO,
+            undecided: false,
+            overflown: false,
+        }
     }
 
     fn note(&mut self, noted: Noted) {
         if self.over || self.count >= MAX_EVENTS {
+            self.overflown |= self.count >= MAX_EVENTS;
             return;
         }
         self.count += 1;
@@ -188,6 +208,15 @@ impl Check for Linearizable {
         (!self.over).then_some(self.due)
     }
     fn on_due(&mut self, world: &World, found: &mut Vec<Violation>) {
+        self.conclude(world, found);
+        self.over |= self.count >= MAX_EVENTS;
+        self.due += self.terms.every;
+    }
+    fn doubt(&self) -> Option<Doubt> {
+        let why = if self.undecided { TOO_HARD } else { TOO_MANY };
+        (self.undecided || self.overflown).then_some(Doubt { since: self.sure, why })
+    }
+    fn conclude(&mut self, world: &World, found: &mut Vec<Violation>) {
         if self.count > self.judged {
             self.judged = self.count;
             match self.judge(world) {
@@ -195,8 +224,12 @@ impl Check for Linearizable {
                     self.over = true;
                     found.push(self.broken(&violation));
                 }
-                // Not decided in its time: no verdict. All of it is judged again with what comes.
-                Ok(Verdict::Holds | Verdict::Unknown(_)) => {}
+                Ok(Verdict::Holds) => {
+                    self.sure = self.line(self.count as u32).map_or(self.sure, |last| last.at);
+                    self.undecided = false;
+                }
+                // All of it is judged again with what comes.
+                Ok(Verdict::Unknown(_)) => self.undecided = true,
                 Err(told) => {
                     self.over = true;
                     let told = Rc::from(format!("“{}”: what clients tell is no history: {told}", self.terms.name));
@@ -207,8 +240,6 @@ impl Check for Linearizable {
                 }
             }
         }
-        self.over |= self.count >= MAX_EVENTS;
-        self.due += self.terms.every;
     }
     fn weigh(&self, scale: &mut Scale) {
         for events in &self.events {

@@ -42,7 +42,7 @@ pub use linearizable::{Linearizable, MAX_EVENTS, MAX_STEPS};
 use std::rc::Rc;
 
 use crate::components::{Record, What, World};
-use crate::sim::{NodeId, RecordId, Scale, Time};
+use crate::sim::{NodeId, RecordId, Scale, Time, clock};
 
 /// A promise that was broken.
 #[derive(Clone, Debug, PartialEq)]
@@ -59,6 +59,32 @@ pub struct Violation {
     pub told: Rc<str>,
     /// The records that show it, oldest first.
     pub evidence: Vec<RecordId>,
+}
+
+/// A check has met a limit of its own, so that its silence says nothing.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub struct Doubt {
+    /// Until when its promise is known to hold.
+    pub since: Time,
+    /// Which limit: a part of a sentence.
+    pub why: &'static str,
+}
+
+impl std::fmt::Display for Doubt {
+    fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
+        write!(f, "It held until {} s; after that {}.", clock(self.since), self.why)
+    }
+}
+
+/// What can be said of promises so far.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Judged {
+    /// They hold.
+    Holds,
+    /// None is known to be broken, but there is a [`Doubt`].
+    Unknown,
+    /// One is broken.
+    Broken,
 }
 
 /// A promise, watched.
@@ -91,6 +117,14 @@ pub trait Check {
     /// That instant has come, and everything of it has happened. [`Check::due`] must lie later afterwards.
     fn on_due(&mut self, world: &World, found: &mut Vec<Violation>) {
         let _ = (world, found);
+    }
+    /// The run is over: one that judges from time to time judges what has come since.
+    fn conclude(&mut self, world: &World, found: &mut Vec<Violation>) {
+        let _ = (world, found);
+    }
+    /// Why it cannot tell whether its promise holds, if it cannot.
+    fn doubt(&self) -> Option<Doubt> {
+        None
     }
     /// Puts on the scale what a copy of it holds, rather too much than too little, and tells what it shares with others.
     fn weigh(&self, scale: &mut Scale);

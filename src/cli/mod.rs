@@ -35,6 +35,7 @@ use std::process::ExitCode;
 
 use clap::{Parser, Subcommand};
 
+use crate::check::Judged;
 use input::Given;
 use out::{Failure, Out};
 
@@ -133,6 +134,16 @@ enum Verdict {
     Broken,
     /// It could not be decided in its time.
     Unknown,
+}
+
+impl From<Judged> for Verdict {
+    fn from(judged: Judged) -> Verdict {
+        match judged {
+            Judged::Holds => Verdict::Well,
+            Judged::Unknown => Verdict::Unknown,
+            Judged::Broken => Verdict::Broken,
+        }
+    }
 }
 
 /// Runs the command line that this process was given.

@@ -63,6 +63,7 @@ pub fn play(moment: &Moment, until: Cursor, watcher: &mut impl Watcher) -> Resul
     if until.steps.is_none() {
         run.run_until(until.at, &mut fresh);
     }
+    run.conclude();
     watcher.step(&fresh, &run)?;
     Ok(run)
 }

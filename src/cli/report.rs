@@ -24,6 +24,5 @@ pub fn main(arguments: &Arguments, out: &mut Out) -> Result<Verdict, Failure> {
     moment.cursor = given.at(arguments.at);
     let player = Player::at_moment(&moment)?;
     out.text(&player.report(&arguments.page))?;
-    let broken = !player.timeline().run().violations().is_empty();
-    Ok(if broken { Verdict::Broken } else { Verdict::Well })
+    Ok(player.timeline().run().judged().into())
 }

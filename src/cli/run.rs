@@ -75,8 +75,8 @@ pub fn main(arguments: &Arguments, out: &mut Out) -> Result<Verdict, Failure> {
 
 /// What the exit status says: whether every promise held and the run came to its end.
 pub fn verdict(run: &Run, accounts: &Accounts) -> Verdict {
-    let well = run.broken() == 0 && run.world.halted().is_none() && accounts.balance(&run.world);
-    if well { Verdict::Well } else { Verdict::Broken }
+    let well = run.world.halted().is_none() && accounts.balance(&run.world);
+    if well { run.judged().into() } else { Verdict::Broken }
 }
 
 /// The head of a report: what runs, and how it is set.
@@ -150,7 +150,10 @@ fn tell(given: &Given, run: &Run, accounts: &Accounts, out: &mut Out) -> Result<
     }
     for (name, promise) in run.checks() {
         match broken(run, name) {
-            (_, None) => out.line(format_args!("  {name} holds: {promise}"))?,
+            (_, None) => match run.doubt(name) {
+                None => out.line(format_args!("  {name} holds: {promise}"))?,
+                Some(doubt) => out.line(format_args!("  {name} IS UNKNOWN: {doubt}"))?,
+            },
             (count, Some(first)) => {
                 let more = if count > 1 { format!("; {} more times since", count - 1) } else { String::new() };
                 out.line(format_args!("  {name} IS BROKEN at {}: {}{more}", first.at, first.told))?;
@@ -217,7 +220,9 @@ fn as_json(given: &Given, run: &Run, accounts: &Accounts) -> Json {
                 "evidence": first.evidence.iter().map(|record| record.0).collect::<Vec<_>>(),
             })
         });
-        json!({ "name": name, "promise": promise, "holds": count == 0, "violations": count, "first": first })
+        let doubt = run.doubt(name).map(|doubt| json!({ "since": written(&doubt.since), "why": doubt.why }));
+        let holds = doubt.is_none().then_some(count == 0);
+        json!({ "name": name, "promise": promise, "holds": holds, "doubt": doubt, "violations": count, "first": first })
     });
     json!({
         "name": moment.document.name,

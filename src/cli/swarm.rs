@@ -37,6 +37,8 @@ enum Came {
     Broke { steps: u64, breach: Breach },
     /// It went no further.
     Halted(String),
+    /// A check could not tell, which is not that it held.
+    Unknown(String),
     /// It was not made, since an earlier seed had shown what was to be shown.
     Passed,
 }
@@ -108,6 +110,7 @@ fn run_case(case: &Case, from: u64, seeds: u32) -> Result<Outcome, Failure> {
             Came::Passed => continue,
             Came::Held { steps } => (steps, None),
             Came::Halted(why) => (0, Some(format!("it halted: {why}"))),
+            Came::Unknown(told) => (0, Some(told)),
             Came::Broke { steps, breach } if breach.meant => {
                 outcome.found = Some((seed, breach.told));
                 (steps, None)
@@ -136,8 +139,12 @@ fn is_of(violation: &Violation, breaks: &str) -> bool {
 fn run_one(case: &Case, seed: u64) -> Result<Came, String> {
     let Moment { document, seed, cursor, .. } = case.moment(seed)?;
     let mut run = Run::new(document, seed).map_err(|problem| problem.to_string())?;
-    let mut seen = 0;
-    while run.next_at().is_some_and(|at| at <= cursor.at) && run.step(&mut ()) {
+    let (mut seen, mut goes_on) = (0, true);
+    while goes_on {
+        goes_on = run.next_at().is_some_and(|at| at <= cursor.at) && run.step(&mut ());
+        if !goes_on {
+            run.conclude();
+        }
         if run.violations().len() == seen {
             continue;
         }
@@ -150,9 +157,11 @@ fn run_one(case: &Case, seed: u64) -> Result<Came, String> {
         }
         seen = run.violations().len();
     }
-    match run.world.halted() {
-        Some(why) => Ok(Came::Halted(why.to_string())),
-        None => Ok(Came::Held { steps: run.steps() }),
+    let doubt = run.doubts().next().filter(|_| case.breaks.is_none());
+    match (run.world.halted(), doubt) {
+        (Some(why), _) => Ok(Came::Halted(why.to_string())),
+        (None, Some((check, doubt))) => Ok(Came::Unknown(format!("{check} is unknown. {doubt}"))),
+        (None, None) => Ok(Came::Held { steps: run.steps() }),
     }
 }
 

@@ -8,13 +8,13 @@ use crate::scenario::Run;
 use crate::sim::{Micros, Purpose, Stream, Time, clock};
 use crate::timeline::{Cursor, Moment, Timeline};
 use crate::trace::export::{Stretch, jsonl};
-use crate::trace::sentence;
+use crate::trace::{Log, sentence};
 
 use super::out::{Failure, Out};
 use super::play::{Watcher, play};
 use super::{Verdict, Which, input};
 
-/// After so many steps the time machine goes back, and comes again.
+/// After so many steps the time machine goes back, and comes again; at first sooner, for the sake of short runs.
 const STRIDE: u64 = 1_000;
 /// How many letters of a line are shown.
 const MAX_LINE: usize = 300;
@@ -37,6 +37,8 @@ pub struct Arguments {
 struct Beside {
     timeline: Timeline,
     luck: Stream,
+    /// The last records of the run that goes straight on.
+    straight: Log,
     next: u64,
     compared: u64,
     returned: u64,
@@ -53,9 +55,11 @@ impl Watcher for Beside {
         let log = self.timeline.log();
         let replayed = |record: &Record| log.get(record.id).cloned();
         self.differs = first_difference(fresh, replayed, &run.world);
-        if run.steps() >= self.next {
-            self.next += STRIDE;
+        fresh.iter().for_each(|record| self.straight.push(record.clone()));
+        if self.differs.is_none() && run.steps() >= self.next {
+            self.next += self.next.min(STRIDE);
             self.go_back_and_come_again();
+            self.compare_replayed(&run.world);
             self.compare_states(run);
         }
         Ok(())
@@ -66,7 +70,7 @@ impl Beside {
     fn new(moment: &Moment) -> Result<Beside, Failure> {
         let timeline = Timeline::with_acts(moment.document.clone(), moment)?;
         let luck = Stream::new(moment.seed, Purpose::Faults);
-        Ok(Beside { timeline, luck, next: STRIDE, compared: 0, returned: 0, differs: None })
+        Ok(Beside { timeline, luck, straight: Log::default(), next: 1, compared: 0, returned: 0, differs: None })
     }
 
     fn go_back_and_come_again(&mut self) {
@@ -78,6 +82,14 @@ impl Beside {
         self.returned += 1;
     }
 
+    /// The records of the way here, as far as both remember them.
+    fn compare_replayed(&mut self, world: &World) {
+        let log = self.timeline.log();
+        let Some(first) = log.iter().next() else { return };
+        let straight = self.straight.iter().skip_while(|record| record.id < first.id);
+        self.differs = first_difference(straight, |record| log.get(record.id).cloned(), world);
+    }
+
     fn compare_states(&mut self, run: &Run) {
         if self.differs.is_none() && self.timeline.run().digest() != run.digest() {
             let at = clock(run.world.now());
@@ -87,9 +99,13 @@ impl Beside {
 }
 
 /// The first of `records` that is not the same when it is `replayed`.
-fn first_difference(records: &[Record], replayed: impl Fn(&Record) -> Option<Record>, world: &World) -> Option<String> {
+fn first_difference<'a>(
+    records: impl IntoIterator<Item = &'a Record>,
+    replayed: impl Fn(&Record) -> Option<Record>,
+    world: &World,
+) -> Option<String> {
     let (record, other) = records
-        .iter()
+        .into_iter()
         .map(|record| (record, replayed(record)))
         .find(|(record, other)| other.as_ref() != Some(record))?;
     let told = |record: &Record| format!("{} s {}", clock(record.at), sentence(record, world));
@@ -147,6 +163,11 @@ impl Watcher for All {
     }
 }
 
+/// A line without its last field, the sentence for people, which another build may word otherwise.
+fn unworded(line: &str) -> &str {
+    line.rsplit_once(",\"text\":").map_or(line, |(fields, _)| fields)
+}
+
 fn against(moment: &Moment, until: Cursor, theirs: &str, out: &mut Out) -> Result<Option<String>, Failure> {
     let mut all = All::default();
     let run = play(moment, until, &mut all)?;
@@ -159,7 +180,7 @@ fn against(moment: &Moment, until: Cursor, theirs: &str, out: &mut Out) -> Resul
                 out.text(&format!("the same {} lines; digest {:016x}\n", line - 1, run.digest()))?;
                 break;
             }
-            (mine, other) if mine != other => {
+            (mine, other) if mine.map(unworded) != other.map(unworded) => {
                 let shown = |line: Option<&str>| {
                     line.map_or_else(|| "nothing".to_owned(), |line| line.chars().take(MAX_LINE).collect())
                 };

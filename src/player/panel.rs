@@ -1,5 +1,6 @@
 //! What the panels show, as small values that compare: a panel is drawn again only when its value has changed.
 
+use crate::check::Judged;
 use crate::components::kind;
 use crate::protocols::Family;
 use crate::scenario::{Document, dial_range};
@@ -234,17 +235,21 @@ pub fn news(player: &Player) -> Option<String> {
     Some(sentence(record, &timeline.run().world))
 }
 
-/// What is said of the document's checks, in a few words, and whether all is well.
-pub fn verdict(document: &Document, player: &Player) -> Option<(bool, String)> {
+/// What is said of the document's checks, and that in a few words.
+pub fn verdict(document: &Document, player: &Player) -> Option<(Judged, String)> {
     if document.checks.is_empty() {
         return None;
     }
-    Some(match player.timeline().run().broken_checks() {
-        0 if document.checks.len() > 1 => (true, format!("{} promises hold", document.checks.len())),
-        0 => (true, document.checks.first().map_or("", |check| check.brief()).to_owned()),
-        1 => (false, "1 promise broken".to_owned()),
-        many => (false, format!("{many} promises broken")),
-    })
+    let run = player.timeline().run();
+    let judged = run.judged();
+    let words = match run.broken_checks() {
+        0 if judged == Judged::Unknown => "verdict unknown".to_owned(),
+        0 if document.checks.len() > 1 => format!("{} promises hold", document.checks.len()),
+        0 => document.checks.first().map_or("", |check| check.brief()).to_owned(),
+        1 => "1 promise broken".to_owned(),
+        many => format!("{many} promises broken"),
+    };
+    Some((judged, words))
 }
 
 impl StepModel {

@@ -1,7 +1,7 @@
 //! What must hold, and where it did not: each promise, each time it was broken with the records that show it, and the way
 //! there.
 
-use crate::check::Violation;
+use crate::check::{Doubt, Violation};
 use crate::components::What;
 use crate::link::{Picked, Shown};
 use crate::scenario::{CheckRule, LEAST_EVERY};
@@ -31,6 +31,8 @@ pub struct Promised {
     pub broken: Vec<Broken>,
     /// How many more times, of those that are kept.
     pub more: usize,
+    /// Why nobody knows whether it holds.
+    pub doubt: Option<Doubt>,
 }
 
 /// Where a promise was broken.
@@ -57,6 +59,7 @@ pub fn promises(player: &Player) -> Vec<Promised> {
             brief: check.brief().to_owned(),
             promise: check.promise(),
             broken: all.take(MAX_BROKEN).map(|(which, broken)| tell(player, which, check, broken)).collect(),
+            doubt: run.doubt(check.name()),
             more: count.saturating_sub(MAX_BROKEN),
         }
     };

@@ -179,11 +179,13 @@ impl Player {
         let promises = promises(self);
         for promised in &promises {
             let told = match promised.broken.len() + promised.more {
+                0 if promised.doubt.is_some() => "**unknown**".to_owned(),
                 0 => "holds so far".to_owned(),
                 1 => "**broken**".to_owned(),
                 count => format!("**broken {count} times**"),
             };
             let _ = writeln!(out, "- {}: {told}. {}", promised.brief, promised.promise);
+            out.extend(promised.doubt.map(|doubt| format!("  {doubt}\n")));
         }
         let mut anew = MAX_ANEW;
         for broken in promises.iter().flat_map(|promised| &promised.broken) {

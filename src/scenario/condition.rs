@@ -336,6 +336,11 @@ impl Watch {
         self.parts.iter().for_each(|part| part.counts(counts));
     }
 
+    /// Whether it has counted anything, or come past a part.
+    pub(super) fn has_begun(&self) -> bool {
+        self.count > 0 || self.reached > 0 || self.parts.iter().any(Watch::has_begun)
+    }
+
     /// Whether it is known not to hold: of what was not measured, nothing is.
     pub(super) fn fails(&self, around: &Surroundings) -> bool {
         match &*self.condition {

@@ -1,7 +1,7 @@
 //! What must hold, as a document says it: a check by its name, or a promise with conditions, sums or a model of its own.
 
 use crate::check::linear::Model;
-use crate::check::{CHECKS, Check, CheckKind, Conserved, Linearizable, MAX_NAMES, Violation};
+use crate::check::{CHECKS, Check, CheckKind, Conserved, Doubt, Linearizable, MAX_NAMES, Violation};
 use crate::components::Record;
 use crate::sim::{Micros, Scale, Time};
 
@@ -260,7 +260,7 @@ pub(super) enum Judge {
     /// One that reads records and the world.
     Check(Box<dyn Check>),
     /// One that follows conditions.
-    Watched(Watched),
+    Watched(Box<Watched>),
 }
 
 impl Clone for Judge {
@@ -277,7 +277,7 @@ impl Judge {
     pub fn new(rule: &CheckRule) -> Option<Judge> {
         Some(match &rule.0 {
             Promise::Named(_) => Judge::Check((rule.kind()?.make)()),
-            Promise::Always { .. } | Promise::Eventually { .. } => Judge::Watched(Watched::new(&rule.0)?),
+            Promise::Always { .. } | Promise::Eventually { .. } => Judge::Watched(Box::new(Watched::new(&rule.0)?)),
             Promise::Conserved { name, promise, entered, left, inside, at } => {
                 let (inside, at) = (inside.as_deref(), at.as_deref());
                 Judge::Check(Box::new(Conserved::new(name, promise, entered, left, inside, at)))
@@ -328,6 +328,13 @@ impl Judge {
         match self {
             Judge::Check(check) => check.weigh(scale),
             Judge::Watched(watched) => scale.own(watched.bytes()),
+        }
+    }
+    /// See [`Check::doubt`].
+    pub fn doubt(&self) -> Option<Doubt> {
+        match self {
+            Judge::Check(check) => check.doubt(),
+            Judge::Watched(watched) => watched.doubt,
         }
     }
     /// Its instant has come.

@@ -2,7 +2,7 @@
 
 use std::rc::Rc;
 
-use crate::check::Violation;
+use crate::check::{Doubt, Judged, Violation};
 use crate::components::{Record, World};
 use crate::sim::{Digest, RecordId, Scale, Time};
 use crate::trace::Metrics;
@@ -269,6 +269,33 @@ impl Run {
     /// The checks: name, promise.
     pub fn checks(&self) -> impl Iterator<Item = (&str, &str)> {
         self.checks.iter().map(|check| (check.name(), check.promise()))
+    }
+    /// The checks that have found nothing and cannot tell whether there is anything, by name.
+    pub fn doubts(&self) -> impl Iterator<Item = (&str, Doubt)> {
+        let doubts = self.checks.iter().filter_map(|check| check.doubt().map(|doubt| (check.name(), doubt)));
+        doubts.filter(|(name, _)| self.last_broken.iter().all(|(broken, _)| **broken != **name))
+    }
+    /// The doubt of the check of this name.
+    pub fn doubt(&self, check: &str) -> Option<Doubt> {
+        self.doubts().find_map(|(name, doubt)| (name == check).then_some(doubt))
+    }
+    /// What can be said of all promises together.
+    pub fn judged(&self) -> Judged {
+        match (self.broken, self.doubts().next()) {
+            (0, None) => Judged::Holds,
+            (0, Some(_)) => Judged::Unknown,
+            _ => Judged::Broken,
+        }
+    }
+    /// For a run that goes no further: checks that judge from time to time judge what has come since.
+    pub fn conclude(&mut self) {
+        let mut found = Vec::new();
+        for judge in &mut self.checks {
+            if let Judge::Check(check) = judge {
+                check.conclude(&self.world, &mut found);
+            }
+        }
+        self.keep(found);
     }
     /// When each task of a step was done, whether anybody has read it or not.
     pub fn tasks(&self, step: usize) -> &[Option<Time>] {

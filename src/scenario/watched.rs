@@ -4,7 +4,7 @@
 
 use std::rc::Rc;
 
-use crate::check::Violation;
+use crate::check::{Doubt, Violation};
 use crate::components::{Record, What, World};
 use crate::sim::{Micros, NodeId, RecordId, Time, Value, fixed};
 use crate::trace::{Stat, WINDOW};
@@ -13,7 +13,7 @@ use super::condition::{Surroundings, is_in};
 use super::promise::Promise;
 use super::{Condition, Watch};
 
-/// How many times at once one promise waits to come true; more are not followed, which is no verdict.
+/// How many times at once one promise waits to come true; more are not followed, which may leave it in doubt.
 pub const MAX_WAITING: usize = 64;
 /// How many records a violation shows for each part of a condition.
 const SHOWN: usize = 4;
@@ -25,6 +25,8 @@ const MAX_WORDS: usize = 6;
 /// A promise at work.
 #[derive(Clone)]
 pub struct Watched {
+    /// See [`MAX_WAITING`].
+    pub doubt: Option<Doubt>,
     rule: Rc<Rule>,
     /// What must hold at all times, or the times that are being waited for.
     state: State,
@@ -83,9 +85,9 @@ struct InState {
 #[derive(Clone)]
 struct Waiting {
     since: Time,
-    /// The record from which on, and where.
+    /// The record from which on, and where; nowhere, if it was time that passed.
     record: RecordId,
-    node: NodeId,
+    node: Option<NodeId>,
     by: Time,
     followed: Followed,
 }
@@ -115,11 +117,11 @@ impl Watched {
                 Vec::new()
             } else {
                 let (by, followed) = (Time(within.0), Followed::new(&rule.holds));
-                vec![Waiting { since: Time::ZERO, record: RecordId(0), node: NodeId(0), by, followed }]
+                vec![Waiting { since: Time::ZERO, record: RecordId(0), node: None, by, followed }]
             };
             State::Eventually { waiting, trigger }
         };
-        Some(Watched { look_at: rule.next_look(from), rule: Rc::new(rule), state })
+        Some(Watched { doubt: None, look_at: rule.next_look(from), rule: Rc::new(rule), state })
     }
     /// What the document calls it.
     pub fn name(&self) -> &str {
@@ -172,14 +174,14 @@ impl Watched {
                     waiting.retain_mut(|one| !(one.followed.see(record, around) && one.followed.watch.holds(around)));
                     let Some((followed, held)) = trigger else { continue };
                     if followed.see(record, around) {
-                        rule.triggered(followed, held, Some(record), waiting, around);
+                        self.doubt = self.doubt.or(rule.triggered(followed, held, Some(record), waiting, around));
                     }
                 }
                 if glance {
                     waiting.retain_mut(|one| !one.followed.comes_to_hold(around));
                     if let Some((followed, held)) = trigger {
                         followed.watch.pass(around);
-                        rule.triggered(followed, held, None, waiting, around);
+                        self.doubt = self.doubt.or(rule.triggered(followed, held, None, waiting, around));
                     }
                 }
             }
@@ -264,7 +266,7 @@ impl Rule {
         *broken = !holds;
     }
 
-    /// Something may have come true after which one waits.
+    /// Something may have come true after which one waits. A doubt, where one should and has no room to.
     fn triggered(
         &self,
         followed: &mut Followed,
@@ -272,12 +274,17 @@ impl Rule {
         record: Option<&Record>,
         waiting: &mut Vec<Waiting>,
         around: &Surroundings,
-    ) {
-        let holds = followed.watch.holds(around);
-        if holds && !*held && waiting.len() < MAX_WAITING {
+    ) -> Option<Doubt> {
+        let (holds, mut doubt) = (followed.watch.holds(around), None);
+        if holds && !*held && waiting.len() >= MAX_WAITING {
+            // One that has seen nothing yet stands for this one, too: it needs the same, and has less time.
+            if waiting.last().is_some_and(|last| last.followed.watch.has_begun()) {
+                doubt = Some(Doubt { since: around.world.now(), why: "too much was waited for at once" });
+            }
+        } else if holds && !*held {
             let since = around.world.now();
             let id = record.map_or(around.world.last_record(), |record| record.id);
-            let node = record.map_or(NodeId(0), |record| record.node);
+            let node = record.map(|record| record.node);
             let one = Followed::new(&self.holds);
             if !one.watch.holds(around) {
                 waiting.push(Waiting { since, record: id, node, by: since + self.within, followed: one });
@@ -289,13 +296,15 @@ impl Rule {
             followed.watch = Watch::new(after);
             *held = followed.watch.holds(around);
         }
+        doubt
     }
 
     /// It did not come to hold in time.
     fn missed(&self, one: &Waiting, around: &Surroundings) -> Violation {
-        let begun = match one.record {
-            RecordId(0) => "the start".to_owned(),
-            RecordId(_) => format!("what happened to {} at {} s", around.world.name(one.node), one.since),
+        let begun = match (one.record, one.node) {
+            (RecordId(0), _) => "the start".to_owned(),
+            (_, None) => format!("the instant {} s", one.since),
+            (_, Some(node)) => format!("what happened to {} at {} s", around.world.name(node), one.since),
         };
         let stands = words(&self.holds, &one.followed, around);
         let told = format!("“{}” did not come to hold within {} of {begun}: {stands}", self.title, self.within);
@@ -304,7 +313,7 @@ impl Rule {
             check: self.name.clone(),
             at: around.world.now(),
             record: last,
-            node: one.node,
+            node: one.node.unwrap_or(NodeId(0)),
             told: Rc::from(told),
             evidence: one.followed.evidence(&[one.record, last]),
         }

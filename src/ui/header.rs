@@ -2,6 +2,7 @@
 
 use yew::virtual_dom::ListenerKind;
 
+use crate::check::Judged;
 use crate::editor::Editing;
 use crate::player::{Action, Player, verdict};
 use crate::scenario::{Document, SHELVES, title, titles};
@@ -91,20 +92,26 @@ fn own(document: &Document, option: &dyn Fn(&str, &str, bool) -> El) -> Option<E
 
 /// Whether everything that must hold has held so far; a click goes to where the next promise broke, and to what did it.
 pub fn promise(player: &Player, link: &Link) -> Option<El> {
-    let (well, words) = verdict(player.timeline().document(), player)?;
+    let (judged, words) = verdict(player.timeline().document(), player)?;
     let next = player.next_broken().map(|(which, _)| which);
     let told = next.and_then(|which| player.timeline().run().violations().get(which));
     let title = match told {
         Some(broken) => format!("{}. Click to go there.", broken.told),
+        None if judged == Judged::Unknown => "Click to see why.".to_owned(),
         None => "Checked at every step.".to_owned(),
+    };
+    let (class, sign) = match judged {
+        Judged::Holds => ("verdict well", "✓ "),
+        Judged::Unknown => ("verdict unknown", "? "),
+        Judged::Broken => ("verdict broken", "✗ "),
     };
     let go = next.map_or(Msg::Promises, |which| Msg::Do(Action::Show(which)));
     Some(
         button("", link, go)
-            .class(if well { "verdict well" } else { "verdict broken" })
+            .class(class)
             .set("id", "verdict")
             .set("title", title)
-            .add(el("span").set("aria-hidden", "true").text(if well { "✓ " } else { "✗ " }))
+            .add(el("span").set("aria-hidden", "true").text(sign))
             .add(el("span").class("words").text(&words)),
     )
 }

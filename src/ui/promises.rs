@@ -31,16 +31,17 @@ fn all(player: &Player, link: &Link) -> El {
 
 fn one(promised: &Promised, link: &Link) -> El {
     let well = promised.broken.is_empty();
+    let (class, sign) = match (well, promised.doubt) {
+        (true, None) => ("well", "✓ "),
+        (true, Some(_)) => ("unknown", "? "),
+        (false, _) => ("broken", "✗ "),
+    };
     let more = (promised.more > 0).then(|| el("p").class("more").text(&format!("and {} more times", promised.more)));
     el("li")
-        .class(if well { "well" } else { "broken" })
-        .add(
-            el("p")
-                .class("brief")
-                .add(el("span").set("aria-hidden", "true").text(if well { "✓ " } else { "✗ " }))
-                .text(&promised.brief),
-        )
+        .class(class)
+        .add(el("p").class("brief").add(el("span").set("aria-hidden", "true").text(sign)).text(&promised.brief))
         .add(el("p").class("promise").text(&promised.promise))
+        .all(promised.doubt.map(|doubt| el("p").text(&doubt.to_string())))
         .all((!well).then(|| el("ol").all(promised.broken.iter().map(|broken| breach(broken, link)))))
         .all(more)
 }

@@ -25,6 +25,12 @@ faultlineWords("zh-Hans", {
   "1 promise broken": "1 项保证被打破",
   "#1 promises broken": "#1 项保证被打破",
   "%1. Click to go there.": "%1。单击前往。",
+  "verdict unknown": "无法判定",
+  "Click to see why.": "点击查看原因。",
+  "It held until %1 s; after that %2.": "直到 %1 秒都成立；此后%2。",
+  "there were more operations than are kept": "操作多于可保留的数量",
+  "there were too many orders to try": "要尝试的顺序太多",
+  "too much was waited for at once": "同时等待的事情太多",
   "Checked at every step.": "每一步都在检查。",
 
   // ---------------------------------------------------------------- 不含词语的组合：只有其中一部分有译文时才适用
@@ -672,6 +678,7 @@ faultlineWords("zh-Hans", {
   "The shared moment, at %1 s: replayed to the same digest, %2.": "分享的时刻，%1 s：重放后摘要一致，%2。",
   "This run differs from the one that was shared: it was made by another version of Faultline.":
     "这次运行与分享的不同：它出自另一个版本的 Faultline。",
+  "The link is made when the run is there.": "重放到达后即生成链接。",
   "The run is still on its way: wait until it is there, or stop it with the pause button.": "还在重放途中：请等它到达，或按暂停键停下。",
   "%1 Here is “%2” from its beginning.": "%1 下面是“%2”，从头开始。",
   "Choose several first: shift and click, or shift and drag.": "请先选择多个：按住 Shift 单击，或按住 Shift 拖动。",
