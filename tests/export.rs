@@ -326,7 +326,7 @@ fn chrome_has_a_thread_a_core_and_causes_first_where_nothing_takes_time() {
             _ => {}
         }
     }
-    assert_eq!(open.keys().map(|(_, thread)| *thread).max(), Some(4));
+    assert_eq!(open.keys().filter(|(process, thread)| *thread != 0 && thread != process).count(), 4);
     assert!(flows.len() > 3_000, "{}", flows.len());
 }
 

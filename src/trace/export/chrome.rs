@@ -3,7 +3,7 @@
 
 use crate::components::{Record, What};
 use crate::protocols::Form;
-use crate::sim::{NodeId, Payload, RecordId, Time};
+use crate::sim::{MAX_NODES, NodeId, Payload, RecordId, Time};
 
 use super::super::load::levels;
 use super::super::spans::Span;
@@ -12,6 +12,8 @@ use super::{Stretch, json};
 
 /// The thread of what takes no time.
 const EVENTS: u32 = 0;
+/// The threads of cores come after this, which no process does: Perfetto takes thread 0 to be that with its process's number.
+const CORES: u32 = MAX_NODES as u32;
 
 /// One event, and where it stands among the others.
 struct Event {
@@ -262,7 +264,7 @@ impl Sheet<'_, '_> {
                 let name = self.stretch.world.name(NodeId(process - 1));
                 named("process_name", name);
             }
-            let name = if thread == EVENTS { "events".to_owned() } else { format!("core {thread}") };
+            let name = if thread == EVENTS { "events".to_owned() } else { format!("core {}", thread - CORES) };
             named("thread_name", &name);
         }
     }
@@ -286,7 +288,7 @@ fn lanes(records: &[&Record]) -> Vec<u32> {
         for (_, begun, place) in of_node {
             let lane = free.iter().position(|end| end <= begun).unwrap_or(free.len());
             free.resize(free.len().max(lane + 1), Time::ZERO);
-            (free[lane], lanes[*place]) = (records[*place].at, lane as u32 + 1);
+            (free[lane], lanes[*place]) = (records[*place].at, CORES + lane as u32 + 1);
         }
     }
     lanes
