@@ -540,6 +540,7 @@ cues = [{{ at = '{loses_disk}', then = [{{ kill = {{ node = 's', disk = true }} 
     for (at, until, status, word) in
         [("5s", "4s", 0, "store holds"), ("5s", "15s", 1, "IS BROKEN"), ("50s", "60s", 3, "IS UNKNOWN: It held until")]
     {
+        assert_eq!(fed(&["report", "-", "--at", until], &store(at)).status.code(), Some(status));
         let output = fed(&["run", "-", "--until", until], &store(at));
         assert!(
             output.status.code() == Some(status) && String::from_utf8_lossy(&output.stdout).contains(word),

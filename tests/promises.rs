@@ -6,7 +6,7 @@ use faultline::check::{CHECKS, Check, Conserved, Judged, Violation};
 use faultline::components::{Fact, Message, Record, What};
 use faultline::player::{Action, Player, verdict};
 use faultline::scenario::schema::{self, Schema};
-use faultline::scenario::{Act, CheckRule, Document, Run, Tree, builtin};
+use faultline::scenario::{Act, CheckRule, Document, MAX_VIOLATIONS, Run, Tree, builtin};
 use faultline::sim::{NodeId, Payload, RecordId, Status, Time, Value};
 use faultline::timeline::{Cursor, Timeline};
 
@@ -448,4 +448,38 @@ fn a_wait_that_the_clock_began_blames_nobody() {
     let mut run = run(chat(rule), 1);
     run.run_until(secs(4), &mut ());
     assert!(run.violations()[0].told.contains("within 1s of the instant 2"), "{:?}", run.violations());
+}
+
+#[test]
+fn a_promise_that_breaks_all_the_time_hides_no_other() {
+    let rules = r#"[{"eventually": {"name": "often", "within": "1ms", "after": {"happened": {"what": "sent"}}, "holds": {"after": "60s"}}},
+        {"eventually": {"name": "late", "within": "5s", "holds": {"after": "60s"}}}]"#;
+    let mut run = run(chat(rules), 1);
+    run.run_until(secs(6), &mut ());
+    assert_eq!(run.violations().iter().position(|broken| &*broken.check == "late"), Some(MAX_VIOLATIONS));
+}
+
+#[test]
+fn a_check_that_looks_no_more_says_since_when() {
+    for (disk, since) in [(false, None), (true, Some(secs(3)))] {
+        let mut run = run(with_checks("logical-clocks", r#"["clocks", "snapshot"]"#), 1);
+        run.run_until(secs(3), &mut ());
+        run.act(&Act::Kill { node: "branch-1".to_owned(), disk }, &mut ()).expect("it runs");
+        run.run_until(secs(5), &mut ());
+        assert_eq!(["clocks", "snapshot"].map(|check| run.doubt(check).map(|doubt| doubt.since)), [since; 2]);
+    }
+}
+
+#[test]
+fn a_saga_that_was_forgotten_is_missed_however_many_follow_it() {
+    let mut run = run(with_checks("saga", r#"["saga"]"#), 1);
+    let acts = r#"[{"set": {"node": "agency", "field": "rate", "value": 40}}, {"set": {"node": "agency", "field": "keeps", "value": "memory"}},
+        {"kill": {"node": "agency"}}, {"restart": {"node": "agency"}}]"#;
+    let acts: Vec<Act> = schema::read(&Tree::from_json(acts).expect("JSON")).expect("acts");
+    for (at, act) in [0, 0, 5, 6].into_iter().zip(acts) {
+        run.run_until(secs(at), &mut ());
+        run.act(&act, &mut ()).expect("it can be done");
+    }
+    run.run_until(secs(60), &mut ());
+    assert_eq!(run.judged(), Judged::Broken);
 }

@@ -18,6 +18,7 @@ use crate::components::{Fact, Message, Record, What, World};
 use crate::protocols::two_phase::{Message as Commit, Step, Told, Tx};
 use crate::sim::{COUNTS, Micros, NodeId, RecordId, Scale, Status, Table, Time};
 
+use super::doubt::{Doubt, Limit};
 use super::{Check, Violation, disturbs};
 
 /// Its name.
@@ -87,6 +88,7 @@ struct AtomicCommit {
     /// Since when nothing has gone wrong.
     calm: Time,
     look: Time,
+    limit: Limit,
 }
 
 fn word(commit: bool) -> &'static str {
@@ -123,7 +125,9 @@ impl AtomicCommit {
     fn begin(&mut self, record: &Record, tx: Tx, participants: Rc<[NodeId]>) {
         if self.seen.len() >= WATCHED {
             let done = self.seen.iter().filter(|(_, seen)| seen.open().is_none());
-            let Some(oldest) = done.min_by_key(|(_, seen)| seen.record).map(|(tx, _)| *tx) else { return };
+            let oldest = done.min_by_key(|(_, seen)| seen.record).map(|(tx, _)| *tx);
+            self.limit.reached(oldest.is_none(), record.at);
+            let Some(oldest) = oldest else { return };
             self.seen.remove(&oldest);
         }
         let (begun, record) = (record.at, record.id);
@@ -244,6 +248,9 @@ impl Check for AtomicCommit {
             found.push(breach(world.now(), seen.record, node, &told, seen));
         }
     }
+    fn doubt(&self) -> Option<Doubt> {
+        self.limit.0
+    }
     fn weigh(&self, scale: &mut Scale) {
         scale.own(self.seen.bytes());
         for seen in self.seen.values() {
@@ -259,5 +266,5 @@ impl Check for AtomicCommit {
 
 /// Makes one.
 pub fn make() -> Box<dyn Check> {
-    Box::new(AtomicCommit { seen: Table::new(), calm: Time::ZERO, look: Time(LOOK.0) })
+    Box::new(AtomicCommit { seen: Table::new(), calm: Time::ZERO, look: Time(LOOK.0), limit: Limit::default() })
 }

@@ -6,6 +6,7 @@ use crate::components::{Fact, Record, What, World};
 use crate::protocols::cellular::Told;
 use crate::sim::{Micros, NodeId, RecordId, Scale, Status, Table, Time};
 
+use super::doubt::{Doubt, Limit};
 use super::{Check, Violation};
 
 /// Its name.
@@ -34,6 +35,7 @@ struct Cells {
     refused: Table<NodeId, Time>,
     trouble: Time,
     due: Time,
+    limit: Limit,
 }
 
 fn well(world: &World) -> bool {
@@ -49,7 +51,9 @@ impl Check for Cells {
     }
     fn observe(&mut self, record: &Record, world: &World, found: &mut Vec<Violation>) {
         match &record.what {
-            What::Fact(Fact::Cellular(Told::Carries { phone })) if self.carried.len() < WATCHED => {
+            What::Fact(Fact::Cellular(Told::Carries { phone }))
+                if !self.limit.reached(self.carried.len() >= WATCHED, record.at) =>
+            {
                 self.carried.insert((*phone, record.node), (record.at, record.id));
             }
             What::Fact(Fact::Cellular(Told::LetsGo { phone })) => {
@@ -68,7 +72,9 @@ impl Check for Cells {
                     found.push(Violation { check, at, record: record.id, node, told, evidence });
                 }
             }
-            What::Measure { name: "blocked" | "unanswered" | "dropped", .. } if self.refused.len() < WATCHED => {
+            What::Measure { name: "blocked" | "unanswered" | "dropped", .. }
+                if !self.limit.reached(self.refused.len() >= WATCHED, record.at) =>
+            {
                 self.refused.insert(record.node, record.at);
             }
             What::Crashed { .. } => {
@@ -111,6 +117,9 @@ impl Check for Cells {
         // Each once.
         self.carried.retain(|carried, _| !told_of.contains(carried));
     }
+    fn doubt(&self) -> Option<Doubt> {
+        self.limit.0
+    }
     fn weigh(&self, scale: &mut Scale) {
         scale.own(500 + self.carried.bytes() + self.refused.bytes());
     }
@@ -121,5 +130,11 @@ impl Check for Cells {
 
 /// Makes one.
 pub fn make() -> Box<dyn Check> {
-    Box::new(Cells { carried: Table::new(), refused: Table::new(), trouble: Time::ZERO, due: Time::ZERO + EVERY })
+    Box::new(Cells {
+        carried: Table::new(),
+        refused: Table::new(),
+        trouble: Time::ZERO,
+        due: Time::ZERO + EVERY,
+        limit: Limit::default(),
+    })
 }

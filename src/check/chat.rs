@@ -7,6 +7,7 @@ use crate::protocols::chat::{Text, author, count};
 use crate::protocols::history::{AUTHORS, Seen};
 use crate::sim::{Blocks, Item, Micros, NodeId, RecordId, Scale, Table, Time, Why, clock};
 
+use super::doubt::{Doubt, Limit};
 use super::{Check, Violation};
 
 /// How many accepted messages that are not yet stored are watched; more are not, and that is no verdict.
@@ -74,6 +75,7 @@ pub struct Chat {
     blow: Option<Blow>,
     /// Where something happened in the event, while that is one place.
     touched: Touched,
+    limit: Limit,
 }
 
 /// A record that may have destroyed what is missing after it.
@@ -185,7 +187,7 @@ impl Chat {
                 if let Some(known) = self.stored_first.iter().position(|(stored, _)| stored == item) {
                     let (_, place) = self.stored_first.remove(known);
                     self.keep_stored(Accepted { place, ..accepted });
-                } else if !self.was_stored(*item) && self.at_risk.len() < AT_RISK {
+                } else if !self.was_stored(*item) && !self.limit.reached(self.at_risk.len() >= AT_RISK, record.at) {
                     self.at_risk.push(accepted);
                 }
             }
@@ -416,6 +418,9 @@ impl Check for Chat {
         if std::mem::take(&mut self.look) {
             self.look_again(&mut search, found);
         }
+    }
+    fn doubt(&self) -> Option<Doubt> {
+        self.limit.0
     }
     fn weigh(&self, scale: &mut Scale) {
         self.stored.weigh(scale);

@@ -6,6 +6,7 @@ use crate::components::{Fact, Record, What, World};
 use crate::protocols::isup::Told;
 use crate::sim::{Micros, NodeId, RecordId, Scale, Status, Table, Time};
 
+use super::doubt::{Doubt, Limit};
 use super::{Check, Violation};
 
 /// Its name.
@@ -40,12 +41,13 @@ struct Circuits {
     over: Table<u64, (Time, RecordId)>,
     trouble: Time,
     due: Time,
+    limit: Limit,
 }
 
 impl Circuits {
     fn through(&mut self, record: &Record, peer: NodeId, cic: u32, call: u64, world: &World) -> Option<Violation> {
         let held = Held { call, record: record.id, through: true };
-        self.hold((record.node, peer, cic), held);
+        self.hold(record.at, (record.node, peer, cic), held);
         let other = self.held.get(&(peer, record.node, cic)).filter(|other| other.through && other.call != call)?;
         let told = format!(
             "circuit {cic} between {} and {} carries call {call} and call {}",
@@ -58,15 +60,15 @@ impl Circuits {
         Some(Violation { check: Rc::from(NAME), at, record, node, told: Rc::from(told), evidence })
     }
 
-    fn hold(&mut self, end: End, held: Held) {
-        if self.held.len() < WATCHED || self.held.contains_key(&end) {
+    fn hold(&mut self, at: Time, end: End, held: Held) {
+        if !self.limit.reached(self.held.len() >= WATCHED && !self.held.contains_key(&end), at) {
             self.held.insert(end, held);
         }
     }
 
     /// A call is over; if nobody holds anything for it, that is all.
     fn over(&mut self, call: u64, at: Time, record: RecordId) {
-        if self.held.values().any(|held| held.call == call) && self.over.len() < WATCHED {
+        if self.held.values().any(|held| held.call == call) && !self.limit.reached(self.over.len() >= WATCHED, at) {
             self.over.insert(call, (at, record));
         }
     }
@@ -83,7 +85,7 @@ impl Check for Circuits {
         match &record.what {
             What::Fact(Fact::Telephone(told)) => match *told {
                 Told::Seized { peer, cic, call } => {
-                    self.hold((record.node, peer, cic), Held { call, record: record.id, through: false });
+                    self.hold(record.at, (record.node, peer, cic), Held { call, record: record.id, through: false });
                 }
                 Told::Through { peer, cic, call } => found.extend(self.through(record, peer, cic, call, world)),
                 Told::Freed { peer, cic, .. } => {
@@ -135,6 +137,9 @@ impl Check for Circuits {
         let open: Vec<u64> = held.values().map(|held| held.call).collect();
         self.over.retain(|call, _| open.contains(call));
     }
+    fn doubt(&self) -> Option<Doubt> {
+        self.limit.0
+    }
     fn weigh(&self, scale: &mut Scale) {
         scale.own(500 + self.held.bytes() + self.over.bytes());
     }
@@ -145,5 +150,11 @@ impl Check for Circuits {
 
 /// Makes one.
 pub fn make() -> Box<dyn Check> {
-    Box::new(Circuits { held: Table::new(), over: Table::new(), trouble: Time::ZERO, due: Time::ZERO + EVERY })
+    Box::new(Circuits {
+        held: Table::new(),
+        over: Table::new(),
+        trouble: Time::ZERO,
+        due: Time::ZERO + EVERY,
+        limit: Limit::default(),
+    })
 }

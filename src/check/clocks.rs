@@ -14,6 +14,7 @@ use crate::protocols::branch::Told;
 use crate::protocols::logical::{Stamp, Vector};
 use crate::sim::{NodeId, RecordId, Scale, Table};
 
+use super::doubt::{Doubt, FORGOTTEN, Limit};
 use super::{Check, Violation};
 
 /// Its name in documents.
@@ -43,9 +44,8 @@ struct Clocks {
     /// Payments by channel and number.
     sent: Table<(NodeId, NodeId, u64), Rc<Event>>,
     window: VecDeque<Rc<Event>>,
-    /// A disk has forgotten what others remember, or there is too much to look at.
-    blind: bool,
     told: Vec<&'static str>,
+    limit: Limit,
 }
 
 /// A property that is broken, how, and the record beside this one that shows it.
@@ -88,9 +88,6 @@ impl Clocks {
         match told {
             Told::Paid { to, number, stamp, .. } => {
                 let broken = self.event(record, node, stamp, None);
-                if self.sent.len() >= WATCHED {
-                    self.blind = true;
-                }
                 let event = self.last.get(&node)?.clone();
                 self.sent.insert((node, *to, *number), event);
                 broken
@@ -114,12 +111,12 @@ impl Check for Clocks {
     fn observe(&mut self, record: &Record, world: &World, found: &mut Vec<Violation>) {
         let told = match &record.what {
             What::Crashed { disk_lost: true } | What::Unsynced { .. } => {
-                self.blind = true;
-                return;
+                return self.limit.meet(record.at, FORGOTTEN);
             }
-            What::Fact(Fact::Branch(told)) if !self.blind => told,
+            What::Fact(Fact::Branch(told)) if self.limit.0.is_none() => told,
             _ => return,
         };
+        self.limit.reached(self.sent.len() >= WATCHED, record.at);
         let broken = self.take(record.id, record.node, told).filter(|(property, ..)| !self.told.contains(property));
         let Some((property, told, other)) = broken else { return };
         self.told.push(property);
@@ -128,6 +125,9 @@ impl Check for Clocks {
         let told = Rc::from(world.named(&format!("{property} is broken: {told}")));
         let (check, at, node) = (Rc::from(NAME), record.at, record.node);
         found.push(Violation { check, at, record: record.id, node, told, evidence });
+    }
+    fn doubt(&self) -> Option<Doubt> {
+        self.limit.0
     }
     fn weigh(&self, scale: &mut Scale) {
         let each = |event: &Rc<Event>| (Rc::as_ptr(event).addr(), size_of::<Event>() + event.truth.len() * 32);

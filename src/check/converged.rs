@@ -10,6 +10,7 @@ use std::rc::Rc;
 use crate::components::{Fact, Record, What, World};
 use crate::sim::{Micros, NodeId, RecordId, Scale, Status, Table, Time};
 
+use super::doubt::{Doubt, Limit};
 use super::{Check, Violation, disturbs};
 
 /// Its name in documents.
@@ -56,11 +57,12 @@ pub struct Converged {
     /// Whose disks had something to write when it last looked, and have finished nothing since; ascending.
     writing: Vec<NodeId>,
     due: Time,
+    limit: Limit,
 }
 
 impl Converged {
     fn keep(&mut self, record: &Record, key: u64, has: Has, (homes, through): (&Rc<[NodeId]>, &Rc<[NodeId]>)) {
-        if self.keys.len() >= KEYS && !self.keys.contains_key(&key) {
+        if self.limit.reached(self.keys.len() >= KEYS && !self.keys.contains_key(&key), record.at) {
             return;
         }
         let (changed, judged) = (record.at, false);
@@ -171,6 +173,9 @@ impl Check for Converged {
             found.extend(differ(of, *key, world));
         }
     }
+    fn doubt(&self) -> Option<Doubt> {
+        self.limit.0
+    }
     fn weigh(&self, scale: &mut Scale) {
         for of in self.keys.values() {
             scale.shared(Rc::as_ptr(of).addr(), 200 + of.has.len() * 120);
@@ -184,5 +189,11 @@ impl Check for Converged {
 
 /// Makes one.
 pub fn make() -> Box<dyn Check> {
-    Box::new(Converged { keys: Table::new(), trouble: Time::ZERO, writing: Vec::new(), due: Time(EVERY.0) })
+    Box::new(Converged {
+        keys: Table::new(),
+        trouble: Time::ZERO,
+        writing: Vec::new(),
+        due: Time(EVERY.0),
+        limit: Limit::default(),
+    })
 }

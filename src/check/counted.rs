@@ -10,6 +10,7 @@ use std::rc::Rc;
 use crate::components::{Datum, Fact, Record, Step, What, World};
 use crate::sim::{Micros, NodeId, RecordId, Scale, Status, Table, Time};
 
+use super::doubt::{Doubt, Limit};
 use super::{Check, Violation, disturbs};
 
 /// Its name in documents.
@@ -46,6 +47,7 @@ pub struct Counted {
     reads: Table<(NodeId, u64), Time>,
     /// When something last stood in the way.
     trouble: Time,
+    limit: Limit,
 }
 
 /// Whether nothing stands between any two.
@@ -63,8 +65,12 @@ impl Counter {
         }
     }
 
-    fn acknowledged(&mut self, record: &Record) {
+    /// No read that is still to be answered began before `asked`.
+    fn acknowledged(&mut self, record: &Record, asked: impl Fn() -> Time, limit: &mut Limit) {
         if self.recent.len() >= OPEN {
+            self.settle(Time(asked().0.saturating_sub(WITHIN.0)));
+        }
+        if limit.reached(self.recent.len() >= OPEN, record.at) {
             self.over = true;
         } else {
             self.recent.push_back((record.at, record.id));
@@ -114,13 +120,16 @@ impl Check for Counted {
             What::Fact(Fact::Operation { step, op: "increment", .. }) => {
                 let Some(node) = world.node(record.node) else { return };
                 let counter = Rc::make_mut(self.counters.or_insert_with(node.template, Rc::default));
+                let asked = || self.reads.values().copied().min().unwrap_or(record.at);
                 match step {
                     Step::Invoke => counter.called += 1,
-                    Step::Ok => counter.acknowledged(record),
+                    Step::Ok => counter.acknowledged(record, asked, &mut self.limit),
                     Step::Fail | Step::Info => {}
                 }
             }
-            What::Fact(Fact::Operation { process, step: Step::Invoke, op: "read", .. }) if self.reads.len() < OPEN => {
+            What::Fact(Fact::Operation { process, step: Step::Invoke, op: "read", .. })
+                if !self.limit.reached(self.reads.len() >= OPEN, record.at) =>
+            {
                 self.reads.insert((record.node, *process), record.at);
             }
             What::Fact(Fact::Operation { process, step, op: "read", value, .. }) => {
@@ -138,6 +147,9 @@ impl Check for Counted {
             what if disturbs(what) => self.trouble = record.at,
             _ => {}
         }
+    }
+    fn doubt(&self) -> Option<Doubt> {
+        self.limit.0
     }
     fn weigh(&self, scale: &mut Scale) {
         for counter in self.counters.values() {

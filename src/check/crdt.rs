@@ -10,6 +10,7 @@ use crate::components::{Fact, Record, What, World};
 use crate::protocols::crdt::{Shown, Update};
 use crate::sim::{COUNTS, NodeId, RecordId, Scale, Table};
 
+use super::doubt::{Doubt, FORGOTTEN, Limit};
 use super::{Check, Violation};
 
 /// Its name in documents.
@@ -54,9 +55,9 @@ pub struct Crdt {
     had: Rc<Vec<Had>>,
     /// Everything that was ever put in, ascending.
     elements: Rc<Vec<u64>>,
-    silent: bool,
     /// It has told what it found, so as not to tell it at every merge.
     told: u32,
+    limit: Limit,
 }
 
 fn count(seen: &[(NodeId, u64)], node: NodeId) -> u64 {
@@ -67,8 +68,10 @@ impl Crdt {
     fn updated(&mut self, record: &Record, number: u64, update: Update, seen: &Seen) {
         let made = self.made.or_default(record.node);
         // Who lost its disk numbers its updates anew: of that nothing can be said.
-        if made.len() as u64 + 1 != number || self.count >= UPDATES {
-            self.silent = true;
+        if made.len() as u64 + 1 != number {
+            self.limit.meet(record.at, FORGOTTEN);
+        }
+        if self.limit.0.is_some() || self.limit.reached(self.count >= UPDATES, record.at) {
             return;
         }
         self.count += 1;
@@ -176,13 +179,16 @@ impl Check for Crdt {
     fn observe(&mut self, record: &Record, world: &World, found: &mut Vec<Violation>) {
         match &record.what {
             What::Fact(Fact::Updated { number, update, seen }) => self.updated(record, *number, *update, seen),
-            What::Fact(Fact::Merged { seen, mark, shown }) if !self.silent && self.told < 4 => {
+            What::Fact(Fact::Merged { seen, mark, shown }) if self.limit.0.is_none() && self.told < 4 => {
                 let violation = self.merged(record, seen, *mark, shown, world);
                 self.told += u32::from(violation.is_some());
                 found.extend(violation);
             }
             _ => {}
         }
+    }
+    fn doubt(&self) -> Option<Doubt> {
+        self.limit.0
     }
     fn weigh(&self, scale: &mut Scale) {
         // How much each had seen stands elsewhere, a pair for each replica.

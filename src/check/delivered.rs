@@ -7,11 +7,12 @@ use crate::components::{Fact, Record, What, World};
 use crate::protocols::queue::label;
 use crate::sim::{Item, RecordId, Scale, Table, Time, clock};
 
-use super::{Check, Violation};
+use super::doubt::{Doubt, Limit};
+use super::{Check, Violation, forget_older};
 
 /// How many accepted messages are watched; what is beyond is not, which is no verdict.
 const AT_RISK: usize = 8_192;
-/// How many messages that took effect are remembered; the lowest number is forgotten for one more.
+/// How many messages that took effect are remembered; with one more the older half is forgotten.
 const DONE: usize = 65_536;
 /// How many losses of one event are told.
 const TOLD: usize = 16;
@@ -30,8 +31,7 @@ pub const AT_MOST_PROMISE: &str = crate::later_text!("No message takes effect tw
 fn remember(known: &mut Rc<Table<Item, RecordId>>, item: Item, record: RecordId) {
     let known = Rc::make_mut(known);
     if known.len() >= DONE {
-        let lowest = known.keys().next().copied();
-        lowest.and_then(|lowest| known.remove(&lowest));
+        forget_older(known, |record| *record);
     }
     known.insert(item, record);
 }
@@ -43,6 +43,7 @@ struct AtLeast {
     done: Rc<Table<Item, RecordId>>,
     /// What may have taken copies with it, and of which message if it is known.
     blow: Option<(Record, Option<Item>)>,
+    limit: Limit,
 }
 
 impl AtLeast {
@@ -65,7 +66,9 @@ impl Check for AtLeast {
     }
     fn observe(&mut self, record: &Record, _: &World, _: &mut Vec<Violation>) {
         match &record.what {
-            What::Fact(Fact::Enqueued { item }) if !self.done.contains_key(item) && self.at_risk.len() < AT_RISK => {
+            What::Fact(Fact::Enqueued { item })
+                if !self.done.contains_key(item) && !self.limit.reached(self.at_risk.len() >= AT_RISK, record.at) =>
+            {
                 Rc::make_mut(&mut self.at_risk).insert(*item, (record.id, record.at));
             }
             What::Fact(Fact::Worked { item }) => {
@@ -112,6 +115,9 @@ impl Check for AtLeast {
         if !lost.is_empty() {
             Rc::make_mut(&mut self.at_risk).retain(|item, _| !lost.contains(item));
         }
+    }
+    fn doubt(&self) -> Option<Doubt> {
+        self.limit.0
     }
     fn weigh(&self, scale: &mut Scale) {
         scale.shared(Rc::as_ptr(&self.at_risk).addr(), self.at_risk.bytes());

@@ -14,6 +14,7 @@ use crate::components::{Fact, Record, What, World};
 use crate::protocols::election::Told;
 use crate::sim::{Micros, NodeId, RecordId, Scale, Status, Table, Time};
 
+use super::doubt::{Doubt, Limit};
 use super::{Check, Violation};
 
 /// Its name in documents.
@@ -52,6 +53,7 @@ struct Election {
     /// Pairs that were told to be coordinators at once, until they are not.
     told: Vec<(NodeId, NodeId)>,
     due: Time,
+    limit: Limit,
 }
 
 fn up(world: &World, id: NodeId) -> bool {
@@ -69,7 +71,7 @@ fn talk(world: &World, one: NodeId, other: NodeId) -> bool {
 
 impl Election {
     fn elector(&mut self, record: &Record, world: &World) -> Option<&mut Known> {
-        if self.electors.len() >= WATCHED && !self.electors.contains_key(&record.node) {
+        if self.limit.reached(self.electors.len() >= WATCHED && !self.electors.contains_key(&record.node), record.at) {
             return None;
         }
         let template = world.node(record.node)?.template;
@@ -222,6 +224,9 @@ impl Check for Election {
             self.judged = true;
             found.extend(self.agreement(world));
         }
+    }
+    fn doubt(&self) -> Option<Doubt> {
+        self.limit.0
     }
     fn weigh(&self, scale: &mut Scale) {
         scale.own(self.electors.bytes() + self.told.len() * 8);

@@ -8,8 +8,9 @@ use std::rc::Rc;
 
 use crate::components::{Fact, Message, Record, What, World};
 use crate::protocols::physiology::{Content, Ledger, Message as Body, SUBSTANCES};
-use crate::sim::{NodeId, RecordId, Scale, Table};
+use crate::sim::{NodeId, RecordId, Scale, Table, Time};
 
+use super::doubt::{Doubt, Limit};
 use super::{Check, Violation};
 
 /// Its name.
@@ -36,6 +37,7 @@ struct Seen {
 #[derive(Clone, Debug, Default)]
 struct Flows {
     organs: Rc<Table<NodeId, Seen>>,
+    limit: Limit,
 }
 
 fn blood(message: &Message) -> Option<&Content> {
@@ -46,9 +48,10 @@ fn blood(message: &Message) -> Option<&Content> {
 }
 
 impl Flows {
-    fn organ(&mut self, node: NodeId) -> Option<&mut Seen> {
+    fn organ(&mut self, node: NodeId, at: Time) -> Option<&mut Seen> {
         let organs = Rc::make_mut(&mut self.organs);
-        (organs.len() < WATCHED || organs.contains_key(&node)).then(|| organs.or_default(node))
+        (!self.limit.reached(organs.len() >= WATCHED && !organs.contains_key(&node), at))
+            .then(|| organs.or_default(node))
     }
 
     /// What is wrong with an organ's books.
@@ -86,16 +89,16 @@ impl Check for Flows {
         match &record.what {
             What::Sent { to, message, .. } => {
                 let Some(content) = blood(message).copied() else { return };
-                if let Some(seen) = self.organ(record.node) {
+                if let Some(seen) = self.organ(record.node, record.at) {
                     seen.sent.pour(&content);
                 }
-                if let Some(seen) = self.organ(*to) {
+                if let Some(seen) = self.organ(*to, record.at) {
                     seen.coming.pour(&content);
                 }
             }
             What::Lost { to, message, .. } => {
                 let Some(content) = blood(message).copied() else { return };
-                if let Some(seen) = self.organ(*to) {
+                if let Some(seen) = self.organ(*to, record.at) {
                     for what in SUBSTANCES {
                         seen.coming.take(what, content.get(what));
                     }
@@ -103,13 +106,13 @@ impl Check for Flows {
             }
             // It begins anew, with other books; what is still on its way to it comes to these.
             What::Booted => {
-                if let Some(seen) = self.organ(record.node) {
+                if let Some(seen) = self.organ(record.node, record.at) {
                     seen.sent = Content::default();
                 }
             }
             What::Fact(Fact::Books(ledger)) => {
                 let told = self.wrong(record.node, ledger, world);
-                let before = self.organ(record.node).and_then(|seen| seen.books.replace(record.id));
+                let before = self.organ(record.node, record.at).and_then(|seen| seen.books.replace(record.id));
                 if let Some(told) = told {
                     found.push(Violation {
                         check: Rc::from(NAME),
@@ -123,6 +126,9 @@ impl Check for Flows {
             }
             _ => {}
         }
+    }
+    fn doubt(&self) -> Option<Doubt> {
+        self.limit.0
     }
     fn weigh(&self, scale: &mut Scale) {
         scale.shared(Rc::as_ptr(&self.organs).addr(), self.organs.len() * 100);

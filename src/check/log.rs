@@ -11,7 +11,7 @@ use crate::protocols::log::Told;
 use crate::protocols::queue::label;
 use crate::sim::{Item, RecordId, Scale, Table};
 
-use super::{Check, Violation};
+use super::{Check, Violation, forget_older};
 
 /// Its name.
 pub const NAME: &str = "log";
@@ -45,8 +45,7 @@ impl Logs {
                 let before = self.places.get(&item).copied();
                 let places = Rc::make_mut(&mut self.places);
                 if places.len() >= WATCHED {
-                    let first = places.keys().next().copied();
-                    first.and_then(|first| places.remove(&first));
+                    forget_older(places, |(.., record)| *record);
                 }
                 places.insert(item, (partition, offset, record.id));
                 let (_, old, first) = before.filter(|(of, at, _)| (*of, *at) != (partition, offset))?;

@@ -17,6 +17,7 @@ use crate::components::{Fact, Record, What, World};
 use crate::protocols::swim::{Incarnation, Standing};
 use crate::sim::{Micros, NodeId, RecordId, Scale, Table, Time, Value, clock};
 
+use super::doubt::{Doubt, Limit};
 use super::{Check, Violation};
 use trouble::Troubles;
 
@@ -64,7 +65,7 @@ struct Membership {
     due: Vec<Time>,
     /// What was told: who of whom.
     told: Vec<(NodeId, NodeId)>,
-    silent: bool,
+    limit: Limit,
 }
 
 /// A setting that is a length of time.
@@ -97,8 +98,7 @@ impl Membership {
 
     /// A member has started, or something about it was set.
     fn know(&mut self, node: NodeId, world: &World) {
-        if self.members.len() >= WATCHED && !self.members.contains_key(&node) {
-            self.silent = true;
+        if self.limit.reached(self.members.len() >= WATCHED && !self.members.contains_key(&node), world.now()) {
             return;
         }
         let (forgives, detects) = (span(world, node, "forgives"), span(world, node, "detects"));
@@ -248,7 +248,7 @@ impl Check for Membership {
         PROMISE
     }
     fn observe(&mut self, record: &Record, world: &World, found: &mut Vec<Violation>) {
-        if self.silent {
+        if self.limit.0.is_some() {
             return;
         }
         match &record.what {
@@ -275,9 +275,12 @@ impl Check for Membership {
     fn on_due(&mut self, world: &World, found: &mut Vec<Violation>) {
         let now = world.now();
         self.due.retain(|due| *due > now);
-        if !self.silent {
+        if self.limit.0.is_none() {
             self.judge_all(world, found);
         }
+    }
+    fn doubt(&self) -> Option<Doubt> {
+        self.limit.0
     }
     fn weigh(&self, scale: &mut Scale) {
         for seen in self.members.values() {

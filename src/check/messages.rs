@@ -6,6 +6,7 @@ use std::rc::Rc;
 use crate::components::{Record, What, World};
 use crate::sim::{Payload, RecordId, Scale, Why};
 
+use super::doubt::{Doubt, Limit};
 use super::{Check, Violation};
 
 /// Its name.
@@ -28,6 +29,7 @@ struct Messages {
     last: Option<(RecordId, crate::sim::NodeId)>,
     /// It has told that the sum is wrong, which stays so; or there were too many to watch.
     silent: bool,
+    limit: Limit,
 }
 
 impl Messages {
@@ -59,7 +61,7 @@ impl Check for Messages {
             What::Sent { .. } | What::Duplicated { .. } => {
                 self.sent += 1;
                 self.under_way.push(record.id);
-                self.silent |= self.under_way.len() > WATCHED;
+                self.silent |= self.limit.reached(self.under_way.len() > WATCHED, record.at);
             }
             What::Arrived { from, message, .. } => {
                 if self.take(record.cause) {
@@ -97,6 +99,9 @@ impl Check for Messages {
         );
         let evidence = self.under_way.first().copied().into_iter().chain([record]).collect();
         found.push(Violation { check: Rc::from(NAME), at: world.now(), record, node, told: Rc::from(told), evidence });
+    }
+    fn doubt(&self) -> Option<Doubt> {
+        self.limit.0
     }
     fn weigh(&self, scale: &mut Scale) {
         scale.own(500 + self.under_way.len() * 8);

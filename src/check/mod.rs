@@ -12,6 +12,7 @@ mod converged;
 mod counted;
 mod crdt;
 mod delivered;
+mod doubt;
 mod election;
 mod flows;
 mod generals;
@@ -37,12 +38,13 @@ mod steered;
 mod voted;
 
 pub use conserved::{Conserved, MAX_NAMES};
+pub use doubt::{Doubt, Judged};
 pub use linearizable::{Linearizable, MAX_EVENTS, MAX_STEPS};
 
 use std::rc::Rc;
 
 use crate::components::{Record, What, World};
-use crate::sim::{NodeId, RecordId, Scale, Time, clock};
+use crate::sim::{Item, NodeId, RecordId, Scale, Table, Time};
 
 /// A promise that was broken.
 #[derive(Clone, Debug, PartialEq)]
@@ -59,32 +61,6 @@ pub struct Violation {
     pub told: Rc<str>,
     /// The records that show it, oldest first.
     pub evidence: Vec<RecordId>,
-}
-
-/// A check has met a limit of its own, so that its silence says nothing.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub struct Doubt {
-    /// Until when its promise is known to hold.
-    pub since: Time,
-    /// Which limit: a part of a sentence.
-    pub why: &'static str,
-}
-
-impl std::fmt::Display for Doubt {
-    fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
-        write!(f, "It held until {} s; after that {}.", clock(self.since), self.why)
-    }
-}
-
-/// What can be said of promises so far.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Judged {
-    /// They hold.
-    Holds,
-    /// None is known to be broken, but there is a [`Doubt`].
-    Unknown,
-    /// One is broken.
-    Broken,
 }
 
 /// A promise, watched.
@@ -130,6 +106,13 @@ pub trait Check {
     fn weigh(&self, scale: &mut Scale);
     /// A copy, for keyframes.
     fn clone_box(&self) -> Box<dyn Check>;
+}
+
+/// Forgets the older half of some items, by their records: their own order is that of their senders.
+fn forget_older<V>(known: &mut Table<Item, V>, record: fn(&V) -> RecordId) {
+    let mut records: Vec<RecordId> = known.values().map(record).collect();
+    records.sort_unstable();
+    known.retain(|_, of| record(of) >= records[records.len() / 2]);
 }
 
 /// A check that documents can name.

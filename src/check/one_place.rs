@@ -10,6 +10,7 @@ use crate::components::{Fact, Record, What, World};
 use crate::protocols::handover::{Told, label, token};
 use crate::sim::{Item, NodeId, Payload, RecordId, Scale, Table};
 
+use super::doubt::{Doubt, Limit};
 use super::{Check, Violation};
 
 /// Its name.
@@ -36,6 +37,7 @@ struct Seen {
     known: Table<Item, RecordId>,
     /// What was found in two places: told once.
     doubled: Vec<Item>,
+    limit: Limit,
 }
 
 /// The check.
@@ -76,7 +78,7 @@ impl Seen {
             }
         }
         self.doubled.extend(found.iter().map(|(item, _, _)| *item));
-        if self.known.len() < 4 * WATCHED {
+        if !self.limit.reached(self.known.len() >= 4 * WATCHED, record.at) {
             for item in items.iter().copied().chain([token(player)]) {
                 self.known.insert(item, record.id);
             }
@@ -175,6 +177,9 @@ impl Check for OnePlace {
                 evidence: vec![*since, blow.id],
             });
         }
+    }
+    fn doubt(&self) -> Option<Doubt> {
+        self.seen.limit.0
     }
     fn weigh(&self, scale: &mut Scale) {
         let seen = &self.seen;

@@ -7,6 +7,7 @@ use crate::components::{Fact, Record, What, World};
 use crate::protocols::internet::Told;
 use crate::sim::{NodeId, RecordId, Scale, Table};
 
+use super::doubt::{Doubt, Limit};
 use super::{Check, Violation};
 
 /// Its name in documents.
@@ -32,6 +33,7 @@ struct Stream {
 pub struct Pieces {
     /// The last stream that a host got from another.
     streams: Table<(NodeId, NodeId), Stream>,
+    limit: Limit,
 }
 
 impl Check for Pieces {
@@ -44,7 +46,7 @@ impl Check for Pieces {
     fn observe(&mut self, record: &Record, world: &World, found: &mut Vec<Violation>) {
         let What::Fact(Fact::Network(Told::Handed { from, connection, piece })) = &record.what else { return };
         let key = (record.node, *from);
-        if self.streams.len() >= PAIRS && !self.streams.contains_key(&key) {
+        if self.limit.reached(self.streams.len() >= PAIRS && !self.streams.contains_key(&key), record.at) {
             return;
         }
         let new = Stream { connection: *connection, next: 0, last: record.id, told: false };
@@ -62,6 +64,9 @@ impl Check for Pieces {
         stream.next = stream.next.max(piece.saturating_add(1));
         stream.last = record.id;
         self.streams.insert(key, stream);
+    }
+    fn doubt(&self) -> Option<Doubt> {
+        self.limit.0
     }
     fn weigh(&self, scale: &mut Scale) {
         scale.own(100 + self.streams.bytes());

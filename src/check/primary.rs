@@ -6,6 +6,7 @@ use std::rc::Rc;
 use crate::components::{Fact, Record, What, World};
 use crate::sim::{NodeId, RecordId, Scale, Table};
 
+use super::doubt::{Doubt, Limit};
 use super::{Check, Violation};
 
 /// Its name in documents.
@@ -32,6 +33,7 @@ pub struct Primary {
     acknowledged: Rc<Table<u32, Last>>,
     /// An old one that answers is told once a view.
     told: u64,
+    limit: Limit,
 }
 
 impl Primary {
@@ -68,7 +70,7 @@ impl Primary {
         world: &World,
     ) -> Option<Violation> {
         if let Some(place) = written
-            && (self.acknowledged.len() < KEYS || self.acknowledged.contains_key(&key))
+            && !self.limit.reached(self.acknowledged.len() >= KEYS && !self.acknowledged.contains_key(&key), record.at)
         {
             let acknowledged = Rc::make_mut(&mut self.acknowledged);
             if acknowledged.get(&key).is_none_or(|last| last.place < place) {
@@ -108,6 +110,9 @@ impl Check for Primary {
             }
             _ => {}
         }
+    }
+    fn doubt(&self) -> Option<Doubt> {
+        self.limit.0
     }
     fn weigh(&self, scale: &mut Scale) {
         scale.shared(Rc::as_ptr(&self.acknowledged).addr(), self.acknowledged.bytes());

@@ -11,6 +11,7 @@ use crate::components::writes::{Answered, Of, Writes, Wrote};
 use crate::components::{Record, World};
 use crate::sim::{RecordId, Scale};
 
+use super::doubt::{Doubt, Limit};
 use super::{Check, Violation};
 
 /// Its name in documents.
@@ -24,6 +25,7 @@ pub const PROMISE: &str = crate::later_text!(
 #[derive(Clone, Debug, Default)]
 pub struct Regular {
     writes: Writes,
+    limit: Limit,
 }
 
 impl Regular {
@@ -63,6 +65,7 @@ impl Check for Regular {
         PROMISE
     }
     fn observe(&mut self, record: &Record, world: &World, found: &mut Vec<Violation>) {
+        self.limit.reached(self.writes.overflown, record.at);
         let Some(Answered { key, of, began: (began, _), value }) = self.writes.see(record) else { return };
         let Some((told, mut evidence)) = Regular::judge(of, began, value) else { return };
         of.silent = true;
@@ -71,6 +74,9 @@ impl Check for Regular {
         let told = format!("regularity: a read of key {key} by {} {told}", world.name(record.node));
         let (at, node, record) = (record.at, record.node, record.id);
         found.push(Violation { check: Rc::from(NAME), at, record, node, told: Rc::from(told), evidence });
+    }
+    fn doubt(&self) -> Option<Doubt> {
+        self.limit.0
     }
     fn weigh(&self, scale: &mut Scale) {
         self.writes.weigh(scale);

@@ -8,6 +8,7 @@ use crate::components::{Fact, Record, What, World};
 use crate::protocols::internet::Told;
 use crate::sim::{Micros, NodeId, RecordId, Scale, Status, Table, Time};
 
+use super::doubt::{Doubt, Limit};
 use super::{Check, Violation, disturbs};
 
 /// Its name in documents.
@@ -40,6 +41,7 @@ pub struct Routes {
     /// It was told that it is not: once for each trouble.
     told: bool,
     due: Time,
+    limit: Limit,
 }
 
 fn up(world: &World, id: NodeId) -> bool {
@@ -144,12 +146,12 @@ impl Check for Routes {
     fn observe(&mut self, record: &Record, _: &World, _: &mut Vec<Violation>) {
         match &record.what {
             What::Fact(Fact::Network(Told::Routed { to, via, .. })) => {
-                if self.ways.len() >= ROUTERS && !self.ways.contains_key(&record.node) {
+                if self.limit.reached(self.ways.len() >= ROUTERS && !self.ways.contains_key(&record.node), record.at) {
                     return;
                 }
                 let ways = Rc::make_mut(self.ways.or_insert_with(record.node, Rc::default));
                 match via {
-                    Some(via) if ways.len() < ROUTERS || ways.contains_key(to) => {
+                    Some(via) if !self.limit.reached(ways.len() >= ROUTERS && !ways.contains_key(to), record.at) => {
                         ways.insert(*to, (*via, record.id));
                     }
                     Some(_) => {}
@@ -184,6 +186,9 @@ impl Check for Routes {
             found.push(violation);
         }
     }
+    fn doubt(&self) -> Option<Doubt> {
+        self.limit.0
+    }
     fn weigh(&self, scale: &mut Scale) {
         for ways in self.ways.values() {
             scale.shared(Rc::as_ptr(ways).addr(), ways.bytes());
@@ -198,5 +203,13 @@ impl Check for Routes {
 /// Makes one.
 pub fn make() -> Box<dyn Check> {
     let (trouble, last) = (Time::ZERO, RecordId(0));
-    Box::new(Routes { ways: Table::new(), trouble, last, judged: true, told: false, due: Time(EVERY.0) })
+    Box::new(Routes {
+        ways: Table::new(),
+        trouble,
+        last,
+        judged: true,
+        told: false,
+        due: Time(EVERY.0),
+        limit: Limit::default(),
+    })
 }

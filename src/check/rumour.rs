@@ -9,6 +9,7 @@ use crate::components::{Fact, Record, What, World};
 use crate::protocols::rumour::{Entry, Stamp, Told};
 use crate::sim::{Micros, NodeId, RecordId, Scale, Status, Table, Time, Value, clock};
 
+use super::doubt::{Doubt, Limit};
 use super::{Check, Violation};
 
 /// Its name.
@@ -64,8 +65,8 @@ struct Rumours {
     published: Rc<Table<Stamp, (u32, Option<u32>)>>,
     /// Who has just started.
     started: Vec<(NodeId, RecordId)>,
-    silent: bool,
     due: Time,
+    limit: Limit,
 }
 
 impl Rumours {
@@ -78,8 +79,7 @@ impl Rumours {
     /// Something about a peer or a link of it has changed: whatever is to come of it must have come when the bound is over.
     fn touch(&mut self, node: NodeId, at: Time, world: &World) {
         let Some(there) = world.node(node).filter(|node| SITES.contains(&node.kind)) else { return };
-        if self.peers.len() >= WATCHED && !self.peers.contains_key(&node) {
-            self.silent = true;
+        if self.limit.reached(self.peers.len() >= WATCHED && !self.peers.contains_key(&node), at) {
             return;
         }
         let fresh = || Seen {
@@ -100,8 +100,7 @@ impl Rumours {
     fn on_told(&mut self, record: &Record, told: &Told, world: &World, found: &mut Vec<Violation>) {
         match told {
             Told::Published(entry) => {
-                if self.published.len() >= UPDATES {
-                    self.silent = true;
+                if self.limit.reached(self.published.len() >= UPDATES, record.at) {
                     return;
                 }
                 Rc::make_mut(&mut self.published).insert(entry.stamp, (entry.key, entry.value));
@@ -214,7 +213,7 @@ impl Check for Rumours {
         PROMISE
     }
     fn observe(&mut self, record: &Record, world: &World, found: &mut Vec<Violation>) {
-        if self.silent {
+        if self.limit.0.is_some() {
             return;
         }
         match &record.what {
@@ -258,9 +257,12 @@ impl Check for Rumours {
     }
     fn on_due(&mut self, world: &World, found: &mut Vec<Violation>) {
         self.due += EVERY;
-        if !self.silent {
+        if self.limit.0.is_none() {
             SITES.iter().for_each(|kind| self.judge(kind, world, found));
         }
+    }
+    fn doubt(&self) -> Option<Doubt> {
+        self.limit.0
     }
     fn weigh(&self, scale: &mut Scale) {
         for seen in self.peers.values() {
@@ -281,7 +283,7 @@ pub fn make() -> Box<dyn Check> {
         peers: Table::new(),
         published: Rc::default(),
         started: Vec::new(),
-        silent: false,
         due: Time(EVERY.0),
+        limit: Limit::default(),
     })
 }

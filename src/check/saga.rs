@@ -10,6 +10,7 @@ use crate::protocols::saga::{Saga, Told};
 use crate::sim::{Micros, NodeId, RecordId, Scale, Table, Time};
 
 use super::atomic_commit::{trouble, unsettles};
+use super::doubt::{Doubt, Limit};
 use super::{Check, Violation};
 
 /// Its name in documents.
@@ -18,7 +19,7 @@ pub const NAME: &str = "saga";
 pub const PROMISE: &str = crate::later_text!(
     "Of every saga all steps are done, or those that were are undone, each once and the last first, within 20 s of the end of the last failure; money is conserved."
 );
-/// How many sagas are watched: of more the oldest are forgotten.
+/// How many sagas are watched: the oldest that is over makes room for one more.
 pub const WATCHED: usize = 512;
 /// How long after the end of the last failure a saga must have ended.
 pub const ENDED_WITHIN: Micros = Micros::secs(20);
@@ -48,14 +49,17 @@ struct Sagas {
     /// Since when nothing has gone wrong.
     calm: Time,
     look: Time,
+    limit: Limit,
 }
 
 impl Sagas {
     fn told(&mut self, record: &Record, told: &Told, world: &World) -> Option<Violation> {
         if let Told::Began { saga, steps } = told {
             if self.seen.len() >= WATCHED {
-                let oldest = self.seen.keys().next().copied()?;
-                self.seen.remove(&oldest);
+                let over = self.seen.iter().filter(|(_, seen)| seen.ended || seen.told);
+                let oldest = over.min_by_key(|(_, seen)| seen.record).map(|(saga, _)| *saga);
+                self.limit.reached(oldest.is_none(), record.at);
+                self.seen.remove(&oldest?);
             }
             let (begun, record, steps) = (record.at, record.id, *steps);
             let (done, undone) = (Vec::new(), Vec::new());
@@ -159,6 +163,9 @@ impl Check for Sagas {
             found.push(breach(now, seen.record, saga.coordinator, &world.named(&told), seen));
         }
     }
+    fn doubt(&self) -> Option<Doubt> {
+        self.limit.0
+    }
     fn weigh(&self, scale: &mut Scale) {
         scale.own(1_000 + self.seen.len() * 200);
     }
@@ -169,5 +176,5 @@ impl Check for Sagas {
 
 /// Makes one.
 pub fn make() -> Box<dyn Check> {
-    Box::new(Sagas { seen: Table::new(), calm: Time::ZERO, look: Time(LOOK.0) })
+    Box::new(Sagas { seen: Table::new(), calm: Time::ZERO, look: Time(LOOK.0), limit: Limit::default() })
 }

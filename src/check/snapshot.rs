@@ -15,6 +15,7 @@ use crate::components::{Fact, Record, What, World};
 use crate::protocols::branch::Told;
 use crate::sim::{NodeId, RecordId, Scale, Table};
 
+use super::doubt::{Doubt, FORGOTTEN, Limit};
 use super::{Check, Violation};
 
 /// Its name in documents.
@@ -52,8 +53,8 @@ struct Snapshots {
     parts: Table<u64, Table<NodeId, Part>>,
     /// The last record by which there are other processes or channels, or after which a payment was forgotten.
     changed: RecordId,
-    blind: bool,
     told: Vec<&'static str>,
+    limit: Limit,
 }
 
 /// A property that is broken, how, and the record beside this one that shows it.
@@ -177,15 +178,15 @@ impl Check for Snapshots {
     }
     fn observe(&mut self, record: &Record, world: &World, found: &mut Vec<Violation>) {
         let told = match &record.what {
-            What::Crashed { disk_lost: true } | What::Unsynced { .. } | What::Removed { .. } | What::Unwired { .. } => {
-                self.blind = true;
-                return;
+            What::Crashed { disk_lost: true } | What::Unsynced { .. } => return self.limit.meet(record.at, FORGOTTEN),
+            What::Removed { .. } | What::Unwired { .. } => {
+                return self.limit.meet(record.at, "a channel was taken away");
             }
             What::Placed | What::Wired { .. } => {
                 self.changed = record.id;
                 return;
             }
-            What::Fact(Fact::Branch(told)) if !self.blind => told,
+            What::Fact(Fact::Branch(told)) if self.limit.0.is_none() => told,
             _ => return,
         };
         let broken = self.take(record.id, record.node, told).filter(|(property, ..)| !self.told.contains(property));
@@ -196,6 +197,9 @@ impl Check for Snapshots {
         let told = Rc::from(world.named(&format!("{property} is broken: {told}")));
         let (check, at, node) = (Rc::from(NAME), record.at, record.node);
         found.push(Violation { check, at, record: record.id, node, told, evidence });
+    }
+    fn doubt(&self) -> Option<Doubt> {
+        self.limit.0
     }
     fn weigh(&self, scale: &mut Scale) {
         scale.own(self.channels.bytes() + self.opened.bytes() + self.parts.bytes());

@@ -21,6 +21,10 @@ pub fn main(arguments: &Arguments, out: &mut Out) -> Result<Verdict, Failure> {
     let mut hunt = Hunt::new(&given.moment)?;
     while !hunt.go_on(u64::MAX) {}
     let Some(found) = hunt.found() else {
+        if hunt.unknown() > 0 {
+            out.line(format_args!("nothing broke in {}; in {} a check could not tell", hunt.tried(), hunt.unknown()))?;
+            return Ok(Verdict::Unknown);
+        }
         out.line(format_args!("every promise held in {}", hunt.tried()))?;
         return Ok(Verdict::Well);
     };

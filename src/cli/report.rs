@@ -22,7 +22,7 @@ pub fn main(arguments: &Arguments, out: &mut Out) -> Result<Verdict, Failure> {
     let given = arguments.which.find()?;
     let mut moment = given.moment.clone();
     moment.cursor = given.at(arguments.at);
-    let player = Player::at_moment(&moment)?;
-    out.text(&player.report(&arguments.page))?;
-    Ok(player.timeline().run().judged().into())
+    let (report, judged) = Player::at_moment(&moment)?.last_report(&arguments.page);
+    out.text(&report)?;
+    Ok(judged.into())
 }

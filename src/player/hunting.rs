@@ -82,6 +82,10 @@ impl Player {
         }
         match hunt.found() {
             Some(found) => self.open_found(&found),
+            None if hunt.unknown() > 0 => {
+                let told = format!("Nothing broke in {}; in {} a check could not tell.", hunt.tried(), hunt.unknown());
+                self.tell(Tone::Quiet, told);
+            }
             None => self.tell(Tone::Good, format!("Every promise held in {}.", hunt.tried())),
         }
     }

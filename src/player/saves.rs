@@ -3,6 +3,7 @@
 
 use std::fmt::Write;
 
+use crate::check::Judged;
 use crate::components::{Record, What};
 use crate::link;
 use crate::scenario::schema;
@@ -147,6 +148,12 @@ impl Player {
         let from = if whole { Time::ZERO } else { first + LEAD }.min(self.timeline.now());
         let run = self.timeline.run();
         export(&Stretch::new(&records, &run.world, &run.metrics, &self.timeline.document().title, from))
+    }
+
+    /// The report of a run that ends here, in which all is judged up to here; and what that comes to.
+    pub fn last_report(mut self, address: &str) -> (String, Judged) {
+        self.timeline.conclude();
+        (self.report(address), self.timeline.run().judged())
     }
 
     /// What must hold here and where it was broken: each time with what shows it, what led there, and a link to it.

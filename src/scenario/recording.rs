@@ -25,6 +25,9 @@ const MAX_PROCESSES: usize = 60;
 const MAX_EVENTS: usize = 40_000;
 /// How many characters of a line are kept.
 const MAX_LINE: usize = 300;
+/// What is promised of a history that there is no room for.
+const CUT_SHORT: &str =
+    "Its beginning is linearizable. The rest was not read: “faultline check-history” judges all of it.";
 
 /// A recording, read.
 #[derive(Debug)]
@@ -133,9 +136,11 @@ impl Reel {
         };
         let judged = self.judged.map(|(model, initial)| {
             let every = every.max(LEAST_EVERY);
+            let name = if self.more { "only-the-beginning" } else { "history" };
             let mut terms =
-                vec![("name", text("history")), ("model", text(model)), ("every", Tree::Text(every.to_string()))];
+                vec![("name", text(name)), ("model", text(model)), ("every", Tree::Text(every.to_string()))];
             terms.extend(initial.map(|initial| ("initial", Tree::Number(initial.to_string()))));
+            terms.extend(self.more.then(|| ("promise", text(CUT_SHORT))));
             fields(vec![("linearizable", fields(terms))])
         });
         let simpler = |(what, source): &(&str, &str)| fields(vec![("what", text(what)), ("source", text(source))]);

@@ -250,7 +250,7 @@ impl Run {
     pub fn document(&self) -> &Rc<Document> {
         &self.document
     }
-    /// Broken promises, oldest first, the first [`MAX_VIOLATIONS`] of them.
+    /// Broken promises, oldest first, the first [`MAX_VIOLATIONS`] of them and the first of each check.
     pub fn violations(&self) -> &Rc<Vec<Violation>> {
         &self.violations
     }
@@ -529,14 +529,14 @@ impl Run {
     fn keep(&mut self, found: Vec<Violation>) {
         self.broken += found.len() as u64;
         let here = (self.world.now(), self.steps);
-        for violation in &found {
+        for violation in found {
             let last = Rc::make_mut(&mut self.last_broken);
+            let first = last.iter().all(|(check, _)| *check != violation.check);
             last.retain(|(check, _)| *check != violation.check);
             last.push((violation.check.clone(), here));
-        }
-        let room = MAX_VIOLATIONS.saturating_sub(self.violations.len());
-        if room > 0 {
-            Rc::make_mut(&mut self.violations).extend(found.into_iter().take(room));
+            if first || self.violations.len() < MAX_VIOLATIONS {
+                Rc::make_mut(&mut self.violations).push(violation);
+            }
         }
     }
 

@@ -3,7 +3,7 @@
 
 use std::rc::Rc;
 
-use crate::check::Violation;
+use crate::check::{Judged, Violation};
 use crate::components::{Glyph, kind};
 use crate::scenario::{Act, Document, FaultKind, MAX_PLANS, Problem};
 use crate::sim::{Dist, Micros, Plain, Purpose, Stream, Time, Value};
@@ -48,6 +48,7 @@ pub struct Hunt {
     targets: Vec<Target>,
     until: Time,
     runs: u32,
+    unknown: u32,
     /// The run in progress, and its faults.
     timeline: Timeline,
     faults: Vec<Fault>,
@@ -128,6 +129,7 @@ impl Hunt {
             targets: targets.collect(),
             until: Time(from.document.length.0.min(LONGEST.0)),
             runs: 0,
+            unknown: 0,
             timeline,
             faults: Vec::new(),
             quarry: None,
@@ -140,6 +142,11 @@ impl Hunt {
     /// How many runs were begun; what only looks for fewer faults does not count.
     pub fn runs(&self) -> u32 {
         self.runs
+    }
+
+    /// In how many of them a check could not tell.
+    pub fn unknown(&self) -> u32 {
+        self.unknown
     }
 
     /// How many faults may last at once in the run in progress.
@@ -169,6 +176,10 @@ impl Hunt {
         }
         let until = self.quarry.as_ref().map_or(self.until, |quarry| quarry.broken.at + LATER);
         let there = self.timeline.advance(until, steps);
+        if there {
+            self.timeline.conclude();
+            self.unknown += u32::from(self.quarry.is_none() && self.timeline.run().judged() == Judged::Unknown);
+        }
         let violations = self.timeline.run().violations();
         let same = |broken: &Violation| self.quarry.as_ref().is_none_or(|quarry| quarry.broken.check == broken.check);
         match (violations.iter().find(|broken| same(broken)).cloned(), self.quarry.take()) {

@@ -220,6 +220,11 @@ impl Timeline {
         self.run.read(step, self.reads.1);
     }
 
+    /// For a history that goes no further: see [`Run::conclude`].
+    pub fn conclude(&mut self) {
+        self.run.conclude();
+    }
+
     /// These are the breakpoints from now on.
     pub fn set_breaks(&mut self, breaks: &[Break]) {
         self.breaks.set(breaks, &self.run);

@@ -99,6 +99,8 @@ impl Answered<'_> {
 #[derive(Clone, Debug, Default)]
 pub struct Writes {
     keys: Table<u64, Rc<Of>>,
+    /// A key is not followed for want of room.
+    pub overflown: bool,
 }
 
 impl Writes {
@@ -121,6 +123,7 @@ impl Writes {
 
     fn of(&mut self, key: u64) -> Option<&mut Of> {
         if self.keys.len() >= KEYS && !self.keys.contains_key(&key) {
+            self.overflown = true;
             return None;
         }
         Some(Rc::make_mut(self.keys.or_default(key))).filter(|of| !of.silent)
@@ -134,6 +137,7 @@ impl Writes {
                 of.prune(now.0);
             }
             of.writes.insert(value, Wrote { called: now.0, over: None, failed: false });
+            self.overflown |= of.silent;
         } else if let Some(write) = of.writes.get_mut(&value) {
             write.over = (step == Step::Ok).then_some(now);
             write.failed = step == Step::Fail;

@@ -213,11 +213,12 @@ fn standing(sides: &[Vec<String>], mut cuts: Vec<Command>) -> Vec<Command> {
     cuts
 }
 
-/// Whether `name`, to which `a` belongs, comes back from an isolation of its own while that of `b` goes on.
+/// Whether `name`, to which `a` belongs, comes back from an isolation of its own while another still parts `a` from `b`.
 fn stays_isolated(world: &World, name: &String, a: NodeId, b: NodeId) -> bool {
     let isolated = || world.partitions().iter().filter(|sides| sides.len() == 1).map(|sides| &sides[0]);
     let has = |side: &[String], node| side.iter().any(|name| world.belongs(node, name));
-    isolated().any(|side| side.contains(name)) && isolated().any(|side| has(side, b) && !has(side, a))
+    isolated().any(|side| side.contains(name))
+        && isolated().any(|side| !side.contains(name) && has(side, a) != has(side, b))
 }
 
 /// The ends of the partitions that have this name on a side, or of all, and then what is mended: there may be no link left across.

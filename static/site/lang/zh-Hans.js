@@ -30,6 +30,9 @@ faultlineWords("zh-Hans", {
   "It held until %1 s; after that %2.": "直到 %1 秒都成立；此后%2。",
   "there were more operations than are kept": "操作多于可保留的数量",
   "there were too many orders to try": "要尝试的顺序太多",
+  "there was more to watch than there is room for": "要关注的内容超出了容量",
+  "a disk forgot what others remember": "有磁盘忘记了别人还记得的内容",
+  "a channel was taken away": "有通道被移除",
   "too much was waited for at once": "同时等待的事情太多",
   "Checked at every step.": "每一步都在检查。",
 
@@ -861,6 +864,7 @@ faultlineWords("zh-Hans", {
   "one fault at a time": "每次一个故障",
   "up to #1 faults at a time": "每次最多 #1 个故障",
   "A promise broke. Finding out which faults that takes …": "一项保证被打破。正在找出需要哪些故障…",
+  "Nothing broke in %1; in %2 a check could not tell.": "在%1中没有保证被打破；其中 %2 次无法判定。",
   "Every promise held in %1.": "在%1中，所有保证都成立。",
   "The hunt is called off: nothing broke in %1.": "搜寻已停止：在%1中没有保证被打破。",
   "Found in run %1. %2 Press [ to go there.": "在第 %1 次运行中找到。%2 按 [ 前往。",
