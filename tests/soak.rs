@@ -41,6 +41,7 @@ fn a_day_goes_by() {
         timeline.advance(Time(hour * HOUR), u64::MAX);
         let run = timeline.run();
         assert!(run.broken() == 0 && run.world.halted().is_none(), "hour {hour}: {:?}", run.violations());
+        assert_eq!(run.doubts().next(), None, "hour {hour}");
     }
     let written = timeline.run().metrics.whole("written").expect("people wrote").count;
     let shown = timeline.run().metrics.whole("accepted").expect("and were heard").count;
