@@ -14,7 +14,7 @@ use std::hint::black_box;
 use std::rc::Rc;
 
 use faultline::components::World;
-use faultline::scenario::{Run, builtin};
+use faultline::scenario::{Run, builtin, builtins};
 use faultline::sim::{Micros, Purpose, Record, RecordId, Recorder, Stream, Time};
 use faultline::timeline::{Cursor, Timeline};
 
@@ -214,6 +214,35 @@ fn seek_row(table: &mut String) {
     );
 }
 
+/// How many seeks in each of the built-in scenarios, and how many of the slowest are named.
+const SEEKS_IN_EACH: usize = 21;
+const SLOWEST: usize = 6;
+
+/// The same in every built-in scenario as it is: few things happen in them, but a step may be dear.
+fn scenario_rows(table: &mut String) {
+    let row = |name: &'static str| {
+        let document = Rc::new(builtin(name).expect("it is built in"));
+        let mut timeline = Timeline::new(document, 1, Vec::new()).expect("it has no problem");
+        let mut seek = |at: Time| {
+            let start = wall();
+            timeline.seek(Cursor { at, steps: None });
+            (wall() - start) / 1e6
+        };
+        let first = seek(TEN_MINUTES);
+        let mut luck = Stream::new(1, Purpose::Faults);
+        let mut took: Vec<f64> = (0..SEEKS_IN_EACH).map(|_| seek(Time(luck.below(TEN_MINUTES.0)))).collect();
+        took.sort_by(f64::total_cmp);
+        (took[SEEKS_IN_EACH / 2], took[SEEKS_IN_EACH - 1], first, name)
+    };
+    let mut rows: Vec<_> = builtins().map(row).collect();
+    rows.sort_by(|one, other| other.0.total_cmp(&one.0));
+    let _ = writeln!(table, "\nThe same in the {} built-in scenarios, the slowest by their medians, in ms", rows.len());
+    let _ = writeln!(table, "  {:<24}{:>8}{:>8}{:>28}", "", "median", "worst", "the first way to the end");
+    for (middle, worst, first, name) in rows.into_iter().take(SLOWEST) {
+        let _ = writeln!(table, "  {name:<24}{middle:>8.1}{worst:>8.1}{first:>28.0}");
+    }
+}
+
 /// Everything, or only the rows with so many balls.
 fn report(only: &[u32]) -> String {
     let mut table = String::from("PHOLD, 64 halls, all linked: time an event as a ratio to a plain BinaryHeap loop\n");
@@ -236,6 +265,7 @@ fn report(only: &[u32]) -> String {
 fn seek_report() -> String {
     let mut table = String::from("\nSeeks anywhere in ten simulated minutes of a busy chat service\n");
     seek_row(&mut table);
+    scenario_rows(&mut table);
     table
 }
 

@@ -16,7 +16,7 @@ pub const HALLS: u32 = 64;
 const MEAN: Micros = Micros::secs(1);
 
 /// What is thrown.
-#[derive(Clone, Debug, Hash)]
+#[derive(Clone, Debug, PartialEq, Hash)]
 pub struct Ball;
 
 impl Payload for Ball {

@@ -79,8 +79,8 @@ impl Run {
     }
 
     fn watch(&mut self) {
+        self.check.follow(&self.records, &self.world, &mut self.found);
         for record in self.records.drain(..) {
-            self.check.observe(&record, &self.world, &mut self.found);
             match record.what {
                 What::Fact(Fact::Accepted { item, .. }) => self.accepted.push((record.at, item)),
                 What::Fact(Fact::Shown { .. }) => self.shown += 1,
@@ -92,7 +92,6 @@ impl Run {
                 _ => {}
             }
         }
-        self.check.settle(&self.world, &mut self.found);
     }
 
     pub fn until(&mut self, at: Micros) {

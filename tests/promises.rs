@@ -4,6 +4,7 @@ use std::rc::Rc;
 
 use faultline::check::{CHECKS, Check, Conserved, Judged, Violation};
 use faultline::components::{Fact, Message, Record, What};
+use faultline::player::Player;
 use faultline::player::{Action, Player, verdict};
 use faultline::scenario::schema::{self, Schema};
 use faultline::scenario::{Act, CheckRule, Document, MAX_VIOLATIONS, Run, Tree, builtin};
@@ -302,7 +303,7 @@ fn judged(check: &Conserved, events: &[&[(&'static str, u64)]]) -> Vec<Violation
             };
             check.observe(&at_queue(id, what), &world, &mut found);
         }
-        check.settle(&world, &mut found);
+        check.settle(&[], &world, &mut found);
     }
     found
 }
@@ -396,7 +397,7 @@ fn a_network_that_loses_doubles_or_invents_a_message_is_found_out() {
     let judge = |records: &[Record]| {
         let (mut check, mut found) = (messages(), Vec::new());
         records.iter().for_each(|record| check.observe(record, &run.world, &mut found));
-        check.settle(&run.world, &mut found);
+        check.settle(records, &run.world, &mut found);
         found
     };
     assert_eq!(judge(&records), []);
@@ -424,7 +425,7 @@ fn facts_and_messages_have_the_names_that_sums_go_by() {
     assert_eq!(message.name(), "Ping");
     let arrived = What::Arrived { from: NodeId(0), message, waiting: 0 };
     check.observe(&at_queue(1, arrived), &world, &mut found);
-    check.settle(&world, &mut found);
+    check.settle(&[], &world, &mut found);
     assert_eq!(found.len(), 1, "{found:?}");
     assert_eq!(check.due(), None);
 }
@@ -439,6 +440,13 @@ fn what_is_waited_for_too_often_at_once_is_unknown_unless_one_wait_stands_for_al
         let mut run = run(chat(&rule), 1);
         run.run_until(secs(3), &mut ());
         assert_eq!(run.judged(), judged, "{holds}");
+        let mut figure = Player::new(run.document().clone()).expect("it runs");
+        figure.asked("seek", "3", "").expect("seconds");
+        assert_eq!(
+            figure.standing(Time::ZERO).unknown,
+            u64::from(judged == Judged::Unknown),
+            "a figure tells its page"
+        );
     }
 }
 

@@ -4,7 +4,7 @@
 use std::rc::Rc;
 
 use faultline::components::{Record, What, World, kind};
-use faultline::scenario::{Act, Document, FaultKind, FaultPlan, Run, builtin};
+use faultline::scenario::{Act, Document, FaultKind, FaultPlan, Run, builtin, builtins};
 use faultline::sim::{
     Choice, Command, Discipline, Dist, MAX_LINKS_A_NODE, Micros, NodeId, Purpose, RecordId, Refusal, Stream, Time,
     Value, Why,
@@ -310,6 +310,45 @@ fn whatever_is_done_most_of_it_can_be_done_and_a_clone_goes_on_the_same() {
         assert_eq!((records.0, run.digest()), (records.1, clone.digest()), "seed {seed}");
     }
     assert!(done > 1_000 && fates > 200, "{done} acts, {fates} of them on messages");
+}
+
+/// Runs on by leaps. After each, one run goes on by itself, one has a copy kept of it, and one is what was kept of that.
+/// Their records show what the digest leaves out.
+fn leap(document: Rc<Document>, seed: u64, leaps: u64, mut act: impl FnMut() -> Option<Act>) {
+    let name = document.name.clone();
+    let begin = || Run::new(document.clone(), seed).unwrap();
+    let mut runs = [begin(), begin(), begin()];
+    for leap in 1..=leaps {
+        let act = act();
+        let went = runs.each_mut().map(|run| {
+            let mut records: Vec<Record> = Vec::new();
+            let done = act.as_ref().map(|act| run.act(act, &mut records));
+            run.run_until(Time(400_000 * leap), &mut records);
+            (done, run.digest(), run.broken(), records)
+        });
+        assert!(went[0] == went[1] && went[0] == went[2], "{name}, seed {seed}, leap {leap}, after {act:?}");
+        drop(runs[1].kept());
+        runs[2] = runs[2].kept().taken_up();
+        assert_eq!(runs[2].digest(), runs[0].digest(), "{name}, seed {seed}, leap {leap}, after {act:?}");
+    }
+}
+
+#[test]
+fn a_copy_that_was_kept_goes_on_the_same_whatever_is_done() {
+    for seed in 0..SEEDS {
+        let mut luck = Stream::new(seed, Purpose::Faults);
+        let document = if seed.is_multiple_of(2) { chat() } else { stormy() };
+        leap(document, seed, 40, || (luck.below(2) == 0).then(|| any_act(&mut luck)));
+    }
+}
+
+#[test]
+fn a_copy_that_was_kept_goes_on_the_same_in_every_scenario() {
+    for name in builtins() {
+        let mut document = builtin(name).unwrap();
+        document.plans.push(FaultPlan { every: Micros::secs(2), ..stormy().plans[0].clone() });
+        leap(Rc::new(document), 1, 30, || None);
+    }
 }
 
 #[test]

@@ -69,12 +69,6 @@ pub struct Chat {
     places: Table<u32, Places>,
     /// Something happened by which copies can go.
     look: bool,
-    /// What the event did: its last record.
-    last: Option<Blow>,
-    /// The first by which copies can go, if there is one.
-    blow: Option<Blow>,
-    /// Where something happened in the event, while that is one place.
-    touched: Touched,
     limit: Limit,
 }
 
@@ -119,9 +113,8 @@ impl Blow {
 }
 
 /// The nodes whose memory an event may have changed: each leaves a record there, or of a message that was refused there.
-#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
 enum Touched {
-    #[default]
     Nobody,
     One(NodeId),
     Several,
@@ -230,14 +223,15 @@ impl Chat {
                 evidence,
             });
         };
-        let reader = world.name(record.node);
+        let reader = || world.name(record.node);
         let message = || format!("“{text}” of {} (conversation {conversation})", world.name(author(item)));
         match self.readers.get_mut(&record.node).filter(|known| known.conversation == conversation) {
             Some(known) => {
                 if place <= known.place {
                     breach(
                         format!(
-                            "{reader} was shown {} at place {place} again: it had seen up to {}",
+                            "{} was shown {} at place {place} again: it had seen up to {}",
+                            reader(),
                             message(),
                             known.place
                         ),
@@ -245,7 +239,12 @@ impl Chat {
                     );
                 } else if place > known.place + 1 {
                     breach(
-                        format!("{reader} was shown {} at place {place} without place {}", message(), known.place + 1),
+                        format!(
+                            "{} was shown {} at place {place} without place {}",
+                            reader(),
+                            message(),
+                            known.place + 1
+                        ),
                         vec![known.record, record.id],
                     );
                 }
@@ -264,7 +263,8 @@ impl Chat {
         match place.checked_sub(places.first).and_then(|back| places.shown.get(back as usize)) {
             Some((there, shown)) if *there != item => breach(
                 format!(
-                    "{reader} was shown {} at place {place}, where others were shown another message of {}",
+                    "{} was shown {} at place {place}, where others were shown another message of {}",
+                    reader(),
                     message(),
                     world.name(author(*there))
                 ),
@@ -281,6 +281,28 @@ impl Chat {
                 places.shown.push((item, record.id));
             }
             None => {}
+        }
+    }
+
+    /// Looks for the copies that an event may have destroyed.
+    #[inline(never)]
+    fn search(&mut self, fresh: &[Record], world: &World, found: &mut Vec<Violation>) {
+        let (mut touched, mut blamed) = (Touched::Nobody, None::<Blow>);
+        for blow in fresh.iter().map(Blow::of) {
+            touched = touched.and(blow.node);
+            if let By::Loss { to, .. } = blow.by {
+                touched = touched.and(to);
+            }
+            // The first by which copies can go; or else the last.
+            if blamed.is_none_or(|earlier| earlier.by == By::Letting) {
+                blamed = Some(blow);
+            }
+        }
+        let Some(last) = blamed else { return };
+        let mut search = Search { last, touched, world, told: 0 };
+        self.at_risk.retain_mut(|accepted| search.finds(accepted, found));
+        if std::mem::take(&mut self.look) {
+            self.look_again(&mut search, found);
         }
     }
 
@@ -395,28 +417,10 @@ impl Check for Chat {
             }
             _ => {}
         }
-        let last = Blow::of(record);
-        self.touched = self.touched.and(last.node);
-        if let By::Loss { to, .. } = last.by {
-            self.touched = self.touched.and(to);
-        }
-        if last.by != By::Letting && self.blow.is_none() {
-            self.blow = Some(last);
-        }
-        if self.look || !self.at_risk.is_empty() {
-            self.last = Some(last);
-        }
     }
-    fn settle(&mut self, world: &World, found: &mut Vec<Violation>) {
-        let (blow, last) = (self.blow.take(), self.last.take());
-        let touched = std::mem::take(&mut self.touched);
-        let Some(last) = blow.or(last) else { return };
-        let mut search = Search { last, touched, world, told: 0 };
-        if !self.at_risk.is_empty() {
-            self.at_risk.retain_mut(|accepted| search.finds(accepted, found));
-        }
-        if std::mem::take(&mut self.look) {
-            self.look_again(&mut search, found);
+    fn settle(&mut self, fresh: &[Record], world: &World, found: &mut Vec<Violation>) {
+        if self.look || !self.at_risk.is_empty() {
+            self.search(fresh, world, found);
         }
     }
     fn doubt(&self) -> Option<Doubt> {

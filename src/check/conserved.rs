@@ -131,7 +131,7 @@ impl Check for Conserved {
             self.take_in(record, name, if let What::Measure { value, .. } = record.what { value } else { 0 });
         }
     }
-    fn settle(&mut self, world: &World, found: &mut Vec<Violation>) {
+    fn settle(&mut self, _: &[Record], world: &World, found: &mut Vec<Violation>) {
         // Nothing that counts has happened.
         let Some((record, node)) = self.last.take() else { return };
         let inside: u64 = self.inside.values().sum::<u64>() + self.died;

@@ -87,7 +87,7 @@ impl Check for AtLeast {
             _ => {}
         }
     }
-    fn settle(&mut self, world: &World, found: &mut Vec<Violation>) {
+    fn settle(&mut self, _: &[Record], world: &World, found: &mut Vec<Violation>) {
         let Some((blow, only)) = self.blow.take() else { return };
         let suspects = self.at_risk.iter().filter(|(item, _)| only.is_none_or(|only| only == **item));
         let lost: Vec<Item> = suspects.map(|(item, _)| *item).filter(|item| !world.carries(*item)).collect();

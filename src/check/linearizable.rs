@@ -1,10 +1,15 @@
 //! Whether what clients did in a run was linearizable: their operations are gathered from the facts that they tell, and
-//! judged again and again at the ends of equal windows, each time all of them so far.
+//! judged again and again at the ends of equal windows.
+//!
+//! What was found to be linearizable is mostly not judged again. A read that had its key to itself from its call to its
+//! return tells what the key held then, and all that came later comes later in every order. So it is enough that the rest
+//! fits from that value on. It is not necessary, since an earlier operation of unknown outcome may take effect yet; so
+//! where the rest does not fit, all is judged.
 
 use std::rc::Rc;
 
 use crate::components::{Datum, Fact, Record, Step, What, World};
-use crate::sim::{Micros, NodeId, RecordId, Scale, Time};
+use crate::sim::{Micros, NodeId, RecordId, Scale, Table, Time};
 
 use super::linear::{Event, History, Kind, Model, Value, Values, Verdict};
 use super::{Check, Doubt, Violation};
@@ -32,6 +37,30 @@ struct Noted {
     key: Option<u64>,
     value: Option<Datum>,
     result: Option<bool>,
+    /// It ends an operation during which no other on its key was under way.
+    alone: bool,
+}
+
+impl Noted {
+    /// What its key held, a number or nothing, where it ends a read that had the key to itself.
+    fn pins(&self) -> Option<Option<u64>> {
+        let read = self.alone && self.step == Step::Ok && matches!(self.op, "read" | "get");
+        match self.value.as_ref().filter(|_| read)? {
+            Datum::Nothing => Some(None),
+            Datum::Number(value) => Some(Some(*value)),
+            Datum::Pair(..) | Datum::List(_) => None,
+        }
+    }
+}
+
+/// An operation that is under way.
+#[derive(Clone, Debug)]
+struct Open {
+    /// Node and process.
+    who: (NodeId, u64),
+    op: &'static str,
+    key: Option<u64>,
+    alone: bool,
 }
 
 /// The check.
@@ -42,11 +71,13 @@ pub struct Linearizable {
     count: usize,
     /// How many there were when it last judged.
     judged: usize,
+    /// So many of the first were found to be linearizable.
+    fitting: usize,
+    /// None once calls and returns have not come in plain pairs: then all is judged each time.
+    open: Option<Vec<Open>>,
     due: Time,
     /// It has told, or there is no room for more.
     over: bool,
-    /// Up to when they were found to be linearizable.
-    sure: Time,
     /// The last judgement ran out of steps.
     undecided: bool,
     /// An event found no room.
@@ -86,27 +117,46 @@ impl Linearizable {
             events: Vec::new(),
             count: 0,
             judged: 0,
+            fitting: 0,
+            open: Some(Vec::new()),
             due,
             over: false,
-            sure: Time::ZERO,
             undecided: false,
             overflown: false,
         }
     }
 
-    fn note(&mut self, noted: Noted) {
+    fn note(&mut self, mut noted: Noted) {
         if self.over || self.count >= MAX_EVENTS {
             self.overflown |= self.count >= MAX_EVENTS;
             return;
         }
         self.count += 1;
+        if self.pair(&mut noted).is_none() {
+            self.open = None;
+        }
         match self.events.last_mut().filter(|last| last.len() < CHUNK) {
             Some(last) => Rc::make_mut(last).push(noted),
             None => self.events.push(Rc::new(vec![noted])),
         }
     }
 
-    fn all(&self) -> impl Iterator<Item = &Noted> {
+    /// Follows who is under way, and marks what was alone. Nothing where the event is not the next of its process.
+    fn pair(&mut self, noted: &mut Noted) -> Option<()> {
+        let (open, who, op, key) = (self.open.as_mut()?, (noted.node, noted.process), noted.op, noted.key);
+        let own = open.iter().position(|other| other.who == who);
+        if noted.step == Step::Invoke {
+            let mut alone = true;
+            open.iter_mut().filter(|other| other.key == key).for_each(|other| (other.alone, alone) = (false, false));
+            open.push(Open { who, op, key, alone });
+            return own.is_none().then_some(());
+        }
+        let call = open.swap_remove(own?);
+        noted.alone = call.alone;
+        ((call.op, call.key) == (op, key)).then_some(())
+    }
+
+    fn all(&self) -> impl DoubleEndedIterator<Item = &Noted> {
         self.events.iter().flat_map(|chunk| chunk.iter())
     }
 
@@ -121,8 +171,45 @@ impl Linearizable {
     /// # Errors
     /// Where they are no history: a sentence.
     fn judge(&self, world: &World) -> Result<Verdict, String> {
+        if self.rest().is_some_and(|rest| matches!(self.judge_these(rest.iter(), world), Ok(Verdict::Holds))) {
+            return Ok(Verdict::Holds);
+        }
+        self.judge_these(self.all(), world)
+    }
+
+    /// A short history that is linearizable only if all is: of each key on which something new has happened, what came after
+    /// the last read that [pins](Noted::pins) it, behind an operation that brings about what was read.
+    fn rest(&self) -> Option<Vec<Noted>> {
+        let Terms { model, initial, .. } = *self.terms;
+        self.open.as_ref().filter(|_| self.fitting > 0 && (model.holds_a_value() || model == Model::Counter))?;
+        let (mut rest, mut wanted) = (Vec::new(), Table::new());
+        // From the last to the first.
+        for (place, noted) in (0..self.count).rev().zip(self.all().rev()) {
+            if place >= self.fitting {
+                wanted.insert(noted.key, ());
+            } else if wanted.is_empty() {
+                break;
+            } else if !wanted.contains_key(&noted.key) {
+                continue;
+            } else if let Some(held) = noted.pins() {
+                wanted.remove(&noted.key);
+                let (op, value) = match model {
+                    Model::Counter => ("add", Datum::Number(held.unwrap_or(0).checked_sub(initial.unwrap_or(0))?)),
+                    _ => ("write", held.map_or(Datum::Nothing, Datum::Number)),
+                };
+                let made = |step| Noted { step, op, value: Some(value.clone()), ..noted.clone() };
+                rest.extend([made(Step::Ok), made(Step::Invoke)]);
+                continue;
+            }
+            rest.push(noted.clone());
+        }
+        rest.reverse();
+        Some(rest)
+    }
+
+    fn judge_these<'a>(&self, events: impl Iterator<Item = &'a Noted>, world: &World) -> Result<Verdict, String> {
         let mut history = History::new(self.terms.model);
-        for (place, noted) in self.all().enumerate() {
+        for (place, noted) in events.enumerate() {
             let process = format!("{}/{}", world.name(noted.node), noted.process);
             let values = history.values();
             let key = noted.key.map(|key| values.atom(&key.to_string()));
@@ -201,7 +288,7 @@ impl Check for Linearizable {
         if self.terms.at.as_ref().is_none_or(|at| world.is_called(record.node, at)) {
             let (record, at, node) = (record.id, record.at, record.node);
             let (process, step, op, key, result) = (*process, *step, *op, *key, *result);
-            self.note(Noted { record, at, node, process, step, op, key, value: value.clone(), result });
+            self.note(Noted { record, at, node, process, step, op, key, value: value.clone(), result, alone: false });
         }
     }
     fn due(&self) -> Option<Time> {
@@ -213,8 +300,9 @@ impl Check for Linearizable {
         self.due += self.terms.every;
     }
     fn doubt(&self) -> Option<Doubt> {
+        let since = self.line(self.fitting as u32).map_or(Time::ZERO, |last| last.at);
         let why = if self.undecided { TOO_HARD } else { TOO_MANY };
-        (self.undecided || self.overflown).then_some(Doubt { since: self.sure, why })
+        (self.undecided || self.overflown).then_some(Doubt { since, why })
     }
     fn conclude(&mut self, world: &World, found: &mut Vec<Violation>) {
         if self.count > self.judged {
@@ -225,7 +313,7 @@ impl Check for Linearizable {
                     found.push(self.broken(&violation));
                 }
                 Ok(Verdict::Holds) => {
-                    self.sure = self.line(self.count as u32).map_or(self.sure, |last| last.at);
+                    self.fitting = self.count;
                     self.undecided = false;
                 }
                 // All of it is judged again with what comes.
@@ -245,9 +333,12 @@ impl Check for Linearizable {
         for events in &self.events {
             scale.shared(Rc::as_ptr(events).addr(), events.capacity() * size_of::<Noted>());
         }
-        scale.own(500 + self.events.capacity() * 8);
+        scale.own(500 + self.events.capacity() * 8 + self.open.as_deref().map_or(0, size_of_val));
     }
     fn clone_box(&self) -> Box<dyn Check> {
         Box::new(self.clone())
     }
 }
+
+#[cfg(test)]
+mod tests;

@@ -266,7 +266,7 @@ impl Check for Membership {
             self.turn(record);
         }
     }
-    fn settle(&mut self, world: &World, _: &mut Vec<Violation>) {
+    fn settle(&mut self, _: &[Record], world: &World, _: &mut Vec<Violation>) {
         self.troubles.settle(world);
     }
     fn due(&self) -> Option<Time> {

@@ -88,7 +88,7 @@ impl Check for Messages {
         }
         self.last = Some((record.id, record.node));
     }
-    fn settle(&mut self, world: &World, found: &mut Vec<Violation>) {
+    fn settle(&mut self, _: &[Record], world: &World, found: &mut Vec<Violation>) {
         let under_way = world.in_flight() as u64;
         let (kept, last) = (self.under_way.len() as u64, self.last.take());
         let Some((record, node)) = last.filter(|_| kept != under_way && !self.silent) else { return };

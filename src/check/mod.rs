@@ -32,6 +32,7 @@ mod raft;
 mod regular;
 mod routes;
 mod rumour;
+mod runs;
 mod saga;
 mod snapshot;
 mod steered;
@@ -71,9 +72,9 @@ pub trait Check {
     fn promise(&self) -> &str;
     /// Looks at one record; `world` is as it is after the event that made it. Breaches go to `found`.
     fn observe(&mut self, record: &Record, world: &World, found: &mut Vec<Violation>);
-    /// Looks at the world after an event and all its records.
-    fn settle(&mut self, world: &World, found: &mut Vec<Violation>) {
-        let _ = (world, found);
+    /// Looks at the world after an event; `fresh` are its records, all of which were observed.
+    fn settle(&mut self, fresh: &[Record], world: &World, found: &mut Vec<Violation>) {
+        let _ = (fresh, world, found);
     }
     /// The instant at which it must look even if nothing happens, if there is one.
     fn due(&self) -> Option<Time> {
@@ -86,7 +87,7 @@ pub trait Check {
             self.observe(record, world, found);
         }
         if !fresh.is_empty() {
-            self.settle(world, found);
+            self.settle(fresh, world, found);
         }
         self.due()
     }

@@ -157,7 +157,7 @@ impl Check for OnePlace {
             Told::Given { item, from, to } => Rc::make_mut(&mut self.seen).given(record.node, *item, *from, *to),
         }
     }
-    fn settle(&mut self, world: &World, found: &mut Vec<Violation>) {
+    fn settle(&mut self, _: &[Record], world: &World, found: &mut Vec<Violation>) {
         let Some(blow) = self.blow.take() else { return };
         let missing = self.seen.known.iter().filter(|(item, _)| !self.seen.is_somewhere(**item));
         let lost: Vec<(Item, RecordId)> =

@@ -9,8 +9,9 @@ use std::num::NonZeroU64;
 use std::rc::Rc;
 
 use crate::components::{Fact, Record, What, World};
-use crate::sim::{Blocks, Digest, NodeId, RecordId, Scale, Table};
+use crate::sim::{Digest, NodeId, RecordId, Scale, Table};
 
+use super::runs::Runs;
 use super::{Check, Violation};
 
 /// Its name.
@@ -35,7 +36,8 @@ struct Mirror {
     /// The last index of its snapshot, and the chain there.
     base: u64,
     before: Option<u64>,
-    places: Blocks<Place>,
+    /// Term and chain.
+    places: Runs<u64, Option<NonZeroU64>>,
     applied: u64,
     /// The last term that it was elected in, since it started.
     leads: Option<u64>,
@@ -46,7 +48,7 @@ impl Mirror {
         self.base + self.places.len() as u64
     }
     fn get(&self, index: u64) -> Option<Place> {
-        self.places.get(index.checked_sub(self.base + 1)? as usize).copied()
+        self.places.get(index.checked_sub(self.base + 1)? as usize).map(|(term, chain)| Place { term, chain })
     }
     /// Lets the oldest go when there is no room.
     fn shorten(&mut self) {
@@ -77,17 +79,42 @@ type Key = (u64, u64);
 /// The last entries, ascending.
 #[derive(Clone, Debug, Default)]
 struct Entries {
-    rows: Blocks<(Key, Seen)>,
+    /// What they have in common; chain and record.
+    rows: Runs<Common, (u64, RecordId)>,
+}
+
+/// What entries have in common that one leader has made one after another.
+#[derive(Clone, Copy, Debug, PartialEq)]
+struct Common {
+    /// By how much the index is above the number of the row.
+    ahead: u64,
+    term: u64,
+    node: NodeId,
+    within: u64,
 }
 
 impl Entries {
+    fn row(&self, place: usize) -> Option<(Key, Seen)> {
+        let (Common { ahead, term, node, within }, (chain, record)) = self.rows.get(place)?;
+        Some(((self.rows.number(place).wrapping_add(ahead), term), Seen { chain, node, record, within }))
+    }
+    fn push(&mut self, ((index, term), Seen { chain, node, record, within }): (Key, Seen)) {
+        let ahead = index.wrapping_sub(self.rows.number(self.rows.len()));
+        self.rows.push(Common { ahead, term, node, within }, (chain, record));
+    }
     /// Where the first stands that is not before this one.
     fn place(&self, key: Key) -> usize {
-        let at = |place: usize| self.rows.get(place).map_or((0, 0), |(key, _)| *key);
+        let at = |place: usize| self.row(place).map_or((0, 0), |(key, _)| key);
         let (mut low, mut high) = (0, self.rows.len());
         // Most come after all others.
-        if high > 0 && at(high - 1) < key {
+        let last = at(high.wrapping_sub(1));
+        if last < key {
             return high;
+        }
+        // Where there is one of each index, that tells the place.
+        let likely = (high as u64).saturating_sub(last.0 - key.0 + 1) as usize;
+        if at(likely) >= key && (likely == 0 || at(likely - 1) < key) {
+            return likely;
         }
         while low < high {
             let middle = low.midpoint(high);
@@ -96,25 +123,25 @@ impl Entries {
         low
     }
     fn get(&self, key: Key) -> Option<Seen> {
-        self.rows.get(self.place(key)).filter(|(other, _)| *other == key).map(|(_, seen)| *seen)
+        self.row(self.place(key)).filter(|(other, _)| *other == key).map(|(_, seen)| seen)
     }
     /// The first of this index: its term, and what was seen.
     fn at(&self, index: u64) -> Option<(u64, Seen)> {
-        self.rows
-            .get(self.place((index, 0)))
-            .filter(|((other, _), _)| *other == index)
-            .map(|(key, seen)| (key.1, *seen))
+        self.row(self.place((index, 0))).filter(|((other, _), _)| *other == index).map(|(key, seen)| (key.1, seen))
     }
     /// Puts in one that is not there, and lets the oldest go when there is no room.
     fn insert(&mut self, key: Key, seen: Seen) {
-        let place = self.place(key);
-        let later: Vec<(Key, Seen)> = self.rows.iter(place).copied().collect();
+        let (place, mut later) = (self.place(key), Vec::new());
+        while let Some(row) = self.row(place + later.len()) {
+            later.push(row);
+        }
         self.rows.truncate(place);
-        std::iter::once((key, seen)).chain(later).for_each(|row| self.rows.push(row));
+        self.push((key, seen));
+        later.iter().for_each(|row| self.push(*row));
         self.rows.keep(REMEMBERED);
     }
-    fn iter(&self) -> impl Iterator<Item = (u64, u64, &Seen)> {
-        self.rows.iter(0).map(|((index, term), seen)| (*index, *term, seen))
+    fn iter(&self) -> impl Iterator<Item = (u64, u64, Seen)> {
+        (0..).map_while(|place| self.row(place)).map(|((index, term), seen)| (index, term, seen))
     }
 }
 
@@ -189,7 +216,7 @@ impl Cluster {
             return;
         }
         let first = self.committed.iter().find(|(index, _, committed)| lacks(*index, committed));
-        let (index, of, missing) = first.unwrap_or((index, of, &last));
+        let (index, of, missing) = first.unwrap_or((index, of, last));
         let told = format!(
             "{}, the leader of term {term}, lacks entry {index} of term {of}, which was committed in term {}",
             at.world.name(leader),
@@ -204,7 +231,7 @@ impl Cluster {
         let log = self.logs.or_default(node);
         let (mut before, places) = (log.chain(index - 1), &mut log.places);
         places.truncate((index - 1 - log.base) as usize);
-        let mut term = places.last().map_or(0, |place| place.term);
+        let mut term = places.get(places.len().wrapping_sub(1)).map_or(0, |(term, _)| term);
         for (index, stamp) in (index..).zip(stamps) {
             if stamp.0 < term {
                 let told = format!(
@@ -235,7 +262,7 @@ impl Cluster {
             }
             // What comes before is known again where another has told of the same entry.
             let chain = chain.or(seen.map(|seen| seen.chain));
-            places.push(Place { term: stamp.0, chain: chain.and_then(NonZeroU64::new) });
+            places.push(stamp.0, chain.and_then(NonZeroU64::new));
             before = chain;
         }
     }

@@ -240,7 +240,7 @@ impl Check for Rumours {
             }
         }
     }
-    fn settle(&mut self, world: &World, found: &mut Vec<Violation>) {
+    fn settle(&mut self, _: &[Record], world: &World, found: &mut Vec<Violation>) {
         for (node, record) in std::mem::take(&mut self.started) {
             let Some(seen) = self.peers.get(&node) else { continue };
             let has = |key: &u32| seen.known.get(key).map(|known| known.stamp);

@@ -36,6 +36,8 @@ schema! {
         pub speed: f64,
         /// How many promises were broken.
         pub broken: u64,
+        /// Of how many others it cannot be told, since their checks have met a limit.
+        pub unknown: u64,
         /// How high the stage would like to be for its width, in pixels.
         pub height: f64,
         /// What has happened since the last time, of what the time bar shows.
@@ -125,6 +127,7 @@ impl Player {
             playing: self.transport.playing,
             speed: self.transport.speed,
             broken: timeline.run().broken(),
+            unknown: timeline.run().doubts().count() as u64,
             height: f64::from(libm::roundf(self.view.height_wanted(&self.stage.layout))),
             marks: told.collect(),
         }

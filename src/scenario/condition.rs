@@ -2,7 +2,7 @@
 
 use std::rc::Rc;
 
-use crate::components::{Fact, Record, World};
+use crate::components::{Fact, Record, What, World};
 use crate::sim::{Micros, NodeId, Plain, Status, Time, Value};
 use crate::trace::{KIND_WORDS, MAX_SPREAD, Metrics, Stat, kind_word};
 
@@ -190,14 +190,27 @@ pub(super) struct Signs(u64);
 impl Signs {
     /// Of words that are as long and have the same ends the sign is the same, and of some others: but none that lessons wait
     /// for has that of what happens all the time.
-    fn of_word(word: &str) -> Signs {
-        let letter = |letter: Option<&u8>| usize::from(letter.copied().unwrap_or_default());
+    const fn of_word(word: &str) -> Signs {
         let letters = word.as_bytes();
-        Signs(1 << ((letters.len() * 7 + letter(letters.first()) * 11 + letter(letters.last()) * 9) % 64))
+        let (Some(first), Some(last)) = (letters.first(), letters.last()) else { return Signs(1) };
+        Signs(1 << ((letters.len() * 7 + *first as usize * 11 + *last as usize * 9) % 64))
     }
     /// Those of some records.
     pub fn of(records: &[Record]) -> Signs {
-        records.iter().fold(Signs::default(), |signs, record| signs.and(Signs::of_word(kind_word(&record.what))))
+        let mut signs = 0;
+        for record in records {
+            // Those of what happens all the time are known beforehand.
+            signs |= match &record.what {
+                What::Sent { .. } => const { Signs::of_word("sent").0 },
+                What::Arrived { .. } => const { Signs::of_word("arrived").0 },
+                What::Served { .. } => const { Signs::of_word("served").0 },
+                What::Timer { .. } => const { Signs::of_word("timer").0 },
+                What::Written { .. } => const { Signs::of_word("written").0 },
+                What::Measure { .. } => const { Signs::of_word("measured").0 },
+                what => Signs::of_word(kind_word(what)).0,
+            };
+        }
+        Signs(signs)
     }
     /// Both.
     pub fn and(self, other: Signs) -> Signs {

@@ -1,10 +1,12 @@
 //! A run: a world built from a document, with the cues that act on it, the checks that watch it and its metrics.
 
+mod copies;
+
 use std::rc::Rc;
 
 use crate::check::{Doubt, Judged, Violation};
 use crate::components::{Record, World};
-use crate::sim::{Digest, RecordId, Scale, Time};
+use crate::sim::{Digest, RecordId, Time};
 use crate::trace::Metrics;
 
 use super::condition::{Condition, GLANCE, Place, Signs, Surroundings};
@@ -57,12 +59,9 @@ pub struct Run {
     steps: u64,
     /// The records of the event in progress; always empty between events.
     fresh: Vec<Record>,
+    /// What the checks have found in them; likewise.
+    found: Vec<Violation>,
 }
-
-/// How many bytes are counted for what a copy holds beside its world, its metrics and its checks, and for each condition
-/// that it watches: measured, and held by `tests/memory.rs`.
-const WEIGHT: usize = 4_000;
-const WEIGHT_OF_A_WATCH: usize = 200;
 
 /// A step's tasks being watched.
 #[derive(Clone)]
@@ -104,35 +103,6 @@ struct Reading {
 enum Timed {
     Cue(usize),
     Act(Act),
-}
-
-impl Clone for Run {
-    fn clone(&self) -> Run {
-        Run {
-            world: self.world.clone(),
-            metrics: self.metrics.clone(),
-            document: self.document.clone(),
-            timed: self.timed.clone(),
-            next_timed: self.next_timed,
-            plans: self.plans.clone(),
-            waiting: self.waiting.clone(),
-            due: Vec::new(),
-            glance_at: self.glance_at,
-            given: self.given.clone(),
-            held: self.held.clone(),
-            tasks: self.tasks.clone(),
-            reading: self.reading.clone(),
-            watched: self.watched,
-            checks: self.checks.clone(),
-            due_check: self.due_check,
-            aside: self.aside,
-            violations: self.violations.clone(),
-            broken: self.broken,
-            last_broken: self.last_broken.clone(),
-            steps: self.steps,
-            fresh: Vec::new(),
-        }
-    }
 }
 
 /// Takes the records of a run as they happen.
@@ -238,6 +208,7 @@ impl Run {
             last_broken: Rc::default(),
             steps: 0,
             fresh,
+            found: Vec::new(),
             document: document.clone(),
         };
         run.heed();
@@ -289,13 +260,12 @@ impl Run {
     }
     /// For a run that goes no further: checks that judge from time to time judge what has come since.
     pub fn conclude(&mut self) {
-        let mut found = Vec::new();
         for judge in &mut self.checks {
             if let Judge::Check(check) = judge {
-                check.conclude(&self.world, &mut found);
+                check.conclude(&self.world, &mut self.found);
             }
         }
-        self.keep(found);
+        self.keep();
     }
     /// When each task of a step was done, whether anybody has read it or not.
     pub fn tasks(&self, step: usize) -> &[Option<Time>] {
@@ -327,34 +297,6 @@ impl Run {
     /// The cues that have been given: place in the document and time.
     pub fn given(&self) -> &[(usize, Time)] {
         &self.given
-    }
-    /// A copy to be kept, which takes no more room than it needs. It cannot go on, but what [`Run::taken_up`] makes of it
-    /// can.
-    pub fn kept(&mut self) -> Run {
-        self.world.pack();
-        let mut copy = self.clone();
-        copy.world.fold();
-        copy.metrics.fold();
-        copy
-    }
-    /// A copy of one that was kept, to go on with.
-    pub fn taken_up(&self) -> Run {
-        let mut copy = self.clone();
-        copy.world.unfold();
-        copy.metrics.unfold();
-        copy
-    }
-    /// How many bytes a copy of it holds, rather too many than too few, and which of them it may share with other copies.
-    pub fn weight(&self) -> Scale {
-        let mut scale = Scale::default();
-        let tasks = self.tasks.iter().chain(self.reading.as_ref().map(|reading| &reading.tasks));
-        let watches = self.waiting.len() + tasks.map(|tasks| tasks.watches.len()).sum::<usize>();
-        scale.own(WEIGHT + watches * WEIGHT_OF_A_WATCH);
-        self.world.weigh(&mut scale);
-        self.metrics.weigh(&mut scale);
-        self.checks.iter().for_each(|check| check.weigh(&mut scale));
-        scale.settle();
-        scale
     }
     /// Everything that is, as one number: the same natively and in every browser.
     pub fn digest(&self) -> u64 {
@@ -489,11 +431,8 @@ impl Run {
     /// events, timed cues and acts come here, never a pause: when one stops to look must not change the run.
     fn settle(&mut self, sink: &mut dyn Sink) {
         loop {
-            let mut fresh = std::mem::take(&mut self.fresh);
-            self.watch(&fresh);
-            sink.take_all(&mut fresh);
-            // Its room is used again.
-            self.fresh = fresh;
+            self.watch();
+            sink.take_all(&mut self.fresh);
             // A cue may bring about what another waits for; each is given once, so this ends.
             if self.due.is_empty() {
                 return;
@@ -516,17 +455,18 @@ impl Run {
 
     /// Lets the checks look whose time is over.
     fn judge_due(&mut self, now: Time) {
-        let mut found = Vec::new();
         let around = Run::around(&self.world, &self.metrics, &self.last_broken);
         for check in self.checks.iter_mut().filter(|check| check.due().is_some_and(|due| due <= now)) {
-            check.on_due(&around, &mut found);
+            check.on_due(&around, &mut self.found);
         }
-        self.keep(found);
+        self.keep();
         self.judge_at(self.checks.iter().filter_map(Judge::due).min());
     }
 
+    /// Keeps what the checks have found.
     #[inline(never)]
-    fn keep(&mut self, found: Vec<Violation>) {
+    fn keep(&mut self) {
+        let found = std::mem::take(&mut self.found);
         self.broken += found.len() as u64;
         let here = (self.world.now(), self.steps);
         for violation in found {
@@ -548,9 +488,8 @@ impl Run {
         }
     }
 
-    fn watch(&mut self, fresh: &[Record]) {
-        let mut found = Vec::new();
-        for record in fresh {
+    fn watch(&mut self) {
+        for record in &self.fresh {
             self.metrics.observe(record);
         }
         let now = self.world.now();
@@ -561,23 +500,29 @@ impl Run {
         let around = Run::around(&self.world, &self.metrics, &self.last_broken);
         let mut due = None;
         for check in &mut self.checks {
-            due = Time::first(due, check.see(fresh, glance, &around, &mut found));
+            due = Time::first(due, check.see(&self.fresh, glance, &around, &mut self.found));
         }
-        if !found.is_empty() {
-            self.keep(found);
+        if !self.found.is_empty() {
+            self.keep();
         }
         self.judge_at(due);
-        let (around, signs) = (Run::around(&self.world, &self.metrics, &self.last_broken), Signs::of(fresh));
-        if !glance && !self.watched.meets(signs) {
-            return;
+        let signs = Signs::of(&self.fresh);
+        if glance || self.watched.meets(signs) {
+            self.follow(signs, glance);
         }
+    }
+
+    /// Shows what has just happened to cues and tasks.
+    #[inline(never)]
+    fn follow(&mut self, signs: Signs, glance: bool) {
+        let (around, fresh) = (Run::around(&self.world, &self.metrics, &self.last_broken), &self.fresh);
         for (place, watch) in &mut self.waiting {
             if watch.follow(fresh, signs, glance, &around) && !self.due.contains(place) {
                 self.due.push(*place);
             }
         }
         self.tasks.iter_mut().for_each(|tasks| tasks.follow(fresh, signs, glance, &around));
-        let here = (now, self.steps);
+        let here = (self.world.now(), self.steps);
         if let Some(reading) = self.reading.as_mut().filter(|reading| here >= reading.from) {
             reading.tasks.follow(fresh, signs, glance, &Surroundings { since: reading.from, ..around });
         }

@@ -1,5 +1,6 @@
 //! The author's contract: what a component is, and what it can do. Typed where it is written, erased once, here.
 
+use std::collections::VecDeque;
 use std::fmt::Debug;
 use std::hash::Hash;
 use std::rc::Rc;
@@ -13,7 +14,7 @@ use super::{Clock, Digest, Discipline, Micros, NodeId, Peer, Scale, Stream, Temp
 pub type Item = u64;
 
 /// What components say to one another. One type for the whole app, so that anything can be wired to anything.
-pub trait Payload: Clone + Hash + Debug + 'static {
+pub trait Payload: Clone + PartialEq + Hash + Debug + 'static {
     /// What components observe about themselves for checks and metrics; it never travels.
     type Fact: Clone + Debug + PartialEq + 'static;
     /// The message's name, as in its paper.
@@ -196,7 +197,7 @@ pub(super) struct Desk<'a, P: Payload> {
     pub load: &'a mut Stream,
     pub peers: &'a [Peer],
     pub templates: &'a [Template<P>],
-    pub effects: &'a mut Vec<Effect<P>>,
+    pub effects: &'a mut VecDeque<Effect<P>>,
     /// Numbers timers and writes over all lives of the node, so that one armed before a crash never fires after it.
     pub generation: &'a mut u32,
 }
@@ -252,7 +253,7 @@ impl<'a, C: Component> Context<'a, C> {
     /// needed: it comes at once, and waits its turn as any other.
     #[inline]
     pub fn send(&mut self, to: NodeId, message: C::Message) {
-        self.desk.effects.push(Effect::Send { to, message });
+        self.desk.effects.push_back(Effect::Send { to, message });
     }
     /// Runs `timer` out after `span` of this node's clock, as fast as that runs now; one equal to it that is already set
     /// is moved.
@@ -261,7 +262,7 @@ impl<'a, C: Component> Context<'a, C> {
         *self.desk.generation += 1;
         let generation = *self.desk.generation;
         let slot = self.pending.arm(timer, self.desk.now, due, generation);
-        self.desk.effects.push(Effect::Timer { slot, generation, due });
+        self.desk.effects.push_back(Effect::Timer { slot, generation, due });
     }
     /// Forgets a timer; one that is not set is no mistake.
     pub fn cancel(&mut self, timer: &C::Timer) {
@@ -278,32 +279,32 @@ impl<'a, C: Component> Context<'a, C> {
         *self.desk.generation += 1;
         let generation = *self.desk.generation;
         let slot = self.pending.writes.put(Pended { write, done, generation });
-        self.desk.effects.push(Effect::Write { slot, generation });
+        self.desk.effects.push_back(Effect::Write { slot, generation });
     }
     /// Starts a new node from a template, wired as its group is. It boots after the template's start-up time.
     pub fn spawn(&mut self, template: u32) {
-        self.desk.effects.push(Effect::Spawn { template });
+        self.desk.effects.push_back(Effect::Spawn { template });
     }
     /// Ends a node for good, out of band, as a cloud's control plane does: it need not listen.
     pub fn terminate(&mut self, node: NodeId) {
-        self.desk.effects.push(Effect::Terminate { node });
+        self.desk.effects.push_back(Effect::Terminate { node });
     }
     /// Leaves undone what `from` has sent under this number ([`Payload::number`]), whether it waits or is being served. What
     /// was handed over already is this component's own affair.
     pub fn abandon(&mut self, from: NodeId, number: u64) {
-        self.desk.effects.push(Effect::Abandon { from, number });
+        self.desk.effects.push_back(Effect::Abandon { from, number });
     }
     /// Observes something for checks and metrics.
     pub fn fact(&mut self, fact: <C::Message as Payload>::Fact) {
-        self.desk.effects.push(Effect::Fact(fact));
+        self.desk.effects.push_back(Effect::Fact(fact));
     }
     /// Writes a line into the log, for people.
     pub fn note(&mut self, line: impl Into<Rc<str>>) {
-        self.desk.effects.push(Effect::Note(line.into()));
+        self.desk.effects.push_back(Effect::Note(line.into()));
     }
     /// Adds a value to the metric `name`: a count, or a length of time in microseconds.
     pub fn measure(&mut self, name: &'static str, value: u64) {
-        self.desk.effects.push(Effect::Measure { name, value });
+        self.desk.effects.push_back(Effect::Measure { name, value });
     }
 }
 

@@ -122,7 +122,7 @@ pub struct Link {
 }
 
 /// What only some links have.
-#[derive(Clone, Default)]
+#[derive(Clone, Default, PartialEq)]
 struct More {
     /// What its length adds to every delay.
     away: Micros,
@@ -132,7 +132,7 @@ struct More {
 }
 
 /// What only a link with a bandwidth, or one that doubles or reorders, has.
-#[derive(Clone, Hash)]
+#[derive(Clone, PartialEq, Hash)]
 struct Twist {
     /// Apart from the link's usual luck, so that switching this on shifts no delay and no loss.
     luck: Stream,
@@ -185,6 +185,23 @@ impl Link {
     /// All that it carries is due by this instant.
     pub(super) fn empties_by(&mut self, at: Time) {
         self.last_due = self.last_due.min(at);
+    }
+
+    /// What carrying a message changes about every link: its luck, and when the last is due.
+    pub(super) fn wear(&self) -> (&Stream, Time) {
+        (&self.luck, self.last_due)
+    }
+
+    /// Lets its [wear](Link::wear) be this.
+    pub(super) fn wear_as(&mut self, luck: &Stream, last_due: Time) {
+        (self.luck, self.last_due) = (luck.clone(), last_due);
+    }
+
+    /// Whether it is as `other` but for its wear.
+    pub(super) fn rests_as(&self, other: &Link) -> bool {
+        let Link { to, profile, cut, held, more, luck: _, last_due: _ } = self;
+        (*to, *cut, *held, more) == (other.to, other.cut, other.held, &other.more)
+            && Rc::ptr_eq(profile, &other.profile)
     }
 
     /// How many bytes it holds, beside itself.

@@ -12,6 +12,7 @@ mod digest;
 mod dist;
 pub(crate) mod leb;
 mod link;
+mod moved;
 mod node;
 mod number;
 mod peers;

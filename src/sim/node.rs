@@ -246,7 +246,7 @@ pub(super) struct Job<P> {
 
 /// How long a message takes its machine, where that is known before it is over: where the shortest goes first, and of what
 /// was interrupted.
-#[derive(Clone, Hash)]
+#[derive(Clone, PartialEq, Hash)]
 pub(super) struct Known {
     /// The record of its arrival.
     pub of: RecordId,
@@ -265,6 +265,8 @@ pub struct Node<P: Payload> {
     /// The template that it was made from.
     pub template: u32,
     pub(super) generation: u32,
+    /// How often a handler has run since a copy was last kept. No part of the digest.
+    pub(super) handled: u32,
     pub(super) actor: Box<dyn Actor<P>>,
     pub(super) peers: Peers,
     /// Its links, ascending by where they lead.
@@ -308,6 +310,20 @@ pub struct Node<P: Payload> {
     pub(super) overdue: Vec<Overdue>,
     /// What asked for each write that is not on the disk yet, by its number. Only told, so no part of the digest.
     pub(super) writes: Vec<(u32, RecordId)>,
+    /// What the copies that are kept share of it while it is busy ([`Node::fold`]). No part of the digest.
+    pub(super) base: Option<Rc<Node<P>>>,
+}
+
+/// How many bytes it takes to hold what waits at a node, what is on its cores, and what is on its way to its disk.
+pub(super) fn weigh_work<P: Payload>(
+    inbox: &VecDeque<Envelope<P>>,
+    cores: &Vec<Option<Job<P>>>,
+    writes: &Vec<(u32, RecordId)>,
+) -> usize {
+    cores.capacity() * size_of::<Option<Job<P>>>()
+        + inbox.capacity() * size_of::<Envelope<P>>()
+        + writes.capacity() * size_of::<(u32, RecordId)>()
+        + Digest::words_of(&(cores, inbox)) * WEIGHT_OF_A_WORD
 }
 
 /// What is wrong with a disk.
@@ -362,6 +378,8 @@ impl<P: Payload> Clone for Node<P> {
             disk_free: self.disk_free,
             overdue: self.overdue.clone(),
             writes: self.writes.clone(),
+            handled: self.handled,
+            base: self.base.clone(),
         }
     }
 }
@@ -485,12 +503,9 @@ impl<P: Payload> Node<P> {
         size_of::<Self>()
             + size_of_val(&*self.links)
             + self.links.iter().map(Link::weight).sum::<usize>()
-            + self.cores.capacity() * size_of::<Option<Job<P>>>()
-            + self.inbox.capacity() * size_of::<Envelope<P>>()
-            + self.writes.capacity() * size_of::<(u32, RecordId)>()
             + self.overdue.capacity() * size_of::<Overdue>()
             + self.known.capacity() * size_of::<Known>()
-            + Digest::words_of(&(&self.cores, &self.inbox)) * WEIGHT_OF_A_WORD
+            + weigh_work(&self.inbox, &self.cores, &self.writes)
             + self.actor.weigh(scale)
     }
 

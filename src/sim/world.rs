@@ -1,14 +1,14 @@
 //! The world: nodes, links, messages under way and the queue of what comes next. Cheap to clone; it holds no history.
 
+use std::collections::VecDeque;
 use std::hash::{Hash, Hasher};
 use std::rc::Rc;
 
 use super::actor::{Actor, Desk, Effect, Lent};
 use super::node::Overdue;
-use super::scale::{COUNTS, WEIGHT_OF_A_WORD};
 use super::{
-    Digest, Item, Node, NodeId, Occupancy, Payload, Queue, Record, RecordId, Recorder, Scale, Sides, Status, Template,
-    Time, Value, What, Why, Zones,
+    Digest, Item, Node, NodeId, Occupancy, Payload, Queue, Record, RecordId, Recorder, Sides, Status, Template, Time,
+    Value, What, Why, Zones,
 };
 use event::Event;
 pub use place::Names;
@@ -23,9 +23,6 @@ pub const MAX_LINKS_A_NODE: usize = 10_000;
 pub const MAX_LINKS: usize = 1_000_000;
 /// How many events may happen in one microsecond before the run is taken to be a loop and halted.
 pub const MAX_EVENTS_AN_INSTANT: u32 = 1_000_000;
-
-/// How many words a message has that holds no list; what it has beside them stands in a place of its own.
-const WORDS_A_MESSAGE: usize = 24;
 
 /// A message under way.
 #[derive(Clone, Debug, Hash)]
@@ -102,9 +99,9 @@ pub struct World<P: Payload> {
     /// What is set for those that a template makes from now on: template, field, value.
     presets: Rc<Vec<(u32, Rc<str>, Value)>>,
     flights: Vec<Option<Flight<P>>>,
-    /// The same in a copy that is folded, each with its slot.
-    folded: Vec<(u32, Flight<P>)>,
     free: Vec<u32>,
+    /// Of a copy that is kept.
+    folded: Option<Rc<kept::Folded<P>>>,
     queue: Queue<Event>,
     last_record: u64,
     events: u64,
@@ -116,7 +113,7 @@ pub struct World<P: Payload> {
     /// Whether a link was ever cut, held or taken away. While none was, a message that arrives need not ask its link.
     links_changed: bool,
     /// What the last handler has left to be carried out; always empty between events.
-    effects: Vec<Effect<P>>,
+    effects: VecDeque<Effect<P>>,
     /// For the next record; always none between events.
     gauged: Option<Occupancy>,
 }
@@ -216,50 +213,6 @@ impl<P: Payload> World<P> {
         self.digested().finish()
     }
 
-    /// Lets every node that was changed lately take no more room than it needs, before a copy is kept.
-    pub fn pack(&mut self) {
-        for node in self.nodes.iter_mut().flatten().filter(|node| Rc::strong_count(node) == 1) {
-            *node = Rc::new((**node).clone());
-        }
-    }
-
-    /// Folds a copy that is kept: once, when much was under way, there were many places for messages. Until it is unfolded
-    /// it cannot go on.
-    pub fn fold(&mut self) {
-        self.queue.fold();
-        let flights = std::mem::take(&mut self.flights);
-        self.folded.reserve_exact(flights.len() - self.free.len());
-        self.folded.extend((0..).zip(flights).filter_map(|(slot, flight)| Some((slot, flight?))));
-    }
-
-    /// Unfolds a copy.
-    pub fn unfold(&mut self) {
-        self.queue.unfold();
-        self.flights.resize_with(self.flights.len().max(self.folded.len() + self.free.len()), || None);
-        for (slot, flight) in std::mem::take(&mut self.folded) {
-            self.flights[slot as usize] = Some(flight);
-        }
-    }
-
-    /// Puts on the scale what a copy holds; nodes are shared with other copies until they are written to.
-    pub fn weigh(&self, scale: &mut Scale) {
-        let lists =
-            |flight: &Flight<P>| Digest::words_of(&flight.message).saturating_sub(WORDS_A_MESSAGE) * WEIGHT_OF_A_WORD;
-        scale.own(
-            size_of::<Self>()
-                + self.queue.weight()
-                + size_of_val(&*self.nodes)
-                + size_of_val(&*self.flights)
-                + size_of_val(&*self.folded)
-                + size_of_val(&*self.free)
-                + self.flights().chain(self.folded.iter().map(|(_, flight)| flight)).map(lists).sum::<usize>(),
-        );
-        for node in self.nodes.iter().flatten() {
-            let bytes = COUNTS + node.weigh(scale);
-            scale.shared(Rc::as_ptr(node).addr(), bytes);
-        }
-    }
-
     fn digested(&self) -> Digest {
         let mut digest = self.history;
         (self.now, self.seed, self.events, self.last_record, self.halted).hash(&mut digest);
@@ -302,7 +255,7 @@ impl<P: Payload> World<P> {
             nodes: Vec::new(),
             names: Rc::default(),
             flights: Vec::new(),
-            folded: Vec::new(),
+            folded: None,
             free: Vec::new(),
             queue: Queue::default(),
             last_record: 0,
@@ -312,7 +265,7 @@ impl<P: Payload> World<P> {
             history: Digest::default(),
             halted: None,
             links_changed: false,
-            effects: Vec::new(),
+            effects: VecDeque::new(),
             gauged: None,
         }
     }
@@ -456,6 +409,7 @@ impl<P: Payload> World<P> {
     fn run_handler(&mut self, id: NodeId, handler: impl for<'a> FnOnce(&'a mut dyn Actor<P>, Lent<'a, P>)) {
         let now = self.now;
         if let Some(node) = own(&mut self.nodes, id) {
+            node.handled = node.handled.wrapping_add(1);
             let mut desk = Desk {
                 id,
                 template: node.template,
@@ -474,9 +428,8 @@ impl<P: Payload> World<P> {
 
     fn carry_out<R: Recorder<P>>(&mut self, id: NodeId, cause: RecordId, records: &mut R) {
         let mut abandoned = false;
-        // They are taken from the end. None of them runs a handler, so none comes to them meanwhile.
-        self.effects.reverse();
-        while let Some(effect) = self.effects.pop() {
+        // None of them runs a handler, so none comes to them meanwhile.
+        while let Some(effect) = self.effects.pop_front() {
             match effect {
                 Effect::Send { to, message } => self.send(id, to, message, cause, records),
                 Effect::Timer { slot, generation, due } => {
@@ -574,6 +527,7 @@ mod apply;
 mod change;
 mod event;
 mod fate;
+mod kept;
 mod messages;
 mod partition;
 mod pause;

@@ -8,7 +8,12 @@ use crate::sim::{Micros, Scale, Time};
 use super::moment::{Cursor, Stamped};
 
 /// How many steps lie between two keyframes at least.
-pub const KEYFRAME_STEPS: u64 = 5_000;
+pub const KEYFRAME_STEPS: u64 = 1_000;
+/// The same in a world of many nodes, of which a copy costs more; and for how many steps each node counts until then.
+const CROWDED_STEPS: u64 = 5_000;
+const STEPS_A_NODE: u64 = 10;
+/// After how many steps the first is taken: a page that only opens and plays need not know how a run is copied.
+pub const FIRST_KEYFRAME: u64 = 5_000;
 /// How many keyframes are kept.
 pub const MAX_KEYFRAMES: usize = 512;
 /// How many bytes all keyframes may hold, as [`Run::weight`] counts them; three are kept whatever they hold.
@@ -17,6 +22,8 @@ pub const MAX_BYTES: usize = 64_000_000;
 const RUN_UP: Micros = Micros::secs(3);
 /// How many steps may be spent on that.
 const RUN_UP_STEPS: u64 = 10_000;
+/// How many are spent in any case where keyframes stand so close: in a slow run three seconds are next to nothing.
+const LOOK_BACK: u64 = 3 * KEYFRAME_STEPS / 2;
 /// From when on the log is kept of a way to `at`, in a run that had come to an instant after so many steps.
 pub(super) fn run_up(at: Time, (now, steps): (Time, u64)) -> Time {
     if steps < RUN_UP_STEPS {
@@ -28,7 +35,7 @@ pub(super) fn run_up(at: Time, (now, steps): (Time, u64)) -> Time {
 }
 
 /// Keyframes this close to where one stands are not thinned while one goes back step by step.
-const NEAR: u64 = 16 * KEYFRAME_STEPS;
+const NEAR: u64 = 8 * CROWDED_STEPS;
 
 /// What the run was after some of its steps, in the courses that begin with the same acts.
 pub(super) struct Keyframe {
@@ -80,7 +87,7 @@ pub(super) struct Frames {
 
 impl Frames {
     pub fn new() -> Frames {
-        Frames { frames: vec![Keyframe::beginning()], dense: false, next: KEYFRAME_STEPS, pace: KEYFRAME_STEPS }
+        Frames { frames: vec![Keyframe::beginning()], dense: false, next: FIRST_KEYFRAME, pace: KEYFRAME_STEPS }
     }
 
     /// How many bytes they hold; what two neighbours share counts once. The beginning is never let go, and costs nothing
@@ -111,10 +118,11 @@ impl Frames {
         };
         let start = Time(cursor.at.0.saturating_sub(RUN_UP.0));
         let mut found = self.frames.iter().rev().filter(usable);
-        let Some(last) = found.next() else { return &self.frames[0] };
-        let earlier = found.find(|frame| frame.now <= start);
-        let near = earlier.filter(|frame| last.now > start && last.steps() - frame.steps() <= RUN_UP_STEPS);
-        near.unwrap_or(last)
+        let Some(last) = found.clone().next() else { return &self.frames[0] };
+        let within = |frame: &&Keyframe, steps: u64| last.steps() - frame.steps() <= steps;
+        let close = found.clone().take_while(|frame| within(frame, LOOK_BACK)).last().unwrap_or(last);
+        let earlier = found.find(|frame| frame.now <= start && frame.steps() <= close.steps());
+        earlier.filter(|frame| within(frame, RUN_UP_STEPS)).unwrap_or(close)
     }
 
     /// Somebody stands somewhere else now.
@@ -134,10 +142,13 @@ impl Frames {
         let place = self.frames.partition_point(|frame| frame.steps() <= steps);
         let before = self.frames[..place].iter().rev().find(on_way).map_or(0, Keyframe::steps);
         let after = self.frames[place..].iter().find(on_way).map(Keyframe::steps);
-        // Between others they stand as close as they can.
-        let pace = if after.is_some() { KEYFRAME_STEPS } else { self.pace };
+        let least = (STEPS_A_NODE * run.world.placed() as u64).clamp(KEYFRAME_STEPS, CROWDED_STEPS);
+        // For one who goes back step by step they stand as close as they can.
+        let pace = if after.is_some() && self.dense { least } else { self.pace.max(least) };
         self.next = before.max(steps.saturating_sub(pace)) + pace;
-        if let Some(after) = after.filter(|after| !self.dense || after - steps < KEYFRAME_STEPS / 2) {
+        // Thinning leaves no gap of three; the wait for the first keyframe does.
+        let wide = |after: u64| self.dense || after - before >= 3 * pace;
+        if let Some(after) = after.filter(|after| !wide(*after) || after - steps < pace / 2) {
             self.next = self.next.max(after);
             return;
         }

@@ -13,7 +13,7 @@ use crate::link::Shown;
 use crate::player::{Action, Player, Save, Saved};
 use crate::scene::{DisplayList, View};
 use crate::sim::Time;
-use crate::timeline::{Cursor, KEYFRAME_STEPS, Moment};
+use crate::timeline::{Cursor, FIRST_KEYFRAME, Moment};
 use crate::views::Kind;
 
 use super::painter::Painter;
@@ -306,7 +306,7 @@ impl Host {
         }
         self.shown.set(self.player.borrow().timeline().now());
         let steps = self.player.borrow().timeline().run().steps();
-        if steps > KEYFRAME_STEPS / 2 && !self.long.replace(true) {
+        if steps > FIRST_KEYFRAME / 2 && !self.long.replace(true) {
             super::boot::load_later(2); // keyframes are weighed by code of the later part
         }
         let seconds = self.last.get().map_or(0.0, |last| (now - last) / 1e3);

@@ -54,7 +54,7 @@ impl Model {
     }
 
     /// Whether its states are plain values, of which any may be the first.
-    pub(super) fn holds_a_value(self) -> bool {
+    pub(crate) fn holds_a_value(self) -> bool {
         matches!(self, Model::Register | Model::CasRegister | Model::Kv)
     }
 }

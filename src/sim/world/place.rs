@@ -151,6 +151,8 @@ impl<P: Payload> World<P> {
             disk_free: Time::ZERO,
             overdue: Vec::new(),
             writes: Vec::new(),
+            handled: 0,
+            base: None,
         })));
         for (to_template, profile) in &made_from.links {
             // The newcomer is not among them yet: nobody is linked to itself.

@@ -1,0 +1,81 @@
+//! Judging the rest comes to what judging all does.
+
+use super::*;
+use crate::sim::{Purpose, Stream};
+
+const KEYS: usize = 3;
+
+/// A client's operation: on which key, what it writes or adds if anything, and whether it has taken effect, with what it read.
+type Call = (usize, Option<u64>, Option<Option<u64>>);
+
+/// Four clients at a store that takes each operation in between its call and its return. Some are given up, and may take effect
+/// much later; one read in `lies` is told what the key held before its last change.
+fn history(model: Model, initial: Option<u64>, lies: u64, luck: &mut Stream) -> Vec<Fact> {
+    let (mut now, mut before) = ([initial; KEYS], [initial; KEYS]);
+    let (mut calls, mut late, mut facts) = ([None::<Call>; 4], Vec::new(), Vec::new());
+    let counts = model == Model::Counter;
+    let change = |key: usize, value: u64, now: &mut [Option<u64>; KEYS], before: &mut [Option<u64>; KEYS]| {
+        before[key] = now[key].replace(if counts { now[key].unwrap_or(0) + value } else { value });
+    };
+    for turn in 1..=900 {
+        if let Some((key, value)) = late.pop_if(|_| luck.below(40) == 0) {
+            change(key, value, &mut now, &mut before);
+        }
+        let process = luck.below(4);
+        let call = &mut calls[process as usize];
+        let (step, key, written, read) = match call.take() {
+            None if luck.below(3) > 0 => continue,
+            None => {
+                let (key, written) = (luck.below(KEYS as u64) as usize, (luck.below(2) == 0).then_some(turn));
+                *call = Some((key, written, None));
+                (Step::Invoke, key, written, None)
+            }
+            Some((key, written, None)) if luck.below(25) == 0 => {
+                let step = if luck.below(2) == 0 { Step::Fail } else { Step::Info };
+                late.extend(written.filter(|_| step == Step::Info).map(|value| (key, value)));
+                (step, key, written, None)
+            }
+            Some((key, written, None)) => {
+                written.into_iter().for_each(|value| change(key, value, &mut now, &mut before));
+                *call = Some((key, written, Some(if luck.below(lies) == 0 { before[key] } else { now[key] })));
+                continue;
+            }
+            Some((key, written, read)) => (Step::Ok, key, written, read),
+        };
+        let (op, value) = match written {
+            Some(value) => (if counts { "add" } else { "write" }, Some(Datum::Number(value))),
+            None => ("read", read.map(|held| held.map_or(Datum::Nothing, Datum::Number))),
+        };
+        facts.push(Fact::Operation { process, step, op, key: Some(key as u64), value, result: None });
+    }
+    facts
+}
+
+#[test]
+fn what_is_found_is_what_judging_all_finds_and_as_soon() {
+    let world = World::new(1, Vec::new());
+    let (mut broken, mut judged, mut spared) = (0, 0, 0);
+    for seed in 0..400 {
+        let mut luck = Stream::new(seed, Purpose::Faults);
+        let (model, initial) = ([Model::Kv, Model::Counter][seed as usize % 2], (seed % 4 < 2).then_some(7));
+        let mut quick = Linearizable::new("one-copy", "", (model, initial), Micros::secs(1), None);
+        let mut thorough = Linearizable { open: None, ..quick.clone() };
+        let mut found = (Vec::new(), Vec::new());
+        for (id, fact) in (1..).zip(history(model, initial, 60, &mut luck)) {
+            let (id, at, what) = (RecordId(id), Time(id), What::Fact(fact));
+            let record = Record { id, at, cause: RecordId(0), node: NodeId(0), before: None, what };
+            quick.observe(&record, &world, &mut found.0);
+            thorough.observe(&record, &world, &mut found.1);
+            if luck.below(8) == 0 && !thorough.over {
+                judged += quick.count;
+                spared += quick.rest().map_or(0, |rest| quick.count - rest.len().min(quick.count));
+                quick.conclude(&world, &mut found.0);
+                thorough.conclude(&world, &mut found.1);
+                assert_eq!((&found.0, quick.doubt()), (&found.1, thorough.doubt()), "seed {seed}, at {at:?}");
+            }
+        }
+        broken += found.0.len();
+    }
+    assert!((100..300).contains(&broken), "both verdicts are common: {broken} of 400 are violated");
+    assert!(spared > judged * 3 / 4, "{spared} of {judged} events were not judged again");
+}

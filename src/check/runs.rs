@@ -1,0 +1,100 @@
+//! A long row of pairs in which neighbours mostly have the same first half, as entries of a log have their term. That half is
+//! kept once for each run of them: what a check remembers stands in every keyframe.
+
+use crate::sim::{Blocks, Scale};
+
+/// Pairs, oldest first; it grows at its end and is let go from either, as [`Blocks`] is.
+#[derive(Clone, Debug)]
+pub struct Runs<A, B> {
+    /// Each run's first half, after how many pairs it begins; the first may have begun among those that were let go.
+    firsts: Vec<(u64, A)>,
+    seconds: Blocks<B>,
+    /// How many of the oldest were let go.
+    gone: u64,
+}
+
+impl<A, B> Default for Runs<A, B> {
+    fn default() -> Runs<A, B> {
+        Runs { firsts: Vec::new(), seconds: Blocks::default(), gone: 0 }
+    }
+}
+
+impl<A: Copy + PartialEq, B: Copy> Runs<A, B> {
+    /// How many there are.
+    pub fn len(&self) -> usize {
+        self.seconds.len()
+    }
+
+    /// How many came before the one of this place, those that were let go among them.
+    pub fn number(&self, place: usize) -> u64 {
+        self.gone + place as u64
+    }
+
+    /// The one of this place, counted from the oldest.
+    pub fn get(&self, place: usize) -> Option<(A, B)> {
+        let (second, number) = (*self.seconds.get(place)?, self.number(place));
+        self.firsts.iter().rfind(|(from, _)| *from <= number).map(|(_, first)| (*first, second))
+    }
+
+    /// Adds the newest.
+    pub fn push(&mut self, first: A, second: B) {
+        if self.firsts.last().is_none_or(|(_, last)| *last != first) {
+            self.firsts.push((self.number(self.len()), first));
+        }
+        self.seconds.push(second);
+    }
+
+    /// Lets the oldest go until only so many are left.
+    pub fn keep(&mut self, most: usize) {
+        self.gone += self.len().saturating_sub(most) as u64;
+        self.seconds.keep(most);
+        while self.firsts.get(1).is_some_and(|(from, _)| *from <= self.gone) {
+            self.firsts.remove(0);
+        }
+    }
+
+    /// Lets the newest go until only so many are left.
+    pub fn truncate(&mut self, most: usize) {
+        self.seconds.truncate(most);
+        let end = self.number(self.len());
+        while self.firsts.pop_if(|(from, _)| *from >= end).is_some() {}
+    }
+
+    /// Puts it on the scale.
+    pub fn weigh(&self, scale: &mut Scale) {
+        scale.own(size_of_val(&*self.firsts));
+        self.seconds.weigh(scale);
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::sim::{Purpose, Stream};
+
+    #[test]
+    fn they_are_those_of_a_plain_row_and_each_run_is_kept_once() {
+        let mut luck = Stream::new(5, Purpose::Faults);
+        let (mut runs, mut plain, mut first) = (Runs::default(), Vec::new(), 0);
+        for second in 0..6_000 {
+            let most = luck.below(80) as usize;
+            match luck.below(30) {
+                0 => {
+                    runs.keep(most);
+                    plain.drain(..plain.len().saturating_sub(most));
+                }
+                1 => {
+                    runs.truncate(most);
+                    plain.truncate(most);
+                }
+                2..6 => first = luck.below(3),
+                _ => {
+                    runs.push(first, second);
+                    plain.push((first, second));
+                }
+            }
+            assert_eq!((0..).map_while(|place| runs.get(place)).collect::<Vec<_>>(), plain, "{second}");
+            assert!(runs.firsts.len() <= plain.chunk_by(|a, b| a.0 == b.0).count() + 1, "{second}");
+        }
+    }
+}

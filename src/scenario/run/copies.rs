@@ -1,0 +1,76 @@
+//! Copies of a run: to go on with, and to be kept.
+
+use crate::components::World;
+use crate::sim::Scale;
+
+use super::Run;
+
+/// How many bytes are counted for what a copy holds beside its world, its metrics and its checks, and for each condition
+/// that it watches: measured, and held by `tests/memory.rs`.
+const WEIGHT: usize = 4_000;
+const WEIGHT_OF_A_WATCH: usize = 200;
+
+impl Clone for Run {
+    fn clone(&self) -> Run {
+        self.around_copy(self.world.clone())
+    }
+}
+
+impl Run {
+    /// A copy, around a copy of its world.
+    fn around_copy(&self, world: World) -> Run {
+        Run {
+            world,
+            metrics: self.metrics.clone(),
+            document: self.document.clone(),
+            timed: self.timed.clone(),
+            next_timed: self.next_timed,
+            plans: self.plans.clone(),
+            waiting: self.waiting.clone(),
+            due: Vec::new(),
+            glance_at: self.glance_at,
+            given: self.given.clone(),
+            held: self.held.clone(),
+            tasks: self.tasks.clone(),
+            reading: self.reading.clone(),
+            watched: self.watched,
+            checks: self.checks.clone(),
+            due_check: self.due_check,
+            aside: self.aside,
+            violations: self.violations.clone(),
+            broken: self.broken,
+            last_broken: self.last_broken.clone(),
+            steps: self.steps,
+            fresh: Vec::new(),
+            found: Vec::new(),
+        }
+    }
+
+    /// A copy to be kept, which takes no more room than it needs. It cannot go on, but what [`Run::taken_up`] makes of it
+    /// can.
+    pub fn kept(&mut self) -> Run {
+        let world = self.world.kept();
+        let mut copy = self.around_copy(world);
+        copy.metrics.fold();
+        copy
+    }
+    /// A copy of one that was kept, to go on with.
+    pub fn taken_up(&self) -> Run {
+        let mut copy = self.clone();
+        copy.world.unfold();
+        copy.metrics.unfold();
+        copy
+    }
+    /// How many bytes a copy of it holds, rather too many than too few, and which of them it may share with other copies.
+    pub fn weight(&self) -> Scale {
+        let mut scale = Scale::default();
+        let tasks = self.tasks.iter().chain(self.reading.as_ref().map(|reading| &reading.tasks));
+        let watches = self.waiting.len() + tasks.map(|tasks| tasks.watches.len()).sum::<usize>();
+        scale.own(WEIGHT + watches * WEIGHT_OF_A_WATCH);
+        self.world.weigh(&mut scale);
+        self.metrics.weigh(&mut scale);
+        self.checks.iter().for_each(|check| check.weigh(&mut scale));
+        scale.settle();
+        scale
+    }
+}
