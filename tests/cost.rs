@@ -261,6 +261,15 @@ fn what_is_not_as_expected_is_exit_status_one_and_what_is_wrong_is_two() {
 }
 
 #[test]
+fn a_promise_that_is_unknown_does_not_pass_for_kept() {
+    let many = r#"[{ eventually = { name = "soon", within = "600s", after = { happened = { what = "sent" } }, holds = { happened = { what = "arrived", count = 500 } } } }]"#;
+    let text = format!("{HEAD}{QUORUM}config = {{ n = 3, r = 2, w = 2, timeout = \"200ms\" }}\n");
+    let output = sheet("limit", &text.replace("GROUPS", "").replace("[\"regular\"]", many), &["--seeds", "1"]);
+    assert_eq!(output.status.code(), Some(1), "{}", said(&output));
+    assert!(said(&output).contains("soon is unknown with 1 of 1 seeds"), "{}", said(&output));
+}
+
+#[test]
 fn a_store_that_forgets_what_it_promised_is_found_out() {
     let text = format!("{HEAD}{QUORUM}config = {{ n = 3, r = 1, w = 1, timeout = \"200ms\" }}\n")
         .replace("count = 4", "count = 8");

@@ -69,9 +69,12 @@ fn differs(case: &Case, row: &Row) -> Vec<String> {
             None => told.push(format!("{key} was not measured")),
         }
     }
-    for (check, broken) in case.checks.iter().zip(&row.broken) {
+    for ((check, broken), unknown) in case.checks.iter().zip(&row.broken).zip(&row.unknown) {
         match (case.breaks.contains(check), *broken) {
             (false, 1..) => told.push(format!("{check} was broken by {broken} of {} seeds", row.seeds)),
+            (false, 0) if *unknown > 0 => {
+                told.push(format!("{check} is unknown with {unknown} of {} seeds: its check met a limit", row.seeds));
+            }
             (true, 0) => told.push(format!("{check} was not broken by any seed")),
             _ => {}
         }

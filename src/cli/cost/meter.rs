@@ -74,6 +74,8 @@ pub struct Struck {
     pub in_time: u64,
     /// The checks that were broken.
     pub broken: Vec<String>,
+    /// Those that cannot tell.
+    pub unknown: Vec<String>,
 }
 
 /// What came of one seed.
@@ -189,6 +191,7 @@ fn struck(sheet: &Sheet, json: &str, strikes: &Strikes, seed: u64) -> Result<Str
     broken.sort_unstable();
     broken.dedup();
     meter.struck.broken = broken;
+    meter.struck.unknown = run.doubts().map(|(check, _)| check.to_owned()).collect();
     whole(run)?;
     Ok(meter.struck)
 }

@@ -39,6 +39,8 @@ pub struct Row {
     pub figures: Vec<(&'static str, f64)>,
     /// In the order of the case's checks.
     pub broken: Vec<usize>,
+    /// The same of the seeds with which a check cannot tell.
+    pub unknown: Vec<usize>,
     /// How many seeds were taken.
     pub seeds: usize,
 }
@@ -86,8 +88,15 @@ pub fn pool(case: &Case, samples: &[Sample]) -> Row {
     if forced > 0 {
         figures.push((KEYS[21], forced as f64 / done.max(1) as f64));
     }
-    let broken = case.checks.iter().map(|check| struck.iter().filter(|struck| struck.broken.contains(check)).count());
-    Row { figures, broken: broken.collect(), seeds: samples.len() }
+    let seeds = |named: fn(&Struck) -> &Vec<String>| {
+        case.checks.iter().map(|check| struck.iter().filter(|struck| named(struck).contains(check)).count()).collect()
+    };
+    Row {
+        figures,
+        broken: seeds(|struck| &struck.broken),
+        unknown: seeds(|struck| &struck.unknown),
+        seeds: samples.len(),
+    }
 }
 
 /// What an operation costs: everything that happened while they were asked, less what happens when nobody asks.
