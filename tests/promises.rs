@@ -4,7 +4,6 @@ use std::rc::Rc;
 
 use faultline::check::{CHECKS, Check, Conserved, Judged, Violation};
 use faultline::components::{Fact, Message, Record, What};
-use faultline::player::Player;
 use faultline::player::{Action, Player, verdict};
 use faultline::scenario::schema::{self, Schema};
 use faultline::scenario::{Act, CheckRule, Document, MAX_VIOLATIONS, Run, Tree, builtin};
