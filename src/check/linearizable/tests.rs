@@ -51,6 +51,11 @@ fn history(model: Model, initial: Option<u64>, lies: u64, luck: &mut Stream) -> 
     facts
 }
 
+fn told(number: u64, fact: Fact) -> Record {
+    let (id, at, what) = (RecordId(number), Time(number), What::Fact(fact));
+    Record { id, at, cause: RecordId(0), node: NodeId(0), before: None, what }
+}
+
 #[test]
 fn what_is_found_is_what_judging_all_finds_and_as_soon() {
     let world = World::new(1, Vec::new());
@@ -62,8 +67,7 @@ fn what_is_found_is_what_judging_all_finds_and_as_soon() {
         let mut thorough = Linearizable { open: None, ..quick.clone() };
         let mut found = (Vec::new(), Vec::new());
         for (id, fact) in (1..).zip(history(model, initial, 60, &mut luck)) {
-            let (id, at, what) = (RecordId(id), Time(id), What::Fact(fact));
-            let record = Record { id, at, cause: RecordId(0), node: NodeId(0), before: None, what };
+            let record = told(id, fact);
             quick.observe(&record, &world, &mut found.0);
             thorough.observe(&record, &world, &mut found.1);
             if luck.below(8) == 0 && !thorough.over {
@@ -71,11 +75,29 @@ fn what_is_found_is_what_judging_all_finds_and_as_soon() {
                 spared += quick.rest().map_or(0, |rest| quick.count - rest.len().min(quick.count));
                 quick.conclude(&world, &mut found.0);
                 thorough.conclude(&world, &mut found.1);
-                assert_eq!((&found.0, quick.doubt()), (&found.1, thorough.doubt()), "seed {seed}, at {at:?}");
+                assert_eq!((&found.0, quick.doubt()), (&found.1, thorough.doubt()), "seed {seed}, event {id}");
             }
         }
         broken += found.0.len();
     }
     assert!((100..300).contains(&broken), "both verdicts are common: {broken} of 400 are violated");
     assert!(spared > judged * 3 / 4, "{spared} of {judged} events were not judged again");
+}
+
+#[test]
+fn a_read_with_a_write_inside_it_does_not_tell_what_is_there_afterwards() {
+    let (world, mut found) = (World::new(1, Vec::new()), Vec::new());
+    let mut check = Linearizable::new("one-copy", "", (Model::Kv, Some(1)), Micros::secs(1), None);
+    let mut tell = |events: &[(u64, Step, &'static str, Option<u64>)]| {
+        for &(process, step, op, value) in events {
+            let fact =
+                Fact::Operation { process, step, op, key: Some(0), value: value.map(Datum::Number), result: None };
+            check.observe(&told(check.count as u64 + 1, fact), &world, &mut found);
+        }
+        check.conclude(&world, &mut found);
+        found.len()
+    };
+    let (reads, read) = ((0, Step::Invoke, "read", None), (0, Step::Ok, "read", Some(1)));
+    assert_eq!(tell(&[reads, (1, Step::Invoke, "write", Some(2)), (1, Step::Ok, "write", Some(2)), read]), 0);
+    assert_eq!(tell(&[reads, read]), 1, "the 1 is stale by now");
 }
