@@ -7,7 +7,7 @@ use super::Run;
 
 /// How many bytes are counted for what a copy holds beside its world, its metrics and its checks, and for each condition
 /// that it watches: measured, and held by `tests/memory.rs`.
-const WEIGHT: usize = 4_000;
+const WEIGHT: usize = if cfg!(target_pointer_width = "32") { 1_500 } else { 4_000 };
 const WEIGHT_OF_A_WATCH: usize = 200;
 
 impl Clone for Run {
