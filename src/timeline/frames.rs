@@ -8,7 +8,7 @@ use crate::sim::{Micros, Scale, Time};
 use super::moment::{Cursor, Stamped};
 
 /// How many steps lie between two keyframes at least.
-pub const KEYFRAME_STEPS: u64 = 1_000;
+const KEYFRAME_STEPS: u64 = 1_000;
 /// The same in a world of many nodes, of which a copy costs more; and for how many steps each node counts until then.
 const CROWDED_STEPS: u64 = 5_000;
 const STEPS_A_NODE: u64 = 10;

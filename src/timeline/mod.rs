@@ -10,7 +10,7 @@ mod tree;
 mod turns;
 
 pub use breaks::{Break, MAX_BREAKS};
-pub use frames::{FIRST_KEYFRAME, KEYFRAME_STEPS, MAX_BYTES, MAX_KEYFRAMES};
+pub use frames::{FIRST_KEYFRAME, MAX_BYTES, MAX_KEYFRAMES};
 pub use hunt::{Found, Hunt, MAX_RUNS};
 pub use moment::{Cursor, MAX_ACTS, Moment, OtherCourse, Source, Stamped};
 pub use story::{MAX_STORY, Story};
