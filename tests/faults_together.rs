@@ -171,7 +171,7 @@ fn cores_are_told_as_they_were_and_a_record_is_no_larger_for_it() {
         [(500, &*cores(2)), (2_000, PAUSE), (2_000, RESUME), (2_000, &cores(4)), (4_000, "{ remove.node = 's' }")];
     let scaled = ran("", &[asks(1, 400, 9_000)], &cues);
     assert_eq!((scaled.busy(1), scaled.busy(3)), (vec![50, 25, 25, 0, 0], vec![25, 0, 0, 0, 0]));
-    assert!(size_of::<Record>() <= 128);
+    assert!(size_of::<Record>() <= 120);
 }
 
 fn plan(name: &str, faults: &str, more: &str) -> String {

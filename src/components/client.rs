@@ -282,14 +282,13 @@ impl Client {
 
     /// Takes what is next in order, as far as it is there.
     fn take(&mut self, cx: &mut Context<Self>) {
-        let Some(mut place) = self.place else { return };
-        if !self.early.is_empty() {
-            while let Some(post) = self.early.remove(&(place + 1)) {
-                place += 1;
-                self.show(cx, place, post);
-            }
-            self.early.retain(|early, _| *early > place);
+        // Where nothing came early nobody waits for a gap to close, either.
+        let Some(mut place) = self.place.filter(|_| !self.early.is_empty()) else { return };
+        while let Some(post) = self.early.remove(&(place + 1)) {
+            place += 1;
+            self.show(cx, place, post);
         }
+        self.early.retain(|early, _| *early > place);
         if self.early.is_empty() {
             cx.cancel(&Timer::Gap);
         } else if !cx.is_set(&Timer::Gap) && !cx.is_set(&Timer::Unanswered) {

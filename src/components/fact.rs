@@ -231,8 +231,8 @@ pub enum Fact {
 }
 
 /// A fact is moved as often as a message: one much larger than any message makes every record and every effect as large.
-/// What is large stands behind an `Rc`.
-const _: () = assert!(size_of::<Fact>() <= 80);
+/// What is large stands behind an `Rc`: so a record has 112 bytes in wasm, the most that Chromium moves without a call.
+const _: () = assert!(size_of::<Fact>() <= 72);
 
 /// What is told of an operation.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]

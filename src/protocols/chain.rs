@@ -279,7 +279,7 @@ impl Server {
         }
         self.sent.push_back((position, value.clone()));
         if let (true, (_, Some(next))) = (self.installed, self.beside()) {
-            port.send(next, Message::Update { view: self.number(), position, value });
+            port.send(next, Message::Update { view: self.number(), position, value: value.into() });
         }
     }
 
@@ -395,7 +395,7 @@ impl Server {
     fn send_from<P: Host>(&self, port: &mut P, to: NodeId, first: u64) {
         let view = self.number();
         for (position, value) in self.sent.iter().filter(|(position, _)| *position >= first).take(BATCH) {
-            port.send(to, Message::Update { view, position: *position, value: value.clone() });
+            port.send(to, Message::Update { view, position: *position, value: value.clone().into() });
         }
     }
 
@@ -419,7 +419,9 @@ impl Server {
     pub fn on_message<P: Host>(&mut self, port: &mut P, rules: &Rules, from: NodeId, message: Message) {
         let of = |view: u64| view == self.number() && view > 0;
         match message {
-            Message::Update { view, position, value } if of(view) => self.on_update(port, rules, from, position, value),
+            Message::Update { view, position, value } if of(view) => {
+                self.on_update(port, rules, from, position, Rc::unwrap_or_clone(value))
+            }
             Message::Ack { view, position } if of(view) && self.beside().1 == Some(from) => {
                 self.acked = self.acked.max(position);
                 while self.sent.front().is_some_and(|(first, _)| *first <= position) {

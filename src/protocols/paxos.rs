@@ -362,7 +362,7 @@ impl Server {
     }
 
     fn accept<P: Host>(&mut self, port: &mut P, rules: &Rules, ballot: Ballot, instance: Instance, value: Command) {
-        self.tell(Told::Accepted { ballot, instance, value });
+        self.tell(Told::Accepted { ballot, instance, value: value.into() });
         if ballot.node == self.me {
             self.on_accepted(port, rules, self.me, ballot, instance);
         } else {
@@ -458,14 +458,14 @@ impl Server {
                 self.on_promise(port, rules, from, ballot, first, &accepted);
             }
             Message::Accept { ballot, instance, value } if ours => {
-                self.on_accept(port, rules, from, ballot, instance, value);
+                self.on_accept(port, rules, from, ballot, instance, Rc::unwrap_or_clone(value));
             }
             Message::Accepted { ballot, instance } if ours => self.on_accepted(port, rules, from, ballot, instance),
             Message::Refused { ballot } if ours => {
                 self.highest = self.highest.max(ballot.round);
                 self.step_aside(port, rules, ballot);
             }
-            Message::Chosen { instance, value } => self.learn(port, rules, instance, value),
+            Message::Chosen { instance, value } => self.learn(port, rules, instance, Rc::unwrap_or_clone(value)),
             Message::Alive { first } => {
                 self.heard.insert(from, port.now());
                 // What it lacks may be on its way: only what does not come by the next time is asked for.

@@ -320,7 +320,7 @@ impl Replica {
             self.keep().given += 1;
             let (view, seq) = (self.core.view, self.core.given);
             self.slot(seq).proposal = Some((view, command.clone(), mark_of(&command)));
-            self.tell_all(rules, &Message::PrePrepare { view, seq, command });
+            self.tell_all(rules, &Message::PrePrepare { view, seq, command: command.into() });
             self.accepted(port, rules, seq);
         }
     }
@@ -332,7 +332,7 @@ impl Replica {
             |slot: &Slot| slot.proposal.as_ref().is_some_and(|(view, value, _)| (*view, value) == (now, command));
         let open = self.core.slots.iter().find(|(seq, slot)| **seq > executed && same(slot));
         let Some(seq) = open.map(|(seq, _)| *seq).filter(|_| rules.lies != Lies::Equivocates) else { return };
-        self.tell_all(rules, &Message::PrePrepare { view: now, seq, command: command.clone() });
+        self.tell_all(rules, &Message::PrePrepare { view: now, seq, command: command.clone().into() });
         self.say_again(rules, seq);
     }
 
@@ -371,7 +371,7 @@ impl Replica {
                 for (place, seq) in (first..first + 2).enumerate() {
                     let command = pair[place ^ usize::from(turned)].clone();
                     let mark = mark_of(&command);
-                    self.send(rules, other, Message::PrePrepare { view, seq, command });
+                    self.send(rules, other, Message::PrePrepare { view, seq, command: command.into() });
                     self.send(rules, other, Message::Commit { view, seq, mark });
                 }
             }
@@ -441,7 +441,7 @@ impl Replica {
         let already = slot.prepared.as_ref().is_some_and(|prepared| prepared.view == view);
         if !already && (signers.len() + 1 >= rules.quorum() || rules.mistake == Mistake::NoPrepare) {
             let honest = self.honest(rules);
-            self.tell(Told::Prepared { view, seq, value: value.clone(), honest });
+            self.tell(Told::Prepared { view, seq, value: value.clone().into(), honest });
             let slot = self.slot(seq);
             slot.prepared = Some(Prepared { view, seq, value: value.clone(), signers });
             slot.commits.insert(me, (view, mark));
@@ -520,7 +520,7 @@ impl Replica {
             Message::Request { command } => self.on_request(port, rules, from, command),
             Message::PrePrepare { view, seq, command } if ours => {
                 self.ahead(port, rules, from, view);
-                self.on_pre_prepare(port, rules, from, view, seq, command);
+                self.on_pre_prepare(port, rules, from, view, seq, Rc::unwrap_or_clone(command));
             }
             Message::Prepare { view, seq, mark } if ours => {
                 self.ahead(port, rules, from, view);

@@ -66,7 +66,7 @@ pub enum Message {
         /// Its place in the history.
         position: u64,
         /// What.
-        value: Command,
+        value: Rc<Command>,
     },
     /// To the predecessor: the tail has everything up to here.
     Ack {

@@ -159,10 +159,10 @@ impl Server {
     ) {
         // The same command may wait here and have been heard of.
         self.waiting.retain(|(other, _)| *other != value);
-        self.tell(Told::Proposed { ballot, instance, value: value.clone() });
+        self.tell(Told::Proposed { ballot, instance, value: value.clone().into() });
         self.open.insert(instance, Open { value: value.clone(), accepted: Vec::new() });
         port.set(Timer::Again, rules.timeout);
-        self.to_others(port, &[], &Message::Accept { ballot, instance, value: value.clone() });
+        self.to_others(port, &[], &Message::Accept { ballot, instance, value: value.clone().into() });
         self.on_accept(port, rules, self.me, ballot, instance, value);
     }
 
@@ -182,7 +182,7 @@ impl Server {
         let (count, value) = (open.accepted.len(), open.value.clone());
         if self.is_majority(count, rules) {
             self.news.push(News::Chose);
-            self.to_others(port, &[], &Message::Chosen { instance, value: value.clone() });
+            self.to_others(port, &[], &Message::Chosen { instance, value: value.clone().into() });
             self.learn(port, rules, instance, value);
         }
     }
@@ -214,7 +214,7 @@ impl Server {
             }
             Phase::Proposing(ballot) if !self.open.is_empty() => {
                 for (instance, open) in self.open.iter() {
-                    let (instance, value) = (*instance, open.value.clone());
+                    let (instance, value) = (*instance, open.value.clone().into());
                     let accept = Message::Accept { ballot: *ballot, instance, value };
                     self.to_others(port, &open.accepted, &accept);
                 }

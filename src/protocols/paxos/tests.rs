@@ -288,7 +288,7 @@ fn a_promise_outlives_a_crash_where_it_is_written() {
         stage.crash(NODES[1]);
         stage.restart(NODES[1]);
         let ballot = Ballot { round: 4, node: NODES[2] };
-        let low = Message::Accept { ballot, instance: 1, value: Command::Noop };
+        let low = Message::Accept { ballot, instance: 1, value: Command::Noop.into() };
         let node = stage.node(NODES[1]);
         node.server.on_message(&mut node.desk, &rules, NODES[2], low);
         stage.lines.clear();

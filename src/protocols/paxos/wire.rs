@@ -54,7 +54,7 @@ pub enum Message {
         /// Which instance.
         instance: Instance,
         /// The proposal's value.
-        value: Command,
+        value: Rc<Command>,
     },
     /// Phase 2b: I have accepted it.
     Accepted {
@@ -73,7 +73,7 @@ pub enum Message {
         /// In which instance.
         instance: Instance,
         /// What.
-        value: Command,
+        value: Rc<Command>,
     },
     /// I am here, and know everything that was chosen before this instance.
     Alive {
@@ -228,7 +228,7 @@ pub enum Told {
         /// In which instance.
         instance: Instance,
         /// What.
-        value: Command,
+        value: Rc<Command>,
     },
     /// An acceptor has accepted.
     Accepted {
@@ -237,7 +237,7 @@ pub enum Told {
         /// In which instance.
         instance: Instance,
         /// What.
-        value: Command,
+        value: Rc<Command>,
     },
     /// A learner has learnt that this is chosen.
     Learnt {

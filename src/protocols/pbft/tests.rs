@@ -161,7 +161,7 @@ fn nobody_hears_what_the_disk_does_not_know() {
         (said, port.writes.len())
     };
     // Its disk takes a while: what comes meanwhile waits for the next write.
-    assert_eq!(hear(0, Message::PrePrepare { view: 0, seq: 1, command: command.clone() }), (0, 1));
+    assert_eq!(hear(0, Message::PrePrepare { view: 0, seq: 1, command: command.clone().into() }), (0, 1));
     assert_eq!(hear(2, Message::Prepare { view: 0, seq: 1, mark: mark_of(&command) }), (0, 1));
     keep(replica, port, rules);
     let names: Vec<&str> = port.sent().iter().map(|(_, message)| crate::protocols::Wire::name(message)).collect();

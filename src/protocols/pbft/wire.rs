@@ -82,7 +82,7 @@ pub enum Message {
         /// Its number.
         seq: Seq,
         /// What.
-        command: Command,
+        command: Rc<Command>,
     },
     /// I have been told the same.
     Prepare {
@@ -319,7 +319,7 @@ pub enum Told {
         /// Under which number.
         seq: Seq,
         /// What.
-        value: Command,
+        value: Rc<Command>,
         /// Whether the replica has never lied.
         honest: bool,
     },
