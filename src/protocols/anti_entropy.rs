@@ -286,10 +286,10 @@ impl Replica {
     }
 
     fn within(&self, leaf: u32, rules: &Rules) -> impl Iterator<Item = &Entry> + Clone {
-        let (tree, keys) = (self.tree.leaves(), rules.keys);
-        self.items.values().filter(move |entry| {
-            (u64::from(entry.key) * u64::from(tree) / u64::from(keys.max(1))).min(u64::from(tree) - 1) as u32 == leaf
-        })
+        let keys = rules.keys;
+        // Neighbours are dealt out to the same leaf, so those of one stand together.
+        let from = self.items.values_after(move |key| self.tree.leaf_of(*key, keys) < leaf);
+        from.take_while(move |entry| self.tree.leaf_of(entry.key, keys) == leaf)
     }
 
     fn rehash(&mut self, leaf: u32, rules: &Rules) {

@@ -52,6 +52,10 @@ impl<K, V> Table<K, V> {
     pub fn values(&self) -> impl DoubleEndedIterator<Item = &V> + Clone {
         self.rows.iter().map(|(_, value)| value)
     }
+    /// The values from the first key on that is not `before`, which holds of some first keys and of no others.
+    pub fn values_after(&self, before: impl Fn(&K) -> bool) -> impl Iterator<Item = &V> + Clone {
+        self.rows[self.rows.partition_point(|(key, _)| before(key))..].iter().map(|(_, value)| value)
+    }
     /// The values, in the order of their keys.
     pub fn values_mut(&mut self) -> impl DoubleEndedIterator<Item = &mut V> {
         self.rows.iter_mut().map(|(_, value)| value)
