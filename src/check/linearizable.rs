@@ -23,6 +23,7 @@ pub const MAX_STEPS: u64 = 1 << 21;
 const CHUNK: usize = 256;
 
 const TOO_MANY: &str = "there were more operations than are kept";
+const NOT_READ: &str = "the history goes on, and only its beginning is here";
 const TOO_HARD: &str = "there were too many orders to try";
 
 /// One event of an operation.
@@ -80,8 +81,8 @@ pub struct Linearizable {
     over: bool,
     /// The last judgement ran out of steps.
     undecided: bool,
-    /// An event found no room.
-    overflown: bool,
+    /// Why there are events that it does not have, if there are.
+    lacks: Option<&'static str>,
 }
 
 /// What does not change.
@@ -122,13 +123,18 @@ impl Linearizable {
             due,
             over: false,
             undecided: false,
-            overflown: false,
+            lacks: None,
         }
+    }
+
+    /// The same for a history of which a run has only the beginning: it may be violated, but is never known to hold.
+    pub fn of_a_beginning(self) -> Linearizable {
+        Linearizable { lacks: Some(NOT_READ), ..self }
     }
 
     fn note(&mut self, mut noted: Noted) {
         if self.over || self.count >= MAX_EVENTS {
-            self.overflown |= self.count >= MAX_EVENTS;
+            self.lacks = (self.count >= MAX_EVENTS).then_some(TOO_MANY).or(self.lacks);
             return;
         }
         self.count += 1;
@@ -301,8 +307,7 @@ impl Check for Linearizable {
     }
     fn doubt(&self) -> Option<Doubt> {
         let since = self.line(self.fitting as u32).map_or(Time::ZERO, |last| last.at);
-        let why = if self.undecided { TOO_HARD } else { TOO_MANY };
-        (self.undecided || self.overflown).then_some(Doubt { since, why })
+        self.undecided.then_some(TOO_HARD).or(self.lacks).map(|why| Doubt { since, why })
     }
     fn conclude(&mut self, world: &World, found: &mut Vec<Violation>) {
         if self.count > self.judged {

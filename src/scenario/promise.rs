@@ -73,6 +73,8 @@ schema! {
             at: Option<String> [silent],
             /// The number that a register, each key or a counter begins with; nothing is there when silent.
             initial: Option<u64> [silent],
+            /// Whether the run has only the beginning of what they did: then what is not broken is unknown.
+            partial: bool [silent],
         },
     }
 }
@@ -282,9 +284,10 @@ impl Judge {
                 let (inside, at) = (inside.as_deref(), at.as_deref());
                 Judge::Check(Box::new(Conserved::new(name, promise, entered, left, inside, at)))
             }
-            Promise::Linearizable { name, promise, model, every, at, initial } => {
+            Promise::Linearizable { name, promise, model, every, at, initial, partial } => {
                 let (model, every) = (model_of(model)?, every.unwrap_or(USUAL_EVERY));
-                Judge::Check(Box::new(Linearizable::new(name, promise, (model, *initial), every, at.as_deref())))
+                let check = Linearizable::new(name, promise, (model, *initial), every, at.as_deref());
+                Judge::Check(Box::new(if *partial { check.of_a_beginning() } else { check }))
             }
         })
     }

@@ -27,7 +27,7 @@ const MAX_EVENTS: usize = 40_000;
 const MAX_LINE: usize = 300;
 /// What is promised of a history that there is no room for.
 const CUT_SHORT: &str =
-    "Its beginning is linearizable. The rest was not read: “faultline check-history” judges all of it.";
+    "The history is linearizable. Only its beginning was read: “faultline check-history” judges all of it.";
 
 /// A recording, read.
 #[derive(Debug)]
@@ -136,11 +136,12 @@ impl Reel {
         };
         let judged = self.judged.map(|(model, initial)| {
             let every = every.max(LEAST_EVERY);
-            let name = if self.more { "only-the-beginning" } else { "history" };
             let mut terms =
-                vec![("name", text(name)), ("model", text(model)), ("every", Tree::Text(every.to_string()))];
+                vec![("name", text("history")), ("model", text(model)), ("every", Tree::Text(every.to_string()))];
             terms.extend(initial.map(|initial| ("initial", Tree::Number(initial.to_string()))));
-            terms.extend(self.more.then(|| ("promise", text(CUT_SHORT))));
+            if self.more {
+                terms.extend([("promise", text(CUT_SHORT)), ("partial", Tree::Flag(true))]);
+            }
             fields(vec![("linearizable", fields(terms))])
         });
         let simpler = |(what, source): &(&str, &str)| fields(vec![("what", text(what)), ("source", text(source))]);

@@ -2,6 +2,7 @@ use std::rc::Rc;
 
 use super::super::Run;
 use super::*;
+use crate::check::Judged;
 use crate::components::{Fact, Step, What};
 
 /// A run of a recording to its end, and its records.
@@ -173,6 +174,11 @@ fn of_a_long_one_the_beginning_is_kept() {
     let document = recording(&text).expect("a history").unwrap_or_else(|problems| panic!("{problems:?}")).document;
     assert!(document.summary.contains("These are its first "), "{}", document.summary);
     assert!(document.length < Micros::secs(200));
+    assert_eq!(run(&text).0.judged(), Judged::Unknown, "what was not read may be wrong");
+    let short: String = text.split_inclusive('\n').take(100).collect();
+    assert_eq!(run(&short).0.judged(), Judged::Holds);
+    let stale = "{:process 1 :type :invoke :f :read :time 0}\n{:process 1 :type :ok :f :read :value 7 :time 1}\n";
+    assert_eq!(run(&(stale.to_owned() + &text)).0.judged(), Judged::Broken, "what was read is judged");
 }
 
 #[test]
