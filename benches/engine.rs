@@ -124,6 +124,23 @@ fn phold_row(balls: u32, world: impl Fn() -> faultline::sim::World<phold::Ball>,
     let _ = writeln!(table, "{balls:>10}{unit:>14.1}{off:>12.2}{:>16}{on:>14.2}", format!("{low:.2}–{high:.2}"));
 }
 
+/// A line of the table: how many times the yardstick's time a bare loop takes for the same run and records, and how many
+/// times that the engine takes.
+fn bare_row(balls: u32, table: &mut String) {
+    let (mut plain, mut bare, mut world) =
+        (phold::Plain::new(balls, 1), phold::Bare::new(balls, 1), phold::world(balls, 1));
+    let mut rings = [(); 2].map(|()| Ring { records: Vec::new(), next: 0 });
+    let pair = |_| {
+        let unit = time(STRETCH, || plain.run(STRETCH));
+        let least = time(STRETCH, || bare.run(STRETCH, &mut rings[0]));
+        (least / unit, time(STRETCH, || phold::run(&mut world, STRETCH, &mut rings[1])) / least)
+    };
+    // The first warms up.
+    let (least, more): (Vec<f64>, Vec<f64>) = (0..=PAIRS).map(pair).skip(1).unzip();
+    black_box((plain.sum, bare.history, world.digest(), rings));
+    let _ = writeln!(table, "{balls:>10}{:>14.2}{:>18.2}", median(least).1, median(more).1);
+}
+
 /// The chat service, three times as deep: the world alone; with records, measures and
 /// checks; with log, tape and keyframes as the page has it.
 fn chat_rows(table: &mut String) {
@@ -249,6 +266,11 @@ fn report(only: &[u32]) -> String {
     table.push_str("  in flight  yardstick ns      engine       quartiles  with records\n");
     for balls in BALLS.into_iter().filter(|balls| only.is_empty() || only.contains(balls)) {
         phold_row(balls, || phold::world(balls, 1), &mut table);
+    }
+    table.push_str("\nThe same run with its records in a loop that can do nothing else\n");
+    table.push_str("  in flight  to the plain  the engine to it\n");
+    for balls in BALLS.into_iter().filter(|balls| only.is_empty() || only.contains(balls)) {
+        bare_row(balls, &mut table);
     }
     if !only.is_empty() {
         return table;

@@ -6,14 +6,16 @@ use std::collections::BinaryHeap;
 use std::rc::Rc;
 
 use faultline::sim::{
-    Command, Component, Context, Dist, Look, Machine, Micros, NodeId, Payload, Profile, Purpose, RecordId, Recorder,
-    Stream, Template, Time, Work, World,
+    Command, Component, Context, Digest, Dist, Look, Machine, Micros, NodeId, Numbers, Payload, Profile, Purpose,
+    Queue, Record, RecordId, Recorder, Stream, Template, Time, What, Work, World,
 };
 
 /// How many halls there are.
 pub const HALLS: u32 = 64;
 /// How long a ball flies on average.
 const MEAN: Micros = Micros::secs(1);
+/// How long it flies.
+const FLIGHT: Dist = Dist::Exponential { mean: MEAN };
 
 /// What is thrown.
 #[derive(Clone, Debug, PartialEq, Hash)]
@@ -77,7 +79,7 @@ impl Component for Hall {
 pub fn world(balls: u32, seed: u64) -> World<Ball> {
     let config = HallConfig { balls: balls / HALLS };
     let mut template = Template::new::<Hall>("hall", "hall", "hall", Machine::default(), config);
-    let profile = Profile { delay: Dist::Exponential { mean: MEAN }, ..Profile::default() };
+    let profile = Profile { delay: FLIGHT, ..Profile::default() };
     template.links.push((0, Rc::new(profile)));
     let mut world = World::new(seed, vec![template]);
     for _ in 0..HALLS {
@@ -95,7 +97,7 @@ pub fn ring(halls: u32, balls: u32, seed: u64) -> World<Ball> {
     for _ in 0..halls {
         world.place(0, None, false, RecordId(0), &mut ());
     }
-    let profile = Rc::new(Profile { delay: Dist::Exponential { mean: MEAN }, ..Profile::default() });
+    let profile = Rc::new(Profile { delay: FLIGHT, ..Profile::default() });
     for hall in 0..halls {
         for step in 1..=4.min(halls.saturating_sub(1) / 2) {
             let (a, b) = (NodeId(hall), NodeId((hall + step) % halls));
@@ -148,6 +150,81 @@ impl Plain {
             let Some(Reverse((now, _, to))) = self.heap.pop() else { return };
             self.sum = self.sum.wrapping_add(u64::from(to));
             self.throw(now);
+        }
+    }
+}
+
+/// A ball in the air; it stands in the queue itself.
+#[derive(Clone, Copy)]
+struct Thrown {
+    from: u32,
+    to: u32,
+    record: u64,
+}
+
+impl Numbers for Thrown {
+    fn numbers(self) -> [u32; 4] {
+        [self.from, self.to, self.record as u32, (self.record >> 32) as u32]
+    }
+    fn of([from, to, low, high]: [u32; 4]) -> Thrown {
+        Thrown { from, to, record: u64::from(high) << 32 | u64::from(low) }
+    }
+}
+
+/// The same in a loop that is written for nothing else, and still makes the engine's very run: the same luck for each hall
+/// and each link, the same law, the same queue, the same records and a digest of them. It has no component, no machine, no
+/// fault and no copy to be kept: so it tells how much of the engine's time is the price of these, and how much that of the run.
+pub struct Bare {
+    queue: Queue<Thrown>,
+    halls: Vec<Stream>,
+    /// From each hall to each.
+    links: Vec<Stream>,
+    last_record: u64,
+    /// Of all records.
+    pub history: Digest,
+}
+
+impl Bare {
+    /// As [`world`].
+    pub fn new(balls: u32, seed: u64) -> Bare {
+        let halls = (0..HALLS).map(|hall| Stream::new(seed, Purpose::Node(hall))).collect();
+        let links =
+            (0..HALLS * HALLS).map(|link| Stream::new(seed, Purpose::Link(link / HALLS, link % HALLS))).collect();
+        let mut bare = Bare { queue: Queue::default(), halls, links, last_record: 0, history: Digest::default() };
+        for ball in 0..balls {
+            bare.throw(Time::ZERO, ball / (balls / HALLS), 0, &mut ());
+        }
+        bare
+    }
+
+    #[inline(always)]
+    fn emit<R: Recorder<Ball>>(&mut self, at: Time, node: u32, cause: u64, what: What<Ball>, records: &mut R) -> u64 {
+        self.last_record += 1;
+        self.history.word(at.0 ^ u64::from(node) << 40 ^ cause.rotate_left(50));
+        let (id, cause) = (RecordId(self.last_record), RecordId(cause));
+        records.record(Record { id, at, cause, node: NodeId(node), what, before: None });
+        id.0
+    }
+
+    #[inline(always)]
+    fn throw<R: Recorder<Ball>>(&mut self, now: Time, from: u32, cause: u64, records: &mut R) {
+        let other = self.halls[from as usize].below(u64::from(HALLS) - 1) as u32;
+        let to = other + u32::from(other >= from);
+        let luck = &mut self.links[(from * HALLS + to) as usize];
+        let due = now + FLIGHT.sample(luck);
+        // Whether it is lost: drawn on every link.
+        luck.bits();
+        let record = self.emit(now, from, cause, What::Sent { to: NodeId(to), message: Ball, due }, records);
+        self.queue.push(due, Thrown { from, to, record });
+    }
+
+    /// Lets this many events happen.
+    pub fn run<R: Recorder<Ball>>(&mut self, events: u64, records: &mut R) {
+        for _ in 0..events {
+            let Some((now, Thrown { from, to, record })) = self.queue.pop() else { return };
+            let arrived = What::Arrived { from: NodeId(from), message: Ball, waiting: 0 };
+            let cause = self.emit(now, to, record, arrived, records);
+            self.throw(now, to, cause, records);
         }
     }
 }

@@ -311,3 +311,15 @@ fn vectors() -> Vec<(String, u64)> {
 fn runs_have_the_digests_of_the_table() {
     golden::compare("digests.txt", TABLE, &table());
 }
+
+/// Or the benchmark would compare the engine with something that has less to do.
+#[test]
+fn the_bare_loop_makes_the_run_that_the_engine_makes() {
+    let (mut ours, mut bare) = (Vec::new(), Vec::new());
+    phold::run(&mut phold::world(128, 5), 5_000, &mut ours);
+    phold::Bare::new(128, 5).run(5_000, &mut bare);
+    assert_eq!((ours.len(), bare.len()), (10_000, 10_000));
+    for (ours, bare) in ours.iter().zip(&bare) {
+        assert_eq!((ours.at, ours.node, &ours.what), (bare.at, bare.node, &bare.what));
+    }
+}

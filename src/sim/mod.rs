@@ -43,7 +43,7 @@ pub use link::{Link, MAX_BANDWIDTH, Profile};
 pub use node::{Discipline, DiskState, Kept, Machine, Node, NodeId, Status, Template, Turn, Usual};
 pub use number::{Plain, Scientific, digits, fixed, read as read_number};
 pub use peers::Peer;
-pub use queue::Queue;
+pub use queue::{Numbers, Queue};
 pub use record::{Occupancy, Record, RecordId, Recorder, What, Why};
 pub use rng::{Purpose, Stream};
 pub use scale::{COUNTS, Scale};

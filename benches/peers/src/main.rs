@@ -8,7 +8,7 @@
 //! Not here: desim 0.4, which needs coroutines and so a nightly compiler.
 #![allow(clippy::disallowed_methods, clippy::disallowed_types)]
 
-#[expect(dead_code, reason = "no peer runs the ring")]
+#[expect(dead_code, reason = "no peer runs the ring or the bare loop")]
 #[path = "../../phold.rs"]
 mod phold;
 mod sending;
