@@ -6,17 +6,9 @@ use std::fmt::Write as _;
 use std::path::{Path, PathBuf};
 use std::{env, fs};
 
-/// The document that the page starts with; `OPENING` in src/scenario/builtin.rs.
-const OPENING: &str = "chat";
-
 fn main() {
     scenarios();
     templates();
-    // In a release of the page the linker says what points where: tools/split.mjs goes by it.
-    let is = |name: &str, value: &str| env::var(name).is_ok_and(|found| found == value);
-    if is("CARGO_CFG_TARGET_ARCH", "wasm32") && is("PROFILE", "release") {
-        println!("cargo:rustc-link-arg-bins=--emit-relocs");
-    }
 }
 
 /// A document as JSON.
@@ -52,25 +44,14 @@ fn templates() {
 
 /// Writes the documents to where src/scenario/builtin.rs includes them.
 fn scenarios() {
-    let mut opening = String::new();
-    let (mut list, mut shelf) = (String::from("static ENTRIES: &[Entry] = &[\n"), String::new());
+    let mut list = String::from("static ENTRIES: &[Entry] = &[\n");
     for path in documents(Path::new("static/scenarios")) {
         let document = read(&path);
         let name = path.file_stem().unwrap_or_default().to_string_lossy();
-        let title = document["title"].as_str().unwrap_or(&name).to_owned();
-        let from = shelf.len();
-        if name == OPENING {
-            writeln!(opening, "static OPENING_JSON: &str = {:?};", document.to_string())
-        } else {
-            writeln!(shelf, "{document}")
-        }
-        .expect("a String takes every line");
-        let to = shelf.len();
-        writeln!(list, "    Entry {{ name: {name:?}, title: {title:?}, place: {from}..{to} }},")
+        let (title, json) = (document["title"].as_str().unwrap_or(&name), document.to_string());
+        writeln!(list, "    Entry {{ name: {name:?}, title: {title:?}, json: {json:?} }},")
             .expect("a String takes every line");
     }
     let out = env::var_os("OUT_DIR").expect("cargo names the folder");
-    fs::write(Path::new(&out).join("shelf.txt"), &shelf).expect("the build folder can be written to");
-    let all = format!("{list}];\n{opening}");
-    fs::write(Path::new(&out).join("scenarios.rs"), all).expect("the build folder can be written to");
+    fs::write(Path::new(&out).join("scenarios.rs"), list + "];\n").expect("the build folder can be written to");
 }

@@ -12,9 +12,7 @@ use super::{Check, Violation};
 /// Its name.
 pub const NAME: &str = "cells";
 /// What it promises.
-pub const PROMISE: &str = crate::later_text!(
-    "A call is carried by one tower, but for the 5 s of a handover; and a phone that is there and has nothing else to do is found when it is paged."
-);
+pub const PROMISE: &str = "A call is carried by one tower, but for the 5 s of a handover; and a phone that is there and has nothing else to do is found when it is paged.";
 /// How long two towers may carry one call.
 const HANDOVER: Micros = Micros::secs(5);
 /// For how long after trouble nothing is promised.

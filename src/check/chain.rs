@@ -17,9 +17,8 @@ use super::{Check, Violation};
 /// Its name in documents.
 pub const NAME: &str = "chain";
 /// What it promises.
-pub const PROMISE: &str = crate::later_text!(
-    "The history of every server of a chain is a beginning of its predecessor's (Update Propagation Invariant)."
-);
+pub const PROMISE: &str =
+    "The history of every server of a chain is a beginning of its predecessor's (Update Propagation Invariant).";
 /// How many updates of a history are remembered; what is older is not looked at.
 pub const REMEMBERED: usize = 512;
 

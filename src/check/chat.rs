@@ -285,7 +285,6 @@ impl Chat {
     }
 
     /// Looks for the copies that an event may have destroyed.
-    #[inline(never)]
     fn search(&mut self, fresh: &[Record], world: &World, found: &mut Vec<Violation>) {
         let (mut touched, mut blamed) = (Touched::Nobody, None::<Blow>);
         for blow in fresh.iter().map(Blow::of) {
@@ -307,7 +306,6 @@ impl Chat {
     }
 
     /// Looks for all that is stored, and lets go what is forgotten in due course.
-    #[inline(never)]
     fn look_again(&mut self, search: &mut Search, found: &mut Vec<Violation>) {
         let late = |accepted: &Accepted| {
             self.last_place.get(&accepted.conversation).is_some_and(|last| accepted.place + STORED as u64 <= *last)
@@ -375,7 +373,6 @@ impl Search<'_> {
         left
     }
 
-    #[inline(never)]
     fn miss(&mut self, accepted: &Accepted, found: &mut Vec<Violation>) {
         if self.told < TOLD {
             self.told += 1;

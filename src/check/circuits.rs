@@ -12,9 +12,8 @@ use super::{Check, Violation};
 /// Its name.
 pub const NAME: &str = "circuits";
 /// What it promises.
-pub const PROMISE: &str = crate::later_text!(
-    "A circuit carries at most one call, and is idle again within 25 s of the end of its call and of the last trouble."
-);
+pub const PROMISE: &str =
+    "A circuit carries at most one call, and is idle again within 25 s of the end of its call and of the last trouble.";
 /// How long an exchange has to free a circuit.
 pub const WITHIN: Micros = Micros::secs(25);
 /// How often it looks.

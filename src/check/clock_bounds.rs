@@ -18,9 +18,7 @@ use super::{Check, Violation};
 /// Its name in documents.
 pub const NAME: &str = "clock-bounds";
 /// What it promises.
-pub const PROMISE: &str = crate::later_text!(
-    "While most servers are right, every clock that was set is as wrong as its owner says, at most (Bounded); and none goes back (Monotonic)."
-);
+pub const PROMISE: &str = "While most servers are right, every clock that was set is as wrong as its owner says, at most (Bounded); and none goes back (Monotonic).";
 /// How long after a clock was changed by hand there is no verdict on those that may have to do with it.
 pub const SETTLED: Micros = Micros::secs(20);
 /// The worst oscillator that anybody is to expect, beside its own: parts per million.

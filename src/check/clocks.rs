@@ -20,9 +20,7 @@ use super::{Check, Violation};
 /// Its name in documents.
 pub const NAME: &str = "clocks";
 /// What it promises.
-pub const PROMISE: &str = crate::later_text!(
-    "What happened before has the lesser Lamport time (Clock Condition), and the lesser vector if, and only if, it happened before (Strong Clock Condition)."
-);
+pub const PROMISE: &str = "What happened before has the lesser Lamport time (Clock Condition), and the lesser vector if, and only if, it happened before (Strong Clock Condition).";
 /// With how many of the last events each is compared.
 pub const WINDOW: usize = 48;
 /// How many payments under way are watched; with more it stops looking, which is no verdict.

@@ -16,9 +16,7 @@ use super::{Check, Violation, disturbs};
 /// Its name in documents.
 pub const NAME: &str = "counted";
 /// What it promises.
-pub const PROMISE: &str = crate::later_text!(
-    "A read sees every increment that was acknowledged three seconds before, if nothing stood in the way since then, and none that nobody made."
-);
+pub const PROMISE: &str = "A read sees every increment that was acknowledged three seconds before, if nothing stood in the way since then, and none that nobody made.";
 /// How far a counter may be behind.
 pub const WITHIN: Micros = Micros::secs(3);
 /// How many calls may be open at once, and how many acknowledgements be younger than [`WITHIN`]; of more there is no

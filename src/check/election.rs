@@ -20,9 +20,7 @@ use super::{Check, Violation};
 /// Its name in documents.
 pub const NAME: &str = "election";
 /// What it promises.
-pub const PROMISE: &str = crate::later_text!(
-    "No two that can talk to one another, and ran and could for 3 s, are coordinators at once (Assertion 1); 12 s after the last trouble all that can follow the highest that is up (Assertion 2)."
-);
+pub const PROMISE: &str = "No two that can talk to one another, and ran and could for 3 s, are coordinators at once (Assertion 1); 12 s after the last trouble all that can follow the highest that is up (Assertion 2).";
 /// How long two have that could not talk or stood still, until one of them is no coordinator any more.
 pub const GRACE: Micros = Micros::secs(3);
 /// How long after the last trouble everyone is to follow the highest.

@@ -16,9 +16,8 @@ use super::{Check, Violation};
 /// Its name.
 pub const NAME: &str = "flows";
 /// What it promises.
-pub const PROMISE: &str = crate::later_text!(
-    "Of oxygen, carbon dioxide, sugar and urea: what an organ got or made is what it used, sent on or still holds."
-);
+pub const PROMISE: &str =
+    "Of oxygen, carbon dioxide, sugar and urea: what an organ got or made is what it used, sent on or still holds.";
 /// How many organs are watched; of more it is no verdict.
 pub const WATCHED: usize = 1_024;
 

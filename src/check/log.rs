@@ -16,9 +16,7 @@ use super::{Check, Violation, forget_older};
 /// Its name.
 pub const NAME: &str = "log";
 /// What it promises.
-pub const PROMISE: &str = crate::later_text!(
-    "Of each partition every accepted record is done, in its order, and none is passed over; none is there twice; and only the newest generation says how far it is."
-);
+pub const PROMISE: &str = "Of each partition every accepted record is done, in its order, and none is passed over; none is there twice; and only the newest generation says how far it is.";
 /// How many accepted records are watched; of more the oldest are forgotten.
 pub const WATCHED: usize = 65_536;
 

@@ -16,8 +16,7 @@ use super::{Check, Violation};
 /// Its name.
 pub const NAME: &str = "one-place";
 /// What it promises.
-pub const PROMISE: &str =
-    crate::later_text!("No player is in two zones or in none; no item is with two players or with nobody.");
+pub const PROMISE: &str = "No player is in two zones or in none; no item is with two players or with nobody.";
 /// How many players are watched; of more it is no verdict.
 pub const WATCHED: usize = 4_096;
 

@@ -15,9 +15,7 @@ use super::{Check, Violation};
 /// Its name in documents.
 pub const NAME: &str = "paxos";
 /// What it promises.
-pub const PROMISE: &str = crate::later_text!(
-    "Only a value that was proposed is chosen, only one is chosen, and only what is chosen is learnt; acceptors keep what they promised (P1a), and who proposes after a choice proposes what was chosen (P2b)."
-);
+pub const PROMISE: &str = "Only a value that was proposed is chosen, only one is chosen, and only what is chosen is learnt; acceptors keep what they promised (P1a), and who proposes after a choice proposes what was chosen (P2b).";
 /// How many instances are remembered; what is older is not looked at.
 pub const REMEMBERED: usize = 1_024;
 /// How many proposals of an instance; of more the oldest are forgotten.

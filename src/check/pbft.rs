@@ -18,9 +18,7 @@ use super::{Check, Violation};
 /// Its name in documents.
 pub const NAME: &str = "pbft";
 /// What it promises.
-pub const PROMISE: &str = crate::later_text!(
-    "Replicas that have never lied execute the same requests in the same order (safety), and in one view no two of them have different requests prepared under one number."
-);
+pub const PROMISE: &str = "Replicas that have never lied execute the same requests in the same order (safety), and in one view no two of them have different requests prepared under one number.";
 /// How many numbers are remembered, and how many preparations; the oldest go.
 pub const REMEMBERED: usize = 1_024;
 

@@ -13,9 +13,8 @@ use super::{Check, Violation};
 /// Its name in documents.
 pub const NAME: &str = "pieces";
 /// What it promises.
-pub const PROMISE: &str = crate::later_text!(
-    "Whoever asks for a stream is handed each piece of it once and in its order: none twice, and none left out."
-);
+pub const PROMISE: &str =
+    "Whoever asks for a stream is handed each piece of it once and in its order: none twice, and none left out.";
 /// How many pairs of hosts are watched; of more there is no verdict.
 pub const PAIRS: usize = 4_096;
 

@@ -17,9 +17,7 @@ use super::{Check, Violation};
 /// Its name in documents.
 pub const NAME: &str = "regular";
 /// What it promises.
-pub const PROMISE: &str = crate::later_text!(
-    "A read returns the last write that was over before it began, or one that overlaps it: no acknowledged write is lost."
-);
+pub const PROMISE: &str = "A read returns the last write that was over before it began, or one that overlaps it: no acknowledged write is lost.";
 
 /// The check.
 #[derive(Clone, Debug, Default)]

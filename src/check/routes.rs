@@ -14,9 +14,7 @@ use super::{Check, Violation, disturbs};
 /// Its name in documents.
 pub const NAME: &str = "routes";
 /// What it promises.
-pub const PROMISE: &str = crate::later_text!(
-    "Twenty seconds after the last trouble a packet from any router to any host that can be reached gets there, and none to any other goes round in a circle."
-);
+pub const PROMISE: &str = "Twenty seconds after the last trouble a packet from any router to any host that can be reached gets there, and none to any other goes round in a circle.";
 /// How long routers have.
 pub const WITHIN: Micros = Micros::secs(20);
 /// A link that loses this share is trouble for as long as it does: its ends take one another for dead again and again.

@@ -15,10 +15,8 @@ use super::{Check, Violation};
 /// Its name.
 pub const NAME: &str = "rumour";
 /// What it promises.
-pub const PROMISE: &str = crate::later_text!(
-    "Everyone who is up and within reach hears in time what one who is up has heard; nothing is made up, nothing that was \
-     put in is forgotten, and nothing that was deleted comes back."
-);
+pub const PROMISE: &str = "Everyone who is up and within reach hears in time what one who is up has heard; nothing is made up, nothing that was \
+     put in is forgotten, and nothing that was deleted comes back.";
 /// How many peers are watched, and how many updates; with more of them it stops looking, which is no verdict.
 pub const WATCHED: usize = 4_096;
 /// How many updates are remembered.

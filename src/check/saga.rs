@@ -16,9 +16,7 @@ use super::{Check, Violation};
 /// Its name in documents.
 pub const NAME: &str = "saga";
 /// What it promises.
-pub const PROMISE: &str = crate::later_text!(
-    "Of every saga all steps are done, or those that were are undone, each once and the last first, within 20 s of the end of the last failure; money is conserved."
-);
+pub const PROMISE: &str = "Of every saga all steps are done, or those that were are undone, each once and the last first, within 20 s of the end of the last failure; money is conserved.";
 /// How many sagas are watched: the oldest that is over makes room for one more.
 pub const WATCHED: usize = 512;
 /// How long after the end of the last failure a saga must have ended.

@@ -21,9 +21,7 @@ use super::{Check, Violation};
 /// Its name in documents.
 pub const NAME: &str = "snapshot";
 /// What it promises.
-pub const PROMISE: &str = crate::later_text!(
-    "A snapshot is a consistent cut, with what was under way in each channel, and adds up; nothing is received but what was paid, once."
-);
+pub const PROMISE: &str = "A snapshot is a consistent cut, with what was under way in each channel, and adds up; nothing is received but what was paid, once.";
 /// How many payments of a channel are remembered; a snapshot that is about older ones is not judged.
 pub const PAYMENTS: usize = 1_024;
 /// How many snapshots are remembered.

@@ -19,9 +19,7 @@ use super::{Check, Violation};
 /// Its name.
 pub const NAME: &str = "steered";
 /// What it promises.
-pub const PROMISE: &str = crate::later_text!(
-    "While fewer than half of the sensors, of the computers and of the actuators are faulty, the surface stands where a right computer would have it."
-);
+pub const PROMISE: &str = "While fewer than half of the sensors, of the computers and of the actuators are faulty, the surface stands where a right computer would have it.";
 /// How many of the last rounds are remembered.
 pub const ROUNDS: usize = 32;
 /// How many of each kind there are.

@@ -125,8 +125,7 @@ impl Component for Actuator {
 impl Placeable for Actuator {
     const KIND: &'static str = "actuator";
     const TITLE: &'static str = "Actuator";
-    const ABOUT: &'static str =
-        crate::later_text!("Pushes a surface that others push too, as its flight computers command.");
+    const ABOUT: &'static str = "Pushes a surface that others push too, as its flight computers command.";
     const GLYPH: Glyph = Glyph::Worker;
     const FAMILY: Family = Family::Work;
     const TALKS_TO: &'static [&'static str] = &["flight-computer", "airframe"];

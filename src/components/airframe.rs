@@ -130,9 +130,8 @@ impl Component for Airframe {
 impl Placeable for Airframe {
     const KIND: &'static str = "airframe";
     const TITLE: &'static str = "Airframe";
-    const ABOUT: &'static str = crate::later_text!(
-        "An aircraft that would tip over by itself: its surface moves it, and its sensors feel that."
-    );
+    const ABOUT: &'static str =
+        "An aircraft that would tip over by itself: its surface moves it, and its sensors feel that.";
     const GLYPH: Glyph = Glyph::Gateway;
     const FAMILY: Family = Family::Edge;
     const TALKS_TO: &'static [&'static str] = &["sensor", "actuator"];

@@ -169,8 +169,7 @@ impl Component for Auditor {
 impl Placeable for Auditor {
     const KIND: &'static str = "auditor";
     const TITLE: &'static str = "Auditor";
-    const ABOUT: &'static str =
-        crate::later_text!("Has snapshots taken of branches, adds them up, and puts their journals into an order.");
+    const ABOUT: &'static str = "Has snapshots taken of branches, adds them up, and puts their journals into an order.";
     const GLYPH: Glyph = Glyph::Supervisor;
     const FAMILY: Family = Family::Control;
     const TALKS_TO: &'static [&'static str] = &["branch"];

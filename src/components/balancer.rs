@@ -21,8 +21,7 @@ crate::choice! {
     }
 }
 
-crate::config! { @opening
-    /// What can be set about a balancer.
+crate::config! { /// What can be set about a balancer.
     pub struct BalancerConfig {
         /// How it chooses among the gateways that are well.
         choice: Policy = Policy::LeastConnections, in 0, 0, "";

@@ -235,8 +235,7 @@ impl Component for Brain {
 impl Placeable for Brain {
     const KIND: &'static str = "brain";
     const TITLE: &'static str = "Brain";
-    const ABOUT: &'static str =
-        crate::later_text!("Lives on oxygen and sugar, and has the lungs breathe as carbon dioxide tells it to.");
+    const ABOUT: &'static str = "Lives on oxygen and sugar, and has the lungs breathe as carbon dioxide tells it to.";
     const GLYPH: Glyph = Glyph::Supervisor;
     const FAMILY: Family = Family::Control;
     const TALKS_TO: &'static [&'static str] = &["heart", "lungs", "organ"];

@@ -175,7 +175,7 @@ impl Placeable for Branch {
     const KIND: &'static str = "branch";
     const TITLE: &'static str = "Branch of a bank";
     const ABOUT: &'static str =
-        crate::later_text!("Sends other branches money, with logical clocks on it, and records its state by markers.");
+        "Sends other branches money, with logical clocks on it, and records its state by markers.";
     const GLYPH: Glyph = Glyph::Database;
     const FAMILY: Family = Family::Storage;
     const TALKS_TO: &'static [&'static str] = &["branch", "auditor"];

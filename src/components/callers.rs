@@ -271,7 +271,7 @@ impl Placeable for Callers {
     const KIND: &'static str = "callers";
     const TITLE: &'static str = "Callers";
     const ABOUT: &'static str =
-        crate::later_text!("The people of all exchanges, who call one another, and now and then all the same number.");
+        "The people of all exchanges, who call one another, and now and then all the same number.";
     const GLYPH: Glyph = Glyph::Client;
     const FAMILY: Family = Family::People;
     const TALKS_TO: &'static [&'static str] = &["exchange"];

@@ -111,7 +111,7 @@ impl Component for ChainMaster {
 impl Placeable for ChainMaster {
     const KIND: &'static str = "chain-master";
     const TITLE: &'static str = "Master of a chain";
-    const ABOUT: &'static str = crate::later_text!("Says who stands where in a chain, in numbered views.");
+    const ABOUT: &'static str = "Says who stands where in a chain, in numbered views.";
     const GLYPH: Glyph = Glyph::Supervisor;
     const FAMILY: Family = Family::Control;
     const TALKS_TO: &'static [&'static str] = &["chain-node"];

@@ -177,8 +177,7 @@ impl Component for ChainNode {
 impl Placeable for ChainNode {
     const KIND: &'static str = "chain-node";
     const TITLE: &'static str = "Server of a chain";
-    const ABOUT: &'static str =
-        crate::later_text!("Keeps values with others in a chain: updates enter at the head, and the tail answers.");
+    const ABOUT: &'static str = "Keeps values with others in a chain: updates enter at the head, and the tail answers.";
     const GLYPH: Glyph = Glyph::Database;
     const FAMILY: Family = Family::Storage;
     const TALKS_TO: &'static [&'static str] = &["kv-client", "chain-node", "chain-master"];

@@ -30,8 +30,7 @@ const GIVE_UP: u32 = 3;
 /// How long a gap may last before the device asks for what is missing; most close by themselves.
 const GAP: Micros = Micros::ms(60);
 
-crate::config! { @opening
-    /// What can be set about a person.
+crate::config! { /// What can be set about a person.
     pub struct ClientConfig {
         /// How many messages the person writes, on average.
         rate: f64 = 0.3, in 0.0, 50.0, "1/s";

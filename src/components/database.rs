@@ -198,9 +198,7 @@ impl Component for Database {
 impl Placeable for Database {
     const KIND: &'static str = "database";
     const TITLE: &'static str = "Database";
-    const ABOUT: &'static str = crate::later_text!(
-        "Keeps the history of conversations on a primary and a backup; nothing is acknowledged before it is on both disks."
-    );
+    const ABOUT: &'static str = "Keeps the history of conversations on a primary and a backup; nothing is acknowledged before it is on both disks.";
     const GLYPH: Glyph = Glyph::Database;
     const FAMILY: Family = Family::Storage;
     const TALKS_TO: &'static [&'static str] = &["sender", "database", "supervisor"];

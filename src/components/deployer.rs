@@ -376,9 +376,8 @@ impl Component for Deployer {
 impl Placeable for Deployer {
     const KIND: &'static str = "deployer";
     const TITLE: &'static str = "Deployer";
-    const ABOUT: &'static str = crate::later_text!(
-        "Puts the next version in the place of the one before, and takes it back when too much of it fails."
-    );
+    const ABOUT: &'static str =
+        "Puts the next version in the place of the one before, and takes it back when too much of it fails.";
     const GLYPH: Glyph = Glyph::Supervisor;
     const FAMILY: Family = Family::Control;
     const TALKS_TO: &'static [&'static str] = &["dispatcher", "server"];

@@ -153,7 +153,7 @@ impl Placeable for SharedState {
     const KIND: &'static str = "directory";
     const TITLE: &'static str = "Shared state";
     const ABOUT: &'static str =
-        crate::later_text!("Makes one change after another to what machines share, and tells every other copy of it.");
+        "Makes one change after another to what machines share, and tells every other copy of it.";
     const GLYPH: Glyph = Glyph::Database;
     const FAMILY: Family = Family::Storage;
     const TALKS_TO: &'static [&'static str] = &["machine"];

@@ -246,9 +246,8 @@ impl Component for Dispatcher {
 impl Placeable for Dispatcher {
     const KIND: &'static str = "dispatcher";
     const TITLE: &'static str = "Dispatcher";
-    const ABOUT: &'static str = crate::later_text!(
-        "A load balancer: has one of the servers behind it do each request, and hands the answers back."
-    );
+    const ABOUT: &'static str =
+        "A load balancer: has one of the servers behind it do each request, and hands the answers back.";
     const GLYPH: Glyph = Glyph::Balancer;
     const FAMILY: Family = Family::Edge;
     const TALKS_TO: &'static [&'static str] = &["generator", "server", "autoscaler", "deployer", "machine"];

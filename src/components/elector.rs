@@ -137,9 +137,8 @@ impl Component for Elector {
 impl Placeable for Elector {
     const KIND: &'static str = "elector";
     const TITLE: &'static str = "Elector";
-    const ABOUT: &'static str = crate::later_text!(
-        "Wants one coordinator in its group, the highest that is up, and elects it by the bully or by the ring."
-    );
+    const ABOUT: &'static str =
+        "Wants one coordinator in its group, the highest that is up, and elects it by the bully or by the ring.";
     const GLYPH: Glyph = Glyph::Worker;
     const FAMILY: Family = Family::Control;
     const TALKS_TO: &'static [&'static str] = &["elector"];

@@ -133,7 +133,7 @@ impl Placeable for Exchange {
     const KIND: &'static str = "exchange";
     const TITLE: &'static str = "Telephone exchange";
     const ABOUT: &'static str =
-        crate::later_text!("Takes calls from its telephones, and finds each a circuit to the exchange that it is for.");
+        "Takes calls from its telephones, and finds each a circuit to the exchange that it is for.";
     const GLYPH: Glyph = Glyph::Gateway;
     const FAMILY: Family = Family::Edge;
     const TALKS_TO: &'static [&'static str] = &["callers", "exchange"];

@@ -167,8 +167,7 @@ impl Component for FlightComputer {
 impl Placeable for FlightComputer {
     const KIND: &'static str = "flight-computer";
     const TITLE: &'static str = "Flight computer";
-    const ABOUT: &'static str =
-        crate::later_text!("Chooses among what its sensors say, and works out what the surface must do.");
+    const ABOUT: &'static str = "Chooses among what its sensors say, and works out what the surface must do.";
     const GLYPH: Glyph = Glyph::Supervisor;
     const FAMILY: Family = Family::Control;
     const TALKS_TO: &'static [&'static str] = &["sensor", "actuator"];

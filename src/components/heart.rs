@@ -215,8 +215,7 @@ impl Component for Heart {
 impl Placeable for Heart {
     const KIND: &'static str = "heart";
     const TITLE: &'static str = "Heart";
-    const ABOUT: &'static str =
-        crate::later_text!("Pumps blood through the lungs and to the organs, as much as they need together.");
+    const ABOUT: &'static str = "Pumps blood through the lungs and to the organs, as much as they need together.";
     const GLYPH: Glyph = Glyph::Balancer;
     const FAMILY: Family = Family::Edge;
     const TALKS_TO: &'static [&'static str] = &["lungs", "organ", "brain"];

@@ -430,9 +430,8 @@ impl Component for Host {
 impl Placeable for Host {
     const KIND: &'static str = "host";
     const TITLE: &'static str = "Host";
-    const ABOUT: &'static str = crate::later_text!(
-        "Gets streams by name over a network of routers, sends them piece by piece as TCP does, or knows names."
-    );
+    const ABOUT: &'static str =
+        "Gets streams by name over a network of routers, sends them piece by piece as TCP does, or knows names.";
     const GLYPH: Glyph = Glyph::Client;
     const FAMILY: Family = Family::People;
     const TALKS_TO: &'static [&'static str] = &[Router::KIND];

@@ -368,9 +368,8 @@ impl Investigator {
 impl Placeable for Investigator {
     const KIND: &'static str = "investigator";
     const TITLE: &'static str = "Investigator";
-    const ABOUT: &'static str = crate::later_text!(
-        "Finds out which of many services is wrong, with nothing, logs, metrics or traces to go by."
-    );
+    const ABOUT: &'static str =
+        "Finds out which of many services is wrong, with nothing, logs, metrics or traces to go by.";
     const GLYPH: Glyph = Glyph::Supervisor;
     const FAMILY: Family = Family::Control;
     const TALKS_TO: &'static [&'static str] = &["server"];

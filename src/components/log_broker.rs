@@ -195,7 +195,7 @@ impl Placeable for LogBroker {
     const KIND: &'static str = "log-broker";
     const TITLE: &'static str = "Log broker";
     const ABOUT: &'static str =
-        crate::later_text!("Keeps partitions of a log on its disk, and deals them out to the consumers of a group.");
+        "Keeps partitions of a log on its disk, and deals them out to the consumers of a group.";
     const GLYPH: Glyph = Glyph::Database;
     const FAMILY: Family = Family::Storage;
     const TALKS_TO: &'static [&'static str] = &["log-producer", "log-consumer"];

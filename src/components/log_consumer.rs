@@ -154,9 +154,8 @@ impl Component for LogConsumer {
 impl Placeable for LogConsumer {
     const KIND: &'static str = "log-consumer";
     const TITLE: &'static str = "Consumer of a log";
-    const ABOUT: &'static str = crate::later_text!(
-        "Pulls records of those partitions of a log that are its own in its group, and works on them."
-    );
+    const ABOUT: &'static str =
+        "Pulls records of those partitions of a log that are its own in its group, and works on them.";
     const GLYPH: Glyph = Glyph::Worker;
     const FAMILY: Family = Family::Work;
     const TALKS_TO: &'static [&'static str] = &["log-broker", "ledger"];

@@ -191,9 +191,8 @@ impl Component for LogProducer {
 impl Placeable for LogProducer {
     const KIND: &'static str = "log-producer";
     const TITLE: &'static str = "Producer";
-    const ABOUT: &'static str = crate::later_text!(
-        "Writes records to a log, each to the partition of its key, until it is told that they are there."
-    );
+    const ABOUT: &'static str =
+        "Writes records to a log, each to the partition of its key, until it is told that they are there.";
     const GLYPH: Glyph = Glyph::Client;
     const FAMILY: Family = Family::People;
     const TALKS_TO: &'static [&'static str] = &["log-broker"];

@@ -171,8 +171,7 @@ impl Component for Lungs {
 impl Placeable for Lungs {
     const KIND: &'static str = "lungs";
     const TITLE: &'static str = "Lungs";
-    const ABOUT: &'static str =
-        crate::later_text!("Bring blood that passes into balance with the air in them, which each breath renews.");
+    const ABOUT: &'static str = "Bring blood that passes into balance with the air in them, which each breath renews.";
     const GLYPH: Glyph = Glyph::Gateway;
     const FAMILY: Family = Family::Edge;
     const TALKS_TO: &'static [&'static str] = &["heart", "brain"];

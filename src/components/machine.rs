@@ -349,9 +349,8 @@ impl Component for Host {
 impl Placeable for Host {
     const KIND: &'static str = "machine";
     const TITLE: &'static str = "Machine";
-    const ABOUT: &'static str = crate::later_text!(
-        "Serves requests on as many cores as it has, which share what they change with all others, and holds sessions."
-    );
+    const ABOUT: &'static str =
+        "Serves requests on as many cores as it has, which share what they change with all others, and holds sessions.";
     const GLYPH: Glyph = Glyph::Worker;
     const FAMILY: Family = Family::Work;
     const TALKS_TO: &'static [&'static str] = &["generator", "dispatcher", "autoscaler", "directory"];

@@ -244,9 +244,8 @@ impl Component for MerkleReplica {
 impl Placeable for MerkleReplica {
     const KIND: &'static str = "merkle-replica";
     const TITLE: &'static str = "Replica with a hash tree";
-    const ABOUT: &'static str = crate::later_text!(
-        "Keeps a copy of a range of keys, and finds by a tree of hashes where it differs from other copies."
-    );
+    const ABOUT: &'static str =
+        "Keeps a copy of a range of keys, and finds by a tree of hashes where it differs from other copies.";
     const GLYPH: Glyph = Glyph::Database;
     const FAMILY: Family = Family::Storage;
     const TALKS_TO: &'static [&'static str] = &["merkle-replica"];

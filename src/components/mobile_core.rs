@@ -163,8 +163,7 @@ impl Component for MobileCore {
 impl Placeable for MobileCore {
     const KIND: &'static str = "mobile-core";
     const TITLE: &'static str = "Mobile core";
-    const ABOUT: &'static str =
-        crate::later_text!("Knows in which area each phone is and by which tower its call goes, and pages it.");
+    const ABOUT: &'static str = "Knows in which area each phone is and by which tower its call goes, and pages it.";
     const GLYPH: Glyph = Glyph::Database;
     const FAMILY: Family = Family::Control;
     const TALKS_TO: &'static [&'static str] = &["tower"];

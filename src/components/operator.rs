@@ -459,9 +459,8 @@ impl Component for Operator {
 impl Placeable for Operator {
     const KIND: &'static str = "operator";
     const TITLE: &'static str = "Operator";
-    const ABOUT: &'static str = crate::later_text!(
-        "Probes senders as users would, replaces one that fails, reads its log and rolls out what mends the cause."
-    );
+    const ABOUT: &'static str =
+        "Probes senders as users would, replaces one that fails, reads its log and rolls out what mends the cause.";
     const GLYPH: Glyph = Glyph::Supervisor;
     const FAMILY: Family = Family::Control;
     const TALKS_TO: &'static [&'static str] = &["sender", "gateway"];

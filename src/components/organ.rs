@@ -306,9 +306,7 @@ impl Component for Organ {
 impl Placeable for Organ {
     const KIND: &'static str = "organ";
     const TITLE: &'static str = "Organ";
-    const ABOUT: &'static str = crate::later_text!(
-        "Uses what blood brings, opens its vessels as it needs, and does its part: moves, digests, stores, clears, measures."
-    );
+    const ABOUT: &'static str = "Uses what blood brings, opens its vessels as it needs, and does its part: moves, digests, stores, clears, measures.";
     const GLYPH: Glyph = Glyph::Worker;
     const FAMILY: Family = Family::Work;
     const TALKS_TO: &'static [&'static str] = &["heart", "brain", "organ"];

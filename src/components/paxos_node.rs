@@ -164,9 +164,8 @@ impl Component for PaxosNode {
 impl Placeable for PaxosNode {
     const KIND: &'static str = "paxos-node";
     const TITLE: &'static str = "Paxos node";
-    const ABOUT: &'static str = crate::later_text!(
-        "Agrees with a majority of its kind on one value after another: proposer, acceptor, learner."
-    );
+    const ABOUT: &'static str =
+        "Agrees with a majority of its kind on one value after another: proposer, acceptor, learner.";
     const GLYPH: Glyph = Glyph::Database;
     const FAMILY: Family = Family::Storage;
     const TALKS_TO: &'static [&'static str] = &["kv-client", "paxos-node"];

@@ -222,9 +222,8 @@ impl Component for PbftClient {
 impl Placeable for PbftClient {
     const KIND: &'static str = "pbft-client";
     const TITLE: &'static str = "Client of PBFT";
-    const ABOUT: &'static str = crate::later_text!(
-        "Reads, writes and compares values at replicas that may lie, and believes what enough of them say alike."
-    );
+    const ABOUT: &'static str =
+        "Reads, writes and compares values at replicas that may lie, and believes what enough of them say alike.";
     const GLYPH: Glyph = Glyph::Client;
     const FAMILY: Family = Family::People;
     const TALKS_TO: &'static [&'static str] = &["pbft-replica"];

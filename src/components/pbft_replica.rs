@@ -155,9 +155,8 @@ impl Component for PbftReplica {
 impl Placeable for PbftReplica {
     const KIND: &'static str = "pbft-replica";
     const TITLE: &'static str = "PBFT replica";
-    const ABOUT: &'static str = crate::later_text!(
-        "Executes what clients ask in an order on which enough of its kind agree, although some of them may lie."
-    );
+    const ABOUT: &'static str =
+        "Executes what clients ask in an order on which enough of its kind agree, although some of them may lie.";
     const GLYPH: Glyph = Glyph::Database;
     const FAMILY: Family = Family::Storage;
     const TALKS_TO: &'static [&'static str] = &["pbft-client", "pbft-replica"];

@@ -236,8 +236,7 @@ impl Component for Peer {
 impl Placeable for Peer {
     const KIND: &'static str = "peer";
     const TITLE: &'static str = "Peer";
-    const ABOUT: &'static str =
-        crate::later_text!("Spreads what it has heard: rumours with anti-entropy behind them, or flooding.");
+    const ABOUT: &'static str = "Spreads what it has heard: rumours with anti-entropy behind them, or flooding.";
     const GLYPH: Glyph = Glyph::Gateway;
     const FAMILY: Family = Family::Edge;
     const TALKS_TO: &'static [&'static str] = &["peer"];

@@ -321,9 +321,8 @@ impl Component for Phone {
 impl Placeable for Phone {
     const KIND: &'static str = "phone";
     const TITLE: &'static str = "Mobile phone";
-    const ABOUT: &'static str = crate::later_text!(
-        "Moves along a road with towers, belongs to the one that it hears best, and calls and is called."
-    );
+    const ABOUT: &'static str =
+        "Moves along a road with towers, belongs to the one that it hears best, and calls and is called.";
     const GLYPH: Glyph = Glyph::Client;
     const FAMILY: Family = Family::People;
     const TALKS_TO: &'static [&'static str] = &["tower"];

@@ -173,8 +173,7 @@ impl Component for Player {
 impl Placeable for Player {
     const KIND: &'static str = "player";
     const TITLE: &'static str = "Player";
-    const ABOUT: &'static str =
-        crate::later_text!("Walks about in a game world, and gives something away now and then.");
+    const ABOUT: &'static str = "Walks about in a game world, and gives something away now and then.";
     const GLYPH: Glyph = Glyph::Client;
     const FAMILY: Family = Family::People;
     const TALKS_TO: &'static [&'static str] = &["zone-server"];

@@ -35,8 +35,7 @@ crate::choice! {
     }
 }
 
-crate::config! { @opening
-    /// What can be set about a server of Raft.
+crate::config! { /// What can be set about a server of Raft.
     pub struct RaftNodeConfig {
         /// The shortest election time-out; each is drawn anew between the shortest and the longest.
         election_min: Micros = Micros::ms(150), in 0.001, 60.0, "";

@@ -151,8 +151,7 @@ impl Component for Recorded {
 impl Placeable for Recorded {
     const KIND: &'static str = "recorded";
     const TITLE: &'static str = "Recorded process";
-    const ABOUT: &'static str =
-        crate::later_text!("A process of another system: it does again what was recorded of it, and nothing else.");
+    const ABOUT: &'static str = "A process of another system: it does again what was recorded of it, and nothing else.";
     const GLYPH: Glyph = Glyph::Worker;
     const FAMILY: Family = Family::Work;
     const TALKS_TO: &'static [&'static str] = &["recorded"];

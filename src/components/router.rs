@@ -293,8 +293,7 @@ impl Component for Router {
 impl Placeable for Router {
     const KIND: &'static str = "router";
     const TITLE: &'static str = "Router";
-    const ABOUT: &'static str =
-        crate::later_text!("Finds ways to every host, by distance vectors or link states, and passes packets on.");
+    const ABOUT: &'static str = "Finds ways to every host, by distance vectors or link states, and passes packets on.";
     const GLYPH: Glyph = Glyph::Balancer;
     const FAMILY: Family = Family::Edge;
     const TALKS_TO: &'static [&'static str] = &["router", Host::KIND];

@@ -184,7 +184,7 @@ impl Placeable for SagaCoordinator {
     const KIND: &'static str = "saga-coordinator";
     const TITLE: &'static str = "Coordinator of sagas";
     const ABOUT: &'static str =
-        crate::later_text!("Has services carry out a step each, one after another, and undo them where one declines.");
+        "Has services carry out a step each, one after another, and undo them where one declines.";
     const GLYPH: Glyph = Glyph::Supervisor;
     const FAMILY: Family = Family::Control;
     const TALKS_TO: &'static [&'static str] = &["saga-service"];

@@ -120,8 +120,7 @@ impl Component for SagaService {
 impl Placeable for SagaService {
     const KIND: &'static str = "saga-service";
     const TITLE: &'static str = "Service of sagas";
-    const ABOUT: &'static str =
-        crate::later_text!("Carries out its step of a saga, or declines it, and undoes it when it is asked to.");
+    const ABOUT: &'static str = "Carries out its step of a saga, or declines it, and undoes it when it is asked to.";
     const GLYPH: Glyph = Glyph::Worker;
     const FAMILY: Family = Family::Work;
     const TALKS_TO: &'static [&'static str] = &["saga-coordinator"];

@@ -37,8 +37,7 @@ crate::choice! {
     }
 }
 
-crate::config! { @opening
-    /// What can be set about a sender.
+crate::config! { /// What can be set about a sender.
     pub struct SenderConfig {
         /// When it says that a message is safe; before it is stored is a mistake.
         acknowledge: Acknowledge = Acknowledge::AfterStore, in 0, 0, "";

@@ -99,7 +99,7 @@ impl Component for StampedRegister {
 impl Placeable for StampedRegister {
     const KIND: &'static str = "stamped-register";
     const TITLE: &'static str = "Register of the last writer";
-    const ABOUT: &'static str = crate::later_text!("Keeps what has the latest time, by the clocks of those who write.");
+    const ABOUT: &'static str = "Keeps what has the latest time, by the clocks of those who write.";
     const GLYPH: Glyph = Glyph::Database;
     const FAMILY: Family = Family::Storage;
     const TALKS_TO: &'static [&'static str] = &["time-client"];

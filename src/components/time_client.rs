@@ -258,9 +258,8 @@ impl Component for TimeClient {
 impl Placeable for TimeClient {
     const KIND: &'static str = "time-client";
     const TITLE: &'static str = "Computer with a clock";
-    const ABOUT: &'static str = crate::later_text!(
-        "Has an oscillator that is wrong, keeps its clock right by time servers, and stamps what it writes."
-    );
+    const ABOUT: &'static str =
+        "Has an oscillator that is wrong, keeps its clock right by time servers, and stamps what it writes.";
     const GLYPH: Glyph = Glyph::Worker;
     const FAMILY: Family = Family::Work;
     const TALKS_TO: &'static [&'static str] = &["time-server", "time-observer", "stamped-register"];

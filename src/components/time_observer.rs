@@ -71,7 +71,7 @@ impl Component for TimeObserver {
 impl Placeable for TimeObserver {
     const KIND: &'static str = "time-observer";
     const TITLE: &'static str = "Observer of clocks";
-    const ABOUT: &'static str = crate::later_text!("Has a clock that is right, and measures how wrong others are.");
+    const ABOUT: &'static str = "Has a clock that is right, and measures how wrong others are.";
     const GLYPH: Glyph = Glyph::Client;
     const FAMILY: Family = Family::People;
     const TALKS_TO: &'static [&'static str] = &["time-client"];

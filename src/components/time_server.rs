@@ -77,7 +77,7 @@ impl Component for TimeServer {
 impl Placeable for TimeServer {
     const KIND: &'static str = "time-server";
     const TITLE: &'static str = "Time server";
-    const ABOUT: &'static str = crate::later_text!("Says what its clock shows.");
+    const ABOUT: &'static str = "Says what its clock shows.";
     const GLYPH: Glyph = Glyph::Supervisor;
     const FAMILY: Family = Family::Control;
     const TALKS_TO: &'static [&'static str] = &["time-client"];

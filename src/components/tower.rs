@@ -284,8 +284,7 @@ impl Component for Tower {
 impl Placeable for Tower {
     const KIND: &'static str = "tower";
     const TITLE: &'static str = "Tower";
-    const ABOUT: &'static str =
-        crate::later_text!("Gives channels to phones, and hands those in a call over to other towers.");
+    const ABOUT: &'static str = "Gives channels to phones, and hands those in a call over to other towers.";
     const GLYPH: Glyph = Glyph::Gateway;
     const FAMILY: Family = Family::Edge;
     const TALKS_TO: &'static [&'static str] = &["phone", "tower", "mobile-core"];

@@ -241,9 +241,8 @@ impl Component for ZoneServer {
 impl Placeable for ZoneServer {
     const KIND: &'static str = "zone-server";
     const TITLE: &'static str = "Zone server";
-    const ABOUT: &'static str = crate::later_text!(
-        "Moves everyone in its stripe of a game world, tells them whom they see, and hands over whoever leaves it."
-    );
+    const ABOUT: &'static str =
+        "Moves everyone in its stripe of a game world, tells them whom they see, and hands over whoever leaves it.";
     const GLYPH: Glyph = Glyph::Worker;
     const FAMILY: Family = Family::Work;
     const TALKS_TO: &'static [&'static str] = &["player", "zone-server"];

@@ -95,7 +95,6 @@ pub struct Offered {
 }
 
 /// What this draft can choose from, as the run stands.
-#[inline(never)]
 pub fn offered(player: &Player, draft: &Draft) -> Offered {
     let run = player.timeline().run();
     let groups = run.document().groups.iter().map(|group| group.name.clone());
@@ -204,7 +203,6 @@ impl Player {
     }
 
     /// Does something to the breakpoints.
-    #[inline(never)]
     pub(super) fn set_break(&mut self, breaking: &Breaking) {
         match breaking {
             Breaking::Add(_) if self.marks.breaks.len() >= MAX_BREAKS => {
@@ -232,14 +230,12 @@ impl Player {
     }
 
     /// A history stops at the breakpoints that are on: at another one than before as well.
-    #[inline(never)]
     pub(super) fn arm_breaks(&mut self) {
         let on: Vec<Break> = self.marks.breaks.iter().filter(|one| one.on).map(|one| one.of.clone()).collect();
         self.timeline.set_breaks(&on);
     }
 
     /// Where the run has stopped at a breakpoint it stays, and says why.
-    #[inline(never)]
     pub(super) fn stopped_at_break(&mut self) {
         let Some(of) = self.timeline.stopped_at() else { return };
         let words = self.marks.breaks.iter().find(|one| one.of == *of).map_or(String::new(), |one| one.words.clone());

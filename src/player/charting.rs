@@ -128,7 +128,6 @@ impl Player {
     }
 
     /// All that can be plotted, each with its name.
-    #[inline(never)]
     pub fn plottable(&self) -> Vec<(Plotted, String)> {
         let (document, metrics) = (self.timeline.document(), &self.timeline.run().metrics);
         let mut all: Vec<Plotted> = (0..document.vitals.len()).map(Plotted::Vital).collect();
@@ -180,7 +179,6 @@ impl Player {
     }
 
     /// Does something to the charts.
-    #[inline(never)]
     pub(super) fn chart_at(&mut self, charting: Charting) {
         match charting {
             Charting::Plot(plotted) => {
@@ -233,7 +231,6 @@ impl Player {
     }
 
     /// Draws the charts.
-    #[inline(never)]
     pub(super) fn draw_charts(&mut self, size: (f32, f32), list: &mut DisplayList) {
         let charts = self.charts();
         let sight = ChartSight {

@@ -26,7 +26,6 @@ impl Player {
     }
 
     /// What the editor may offer of what the run has shown so far.
-    #[inline(never)]
     pub fn known(&self) -> Known {
         let run = self.timeline.run();
         let mut roles: Vec<String> = Vec::new();
@@ -59,7 +58,6 @@ impl Player {
 
     /// What is written in the editor, for when the page is loaded again: nothing where nothing was begun. `given` is what
     /// was written there before, and waits to be gone on with.
-    #[inline(never)]
     pub fn draft(&mut self, given: &str) -> String {
         let began = self.desk.as_ref().is_some_and(|desk| desk.editor.begun());
         if !given.is_empty() && !began {
@@ -71,7 +69,6 @@ impl Player {
         begun.map_or_else(String::new, |desk| desk.editor.kept())
     }
 
-    #[inline(never)]
     pub(super) fn edit(&mut self, editing: &Editing) {
         let here = self.timeline.document().clone();
         let mut desk = match self.desk.take() {
@@ -163,7 +160,6 @@ impl Player {
 }
 
 impl Desk {
-    #[inline(never)]
     fn open_over(&self, document: &Rc<Document>) -> Option<&Editor> {
         self.over.as_ref().filter(|over| Rc::ptr_eq(over, document)).map(|_| &self.editor)
     }

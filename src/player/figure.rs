@@ -66,7 +66,6 @@ impl Player {
     ///
     /// # Errors
     /// A sentence, where it is not understood or cannot be done. Of several acts those before it are done.
-    #[inline(never)]
     pub fn asked(&mut self, ask: &str, with: &str, own: &str) -> Result<(), String> {
         let action = match ask {
             "state" => return Ok(()),
@@ -99,7 +98,6 @@ impl Player {
     }
 
     /// How the run stands, and what it came past since it stood at `since`: nothing, where it went back.
-    #[inline(never)]
     pub fn standing(&self, since: Time) -> Standing {
         let (timeline, now) = (&self.timeline, self.timeline.now());
         let world = &timeline.run().world;

@@ -50,7 +50,6 @@ impl Player {
     ///
     /// # Errors
     /// A sentence, for a stretch without length or with more than [`MAX_FRAMES`] pictures.
-    #[inline(never)]
     pub fn film(&self, shot: Shot) -> Result<Film, String> {
         if shot.to <= shot.from {
             return Err(format!("A film has to end after it begins, at {} s.", clock(shot.from)));

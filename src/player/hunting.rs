@@ -6,7 +6,6 @@ use super::{Action, Player, STEPS_A_FRAME, Tone};
 
 impl Player {
     /// How far a hunt for a failure has come, for people; nothing while there is none.
-    #[inline(never)]
     pub fn hunting(&self) -> Option<String> {
         let hunt = self.errand.hunt.as_ref()?;
         Some(match hunt.closes_in() {
@@ -21,7 +20,6 @@ impl Player {
     }
 
     /// Sets out on a hunt with the scenario as it stands now.
-    #[inline(never)]
     pub(super) fn begin_hunt(&mut self) {
         if self.timeline.document().checks.is_empty() {
             return self.tell(Tone::Quiet, "This scenario promises nothing that could break.".to_owned());
@@ -37,7 +35,6 @@ impl Player {
 
     /// What an action means to someone on a hunt: whoever does something to the run, or to time, has had enough of it.
     /// Whether that is all that the action does.
-    #[inline(never)]
     pub(super) fn ends_hunt(&mut self, action: &Action) -> bool {
         use Action::{
             Act, Acts, Edit, Hunt, Jump, Lecture, Open, Pause, Play, PlayBack, Redo, Reseed, Restart, Return, Seek,
@@ -73,7 +70,6 @@ impl Player {
     }
 
     /// Hunts for a frame's worth.
-    #[inline(never)]
     pub(super) fn hunt_on(&mut self) {
         let Some(mut hunt) = self.errand.hunt.take() else { return };
         if !hunt.go_on(STEPS_A_FRAME) {

@@ -25,7 +25,6 @@ pub fn inspector(player: &Player, target: Target) -> Option<Inspector> {
 
 /// What one who hears the page is told besides the names of components and what happens: the role of the one that is
 /// selected, or which link or message is; and where time stands, with what happened there last.
-#[inline(never)]
 pub fn heard(player: &Player) -> Vec<String> {
     let (world, log) = (&player.timeline().run().world, player.timeline().log());
     let mut told = Vec::new();

@@ -56,7 +56,6 @@ fn reading(step: &Step) -> f64 {
 }
 
 /// The dials that the open step speaks of: those that its tasks are done with, and those that it names.
-#[inline(never)]
 pub fn step_dials(player: &Player) -> Vec<DialModel> {
     let document = player.timeline().document();
     let Some(step) = player.lesson().get(player.study.step) else { return Vec::new() };
@@ -115,7 +114,6 @@ impl Player {
     }
 
     /// The lesson goes on by itself from now on, or stops doing so.
-    #[inline(never)]
     pub(super) fn set_lecture(&mut self, on: bool) {
         self.study.lecture = on.then(Lecture::default);
         self.study.showing = None;
@@ -128,7 +126,6 @@ impl Player {
 
     /// A step of the lesson is read from its beginning. Its tasks count from now on: what was done for another, or before
     /// anybody knew what it shows, does not.
-    #[inline(never)]
     pub(super) fn begin_step(&mut self) {
         self.timeline.read(self.study.step);
         let step = self.lesson().get(self.study.step);
@@ -141,14 +138,12 @@ impl Player {
     }
 
     /// The tasks that were done, as `2.1,3.2`, for a page that is loaded again.
-    #[inline(never)]
     pub fn ticks(&self) -> String {
         let ticks: Vec<String> = self.study.ticked.iter().map(|(step, task)| format!("{step}.{task}")).collect();
         ticks.join(",")
     }
 
     /// Ticks what [`Player::ticks`] told.
-    #[inline(never)]
     pub fn tick_again(&mut self, ticks: &str) {
         let tick = |tick: &str| {
             let (step, task) = tick.split_once('.')?;
@@ -159,7 +154,6 @@ impl Player {
     }
 
     /// Does what does a task of the step that is open.
-    #[inline(never)]
     pub(super) fn show_task(&mut self, task: usize) {
         let Some((anew, wait)) =
             self.task(self.study.step, task).and_then(|task| Some((task.anew, task.show.first()?.wait)))
@@ -192,7 +186,6 @@ impl Player {
     }
 
     /// Goes back to shortly before what came about by itself.
-    #[inline(never)]
     fn show_again(&mut self, task: usize) {
         let Some(at) = self.missed(self.study.step, task) else { return };
         let before = (BEFORE * self.transport.speed * 1e6) as u64;
@@ -218,7 +211,6 @@ impl Player {
         due.map_or(until, |due| due.min(until))
     }
 
-    #[inline(never)]
     fn deeds(&mut self) {
         while let Some(mut showing) = self.study.showing.take().filter(|showing| !self.needless(showing)) {
             let now = self.timeline.now();
@@ -258,7 +250,6 @@ impl Player {
         !showing.before && self.ticked(showing.step, showing.task)
     }
 
-    #[inline(never)]
     fn go_on_teaching(&mut self, seconds: f64) {
         let Some(mut lecture) = self.study.lecture.take() else { return };
         let now = self.timeline.now();

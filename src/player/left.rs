@@ -30,7 +30,6 @@ impl Player {
     }
 
     /// Says why another run stands where one stood in which something had been done, with the way back to that one.
-    #[inline(never)]
     pub(super) fn tell_left(&mut self, before: Box<Left>, tone: Tone, told: String) {
         self.tell(tone, told);
         if let Some(notice) = self.said.notices.last_mut() {
@@ -40,7 +39,6 @@ impl Player {
     }
 
     /// Back to the run that was left.
-    #[inline(never)]
     pub(super) fn go_home(&mut self) {
         let Some(left) = self.left.take() else { return };
         self.said.notices.retain(|notice| !matches!(notice.leads, Some((_, Action::Return))));

@@ -109,13 +109,11 @@ impl Player {
     }
 
     /// The ways of the message that is pointed at or selected, and of those that led to it.
-    #[inline(never)]
     pub(super) fn led(&self, record: RecordId) -> Vec<(NodeId, NodeId)> {
         views::led(self.timeline.log(), record)
     }
 
     /// Does something to a view.
-    #[inline(never)]
     pub(super) fn look_at(&mut self, looking: Looking) {
         let look = &mut self.linked.look;
         match looking {

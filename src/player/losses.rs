@@ -34,7 +34,6 @@ const MAX_ASKED: usize = 400;
 
 impl Player {
     /// The messages under way that were said before: what brought them about is a timer that waits for an answer.
-    #[inline(never)]
     pub(super) fn again(&self) -> Vec<RecordId> {
         let (world, log) = (&self.timeline.run().world, self.timeline.log());
         if world.in_flight() > MAX_ASKED {

@@ -28,7 +28,6 @@ impl Player {
         self.transport.speed = SPEED_STEPS[to];
     }
 
-    #[inline(never)]
     pub(super) fn open(&mut self, name: &str) {
         match builtin(name).and_then(|document| Player::new(Rc::new(document))) {
             Ok(opened) => {
@@ -59,7 +58,6 @@ impl Player {
         self.relayout();
     }
 
-    #[inline(never)]
     pub(super) fn restart(&mut self, seed: u64) {
         let document = self.timeline.document().clone();
         match Timeline::new(document, seed, self.timeline.settings().to_vec()) {
@@ -69,7 +67,6 @@ impl Player {
     }
 
     /// Another run of the same scenario, at its beginning.
-    #[inline(never)]
     pub(super) fn become_run(&mut self, timeline: Timeline) {
         self.timeline = timeline;
         self.marks.hits.clear();

@@ -9,7 +9,6 @@ use crate::sim::NodeId;
 use super::{Player, Tone};
 
 impl Player {
-    #[inline(never)]
     pub(super) fn act(&mut self, act: Act) {
         self.move_on();
         if let Err(told) = self.attempt(act) {
@@ -18,7 +17,6 @@ impl Player {
     }
 
     /// Does several things at one stroke. One of them may do what the next was to do: that is no reason to refuse.
-    #[inline(never)]
     pub(super) fn act_all(&mut self, acts: Vec<Act>) {
         self.move_on();
         let first = self.timeline.done();
@@ -49,7 +47,6 @@ impl Player {
     }
 
     /// A link over which nothing will ever go looks like any other.
-    #[inline(never)]
     fn tell_silent(&mut self, one: &str, other: &str) {
         let world = &self.timeline.run().world;
         let of = |name: &str| kind(world.node(world.find(name)?)?.kind);
@@ -110,7 +107,6 @@ impl Player {
     }
 
     /// The components of a kind stand out.
-    #[inline(never)]
     pub(super) fn light(&mut self, kind: Option<&'static str>) {
         let nodes = self.timeline.run().world.nodes();
         self.view.lit = nodes.filter(|(_, node)| Some(node.kind) == kind).map(|(id, _)| id).collect();

@@ -49,7 +49,6 @@ pub struct Broken {
 }
 
 /// Every promise of the scenario, in its order.
-#[inline(never)]
 pub fn promises(player: &Player) -> Vec<Promised> {
     let run = player.timeline().run();
     let of = |check: &CheckRule| {
@@ -90,7 +89,6 @@ fn tell(player: &Player, which: usize, check: &CheckRule, broken: &Violation) ->
 
 impl Player {
     /// Goes to where a promise was broken and selects the message that did it.
-    #[inline(never)]
     pub(super) fn show_broken(&mut self, which: usize) {
         if let Some(broken) = self.timeline.run().violations().get(which).cloned() {
             self.go_to_broken(broken);
@@ -109,7 +107,6 @@ impl Player {
     }
 
     /// At the end of the way to a broken promise: what is to be seen there.
-    #[inline(never)]
     pub(super) fn found_broken(&mut self) {
         let Some(broken) = self.errand.sought.take() else { return };
         let world = &self.timeline.run().world;
@@ -121,7 +118,6 @@ impl Player {
     }
 
     /// The moment at which a promise was broken, and how it is shown.
-    #[inline(never)]
     pub fn moment_of_broken(&self, which: usize) -> Option<(Moment, Shown)> {
         let broken = self.timeline.run().violations().get(which)?;
         let mut moment = self.moment();
@@ -133,7 +129,6 @@ impl Player {
     }
 
     /// More promises are broken than before, or fewer, because one has gone back.
-    #[inline(never)]
     pub(super) fn tell_broken(&mut self) {
         let count = self.timeline.run().violations().len();
         if count < self.said.broken {

@@ -80,7 +80,6 @@ pub struct Saved {
 
 impl Player {
     /// This moment as a file; `address` is where links to this page begin.
-    #[inline(never)]
     pub fn save(&mut self, save: Save, address: &str) -> Saved {
         let (media, end, text) = match save {
             Save::Picture(view) => ("image/svg+xml", ".svg", self.drawn_picture(view)),
@@ -108,7 +107,6 @@ impl Player {
     }
 
     /// Draws the stage or a view as it is saved, and says how it is to be painted.
-    #[inline(never)]
     pub fn picture(&mut self, view: Option<Kind>, list: &mut DisplayList) -> View {
         let Some(kind) = view else {
             // Messages then say what they are: nothing moves in a picture.
@@ -157,7 +155,6 @@ impl Player {
     }
 
     /// What must hold here and where it was broken: each time with what shows it, what led there, and a link to it.
-    #[inline(never)]
     pub fn report(&self, address: &str) -> String {
         let (document, timeline) = (self.timeline.document(), &self.timeline);
         let mut out = format!("# {}\n\n{}\n\n", document.title, document.summary);

@@ -61,7 +61,6 @@ impl Player {
         chosen
     }
 
-    #[inline(never)]
     pub(super) fn choose(&mut self, choosing: &Choosing) {
         match *choosing {
             Choosing::Also(id) => self.also(id),

@@ -70,7 +70,6 @@ impl Player {
     }
 
     /// What a link says beside the moment.
-    #[inline(never)]
     pub fn shown(&self) -> Shown {
         let world = &self.timeline.run().world;
         let selection = match self.view.selected {
@@ -97,7 +96,6 @@ impl Player {
     }
 
     /// Shows a run as a link says it was shown.
-    #[inline(never)]
     pub fn show(&mut self, shown: &Shown) {
         self.transport.playing = shown.playing;
         if let Some(speed) = shown.speed {
@@ -159,7 +157,6 @@ impl Player {
     }
 
     /// Puts the camera where a link has put it; where everything is seen, as long as there is no such component.
-    #[inline(never)]
     pub(super) fn frame_again(&mut self) {
         let Some(Framing { near, zoom, off }) = &self.stage.framed else { return };
         match self.timeline.run().world.find(near).and_then(|id| self.stage.layout.place(id)) {

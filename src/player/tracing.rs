@@ -67,7 +67,6 @@ impl Player {
     }
 
     /// Draws the trace.
-    #[inline(never)]
     pub(super) fn draw_trace(&mut self, size: (f32, f32), list: &mut DisplayList) {
         let until = self.calm_until();
         let selected = self.view.selected;
@@ -120,7 +119,6 @@ impl Player {
     }
 
     /// Does something to the trace.
-    #[inline(never)]
     pub(super) fn trace_at(&mut self, tracing: Tracing) {
         let look = &mut self.linked.traces.look;
         let moved = |place: usize, by: i32| (place as i64 + i64::from(by)).max(0) as usize;

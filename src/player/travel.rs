@@ -63,7 +63,6 @@ impl Player {
         Player::linked(fragment, quiet)
     }
 
-    #[inline(never)]
     fn linked(fragment: &str, quiet: bool) -> Result<Player, Problem> {
         if let Some(fetched) = fragment.strip_prefix(super::fetched::FETCHED) {
             return Player::fetched(fetched, quiet);
@@ -82,7 +81,6 @@ impl Player {
     }
 
     /// Opens what a link says, and is on the way to its cursor.
-    #[inline(never)]
     pub(super) fn open_link(opened: &Opened, quiet: bool) -> Result<Player, LinkError> {
         let moment = &opened.moment;
         let timeline = Timeline::with_acts(moment.document.clone(), moment).map_err(|problem| LinkError {
@@ -218,7 +216,6 @@ impl Player {
     }
 
     /// Plays on to `until`, or to the moment that is played up to. Whether there was one to go to.
-    #[inline(never)]
     pub(super) fn lead_on(&mut self, until: Time) -> bool {
         let Some(lead) = self.errand.lead.take() else { return false };
         let course = (self.timeline.course().id, self.timeline.acts().len());

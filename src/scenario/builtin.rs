@@ -1,10 +1,6 @@
 //! The built-in documents: every file in static/scenarios, compiled in by the build script.
-//!
-//! The page starts with the names and titles of all and with the [`OPENING`] document. The others stand in one text that
-//! comes with the later part of the wasm: tools/split.mjs finds it by marks.
 
 use super::{Document, Problem};
-use crate::sim::{marked, marked_len, unmarked};
 
 /// The scenario that a page without a link opens.
 pub const OPENING: &str = "chat";
@@ -13,16 +9,10 @@ pub const OPENING: &str = "chat";
 struct Entry {
     name: &'static str,
     title: &'static str,
-    /// Where its JSON stands in [`SHELF`]; the opening one is empty there.
-    place: std::ops::Range<usize>,
+    json: &'static str,
 }
 
 include!(concat!(env!("OUT_DIR"), "/scenarios.rs"));
-
-const TEXT: &[u8] = include_bytes!(concat!(env!("OUT_DIR"), "/shelf.txt"));
-
-/// The documents but the opening one, between the marks by which tools/split.mjs knows what comes later.
-static SHELF: [u8; marked_len(TEXT.len())] = marked(TEXT);
 
 /// The names of the built-in documents, ascending.
 pub fn builtins() -> impl Iterator<Item = &'static str> + Clone {
@@ -83,15 +73,5 @@ pub fn title(name: &str) -> &'static str {
 pub fn builtin(name: &str) -> Result<Document, Problem> {
     let found = ENTRIES.iter().find(|entry| entry.name == name);
     let entry = found.ok_or_else(|| Problem::unknown("", "built-in scenario", name, builtins()))?;
-    let json = if entry.name == OPENING { OPENING_JSON } else { shelved(entry) };
-    Document::from_own(json)
-}
-
-/// What stands on the shelf. It comes with the later part of the wasm, which is there before this is called, because this
-/// comes with it.
-#[inline(never)]
-fn shelved(entry: &Entry) -> &'static str {
-    // Nothing is known about the shelf when this is compiled, or a piece of it would stay behind.
-    let shelf: &'static [u8; marked_len(TEXT.len())] = std::hint::black_box(&SHELF);
-    unmarked(shelf).get(entry.place.clone()).and_then(|json| std::str::from_utf8(json).ok()).unwrap_or_default()
+    Document::from_own(entry.json)
 }

@@ -272,7 +272,6 @@ impl Run {
         self.tasks.get(step).map_or(&[], |tasks| &tasks.done)
     }
     /// Somebody reads a step from this place on. If they do already, nothing is forgotten.
-    #[inline(never)]
     pub fn read(&mut self, step: usize, from: Place) {
         if self.reading.as_ref().is_some_and(|reading| (reading.step, reading.from) == (step, from)) {
             return;
@@ -343,7 +342,6 @@ impl Run {
 
     /// Does what is no event and is due next; `false` where there is nothing.
     #[cold]
-    #[inline(never)]
     fn step_aside(&mut self) -> bool {
         let at = self.aside;
         let timed = self.timed.get(self.next_timed).filter(|(due, _)| *due == at).map(|(_, timed)| timed.clone());
@@ -372,7 +370,6 @@ impl Run {
 
     /// Finds out when something is done next that is no event.
     #[cold]
-    #[inline(never)]
     fn look_aside(&mut self) {
         let timed = self.timed.get(self.next_timed).map(|(at, _)| *at);
         let next = [timed, self.next_plan().map(|(at, _)| at), self.due_check].into_iter().flatten().min();
@@ -464,7 +461,6 @@ impl Run {
     }
 
     /// Keeps what the checks have found.
-    #[inline(never)]
     fn keep(&mut self) {
         let found = std::mem::take(&mut self.found);
         self.broken += found.len() as u64;
@@ -513,7 +509,6 @@ impl Run {
     }
 
     /// Shows what has just happened to cues and tasks.
-    #[inline(never)]
     fn follow(&mut self, signs: Signs, glance: bool) {
         let (around, fresh) = (Run::around(&self.world, &self.metrics, &self.last_broken), &self.fresh);
         for (place, watch) in &mut self.waiting {
@@ -530,7 +525,6 @@ impl Run {
     }
 
     /// Finds out which records may touch a cue or a task from now on.
-    #[inline(never)]
     fn heed(&mut self) {
         let tasks = self.tasks.iter().chain(self.reading.as_ref().map(|reading| &reading.tasks)).map(Tasks::signs);
         let signs = self.waiting.iter().map(|(_, watch)| watch.signs()).chain(tasks);

@@ -58,7 +58,6 @@ impl Tree {
     }
 
     /// Writes JSON at the end of a text.
-    #[inline(never)]
     pub(super) fn write(&self, json: &mut String) {
         match self {
             Tree::Nothing => json.push_str("null"),

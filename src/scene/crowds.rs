@@ -70,7 +70,6 @@ impl Crowds {
         (long > 2.0 * EDGE).then(|| (a.towards(dx, dy, EDGE), b.towards(dx, dy, -EDGE)))
     }
 
-    #[inline(never)]
     fn gather(stage: &Stage) -> Option<Crowds> {
         let world = stage.world;
         let mapped = stage.layout.kind() == LayoutKind::Map;
@@ -134,7 +133,6 @@ fn push_apart(all: &mut [Crowd]) {
 }
 
 /// What changes seldom: who is linked to whom, the shapes and their names.
-#[inline(never)]
 pub(super) fn bodies(stage: &Stage, crowds: &Crowds, layer: &mut Layer) {
     let side = crowds.all.len();
     let mut linked = vec![(0u32, 0u32); side * side];
@@ -175,7 +173,6 @@ pub(super) fn bodies(stage: &Stage, crowds: &Crowds, layer: &mut Layer) {
 }
 
 /// What changes often: how many are up, what waits, what comes in.
-#[inline(never)]
 pub(super) fn signs(stage: &Stage, crowds: &Crowds, traffic: Option<&flows::Traffic>, layer: &mut Layer) {
     for (place, crowd) in crowds.all.iter().enumerate().filter(|(_, crowd)| stage.in_sight(crowd.at, APART.0)) {
         let all = crowd.up == crowd.nodes;

@@ -103,7 +103,6 @@ pub(super) fn build(stage: &Stage, traffic: Option<&Traffic>, list: &mut Display
 }
 
 /// Messages by the thousand among nodes that are points.
-#[inline(never)]
 fn multitude(stage: &Stage, list: &mut DisplayList) {
     list.dots.extend(stage.world.flights().filter_map(|flight| small(stage, flight)));
 }
@@ -130,7 +129,6 @@ fn small(stage: &Stage, flight: &Flight<Message>) -> Option<Dot> {
 }
 
 /// A message that is sent again has a ring around it.
-#[inline(never)]
 pub(super) fn again(stage: &Stage, list: &mut DisplayList) {
     for dot in list.dots.iter().filter(|dot| stage.view.again.contains(&dot.record)) {
         let gap = 3.0 * stage.scale.clamp(0.45, 1.3);
@@ -139,7 +137,6 @@ pub(super) fn again(stage: &Stage, list: &mut DisplayList) {
 }
 
 /// A lost message bursts into a cross where it died.
-#[inline(never)]
 pub(super) fn lost(stage: &Stage, list: &mut DisplayList) {
     let mut told: Vec<NodeId> = Vec::new();
     // The latest says why, for all that were lost on their way to the same receiver: their words would lie on one another.
@@ -169,7 +166,6 @@ pub(super) fn lost(stage: &Stage, list: &mut DisplayList) {
 }
 
 /// Says why a message was lost, beside its cross.
-#[inline(never)]
 fn tell(stage: &Stage, list: &mut DisplayList, loss: &Loss, at: Point, alpha: u8) {
     let text = loss.why.word().to_owned();
     // On the other side where the canvas ends.

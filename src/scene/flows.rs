@@ -70,7 +70,6 @@ pub(super) fn gather(stage: &Stage) -> Option<Traffic> {
     Some(count(stage, side))
 }
 
-#[inline(never)]
 fn count(stage: &Stage, side: usize) -> Traffic {
     let mut sums = vec![Sum::default(); side * side];
     let place = |id: NodeId| match &stage.crowds {
@@ -98,7 +97,6 @@ pub(super) fn build(stage: &Stage, traffic: Option<&Traffic>, list: &mut Display
     }
 }
 
-#[inline(never)]
 fn draw(stage: &Stage, traffic: &Traffic, list: &mut DisplayList) {
     let before = std::mem::take(&mut list.flowing);
     for from in 0..traffic.side {
@@ -133,7 +131,6 @@ fn width(rate: f32) -> f32 {
     2.5 + 1.5 * libm::log10f(1.0 + rate)
 }
 
-#[inline(never)]
 fn flow(stage: &Stage, list: &mut DisplayList, (from, via, to): (Point, Point, Point), sum: &Sum) {
     let long = from.distance(to);
     if long < 2.0 || !(stage.in_sight(from, long) && stage.in_sight(to, long)) {

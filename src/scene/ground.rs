@@ -122,7 +122,6 @@ fn capitals(title: &str) -> String {
 const TIER: f32 = 95.0;
 
 /// Whether anyone is drawn under a caption.
-#[inline(never)]
 fn heads_nobody(stage: &Stage, heading: &super::Heading) -> bool {
     let (at, room) = (stage.view.to_screen(heading.at), TIER * stage.view.camera.zoom);
     !stage.spots.iter().flatten().any(|spot| (spot.at.x - at.x).abs() < room)
@@ -176,7 +175,6 @@ fn title_at(stage: &Stage, patch: &Patch) -> Point {
 }
 
 /// Zones and regions as soft places that their nodes stand in.
-#[inline(never)]
 fn patches(stage: &Stage, layer: &mut Layer) {
     for patch in stage.layout.patches() {
         let radius = patch.radius * stage.view.camera.zoom;
@@ -268,7 +266,6 @@ fn draw_link(
 }
 
 /// A wall across the middle; only on the right of the way that is cut, if the other is not.
-#[inline(never)]
 fn wall(layer: &mut Layer, path: &Path, there: bool, here: bool, scale: f32) {
     let (at, dx, dy) = path.at(0.5);
     let half = 8.0 * scale.max(0.4);
@@ -325,7 +322,6 @@ fn body(stage: &Stage, layer: &mut Layer, spot: &Spot, status: Status, slow: boo
 }
 
 /// Slanting lines over a body that stands still.
-#[inline(never)]
 fn hatch(stage: &Stage, layer: &mut Layer, spot: &Spot) {
     let (w, h) = stage.half(spot);
     let radius = w.min(h) * 0.84;

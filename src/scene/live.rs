@@ -114,7 +114,6 @@ fn node_state(stage: &Stage, layer: &mut Layer, spot: &Spot, node: &Node) {
 
 /// Small signs at the upper left of what nobody in the system can see: a clock that is wrong, a disk that is full (filled)
 /// or forgets (hollow).
-#[inline(never)]
 fn troubles(stage: &Stage, layer: &mut Layer, spot: &Spot, node: &Node) {
     let scale = stage.scale;
     let out = stage.around(spot) * 0.72 + 4.0 * scale;
@@ -248,7 +247,6 @@ fn ago(span: Micros) -> String {
     }
 }
 
-#[inline(never)]
 fn badges(stage: &Stage, layer: &mut Layer) {
     let mut shown: Vec<NodeId> = Vec::new();
     for loss in stage.view.recent.iter().rev().filter(|loss| loss.age < 1.0) {
@@ -276,7 +274,6 @@ fn badges(stage: &Stage, layer: &mut Layer) {
     }
 }
 
-#[inline(never)]
 fn ring(stage: &Stage, list: &mut DisplayList, target: Target, pen: Pen) {
     match target {
         Target::Node(id) => {
@@ -298,7 +295,6 @@ fn ring(stage: &Stage, list: &mut DisplayList, target: Target, pen: Pen) {
 }
 
 /// A ring around each that is chosen, and the box in which one chooses.
-#[inline(never)]
 fn chosen(stage: &Stage, list: &mut DisplayList) {
     for id in &stage.view.also {
         ring(stage, list, Target::Node(*id), Pen::new(Ink::Focus, 2.0));
@@ -311,7 +307,6 @@ fn chosen(stage: &Stage, list: &mut DisplayList) {
 }
 
 /// The ways of the messages that led to the one that is meant: the farther back, the fainter.
-#[inline(never)]
 fn led(stage: &Stage, layer: &mut Layer) {
     for (place, (from, to)) in stage.view.led.iter().enumerate() {
         if let Some(path) = stage.path(*from, *to) {
@@ -326,7 +321,6 @@ fn dot(list: &DisplayList, record: RecordId) -> Option<(Point, f32)> {
 }
 
 /// A link being drawn by hand follows the pointer.
-#[inline(never)]
 fn wire(stage: &Stage, layer: &mut Layer) {
     let Some(wire) = stage.view.wire else { return };
     let Some(spot) = stage.spot(wire.from) else { return };
@@ -349,7 +343,6 @@ fn aside(stage: &Stage, at: Point) -> Point {
     if stage.view.width < ROOMY { Point::new(at.x, stage.view.height + NOTE_ABOVE - 2.0) } else { at }
 }
 
-#[inline(never)]
 fn tooltip(stage: &Stage, list: &mut DisplayList, target: Target) {
     let (world, canvas) = (stage.world, (stage.view.width, stage.view.insets.top));
     match target {

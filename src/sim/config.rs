@@ -393,12 +393,9 @@ impl<C: Config> Hash for Hashed<'_, C> {
 /// assert!(heart.set("rate", &Value::Number(300.0)).is_err());
 /// assert!(heart.set("raet", &Value::Number(90.0)).unwrap_err().contains("did you mean \"rate\""));
 /// ```
-///
-/// What is said about settings comes with the later part of the page's wasm ([`later_text!`](crate::later_text)). The
-/// components of the opening scenario have `@opening` before all else: what is said of theirs is there from the start.
 #[macro_export]
 macro_rules! config {
-    (@config $place:tt $(#[$meta:meta])* pub struct $name:ident {
+    ($(#[$meta:meta])* pub struct $name:ident {
         $($(#[doc = $help:literal])+ $field:ident: $type:ty = $default:expr, in $min:expr, $max:expr, $unit:literal;)*
         $(later: $($(#[doc = $lhelp:literal])+
             $lfield:ident: $ltype:ty = $ldefault:expr, in $lmin:expr, $lmax:expr, $lunit:literal;)*)?
@@ -424,8 +421,8 @@ macro_rules! config {
         impl $crate::sim::Config for $name {
             const FIELDS: &'static [$crate::sim::Field] = {
                 const OWN: &[$crate::sim::Field] = &[
-                    $($crate::config!(@field $place $type, $field, [$($help),+], $default, $min, $max, $unit),)*
-                    $($($crate::config!(@field $place $ltype, $lfield, [$($lhelp),+], $ldefault, $lmin, $lmax, $lunit),)*)?
+                    $($crate::config!(@field $type, $field, [$($help),+], $default, $min, $max, $unit),)*
+                    $($($crate::config!(@field $ltype, $lfield, [$($lhelp),+], $ldefault, $lmin, $lmax, $lunit),)*)?
                 ];
                 const PARTS: &[&[$crate::sim::Field]] = &[OWN, $(<$ptype as $crate::sim::Config>::FIELDS,)*];
                 const ALL: [$crate::sim::Field; $crate::sim::count(PARTS)] = $crate::sim::joined(PARTS);
@@ -475,12 +472,10 @@ macro_rules! config {
             }
         }
     };
-    (@help [opening] $($help:literal),+) => { concat!($($help),+) };
-    (@help [] $($help:literal),+) => { $crate::later_text!($($help),+) };
-    (@field $place:tt $type:ty, $field:ident, [$($help:literal),+], $default:expr, $min:expr, $max:expr, $unit:literal) => {
+    (@field $type:ty, $field:ident, [$($help:literal),+], $default:expr, $min:expr, $max:expr, $unit:literal) => {
         $crate::sim::Field {
             name: stringify!($field),
-            help: $crate::config!(@help $place $($help),+),
+            help: concat!($($help),+),
             unit: $unit,
             kind: || <$type as $crate::sim::FieldType>::kind($min as f64, $max as f64),
             default: || {
@@ -489,52 +484,8 @@ macro_rules! config {
             },
         }
     };
-    (@opening $($rest:tt)*) => { $crate::config!(@config [opening] $($rest)*); };
-    ($($rest:tt)*) => { $crate::config!(@config [] $($rest)*); };
-}
-
-/// A text that comes with the later part of the page's wasm: tools/split.mjs takes all that stands between these marks.
-/// For what nobody reads while the opening scenario opens and plays; until the later part is there, it is all zeros.
-#[macro_export]
-macro_rules! later_text {
-    ($($text:literal),+) => {{
-        const TEXT: &str = concat!($($text),+);
-        static MARKED: [u8; $crate::sim::marked_len(TEXT.len())] = $crate::sim::marked(TEXT.as_bytes());
-        // A reference into the static, or the compiler would make a constant of the text, without the marks.
-        match std::str::from_utf8($crate::sim::unmarked(&MARKED)) {
-            Ok(text) => text,
-            Err(_) => "",
-        }
-    }};
-}
-
-/// By these tools/split.mjs knows where in the wasm something begins that comes later, and where it ends. They are no
-/// UTF-8: no text has them.
-const LATER_FROM: &[u8] = b"\xff<later\xfe";
-const LATER_TO: &[u8] = b"\xfelater>\xff";
-
-/// How long this many bytes are between their marks.
-#[doc(hidden)]
-pub const fn marked_len(bytes: usize) -> usize {
-    LATER_FROM.len() + bytes + LATER_TO.len()
-}
-
-/// Bytes between their marks; `N` is [`marked_len`] of them.
-#[doc(hidden)]
-pub const fn marked<const N: usize>(bytes: &[u8]) -> [u8; N] {
-    let mut all = [0; N];
-    let (first, rest) = all.split_at_mut(LATER_FROM.len());
-    let (middle, last) = rest.split_at_mut(bytes.len());
-    first.copy_from_slice(LATER_FROM);
-    middle.copy_from_slice(bytes);
-    last.copy_from_slice(LATER_TO);
-    all
-}
-
-/// What stands between the marks.
-#[doc(hidden)]
-pub const fn unmarked(all: &[u8]) -> &[u8] {
-    all.split_at(LATER_FROM.len()).1.split_at(all.len() - LATER_FROM.len() - LATER_TO.len()).0
+    // Released syntax: the marker is accepted and has no effect.
+    (@opening $($rest:tt)*) => { $crate::config!($($rest)*); };
 }
 
 /// Declares an enumeration whose variants are words in documents.

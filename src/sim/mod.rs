@@ -34,8 +34,6 @@ pub use config::{
     Choice, Config, Field, FieldKind, FieldType, Hashed, Shares, Value, count, digest_later, hidden, joined, nearest,
     nearest_hint, unknown_field,
 };
-#[doc(hidden)]
-pub use config::{marked, marked_len, unmarked};
 pub use digest::{Digest, Later, apart};
 pub(crate) use dist::often;
 pub use dist::{Dist, Law, MAX_QUANTILES};

@@ -83,7 +83,6 @@ impl Breaks {
         self.arm(active, run);
     }
 
-    #[inline(never)]
     fn arm(&mut self, active: bool, run: &Run) {
         if active && !self.active {
             self.all.iter_mut().for_each(|watched| watched.begin(run));
@@ -107,7 +106,6 @@ impl Breaks {
         }
     }
 
-    #[inline(never)]
     fn take(&mut self, record: &Record) {
         self.fresh.push(record.clone());
     }
@@ -118,7 +116,6 @@ impl Breaks {
         self.active && self.look(run)
     }
 
-    #[inline(never)]
     fn look(&mut self, run: &Run) -> bool {
         let glance = run.world.now().0 / GLANCE.0;
         let looked = glance != self.glanced;

@@ -43,12 +43,10 @@ impl Story {
     }
 
     /// The rest is shared with a course that was left.
-    #[inline(never)]
     fn part_with(&mut self, record: Record) {
         Rc::make_mut(&mut self.told).push(record);
     }
 
-    #[inline(never)]
     fn thin(&mut self) {
         let (told, mut place) = (Rc::make_mut(&mut self.told), 0);
         told.retain(|record| {
@@ -68,7 +66,6 @@ impl Story {
     }
 }
 
-#[inline(never)]
 fn copied(record: &Record) -> Record {
     record.clone()
 }

@@ -147,7 +147,6 @@ pub fn sentence(record: &Record, world: &World) -> String {
     }
 }
 
-#[inline(never)]
 fn told(record: &Record, world: &World) -> String {
     let me = world.name(record.node);
     let name = |id| world.name(id);

@@ -413,7 +413,6 @@ impl App {
         }
     }
 
-    #[inline(never)]
     fn show(&mut self, host: &Shared, tab: Tab) {
         if tab != self.tab {
             to_top(".side");
@@ -427,7 +426,6 @@ impl App {
         }
     }
 
-    #[inline(never)]
     fn dock_told(&mut self, host: &Shared, msg: &DockMsg, link: &Link) {
         match msg {
             DockMsg::Height(height) => self.height = *height,
@@ -443,7 +441,6 @@ impl App {
         self.hands.tool.set(tool.filter(|_| tool != self.hands.tool.get()));
     }
 
-    #[inline(never)]
     fn lay_over(&mut self, host: &Shared, opens: Opens) {
         self.fresh = !matches!(
             (&self.over, &opens),

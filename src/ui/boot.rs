@@ -63,19 +63,16 @@ pub(super) fn host() -> Option<Rc<Host>> {
 }
 
 /// The fragment of the link to where the page stands; none before it stands or while it is in the middle of something.
-#[inline(never)]
 pub fn here() -> String {
     STANDS.with_borrow(|host| host.as_ref().map_or_else(String::new, |host| host.here()))
 }
 
 /// Which lesson is open, how many of its tasks were done, and which, such as `raft 2 0.0,1.1`.
-#[inline(never)]
 pub fn learnt() -> String {
     STANDS.with_borrow(|host| host.as_ref().map_or_else(String::new, |host| host.learnt()))
 }
 
 /// What is being written in the editor, and what was before the page was loaded again.
-#[inline(never)]
 pub fn draft(given: &str) -> String {
     STANDS.with_borrow(|host| host.as_ref().map_or_else(String::new, |host| host.draft(given)))
 }

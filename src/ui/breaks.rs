@@ -10,7 +10,6 @@ use super::dom::{El, Link, button, chosen, el};
 use super::overlay::dialog;
 
 /// The dialog.
-#[inline(never)]
 pub fn breaks(player: &Player, draft: &Draft, link: &Link) -> [El; 2] {
     let set = player.breakpoints();
     let told = match set.is_empty() {

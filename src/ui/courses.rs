@@ -36,7 +36,6 @@ pub fn courses(player: &Player, link: &Link) -> Option<El> {
 }
 
 /// Scrolls the tree, and not the page under it, until the course that runs is in sight.
-#[inline(never)]
 pub fn show_current() {
     let Some((tree, row)) = find(".courses").zip(find(".courses li.current")) else { return };
     let top = row.offset_top();

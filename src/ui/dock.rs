@@ -38,7 +38,6 @@ impl DockHands {
 }
 
 /// The canvases on the page are drawn on from now on, and those that are gone no more.
-#[inline(never)]
 pub fn attach(host: &Shared) {
     let canvas = |kind: Kind| {
         let found = find(&format!(".dock [data-view={}]", kind.name()))?;
@@ -64,7 +63,6 @@ pub fn toggles(player: &Player, named: bool, link: &Link) -> El {
 }
 
 /// The views that are open.
-#[inline(never)]
 pub fn dock(player: &Player, hands: &DockHands, class: &str, height: f64, filter: &LogFilter, link: &Link) -> El {
     let panes = player.views().iter().map(|kind| match kind {
         Kind::SpaceTime => diagram(player, &hands.diagram, link),

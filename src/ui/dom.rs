@@ -34,7 +34,6 @@ impl El {
         self
     }
 
-    #[inline(never)]
     fn set_value(&mut self, name: &'static str, value: AttrValue) {
         let value = if words::spoken() == 0 { value } else { words::attribute(name, value) };
         self.0.add_attribute(name, value);
@@ -114,13 +113,11 @@ impl El {
     }
 
     /// Adds a text as it is.
-    #[inline(never)]
     pub fn verbatim(mut self, words: &str) -> El {
         self.push(VText::new(AttrValue::from(words.to_owned())).into());
         self
     }
 
-    #[inline(never)]
     fn push(&mut self, child: VNode) {
         self.0.add_child(child);
     }

@@ -29,7 +29,6 @@ pub fn does(editing: Editing) -> Msg {
 }
 
 /// The editor, in the place of the lesson.
-#[inline(never)]
 pub fn editor(player: &Player, editor: &Editor, link: &Link) -> El {
     let body = match editor.page() {
         Page::Start => start(player, editor, link),

@@ -11,7 +11,6 @@ use super::dom::{El, Link, chosen, el};
 use super::overlay::{copy_text, dialog, page};
 
 /// The dialog.
-#[inline(never)]
 pub fn embedding(figure: &Embedding, link: &Link) -> [El; 2] {
     let (address, code) = (figure.address(&page()), figure.code(&page()));
     let copied = {

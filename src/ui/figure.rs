@@ -42,7 +42,6 @@ thread_local! {
 
 /// What the page around a figure asks for, `with` what belongs to it. Gives how the run stands then, as JSON; or a sentence,
 /// where that cannot be done. To `hasten` it answers whether any of a long way is left: `true` or `false`.
-#[inline(never)]
 pub fn figure(ask: &str, with: &str) -> String {
     let Some(host) = boot::host() else { return "the figure has not started yet".to_owned() };
     let done = match ask {

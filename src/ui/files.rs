@@ -92,7 +92,6 @@ fn instant(field: &str) -> Option<String> {
 }
 
 /// Hands a file to the browser; without a kind, what was chosen to be pictured as pixels.
-#[inline(never)]
 pub fn save(host: &Shared, save: Option<Save>, address: &str) {
     let handed = match save {
         Some(save) => {
@@ -155,7 +154,6 @@ fn hand_over(url: &str, name: &str) -> Option<()> {
 }
 
 /// Opens the scenario of a file that was chosen; what is wrong with it is said.
-#[inline(never)]
 fn open(host: &Shared, link: &Link, event: &Event) {
     let input = target(event).and_then(|target| target.dyn_into::<HtmlInputElement>().ok());
     let Some(file) = input.and_then(|input| input.files()?.get(0)) else { return };

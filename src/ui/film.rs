@@ -36,7 +36,6 @@ extern "C" {
 ///
 /// # Errors
 /// A sentence: what is wrong with the stretch, or that it cannot be filmed here.
-#[inline(never)]
 pub fn begin(
     host: &Shared,
     view: Option<Kind>,

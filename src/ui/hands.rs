@@ -62,7 +62,6 @@ impl Held {
 }
 
 /// Components are being chosen between two corners.
-#[inline(never)]
 fn drawn(from: (f64, f64), to: (f64, f64)) -> Action {
     let corner = |(x, y): (f64, f64)| Point::new(x as f32, y as f32);
     Action::Choose(Choosing::Drawn(corner(from), corner(to)))

@@ -173,7 +173,6 @@ impl Host {
     }
 
     /// Draws this moment as a picture, and says how it is to be painted.
-    #[inline(never)]
     pub fn picture(&self, view: Option<Kind>, list: &mut DisplayList) -> View {
         self.player.borrow_mut().picture(view, list)
     }

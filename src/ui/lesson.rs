@@ -47,7 +47,6 @@ fn ways(hands_free: bool, lecture: bool, link: &Link) -> El {
 
 /// On a narrow screen, what is to be done now, in one line that stays in sight whatever the sheet shows; it leads to the
 /// lesson, and on when all is done.
-#[inline(never)]
 pub fn errand(player: &Player, link: &Link) -> Option<El> {
     let (steps, step) = (steps(player), player.lesson_step());
     let tasks = &steps.get(step)?.tasks;

@@ -61,7 +61,6 @@ fn expression(pattern: &str) -> Option<RegExp> {
 }
 
 /// The log in a view of its own: its tools and its lines.
-#[inline(never)]
 pub fn log_view(player: &Player, filter: &LogFilter, link: &Link) -> (El, El) {
     let pattern = Pattern::of(&filter.text);
     let rows = rows(player, filter, &pattern);
@@ -83,14 +82,12 @@ fn rows(player: &Player, filter: &LogFilter, pattern: &Pattern) -> Vec<LogRow> {
 }
 
 /// The lines that are shown, as text.
-#[inline(never)]
 pub fn as_text(player: &Player, filter: &LogFilter) -> String {
     let rows = rows(player, filter, &Pattern::of(&filter.text));
     rows.iter().map(|row| format!("{} {}\n", clock(row.time), row.text)).collect()
 }
 
 /// From line to line by the arrow keys: a list of hundreds is one stop of the Tab key.
-#[inline(never)]
 fn along(event: &Event) -> Option<Msg> {
     let event: &KeyboardEvent = event.dyn_ref()?;
     let here = target(event)?;

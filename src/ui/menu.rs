@@ -100,7 +100,6 @@ const WIDTH: usize = 260;
 const ROW: usize = 40;
 
 /// The menu, over a veil that closes it.
-#[inline(never)]
 pub fn menu(at: &MenuAt, player: &Player, hands: &Rc<Hands>, link: &Link) -> [El; 2] {
     let entries = entries(at, player);
     let headings = headings(entries.iter().map(|(entry, _)| entry));

@@ -18,7 +18,6 @@ pub fn notices(player: &Player, link: &Link) -> El {
     el("ul").class("notices").set("role", "status").set("aria-live", "polite").all(all)
 }
 
-#[inline(never)]
 fn said(notice: &Notice, link: &Link) -> El {
     let class = match notice.tone {
         Tone::Quiet => "quiet",
@@ -79,7 +78,6 @@ pub(super) async fn to_clipboard(text: &str) -> bool {
 }
 
 /// Copies the link to where a promise was broken.
-#[inline(never)]
 pub fn copy_broken(player: &Player, which: usize, link: &Link) {
     if let Some((moment, shown)) = player.moment_of_broken(which) {
         copy_text(address(&link::write(&moment, &shown).fragment, ""), link);
@@ -87,7 +85,6 @@ pub fn copy_broken(player: &Player, which: usize, link: &Link) {
 }
 
 /// Copies a text and says whether that worked.
-#[inline(never)]
 pub fn copy_text(text: String, link: &Link) {
     let link = link.clone();
     spawn_local(async move {
@@ -197,7 +194,6 @@ const SIGNS: &[(&str, &str)] = &[
 ];
 
 /// The keys.
-#[inline(never)]
 pub fn help(link: &Link) -> [El; 2] {
     let listed = |all: &'static [(&str, &str)]| {
         all.iter().flat_map(|(sign, what)| [el("dt").add(el("kbd").text(sign)), el("dd").text(what)])

@@ -114,14 +114,12 @@ impl Painter {
     }
 
     /// What was painted, four bytes a pixel; `None` where the browser does not show pixels.
-    #[inline(never)]
     pub fn pixels(&self) -> Option<Vec<u8>> {
         let (width, height) = (f64::from(self.canvas.width()), f64::from(self.canvas.height()));
         Some(self.brush.cx.get_image_data(0.0, 0.0, width, height).ok()?.data().0)
     }
 
     /// The ground with a multitude of dots; `false` where the browser does not show pixels.
-    #[inline(never)]
     fn paint_pixels(&mut self, list: &DisplayList, theme: Theme) -> bool {
         let pixels = &mut self.pixels;
         if pixels.of != self.shown {

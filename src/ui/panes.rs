@@ -20,7 +20,6 @@ fn charted(charting: Charting) -> Action {
 }
 
 /// The trace, with what can be done to it.
-#[inline(never)]
 pub fn trace(player: &Player, hand: &Rc<ViewHand>, link: &Link) -> El {
     let look = player.trace_look();
     let act = |tracing: Tracing| Msg::Do(traces(tracing));
@@ -78,7 +77,6 @@ fn named(player: &Player, hand: &Rc<ViewHand>, listed: bool, link: &Link) -> El 
 }
 
 /// The charts, with what can be plotted.
-#[inline(never)]
 pub fn charts(player: &Player, hand: &Rc<ViewHand>, link: &Link) -> El {
     let plotted = player.plotted();
     let pick = |(which, name): (Plotted, String)| {

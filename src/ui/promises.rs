@@ -17,7 +17,6 @@ pub fn panel(player: &Player, open: bool, link: &Link) -> Option<El> {
     Some(el("div").class("promises").add(head).all(open.then(|| all(player, link))))
 }
 
-#[inline(never)]
 fn all(player: &Player, link: &Link) -> El {
     let promises = promises(player);
     let hunt = button("Hunt for a failure", link, Msg::Do(Action::Hunt)).set(

@@ -161,7 +161,6 @@ fn can_send() -> bool {
 }
 
 /// The dialog.
-#[inline(never)]
 pub fn share(offer: &Offer, host: &Shared, link: &Link) -> [El; 2] {
     if offer.waits {
         let told = el("p").text("The link is made when the run is there.");

@@ -95,7 +95,6 @@ fn hint(player: &Player, tool: Option<char>, embed: bool, link: &Link) -> Option
 }
 
 /// What the tool in the hand will do, to what is selected too, and the way to put it down.
-#[inline(never)]
 fn held(player: &Player, (key, name, tip): &(char, &str, &str), link: &Link) -> El {
     let selected = player.view().selected;
     let entries = selected.map(|target| menu(player, target)).unwrap_or_default();
@@ -120,7 +119,6 @@ pub fn journey(player: &Player) -> Option<El> {
 }
 
 /// How far a hunt for a failure has come, and the way out of it.
-#[inline(never)]
 fn hunting(player: &Player, link: &Link) -> El {
     let told = player.hunting().unwrap_or_default();
     let stop = button("Stop", link, Msg::Do(Action::Hunt));
@@ -128,7 +126,6 @@ fn hunting(player: &Player, link: &Link) -> El {
 }
 
 /// A button that opens a menu below itself. What is in it comes with the later part of the wasm.
-#[inline(never)]
 pub fn opens_menu(words: &'static str, title: &'static str, of: MenuOf, link: &Link) -> El {
     el("button").set("title", title).text(words).asks(ListenerKind::onclick, link, move |event| {
         let bounds = target(event)?.get_bounding_client_rect();

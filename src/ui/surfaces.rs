@@ -27,7 +27,6 @@ pub struct Surfaces(RefCell<Vec<Surface>>);
 
 impl Surfaces {
     /// These canvases are on the page now, and no others. Whether that is new.
-    #[inline(never)]
     pub fn set(&self, canvases: Vec<(Kind, HtmlCanvasElement)>) -> bool {
         let mut surfaces = self.0.borrow_mut();
         let before = surfaces.len();
@@ -52,7 +51,6 @@ impl Surfaces {
     }
 
     /// Draws them all. Whether what can be pointed at has changed.
-    #[inline(never)]
     pub fn draw(&self, player: &mut Player) -> bool {
         let mut changed = false;
         let pixels = web_sys::window().map_or(1.0, |window| window.device_pixel_ratio()).clamp(1.0, 3.0);
@@ -76,14 +74,12 @@ impl Surfaces {
     }
 
     /// What can be pointed at in a view, and where.
-    #[inline(never)]
     pub fn hits(&self, kind: Kind) -> Vec<Hit> {
         let surfaces = self.0.borrow();
         surfaces.iter().find(|surface| surface.kind == kind).map_or_else(Vec::new, |surface| surface.list.hits.clone())
     }
 
     /// What is under a pointer over a view.
-    #[inline(never)]
     pub fn hit(&self, kind: Kind, x: f32, y: f32, touch: bool) -> Option<Target> {
         let surfaces = self.0.borrow();
         surfaces.iter().find(|surface| surface.kind == kind)?.list.hit(x, y, touch)

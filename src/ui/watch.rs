@@ -116,7 +116,6 @@ impl Drop for Watch {
 }
 
 /// The run waits for whoever starts it; who asked for less motion is told why.
-#[inline(never)]
 fn stand_still(host: &Shared, embed: bool) {
     if !embed && host.player().playing() {
         let told = "Time stands still, since your system asks for less motion. The space bar starts it.";

@@ -46,14 +46,12 @@ pub fn spoken() -> usize {
 }
 
 /// Looks up which language the page speaks.
-#[inline(never)]
 pub fn listen() {
     let language = find("html").map(|root| root.lang()).unwrap_or_default();
     SPOKEN.set(LANGUAGES.iter().position(|(name, _)| *name == language).unwrap_or(0));
 }
 
 /// The languages, each in its own words.
-#[inline(never)]
 pub fn languages(link: &Link) -> [El; 2] {
     let one = |(place, (name, own)): (usize, &(&'static str, &'static str))| {
         el("button")
@@ -66,7 +64,6 @@ pub fn languages(link: &Link) -> [El; 2] {
 }
 
 /// The page is to speak another language.
-#[inline(never)]
 pub fn speak(language: &str, link: &Link) {
     let (promise, link) = (learn(language), link.clone());
     spawn_local(async move {
@@ -82,7 +79,6 @@ pub fn speak(language: &str, link: &Link) {
 }
 
 /// An English text in another language, if the page speaks one and it is known there. Figures and signs are the same in all.
-#[inline(never)]
 pub fn said(english: &str) -> Option<String> {
     (spoken() > 0 && has_words(english)).then(|| says(english)).flatten()
 }
@@ -93,7 +89,6 @@ fn has_words(text: &str) -> bool {
 
 /// Adds a text to an element in the language of the page, and says which that is: what is not known there stays English,
 /// and a screen reader reads it so.
-#[inline(never)]
 pub fn told(element: El, english: &str) -> El {
     match said(english) {
         // A list tells what was chosen by its words where it has no value: that stays what it is.
@@ -104,7 +99,6 @@ pub fn told(element: El, english: &str) -> El {
 }
 
 /// An attribute's value in the language of the page, if people read it.
-#[inline(never)]
 pub fn attribute(name: &str, value: AttrValue) -> AttrValue {
     let read = matches!(name, "title" | "aria-label" | "aria-valuetext" | "placeholder" | "label");
     if read { said(&value).map_or(value, AttrValue::from) } else { value }
@@ -117,7 +111,6 @@ pub fn prose(parts: &[Wordy]) -> (Cow<'_, [Wordy]>, Option<&'static str>) {
     if spoken() == 0 { (Cow::Borrowed(parts), None) } else { translated(parts) }
 }
 
-#[inline(never)]
 fn translated(parts: &[Wordy]) -> (Cow<'_, [Wordy]>, Option<&'static str>) {
     let written = |part: &Wordy| match part {
         Wordy::Plain(text) => text.clone(),
@@ -131,7 +124,6 @@ fn translated(parts: &[Wordy]) -> (Cow<'_, [Wordy]>, Option<&'static str>) {
 }
 
 /// What is painted on a canvas, in the language of the page.
-#[inline(never)]
 pub fn painted(english: &str) -> String {
     said(english).unwrap_or_else(|| english.to_owned())
 }

@@ -105,7 +105,6 @@ impl Plot {
 }
 
 /// Draws the charts beside and below one another. Where each stands.
-#[inline(never)]
 pub fn build(sight: &ChartSight, list: &mut DisplayList) -> Vec<Plot> {
     list.clear();
     if sight.charts.is_empty() {

@@ -99,7 +99,6 @@ pub struct Traced {
 }
 
 /// Draws the trace.
-#[inline(never)]
 pub fn build(sight: &TraceSight, list: &mut DisplayList) -> Traced {
     list.clear();
     let course = Course::new(window(sight).into_iter());

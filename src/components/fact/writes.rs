@@ -129,7 +129,6 @@ impl Writes {
         Some(Rc::make_mut(self.keys.or_default(key))).filter(|of| !of.silent)
     }
 
-    #[inline(never)]
     fn wrote(&mut self, key: u64, value: u64, step: Step, now: Instant) {
         let Some(of) = self.of(key) else { return };
         if step == Step::Invoke {
@@ -145,7 +144,6 @@ impl Writes {
         }
     }
 
-    #[inline(never)]
     fn read(
         &mut self,
         key: u64,

@@ -28,7 +28,6 @@ impl Schema for Meant {
     fn read(&mut self, tree: &Tree, _: &mut Reader) {
         self.0 = tree.clone();
     }
-    #[inline(never)]
     fn write(&self, json: &mut String) {
         self.0.write(json);
     }
@@ -56,7 +55,6 @@ impl Meant {
     ///
     /// # Errors
     /// A sentence, where nobody is that.
-    #[inline(never)]
     pub fn now(&self, world: &World) -> Result<Act, String> {
         let mut tree = self.0.clone();
         name_all(&mut tree, world)?;

@@ -26,7 +26,6 @@ const GOLDEN: (f32, f32) = (0.675_490_3, -0.737_368_9);
 
 impl Layout {
     /// Where forces put the first; newcomers stand near those whom they are linked to.
-    #[inline(never)]
     pub(super) fn forced(&mut self, world: &World, tall: bool) -> Places {
         let seats = self.columns.iter().map(|column| column.seats.len()).sum::<usize>();
         if self.spread.is_empty() && seats > MAX_FORCED {

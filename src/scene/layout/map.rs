@@ -70,7 +70,6 @@ impl Layout {
     }
 
     /// Zones side by side in their regions, regions where they are.
-    #[inline(never)]
     pub(super) fn map(&mut self, plan: &Plan, world: &World, tall: bool) -> Places {
         let regions = self.regions(world);
         let at = places(&regions, plan, world, tall);

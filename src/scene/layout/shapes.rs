@@ -30,7 +30,6 @@ pub(super) fn around(part: f32, radius: f32) -> Point {
 impl Layout {
     /// A circle a tier, the last innermost: those who do the work in the middle, those who ask around them. Newcomers
     /// stand half-way between two of the first, later ones outside of all circles.
-    #[inline(never)]
     pub(super) fn circles(&self) -> Places {
         struct Circle {
             first: usize,
@@ -71,7 +70,6 @@ impl Layout {
     }
 
     /// A grid, filled row by row; newcomers make it longer.
-    #[inline(never)]
     pub(super) fn squares(&self) -> Places {
         let first = self.columns.first().map_or(1, |column| column.first.max(1));
         let across = (((first as f32 * 1.4).sqrt() + 0.999) as usize).max(1);
