@@ -16,9 +16,7 @@ use faultline::protocols::raft::Mistake;
 use faultline::sim;
 use faultline::sim::{Purpose, Stream};
 
-#[path = "raft_crate/ours.rs"]
 mod ours;
-#[path = "raft_crate/theirs.rs"]
 mod theirs;
 
 /// How many servers there are.

@@ -147,7 +147,7 @@ fn one_message_is_followed_from_its_writing_to_its_acknowledgement() {
         "\n{} messages, {} bytes, {} message delays, {} round trips, {} us",
         cost.messages, cost.bytes, cost.delays, cost.round_trips, cost.time.0
     );
-    golden::compare("derived/request.txt", include_str!("golden/derived/request.txt"), &text);
+    golden::compare("derived/request.txt", include_str!("../../golden/derived/request.txt"), &text);
 }
 
 /// Whether a record lies below the beginning of a chain.

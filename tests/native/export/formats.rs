@@ -291,13 +291,17 @@ fn a_small_stretch_of_each_is_as_accepted() {
     run.run_until(Time(1_060_000), &mut records);
     let export = |export: fn(&Stretch) -> String, from: u64| exported(&records, &run, from, export);
     let from = 1_000_000;
-    golden::compare("derived/chat.chrome.json", include_str!("golden/derived/chat.chrome.json"), &export(chrome, from));
-    golden::compare("derived/chat.otlp.json", include_str!("golden/derived/chat.otlp.json"), &export(otlp, from));
-    golden::compare("derived/chat.jsonl", include_str!("golden/derived/chat.jsonl"), &export(jsonl, from));
-    golden::compare("derived/chat.csv", include_str!("golden/derived/chat.csv"), &export(csv, 0));
+    golden::compare(
+        "derived/chat.chrome.json",
+        include_str!("../../golden/derived/chat.chrome.json"),
+        &export(chrome, from),
+    );
+    golden::compare("derived/chat.otlp.json", include_str!("../../golden/derived/chat.otlp.json"), &export(otlp, from));
+    golden::compare("derived/chat.jsonl", include_str!("../../golden/derived/chat.jsonl"), &export(jsonl, from));
+    golden::compare("derived/chat.csv", include_str!("../../golden/derived/chat.csv"), &export(csv, 0));
     let first = records.partition_point(|record| record.at.0 < from);
     let log = exported(&records[first..], &run, from, shiviz);
-    golden::compare("derived/chat.shiviz.log", include_str!("golden/derived/chat.shiviz.log"), &log);
+    golden::compare("derived/chat.shiviz.log", include_str!("../../golden/derived/chat.shiviz.log"), &log);
 }
 
 /// A document from one millisecond to another, exported.

@@ -139,7 +139,7 @@ fn a_breaker_opens_tries_and_closes() {
         "--kind",
         "note,held,released",
     ]);
-    golden::compare("traffic/breaker.txt", include_str!("golden/traffic/breaker.txt"), &found);
+    golden::compare("traffic/breaker.txt", include_str!("../../golden/traffic/breaker.txt"), &found);
 }
 
 /// The built-in scenario with dials and fault plans, as the swarm has it.
@@ -273,11 +273,11 @@ fn a_small_cache_keeps_what_is_used() {
 #[test]
 fn a_consumer_dies_at_its_work_and_somebody_else_does_it() {
     let found = said(&["trace", "queue", "--from", "4s", "--until", "12s", "--kind", "crashed,lost,worked,note"]);
-    golden::compare("traffic/queue.txt", include_str!("golden/traffic/queue.txt"), &found);
+    golden::compare("traffic/queue.txt", include_str!("../../golden/traffic/queue.txt"), &found);
 }
 
 #[test]
 fn servers_come_with_the_load_and_go_when_they_have_nothing() {
     let found = said(&["trace", "autoscaling", "--until", "70s", "--kind", "note,booted,removed"]);
-    golden::compare("traffic/autoscaling.txt", include_str!("golden/traffic/autoscaling.txt"), &found);
+    golden::compare("traffic/autoscaling.txt", include_str!("../../golden/traffic/autoscaling.txt"), &found);
 }

@@ -255,7 +255,7 @@ fn a_name_changes_everywhere() {
 
 #[test]
 fn shares_are_offered_for_whom_a_server_is_linked_to_and_follow_their_names() {
-    let document = Document::from_toml(include_str!("references/network.toml"));
+    let document = Document::from_toml(include_str!("../../references/network.toml"));
     let document = document.unwrap_or_else(|problems| panic!("{problems:?}"));
     let mut editor = Editor::new(Rc::new(document));
     assert_eq!(first(&editor, "groups[3].config.onward"), ["first", "second", "third"]);

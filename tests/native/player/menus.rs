@@ -6,7 +6,7 @@ use faultline::scene::Target;
 use faultline::sim::{NodeId, Status, Time};
 use faultline::trace::is_telling;
 
-use crate::wandering::open;
+use super::wandering::open;
 
 /// What the page takes for itself before it asks the player (`ui::stage::key`).
 const OF_THE_PAGE: &str = "?LBm";

@@ -306,7 +306,7 @@ fn a_reader_that_leaves_is_no_mistake() {
 
 #[test]
 fn a_broken_promise_is_exit_status_one() {
-    let chat = include_str!("../static/scenarios/chat.toml");
+    let chat = include_str!("../../../static/scenarios/chat.toml");
     let fatal = format!("{chat}\n[[cues]]\nat = \"5s\"\nthen = [{{ kill = {{ node = \"senders\" }} }}]\n");
     let run = |how: &str| fed(&["run", "-", "--set", how, "--set", "rate=8", "--until", "8s", "--json"], &fatal);
     let broken = run("acknowledge=before-store");

@@ -147,7 +147,7 @@ fn parts(text: &str, kind: Kind) -> Seed {
 }
 
 fn seeds() -> Vec<Seed> {
-    let manual = include_str!("../docs/link.md");
+    let manual = include_str!("../../../docs/link.md");
     let links = manual.lines().filter_map(|line| line.strip_prefix('#')).filter(|line| line.starts_with('1'));
     let mut seeds: Vec<Seed> = links.map(|link| parts(link, Kind::Plain)).collect();
     seeds.push(parts(
@@ -165,7 +165,7 @@ fn seeds() -> Vec<Seed> {
             seeds.push(parts(&format!("{{\"document\":{json}}}"), Kind::Packed));
         }
     }
-    seeds.push(parts(include_str!("../static/scenarios/lease.toml"), Kind::Toml));
+    seeds.push(parts(include_str!("../../../static/scenarios/lease.toml"), Kind::Toml));
     seeds.extend(RECORDINGS.iter().map(|text| parts(text, Kind::Recording)));
     seeds
 }

@@ -15,7 +15,7 @@ macro_rules! compare {
     ($name:literal, $found:expr) => {
         golden::compare(
             concat!("commit/", $name, ".txt"),
-            include_str!(concat!("golden/commit/", $name, ".txt")),
+            include_str!(concat!("../../golden/commit/", $name, ".txt")),
             &$found,
         )
     };

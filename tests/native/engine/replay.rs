@@ -210,7 +210,7 @@ fn go_back_and_forth(moment: &Moment, luck: &mut Stream) {
 
 #[test]
 fn each_way_of_a_link_keeps_what_is_not_changed() {
-    let mut document = Document::from_toml(include_str!("references/redundancy.toml")).expect("it is right");
+    let mut document = Document::from_toml(include_str!("../../references/redundancy.toml")).expect("it is right");
     document.links[0].back = Some(Dist::Constant(Micros::ms(30)));
     let mut run = Run::new(Rc::new(document), 1).expect("it runs");
     let ways = |run: &Run| {
@@ -238,7 +238,7 @@ fn each_way_of_a_link_keeps_what_is_not_changed() {
 /// them fail.
 #[test]
 fn what_was_interrupted_or_taken_back_is_so_again() {
-    let document = Document::from_toml(include_str!("references/redundancy.toml")).expect("it is right");
+    let document = Document::from_toml(include_str!("../../references/redundancy.toml")).expect("it is right");
     for (discipline, seed) in Discipline::ALL.iter().zip(0..) {
         let mut document = document.clone();
         document.plans = stormy().plans[..1].to_vec();

@@ -61,7 +61,11 @@ fn transcript(document: &str, arguments: &[&str]) -> String {
 
 macro_rules! compare {
     ($name:literal, $found:expr) => {
-        golden::compare(concat!("raft/", $name, ".txt"), include_str!(concat!("golden/raft/", $name, ".txt")), &$found)
+        golden::compare(
+            concat!("raft/", $name, ".txt"),
+            include_str!(concat!("../../golden/raft/", $name, ".txt")),
+            &$found,
+        )
     };
 }
 

@@ -1,6 +1,5 @@
 //! Links: what is written is read again, what is broken is said, and nothing that a stranger sends can do harm.
 
-#[path = "links/random.rs"]
 mod random;
 
 use std::rc::Rc;
@@ -265,7 +264,7 @@ fn a_run_that_takes_long_to_replay_is_said() {
 
 #[test]
 fn the_links_of_the_manual_open_and_do_what_they_say() {
-    let manual = include_str!("../docs/link.md");
+    let manual = include_str!("../../../docs/link.md");
     let links: Vec<&str> = manual.lines().filter(|line| line.starts_with('#') && line[1..].starts_with('1')).collect();
     assert!(links.len() >= 8);
     for link in links {
@@ -521,7 +520,7 @@ fn a_hundred_thousand_mutations() {
 /// Fixture links of every version, kept for ever: what was shared once opens, and opens as what it was.
 #[test]
 fn links_of_every_version_still_open() {
-    let text = include_str!("fixtures/links/version-1.json");
+    let text = include_str!("../../fixtures/links/version-1.json");
     let fixtures: Vec<serde_json::Value> = serde_json::from_str(text).expect("fixtures");
     assert!(fixtures.len() >= 6);
     for fixture in fixtures {

@@ -79,7 +79,7 @@ macro_rules! compare {
     ($name:literal, $found:expr) => {
         golden::compare(
             concat!("faults/", $name, ".txt"),
-            include_str!(concat!("golden/faults/", $name, ".txt")),
+            include_str!(concat!("../../golden/faults/", $name, ".txt")),
             &$found,
         )
     };
@@ -340,7 +340,7 @@ then = [
     for said in ["disk full", "fsync lost", "loses work"] {
         assert!(picture.contains(said), "{said}");
     }
-    golden::compare("faults/stage.svg", include_str!("golden/faults/stage.svg"), &picture);
+    golden::compare("faults/stage.svg", include_str!("../../golden/faults/stage.svg"), &picture);
 }
 
 /// The transcript of a server that is asked four times for 300 ms of work, once a second.

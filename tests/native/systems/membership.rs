@@ -243,7 +243,7 @@ macro_rules! compare {
     ($name:literal, $found:expr) => {
         golden::compare(
             concat!("membership/", $name, ".txt"),
-            include_str!(concat!("golden/membership/", $name, ".txt")),
+            include_str!(concat!("../../golden/membership/", $name, ".txt")),
             &$found,
         )
     };
@@ -322,7 +322,7 @@ fn ticked(text: &str, cues: &str) -> Vec<Vec<bool>> {
 
 #[test]
 fn the_tasks_of_the_lessons_on_rumours_and_detectors_can_be_done() {
-    let rumours = include_str!("../static/scenarios/gossip.toml");
+    let rumours = include_str!("../../../static/scenarios/gossip.toml");
     let turn =
         |at: &str, dial: &str, value: &str| cue(at, &format!("{{ dial = {{ dial = \"{dial}\", value = {value} }} }}"));
     assert_eq!(ticked(rumours, "")[0], [true, true]);
@@ -338,7 +338,7 @@ fn the_tasks_of_the_lessons_on_rumours_and_detectors_can_be_done() {
         + &cue("15s", "{ rejoin = { node = \"peer-4\" } }");
     assert_eq!(ticked(rumours, &away)[4], [true, true]);
 
-    let detectors = include_str!("../static/scenarios/detectors.toml");
+    let detectors = include_str!("../../../static/scenarios/detectors.toml");
     let untouched = ticked(detectors, "");
     assert_eq!([&untouched[0][..], &untouched[1], &untouched[2]], [&[true][..], &[true, false], &[true]]);
     // With more room the accrual detector forgives.

@@ -115,7 +115,7 @@ mod quorum {
 
     #[test]
     fn who_only_coordinates_keeps_nothing_and_is_no_home() {
-        let text = include_str!("references/stale.toml").replace("repair = \"none\"", "repair = \"both\"");
+        let text = include_str!("../../references/stale.toml").replace("repair = \"none\"", "repair = \"both\"");
         let text = text.replacen("length", "checks = [\"converged\"]\nlength", 1).replace("keys = 1,", "keys = 20,");
         let document = Document::from_toml(&text).unwrap_or_else(|problems| panic!("{problems:?}"));
         let mut run = Run::new(Rc::new(document), 1).expect("it is right");
@@ -463,14 +463,14 @@ fn a_home_is_away_gets_its_hints_and_is_put_right() {
     let acts =
         [(1_500, Act::Kill { node: lone("node-2"), disk: false }), (4_000, Act::Restart { node: lone("node-2") })];
     let text = transcript(&document, 5, &acts, Micros::ms(900), Micros::ms(8_000));
-    golden::compare("replication/quorum-hints.txt", include_str!("golden/replication/quorum-hints.txt"), &text);
+    golden::compare("replication/quorum-hints.txt", include_str!("../../golden/replication/quorum-hints.txt"), &text);
 }
 
 #[test]
 fn a_primary_dies_with_a_write_in_its_hands() {
     for (acknowledge, name, accepted) in [
-        ("all", "primary-synchronous", include_str!("golden/replication/primary-synchronous.txt")),
-        ("none", "primary-asynchronous", include_str!("golden/replication/primary-asynchronous.txt")),
+        ("all", "primary-synchronous", include_str!("../../golden/replication/primary-synchronous.txt")),
+        ("none", "primary-asynchronous", include_str!("../../golden/replication/primary-asynchronous.txt")),
     ] {
         let settings = [
             ("clients", "rate", Value::Number(6.0)),
@@ -495,5 +495,5 @@ fn a_replica_that_was_cut_off_merges_what_it_missed() {
     let isolate = Act::Isolate { node: lone("replica-2") };
     let acts = [(2_000, isolate), (5_000, Act::Rejoin { node: lone("replica-2") })];
     let text = transcript(&document, 4, &acts, Micros::ms(1_900), Micros::ms(7_500));
-    golden::compare("replication/crdt-cut.txt", include_str!("golden/replication/crdt-cut.txt"), &text);
+    golden::compare("replication/crdt-cut.txt", include_str!("../../golden/replication/crdt-cut.txt"), &text);
 }

@@ -1,13 +1,9 @@
 //! The linearizability checker against a brute-force one on small histories, and on large ones that are known to hold or
 //! known to be broken.
 
-#[path = "linear/brute.rs"]
 mod brute;
-#[path = "linear/classic.rs"]
 mod classic;
-#[path = "linear/shrunk.rs"]
 mod shrunk;
-#[path = "linear/simulated.rs"]
 mod simulated;
 
 use brute::{Call, Model, brute_force, brute_force_without_time, random_history, random_history_of, to_history};

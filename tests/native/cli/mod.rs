@@ -1,0 +1,8 @@
+//! The command line.
+
+mod commands;
+mod cost;
+mod history;
+mod references;
+mod site;
+mod swarm;

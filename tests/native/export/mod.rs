@@ -1,0 +1,4 @@
+//! Exports, transcripts and images.
+
+mod formats;
+mod golden;

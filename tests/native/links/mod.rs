@@ -1,0 +1,5 @@
+//! Links: the format, fuzzing and sharing.
+
+mod format;
+mod fuzz;
+mod sharing;

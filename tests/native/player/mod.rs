@@ -1,0 +1,14 @@
+//! The player, driven as a user would drive it, without a browser.
+
+mod breaks;
+mod courses;
+mod embed;
+mod hunt;
+mod menus;
+mod playback;
+mod promised;
+mod saves;
+mod several;
+mod traces;
+mod views;
+mod wandering;

@@ -1,0 +1,20 @@
+//! Whole systems under faults, and the figures that their lessons quote.
+
+mod chat;
+mod chat_storm;
+mod commit;
+mod figures;
+mod figures_agree;
+mod figures_net;
+mod figures_ops;
+mod figures_proto;
+mod figures_store;
+mod figures_tele;
+mod figures_time;
+mod foca;
+mod leases;
+mod membership;
+mod raft;
+mod redundancy;
+mod replication;
+mod traffic;
