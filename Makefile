@@ -1,11 +1,8 @@
 # Every target installs what it needs first, if it is missing (tools/setup.sh says what that takes).
 
 PORT   ?= 8080
-# What a visitor downloads before the page starts, gzipped, may not grow above this many bytes.
-BUDGET ?= 250000
-
-# How many parts of a path «make weigh» tells apart.
-DEPTH  ?= 2
+# `make build` fails if the gzipped download exceeds this many bytes. It is meant to catch accidents, such as debug info.
+MAX_DOWNLOAD ?= 2500000
 
 # dist/ is only ever a release bundle, as one would put it on a host; development builds go here.
 PAGE   := target/page
@@ -16,7 +13,7 @@ export PATH := $(shell $(SETUP) where path):$(PATH)
 # Cargo's progress bar is for people; without a terminal it would be a line a crate.
 export CARGO_TERM_QUIET ?= $(shell [ -t 2 ] && echo false || echo true)
 
-.PHONY: help serve page build release weigh profile test check bench seeks painting embeds peers validation protocols firefox fuzz shot clean
+.PHONY: help serve page build release test test-long check bench seeks painting embeds peers validation protocols firefox fuzz shot clean
 
 help:
 	@echo 'make serve   build the page for development, serve it, rebuild it when a file changes (PORT=8080)'
@@ -44,26 +41,23 @@ help:
 	@echo 'cargo test needs none of this: a stable Rust is enough.'
 
 serve:
-	@$(SETUP) node
-	@node tools/serve.mjs $(PAGE) $(PORT)
+	@$(SETUP) trunk
+	trunk serve --dist $(PAGE) --port $(PORT)
 
 page:
-	@sh tools/page.sh $(PAGE)
+	@$(SETUP) trunk
+	trunk build --dist $(PAGE)
 
 build:
-	@sh tools/page.sh dist --release
-	@sh tools/size.sh dist $(BUDGET)
+	@$(SETUP) trunk
+	trunk build --release
+	@sh tools/size.sh dist $(MAX_DOWNLOAD)
 
 release: build
 	@sh tools/release.sh dist target/release-files
 
-weigh:
-	@sh tools/page.sh dist --release
-	@node tools/weigh.mjs target/named.wasm $(DEPTH)
-
-profile: build
-	@$(SETUP) browser npm
-	@FAULTLINE_DIST=$(CURDIR)/dist node tools/profile.mjs dist target/whole.wasm target/linked.wasm tools/later.txt tools/unused.txt
+test-long:
+	@sh tools/test.sh long
 
 test:
 	@sh tools/test.sh
@@ -89,7 +83,7 @@ bench:
 	$(if $(filter painting embeds,$(ONLY)),,cargo bench --bench engine -- $(ONLY))
 	$(if $(ONLY),,cargo bench --bench memory)
 	$(if $(ONLY),,@$(MAKE) --no-print-directory peers)
-	$(if $(filter painting embeds,$(ONLY)),,RUSTFLAGS=-Csymbol-mangling-version=v0 cargo test --profile bench --bench engine --target wasm32-unknown-unknown -- $(ONLY) --nocapture)
+	$(if $(filter painting embeds,$(ONLY)),,RUSTFLAGS= cargo test --profile bench --bench engine --target wasm32-unknown-unknown -- $(ONLY) --nocapture)
 	$(if $(filter-out seeks,$(ONLY)),,@$(MAKE) seeks)
 	$(if $(filter-out painting,$(ONLY)),,@$(MAKE) painting)
 	$(if $(filter embeds,$(ONLY)),@$(MAKE) embeds)

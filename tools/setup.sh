@@ -129,6 +129,24 @@ part_wasm_opt() {
     say "wasm-opt ${BINARYEN%%.*}: installed ($(($(now) - t)) s)"
 }
 
+# Trunk's pre-build hook. Trunk looks for its tools on PATH and then in its cache, and downloads them only after that.
+# Linking them into the cache lets plain `trunk serve` use them too.
+part_build_tools() {
+    case $(uname) in
+    Darwin) trunk_cache=$HOME/Library/Caches/dev.trunkrs.trunk ;;
+    *) trunk_cache=${XDG_CACHE_HOME:-$HOME/.cache}/trunk ;;
+    esac
+    need_node 'the build'
+    part_wasm
+    part_bindgen
+    link_tool wasm-bindgen "$trunk_cache/wasm-bindgen-$BINDGEN"
+    if [ "${TRUNK_PROFILE:-}" = release ]; then
+        part_wasm_opt
+        link_tool wasm-opt "$trunk_cache/wasm-opt-version_${BINARYEN%%.*}/bin"
+    fi
+}
+link_tool() { [ -x "$2/$1" ] || { mkdir -p "$2" && ln -sf "$(command -v "$1")" "$2/$1"; }; }
+
 find_browser() {
     for c in "${CHROME:-}" chromium chromium-browser google-chrome google-chrome-stable chrome microsoft-edge \
         '/Applications/Google Chrome.app/Contents/MacOS/Google Chrome' \
@@ -207,6 +225,7 @@ for part; do
     wasm | bindgen | browser | firefox | npm | trunk | hugo) "part_$part" ;;
     node) need_node 'this' ;;
     wasm-opt) part_wasm_opt ;;
+    build-tools) part_build_tools ;;
     *) die "there is no part «$part»: wasm bindgen wasm-opt browser firefox npm node trunk hugo" ;;
     esac
 done

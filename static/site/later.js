@@ -1,5 +1,5 @@
 // What a page does besides, once it runs: it can be installed and works without a connection, and it makes films.
-// boot.js asks for this with the later styles, so that nobody waits for it. A figure in somebody's page does none of it.
+// boot.js loads this after the app has started. Embeds do not install the service worker.
 (() => {
   const here = document.currentScript.src;
   // In the reader's language, where there is one (lang.js).
@@ -10,14 +10,6 @@
     made.append(...inside.map(said));
     return made;
   };
-
-  // What was being written when the page was loaded anew waits in the editor.
-  try {
-    const draft = sessionStorage.getItem("faultline.draft");
-    if (draft) wasm_bindgen.draft(draft);
-  } catch {
-    // There is nowhere to keep it.
-  }
 
   // What goes on beside the run is told in a corner.
   const corner = element("div", { className: "corner" });
@@ -60,7 +52,7 @@
   // A frame is somebody else's page; an opaque origin and a folder have no workers.
   if (window !== top || document.body.classList.contains("embed") || !navigator.serviceWorker) return;
 
-  /** Says quietly that there is a new version. Whoever takes it goes on where they stood (`kept` in boot.js). */
+  /** Says quietly that there is a new version. Whoever takes it goes on where they stood. */
   let offered = false;
   const offer = (registration) => {
     if (offered) return;

@@ -2,7 +2,7 @@
 
 import assert from "node:assert/strict";
 import { createHash } from "node:crypto";
-import { existsSync, mkdtempSync, readFileSync, rmSync, symlinkSync } from "node:fs";
+import { mkdtempSync, readFileSync, rmSync, symlinkSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join, resolve } from "node:path";
 import { test } from "node:test";
@@ -65,7 +65,7 @@ test("a new version is offered, and whoever takes it stands where they stood", a
 
   // The same build under another number, as a host would have it.
   const file = (name) => readFileSync(join(DIST, name), "utf8");
-  const version = /const VERSION = "(\d+)"/.exec(file("offline.js"))[1];
+  const version = /const VERSION = "(\w+)"/.exec(file("offline.js"))[1];
   const publish = (number) => {
     const index = file("index.html").replaceAll(`?v=${version}`, `?v=${number}`);
     const sum = createHash("sha256").update(index).digest("hex").slice(0, 16);
@@ -101,9 +101,7 @@ test("a new version is offered, and whoever takes it stands where they stood", a
 
 test("a figure keeps nothing", async (t) => {
   const { page, url } = await elsewhere(t);
-  // A development build is in one part, and asks for nothing when a reader turns to it.
-  const whole = !existsSync(join(DIST, "faultline_later.wasm"));
-  const later = whole || page.waitForResponse((response) => response.url().includes("/later.js"));
+  const later = page.waitForResponse((response) => response.url().includes("/later.js"));
   await page.goto(`${url}?embed=1`);
   await started(page);
   await page.mouse.move(300, 300);

@@ -1,63 +1,87 @@
-//! What of the site is made of the scenarios is what the scenarios say: the accepted picture of each, its page, and its card.
-//! `UPDATE_GOLDEN=1 cargo test --test native site` accepts what is there now; look at the pictures before they are committed.
+//! `faultline site` generates the posters, pages, gallery cards and search index that the build adds to the bundle.
 #![expect(clippy::disallowed_methods, reason = "it reads files")]
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::fs;
-use std::path::Path;
+use std::path::{Path, PathBuf};
 use std::process::Command;
+use std::sync::LazyLock;
 
-use faultline::scenario::{SHELVES, builtins, in_order};
+use faultline::scenario::{SHELVES, builtin, builtins, in_order};
+use faultline::scene::svg::Escaped;
 
-const SITE: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/static/site");
-
-fn made(folder: &Path) {
-    let made = Command::new(env!("CARGO_BIN_EXE_faultline")).arg("site").arg(folder).output().expect("the binary runs");
-    assert!(made.status.success(), "{}", String::from_utf8_lossy(&made.stderr));
-}
-
-/// The files of a folder and of those in it that are made, by their paths there.
-fn files(folder: &Path) -> BTreeMap<String, String> {
-    let one = |name: &str| (name.to_owned(), text(&folder.join(name)));
-    let mut all = BTreeMap::from([one("gallery.html"), one("search.json")]);
-    let names = |folder: &Path| {
-        let entries = fs::read_dir(folder).expect("a folder").flatten();
-        entries.map(|entry| entry.file_name().to_string_lossy().into_owned()).collect::<Vec<_>>()
-    };
-    for name in names(&folder.join("posters")) {
-        all.insert(format!("posters/{name}"), text(&folder.join("posters").join(&name)));
-    }
-    for name in names(&folder.join("s")) {
-        all.insert(format!("s/{name}/index.html"), text(&folder.join("s").join(&name).join("index.html")));
-    }
-    all
-}
+/// The generated files, shared by the tests because generating them runs every scenario.
+static SITE: LazyLock<PathBuf> = LazyLock::new(|| {
+    let folder = Path::new(env!("CARGO_TARGET_TMPDIR")).join("site");
+    let _ = fs::remove_dir_all(&folder);
+    fs::create_dir_all(&folder).expect("a folder");
+    fs::write(folder.join("gallery.html"), include_str!("../../../static/site/gallery.html")).expect("a template");
+    let output = Command::new(env!("CARGO_BIN_EXE_faultline")).arg("site").arg(&folder).output().expect("it runs");
+    assert!(output.status.success(), "{}", String::from_utf8_lossy(&output.stderr));
+    folder
+});
 
 fn text(path: &Path) -> String {
     fs::read_to_string(path).unwrap_or_else(|error| panic!("{}: {error}", path.display()))
 }
 
+/// Returns the text between each `start` and the next `end`.
+fn between<'a>(text: &'a str, start: &str, end: &str) -> Vec<&'a str> {
+    text.split(start).skip(1).filter_map(|rest| Some(rest.split_once(end)?.0)).collect()
+}
+
 #[test]
-fn pictures_pages_and_cards_are_those_that_were_accepted() {
-    let site = Path::new(SITE);
-    if std::env::var_os("UPDATE_GOLDEN").is_some_and(|value| !value.is_empty() && value != "0") {
-        for made in ["posters", "s"] {
-            let _ = fs::remove_dir_all(site.join(made));
+fn every_scenario_has_its_own_poster_in_both_themes() {
+    let mut drawings = BTreeSet::new();
+    for name in builtins() {
+        let title = format!("<title>{}</title>", Escaped(&builtin(name).expect("a scenario").title));
+        // The loading screen in style.css has the same backgrounds.
+        for (theme, background) in [("light", "#fffdf7"), ("dark", "#10151c")] {
+            let poster = text(&SITE.join(format!("posters/{name}-{theme}.svg")));
+            assert!(poster.starts_with("<svg ") && poster.trim_end().ends_with("</svg>"), "{name}");
+            assert!(poster.contains(&title), "{name}");
+            assert!(poster.contains(&format!("<rect width=\"480\" height=\"300\" fill=\"{background}\"/>")), "{name}");
+            assert!(poster.len() < 100_000, "{name}: the poster must load long before the wasm");
+            let (_, drawing) = poster.split_once("</desc>").expect("a description");
+            assert!(drawing.contains("<text "), "{name}: no labeled nodes");
+            assert!(drawings.insert(drawing.to_owned()), "{name}: same drawing as another poster");
         }
-        made(site);
     }
-    let anew = Path::new(env!("CARGO_TARGET_TMPDIR")).join("site");
-    let _ = fs::remove_dir_all(&anew);
-    fs::create_dir_all(&anew).expect("a folder");
-    fs::copy(site.join("gallery.html"), anew.join("gallery.html")).expect("a copy");
-    made(&anew);
-    let (accepted, found) = (files(site), files(&anew));
-    let paths: Vec<&String> = accepted.keys().collect();
-    assert_eq!(paths, found.keys().collect::<Vec<_>>());
-    let other: Vec<&&String> = paths.iter().filter(|path| accepted[**path] != found[**path]).collect();
-    assert!(other.is_empty(), "{other:?} are not as accepted: UPDATE_GOLDEN=1 cargo test --test native site");
-    // Two pictures and a page for each, the gallery, and what is found by which words.
-    assert_eq!(found.len(), 3 * builtins().count() + 2);
+    assert_eq!(fs::read_dir(SITE.join("posters")).expect("a folder").count(), drawings.len());
+}
+
+#[test]
+fn every_scenario_has_a_page_that_embeds_it_and_links_to_its_neighbors() {
+    let order: Vec<&str> = in_order().map(|(_, name)| name).collect();
+    for (index, name) in order.iter().enumerate() {
+        let document = builtin(name).expect("a scenario");
+        let page = text(&SITE.join(format!("s/{name}/index.html")));
+        assert_eq!(between(&page, "<h1>", "</h1>"), [Escaped(&document.title).to_string()]);
+        assert!(page.contains(&Escaped(&document.summary).to_string()), "{name}");
+        assert!(page.contains(&format!("?embed=1&amp;autoplay=visible#1.{name}\"")), "{name}");
+        assert!(page.contains("<ul class=\"try\">"), "{name}: the lesson's tasks are missing");
+        let previous = index.checked_sub(1).map(|index| order[index]);
+        let next = order.get(index + 1).copied();
+        assert_eq!(between(&page, "class=\"before\" href=\"../", "/"), previous.as_slice());
+        assert_eq!(between(&page, "class=\"after\" href=\"../", "/"), next.as_slice());
+    }
+}
+
+#[test]
+fn gallery_has_one_card_per_scenario_in_order() {
+    let gallery = text(&SITE.join("gallery.html"));
+    let order: Vec<&str> = in_order().map(|(_, name)| name).collect();
+    assert_eq!(between(&gallery, "data-name=\"", "\""), order);
+    assert_eq!(between(&gallery, "<img src=\"posters/", "-light.svg"), order);
+    assert_eq!(between(&gallery, "<a href=\"s/", "/"), order);
+}
+
+#[test]
+fn search_index_has_the_words_of_every_lesson() {
+    let index: BTreeMap<String, String> = serde_json::from_str(&text(&SITE.join("search.json"))).expect("JSON");
+    assert_eq!(index.keys().map(String::as_str).collect::<BTreeSet<_>>(), builtins().collect());
+    assert!(index.values().all(|words| !words.is_empty()));
+    assert!(index["raft"].split(' ').any(|word| word == "election"));
 }
 
 #[test]

@@ -1,0 +1,66 @@
+// Trunk's post-build hook. It completes the bundle in Trunk's staging folder; docs/hosting.md describes the result.
+
+import { createHash } from "node:crypto";
+import { readdirSync, readFileSync, statSync, writeFileSync } from "node:fs";
+import { join } from "node:path";
+import { gzipSync } from "node:zlib";
+import { addSiteFiles } from "./site-files.mjs";
+
+const WASM = "faultline_bg.wasm";
+/** Files that only sandboxed frames, crawlers or other builds request, and the service worker itself. */
+const NOT_CACHED = /(\.wasm\.js|card[^/]*\.png|oembed\.json|sitemap\.xml|engines\.json|offline\.js)$/;
+const UNREGISTER = 'addEventListener("install", skipWaiting);\naddEventListener("activate", () => registration.unregister());\n';
+
+const bundle = process.env.TRUNK_STAGING_DIR ?? "";
+if (!bundle) throw new Error("TRUNK_STAGING_DIR is not set; this script is run by Trunk");
+const release = process.env.TRUNK_PROFILE === "release";
+const siteUrl = process.env.FAULTLINE_SITE?.replace(/([^/])$/, "$1/");
+
+/** @type {(path: string) => Buffer} */
+const read = (path) => readFileSync(join(bundle, path));
+/** @type {(path: string, content: string) => void} */
+const write = (path, content) => writeFileSync(join(bundle, path), content);
+/** @type {(path: string, change: (text: string) => string) => void} */
+const edit = (path, change) => write(path, change(read(path).toString()));
+/** @type {(bytes: Buffer) => string} */
+const shortHash = (bytes) => createHash("sha256").update(bytes).digest("hex").slice(0, 16);
+const files = () =>
+  readdirSync(bundle, { recursive: true, encoding: "utf8" })
+    .filter((path) => statSync(join(bundle, path)).isFile())
+    .sort();
+
+addSiteFiles(bundle, { release, siteUrl });
+
+// The wasm as a classic script, for pages that cannot fetch it (static/site/download.js).
+const wasm = read(WASM);
+write(`${WASM}.js`, `faultlineWasm("${gzipSync(wasm, { level: release ? 9 : 1 }).toString("base64")}");\n`);
+
+// The engine revision, by which a site finds the build that made an older link (tools/publish.sh).
+const engine = /^pub const ENGINE: u32 = (\d+);$/m.exec(readFileSync("src/link/mod.rs", "utf8"))?.[1];
+if (!engine) throw new Error("src/link/mod.rs does not define ENGINE");
+edit("later.js", (script) => script.replace('"@engine@"', engine));
+write("engine.json", `[${engine}]\n`);
+write("engines.json", "[]\n");
+
+// A version in the URLs of code and styles keeps caches from mixing two builds.
+const version = shortHash(Buffer.concat(files().filter((path) => /\.(wasm|js|css)$/.test(path)).map(read)));
+edit("index.html", (html) =>
+  html
+    .replace(/(src|href|data-wasm)="([\w-]+\.(?:js|css|wasm))"/g, `$1="$2?v=${version}"`)
+    .replace("@wasm-bytes@", String(wasm.length))
+    .replace("@scenarios@", readdirSync(join(bundle, "s")).sort().join(" ")),
+);
+
+// Tags that need the site's absolute URL are removed when it is unknown.
+for (const page of files().filter((path) => path.endsWith(".html"))) {
+  edit(page, (html) => (siteUrl ? html.replaceAll("@site@", siteUrl) : html.replace(/^.*@site@.*\n/gm, "")));
+}
+
+// A development build must not be served from a cache, so its service worker only removes an earlier one.
+if (release) {
+  const cached = files().filter((path) => !NOT_CACHED.test(path));
+  const entries = cached.map((path) => `"${path}": "${shortHash(read(path))}",`).join("\n  ");
+  edit("offline.js", (script) => script.replace("@version@", version).replace("/* @files@ */", entries));
+} else {
+  write("offline.js", UNREGISTER);
+}
