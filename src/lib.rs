@@ -5,9 +5,11 @@
 
 pub mod sim;
 
-pub mod protocols;
+pub mod model;
 
-pub mod components;
+pub mod common;
+
+pub mod systems;
 
 pub mod check;
 
@@ -34,3 +36,4 @@ pub mod ui;
 pub mod cli;
 
 mod compat;
+pub use compat::{components, protocols};

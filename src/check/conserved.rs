@@ -6,10 +6,8 @@
 
 use std::rc::Rc;
 
-use crate::components::{Fact, Record, What, World};
+use crate::model::{Check, Fact, Record, Violation, What, World};
 use crate::sim::{NodeId, RecordId, Scale, Table};
-
-use super::{Check, Violation};
 
 /// How many names one side of the equation may have.
 pub const MAX_NAMES: usize = 16;

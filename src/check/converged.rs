@@ -7,16 +7,14 @@
 
 use std::rc::Rc;
 
-use crate::components::{Fact, Record, What, World};
+use crate::common::checking::disturbs;
+use crate::model::{Check, CheckKind, Doubt, Fact, Limit, Record, Violation, What, World};
 use crate::sim::{Micros, NodeId, RecordId, Scale, Status, Table, Time};
 
-use super::doubt::{Doubt, Limit};
-use super::{Check, Violation, disturbs};
-
 /// Its name in documents.
-pub const NAME: &str = "converged";
+const NAME: &str = "converged";
 /// What it promises.
-pub const PROMISE: &str =
+const PROMISE: &str =
     "Five seconds after the last change of a key and the last trouble, all nodes that are to have it have the same.";
 /// How long they have.
 pub const WITHIN: Micros = Micros::secs(5);
@@ -186,8 +184,10 @@ impl Check for Converged {
     }
 }
 
-/// Makes one.
-pub fn make() -> Box<dyn Check> {
+pub(super) const CHECK: CheckKind =
+    CheckKind { name: NAME, brief: "copies come to be the same", promise: PROMISE, make };
+
+fn make() -> Box<dyn Check> {
     Box::new(Converged {
         keys: Table::new(),
         trouble: Time::ZERO,

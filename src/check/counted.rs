@@ -7,16 +7,14 @@
 use std::collections::VecDeque;
 use std::rc::Rc;
 
-use crate::components::{Datum, Fact, Record, Step, What, World};
+use crate::common::checking::disturbs;
+use crate::model::{Check, CheckKind, Datum, Doubt, Fact, Limit, Record, Step, Violation, What, World};
 use crate::sim::{Micros, NodeId, RecordId, Scale, Status, Table, Time};
 
-use super::doubt::{Doubt, Limit};
-use super::{Check, Violation, disturbs};
-
 /// Its name in documents.
-pub const NAME: &str = "counted";
+const NAME: &str = "counted";
 /// What it promises.
-pub const PROMISE: &str = "A read sees every increment that was acknowledged three seconds before, if nothing stood in the way since then, and none that nobody made.";
+const PROMISE: &str = "A read sees every increment that was acknowledged three seconds before, if nothing stood in the way since then, and none that nobody made.";
 /// How far a counter may be behind.
 pub const WITHIN: Micros = Micros::secs(3);
 /// How many calls may be open at once, and how many acknowledgements be younger than [`WITHIN`]; of more there is no
@@ -160,7 +158,9 @@ impl Check for Counted {
     }
 }
 
-/// Makes one.
-pub fn make() -> Box<dyn Check> {
+pub(super) const CHECK: CheckKind =
+    CheckKind { name: NAME, brief: "nothing that was counted is lost", promise: PROMISE, make };
+
+fn make() -> Box<dyn Check> {
     Box::new(Counted::default())
 }

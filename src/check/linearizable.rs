@@ -8,11 +8,10 @@
 
 use std::rc::Rc;
 
-use crate::components::{Datum, Fact, Record, Step, What, World};
+use crate::model::{Check, Datum, Doubt, Fact, Record, Step, Violation, What, World};
 use crate::sim::{Micros, NodeId, RecordId, Scale, Table, Time};
 
 use super::linear::{Event, History, Kind, Model, Value, Values, Verdict};
-use super::{Check, Doubt, Violation};
 
 /// How many events of operations are kept; with more of them it judges what it has and then is in doubt.
 pub const MAX_EVENTS: usize = 40_000;

@@ -3,16 +3,13 @@
 
 use std::rc::Rc;
 
-use crate::components::{Record, What, World};
+use crate::model::{Check, CheckKind, Doubt, Limit, Record, Violation, What, World};
 use crate::sim::{Payload, RecordId, Scale, Why};
 
-use super::doubt::{Doubt, Limit};
-use super::{Check, Violation};
-
 /// Its name.
-pub const NAME: &str = "messages";
+const NAME: &str = "messages";
 /// What it promises.
-pub const PROMISE: &str = "Every message that was sent has arrived once, was lost once, or is under way.";
+const PROMISE: &str = "Every message that was sent has arrived once, was lost once, or is under way.";
 /// How many messages under way are watched; with more of them it stops looking, which is no verdict.
 pub const WATCHED: usize = 65_536;
 
@@ -110,7 +107,9 @@ impl Check for Messages {
     }
 }
 
-/// Makes one.
-pub fn make() -> Box<dyn Check> {
+pub(super) const CHECK: CheckKind =
+    CheckKind { name: NAME, brief: "every message is somewhere", promise: PROMISE, make };
+
+fn make() -> Box<dyn Check> {
     Box::new(Messages::default())
 }

@@ -7,17 +7,14 @@
 
 use std::rc::Rc;
 
-use crate::components::writes::{Answered, Of, Writes, Wrote};
-use crate::components::{Record, World};
+use crate::model::writes::{Answered, Of, Writes, Wrote};
+use crate::model::{Check, CheckKind, Doubt, Limit, Record, Violation, World};
 use crate::sim::{RecordId, Scale};
 
-use super::doubt::{Doubt, Limit};
-use super::{Check, Violation};
-
 /// Its name in documents.
-pub const NAME: &str = "regular";
+const NAME: &str = "regular";
 /// What it promises.
-pub const PROMISE: &str = "A read returns the last write that was over before it began, or one that overlaps it: no acknowledged write is lost.";
+const PROMISE: &str = "A read returns the last write that was over before it began, or one that overlaps it: no acknowledged write is lost.";
 
 /// The check.
 #[derive(Clone, Debug, Default)]
@@ -84,8 +81,10 @@ impl Check for Regular {
     }
 }
 
-/// Makes one.
-pub fn make() -> Box<dyn Check> {
+pub(super) const CHECK: CheckKind =
+    CheckKind { name: NAME, brief: "no acknowledged write is lost", promise: PROMISE, make };
+
+fn make() -> Box<dyn Check> {
     Box::new(Regular::default())
 }
 

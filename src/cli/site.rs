@@ -8,7 +8,7 @@ use std::fs;
 use std::path::Path;
 
 use crate::player::{Action, Player, TaskModel, Wordy, promises, steps};
-use crate::scenario::{builtin, in_order, title};
+use crate::scenario::{Difficulty, builtin, difficulty, in_order, title};
 use crate::scene::svg::Escaped;
 use crate::scene::{self, DisplayList, Theme, family_name};
 use crate::sim::Time;
@@ -31,25 +31,6 @@ const SIZE: (f32, f32) = (480.0, 300.0);
 /// Among which instants the one of a picture is, and how far apart they are: that at which most is on its way.
 const LOOKS: std::ops::RangeInclusive<u64> = 16..=48;
 const LOOK: u64 = 250_000;
-
-/// Where somebody begins who has met none of this, and what wants some of the others first.
-const FIRST: &[&str] = &[
-    "chat-pair",
-    "chat",
-    "one-computer",
-    "shared-state",
-    "concurrency",
-    "independent-failures",
-    "task-delegation",
-    "specialised-parts",
-    "the-body",
-    "balancing",
-    "cache",
-    "queue",
-    "detectors",
-];
-const DEEP: &[&str] =
-    &["raft", "paxos", "pbft", "generals", "crdt", "swim", "quorum", "chain-replication", "two-phase-commit", "saga"];
 
 pub fn main(arguments: &Arguments, out: &mut Out) -> Result<Verdict, Failure> {
     let folder = Path::new(&arguments.folder);
@@ -133,10 +114,10 @@ fn poster(player: &mut Player, theme: Theme) -> String {
 }
 
 fn level(name: &str) -> (&'static str, &'static str) {
-    match name {
-        name if FIRST.contains(&name) => ("1", "first steps"),
-        name if DEEP.contains(&name) => ("3", "deep"),
-        _ => ("2", "further"),
+    match difficulty(name) {
+        Some(Difficulty::Beginner) => ("1", "first steps"),
+        Some(Difficulty::Advanced) => ("3", "deep"),
+        Some(Difficulty::Intermediate) | None => ("2", "further"),
     }
 }
 

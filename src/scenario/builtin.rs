@@ -9,7 +9,16 @@ pub const OPENING: &str = "chat";
 struct Entry {
     name: &'static str,
     title: &'static str,
+    difficulty: Difficulty,
     json: &'static str,
+}
+
+/// How much background a built-in scenario assumes.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Difficulty {
+    Beginner,
+    Intermediate,
+    Advanced,
 }
 
 include!(concat!(env!("OUT_DIR"), "/scenarios.rs"));
@@ -24,36 +33,6 @@ pub fn titles() -> impl Iterator<Item = (&'static str, &'static str)> + Clone {
     ENTRIES.iter().map(|entry| (entry.name, entry.title))
 }
 
-/// Where each stands among its like, in an order in which one may go through them: the systems of the article, its ideas as
-/// it has them, and the protocols that both stand on.
-pub const SHELVES: [(&str, &[&str]); 8] = [
-    ("Systems", &["chat", "chat-pair", "internet", "cloud", "telephone", "cellular", "mmo", "aircraft"]),
-    (
-        "Ideas",
-        &[
-            "one-computer",
-            "shared-state",
-            "concurrency",
-            "independent-failures",
-            "task-delegation",
-            "latency",
-            "observability",
-            "deployment",
-            "scaling",
-            "breaking-up-tasks",
-            "specialised-parts",
-            "the-body",
-            "fault-tolerance",
-        ],
-    ),
-    ("Agreement", &["raft", "paxos", "two-phase-commit", "saga", "lease", "election", "generals", "pbft"]),
-    ("Time", &["logical-clocks", "clock-synchronisation"]),
-    ("Copies", &["primary-backup", "chain-replication", "quorum", "consistent-hashing", "merkle-trees", "crdt"]),
-    ("Membership and news", &["detectors", "swim", "gossip"]),
-    ("Traffic", &["balancing", "overload", "tied-requests", "queue", "log", "cache", "autoscaling"]),
-    ("Redundancy", &["voting"]),
-];
-
 /// All of them one after another, each with its shelf: the ideas as the article has them, its systems, and what both stand
 /// on.
 pub fn in_order() -> impl Iterator<Item = (&'static str, &'static str)> + Clone {
@@ -64,6 +43,11 @@ pub fn in_order() -> impl Iterator<Item = (&'static str, &'static str)> + Clone 
 /// What a built-in document is called.
 pub fn title(name: &str) -> &'static str {
     titles().find(|(other, _)| *other == name).map_or("", |(_, title)| title)
+}
+
+/// The difficulty of a built-in scenario, or `None` for an unknown name.
+pub fn difficulty(name: &str) -> Option<Difficulty> {
+    ENTRIES.iter().find(|entry| entry.name == name).map(|entry| entry.difficulty)
 }
 
 /// A built-in document.

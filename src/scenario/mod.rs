@@ -17,7 +17,7 @@ mod validate;
 mod watched;
 
 pub use act::{Act, Meant, profile_between};
-pub use builtin::{OPENING, SHELVES, builtin, builtins, in_order, title, titles};
+pub use builtin::{Difficulty, OPENING, SHELVES, builtin, builtins, difficulty, in_order, title, titles};
 pub use condition::{Condition, GLANCE, MAX_DEPTH, Place, STATES, Surroundings, Watch};
 use document::is_member;
 pub use document::{

@@ -1,5 +1,5 @@
 //! Recordings of other systems, read as scenarios: a component for each process, which does again what was recorded
-//! (`src/components/recorded.rs`). So a log from elsewhere is looked at in the same views, gone through backwards, and
+//! (`src/systems/recorded`). So a log from elsewhere is looked at in the same views, gone through backwards, and
 //! linked to, as any run.
 
 mod edn;

@@ -60,7 +60,12 @@ impl Document {
     pub fn from_toml(text: &str) -> Result<Document, Vec<Problem>> {
         check_length(text)?;
         // Texts of several lines must not come to depend on whose editor wrote them.
-        Document::from_tree(Tree::from_toml(&text.replace("\r\n", "\n")))
+        let mut tree = Tree::from_toml(&text.replace("\r\n", "\n"));
+        // `gallery` says where a built-in scenario is listed. The build reads it; it is not part of the document.
+        if let Ok(Tree::Fields(fields)) = &mut tree {
+            fields.retain(|(key, _)| key != "gallery");
+        }
+        Document::from_tree(tree)
     }
 
     /// Reads one of our own documents, which were checked before they were compiled in (`tests/registry.rs`).

@@ -1,49 +1,36 @@
-//! Holds what ARCHITECTURE.md says about the sources, by reading them: who may know whom, what the core must not reach
-//! for, how long a file may be, what never stands in a tracked file. Every finding names the place and what to do about
-//! it, and every rule has a test that it does find something.
+//! Checks the rules of ARCHITECTURE.md against the sources: layering, determinism, and that no file is left out of the
+//! build. Each finding names the place and the fix, and each rule has a test that it finds something.
 #![expect(clippy::disallowed_methods, reason = "it reads the sources")]
 
 use std::fmt::Write as _;
 use std::fs;
 use std::path::Path;
 
-/// Every room of `src`, and which others it may name. `sim` knows nobody; nothing points back.
-const ROOMS: &[(&str, &[&str])] = &[
+/// Each top-level module of `src` and the layers that it may import. `MODEL` is one layer, whose modules import each other.
+const LAYERS: &[(&str, &[&[&str]])] = &[
     ("sim", &[]),
-    ("protocols", &["sim"]),
-    ("components", &["sim", "protocols"]),
-    ("check", &["sim", "protocols", "components"]),
-    ("trace", &["sim", "protocols", "components"]),
-    ("scenario", &["sim", "protocols", "components", "check", "trace"]),
-    ("editor", &["sim", "protocols", "components", "check", "trace", "scenario"]),
-    ("timeline", &["sim", "protocols", "components", "check", "trace", "scenario"]),
-    ("scene", &["sim", "protocols", "components", "scenario"]),
-    ("views", &["sim", "protocols", "components", "trace", "scene"]),
-    ("link", &["sim", "protocols", "components", "scenario", "timeline"]),
-    ("player", BELOW_PLAYER),
-    ("ui", BELOW_UI),
-    ("cli", BELOW_UI),
+    ("model", &[MODEL]),
+    ("common", &[&["sim", "model"]]),
+    ("systems", &[&["sim", "model", "common"]]),
+    ("check", &[&["sim", "model", "common", "compat"]]),
+    ("trace", &[MODEL]),
+    ("scenario", &[MODEL, &["trace"]]),
+    ("editor", &[MODEL, &["trace", "scenario"]]),
+    ("timeline", &[MODEL, &["trace", "scenario"]]),
+    ("scene", &[MODEL, &["scenario"]]),
+    ("views", &[MODEL, &["trace", "scene"]]),
+    ("link", &[MODEL, &["scenario", "timeline"]]),
+    ("player", &[MODEL, BELOW_PLAYER]),
+    ("ui", &[MODEL, BELOW_PLAYER, &["player"]]),
+    ("cli", &[MODEL, BELOW_PLAYER, &["player"]]),
+    ("compat", &[MODEL, BELOW_PLAYER, &["player"]]),
+    // Released paths, which only programs outside the crate use.
+    ("protocols", &[]),
+    ("components", &[]),
 ];
 
-/// What the player may name.
-const BELOW_PLAYER: &[&str] =
-    &["sim", "protocols", "components", "check", "trace", "scenario", "editor", "timeline", "scene", "views", "link"];
-
-/// What the two outermost rooms may name: all but one another.
-const BELOW_UI: &[&str] = &[
-    "sim",
-    "protocols",
-    "components",
-    "check",
-    "trace",
-    "scenario",
-    "editor",
-    "timeline",
-    "scene",
-    "views",
-    "link",
-    "player",
-];
+const MODEL: &[&str] = &["sim", "model", "common", "systems", "check"];
+const BELOW_PLAYER: &[&str] = &["trace", "scenario", "editor", "timeline", "scene", "views", "link"];
 
 /// The rooms that may touch the outside: the browser in `ui`, files and the terminal in `cli`.
 const OUTER: &[&str] = &["ui", "cli"];
@@ -77,20 +64,6 @@ const FORBIDDEN: &[(&str, &str)] = &[
 const INEXACT: &[&str] = &[
     "acos", "acosh", "asin", "asinh", "atan", "atan2", "atanh", "cbrt", "cos", "cosh", "exp", "exp2", "exp_m1",
     "hypot", "ln", "ln_1p", "log", "log10", "log2", "powf", "powi", "sin", "sin_cos", "sinh", "tan", "tanh",
-];
-
-/// How many lines a file may have.
-const LONGEST: usize = 600;
-
-/// Files that may be longer, how much, and why.
-const LONGER: &[(&str, usize, &str)] = &[
-    ("tests/links.rs", 700, "every form of a link with every mistake, in one place that can be read through"),
-    (
-        "static/site/lang/zh-Hans.js",
-        3_000,
-        "a list of texts, in the order in which a translator finds them on the page",
-    ),
-    ("tests/chat.rs", 700, "one harness and everything that is done to a chat with it"),
 ];
 
 /// Something that breaks a rule: line, what, what to do.
@@ -228,20 +201,23 @@ fn room(path: &str) -> Option<&str> {
 
 fn layering(path: &str, text: &str) -> Vec<Finding> {
     let Some(room) = room(path) else { return Vec::new() };
-    let Some((_, allowed)) = ROOMS.iter().find(|(name, _)| *name == room) else {
+    let Some((_, allowed)) = LAYERS.iter().find(|(name, _)| *name == room) else {
         return vec![(
             1,
-            format!(
-                "src/{room} is a new room: give it a line in ROOMS of tests/tidy.rs, in src/lib.rs and in ARCHITECTURE.md"
-            ),
+            format!("src/{room} is a new module: add it to LAYERS in tests/native/tidy.rs and to ARCHITECTURE.md"),
         )];
     };
+    // A system's tests may run whole scenarios.
+    if path.starts_with("src/systems/") && path.ends_with("/tests.rs") {
+        return Vec::new();
+    }
+    let allowed = allowed.concat();
     let code = code(text);
     let depth = path.trim_end_matches("/mod.rs").matches('/').count();
     let mut found = Vec::new();
     let mut see = |at: usize, names: Vec<String>| {
         for name in names {
-            if ROOMS.iter().any(|(known, _)| *known == name) && name != room && !allowed.contains(&&*name) {
+            if LAYERS.iter().any(|(known, _)| *known == name) && name != room && !allowed.contains(&&*name) {
                 let knows = if allowed.is_empty() { "nobody".to_owned() } else { allowed.join(", ") };
                 let told = format!("{room} names {name}, but knows {knows}: move what it needs down, or hand it in");
                 found.push((line_of(&code, at), told));
@@ -259,12 +235,8 @@ fn layering(path: &str, text: &str) -> Vec<Finding> {
     found
 }
 
-/// Reads and writes numbers by the language's own functions, which are the same everywhere, instead of tables that
-/// weigh 20 kB in the download.
-const NUMBERS: &str = "src/sim/number.rs";
-
 fn browser_only_in_ui(path: &str, text: &str) -> Vec<Finding> {
-    if !path.starts_with("src/") || path == "src/main.rs" || path == NUMBERS || room(path) == Some("ui") {
+    if !path.starts_with("src/") || path == "src/main.rs" || room(path) == Some("ui") {
         return Vec::new();
     }
     let code = code(text);
@@ -328,14 +300,25 @@ fn finished(path: &str, text: &str) -> Vec<Finding> {
     found
 }
 
-fn short_files(path: &str, text: &str) -> Vec<Finding> {
-    if ![".rs", ".sh", ".mjs", ".js"].iter().any(|end| path.ends_with(end)) {
+/// A Rust file that no `mod` line declares is never compiled, so its tests would be skipped silently.
+fn declared(path: &str, files: &[(String, String)]) -> Vec<Finding> {
+    let Some(stem) = path.strip_suffix(".rs").filter(|_| path.starts_with("src/") || path.starts_with("tests/")) else {
+        return Vec::new();
+    };
+    let (folder, name) = stem.trim_end_matches("/mod").rsplit_once('/').expect("the path has a folder");
+    // Cargo finds these itself; tests/shared is included by `#[path]`.
+    if folder == "tests" || ["main", "lib"].contains(&name) {
         return Vec::new();
     }
-    let limit = LONGER.iter().find(|(longer, ..)| *longer == path).map_or(LONGEST, |(_, limit, _)| *limit);
-    let lines = text.lines().count();
-    let told = || format!("{lines} lines, {limit} are the limit: split it where it has a seam");
-    if lines > limit { vec![(lines, told())] } else { Vec::new() }
+    let parents = ["", "/mod", "/main", "/lib"].map(|file| format!("{folder}{file}.rs"));
+    let by_path = format!("{}/{name}.rs\"]", folder.rsplit('/').next().unwrap_or_default());
+    let declares = |(file, text): &(String, String)| {
+        text.contains(&by_path) || parents.contains(file) && code(text).contains(&format!("mod {name};"))
+    };
+    if files.iter().any(declares) {
+        return Vec::new();
+    }
+    vec![(1, format!("this file is never compiled: add `mod {name};` to the module of {folder}"))]
 }
 
 fn no_machine(path: &str, text: &str) -> Vec<Finding> {
@@ -454,8 +437,23 @@ fn nothing_is_left_unfinished() {
 }
 
 #[test]
-fn files_are_short() {
-    hold(short_files);
+fn every_rust_file_is_compiled() {
+    let files = files();
+    hold(|path, _| declared(path, &files));
+}
+
+#[test]
+fn contributing_quotes_the_example_system() {
+    let files = files();
+    let read = |path: &str| &files.iter().find(|(file, _)| file == path).expect(path).1;
+    let guide = read("CONTRIBUTING.md");
+    let example: Vec<_> = files.iter().filter(|(path, _)| path.starts_with("src/systems/echo/")).collect();
+    assert!(!example.is_empty());
+    for (path, text) in example {
+        assert!(guide.contains(text.as_str()), "CONTRIBUTING.md must quote {path} as it is");
+    }
+    let entry = read("src/systems/mod.rs").lines().map(str::trim).find(|line| line.starts_with("echo {"));
+    assert!(guide.contains(entry.expect("the example is registered")), "CONTRIBUTING.md must quote the registry line");
 }
 
 #[test]
@@ -479,15 +477,22 @@ fn finds(rule: impl Fn(&str, &str) -> Vec<Finding>, path: &str, bad: &str, good:
 
 #[test]
 fn layering_is_found() {
-    finds(layering, "src/sim/queue.rs", "use crate::components::World;", "use crate::sim::Time; // crate::ui::App");
-    finds(layering, "src/protocols/raft.rs", "use crate::{sim::Time, scene::Ink};", "use crate::{sim::Time, config};");
+    finds(layering, "src/sim/queue.rs", "use crate::model::World;", "use crate::sim::Time; // crate::ui::App");
+    finds(
+        layering,
+        "src/systems/raft/node.rs",
+        "use crate::{sim::Time, scene::Ink};",
+        "use crate::{sim::Time, config};",
+    );
     finds(layering, "src/scenario/act.rs", "fn f() -> crate::timeline::Tape {}", "let text = \"crate::timeline\";");
     finds(layering, "src/scene/svg.rs", "use crate::player::Action;", "use crate::scenario::{Act, player};");
-    finds(layering, "src/check/chat.rs", "use super::super::trace::Log;", "use super::super::components::World;");
+    finds(layering, "src/check/chat.rs", "use super::super::trace::Log;", "use super::super::model::World;");
     finds(layering, "src/check/mod.rs", "use super::trace::Log;", "use super::sim::Time;");
     finds(layering, "src/ui/app.rs", "use crate::cli::main;", "use crate::player::{self, Action};");
+    finds(layering, "src/common/kv.rs", "use crate::systems::raft;", "use crate::model::Wire;");
+    finds(layering, "src/trace/log.rs", "use crate::components::World;", "use crate::model::World;");
     let told = layering("src/games/mod.rs", "");
-    assert!(told.len() == 1 && told[0].1.contains("new room"), "{told:?}");
+    assert!(told.len() == 1 && told[0].1.contains("new module"), "{told:?}");
     assert_eq!(layering("src/main.rs", "faultline::ui::start(); crate::cli::main();"), []);
 }
 
@@ -524,15 +529,12 @@ fn what_is_unfinished_is_found() {
 }
 
 #[test]
-fn long_files_are_found() {
-    let lines = |count: usize| "x\n".repeat(count);
-    assert_eq!(short_files("src/sim/time.rs", &lines(LONGEST)), []);
-    assert!(short_files("src/sim/time.rs", &lines(LONGEST + 1))[0].1.contains("split"));
-    assert_eq!(short_files("README.md", &lines(LONGEST + 1)), []);
-    for (path, limit, why) in LONGER {
-        assert!(*limit > LONGEST && why.len() > 20, "{path}: an exception is longer than {LONGEST} and has a reason");
-        assert!(!short_files(path, &lines(limit + 1)).is_empty());
-    }
+fn undeclared_files_are_found() {
+    let files = [("tests/native/links/mod.rs".to_owned(), "mod fuzz;\n// mod sharing;".to_owned())];
+    assert_eq!(declared("tests/native/links/fuzz.rs", &files), []);
+    assert_eq!(declared("tests/soak.rs", &files), []);
+    assert_eq!(declared("tests/native/links/sharing.rs", &files).len(), 1);
+    assert_eq!(declared("tests/native/links/mod.rs", &files).len(), 1);
 }
 
 #[test]

@@ -14,7 +14,7 @@ use super::{COMPACTION, Did, Heard, KEYS, Kind, MS, Net, PROPOSALS, SERVERS, See
 const CLIENTS: u32 = 100;
 
 #[expect(dead_code, reason = "each server here has luck of its own")]
-#[path = "../../src/protocols/testing.rs"]
+#[path = "../../src/common/testing.rs"]
 mod testing;
 
 type Desk = testing::Desk<Message, Timer, Write>;

@@ -1,0 +1,145 @@
+//! Component kinds: what documents, the palette and the editor know about a component before it is placed.
+
+use crate::sim::{Component, Config, Field, Machine, Table, Template, Usual, Value};
+use crate::systems::recorded::process::Recorded;
+
+use super::{Family, Message};
+
+/// The sign that a kind of component is drawn by; what it looks like is the scene's business.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
+pub enum Glyph {
+    /// Someone at a screen.
+    Client,
+    /// Spreads requests.
+    Balancer,
+    /// Holds connections.
+    Gateway,
+    /// Does work.
+    Worker,
+    /// Keeps data.
+    Database,
+    /// Watches and acts.
+    Supervisor,
+}
+
+/// What one knows about a kind before placing it; implemented beside [`Component`].
+pub trait Placeable: Component<Message = Message> {
+    /// Its name in documents: lower case.
+    const KIND: &'static str;
+    /// Its name for people.
+    const TITLE: &'static str;
+    /// What it does: a sentence.
+    const ABOUT: &'static str;
+    /// Its sign.
+    const GLYPH: Glyph;
+    /// What it is about.
+    const FAMILY: Family;
+    /// The kinds that it talks to.
+    const TALKS_TO: &'static [&'static str];
+    /// The machine that it stands on when a document is silent.
+    fn machine() -> Machine {
+        Machine::default()
+    }
+}
+
+type Build = fn(&str, &str, Machine, &Settings) -> Result<Template<Message>, Unfit>;
+
+/// A kind of component: [`Placeable`] as a value.
+#[derive(Clone, Copy)]
+pub struct Kind {
+    /// Its name in documents.
+    pub name: &'static str,
+    /// Its name for people.
+    pub title: &'static str,
+    /// What it does.
+    pub about: &'static str,
+    /// Its sign.
+    pub glyph: Glyph,
+    /// What it is about.
+    pub family: Family,
+    /// The kinds that it talks to.
+    pub talks_to: &'static [&'static str],
+    /// The machine that it stands on when a document is silent.
+    pub machine: fn() -> Machine,
+    fields: &'static [Field],
+    build: Build,
+    usual: fn() -> Usual<Message>,
+}
+
+/// Settings by name, as a document gives them.
+pub type Settings = Table<String, Value>;
+
+/// A setting that does not fit: its name, and a sentence.
+#[derive(Clone, Debug, PartialEq)]
+pub struct Unfit {
+    /// The setting.
+    pub field: String,
+    /// What is wrong with it.
+    pub told: String,
+}
+
+impl Kind {
+    /// The kind of component `C`.
+    pub const fn of<C: Placeable>() -> Kind {
+        Kind {
+            name: C::KIND,
+            title: C::TITLE,
+            about: C::ABOUT,
+            glyph: C::GLYPH,
+            family: C::FAMILY,
+            talks_to: C::TALKS_TO,
+            machine: C::machine,
+            fields: C::Config::FIELDS,
+            build: build::<C>,
+            usual: Usual::of::<C>,
+        }
+    }
+
+    /// Whether one can place it by hand: what does again what was recorded would do nothing.
+    pub fn by_hand(&self) -> bool {
+        self.name != Recorded::KIND
+    }
+
+    /// What can be set about it.
+    pub fn fields(&self) -> &'static [Field] {
+        self.fields
+    }
+
+    /// A setting of this name, and its value where these settings are given at the start.
+    pub fn setting(&self, name: &str, given: &Settings) -> Option<(&'static Field, Value)> {
+        let field = self.fields().iter().find(|field| field.name == name)?;
+        Some((field, given.get(name).cloned().unwrap_or_else(field.default)))
+    }
+
+    /// A template for nodes of this kind as they are when nothing is said of them.
+    pub fn usual(&self, name: &str) -> Template<Message> {
+        Template::usual(name, self.name, self.name, (self.machine)(), &(self.usual)())
+    }
+
+    /// A template for nodes of this kind.
+    ///
+    /// # Errors
+    /// The first setting that is not there or does not fit.
+    pub fn template(
+        &self,
+        name: &str,
+        prefix: &str,
+        machine: Machine,
+        settings: &Settings,
+    ) -> Result<Template<Message>, Unfit> {
+        (self.build)(name, prefix, machine, settings)
+    }
+}
+
+fn build<C: Placeable>(
+    name: &str,
+    prefix: &str,
+    machine: Machine,
+    settings: &Settings,
+) -> Result<Template<Message>, Unfit> {
+    let mut config = C::Config::default();
+    for (field, value) in settings.iter() {
+        config.set(field, value).map_err(|told| Unfit { field: field.clone(), told })?;
+    }
+    Ok(Template::new::<C>(name, prefix, C::KIND, machine, config))
+}

@@ -1,0 +1,97 @@
+//! [`Message`]: one enum over the messages of all protocols, so that any component can be connected to any other.
+
+use std::hash::{Hash, Hasher};
+
+use crate::sim::{Item, Micros, Payload};
+use crate::{common, systems};
+
+use super::{Fact, Family, Form, Wire};
+
+/// Flattens the registry into a list of variants, after the protocols that several systems share.
+macro_rules! collect_messages {
+    ($($system:ident {
+        $(messages: $($variant:ident($($path:ident)::+) = $tag:literal),+;)?
+        $(events: $($event:ident($($event_path:ident)::+)),+;)?
+    })*) => {
+        define_message! {
+            Health(common::health::Message) = 5,
+            Request(common::request::Message) = 6,
+            Kv(common::kv::Message) = 7,
+            $($($($variant(systems::$system::$($path)::+) = $tag,)+)?)*
+        }
+    };
+}
+
+/// Defines [`Message`], which forwards every method to the protocol's [`Wire`] implementation.
+macro_rules! define_message {
+    ($($variant:ident($type:ty) = $tag:literal,)*) => {
+        /// A message of any protocol.
+        #[derive(Clone, Debug, PartialEq)]
+        pub enum Message { $($variant($type),)* }
+
+        /// The stable number of each variant. As an enum, so that the compiler rejects a duplicate.
+        enum Tag { $($variant = $tag,)* }
+
+        // Hashes the tag where the derive would hash the variant's position, so that registry order affects no digest.
+        impl Hash for Message {
+            fn hash<H: Hasher>(&self, state: &mut H) {
+                match self { $(Message::$variant(message) => (Tag::$variant as isize, message).hash(state),)* }
+            }
+        }
+
+        impl Payload for Message {
+            type Fact = Fact;
+            fn name(&self) -> &'static str {
+                match self { $(Message::$variant(message) => message.name(),)* }
+            }
+            fn bytes(&self) -> u32 {
+                match self { $(Message::$variant(message) => message.bytes(),)* }
+            }
+            fn spoil(&mut self, luck: u64) -> bool {
+                match self { $(Message::$variant(message) => message.spoil(luck),)* }
+            }
+            fn takes(&self) -> Option<Micros> {
+                match self { $(Message::$variant(message) => message.takes(),)* }
+            }
+            fn class(&self) -> u32 {
+                match self { $(Message::$variant(message) => message.class(),)* }
+            }
+            fn number(&self) -> Option<u64> {
+                match self { $(Message::$variant(message) => message.number(),)* }
+            }
+            fn heralded(&self) -> bool {
+                match self { $(Message::$variant(message) => message.heralded(),)* }
+            }
+            fn carries(&self, item: Item) -> bool {
+                match self { $(Message::$variant(message) => message.carries(item),)* }
+            }
+        }
+
+        impl Message {
+            /// What it is about.
+            pub fn family(&self) -> Family {
+                match self { $(Message::$variant(_) => <$type as Wire>::FAMILY,)* }
+            }
+            /// What it does.
+            pub fn form(&self) -> Form {
+                match self { $(Message::$variant(message) => message.form(),)* }
+            }
+            /// Its fields by name, for people.
+            pub fn fields(&self) -> Vec<(&'static str, String)> {
+                match self { $(Message::$variant(message) => message.fields(),)* }
+            }
+            /// One line for tooltips and logs.
+            pub fn summary(&self) -> String {
+                match self { $(Message::$variant(message) => message.summary(),)* }
+            }
+        }
+
+        $(impl From<$type> for Message {
+            fn from(message: $type) -> Message {
+                Message::$variant(message)
+            }
+        })*
+    };
+}
+
+systems::registry!(collect_messages);

@@ -1,0 +1,32 @@
+//! The vocabulary that all systems share: messages, events, component kinds, checks, and the registry of each.
+//!
+//! [`Message`] and [`Fact`] are closed enums over all [`systems`](crate::systems), and the systems use them in turn. This
+//! dependency cycle is deliberate: with one payload type the engine is compiled once, and any component can be connected
+//! to any other.
+
+mod check;
+mod doubt;
+mod fact;
+mod kind;
+mod message;
+mod registry;
+mod wire;
+
+pub use check::{Check, CheckKind, Violation};
+pub use doubt::{Doubt, Judged};
+pub(crate) use doubt::{FORGOTTEN, Limit};
+pub use fact::{Datum, Fact, Step, writes};
+pub use kind::{Glyph, Kind, Placeable, Settings, Unfit};
+pub use message::Message;
+pub(crate) use registry::System;
+pub use registry::{CHECKS, KINDS, kind};
+pub use wire::{Family, Form, Wire};
+
+/// The engine's world, carrying [`Message`].
+pub type World = crate::sim::World<Message>;
+/// One entry in the log of a run.
+pub type Record = crate::sim::Record<Message>;
+/// The content of a [`Record`].
+pub type What = crate::sim::What<Message>;
+/// A node of a [`World`].
+pub type Node = crate::sim::Node<Message>;

@@ -1,0 +1,22 @@
+//! Fly-by-wire flight control with three redundant lanes of sensors, computers and actuators.
+
+mod actuator;
+mod airframe;
+mod check;
+mod flight_computer;
+mod lane;
+pub mod protocol;
+
+pub(super) use airframe::Airframe;
+pub(super) use flight_computer::FlightComputer;
+
+use crate::model::{Kind, System};
+
+pub(super) const SYSTEM: System = System {
+    components: &[
+        (47, Kind::of::<Airframe>()),
+        (48, Kind::of::<FlightComputer>()),
+        (49, Kind::of::<actuator::Actuator>()),
+    ],
+    checks: &[check::CHECK],
+};

@@ -1,0 +1,21 @@
+//! The human body as a distributed system: organs coordinate through the blood, with delayed feedback.
+
+mod brain;
+mod check;
+mod heart;
+mod lungs;
+mod metabolism;
+mod organ;
+pub mod protocol;
+
+use crate::model::{Kind, System};
+
+pub(super) const SYSTEM: System = System {
+    components: &[
+        (43, Kind::of::<heart::Heart>()),
+        (44, Kind::of::<lungs::Lungs>()),
+        (45, Kind::of::<brain::Brain>()),
+        (46, Kind::of::<organ::Organ>()),
+    ],
+    checks: &[check::CHECK],
+};

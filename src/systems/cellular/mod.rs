@@ -1,0 +1,18 @@
+//! A cellular network: handover between towers, location updates and paging.
+
+mod check;
+mod mobile_core;
+mod phone;
+pub mod protocol;
+mod tower;
+
+use crate::model::{Kind, System};
+
+pub(super) const SYSTEM: System = System {
+    components: &[
+        (52, Kind::of::<phone::Phone>()),
+        (53, Kind::of::<tower::Tower>()),
+        (54, Kind::of::<mobile_core::MobileCore>()),
+    ],
+    checks: &[check::CHECK],
+};

@@ -1,0 +1,13 @@
+//! Chain replication (van Renesse and Schneider, 2004), with a master that reconfigures the chain.
+
+mod check;
+mod master;
+mod node;
+pub mod protocol;
+
+use crate::model::{Kind, System};
+
+pub(super) const SYSTEM: System = System {
+    components: &[(37, Kind::of::<node::ChainNode>()), (38, Kind::of::<master::ChainMaster>())],
+    checks: &[check::CHECK],
+};

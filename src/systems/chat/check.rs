@@ -1,0 +1,443 @@
+//! What a chat promises: no accepted message is lost, none is shown twice, and everyone sees the same order.
+
+use std::rc::Rc;
+
+use crate::common::history::{AUTHORS, Seen};
+use crate::common::post::{Text, author, count};
+use crate::model::{Check, CheckKind, Doubt, Fact, Limit, Record, Violation, What, World};
+use crate::sim::{Blocks, Item, Micros, NodeId, RecordId, Scale, Table, Time, Why, clock};
+
+/// How many accepted messages that are not yet stored are watched; more are not, and that is no verdict.
+pub const AT_RISK: usize = 1024;
+/// How many of the latest stored messages, and from how many of a conversation's latest places, are looked for when a copy
+/// may have been destroyed. Fewer than a history keeps of a conversation, so that one that was forgotten in due course does
+/// not count as lost.
+pub const STORED: usize = 256;
+/// How many of a conversation's latest places are compared between readers.
+pub const PLACES: usize = 512;
+/// How many losses one event reports at most.
+pub const TOLD: usize = 32;
+
+/// A message that was accepted.
+#[derive(Clone, Debug)]
+struct Accepted {
+    item: Item,
+    conversation: u32,
+    text: Text,
+    by: NodeId,
+    at: Time,
+    record: RecordId,
+    /// Where it stands in its conversation; 0 until it is stored.
+    place: u64,
+    /// Where a copy was last found.
+    seen_at: Option<NodeId>,
+}
+
+/// What a reader has seen of a conversation.
+#[derive(Clone, Debug)]
+struct Reader {
+    conversation: u32,
+    place: u64,
+    record: RecordId,
+}
+
+/// The places of a conversation: what stood there when it was first shown.
+#[derive(Clone, Debug, Default)]
+struct Places {
+    /// The place of the first one here.
+    first: u64,
+    shown: Blocks<(Item, RecordId)>,
+}
+
+/// The check.
+#[derive(Clone, Debug, Default)]
+pub struct Chat {
+    /// Accepted, not stored: looked for after every event.
+    at_risk: Vec<Accepted>,
+    /// Accepted and stored: looked for when a copy may have been destroyed.
+    stored: Blocks<Accepted>,
+    /// Stored before the author knew that it was accepted, and where.
+    stored_first: Vec<(Item, u64)>,
+    /// What was ever stored of each author. One may hear so late of what was stored that it is forgotten by then.
+    ever: Table<NodeId, Seen>,
+    /// The last place of each conversation.
+    last_place: Table<u32, u64>,
+    readers: Table<NodeId, Reader>,
+    places: Table<u32, Places>,
+    /// Something happened by which copies can go.
+    look: bool,
+    limit: Limit,
+}
+
+/// A record that may have destroyed what is missing after it.
+#[derive(Clone, Copy, Debug)]
+struct Blow {
+    at: Time,
+    record: RecordId,
+    node: NodeId,
+    by: By,
+}
+
+/// How.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+enum By {
+    Crash {
+        disk_lost: bool,
+    },
+    Removal,
+    Loss {
+        to: NodeId,
+        why: Why,
+    },
+    Copying {
+        from: NodeId,
+    },
+    /// A component let go of it by itself.
+    Letting,
+}
+
+impl Blow {
+    fn of(record: &Record) -> Blow {
+        let by = match &record.what {
+            What::Crashed { disk_lost } => By::Crash { disk_lost: *disk_lost },
+            What::Removed { .. } => By::Removal,
+            What::Lost { to, why, .. } => By::Loss { to: *to, why: *why },
+            What::Fact(Fact::Copied { from }) => By::Copying { from: *from },
+            _ => By::Letting,
+        };
+        Blow { at: record.at, record: record.id, node: record.node, by }
+    }
+}
+
+/// The nodes whose memory an event may have changed: each leaves a record there, or of a message that was refused there.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+enum Touched {
+    Nobody,
+    One(NodeId),
+    Several,
+}
+
+impl Touched {
+    fn and(self, node: NodeId) -> Touched {
+        match self {
+            Touched::Nobody => Touched::One(node),
+            Touched::One(other) if other == node => self,
+            _ => Touched::Several,
+        }
+    }
+    fn spares(self, node: NodeId) -> bool {
+        matches!(self, Touched::One(other) if other != node)
+    }
+}
+
+impl Chat {
+    fn keep_stored(&mut self, accepted: Accepted) {
+        self.stored.push(accepted);
+        self.stored.keep(STORED);
+    }
+
+    /// Whether a message was ever stored, as far as it is known.
+    fn was_stored(&self, item: Item) -> bool {
+        match self.ever.get(&author(item)) {
+            Some(seen) => seen.contains(count(item)),
+            None => self.ever.len() >= AUTHORS,
+        }
+    }
+
+    fn on_stored(&mut self, item: Item, conversation: u32, place: u64) {
+        let last = self.last_place.or_default(conversation);
+        *last = place.max(*last);
+        if let Some(risk) = self.at_risk.iter().position(|accepted| accepted.item == item) {
+            let accepted = self.at_risk.remove(risk);
+            self.keep_stored(Accepted { place, ..accepted });
+        } else if !self.was_stored(item) {
+            if self.stored_first.len() >= STORED {
+                self.stored_first.remove(0);
+            }
+            self.stored_first.push((item, place));
+        }
+        if self.ever.len() < AUTHORS || self.ever.contains_key(&author(item)) {
+            self.ever.or_default(author(item)).insert(count(item));
+        }
+    }
+
+    fn on_fact(&mut self, record: &Record, fact: &Fact, world: &World, found: &mut Vec<Violation>) {
+        match fact {
+            Fact::Accepted { item, conversation, text, by } => {
+                let accepted = Accepted {
+                    item: *item,
+                    conversation: *conversation,
+                    text: text.clone(),
+                    by: *by,
+                    at: record.at,
+                    record: record.id,
+                    place: 0,
+                    seen_at: None,
+                };
+                if let Some(known) = self.stored_first.iter().position(|(stored, _)| stored == item) {
+                    let (_, place) = self.stored_first.remove(known);
+                    self.keep_stored(Accepted { place, ..accepted });
+                } else if !self.was_stored(*item) && !self.limit.reached(self.at_risk.len() >= AT_RISK, record.at) {
+                    self.at_risk.push(accepted);
+                }
+            }
+            Fact::Stored { item, conversation, place } => self.on_stored(*item, *conversation, *place),
+            Fact::Copied { .. } => self.look = true,
+            Fact::Joined { conversation, place } => {
+                let known = self.readers.get(&record.node).filter(|reader| reader.conversation == *conversation);
+                // Coming back to an earlier place does not make it right to see a message again.
+                if known.is_none_or(|reader| reader.place < *place) {
+                    let reader = Reader { conversation: *conversation, place: *place, record: record.id };
+                    self.readers.insert(record.node, reader);
+                }
+            }
+            Fact::Shown { item, conversation, place, text } => {
+                self.on_shown(record, *item, *conversation, *place, text, world, found);
+            }
+            // What other systems tell of themselves.
+            _ => {}
+        }
+    }
+
+    #[expect(clippy::too_many_arguments, reason = "the fields of one fact")]
+    fn on_shown(
+        &mut self,
+        record: &Record,
+        item: Item,
+        conversation: u32,
+        place: u64,
+        text: &str,
+        world: &World,
+        found: &mut Vec<Violation>,
+    ) {
+        let mut breach = |told: String, evidence: Vec<RecordId>| {
+            found.push(Violation {
+                check: Rc::from(NAME),
+                at: record.at,
+                record: record.id,
+                node: record.node,
+                told: Rc::from(told),
+                evidence,
+            });
+        };
+        let reader = || world.name(record.node);
+        let message = || format!("“{text}” of {} (conversation {conversation})", world.name(author(item)));
+        match self.readers.get_mut(&record.node).filter(|known| known.conversation == conversation) {
+            Some(known) => {
+                if place <= known.place {
+                    breach(
+                        format!(
+                            "{} was shown {} at place {place} again: it had seen up to {}",
+                            reader(),
+                            message(),
+                            known.place
+                        ),
+                        vec![known.record, record.id],
+                    );
+                } else if place > known.place + 1 {
+                    breach(
+                        format!(
+                            "{} was shown {} at place {place} without place {}",
+                            reader(),
+                            message(),
+                            known.place + 1
+                        ),
+                        vec![known.record, record.id],
+                    );
+                }
+                (known.place, known.record) = (known.place.max(place), record.id);
+            }
+            None => {
+                self.readers.insert(record.node, Reader { conversation, place, record: record.id });
+            }
+        }
+        let places = self.places.or_default(conversation);
+        if places.shown.is_empty() {
+            places.first = place;
+        }
+        // Places come in order from each reader; a reader who joined far ahead starts the window anew.
+        let next = places.first + places.shown.len() as u64;
+        match place.checked_sub(places.first).and_then(|back| places.shown.get(back as usize)) {
+            Some((there, shown)) if *there != item => breach(
+                format!(
+                    "{} was shown {} at place {place}, where others were shown another message of {}",
+                    reader(),
+                    message(),
+                    world.name(author(*there))
+                ),
+                vec![*shown, record.id],
+            ),
+            Some(_) => {}
+            None if place == next => {
+                places.shown.push((item, record.id));
+                places.first += places.shown.len().saturating_sub(PLACES) as u64;
+                places.shown.keep(PLACES);
+            }
+            None if place > next => {
+                *places = Places { first: place, shown: Blocks::default() };
+                places.shown.push((item, record.id));
+            }
+            None => {}
+        }
+    }
+
+    /// Looks for the copies that an event may have destroyed.
+    fn search(&mut self, fresh: &[Record], world: &World, found: &mut Vec<Violation>) {
+        let (mut touched, mut blamed) = (Touched::Nobody, None::<Blow>);
+        for blow in fresh.iter().map(Blow::of) {
+            touched = touched.and(blow.node);
+            if let By::Loss { to, .. } = blow.by {
+                touched = touched.and(to);
+            }
+            // The first by which copies can go; or else the last.
+            if blamed.is_none_or(|earlier| earlier.by == By::Letting) {
+                blamed = Some(blow);
+            }
+        }
+        let Some(last) = blamed else { return };
+        let mut search = Search { last, touched, world, told: 0 };
+        self.at_risk.retain_mut(|accepted| search.finds(accepted, found));
+        if std::mem::take(&mut self.look) {
+            self.look_again(&mut search, found);
+        }
+    }
+
+    /// Looks for all that is stored, and lets go what is forgotten in due course.
+    fn look_again(&mut self, search: &mut Search, found: &mut Vec<Violation>) {
+        let late = |accepted: &Accepted| {
+            self.last_place.get(&accepted.conversation).is_some_and(|last| accepted.place + STORED as u64 <= *last)
+        };
+        let mut left = Blocks::default();
+        for accepted in self.stored.iter(0).filter(|accepted| !late(accepted)) {
+            let mut accepted = accepted.clone();
+            if search.finds(&mut accepted, found) {
+                left.push(accepted);
+            }
+        }
+        self.stored = left;
+    }
+
+    fn lost(accepted: &Accepted, last: &Blow, world: &World) -> Violation {
+        let name = |node: NodeId| world.name(node).to_owned();
+        let blow = match last.by {
+            By::Crash { disk_lost: true } => format!("{} crashed and lost its disk", name(last.node)),
+            By::Crash { disk_lost: false } => format!("{} crashed", name(last.node)),
+            By::Removal => format!("{} was removed", name(last.node)),
+            By::Loss { to, why } => format!("a message was lost: {}", why.sentence(&name(to))),
+            By::Copying { from } => format!("{} took over what {} has", name(last.node), name(from)),
+            By::Letting => format!("{} dropped it", name(last.node)),
+        };
+        let end = match accepted.seen_at {
+            None => "no copy was left when its author was told so".to_owned(),
+            Some(node) if node == last.node => format!("the last copy went when {blow}"),
+            Some(node) => format!("the last copy, at {}, went when {blow}", name(node)),
+        };
+        Violation {
+            check: Rc::from(NAME),
+            at: last.at,
+            record: last.record,
+            node: last.node,
+            told: Rc::from(format!(
+                "“{}” of {} (conversation {}), accepted by {} at {} s, is lost: {end}",
+                accepted.text,
+                name(author(accepted.item)),
+                accepted.conversation,
+                name(accepted.by),
+                clock(accepted.at + Micros(500)), // to the nearest
+            )),
+            evidence: vec![accepted.record, last.record],
+        }
+    }
+}
+
+/// The search for copies after an event.
+struct Search<'a> {
+    last: Blow,
+    touched: Touched,
+    world: &'a World,
+    /// How many losses it has told of.
+    told: usize,
+}
+
+impl Search<'_> {
+    /// Whether a copy of a message is left. If not, it tells so.
+    fn finds(&mut self, accepted: &mut Accepted, found: &mut Vec<Violation>) -> bool {
+        let spared = accepted.seen_at.is_some_and(|node| self.touched.spares(node));
+        let left = spared || is_left(accepted, self.world);
+        if !left {
+            self.miss(accepted, found);
+        }
+        left
+    }
+
+    fn miss(&mut self, accepted: &Accepted, found: &mut Vec<Violation>) {
+        if self.told < TOLD {
+            self.told += 1;
+            found.push(Chat::lost(accepted, &self.last, self.world));
+        }
+    }
+}
+
+/// Whether a copy is left, looking first where one was found last; where it is now.
+fn is_left(accepted: &mut Accepted, world: &World) -> bool {
+    let item = accepted.item;
+    if accepted.seen_at.and_then(|node| world.node(node)).is_some_and(|node| node.carries(item)) {
+        return true;
+    }
+    let here = world.nodes().find(|(_, node)| node.carries(item)).map(|(id, _)| id);
+    if here.is_some() {
+        accepted.seen_at = here;
+        return true;
+    }
+    world.carries(item)
+}
+
+/// Its name.
+const NAME: &str = "chat";
+
+impl Check for Chat {
+    fn name(&self) -> &str {
+        NAME
+    }
+    fn promise(&self) -> &str {
+        PROMISE
+    }
+    fn observe(&mut self, record: &Record, world: &World, found: &mut Vec<Violation>) {
+        match &record.what {
+            What::Fact(fact) => self.on_fact(record, fact, world, found),
+            What::Removed { .. } | What::Crashed { disk_lost: true } => {
+                self.look = true;
+                self.readers.remove(&record.node);
+            }
+            _ => {}
+        }
+    }
+    fn settle(&mut self, fresh: &[Record], world: &World, found: &mut Vec<Violation>) {
+        if self.look || !self.at_risk.is_empty() {
+            self.search(fresh, world, found);
+        }
+    }
+    fn doubt(&self) -> Option<Doubt> {
+        self.limit.0
+    }
+    fn weigh(&self, scale: &mut Scale) {
+        self.stored.weigh(scale);
+        self.places.values().for_each(|places| places.shown.weigh(scale));
+        let tables = self.ever.bytes() + self.last_place.bytes() + self.readers.bytes() + self.places.bytes();
+        let lists = size_of_val(&*self.at_risk) + size_of_val(&*self.stored_first);
+        scale.own(500 + tables + lists);
+    }
+    fn clone_box(&self) -> Box<dyn Check> {
+        Box::new(self.clone())
+    }
+}
+
+/// What it promises.
+const PROMISE: &str = "No accepted message is lost; nobody is shown one twice; everyone sees a conversation in the same order, without gaps.";
+
+pub(super) const CHECK: CheckKind =
+    CheckKind { name: NAME, brief: "nothing lost, nothing twice, all in order", promise: PROMISE, make };
+
+fn make() -> Box<dyn Check> {
+    Box::new(Chat::default())
+}

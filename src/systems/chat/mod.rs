@@ -1,0 +1,30 @@
+//! A chat service: clients, a load balancer, gateways, message senders, a supervisor and a replicated history.
+//!
+//! The history runs on the primary-backup database in this module or on [Raft](super::raft).
+
+mod balancer;
+mod check;
+mod client;
+mod database;
+pub mod delivery;
+mod gateway;
+pub mod primary_backup;
+pub mod protocol;
+pub mod routing;
+mod sender;
+mod supervisor;
+pub mod view_service;
+
+use crate::model::{Kind, System};
+
+pub(super) const SYSTEM: System = System {
+    components: &[
+        (0, Kind::of::<client::Client>()),
+        (1, Kind::of::<balancer::Balancer>()),
+        (2, Kind::of::<gateway::Gateway>()),
+        (3, Kind::of::<sender::Sender>()),
+        (4, Kind::of::<database::Database>()),
+        (5, Kind::of::<supervisor::Supervisor>()),
+    ],
+    checks: &[check::CHECK],
+};

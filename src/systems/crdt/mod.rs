@@ -1,0 +1,10 @@
+//! State-based conflict-free replicated data types (CRDTs): counters, a set and a register.
+
+mod check;
+pub mod protocol;
+mod replica;
+
+use crate::model::{Kind, System};
+
+pub(super) const SYSTEM: System =
+    System { components: &[(32, Kind::of::<replica::CrdtReplica>())], checks: &[check::CHECK] };

@@ -1,0 +1,45 @@
+//! Invariant: a node receives replies only to pings that it has sent.
+
+use crate::model::{Check, CheckKind, Fact, Record, Violation, What, World};
+use crate::sim::Scale;
+
+pub(super) const CHECK: CheckKind = CheckKind {
+    name: "echo",
+    brief: "no reply without a ping",
+    promise: "A node receives replies only to pings that it has sent.",
+    make: || Box::new(NoStrayReply),
+};
+
+#[derive(Clone)]
+struct NoStrayReply;
+
+impl Check for NoStrayReply {
+    fn name(&self) -> &str {
+        CHECK.name
+    }
+
+    fn promise(&self) -> &str {
+        CHECK.promise
+    }
+
+    fn observe(&mut self, record: &Record, world: &World, found: &mut Vec<Violation>) {
+        if let What::Fact(Fact::Echo(echoed)) = &record.what
+            && echoed.number > echoed.sent
+        {
+            found.push(Violation {
+                check: CHECK.name.into(),
+                at: record.at,
+                record: record.id,
+                node: record.node,
+                told: format!("{} never sent ping {}", world.name(record.node), echoed.number).into(),
+                evidence: vec![record.cause, record.id],
+            });
+        }
+    }
+
+    fn weigh(&self, _: &mut Scale) {}
+
+    fn clone_box(&self) -> Box<dyn Check> {
+        Box::new(self.clone())
+    }
+}

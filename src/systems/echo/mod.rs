@@ -1,0 +1,11 @@
+//! Echo: each node pings its neighbors, and they send the number back.
+
+mod check;
+mod node;
+pub mod protocol;
+#[cfg(test)]
+mod tests;
+
+use crate::model::{Kind, System};
+
+pub(super) const SYSTEM: System = System { components: &[(1000, Kind::of::<node::Echo>())], checks: &[check::CHECK] };

@@ -1,0 +1,52 @@
+//! The messages and events of the echo protocol.
+
+use crate::model::{Family, Form, Wire};
+
+#[derive(Clone, Debug, PartialEq, Eq, Hash)]
+pub enum Message {
+    Ping(u64),
+    Pong(u64),
+}
+
+impl Wire for Message {
+    const FAMILY: Family = Family::Work;
+
+    fn name(&self) -> &'static str {
+        match self {
+            Message::Ping(_) => "Ping",
+            Message::Pong(_) => "Pong",
+        }
+    }
+
+    fn form(&self) -> Form {
+        match self {
+            Message::Ping(_) => Form::Request,
+            Message::Pong(_) => Form::Reply,
+        }
+    }
+
+    fn fields(&self) -> Vec<(&'static str, String)> {
+        let (Message::Ping(number) | Message::Pong(number)) = self;
+        vec![("number", number.to_string())]
+    }
+}
+
+/// A node received a reply.
+#[derive(Clone, Debug, PartialEq)]
+pub struct Echoed {
+    pub number: u64,
+    /// The highest number that the node has sent.
+    pub sent: u64,
+}
+
+impl Echoed {
+    pub(crate) const NAMES: &[&str] = &["echoed"];
+
+    pub(crate) fn name(&self) -> &'static str {
+        "echoed"
+    }
+
+    pub(crate) fn sentence(&self) -> String {
+        format!("receives the reply to ping {}", self.number)
+    }
+}

@@ -1,0 +1,10 @@
+//! Leader election: the bully algorithm (Garcia-Molina, 1982) and the ring algorithm (Chang and Roberts, 1979).
+
+mod check;
+mod elector;
+pub mod protocol;
+
+use crate::model::{Kind, System};
+
+pub(super) const SYSTEM: System =
+    System { components: &[(57, Kind::of::<elector::Elector>())], checks: &[check::CHECK] };

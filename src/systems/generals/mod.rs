@@ -1,0 +1,10 @@
+//! The Byzantine generals problem, solved with oral messages (Lamport, Shostak and Pease, 1982).
+
+mod check;
+mod general;
+pub mod protocol;
+
+use crate::model::{Kind, System};
+
+pub(super) const SYSTEM: System =
+    System { components: &[(28, Kind::of::<general::General>())], checks: &[check::CHECK] };

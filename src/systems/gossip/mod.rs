@@ -1,0 +1,9 @@
+//! Gossip: rumor mongering, anti-entropy and tombstones (Demers et al., 1987), and flooding.
+
+mod check;
+mod peer;
+pub mod protocol;
+
+use crate::model::{Kind, System};
+
+pub(super) const SYSTEM: System = System { components: &[(13, Kind::of::<peer::Peer>())], checks: &[check::CHECK] };

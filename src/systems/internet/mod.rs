@@ -1,0 +1,17 @@
+//! The internet: distance-vector and link-state routing, name lookup and TCP congestion control.
+
+mod check_routes;
+mod check_streams;
+pub mod distance_vector;
+mod host;
+pub mod link_state;
+pub mod protocol;
+mod router;
+pub mod tcp;
+
+use crate::model::{Kind, System};
+
+pub(super) const SYSTEM: System = System {
+    components: &[(55, Kind::of::<host::Host>()), (56, Kind::of::<router::Router>())],
+    checks: &[check_streams::CHECK, check_routes::CHECK],
+};

@@ -1,0 +1,18 @@
+//! Distributed locks with leases and fencing tokens.
+
+mod box_office;
+mod buyer;
+mod check;
+mod lock_service;
+pub mod protocol;
+
+use crate::model::{Kind, System};
+
+pub(super) const SYSTEM: System = System {
+    components: &[
+        (23, Kind::of::<lock_service::LockService>()),
+        (24, Kind::of::<buyer::Buyer>()),
+        (25, Kind::of::<box_office::BoxOffice>()),
+    ],
+    checks: &[check::CHECK],
+};

@@ -1,0 +1,18 @@
+//! A partitioned log with consumer groups, as in Kafka (Kreps, Narkhede and Rao, 2011).
+
+mod broker;
+mod check;
+mod consumer;
+mod producer;
+pub mod protocol;
+
+use crate::model::{Kind, System};
+
+pub(super) const SYSTEM: System = System {
+    components: &[
+        (68, Kind::of::<producer::LogProducer>()),
+        (69, Kind::of::<broker::LogBroker>()),
+        (70, Kind::of::<consumer::LogConsumer>()),
+    ],
+    checks: &[check::CHECK],
+};

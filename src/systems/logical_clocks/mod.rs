@@ -1,0 +1,15 @@
+//! Lamport clocks, vector clocks and Chandy-Lamport snapshots, shown on bank branches that transfer money.
+
+mod auditor;
+mod branch;
+mod check_clocks;
+mod check_snapshot;
+pub mod clocks;
+pub mod protocol;
+
+use crate::model::{Kind, System};
+
+pub(super) const SYSTEM: System = System {
+    components: &[(60, Kind::of::<branch::Branch>()), (61, Kind::of::<auditor::Auditor>())],
+    checks: &[check_clocks::CHECK, check_snapshot::CHECK],
+};

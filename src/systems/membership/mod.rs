@@ -1,0 +1,11 @@
+//! Failure detection and group membership: heartbeats, the phi accrual detector and SWIM.
+
+mod check;
+pub mod heartbeats;
+mod member;
+pub mod phi;
+pub mod swim;
+
+use crate::model::{Kind, System};
+
+pub(super) const SYSTEM: System = System { components: &[(22, Kind::of::<member::Member>())], checks: &[check::CHECK] };

@@ -1,0 +1,14 @@
+//! A multiplayer game world split into zones, with interest management and two-phase player handover.
+
+mod check;
+pub mod game;
+pub mod handover;
+mod player;
+mod zone_server;
+
+use crate::model::{Kind, System};
+
+pub(super) const SYSTEM: System = System {
+    components: &[(41, Kind::of::<zone_server::ZoneServer>()), (42, Kind::of::<player::Player>())],
+    checks: &[check::CHECK],
+};

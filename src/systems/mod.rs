@@ -1,0 +1,129 @@
+//! The simulated systems, one folder each.
+//!
+//! A folder holds a system's protocol, components, checks and unit tests. The protocol is a state machine without I/O,
+//! written against [`Port`](crate::sim::Port); a component hosts it on a node. The folder's `mod.rs` lists its components
+//! and checks in a `SYSTEM` constant. CONTRIBUTING.md walks through a complete example.
+
+pub mod aircraft;
+pub mod body;
+pub mod cellular;
+pub mod chain;
+pub mod chat;
+pub mod clock_sync;
+pub mod crdt;
+pub mod election;
+pub mod generals;
+pub mod gossip;
+pub mod internet;
+pub mod kv;
+pub mod lease;
+pub mod log;
+pub mod logical_clocks;
+pub mod membership;
+pub mod merkle;
+pub mod mmo;
+pub mod operations;
+pub mod paxos;
+pub mod pbft;
+pub mod primary_backup;
+pub mod queue;
+pub mod quorum;
+pub mod raft;
+pub mod recorded;
+pub mod saga;
+pub mod scaling;
+pub mod telephone;
+pub mod traffic;
+pub mod two_phase;
+pub mod voting;
+
+/// The registry: one entry per system. It passes the entries to the macro `$define`, which is how
+/// [`model`](crate::model) builds `Message`, `Fact`, `KINDS` and `CHECKS`.
+///
+/// - `messages` lists variants of [`Message`](crate::model::Message). Each type implements [`Wire`](crate::model::Wire).
+///   The number is the variant's tag, which enters digests: it must be unique and must never change.
+/// - `events` lists variants of [`Fact`](crate::model::Fact). Each type has `NAMES`, `name()` and `sentence()`.
+///
+/// The `mod` lines above stay outside the macro, because rustfmt skips modules that a macro declares.
+macro_rules! entries {
+    ($define:ident $($example:tt)*) => {
+        $define! {
+            aircraft { events: Flight(protocol::Told); }
+            body { messages: Body(protocol::Message) = 30; }
+            cellular { messages: Cellular(protocol::Message) = 33; events: Cellular(protocol::Told); }
+            chain { messages: Chain(protocol::Message) = 26; events: Chain(protocol::Told); }
+            chat {
+                messages: Chat(protocol::Message) = 0, Delivery(delivery::Message) = 1,
+                    History(primary_backup::Message) = 2, Views(view_service::Message) = 3,
+                    Routing(routing::Message) = 4;
+            }
+            clock_sync { messages: TimeSync(protocol::Message) = 40; events: TimeSync(protocol::Told); }
+            crdt { messages: Crdt(protocol::Message) = 22; }
+            election { messages: Election(protocol::Message) = 37; events: Election(protocol::Told); }
+            generals { messages: General(protocol::Message) = 19; events: General(protocol::Told); }
+            gossip { messages: Rumour(protocol::Message) = 9; events: Rumour(protocol::Told); }
+            internet {
+                messages: Internet(protocol::Message) = 34, DistanceVector(distance_vector::Message) = 35,
+                    LinkState(link_state::Message) = 36;
+                events: Network(protocol::Told);
+            }
+            kv { messages: Versioned(versioned::Message) = 8; }
+            lease { messages: Lease(protocol::Message) = 16, Sale(protocol::Sale) = 17; events: Lease(protocol::Told); }
+            log { messages: Log(protocol::Message) = 42; events: Log(protocol::Told); }
+            logical_clocks { messages: Branch(protocol::Message) = 39; events: Branch(protocol::Told); }
+            membership { messages: Swim(swim::Message) = 14, Heartbeats(heartbeats::Message) = 15; }
+            merkle { messages: AntiEntropy(protocol::Message) = 43; }
+            mmo {
+                messages: Handover(handover::Message) = 28, Game(game::Message) = 29;
+                events: Player(handover::Told);
+            }
+            operations {
+                messages: Operations(protocol::Message) = 23, Telemetry(telemetry::Message) = 24;
+                events: Operations(protocol::Told);
+            }
+            paxos { messages: Paxos(protocol::Message) = 25; events: Paxos(protocol::Told); }
+            pbft { messages: Pbft(protocol::Message) = 38; events: Pbft(protocol::Told); }
+            primary_backup { messages: PrimaryCopy(protocol::Message) = 21; }
+            queue { messages: Queue(protocol::Message) = 12; }
+            quorum { messages: Quorum(protocol::Message) = 20; }
+            raft { messages: Raft(protocol::Message) = 11; }
+            recorded { messages: Recorded(protocol::Message) = 44; }
+            saga { messages: Saga(protocol::Message) = 27; events: Saga(protocol::Told); }
+            scaling { messages: Scaling(protocol::Message) = 13, Coherence(coherence::Message) = 41; }
+            telephone {
+                messages: Trunk(protocol::Trunk) = 31, Line(protocol::Line) = 32;
+                events: Telephone(protocol::Told);
+            }
+            traffic {}
+            two_phase { messages: Commit(protocol::Message) = 10; events: Transaction(protocol::Told); }
+            voting { messages: Sample(protocol::Sample) = 18; events: Vote(protocol::Told); }
+            $($example)*
+        }
+    };
+}
+#[cfg(not(test))]
+pub(crate) use entries as registry;
+
+// The example system of CONTRIBUTING.md is registered in unit tests only.
+#[cfg(test)]
+pub mod echo;
+#[cfg(test)]
+macro_rules! entries_with_example {
+    ($define:ident) => {
+        $crate::systems::entries! {
+            $define
+            echo { messages: Echo(protocol::Message) = 1000; events: Echo(protocol::Echoed); }
+        }
+    };
+}
+#[cfg(test)]
+pub(crate) use {entries, entries_with_example as registry};
+
+/// Collects each entry's `SYSTEM`.
+macro_rules! define_systems {
+    ($($system:ident { $($entry:tt)* })*) => {
+        pub(crate) const SYSTEMS: &[crate::model::System] = &[$($system::SYSTEM,)*];
+    };
+}
+
+registry!(define_systems);

@@ -1,0 +1,10 @@
+//! Multi-Paxos (Lamport, 1998 and 2001), replicating a key-value store.
+
+mod check;
+mod node;
+pub mod protocol;
+
+use crate::model::{Kind, System};
+
+pub(super) const SYSTEM: System =
+    System { components: &[(36, Kind::of::<node::PaxosNode>())], checks: &[check::CHECK] };

@@ -1,0 +1,13 @@
+//! Practical Byzantine Fault Tolerance (Castro and Liskov, 1999), replicating a key-value store.
+
+mod check;
+mod client;
+pub mod protocol;
+mod replica;
+
+use crate::model::{Kind, System};
+
+pub(super) const SYSTEM: System = System {
+    components: &[(58, Kind::of::<client::PbftClient>()), (59, Kind::of::<replica::PbftReplica>())],
+    checks: &[check::CHECK],
+};

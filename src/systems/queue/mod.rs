@@ -1,0 +1,17 @@
+//! A message queue with a visibility timeout, as in Amazon SQS, with consumers and a deduplicating ledger.
+
+mod broker;
+mod check;
+mod consumer;
+mod ledger;
+pub mod protocol;
+
+pub(super) use broker::Queue;
+pub(super) use ledger::Ledger;
+
+use crate::model::{Kind, System};
+
+pub(super) const SYSTEM: System = System {
+    components: &[(17, Kind::of::<Queue>()), (18, Kind::of::<consumer::Consumer>()), (19, Kind::of::<Ledger>())],
+    checks: &[check::AT_LEAST_ONCE, check::AT_MOST_ONCE],
+};

@@ -1,0 +1,340 @@
+//! What a recorded process did, a line a deed; each begins with its time.
+//!
+//! ```text
+//! 1.5s note what the log says
+//! 1.6s tell 2 30ms what is said to the member of group 2, and how long it is under way; silent: what was noted just now
+//! 2s call 4ms ok 0 write k3 5
+//! 2s call 4ms ok 1 cas [1,2] no
+//! 3s call 9ms ok 0 read k3 > 5
+//! 4s ask 8ms info whatever was asked => whatever came of it
+//! ```
+//!
+//! A `call` is an operation that a check of histories can judge: how long it took, what it came to (`ok`, `fail`, `info`
+//! or `never`), who called, what, under which key, with what, and after `>` what came of it; `no` where a `cas` did not
+//! match.
+
+use std::fmt::{self, Display, Write};
+use std::hash::{Hash, Hasher};
+use std::rc::Rc;
+
+use crate::model::{Datum, Fact, Step};
+use crate::sim::{Digest, FieldKind, FieldType, Micros, Time, Value, hidden};
+
+/// The most deeds that a process may have done.
+const MAX_DEEDS: usize = 50_000;
+/// The operations that a check of histories knows.
+const OPERATIONS: [&str; 12] =
+    ["read", "write", "cas", "get", "put", "append", "enqueue", "dequeue", "add", "remove", "contains", "increment"];
+
+/// What a process did, by time.
+#[derive(Clone, Debug, Default)]
+pub struct Script {
+    text: Rc<str>,
+    /// The text as one number: states are compared often, and this is the longest part of them.
+    mark: u64,
+    deeds: Rc<[(Time, Deed)]>,
+}
+
+/// Something that it did.
+#[derive(Clone, Debug, PartialEq)]
+pub enum Deed {
+    /// Something happened there.
+    Note(Rc<str>),
+    /// It said something to another.
+    Tell {
+        /// To whom: the place of their group in the document, from 0.
+        to: u32,
+        /// How long that was under way.
+        takes: Micros,
+        /// What, as far as it is known.
+        text: Rc<str>,
+    },
+    /// It asked for something.
+    Call {
+        /// How long until it knew what had become of it.
+        took: Micros,
+        /// What had.
+        end: End,
+        /// What it asked for.
+        text: Rc<str>,
+        /// What it was told.
+        came: Rc<str>,
+        /// The same for a check of histories, if there is one for such.
+        operation: Option<Operation>,
+    },
+}
+
+crate::choice! {
+    /// What a call came to.
+    pub enum End {
+        /// It was done.
+        Ok = "ok",
+        /// It did not happen.
+        Fail = "fail",
+        /// Nobody knows.
+        Info = "info",
+        /// Nobody heard of it again.
+        Never = "never",
+    }
+}
+
+/// An operation on something shared.
+#[derive(Clone, Debug, PartialEq)]
+pub struct Operation {
+    /// Who, among the processes of this one: each does one thing at a time.
+    pub process: u64,
+    /// Which, as histories name it.
+    pub op: &'static str,
+    /// What it is done to; nothing where there is only one.
+    pub key: Option<u64>,
+    /// What it is done with.
+    pub given: Option<Datum>,
+    /// What it came to.
+    pub came: Option<Datum>,
+    /// Of a `cas` whether it matched.
+    pub result: Option<bool>,
+}
+
+impl Operation {
+    /// The name of an operation that a check of histories knows.
+    pub fn known(op: &str) -> Option<&'static str> {
+        OPERATIONS.iter().find(|known| **known == op).copied()
+    }
+
+    /// What is told of it when it is called, and when it is over.
+    pub(super) fn fact(&self, step: Step) -> Fact {
+        let over = step == Step::Ok;
+        let came = self.came.clone().filter(|_| over);
+        let (value, result) = (came.or_else(|| self.given.clone()), self.result.filter(|_| over));
+        Fact::Operation { process: self.process, step, op: self.op, key: self.key, value, result }
+    }
+
+    fn asked(&self) -> String {
+        let key = self.key.map_or(String::new(), |key| format!(" {key}"));
+        let given = self.given.as_ref().map_or(String::new(), |given| format!(" {given}"));
+        format!("{}{key}{given}", self.op)
+    }
+
+    fn told(&self) -> String {
+        match (&self.came, self.result) {
+            (_, Some(false)) => "no".to_owned(),
+            (Some(came), _) => came.to_string(),
+            _ => String::new(),
+        }
+    }
+
+    fn parse(words: &str) -> Option<Operation> {
+        let mut words = words.split(' ').filter(|word| !word.is_empty()).peekable();
+        let process = words.next()?.parse().ok()?;
+        let op = Operation::known(words.next()?)?;
+        let key = words.next_if(|word| word.starts_with('k')).map(|word| word[1..].parse());
+        let key = key.transpose().ok()?;
+        let given = words.next_if(|word| !matches!(*word, ">" | "no")).map(datum);
+        let came = words.next_if_eq(&">").map(|_| words.next().and_then(datum));
+        let result = words.next_if_eq(&"no").map(|_| false);
+        let (given, came) = (all_or_none(given)?, all_or_none(came)?);
+        words.next().is_none().then_some(Operation { process, op, key, given, came, result })
+    }
+}
+
+/// Nothing where there is nothing; nothing at all where something is wrong.
+fn all_or_none(datum: Option<Option<Datum>>) -> Option<Option<Datum>> {
+    match datum {
+        Some(None) => None,
+        Some(right) => Some(right),
+        None => Some(None),
+    }
+}
+
+fn datum(word: &str) -> Option<Datum> {
+    if word == "null" {
+        return Some(Datum::Nothing);
+    }
+    let Some(inside) = word.strip_prefix('[').and_then(|word| word.strip_suffix(']')) else {
+        return word.parse().ok().map(Datum::Number);
+    };
+    let items = inside.split(',').filter(|item| !item.is_empty()).map(str::parse);
+    items.collect::<Result<Rc<[u64]>, _>>().ok().map(Datum::List)
+}
+
+impl Display for Operation {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        let word = |datum: &Datum| datum.to_string().replace(' ', "");
+        write!(f, "{} {}", self.process, self.op)?;
+        if let Some(key) = self.key {
+            write!(f, " k{key}")?;
+        }
+        if let Some(given) = &self.given {
+            write!(f, " {}", word(given))?;
+        }
+        if let Some(came) = &self.came {
+            write!(f, " > {}", word(came))?;
+        }
+        f.write_str(if self.result == Some(false) { " no" } else { "" })
+    }
+}
+
+impl Deed {
+    /// What it is about, in the recording's words.
+    pub fn text(&self) -> &Rc<str> {
+        let (Deed::Note(text) | Deed::Tell { text, .. } | Deed::Call { text, .. }) = self;
+        text
+    }
+
+    fn parse(line: &str) -> Option<Deed> {
+        let (verb, rest) = line.split_once(' ').unwrap_or((line, ""));
+        let first = |text| str::split_once(text, ' ').unwrap_or((text, ""));
+        let span = |word| Micros::parse(word).ok();
+        let end = |word: &str| <End as FieldType>::from_value(&Value::text(word), End::kind(0.0, 0.0)).ok();
+        Some(match verb {
+            "note" => Deed::Note(rest.into()),
+            "tell" => {
+                let (to, rest) = first(rest);
+                let (takes, text) = first(rest);
+                Deed::Tell { to: to.parse().ok()?, takes: span(takes)?, text: text.into() }
+            }
+            "call" | "ask" => {
+                let (took, rest) = first(rest);
+                let (how, rest) = first(rest);
+                let (took, end) = (span(took)?, end(how)?);
+                if verb == "ask" {
+                    let (text, came) = rest.split_once(" => ").unwrap_or((rest, ""));
+                    return Some(Deed::Call { took, end, text: text.into(), came: came.into(), operation: None });
+                }
+                let operation = Operation::parse(rest)?;
+                let (text, came) = (operation.asked().into(), operation.told().into());
+                Deed::Call { took, end, text, came, operation: Some(operation) }
+            }
+            _ => return None,
+        })
+    }
+}
+
+impl Display for Deed {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        match self {
+            Deed::Note(text) => write!(f, "note {text}"),
+            Deed::Tell { to, takes, text } => write!(f, "tell {to} {takes} {text}"),
+            Deed::Call { took, end, operation: Some(operation), .. } => {
+                write!(f, "call {took} {} {operation}", end.to_value())
+            }
+            Deed::Call { took, end, text, came, .. } => {
+                write!(f, "ask {took} {} {text}", end.to_value())?;
+                if came.is_empty() { Ok(()) } else { write!(f, " => {came}") }
+            }
+        }
+    }
+}
+
+impl Script {
+    /// The deeds, ascending by time.
+    pub fn deeds(&self) -> &[(Time, Deed)] {
+        &self.deeds
+    }
+
+    /// Reads the lines.
+    ///
+    /// # Errors
+    /// The first line that is none, and what was expected.
+    pub fn parse(text: &str) -> Result<Script, String> {
+        let mut deeds: Vec<(Time, Deed)> = Vec::new();
+        for (place, line) in text.lines().enumerate().filter(|(_, line)| !line.trim().is_empty()) {
+            let wrong = |told: &str| format!("line {} of the script: {told}", place + 1);
+            if line.chars().any(hidden) {
+                return Err(wrong("there is an invisible character in it"));
+            }
+            let (at, deed) = line.trim().split_once(' ').unwrap_or((line, ""));
+            let at = Time(Micros::parse(at).map_err(|told| wrong(&told))?.0);
+            let mut deed = Deed::parse(deed).ok_or_else(|| {
+                wrong("expected a time, then note, tell, call or ask and what belongs to it, such as 2s call 4ms ok 0 write 5")
+            })?;
+            if deeds.last().is_some_and(|(before, _)| *before > at) {
+                return Err(wrong("it was before the line above"));
+            }
+            // Whoever tells others of what happened need not repeat it.
+            if let (Deed::Tell { text, .. }, Some((before, last))) = (&mut deed, deeds.last())
+                && text.is_empty()
+                && *before == at
+            {
+                *text = last.text().clone();
+            }
+            deeds.push((at, deed));
+        }
+        if deeds.len() > MAX_DEEDS {
+            return Err(format!("there are {} deeds; {MAX_DEEDS} is the limit", deeds.len()));
+        }
+        let mut mark = Digest::default();
+        text.hash(&mut mark);
+        Ok(Script { text: text.into(), mark: mark.finish(), deeds: deeds.into() })
+    }
+
+    /// Writes a line at the end of a text.
+    pub fn write(at: Time, deed: &Deed, text: &mut String) {
+        // A String takes every line.
+        let _ = writeln!(text, "{} {deed}", Micros(at.0));
+    }
+}
+
+impl FieldType for Script {
+    fn kind(_: f64, _: f64) -> FieldKind {
+        FieldKind::Script
+    }
+    fn to_value(&self) -> Value {
+        Value::Text(self.text.clone())
+    }
+    fn from_value(value: &Value, _: FieldKind) -> Result<Script, String> {
+        match value {
+            Value::Text(text) => Script::parse(text),
+            _ => Err(format!("expected a script, found {value}")),
+        }
+    }
+    fn digest(&self, digest: &mut Digest) {
+        digest.word(self.mark);
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    const LINES: &str = "\
+0s note a day begins
+100ms tell 2 30ms good morning
+2s call 4ms ok 0 write k3 5
+2s call 4ms ok 1 cas [1,2] no
+3s call 9ms ok 0 read k3 > 5
+3s call 9ms ok 0 read > null
+3s call 9ms never 7 dequeue
+4s ask 8ms info whatever => came of it
+4s ask 8ms info whatever
+";
+
+    #[test]
+    fn what_is_written_is_read_again() {
+        let script = Script::parse(LINES).expect("it is right");
+        let mut again = String::new();
+        script.deeds().iter().for_each(|(at, deed)| Script::write(*at, deed, &mut again));
+        assert_eq!(again, LINES);
+        let (at, told) = &script.deeds()[1];
+        assert_eq!(*at, Time(100_000));
+        assert_eq!(*told, Deed::Tell { to: 2, takes: Micros::ms(30), text: "good morning".into() });
+    }
+
+    #[test]
+    fn what_is_wrong_is_said_with_its_line() {
+        for (wrong, told) in [
+            ("note", "length of time"),
+            ("1s sing", "expected a time"),
+            ("1s call 4ms ok 0 fly", "expected a time"),
+            ("1s call 4ms ok 0 write 5 6", "expected a time"),
+            ("1s call 4ms ok 0 write x", "expected a time"),
+            ("1s call 4ms ok 0 read > ", "expected a time"),
+            ("1s call 4ms maybe 0 read", "expected a time"),
+            ("1s note \u{202e}", "invisible"),
+        ] {
+            let found = Script::parse(&format!("0s note a\n{wrong}")).expect_err(wrong);
+            assert!(found.contains("line 2") && found.contains(told), "{wrong}: {found}");
+        }
+        assert!(Script::parse("2s note a\n1s note b").expect_err("out of order").contains("before"));
+    }
+}

@@ -1,0 +1,13 @@
+//! Sagas (Garcia-Molina and Salem, 1987): long transactions as steps with compensations.
+
+mod check;
+mod coordinator;
+pub mod protocol;
+mod service;
+
+use crate::model::{Kind, System};
+
+pub(super) const SYSTEM: System = System {
+    components: &[(39, Kind::of::<coordinator::SagaCoordinator>()), (40, Kind::of::<service::SagaService>())],
+    checks: &[check::CHECK],
+};

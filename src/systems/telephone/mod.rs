@@ -1,0 +1,13 @@
+//! Circuit-switched telephony: exchanges that set up and release calls with ISUP.
+
+mod callers;
+mod check;
+mod exchange;
+pub mod protocol;
+
+use crate::model::{Kind, System};
+
+pub(super) const SYSTEM: System = System {
+    components: &[(50, Kind::of::<callers::Callers>()), (51, Kind::of::<exchange::Exchange>())],
+    checks: &[check::CHECK],
+};

@@ -1,0 +1,13 @@
+//! Two-phase commit, shown on transfers between accounts.
+
+mod check;
+mod coordinator;
+mod participant;
+pub mod protocol;
+
+use crate::model::{Kind, System};
+
+pub(super) const SYSTEM: System = System {
+    components: &[(14, Kind::of::<coordinator::TxCoordinator>()), (15, Kind::of::<participant::TxParticipant>())],
+    checks: &[check::CHECK],
+};
