@@ -1,44 +1,45 @@
-# Every target installs what it needs first, if it is missing (tools/setup.sh says what that takes).
+# Every target first installs the tools that it needs, if they are missing (tools/setup.sh).
 
-PORT   ?= 8080
+PORT ?= 8080
 # `make build` fails if the gzipped download exceeds this many bytes. It is meant to catch accidents, such as debug info.
 MAX_DOWNLOAD ?= 2500000
 
-# dist/ is only ever a release bundle, as one would put it on a host; development builds go here.
-PAGE   := target/page
+# Development builds go here, so that dist/ is always a release bundle.
+PAGE := target/page
 
 SETUP := sh tools/setup.sh
-# The tools of the right versions, which tools/setup.sh keeps in the user's own folders, come first.
 export PATH := $(shell $(SETUP) where path):$(PATH)
-# Cargo's progress bar is for people; without a terminal it would be a line a crate.
+# Without a terminal, Cargo would print a line per crate.
 export CARGO_TERM_QUIET ?= $(shell [ -t 2 ] && echo false || echo true)
 
-.PHONY: help serve page build release test test-long check bench seeks painting embeds peers validation protocols firefox fuzz shot clean
+.PHONY: help serve page build release test test-long check check-js firefox fuzz bench seeks painting loading embeds peers \
+	validation protocols shot words screens heap bundle clean
 
 help:
-	@echo 'make serve   build the page for development, serve it, rebuild it when a file changes (PORT=8080)'
-	@echo 'make build   the release bundle in dist/, for any static host; says what a visitor downloads'
-	@echo 'make release the same as an archive with its checksum, in target/release-files/'
-	@echo 'make weigh   what the code in it weighs, by module (DEPTH=2)'
-	@echo 'make profile which of the code runs while a page opens and plays, in a browser; tools/unused.txt'
-	@echo 'make test    everything: make check, tests natively, in Node and in a browser'
-	@echo 'make check   formatting and lints, native and wasm32'
-	@echo 'make firefox the page in Firefox: links replay there as natively and in Chromium'
-	@echo 'make fuzz    ten million broken links and documents (FUZZ=10000000)'
-	@echo 'make bench   the benchmarks, native and in Node (ONLY=seeks for the time machine,'
-	@echo '             ONLY=painting for what a frame costs, ONLY=embeds for what figures cost their page)'
-	@echo 'make peers   other simulators on the same job (a part of make bench)'
-	@echo 'make validation  docs/validation.md anew: published results beside ours'
-	@echo 'make protocols   docs/protocols.md anew: ten thousand seeds of each protocol, and what each costs'
-	@echo '                 (a try, with SEEDS=50 COST_SEEDS=25, stays in target/protocols.md)'
-	@echo 'make page    a development build in $(PAGE), to look at without a server'
-	@echo "make shot    a picture of it: URL='#…' OUT=shot.png W=1280 H=800 THEME=dark DO='await page.…'"
-	@echo 'make words   English texts of that page that have no translation yet (SPEAK=zh-Hans, ALL=yes for every text)'
-	@echo 'make screens accepts how its views look now; look at tests/browser/accepted before you commit'
-	@echo 'make heap    what it keeps in memory over an hour of a run and a thousand seeks (HOURS=1 SEEKS=1000)'
-	@echo 'make clean   removes what was built here'
+	@echo 'Build'
+	@echo '  make serve       serve a development build and rebuild it when a file changes (PORT=8080)'
+	@echo '  make page        write a development build to $(PAGE)'
+	@echo '  make build       write the release bundle to dist/ and print its download size'
+	@echo '  make release     pack that bundle into target/release-files/, with a checksum'
+	@echo '  make clean       remove everything that was built'
 	@echo
-	@echo 'cargo test needs none of this: a stable Rust is enough.'
+	@echo 'Test (`cargo test` alone needs only stable Rust)'
+	@echo '  make test        run the checks and the native, wasm and browser tests'
+	@echo '  make test-long   run the long sweeps'
+	@echo '  make check       run rustfmt, Clippy, ESLint and tsc (make check-js: only the last two)'
+	@echo '  make firefox     check that links replay identically in Firefox'
+	@echo '  make fuzz        fuzz links and scenario documents (FUZZ=10000000)'
+	@echo '  make screens     accept the current screenshots; review tests/browser/accepted afterward'
+	@echo "  make shot        take a screenshot (URL='#1.raft' OUT=shot.png W=1280 H=800 THEME=dark DO='await page...')"
+	@echo '  make words       list the English strings that have no translation (SPEAK=zh-Hans; ALL=yes lists all)'
+	@echo
+	@echo 'Measure'
+	@echo '  make bench       run the benchmarks (ONLY=seeks, painting, loading or embeds runs one of them;'
+	@echo '                   BESIDE=DIR compares seeks and loading with another bundle)'
+	@echo '  make peers       compare the engine with other simulators'
+	@echo '  make heap        measure memory over a long run (HOURS=1 SEEKS=1000)'
+	@echo '  make validation  regenerate docs/validation.md'
+	@echo '  make protocols   regenerate docs/protocols.md (with SEEDS=50 COST_SEEDS=25: only target/protocols.md)'
 
 serve:
 	@$(SETUP) trunk
@@ -56,58 +57,64 @@ build:
 release: build
 	@sh tools/release.sh dist target/release-files
 
-test-long:
-	@sh tools/test.sh long
-
 test:
 	@sh tools/test.sh
 
-check:
+test-long:
+	@sh tools/test.sh long
+
+check: check-js
 	@$(SETUP) wasm
 	cargo fmt --check
 	cargo clippy --quiet --all-targets -- -D warnings
 	cargo clippy --quiet --target wasm32-unknown-unknown --lib --bins -- -D warnings
 
-firefox:
-	@$(SETUP) browser npm firefox
-	@[ -f $(or $(FAULTLINE_DIST),dist)/index.html ] || $(MAKE) build
-	@FAULTLINE_DIST=$(or $(FAULTLINE_DIST),$(CURDIR)/dist) node --experimental-websocket --test --test-reporter=spec tests/browser/firefox.mjs
+check-js:
+	@$(SETUP) js-tools
+	tools/node_modules/.bin/eslint --config tools/eslint.config.mjs --max-warnings 0 .
+	tools/node_modules/.bin/tsc --project tools
 
-# With optimisation, and with what a development build checks: an overflow is found where it happens.
+# The targets that depend on `bundle` use $FAULTLINE_DIST, or else dist/, which is built if it is missing.
+BUNDLE := $(or $(FAULTLINE_DIST),$(CURDIR)/dist)
+bundle:
+	@$(SETUP) browser npm
+	@[ -f '$(BUNDLE)/index.html' ] || $(MAKE) build
+
+firefox: bundle
+	@$(SETUP) firefox
+	@FAULTLINE_DIST='$(BUNDLE)' node --experimental-websocket --test --test-reporter=spec tests/browser/firefox.mjs
+
+# The development profile is optimized and keeps overflow checks, so an overflow panics where it happens.
 fuzz: export FUZZ := $(or $(FUZZ),10000000)
 fuzz:
 	cargo test --test native fuzz -- --nocapture
 
+# These have no counterpart in benches/engine.rs.
+BROWSER_ONLY := painting loading embeds
 bench:
+ifeq ($(filter $(BROWSER_ONLY),$(ONLY)),)
 	@$(SETUP) wasm bindgen
-	$(if $(filter painting embeds,$(ONLY)),,cargo bench --bench engine -- $(ONLY))
-	$(if $(ONLY),,cargo bench --bench memory)
-	$(if $(ONLY),,@$(MAKE) --no-print-directory peers)
-	$(if $(filter painting embeds,$(ONLY)),,RUSTFLAGS= cargo test --profile bench --bench engine --target wasm32-unknown-unknown -- $(ONLY) --nocapture)
-	$(if $(filter-out seeks,$(ONLY)),,@$(MAKE) seeks)
-	$(if $(filter-out painting,$(ONLY)),,@$(MAKE) painting)
-	$(if $(filter embeds,$(ONLY)),@$(MAKE) embeds)
+	cargo bench --bench engine -- $(ONLY)
+	RUSTFLAGS= cargo test --profile bench --bench engine --target wasm32-unknown-unknown -- $(ONLY) --nocapture
+endif
+ifeq ($(ONLY),)
+	cargo bench --bench memory
+	@$(MAKE) --no-print-directory -j1 peers seeks painting loading
+else ifneq ($(filter seeks $(BROWSER_ONLY),$(ONLY)),)
+	@$(MAKE) --no-print-directory $(ONLY)
+endif
 
-seeks:
-	@$(SETUP) browser npm
-	@[ -f dist/index.html ] || $(MAKE) build
-	@node tools/seeks.mjs $(or $(FAULTLINE_DIST),dist) $(BESIDE)
+seeks loading: bundle
+	@node tools/$@.mjs '$(BUNDLE)' $(BESIDE)
 
-painting:
-	@$(SETUP) browser npm
-	@[ -f dist/index.html ] || $(MAKE) build
-	@FAULTLINE_DIST=$(or $(FAULTLINE_DIST),$(CURDIR)/dist) node tools/painting.mjs
+painting embeds: bundle
+	@FAULTLINE_DIST='$(BUNDLE)' node tools/$@.mjs
 
-embeds:
-	@$(SETUP) browser npm
-	@[ -f dist/index.html ] || $(MAKE) build
-	@FAULTLINE_DIST=$(or $(FAULTLINE_DIST),$(CURDIR)/dist) node tools/embeds.mjs
-
-# A package of its own, so that nothing else compiles other simulators; cargo has to be called in its folder.
+# A separate package, so that nothing else compiles other simulators. Cargo must run in its folder to read its .cargo/.
 peers:
-	@cd benches/peers && if cargo fetch --quiet --locked 2>/dev/null; \
-	then cargo run --quiet --release --locked --target-dir '$(CURDIR)/target/peers'; \
-	else echo 'The peers are not compared: their crates are not here and cannot be fetched.'; fi
+	@cd benches/peers && if cargo fetch --quiet; \
+	then cargo run --quiet --release --example peers --target-dir '$(CURDIR)/target/peers'; \
+	else echo 'Skipping the comparison: the crates of the other simulators cannot be fetched.'; fi
 
 validation:
 	cargo run --quiet -- validate --long --markdown tests/references > target/validation.md
@@ -124,25 +131,20 @@ shot: export W := $(or $(W),1280)
 shot: export H := $(or $(H),800)
 shot: export THEME := $(or $(THEME),light)
 shot: export DO := $(DO)
-shot: export FAULTLINE_DIST := $(if $(FAULTLINE_DIST),$(FAULTLINE_DIST),$(CURDIR)/$(PAGE))
+shot: export FAULTLINE_DIST := $(or $(FAULTLINE_DIST),$(CURDIR)/$(PAGE))
 shot:
 	@$(SETUP) browser npm
 	@node tools/shot.mjs
 
-.PHONY: words screens heap
-# On the release bundle where there is one, since that is what people have.
+# These prefer the release bundle and fall back to the development build.
 words screens heap: export FAULTLINE_DIST := $(or $(FAULTLINE_DIST),$(firstword $(wildcard $(CURDIR)/dist $(CURDIR)/$(PAGE))))
-words:
+words heap:
 	@$(SETUP) browser npm
-	@node tools/words.mjs
+	@node tools/$@.mjs
 
 screens:
 	@$(SETUP) browser npm
 	@UPDATE_GOLDEN=1 node --test --test-reporter=dot tests/browser/screens.test.mjs
-
-heap:
-	@$(SETUP) browser npm
-	@node tools/heap.mjs
 
 clean:
 	cargo clean

@@ -4,9 +4,11 @@ import { createHash } from "node:crypto";
 import { readdirSync, readFileSync, statSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { gzipSync } from "node:zlib";
+import { buildSync, transformSync } from "esbuild";
 import { addSiteFiles } from "./site-files.mjs";
 
 const WASM = "faultline_bg.wasm";
+const MEDIABUNNY = "tools/node_modules/mediabunny";
 /** Files that only sandboxed frames, crawlers or other builds request, and the service worker itself. */
 const NOT_CACHED = /(\.wasm\.js|card[^/]*\.png|oembed\.json|sitemap\.xml|engines\.json|offline\.js)$/;
 const UNREGISTER = 'addEventListener("install", skipWaiting);\naddEventListener("activate", () => registration.unregister());\n';
@@ -30,6 +32,24 @@ const files = () =>
     .sort();
 
 addSiteFiles(bundle, { release, siteUrl });
+
+// webm.js becomes a classic script that contains the parts of Mediabunny that it imports.
+const { outputFiles } = buildSync({
+  entryPoints: ["static/site/webm.js"],
+  nodePaths: ["tools/node_modules"],
+  bundle: true,
+  minify: true,
+  write: false,
+});
+write("webm.js", outputFiles[0].text);
+const { name, version: libraryVersion, repository } = JSON.parse(readFileSync(`${MEDIABUNNY}/package.json`, "utf8"));
+const notice = `webm.js contains unmodified parts of ${name} ${libraryVersion}. Source code: ${repository.url}`;
+write("webm.js.LICENSE.txt", `${notice}\n\n${readFileSync(`${MEDIABUNNY}/LICENSE`, "utf8")}`);
+
+if (release) {
+  edit("faultline.js", (script) => transformSync(script, { minify: true }).code);
+  edit("style.css", (styles) => transformSync(styles, { minify: true, loader: "css" }).code);
+}
 
 // The wasm as a classic script, for pages that cannot fetch it (static/site/download.js).
 const wasm = read(WASM);

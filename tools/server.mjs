@@ -1,9 +1,11 @@
+// @ts-nocheck
 // A static host for development, tests and screenshots, as plain as the plainest that people use: it
 // sends no header that it is not told to send.
 
 import { createServer } from "node:http";
 import { readFile } from "node:fs/promises";
 import { extname, join, normalize } from "node:path";
+import { gzipSync } from "node:zlib";
 
 const TYPES = {
   ".css": "text/css",
@@ -13,6 +15,7 @@ const TYPES = {
   ".mjs": "text/javascript",
   ".png": "image/png",
   ".svg": "image/svg+xml",
+  ".txt": "text/plain; charset=utf-8",
   ".wasm": "application/wasm",
 };
 
@@ -23,14 +26,15 @@ const TYPES = {
  * @param {string} [options.root] the folder
  * @param {Record<string, string | Function>} [options.pages] by path: what stands in no folder, as text or as
  *   a function of request and response
- * @param {string} [options.append] what to add to each page
+ * @param {boolean} [options.gzip] compress the files of the folder; each is compressed once
  * @param {boolean} [options.cors] send `Access-Control-Allow-Origin: *`
  * @param {string} [options.csp] the `Content-Security-Policy` to send with pages
  * @param {number} [options.port]
  * @returns `url` without a slash at its end, `requests` (the paths asked for so far), `close()`
  */
-export async function serve({ root, pages = {}, append = "", cors = false, csp, port = 0 } = {}) {
+export async function serve({ root, pages = {}, gzip = false, cors = false, csp, port = 0 } = {}) {
   const requests = [];
+  const gzipped = {};
   const server = createServer(async (request, response) => {
     const path = decodeURIComponent(new URL(request.url, "http://localhost").pathname);
     requests.push(path);
@@ -45,7 +49,8 @@ export async function serve({ root, pages = {}, append = "", cors = false, csp, 
     try {
       // `normalize` of an absolute path cannot climb above its root.
       const body = page ?? (await readFile(join(root ?? "", normalize(file))));
-      response.writeHead(200, headers).end(type === TYPES[".html"] ? body + append : body);
+      if (gzip && !page) response.writeHead(200, { ...headers, "Content-Encoding": "gzip" }).end((gzipped[file] ??= gzipSync(body)));
+      else response.writeHead(200, headers).end(body);
     } catch {
       response.writeHead(404, { "Content-Type": "text/plain" }).end("not found");
     }

@@ -1,21 +1,19 @@
 #!/bin/sh
-# Installs what is missing, and only that. The Makefile calls it; by hand:
+# Installs the tools that are missing. The Makefile and Trunk call it; by hand:
 #
-#   tools/setup.sh PART...        wasm bindgen wasm-opt browser firefox npm node trunk hugo
-#   tools/setup.sh where path     folders to put first on PATH (also: where browser, firefox, npm, hugo)
+#   tools/setup.sh PART...      wasm trunk bindgen wasm-opt js-tools build-tools browser firefox npm node hugo
+#   tools/setup.sh where path   prints the folders to put first on PATH (also: where browser, firefox, npm, hugo)
 #
-# Each part is looked for first. What is missing goes into the user's own folders, never into the
-# checkout, so a second clone finds it, and never over a tool that the user has: programs go into
-# $FAULTLINE_HOME/<name>-<version>/bin (~/.cache/faultline by default), which the Makefile puts on PATH.
-# A part counts as there when its program answers with the right version, so an interrupted run
-# is simply run again.
+# Tools go into $FAULTLINE_HOME/<name>-<version> (~/.cache/faultline by default), so a second clone reuses them and the
+# user's own tools stay untouched. The checkout only gets the symbolic link tools/node_modules. It is safe to run this
+# again after an interruption.
 #
-# FAULTLINE_HOME=DIR       keeps everything elsewhere
-# FAULTLINE_PREBUILT=no    compiles instead of downloading prebuilt programs
+# FAULTLINE_HOME=DIR       installs elsewhere
+# FAULTLINE_PREBUILT=no    does not download programs from conda-forge or with cargo-binstall
 set -eu
 
 TRUNK=0.21.14     # 0.22 wants a newer Rust than Cargo.toml does
-BINARYEN=132.0.0  # Debian's 108 cannot read what Rust writes today
+BINARYEN=121      # on both conda-forge and npm; Trunk.toml names it too
 HUGO=0.162.1      # builds the demo article of integrations/hugo
 
 cd "$(dirname "$0")/.."
@@ -29,6 +27,7 @@ bindgen_dir=$HOME_DIR/wasm-bindgen-$BINDGEN
 binaryen_dir=$HOME_DIR/binaryen-$BINARYEN
 hugo_dir=$HOME_DIR/hugo-$HUGO
 npm_dir=$HOME_DIR/browser-tests-$(cksum <tests/browser/package-lock.json | cut -d' ' -f1)
+js_tools_dir=$HOME_DIR/js-tools-$(cksum <tools/package-lock.json | cut -d' ' -f1)
 PATH=$trunk_dir/bin:$bindgen_dir/bin:$binaryen_dir/bin:$PATH
 export PATH
 
@@ -120,13 +119,16 @@ need_node() {
 }
 
 part_wasm_opt() {
-    case $(wasm-opt --version 2>/dev/null) in "wasm-opt version ${BINARYEN%%.*}"*) return ;; esac
-    need_node 'wasm-opt (from npm)'
+    case $(wasm-opt --version 2>/dev/null) in "wasm-opt version $BINARYEN"*) return ;; esac
     t=$(now)
-    run binaryen npm install --prefix "$binaryen_dir" --no-save --no-audit --no-fund --ignore-scripts "binaryen@$BINARYEN"
-    rm -rf "$binaryen_dir/bin"
-    ln -s node_modules/.bin "$binaryen_dir/bin"
-    say "wasm-opt ${BINARYEN%%.*}: installed ($(($(now) - t)) s)"
+    # The native program is several times faster than npm's, which runs as wasm.
+    if ! conda_install binaryen $BINARYEN "$binaryen_dir"; then
+        need_node 'wasm-opt (from npm)'
+        run binaryen npm install --prefix "$binaryen_dir" --no-save --no-audit --no-fund --ignore-scripts "binaryen@$BINARYEN.0.0"
+        rm -rf "$binaryen_dir/bin"
+        ln -s node_modules/.bin "$binaryen_dir/bin"
+    fi
+    say "wasm-opt $BINARYEN: installed ($(($(now) - t)) s)"
 }
 
 # Trunk's pre-build hook. Trunk looks for its tools on PATH and then in its cache, and downloads them only after that.
@@ -136,13 +138,13 @@ part_build_tools() {
     Darwin) trunk_cache=$HOME/Library/Caches/dev.trunkrs.trunk ;;
     *) trunk_cache=${XDG_CACHE_HOME:-$HOME/.cache}/trunk ;;
     esac
-    need_node 'the build'
+    part_js_tools
     part_wasm
     part_bindgen
     link_tool wasm-bindgen "$trunk_cache/wasm-bindgen-$BINDGEN"
     if [ "${TRUNK_PROFILE:-}" = release ]; then
         part_wasm_opt
-        link_tool wasm-opt "$trunk_cache/wasm-opt-version_${BINARYEN%%.*}/bin"
+        link_tool wasm-opt "$trunk_cache/wasm-opt-version_$BINARYEN/bin"
     fi
 }
 link_tool() { [ -x "$2/$1" ] || { mkdir -p "$2" && ln -sf "$(command -v "$1")" "$2/$1"; }; }
@@ -182,16 +184,27 @@ part_firefox() {
     say "firefox-esr: installed by apt-get ($(($(now) - t)) s)"
 }
 
-part_npm() {
-    [ -e "$npm_dir/.done" ] && return
-    need_node 'the browser tests'
+# npm_install FOLDER DIR: installs the packages that FOLDER locks into DIR. DIR appears atomically, because the steps of
+# `make test` run in parallel.
+npm_install() {
+    [ -e "$2/.done" ] && return
+    need_node "$1/package.json"
     t=$(now)
-    rm -rf "$npm_dir"
-    mkdir -p "$npm_dir"
-    cp tests/browser/package.json tests/browser/package-lock.json "$npm_dir/"
-    run npm npm ci --prefix "$npm_dir" --no-audit --no-fund --ignore-scripts
-    : >"$npm_dir/.done"
-    say "npm packages of the browser tests: installed ($(($(now) - t)) s)"
+    mkdir -p "$2.$$"
+    cp "$1/package.json" "$1/package-lock.json" "$2.$$/"
+    run npm npm ci --prefix "$2.$$" --no-audit --no-fund --ignore-scripts
+    : >"$2.$$/.done"
+    if [ -e "$2/.done" ]; then rm -rf "$2.$$"; else rm -rf "$2" && mv "$2.$$" "$2"; fi
+    say "npm packages of $1: installed ($(($(now) - t)) s)"
+}
+
+part_npm() { npm_install tests/browser "$npm_dir"; }
+
+# Node, ESLint and tsc find packages only through a node_modules folder. One that `npm ci` made in tools/ is left alone.
+part_js_tools() {
+    [ -d tools/node_modules ] && [ ! -L tools/node_modules ] && return
+    npm_install tools "$js_tools_dir"
+    [ "$(readlink tools/node_modules)" = "$js_tools_dir/node_modules" ] || ln -sfn "$js_tools_dir/node_modules" tools/node_modules
 }
 
 # Only one test needs it, which says so where it cannot be had.
@@ -225,7 +238,8 @@ for part; do
     wasm | bindgen | browser | firefox | npm | trunk | hugo) "part_$part" ;;
     node) need_node 'this' ;;
     wasm-opt) part_wasm_opt ;;
+    js-tools) part_js_tools ;;
     build-tools) part_build_tools ;;
-    *) die "there is no part «$part»: wasm bindgen wasm-opt browser firefox npm node trunk hugo" ;;
+    *) die "unknown part '$part'; the parts are listed at the top of tools/setup.sh" ;;
     esac
 done

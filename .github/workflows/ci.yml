@@ -31,7 +31,7 @@ jobs:
             ~/.cache/faultline
             ~/.cargo/registry
             target
-          key: ${{ runner.os }}-${{ hashFiles('Cargo.lock', 'tools/setup.sh', 'tests/browser/package-lock.json') }}
+          key: ${{ runner.os }}-${{ hashFiles('Cargo.lock', 'tools/setup.sh', 'tools/package-lock.json', 'tests/browser/package-lock.json') }}
       - run: rustup toolchain install stable --profile minimal --component clippy,rustfmt && rustup default stable
       - run: make test
 
@@ -63,9 +63,8 @@ jobs:
       - name: The page, which knows its address
         env:
           SITE: ${{ vars.SITE }}
-        # Its card is not part of what the tests hold the download to.
         run: |
-          FAULTLINE_SITE="${SITE:-https://${GITHUB_REPOSITORY_OWNER}.github.io/${GITHUB_REPOSITORY#*/}/}" make build BUDGET=251000
+          FAULTLINE_SITE="${SITE:-https://${GITHUB_REPOSITORY_OWNER}.github.io/${GITHUB_REPOSITORY#*/}/}" make build
       - name: Publish
         run: |
           git config user.name "$GITHUB_ACTOR"

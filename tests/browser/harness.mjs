@@ -1,3 +1,4 @@
+// @ts-nocheck
 // What every browser test stands on: the built page, a static host, the Chromium that is here.
 //
 //   const stage = await setUp();                        // one browser and one host for a test file
