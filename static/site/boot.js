@@ -33,6 +33,7 @@
 
   const fail = (error) => {
     console.error(error);
+    if (parent !== window) parent.postMessage({ faultlineLoading: "failed" }, "*");
     const status = document.querySelector("#boot p");
     if (!status) return stopped(error);
     document.querySelector("#boot progress").remove();

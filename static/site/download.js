@@ -3,6 +3,8 @@
   /** @param {number} fraction from 0 to 1 */
   function showProgress(fraction) {
     document.querySelector("#boot progress")?.setAttribute("value", String(fraction));
+    // <faultline-figure> hides its frame until the app runs, and shows a bar of its own.
+    if (parent !== window) parent.postMessage({ faultlineLoading: fraction }, "*");
   }
 
   /**

@@ -30,15 +30,18 @@
     .picture, iframe { position: absolute; inset: 0; box-sizing: border-box; width: 100%; height: 100%; border: 0; }
     .picture { display: grid; place-items: center; overflow: hidden; border: 1px solid rgb(128 128 128 / .3); border-radius: 10px; }
     .picture.light { background: #fffdf7; } .picture.dark { background: #10151c; }
-    .picture img { width: 100%; height: 100%; object-fit: contain; }
+    .picture:has(+ progress) { padding-bottom: 36px; }
+    .picture img { width: 100%; height: 100%; min-height: 0; object-fit: contain; }
     iframe { opacity: 0; }
     iframe.runs { opacity: 1; }
     iframe.runs + .picture { visibility: hidden; }
     button { position: absolute; left: 12px; bottom: 12px; min-height: 44px; padding: 0 18px; border: 0; border-radius: 22px; background: #0072b2; color: #fff; font: 600 15px system-ui, sans-serif; cursor: pointer; }
+    progress { position: absolute; left: 25%; bottom: 12px; width: 50%; accent-color: #0072b2; }
+    .dark + progress { color-scheme: dark; accent-color: #56b4e9; }
     @media (prefers-reduced-motion: no-preference) { iframe { transition: opacity .25s; } }
     @media print {
       :host { height: auto; break-inside: avoid; }
-      iframe, button { display: none; }
+      iframe, button, progress { display: none; }
       iframe.runs + .picture, .picture { position: static; height: auto; visibility: visible; }
     }`);
 
@@ -74,6 +77,16 @@
     return /^[a-z]/.test(said) ? `1.${said}` : said;
   }
 
+  /** Returns the built-in scenario that a link's fragment names, or undefined if the link carries its own document. */
+  async function scenarioOf(fragment) {
+    const link = decodeURIComponent(fragment) || "1.chat";
+    const [, name, packed] = /^\d+z~([\w-]+)~([\w-]+)/.exec(link) ?? /^\d+[.~]([\w-]+)/.exec(link) ?? [];
+    if (!packed) return name;
+    const bytes = Uint8Array.from(atob(packed.replaceAll("-", "+").replaceAll("_", "/")), (char) => char.charCodeAt(0));
+    const json = new Blob([bytes]).stream().pipeThrough(new DecompressionStream("deflate-raw"));
+    return (await new Response(json).json()).document ? undefined : name;
+  }
+
   /** A promise, and how it is kept; nobody has to care that it is broken. */
   function promise() {
     const all = {};
@@ -85,6 +98,7 @@
   class FaultlineFigure extends HTMLElement {
     static observedAttributes = ["src", "theme", "watch", ...SAID];
     #picture = document.createElement("div");
+    #progress = Object.assign(document.createElement("progress"), { ariaLabel: "Loading Faultline" });
     #frame = null;
     #ready = promise();
     #asked = new Map();
@@ -191,8 +205,12 @@
 
     /** What the frame says. */
     hear({ source, origin, data }) {
-      if (!this.#frame || source !== this.#frame.contentWindow || data?.faultline !== VERSION) return;
+      if (!this.#frame || source !== this.#frame.contentWindow) return;
       if (origin !== "null" && origin !== new URL(this.#home()).origin) return;
+      // From download.js and boot.js, before the app runs. After a failure, the frame shows the error.
+      if (Number.isFinite(data?.faultlineLoading)) this.#progress.value = data.faultlineLoading;
+      if (data?.faultlineLoading === "failed") this.#showFrame();
+      if (data?.faultline !== VERSION) return;
       const { id, event, detail, error } = data;
       if (id !== undefined) {
         const asked = this.#asked.get(id);
@@ -200,7 +218,7 @@
         return error === undefined ? asked?.keep(detail) : asked?.breaks(new Error(error));
       }
       if (event === "ready") {
-        this.#frame.className = "runs";
+        this.#showFrame();
         this.#ready.keep(this);
         if (this.hasAttribute("watch")) this.ask("watch").catch(console.warn);
         // What the text shows begins from there.
@@ -249,6 +267,8 @@
       frame.src = `${this.#home()}?${query}#${this.#stood || this.#own || fragment(this.src)}`;
       this.#picture.nextSibling?.remove();
       this.#picture.before(frame);
+      this.#progress.removeAttribute("value");
+      this.#picture.after(this.#progress);
       this.#frame = frame;
     }
 
@@ -289,6 +309,11 @@
       if (passages.some(({ dataset }) => "at" in dataset)) await this.ask("show", shown(told));
     }
 
+    #showFrame() {
+      this.#frame.className = "runs";
+      this.#progress.remove();
+    }
+
     #home() {
       return new URL(".", new URL(this.src, home)).href;
     }
@@ -296,13 +321,17 @@
     /** What is seen until it runs, and in print: the picture that stands in the element for who has no script, or the
      * scenario's, which there is in both lights. */
     paint() {
-      const name = /^\d+z?[.~]([\w-]+)/.exec(fragment(this.src))?.[1] ?? "chat";
-      const [own, known] = [this.querySelector("img"), `${this.#home()}posters/${name}-`];
+      const own = this.querySelector("img");
       const image = document.createElement("img");
       image.alt = own?.alt ?? "";
       image.onerror = () => image.remove();
-      image.src = own && !own.src.startsWith(known) ? own.src : `${known}${this.#theme}.svg`;
       this.#picture.replaceChildren(image);
+      scenarioOf(fragment(this.src)).catch(() => {}).then((name) => {
+        const known = `${this.#home()}posters/${name}-`;
+        if (own && !own.src.startsWith(known)) image.src = own.src;
+        else if (name) image.src = `${known}${this.#theme}.svg`;
+        else image.remove();
+      });
     }
 
     /** Where loading costs the reader, the reader says when. */
@@ -315,6 +344,7 @@
 
     #drop(why) {
       this.#frame?.remove();
+      this.#progress.remove();
       this.#frame = null;
       for (const { breaks } of [this.#ready, ...this.#asked.values()]) breaks(new Error(why));
       this.#asked.clear();
