@@ -101,6 +101,7 @@ impl<T> Slots<T> {
 
 impl<T: Clone> Clone for Slots<T> {
     /// Without the empty ones at the end: once, when much is under way, there are many.
+    #[inline(never)] // Components with timers of the same layout then share one copy in the wasm.
     fn clone(&self) -> Slots<T> {
         let used = self.filled.iter().rposition(Option::is_some).map_or(0, |last| last + 1);
         Slots { filled: self.filled[..used].to_vec(), most: self.most }
