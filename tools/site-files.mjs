@@ -30,7 +30,6 @@ function generate(release) {
 
   console.log("Generating posters and scenario pages with the native `faultline site`");
   rmSync(CACHE, { recursive: true, force: true });
-  cpSync(GALLERY_TEMPLATE, join(CACHE, "gallery.html"));
   faultlineSite(CACHE);
   writeFileSync(stamp, "");
   return CACHE;

@@ -18,7 +18,7 @@ use super::out::{Failure, Out};
 
 #[derive(clap::Args)]
 pub struct Arguments {
-    /// The folder of the site's files, static/site
+    /// The folder to write to
     folder: String,
     /// Only what a site has besides that is published at this address: pictures for cards, what describes a figure to
     /// others' pages (oEmbed), and the list of its pages
@@ -39,7 +39,12 @@ pub fn main(arguments: &Arguments, out: &mut Out) -> Result<Verdict, Failure> {
         return Ok(Verdict::Well);
     }
     let gallery = folder.join("gallery.html");
-    let shell = fs::read_to_string(&gallery).map_err(|error| failed(&gallery, &error))?;
+    let shell = match fs::read_to_string(&gallery) {
+        Err(error) if error.kind() == std::io::ErrorKind::NotFound => {
+            include_str!("../../static/site/gallery.html").to_owned()
+        }
+        read => read.map_err(|error| failed(&gallery, &error))?,
+    };
     let order: Vec<_> = in_order().collect();
     let mut cards = String::new();
     let mut found_by = serde_json::Map::new();

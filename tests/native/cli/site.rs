@@ -14,8 +14,6 @@ use faultline::scene::svg::Escaped;
 static SITE: LazyLock<PathBuf> = LazyLock::new(|| {
     let folder = Path::new(env!("CARGO_TARGET_TMPDIR")).join("site");
     let _ = fs::remove_dir_all(&folder);
-    fs::create_dir_all(&folder).expect("a folder");
-    fs::write(folder.join("gallery.html"), include_str!("../../../static/site/gallery.html")).expect("a template");
     let output = Command::new(env!("CARGO_BIN_EXE_faultline")).arg("site").arg(&folder).output().expect("it runs");
     assert!(output.status.success(), "{}", String::from_utf8_lossy(&output.stderr));
     folder

@@ -9,7 +9,7 @@
 #![allow(clippy::disallowed_methods, clippy::disallowed_types)]
 
 #[expect(dead_code, reason = "no peer runs the ring or the bare loop")]
-#[path = "../../phold.rs"]
+#[path = "../../../phold.rs"]
 mod phold;
 mod sending;
 
