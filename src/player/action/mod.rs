@@ -1,0 +1,195 @@
+//! Everything that a user can ask for, as values. Gestures, keys, menu entries and embed commands all produce these.
+
+mod breakpoints;
+mod views;
+
+pub use breakpoints::{BreakSort, Breaking, Draft};
+pub use views::{Back, Charting, Looking, Plotted, Tracing};
+
+use std::rc::Rc;
+
+use crate::editor::Editing;
+use crate::scenario::Act;
+use crate::scene::{Insets, LayoutKind, Point, Target, Theme};
+use crate::sim::{NodeId, Time, Value};
+use crate::timeline::{CourseId, MarkKind};
+
+/// A request to the player. Positions and distances are in canvas pixels.
+#[derive(Clone, Debug, PartialEq)]
+pub enum Action {
+    /// Opens a built-in scenario by name.
+    Open(String),
+    /// Starts playback.
+    Play,
+    /// Pauses playback. A seek in progress continues to its destination.
+    Pause,
+    /// Plays or pauses. During a seek, cancels the seek and pauses.
+    Toggle,
+    /// Simulates one step and pauses.
+    StepOn,
+    /// Rewinds one step and pauses.
+    StepBack,
+    /// Sets the speed, in simulated seconds per second.
+    Speed(f64),
+    /// Selects the next faster (1) or slower (−1) speed.
+    Gear(i32),
+    /// Moves the cursor to a time.
+    Seek(Time),
+    /// Moves the cursor by this many simulated seconds, scaled by the speed if that is below 1.
+    Skip(i32),
+    /// Starts a new branch from the beginning, without the user's actions. The current branch is kept.
+    Restart,
+    /// Restarts the scenario with another seed.
+    Reseed(u64),
+    /// Injects a fault or makes another change to the run.
+    Act(Act),
+    /// Makes several changes as one undo step.
+    Acts(Vec<Act>),
+    /// Selects an item, or clears the selection.
+    Select(Option<Target>),
+    /// Changes or uses the multiple selection.
+    Choose(Choosing),
+    /// Reports the item under the pointer.
+    Hover(Option<Target>),
+    /// Highlights the nodes of a component kind, or none.
+    Light(Option<&'static str>),
+    /// Highlights these nodes.
+    Shine(Vec<NodeId>),
+    /// Draws only the groups with these template indices, or all groups if the list is empty.
+    Reveal(Vec<u32>),
+    /// Moves a node to a position.
+    Move(NodeId, f32, f32),
+    /// Starts drawing a new link from a node, or cancels it.
+    Wire(Option<NodeId>),
+    /// Moves the loose end of the link that is being drawn.
+    WireTo(f32, f32),
+    /// Switches to a layout and resets the nodes that were moved by hand.
+    Arrange(LayoutKind),
+    /// Fits the whole layout into the canvas.
+    Fit,
+    /// Pans the canvas.
+    Pan(f32, f32),
+    /// Zooms by a factor around a point.
+    Zoom(f32, f32, f32),
+    /// Reports the width and height of the canvas.
+    Resize(f32, f32),
+    /// Reports how much of the canvas is covered by other elements.
+    Inset(Insets),
+    /// Switches between the dark and light themes.
+    Theme(Theme),
+    /// Reports the user's reduced-motion preference.
+    ReducedMotion(bool),
+    /// Opens a lesson step by index.
+    Step(usize),
+    /// Demonstrates a task of the open step.
+    ShowTask(usize),
+    /// Starts or stops lesson autoplay.
+    Lecture(bool),
+    /// Goes to the violation with this index and selects its cause.
+    Show(usize),
+    /// Closes the notice with this ID.
+    Dismiss(u64),
+    /// Shows a notice.
+    Tell(Tone, String),
+    /// Sets the scenario parameter with this index.
+    Turn(usize, Value),
+    /// Undoes the user's last action before the cursor.
+    Undo,
+    /// Redoes the last undone action.
+    Redo,
+    /// Switches to another branch.
+    Visit(CourseId),
+    /// Reverses the direction of playback.
+    PlayBack,
+    /// Sets the kind of stop that [`Action::Jump`] goes to.
+    LookFor(Stop),
+    /// Goes to the next (`true`) or previous stop.
+    Jump(bool),
+    /// Adds or removes a bookmark at the cursor.
+    Bookmark,
+    /// Starts or stops the search for a seed and faults that violate a property.
+    Hunt,
+    /// Returns to the run that the current one replaced.
+    Return,
+    /// Changes the breakpoints.
+    Break(Breaking),
+    /// Changes a linked view.
+    Look(Looking),
+    /// Edits the scenario.
+    Edit(Rc<Editing>),
+}
+
+/// The severity of a notice.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Tone {
+    /// Information.
+    Quiet,
+    /// Success.
+    Good,
+    /// A rejected action, an error or a violation.
+    Warn,
+}
+
+/// An action on the multiple selection.
+#[derive(Clone, Debug, PartialEq)]
+pub enum Choosing {
+    /// Adds or removes a node.
+    Also(NodeId),
+    /// Selects the nodes in the rectangle that is being dragged between two corners.
+    Drawn(Point, Point),
+    /// Ends the drag.
+    Enough,
+    /// Selects every node.
+    All,
+    /// Keeps only the primary item selected.
+    Only,
+    /// Aligns the selected nodes.
+    Line {
+        /// `true` for a row, `false` for a column.
+        row: bool,
+    },
+    /// Copies the selected nodes.
+    Copy,
+    /// Adds the copied nodes to the run.
+    Paste,
+}
+
+/// A kind of time that [`Action::Jump`] can go to.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+pub enum Stop {
+    /// Any mark, user action or bookmark.
+    #[default]
+    Any,
+    /// A timeline mark of this kind.
+    Mark(MarkKind),
+    /// A user action.
+    Act,
+    /// A bookmark.
+    Bookmark,
+    /// A breakpoint hit.
+    Break,
+}
+
+impl Stop {
+    /// All of them with their names, for a list.
+    pub const ALL: [(Stop, &'static str); 10] = [
+        (Stop::Any, "anything"),
+        (Stop::Mark(MarkKind::Fault), "fault"),
+        (Stop::Mark(MarkKind::Notice), "suspicion"),
+        (Stop::Mark(MarkKind::News), "news"),
+        (Stop::Mark(MarkKind::Recovery), "recovery"),
+        (Stop::Mark(MarkKind::Change), "change"),
+        (Stop::Mark(MarkKind::Violation), "broken promise"),
+        (Stop::Act, "act of yours"),
+        (Stop::Bookmark, "bookmark"),
+        (Stop::Break, "breakpoint"),
+    ];
+
+    /// That there is none, as a sentence begins.
+    pub fn none(self) -> String {
+        match Stop::ALL.iter().find(|(stop, _)| *stop == self) {
+            Some((Stop::Any, _)) | None => "Nothing out of the ordinary".to_owned(),
+            Some((_, name)) => format!("No {name}"),
+        }
+    }
+}

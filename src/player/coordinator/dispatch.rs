@@ -1,0 +1,356 @@
+//! Routes actions and embed commands to the parts.
+
+use crate::components::{World, kind};
+use crate::editor::{Editing, together};
+use crate::player::action::{Action, Breaking, Choosing, Looking, Stop};
+use crate::player::embedding::command::{Command, Context};
+use crate::player::parts::{FaultSearch, Reschedule};
+use crate::scenario::Act;
+use crate::scene::Point;
+use crate::timeline::{CourseId, Cursor};
+
+use super::Player;
+
+impl Player {
+    /// Performs an action. If it cannot be performed, a notice explains why.
+    pub fn dispatch(&mut self, action: Action) {
+        self.dirty = true;
+        if self.interrupt_search(&action) || self.interrupt_seek(&action) {
+            return;
+        }
+        let world = &self.timeline.run().world;
+        match action {
+            Action::Play => {
+                self.playback.set_playing(true);
+                self.notices.clear_transient();
+            }
+            Action::Pause => self.playback.set_playing(false),
+            Action::Toggle => {
+                self.playback.toggle(&mut self.timeline);
+                if self.playback.is_playing() {
+                    self.notices.clear_transient();
+                }
+            }
+            Action::PlayBack => self.playback.reverse(&mut self.timeline),
+            Action::Speed(speed) => self.playback.set_speed(speed),
+            Action::Gear(by) => self.playback.step_speed(by),
+
+            Action::StepOn => self.step_forward(),
+            Action::StepBack => self.step_back(),
+            Action::Seek(at) => self.seek(at),
+            Action::Skip(count) => self.seek(self.playback.skip_target(self.timeline.now(), count)),
+            Action::LookFor(kind) => self.jump_target = kind,
+            Action::Jump(forward) => self.jump(forward),
+            Action::Bookmark => self.bookmarks.toggle(self.timeline.now(), &mut self.notices),
+            Action::Break(action) => self.dispatch_breakpoint(&action),
+            Action::Show(index) => {
+                if let Some(violation) = self.timeline.run().violations().get(index) {
+                    self.seek_violation(violation.clone());
+                }
+            }
+
+            Action::Open(name) => self.open_builtin(&name),
+            Action::Restart => self.restart(),
+            Action::Reseed(seed) => self.reseed(seed),
+            Action::Return => self.return_to_previous_run(),
+            Action::Edit(edit) => self.edit(&edit),
+            Action::Hunt => {
+                if self.search.start(&self.timeline, &mut self.notices) {
+                    self.seeker.cancel(&mut self.timeline);
+                }
+            }
+
+            Action::Act(act) => self.act(act),
+            Action::Acts(acts) => self.act_all(acts),
+            Action::Turn(index, value) => {
+                if let Some(parameter) = self.timeline.document().dials.get(index) {
+                    self.act(Act::Dial { dial: parameter.name.clone(), value });
+                }
+            }
+            Action::Undo => self.undo(),
+            Action::Redo => self.redo(),
+            Action::Visit(branch) => self.visit(branch),
+
+            Action::Select(None) => self.viewport.selection().clear(),
+            Action::Select(target) => self.viewport.selection().set_primary(target),
+            Action::Hover(target) => self.viewport.selection().hover(target),
+            Action::Choose(action) => self.dispatch_selection(&action),
+            Action::Move(node, x, y) => self.viewport.move_node(node, Point::new(x, y), world),
+            Action::Wire(from) => self.viewport.set_wire(from),
+            Action::WireTo(x, y) => self.viewport.move_wire(x, y),
+            Action::Arrange(layout) => self.viewport.arrange(layout, world),
+            Action::Light(kind) => self.viewport.highlight_kind(kind, world),
+            Action::Shine(nodes) => self.viewport.highlight(nodes),
+            Action::Reveal(templates) => self.viewport.show_only(templates),
+            Action::Fit => self.viewport.fit(),
+            Action::Pan(dx, dy) => self.viewport.pan(dx, dy),
+            Action::Zoom(factor, x, y) => self.viewport.zoom(factor, Point::new(x, y)),
+            Action::Resize(width, height) => self.viewport.resize(width, height, world),
+            Action::Inset(insets) => self.viewport.set_insets(insets, world),
+            Action::Theme(theme) => self.viewport.set_theme(theme),
+            Action::ReducedMotion(reduced) => self.viewport.set_reduced_motion(reduced),
+            Action::Look(action) => self.dispatch_view(action),
+
+            Action::Step(step) => {
+                self.lesson.open_step(step, &mut self.timeline);
+                self.notices.clear_transient();
+            }
+            Action::ShowTask(task) => self.demonstrate(task),
+            Action::Lecture(on) => {
+                self.lesson.set_autoplay(on, &mut self.timeline);
+                if on {
+                    self.playback.play_forward(&mut self.timeline);
+                }
+            }
+
+            Action::Tell(tone, text) => self.notices.push(tone, text),
+            Action::Dismiss(id) => self.notices.dismiss(id),
+        }
+    }
+
+    /// Runs the command `ask` from an embed's host page, with the argument `with`. `own` is the fragment of the embed's
+    /// own link. `docs/embed.md` lists the commands.
+    ///
+    /// # Errors
+    /// Returns a message if the command is invalid or fails. Of several actions, those before the failed one stay applied.
+    pub fn asked(&mut self, ask: &str, with: &str, own: &str) -> Result<(), String> {
+        let context = Context {
+            timeline: &self.timeline,
+            time_bar_end: self.length(),
+            seeking: self.seeker.is_seeking(),
+            open_views: self.views.open(),
+            own_link: own,
+        };
+        match Command::parse(ask, with, &context)? {
+            Command::Dispatch(actions) => actions.into_iter().for_each(|action| self.dispatch(action)),
+            Command::Play => {
+                self.playback.face_forward(&mut self.timeline);
+                self.dispatch(Action::Play);
+            }
+            Command::Seek(at) => {
+                self.search = FaultSearch::default();
+                self.seek_unclamped(at);
+            }
+            Command::Act(acts) => acts.into_iter().try_for_each(|act| self.try_act(act))?,
+            Command::Show(mut link) => {
+                let playing = self.playing();
+                link.shown.playing = playing;
+                self.load_link(*link)?;
+                // A link with a lead-in starts playing by itself.
+                self.playback.set_playing(playing && self.playing());
+            }
+            Command::Load(link) => self.load_link(*link)?,
+        }
+        Ok(())
+    }
+
+    /// Ends a running fault search if the action moves the cursor or changes the run. Returns whether that consumes the
+    /// action, which is the case for the playback controls.
+    fn interrupt_search(&mut self, action: &Action) -> bool {
+        use Action as A;
+        if !self.search.is_running() {
+            return false;
+        }
+        match action {
+            A::Hunt | A::Play | A::Pause | A::Toggle | A::StepOn | A::StepBack | A::PlayBack => {
+                if let Some(found) = self.search.stop(&mut self.notices) {
+                    self.open_failure(&found);
+                }
+                return true;
+            }
+            A::Act(_)
+            | A::Acts(_)
+            | A::Turn(..)
+            | A::Undo
+            | A::Redo
+            | A::Visit(_)
+            | A::Seek(_)
+            | A::Skip(_)
+            | A::Jump(_)
+            | A::Show(_)
+            | A::ShowTask(_)
+            | A::Lecture(_)
+            | A::Open(_)
+            | A::Restart
+            | A::Reseed(_)
+            | A::Return
+            | A::Edit(_) => self.search.cancel(&mut self.notices),
+            _ => {}
+        }
+        false
+    }
+
+    /// During a seek, rejects changes to the run and lets the playback controls cancel the seek. Returns whether that
+    /// consumes the action.
+    fn interrupt_seek(&mut self, action: &Action) -> bool {
+        if !self.seeker.is_seeking() {
+            return false;
+        }
+        match action {
+            Action::Act(_) | Action::Acts(_) | Action::Turn(..) | Action::Undo | Action::Redo => {
+                let text = "The run is still on its way: wait until it is there, or stop it with the pause button.";
+                self.notices.info(text);
+            }
+            Action::Toggle | Action::StepOn | Action::StepBack | Action::PlayBack => {
+                self.seeker.cancel(&mut self.timeline);
+                self.playback.stop(&mut self.timeline);
+            }
+            _ => return false,
+        }
+        true
+    }
+
+    fn dispatch_breakpoint(&mut self, action: &Breaking) {
+        match action {
+            Breaking::Add(draft) => {
+                if self.breakpoints.add(draft, &mut self.timeline, &mut self.notices) {
+                    self.jump_target = Stop::Break;
+                }
+            }
+            Breaking::Remove(index) => self.breakpoints.remove(*index, &mut self.timeline),
+            Breaking::Switch(index) => self.breakpoints.toggle(*index, &mut self.timeline),
+        }
+    }
+
+    fn dispatch_selection(&mut self, action: &Choosing) {
+        let world = &self.timeline.run().world;
+        match *action {
+            Choosing::Also(id) => self.viewport.selection().toggle(id, world, &mut self.notices),
+            Choosing::Drawn(from, to) => self.viewport.drag_lasso(from, to, world),
+            Choosing::Enough => self.viewport.end_lasso(),
+            Choosing::All => self.viewport.selection().select_all(world),
+            Choosing::Only => self.viewport.selection().clear_group(),
+            Choosing::Line { row } => self.viewport.align_selection(row, world, &mut self.notices),
+            Choosing::Copy => self.clipboard.copy(&self.viewport, world, &mut self.notices),
+            Choosing::Paste => self.paste(),
+        }
+    }
+
+    fn dispatch_view(&mut self, action: Looking) {
+        if let Some(change) = self.views.apply(action, &self.timeline, self.viewport.selection(), &mut self.notices) {
+            self.reschedule(&change);
+        }
+    }
+
+    fn edit(&mut self, edit: &Editing) {
+        if let Some(reload) = self.editor.apply(edit, &self.timeline, &mut self.notices)
+            && self.reload(&reload.document)
+        {
+            reload.offer_lost_actions(&mut self.notices);
+        }
+        self.editor.finish_edit(edit, self.timeline.document());
+    }
+
+    fn act(&mut self, act: Act) {
+        self.notices.clear_transient();
+        if let Err(reason) = self.try_act(act) {
+            self.notices.reject(&reason);
+        }
+    }
+
+    /// Performs several actions as one undo step. One may make another redundant, so this fails only if all of them do.
+    fn act_all(&mut self, acts: Vec<Act>) {
+        self.notices.clear_transient();
+        let first = self.timeline.done();
+        if let Some(Err(reason)) = acts.into_iter().map(|act| self.try_act(act)).reduce(Result::or) {
+            self.notices.reject(&reason);
+        }
+        self.timeline.join(first);
+    }
+
+    pub(super) fn try_act(&mut self, act: Act) -> Result<(), String> {
+        let result = self.timeline.act(act.clone());
+        self.touched |= result.is_ok();
+        if result.is_ok() && self.playback.is_backward() {
+            // The next frame would rewind past the action.
+            self.playback.stop(&mut self.timeline);
+        }
+        self.sync();
+        result?;
+        let world = &self.timeline.run().world;
+        match act {
+            Act::Add { .. } => self.viewport.focus_new_node(world, &mut self.notices),
+            Act::Wire { between: (a, b) } if never_communicate(world, &a, &b) => {
+                self.notices.info(format!("{a} and {b} are wired, but have nothing to say to one another."));
+            }
+            _ => {}
+        }
+        Ok(())
+    }
+
+    fn paste(&mut self) {
+        if self.clipboard.is_empty() {
+            return self.notices.info("Nothing is remembered yet: y remembers what is chosen.");
+        }
+        let pasted = self.clipboard.paste(&mut self.timeline, &mut self.viewport);
+        self.sync();
+        match pasted {
+            Ok(nodes) => {
+                self.touched = true;
+                self.viewport.selection().select_added(nodes);
+            }
+            Err(reason) => self.notices.reject(&reason),
+        }
+    }
+
+    /// Changes a message's delivery time. A change in the past starts a new branch, which is replayed up to the cursor.
+    fn reschedule(&mut self, change: &Reschedule) {
+        let now = self.timeline.now();
+        if change.at != now {
+            self.timeline.seek(Cursor { at: change.at, steps: None });
+        }
+        self.playback.set_playing(false);
+        match self.timeline.act(change.act.clone()) {
+            Ok(()) => {
+                self.touched = true;
+                self.notices.info(change.confirmation(&self.timeline.run().world));
+            }
+            Err(reason) => self.notices.reject(&reason),
+        }
+        if now > self.timeline.now() {
+            self.replay_to(Cursor { at: now, steps: None });
+        }
+        self.sync();
+    }
+
+    fn undo(&mut self) {
+        let description = self.timeline.last_act();
+        match self.timeline.undo().zip(description) {
+            Some((cursor, action)) => self.enter_branch(cursor, format!("Taken back: {action}. Z does it again.")),
+            None => self.notices.info("Nothing was done before this instant."),
+        }
+    }
+
+    fn redo(&mut self) {
+        let description = self.timeline.next_redo();
+        match self.timeline.redo().zip(description) {
+            Some((cursor, action)) => self.enter_branch(cursor, format!("Done again: {action}.")),
+            None => self.notices.info("Nothing was taken back."),
+        }
+    }
+
+    fn visit(&mut self, branch: CourseId) {
+        match self.timeline.visit(branch) {
+            Some(cursor) => {
+                self.enter_branch(cursor, format!("Another course of events: {}.", self.timeline.course().name()));
+            }
+            None => self.notices.warn("That course of events is not kept any more."),
+        }
+    }
+
+    /// Completes the timeline's switch to another branch.
+    fn enter_branch(&mut self, cursor: Cursor, notice: String) {
+        self.notices.clear_transient();
+        self.notices.info(notice);
+        self.viewport.selection().drop_messages();
+        self.playback.reset_clock();
+        self.touched = true;
+        self.replay_to(cursor);
+    }
+}
+
+/// Returns whether the kinds of two named nodes have no protocol in common.
+fn never_communicate(world: &World, a: &str, b: &str) -> bool {
+    let kind_of = |name: &str| kind(world.node(world.find(name)?)?.kind);
+    kind_of(a).zip(kind_of(b)).is_some_and(|(a, b)| !together(a, b))
+}

@@ -1,0 +1,230 @@
+//! Moves time: playback, stepping, seeks and lesson demonstrations.
+
+use crate::check::Violation;
+use crate::player::parts::{Announcer, AutoplayEvent, DemoPlan, Jump, SeekOutcome, Stops};
+use crate::player::text::sentence_case;
+use crate::sim::Time;
+use crate::timeline::Cursor;
+
+use super::Player;
+
+/// The longest time that one frame plays, in seconds, so that a tab does not catch up after it was hidden.
+const MAX_FRAME: f64 = 0.1;
+/// How long before a missed event its replay starts, in seconds of playback.
+const REPLAY_LEAD: f64 = 4.0;
+/// The longest wait for the first action of a demonstration, in seconds of playback.
+const MAX_DEMO_DELAY: f64 = 10.0;
+
+const NO_MORE_EVENTS: &str = "Nothing is left to happen.";
+
+impl Player {
+    /// Advances by `seconds` of wall-clock time. Returns whether another frame is needed even without a further action.
+    pub fn frame(&mut self, seconds: f64) -> bool {
+        let mut changed = std::mem::take(&mut self.dirty);
+        if self.seeker.is_seeking() {
+            self.continue_seek();
+            return true;
+        }
+        if self.search.is_running() {
+            if let Some(found) = self.search.advance(&mut self.notices) {
+                self.open_failure(&found);
+            }
+            return true;
+        }
+        if !self.playing() {
+            return false;
+        }
+        self.notices.age(seconds);
+        let seconds = seconds.clamp(0.0, MAX_FRAME);
+        if self.playback.is_backward() {
+            self.play_backward(seconds);
+            return true;
+        }
+        if self.timeline.run().world.halted().is_none() {
+            let now = self.timeline.now();
+            let until = self.lesson.limit_frame(now, Time(now.0.saturating_add(self.playback.tick(seconds).0)));
+            if let Some(playing) = self.seeker.finish_lead_in(until, &self.timeline) {
+                self.playback.reset_clock();
+                self.playback.set_playing(playing);
+                self.continue_seek();
+                return true;
+            }
+            self.playback.advance(&mut self.timeline, until);
+            self.pause_at_breakpoint();
+            self.sync();
+            self.advance_lesson(seconds);
+            changed = true;
+        }
+        let running = self.playing() && (self.timeline.next_at().is_some() || self.idle());
+        running || (changed && self.playing() && self.viewport.is_animating())
+    }
+
+    /// Continues a seek without playing, for an embed that is off screen. Returns whether the seek is still in progress.
+    pub fn hasten(&mut self) -> bool {
+        self.continue_seek();
+        self.seeker.is_seeking()
+    }
+
+    /// Brings the parts up to date after the run or the cursor has changed.
+    pub(super) fn sync(&mut self) {
+        self.dirty = true;
+        let world = &self.timeline.run().world;
+        let seeking = self.seeker.is_seeking();
+        self.views.follow_cursor();
+        self.viewport.sync(world);
+        if !seeking {
+            self.lesson.record_completed(&self.timeline);
+        }
+        self.announcer.update(&self.timeline, seeking, self.viewport.selection(), &mut self.notices);
+        if let Some(reason) = world.halted().filter(|_| self.playback.is_playing()) {
+            self.playback.set_playing(false);
+            self.notices.warn(format!("The run stops here: {reason}."));
+        }
+    }
+
+    /// Returns whether the clock keeps running although no event is scheduled. It pauses at the end of the time bar,
+    /// unless the lesson may still act.
+    fn idle(&mut self) -> bool {
+        let run = self.timeline.run();
+        if run.steps() == 0 || run.world.halted().is_some() {
+            return false;
+        }
+        if !self.lesson.is_driving() && self.timeline.now() >= self.length() {
+            self.playback.set_playing(false);
+            self.notices.info(NO_MORE_EVENTS);
+            return false;
+        }
+        true
+    }
+
+    fn play_backward(&mut self, seconds: f64) {
+        let now = self.timeline.now();
+        let to = Time(now.0.saturating_sub(self.playback.tick(seconds).0));
+        if to < now {
+            self.timeline.seek(Cursor { at: to, steps: None });
+        }
+        if to == Time::ZERO {
+            self.playback.stop(&mut self.timeline);
+        }
+        self.sync();
+    }
+
+    fn pause_at_breakpoint(&mut self) {
+        if self.breakpoints.record_hit(&self.timeline, &mut self.notices) {
+            self.playback.set_playing(false);
+            self.playback.reset_clock();
+        }
+    }
+
+    pub(super) fn step_forward(&mut self) {
+        self.playback.stop(&mut self.timeline);
+        if !self.timeline.step() {
+            self.notices.info(NO_MORE_EVENTS);
+        }
+        self.sync();
+    }
+
+    pub(super) fn step_back(&mut self) {
+        self.playback.stop(&mut self.timeline);
+        self.timeline.step_back();
+        self.sync();
+    }
+
+    /// Seeks to a time, but not past the end of the time bar.
+    pub(super) fn seek(&mut self, at: Time) {
+        self.seek_unclamped(at.min(self.length()));
+    }
+
+    pub(super) fn seek_unclamped(&mut self, at: Time) {
+        self.playback.reset_clock();
+        self.lesson.cancel_demo();
+        self.notices.clear_transient();
+        self.seeker.start(Cursor { at, steps: None }, &mut self.timeline);
+        self.continue_seek();
+    }
+
+    pub(super) fn seek_violation(&mut self, violation: Violation) {
+        let at = Announcer::time_to_show(&violation, &self.timeline);
+        self.playback.stop(&mut self.timeline);
+        self.announcer.await_violation(violation);
+        self.seek(at);
+    }
+
+    /// Simulates from the timeline's current position up to a cursor.
+    pub(super) fn replay_to(&mut self, cursor: Cursor) {
+        self.seeker.resume(cursor, &self.timeline);
+        self.continue_seek();
+    }
+
+    pub(super) fn jump(&mut self, forward: bool) {
+        self.playback.stop(&mut self.timeline);
+        self.notices.clear_transient();
+        match Stops::new(&self.timeline, &self.bookmarks, &self.breakpoints).plan_jump(self.jump_target, forward) {
+            Ok(Jump::To(at)) => self.seek(at),
+            Ok(Jump::Scan(limit)) => {
+                self.seeker.start_scan(self.jump_target, limit, &mut self.timeline);
+                self.continue_seek();
+            }
+            Err(reason) => self.notices.info(reason),
+        }
+    }
+
+    /// Does one frame's share of the seek in progress, if there is one.
+    pub(super) fn continue_seek(&mut self) {
+        match self.seeker.advance(&mut self.timeline, &self.bookmarks, &self.breakpoints, &mut self.notices) {
+            None => {}
+            Some(SeekOutcome::Pending | SeekOutcome::Done) => self.sync(),
+            Some(SeekOutcome::Passed(at)) => self.seek(at),
+            Some(SeekOutcome::Breakpoint) => {
+                self.pause_at_breakpoint();
+                self.sync();
+            }
+            Some(SeekOutcome::Arrived(arrival)) => {
+                // The actions in a link do not complete tasks for the user who opens it.
+                self.lesson.count_from_now(&mut self.timeline);
+                self.sync();
+                self.seeker.arrive(arrival, &self.timeline, self.viewport.selection(), &mut self.notices);
+            }
+        }
+    }
+
+    /// Demonstrates a task of the open step.
+    pub(super) fn demonstrate(&mut self, task: usize) {
+        match self.lesson.plan_demo(task, &self.timeline) {
+            Some(DemoPlan::Script { restart, delay }) => {
+                if restart && self.timeline.run().steps() > 0 {
+                    self.restart();
+                    self.notices.info("This takes a run from its beginning. The one before is kept.");
+                }
+                self.playback.speed_up_to_fit(delay, MAX_DEMO_DELAY);
+                self.playback.play_forward(&mut self.timeline);
+                self.lesson.start_demo(task, self.timeline.now() + delay);
+                self.perform_demo_actions();
+            }
+            Some(DemoPlan::Replay(at)) => {
+                self.seek(Time(at.0.saturating_sub((REPLAY_LEAD * self.speed() * 1e6) as u64)));
+                self.playback.play_forward(&mut self.timeline);
+            }
+            None => {}
+        }
+    }
+
+    fn perform_demo_actions(&mut self) {
+        while let Some(action) = self.lesson.next_demo_action(&self.timeline) {
+            if let Err(reason) = action.act.and_then(|act| self.try_act(act))
+                && action.essential
+            {
+                self.notices.reject(&format!("this cannot be shown just now: {}", sentence_case(&reason)));
+            }
+        }
+    }
+
+    fn advance_lesson(&mut self, seconds: f64) {
+        self.perform_demo_actions();
+        match self.lesson.advance_autoplay(seconds, &mut self.timeline) {
+            Some(AutoplayEvent::Demonstrate(task)) => self.demonstrate(task),
+            Some(AutoplayEvent::Finished) => self.notices.info("That was the lesson. The run goes on, and is yours."),
+            None => {}
+        }
+    }
+}

@@ -1,0 +1,396 @@
+//! [`Player`] owns the parts and sequences the changes that involve more than one of them.
+//!
+//! This file holds its accessors. `dispatch` routes actions, `frame` moves time, and `open` creates and replaces runs.
+
+mod dispatch;
+mod frame;
+mod open;
+
+use std::rc::Rc;
+
+use crate::check::Judged;
+use crate::editor::{Editor, Known};
+use crate::link::{self, Link, Shown};
+use crate::scenario::Document;
+use crate::scene::{DisplayList, Point, View};
+use crate::sim::{NodeId, Time};
+use crate::timeline::{Moment, Shelved, Timeline};
+use crate::views::{Chart, Kind, Look, TraceLook, Traced};
+
+use super::action::{Back, Plotted, Stop};
+use super::embedding::status::{self, Standing};
+use super::export::files::{self, Save, Saved, VIEW_IMAGE_SIZE};
+use super::export::film::{Film, Shot};
+use super::export::{links, report};
+use super::import::WithFetched;
+use super::parts::{
+    Announcer, Bookmarks, Breakpoint, Breakpoints, Clipboard, EditorSession, FaultSearch, LessonProgress, LinkedViews,
+    Notice, Notices, Playback, Seeker, Viewport, manual_actions,
+};
+use super::queries;
+
+/// A simulation run and the state of the UI around it.
+///
+/// Change it with [`Player::dispatch`], let time pass with [`Player::frame`], and render it with [`Player::draw`].
+pub struct Player {
+    timeline: Timeline,
+    playback: Playback,
+    seeker: Seeker,
+    search: FaultSearch,
+    viewport: Viewport,
+    views: LinkedViews,
+    lesson: LessonProgress,
+    notices: Notices,
+    announcer: Announcer,
+    breakpoints: Breakpoints,
+    bookmarks: Bookmarks,
+    clipboard: Clipboard,
+    editor: EditorSession,
+    jump_target: Stop,
+    /// The run that this one replaced, which the user can return to.
+    previous_run: Option<Box<SavedRun>>,
+    /// The scenario as it was fetched from `?src=`.
+    fetched: Option<Rc<Document>>,
+    /// Whether the user has changed the run.
+    touched: bool,
+    /// Whether anything has changed since the last frame.
+    dirty: bool,
+}
+
+struct SavedRun {
+    timeline: Shelved,
+    bookmarks: Bookmarks,
+}
+
+/// # Timeline and playback
+impl Player {
+    /// Returns the run and its history.
+    pub fn timeline(&self) -> &Timeline {
+        &self.timeline
+    }
+
+    /// Returns whether the user has changed the run.
+    pub fn touched(&self) -> bool {
+        self.touched
+    }
+
+    /// Returns whether playback is running, in either direction.
+    pub fn playing(&self) -> bool {
+        self.playback.is_playing()
+    }
+
+    /// Returns whether playback is reversed.
+    pub fn backwards(&self) -> bool {
+        self.playback.is_backward()
+    }
+
+    /// Returns the speed in simulated seconds per second.
+    pub fn speed(&self) -> f64 {
+        self.playback.speed()
+    }
+
+    /// Returns the speeds to offer, ascending. They include the scenario's default and the current speed.
+    pub fn speeds(&self) -> Vec<f64> {
+        self.playback.speed_choices(self.timeline.document().speed)
+    }
+
+    /// Returns whether the simulation cannot keep up with the chosen speed.
+    pub fn late(&self) -> bool {
+        self.playback.is_lagging()
+    }
+
+    /// Returns the end of the time bar, which covers every branch and bookmark.
+    pub fn length(&self) -> Time {
+        self.bookmarks.time_bar_end(&self.timeline)
+    }
+
+    /// Returns the completed fraction, from 0 to 1, and the destination of the seek in progress.
+    pub fn journey(&self) -> Option<(f64, Time)> {
+        self.seeker.progress(self.timeline.now())
+    }
+
+    /// Returns the destination of the seek in progress, or else the cursor's time.
+    pub fn destination(&self) -> Time {
+        self.seeker.destination().unwrap_or(self.timeline.now())
+    }
+
+    /// Returns whether playback is running at, or seeking to, a time at or past the scenario's end.
+    pub fn is_over(&self) -> bool {
+        self.playing() && self.destination().0 >= self.timeline.document().length.0
+    }
+
+    /// Returns the bookmarked times, ascending.
+    pub fn bookmarks(&self) -> &[Time] {
+        self.bookmarks.as_slice()
+    }
+
+    /// Returns the breakpoints in the order in which they were added.
+    pub fn breakpoints(&self) -> &[Breakpoint] {
+        self.breakpoints.as_slice()
+    }
+
+    /// Returns the times at which a breakpoint paused the current branch.
+    pub fn hits(&self) -> impl Iterator<Item = Time> {
+        self.breakpoints.hits(self.timeline.course().id)
+    }
+
+    /// Returns the kind of stop that a jump goes to.
+    pub fn stop(&self) -> Stop {
+        self.jump_target
+    }
+
+    /// Returns the index and time of the first known violation at or after the cursor, or else of the last one.
+    pub fn next_broken(&self) -> Option<(usize, Time)> {
+        queries::properties::next_violation(&self.timeline)
+    }
+
+    /// Returns whether a fault search is running.
+    pub fn hunts(&self) -> bool {
+        self.search.is_running()
+    }
+
+    /// Describes the progress of the running fault search.
+    pub fn hunting(&self) -> Option<String> {
+        self.search.status()
+    }
+
+    /// Returns the visible notices, oldest first.
+    pub fn notices(&self) -> &[Notice] {
+        self.notices.as_slice()
+    }
+}
+
+/// # Canvas and linked views
+impl Player {
+    pub(super) fn viewport(&self) -> &Viewport {
+        &self.viewport
+    }
+
+    /// Returns the canvas size, camera, selection and highlights.
+    pub fn view(&self) -> &View {
+        self.viewport.view()
+    }
+
+    /// Returns a node's position in canvas pixels.
+    pub fn place_of(&self, id: NodeId) -> Option<Point> {
+        self.viewport.screen_position(id)
+    }
+
+    /// Returns all selected nodes.
+    pub fn chosen(&self) -> Vec<NodeId> {
+        self.viewport.selected_nodes(&self.timeline.run().world)
+    }
+
+    /// Draws the main canvas.
+    pub fn draw(&mut self, list: &mut DisplayList) {
+        self.viewport.draw(&self.timeline, self.playback.speed(), !self.playback.is_playing(), list);
+    }
+
+    /// Returns the open linked views, oldest first.
+    pub fn views(&self) -> &[Kind] {
+        self.views.open()
+    }
+
+    /// Draws a linked view at a size in CSS pixels.
+    pub fn draw_view(&mut self, kind: Kind, size: (f32, f32), list: &mut DisplayList) {
+        self.views.draw(kind, size, &self.timeline, &self.playback, self.viewport.view(), list);
+    }
+
+    /// Returns the time under the pointer in any linked view.
+    pub fn instant(&self) -> Option<Time> {
+        self.views.hovered_time()
+    }
+
+    /// Returns the display options of the space-time diagram.
+    pub fn look(&self) -> &Look {
+        self.views.space_time().look()
+    }
+
+    /// Returns the time at `x` pixels in the space-time diagram, or `None` left of its axis.
+    pub fn instant_at(&self, x: f32) -> Option<Time> {
+        self.views.space_time().time_at(x)
+    }
+
+    /// Returns the x coordinate of a time in the space-time diagram, in pixels.
+    pub fn place_in_time(&self, at: Time) -> f32 {
+        self.views.space_time().x_of(at)
+    }
+
+    /// Returns the display options of the trace view.
+    pub fn trace_look(&self) -> &TraceLook {
+        self.views.trace().look()
+    }
+
+    /// Returns the contents of the trace view's last frame.
+    pub fn traced(&self) -> &Traced {
+        self.views.trace().drawn()
+    }
+
+    /// Returns the time range of the charts.
+    pub fn charts_back(&self) -> Back {
+        self.views.charts().range()
+    }
+
+    /// Returns the plotted series.
+    pub fn plotted(&self) -> Vec<Plotted> {
+        self.views.charts().plotted(&self.timeline)
+    }
+
+    /// Returns the series that can be plotted, with their captions.
+    pub fn plottable(&self) -> Vec<(Plotted, String)> {
+        queries::charts::available(&self.timeline, &self.plotted(), self.view().selected)
+    }
+
+    /// Returns the time at a point of the charts view, in pixels.
+    pub fn charted_at(&self, at: Point) -> Option<Time> {
+        self.views.charts().time_at(at, &self.timeline)
+    }
+
+    /// Computes the data of the plotted charts.
+    pub fn charts(&mut self) -> Vec<Chart> {
+        self.views.build_charts(&self.timeline, &self.playback)
+    }
+}
+
+/// # Lesson and editor
+impl Player {
+    pub(super) fn lesson(&self) -> &LessonProgress {
+        &self.lesson
+    }
+
+    /// Returns the index of the open lesson step.
+    pub fn lesson_step(&self) -> usize {
+        self.lesson.step()
+    }
+
+    /// Returns whether a task is complete. Rewinding does not undo completion.
+    pub fn ticked(&self, step: usize, task: usize) -> bool {
+        self.lesson.is_complete(step, task)
+    }
+
+    /// Returns the number of completed tasks.
+    pub fn learnt(&self) -> usize {
+        self.lesson.completed_count()
+    }
+
+    /// Returns whether the open step has an incomplete task.
+    pub fn has_task(&self) -> bool {
+        self.lesson.has_open_task(self.timeline.document())
+    }
+
+    /// Returns whether the lesson is on autoplay.
+    pub fn lectures(&self) -> bool {
+        self.lesson.is_autoplaying()
+    }
+
+    /// Serializes the completed tasks for browser storage, as `2.1,3.2`.
+    pub fn ticks(&self) -> String {
+        self.lesson.serialize()
+    }
+
+    /// Restores the completed tasks from [`Player::ticks`].
+    pub fn tick_again(&mut self, ticks: &str) {
+        self.lesson.restore(ticks, self.timeline.document());
+    }
+
+    /// Returns the editor if it is open.
+    pub fn editor(&self) -> Option<&Editor> {
+        self.editor.editor(self.timeline.document())
+    }
+
+    /// Returns the metrics and roles seen in the run, which the editor suggests.
+    pub fn known(&self) -> Known {
+        let run = self.timeline.run();
+        Known { measures: run.metrics.names().collect(), roles: queries::breakpoints::roles(&run.world) }
+    }
+
+    /// Returns the number of user actions up to the cursor.
+    pub fn done_by_hand(&self) -> usize {
+        manual_actions(&self.timeline).len()
+    }
+
+    /// Returns the editor's draft for browser storage, or an empty string if there is none. A stored draft in `given` is
+    /// loaded first, unless the user has already started another.
+    pub fn draft(&mut self, given: &str) -> String {
+        self.editor.restore_draft(given, self.timeline.document());
+        self.editor.draft()
+    }
+}
+
+/// # Sharing and export
+impl Player {
+    /// Returns the scenario, seed, actions and cursor that reproduce the current state.
+    pub fn moment(&self) -> Moment {
+        self.timeline.moment()
+    }
+
+    /// Returns the display state that a link carries.
+    pub fn shown(&self) -> Shown {
+        links::display_state(&self.timeline, &self.playback, &self.viewport, &self.views, &self.lesson, &self.bookmarks)
+    }
+
+    /// Returns the link contents for the cursor. A run that has not started yields a plain link to the scenario.
+    pub fn share(&self) -> (Moment, Shown) {
+        links::to_cursor(&self.timeline, self.shown())
+    }
+
+    /// Returns the link contents for the violation with this index.
+    pub fn moment_of_broken(&self, which: usize) -> Option<(Moment, Shown)> {
+        links::to_violation(&self.timeline, which, self.shown())
+    }
+
+    /// Encodes a link. The flag is `true` if the link only names its scenario and needs the page's `?src=` to open.
+    pub fn link(&self, moment: &Moment, shown: &Shown) -> (Link, bool) {
+        match self.fetched.as_ref().filter(|fetched| **fetched == moment.document) {
+            Some(fetched) => (link::write_with(moment, shown, &WithFetched(fetched)), true),
+            None => (link::write(moment, shown), false),
+        }
+    }
+
+    /// Returns the status for an embed's host page, with the timeline marks between `since` and the cursor.
+    pub fn standing(&self, since: Time) -> Standing {
+        status::status(&self.timeline, &self.playback, &self.viewport, since)
+    }
+
+    /// Creates a file for download. `address` is the base URL for links in it.
+    pub fn save(&mut self, save: Save, address: &str) -> Saved {
+        let mut list = DisplayList::default();
+        let view = if let Save::Picture(kind) = save { self.picture(kind, &mut list) } else { View::default() };
+        files::create(save, &self.timeline, &self.shown(), address, &list, &view)
+    }
+
+    /// Returns a file name without its extension, such as `chat-12.5s-space-time`.
+    pub fn file_name(&self, view: Option<Kind>) -> String {
+        files::file_stem(&self.timeline, view)
+    }
+
+    /// Draws a still image of a linked view, or of the main canvas for `None`, and returns the view to paint it with.
+    pub fn picture(&mut self, view: Option<Kind>, list: &mut DisplayList) -> View {
+        let Some(kind) = view else {
+            self.viewport.draw(&self.timeline, self.playback.speed(), true, list);
+            return self.view().clone();
+        };
+        // Drawing records the axes for hit testing, which must stay those of the view on screen.
+        self.views.clone().draw(kind, VIEW_IMAGE_SIZE, &self.timeline, &self.playback, self.view(), list);
+        View { width: VIEW_IMAGE_SIZE.0, height: VIEW_IMAGE_SIZE.1, ..self.view().clone() }
+    }
+
+    /// Creates an animation with the current arrangement and selection, and with the current camera if the size matches.
+    ///
+    /// # Errors
+    /// Returns a message if the interval is empty or needs more than [`MAX_FRAMES`](super::MAX_FRAMES) frames.
+    pub fn film(&self, shot: Shot) -> Result<Film, String> {
+        Film::new(shot, &self.timeline, self.playback.speed(), &self.viewport, &self.views)
+    }
+
+    /// Returns a Markdown report of the properties and their violations. `address` is the base URL for links in it.
+    pub fn report(&self, address: &str) -> String {
+        report::report(&self.timeline, &self.shown(), address)
+    }
+
+    /// Ends the run at the cursor, completes its checks, and returns the report and the verdict.
+    pub fn last_report(mut self, address: &str) -> (String, Judged) {
+        self.timeline.conclude();
+        (self.report(address), self.timeline.run().judged())
+    }
+}

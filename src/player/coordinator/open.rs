@@ -1,0 +1,339 @@
+//! Creates players from scenarios, links and files, and replaces the run of an existing player.
+
+use std::rc::Rc;
+
+use crate::link::{self, Fault, LinkError, Opened, Shown};
+use crate::player::action::{Action, Stop, Tone};
+use crate::player::import::{self, Fetched, WithFetched};
+use crate::player::parts::{
+    Announcer, Bookmarks, Breakpoints, Clipboard, EditorSession, FaultSearch, LessonProgress, LinkedViews, Notices,
+    Playback, Seeker, Viewport, same_simulation,
+};
+use crate::scenario::{Document, OPENING, Problem, builtin};
+use crate::scene::Target;
+use crate::timeline::{Cursor, Found, Moment, Timeline};
+use crate::views::Kind;
+
+use super::{Player, SavedRun};
+
+impl Player {
+    /// Opens a scenario at its beginning, playing.
+    ///
+    /// # Errors
+    /// Fails if the document is invalid.
+    pub fn new(document: Rc<Document>) -> Result<Player, Problem> {
+        let seed = document.seed;
+        Ok(Player::from_timeline(Timeline::new(document, seed, Vec::new())?))
+    }
+
+    /// Opens the scenario that the app starts with.
+    ///
+    /// # Errors
+    /// Fails only if that built-in scenario is invalid.
+    pub fn opening() -> Result<Player, Problem> {
+        Player::new(Rc::new(builtin(OPENING)?))
+    }
+
+    /// Replays a moment up to its cursor.
+    ///
+    /// # Errors
+    /// Fails if the moment's document or settings are invalid.
+    pub fn at_moment(moment: &Moment) -> Result<Player, Problem> {
+        let mut player = Player::from_timeline(Timeline::at_moment(moment.document.clone(), moment)?);
+        player.touched = !moment.acts.is_empty();
+        Ok(player)
+    }
+
+    /// Opens a JSON scenario or a recording of another system. A recording opens with the space-time diagram, at its
+    /// violation if it has one.
+    ///
+    /// # Errors
+    /// Returns a message for the user if the text is neither, or is invalid.
+    pub fn from_text(text: &str) -> Result<Player, String> {
+        let imported = import::parse(text)?;
+        let mut player = Player::new(Rc::new(imported.document)).map_err(|problem| import::describe(&[problem]))?;
+        if imported.is_recording {
+            player.views.toggle(Kind::SpaceTime);
+        }
+        if let Some(violation) = imported.violation {
+            player.seek_violation(violation);
+        }
+        Ok(player)
+    }
+
+    /// Opens a URL fragment. An invalid link opens a fallback scenario with a warning. `quiet` suppresses the notices
+    /// that report success.
+    ///
+    /// # Errors
+    /// Fails only if a built-in scenario is invalid.
+    pub fn from_link(fragment: &str, quiet: bool) -> Result<Player, Problem> {
+        if fragment.trim_start_matches('#').is_empty() {
+            return Player::opening();
+        }
+        if let Some(fetched) = Fetched::parse(fragment) {
+            return Player::from_fetched(&fetched, quiet);
+        }
+        link::read(fragment).and_then(|link| Player::from_opened(&link, quiet)).or_else(|error| {
+            let mut player = match error.safe.as_deref().map(builtin) {
+                Some(Ok(document)) => Player::new(Rc::new(document))?,
+                _ => Player::opening()?,
+            };
+            let title = &player.timeline.document().title;
+            player.notices.warn(format!("{} Here is “{title}” from its beginning.", error.told));
+            Ok(player)
+        })
+    }
+
+    fn from_fetched(fetched: &Fetched<'_>, quiet: bool) -> Result<Player, Problem> {
+        let Fetched { host, fragment, body } = *fetched;
+        let opened = if host.is_empty() { Err(body.to_owned()) } else { Player::from_text(body) };
+        let mut player = match opened {
+            Ok(player) => player,
+            Err(reason) => {
+                let mut player = Player::opening()?;
+                let title = &player.timeline.document().title;
+                player.notices.warn(format!("{reason} Here is “{title}” in its place."));
+                return Ok(player);
+            }
+        };
+        let document = player.timeline.document().clone();
+        if !fragment.trim_start_matches('#').is_empty() {
+            match link::read_with(fragment, &WithFetched(&document)).and_then(|link| Player::from_opened(&link, quiet))
+            {
+                Ok(linked) => player = linked,
+                Err(error) => player.notices.warn(error.told),
+            }
+        }
+        if *player.timeline.document() == document {
+            if !quiet {
+                player.notices.pin(format!("“{}” comes from {host}, not from Faultline.", document.title));
+            }
+            player.fetched = Some(document);
+        }
+        Ok(player)
+    }
+
+    /// Opens a decoded link and starts the seek to its moment.
+    fn from_opened(link: &Opened, quiet: bool) -> Result<Player, LinkError> {
+        let moment = &link.moment;
+        let timeline = Timeline::with_acts(moment.document.clone(), moment).map_err(|problem| LinkError {
+            kind: Fault::Document,
+            told: format!("The scenario of this link cannot run: {problem}."),
+            safe: None,
+        })?;
+        let mut player = Player::from_timeline(timeline);
+        player.touched = !moment.acts.is_empty();
+        player.show(&link.shown);
+        for note in &link.notes {
+            player.notices.info(note);
+        }
+        if link.shown.from.is_some() {
+            player.playback.set_playing(true);
+        }
+        player.seeker.start_link(moment.cursor, &link.shown, quiet, &mut player.timeline);
+        player.continue_seek();
+        Ok(player)
+    }
+
+    fn from_timeline(timeline: Timeline) -> Player {
+        let mut player = Player {
+            playback: Playback::new(timeline.document().speed),
+            viewport: Viewport::new(timeline.document()),
+            timeline,
+            seeker: Seeker::default(),
+            search: FaultSearch::default(),
+            views: LinkedViews::default(),
+            lesson: LessonProgress::default(),
+            notices: Notices::default(),
+            announcer: Announcer::default(),
+            breakpoints: Breakpoints::default(),
+            bookmarks: Bookmarks::default(),
+            clipboard: Clipboard::default(),
+            editor: EditorSession::default(),
+            jump_target: Stop::default(),
+            previous_run: None,
+            fetched: None,
+            touched: false,
+            dirty: true,
+        };
+        player.sync();
+        player
+    }
+
+    /// Applies the display state of a link.
+    pub fn show(&mut self, shown: &Shown) {
+        self.playback.set_playing(shown.playing);
+        if let Some(speed) = shown.speed {
+            self.playback.set_speed(speed);
+        }
+        self.views.restore(&shown.views);
+        self.dispatch(Action::Step(shown.step.map_or(0, |step| (step as usize).saturating_sub(1))));
+        self.bookmarks = Bookmarks::new(shown.bookmarks.clone());
+        for branch in &shown.courses {
+            self.timeline.keep(branch);
+        }
+        self.viewport.restore(shown, &self.timeline);
+    }
+
+    /// Replaces this player with another, keeping the canvas size, the theme, the open views and the editor's draft.
+    pub fn become_player(&mut self, opened: Player) {
+        let previous = std::mem::replace(self, opened);
+        self.editor = previous.editor;
+        self.views.inherit_open(previous.views);
+        self.viewport.inherit_canvas(&previous.viewport, &self.timeline.run().world);
+    }
+
+    /// Opens a link in an embed. It keeps the speed unless the link sets one, and for the same scenario the visible groups.
+    pub(super) fn load_link(&mut self, mut link: Opened) -> Result<(), String> {
+        link.shown.speed.get_or_insert(self.speed());
+        let player = Player::from_opened(&link, true).map_err(|error| error.told)?;
+        let same_scenario = player.timeline.document() == self.timeline.document();
+        let visible = self.view().only.clone();
+        self.become_player(player);
+        if same_scenario {
+            self.viewport.show_only(visible);
+        }
+        Ok(())
+    }
+
+    pub(super) fn open_builtin(&mut self, name: &str) {
+        let player = match builtin(name).and_then(|document| Player::new(Rc::new(document))) {
+            Ok(player) => player,
+            Err(problem) => return self.notices.warn(problem.to_string()),
+        };
+        // Arrow keys in the scenario list open one scenario after another. Keep the last run that the user changed.
+        let previous = if self.touched { Some(self.save_run()) } else { self.previous_run.take() };
+        self.become_player(player);
+        if let Some(previous) = previous {
+            let text = format!("“{}” is kept as you left it.", previous.timeline.moment.document.title);
+            self.offer_return(previous, Tone::Quiet, text);
+        }
+    }
+
+    pub(super) fn restart(&mut self) {
+        self.timeline.begin_again();
+        self.begin_run();
+    }
+
+    pub(super) fn reseed(&mut self, seed: u64) {
+        let previous = self.save_run();
+        match Timeline::new(self.timeline.document().clone(), seed, self.timeline.settings().to_vec()) {
+            Ok(timeline) => self.replace_timeline(timeline),
+            Err(problem) => self.notices.warn(problem.to_string()),
+        }
+        self.offer_return(previous, Tone::Quiet, format!("Other luck: a run with seed {seed:x}."));
+    }
+
+    /// Opens the run that a fault search found, at its violation.
+    pub(super) fn open_failure(&mut self, found: &Found) {
+        let previous = self.save_run();
+        self.open_paused(Timeline::with_acts(found.moment.document.clone(), &found.moment), found.moment.cursor);
+        self.announcer.await_violation(found.broken.clone());
+        let hint = if found.faults.is_empty() { "" } else { " Press [ to go there." };
+        self.offer_return(previous, Tone::Good, format!("Found in run {}. {}{hint}", found.run, found.takes()));
+    }
+
+    pub(super) fn return_to_previous_run(&mut self) {
+        let Some(previous) = self.previous_run.take() else { return };
+        self.notices.dismiss_by_button(|action| *action == Action::Return);
+        self.open_paused(previous.timeline.taken_down(), previous.timeline.moment.cursor);
+        self.bookmarks = previous.bookmarks;
+    }
+
+    /// Runs an edited document, continuing at the cursor if the edit does not affect the simulation. Returns whether the
+    /// run had to restart instead.
+    pub(super) fn reload(&mut self, document: &Rc<Document>) -> bool {
+        let running = self.timeline.document().clone();
+        let continues = same_simulation(&running, document);
+        let timeline = if continues {
+            self.timeline.shelved().rewritten(document.clone()).taken_down()
+        } else {
+            let seed = if running.seed == document.seed { self.timeline.seed() } else { document.seed };
+            Timeline::new(document.clone(), seed, Vec::new())
+        };
+        let timeline = match timeline {
+            Ok(timeline) => timeline,
+            Err(problem) => {
+                self.notices.warn(problem.to_string());
+                return false;
+            }
+        };
+        let (cursor, playing) = (self.timeline.cursor(), self.playing());
+        let selected = match self.view().selected {
+            Some(Target::Node(id)) => self.timeline.run().world.node(id).map(|node| node.name.clone()),
+            _ => None,
+        };
+        if running.speed != document.speed {
+            self.playback.set_speed(document.speed);
+        }
+        self.viewport.reset_layout(document);
+        self.lesson.clamp_step(document);
+        self.replace_timeline(timeline);
+        let selected = selected.and_then(|name| self.timeline.run().world.find(&name));
+        self.viewport.selection().set_primary(selected.map(Target::Node));
+        if continues {
+            self.playback.set_playing(playing);
+            self.seeker.start(cursor, &mut self.timeline);
+            self.continue_seek();
+        }
+        !continues
+    }
+
+    fn open_paused(&mut self, timeline: Result<Timeline, Problem>, cursor: Cursor) {
+        match timeline {
+            Ok(timeline) if timeline.document() == self.timeline.document() => self.replace_timeline(timeline),
+            Ok(timeline) => self.become_player(Player::from_timeline(timeline)),
+            Err(problem) => return self.notices.warn(problem.to_string()),
+        }
+        self.playback.set_playing(false);
+        self.touched = true;
+        self.replay_to(cursor);
+    }
+
+    /// Switches to another timeline of the same scenario, at its beginning.
+    fn replace_timeline(&mut self, timeline: Timeline) {
+        self.timeline = timeline;
+        self.breakpoints.move_to(&mut self.timeline);
+        self.begin_run();
+    }
+
+    /// Resets the parts for a timeline that is at its beginning, and starts playing.
+    fn begin_run(&mut self) {
+        self.viewport.selection().clear();
+        self.seeker.forget();
+        self.announcer.reset(&mut self.notices);
+        self.lesson.cancel_demo();
+        self.lesson.count_from_now(&mut self.timeline);
+        self.playback.reset_clock();
+        self.playback.play_forward(&mut self.timeline);
+        self.sync();
+    }
+
+    fn save_run(&self) -> Box<SavedRun> {
+        Box::new(SavedRun { timeline: self.timeline.shelved(), bookmarks: self.bookmarks.clone() })
+    }
+
+    /// Shows a notice with a button that returns to the previous run.
+    fn offer_return(&mut self, previous: Box<SavedRun>, tone: Tone, text: String) {
+        self.notices.push_with_button(tone, text, "Back to yours", Action::Return);
+        self.previous_run = Some(previous);
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn the_opening_link_and_an_empty_fragment_open_the_same_run() {
+        let [linked, default] = [&format!("#1.{OPENING}"), ""].map(|fragment| {
+            let mut player = Player::from_link(fragment, false).expect("the opening scenario");
+            let at_start = (player.share(), player.notices().to_vec(), player.touched(), player.journey());
+            for _ in 0..100 {
+                player.frame(0.1);
+            }
+            (at_start, player.share(), player.ticks(), player.notices().to_vec())
+        });
+        assert_eq!(linked, default);
+    }
+}

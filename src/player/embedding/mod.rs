@@ -1,0 +1,7 @@
+//! Embedding a scenario in another page, as described in `docs/embed.md`.
+
+pub(super) mod command;
+mod snippet;
+pub(super) mod status;
+
+pub use snippet::{Begins, Controls, Embedding, Form, Height, Light, Runs, word};

@@ -1,0 +1,121 @@
+//! Downloadable files: images, the scenario, and the log in the formats of other tools.
+
+use crate::components::Record;
+use crate::link::Shown;
+use crate::scenario::schema;
+use crate::scene::{DisplayList, View, svg};
+use crate::sim::{Time, clock};
+use crate::timeline::Timeline;
+use crate::trace::export::{LEAD, Stretch, chrome, csv, jsonl, mermaid, otlp, shiviz};
+use crate::views::Kind;
+
+use super::report::report;
+
+/// The size of an exported image of a linked view, in pixels.
+pub const VIEW_IMAGE_SIZE: (f32, f32) = (1200.0, 720.0);
+
+/// A file that can be had.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Save {
+    /// A view, or the stage, as lines and words.
+    Picture(Option<Kind>),
+    /// The scenario's document.
+    Scenario,
+    /// What was broken, and how, for people.
+    Report,
+    /// A sequence diagram.
+    Mermaid,
+    /// Measures, a row a window.
+    Measures,
+    /// Every record of the log.
+    Records,
+    /// For Perfetto.
+    Chrome,
+    /// For what takes OpenTelemetry.
+    Otlp,
+    /// For ShiViz.
+    ShiViz,
+}
+
+impl Save {
+    /// What can be pictured, with its name and what the name of its file ends in.
+    pub const PICTURES: [(Option<Kind>, &'static str, &'static str); 4] = [
+        (None, "Stage", ""),
+        (Some(Kind::SpaceTime), "Space–time", "-space-time"),
+        (Some(Kind::Trace), "Trace", "-trace"),
+        (Some(Kind::Charts), "Charts", "-charts"),
+    ];
+    /// All others with their names.
+    pub const DATA: [(Save, &'static str); 8] = [
+        (Save::Scenario, "Scenario, JSON"),
+        (Save::Report, "Report, Markdown"),
+        (Save::Mermaid, "Sequence diagram, Mermaid"),
+        (Save::Measures, "Measures, CSV"),
+        (Save::Records, "Records, JSON lines"),
+        (Save::Chrome, "Trace for Perfetto"),
+        (Save::Otlp, "Trace for OpenTelemetry"),
+        (Save::ShiViz, "Log for ShiViz"),
+    ];
+}
+
+/// A file.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct Saved {
+    /// What it is called: `chat-12.5s.svg`.
+    pub name: String,
+    /// Its media type.
+    pub media: &'static str,
+    /// What stands in it.
+    pub text: String,
+}
+
+/// Creates a file. `address` is the base URL for links in a report. For an image, `list` and `view` hold the drawing.
+pub fn create(save: Save, timeline: &Timeline, shown: &Shown, address: &str, list: &DisplayList, view: &View) -> Saved {
+    let (media, suffix, text) = match save {
+        Save::Picture(kind) => ("image/svg+xml", ".svg", image(timeline, kind, list, view)),
+        Save::Scenario => ("application/json", ".json", schema::json(&**timeline.document())),
+        Save::Report => ("text/markdown", "-report.md", report(timeline, shown, address)),
+        Save::Mermaid => ("text/plain", ".mmd", export_log(timeline, mermaid)),
+        Save::Measures => ("text/csv", ".csv", export_log(timeline, csv)),
+        Save::Records => ("application/jsonl", ".jsonl", export_log(timeline, jsonl)),
+        Save::Chrome => ("application/json", "-trace.json", export_log(timeline, chrome)),
+        Save::Otlp => ("application/json", "-otlp.json", export_log(timeline, otlp)),
+        Save::ShiViz => ("text/plain", "-shiviz.log", export_log(timeline, shiviz)),
+    };
+    let stem = match save {
+        Save::Picture(kind) => file_stem(timeline, kind),
+        Save::Scenario => timeline.document().name.clone(),
+        _ => file_stem(timeline, None),
+    };
+    Saved { name: format!("{stem}{suffix}"), media, text }
+}
+
+/// Returns a file name without its extension, such as `chat-12.5s-space-time`.
+pub fn file_stem(timeline: &Timeline, view: Option<Kind>) -> String {
+    let suffix = Save::PICTURES.iter().find(|(kind, ..)| *kind == view).map_or("", |(.., suffix)| suffix);
+    format!("{}-{}s{suffix}", timeline.document().name, clock(timeline.now()))
+}
+
+fn image(timeline: &Timeline, kind: Option<Kind>, list: &DisplayList, view: &View) -> String {
+    let document = timeline.document();
+    let title = format!("{} at {} s", document.title, clock(timeline.now()));
+    let description = match kind {
+        None | Some(Kind::Log) => &*document.summary,
+        Some(Kind::SpaceTime) => {
+            "Lifelines of the components, and messages from one to the other, as time goes to the right."
+        }
+        Some(Kind::Trace) => "One request: a bar for each message and its work, below what it came of.",
+        Some(Kind::Charts) => "What is measured, over time and as a distribution.",
+    };
+    svg::paint(list, view, &title, description)
+}
+
+/// What the log still has.
+fn export_log(timeline: &Timeline, export: fn(&Stretch) -> String) -> String {
+    let records: Vec<Record> = timeline.log().iter().cloned().collect();
+    let first = records.first().map_or(Time::ZERO, |record| record.at);
+    let whole = records.first().is_none_or(|record| record.id.0 <= 1);
+    let from = if whole { Time::ZERO } else { first + LEAD }.min(timeline.now());
+    let run = timeline.run();
+    export(&Stretch::new(&records, &run.world, &run.metrics, &timeline.document().title, from))
+}

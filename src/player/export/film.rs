@@ -1,0 +1,123 @@
+//! Animations: an interval of a run, drawn frame by frame. The frames do not depend on how long drawing takes.
+
+use std::ops::RangeInclusive;
+
+use crate::player::parts::{LinkedViews, Playback, STEPS_AT_ONCE, Viewport};
+use crate::scene::{DisplayList, Target};
+use crate::sim::{Time, clock};
+use crate::timeline::{Cursor, Moment, Timeline};
+use crate::views::Kind;
+
+/// How many pictures a film may have.
+pub const MAX_FRAMES: u32 = 3_000;
+/// How many a second: a GIF counts in hundredths, and browsers show what is faster than this slowly.
+pub const RATES: RangeInclusive<u32> = 1..=50;
+
+/// Which stretch is filmed, and how.
+#[derive(Clone, Copy, Debug, PartialEq)]
+pub struct Shot {
+    /// Its first instant.
+    pub from: Time,
+    /// Its last.
+    pub to: Time,
+    /// Pictures a second of the film; simulated time goes as fast as the player has it.
+    pub rate: u32,
+    /// A view; the stage when silent.
+    pub view: Option<Kind>,
+    /// How large, in CSS pixels.
+    pub size: (f32, f32),
+}
+
+/// An animation. It replays the run on its own timeline, so the player can keep going.
+pub struct Film {
+    shot: Shot,
+    frames: u32,
+    /// Simulated microseconds per frame.
+    interval: f64,
+    timeline: Timeline,
+    playback: Playback,
+    viewport: Viewport,
+    views: LinkedViews,
+    /// Selected in every frame in which it exists.
+    selected: Option<Target>,
+    list: DisplayList,
+    /// The frame that the timeline is seeking to.
+    seeking: Option<u32>,
+}
+
+impl Film {
+    pub(in crate::player) fn new(
+        shot: Shot,
+        source: &Timeline,
+        speed: f64,
+        viewport: &Viewport,
+        views: &LinkedViews,
+    ) -> Result<Film, String> {
+        if shot.to <= shot.from {
+            return Err(format!("A film has to end after it begins, at {} s.", clock(shot.from)));
+        }
+        let interval = speed * 1e6 / f64::from(shot.rate.max(1));
+        // A stretch of whole pictures ends with one, however their length was rounded.
+        let frames = (shot.to.since(shot.from).0 as f64 / interval + 1e-6) as u64 + 1;
+        let Some(frames) = u32::try_from(frames).ok().filter(|frames| *frames <= MAX_FRAMES) else {
+            return Err(format!(
+                "That would be {frames} pictures, and {MAX_FRAMES} are the limit: film a shorter stretch, or let the run go \
+                 faster."
+            ));
+        };
+        let moment = Moment { acts: source.acts().to_vec(), ..source.moment() };
+        let timeline = Timeline::with_acts(moment.document.clone(), &moment).map_err(|problem| problem.to_string())?;
+        Ok(Film {
+            shot,
+            frames,
+            interval,
+            playback: Playback::new(speed),
+            viewport: viewport.offscreen_copy(&timeline, shot.size, shot.view.is_none()),
+            views: views.clone(),
+            selected: viewport.view().selected,
+            timeline,
+            list: DisplayList::default(),
+            seeking: None,
+        })
+    }
+
+    /// How many pictures it has.
+    pub fn frames(&self) -> u32 {
+        self.frames
+    }
+
+    /// What it was made of.
+    pub fn shot(&self) -> &Shot {
+        &self.shot
+    }
+
+    /// Pictures by which one can tell what all of them are like: the first, and pairs of neighbours from all over it.
+    pub fn samples(&self) -> Vec<u32> {
+        let pairs = (1..8).step_by(2).map(|eighth| self.frames * eighth / 8).filter(|first| *first > 0);
+        let pairs = pairs.filter(|first| first + 1 < self.frames).flat_map(|first| [first, first + 1]);
+        std::iter::once(0).chain(pairs).collect()
+    }
+
+    /// Draws a picture. `None` while the run is on its way there, which takes another call: so nobody waits long for one.
+    pub fn draw(&mut self, frame: u32) -> Option<&DisplayList> {
+        let at = Time(self.shot.from.0 + (f64::from(frame) * self.interval) as u64);
+        let cursor = Cursor { at, steps: None };
+        if self.seeking != Some(frame) {
+            self.seeking = Some(frame);
+            self.timeline.seek_towards(cursor);
+        }
+        if !self.timeline.go_on(cursor, STEPS_AT_ONCE) {
+            return None;
+        }
+        self.seeking = None;
+        self.viewport.selection().set_primary(self.selected);
+        self.viewport.sync(&self.timeline.run().world);
+        self.views.follow_cursor();
+        let Film { timeline, playback, viewport, views, list, .. } = self;
+        match self.shot.view {
+            Some(kind) => views.draw(kind, self.shot.size, timeline, playback, viewport.view(), list),
+            None => viewport.draw(timeline, playback.speed(), false, list),
+        }
+        Some(list)
+    }
+}

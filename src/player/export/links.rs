@@ -1,0 +1,59 @@
+//! The contents of a shared link: a moment of the run, and how it is displayed.
+
+use crate::link::{Picked, Shown};
+use crate::player::parts::{Bookmarks, LessonProgress, LinkedViews, Playback, Viewport};
+use crate::player::queries::properties::culprit;
+use crate::scene::Target;
+use crate::timeline::{Cursor, Moment, Timeline};
+
+/// Collects the display state that a link carries.
+pub fn display_state(
+    timeline: &Timeline,
+    playback: &Playback,
+    viewport: &Viewport,
+    views: &LinkedViews,
+    lesson: &LessonProgress,
+    bookmarks: &Bookmarks,
+) -> Shown {
+    let (document, world) = (timeline.document(), &timeline.run().world);
+    let selection = viewport.view().selected.and_then(|target| match target {
+        Target::Node(id) => world.node(id).map(|node| Picked::Node(node.name.to_string())),
+        Target::Link(a, b) => Some(Picked::Between(world.name(a).to_owned(), world.name(b).to_owned())),
+        Target::Flight(record) => Some(Picked::Message(record.0)),
+    });
+    Shown {
+        digest: Some(timeline.run().digest()),
+        speed: Some(playback.speed()).filter(|speed| *speed != document.speed),
+        selection,
+        views: views.open().iter().map(|kind| kind.name().to_owned()).collect(),
+        step: (lesson.step() > 0).then_some(lesson.step() as u32 + 1),
+        playing: playback.is_playing(),
+        layout: Some(viewport.layout_kind()).filter(|layout| *layout != document.layout),
+        moved: viewport.pinned().map(|(name, (x, y))| (name.to_owned(), (x as i32, y as i32))).collect(),
+        from: None,
+        camera: viewport.framing(world),
+        bookmarks: bookmarks.as_slice().to_vec(),
+        courses: timeline.others(),
+    }
+}
+
+/// Returns the link contents for the cursor. A run that has not started yields a plain link to the scenario.
+pub fn to_cursor(timeline: &Timeline, mut shown: Shown) -> (Moment, Shown) {
+    let mut moment = timeline.moment();
+    if timeline.run().steps() == 0 && moment.acts.is_empty() {
+        moment.cursor = Cursor::default();
+        shown.digest = None;
+        shown.playing = true;
+    }
+    (moment, shown)
+}
+
+/// Returns the link contents for a violation: paused at its time, with its cause selected.
+pub fn to_violation(timeline: &Timeline, index: usize, shown: Shown) -> Option<(Moment, Shown)> {
+    let violation = timeline.run().violations().get(index)?;
+    let mut moment = timeline.moment();
+    moment.acts.retain(|action| action.at <= violation.at);
+    moment.cursor = Cursor { at: violation.at, steps: None };
+    let selection = culprit(timeline.log(), violation).map(|record| Picked::Message(record.0));
+    Some((moment, Shown { digest: None, playing: false, selection, step: None, ..shown }.alone()))
+}

@@ -1,0 +1,6 @@
+//! Sharing and export: link contents, files, reports and animations.
+
+pub mod files;
+pub mod film;
+pub mod links;
+pub mod report;

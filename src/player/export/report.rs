@@ -1,0 +1,117 @@
+//! The Markdown report of a run.
+
+use std::fmt::Write;
+
+use crate::components::{Record, What};
+use crate::link::{self, Shown};
+use crate::player::queries::properties;
+use crate::sim::{NodeId, Time, clock};
+use crate::timeline::Timeline;
+use crate::trace::export::{Stretch, mermaid};
+
+use super::links;
+
+/// The number of messages in the sequence diagram of a violation.
+const DIAGRAM_MESSAGES: usize = 40;
+/// A violation that has dropped out of the log is replayed for its diagram, up to this many times per report.
+const MAX_REPLAYS: u32 = 3;
+/// Runs longer than this are not replayed.
+const MAX_REPLAY_STEPS: u64 = 1_000_000;
+
+/// What must hold here and where it was broken: each time with what shows it, what led there, and a link to it.
+pub fn report(timeline: &Timeline, shown: &Shown, address: &str) -> String {
+    let document = timeline.document();
+    let mut out = format!("# {}\n\n{}\n\n", document.title, document.summary);
+    let (moment, shared) = links::to_cursor(timeline, shown.clone());
+    let here = link::write(&moment, &shared).fragment;
+    let _ = writeln!(
+        out,
+        "Scenario `{}`, seed {}, up to {} s. [The run at this moment]({}). It is a simulation, and the same on every \
+         machine.\n",
+        document.name,
+        timeline.seed(),
+        clock(timeline.now()),
+        link::address(address, &here)
+    );
+    // In the order of their times.
+    let acts = timeline.acts().iter().take_while(|stamped| stamped.at <= timeline.now());
+    let acts: Vec<_> = acts.enumerate().collect();
+    if !acts.is_empty() {
+        out.push_str("## What was done\n\n");
+        for (place, done) in acts {
+            let _ = writeln!(out, "- {} s: {}", clock(done.at), timeline.course().told(place));
+        }
+        out.push('\n');
+    }
+    out.push_str("## What must hold\n\n");
+    let results = properties::results(timeline);
+    for property in &results {
+        let verdict = match property.broken.len() + property.more {
+            0 if property.doubt.is_some() => "**unknown**".to_owned(),
+            0 => "holds so far".to_owned(),
+            1 => "**broken**".to_owned(),
+            count => format!("**broken {count} times**"),
+        };
+        let _ = writeln!(out, "- {}: {verdict}. {}", property.brief, property.promise);
+        out.extend(property.doubt.map(|doubt| format!("  {doubt}\n")));
+    }
+    let mut replays_left = MAX_REPLAYS;
+    for broken in results.iter().flat_map(|property| &property.broken) {
+        let _ = writeln!(out, "\n## Broken at {} s\n\n{}", broken.at, broken.told);
+        if let Some((moment, shown)) = links::to_violation(timeline, broken.which, shown.clone()) {
+            let there = link::write(&moment, &shown).fragment;
+            let _ = writeln!(out, "\n[See it happen]({}).", link::address(address, &there));
+        }
+        if !broken.evidence.is_empty() {
+            out.push_str("\nWhat shows it:\n\n");
+            for (at, event) in &broken.evidence {
+                let _ = writeln!(out, "- {at} s: {event}");
+            }
+        }
+        out.push_str(&diagram(timeline, broken.which, shown, &mut replays_left));
+    }
+    out
+}
+
+/// Returns the sequence diagram of a violation, from the log or else from a replay.
+fn diagram(timeline: &Timeline, index: usize, shown: &Shown, replays_left: &mut u32) -> String {
+    let from_log = diagram_from_log(timeline, index);
+    if !from_log.is_empty() || *replays_left == 0 || timeline.run().steps() > MAX_REPLAY_STEPS {
+        return from_log;
+    }
+    let Some((moment, _)) = links::to_violation(timeline, index, shown.clone()) else { return from_log };
+    *replays_left -= 1;
+    Timeline::at_moment(moment.document.clone(), &moment).map_or(from_log, |replay| diagram_from_log(&replay, index))
+}
+
+/// The last messages before a promise was broken of those who had to do with it, drawn, as far as the log goes.
+fn diagram_from_log(timeline: &Timeline, which: usize) -> String {
+    let Some(broken) = timeline.run().violations().get(which) else { return String::new() };
+    let log = timeline.log();
+    let shows = broken.evidence.iter().chain([&broken.record]).filter_map(|id| log.get(*id));
+    let mut parties: Vec<NodeId> = shows.clone().flat_map(participants).chain([broken.node]).collect();
+    parties.sort_unstable();
+    parties.dedup();
+    let of = |record: &&Record| record.at <= broken.at && participants(record).any(|node| parties.contains(&node));
+    let drawn = |record: &&Record| matches!(record.what, What::Arrived { .. } | What::Lost { .. });
+    let mut before: Vec<Record> = log.iter().rev().filter(of).filter(drawn).take(DIAGRAM_MESSAGES).cloned().collect();
+    before.extend(shows.filter(|record| !drawn(record)).cloned());
+    before.sort_by_key(|record| record.id);
+    before.dedup_by_key(|record| record.id);
+    if !before.iter().any(|record| drawn(&record)) {
+        return String::new();
+    }
+    let run = timeline.run();
+    let stretch = Stretch::new(&before, &run.world, &run.metrics, "", Time::ZERO);
+    format!("\nWhat led there:\n\n```mermaid\n{}```\n", mermaid(&stretch))
+}
+
+/// Whom a record has to do with.
+fn participants(record: &Record) -> impl Iterator<Item = NodeId> + use<> {
+    let other = match &record.what {
+        What::Arrived { from, .. } => Some(*from),
+        What::Lost { to, .. } => Some(*to),
+        what => what.leaving().map(|(to, ..)| to),
+    };
+    std::iter::once(record.node).chain(other)
+}

@@ -1,0 +1,352 @@
+//! The inspector, which describes the selected node, link or message.
+
+use crate::components::{Node, Record, What, World, kind};
+use crate::player::Player;
+use crate::protocols::Family;
+use crate::scene::Target;
+use crate::sim::{Field, FieldKind, Kept, Link, Micros, NodeId, Payload, Plain, RecordId, Status, Time, clock, fixed};
+use crate::trace::clocks::Clocks;
+use crate::trace::{Log, sentence};
+
+use super::activity;
+use super::log::target;
+use super::menu::{Entry, menu};
+use super::parameters::{FieldModel, field_model};
+use super::vitals::VitalModel;
+
+/// How many of the links of a component are named.
+const MAX_WIRED: usize = 16;
+/// How many of the messages that wait are listed; of the rest it is said how many.
+const MAX_LISTED: usize = 8;
+
+/// The inspector: what is selected.
+#[derive(Clone, Debug, PartialEq)]
+pub struct Inspector {
+    /// What it stands for.
+    pub target: Target,
+    /// Its name.
+    pub title: String,
+    /// What it is: `gateway`, `link`, a message's name.
+    pub kind: String,
+    /// What it is about.
+    pub family: Option<Family>,
+    /// How it is: `up`, `crashed 1.9 s ago`.
+    pub state: String,
+    /// Whether that is well.
+    pub well: bool,
+    /// Names and values.
+    pub lines: Vec<(String, String)>,
+    /// What it is linked to, as far as there is room; of a link its two ends, of a message what brought it about.
+    pub wired: Vec<WiredModel>,
+    /// The end of its log, oldest first.
+    pub log: Vec<Card>,
+    /// What is being served there and what waits, first come first.
+    pub kept: Vec<KeptModel>,
+    /// How many more wait.
+    pub more: usize,
+    /// What came and went over the last seconds.
+    pub charts: Vec<VitalModel>,
+    /// What can be set about it.
+    pub fields: Vec<FieldModel>,
+    /// What can be done to it.
+    pub entries: Vec<Entry>,
+}
+
+/// Something else that one gets to from here.
+#[derive(Clone, Debug, PartialEq)]
+pub struct WiredModel {
+    /// Its name, and what is wrong with the link: `gateway-1, cut`; or what happened.
+    pub told: String,
+    /// What it leads to: the link, from a link to the component, from a message to the one before it.
+    pub target: Target,
+}
+
+/// A message that a component has not handled yet.
+#[derive(Clone, Debug, PartialEq)]
+pub struct KeptModel {
+    /// Its name.
+    pub name: &'static str,
+    /// Who sent it, and for how long it has been there: `from client-3, 12 ms`.
+    pub told: String,
+    /// Whether a core is at it.
+    pub served: bool,
+    /// The record of its sending, if the log still has it.
+    pub message: Option<RecordId>,
+}
+
+/// A cell of a log.
+#[derive(Clone, Debug, PartialEq)]
+pub struct Card {
+    /// What stands in it.
+    pub text: String,
+    /// Whether it is settled.
+    pub settled: bool,
+}
+
+/// The inspector for `target`; `None` when it is gone.
+pub fn inspector(player: &Player, target: Target) -> Option<Inspector> {
+    let world = &player.timeline().run().world;
+    match target {
+        Target::Node(id) => node_inspector(player, world, id),
+        Target::Link(a, b) => link_inspector(player, world, a, b),
+        Target::Flight(record) => flight_inspector(player, world, record),
+    }
+}
+
+fn ago(now: Time, then: Time) -> String {
+    format!("{} s ago", fixed(now.since(then).0 as f64 / 1e6, 1))
+}
+
+fn node_inspector(player: &Player, world: &World, id: NodeId) -> Option<Inspector> {
+    let node = world.node(id)?;
+    let known = kind(node.kind)?;
+    let look = node.look();
+    let now = world.now();
+    let troubles = troubles(world, node);
+    let state = match node.status {
+        Status::Up if node.slow > 1000 => format!("slow ×{}", Plain(f64::from(node.slow) / 1000.0)),
+        Status::Up if look.ready && troubles.is_empty() => "up".to_owned(),
+        Status::Up if look.ready => "up, not sound".to_owned(),
+        Status::Up => "up, not ready".to_owned(),
+        Status::Starting => format!("starting for {} s", fixed(now.since(node.since).0 as f64 / 1e6, 1)),
+        Status::Paused => format!("paused {}", ago(now, node.since)),
+        Status::Crashed => format!("crashed {}", ago(now, node.since)),
+    };
+    let mut lines = Vec::new();
+    if !look.role.is_empty() {
+        lines.push(("role".to_owned(), look.role.to_string()));
+    }
+    if let Some(zone) = node.zone.and_then(|zone| world.zones().get(zone)) {
+        lines.push(("zone".to_owned(), zone.name.to_string()));
+    }
+    let honest = troubles.is_empty();
+    lines.extend(troubles);
+    let serving = node.serving().count().min(node.machine.cores as usize);
+    lines.push(("cores".to_owned(), format!("{serving} of {} busy", node.machine.cores)));
+    lines.push(("queue".to_owned(), format!("{} of {}", node.waiting(), node.machine.inbox)));
+    lines.extend(look.lines.into_iter().map(|(name, value)| (name.to_owned(), world.named(&value))));
+    for timer in node.timers().iter().take(4) {
+        let left = if timer.due > now { timer.due.since(now) } else { Micros::ZERO };
+        lines.push((format!("timer: {}", timer.name), format!("{} s left", fixed(left.0 as f64 / 1e6, 2))));
+    }
+    let (kept, more) = inbox(node, world, player.timeline().log());
+    let turned = |field: &&Field| !matches!((field.kind)(), FieldKind::Script | FieldKind::Law | FieldKind::Shares);
+    let field = |field: &Field| Some(field_model(field, node.get(field.name)?));
+    Some(Inspector {
+        target: Target::Node(id),
+        title: node.name.to_string(),
+        kind: known.title.to_owned(),
+        family: Some(known.family),
+        well: node.status == Status::Up && look.ready && node.slow <= 1000 && honest,
+        state,
+        lines,
+        wired: node.links.iter().take(MAX_WIRED).map(|link| wired(world, id, link)).collect(),
+        log: look.log.into_iter().map(|cell| Card { text: cell.text, settled: cell.settled }).collect(),
+        kept,
+        more,
+        charts: activity::node_charts(player, id),
+        fields: known.fields().iter().filter(turned).filter_map(field).collect(),
+        entries: menu(player, Target::Node(id)),
+    })
+}
+
+fn wired(world: &World, from: NodeId, link: &Link) -> WiredModel {
+    let back = world.node(link.to).and_then(|node| node.link(from)).unwrap_or(link);
+    let trouble = match (link.cut || back.cut, link.held || back.held) {
+        (true, _) => ", cut",
+        (_, true) => ", held",
+        _ => "",
+    };
+    WiredModel { told: format!("{}{trouble}", world.name(link.to)), target: Target::Link(from, link.to) }
+}
+
+/// What is wrong with a node, as far as nobody in the system can see it.
+fn troubles(world: &World, node: &Node) -> Vec<(String, String)> {
+    let (mut lines, now) = (Vec::new(), world.now());
+    let mut line = |name: &str, value: String| lines.push((name.to_owned(), value));
+    if !node.clock.is_right(now) {
+        line("clock", node.clock.words(now));
+    }
+    for (is, told) in [
+        (node.disk.full, "full: writes fail"),
+        (node.disk.stuck && !node.disk.full, "a write failed: none succeeds until it restarts"),
+        (node.disk.forgets, "forgets in a crash what it confirms"),
+    ] {
+        if is {
+            line("disk", told.to_owned());
+        }
+    }
+    if world.has_slow_disk(node) {
+        line("disk", format!("{} a write", node.machine.disk));
+    }
+    if let Some(lies) = &node.lies {
+        // What holds nothing that could be spoilt is lost.
+        let does = if lies.spoils { "spoils or loses" } else { "loses" };
+        line("work", format!("{does} {} % of it", Plain(lies.share * 100.0)));
+    }
+    lines
+}
+
+fn link_inspector(player: &Player, world: &World, a: NodeId, b: NodeId) -> Option<Inspector> {
+    let mut lines = Vec::new();
+    for (from, to) in [(a, b), (b, a)] {
+        let Some(link) = world.node(from).and_then(|node| node.link(to)) else { continue };
+        let way = format!("{} → {}", world.name(from), world.name(to));
+        let under_way = world.flights().filter(|flight| flight.from == from && flight.to == to).count();
+        lines.push((way.clone(), format!("{under_way} under way")));
+        lines.push(("delay".to_owned(), link.profile.delay.to_string()));
+        lines.push(("loss".to_owned(), format!("{} %", Plain(link.profile.loss * 100.0))));
+        lines.extend(extras(link, world.now()));
+    }
+    if lines.is_empty() {
+        return None;
+    }
+    let (state, well) = link_state(world, a, b);
+    Some(Inspector {
+        target: Target::Link(a, b),
+        title: link_title(world, a, b),
+        kind: "link".to_owned(),
+        family: None,
+        well,
+        state,
+        lines,
+        wired: [a, b].map(|id| WiredModel { told: world.name(id).to_owned(), target: Target::Node(id) }).into(),
+        log: Vec::new(),
+        kept: Vec::new(),
+        more: 0,
+        charts: activity::link_charts(player, a, b),
+        fields: Vec::new(),
+        entries: menu(player, Target::Link(a, b)),
+    })
+}
+
+pub fn link_title(world: &World, a: NodeId, b: NodeId) -> String {
+    format!("{} – {}", world.name(a), world.name(b))
+}
+
+/// How a link is, and whether that is well.
+pub fn link_state(world: &World, a: NodeId, b: NodeId) -> (String, bool) {
+    let mut troubles = Vec::new();
+    for (from, to) in [(a, b), (b, a)] {
+        let Some(link) = world.node(from).and_then(|node| node.link(to)) else { continue };
+        for (_, word) in [(link.cut, "cut"), (link.held, "held")].iter().filter(|(is, _)| *is) {
+            troubles.push(format!("{word} {} → {}", world.name(from), world.name(to)));
+        }
+    }
+    if troubles.is_empty() { ("up".to_owned(), true) } else { (troubles.join(", "), false) }
+}
+
+/// What only some links do.
+fn extras(link: &Link, now: Time) -> Vec<(String, String)> {
+    let profile = &link.profile;
+    let percent = |share: f64| format!("{} %", Plain(share * 100.0));
+    let mut lines = Vec::new();
+    let mut line = |is: bool, name: &str, value: &dyn Fn() -> String| {
+        if is {
+            lines.push((name.to_owned(), value()));
+        }
+    };
+    line(link.away() > Micros::ZERO, "distance", &|| link.away().to_string());
+    line(profile.duplicate > 0.0, "doubled", &|| percent(profile.duplicate));
+    line(profile.reorder > 0.0, "detours", &|| format!("{}, {} longer", percent(profile.reorder), profile.detour));
+    line(profile.bandwidth > 0, "bandwidth", &|| format!("{} bytes/s", profile.bandwidth));
+    line(profile.bandwidth > 0, "waiting", &|| format!("{} of {} bytes", link.backlog(now), profile.queue));
+    lines
+}
+
+/// What has become of a message, and whether that is well.
+pub fn flight_state(log: &Log, world: &World, record: RecordId, to: NodeId) -> (String, bool) {
+    if let Some(flight) = world.flight(record) {
+        return (if flight.held { "held at the end of its link" } else { "under way" }.to_owned(), true);
+    }
+    let ended = |sent: &Record| log.since(sent.at).find(|later| later.cause == record && fate(&later.what));
+    match log.get(record).and_then(ended).map(|fate| (&fate.what, fate.at)) {
+        Some((What::Lost { why, .. }, at)) => {
+            (format!("lost at {}: {}", clock(at), why.sentence(world.name(to))), false)
+        }
+        Some((_, at)) => (format!("arrived at {}", clock(at)), true),
+        None => ("gone".to_owned(), true),
+    }
+}
+
+fn flight_inspector(player: &Player, world: &World, record: RecordId) -> Option<Inspector> {
+    let log = player.timeline().log();
+    let (message, from, to, sent, due) = match world.flight(record) {
+        Some(flight) => (flight.message.clone(), flight.from, flight.to, flight.sent, flight.due),
+        None => {
+            let sent = log.get(record)?;
+            let (to, message, due) = sent.what.leaving()?;
+            (message.clone(), sent.node, to, sent.at, due)
+        }
+    };
+    let (state, well) = flight_state(log, world, record, to);
+    let mut lines = vec![
+        ("from".to_owned(), world.name(from).to_owned()),
+        ("to".to_owned(), world.name(to).to_owned()),
+        ("sent".to_owned(), clock(sent)),
+        ("due".to_owned(), clock(due)),
+    ];
+    lines.extend(message.fields().into_iter().map(|(name, value)| (name.to_owned(), world.named(&value))));
+    lines.extend(times(player, world, record));
+    let cause = log.get(record).and_then(|sent| log.get(sent.cause));
+    let wired = cause.map(|cause| WiredModel { told: sentence(cause, world), target: origin(log, cause) });
+    Some(Inspector {
+        target: Target::Flight(record),
+        title: Payload::name(&message).to_owned(),
+        kind: "message".to_owned(),
+        family: Some(message.family()),
+        state,
+        well,
+        lines,
+        wired: wired.into_iter().collect(),
+        log: Vec::new(),
+        kept: Vec::new(),
+        more: 0,
+        charts: Vec::new(),
+        fields: Vec::new(),
+        entries: menu(player, Target::Flight(record)),
+    })
+}
+
+/// The message that a record goes back to, or else where it was made.
+fn origin(log: &Log, record: &Record) -> Target {
+    let back = std::iter::successors(Some(record), |record| log.get(record.cause));
+    back.map(target).find(|target| matches!(target, Target::Flight(_))).unwrap_or(Target::Node(record.node))
+}
+
+/// The logical times of a message's sending, as far back as the log goes.
+fn times(player: &Player, world: &World, sent: RecordId) -> Vec<(String, String)> {
+    let log = player.timeline().log();
+    let Some(first) = log.iter().next().filter(|_| log.get(sent).is_some()) else { return Vec::new() };
+    let mut clocks = Clocks::default();
+    let stamp = log.iter().take_while(|record| record.id <= sent).map(|record| clocks.take(record)).last();
+    let Some(stamp) = stamp else { return Vec::new() };
+    let mut lines =
+        vec![("Lamport time".to_owned(), stamp.lamport.to_string()), ("vector time".to_owned(), stamp.words(world))];
+    if first.at > Time::ZERO {
+        lines.push(("both count".to_owned(), format!("from #{} on, which the log begins with", first.id.0)));
+    }
+    lines
+}
+
+fn fate(what: &What) -> bool {
+    matches!(what, What::Arrived { .. } | What::Lost { .. })
+}
+
+/// What is being served and what waits at a node, and how many more wait.
+fn inbox(node: &Node, world: &World, log: &Log) -> (Vec<KeptModel>, usize) {
+    let model = |kept: Kept<'_, crate::components::Message>| {
+        let (since, does) = kept.started.map_or((kept.arrived, "waits"), |started| (started, "served"));
+        let span = world.now().since(since).0 as f64;
+        let span =
+            if span < 1e6 { format!("{} ms", fixed(span / 1e3, 1)) } else { format!("{} s", fixed(span / 1e6, 2)) };
+        KeptModel {
+            name: kept.message.name(),
+            told: format!("from {}, {does} {span}", world.name(kept.from)),
+            served: kept.started.is_some(),
+            message: log.get(kept.record).map(|arrived| arrived.cause),
+        }
+    };
+    let listed = node.serving().chain(node.inbox().take(MAX_LISTED)).map(model).collect();
+    (listed, node.waiting().saturating_sub(MAX_LISTED))
+}

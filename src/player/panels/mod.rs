@@ -1,0 +1,17 @@
+//! Read-only models of the panels, menus and keys.
+//!
+//! A model is a small value that implements `PartialEq`, so the UI can skip rendering a panel that has not changed.
+
+mod activity;
+pub mod branches;
+pub mod breakpoints;
+pub mod inspector;
+pub mod keys;
+pub mod lesson;
+pub mod log;
+pub mod menu;
+pub mod parameters;
+pub mod share;
+pub mod slider;
+pub mod status;
+pub mod vitals;

@@ -1,0 +1,115 @@
+//! The small charts beside the canvas.
+
+use crate::player::Player;
+use crate::player::queries::metrics::{line_name, series, unit, units};
+use crate::scenario::{Vital, VitalLine};
+use crate::sim::{Micros, Time, fixed};
+use crate::timeline::MarkKind;
+use crate::trace::{Metrics, Stat};
+use crate::views::in_words;
+
+/// How far back a small chart looks, at the speed of the simulation.
+pub const CHART_SPAN: Micros = Micros::secs(20);
+
+/// The same in words, for those who read the charts.
+pub const WHAT_POINTS_TELL: &str = "The last 20 seconds. Each point tells of the 3 seconds before it.";
+
+/// A small chart.
+#[derive(Clone, Debug, PartialEq)]
+pub struct VitalModel {
+    /// Its caption.
+    pub title: String,
+    /// What its values are in: ` ms`, `/s`; nothing for plain numbers.
+    pub unit: &'static str,
+    /// Its lines.
+    pub lines: Vec<ChartLine>,
+    /// The instants at the left and right edge, in seconds.
+    pub span: (f64, f64),
+    /// The value at the upper edge.
+    pub top: f64,
+    /// Instants of faults, in seconds.
+    pub faults: Vec<f64>,
+}
+
+/// A line of a small chart.
+#[derive(Clone, Debug, PartialEq)]
+pub struct ChartLine {
+    /// What it is: `p50`.
+    pub name: String,
+    /// Its value now, as text with its unit.
+    pub now: String,
+    /// Instants in seconds and values; a gap where there is nothing to tell.
+    pub points: Vec<(f64, Option<f64>)>,
+}
+
+/// The small charts of the document.
+pub fn vitals(player: &Player) -> Vec<VitalModel> {
+    let timeline = player.timeline();
+    let (metrics, frame) = (&timeline.run().metrics, Frame::of(player));
+    let vital = |vital: &Vital| {
+        let one = |unit| {
+            let lines = vital.lines.iter().filter(|line| self::unit(line) == unit);
+            let lines = lines.map(|line| chart_line(line, vital, metrics, frame.from)).collect();
+            frame.chart(vital.title.clone(), unit, lines)
+        };
+        units(vital).into_iter().map(one).collect::<Vec<_>>()
+    };
+    timeline.document().vitals.iter().flat_map(vital).collect()
+}
+
+/// What small charts have in common.
+pub struct Frame {
+    /// From when on they tell.
+    pub from: Time,
+    span: (f64, f64),
+    faults: Vec<f64>,
+}
+
+impl Frame {
+    pub fn of(player: &Player) -> Frame {
+        let timeline = player.timeline();
+        let now = timeline.now();
+        let from = Time(now.0.saturating_sub(CHART_SPAN.0));
+        let right = now.0.max(CHART_SPAN.0) as f64 / 1e6;
+        let fault = |mark: &&crate::timeline::Mark| mark.kind == MarkKind::Fault && mark.at >= from && mark.at <= now;
+        let faults = timeline.tape().marks().iter().filter(fault).map(|mark| mark.at.seconds()).collect();
+        Frame { from, span: (right - CHART_SPAN.0 as f64 / 1e6, right), faults }
+    }
+
+    pub fn chart(&self, title: String, unit: &'static str, lines: Vec<ChartLine>) -> VitalModel {
+        let values = lines.iter().flat_map(|line| &line.points).filter_map(|(_, value)| *value);
+        let top = nice_top(values.fold(0.0, f64::max));
+        VitalModel { title, unit, lines, span: self.span, top, faults: self.faults.clone() }
+    }
+}
+
+fn chart_line(line: &VitalLine, vital: &Vital, metrics: &Metrics, from: Time) -> ChartLine {
+    let points = series(line, metrics, from);
+    let last = points.iter().rev().take(2).find_map(|(_, value)| *value);
+    // What has never happened has happened no times; how long it took, nobody can say.
+    let counted = line.of.is_none() && matches!(line.stat, Stat::Rate | Stat::Count);
+    let last = last.or(counted.then_some(0.0));
+    let now = last.map_or_else(|| "–".to_owned(), |value| amount(value, unit(line)));
+    let points = points.into_iter().map(|(at, value)| (at.seconds(), value)).collect();
+    ChartLine { name: line_name(line, vital), now, points }
+}
+
+/// A value as text with its unit.
+pub fn amount(value: f64, unit: &'static str) -> String {
+    let (value, unit) = in_words(value, unit);
+    format!("{}{unit}", fixed(value, if value >= 99.5 { 0 } else { 1 }))
+}
+
+/// The next 1, 2 or 5 times a power of ten, so that a chart's scale rarely changes.
+fn nice_top(value: f64) -> f64 {
+    let mut power = 1.0;
+    while power < 1e12 {
+        for step in [1.0, 2.0, 5.0] {
+            if step * power >= value {
+                return step * power;
+            }
+        }
+        power *= 10.0;
+    }
+    power
+}

@@ -1,0 +1,100 @@
+//! Turns scheduled events and property violations into notices.
+
+use crate::check::Violation;
+use crate::player::action::Action;
+use crate::player::queries::properties::culprit;
+use crate::player::text::sentence_case;
+use crate::scenario::{LEAST_EVERY, Run};
+use crate::scene::Target;
+use crate::sim::{Micros, Time, clock};
+use crate::timeline::Timeline;
+
+use super::notices::Notices;
+use super::selection::Selection;
+
+/// How long an event is worth announcing, in simulated time.
+pub const RECENT: Micros = Micros::secs(3);
+
+/// Tracks what has been announced, so that each event is announced once per pass of the cursor.
+#[derive(Default)]
+pub struct Announcer {
+    cues_seen: usize,
+    violations_seen: usize,
+    /// The violation that the cursor is seeking to. It is stored because a check may detect a violation only later,
+    /// so the run may not list it yet at the time when it occurred.
+    awaited: Option<Box<Violation>>,
+}
+
+impl Announcer {
+    /// Starts over for a run that is back at its beginning.
+    pub fn reset(&mut self, notices: &mut Notices) {
+        self.cues_seen = 0;
+        self.violations_seen = 0;
+        dismiss_violations(notices);
+    }
+
+    /// Arranges for `violation` to be announced and selected when the next seek ends.
+    pub fn await_violation(&mut self, violation: Violation) {
+        self.awaited = Some(Box::new(violation));
+    }
+
+    /// Returns the time at which to show a violation. A recording is not checked before its first check interval.
+    pub fn time_to_show(violation: &Violation, timeline: &Timeline) -> Time {
+        let first_check = if timeline.document().is_recording() { Time(LEAST_EVERY.0) } else { Time::ZERO };
+        violation.at.max(first_check)
+    }
+
+    /// Announces what happened since the last call. Violations are held back while `seeking`.
+    pub fn update(&mut self, timeline: &Timeline, seeking: bool, mut selection: Selection<'_>, notices: &mut Notices) {
+        let run = timeline.run();
+        self.announce_cues(timeline, notices);
+
+        let count = run.violations().len();
+        if count < self.violations_seen {
+            // The cursor moved back. The violation is announced again when it recurs.
+            self.violations_seen = count;
+            dismiss_violations(notices);
+        }
+        if seeking {
+            return;
+        }
+        if count > self.violations_seen {
+            self.violations_seen = count;
+            announce_violation(&run.violations()[count - 1], Some(count - 1), run, notices);
+        }
+        if let Some(violation) = self.awaited.take() {
+            let node = run.world.node(violation.node).map(|_| Target::Node(violation.node));
+            selection.set_primary(culprit(timeline.log(), &violation).map(Target::Flight).or(node));
+            announce_violation(&violation, None, run, notices);
+        }
+    }
+
+    /// Shows the text of the scheduled events that fired recently. Those that a long seek skipped stay silent.
+    fn announce_cues(&mut self, timeline: &Timeline, notices: &mut Notices) {
+        let run = timeline.run();
+        let recent = run.given().iter().skip(self.cues_seen).filter(|(_, at)| run.world.now().since(*at) <= RECENT);
+        for cue in recent.filter_map(|(index, _)| timeline.document().cues.get(*index)) {
+            if !cue.say.is_empty() {
+                notices.info(cue.say.clone());
+            }
+        }
+        self.cues_seen = run.given().len();
+    }
+}
+
+/// Replaces the previous violation notice. With an `index`, the notice has a button that goes to the violation and
+/// prefers the scenario's own wording of the property; without one, it gives the details.
+fn announce_violation(violation: &Violation, index: Option<usize>, run: &Run, notices: &mut Notices) {
+    dismiss_violations(notices);
+    let rule = run.document().checks.iter().find(|check| *check.name() == *violation.check && check.worded());
+    let text = match (rule, index) {
+        (Some(rule), Some(_)) => rule.promise(),
+        _ => sentence_case(&violation.told),
+    };
+    let button = index.map(|index| ("Show", Action::Show(index)));
+    notices.warn_briefly(format!("A promise is broken at {} s: {text}", clock(violation.at)), button);
+}
+
+fn dismiss_violations(notices: &mut Notices) {
+    notices.dismiss_by_button(|action| matches!(action, Action::Show(_)));
+}

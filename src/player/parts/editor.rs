@@ -1,0 +1,124 @@
+//! The scenario editor's session: edits a document while its simulation runs.
+
+use std::rc::Rc;
+
+use crate::editor::{Editing, Editor, Page, Start};
+use crate::player::action::{Action, Tone};
+use crate::player::text::sentence_case;
+use crate::scenario::{Act, Document};
+use crate::sim::Time;
+use crate::timeline::Timeline;
+
+use super::notices::Notices;
+
+/// The editor and its draft, which survive closing the editor and opening other scenarios.
+#[derive(Default)]
+pub struct EditorSession {
+    /// Created on first use.
+    editor: Option<Box<Editor>>,
+    /// The editor is visible only while this exact document is running.
+    open_for: Option<Rc<Document>>,
+}
+
+/// An edited document that should replace the running one.
+pub struct Reload {
+    pub document: Rc<Document>,
+    /// The user's actions on the current run, to offer for keeping if the run has to restart.
+    unsaved_actions: Vec<(Time, Act)>,
+}
+
+impl Reload {
+    /// Reports that the run has restarted, with a button that copies the lost actions into the document.
+    pub fn offer_lost_actions(self, notices: &mut Notices) {
+        if !self.unsaved_actions.is_empty() {
+            let keep = Action::Edit(Rc::new(Editing::Keep(self.unsaved_actions)));
+            let text = "The run begins anew, without what you did on the stage.";
+            notices.push_with_button(Tone::Quiet, text, "Keep that", keep);
+        }
+    }
+}
+
+impl EditorSession {
+    /// Returns the editor if it is open for the `running` document.
+    pub fn editor(&self, running: &Rc<Document>) -> Option<&Editor> {
+        self.editor.as_deref().filter(|_| self.open_for.as_ref().is_some_and(|open| Rc::ptr_eq(open, running)))
+    }
+
+    /// Returns the serialized draft, or an empty string if there is none.
+    pub fn draft(&self) -> String {
+        self.started().map_or_else(String::new, Editor::kept)
+    }
+
+    /// Loads a serialized draft, unless the user has already started another.
+    pub fn restore_draft(&mut self, stored: &str, running: &Rc<Document>) {
+        if !stored.is_empty() && self.started().is_none() {
+            self.editor = Some(Box::new(Editor::again(running.clone(), stored)));
+        }
+    }
+
+    /// Applies an edit and returns the document to run, if it differs from the running one. Follow it with
+    /// [`EditorSession::finish_edit`].
+    pub fn apply(&mut self, edit: &Editing, timeline: &Timeline, notices: &mut Notices) -> Option<Reload> {
+        let running = timeline.document();
+        let editor = self.editor.get_or_insert_with(|| Box::new(Editor::new(running.clone())));
+        let starts_over = matches!(edit, Editing::Start(start) if *start != Start::Again);
+        let keeps_actions = matches!(edit, Editing::Keep(_));
+        let replaced = (starts_over && editor.begun()).then(|| editor.document().clone());
+        let result = match edit {
+            Editing::Keep(actions) if actions.is_empty() => editor.edit(&Editing::Keep(manual_actions(timeline))),
+            // Reopening the editor on its own document skips the start page.
+            Editing::Begin if self.open_for.is_none() && editor.begun() && editor.document() == running => {
+                editor.edit(&Editing::Turn(Page::Forms))
+            }
+            _ => editor.edit(edit),
+        };
+        if keeps_actions {
+            notices
+                .dismiss_by_button(|action| matches!(action, Action::Edit(edit) if matches!(**edit, Editing::Keep(_))));
+        }
+        match result {
+            Err(reason) => notices.warn(sentence_case(&reason)),
+            Ok(()) if replaced.is_some_and(|replaced| replaced != *editor.document()) => {
+                notices.info("What you had built is put aside: ↶ in the editor brings it back.");
+            }
+            Ok(()) => {}
+        }
+        if matches!(edit, Editing::Begin | Editing::Leave) || !editor.begun() || **editor.document() == **running {
+            return None;
+        }
+        let unsaved_actions = if starts_over || keeps_actions { Vec::new() } else { manual_actions(timeline) };
+        Some(Reload { document: editor.document().clone(), unsaved_actions })
+    }
+
+    /// Keeps the editor open for the document that runs after `edit`, unless the edit closed it.
+    pub fn finish_edit(&mut self, edit: &Editing, running: &Rc<Document>) {
+        self.open_for = (*edit != Editing::Leave).then(|| running.clone());
+    }
+
+    fn started(&self) -> Option<&Editor> {
+        self.editor.as_deref().filter(|editor| editor.begun())
+    }
+}
+
+/// Returns the user's actions up to the cursor.
+pub fn manual_actions(timeline: &Timeline) -> Vec<(Time, Act)> {
+    let past = timeline.acts().iter().filter(|action| action.at <= timeline.now());
+    past.map(|action| (action.at, action.act.clone())).collect()
+}
+
+/// Returns whether two documents produce the same events, so that they differ only in presentation and checks.
+pub fn same_simulation(a: &Document, b: &Document) -> bool {
+    let without_text = |document: &Document| {
+        let mut groups = document.groups.clone();
+        groups.iter_mut().for_each(|group| (group.title, group.tier) = (None, None));
+        let mut cues = document.cues.clone();
+        cues.iter_mut().for_each(|cue| cue.say.clear());
+        (groups, cues)
+    };
+    without_text(a) == without_text(b)
+        && a.seed == b.seed
+        && a.regions == b.regions
+        && a.links == b.links
+        && a.load == b.load
+        && a.plans == b.plans
+}

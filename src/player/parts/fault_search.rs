@@ -1,0 +1,72 @@
+//! "Find a failure": a search over seeds and faults that runs a little in each frame.
+
+use crate::player::action::Tone;
+use crate::timeline::{Found, Hunt, Timeline};
+
+use super::notices::Notices;
+use super::playback::STEPS_A_FRAME;
+
+/// The search in progress, if any.
+#[derive(Default)]
+pub struct FaultSearch(Option<Box<Hunt>>);
+
+impl FaultSearch {
+    pub fn is_running(&self) -> bool {
+        self.0.is_some()
+    }
+
+    /// Describes the progress of the search.
+    pub fn status(&self) -> Option<String> {
+        let search = self.0.as_ref()?;
+        Some(if search.closes_in() {
+            "A promise broke. Finding out which faults that takes …".to_owned()
+        } else {
+            format!("Hunting: {} …", search.tried())
+        })
+    }
+
+    /// Starts a search from the timeline's current moment and returns `true`, or explains in a notice why it cannot.
+    pub fn start(&mut self, timeline: &Timeline, notices: &mut Notices) -> bool {
+        if timeline.document().checks.is_empty() {
+            notices.info("This scenario promises nothing that could break.");
+            return false;
+        }
+        match Hunt::new(&timeline.moment()) {
+            Ok(search) => self.0 = Some(Box::new(search)),
+            Err(problem) => notices.warn(problem.to_string()),
+        }
+        self.is_running()
+    }
+
+    /// Searches for one frame. Returns the failure once the search has found and shrunk one.
+    pub fn advance(&mut self, notices: &mut Notices) -> Option<Found> {
+        let search = self.0.take_if(|search| search.go_on(STEPS_A_FRAME))?;
+        let found = search.found();
+        if found.is_none() {
+            let tried = search.tried();
+            match search.unknown() {
+                0 => notices.push(Tone::Good, format!("Every promise held in {tried}.")),
+                unknown => notices.info(format!("Nothing broke in {tried}; in {unknown} a check could not tell.")),
+            }
+        }
+        found
+    }
+
+    /// Ends the search early and returns the failure found so far, which may not be fully shrunk.
+    pub fn stop(&mut self, notices: &mut Notices) -> Option<Found> {
+        let mut search = self.0.take()?;
+        search.call_off();
+        let found = search.found();
+        if found.is_none() {
+            notices.info(format!("The hunt is called off: nothing broke in {}.", search.tried()));
+        }
+        found
+    }
+
+    /// Ends the search early and only mentions its result in a notice.
+    pub fn cancel(&mut self, notices: &mut Notices) {
+        if let Some(found) = self.stop(notices) {
+            notices.info(format!("The hunt is called off. {}", found.takes()));
+        }
+    }
+}

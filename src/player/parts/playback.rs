@@ -1,0 +1,175 @@
+//! Play, pause, speed and direction.
+
+use crate::sim::{Micros, Time};
+use crate::timeline::Timeline;
+
+/// The minimum and maximum speed, in simulated seconds per second.
+pub const SPEEDS: (f64, f64) = (0.001, 100.0);
+/// The speeds that the faster and slower controls step through.
+pub const SPEED_STEPS: &[f64] = &[0.001, 0.003, 0.01, 0.03, 0.1, 0.25, 0.5, 1.0, 2.0, 5.0, 10.0, 30.0, 100.0];
+/// The number of simulation steps allowed per frame. A run that needs more plays slower than the chosen speed.
+pub const STEPS_A_FRAME: u64 = 20_000;
+
+/// Converts wall-clock time to simulated time.
+///
+/// Playing backward seeks on every frame, so the methods that change direction also switch the timeline's dense
+/// snapshots on or off.
+pub struct Playback {
+    playing: bool,
+    backward: bool,
+    /// Simulated seconds per second.
+    speed: f64,
+    /// The fraction of a simulated microsecond carried over to the next frame.
+    remainder: f64,
+    /// Whether the last frame ran out of steps.
+    lagging: bool,
+}
+
+impl Playback {
+    /// Starts playing forward.
+    pub fn new(speed: f64) -> Playback {
+        Playback { playing: true, backward: false, speed, remainder: 0.0, lagging: false }
+    }
+
+    pub fn is_playing(&self) -> bool {
+        self.playing
+    }
+
+    pub fn is_backward(&self) -> bool {
+        self.backward
+    }
+
+    pub fn is_lagging(&self) -> bool {
+        self.lagging
+    }
+
+    pub fn speed(&self) -> f64 {
+        self.speed
+    }
+
+    /// Plays or pauses without changing direction.
+    pub fn set_playing(&mut self, playing: bool) {
+        self.playing = playing;
+    }
+
+    pub fn play_forward(&mut self, timeline: &mut Timeline) {
+        self.playing = true;
+        self.face_forward(timeline);
+    }
+
+    /// Pauses, so that playback resumes forward.
+    pub fn stop(&mut self, timeline: &mut Timeline) {
+        self.playing = false;
+        self.face_forward(timeline);
+    }
+
+    /// Switches between paused and playing forward.
+    pub fn toggle(&mut self, timeline: &mut Timeline) {
+        self.playing = !self.playing;
+        self.face_forward(timeline);
+    }
+
+    /// Plays in the opposite direction.
+    pub fn reverse(&mut self, timeline: &mut Timeline) {
+        self.playing = true;
+        self.backward = !self.backward;
+        timeline.set_dense(self.backward);
+    }
+
+    pub fn face_forward(&mut self, timeline: &mut Timeline) {
+        self.backward = false;
+        timeline.set_dense(false);
+    }
+
+    /// Sets the speed, clamped to [`SPEEDS`].
+    pub fn set_speed(&mut self, speed: f64) {
+        self.speed = speed.clamp(SPEEDS.0, SPEEDS.1);
+    }
+
+    /// Moves `by` entries up or down in [`SPEED_STEPS`].
+    pub fn step_speed(&mut self, by: i32) {
+        let last = SPEED_STEPS.len() - 1;
+        let current = SPEED_STEPS.iter().position(|step| *step >= self.speed * 0.999).unwrap_or(last);
+        self.speed = SPEED_STEPS[current.saturating_add_signed(by as isize).min(last)];
+    }
+
+    /// Speeds up if `span` would take more than `seconds` to play, provided that one of [`SPEED_STEPS`] is fast enough.
+    pub fn speed_up_to_fit(&mut self, span: Micros, seconds: f64) {
+        let duration = |speed: f64| span.0 as f64 / 1e6 / speed;
+        if duration(self.speed) > seconds {
+            self.speed = SPEED_STEPS.iter().copied().find(|speed| duration(*speed) <= seconds).unwrap_or(self.speed);
+        }
+    }
+
+    /// Returns the speeds to offer, ascending: [`SPEED_STEPS`], the scenario's default and the current speed.
+    pub fn speed_choices(&self, default: f64) -> Vec<f64> {
+        let mut choices = SPEED_STEPS.to_vec();
+        for speed in [default, self.speed] {
+            let index = choices.partition_point(|other| *other < speed);
+            if choices.get(index) != Some(&speed) {
+                choices.insert(index, speed);
+            }
+        }
+        choices
+    }
+
+    /// Returns the time that is `count` skips from `now`. A skip is one second of playback, and at most one simulated
+    /// second.
+    pub fn skip_target(&self, now: Time, count: i32) -> Time {
+        Time(now.0.saturating_add_signed((self.speed.min(1.0) * 1e6 * f64::from(count)) as i64))
+    }
+
+    /// Returns the simulated time that passes in a frame of `seconds`.
+    pub fn tick(&mut self, seconds: f64) -> Micros {
+        self.remainder += seconds * self.speed * 1e6;
+        let whole = self.remainder as u64;
+        self.remainder -= whole as f64;
+        Micros(whole)
+    }
+
+    /// Drops the carried fraction, after the cursor has jumped.
+    pub fn reset_clock(&mut self) {
+        self.remainder = 0.0;
+    }
+
+    /// Runs the simulation to `until`, stopping early at a breakpoint or after [`STEPS_A_FRAME`] steps. Later frames do
+    /// not make up for the difference.
+    pub fn advance(&mut self, timeline: &mut Timeline, until: Time) {
+        timeline.watch_breaks(true);
+        self.lagging = !timeline.advance(until, STEPS_A_FRAME);
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn fractions_of_a_microsecond_carry_over_between_frames() {
+        let mut playback = Playback::new(1.0);
+        // 2^-21 s is about 0.48 µs.
+        let ticks = [(); 5].map(|()| playback.tick(1.0 / f64::from(1 << 21)).0);
+        assert_eq!(ticks, [0, 0, 1, 0, 1]);
+    }
+
+    #[test]
+    fn speed_stays_within_its_limits() {
+        let mut playback = Playback::new(1.0);
+        playback.step_speed(1);
+        assert_eq!(playback.speed(), 2.0);
+        playback.step_speed(-100);
+        assert_eq!(playback.speed(), SPEEDS.0);
+        playback.set_speed(1e9);
+        playback.step_speed(1);
+        assert_eq!(playback.speed(), SPEEDS.1);
+    }
+
+    #[test]
+    fn a_long_wait_selects_the_slowest_speed_that_fits() {
+        let mut playback = Playback::new(1.0);
+        playback.speed_up_to_fit(Micros::secs(5), 10.0);
+        assert_eq!(playback.speed(), 1.0);
+        playback.speed_up_to_fit(Micros::secs(45), 10.0);
+        assert_eq!(playback.speed(), 5.0);
+    }
+}

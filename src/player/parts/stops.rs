@@ -1,0 +1,71 @@
+//! The targets of "jump to next" and "jump to previous".
+
+use crate::player::action::Stop;
+use crate::sim::{Time, clock};
+use crate::timeline::Timeline;
+
+use super::bookmarks::Bookmarks;
+use super::breakpoints::Breakpoints;
+
+/// How to reach the next or previous stop.
+pub enum Jump {
+    /// Seek to a stop that is already known.
+    To(Time),
+    /// Simulate until a stop occurs, but not past this time.
+    Scan(Time),
+}
+
+/// The known stops on the current branch: timeline marks, user actions, bookmarks and breakpoint hits.
+pub struct Stops<'a> {
+    timeline: &'a Timeline,
+    bookmarks: &'a Bookmarks,
+    breakpoints: &'a Breakpoints,
+}
+
+impl<'a> Stops<'a> {
+    pub fn new(timeline: &'a Timeline, bookmarks: &'a Bookmarks, breakpoints: &'a Breakpoints) -> Stops<'a> {
+        Stops { timeline, bookmarks, breakpoints }
+    }
+
+    /// Plans a jump from the cursor. The error is a sentence that explains why there is no target.
+    pub fn plan_jump(&self, kind: Stop, forward: bool) -> Result<Jump, String> {
+        let now = self.timeline.now();
+        let known = if forward {
+            self.times(kind).filter(|at| *at > now).min()
+        } else {
+            self.times(kind).filter(|at| *at < now).max()
+        };
+        match known {
+            // The time before this bookmark or action has not been simulated yet and may hold an earlier stop.
+            Some(at) if forward && kind == Stop::Any && at > self.timeline.tape().until() => Ok(Jump::Scan(at)),
+            Some(at) => Ok(Jump::To(at)),
+            None if kind == Stop::Break && self.breakpoints.as_slice().is_empty() => {
+                Err("There is no breakpoint yet: ● or B sets one.".to_owned())
+            }
+            None if forward && matches!(kind, Stop::Any | Stop::Mark(_) | Stop::Break) => {
+                Ok(Jump::Scan(self.scan_limit()))
+            }
+            None => Err(format!("{} {} {} s.", kind.none(), if forward { "after" } else { "before" }, clock(now))),
+        }
+    }
+
+    /// Returns the first stop after `from` that the cursor has reached.
+    pub fn first_passed(&self, kind: Stop, from: Time) -> Option<Time> {
+        self.times(kind).filter(|at| *at > from && *at <= self.timeline.now()).min()
+    }
+
+    /// Returns the end of the time bar, or twice that if the cursor is in its last eighth.
+    fn scan_limit(&self) -> Time {
+        let end = self.bookmarks.time_bar_end(self.timeline);
+        if end.0 - self.timeline.now().0 < end.0 / 8 { Time(end.0.saturating_mul(2)) } else { end }
+    }
+
+    fn times(&self, kind: Stop) -> impl Iterator<Item = Time> {
+        let includes = move |other: Stop| kind == Stop::Any || kind == other;
+        let marks = self.timeline.tape().marks().iter().filter(move |mark| includes(Stop::Mark(mark.kind)));
+        let actions = self.timeline.acts().iter().filter(move |_| includes(Stop::Act));
+        let bookmarks = self.bookmarks.as_slice().iter().filter(move |_| includes(Stop::Bookmark));
+        let hits = self.breakpoints.hits(self.timeline.course().id).filter(move |_| kind == Stop::Break);
+        marks.map(|mark| mark.at).chain(actions.map(|action| action.at)).chain(bookmarks.copied()).chain(hits)
+    }
+}

@@ -1,0 +1,328 @@
+//! The main canvas: node positions, the camera and highlights.
+
+use std::rc::Rc;
+
+use crate::components::World;
+use crate::link::{Framing, Shown};
+use crate::player::queries::overlays;
+use crate::scenario::Document;
+use crate::scene::{self, DisplayList, Insets, Layout, LayoutKind, Plan, Point, Target, Theme, View, Wire};
+use crate::sim::NodeId;
+use crate::timeline::Timeline;
+use crate::views;
+
+use super::notices::Notices;
+use super::selection::{Selection, selected_nodes};
+
+/// The minimum distance between aligned nodes, in world units, which keeps their names readable.
+const MIN_SPACING: f32 = 100.0;
+
+/// Node positions and the camera that looks at them.
+///
+/// The camera fits the whole layout until a link frames a part of it or the user moves it.
+pub struct Viewport {
+    view: View,
+    /// The input of the layout, including the positions of nodes that were moved by hand.
+    plan: Plan,
+    layout: Layout,
+    /// Whether the camera follows the layout. This takes precedence over `link_framing`.
+    auto_fit: bool,
+    /// The camera position from a link. It is relative to a node, so it is applied again after every layout.
+    link_framing: Option<Framing>,
+}
+
+impl Viewport {
+    /// Creates a viewport with an empty layout. Call [`Viewport::relayout`] before drawing.
+    pub fn new(document: &Document) -> Viewport {
+        let plan = Plan::of(document);
+        Viewport { view: View::default(), plan, layout: Layout::default(), auto_fit: true, link_framing: None }
+    }
+
+    /// Creates a viewport of `size` with the same arrangement and theme, for another timeline of the same scenario. It
+    /// keeps the camera if `keep_camera` is set and the size is unchanged.
+    pub fn offscreen_copy(&self, timeline: &Timeline, size: (f32, f32), keep_camera: bool) -> Viewport {
+        let world = &timeline.run().world;
+        let mut copy = Viewport::new(timeline.document());
+        copy.relayout(world);
+        let same_size = (self.view.width, self.view.height) == size;
+        let View { camera, theme, .. } = self.view;
+        let insets = if same_size { self.view.insets } else { Insets::default() };
+        copy.view = View { width: size.0, height: size.1, insets, camera, theme, ..View::default() };
+        copy.plan = self.plan.clone();
+        copy.auto_fit = self.auto_fit || !same_size || !keep_camera;
+        copy.relayout(world);
+        copy
+    }
+
+    pub fn view(&self) -> &View {
+        &self.view
+    }
+
+    pub fn selection(&mut self) -> Selection<'_> {
+        Selection::new(&mut self.view)
+    }
+
+    pub fn selected_nodes(&self, world: &World) -> Vec<NodeId> {
+        selected_nodes(self.view.selected, &self.view.also, world)
+    }
+
+    /// Returns a node's position in world units.
+    pub fn position(&self, id: NodeId) -> Option<Point> {
+        self.layout.place(id)
+    }
+
+    /// Returns a node's position in canvas pixels.
+    pub fn screen_position(&self, id: NodeId) -> Option<Point> {
+        self.position(id).map(|at| self.view.to_screen(at))
+    }
+
+    /// Returns the canvas height, in pixels, at which the layout fills the current width.
+    pub fn preferred_height(&self) -> f32 {
+        self.view.height_wanted(&self.layout)
+    }
+
+    pub fn layout_kind(&self) -> LayoutKind {
+        self.plan.layout
+    }
+
+    /// Returns the names and world positions of the nodes that were moved by hand.
+    pub fn pinned(&self) -> impl Iterator<Item = (&str, (f32, f32))> {
+        self.plan.at.iter().map(|(name, at)| (&**name, *at))
+    }
+
+    /// Returns whether the layout is of this kind, with no node moved by hand.
+    pub fn is_arranged(&self, kind: LayoutKind) -> bool {
+        self.plan.layout == kind && self.plan.at.is_empty()
+    }
+
+    /// Returns the camera position for a link, or `None` if the camera shows the whole layout.
+    pub fn framing(&self, world: &World) -> Option<Framing> {
+        if self.auto_fit {
+            return None;
+        }
+        if self.link_framing.is_some() {
+            return self.link_framing.clone();
+        }
+        let (center, zoom) = self.view.framing(&self.layout)?;
+        let nodes = world.nodes().filter_map(|(id, node)| Some((self.position(id)?, node)));
+        let (at, nearest) = nodes.min_by(|(a, _), (b, _)| a.distance(center).total_cmp(&b.distance(center)))?;
+        let off = ((center.x - at.x) as i32, (center.y - at.y) as i32);
+        // Two decimals keep the link short.
+        let zoom = f64::from((zoom * 100.0 + 0.5) as u32) / 100.0;
+        Some(Framing { near: nearest.name.to_string(), zoom: zoom.max(0.01), off })
+    }
+
+    /// Applies a link's arrangement, camera and selection.
+    pub fn restore(&mut self, shown: &Shown, timeline: &Timeline) {
+        self.plan.layout = shown.layout.unwrap_or(timeline.document().layout);
+        self.plan.at = shown.moved.iter().map(|(name, (x, y))| (Rc::from(&**name), (*x as f32, *y as f32))).collect();
+        self.link_framing = shown.camera.clone();
+        self.auto_fit = self.link_framing.is_none();
+        self.selection().restore(shown.selection.as_ref(), timeline);
+        self.relayout(&timeline.run().world);
+    }
+
+    /// Takes over the canvas size and display preferences of the viewport that this one replaces.
+    pub fn inherit_canvas(&mut self, previous: &Viewport, world: &World) {
+        let View { width, height, insets, theme, reduced_motion, .. } = previous.view;
+        let selected = self.view.selected;
+        self.view = View { width, height, insets, theme, reduced_motion, selected, ..View::default() };
+        self.relayout(world);
+    }
+
+    /// Discards the layout for an edited document. Nodes that were moved by hand keep their positions.
+    pub fn reset_layout(&mut self, document: &Document) {
+        self.plan = Plan { at: std::mem::take(&mut self.plan.at), ..Plan::of(document) };
+        self.layout = Layout::default();
+    }
+
+    /// Updates the node positions, and the camera unless the user has moved it.
+    pub fn relayout(&mut self, world: &World) {
+        self.layout.update(&self.plan, world, self.view.form());
+        if self.auto_fit {
+            self.view.fit(&self.layout);
+        } else if let Some(Framing { near, zoom, off }) = &self.link_framing {
+            match world.find(near).and_then(|id| self.layout.place(id)) {
+                Some(at) => {
+                    let center = Point::new(at.x + off.0 as f32, at.y + off.1 as f32);
+                    self.view.frame(center, *zoom as f32, &self.layout);
+                }
+                None => self.view.fit(&self.layout),
+            }
+        }
+    }
+
+    /// Updates the layout and the selection after nodes or links may have been added or removed.
+    pub fn sync(&mut self, world: &World) {
+        self.relayout(world);
+        self.selection().drop_missing(world);
+    }
+
+    pub fn resize(&mut self, width: f32, height: f32, world: &World) {
+        self.view.width = width;
+        self.view.height = height;
+        self.relayout(world);
+    }
+
+    pub fn set_insets(&mut self, insets: Insets, world: &World) {
+        self.view.insets = insets;
+        self.relayout(world);
+    }
+
+    pub fn set_theme(&mut self, theme: Theme) {
+        self.view.theme = theme;
+    }
+
+    pub fn set_reduced_motion(&mut self, reduced: bool) {
+        self.view.reduced_motion = reduced;
+    }
+
+    pub fn fit(&mut self) {
+        self.auto_fit = true;
+        self.view.fit(&self.layout);
+    }
+
+    /// Keeps the camera from following the layout.
+    pub fn stop_fitting(&mut self) {
+        self.auto_fit = false;
+    }
+
+    /// Pans by a distance in pixels.
+    pub fn pan(&mut self, dx: f32, dy: f32) {
+        self.release_camera();
+        self.view.pan(dx, dy, &self.layout);
+    }
+
+    /// Zooms around a point in pixels.
+    pub fn zoom(&mut self, factor: f32, around: Point) {
+        self.release_camera();
+        self.view.zoom_at(around, factor, &self.layout);
+    }
+
+    /// Switches to another layout and forgets the positions that were set by hand.
+    pub fn arrange(&mut self, kind: LayoutKind, world: &World) {
+        self.plan.layout = kind;
+        self.plan.at = Default::default();
+        self.auto_fit = true;
+        self.relayout(world);
+    }
+
+    /// Fixes a node's position, in world units, from the next layout on.
+    pub fn pin(&mut self, name: &str, at: Point) {
+        self.plan.at.insert(name.into(), (at.x, at.y));
+    }
+
+    /// Moves a node to a point in pixels. If it is part of a multiple selection, the other nodes move with it.
+    pub fn move_node(&mut self, id: NodeId, to: Point, world: &World) {
+        let Some(node) = world.node(id) else { return };
+        let to = self.view.to_world(to);
+        if self.view.also.contains(&id)
+            && let Some(from) = self.position(id)
+        {
+            let (dx, dy) = (to.x - from.x, to.y - from.y);
+            for (other, at) in self.selected_positions(world).into_iter().filter(|(other, _)| *other != id) {
+                self.pin(world.name(other), Point::new(at.x + dx, at.y + dy));
+            }
+        }
+        self.pin(&node.name, to);
+        self.release_camera();
+        self.relayout(world);
+    }
+
+    /// Spaces the selected nodes evenly in a row or column through their center.
+    pub fn align_selection(&mut self, row: bool, world: &World, notices: &mut Notices) {
+        let mut nodes = self.selected_positions(world);
+        if nodes.len() < 2 {
+            return notices.info("Choose several first: shift and click, or shift and drag.");
+        }
+        let along = |at: Point| if row { at.x } else { at.y };
+        nodes.sort_by(|(_, a), (_, b)| along(*a).total_cmp(&along(*b)));
+        let count = nodes.len() as f32;
+        let mean = |of: fn(Point) -> f32| nodes.iter().map(|(_, at)| of(*at)).sum::<f32>() / count;
+        let center = Point::new(mean(|at| at.x), mean(|at| at.y));
+        let extent = along(nodes[nodes.len() - 1].1) - along(nodes[0].1);
+        let spacing = (extent / (count - 1.0)).max(MIN_SPACING);
+        for (index, (id, _)) in nodes.into_iter().enumerate() {
+            let offset = (index as f32 - (count - 1.0) / 2.0) * spacing;
+            let (x, y) = if row { (center.x + offset, center.y) } else { (center.x, center.y + offset) };
+            self.pin(world.name(id), Point::new(x, y));
+        }
+        self.stop_fitting();
+        self.relayout(world);
+    }
+
+    /// Shows a selection rectangle between two corners, in pixels, and selects the nodes inside it.
+    pub fn drag_lasso(&mut self, from: Point, to: Point, world: &World) {
+        self.view.lasso = Some((from, to));
+        let between = |value: f32, a: f32, b: f32| value >= a.min(b) && value <= a.max(b);
+        let contains = |at: Point| between(at.x, from.x, to.x) && between(at.y, from.y, to.y);
+        let nodes = world.nodes().map(|(id, _)| id);
+        let inside: Vec<NodeId> = nodes.filter(|id| self.screen_position(*id).is_some_and(contains)).collect();
+        self.selection().select_group(inside);
+    }
+
+    pub fn end_lasso(&mut self) {
+        self.view.lasso = None;
+    }
+
+    /// Starts drawing a new link from a node, or cancels it. Its loose end is hidden until the pointer moves.
+    pub fn set_wire(&mut self, from: Option<NodeId>) {
+        self.view.wire = from.map(|from| Wire { from, x: f32::NAN, y: f32::NAN });
+    }
+
+    pub fn move_wire(&mut self, x: f32, y: f32) {
+        if let Some(wire) = &mut self.view.wire {
+            (wire.x, wire.y) = (x, y);
+        }
+    }
+
+    /// Selects the node that was just added. If it has no links, starts drawing one.
+    pub fn focus_new_node(&mut self, world: &World, notices: &mut Notices) {
+        let Some((id, node)) = world.nodes().last() else { return };
+        self.selection().select_added(vec![id]);
+        if node.links.is_empty() {
+            self.set_wire(Some(id));
+            notices.info(format!("Click what {} is to be wired to.", node.name));
+        }
+    }
+
+    pub fn highlight(&mut self, nodes: Vec<NodeId>) {
+        self.view.lit = nodes;
+    }
+
+    pub fn highlight_kind(&mut self, kind: Option<&str>, world: &World) {
+        self.highlight(world.nodes().filter(|(_, node)| Some(node.kind) == kind).map(|(id, _)| id).collect());
+    }
+
+    /// Draws only the groups with these template indices, or all groups if the list is empty.
+    pub fn show_only(&mut self, templates: Vec<u32>) {
+        self.view.only = templates;
+    }
+
+    /// Returns whether the last frame showed a lost message, which needs further frames to fade out.
+    pub fn is_animating(&self) -> bool {
+        !self.view.recent.is_empty()
+    }
+
+    /// Draws the canvas. Messages are labeled when `paused`.
+    pub fn draw(&mut self, timeline: &Timeline, speed: f64, paused: bool, list: &mut DisplayList) {
+        self.view.paused = paused;
+        self.view.recent = overlays::recent_losses(timeline, speed);
+        self.view.again = overlays::retransmissions(timeline);
+        self.view.led = match self.view.hovered.or(self.view.selected) {
+            Some(Target::Flight(record)) => views::led(timeline.log(), record),
+            _ => Vec::new(),
+        };
+        scene::build(&timeline.run().world, &self.view, &self.layout, list);
+    }
+
+    fn selected_positions(&self, world: &World) -> Vec<(NodeId, Point)> {
+        self.selected_nodes(world).into_iter().filter_map(|id| Some((id, self.position(id)?))).collect()
+    }
+
+    /// Hands the camera to the user.
+    fn release_camera(&mut self) {
+        self.auto_fit = false;
+        self.link_framing = None;
+    }
+}

@@ -1,0 +1,160 @@
+//! The views beside the main canvas, which share its selection and a hovered time.
+
+mod charts;
+mod space_time;
+mod trace;
+
+pub use charts::MAX_CHARTS;
+pub use space_time::Reschedule;
+
+use crate::player::action::Looking;
+use crate::scene::{DisplayList, View};
+use crate::sim::Time;
+use crate::timeline::Timeline;
+use crate::views::{Chart, Kind};
+
+use super::notices::Notices;
+use super::playback::Playback;
+use super::selection::Selection;
+use charts::ChartsView;
+use space_time::SpaceTimeView;
+use trace::TraceView;
+
+/// The number of views that can be open at once. Opening another closes the oldest.
+pub const MAX_OPEN: usize = crate::link::MAX_VIEWS;
+
+/// The open views and the state of each view.
+#[derive(Clone, Default)]
+pub struct LinkedViews {
+    /// Oldest first.
+    open: Vec<Kind>,
+    space_time: SpaceTimeView,
+    trace: TraceView,
+    charts: ChartsView,
+    /// The time under the pointer in any view. All views mark it.
+    hovered_time: Option<Time>,
+}
+
+impl LinkedViews {
+    pub fn open(&self) -> &[Kind] {
+        &self.open
+    }
+
+    pub fn space_time(&self) -> &SpaceTimeView {
+        &self.space_time
+    }
+
+    pub fn trace(&self) -> &TraceView {
+        &self.trace
+    }
+
+    pub fn charts(&self) -> &ChartsView {
+        &self.charts
+    }
+
+    pub fn hovered_time(&self) -> Option<Time> {
+        self.hovered_time
+    }
+
+    /// Opens the views that a link names, skipping unknown names.
+    pub fn restore(&mut self, names: &[String]) {
+        let find = |name: &String| Kind::ALL.iter().find(|(.., known)| known == name).map(|(kind, ..)| *kind);
+        self.open = names.iter().filter_map(find).collect();
+    }
+
+    /// Opens the views that were open for the previous run, unless some are open already. Their state refers to that
+    /// run and is dropped.
+    pub fn inherit_open(&mut self, previous: LinkedViews) {
+        if self.open.is_empty() {
+            self.open = previous.open;
+        }
+    }
+
+    /// Opens or closes a view.
+    pub fn toggle(&mut self, kind: Kind) {
+        if let Some(index) = self.open.iter().position(|open| *open == kind) {
+            self.open.remove(index);
+            return;
+        }
+        self.open.push(kind);
+        if self.open.len() > MAX_OPEN {
+            self.open.remove(0);
+        }
+    }
+
+    /// Scrolls the space-time diagram back to the cursor.
+    pub fn follow_cursor(&mut self) {
+        self.space_time.follow_cursor();
+    }
+
+    /// Applies an action. Dropping a dragged message returns the change to make to the run.
+    pub fn apply(
+        &mut self,
+        action: Looking,
+        timeline: &Timeline,
+        selection: Selection<'_>,
+        notices: &mut Notices,
+    ) -> Option<Reschedule> {
+        let diagram = &mut self.space_time;
+        match action {
+            Looking::Open(kind) => self.toggle(kind),
+            Looking::Only(kind) => self.open = vec![kind],
+            Looking::Zoom(factor) => diagram.zoom(factor),
+            Looking::Pan(pixels) => diagram.pan(pixels, timeline.now()),
+            Looking::Scroll(by) => diagram.scroll(by),
+            Looking::Point(at) => self.hovered_time = diagram.hover(at),
+            Looking::Events => diagram.toggle_event_spacing(),
+            Looking::Related => diagram.toggle_related_only(),
+            Looking::Hide(node) => diagram.hide(node),
+            Looking::Raise(node, by) => diagram.reorder(node, by, &timeline.run().world),
+            Looking::Reset => diagram.reset(),
+            Looking::Drag(record, x) => diagram.drag_message(record, x, timeline),
+            Looking::Drop => return diagram.drop_message(timeline),
+            Looking::Next(by) => diagram.select_adjacent(by > 0, timeline.log(), selection),
+            Looking::Cause(by) => space_time::select_causal(by >= 0, timeline.log(), selection, notices),
+            Looking::Trace(action) => self.trace.apply(action, selection, &mut self.hovered_time),
+            Looking::Chart(action) => self.charts.apply(action, timeline, &mut self.hovered_time),
+        }
+        None
+    }
+
+    /// Computes the data of the plotted charts.
+    pub fn build_charts(&mut self, timeline: &Timeline, playback: &Playback) -> Vec<Chart> {
+        self.charts.build(timeline, playback)
+    }
+
+    /// Draws a view at a size in CSS pixels. `canvas` supplies the selected and hovered items. The log view is HTML and
+    /// draws nothing.
+    pub fn draw(
+        &mut self,
+        kind: Kind,
+        size: (f32, f32),
+        timeline: &Timeline,
+        playback: &Playback,
+        canvas: &View,
+        list: &mut DisplayList,
+    ) {
+        match kind {
+            Kind::SpaceTime => self.space_time.draw(size, timeline, playback, canvas, self.hovered_time, list),
+            Kind::Trace => self.trace.draw(size, timeline, playback, canvas, self.hovered_time, list),
+            Kind::Charts => self.charts.draw(size, timeline, playback, self.hovered_time, list),
+            Kind::Log => {}
+        }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn opening_a_view_over_the_limit_closes_the_oldest() {
+        let mut views = LinkedViews::default();
+        let all = Kind::ALL.map(|(kind, ..)| kind);
+        all.into_iter().for_each(|kind| views.toggle(kind));
+        let newest = &all[all.len() - MAX_OPEN..];
+        assert_eq!(views.open(), newest);
+        views.toggle(newest[0]);
+        assert_eq!(views.open(), &newest[1..]);
+    }
+}

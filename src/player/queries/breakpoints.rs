@@ -1,0 +1,131 @@
+//! The breakpoint form: its choices, and the condition that a filled-in form describes.
+
+use crate::components::{Fact, World};
+use crate::player::action::{BreakSort, Draft};
+use crate::scenario::STATES;
+use crate::sim::{Plain, Table, Time, clock, read_number};
+use crate::timeline::{Break, Timeline};
+use crate::trace::{KIND_WORDS, Stat, kind_word};
+
+use super::metrics::{scale, stat_word};
+
+/// What can be measured about a measure over half a second.
+const STATS: [Stat; 6] = [Stat::Rate, Stat::Mean, Stat::P50, Stat::P90, Stat::P99, Stat::Max];
+
+/// What a draft can choose from.
+#[derive(Clone, Debug, Default, PartialEq)]
+pub struct Offered {
+    /// Words for its `what`.
+    pub what: Vec<String>,
+    /// Groups and components.
+    pub places: Vec<String>,
+    /// What can be said of a measure.
+    pub stats: Vec<&'static str>,
+    /// The unit of the figure.
+    pub unit: &'static str,
+}
+
+/// What this draft can choose from, as the run stands.
+pub fn choices(timeline: &Timeline, draft: &Draft) -> Offered {
+    let run = timeline.run();
+    let groups = run.document().groups.iter().map(|group| group.name.clone());
+    let nodes = run.world.nodes().map(|(_, node)| node.name.to_string());
+    let places = || groups.chain(nodes).take(200).collect();
+    let words = |words: &[&str]| words.iter().map(|word| (*word).to_owned()).collect();
+    match draft.sort {
+        BreakSort::Event => {
+            let mut all: Vec<&str> = KIND_WORDS.iter().chain(Fact::NAMES).copied().collect();
+            // What has happened here comes first, the rarest of it before all: that is what one waits for.
+            let mut seen: Table<&str, usize> = Table::new();
+            timeline.log().iter().for_each(|record| *seen.or_default(kind_word(&record.what)) += 1);
+            // Not by the exact count: the list must hold still while somebody reads it.
+            all.sort_by_key(|word| (seen.get(word).map_or(u32::MAX, |count| count.ilog2()), *word));
+            Offered { what: words(&all), places: places(), ..Offered::default() }
+        }
+        BreakSort::State => {
+            let mut what = roles(&run.world);
+            what.retain(|role| !STATES.contains(&role.as_str()));
+            what.reverse();
+            what.extend(words(&STATES));
+            Offered { what, places: places(), ..Offered::default() }
+        }
+        BreakSort::Measure => {
+            let names = run.metrics.names().map(str::to_owned).collect();
+            let unit = match draft.stat.as_str() {
+                "" | "rate" => "/s",
+                _ => run.metrics.names().find(|name| *name == draft.what).map_or("", |name| scale(run, name).0),
+            };
+            Offered { what: names, stats: STATS.map(stat_word).into(), unit, ..Offered::default() }
+        }
+        BreakSort::Promise => {
+            let checks = run.document().checks.iter().map(|check| check.name().to_owned());
+            Offered { what: checks.collect(), ..Offered::default() }
+        }
+        BreakSort::Instant => Offered { unit: " s", ..Offered::default() },
+    }
+}
+
+/// What a draft comes to, with its words.
+///
+/// # Errors
+/// A sentence: what is missing, and what would do.
+pub fn compile(timeline: &Timeline, draft: &Draft) -> Result<(Break, String), String> {
+    let offered = choices(timeline, draft);
+    let first = offered.what.first().cloned().unwrap_or_default();
+    let what = if draft.what.is_empty() { first } else { draft.what.clone() };
+    let figure = || {
+        let figure = read_number(draft.figure.trim()).filter(|figure| figure.is_finite() && *figure >= 0.0);
+        figure.ok_or_else(|| format!("“{}” is no figure; 300 or 0.5 would be one.", draft.figure))
+    };
+    let place = Some(draft.place.clone()).filter(|place| !place.is_empty());
+    let run = timeline.run();
+    Ok(match draft.sort {
+        BreakSort::Event => {
+            let at = place.as_ref().map_or(", anywhere".to_owned(), |place| format!(" at {place}"));
+            (Break::Event { what: what.clone(), place }, format!("{what}{at}"))
+        }
+        BreakSort::State => {
+            let node = place.or_else(|| offered.places.first().cloned()).unwrap_or_default();
+            let count = if draft.figure.trim().is_empty() { 1.0 } else { figure()? };
+            let count = if count >= 1.0 { count as u32 } else { return Err("One component at least.".to_owned()) };
+            let words = match count {
+                1 => format!("{node} {what}"),
+                _ => format!("{count} of {node} {what}"),
+            };
+            (Break::State { node, state: what, count }, words)
+        }
+        BreakSort::Measure => {
+            let stat = STATS.into_iter().find(|stat| stat_word(*stat) == draft.stat).unwrap_or(Stat::Rate);
+            let (name, figure) = (what, figure()?);
+            let known = run.metrics.names().find(|known| *known == name);
+            let Some(known) = known else {
+                return Err("Nothing has been measured yet: let the run go on first.".to_owned());
+            };
+            let (unit, scale) = if stat == Stat::Rate { ("/s", 1.0) } else { scale(run, known) };
+            let word = if draft.below { "below" } else { "above" };
+            let words = format!("{} of {name} {word} {}{unit}", stat_word(stat), Plain(figure));
+            (Break::Measure { name, stat, above: !draft.below, value: figure * scale }, words)
+        }
+        BreakSort::Promise if draft.what.is_empty() => (Break::Broken(None), "a promise is broken".to_owned()),
+        BreakSort::Promise => {
+            let words = format!("“{what}” is broken");
+            (Break::Broken(Some(what)), words)
+        }
+        BreakSort::Instant => {
+            let at = Time((figure()? * 1e6) as u64);
+            (Break::At(at), format!("{} s", clock(at)))
+        }
+    })
+}
+
+/// Returns the distinct roles that nodes have at the cursor. Roles that contain a number are left out.
+pub fn roles(world: &World) -> Vec<String> {
+    let mut roles = Vec::new();
+    for (_, node) in world.nodes() {
+        let role = node.look().role.to_string();
+        if !role.is_empty() && !role.contains(char::is_numeric) && !roles.contains(&role) {
+            roles.push(role);
+        }
+    }
+    roles
+}

@@ -1,0 +1,7 @@
+//! Pure functions of a timeline, shared by the parts, the panels and the exports.
+
+pub mod breakpoints;
+pub mod charts;
+pub mod metrics;
+pub mod overlays;
+pub mod properties;
