@@ -1,51 +1,50 @@
 //! Actions on breakpoints.
 
-/// What is done to the breakpoints.
+/// An action on the breakpoints.
 #[derive(Clone, Debug, PartialEq)]
 pub enum Breaking {
-    /// One more, as it was asked for.
+    /// Adds the breakpoint that the form describes.
     Add(Draft),
-    /// It goes, by its place.
+    /// Removes the breakpoint with this index.
     Remove(usize),
-    /// It is passed from now on, or stopped at again.
+    /// Enables or disables the breakpoint with this index.
     Switch(usize),
 }
 
-/// A breakpoint that is being written.
+/// The contents of the breakpoint form.
 #[derive(Clone, Debug, Default, PartialEq)]
 pub struct Draft {
-    /// What it is about.
     pub sort: BreakSort,
-    /// The kind of event, the state, the measure, or the promise.
+    /// The name of the event kind, state, metric or property.
     pub what: String,
-    /// The component or the group; anywhere when empty.
+    /// The name of a node or group; empty for any.
     pub place: String,
-    /// What about a measure.
+    /// The statistic of a metric, such as `p99`.
     pub stat: String,
-    /// Whether a measure is to fall below the figure, not to rise above it.
+    /// Whether the metric must fall below the threshold instead of exceeding it.
     pub below: bool,
-    /// The figure: how many, how much, when.
+    /// The node count, threshold or time, as typed.
     pub figure: String,
 }
 
-/// What a breakpoint is about.
+/// The kind of condition that a breakpoint tests.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub enum BreakSort {
-    /// A kind of event.
+    /// An event of some kind occurs.
     #[default]
     Event,
-    /// A state of some components: two leaders.
+    /// A number of nodes are in some state, such as two leaders.
     State,
-    /// A measure: p99 over 300 ms.
+    /// A metric crosses a threshold, such as p99 above 300 ms.
     Measure,
-    /// A promise.
+    /// A property is violated.
     Promise,
-    /// An instant.
+    /// The cursor reaches a time.
     Instant,
 }
 
 impl BreakSort {
-    /// All of them with their names, for a list.
+    /// Every variant with its label.
     pub const ALL: [(BreakSort, &'static str); 5] = [
         (BreakSort::Event, "an event"),
         (BreakSort::State, "a state"),

@@ -171,7 +171,7 @@ pub enum Stop {
 }
 
 impl Stop {
-    /// All of them with their names, for a list.
+    /// Every kind of stop with its label.
     pub const ALL: [(Stop, &'static str); 10] = [
         (Stop::Any, "anything"),
         (Stop::Mark(MarkKind::Fault), "fault"),
@@ -185,7 +185,7 @@ impl Stop {
         (Stop::Break, "breakpoint"),
     ];
 
-    /// That there is none, as a sentence begins.
+    /// Returns the start of a sentence that reports no such stop, such as "No bookmark".
     pub fn none(self) -> String {
         match Stop::ALL.iter().find(|(stop, _)| *stop == self) {
             Some((Stop::Any, _)) | None => "Nothing out of the ordinary".to_owned(),

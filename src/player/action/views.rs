@@ -4,123 +4,121 @@ use crate::scene::Point;
 use crate::sim::{NodeId, RecordId};
 use crate::views::Kind;
 
-/// What is done to a view.
+/// An action on the linked views. Variants that do not name a view apply to the space-time diagram.
 #[derive(Clone, Copy, Debug, PartialEq)]
 pub enum Looking {
-    /// Opens a view, or shuts it. Of more than [`MAX_OPEN`] the one goes that was opened first.
+    /// Opens or closes a view. Beyond [`MAX_OPEN`](crate::player::MAX_OPEN), the oldest view closes.
     Open(Kind),
-    /// Opens a view in place of all others: a narrow screen has room for one.
+    /// Opens a view and closes the others, for narrow screens.
     Only(Kind),
-    /// Shows so many times the time that is seen.
+    /// Multiplies the visible interval by a factor.
     Zoom(f64),
-    /// Moves what is seen by so many pixels to the right.
+    /// Pans right by this many pixels.
     Pan(f32),
-    /// Moves the lifelines up by so many.
+    /// Scrolls down by this many lifelines.
     Scroll(i32),
-    /// The pointer is there, in pixels of the view, or nowhere.
+    /// Reports the pointer's position in pixels, or that it has left.
     Point(Option<Point>),
-    /// Events equally far from one another, or true time.
+    /// Switches between evenly spaced events and a linear time axis.
     Events,
-    /// Only lifelines that what is selected has to do with, or all.
+    /// Switches between all lifelines and those related to the selection.
     Related,
-    /// Hides a lifeline.
+    /// Hides a node's lifeline.
     Hide(NodeId),
-    /// Puts a lifeline up or down by so many.
+    /// Moves a node's lifeline down by this many rows, or up if negative.
     Raise(NodeId, i32),
-    /// All lifelines in their order, and the time that fits.
+    /// Restores the default display options.
     Reset,
-    /// A message's end is being dragged to this place, in pixels.
+    /// Drags a message's arrowhead to an x coordinate in pixels.
     Drag(RecordId, f32),
-    /// It is let go there.
+    /// Releases the dragged message, which changes its delivery time.
     Drop,
-    /// Selects the next message (1) or the one before (−1) that left.
+    /// Selects the next (1) or previous (−1) message in sending order.
     Next(i32),
-    /// Selects the message that brought the selected one about (−1), or the first that it brought about (1).
+    /// Selects the cause (−1) or the first effect (1) of the selected message.
     Cause(i32),
-    /// Something about the trace.
     Trace(Tracing),
-    /// Something about the charts.
     Chart(Charting),
 }
 
-/// What is done to the trace.
+/// An action on the trace view.
 #[derive(Clone, Copy, Debug, PartialEq)]
 pub enum Tracing {
-    /// The slowest requests first, or the latest.
+    /// Switches between listing the slowest and the latest requests first.
     Slowest,
-    /// Chains that nobody asked for are listed as well, or not.
+    /// Shows or hides causal chains that did not start with a client request.
     Everyone,
-    /// Moves the rows up by so many.
+    /// Scrolls the waterfall by this many rows.
     Scroll(i32),
-    /// Moves the list up by so many.
+    /// Scrolls the request list by this many rows.
     List(i32),
-    /// Shows so many times the time that is seen, about a place in pixels, or about the middle.
+    /// Multiplies the visible interval by a factor, around an x coordinate in pixels or else the center.
     Zoom(f64, Option<f32>),
-    /// Moves what is seen by so many pixels to the right.
+    /// Pans right by this many pixels.
     Pan(f32),
-    /// The pointer is there, in pixels of the view, or nowhere.
+    /// Reports the pointer's position in pixels, or that it has left.
     Point(Option<Point>),
-    /// All of the request's time.
+    /// Shows the request's whole duration.
     Fit,
-    /// Selects the next row (1) or the one before (−1).
+    /// Selects the next (1) or previous (−1) row.
     Row(i32),
-    /// Selects the next request of the list (1) or the one before (−1).
+    /// Selects the next (1) or previous (−1) request.
     Request(i32),
-    /// The last request that is over, and so on as time goes on.
+    /// Follows the latest completed request.
     Last,
 }
 
-/// What is done to the charts.
+/// An action on the charts view.
 #[derive(Clone, Copy, Debug, PartialEq)]
 pub enum Charting {
-    /// Plots something, or no longer.
+    /// Adds or removes a series.
     Plot(Plotted),
-    /// Looks so far back.
+    /// Sets the time range.
     Back(Back),
-    /// The pointer is there, in pixels of the view, or nowhere.
+    /// Reports the pointer's position in pixels, or that it has left.
     Point(Option<Point>),
-    /// Points at an instant so many steps later.
+    /// Moves the hovered time by this many hundredths of the range.
     Step(i32),
 }
 
-/// Something that can be plotted.
+/// A series that can be plotted.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Plotted {
-    /// One of the document's vital signs, by its place.
+    /// The scenario's chart with this index.
     Vital(usize),
-    /// Messages sent, arrived and lost.
+    /// The rates of sent, delivered and lost messages.
     Wire,
-    /// Losses by reason.
+    /// The rate of lost messages, by reason.
     Losses,
-    /// How often something is measured.
+    /// A metric's samples per second.
     Rate(&'static str),
-    /// Percentiles of a measure.
+    /// A metric's percentiles over time.
     Percentiles(&'static str),
-    /// How the values of a measure are distributed.
+    /// A metric's histogram over the whole run.
     Values(&'static str),
-    /// How many messages wait at a component.
+    /// A node's queue length.
     Waiting(NodeId),
-    /// How busy its cores are.
+    /// A node's CPU utilization.
     Busy(NodeId),
-    /// What a dial of the document was set to, by its place.
+    /// The value of the scenario parameter with this index.
     Dial(usize),
-    /// What a setting of a component was.
+    /// The value of a node's setting.
     Setting(NodeId, &'static str),
 }
 
-/// How far back the charts look.
+/// The time range of the charts.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub enum Back {
-    /// 20 seconds.
+    /// The last 20 seconds.
     #[default]
     Seconds,
-    /// 2 minutes.
+    /// The last 2 minutes.
     Minutes,
-    /// To the beginning.
+    /// The whole run.
     All,
 }
 
 impl Back {
-    /// All of them, with their names on the page.
+    /// Every range with its label.
     pub const ALL: [(Back, &'static str); 3] = [(Back::Seconds, "20 s"), (Back::Minutes, "2 min"), (Back::All, "All")];
 }

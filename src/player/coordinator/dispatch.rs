@@ -112,7 +112,8 @@ impl Player {
     /// own link. `docs/embed.md` lists the commands.
     ///
     /// # Errors
-    /// Returns a message if the command is invalid or fails. Of several actions, those before the failed one stay applied.
+    /// Returns a message if the command is invalid or fails. Of several actions, those before the failed one stay
+    /// applied.
     pub fn asked(&mut self, ask: &str, with: &str, own: &str) -> Result<(), String> {
         let context = Context {
             timeline: &self.timeline,

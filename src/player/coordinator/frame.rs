@@ -59,7 +59,8 @@ impl Player {
         running || (changed && self.playing() && self.viewport.is_animating())
     }
 
-    /// Continues a seek without playing, for an embed that is off screen. Returns whether the seek is still in progress.
+    /// Continues a seek without playing, for an embed that is off screen. Returns whether the seek is still in
+    /// progress.
     pub fn hasten(&mut self) -> bool {
         self.continue_seek();
         self.seeker.is_seeking()

@@ -309,8 +309,8 @@ impl Player {
         manual_actions(&self.timeline).len()
     }
 
-    /// Returns the editor's draft for browser storage, or an empty string if there is none. A stored draft in `given` is
-    /// loaded first, unless the user has already started another.
+    /// Returns the editor's draft for browser storage, or an empty string if there is none. A stored draft in `given`
+    /// is loaded first, unless the user has already started another.
     pub fn draft(&mut self, given: &str) -> String {
         self.editor.restore_draft(given, self.timeline.document());
         self.editor.draft()
@@ -375,7 +375,8 @@ impl Player {
         View { width: VIEW_IMAGE_SIZE.0, height: VIEW_IMAGE_SIZE.1, ..self.view().clone() }
     }
 
-    /// Creates an animation with the current arrangement and selection, and with the current camera if the size matches.
+    /// Creates an animation with the current arrangement and selection, and with the current camera if the size
+    /// matches.
     ///
     /// # Errors
     /// Returns a message if the interval is empty or needs more than [`MAX_FRAMES`](super::MAX_FRAMES) frames.

@@ -183,7 +183,8 @@ impl Player {
         self.viewport.inherit_canvas(&previous.viewport, &self.timeline.run().world);
     }
 
-    /// Opens a link in an embed. It keeps the speed unless the link sets one, and for the same scenario the visible groups.
+    /// Opens a link in an embed. It keeps the speed unless the link sets one, and for the same scenario the visible
+    /// groups.
     pub(super) fn load_link(&mut self, mut link: Opened) -> Result<(), String> {
         link.shown.speed.get_or_insert(self.speed());
         let player = Player::from_opened(&link, true).map_err(|error| error.told)?;
@@ -240,8 +241,8 @@ impl Player {
         self.bookmarks = previous.bookmarks;
     }
 
-    /// Runs an edited document, continuing at the cursor if the edit does not affect the simulation. Returns whether the
-    /// run had to restart instead.
+    /// Runs an edited document, continuing at the cursor if the edit does not affect the simulation. Returns whether
+    /// the run had to restart instead.
     pub(super) fn reload(&mut self, document: &Rc<Document>) -> bool {
         let running = self.timeline.document().clone();
         let continues = same_simulation(&running, document);

@@ -116,7 +116,7 @@ fn open_only(text: &str, open: &[Kind]) -> Result<Vec<Action>, String> {
     Ok(toggled.map(|kind| Action::Look(Looking::Open(kind))).collect())
 }
 
-/// The templates of groups that are named, with spaces or commas between them.
+/// Returns the template indices of the groups in a list separated by spaces or commas.
 fn groups(world: &World, text: &str) -> Result<Vec<u32>, String> {
     let templates = world.templates();
     let group = |name: &str| {
@@ -127,7 +127,7 @@ fn groups(world: &World, text: &str) -> Result<Vec<u32>, String> {
     names(text).map(group).collect()
 }
 
-/// The components that are named, by themselves or by their group.
+/// Returns the nodes in a list of node and group names.
 fn nodes(world: &World, text: &str) -> Result<Vec<NodeId>, String> {
     let mut found = Vec::new();
     for name in names(text) {
@@ -163,7 +163,8 @@ fn read_words(words: &str) -> Result<Opened, String> {
     read_link(&format!("1~{OPENING}.{words}.end"))
 }
 
-/// Reads a link without its speed and applies further link words: actions are added, and other words override the link's.
+/// Reads a link without its speed and applies further link words: actions are added, and other words override the
+/// link's.
 fn extend_link(fragment: &str, words: &str) -> Result<Opened, String> {
     let mut opened = read_link(fragment)?;
     opened.shown.speed = None;

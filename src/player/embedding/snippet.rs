@@ -1,4 +1,4 @@
-//! A figure of one's own article: how it is to be, and what one copies to put it there. `docs/embed.md` describes each way.
+//! The options of the embed dialog, and the snippet that they produce.
 
 use crate::link::{self, Shown};
 use crate::player::Player;
@@ -6,121 +6,103 @@ use crate::scene::svg::Escaped;
 use crate::sim::{Choice, Micros, Time};
 use crate::timeline::{Cursor, Moment};
 
-/// How long before the moment a figure begins that plays up to it, in simulated time.
+/// The lead time of [`Begins::Before`], in simulated time.
 const BEFORE: Micros = Micros::secs(3);
-/// What a frame may do: see the head of static/site/embed.js.
+/// The iframe's permissions, explained at the top of static/site/embed.js.
 const SANDBOX: &str = "allow-scripts allow-same-origin allow-popups allow-popups-to-escape-sandbox";
 
 crate::choice! {
-    /// What one copies.
+    /// The format of the snippet.
     pub enum Form {
-        /// An `iframe`.
+        /// An `iframe` element.
         Frame = "HTML, without a script",
-        /// A `faultline-figure`.
+        /// A `faultline-figure` element.
         Element = "HTML, with our script",
-        /// For Hugo.
         Hugo = "Hugo shortcode",
-        /// For Jekyll.
         Jekyll = "Jekyll include",
-        /// For pages of components.
         Mdx = "MDX component",
-        /// A picture that leads to the figure.
+        /// A poster image that links to the scenario.
         Markdown = "Markdown, a picture with a link",
     }
 }
 
 crate::choice! {
-    /// Where it begins.
+    /// The time at which the embed starts.
     pub enum Begins {
-        /// At the moment that is shown.
+        /// At the cursor.
         Here = "at this moment",
-        /// A little before, so that it plays up to it.
+        /// Shortly before the cursor.
         Before = "3 seconds before it",
-        /// At the beginning.
         Start = "at the beginning",
     }
 }
 
 crate::choice! {
-    /// When it runs.
+    /// The autoplay setting.
     pub enum Runs {
-        /// By itself.
+        /// Plays when scrolled into view.
         Seen = "when it is seen",
-        /// When somebody presses play.
+        /// Waits for the play button.
         Asked = "when somebody presses play",
     }
 }
 
 crate::choice! {
-    /// Dark or light.
+    /// The color theme.
     pub enum Light {
-        /// As it is around it.
+        /// Follows the host page.
         Page = "as the page",
-        /// Always light.
         Light = "light",
-        /// Always dark.
         Dark = "dark",
     }
 }
 
 crate::choice! {
-    /// What a reader can press.
+    /// The controls that the embed shows.
     pub enum Controls {
-        /// Play, speed and the time bar.
         All = "play, speed and time",
-        /// Only play.
         Play = "only play",
-        /// Nothing.
         None = "none",
     }
 }
 
 crate::choice! {
-    /// How high it is; it is as wide as the text.
+    /// The embed's height in pixels. It takes the width of its container.
     pub enum Height {
-        /// A strip.
         Low = "360",
-        /// As usual.
         Usual = "480",
-        /// For much to see.
         High = "620",
     }
 }
 
-/// How a figure is to be.
+/// The options of an embed.
 #[derive(Clone, Debug, PartialEq)]
 pub struct Embedding {
-    /// What one copies.
     pub form: Form,
-    /// Where it begins.
     pub begins: Begins,
-    /// When it runs.
     pub runs: Runs,
-    /// Dark or light.
     pub light: Light,
-    /// What a reader can press.
     pub controls: Controls,
-    /// How high it is, in pixels.
     pub height: Height,
-    /// What stands under it; the scenario's summary when empty.
+    /// The text below the embed. If it is empty, `summary` is shown.
     pub caption: String,
-    /// What stands under it otherwise.
+    /// The scenario's summary.
     pub summary: String,
     title: String,
-    /// The scenario, where it is built in: then there is a picture of it.
+    /// The name of a built-in scenario, which has a poster image.
     built_in: Option<String>,
-    /// The links, in the order of [`Begins`].
+    /// One link fragment per variant of [`Begins`].
     links: [String; 3],
 }
 
 impl Embedding {
-    /// A figure of what a player shows now.
+    /// Creates the default options for the player's current moment.
     pub fn new(player: &Player) -> Embedding {
         let (moment, shown) = player.share();
         let document = moment.document.clone();
         let link = |at: Option<Time>| {
             let cursor = at.map_or(Cursor::default(), |at| Cursor { at, steps: None });
-            // It plays on from there, and how one's own page looks is nobody's business.
+            // An embed keeps playing, and does not inherit the author's open views and lesson step.
             let shown = Shown { digest: None, views: Vec::new(), step: None, playing: true, ..shown.clone() };
             link::write(&Moment { cursor, ..moment.clone() }, &shown).fragment
         };
@@ -145,7 +127,7 @@ impl Embedding {
         &self.links[self.begins as usize]
     }
 
-    /// What differs from a figure that nobody has options anything about, as names and values.
+    /// Returns the names and values of the options that differ from their defaults.
     fn options(&self) -> Vec<(&'static str, String)> {
         let options = [
             ("autoplay", matches!(self.runs, Runs::Asked).then(|| "0".to_owned())),
@@ -163,13 +145,13 @@ impl Embedding {
         options.into_iter().filter_map(|(name, value)| Some((name, value?))).collect()
     }
 
-    /// The address of the frame.
+    /// Returns the iframe's URL. `page` is the app's URL.
     pub fn address(&self, page: &str) -> String {
         let query: String = self.options().iter().map(|(name, value)| format!("&{name}={}", encoded(value))).collect();
         link::address(&format!("{page}?embed=1{query}"), self.link())
     }
 
-    /// What one copies. `page` is the address of the application.
+    /// Returns the snippet. `page` is the app's URL.
     pub fn code(&self, page: &str) -> String {
         let (link, height) = (link::address(page, self.link()), word(self.height));
         let title = format!("{}, running", self.title);
@@ -215,25 +197,25 @@ impl Embedding {
         }
     }
 
-    /// The picture of a scenario that is built in.
+    /// Renders the poster's URL and title, if the scenario is built in.
     fn picture(&self, folder: &str, render: impl Fn(&str, &str) -> String) -> Option<String> {
         let name = self.built_in.as_ref()?;
         Some(render(&format!("{folder}/posters/{name}-light.svg"), &Escaped(&self.title).to_string()))
     }
 
-    /// As values of a shortcode, which end at a quote.
+    /// Formats the options for a shortcode, whose values cannot contain straight quotes.
     fn shortcode_attributes(&self, between: &str) -> String {
         let options = self.options();
         options.iter().map(|(name, value)| format!("{between}{name}=\"{}\"", value.replace('"', "”"))).collect()
     }
 }
 
-/// The word of a choice, which is also what the dialog calls it.
+/// Returns the label of an option in the dialog.
 pub fn word<C: Choice>(one: C) -> &'static str {
     C::WORDS[one.index()]
 }
 
-/// A text as a query has it.
+/// Percent-encodes a query value.
 fn encoded(text: &str) -> String {
     let byte = |byte: u8| match byte {
         b'a'..=b'z' | b'A'..=b'Z' | b'0'..=b'9' | b'-' | b'_' | b'.' | b'~' => char::from(byte).to_string(),

@@ -6,50 +6,50 @@ use crate::sim::Time;
 use crate::timeline::{MarkKind, Timeline};
 use crate::trace::sentence;
 
-/// How many marks are told at once; of more, the last.
+/// The number of marks in one status. If there are more, the latest are kept.
 const MAX_MARKS: usize = 32;
 
 schema! {
-    /// How a figure stands.
+    /// The status of an embed.
     #[derive(Clone, Debug, PartialEq)]
     pub struct Standing {
         /// The scenario's name.
         pub scenario: String,
-        /// Where the run stands, in simulated seconds.
+        /// The cursor's time, in simulated seconds.
         pub at: f64,
-        /// How long the scenario is, in simulated seconds; a run may go on.
+        /// The scenario's length, in simulated seconds. A run may continue past it.
         pub length: f64,
-        /// Whether it runs.
+        /// Whether playback is running.
         pub playing: bool,
-        /// Simulated seconds a second.
+        /// Simulated seconds per second.
         pub speed: f64,
-        /// How many promises were broken.
+        /// The number of violations.
         pub broken: u64,
-        /// Of how many others it cannot be told, since their checks have met a limit.
+        /// The number of checks that are inconclusive because they reached a limit.
         pub unknown: u64,
-        /// How high the stage would like to be for its width, in pixels.
+        /// The preferred canvas height for the current width, in pixels.
         pub height: f64,
-        /// What has happened since the last time, of what the time bar shows.
+        /// The timeline marks since the previous status.
         pub marks: Vec<Marked>,
     }
 }
 
 schema! {
-    /// Something that the time bar shows.
+    /// A mark on the timeline.
     #[derive(Clone, Debug, PartialEq)]
     pub struct Marked {
-        /// When, in simulated seconds.
+        /// The time, in simulated seconds.
         pub at: f64,
-        /// `fault`, `recovery`, `change`, `suspicion` or `violation`.
+        /// `fault`, `recovery`, `change`, `suspicion`, `violation` or `news`.
         pub kind: String,
-        /// The component.
+        /// The node's name.
         pub node: String,
-        /// What happened, in a sentence.
+        /// A sentence that describes the event.
         pub told: String,
     }
 }
 
-/// How the run stands, and what it came past since it stood at `since`: nothing, where it went back.
+/// Returns the status, with the marks between `since` and the cursor. There are none if the cursor moved back.
 pub fn status(timeline: &Timeline, playback: &Playback, viewport: &Viewport, since: Time) -> Standing {
     let now = timeline.now();
     let world = &timeline.run().world;

@@ -14,38 +14,38 @@ use super::report::report;
 /// The size of an exported image of a linked view, in pixels.
 pub const VIEW_IMAGE_SIZE: (f32, f32) = (1200.0, 720.0);
 
-/// A file that can be had.
+/// A kind of downloadable file.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Save {
-    /// A view, or the stage, as lines and words.
+    /// An SVG image of a linked view, or of the main canvas for `None`.
     Picture(Option<Kind>),
-    /// The scenario's document.
+    /// The scenario document as JSON.
     Scenario,
-    /// What was broken, and how, for people.
+    /// A Markdown report of the properties and their violations.
     Report,
-    /// A sequence diagram.
+    /// A Mermaid sequence diagram.
     Mermaid,
-    /// Measures, a row a window.
+    /// The metrics as CSV, one row per window.
     Measures,
-    /// Every record of the log.
+    /// The log as JSON lines.
     Records,
-    /// For Perfetto.
+    /// A Chrome trace, for Perfetto.
     Chrome,
-    /// For what takes OpenTelemetry.
+    /// An OpenTelemetry trace.
     Otlp,
-    /// For ShiViz.
+    /// A ShiViz log.
     ShiViz,
 }
 
 impl Save {
-    /// What can be pictured, with its name and what the name of its file ends in.
+    /// The views that can be saved as images, with their labels and file name suffixes.
     pub const PICTURES: [(Option<Kind>, &'static str, &'static str); 4] = [
         (None, "Stage", ""),
         (Some(Kind::SpaceTime), "Space–time", "-space-time"),
         (Some(Kind::Trace), "Trace", "-trace"),
         (Some(Kind::Charts), "Charts", "-charts"),
     ];
-    /// All others with their names.
+    /// The other kinds of file, with their labels.
     pub const DATA: [(Save, &'static str); 8] = [
         (Save::Scenario, "Scenario, JSON"),
         (Save::Report, "Report, Markdown"),
@@ -58,14 +58,14 @@ impl Save {
     ];
 }
 
-/// A file.
+/// A file for download.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Saved {
-    /// What it is called: `chat-12.5s.svg`.
+    /// The file name, such as `chat-12.5s.svg`.
     pub name: String,
-    /// Its media type.
+    /// The media type.
     pub media: &'static str,
-    /// What stands in it.
+    /// The contents.
     pub text: String,
 }
 
@@ -110,7 +110,7 @@ fn image(timeline: &Timeline, kind: Option<Kind>, list: &DisplayList, view: &Vie
     svg::paint(list, view, &title, description)
 }
 
-/// What the log still has.
+/// Exports the records that are still in the log.
 fn export_log(timeline: &Timeline, export: fn(&Stretch) -> String) -> String {
     let records: Vec<Record> = timeline.log().iter().cloned().collect();
     let first = records.first().map_or(Time::ZERO, |record| record.at);

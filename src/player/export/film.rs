@@ -8,23 +8,23 @@ use crate::sim::{Time, clock};
 use crate::timeline::{Cursor, Moment, Timeline};
 use crate::views::Kind;
 
-/// How many pictures a film may have.
+/// The maximum number of frames in an animation.
 pub const MAX_FRAMES: u32 = 3_000;
-/// How many a second: a GIF counts in hundredths, and browsers show what is faster than this slowly.
+/// The allowed frames per second. GIF delays are in hundredths of a second, and browsers slow down faster GIFs.
 pub const RATES: RangeInclusive<u32> = 1..=50;
 
-/// Which stretch is filmed, and how.
+/// The interval and format of an animation.
 #[derive(Clone, Copy, Debug, PartialEq)]
 pub struct Shot {
-    /// Its first instant.
+    /// The time of the first frame.
     pub from: Time,
-    /// Its last.
+    /// The end of the interval, inclusive.
     pub to: Time,
-    /// Pictures a second of the film; simulated time goes as fast as the player has it.
+    /// Frames per second. Simulated time passes at the player's speed.
     pub rate: u32,
-    /// A view; the stage when silent.
+    /// A linked view, or `None` for the main canvas.
     pub view: Option<Kind>,
-    /// How large, in CSS pixels.
+    /// The width and height in CSS pixels.
     pub size: (f32, f32),
 }
 
@@ -57,7 +57,7 @@ impl Film {
             return Err(format!("A film has to end after it begins, at {} s.", clock(shot.from)));
         }
         let interval = speed * 1e6 / f64::from(shot.rate.max(1));
-        // A stretch of whole pictures ends with one, however their length was rounded.
+        // The epsilon keeps the last frame when the interval is a whole number of frames.
         let frames = (shot.to.since(shot.from).0 as f64 / interval + 1e-6) as u64 + 1;
         let Some(frames) = u32::try_from(frames).ok().filter(|frames| *frames <= MAX_FRAMES) else {
             return Err(format!(
@@ -81,24 +81,23 @@ impl Film {
         })
     }
 
-    /// How many pictures it has.
+    /// Returns the number of frames.
     pub fn frames(&self) -> u32 {
         self.frames
     }
 
-    /// What it was made of.
     pub fn shot(&self) -> &Shot {
         &self.shot
     }
 
-    /// Pictures by which one can tell what all of them are like: the first, and pairs of neighbours from all over it.
+    /// Returns a representative sample of frame indices: the first, and adjacent pairs spread over the animation.
     pub fn samples(&self) -> Vec<u32> {
         let pairs = (1..8).step_by(2).map(|eighth| self.frames * eighth / 8).filter(|first| *first > 0);
         let pairs = pairs.filter(|first| first + 1 < self.frames).flat_map(|first| [first, first + 1]);
         std::iter::once(0).chain(pairs).collect()
     }
 
-    /// Draws a picture. `None` while the run is on its way there, which takes another call: so nobody waits long for one.
+    /// Draws a frame. Returns `None` while seeking to it, so that no call blocks for long; call it again to continue.
     pub fn draw(&mut self, frame: u32) -> Option<&DisplayList> {
         let at = Time(self.shot.from.0 + (f64::from(frame) * self.interval) as u64);
         let cursor = Cursor { at, steps: None };

@@ -18,7 +18,7 @@ const MAX_REPLAYS: u32 = 3;
 /// Runs longer than this are not replayed.
 const MAX_REPLAY_STEPS: u64 = 1_000_000;
 
-/// What must hold here and where it was broken: each time with what shows it, what led there, and a link to it.
+/// Lists the user's actions, the properties, and each violation with its evidence, a diagram and a link.
 pub fn report(timeline: &Timeline, shown: &Shown, address: &str) -> String {
     let document = timeline.document();
     let mut out = format!("# {}\n\n{}\n\n", document.title, document.summary);
@@ -33,7 +33,6 @@ pub fn report(timeline: &Timeline, shown: &Shown, address: &str) -> String {
         clock(timeline.now()),
         link::address(address, &here)
     );
-    // In the order of their times.
     let acts = timeline.acts().iter().take_while(|stamped| stamped.at <= timeline.now());
     let acts: Vec<_> = acts.enumerate().collect();
     if !acts.is_empty() {
@@ -84,7 +83,7 @@ fn diagram(timeline: &Timeline, index: usize, shown: &Shown, replays_left: &mut 
     Timeline::at_moment(moment.document.clone(), &moment).map_or(from_log, |replay| diagram_from_log(&replay, index))
 }
 
-/// The last messages before a promise was broken of those who had to do with it, drawn, as far as the log goes.
+/// Draws the last messages before a violation that involve its nodes. The result is empty if the log has none.
 fn diagram_from_log(timeline: &Timeline, which: usize) -> String {
     let Some(broken) = timeline.run().violations().get(which) else { return String::new() };
     let log = timeline.log();
@@ -106,7 +105,7 @@ fn diagram_from_log(timeline: &Timeline, which: usize) -> String {
     format!("\nWhat led there:\n\n```mermaid\n{}```\n", mermaid(&stretch))
 }
 
-/// Whom a record has to do with.
+/// Returns a record's node and, for a message, the other end.
 fn participants(record: &Record) -> impl Iterator<Item = NodeId> + use<> {
     let other = match &record.what {
         What::Arrived { from, .. } => Some(*from),

@@ -7,7 +7,7 @@ use crate::trace::WINDOW;
 
 use super::vitals::{CHART_SPAN, ChartLine, Frame, VitalModel, amount};
 
-/// What came to a node in the last seconds, and how many waited there.
+/// Returns charts of a node's incoming messages and, if any had to wait, its queue length.
 pub fn node_charts(player: &Player, id: NodeId) -> Vec<VitalModel> {
     let mut came = Line::new(player, "came");
     let mut lost = Line::new(player, "lost");
@@ -30,7 +30,7 @@ pub fn node_charts(player: &Player, id: NodeId) -> Vec<VitalModel> {
     charts
 }
 
-/// What was sent over a link in the last seconds, each way, and what was lost.
+/// Returns a chart of sent and lost messages for each direction of a link.
 pub fn link_charts(player: &Player, a: NodeId, b: NodeId) -> Vec<VitalModel> {
     let world = &player.timeline().run().world;
     let frame = Frame::of(player);
@@ -49,18 +49,18 @@ pub fn link_charts(player: &Player, a: NodeId, b: NodeId) -> Vec<VitalModel> {
     [(a, b), (b, a)].into_iter().filter_map(one).collect()
 }
 
-/// Losses are told only where there are any.
+/// Returns the lines of a rate chart, leaving out the losses if there are none.
 fn rates(came: Line, lost: Line) -> Vec<ChartLine> {
     let any = lost.values.iter().any(|value| *value > 0.0);
     [Some(came), Some(lost).filter(|_| any)].into_iter().flatten().map(|line| line.finish("/s")).collect()
 }
 
-/// A figure for each window of the last seconds.
+/// One value per metrics window.
 struct Line {
     name: &'static str,
-    /// The first window.
+    /// The index of the first window.
     first: u64,
-    /// The first that the log tells the whole of.
+    /// The index of the first window that the log covers completely.
     known: u64,
     values: Vec<f64>,
 }
@@ -69,13 +69,13 @@ impl Line {
     fn new(player: &Player, name: &'static str) -> Line {
         let (now, log) = (player.timeline().now(), player.timeline().log());
         let first = now.0.saturating_sub(CHART_SPAN.0).div_ceil(WINDOW.0);
-        // The window that one stands in is not over.
+        // The current window is incomplete and is left out.
         let count = (now.0 / WINDOW.0).saturating_sub(first);
         let begins = log.iter().next().filter(|record| record.id.0 > 1).map_or(0, |record| record.at.0);
         Line { name, first, known: begins.div_ceil(WINDOW.0), values: vec![0.0; count as usize] }
     }
 
-    /// The records that it is about.
+    /// Returns the records from the first window on.
     fn records<'a>(&self, player: &'a Player) -> impl Iterator<Item = &'a Record> + use<'a> {
         player.timeline().log().since(Time(self.first * WINDOW.0))
     }

@@ -4,32 +4,29 @@ use crate::player::Player;
 use crate::sim::Time;
 use crate::timeline::{Course, CourseId};
 
-/// A course of events as the tape's tree shows it: a row with a line in it.
+/// A branch of the timeline, as one row of the tree.
 #[derive(Clone, Debug, PartialEq)]
 pub struct Lane {
-    /// The course.
     pub id: CourseId,
-    /// What it is called.
     pub name: String,
-    /// Where its line begins: where it left another.
+    /// The time at which it forks from its parent.
     pub from: Time,
-    /// Where it ends: as far as it has come.
+    /// The furthest time that it has reached.
     pub until: Time,
-    /// The row of the course that it left.
+    /// The row of its parent.
     pub parent: Option<usize>,
-    /// Whether it is the one that runs.
+    /// Whether it is the current branch.
     pub current: bool,
 }
 
-/// The courses of events, each right after the one that it left; nothing where there is only one.
+/// Returns the branches in depth-first order, or nothing if there is only one.
 pub fn lanes(player: &Player) -> Vec<Lane> {
     let timeline = player.timeline();
     let (courses, here) = (timeline.courses(), timeline.course().id);
     let mut lanes: Vec<Lane> = Vec::new();
-    // Those that wait for their row, the next at the end, with the row of the one that they left.
     let of = |parent: Option<CourseId>| {
         let mut children: Vec<&Course> = courses.iter().filter(|course| course.parent == parent).collect();
-        // The last that left it comes right below it, so that no line crosses another.
+        // The latest fork is popped first and lands directly below its parent, so lines do not cross.
         children.sort_unstable_by_key(|course| (course.from, course.id));
         children
     };

@@ -14,76 +14,71 @@ use super::menu::{Entry, menu};
 use super::parameters::{FieldModel, field_model};
 use super::vitals::VitalModel;
 
-/// How many of the links of a component are named.
+/// The number of links listed for a node.
 const MAX_WIRED: usize = 16;
-/// How many of the messages that wait are listed; of the rest it is said how many.
+/// The number of queued messages listed for a node. The rest are counted.
 const MAX_LISTED: usize = 8;
 
-/// The inspector: what is selected.
+/// The description of a node, link or message.
 #[derive(Clone, Debug, PartialEq)]
 pub struct Inspector {
-    /// What it stands for.
     pub target: Target,
-    /// Its name.
     pub title: String,
-    /// What it is: `gateway`, `link`, a message's name.
+    /// The component kind, `link` or `message`.
     pub kind: String,
-    /// What it is about.
+    /// The protocol family, which determines the color.
     pub family: Option<Family>,
-    /// How it is: `up`, `crashed 1.9 s ago`.
+    /// The state as text, such as `up` or `crashed 1.9 s ago`.
     pub state: String,
-    /// Whether that is well.
+    /// Whether that state is healthy.
     pub well: bool,
-    /// Names and values.
+    /// Labels and values.
     pub lines: Vec<(String, String)>,
-    /// What it is linked to, as far as there is room; of a link its two ends, of a message what brought it about.
+    /// A node's links, a link's ends or a message's cause.
     pub wired: Vec<WiredModel>,
-    /// The end of its log, oldest first.
+    /// The tail of the node's own log, oldest first.
     pub log: Vec<Card>,
-    /// What is being served there and what waits, first come first.
+    /// The messages in service, then the queued ones in arrival order.
     pub kept: Vec<KeptModel>,
-    /// How many more wait.
+    /// The number of queued messages that are not listed.
     pub more: usize,
-    /// What came and went over the last seconds.
+    /// Charts of recent traffic.
     pub charts: Vec<VitalModel>,
-    /// What can be set about it.
+    /// The editable settings.
     pub fields: Vec<FieldModel>,
-    /// What can be done to it.
+    /// The available actions.
     pub entries: Vec<Entry>,
 }
 
-/// Something else that one gets to from here.
+/// A related item that the user can select.
 #[derive(Clone, Debug, PartialEq)]
 pub struct WiredModel {
-    /// Its name, and what is wrong with the link: `gateway-1, cut`; or what happened.
+    /// The label, such as `gateway-1, cut`.
     pub told: String,
-    /// What it leads to: the link, from a link to the component, from a message to the one before it.
     pub target: Target,
 }
 
-/// A message that a component has not handled yet.
+/// A message that a node has received but not finished handling.
 #[derive(Clone, Debug, PartialEq)]
 pub struct KeptModel {
-    /// Its name.
     pub name: &'static str,
-    /// Who sent it, and for how long it has been there: `from client-3, 12 ms`.
+    /// Its sender and age, such as `from client-3, waits 12 ms`.
     pub told: String,
-    /// Whether a core is at it.
+    /// Whether it is in service rather than queued.
     pub served: bool,
-    /// The record of its sending, if the log still has it.
+    /// The ID of its send record, if the log still has its arrival.
     pub message: Option<RecordId>,
 }
 
-/// A cell of a log.
+/// An entry in a node's own log.
 #[derive(Clone, Debug, PartialEq)]
 pub struct Card {
-    /// What stands in it.
     pub text: String,
-    /// Whether it is settled.
+    /// Whether the entry is final, for example committed.
     pub settled: bool,
 }
 
-/// The inspector for `target`; `None` when it is gone.
+/// Describes `target`, or returns `None` if it does not exist.
 pub fn inspector(player: &Player, target: Target) -> Option<Inspector> {
     let world = &player.timeline().run().world;
     match target {
@@ -160,7 +155,7 @@ fn wired(world: &World, from: NodeId, link: &Link) -> WiredModel {
     WiredModel { told: format!("{}{trouble}", world.name(link.to)), target: Target::Link(from, link.to) }
 }
 
-/// What is wrong with a node, as far as nobody in the system can see it.
+/// Lists a node's gray failures, which other nodes cannot observe directly.
 fn troubles(world: &World, node: &Node) -> Vec<(String, String)> {
     let (mut lines, now) = (Vec::new(), world.now());
     let mut line = |name: &str, value: String| lines.push((name.to_owned(), value));
@@ -180,7 +175,7 @@ fn troubles(world: &World, node: &Node) -> Vec<(String, String)> {
         line("disk", format!("{} a write", node.machine.disk));
     }
     if let Some(lies) = &node.lies {
-        // What holds nothing that could be spoilt is lost.
+        // A message without corruptible contents is dropped instead.
         let does = if lies.spoils { "spoils or loses" } else { "loses" };
         line("work", format!("{does} {} % of it", Plain(lies.share * 100.0)));
     }
@@ -224,7 +219,7 @@ pub fn link_title(world: &World, a: NodeId, b: NodeId) -> String {
     format!("{} – {}", world.name(a), world.name(b))
 }
 
-/// How a link is, and whether that is well.
+/// Returns a link's state as text, and whether it is healthy.
 pub fn link_state(world: &World, a: NodeId, b: NodeId) -> (String, bool) {
     let mut troubles = Vec::new();
     for (from, to) in [(a, b), (b, a)] {
@@ -236,7 +231,7 @@ pub fn link_state(world: &World, a: NodeId, b: NodeId) -> (String, bool) {
     if troubles.is_empty() { ("up".to_owned(), true) } else { (troubles.join(", "), false) }
 }
 
-/// What only some links do.
+/// Lists the link's optional properties that are in use.
 fn extras(link: &Link, now: Time) -> Vec<(String, String)> {
     let profile = &link.profile;
     let percent = |share: f64| format!("{} %", Plain(share * 100.0));
@@ -254,7 +249,7 @@ fn extras(link: &Link, now: Time) -> Vec<(String, String)> {
     lines
 }
 
-/// What has become of a message, and whether that is well.
+/// Returns a message's state as text, and whether it is healthy.
 pub fn flight_state(log: &Log, world: &World, record: RecordId, to: NodeId) -> (String, bool) {
     if let Some(flight) = world.flight(record) {
         return (if flight.held { "held at the end of its link" } else { "under way" }.to_owned(), true);
@@ -308,13 +303,13 @@ fn flight_inspector(player: &Player, world: &World, record: RecordId) -> Option<
     })
 }
 
-/// The message that a record goes back to, or else where it was made.
+/// Returns the nearest message among a record and its causes, or else the record's node.
 fn origin(log: &Log, record: &Record) -> Target {
     let back = std::iter::successors(Some(record), |record| log.get(record.cause));
     back.map(target).find(|target| matches!(target, Target::Flight(_))).unwrap_or(Target::Node(record.node))
 }
 
-/// The logical times of a message's sending, as far back as the log goes.
+/// Lists the Lamport and vector timestamps of a send, counted from the start of the log.
 fn times(player: &Player, world: &World, sent: RecordId) -> Vec<(String, String)> {
     let log = player.timeline().log();
     let Some(first) = log.iter().next().filter(|_| log.get(sent).is_some()) else { return Vec::new() };
@@ -333,7 +328,7 @@ fn fate(what: &What) -> bool {
     matches!(what, What::Arrived { .. } | What::Lost { .. })
 }
 
-/// What is being served and what waits at a node, and how many more wait.
+/// Lists the messages in service and in the queue, and counts the queued ones that are left out.
 fn inbox(node: &Node, world: &World, log: &Log) -> (Vec<KeptModel>, usize) {
     let model = |kept: Kept<'_, crate::components::Message>| {
         let (since, does) = kept.started.map_or((kept.arrived, "waits"), |started| (started, "served"));

@@ -7,7 +7,7 @@ use crate::views::Kind;
 
 use super::menu::menu;
 
-/// What a key does while the stage has the focus. Letters act on what is selected.
+/// Returns the action for a key on the main canvas. Other letters choose an entry from the selected item's menu.
 pub fn key_action(player: &Player, key: &str, shift: bool) -> Option<Action> {
     Some(match key {
         " " => Action::Toggle,
@@ -52,8 +52,7 @@ pub fn key_action(player: &Player, key: &str, shift: bool) -> Option<Action> {
     })
 }
 
-/// The next link (1) of the component that is selected, or the one before (−1); of the first of its two ends, where a link
-/// is selected.
+/// Returns the next (1) or previous (−1) link of the selected node, or of the selected link's first end.
 fn next_link(player: &Player, by: i64) -> Option<Target> {
     let (from, to) = match player.view().selected? {
         Target::Node(id) => (id, None),
@@ -66,7 +65,7 @@ fn next_link(player: &Player, by: i64) -> Option<Target> {
     Some(Target::Link(from, links.get(next.rem_euclid(links.len().max(1) as i64) as usize)?.to))
 }
 
-/// What a key comes to while the space–time diagram has the focus.
+/// Returns the action for a key in the space-time diagram.
 pub fn view_key(player: &Player, key: &str, shift: bool) -> Option<Action> {
     let node = match player.view().selected {
         Some(Target::Node(node)) => Some(node),
@@ -91,7 +90,7 @@ pub fn view_key(player: &Player, key: &str, shift: bool) -> Option<Action> {
     }))
 }
 
-/// What a key comes to while the trace has the focus.
+/// Returns the action for a key in the trace view.
 pub fn trace_key(key: &str, shift: bool) -> Option<Action> {
     Some(Action::Look(Looking::Trace(match (key, shift) {
         ("ArrowUp", false) => Tracing::Row(-1),
@@ -110,7 +109,7 @@ pub fn trace_key(key: &str, shift: bool) -> Option<Action> {
     })))
 }
 
-/// What a key comes to while the charts have the focus.
+/// Returns the action for a key in the charts view.
 pub fn charts_key(key: &str) -> Option<Action> {
     Some(Action::Look(Looking::Chart(match key {
         "ArrowLeft" => Charting::Step(-1),

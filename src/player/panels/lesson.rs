@@ -8,19 +8,16 @@ use crate::sim::Value;
 
 use super::parameters::{DialModel, dials};
 
-/// A step of the lesson.
+/// A lesson step.
 #[derive(Clone, Debug, PartialEq)]
 pub struct StepModel {
-    /// Its title.
     pub title: String,
-    /// Its text.
     pub text: Vec<Wordy>,
-    /// Its tasks.
     pub tasks: Vec<TaskModel>,
 }
 
 impl StepModel {
-    /// Its text in paragraphs, which an empty line parts.
+    /// Splits the text into paragraphs at blank lines.
     pub fn text_paragraphs(&self) -> Vec<Vec<Wordy>> {
         let mut paragraphs = vec![Vec::new()];
         for part in &self.text {
@@ -43,27 +40,24 @@ impl StepModel {
     }
 }
 
-/// A task of a step.
+/// A task in a lesson step.
 #[derive(Clone, Debug, PartialEq)]
 pub struct TaskModel {
-    /// What to do.
     pub text: Vec<Wordy>,
-    /// Whether it was done.
     pub done: bool,
-    /// Whether it can be shown.
+    /// Whether the task can be demonstrated.
     pub shows: bool,
 }
 
-/// A piece of prose.
+/// A span of lesson text.
 #[derive(Clone, Debug, PartialEq)]
 pub enum Wordy {
-    /// Plain text.
     Plain(String),
-    /// A word in the colour and shape of a kind of component.
+    /// Text in the style of a component kind, with the kind's name and family.
     Kind(String, &'static str, Family),
 }
 
-/// Prose with words in colour: `{sender|message sender}`, or `{sender}` for the kind's own name.
+/// Parses lesson markup: `{kind|text}` styles text as a component kind, and `{kind}` uses the kind's name as the text.
 pub fn prose(text: &str) -> Vec<Wordy> {
     let mut parts = Vec::new();
     let mut rest = text;
@@ -85,7 +79,7 @@ pub fn prose(text: &str) -> Vec<Wordy> {
     parts
 }
 
-/// The steps of the lesson.
+/// Returns the steps of the scenario's lesson.
 pub fn steps(player: &Player) -> Vec<StepModel> {
     let lesson = player.timeline().document().lesson.iter();
     let steps = lesson.flat_map(|lesson| &lesson.steps).enumerate();
@@ -108,7 +102,7 @@ pub fn steps(player: &Player) -> Vec<StepModel> {
         .collect()
 }
 
-/// The dials that the open step speaks of: those that its tasks are done with, and those that it names.
+/// Returns the parameters that the open step quotes by title or that its tasks change.
 pub fn step_dials(player: &Player) -> Vec<DialModel> {
     let document = player.timeline().document();
     let step = document.lesson.as_ref().and_then(|lesson| lesson.steps.get(player.lesson_step()));
@@ -124,8 +118,8 @@ pub fn step_dials(player: &Player) -> Vec<DialModel> {
     all
 }
 
-/// Whether a task is done with a dial. What is only put back to where the scenario has it belongs to the step before, unless
-/// nothing else is turned.
+/// Returns whether a task's script changes a parameter. Resetting it to its initial value counts only if that is the
+/// script's last change and all its other changes are resets too.
 fn uses_parameter(task: &Task, dial: &Dial, document: &Document) -> bool {
     let (mut away, mut last) = (false, false);
     for action in &task.show {
@@ -140,7 +134,7 @@ fn uses_parameter(task: &Task, dial: &Dial, document: &Document) -> bool {
     last && !away
 }
 
-/// Where a dial stands when the scenario is opened.
+/// Returns a parameter's value when the scenario opens.
 fn initial_value(document: &Document, dial: &str) -> Option<Value> {
     let dial = document.dials.iter().find(|known| known.name == dial)?;
     let group = document.groups.iter().find(|group| group.name == dial.group)?;

@@ -1,4 +1,4 @@
-//! The log as lines: the few that tell the story, beside the stage, and all of them, filtered, in a view of their own.
+//! The event log: a short list beside the canvas, and a filterable view.
 
 use crate::components::{Record, What};
 use crate::player::Player;
@@ -7,61 +7,56 @@ use crate::scene::{Target, sign};
 use crate::sim::{NodeId, RecordId, Time, clock};
 use crate::trace::{is_routine, is_telling, sentence};
 
-/// How many lines are shown of what comes after the cursor.
+/// The number of lines shown from after the cursor.
 const MAX_AHEAD: usize = 3;
 
-/// A line of the log.
+/// A line of the short log beside the canvas.
 #[derive(Clone, Debug, PartialEq)]
 pub struct LogLine {
-    /// The record.
     pub record: RecordId,
-    /// When, for people.
+    /// The formatted time.
     pub at: String,
-    /// The instant.
     pub time: Time,
-    /// What happened.
     pub text: String,
-    /// Whether something broke or was lost.
+    /// Whether the event is a fault, loss or violation.
     pub warn: bool,
-    /// Which broken promise it tells, by its place among all; none for what is a record of its own.
+    /// The index of the violation, if the line reports one.
     pub broken: Option<usize>,
-    /// Whether it comes after the cursor: one has gone back.
+    /// Whether the event is after the cursor, which happens after rewinding.
     pub ahead: bool,
 }
 
-/// What the log's view shows.
+/// The filter of the log view.
 #[derive(Clone, Debug, Default, PartialEq)]
 pub struct LogFilter {
-    /// Which kind of lines.
     pub sort: Sort,
-    /// Lines of this component only, by its name.
+    /// The name of the only node to show.
     pub node: Option<String>,
-    /// What must stand in a line; between two slashes, a regular expression.
+    /// Text that a line must contain, or a regular expression between slashes.
     pub text: String,
-    /// The last record that is shown: the log does not go on.
+    /// The last record to show, which freezes the view.
     pub until: Option<RecordId>,
 }
 
-/// A kind of lines.
+/// A category of log lines.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub enum Sort {
-    /// What tells the story.
+    /// Notable events.
     #[default]
     Telling,
-    /// Messages: sent, arrived, lost.
+    /// Sent, delivered and lost messages.
     Messages,
-    /// What was lost, with its reason.
+    /// Lost messages.
     Losses,
-    /// What broke and came back.
+    /// Faults and recoveries.
     Faults,
-    /// What components observe about themselves.
+    /// Events that components report about themselves.
     Facts,
-    /// Everything.
     All,
 }
 
 impl Sort {
-    /// All of them with their names, for a list.
+    /// Every category with its label.
     pub const ALL: [(Sort, &'static str); 6] = [
         (Sort::Telling, "the story"),
         (Sort::Messages, "messages"),
@@ -71,7 +66,7 @@ impl Sort {
         (Sort::All, "everything"),
     ];
 
-    /// Whether all such lines stand in the story, which goes back further than the log.
+    /// Returns whether these lines come from the list of notable events, which reaches further back than the log.
     pub fn is_story(self) -> bool {
         matches!(self, Sort::Telling | Sort::Faults)
     }
@@ -88,32 +83,29 @@ impl Sort {
     }
 }
 
-/// A line of the log's view.
+/// A row of the log view.
 #[derive(Clone, Debug, PartialEq)]
 pub struct LogRow {
-    /// The record.
     pub record: RecordId,
-    /// The instant.
     pub time: Time,
-    /// The component's name.
+    /// The node's name.
     pub node: String,
-    /// What the component is about.
+    /// The node's protocol family.
     pub family: Family,
-    /// What happened, with the component's name.
+    /// A sentence that describes the event, including the node's name.
     pub text: String,
-    /// Whether something broke or was lost.
+    /// Whether the event is a fault, loss or violation.
     pub warn: bool,
-    /// Which broken promise it tells, by its place among all; none for what is a record of its own.
+    /// The index of the violation, if the row reports one.
     pub broken: Option<usize>,
-    /// Whether it comes after the cursor: one has gone back.
+    /// Whether the event is after the cursor, which happens after rewinding.
     pub ahead: bool,
-    /// What it is about, to be selected: the message, or else the component.
+    /// The message or node that a click selects.
     pub target: Target,
 }
 
-/// The last lines that a filter lets through, newest first, `most` at most. `fits` says whether a line's words do. The story
-/// is told from the beginning on, with a little of what comes after the cursor where that is known; the rest as far back as
-/// the log goes.
+/// Returns up to `most` rows that pass the filter and whose text satisfies `fits`, newest first. Notable events cover
+/// the whole run and a few events after the cursor; other categories cover the log.
 pub fn log_rows(player: &Player, filter: &LogFilter, fits: &dyn Fn(&str) -> bool, most: usize) -> Vec<LogRow> {
     let world = &player.timeline().run().world;
     let only = filter.node.as_ref().map(|name| world.find(name));
@@ -167,22 +159,22 @@ pub fn log_rows(player: &Player, filter: &LogFilter, fits: &dyn Fn(&str) -> bool
     rows
 }
 
-/// The story up to the cursor, and what is known of it after that.
+/// Splits the notable events at the cursor.
 fn story(player: &Player) -> (&[Record], &[Record]) {
     let (story, now) = (player.timeline().tape().story().records(), player.timeline().run().world.last_record());
     story.split_at(story.partition_point(|record| record.id <= now))
 }
 
 impl LogRow {
-    /// What happened, where the component's name stands before it already.
+    /// Returns the text without its leading node name.
     pub fn rest(&self) -> &str {
         let rest = self.text.strip_prefix(&self.node);
-        // Chinese has a colon of its own, without a space after it.
+        // Chinese uses a full-width colon with no space after it.
         rest.and_then(|rest| [": ", " ", "："].iter().find_map(|mark| rest.strip_prefix(mark))).unwrap_or(&self.text)
     }
 }
 
-/// What a record is about.
+/// Returns the message that a record describes, or else its node.
 pub(super) fn target(record: &Record) -> Target {
     match &record.what {
         What::Sent { .. } | What::Duplicated { .. } => Target::Flight(record.id),
@@ -198,8 +190,8 @@ fn is_message(what: &What) -> bool {
         || matches!(what, What::Arrived { .. } | What::Lost { .. } | What::Hurried { .. } | What::Delayed { .. })
 }
 
-/// The last lines of the log, newest first: what broke, was noticed and done; with `all`, every message as well; of
-/// one node when one is selected.
+/// Returns the latest notable events and violations, newest first. With `all` it includes messages, and with a selected
+/// node it shows that node's events.
 pub fn log_lines(player: &Player, all: bool, most: usize) -> Vec<LogLine> {
     let world = &player.timeline().run().world;
     let only = match player.view().selected {
@@ -233,7 +225,7 @@ pub fn log_lines(player: &Player, all: bool, most: usize) -> Vec<LogLine> {
             broken: Some(which),
             ahead: false,
         };
-        // A promise about what becomes of something is judged long after the record that it is about.
+        // A liveness violation is detected long after the record that it refers to.
         let place = lines.partition_point(|line| (line.time, line.record) > (broken.at, broken.record));
         if place < most {
             lines.insert(place, line);
@@ -242,7 +234,7 @@ pub fn log_lines(player: &Player, all: bool, most: usize) -> Vec<LogLine> {
     lines
 }
 
-/// Whether a node has to do with a record.
+/// Returns whether a record happened at a node, or describes a message to or from it.
 fn concerns(record: &Record, id: NodeId) -> bool {
     let other = match &record.what {
         What::Sent { to, .. } | What::Duplicated { to, .. } | What::Lost { to, .. } => Some(*to),

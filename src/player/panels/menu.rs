@@ -1,4 +1,4 @@
-//! What can be done to what is pointed at: one list for the context menu, the inspector and the keys.
+//! The actions available for an item, shared by the context menu, the inspector and the keyboard.
 
 use crate::components::{KINDS, Node, World};
 use crate::player::Player;
@@ -9,28 +9,26 @@ use crate::scenario::{Act, Document, profile_between};
 use crate::scene::{LayoutKind, Target};
 use crate::sim::{Dist, Link, MAX_CORES, Micros, NodeId, RecordId, Status};
 
-/// An entry of a menu.
+/// A menu entry.
 #[derive(Clone, Debug, PartialEq)]
 pub struct Entry {
-    /// Under which heading it is folded away; none for what is done often.
+    /// The submenu's heading; empty for the top level.
     pub group: String,
-    /// What it does, in a word or two.
     pub label: String,
-    /// The key that does it.
+    /// The keyboard shortcut.
     pub key: Option<char>,
-    /// What it comes to.
     pub action: Action,
-    /// Why it would change nothing now; it is greyed out then.
+    /// The reason why the entry is disabled, if it is.
     pub idle: Option<String>,
 }
 
 impl Entry {
-    /// Greyed out as well where the engine would do it, and nothing would come of that.
+    /// Disables an entry that the engine would accept but that would have no effect.
     fn idle_if(self, idle: bool, why: &str) -> Entry {
         Entry { idle: self.idle.or_else(|| idle.then(|| why.to_owned())), ..self }
     }
 
-    /// What choosing it comes to: what it does, or a word on why it does nothing.
+    /// Returns the entry's action or, if it is disabled, a notice with the reason.
     pub fn chosen(&self) -> Action {
         match &self.idle {
             None => self.action.clone(),
@@ -39,10 +37,10 @@ impl Entry {
     }
 }
 
-/// How many times as long a slowed node takes.
+/// The slowdown factor of "Slow down".
 const SLOW: f64 = 10.0;
 
-/// What can be done to `target`.
+/// Returns the entries for `target`, or for the multiple selection that contains it.
 pub fn menu(player: &Player, target: Target) -> Vec<Entry> {
     let timeline = player.timeline();
     let (world, document) = (&timeline.run().world, timeline.document());
@@ -62,12 +60,12 @@ fn entry(world: &World, document: &Document, label: &str, key: char, act: Act) -
     Entry { group: String::new(), label: label.to_owned(), key: Some(key), action: Action::Act(act), idle }
 }
 
-/// Entries under a heading.
+/// Moves entries into a submenu.
 fn under(group: &str, entries: impl IntoIterator<Item = Entry>) -> impl Iterator<Item = Entry> {
     entries.into_iter().map(move |entry| Entry { group: group.to_owned(), ..entry })
 }
 
-/// An entry whose key another has.
+/// Removes a shortcut that another entry uses.
 fn keyless(entry: Entry) -> Entry {
     Entry { key: None, ..entry }
 }
@@ -81,7 +79,7 @@ fn node_menu(world: &World, document: &Document, id: NodeId) -> Vec<Entry> {
         entry("Kill, lose the disk", 'K', Act::Kill { node: name(), disk: true }),
         entry("Restart", 'r', Act::Restart { node: name() }),
     ];
-    // One key for both, as on a player.
+    // Pause and resume share a key.
     entries.push(match found.status {
         Status::Paused => entry("Resume", 'p', Act::Resume { node: name() }),
         _ => entry("Pause", 'p', Act::Pause { node: name() }),
@@ -106,11 +104,10 @@ fn node_menu(world: &World, document: &Document, id: NodeId) -> Vec<Entry> {
     entries
 }
 
-/// What a clock is set wrong by.
 const SKEW: Micros = Micros::secs(1);
-/// How much too fast a clock runs, in parts per million.
+/// The drift of a fast clock, in parts per million.
 const FAST: f64 = 100_000.0;
-/// How long a write takes on a disk that was made slow.
+/// The write latency of a slow disk.
 const SLOW_DISK: Micros = Micros::ms(100);
 
 fn clock_and_disk(world: &World, document: &Document, node: &Node) -> Vec<Entry> {
@@ -158,7 +155,7 @@ fn work(world: &World, document: &Document, node: &Node) -> Vec<Entry> {
     under("Work", work).collect()
 }
 
-/// What can be done to all with whom a node is in one group, zone or region.
+/// Returns the entries for a node's whole group, zone and region.
 fn with_others(world: &World, document: &Document, node: &Node) -> Vec<Entry> {
     let entry = |label: &str, key, act| entry(world, document, label, key, act);
     let all_in = |name: &str| {
@@ -173,7 +170,7 @@ fn with_others(world: &World, document: &Document, node: &Node) -> Vec<Entry> {
     let mut entries = Vec::new();
     if let Some(group) = document.groups.get(node.template as usize) {
         entries.extend(under("Group", [entry("One more", 'n', Act::Add { what: group.name.clone(), name: None })]));
-        // The inspector asks several times a second what would change anything: too often for a crowd.
+        // The inspector validates every entry several times per second, which is too slow for a large group.
         if (2..=MAX_CHOSEN).contains(&world.members(node.template as usize).len()) {
             entries.extend(under("Group", all_in(&group.name).map(keyless)));
         }
@@ -185,7 +182,7 @@ fn with_others(world: &World, document: &Document, node: &Node) -> Vec<Entry> {
     entries
 }
 
-/// Cuts every link of a node, or mends them all; both, where some are cut.
+/// Returns the entry that cuts all of a node's links, the one that heals them, or both if only some are cut.
 fn isolation(world: &World, document: &Document, node: &Node) -> Vec<Entry> {
     let cut = entry(world, document, "Cut all links", 'c', Act::Isolate { node: node.name.to_string() });
     let heal = entry(world, document, "Heal all links", 'c', Act::Rejoin { node: node.name.to_string() });
@@ -213,17 +210,17 @@ fn link_menu(world: &World, document: &Document, a: NodeId, b: NodeId) -> Vec<En
     entries
 }
 
-/// How long a link takes that was made far.
+/// The delay of a long-distance link.
 const FAR: Dist = Dist::Lognormal { median: Micros::ms(300), p99: Micros::ms(900) };
 
-/// A delay as one would measure it, by its deciles: nothing is wrong with it but the last tenth.
+/// Returns a delay distribution, given as deciles, in which only the last tenth is slow.
 fn long_tail() -> Dist {
     Dist::Empirical([10, 14, 16, 18, 19, 20, 22, 25, 30, 50, 2_000].map(Micros::ms).into())
 }
-/// How many bytes may wait before a link whose queue was made short.
+/// The capacity of a short link queue, in bytes.
 const SHORT_QUEUE: u32 = 256;
 
-/// What an entry sets of a link.
+/// A change to one property of a link.
 enum Setting {
     Delay(Dist),
     Loss(f64),
@@ -251,7 +248,7 @@ impl Setting {
     }
 }
 
-/// The faults of the way from `a` to `b`, or of both ways, each with what ends it.
+/// Returns the faults and their repairs for the link from `a` to `b`, in one or both directions.
 fn link_faults(world: &World, document: &Document, (a, b): (NodeId, NodeId), one_way: bool) -> Vec<Entry> {
     let (one, other) = (world.name(a), world.name(b));
     let between = || (one.to_owned(), other.to_owned());
@@ -293,7 +290,6 @@ fn link_faults(world: &World, document: &Document, (a, b): (NodeId, NodeId), one
     often.into_iter().chain(under("Network", seldom)).collect()
 }
 
-/// How much later a delayed message comes.
 const LATER: Micros = Micros::secs(1);
 
 fn flight_menu(world: &World, document: &Document, RecordId(message): RecordId) -> Vec<Entry> {
@@ -306,7 +302,7 @@ fn flight_menu(world: &World, document: &Document, RecordId(message): RecordId) 
     ]
 }
 
-/// Of a message that has come to its end: back to where something can still be done to it.
+/// Returns the menu of a message that was delivered or lost: seek back to when it was sent.
 fn ended_menu(player: &Player, record: RecordId) -> Vec<Entry> {
     let sent = player.timeline().log().get(record).map(|sent| sent.at);
     let back = sent.map(|at| Entry {
@@ -319,7 +315,7 @@ fn ended_menu(player: &Player, record: RecordId) -> Vec<Entry> {
     back.into_iter().collect()
 }
 
-/// Ways to arrange all components.
+/// Returns an entry for each layout.
 pub fn arrangements(player: &Player) -> Vec<Entry> {
     let zoned = player.timeline().document().zones().get(0).is_some();
     let ways = [
@@ -340,8 +336,8 @@ pub fn arrangements(player: &Player) -> Vec<Entry> {
     ways.map(way).into()
 }
 
-/// The palette: one more of each group of the document, which is wired as its like are; under a heading, every kind that
-/// stands alone. Each with a sentence about it.
+/// Returns the component palette with descriptions: a new member of each group, linked like the others, then an
+/// unlinked node of each kind.
 pub fn palette(document: &Document) -> Vec<(Entry, &'static str)> {
     let entry = |group: &str, what, label, about| {
         let action = Action::Act(Act::Add { what, name: None });
@@ -360,12 +356,12 @@ pub fn palette(document: &Document) -> Vec<(Entry, &'static str)> {
     grouped.chain(alone).collect()
 }
 
-/// What can be done to all that are chosen.
+/// Returns the entries for a multiple selection.
 fn group_menu(player: &Player, chosen: &[NodeId]) -> Vec<Entry> {
     let timeline = player.timeline();
     let (world, document) = (&timeline.run().world, timeline.document());
     let names: Vec<String> = chosen.iter().map(|id| world.name(*id).to_owned()).collect();
-    // Whom it would change; where it would change nobody, why not.
+    // An entry applies to the nodes that it would change, and is disabled if there are none.
     let each = |label: &str, key: char, act: &dyn Fn(String) -> Act| {
         let (mut acts, mut idle) = (Vec::new(), None);
         for name in &names {

@@ -5,41 +5,37 @@ use crate::player::Player;
 use crate::scenario::dial_range;
 use crate::sim::{Field, FieldKind, Value};
 
-/// A setting, ready for a control.
+/// A component setting and its current value.
 #[derive(Clone, Debug, PartialEq)]
 pub struct FieldModel {
-    /// Its name in documents.
+    /// The setting's key in documents.
     pub name: &'static str,
-    /// What it means.
     pub help: String,
-    /// Its unit.
     pub unit: &'static str,
-    /// Its value now.
     pub value: Value,
-    /// What it accepts.
+    /// The type and range of accepted values.
     pub kind: FieldKind,
 }
 
-/// A dial of the document, ready for a control.
+/// A scenario parameter and its current value.
 #[derive(Clone, Debug, PartialEq)]
 pub struct DialModel {
-    /// Its place in the document.
+    /// The parameter's index in the document.
     pub place: usize,
-    /// Its title.
     pub title: String,
-    /// The setting that it turns, with the value that the group has now.
+    /// The setting that the parameter controls.
     pub field: FieldModel,
-    /// Its ends, for a slider; seconds for lengths of time.
+    /// The slider's minimum and maximum. Durations are in seconds.
     pub range: Option<(f64, f64)>,
 }
 
-/// A setting with a value, ready for a control.
+/// Combines a setting's definition with a value.
 pub fn field_model(field: &Field, value: Value) -> FieldModel {
     let help = field.help.trim().to_owned();
     FieldModel { name: field.name, help, unit: field.unit, value, kind: (field.kind)() }
 }
 
-/// The dials of the document, with the values that they have now.
+/// Returns the scenario's parameters with their values at the cursor.
 pub fn dials(player: &Player) -> Vec<DialModel> {
     let timeline = player.timeline();
     let (world, document) = (&timeline.run().world, timeline.document());
@@ -48,7 +44,7 @@ pub fn dials(player: &Player) -> Vec<DialModel> {
         let kind = kind(&document.groups[group].kind)?;
         let field = kind.fields().iter().find(|field| field.name == dial.field)?;
         let member = world.nodes().find(|(_, node)| node.template as usize == group);
-        // Of a group in which there is nobody, what the next will have.
+        // An empty group shows the value that its next member would get.
         let now = member.map_or_else(|| world.newcomers(group as u32, field.name), |(_, node)| node.get(field.name));
         let value = now.unwrap_or_else(|| (field.default)());
         let range = dial_range(dial, &(field.kind)());

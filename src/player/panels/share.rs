@@ -5,25 +5,23 @@ use crate::player::Player;
 use crate::sim::{Time, clock};
 use crate::timeline::{Cursor, Moment};
 
-/// How long before a moment one begins who wants to see how it comes about, in seconds on the wall; half-way from the start
-/// where that is nearer.
+/// The length of the short lead-in, in seconds of playback. It is at most half of the run so far.
 const BEFORE: f64 = 5.0;
 
-/// A way to open a link, and what it leads to.
+/// One way to share the run.
 #[derive(Clone, Debug, PartialEq)]
 pub struct Sight {
-    /// What it is called.
+    /// The option's label.
     pub name: &'static str,
-    /// What whoever opens it sees.
+    /// A description of what the recipient sees.
     pub told: String,
-    /// The history and the place in it.
     pub moment: Moment,
-    /// How it is looked at.
+    /// The display state.
     pub shown: Shown,
 }
 
-/// What can be shared now: this moment, a little before it, the way to it from the start, and the scenario alone, which is
-/// all there is at an untouched beginning.
+/// Returns the ways to share: paused at the cursor, with a short lead-in, from the start, and the scenario alone. Only
+/// the last applies to an untouched run at its beginning.
 pub fn sights(player: &Player) -> Vec<Sight> {
     let (moment, shown) = player.share();
     let at = moment.cursor.at;

@@ -1,17 +1,17 @@
-//! The notches of a slider: which value stands at which, so that every notch is another value and a key always gets on.
+//! Maps slider notches to values. Every notch has a distinct value, so an arrow key always changes it.
 
 use crate::sim::{FieldKind, Micros, Value};
 
-/// How many notches a slider has, unless it is of fewer whole numbers.
+/// The last notch of a slider, except for an integer range with fewer values.
 pub const NOTCHES: u32 = 100;
 
-/// Where there is more than this between its ends, small values are spread still further.
+/// Ranges wider than this use a quartic scale instead of a quadratic one.
 const WIDE: f64 = 10_000.0;
 
-/// The most digits of a value at a notch.
+/// The maximum number of significant digits in a notch's value.
 const MAX_DIGITS: i32 = 7;
 
-/// A slider of a setting; `None` for what is no number and no length of time.
+/// The scale of a slider for a number or a duration.
 #[derive(Clone, Copy, Debug, PartialEq)]
 pub struct Slider {
     kind: FieldKind,
@@ -20,7 +20,8 @@ pub struct Slider {
 }
 
 impl Slider {
-    /// For a setting; `range` are its ends if they are not the setting's own, seconds for lengths of time.
+    /// Returns the scale for a setting, or `None` if it is not numeric. `range` overrides its limits, in seconds for
+    /// durations.
     pub fn of(kind: FieldKind, range: Option<(f64, f64)>) -> Option<Slider> {
         let own = kind.range()?;
         let (min, max) = range.unwrap_or(own);
@@ -31,14 +32,14 @@ impl Slider {
         matches!(self.kind, FieldKind::Whole { .. })
     }
 
-    /// Its last notch; the first is 0.
+    /// Returns the last notch. The first is 0.
     pub fn last(&self) -> u32 {
         let few = self.whole() && self.max - self.min <= f64::from(NOTCHES);
         if few { (self.max - self.min).max(1.0) as u32 } else { NOTCHES }
     }
 
-    /// What stands at a notch: the roundest of the values that are nearer to it than to another. Small values are spread,
-    /// for there the interesting ones are.
+    /// Returns the roundest value that is closer to this notch than to its neighbors. The scale is finer for small
+    /// values.
     fn at(&self, notch: u32) -> f64 {
         let last = self.last();
         match notch.min(last) {
@@ -50,7 +51,6 @@ impl Slider {
         let place = |notch: f64| {
             let share = notch / f64::from(NOTCHES);
             let spread = share * share;
-            // Of what may be a hundred thousand, hardly anybody wants thousands.
             let spread = if self.max - self.min > WIDE { spread * spread } else { spread };
             self.min + spread * (self.max - self.min)
         };
@@ -62,7 +62,7 @@ impl Slider {
         if self.whole() { libm::round(at).max(self.min + notch) } else { at }
     }
 
-    /// The value at a notch.
+    /// Returns the value at a notch.
     pub fn value(&self, notch: u32) -> Value {
         let at = self.at(notch);
         if matches!(self.kind, FieldKind::Span { .. }) {
@@ -72,14 +72,14 @@ impl Slider {
         }
     }
 
-    /// The notch at which a value stands, or the nearest.
+    /// Returns the notch nearest to a value.
     pub fn notch(&self, value: &Value) -> u32 {
         let now = match value {
             Value::Number(number) => *number,
             Value::Text(text) => Micros::parse(text).map_or(self.min, |span| span.0 as f64 / 1e6),
             Value::Flag(_) => self.min,
         };
-        // Values grow with notches.
+        // Binary search: values increase with the notch.
         let (mut low, mut high) = (0, self.last());
         while low < high {
             let middle = (low + high) / 2;
@@ -90,7 +90,7 @@ impl Slider {
     }
 }
 
-/// To so many digits, or to so many parts of the last one.
+/// Rounds to `kept` significant digits, with the last digit divided into `parts`.
 fn round_to(value: f64, kept: i32, parts: f64) -> f64 {
     if value == 0.0 {
         return 0.0;

@@ -16,7 +16,7 @@ pub fn promises(player: &Player) -> Vec<Promised> {
     properties::results(player.timeline())
 }
 
-/// What is said of the document's checks, and that in a few words.
+/// Returns the verdict of the document's checks with a short label, or `None` if it has no checks.
 pub fn verdict(document: &Document, player: &Player) -> Option<(Judged, String)> {
     if document.checks.is_empty() {
         return None;
@@ -33,7 +33,7 @@ pub fn verdict(document: &Document, player: &Player) -> Option<(Judged, String)>
     Some((judged, words))
 }
 
-/// One line on how the whole is: for the live region, and on demand.
+/// Summarizes the state of the run in one line, for screen readers.
 pub fn state_in_words(player: &Player) -> String {
     let timeline = player.timeline();
     let world = &timeline.run().world;
@@ -54,7 +54,7 @@ pub fn state_in_words(player: &Player) -> String {
     parts.join(". ")
 }
 
-/// The last thing on the tape that is not long ago, as a sentence: for those who hear the page.
+/// Describes the latest timeline mark if it is recent, for screen readers.
 pub fn news(player: &Player) -> Option<String> {
     let timeline = player.timeline();
     let (now, marks) = (timeline.now(), timeline.tape().marks());
@@ -64,15 +64,14 @@ pub fn news(player: &Player) -> Option<String> {
     Some(sentence(record, &timeline.run().world))
 }
 
-/// What one who hears the page is told besides the names of components and what happens: the role of the one that is
-/// selected, or which link or message is; and where time stands, with what happened there last.
+/// Returns further lines for screen readers: the time and last event while paused, and the state of the selected item.
 pub fn heard(player: &Player) -> Vec<String> {
     let (world, log) = (&player.timeline().run().world, player.timeline().log());
     let mut lines = Vec::new();
     if !player.playing() {
         lines.push(format!("{} s", clock(world.now())));
         let last = log.iter().next_back().map(|last| sentence(last, world));
-        // What is news is told as such.
+        // Skip an event that `news` already announces.
         lines.extend(last.filter(|last| news(player).as_ref() != Some(last)));
     }
     match player.view().selected {

@@ -8,41 +8,39 @@ use crate::timeline::MarkKind;
 use crate::trace::{Metrics, Stat};
 use crate::views::in_words;
 
-/// How far back a small chart looks, at the speed of the simulation.
+/// The time range of a small chart.
 pub const CHART_SPAN: Micros = Micros::secs(20);
 
-/// The same in words, for those who read the charts.
+/// The caption that explains the charts' range and moving window.
 pub const WHAT_POINTS_TELL: &str = "The last 20 seconds. Each point tells of the 3 seconds before it.";
 
-/// A small chart.
+/// A small line chart.
 #[derive(Clone, Debug, PartialEq)]
 pub struct VitalModel {
-    /// Its caption.
     pub title: String,
-    /// What its values are in: ` ms`, `/s`; nothing for plain numbers.
+    /// The suffix of its values, such as ` ms` or `/s`; empty for plain numbers.
     pub unit: &'static str,
-    /// Its lines.
     pub lines: Vec<ChartLine>,
-    /// The instants at the left and right edge, in seconds.
+    /// The times at the left and right edges, in seconds.
     pub span: (f64, f64),
-    /// The value at the upper edge.
+    /// The value at the top edge.
     pub top: f64,
-    /// Instants of faults, in seconds.
+    /// The times of faults, in seconds.
     pub faults: Vec<f64>,
 }
 
-/// A line of a small chart.
+/// A line in a small chart.
 #[derive(Clone, Debug, PartialEq)]
 pub struct ChartLine {
-    /// What it is: `p50`.
+    /// The label, such as `p50`.
     pub name: String,
-    /// Its value now, as text with its unit.
+    /// The current value, formatted with its unit.
     pub now: String,
-    /// Instants in seconds and values; a gap where there is nothing to tell.
+    /// Times in seconds and their values. `None` is a gap.
     pub points: Vec<(f64, Option<f64>)>,
 }
 
-/// The small charts of the document.
+/// Returns the charts that the scenario defines.
 pub fn vitals(player: &Player) -> Vec<VitalModel> {
     let timeline = player.timeline();
     let (metrics, frame) = (&timeline.run().metrics, Frame::of(player));
@@ -57,9 +55,8 @@ pub fn vitals(player: &Player) -> Vec<VitalModel> {
     timeline.document().vitals.iter().flat_map(vital).collect()
 }
 
-/// What small charts have in common.
+/// The time range and fault markers that small charts share.
 pub struct Frame {
-    /// From when on they tell.
     pub from: Time,
     span: (f64, f64),
     faults: Vec<f64>,
@@ -86,7 +83,7 @@ impl Frame {
 fn chart_line(line: &VitalLine, vital: &Vital, metrics: &Metrics, from: Time) -> ChartLine {
     let points = series(line, metrics, from);
     let last = points.iter().rev().take(2).find_map(|(_, value)| *value);
-    // What has never happened has happened no times; how long it took, nobody can say.
+    // Without samples a count or rate is zero, but a latency is undefined.
     let counted = line.of.is_none() && matches!(line.stat, Stat::Rate | Stat::Count);
     let last = last.or(counted.then_some(0.0));
     let now = last.map_or_else(|| "–".to_owned(), |value| amount(value, unit(line)));
@@ -94,13 +91,13 @@ fn chart_line(line: &VitalLine, vital: &Vital, metrics: &Metrics, from: Time) ->
     ChartLine { name: line_name(line, vital), now, points }
 }
 
-/// A value as text with its unit.
+/// Formats a value with its unit, with one decimal below 100.
 pub fn amount(value: f64, unit: &'static str) -> String {
     let (value, unit) = in_words(value, unit);
     format!("{}{unit}", fixed(value, if value >= 99.5 { 0 } else { 1 }))
 }
 
-/// The next 1, 2 or 5 times a power of ten, so that a chart's scale rarely changes.
+/// Rounds up to 1, 2 or 5 times a power of ten, so that the scale rarely changes.
 fn nice_top(value: f64) -> f64 {
     let mut power = 1.0;
     while power < 1e12 {

@@ -172,8 +172,8 @@ impl Seeker {
         }
     }
 
-    /// If a frame that plays to `until` would reach the end of the lead-in, starts a seek to the exact shared moment and
-    /// returns whether the link keeps playing from there.
+    /// If a frame that plays to `until` would reach the end of the lead-in, starts a seek to the exact shared moment
+    /// and returns whether the link keeps playing from there.
     pub fn finish_lead_in(&mut self, until: Time, timeline: &Timeline) -> Option<bool> {
         self.lead_in.take_if(|lead_in| lead_in.history != history(timeline) || timeline.now() > lead_in.to.at);
         let LeadIn { to, arrival, .. } = self.lead_in.take_if(|lead_in| until >= lead_in.to.at)?;

@@ -9,23 +9,23 @@ use crate::trace::{KIND_WORDS, Stat, kind_word};
 
 use super::metrics::{scale, stat_word};
 
-/// What can be measured about a measure over half a second.
+/// The statistics that a metric breakpoint can test, over a half-second window.
 const STATS: [Stat; 6] = [Stat::Rate, Stat::Mean, Stat::P50, Stat::P90, Stat::P99, Stat::Max];
 
-/// What a draft can choose from.
+/// The choices in the breakpoint form.
 #[derive(Clone, Debug, Default, PartialEq)]
 pub struct Offered {
-    /// Words for its `what`.
+    /// The choices for [`Draft::what`].
     pub what: Vec<String>,
-    /// Groups and components.
+    /// The names of groups and nodes.
     pub places: Vec<String>,
-    /// What can be said of a measure.
+    /// The statistics of a metric.
     pub stats: Vec<&'static str>,
-    /// The unit of the figure.
+    /// The unit of [`Draft::figure`].
     pub unit: &'static str,
 }
 
-/// What this draft can choose from, as the run stands.
+/// Returns the form's choices for a draft at the cursor.
 pub fn choices(timeline: &Timeline, draft: &Draft) -> Offered {
     let run = timeline.run();
     let groups = run.document().groups.iter().map(|group| group.name.clone());
@@ -35,10 +35,10 @@ pub fn choices(timeline: &Timeline, draft: &Draft) -> Offered {
     match draft.sort {
         BreakSort::Event => {
             let mut all: Vec<&str> = KIND_WORDS.iter().chain(Fact::NAMES).copied().collect();
-            // What has happened here comes first, the rarest of it before all: that is what one waits for.
+            // Events that have occurred come first, rarest first, because those are the likeliest breakpoints.
             let mut seen: Table<&str, usize> = Table::new();
             timeline.log().iter().for_each(|record| *seen.or_default(kind_word(&record.what)) += 1);
-            // Not by the exact count: the list must hold still while somebody reads it.
+            // Sorting by order of magnitude keeps the list stable while the user reads it.
             all.sort_by_key(|word| (seen.get(word).map_or(u32::MAX, |count| count.ilog2()), *word));
             Offered { what: words(&all), places: places(), ..Offered::default() }
         }
@@ -65,10 +65,7 @@ pub fn choices(timeline: &Timeline, draft: &Draft) -> Offered {
     }
 }
 
-/// What a draft comes to, with its words.
-///
-/// # Errors
-/// A sentence: what is missing, and what would do.
+/// Returns a draft's condition and its label. The error is a message for the user.
 pub fn compile(timeline: &Timeline, draft: &Draft) -> Result<(Break, String), String> {
     let offered = choices(timeline, draft);
     let first = offered.what.first().cloned().unwrap_or_default();

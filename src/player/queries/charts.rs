@@ -12,15 +12,15 @@ use crate::views::{Chart, Line, MAX_POINTS, Spread};
 
 use super::metrics::{line_name, scale, series, stat_word, unit, units};
 
-/// How many of the last records the load of a component is told from.
+/// The number of recent records from which a node's load is computed.
 const MAX_LOAD_RECORDS: usize = 12_000;
-/// How many bins of a distribution there are for each power of ten.
+/// The number of histogram bins per power of ten.
 const BINS: f64 = 10.0;
 
-/// When a window ended, how many messages waited in it on average, and how busy the cores were in per cent.
+/// A window's end, its mean queue length, and its CPU utilization in percent.
 pub type LoadSample = (Time, f64, f64);
 
-/// What is plotted before anything was chosen: two vital signs and how the first measure is distributed.
+/// Returns the scenario's first two charts and the histogram of its first percentile metric, or else the message rates.
 pub fn defaults(timeline: &Timeline) -> Vec<Plotted> {
     let vitals = &timeline.document().vitals;
     let mut series: Vec<Plotted> = (0..vitals.len().min(2)).map(Plotted::Vital).collect();
@@ -34,7 +34,7 @@ pub fn defaults(timeline: &Timeline) -> Vec<Plotted> {
     series
 }
 
-/// All that can be plotted, each with its name.
+/// Returns the series on offer, with captions. Per-node series are offered for the selected node and for plotted nodes.
 pub fn available(timeline: &Timeline, plotted: &[Plotted], selected: Option<Target>) -> Vec<(Plotted, String)> {
     let (document, metrics) = (timeline.document(), &timeline.run().metrics);
     let mut all: Vec<Plotted> = (0..document.vitals.len()).map(Plotted::Vital).collect();
@@ -64,7 +64,6 @@ pub fn available(timeline: &Timeline, plotted: &[Plotted], selected: Option<Targ
     all.into_iter().map(|plotted| (plotted, caption(timeline, plotted))).collect()
 }
 
-/// What a chart is called.
 fn caption(timeline: &Timeline, plotted: Plotted) -> String {
     let (document, world) = (timeline.document(), &timeline.run().world);
     match plotted {
@@ -137,7 +136,7 @@ pub fn build(
     vec![chart]
 }
 
-/// A vital sign of the document: a chart for each unit.
+/// Returns one chart per unit for a chart that the scenario defines.
 fn vital_charts(timeline: &Timeline, index: usize, bare: Chart) -> Vec<Chart> {
     let Some(vital) = timeline.document().vitals.get(index) else { return vec![bare] };
     let plotted = |asked: &VitalLine| smooth(line_name(asked, vital), asked, &timeline.run().metrics, bare.span.0);
@@ -148,14 +147,13 @@ fn vital_charts(timeline: &Timeline, index: usize, bare: Chart) -> Vec<Chart> {
     units(vital).into_iter().map(one).collect()
 }
 
-/// How many waited at a component on average, and how busy its cores were in per cent, window by window. While time
-/// goes on that is told anew once a window.
+/// Computes a node's load for each complete window since `from`.
 pub fn load(timeline: &Timeline, node: NodeId, from: Time) -> Vec<LoadSample> {
     let (now, log) = (timeline.now(), timeline.log());
     let world = &timeline.run().world;
     let mut records: Vec<_> = log.since(from).rev().take(MAX_LOAD_RECORDS).collect();
     records.reverse();
-    // What is told of a stretch before the records would be too little.
+    // Windows before the first record would appear idle.
     let first = records.first().map_or(now, |record| record.at).max(from);
     let share = |time: Micros| time.0 as f64 / WINDOW.0 as f64;
     let all = windows(&records, world, first, WINDOW);
@@ -166,7 +164,7 @@ pub fn load(timeline: &Timeline, node: NodeId, from: Time) -> Vec<LoadSample> {
     .collect()
 }
 
-/// What a dial stood at when the run began, if it is a number or a length of time: with its unit.
+/// Returns the unit and initial value of a numeric parameter.
 fn initial_parameter(timeline: &Timeline, index: usize) -> Option<(&'static str, f64)> {
     let document = timeline.run().document();
     let dial = document.dials.get(index)?;
@@ -174,7 +172,7 @@ fn initial_parameter(timeline: &Timeline, index: usize) -> Option<(&'static str,
     initial_value(Some(group), &group.kind, &dial.field)
 }
 
-/// What a dial is turned to by an act.
+/// Returns the value to which an action sets a parameter.
 fn parameter_change(timeline: &Timeline, act: &Act, index: usize) -> Option<Value> {
     let known = timeline.document().dials.get(index)?;
     match act {
@@ -183,14 +181,14 @@ fn parameter_change(timeline: &Timeline, act: &Act, index: usize) -> Option<Valu
     }
 }
 
-/// What a setting of a component was when it was indexd.
+/// Returns the unit and initial value of a node's numeric setting.
 fn initial_setting(timeline: &Timeline, node: NodeId, field: &str) -> Option<(&'static str, f64)> {
     let run = timeline.run();
     let known = run.world.node(node)?;
     initial_value(run.document().groups.get(known.template as usize), known.kind, field)
 }
 
-/// What a setting of a component is set to by an act: its own, or by a dial of its group.
+/// Returns the value to which an action sets a node's setting, directly or through a parameter of its group.
 fn setting_change(timeline: &Timeline, act: &Act, node: NodeId, field: &str) -> Option<Value> {
     let (document, world) = (timeline.document(), &timeline.run().world);
     match act {
@@ -204,7 +202,7 @@ fn setting_change(timeline: &Timeline, act: &Act, node: NodeId, field: &str) -> 
     }
 }
 
-/// What was set from the beginning until now, step by step.
+/// Plots a value's changes up to the cursor as steps.
 fn step_chart(
     timeline: &Timeline,
     first: Option<(&'static str, f64)>,
@@ -221,20 +219,20 @@ fn step_chart(
     }
     let last = points.last().and_then(|point| point.1);
     points.push((now, last));
-    // What held at the left edge begins there.
+    // Keep the last change before the left edge, which gives the starting value.
     let before = points.partition_point(|point| point.0 <= chart.span.0).saturating_sub(1);
     points.drain(..before);
     Chart { unit, lines: vec![Line { points, steps: true, ..Line::default() }], ..chart }
 }
 
-/// What a setting is where nobody has changed it, if it is a number or a length of time: with its unit.
+/// Returns the unit and value that a numeric setting has in the document.
 fn initial_value(group: Option<&Group>, of: &str, field: &str) -> Option<(&'static str, f64)> {
     let (field, value) = kind(of)?.setting(field, group.map_or(&Settings::new(), |group| &group.config))?;
     (field.kind)().range()?;
     number(&value).map(|(time, number)| (if time { " ms" } else { "" }, number))
 }
 
-/// A number, and whether it is a length of time, which is told in milliseconds.
+/// Returns whether a value is a duration, and the value as a number. Durations are in milliseconds.
 fn number(value: &Value) -> Option<(bool, f64)> {
     match value {
         Value::Number(number) => Some((false, *number)),
@@ -250,17 +248,16 @@ fn node(plotted: Plotted) -> Option<NodeId> {
     }
 }
 
-/// Whether a measure is counted by the engine, not told by a component.
+/// Returns whether the engine records this metric, rather than a component.
 fn is_engine_counter(name: &str) -> bool {
     name.starts_with("messages ") || is_loss_reason(name)
 }
 
-/// Whether a measure counts what was lost for one reason.
 fn is_loss_reason(name: &str) -> bool {
     crate::sim::Why::ALL.iter().any(|why| why.word() == name)
 }
 
-/// What is kept of a measure from an instant on: when each window ended, how wide it was, and its figures.
+/// Returns the end, width and statistics of each window of a metric since `from`.
 fn figures(metrics: &Metrics, name: &str, from: Time) -> Vec<(Time, Micros, Figures)> {
     let summed = metrics.summaries(name, from).into_iter();
     let mut all: Vec<_> = summed.map(|(start, width, point)| (start + width, width, point)).collect();
@@ -268,8 +265,7 @@ fn figures(metrics: &Metrics, name: &str, from: Time) -> Vec<(Time, Micros, Figu
     downsample(all)
 }
 
-/// Neighbours as one, where there are more than can be told apart: counts and sums add up, of percentiles the greatest
-/// stands for all.
+/// Merges adjacent windows down to [`MAX_POINTS`]. Counts and sums are added, and percentiles take the maximum.
 fn downsample(all: Vec<(Time, Micros, Figures)>) -> Vec<(Time, Micros, Figures)> {
     let together = all.len().div_ceil(MAX_POINTS).max(1);
     let one = |chunk: &[(Time, Micros, Figures)]| {
@@ -296,7 +292,7 @@ fn line(name: &str, figures: Vec<(Time, Micros, Figures)>, value: &dyn Fn(&Figur
     Line { name: name.to_owned(), points, steps: false }
 }
 
-/// A line of which each point tells of the time before it, too, so that those between need not all be drawn.
+/// Returns a moving-window line, thinned to [`MAX_POINTS`]. Adjacent points overlap, so little is lost.
 fn smooth(name: String, asked: &VitalLine, metrics: &Metrics, from: Time) -> Line {
     let mut points = series(asked, metrics, from);
     let (every, last) = (points.len().div_ceil(MAX_POINTS).max(1), points.len().saturating_sub(1));
@@ -305,7 +301,7 @@ fn smooth(name: String, asked: &VitalLine, metrics: &Metrics, from: Time) -> Lin
     Line { name, points, steps: false }
 }
 
-/// How the values of a measure are distributed, in bins that are equally wide on a logarithmic scale.
+/// Returns a metric's histogram, with logarithmic bins.
 fn spread(metrics: &Metrics, name: &str, scale: f64) -> Spread {
     let values = metrics.values(name);
     let bin = |value: u64| libm::floor(libm::log10(value.max(1) as f64) * BINS) as i32;

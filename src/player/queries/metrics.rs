@@ -4,15 +4,15 @@ use crate::scenario::{Document, Run, Vital, VitalLine};
 use crate::sim::{Micros, Time};
 use crate::trace::{Metrics, Point, Stat, WINDOW};
 
-/// Over how long a point of a vital sign tells: what happens a few times a second is luck in a single window.
+/// The width of the moving window. A single metrics window is too noisy for events that occur a few times per second.
 const SMOOTH: Micros = Micros::secs(3);
 
 const SMOOTH_WINDOWS: usize = (SMOOTH.0 / WINDOW.0) as usize;
-/// The least value that is taken for a length of time, in microseconds: what never was more is a plain number.
+/// A metric whose maximum is below this is treated as a plain number rather than as microseconds.
 const MIN_DURATION: u64 = 1_000;
 
-/// A line of a vital sign from an instant on: when each window ended, and what it was over the last [`SMOOTH`]; before that
-/// the summaries of what is long ago.
+/// Returns a line's points since `from`, at the end of each window. Recent points use the moving window, and older ones
+/// use the coarser summaries.
 pub fn series(line: &VitalLine, metrics: &Metrics, from: Time) -> Vec<(Time, Option<f64>)> {
     let mut all = if line.stat == Stat::Count { counted_before(&line.measure, metrics, from) } else { 0 };
     let whole = line.of.as_ref().map(|of| metrics.summaries(of, from));
@@ -31,19 +31,18 @@ pub fn series(line: &VitalLine, metrics: &Metrics, from: Time) -> Vec<(Time, Opt
     points
 }
 
-/// How much of all it is; nothing where there is none. What came before these windows may end in them: still it is no more
-/// than all.
+/// Returns `part` as a percentage of `all`. It is capped at 100, because `part` can include work that began earlier.
 fn percent(part: u64, all: u64) -> Option<f64> {
     (all > 0).then(|| 100.0 * part.min(all) as f64 / all as f64)
 }
 
-/// Its windows, of which each is still known; `all` is how many there were before.
+/// Returns the moving-window points. `all` is the number of samples before them.
 fn recent_series(line: &VitalLine, metrics: &Metrics, from: Time, mut all: u64) -> Vec<(Time, Option<f64>)> {
     let before = Time(from.0.saturating_sub(SMOOTH.0));
     let known = |name: &str| -> Vec<(Time, Point)> {
         metrics.windows(name, before).map(|(start, point)| (start, *point)).collect()
     };
-    // What was in a window and the last ones before it. All measures have the same windows.
+    // Sums the moving window that ends at an index. All metrics share the same windows.
     let recent = |windows: &[(Time, Point)], place: usize| {
         let mut sum = Point::default();
         for (_, point) in windows.iter().take(place + 1).skip((place + 1).saturating_sub(SMOOTH_WINDOWS)) {
@@ -67,7 +66,7 @@ fn recent_series(line: &VitalLine, metrics: &Metrics, from: Time, mut all: u64) 
         let value = match &kept {
             Some(kept) => match kept.binary_search_by_key(&start, |(at, _)| *at) {
                 Ok(found) => kept[found].1.map(|value| value as f64),
-                // Of what is long ago only the percentiles of each window are known.
+                // Older windows keep only their own percentiles.
                 Err(_) => point.stat(line.stat, WINDOW),
             },
             None => sum.stat(line.stat, Micros((start + WINDOW).0.min(SMOOTH.0))),
@@ -78,14 +77,14 @@ fn recent_series(line: &VitalLine, metrics: &Metrics, from: Time, mut all: u64) 
     windows.map(|(place, (start, point))| (*start + WINDOW, value(place, *start, point))).collect()
 }
 
-/// How many there were before an instant.
+/// Counts a metric's samples before `from`.
 fn counted_before(measure: &str, metrics: &Metrics, from: Time) -> u64 {
     let summed = metrics.summaries(measure, Time::ZERO).into_iter().map(|(start, _, point)| (start, point.count));
     let windows = metrics.windows(measure, Time::ZERO).map(|(start, point)| (start, point.count));
     summed.chain(windows).take_while(|(start, _)| *start < from).map(|(_, count)| count).sum()
 }
 
-/// The units of a vital sign's lines, each once: lines of different units share no axis, so each unit has a chart.
+/// Returns the distinct units of a chart's lines. Each unit needs its own axis.
 pub fn units(vital: &Vital) -> Vec<&'static str> {
     let mut units: Vec<&'static str> = Vec::new();
     for unit in vital.lines.iter().map(unit) {
@@ -96,8 +95,7 @@ pub fn units(vital: &Vital) -> Vec<&'static str> {
     units
 }
 
-/// What a line of a chart is called: by what is measured where its neighbours measure something else; nothing where one
-/// alone would say what the caption says.
+/// Returns a line's label, which is empty if it would only repeat the chart's title.
 pub fn line_name(line: &VitalLine, vital: &Vital) -> String {
     let alike = vital.lines.iter().all(|other| other.measure == line.measure);
     let redundant = vital.lines.len() == 1 && (line.of.is_some() || line.measure == vital.title);
@@ -111,17 +109,18 @@ pub fn line_name(line: &VitalLine, vital: &Vital) -> String {
     }
 }
 
-/// What a measure is called that says its unit, as `lag, in records` does: it is no length of time.
+/// Returns the name of a metric that states its unit, such as `lag` for `lag, in records`. Such a metric is not a
+/// duration.
 fn name_without_unit(measure: &str) -> Option<&str> {
     measure.split_once(',').map(|(name, _)| name)
 }
 
-/// Whether a document says of a measure that its values are amounts.
+/// Returns whether the document declares that a metric is a plain number rather than a duration.
 fn is_declared_plain(document: &Document, measure: &str) -> bool {
     document.vitals.iter().flat_map(|vital| &vital.lines).any(|line| line.plain && line.measure == measure)
 }
 
-/// Rates, shares and plain numbers as they are, lengths of time in milliseconds.
+/// Converts durations to milliseconds and leaves other values unchanged.
 fn in_display_unit(value: f64, line: &VitalLine) -> f64 {
     if unit(line) == " ms" { value / 1e3 } else { value }
 }
@@ -148,7 +147,7 @@ pub fn stat_word(stat: Stat) -> &'static str {
     }
 }
 
-/// The unit of a measure, and what its values are divided by.
+/// Returns a metric's display unit and the divisor that converts to it.
 pub fn scale(run: &Run, name: &str) -> (&'static str, f64) {
     let amounts = name_without_unit(name).is_some() || is_declared_plain(run.document(), name);
     let time = !amounts && run.metrics.whole(name).is_some_and(|whole| whole.max >= MIN_DURATION);

@@ -6,12 +6,12 @@ use crate::sim::{RecordId, Time};
 use crate::timeline::Timeline;
 use crate::trace::{Log, says_again};
 
-/// How long a lost message stays in sight, in shown seconds.
+/// How long a lost message stays visible, in seconds of playback.
 const LOSS_SHOWN: f64 = 0.6;
-/// Of at most so many messages under way it is found out whether they are sent again; more cannot be told apart.
+/// The limit on messages per overlay. More could not be distinguished on the canvas.
 const MAX_MESSAGES: usize = 400;
 
-/// What was lost a moment ago, as long ago as it is shown: a moment is longer when time goes faster.
+/// Returns the lost messages that are still fading out at this playback speed.
 pub fn recent_losses(timeline: &Timeline, speed: f64) -> Vec<Loss> {
     let span = LOSS_SHOWN * 1e6 * speed;
     let now = timeline.now();
@@ -27,7 +27,7 @@ pub fn recent_losses(timeline: &Timeline, speed: f64) -> Vec<Loss> {
     lost.take(MAX_MESSAGES).collect()
 }
 
-/// The messages under way that were said before: what brought them about is a timer that waits for an answer.
+/// Returns the messages in flight that a retry timer sent.
 pub fn retransmissions(timeline: &Timeline) -> Vec<RecordId> {
     let (world, log) = (&timeline.run().world, timeline.log());
     if world.in_flight() > MAX_MESSAGES {
@@ -40,7 +40,7 @@ pub fn retransmissions(timeline: &Timeline) -> Vec<RecordId> {
     world.flights().map(|flight| flight.record).filter(again).collect()
 }
 
-/// How far a message had come by `at`, from the record of its sending; all the way when that is forgotten.
+/// Returns the fraction of its path that a message had covered at `at`, or 1 if its send has left the log.
 fn progress_at(log: &Log, sent: RecordId, at: Time) -> f32 {
     let Some(record) = log.get(sent) else { return 1.0 };
     let Some((.., due)) = record.what.leaving() else { return 1.0 };

@@ -8,42 +8,42 @@ use crate::sim::{RecordId, Time, clock};
 use crate::timeline::Timeline;
 use crate::trace::{Log, course, sentence};
 
-/// How many times a promise was broken are told one by one.
+/// The number of violations listed per property. The rest are counted.
 pub const MAX_BROKEN: usize = 12;
-/// How many records are told of one of them.
+/// The number of evidence records listed per violation.
 const MAX_EVIDENCE: usize = 8;
-/// How far one looks from a record for the message that brought it about.
+/// The number of causal steps searched for the message behind a record.
 const MAX_CAUSE_DEPTH: usize = 6;
 
-/// A promise of the scenario.
+/// A property of the scenario and its violations.
 #[derive(Clone, Debug, PartialEq)]
 pub struct Promised {
-    /// In a few words.
+    /// A short label.
     pub brief: String,
-    /// What it promises: a sentence.
+    /// The property as a sentence.
     pub promise: String,
-    /// Where it was broken, oldest first, the first [`MAX_BROKEN`] times.
+    /// The first [`MAX_BROKEN`] violations, oldest first.
     pub broken: Vec<Broken>,
-    /// How many more times, of those that are kept.
+    /// The number of further recorded violations.
     pub more: usize,
-    /// Why nobody knows whether it holds.
+    /// The reason why the check is inconclusive, if it is.
     pub doubt: Option<Doubt>,
 }
 
-/// Where a promise was broken.
+/// A violation of a property.
 #[derive(Clone, Debug, PartialEq)]
 pub struct Broken {
-    /// Its place among all that were broken.
+    /// Its index among all violations in the run.
     pub which: usize,
-    /// When, for people.
+    /// The formatted time.
     pub at: String,
-    /// What happened: a sentence.
+    /// A sentence that describes it.
     pub told: String,
-    /// The records that show it, oldest first: when, and what; those that are remembered.
+    /// The formatted time and description of each evidence record that is still available, oldest first.
     pub evidence: Vec<(String, String)>,
 }
 
-/// Every promise of the scenario, in its order.
+/// Returns the result of each property, in document order.
 pub fn results(timeline: &Timeline) -> Vec<Promised> {
     let run = timeline.run();
     let of = |check: &CheckRule| {
@@ -67,7 +67,7 @@ fn describe(timeline: &Timeline, which: usize, check: &CheckRule, broken: &Viola
         let in_story = || story.binary_search_by_key(id, |record| record.id).ok().and_then(|place| story.get(place));
         timeline.log().get(*id).or_else(in_story)
     };
-    // Of what was measured, people are told what it was measured at.
+    // For a measurement, the event that caused it is more informative.
     let shown = |id: &RecordId| {
         let record = known(id)?;
         let measured = matches!(record.what, What::Measure { .. });
@@ -82,8 +82,7 @@ fn describe(timeline: &Timeline, which: usize, check: &CheckRule, broken: &Viola
     }
 }
 
-/// The message that a promise was broken by, as far as the log tells: of the record that broke it, or else of the last one
-/// that shows it.
+/// Returns the message that caused a violation, searching from the violating record and then from the latest evidence.
 pub fn culprit(log: &Log, broken: &Violation) -> Option<RecordId> {
     let message = |id: &RecordId| {
         let mut id = *id;
@@ -91,7 +90,7 @@ pub fn culprit(log: &Log, broken: &Violation) -> Option<RecordId> {
             let record = log.get(id)?;
             match record.what {
                 _ if record.what.leaving().is_some() => return Some(record.id),
-                // Nothing brought about a crash that somebody wanted.
+                // An injected fault has no causing message.
                 What::Crashed { .. } | What::Removed { .. } => return None,
                 _ => id = course::cause(record),
             }
