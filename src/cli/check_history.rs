@@ -269,7 +269,7 @@ impl Events {
             }
         };
         let process = match fields.get("process") {
-            Some(Json::Number(number)) => plain(number)?,
+            Some(Json::Number(number)) => plain(number)?.to_string(),
             Some(Json::String(text)) => text.strip_prefix(':').unwrap_or(text).to_owned(),
             Some(other) => return Err(format!("expected a number or a name as \"process\", found {other}")),
             None => return Err("no \"process\"; expected who calls, a number or a name".to_owned()),
@@ -348,47 +348,30 @@ fn value(values: &mut Values, json: &Json) -> Result<Value, String> {
             Ok(values.push(list, item))
         });
     }
-    let mut text = String::new();
-    write(json, &mut text)?;
-    Ok(values.atom(&text))
+    Ok(values.atom(&normalized(json)?.to_string()))
 }
 
-/// Writes a value as JSON.
-fn write(json: &Json, out: &mut String) -> Result<(), String> {
+/// Returns a copy of a value with every number in its [`plain`] form.
+fn normalized(json: &Json) -> Result<Json, String> {
     match json {
-        Json::Number(number) => out.push_str(&plain(number)?),
-        Json::Object(fields) => {
-            for (place, (name, field)) in fields.iter().enumerate() {
-                out.push_str(if place == 0 { "{" } else { "," });
-                out.push_str(&format!("{}:", json!(name)));
-                write(field, out)?;
-            }
-            out.push_str(if fields.is_empty() { "{}" } else { "}" });
-        }
-        Json::Array(items) => {
-            out.push('[');
-            for (place, item) in items.iter().enumerate() {
-                out.push_str(if place == 0 { "" } else { "," });
-                write(item, out)?;
-            }
-            out.push(']');
-        }
-        other => out.push_str(&other.to_string()),
+        Json::Number(number) => plain(number).map(Json::Number),
+        Json::Object(fields) => fields.iter().map(|(name, field)| Ok((name.clone(), normalized(field)?))).collect(),
+        Json::Array(items) => items.iter().map(normalized).collect(),
+        other => Ok(other.clone()),
     }
-    Ok(())
 }
 
 /// From here on the reader of JSON rounds, so that two numbers may come to one.
 const ROUNDED: f64 = 9_007_199_254_740_992.0;
 
 /// A number as it is written most plainly: 1.0 and 10e-1 are 1.
-fn plain(number: &Number) -> Result<String, String> {
+fn plain(number: &Number) -> Result<Number, String> {
     match number.as_f64().filter(|_| number.is_f64()) {
-        None => Ok(number.to_string()),
+        None => Ok(number.clone()),
         Some(float) if float.abs() >= ROUNDED => Err(format!(
             "the number {number} may have lost some of its digits; expected whole numbers below 2^64, or a text"
         )),
-        Some(float) if float.fract() == 0.0 => Ok((float as i64).to_string()),
-        Some(_) => Ok(number.to_string()),
+        Some(float) if float.fract() == 0.0 => Ok(Number::from(float as i64)),
+        Some(_) => Ok(number.clone()),
     }
 }

@@ -1,6 +1,7 @@
 //! `faultline convert`: a document as TOML, which authors write, or as JSON, which the page writes.
 
-use crate::scenario::{Document, Tree, schema};
+use crate::scenario::schema::Schema;
+use crate::scenario::{Document, Tree};
 
 use super::out::{Failure, Out};
 use super::{Verdict, input};
@@ -38,9 +39,8 @@ const WIDE: usize = 100;
 /// # Errors
 /// Where TOML has no way to say it: a seed above 2^63.
 pub(super) fn toml(document: &Document) -> Result<String, Failure> {
-    let tree = Tree::from_json(&schema::json(document))?;
     let mut text = String::new();
-    table(&mut text, "", &tree);
+    table(&mut text, "", &document.to_tree());
     match Document::from_toml(&text) {
         Ok(again) if again == *document => Ok(text),
         _ => Err(Failure::told("TOML has no way to write this document, most likely its seed: take --to json")),

@@ -1,7 +1,7 @@
 //! What an edit does to the tree, and what follows from it.
 
 use crate::components::KINDS;
-use crate::scenario::schema::{Need, Part, Schema, Shape, json};
+use crate::scenario::schema::{Need, Part, Schema, Shape};
 use crate::scenario::{Act, Document, Tree};
 use crate::sim::{Dist, FieldKind, Micros, Time};
 
@@ -167,7 +167,7 @@ impl Editor {
         }
         self.change(|tree| {
             for (at, act) in kept {
-                let act = Tree::from_json(&json(act)).unwrap_or(Tree::Nothing);
+                let act = act.to_tree();
                 let at = Tree::Text(Micros(at.0).to_string());
                 place::push(
                     tree,

@@ -15,6 +15,7 @@ mod words;
 
 use std::rc::Rc;
 
+use crate::scenario::schema::Schema;
 use crate::scenario::{Act, Document, Problem, Tree, schema};
 use crate::sim::{Time, Value};
 
@@ -121,7 +122,7 @@ pub struct Editor {
 impl Editor {
     /// An editor in which nothing was begun yet.
     pub fn new(document: Rc<Document>) -> Editor {
-        let tree = Tree::from_json(&schema::json(&*document)).unwrap_or(Tree::Nothing);
+        let tree = document.to_tree();
         let tree = Rc::new(tree);
         Editor {
             opened: tree.clone(),

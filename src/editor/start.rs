@@ -2,7 +2,8 @@
 
 use std::rc::Rc;
 
-use crate::scenario::{Document, Tree, builtins, schema};
+use crate::scenario::schema::Schema;
+use crate::scenario::{Document, Tree, builtins};
 
 use super::{Editor, MAX_ASIDE, Page, Written, place};
 
@@ -42,27 +43,27 @@ impl Editor {
     pub(super) fn start(&mut self, start: &Start) -> Result<(), String> {
         let tree = match start {
             Start::Again => None,
-            Start::Empty => Some(Tree::from_json(r#"{"name":"mine","title":"My scenario","speed":0.5}"#)),
+            Start::Empty => {
+                let json = r#"{"name":"mine","title":"My scenario","speed":0.5}"#;
+                Some(Tree::from_json(json).map_err(|problem| problem.to_string())?)
+            }
             Start::Template(name) => {
                 let found = templates().iter().find(|template| template.name == name);
                 let json = found.ok_or_else(|| format!("There is no template “{name}”."))?.json;
                 // By way of the document its fields stand in the order in which the manual has them.
                 let document = Document::from_json(json).map_err(|problems| format!("{:?}", problems.first()))?;
-                Some(Tree::from_json(&schema::json(&document)))
+                Some(document.to_tree())
             }
             Start::Copy(document) => {
-                let mut tree = Tree::from_json(&schema::json(&**document));
+                let mut tree = document.to_tree();
                 // What has the name of a built-in one would be taken for it.
-                if let Ok(tree) = tree.as_mut()
-                    && builtins().any(|name| name == document.name)
-                {
-                    place::put(tree, "name", Tree::Text(format!("my-{}", document.name)));
+                if builtins().any(|name| name == document.name) {
+                    place::put(&mut tree, "name", Tree::Text(format!("my-{}", document.name)));
                 }
                 Some(tree)
             }
         };
         if let Some(tree) = tree {
-            let tree = tree.map_err(|problem| problem.to_string())?;
             let first = !std::mem::replace(&mut self.begun, true);
             let left = (!first && self.now.tree != self.began).then(|| self.sound.clone());
             self.put(Written { tree: Rc::new(tree), text: None });

@@ -1,5 +1,6 @@
 //! The readable form: words separated by `.`, whose parts are separated by `~`.
 
+use crate::scenario::schema::Schema;
 use crate::scenario::{Act, Layout, Tree, schema};
 use crate::sim::{Choice, Dist, Micros, Plain, Time, Value, nearest_hint};
 use crate::timeline::{Cursor, OtherCourse, Stamped};
@@ -184,7 +185,7 @@ fn parts_of(verb: &str) -> Option<&'static [Part]> {
 /// Whether all of it has words in this form.
 pub(super) fn can_tell<'a>(mut acts: impl Iterator<Item = &'a Stamped>) -> bool {
     let known = |law: &Dist| {
-        let Ok(Tree::Fields(law)) = Tree::from_json(&schema::json(law)) else { return false };
+        let Tree::Fields(law) = law.to_tree() else { return false };
         law.iter().all(|(word, _)| LAWS.iter().any(|(known, _)| known == word))
     };
     acts.all(|stamped| match &stamped.act {
@@ -289,7 +290,7 @@ fn write_stamped(stamped: &Stamped) -> Vec<String> {
 /// The words of an act but for its time: the act as documents have it, in the order of [`ACTS`].
 fn write_act(act: &Act) -> Vec<String> {
     // What was just written can be read, and every act has its line in the table.
-    let Ok(Tree::Fields(act)) = Tree::from_json(&schema::json(act)) else { return Vec::new() };
+    let Tree::Fields(act) = act.to_tree() else { return Vec::new() };
     let [(verb, Tree::Fields(fields))] = &act[..] else { return Vec::new() };
     let mut words = vec![verb.clone()];
     for part in parts_of(verb).unwrap_or_default() {
@@ -563,7 +564,6 @@ fn read_act(verb: &str, args: &[&str]) -> Option<Act> {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::scenario::schema::Schema;
 
     #[test]
     fn every_act_and_every_law_has_its_words() {

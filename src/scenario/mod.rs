@@ -5,6 +5,7 @@ mod builtin;
 mod condition;
 mod document;
 mod held;
+mod json;
 pub mod manual;
 mod plan;
 mod problem;

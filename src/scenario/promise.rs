@@ -7,7 +7,7 @@ use crate::sim::{Micros, Scale, Time};
 
 use super::condition::Surroundings;
 use super::schema::{Reader, Schema, Shape, schema};
-use super::tree::{Tree, write_text};
+use super::tree::Tree;
 use super::validate::{check_name, check_text};
 use super::watched::{Watched, called};
 use super::{Condition, Document, Problem};
@@ -99,10 +99,10 @@ impl Schema for CheckRule {
             tree => self.0.read(tree, reader),
         }
     }
-    fn write(&self, json: &mut String) {
+    fn to_tree(&self) -> Tree {
         match &self.0 {
-            Promise::Named(name) => write_text(name, json),
-            promise => promise.write(json),
+            Promise::Named(name) => name.to_tree(),
+            promise => promise.to_tree(),
         }
     }
 }

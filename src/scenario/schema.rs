@@ -1,8 +1,8 @@
-//! What documents and links consist of, described once: [`schema!`] declares a structure or a choice of words, and with
-//! it how one is read from a [`Tree`], with everything that is wrong and where, and written as JSON.
+//! The schema of documents and links. [`schema!`] declares a struct or an enum once, and derives how it is read from a
+//! [`Tree`], how it is written, and the [`Shape`] that drives the editor's forms.
 //!
-//! Reading fills in a value that is there already, so that one small function that is generic over nothing serves every
-//! structure: the page is downloaded, and code that is compiled once a type was half of it.
+//! Reading does not use `Deserialize`, which stops at the first error: a [`Reader`] collects every problem with its path.
+//! It fills in an existing value through `&mut dyn Schema`, so one non-generic function serves all structs.
 
 mod shape;
 mod values;
@@ -12,10 +12,12 @@ pub use shape::{Part, Shape};
 use crate::sim::{Micros, read_number};
 
 use super::Problem;
-use super::tree::{Path, Tree, write_text};
+use super::tree::{Path, Tree};
 use super::validate::MAX_PROBLEMS;
 
-/// Something that documents or links have a form for.
+/// A type that can appear in a document or a link.
+///
+/// An implementation must provide [`to_tree`](Schema::to_tree) or [`write`](Schema::write); each defaults to the other.
 pub trait Schema {
     /// What stands in its place until it has been read.
     fn blank() -> Self
@@ -34,8 +36,16 @@ pub trait Schema {
         Self: Sized;
     /// Reads it. What is wrong is told to the reader, and then the value means nothing.
     fn read(&mut self, tree: &Tree, reader: &mut Reader);
-    /// Writes it at the end of JSON.
-    fn write(&self, json: &mut String);
+    /// Converts the value to the tree that [`read`](Schema::read) accepts.
+    fn to_tree(&self) -> Tree {
+        let mut json = String::new();
+        self.write(&mut json);
+        Tree::from_json(&json).unwrap_or(Tree::Nothing)
+    }
+    /// Appends the value as compact JSON.
+    fn write(&self, json: &mut String) {
+        json.push_str(&self.to_tree().json());
+    }
     /// Whether it goes without saying.
     fn silent(&self) -> bool {
         false
@@ -278,47 +288,32 @@ impl Reader {
     }
 }
 
-/// Writes a structure: what does not go without saying.
+/// Builds the tree of a struct, omitting [`Need::Silent`] fields that have their default value.
+pub(crate) fn struct_tree(fields: &[(&'static str, Need, &dyn Schema)]) -> Tree {
+    let written = fields.iter().filter(|(_, need, value)| *need != Need::Silent || !value.silent());
+    Tree::Fields(written.map(|(name, _, value)| ((*name).to_owned(), value.to_tree())).collect())
+}
+
+/// Builds the tree of an enum variant: `{ tag: content }`.
+pub(crate) fn variant_tree(tag: &str, content: Tree) -> Tree {
+    Tree::Fields(vec![(tag.to_owned(), content)])
+}
+
+/// Appends a struct as JSON, omitting [`Need::Silent`] fields that have their default value.
+#[deprecated(note = "implement `Schema::to_tree` instead of `Schema::write`")]
 pub fn write_structure(json: &mut String, fields: &[(&'static str, Need, &dyn Schema)]) {
-    json.push('{');
-    let mut first = true;
-    for (name, need, value) in fields {
-        if *need == Need::Silent && value.silent() {
-            continue;
-        }
-        write_name(json, &mut first, name);
-        value.write(json);
-    }
-    json.push('}');
+    json.push_str(&struct_tree(fields).json());
 }
 
-/// Writes the word of a choice, and the opening before what belongs to it; a `}` ends both.
+/// Appends `{"word":`. The caller appends the variant's content and the closing `}`.
+#[deprecated(note = "implement `Schema::to_tree` instead of `Schema::write`")]
 pub fn write_word(json: &mut String, word: &str) {
-    json.push('{');
-    write_name(json, &mut true, word);
-}
-
-fn write_name(json: &mut String, first: &mut bool, name: &str) {
-    if !std::mem::take(first) {
-        json.push(',');
-    }
-    write_text(name, json);
-    json.push(':');
-}
-
-fn write_list(json: &mut String, items: &mut dyn Iterator<Item = &dyn Schema>) {
-    json.push('[');
-    for (place, item) in items.enumerate() {
-        if place > 0 {
-            json.push(',');
-        }
-        item.write(json);
-    }
-    json.push(']');
+    json.push_str(&format!("{{{}:", Tree::Text(word.to_owned()).json()));
 }
 
 /// Declares a structure, or an enumeration of words with what belongs to each, that documents or links have a form for.
 /// A field is required, or has a usual value after `=`, or is marked `[silent]`: it goes without saying.
+/// The type also implements `serde::Serialize`, in the same form as in a document.
 macro_rules! schema {
     ($(#[$meta:meta])* $vis:vis struct $name:ident {
         $($(#[doc = $help:literal])* $fvis:vis $field:ident: $type:ty $([$silent:ident])? $(= $usual:expr)?,)*
@@ -345,14 +340,16 @@ macro_rules! schema {
                     &mut self.$field,
                 )),*]);
             }
-            fn write(&self, json: &mut String) {
-                $crate::scenario::schema::write_structure(json, &[$((
+            fn to_tree(&self) -> $crate::scenario::Tree {
+                $crate::scenario::schema::struct_tree(&[$((
                     stringify!($field),
                     $crate::scenario::schema::schema!(@need $(= $usual)? $($silent)?),
                     &self.$field,
-                )),*]);
+                )),*])
             }
         }
+
+        $crate::scenario::schema::schema!(@serialize $name);
     };
 
     ($(#[$meta:meta])* $vis:vis enum $name:ident {
@@ -417,23 +414,31 @@ macro_rules! schema {
                 }
                 reader.leave(before);
             }
-            fn write(&self, json: &mut String) {
-                $crate::scenario::schema::write_word(json, self.word());
-                match self {
+            fn to_tree(&self) -> $crate::scenario::Tree {
+                let content = match self {
                     $(Self::$variant $({ $($field),* })? $(($inner))? => {
-                        $($crate::scenario::schema::write_structure(json, &[$((
+                        $($crate::scenario::schema::struct_tree(&[$((
                             stringify!($field),
                             $crate::scenario::schema::schema!(@need $(= $usual)? $($silent)?),
                             $field,
-                        )),*]);)?
-                        $($inner.write(json);)?
+                        )),*]))?
+                        $($inner.to_tree())?
                     })*
-                }
-                json.push('}');
+                };
+                $crate::scenario::schema::variant_tree(self.word(), content)
+            }
+        }
+
+        $crate::scenario::schema::schema!(@serialize $name);
+    };
+
+    (@serialize $name:ident) => {
+        impl ::serde::Serialize for $name {
+            fn serialize<S: ::serde::Serializer>(&self, serializer: S) -> ::std::result::Result<S::Ok, S::Error> {
+                ::serde::Serialize::serialize(&$crate::scenario::schema::Schema::to_tree(self), serializer)
             }
         }
     };
-
     (@parts $($field:ident [$($help:literal),*] $type:ty [$($silent:ident)?] [$($usual:expr)?],)*) => {{
         const PARTS: &[$crate::scenario::schema::Part] = &[$($crate::scenario::schema::Part {
             name: stringify!($field),

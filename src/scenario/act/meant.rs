@@ -14,7 +14,7 @@ const MEANS: char = '@';
 const STAR: &str = "star";
 
 /// An act that is yet to be done, as it was written: a name in it may be `@STATE` or `@GROUP:STATE`, the first component
-/// that is in this state or role then. The page that opens need not know how acts are read.
+/// that is in this state or role then.
 #[derive(Clone, Debug, PartialEq)]
 pub struct Meant(Tree);
 
@@ -28,8 +28,8 @@ impl Schema for Meant {
     fn read(&mut self, tree: &Tree, _: &mut Reader) {
         self.0 = tree.clone();
     }
-    fn write(&self, json: &mut String) {
-        self.0.write(json);
+    fn to_tree(&self) -> Tree {
+        self.0.clone()
     }
 }
 

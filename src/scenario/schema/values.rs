@@ -3,18 +3,17 @@
 use std::hash::Hash;
 use std::rc::Rc;
 
-use crate::scenario::tree::{Tree, write_number, write_text};
-use crate::scenario::{FaultKind, Layout};
+use crate::scenario::{FaultKind, Layout, Tree};
 use crate::sim::{
     Choice, Digest, Discipline, Dist, FieldKind, FieldType, Law, Micros, Plain, Shares, Table, Time, Value,
 };
 use crate::trace::Stat;
 
-use super::{Need, Reader, Schema, Shape, write_list, write_name, write_structure, write_word};
+use super::{Need, Reader, Schema, Shape, struct_tree, variant_tree};
 
 /// What reads and writes itself by an expression each.
 macro_rules! plain {
-    ($($type:ty, $shape:ident, $blank:expr, |$tree:ident, $reader:ident| $read:expr, |$value:ident, $json:ident| $write:expr,
+    ($($type:ty, $shape:ident, $blank:expr, |$tree:ident, $reader:ident| $read:expr, |$value:ident| $to_tree:expr,
        $silent:expr;)*) => {
         $(impl Schema for $type {
             fn blank() -> Self {
@@ -26,9 +25,9 @@ macro_rules! plain {
             fn read(&mut self, $tree: &Tree, $reader: &mut Reader) {
                 *self = $read;
             }
-            fn write(&self, $json: &mut String) {
+            fn to_tree(&self) -> Tree {
                 let $value = self;
-                $write;
+                $to_tree
             }
             fn silent(&self) -> bool {
                 let silent: fn(&$type) -> bool = $silent;
@@ -46,10 +45,10 @@ plain! {
             }
             *tree == Tree::Flag(true)
         },
-        |flag, json| json.push_str(if *flag { "true" } else { "false" }), |flag| !flag;
+        |flag| Tree::Flag(*flag), |flag| !flag;
     u32, Whole, 0, |tree, reader| reader.whole(tree, u64::from(u32::MAX)) as u32,
-        |number, json| json.push_str(&number.to_string()), |_| false;
-    u64, Whole, 0, |tree, reader| reader.whole(tree, u64::MAX), |number, json| json.push_str(&number.to_string()), |_| false;
+        |number| Tree::Number(number.to_string()), |_| false;
+    u64, Whole, 0, |tree, reader| reader.whole(tree, u64::MAX), |number| Tree::Number(number.to_string()), |_| false;
     i32, Whole, 0,
         |tree, reader| {
             let number = if let Tree::Number(number) = tree { number.parse().ok() } else { None };
@@ -58,15 +57,16 @@ plain! {
             }
             number.unwrap_or(0)
         },
-        |number, json| json.push_str(&number.to_string()), |_| false;
-    f64, Number, 0.0, |tree, reader| reader.number(tree), |number, json| write_number(*number, json),
+        |number| Tree::Number(number.to_string()), |_| false;
+    f64, Number, 0.0, |tree, reader| reader.number(tree),
+        |number| serde_json::Number::from_f64(*number).map_or(Tree::Nothing, |finite| Tree::Number(finite.to_string())),
         // Minus zero is another number to a digest.
         |number| number.to_bits() == 0;
-    String, Text, String::new(), |tree, reader| reader.text(tree).to_owned(), |text, json| write_text(text, json),
+    String, Text, String::new(), |tree, reader| reader.text(tree).to_owned(), |text| Tree::Text(text.clone()),
         String::is_empty;
-    Micros, Span, Micros::ZERO, |tree, reader| reader.span(tree), |span, json| write_text(&span.to_string(), json), |_| false;
+    Micros, Span, Micros::ZERO, |tree, reader| reader.span(tree), |span| Tree::Text(span.to_string()), |_| false;
     Time, Span, Time::ZERO, |tree, reader| Time(reader.span(tree).0),
-        |time, json| write_text(&Micros(time.0).to_string(), json), |_| false;
+        |time| Micros(time.0).to_tree(), |_| false;
     Value, Value, Value::Flag(false),
         |tree, reader| match tree {
             Tree::Flag(flag) => Value::Flag(*flag),
@@ -79,11 +79,13 @@ plain! {
                 return;
             }
         },
-        |value, json| match value {
-            Value::Flag(flag) => flag.write(json),
-            Value::Number(number) => number.write(json),
-            Value::Text(text) if matches!(Tree::from_json(text), Ok(Tree::Fields(_))) => json.push_str(text),
-            Value::Text(text) => write_text(text, json),
+        |value| match value {
+            Value::Flag(flag) => flag.to_tree(),
+            Value::Number(number) => number.to_tree(),
+            Value::Text(text) => match Tree::from_json(text) {
+                Ok(object @ Tree::Fields(_)) => object,
+                _ => Tree::Text(text.to_string()),
+            },
         },
         |_| false;
 }
@@ -218,22 +220,14 @@ impl Schema for Dist {
         };
         reader.leave(before);
     }
-    fn write(&self, json: &mut String) {
+    fn to_tree(&self) -> Tree {
         use Need::Required;
         let (word, fields): (_, &[(_, _, &dyn Schema)]) = match self {
-            Dist::Constant(span) => {
-                write_word(json, "constant");
-                span.write(json);
-                return json.push('}');
-            }
+            Dist::Constant(span) => return variant_tree("constant", span.to_tree()),
             Dist::Uniform { min, max } => ("uniform", &[("min", Required, min), ("max", Required, max)]),
             Dist::Exponential { mean } => ("exponential", &[("mean", Required, mean)]),
             Dist::Lognormal { median, p99 } => ("lognormal", &[("median", Required, median), ("p99", Required, p99)]),
-            Dist::Empirical(quantiles) => {
-                write_word(json, "empirical");
-                write_list(json, &mut quantiles.iter().map(|span| span as &dyn Schema));
-                return json.push('}');
-            }
+            Dist::Empirical(quantiles) => return variant_tree("empirical", quantiles.to_vec().to_tree()),
             Dist::Erlang { shape, mean } => ("erlang", &[("shape", Required, shape), ("mean", Required, mean)]),
             Dist::Hyperexponential { mean, cv2 } => {
                 ("hyperexponential", &[("mean", Required, mean), ("cv2", Required, cv2)])
@@ -245,15 +239,11 @@ impl Schema for Dist {
             Dist::Normal { mean, sd } => ("normal", &[("mean", Required, mean), ("sd", Required, sd)]),
             Dist::Shifted { by, law } => ("shifted", &[("by", Required, by), ("law", Required, &**law)]),
             Dist::Mixture(parts) => {
-                write_word(json, "mixture");
                 let parts: Vec<Part> = parts.iter().cloned().map(|(share, law)| Part { share, law }).collect();
-                parts.write(json);
-                return json.push('}');
+                return variant_tree("mixture", parts.to_tree());
             }
         };
-        write_word(json, word);
-        write_structure(json, fields);
-        json.push('}');
+        variant_tree(word, struct_tree(fields))
     }
 }
 
@@ -313,8 +303,8 @@ macro_rules! words {
             fn read(&mut self, tree: &Tree, reader: &mut Reader) {
                 *self = <$type>::ALL[reader.word_alone(tree, <$type>::WORDS)];
             }
-            fn write(&self, json: &mut String) {
-                write_text(<$type>::WORDS[self.index()], json);
+            fn to_tree(&self) -> Tree {
+                Tree::Text(<$type>::WORDS[self.index()].to_owned())
             }
         })*
     };
@@ -335,11 +325,8 @@ impl<T: Schema> Schema for Option<T> {
             self.insert(T::blank()).read(tree, reader);
         }
     }
-    fn write(&self, json: &mut String) {
-        match self {
-            Some(value) => value.write(json),
-            None => json.push_str("null"),
-        }
+    fn to_tree(&self) -> Tree {
+        self.as_ref().map_or(Tree::Nothing, T::to_tree)
     }
     fn silent(&self) -> bool {
         self.is_none()
@@ -356,8 +343,8 @@ impl<T: Schema> Schema for Box<T> {
     fn read(&mut self, tree: &Tree, reader: &mut Reader) {
         (**self).read(tree, reader);
     }
-    fn write(&self, json: &mut String) {
-        (**self).write(json);
+    fn to_tree(&self) -> Tree {
+        (**self).to_tree()
     }
 }
 
@@ -373,8 +360,8 @@ impl<T: Schema + Clone> Schema for Rc<T> {
         value.read(tree, reader);
         *self = Rc::new(value);
     }
-    fn write(&self, json: &mut String) {
-        (**self).write(json);
+    fn to_tree(&self) -> Tree {
+        (**self).to_tree()
     }
 }
 
@@ -397,8 +384,8 @@ impl<T: Schema> Schema for Vec<T> {
             reader.path.leave(before);
         }
     }
-    fn write(&self, json: &mut String) {
-        write_list(json, &mut self.iter().map(|item| item as &dyn Schema));
+    fn to_tree(&self) -> Tree {
+        Tree::List(self.iter().map(T::to_tree).collect())
     }
     fn silent(&self) -> bool {
         self.is_empty()
@@ -415,8 +402,8 @@ impl<A: Schema, B: Schema> Schema for (A, B) {
     fn read(&mut self, tree: &Tree, reader: &mut Reader) {
         reader.tuple(tree, &mut [&mut self.0, &mut self.1]);
     }
-    fn write(&self, json: &mut String) {
-        write_list(json, &mut [&self.0 as &dyn Schema, &self.1].into_iter());
+    fn to_tree(&self) -> Tree {
+        Tree::List(vec![self.0.to_tree(), self.1.to_tree()])
     }
 }
 
@@ -448,14 +435,8 @@ impl<T: Schema> Schema for Table<String, T> {
             self.insert(name.clone(), value);
         }
     }
-    fn write(&self, json: &mut String) {
-        json.push('{');
-        let mut first = true;
-        for (name, value) in self.iter() {
-            write_name(json, &mut first, name);
-            value.write(json);
-        }
-        json.push('}');
+    fn to_tree(&self) -> Tree {
+        Tree::Fields(self.iter().map(|(name, value)| (name.clone(), value.to_tree())).collect())
     }
     fn silent(&self) -> bool {
         self.is_empty()
