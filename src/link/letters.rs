@@ -1,7 +1,9 @@
-//! Letters and numbers of links: the alphabet, escapes, base64url, the checksum, and what a sloppy paste adds.
+//! Letters and numbers of links: the alphabet, escapes, and what a sloppy paste adds.
 //!
 //! A text is itself if it consists of letters, digits, `-` and `_` and does not begin with `_`. Any other begins with
 //! `_`; then `__` is an underscore and `_e9_` the character U+00E9. A number has `_` for its decimal point.
+
+use percent_encoding::percent_decode_str;
 
 use crate::sim::{Micros, Plain, Scientific, Value};
 
@@ -26,17 +28,11 @@ pub(super) fn tidy(pasted: &str) -> String {
     text.split_once('#').map_or(text, |(_, fragment)| fragment).trim_matches(foreign).to_owned()
 }
 
-/// `None` where nothing is encoded, or it is encoded wrongly.
+/// Decodes `%XX` escapes. Returns `None` if any `%` starts no escape, or if the result is not UTF-8.
 fn decode_percent(text: &str) -> Option<String> {
-    let mut parts = text.split('%');
-    let mut bytes = parts.next()?.as_bytes().to_vec();
-    let mut found = false;
-    for part in parts {
-        bytes.push(u8::from_str_radix(part.get(..2).filter(|hex| !hex.starts_with('+'))?, 16).ok()?);
-        bytes.extend_from_slice(&part.as_bytes()[2..]);
-        found = true;
-    }
-    String::from_utf8(bytes).ok().filter(|_| found)
+    let decoded = percent_decode_str(text).decode_utf8().ok()?;
+    // Each valid escape shrinks by 2 bytes; an invalid one is passed through.
+    (decoded.len() + 2 * text.matches('%').count() == text.len()).then(|| decoded.into_owned())
 }
 
 /// A text as a link writes it.
@@ -129,67 +125,19 @@ pub(super) fn read_value(written: &str) -> Option<Value> {
     }
 }
 
-/// The checksum: CRC-32 as zip and PNG have it, which finds every change of up to four neighbouring letters.
-pub(super) fn crc32(bytes: &[u8]) -> u32 {
-    let mut crc = !0u32;
-    for byte in bytes {
-        crc ^= u32::from(*byte);
-        for _ in 0..8 {
-            crc = (crc >> 1) ^ (0xedb8_8320 & (crc & 1).wrapping_neg());
-        }
-    }
-    !crc
-}
-
-const BASE64: &[u8; 64] = b"ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789-_";
-
-/// Base64url without padding.
-pub(super) fn base64(bytes: &[u8]) -> String {
-    let mut written = String::with_capacity(bytes.len() * 4 / 3 + 3);
-    for chunk in bytes.chunks(3) {
-        let part = |place: usize| u32::from(chunk.get(place).copied().unwrap_or_default());
-        let word = part(0) << 16 | part(1) << 8 | part(2);
-        for place in 0..=chunk.len() {
-            written.push(BASE64[(word >> (18 - 6 * place) & 63) as usize] as char);
-        }
-    }
-    written
-}
-
-/// The bytes of base64url without padding.
-pub(super) fn read_base64(written: &str) -> Option<Vec<u8>> {
-    let mut bytes = Vec::with_capacity(written.len() * 3 / 4);
-    for chunk in written.as_bytes().chunks(4) {
-        let mut word = 0;
-        for (place, letter) in chunk.iter().enumerate() {
-            let six = match letter {
-                b'A'..=b'Z' => letter - b'A',
-                b'a'..=b'z' => letter - b'a' + 26,
-                b'0'..=b'9' => letter - b'0' + 52,
-                b'-' => 62,
-                b'_' => 63,
-                _ => return None,
-            };
-            word |= u32::from(six) << (18 - 6 * place);
-        }
-        if chunk.len() == 1 {
-            return None;
-        }
-        bytes.extend_from_slice(&word.to_be_bytes()[1..chunk.len()]);
-    }
-    Some(bytes)
-}
-
 #[cfg(test)]
 mod tests {
     use super::*;
 
     #[test]
-    fn the_published_vectors() {
-        assert_eq!(crc32(b"123456789"), 0xcbf4_3926);
-        for (bytes, written) in [("", ""), ("f", "Zg"), ("fo", "Zm8"), ("foo", "Zm9v"), ("foobar", "Zm9vYmFy")] {
-            assert_eq!(base64(bytes.as_bytes()), written);
-            assert_eq!(read_base64(written).as_deref(), Some(bytes.as_bytes()));
+    fn pasted_links_are_percent_decoded_only_if_every_escape_is_valid() {
+        for (pasted, link) in [
+            ("<https://example.org/#1%7Echat.end>.", "1~chat.end"),
+            ("https://example.org/%231%257echat.end", "1~chat.end"),
+            ("https://example.org/100%/a%23b#1.chat", "1.chat"),
+            ("https://example.org/%ff#1.chat", "1.chat"),
+        ] {
+            assert_eq!(tidy(pasted), link);
         }
     }
 

@@ -5,7 +5,6 @@
 //! stands right after the version, so that no beginning of a longer link is a shorter one: a paste that lost its end
 //! never shows another run.
 
-mod deflate;
 mod estimate;
 mod letters;
 mod limits;
@@ -311,9 +310,9 @@ fn parts(moment: &Moment, shown: &Shown) -> Parts {
     }
 }
 
-/// The text with its checksum.
+/// Appends the checksum. CRC-32 detects every change to up to 4 adjacent characters.
 fn sealed(text: String) -> String {
-    format!("{text}.k~{:08x}", letters::crc32(text.as_bytes()))
+    format!("{text}.k~{:08x}", crc32fast::hash(text.as_bytes()))
 }
 
 /// Reads a link: a fragment with or without its `#`, or a whole address.
@@ -383,7 +382,7 @@ fn read_1(text: &str, rest: &str) -> Result<Said, LinkError> {
     let by_hand = end == "end";
     if !by_hand {
         let sum = end.strip_prefix("k~").filter(|sum| sum.len() == 8).ok_or_else(incomplete)?;
-        if sum != format!("{:08x}", letters::crc32(content.as_bytes())) {
+        if sum != format!("{:08x}", crc32fast::hash(content.as_bytes())) {
             let told =
                 "This link was changed on its way: its checksum does not fit. Copy it again from where it was made";
             return Err(LinkError::new(

@@ -1,16 +1,27 @@
 //! The packed form: the scenario's name in plain sight, then everything as JSON, deflated, in base64url.
 
+use base64::Engine;
+use base64::alphabet::URL_SAFE;
+use base64::engine::general_purpose::{GeneralPurpose, NO_PAD};
+use miniz_oxide::deflate::compress_to_vec;
+use miniz_oxide::inflate::{TINFLStatus, decompress_to_vec_with_limit};
+
 use crate::scenario::{Tree, schema};
 
-use super::deflate::{Broken, deflate, inflate};
-use super::{Fault, LinkError, MAX_UNPACKED, Parts, Said, VERSION, letters};
+use super::{Fault, LinkError, MAX_UNPACKED, Parts, Said, VERSION};
+
+/// Base64url without padding. The link format ignores the unused bits of the last character.
+const BASE64: GeneralPurpose = GeneralPurpose::new(&URL_SAFE, NO_PAD.with_decode_allow_trailing_bits(true));
+
+/// The highest standard deflate level: a link is small, and its length matters more than the time to compress it.
+const COMPRESSION_LEVEL: u8 = 9;
 
 /// The link up to its checksum.
 pub(super) fn write(name: &str, parts: &Parts) -> String {
     let json = schema::json(parts);
     // A document that is being edited may have any name; such a link is refused with that problem where it is opened.
     let name: String = name.chars().filter(|c| c.is_ascii_alphanumeric() || *c == '-').take(40).collect();
-    format!("{VERSION}z~{name}~{}", letters::base64(&deflate(json.as_bytes())))
+    format!("{VERSION}z~{name}~{}", BASE64.encode(compress_to_vec(json.as_bytes(), COMPRESSION_LEVEL)))
 }
 
 /// `NAME~DATA`.
@@ -20,13 +31,13 @@ pub(super) fn read(content: &str) -> Result<Said, LinkError> {
         LinkError::new(Fault::Packing, format!("{told} Copy it again from where it was made."))
     };
     let (name, data) = content.split_once('~').ok_or_else(|| broken("there is nothing in it"))?;
-    let bytes = letters::read_base64(data).ok_or_else(|| broken("it is not base64url"))?;
-    let json = inflate(&bytes, MAX_UNPACKED).map_err(|why| match why {
-        Broken::Long => {
+    let bytes = BASE64.decode(data).map_err(|_| broken("it is not base64url"))?;
+    let json = decompress_to_vec_with_limit(&bytes, MAX_UNPACKED).map_err(|error| match error.status {
+        TINFLStatus::HasMoreOutput => {
             let told = format!("What is packed in this link is larger than {MAX_UNPACKED} bytes, which is the limit.");
             LinkError::new(Fault::Limit, told)
         }
-        Broken::Damaged => broken("it was not deflated"),
+        _ => broken("it was not deflated"),
     })?;
     let json = std::str::from_utf8(&json).map_err(|_| broken("it is not text"))?;
     // Said before anything is read, since what is deep is most often no link.
@@ -38,4 +49,41 @@ pub(super) fn read(content: &str) -> Result<Said, LinkError> {
         LinkError::new(Fault::Document, format!("What is packed in this link does not fit: {}.", problems[0]))
     })?;
     Ok((name.to_owned(), parts))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    fn read_bytes(deflated: &[u8]) -> Result<Option<u64>, Fault> {
+        read(&format!("name~{}", BASE64.encode(deflated))).map(|(_, parts)| parts.seed).map_err(|error| error.kind)
+    }
+
+    #[test]
+    fn unpacked_size_is_limited_exactly() {
+        let padded = |length: usize| {
+            let mut json = br#"{"seed":7}"#.to_vec();
+            json.resize(length, b' ');
+            compress_to_vec(&json, COMPRESSION_LEVEL)
+        };
+        assert_eq!(read_bytes(&padded(MAX_UNPACKED)), Ok(Some(7)));
+        assert_eq!(read_bytes(&padded(MAX_UNPACKED + 1)), Err(Fault::Limit));
+    }
+
+    #[test]
+    fn truncated_data_is_rejected_and_trailing_data_is_ignored() {
+        for level in [0, 1, COMPRESSION_LEVEL] {
+            let deflated = compress_to_vec(br#"{"seed":7}"#, level);
+            for length in 0..deflated.len() {
+                assert_eq!(read_bytes(&deflated[..length]), Err(Fault::Packing), "{length} bytes at level {level}");
+            }
+            assert_eq!(read_bytes(&[&deflated[..], b"extra"].concat()), Ok(Some(7)));
+        }
+    }
+
+    #[test]
+    fn unused_base64_bits_are_ignored() {
+        assert_eq!(BASE64.decode("Zg"), Ok(b"f".to_vec()));
+        assert_eq!(BASE64.decode("Zv"), Ok(b"f".to_vec()));
+    }
 }

@@ -389,13 +389,7 @@ fn some_links() -> Vec<String> {
 /// A packed link with this in it.
 fn packed(json: &str) -> String {
     let data = miniz_oxide::deflate::compress_to_vec(json.as_bytes(), 9);
-    let letters = b"ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789-_";
-    let mut base64 = String::new();
-    for chunk in data.chunks(3) {
-        let word = chunk.iter().fold(0u32, |word, byte| word << 8 | u32::from(*byte)) << (8 * (3 - chunk.len()));
-        base64.extend((0..=chunk.len()).map(|place| letters[(word >> (18 - 6 * place) & 63) as usize] as char));
-    }
-    format!("1z~town~{base64}.end")
+    format!("1z~town~{}.end", base64::Engine::encode(&base64::prelude::BASE64_URL_SAFE_NO_PAD, data))
 }
 
 #[test]
