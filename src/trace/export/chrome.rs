@@ -1,28 +1,87 @@
 //! Chrome's trace events, as Perfetto opens them: a process a node, a thread a core, and one for what takes no time;
 //! flows for messages, asynchronous slices for requests, counters for inboxes.
 
+use std::borrow::Cow;
+
+use serde::Serialize;
+
 use crate::components::{Record, What};
 use crate::protocols::Form;
 use crate::sim::{MAX_NODES, NodeId, Payload, RecordId, Time};
 
 use super::super::load::levels;
 use super::super::spans::Span;
-use super::json::Object;
-use super::{Stretch, json};
+use super::Stretch;
+use super::json::{ArrayStyle, to_line};
 
 /// The thread of what takes no time.
 const EVENTS: u32 = 0;
 /// The threads of cores come after this, which no process does: Perfetto takes thread 0 to be that with its process's number.
 const CORES: u32 = MAX_NODES as u32;
 
-/// One event, and where it stands among the others.
+#[derive(Serialize)]
+#[serde(rename_all = "camelCase")]
+struct TraceFile<'a> {
+    display_time_unit: &'static str,
+    other_data: RunInfo<'a>,
+    trace_events: Vec<Event>,
+}
+
+#[derive(Serialize)]
+struct RunInfo<'a> {
+    scenario: &'a str,
+    seed: String,
+    until: String,
+}
+
+/// A trace event. The field names are those of Chrome's Trace Event Format.
+#[derive(Default, Serialize)]
 struct Event {
-    /// Its time, its turn, and the order in which they were found; none for a name. Perfetto takes the events of an instant
-    /// as they stand, so a cause must stand before its effect.
+    /// The sort key: the time and turn (`None` for metadata), then the order of creation. Perfetto processes events with
+    /// equal timestamps in file order, so a cause must precede its effect.
+    #[serde(skip)]
     key: (Option<(Time, RecordId)>, usize),
-    /// Its process and its thread.
-    track: (u32, u32),
-    text: String,
+    ph: &'static str,
+    pid: u32,
+    tid: u32,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    ts: Option<u64>,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    name: Option<Cow<'static, str>>,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    cat: Option<&'static str>,
+    /// The scope of an instant event: `p` for its process, `t` for its thread.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    s: Option<&'static str>,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    id: Option<Id>,
+    /// The binding point of a flow's end: `e` for the enclosing slice.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    bp: Option<&'static str>,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    args: Option<Args>,
+}
+
+impl Event {
+    fn named(name: impl Into<Cow<'static, str>>, category: &'static str) -> Event {
+        Event { name: Some(name.into()), cat: Some(category), ..Event::default() }
+    }
+}
+
+#[derive(Serialize)]
+#[serde(untagged)]
+enum Id {
+    Flow(u64),
+    Request(String),
+}
+
+#[derive(Serialize)]
+#[serde(untagged)]
+enum Args {
+    Empty {},
+    Flow { message: u64 },
+    Counter { messages: u32 },
+    Name { name: String },
 }
 
 /// All of them.
@@ -44,28 +103,15 @@ pub fn chrome(stretch: &Stretch) -> String {
     sheet.counters();
     sheet.names();
     sheet.events.sort_unstable_by_key(|event| event.key);
-    let mut out = "{\"displayTimeUnit\":\"ms\",\"otherData\":".to_owned();
-    let mut other = Object::open(&mut out);
-    other.text("scenario", stretch.title).text("seed", &stretch.world.seed().to_string());
-    other.text("until", &stretch.world.now().to_string());
-    other.close();
-    out.push_str(",\"traceEvents\":[\n");
-    for (place, event) in sheet.events.iter().enumerate() {
-        out.push_str(if place > 0 { ",\n" } else { "" });
-        out.push_str(&event.text);
-    }
-    out.push_str("\n]}\n");
-    out
+    let (seed, until) = (stretch.world.seed().to_string(), stretch.world.now().to_string());
+    let other_data = RunInfo { scenario: stretch.title, seed, until };
+    to_line(&TraceFile { display_time_unit: "ms", other_data, trace_events: sheet.events }, &[ArrayStyle::Lines])
 }
 
 impl Sheet<'_, '_> {
-    fn put(&mut self, phase: &str, (node, thread): (NodeId, u32), at: Time, fill: &dyn Fn(&mut Object)) {
-        let mut text = String::new();
-        let mut event = Object::open(&mut text);
-        event.text("ph", phase).plain("pid", node.0 + 1).plain("tid", thread).plain("ts", at.0);
-        fill(&mut event);
-        event.close();
-        self.events.push(Event { key: (Some((at, self.turn)), self.events.len()), track: (node.0 + 1, thread), text });
+    fn put(&mut self, phase: &'static str, (node, thread): (NodeId, u32), at: Time, event: Event) {
+        let key = (Some((at, self.turn)), self.events.len());
+        self.events.push(Event { key, ph: phase, pid: node.0 + 1, tid: thread, ts: Some(at.0), ..event });
     }
 
     /// What each record that ran a handler did: a slice, what came to it, and what left it.
@@ -97,27 +143,28 @@ impl Sheet<'_, '_> {
                     let came = stretch.course.cause(place).map(|arrived| records[arrived]);
                     let core = (record.node, lanes[place]);
                     self.turn = if begun < record.at { LAST } else { record.id };
-                    self.put("B", core, begun, &|event| {
-                        event.text("name", name).text("cat", "service");
-                    });
+                    self.put("B", core, begun, Event::named(*name, "service"));
                     came.into_iter().for_each(|came| self.flow_end(came, core, begun));
                     self.turn = record.id;
                     sent.iter().for_each(|sent| self.flow_start(sent, core));
-                    self.put("E", core, record.at, &|_| {});
+                    self.put("E", core, record.at, Event::default());
                 }
                 // What was served later, or is waiting, came to the slice of its service.
                 What::Arrived { message, .. } if !served() => self.instant(record, message.name(), Some(record), &sent),
                 What::Lost { why, message, .. } => {
-                    self.lost(record, &format!("{} lost: {}", message.name(), why.word()));
+                    self.lost(record, format!("{} lost: {}", message.name(), why.word()));
                     self.apart(message.name(), &sent);
                 }
                 What::Crashed { .. } | What::Booted | What::Removed { .. } | What::Paused | What::Resumed
                     if sent.is_empty() =>
                 {
                     let word = super::super::kind_word(&record.what);
-                    self.put("i", (record.node, EVENTS), record.at, &|event| {
-                        event.text("name", word).text("cat", "node").text("s", "p");
-                    });
+                    self.put(
+                        "i",
+                        (record.node, EVENTS),
+                        record.at,
+                        Event { s: Some("p"), ..Event::named(word, "node") },
+                    );
                 }
                 // A copy leaves nobody: it stands by itself.
                 What::Duplicated { message, .. } => self.instant(record, message.name(), None, &[record]),
@@ -136,20 +183,18 @@ impl Sheet<'_, '_> {
     }
 
     /// A slice that takes no time; and one more where what left did so later, as from a node that was paused.
-    fn instant(&mut self, record: &Record, name: &str, came: Option<&Record>, sent: &[&Record]) {
+    fn instant(&mut self, record: &Record, name: &'static str, came: Option<&Record>, sent: &[&Record]) {
         let events = (record.node, EVENTS);
         let (sent, later): (Vec<&Record>, Vec<&Record>) = sent.iter().partition(|sent| sent.at == record.at);
-        self.put("B", events, record.at, &|event| {
-            event.text("name", name).text("cat", "event");
-        });
+        self.put("B", events, record.at, Event::named(name, "event"));
         came.into_iter().for_each(|came| self.flow_end(came, events, record.at));
         sent.iter().for_each(|sent| self.flow_start(sent, events));
-        self.put("E", events, record.at, &|_| {});
+        self.put("E", events, record.at, Event::default());
         self.apart(name, &later);
     }
 
     /// A slice for what was sent later than its cause, or elsewhere, as the refusal of a message that found no room.
-    fn apart(&mut self, name: &str, sent: &[&Record]) {
+    fn apart(&mut self, name: &'static str, sent: &[&Record]) {
         if let Some(first) = sent.first() {
             self.turn = first.id;
             self.instant(first, name, None, sent);
@@ -158,9 +203,8 @@ impl Sheet<'_, '_> {
 
     fn flow_start(&mut self, sent: &Record, from: (NodeId, u32)) {
         let (What::Sent { message, .. } | What::Duplicated { message, .. }) = &sent.what else { return };
-        self.put("s", from, sent.at, &|event| {
-            event.text("name", message.name()).text("cat", "message").plain("id", sent.id.0);
-        });
+        let event = Event { id: Some(Id::Flow(sent.id.0)), ..Event::named(message.name(), "message") };
+        self.put("s", from, sent.at, event);
     }
 
     /// A message that left within the stretch came.
@@ -169,9 +213,9 @@ impl Sheet<'_, '_> {
         if !self.left_within(came.cause) {
             return;
         }
-        self.put("f", to, at, &|event| {
-            event.text("name", message.name()).text("cat", "message").plain("id", came.cause.0).text("bp", "e");
-        });
+        let event =
+            Event { id: Some(Id::Flow(came.cause.0)), bp: Some("e"), ..Event::named(message.name(), "message") };
+        self.put("f", to, at, event);
     }
 
     /// Whether this is the sending of a message, within what is asked for.
@@ -181,16 +225,10 @@ impl Sheet<'_, '_> {
     }
 
     /// A message that ended otherwise; `args.message` is the flow's number, where it was under way.
-    fn lost(&mut self, record: &Record, told: &str) {
-        let message = Some(record.cause).filter(|cause| self.left_within(*cause));
-        self.put("i", (record.node, EVENTS), record.at, &|event| {
-            event.text("name", told).text("cat", "lost").text("s", "t");
-            event.object("args", |args| {
-                if let Some(message) = message {
-                    args.plain("message", message.0);
-                }
-            });
-        });
+    fn lost(&mut self, record: &Record, name: String) {
+        let args = if self.left_within(record.cause) { Args::Flow { message: record.cause.0 } } else { Args::Empty {} };
+        let event = Event { s: Some("t"), args: Some(args), ..Event::named(name, "lost") };
+        self.put("i", (record.node, EVENTS), record.at, event);
     }
 
     /// Messages that are under way, or wait, where the stretch ends: their flows have no end yet.
@@ -200,13 +238,10 @@ impl Sheet<'_, '_> {
             if !self.left_within(flight.record) {
                 continue;
             }
-            let told = format!("{} under way", flight.message.name());
-            self.put("i", (flight.from, EVENTS), now, &|event| {
-                event.text("name", &told).text("cat", "under way").text("s", "t");
-                event.object("args", |args| {
-                    args.plain("message", flight.record.0);
-                });
-            });
+            let name = format!("{} under way", flight.message.name());
+            let args = Args::Flow { message: flight.record.0 };
+            let event = Event { s: Some("t"), args: Some(args), ..Event::named(name, "under way") };
+            self.put("i", (flight.from, EVENTS), now, event);
         }
     }
 
@@ -227,37 +262,38 @@ impl Sheet<'_, '_> {
                 continue;
             }
             for (phase, at) in [("b", root.sent), ("e", end)] {
-                self.put(phase, (root.node, EVENTS), at, &|event| {
-                    event.text("name", root.name).text("cat", "request").text("id", &format!("0x{:x}", root.record.0));
-                });
+                let id = Id::Request(format!("0x{:x}", root.record.0));
+                let event = Event { id: Some(id), ..Event::named(root.name, "request") };
+                self.put(phase, (root.node, EVENTS), at, event);
             }
         }
     }
 
     fn counters(&mut self) {
         for level in levels(self.stretch.course.records(), self.stretch.world, self.stretch.from) {
-            self.put("C", (level.node, EVENTS), level.at, &|event| {
-                event.text("name", "waiting").object("args", |args| {
-                    args.plain("messages", level.waiting);
-                });
-            });
+            let args = Args::Counter { messages: level.waiting };
+            let event = Event { name: Some("waiting".into()), args: Some(args), ..Event::default() };
+            self.put("C", (level.node, EVENTS), level.at, event);
         }
     }
 
     /// What the processes and threads are called; it stands before everything else.
     fn names(&mut self) {
-        let mut tracks: Vec<(u32, u32)> = self.events.iter().map(|event| event.track).collect();
+        let mut tracks: Vec<(u32, u32)> = self.events.iter().map(|event| (event.pid, event.tid)).collect();
         tracks.sort_unstable();
         tracks.dedup();
         let mut last = 0;
         for (process, thread) in tracks {
-            let mut named = |kind: &str, name: &str| {
-                let mut text = String::new();
-                let mut event = Object::open(&mut text);
-                event.text("ph", "M").plain("pid", process).plain("tid", thread).text("name", kind);
-                event.object("args", |args| json::text(args.name("name"), name));
-                event.close();
-                self.events.push(Event { key: (None, self.events.len()), track: (process, thread), text });
+            let mut named = |kind: &'static str, name: &str| {
+                self.events.push(Event {
+                    key: (None, self.events.len()),
+                    ph: "M",
+                    pid: process,
+                    tid: thread,
+                    name: Some(kind.into()),
+                    args: Some(Args::Name { name: name.to_owned() }),
+                    ..Event::default()
+                });
             };
             if process != last {
                 last = process;

@@ -1,65 +1,69 @@
-//! JSON, written: objects and lists whose parts come one after another.
+//! JSON output with a chosen layout for arrays, so that a large export has one event or span per line.
 
-use std::fmt::Display;
+use std::io;
 
-/// A text in quotes; what JSON does not allow in one is escaped (RFC 8259).
-pub fn text(out: &mut String, text: &str) {
-    out.push('"');
-    for c in text.chars() {
-        match c {
-            '"' => out.push_str("\\\""),
-            '\\' => out.push_str("\\\\"),
-            '\n' => out.push_str("\\n"),
-            '\t' => out.push_str("\\t"),
-            '\r' => out.push_str("\\r"),
-            c if (c as u32) < 0x20 => out.push_str(&format!("\\u{:04x}", c as u32)),
-            c => out.push(c),
-        }
-    }
-    out.push('"');
+use serde::Serialize;
+use serde_json::ser::{Formatter, Serializer};
+
+/// How the items of an array are laid out.
+#[derive(Clone, Copy, PartialEq)]
+pub(super) enum ArrayStyle {
+    /// `[1,2]`
+    Compact,
+    /// `[1, 2]`
+    Spaced,
+    /// One item per line.
+    Lines,
 }
 
-/// An object that is being written.
-pub struct Object<'a> {
-    out: &'a mut String,
-    first: bool,
+/// Serializes `value`, followed by a line break. `styles[n]` applies to arrays nested in `n` other arrays; deeper arrays
+/// and all objects are compact.
+pub(super) fn to_line(value: &impl Serialize, styles: &'static [ArrayStyle]) -> String {
+    let mut serializer = Serializer::with_formatter(Vec::new(), Layout { styles, depth: 0 });
+    value.serialize(&mut serializer).expect("exports have only string keys and are written to memory");
+    String::from_utf8(serializer.into_inner()).expect("JSON is UTF-8") + "\n"
 }
 
-impl<'a> Object<'a> {
-    /// Opens one.
-    pub fn open(out: &'a mut String) -> Object<'a> {
-        out.push('{');
-        Object { out, first: true }
+struct Layout {
+    styles: &'static [ArrayStyle],
+    /// The number of open arrays.
+    depth: usize,
+}
+
+impl Layout {
+    fn style(&self) -> ArrayStyle {
+        self.styles.get(self.depth - 1).copied().unwrap_or(ArrayStyle::Compact)
     }
-    /// The name of the next part; its value is to be written by the caller.
-    pub fn name(&mut self, name: &str) -> &mut String {
-        if !std::mem::take(&mut self.first) {
-            self.out.push(',');
-        }
-        text(self.out, name);
-        self.out.push(':');
-        self.out
+}
+
+impl Formatter for Layout {
+    fn begin_array<W: ?Sized + io::Write>(&mut self, writer: &mut W) -> io::Result<()> {
+        self.depth += 1;
+        writer.write_all(b"[")
     }
-    /// A text.
-    pub fn text(&mut self, name: &str, value: &str) -> &mut Self {
-        text(self.name(name), value);
-        self
+
+    fn begin_array_value<W: ?Sized + io::Write>(&mut self, writer: &mut W, first: bool) -> io::Result<()> {
+        writer.write_all(match (self.style(), first) {
+            (ArrayStyle::Lines, true) => b"\n",
+            (ArrayStyle::Lines, false) => b",\n",
+            (_, true) => b"",
+            (ArrayStyle::Spaced, false) => b", ",
+            (ArrayStyle::Compact, false) => b",",
+        })
     }
-    /// A number, or anything that is written as it is.
-    pub fn plain(&mut self, name: &str, value: impl Display) -> &mut Self {
-        let value = value.to_string();
-        self.name(name).push_str(&value);
-        self
+
+    fn end_array<W: ?Sized + io::Write>(&mut self, writer: &mut W) -> io::Result<()> {
+        let style = self.style();
+        self.depth -= 1;
+        writer.write_all(if style == ArrayStyle::Lines { b"\n]" } else { b"]" })
     }
-    /// A part that is an object itself.
-    pub fn object(&mut self, name: &str, fill: impl FnOnce(&mut Object)) -> &mut Self {
-        let mut inner = Object::open(self.name(name));
-        fill(&mut inner);
-        inner.close();
-        self
-    }
-    /// Closes it.
-    pub fn close(self) {
-        self.out.push('}');
+}
+
+/// Key-value pairs that serialize as an object, in their order.
+pub(super) struct Entries<'a, V>(pub Vec<(&'a str, V)>);
+
+impl<V: Serialize> Serialize for Entries<'_, V> {
+    fn serialize<S: serde::Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error> {
+        serializer.collect_map(self.0.iter().map(|(key, value)| (key, value)))
     }
 }

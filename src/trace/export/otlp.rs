@@ -1,145 +1,194 @@
-//! OpenTelemetry traces as JSON (OTLP/JSON): a resource a node, a span for each message where it was worked on, and one
-//! where it was asked if it was answered.
+//! OpenTelemetry traces as OTLP/JSON. Each node is a resource. A message has a span on the node that handled it and, if
+//! it was answered, a client span on the node that sent it.
+
+use serde::Serialize;
 
 use crate::protocols::Form;
-use crate::sim::{Micros, NodeId, RecordId, Time};
+use crate::sim::{NodeId, RecordId, Time};
 
 use super::super::spans::Span;
 use super::Stretch;
-use super::json::Object;
+use super::json::ArrayStyle::{Compact, Lines};
+use super::json::to_line;
 
 /// The instant at which every exported run begins: midnight, 1 January 2000 UTC, in seconds of Unix time.
 pub const EPOCH: u64 = 946_684_800;
 
-/// What marks the span of who asked; the rest of its number is that of who worked.
-const ASKED: u64 = 1 << 63;
+/// The bit that turns the ID of a server span into the ID of its client span.
+const CLIENT_BIT: u64 = 1 << 63;
 
+// Values of OTLP's `SpanKind` and `StatusCode`.
 const INTERNAL: u32 = 1;
 const SERVER: u32 = 2;
 const CLIENT: u32 = 3;
 const CONSUMER: u32 = 5;
+const STATUS_ERROR: u32 = 2;
+
+#[derive(Serialize)]
+#[serde(rename_all = "camelCase")]
+struct TracesData {
+    resource_spans: Vec<ResourceSpans>,
+}
+
+#[derive(Serialize)]
+#[serde(rename_all = "camelCase")]
+struct ResourceSpans {
+    resource: Resource,
+    scope_spans: Vec<ScopeSpans>,
+}
+
+#[derive(Serialize)]
+struct Resource {
+    attributes: Vec<KeyValue>,
+}
+
+#[derive(Serialize)]
+struct ScopeSpans {
+    scope: Scope,
+    spans: Vec<OtlpSpan>,
+}
+
+#[derive(Serialize)]
+struct Scope {
+    name: &'static str,
+}
+
+#[derive(Serialize)]
+#[serde(rename_all = "camelCase")]
+struct OtlpSpan {
+    trace_id: String,
+    span_id: String,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    parent_span_id: Option<String>,
+    name: &'static str,
+    kind: u32,
+    start_time_unix_nano: String,
+    end_time_unix_nano: String,
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    attributes: Vec<KeyValue>,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    status: Option<Status>,
+}
+
+#[derive(Serialize)]
+struct Status {
+    code: u32,
+    message: &'static str,
+}
+
+#[derive(Serialize)]
+struct KeyValue {
+    key: &'static str,
+    value: AnyValue,
+}
+
+#[derive(Serialize)]
+#[serde(rename_all = "camelCase")]
+enum AnyValue {
+    StringValue(String),
+    /// OTLP/JSON writes 64-bit integers as strings.
+    IntValue(String),
+}
+
+impl KeyValue {
+    fn string(key: &'static str, value: &str) -> KeyValue {
+        KeyValue { key, value: AnyValue::StringValue(value.to_owned()) }
+    }
+
+    fn int(key: &'static str, value: u64) -> KeyValue {
+        KeyValue { key, value: AnyValue::IntValue(value.to_string()) }
+    }
+}
 
 /// The whole file: `{"resourceSpans": […]}`.
 pub fn otlp(stretch: &Stretch) -> String {
     let spans = &stretch.spans;
-    // A chain is told whole where any of it lies within what is asked for.
+    // A trace is exported whole if any of its spans reaches into the interval.
     let mut wanted = vec![false; spans.len()];
     spans.iter().for_each(|span| wanted[span.root as usize] |= span.end >= stretch.from);
     let mut nodes: Vec<NodeId> = spans.iter().flat_map(|span| [span.node, span.from]).collect();
     nodes.sort_unstable();
     nodes.dedup();
-    let mut out = "{\"resourceSpans\":[".to_owned();
-    let mut first = true;
+    let mut resource_spans = Vec::new();
     for node in nodes {
-        let mut list = String::new();
+        let mut on_node = Vec::new();
         for span in spans.iter().filter(|span| wanted[span.root as usize]) {
-            if span.answered.is_some() && span.from == node {
-                asked(stretch, span, &mut list);
+            if let Some(answered) = span.answered.filter(|_| span.from == node) {
+                let id = span.record.0 | CLIENT_BIT;
+                on_node.push(bare_span(stretch, span, id, parent_id(stretch, span), CLIENT, (span.sent, answered)));
             }
             if span.node == node {
-                worked(stretch, span, &mut list);
+                on_node.push(handler_span(stretch, span));
             }
         }
-        if list.is_empty() {
-            continue;
+        if !on_node.is_empty() {
+            let attributes = vec![
+                KeyValue::string("service.name", stretch.world.group(node)),
+                KeyValue::string("service.instance.id", stretch.world.name(node)),
+            ];
+            let scope_spans = vec![ScopeSpans { scope: Scope { name: "faultline" }, spans: on_node }];
+            resource_spans.push(ResourceSpans { resource: Resource { attributes }, scope_spans });
         }
-        out.push_str(if first { "\n" } else { ",\n" });
-        first = false;
-        resource(stretch, node, &list, &mut out);
     }
-    out.push_str("\n]}\n");
-    out
+    to_line(&TracesData { resource_spans }, &[Lines, Compact, Lines])
 }
 
-fn resource(stretch: &Stretch, node: NodeId, list: &str, out: &mut String) {
-    let name = stretch.world.name(node);
-    let mut object = Object::open(out);
-    object.object("resource", |resource| {
-        let list = resource.name("attributes");
-        list.push('[');
-        attribute(list, "service.name", stretch.world.group(node));
-        list.push(',');
-        attribute(list, "service.instance.id", name);
-        list.push(']');
-    });
-    let scopes = object.name("scopeSpans");
-    scopes.push_str("[{\"scope\":{\"name\":\"faultline\"},\"spans\":[\n");
-    scopes.push_str(list);
-    scopes.push_str("\n]}]");
-    object.close();
-}
-
-/// The span of the node that worked on a message, or began a chain.
-fn worked(stretch: &Stretch, span: &Span, list: &mut String) {
+/// Builds the span of the node that handled a message or started a trace.
+fn handler_span(stretch: &Stretch, span: &Span) -> OtlpSpan {
     let kind = match span.form {
         None => INTERNAL,
         Some(_) if span.answered.is_some() => SERVER,
         Some(_) => CONSUMER,
     };
-    let parent = if span.answered.is_some() { Some(span.record.0 | ASKED) } else { above(stretch, span) };
-    let begun = span.arrived.unwrap_or(span.sent);
-    let mut object = head(stretch, span, span.record.0, parent, kind, (begun, span.end.max(begun)), list);
-    let parts = object.name("attributes");
-    parts.push('[');
-    let times: [(&str, Option<Micros>); 4] = [
-        ("faultline.network_us", span.arrived.map(|arrived| arrived.since(span.sent))),
-        ("faultline.queue_us", Some(span.waited)),
-        ("faultline.service_us", Some(span.served)),
-        ("faultline.disk_us", Some(span.stored)),
-    ];
-    number(parts, "faultline.record", span.record.0);
+    let parent = if span.answered.is_some() { Some(span.record.0 | CLIENT_BIT) } else { parent_id(stretch, span) };
+    let start = span.arrived.unwrap_or(span.sent);
+    let mut attributes = vec![KeyValue::int("faultline.record", span.record.0)];
     if !span.begins() {
-        parts.push(',');
-        attribute(parts, "faultline.from", stretch.world.name(span.from));
-        parts.push(',');
-        attribute(parts, "faultline.form", form_word(span.form));
-        parts.push(',');
-        number(parts, "messaging.message.body.size", u64::from(span.bytes));
+        attributes.extend([
+            KeyValue::string("faultline.from", stretch.world.name(span.from)),
+            KeyValue::string("faultline.form", form_word(span.form)),
+            KeyValue::int("messaging.message.body.size", u64::from(span.bytes)),
+        ]);
     }
-    for (name, time) in times.into_iter().filter_map(|(name, time)| Some((name, time?))) {
-        parts.push(',');
-        number(parts, name, time.0);
+    attributes.extend(span.arrived.map(|arrived| KeyValue::int("faultline.network_us", arrived.since(span.sent).0)));
+    attributes.extend([
+        KeyValue::int("faultline.queue_us", span.waited.0),
+        KeyValue::int("faultline.service_us", span.served.0),
+        KeyValue::int("faultline.disk_us", span.stored.0),
+    ]);
+    let status = span.lost.map(|why| Status { code: STATUS_ERROR, message: why.word() });
+    OtlpSpan {
+        attributes,
+        status,
+        ..bare_span(stretch, span, span.record.0, parent, kind, (start, span.end.max(start)))
     }
-    parts.push(']');
-    if let Some(why) = span.lost {
-        object.object("status", |status| {
-            status.plain("code", 2).text("message", why.word());
-        });
-    }
-    object.close();
 }
 
-/// The span of the node that asked and was answered.
-fn asked(stretch: &Stretch, span: &Span, list: &mut String) {
-    let answered = span.answered.unwrap_or(span.end);
-    let parent = above(stretch, span);
-    head(stretch, span, span.record.0 | ASKED, parent, CLIENT, (span.sent, answered), list).close();
-}
-
-fn above(stretch: &Stretch, span: &Span) -> Option<u64> {
+fn parent_id(stretch: &Stretch, span: &Span) -> Option<u64> {
     span.parent.map(|parent| stretch.spans[parent as usize].record.0)
 }
 
-fn head<'a>(
+/// Builds a span without attributes or status.
+fn bare_span(
     stretch: &Stretch,
     span: &Span,
     id: u64,
     parent: Option<u64>,
     kind: u32,
-    (begun, end): (Time, Time),
-    list: &'a mut String,
-) -> Object<'a> {
-    list.push_str(if list.is_empty() { "" } else { ",\n" });
+    (start, end): (Time, Time),
+) -> OtlpSpan {
     let RecordId(root) = stretch.spans[span.root as usize].record;
-    let mut object = Object::open(list);
-    object.text("traceId", &format!("{:016x}{root:016x}", stretch.world.seed()));
-    object.text("spanId", &format!("{id:016x}"));
-    if let Some(parent) = parent {
-        object.text("parentSpanId", &format!("{parent:016x}"));
+    OtlpSpan {
+        trace_id: format!("{:016x}{root:016x}", stretch.world.seed()),
+        span_id: format!("{id:016x}"),
+        parent_span_id: parent.map(|parent| format!("{parent:016x}")),
+        name: span.name,
+        kind,
+        start_time_unix_nano: nanos(start),
+        end_time_unix_nano: nanos(end),
+        attributes: Vec::new(),
+        status: None,
     }
-    object.text("name", span.name).plain("kind", kind);
-    object.text("startTimeUnixNano", &nanos(begun)).text("endTimeUnixNano", &nanos(end));
-    object
 }
 
 fn nanos(at: Time) -> String {
@@ -156,20 +205,4 @@ fn form_word(form: Option<Form>) -> &'static str {
         Some(Form::Beat) => "beat",
         None => "",
     }
-}
-
-fn attribute(list: &mut String, key: &str, value: &str) {
-    let mut object = Object::open(list);
-    object.text("key", key).object("value", |of| {
-        of.text("stringValue", value);
-    });
-    object.close();
-}
-
-fn number(list: &mut String, key: &str, value: u64) {
-    let mut object = Object::open(list);
-    object.text("key", key).object("value", |of| {
-        of.text("intValue", &value.to_string());
-    });
-    object.close();
 }

@@ -6,7 +6,7 @@ use crate::sim::{NodeId, Table};
 use super::super::clocks::{Clocks, Stamp, is_event};
 use super::super::words::sentence;
 use super::Stretch;
-use super::json::Object;
+use super::json::{Entries, to_line};
 
 /// The head of the file: how an event is to be read, and nothing between executions, since there is one.
 const HEAD: &str = "(?<host>\\S*) (?<clock>{.*})\\n(?<event>.*)\n\n";
@@ -40,10 +40,6 @@ fn hosts(world: &World) -> Vec<String> {
 fn clock_line(hosts: &[String], node: NodeId, stamp: &Stamp, out: &mut String) {
     out.push_str(&hosts[node.0 as usize]);
     out.push(' ');
-    let mut object = Object::open(out);
-    for (node, count) in stamp.vector.iter() {
-        object.plain(&hosts[node.0 as usize], count);
-    }
-    object.close();
-    out.push('\n');
+    let clock = stamp.vector.iter().map(|(node, count)| (&*hosts[node.0 as usize], count));
+    out.push_str(&to_line(&Entries(clock.collect()), &[]));
 }
