@@ -1,7 +1,7 @@
 //! `faultline film`: what the stage or another view shows over a stretch of time, picture by picture from the run.
 
 use std::fs;
-use std::io::{IsTerminal, Write};
+use std::io::Write;
 use std::path::Path;
 use std::process::{Child, Command, Stdio};
 
@@ -11,7 +11,7 @@ use crate::player::{Action, Film, RATES, Shot};
 use crate::scene::gif::{Gif, Trial};
 use crate::sim::{Micros, Time};
 
-use super::out::{Failure, Out, complain};
+use super::out::{Failure, Out, complain, progress_bar};
 use super::raster::Raster;
 use super::svg::{Paper, Shows, looked_at};
 use super::{Verdict, Which, input};
@@ -79,17 +79,9 @@ pub fn main(arguments: &Arguments, out: &mut Out) -> Result<Verdict, Failure> {
     let frames = film.frames();
     let seconds = f64::from(frames) / f64::from(arguments.fps);
     complain([&format!("{frames} pictures of {width}×{height}, {seconds:.1} s{about}")]);
-    let watched = std::io::stderr().is_terminal();
-    for frame in 0..frames {
+    for frame in progress_bar(u64::from(frames)).wrap_iter(0..frames) {
         let picture = pictured(&mut film, &mut raster, frame);
         reel.add(frame, &picture)?;
-        if watched {
-            // Nobody misses a line of progress that could not be written.
-            let _ = write!(std::io::stderr(), "\r{} of {frames} ", frame + 1);
-        }
-    }
-    if watched {
-        let _ = writeln!(std::io::stderr());
     }
     let told = reel.finish(&arguments.out, arguments.fps)?;
     out.line(told)?;

@@ -2,7 +2,9 @@
 
 use std::io::{self, BufWriter, StdoutLock, Write};
 
-use crate::scenario::schema::{self, Schema};
+use indicatif::{ProgressBar, ProgressFinish, ProgressStyle};
+
+use crate::scenario::schema::Schema;
 use crate::scenario::{Problem, hidden};
 use crate::sim::Micros;
 
@@ -76,10 +78,15 @@ pub fn complain<'a>(lines: impl IntoIterator<Item = &'a String>) {
     }
 }
 
+/// Returns a progress bar on stderr. It is drawn only on a terminal and is erased when dropped.
+pub fn progress_bar(total: u64) -> ProgressBar {
+    let style = ProgressStyle::with_template("{bar:40} {pos} of {len}").expect("the template is valid");
+    ProgressBar::new(total).with_style(style).with_finish(ProgressFinish::AndClear)
+}
+
 /// A value as documents and links write it, for what is printed as JSON.
 pub fn written(value: &dyn Schema) -> serde_json::Value {
-    // What was just written can be read.
-    serde_json::from_str(&schema::json(value)).unwrap_or_default()
+    serde_json::json!(value.to_tree())
 }
 
 /// Rows of words in columns, two spaces apart; numbers stand on the right, and so does the head over them.

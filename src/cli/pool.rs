@@ -1,28 +1,21 @@
-//! Work that shares nothing, on as many threads as there are cores.
+//! Runs independent jobs on all cores. `RAYON_NUM_THREADS` limits the number of threads.
 
-use std::sync::Mutex;
-use std::sync::atomic::{AtomicUsize, Ordering};
+use rayon::prelude::*;
 
-/// What `work` comes to for each of `0..jobs`, in this order, whoever was first.
+use super::out::progress_bar;
+
+/// Returns `work(0)`, …, `work(jobs - 1)`, and shows a progress bar meanwhile.
+///
+/// Jobs start in ascending order, so a search for the first match wastes little work on later jobs. A plain parallel
+/// iterator would instead give each thread a distant part of the range.
 pub fn each<T: Send>(jobs: usize, work: impl Fn(usize) -> T + Sync) -> Vec<T> {
-    let next = AtomicUsize::new(0);
-    let done: Mutex<Vec<(usize, T)>> = Mutex::new(Vec::new());
-    let workers = std::thread::available_parallelism().map_or(1, std::num::NonZero::get);
-    std::thread::scope(|scope| {
-        for _ in 0..workers {
-            scope.spawn(|| {
-                loop {
-                    let job = next.fetch_add(1, Ordering::Relaxed);
-                    if job >= jobs {
-                        return;
-                    }
-                    let result = work(job);
-                    done.lock().expect("nobody panics while holding it").push((job, result));
-                }
-            });
-        }
-    });
-    let mut done = done.into_inner().expect("nobody panicked while holding it");
-    done.sort_unstable_by_key(|(job, _)| *job);
-    done.into_iter().map(|(_, result)| result).collect()
+    let progress = progress_bar(jobs as u64);
+    let run = |job| {
+        let result = work(job);
+        progress.inc(1);
+        (job, result)
+    };
+    let mut results: Vec<(usize, T)> = (0..jobs).par_bridge().map(run).collect();
+    results.sort_unstable_by_key(|(job, _)| *job);
+    results.into_iter().map(|(_, result)| result).collect()
 }

@@ -261,6 +261,42 @@ impl Hunt {
     }
 }
 
+/// Support for the command line, which tries runs in parallel and then resumes one search after those that passed.
+#[cfg(not(target_arch = "wasm32"))]
+impl Hunt {
+    /// Executes only the run with this index, from 0, and returns its verdict. Returns `None` as soon as a property is
+    /// violated or `needed` returns false.
+    pub(crate) fn try_run(mut self, index: u32, needed: impl Fn() -> bool) -> Option<Judged> {
+        /// Steps between two polls of `needed`: a few milliseconds.
+        const BATCH: u64 = 10_000;
+        self.runs = index;
+        self.next_run();
+        while !self.over && needed() {
+            let finished = self.timeline.advance(self.until, BATCH);
+            if finished {
+                self.timeline.conclude();
+            }
+            if !self.timeline.run().violations().is_empty() {
+                break;
+            }
+            if finished {
+                return Some(self.timeline.run().judged());
+            }
+        }
+        None
+    }
+
+    /// Advances a new search past its first runs, given their verdicts from [`Hunt::try_run`].
+    pub(crate) fn skip(&mut self, passed: &[Judged]) {
+        self.runs = passed.len() as u32;
+        self.unknown = passed.iter().filter(|verdict| **verdict == Judged::Unknown).count() as u32;
+        self.over = self.runs >= MAX_RUNS;
+        if !self.over {
+            self.next_run();
+        }
+    }
+}
+
 /// Whether an act belongs to the scenario that one has built, rather than to what went wrong in it.
 fn builds(act: &Act) -> bool {
     use Act::{Add, Cores, Link, Remove, Set, Unwire, Wire};

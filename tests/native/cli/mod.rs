@@ -3,6 +3,7 @@
 mod commands;
 mod cost;
 mod history;
+mod hunt;
 mod install;
 mod references;
 mod site;

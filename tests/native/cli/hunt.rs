@@ -1,0 +1,71 @@
+//! `faultline hunt` searches on all cores and must report what the page's sequential search finds.
+
+use std::io::Write;
+use std::process::{Command, Stdio};
+use std::rc::Rc;
+
+use faultline::link::{self, Shown};
+use faultline::scenario::{Act, Document, builtin, schema};
+use faultline::sim::{Micros, Time, Value};
+use faultline::timeline::{Cursor, Hunt, MAX_RUNS, Moment, Stamped};
+
+fn start(document: Document) -> Moment {
+    let (seed, document) = (document.seed, Rc::new(document));
+    Moment { document, seed, settings: Vec::new(), acts: Vec::new(), cursor: Cursor::default() }
+}
+
+fn sequential(moment: &Moment) -> Hunt {
+    let mut hunt = Hunt::new(moment).expect("a valid scenario");
+    while !hunt.go_on(u64::MAX) {}
+    hunt
+}
+
+/// Runs the command with 1 and 4 threads, checks that both print the same, and returns the exit status and stdout.
+fn parallel(input: &str, stdin: &str) -> (Option<i32>, String) {
+    let [one, four] = ["1", "4"].map(|threads| {
+        let mut command = Command::new(env!("CARGO_BIN_EXE_faultline"));
+        command.args(["hunt", input]).env("RAYON_NUM_THREADS", threads);
+        command.stdin(Stdio::piped()).stdout(Stdio::piped()).stderr(Stdio::piped());
+        let mut child = command.spawn().expect("the binary runs");
+        child.stdin.take().expect("piped").write_all(stdin.as_bytes()).expect("the input is read");
+        child.wait_with_output().expect("the binary exits")
+    });
+    assert_eq!(one, four);
+    assert!(one.stderr.is_empty(), "progress is for terminals only: {one:?}");
+    (one.status.code(), String::from_utf8(one.stdout).expect("UTF-8"))
+}
+
+#[test]
+fn parallel_search_finds_the_same_failure_as_sequential_search() {
+    let mut latest_run = 0;
+    for (name, dial, value) in [
+        ("chat", "acknowledge", "before-store"),
+        ("two-phase-commit", "in-doubt", "abort-alone"),
+        ("concurrency", "guard", "lease"),
+    ] {
+        let act = Act::Dial { dial: dial.to_owned(), value: Value::text(value) };
+        let moment = Moment { acts: vec![Stamped { at: Time(1_000_000), act }], ..start(builtin(name).expect(name)) };
+        let found = sequential(&moment).found().expect("the injected bug is found");
+        latest_run = latest_run.max(found.run);
+
+        let (status, printed) = parallel(&link::write(&moment, &Shown::default()).fragment, "");
+        let link = link::write(&found.moment, &Shown { playing: false, ..Shown::default() }).fragment;
+        assert_eq!(status, Some(1), "{printed}");
+        assert!(printed.contains(&format!("run {} breaks {} at", found.run, found.broken.check)), "{printed}");
+        assert!(printed.ends_with(&format!("{}\n\n{}\n{link}\n", found.broken.told, found.takes())), "{printed}");
+    }
+    assert!(latest_run > 1, "at least one search must skip a passing run");
+}
+
+#[test]
+fn parallel_search_reports_every_run_when_nothing_fails() {
+    let mut document = Document::from_json(r#"{"name":"idle","title":"Idle"}"#).expect("a valid document");
+    document.length = Micros::secs(1);
+    let json = schema::json(&document);
+    let hunt = sequential(&start(document));
+    assert!(hunt.found().is_none() && hunt.runs() == MAX_RUNS);
+
+    let (status, printed) = parallel("-", &json);
+    assert_eq!(status, Some(0), "{printed}");
+    assert!(printed.ends_with(&format!(" {}\n", hunt.tried())), "{printed}");
+}
