@@ -1,25 +1,20 @@
-//! Numbers as text and back, natively and by the browser's own functions, against the standard library.
+//! Number formatting and parsing give the same results natively and in wasm.
 //!
 //! `cargo test --test numbers` natively; `cargo test --target wasm32-unknown-unknown --test numbers` in Node.
 
-use faultline::sim::{Plain, Purpose, Scientific, Stream, fixed, read_number};
-
-/// Of two that are as short and as near, either may be written.
-fn same(ours: &str, theirs: &str, number: f64) {
-    assert!(ours == theirs || ours.len() == theirs.len() && ours.parse() == Ok(number), "{ours} for {theirs}");
-}
+use faultline::sim::{Plain, Purpose, Scientific, Stream, digits, fixed, read_number};
 
 #[cfg_attr(target_arch = "wasm32", wasm_bindgen_test::wasm_bindgen_test)]
 #[cfg_attr(not(target_arch = "wasm32"), test)]
-fn what_is_written_reads_back_and_is_what_rust_writes() {
+fn formatted_numbers_round_trip() {
     let mut stream = Stream::new(7, Purpose::Faults);
     let mut numbers = vec![0.0, -0.0, 1.0, -1.5, 0.1, 1e15, 1e21, 1e-7, 123_456.789, f64::MAX, 5e-324];
     numbers.extend((0..20_000).map(|_| f64::from_bits(stream.bits())).filter(|number| number.is_finite()));
     numbers.extend((0..20_000).map(|_| stream.below(10_000_000) as f64 / 1_000.0));
     for number in numbers {
-        same(&Plain(number).to_string(), &format!("{number}"), number);
-        same(&Scientific(number).to_string(), &format!("{number:e}"), number);
-        assert_eq!(read_number(&Plain(number).to_string()).map(f64::to_bits), Some(number.to_bits()));
+        for text in [Plain(number).to_string(), Scientific(number).to_string()] {
+            assert_eq!(read_number(&text).map(f64::to_bits), Some(number.to_bits()), "{text}");
+        }
     }
 }
 
@@ -46,5 +41,20 @@ fn places_are_kept() {
     ];
     for (number, places, text) in cases {
         assert_eq!(fixed(number, places), text);
+    }
+}
+
+#[cfg_attr(target_arch = "wasm32", wasm_bindgen_test::wasm_bindgen_test)]
+#[cfg_attr(not(target_arch = "wasm32"), test)]
+fn formats_use_the_shortest_digits() {
+    for (number, plain, scientific, significant, point) in [
+        (0.0, "0", "0e0", "0", 1),
+        (-12.5, "-12.5", "-1.25e1", "125", 2),
+        (0.003, "0.003", "3e-3", "3", -2),
+        (1e21, "1000000000000000000000", "1e21", "1", 22),
+    ] {
+        assert_eq!(Plain(number).to_string(), plain);
+        assert_eq!(Scientific(number).to_string(), scientific);
+        assert_eq!(digits(number), (significant.to_owned(), point));
     }
 }

@@ -152,22 +152,19 @@ impl Run {
             }
         }
         let mut timed: Vec<(Time, Timed)> = Vec::new();
-        // Each goes to its place, behind those of its instant; the standard library's sort is eight kilobytes of wasm.
-        let mut put = |at: Time, what: Timed| {
-            let place = timed.partition_point(|(other, _)| *other <= at);
-            timed.insert(place, (at, what));
-        };
         for (place, cue) in document.cues.iter().enumerate() {
             if let Some(at) = cue.at {
-                put(at, Timed::Cue(place));
+                timed.push((at, Timed::Cue(place)));
             }
         }
         for load in &document.load {
             for step in &load.steps {
                 let act = Act::Set { node: load.group.clone(), field: load.field.clone(), value: step.value.clone() };
-                put(step.at, Timed::Act(act));
+                timed.push((step.at, Timed::Act(act)));
             }
         }
+        // Stable: at equal times, cues come before load steps, each in document order.
+        timed.sort_by_key(|(at, _)| *at);
         let mut metrics = Metrics::default();
         for condition in document.conditions() {
             condition.leaves(&mut |leaf| match leaf {

@@ -108,16 +108,6 @@ fn heading_at(stage: &Stage, heading: &super::Heading) -> Point {
     Point::new(at.x, at.y.max(20.0))
 }
 
-/// A caption in capitals, as far as Western Europe writes; other letters stay as they are. The tables for all of Unicode
-/// would be eleven kilobytes of the download.
-fn capitals(title: &str) -> String {
-    let capital = |letter: char| match letter {
-        'à'..='ö' | 'ø'..='þ' => char::from(letter as u8 - 32),
-        _ => letter.to_ascii_uppercase(),
-    };
-    title.chars().map(capital).collect()
-}
-
 /// How far from a caption's middle the nearest of its tier stands at most, in world units: half of what parts two tiers.
 const TIER: f32 = 95.0;
 
@@ -141,11 +131,11 @@ fn captions(stage: &Stage) -> impl Iterator<Item = (Point, String)> {
         // Half of the way is its own in any case, and more where a neighbour needs less.
         let room = neighbours.filter_map(|other| {
             let there = heading_at(stage, other);
-            let (away, wide) = ((there.x - at.x).abs(), text_width(&capitals(&other.title), HEADING));
+            let (away, wide) = ((there.x - at.x).abs(), text_width(&other.title.to_uppercase(), HEADING));
             ((there.y - at.y).abs() < HEADING).then(|| away.max(2.0 * away - wide - HEADING) - HEADING)
         });
         let room = room.fold(f32::MAX, f32::min);
-        let text = shorten(&capitals(&heading.title), HEADING, room);
+        let text = shorten(&heading.title.to_uppercase(), HEADING, room);
         // The outermost stay in sight as long as their tiers do.
         let (half, wide) = (0.5 * text_width(&text, HEADING) + 4.0, stage.view.width);
         let x = if (0.0..=wide).contains(&at.x) && wide > 2.0 * half { at.x.max(half).min(wide - half) } else { at.x };
@@ -184,7 +174,7 @@ fn patches(stage: &Stage, layer: &mut Layer) {
         }
         let pen = Pen::new(Ink::Faint, 1.25).dash(if patch.inner { Dash::Dashed } else { Dash::Solid });
         layer.circle(at, radius, Some(Ink::Area), Some(pen));
-        let title = shorten(&capitals(&patch.title), HEADING, radius * 2.0);
+        let title = shorten(&patch.title.to_uppercase(), HEADING, radius * 2.0);
         layer.texts.push(Text {
             at: title_at(stage, patch),
             text: title,
@@ -368,7 +358,7 @@ fn names(stage: &Stage, list: &mut DisplayList, lines: &[(Point, Point)]) {
     }));
     for patch in stage.layout.patches() {
         let at = title_at(stage, patch);
-        let half = (text_width(&capitals(&patch.title), HEADING) * 0.5, HEADING * 0.5);
+        let half = (text_width(&patch.title.to_uppercase(), HEADING) * 0.5, HEADING * 0.5);
         wishes.push(Wish { at: Point::new(at.x, at.y - HEADING * 0.4), half, text: String::new(), second: 0.0 });
     }
     let (middle, covered) = (stage.view.width * 0.5, stage.view.insets.top * 0.5);

@@ -65,8 +65,8 @@ pub fn length(x: f32, y: f32) -> f32 {
     (x * x + y * y).sqrt()
 }
 
-/// The nearest to `value` between `low` and `high`. The standard library's `clamp` has a panic that writes floats out, and
-/// with it five kilobytes of wasm for that.
+/// Clamps `value` to `low..=high`. Unlike `f32::clamp`, it does not panic if `low > high`, as in a very narrow view: `high`
+/// wins.
 pub fn between(value: f32, low: f32, high: f32) -> f32 {
     value.max(low).min(high)
 }

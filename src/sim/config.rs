@@ -335,30 +335,11 @@ pub fn nearest_hint<'a>(found: &str, names: impl Iterator<Item = &'a str>) -> St
 
 /// The name nearest to `found` by edit distance, when it is near enough to have been meant.
 pub fn nearest<'a>(found: &str, names: impl Iterator<Item = &'a str>) -> Option<&'a str> {
-    let found: Vec<char> = found.chars().take(64).map(|c| c.to_ascii_lowercase()).collect();
-    let (distance, name) = names.map(|name| (distance(&found, name), name)).min()?;
-    (distance <= 1 + found.len() / 4).then_some(name)
-}
-
-/// Edits (insert, delete, replace, swap neighbours) that turn one text into the other.
-fn distance(a: &[char], b: &str) -> usize {
-    let b: Vec<char> = b.chars().take(64).map(|c| c.to_ascii_lowercase()).collect();
-    let mut rows = vec![vec![0; b.len() + 1]; a.len() + 1];
-    for i in 0..=a.len() {
-        for j in 0..=b.len() {
-            rows[i][j] = if i == 0 || j == 0 {
-                i + j
-            } else {
-                let same = usize::from(a[i - 1] != b[j - 1]);
-                let mut best = (rows[i - 1][j] + 1).min(rows[i][j - 1] + 1).min(rows[i - 1][j - 1] + same);
-                if i > 1 && j > 1 && a[i - 1] == b[j - 2] && a[i - 2] == b[j - 1] {
-                    best = best.min(rows[i - 2][j - 2] + 1);
-                }
-                best
-            };
-        }
-    }
-    rows[a.len()][b.len()]
+    // Truncation bounds the quadratic cost on untrusted input.
+    let normalize = |name: &str| name.chars().take(64).collect::<String>().to_ascii_lowercase();
+    let found = normalize(found);
+    let (distance, name) = names.map(|name| (strsim::osa_distance(&found, &normalize(name)), name)).min()?;
+    (distance <= 1 + found.chars().count() / 4).then_some(name)
 }
 
 /// Hashes a configuration: floats by their bits.

@@ -165,7 +165,7 @@ impl<E: Numbers> Queue<E> {
     }
 
     /// Puts `event` in for the instant `at`.
-    #[cfg_attr(not(target_arch = "wasm32"), inline(always))] // the page would pay for each copy
+    #[cfg_attr(not(target_arch = "wasm32"), inline(always))] // wasm is optimized for size
     pub fn push(&mut self, at: Time, event: E) {
         self.sequence += 1;
         self.len += 1;
@@ -302,7 +302,8 @@ impl<E: Numbers> Queue<E> {
             if level == 0 || bucket.entries.len() <= SORTED {
                 std::mem::swap(&mut self.bottom, &mut bucket.entries);
                 if level > 0 {
-                    sort(&mut self.bottom);
+                    // Stable, so events with equal times stay in insertion order.
+                    self.bottom.sort_by_key(|entry| entry.at);
                 }
                 self.limit = self.base.saturating_add(1 << shift);
                 return;
@@ -324,20 +325,6 @@ impl<E: Numbers> Queue<E> {
     fn first_in_wheel(&self) -> u64 {
         let Some((level, slot)) = self.first_bucket() else { return u64::MAX };
         self.wheel[level].buckets[slot].least
-    }
-}
-
-/// By time, those of one instant as they stand: by insertion, for there are few of them. The standard library's sort is
-/// eight kilobytes of wasm and no faster here.
-fn sort<E: Copy>(entries: &mut [Entry<E>]) {
-    for next in 1..entries.len() {
-        let entry = entries[next];
-        let mut hole = next;
-        while hole > 0 && entries[hole - 1].at > entry.at {
-            entries[hole] = entries[hole - 1];
-            hole -= 1;
-        }
-        entries[hole] = entry;
     }
 }
 

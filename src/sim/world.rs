@@ -480,7 +480,7 @@ impl<P: Payload> World<P> {
     }
 
     /// Numbers a record, mixes it into the history's digest, and makes it if anyone wants it.
-    #[cfg_attr(not(target_arch = "wasm32"), inline(always))] // the page would pay for each copy
+    #[cfg_attr(not(target_arch = "wasm32"), inline(always))] // wasm is optimized for size
     pub(super) fn emit<R: Recorder<P>>(
         &mut self,
         records: &mut R,

@@ -169,15 +169,8 @@ type Spread = Option<Rc<[(u64, u32)]>>;
 
 /// The least of these values that so great a share of all does not exceed; zero of none. Each row is in order.
 fn quantile(spreads: &[&[(u64, u32)]], share: f64) -> u64 {
-    // There are few different values, and to put each where it belongs takes little code: a sort takes two kilobytes, which
-    // the page would have to fetch before it starts.
-    let mut all: Vec<(u64, u32)> = Vec::new();
-    for (value, count) in spreads.iter().copied().flatten() {
-        match all.binary_search_by_key(value, |(known, _)| *known) {
-            Ok(place) => all[place].1 += count,
-            Err(place) => all.insert(place, (*value, *count)),
-        }
-    }
+    let mut all = spreads.concat();
+    all.sort_unstable();
     let count: u64 = all.iter().map(|(_, count)| u64::from(*count)).sum();
     let mut rank = ((share * count as f64).ceil() as u64).max(1);
     for (value, count) in all {
