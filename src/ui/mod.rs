@@ -1,37 +1,32 @@
-//! YEW AND THE BROWSER: canvas painter, frame loop, panels, URL, embed. It decides nothing of the domain: pointers, keys
-//! and addresses become [`Action`](crate::player::Action)s, and panels show what the player says.
+//! The browser app, written with Yew.
+//!
+//! The UI makes no domain decisions. It turns pointer, keyboard and URL input into
+//! [`Action`](crate::player::Action)s and renders what the [`Player`](crate::player::Player) reports.
+//!
+//! Each module depends only on the ones below it:
+//!
+//! | Module | Role |
+//! |---|---|
+//! | `startup` | Opens the scenario in the URL, starts the services and mounts the app |
+//! | `app` | The root component, which provides the contexts |
+//! | `components` | Function components |
+//! | `hooks` | Contexts, shared state and input handling |
+//! | `canvas` | The frame loop and the painter, outside the virtual DOM |
+//! | `services` | History, persistence, the embed protocol and system preferences |
+//! | `session`, `settings`, `i18n` | The shared player, the query parameters and translation |
+//! | `browser` | Thin wrappers around browser APIs |
 
 mod app;
-mod boot;
-mod breaks;
-mod chart;
-mod controls;
-mod courses;
-mod dock;
-mod dom;
-mod editor;
-mod embedding;
-mod figure;
-mod files;
-mod film;
-mod hands;
-mod header;
-mod host;
-mod inspector;
-mod lesson;
-mod log;
-mod menu;
-mod overlay;
-mod painter;
-mod panes;
-mod promises;
-mod share;
-mod stage;
-mod surfaces;
-mod tape;
-mod view_hand;
-mod watch;
-mod words;
+mod browser;
+mod canvas;
+mod components;
+mod hooks;
+mod i18n;
+mod services;
+mod session;
+mod settings;
+mod startup;
 
-pub use boot::{draft, here, learnt, start};
-pub use figure::figure;
+#[expect(deprecated, reason = "released entry points stay exported")]
+pub use startup::{draft, here, learnt, start};
+pub use startup::{figure, run};

@@ -9,7 +9,6 @@
   const { wasm: wasmUrl, wasmBytes } = document.currentScript.dataset;
   // The query of this script's URL identifies the build. Scripts that are loaded later must be from the same one.
   const { search: version } = new URL(document.currentScript.src);
-  const embedded = new URLSearchParams(location.search).get("embed") === "1";
 
   const loadScript = (name) =>
     new Promise((onload, reject) => {
@@ -26,7 +25,7 @@
     }
   };
 
-  // lang.js replaces this function with its own. Without a language, it offers the browser's.
+  // lang.js replaces this function with its own.
   window.faultlineSpeak = (language) => loadScript("lang.js").then(() => faultlineSpeak(language));
   const language = stored(() => new URLSearchParams(location.search).get("lang") ?? localStorage.getItem("faultline.language"));
   const speaks = language && language !== "en" && faultlineSpeak(language).catch(() => {});
@@ -75,7 +74,7 @@
     if (typeof WebAssembly === "object" && error instanceof WebAssembly.RuntimeError) stopped(error);
   });
 
-  let start = async () => {
+  const start = async () => {
     // wasm-bindgen's script follows this one, so it has run by DOMContentLoaded.
     const parsed = new Promise((resolve) => document.addEventListener("DOMContentLoaded", resolve));
     const [response] = await Promise.all([faultlineDownload(wasmUrl, Number(wasmBytes)), parsed, speaks]);
@@ -83,68 +82,5 @@
     await wasm_bindgen({ module_or_path: response });
   };
 
-  // BEGIN TRANSITIONAL: glue that moves to Rust. Delete through END TRANSITIONAL, and make `start` above a const.
-  let running = false;
-  // What was done survives that the page is loaded again, where the browser lets us keep it.
-  const [KEPT, DRAFT] = ["faultline", "faultline.draft"];
-  const kept = stored(() => {
-    const [address, fragment] = JSON.parse(sessionStorage.getItem(KEPT)) ?? [];
-    const again = performance.getEntriesByType("navigation")[0]?.type === "reload";
-    return again && address === location.href ? fragment : undefined;
-  });
-  // How much of each lesson was done is shown in the gallery: the most there ever was.
-  const LESSONS = "faultline.lessons";
-  const learn = () => {
-    if (figure) return; // what ticks in a figure, nobody did
-    try {
-      const [name, done] = wasm_bindgen.learnt().split(" ");
-      const all = JSON.parse(localStorage.getItem(LESSONS)) ?? {};
-      if (Number(done) > (all[name] ?? 0)) localStorage.setItem(LESSONS, JSON.stringify({ ...all, [name]: Number(done) }));
-    } catch {
-      // It does not run yet, or there is nowhere to keep it.
-    }
-  };
-  // Before another scenario is chosen, or gone on to.
-  for (const turn of ["change", "click"]) addEventListener(turn, learn, true);
-  addEventListener("pagehide", () => {
-    learn();
-    try {
-      sessionStorage.removeItem(KEPT);
-      sessionStorage.removeItem(DRAFT);
-      // What has stopped for good has its own way back.
-      const stands = running && !document.getElementById("stopped");
-      if (stands) sessionStorage.setItem(DRAFT, wasm_bindgen.draft(""));
-      if (stands) sessionStorage.setItem(KEPT, JSON.stringify([location.href, `${wasm_bindgen.here()} ${wasm_bindgen.learnt().split(" ")[2]}`]));
-    } catch {
-      // There is nowhere to keep it.
-    }
-  });
-
-  const figure = embedded;
-  const heard = figure && loadScript("figure.js").catch(() => {});
-  window.faultlineLater = () => {};
-  const instantiate = start;
-  start = async () => {
-    await instantiate();
-    await heard;
-    running = true;
-    const open = (what) => {
-      wasm_bindgen.open(what, !!speaks);
-      window.faultlineFigure?.();
-      const draft = stored(() => sessionStorage.getItem(DRAFT));
-      if (draft && !figure) wasm_bindgen.draft(draft);
-    };
-    if (kept || !/[?&]src=/.test(location.search)) return open(kept);
-    await new Promise((opened, failed) => {
-      window.faultlineOpen = (what) => opened(open(what));
-      loadScript("source.js").catch(failed);
-    });
-  };
-  // END TRANSITIONAL
-
-  const loadExtras = () => {
-    loadScript("later.js").catch(console.warn);
-    if (!embedded && !language && !/^en/.test(navigator.language)) faultlineSpeak().catch(console.warn);
-  };
-  start().then(loadExtras, fail);
+  start().then(() => loadScript("later.js").catch(console.warn), fail);
 })();

@@ -5,9 +5,9 @@
 // lesson's paragraph is one entry, with its words for components as documents write them: «{sender|message sender}».
 // `make words` tells what has no entry yet.
 (() => {
-  /** Whose browsers wish for it; its letters, if only it has them; its full stop; how it is offered: the offer, yes, no. */
+  /** Whose browsers wish for it; its letters, if only it has them; its full stop. */
   const LANGUAGES = {
-    "zh-Hans": { wish: /^zh/i, letters: /\p{Script=Han}/u, stop: "。", offer: ["本页有简体中文版。", "切换到中文", "继续用英文"] },
+    "zh-Hans": { wish: /^zh/i, letters: /\p{Script=Han}/u, stop: "。" },
   };
   /** A message as protocols write it, which is the same in all languages: `server-1 → server-2 AppendEntries term 3`. */
   const WIRE = /^([\d.]+ )?(\S+ )?[→←] \S+( [A-Z]\w+.*)?$/s;
@@ -16,7 +16,6 @@
   /** What no name has: a text with such a word is an English one. Quoted is what somebody wrote, in any language. */
   const ENGLISH = /\b(an? |and|are|as|at|for|from|has|have|how|in|is|it|its|not|of|on|the|that|to|what|who|with)\b/i;
   const QUOTED = /“[^”]*”/g;
-  const CHOSEN = "faultline.language";
   /** So many texts are remembered with what they came to; then it begins anew. */
   const MAX_REMEMBERED = 8192;
 
@@ -111,46 +110,14 @@
     return [words, ...come.map(([english]) => english)].map((text) => text.split(/[%#][1-9]/).map(escaped).join(".+?")).join("|");
   };
 
-  /** The choice outlives the page, where that may be; where the address says a language, it says the new one. */
-  const remember = (language) => {
-    const address = new URL(location.href);
-    if (address.searchParams.get("lang") === language) return;
-    try {
-      if (!address.searchParams.has("lang")) return localStorage.setItem(CHOSEN, language);
-      address.searchParams.set("lang", language);
-      history.replaceState(history.state, "", address);
-    } catch {
-      // A frame without storage, or without an address of its own.
-    }
-  };
-
-  /** Offers the language that the browser wishes for; it is never forced on anyone. */
-  const offer = () => {
-    const found = Object.entries(LANGUAGES).find(([, { wish }]) => wish.test(navigator.language));
-    if (!found) return;
-    const [language, { offer: [told, yes, no] }] = found;
-    const made = (tag, words, more) => Object.assign(document.createElement(tag), { textContent: words, ...more });
-    const box = made("section", "", { id: "offer", lang: language, ariaLabel: told });
-    const choose = (chosen) => () => {
-      box.remove();
-      remember(chosen);
-      // The page has just begun, and goes on where it stands.
-      if (chosen !== "en") location.reload();
-    };
-    box.append(made("span", told), made("button", yes, { onclick: choose(language) }), made("button", no, { onclick: choose("en") }));
-    document.body.append(box);
-  };
-
   const title = document.title;
   const version = new URL(document.currentScript.src).search;
   window.faultlineSpeak = async (language) => {
-    if (!language) return offer();
     // «zh» and «zh-CN» mean the same.
     const name = Object.keys(LANGUAGES).find((name) => LANGUAGES[name].wish.test(language)) ?? "en";
     if (name !== "en" && !known[name]) await script(`lang/${name}.js${version}`);
     spoken = known[name] ?? NOTHING;
     document.documentElement.lang = name;
     document.title = says(title) ?? title;
-    remember(name);
   };
 })();

@@ -72,7 +72,7 @@ test("what has no translation is English, and says so", async (t) => {
   const page = await stage.open(t, "?lang=zh-Hans#1.swim");
   const paragraph = page.locator(".lesson-body > p").filter({ has: page.locator("span[lang=en]") }).first();
   assert.match(await paragraph.innerText(), /[a-z]+ [a-z]+/);
-  await page.locator(".lesson-body button[lang=zh-Hans]").first().waitFor();
+  await page.locator(".lesson-body button:lang(zh-Hans)").filter({ hasText: /\p{Script=Han}/u }).first().waitFor();
 });
 
 test("what is chosen from lists and looked for in the log works in Chinese", async (t) => {

@@ -1,0 +1,72 @@
+use yew::prelude::*;
+
+use crate::player::{ChartLine, VitalModel};
+use crate::sim::fixed;
+use crate::ui::hooks::use_language;
+
+/// The plot area in SVG units.
+const WIDTH: f64 = 280.0;
+const HEIGHT: f64 = 64.0;
+
+#[derive(Properties, PartialEq)]
+pub struct ChartProps {
+    pub model: VitalModel,
+}
+
+/// A small line chart of the last few seconds, with a dashed line at each fault.
+#[component]
+pub fn Chart(ChartProps { model }: &ChartProps) -> Html {
+    let lang = use_language();
+    let VitalModel { title, unit, lines, span: (start, end), top, faults } = model;
+    let x = |time: f64| fixed((time - start) / (end - start) * WIDTH, 1);
+    let y = |value: f64| fixed(HEIGHT - (value / top).clamp(0.0, 1.0) * HEIGHT, 1);
+    let latest: Vec<_> = lines.iter().map(|line| format!("{} {}", line.name, line.now)).collect();
+
+    html! {
+        <div class="chart">
+            <p>
+                <span class="title">{ lang.text(title) }</span>
+                <span class="values">
+                    for (index, line) in lines.iter().enumerate() {
+                        <span class="value">
+                            if !line.name.is_empty() {
+                                <i class={format!("key line-{index}")}>{ lang.text(&line.name) }</i>
+                            }
+                            { " " }<b>{ lang.text(&line.now) }</b>
+                        </span>
+                    }
+                </span>
+            </p>
+            <svg
+                viewBox="0 -3 280 70"
+                preserveAspectRatio="none"
+                role="img"
+                aria-label={lang.attr(&format!("{title}: {}", latest.join(", ")))}
+            >
+                <line class="grid" x1="0" x2="280" y1="0" y2="0" />
+                <line class="grid" x1="0" x2="280" y1="64" y2="64" />
+                for time in faults { <line class="fault" x1={x(*time)} x2={x(*time)} y1="0" y2="64" /> }
+                for (index, line) in lines.iter().enumerate() {
+                    <path class={format!("line-{index}")} d={path_data(line, x, y)} />
+                }
+            </svg>
+            <span class="top">{ lang.text(&format!("{}{unit}", *top as u64)) }</span>
+        </div>
+    }
+}
+
+/// Returns SVG path data with a gap at each missing sample.
+fn path_data(line: &ChartLine, x: impl Fn(f64) -> String, y: impl Fn(f64) -> String) -> String {
+    let mut data = String::new();
+    let mut connected = false;
+    for &(time, value) in &line.points {
+        match value {
+            Some(value) if connected => data += &format!("L{} {}", x(time), y(value)),
+            // The zero-length segment makes an isolated sample visible as a dot.
+            Some(value) => data += &format!("M{} {}h0", x(time), y(value)),
+            None => {}
+        }
+        connected = value.is_some();
+    }
+    data
+}

@@ -1,0 +1,186 @@
+//! The state of the selected node, link or message, and the actions on it.
+
+use yew::prelude::*;
+
+use crate::player::{self, Action, Entry, FieldModel, KeptModel, Player};
+use crate::scenario::Act;
+use crate::scene::Target;
+use crate::ui::components::menu::group_names;
+use crate::ui::components::widgets::{Button, Field, family_class};
+use crate::ui::hooks::{use_language, use_session, use_session_handle};
+
+use super::chart::Chart;
+
+/// A multiple selection is summarized after this many names.
+const MAX_NAMES: usize = 8;
+
+#[component]
+pub fn Inspector() -> Html {
+    let lang = use_language();
+    let session = use_session();
+    let player = session.player();
+    let Some(model) = player.view().selected.and_then(|target| player::inspector(&player, target)) else {
+        return html! { <p class="empty">{ lang.text("Click a component, a link or a message to look inside.") }</p> };
+    };
+
+    let facts = html! {
+        <dl>
+            for (name, value) in &model.lines {
+                <dt>{ lang.text(name) }</dt>
+                <dd>{ lang.text(value) }</dd>
+            }
+        </dl>
+    };
+    let relation = match model.target {
+        Target::Node(_) => "linked to",
+        Target::Link(..) => "between",
+        Target::Flight(_) => "because",
+    };
+    let related = html! {
+        if !model.wired.is_empty() {
+            <p class="wired">
+                <span>{ lang.text(relation) }</span>
+                for other in &model.wired {
+                    <Button text={other.told.clone()} onclick={session.callback(Action::Select(Some(other.target)))} />
+                }
+            </p>
+        }
+    };
+
+    html! {
+        <div id="inspector" class="inspector">
+            <h2 class={classes!(model.family.map(family_class))}>
+                { lang.text(&model.title) }
+                <span class={classes!("state", if model.well { "well" } else { "ill" })}>
+                    { lang.text(&model.state) }
+                </span>
+            </h2>
+            <p class="kind">{ lang.text(&model.kind) }</p>
+            if player.view().also.len() > 1 { <p class="several">{ lang.text(&selection_summary(&player)) }</p> }
+            <Actions entries={model.entries} />
+            // A message's cause matters more than its timestamps.
+            if matches!(model.target, Target::Flight(_)) { { related }{ facts } } else { { facts }{ related } }
+            if !model.log.is_empty() {
+                <ol class="cells" aria-label={lang.attr("log")}>
+                    for entry in &model.log {
+                        <li class={classes!("cell", (!entry.settled).then_some("open"))}>{ lang.text(&entry.text) }</li>
+                    }
+                </ol>
+            }
+            if !model.kept.is_empty() { <Queue items={model.kept} omitted={model.more} /> }
+            <div>for model in model.charts { <Chart {model} /> }</div>
+            if !model.fields.is_empty() { <NodeSettings node={model.title} fields={model.fields} /> }
+        </div>
+    }
+}
+
+fn selection_summary(player: &Player) -> String {
+    let world = &player.timeline().run().world;
+    let names: Vec<_> = player.chosen().iter().take(MAX_NAMES).map(|id| world.name(*id)).collect();
+    let rest = match player.chosen().len() - names.len() {
+        0 => String::new(),
+        count => format!(" and {count} more"),
+    };
+    format!("Chosen: {}{rest}. What is done is done to each.", names.join(", "))
+}
+
+#[derive(Properties, PartialEq)]
+struct ActionsProps {
+    entries: Vec<Entry>,
+}
+
+/// The common actions, followed by the others in collapsed groups.
+#[component]
+fn Actions(ActionsProps { entries }: &ActionsProps) -> Html {
+    let lang = use_language();
+    let session = use_session_handle();
+
+    let button = |entry: &Entry| {
+        let shortcut = entry.key.map(|key| format!(" ({key})")).unwrap_or_default();
+        html! {
+            <Button
+                text={entry.label.clone()}
+                title={entry.idle.clone().unwrap_or_else(|| format!("{}{shortcut}", entry.label))}
+                disabled={entry.idle.is_some()}
+                onclick={session.callback(entry.chosen())}
+            />
+        }
+    };
+    let buttons = |group: &str| entries.iter().filter(|entry| entry.group == group).map(button).collect::<Html>();
+
+    html! {
+        <div class="actions">
+            { buttons("") }
+            for group in group_names(entries) {
+                <details key={group}>
+                    <summary>{ lang.text(group) }</summary>
+                    { buttons(group) }
+                </details>
+            }
+        </div>
+    }
+}
+
+#[derive(Properties, PartialEq)]
+struct QueueProps {
+    items: Vec<KeptModel>,
+    omitted: usize,
+}
+
+/// The requests that a node is serving or has queued.
+#[component]
+fn Queue(QueueProps { items, omitted }: &QueueProps) -> Html {
+    let lang = use_language();
+    let session = use_session_handle();
+    let class = |item: &KeptModel| classes!("cell", (!item.served).then_some("open"));
+
+    html! {
+        <ol class="kept" aria-label={lang.attr("served and waiting")}>
+            for item in items {
+                <li>
+                    if let Some(record) = item.message {
+                        <Button
+                            class={class(item)}
+                            text={item.name}
+                            onclick={session.callback(Action::Select(Some(Target::Flight(record))))}
+                        />
+                    } else {
+                        <span class={class(item)}>{ lang.text(item.name) }</span>
+                    }
+                    <span>{ lang.text(&item.told) }</span>
+                </li>
+            }
+            if *omitted > 0 { <li>{ lang.text(&format!("and {omitted} more")) }</li> }
+        </ol>
+    }
+}
+
+#[derive(Properties, PartialEq)]
+struct NodeSettingsProps {
+    node: AttrValue,
+    fields: Vec<FieldModel>,
+}
+
+#[component]
+fn NodeSettings(NodeSettingsProps { node, fields }: &NodeSettingsProps) -> Html {
+    let lang = use_language();
+    let session = use_session_handle();
+    let set = |field: &'static str| {
+        let node = node.to_string();
+        session.callback_with(move |value| Action::Act(Act::Set { node: node.clone(), field: field.to_owned(), value }))
+    };
+
+    html! {
+        <details class="settings">
+            <summary>{ lang.text("Settings") }</summary>
+            for field in fields {
+                <Field
+                    key={field.name}
+                    model={field.clone()}
+                    title={field.name.replace('_', " ")}
+                    onchange={set(field.name)}
+                />
+            }
+        </details>
+    }
+}

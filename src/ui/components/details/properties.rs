@@ -1,0 +1,104 @@
+//! The scenario's properties and their violations.
+
+use yew::prelude::*;
+
+use crate::link;
+use crate::player::{Action, Broken, Promised, promises};
+use crate::ui::browser::url;
+use crate::ui::components::widgets::Button;
+use crate::ui::hooks::{LayoutAction, Panel, use_copy, use_language, use_layout, use_session, use_session_handle};
+
+#[component]
+pub fn PropertyList() -> Html {
+    let layout = use_layout();
+    let session = use_session();
+    let open = layout.properties_open;
+    let properties = open.then(|| promises(&session.player()));
+
+    html! {
+        <div class="promises">
+            <Button
+                id="promises"
+                class="fold-head"
+                text="What must hold"
+                expanded={open}
+                onclick={move |_| layout.dispatch(LayoutAction::Toggle(Panel::Properties))}
+            />
+            if let Some(properties) = properties {
+                <div>
+                    <ul>for model in properties { <Property {model} /> }</ul>
+                    <p class="ways">
+                        <Button
+                            text="Hunt for a failure"
+                            title="Runs with other luck, crashes, standstills and cuts until a promise breaks; then the fewest that it takes"
+                            onclick={session.callback(Action::Hunt)}
+                        />
+                    </p>
+                </div>
+            }
+        </div>
+    }
+}
+
+#[derive(Properties, PartialEq)]
+struct PropertyProps {
+    model: Promised,
+}
+
+#[component]
+fn Property(PropertyProps { model }: &PropertyProps) -> Html {
+    let lang = use_language();
+    let (class, symbol) = match (model.broken.is_empty(), model.doubt) {
+        (true, None) => ("well", "✓ "),
+        (true, Some(_)) => ("unknown", "? "),
+        (false, _) => ("broken", "✗ "),
+    };
+
+    html! {
+        <li {class}>
+            <p class="brief"><span aria-hidden="true">{ symbol }</span>{ lang.text(&model.brief) }</p>
+            <p class="promise">{ lang.text(&model.promise) }</p>
+            if let Some(reason) = model.doubt { <p>{ lang.text(&reason.to_string()) }</p> }
+            if !model.broken.is_empty() {
+                <ol>
+                    for violation in &model.broken { <Violation key={violation.which} model={violation.clone()} /> }
+                </ol>
+            }
+            if model.more > 0 { <p class="more">{ lang.text(&format!("and {} more times", model.more)) }</p> }
+        </li>
+    }
+}
+
+#[derive(Properties, PartialEq)]
+struct ViolationProps {
+    model: Broken,
+}
+
+#[component]
+fn Violation(ViolationProps { model }: &ViolationProps) -> Html {
+    let lang = use_language();
+    let session = use_session_handle();
+    let copy = use_copy();
+    let index = model.which;
+
+    let show = session.callback(Action::Show(index));
+    let copy_link = move |_| {
+        if let Some((moment, shown)) = session.player().moment_of_broken(index) {
+            copy.emit(link::address(&url::base(), &link::write(&moment, &shown).fragment));
+        }
+    };
+    let timed = |time: &str, text: &str| html! { <><time>{ lang.text(time) }</time>{ " " }{ lang.text(text) }</> };
+
+    html! {
+        <li>
+            <p>{ timed(&model.at, &model.told) }</p>
+            <p class="ways">
+                <Button text="Show" title="Go to this moment and select the message that did it" onclick={show} />
+                <Button text="Copy the link" title="A link to this moment, for somebody else" onclick={copy_link} />
+            </p>
+            if !model.evidence.is_empty() {
+                <ul class="evidence">for (time, text) in &model.evidence { <li>{ timed(time, text) }</li> }</ul>
+            }
+        </li>
+    }
+}

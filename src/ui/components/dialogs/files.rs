@@ -1,0 +1,138 @@
+//! Saving and opening files. Nothing leaves the browser.
+
+use gloo::file::File;
+use gloo::file::futures::read_as_text;
+use web_sys::HtmlInputElement;
+use yew::platform::spawn_local;
+use yew::prelude::*;
+
+use crate::player::{Player, Save, Tone};
+use crate::ui::browser::{dom, download, url};
+use crate::ui::canvas::export::{self, AnimationFormat};
+use crate::ui::components::widgets::{Button, Select, options};
+use crate::ui::hooks::{use_language, use_overlay, use_session_handle};
+use crate::ui::session::Session;
+
+/// Far above the limit for a scenario, because the recording of a long test can be this large.
+const MAX_FILE_BYTES: u64 = 16_000_000;
+
+/// Saves the run as an image, an animation or data.
+#[component]
+pub fn Exports() -> Html {
+    let lang = use_language();
+    let session = use_session_handle();
+    let subject = use_state(|| 0);
+    let (from, to) = (use_state(String::new), use_state(String::new));
+    // `None` is the stage.
+    let (view, ..) = Save::PICTURES[*subject];
+
+    let save = |format| {
+        let session = session.clone();
+        Callback::from(move |_| {
+            // Exporting a view lays it out at another size, so the canvases need a repaint.
+            let file = session.update(|player| player.save(format, &url::base()));
+            report_download(&session, download::text(&file.name, file.media, &file.text).is_ok());
+        })
+    };
+    let save_png = {
+        let session = session.clone();
+        move |_| {
+            let name = format!("{}.png", session.player().file_name(view));
+            let image = session.update(|player| export::png(player, view, lang));
+            report_download(&session, image.is_some_and(|image| download::url(&name, &image).is_ok()));
+        }
+    };
+    let animate = |format| {
+        let (session, from, to) = (session.clone(), from.clone(), to.clone());
+        Callback::from(move |_| {
+            let started = export::start_animation(&session.player(), view, (from.as_str(), to.as_str()), format, lang);
+            if let Err(message) = started {
+                session.notify(Tone::Warn, message);
+            }
+        })
+    };
+    let time_field = |id: &'static str, label: &str, placeholder: &str, text: &UseStateHandle<String>| {
+        html! {
+            <label>
+                { lang.text(label) }
+                <input
+                    {id}
+                    inputmode="decimal"
+                    size="7"
+                    autocomplete="off"
+                    placeholder={lang.attr(placeholder)}
+                    value={(**text).clone()}
+                    oninput={text.setter().to_callback().reform(|event: InputEvent| dom::input_value(&event))}
+                />
+            </label>
+        }
+    };
+
+    html! {
+        <>
+            <h3>{ lang.text("As a picture or a film") }</h3>
+            <div class="row">
+                <Select<usize>
+                    id="save-view"
+                    label="What is pictured"
+                    options={options(Save::PICTURES.iter().map(|(_, name, _)| *name).enumerate())}
+                    value={*subject}
+                    onchange={subject.setter().to_callback()}
+                />
+                <Button text="PNG" onclick={save_png} />
+                <Button text="SVG" onclick={save(Save::Picture(view))} />
+            </div>
+            <div class="row">
+                { time_field("film-from", "From ", "5 s ago", &from) }
+                { time_field("film-to", "to ", "now", &to) }
+                <span>{ lang.text("s") }</span>
+                <Button text="Film, GIF" onclick={animate(AnimationFormat::Gif)} />
+                <Button text="Film, WebM" onclick={animate(AnimationFormat::WebM)} />
+            </div>
+            <h3>{ lang.text("As data") }</h3>
+            <div class="row">for (format, text) in Save::DATA { <Button {text} onclick={save(format)} /> }</div>
+        </>
+    }
+}
+
+fn report_download(session: &Session, saved: bool) {
+    match saved {
+        true => session.notify(Tone::Good, "The browser has the file."),
+        false => session.notify(Tone::Warn, "The browser does not let this page save files."),
+    }
+}
+
+/// Opens a scenario or a recording from the user's disk.
+#[component]
+pub fn OpenFile() -> Html {
+    let lang = use_language();
+    let overlay = use_overlay();
+    let session = use_session_handle();
+
+    let onchange = move |event: Event| {
+        let files = event.target_unchecked_into::<HtmlInputElement>().files();
+        let Some(file) = files.and_then(|files| files.get(0)) else { return };
+        let (overlay, session) = (overlay.clone(), session.clone());
+        spawn_local(async move {
+            match open(&file.into()).await {
+                Ok(player) => {
+                    session.switch_to(player);
+                    overlay.close();
+                }
+                Err(message) => session.notify(Tone::Warn, message),
+            }
+        });
+    };
+
+    html! {
+        <label class="opens">
+            <span>{ lang.text("Open a scenario or a recording") }</span>
+            <input id="open-file" type="file" accept=".json,.jsonl,.edn,.log,.txt" {onchange} />
+        </label>
+    }
+}
+
+async fn open(file: &File) -> Result<Player, String> {
+    let text = if file.size() <= MAX_FILE_BYTES { read_as_text(file).await.ok() } else { None };
+    Player::from_text(&text.ok_or_else(|| format!("{} is too large, or cannot be read.", file.name()))?)
+}

@@ -1,0 +1,156 @@
+//! The full log, with filters.
+
+use std::rc::Rc;
+
+use js_sys::RegExp;
+use wasm_bindgen::prelude::*;
+use yew::prelude::*;
+
+use crate::player::{Action, LogFilter, LogRow, Sort, log_rows};
+use crate::sim::clock;
+use crate::ui::browser::dom;
+use crate::ui::components::widgets::log_list::{navigate, row_key, tab_index};
+use crate::ui::components::widgets::{Button, Select, SelectOption, family_class, options};
+use crate::ui::hooks::{UpdateField, use_copy, use_language, use_session};
+use crate::ui::i18n::Language;
+use crate::views::Kind;
+
+use super::pane::Pane;
+
+const MAX_ROWS: usize = 400;
+
+#[derive(Properties, PartialEq)]
+pub struct LogPaneProps {
+    pub filter: UseStateHandle<LogFilter>,
+}
+
+#[component]
+pub fn LogPane(LogPaneProps { filter }: &LogPaneProps) -> Html {
+    let lang = use_language();
+    let session = use_session();
+    let copy = use_copy();
+    let query = use_memo((filter.text.clone(), lang), |(text, lang)| Query::parse(text, *lang));
+    let player = session.player();
+    let world = &player.timeline().run().world;
+    let rows = Rc::new(log_rows(&player, filter, &|line| query.matches(line), MAX_ROWS));
+
+    let nodes = world.nodes().map(|(_, node)| SelectOption::named(&node.name, &node.name));
+    let last_record = world.last_record();
+    let copy_rows = copy.reform({
+        let rows = rows.clone();
+        move |_| rows.iter().map(|row| format!("{} {}\n", clock(row.time), row.text)).collect()
+    });
+    let tools = html! {
+        <>
+            <Select<Sort>
+                label="Which lines"
+                options={options(Sort::ALL.iter().copied())}
+                value={filter.sort}
+                onchange={filter.update(|filter, sort| filter.sort = sort)}
+            />
+            <Select<String>
+                label="Of which component"
+                options={[SelectOption::named("", "every component")].into_iter().chain(nodes).collect::<Vec<_>>()}
+                value={filter.node.clone().unwrap_or_default()}
+                onchange={filter.update(|filter, name: String| filter.node = (!name.is_empty()).then_some(name))}
+            />
+            <input
+                type="search"
+                placeholder={lang.attr("words, or /expression/")}
+                aria-label={lang.attr("What stands in the line")}
+                value={filter.text.clone()}
+                oninput={filter.update(|filter, event: InputEvent| filter.text = dom::input_value(&event))}
+            />
+            <Button
+                text="Follow"
+                title="New lines appear as things happen"
+                pressed={filter.until.is_none()}
+                onclick={filter.update(move |filter, _| filter.until = filter.until.xor(Some(last_record)))}
+            />
+            <Button text="Copy" title="Copy the lines that are shown" onclick={copy_rows} />
+        </>
+    };
+
+    let render_row = |(index, row): (usize, &LogRow)| {
+        let (time, target) = (row.time, Some(row.target));
+        let go_to = {
+            let session = session.clone();
+            move |_| session.go_to(time, target)
+        };
+        let class = classes!(
+            row.warn.then_some("warn"),
+            row.ahead.then_some("ahead"),
+            (player.view().selected == target).then_some("current"),
+        );
+        // A line is translated whole, before the node's name is removed from its start.
+        let translated = LogRow { text: lang.translate(&row.text).into_owned(), ..row.clone() };
+        html! {
+            <li key={row_key(row.record, row.broken)} {class}>
+                <button class="at" tabindex="-1" title={lang.attr("Go to this moment")} onclick={go_to}>
+                    <time>{ clock(time) }</time>
+                </button>
+                <button
+                    class="what"
+                    tabindex={tab_index(index)}
+                    onclick={session.callback(Action::Select(target))}
+                    onpointerenter={session.callback(Action::Hover(target))}
+                    onpointerleave={session.callback(Action::Hover(None))}
+                >
+                    <span class={classes!("node", family_class(row.family))}>{ lang.text(&row.node) }</span>
+                    <span>{ lang.text(translated.rest()) }</span>
+                </button>
+            </li>
+        }
+    };
+    let empty_message = match filter.sort.is_story() {
+        true => "Nothing of this kind has happened. Everyday work stands under messages and facts.",
+        false => "No line fits among the last 20 000 records, which the log keeps; for older ones go back in time.",
+    };
+
+    html! {
+        <Pane kind={Kind::Log} {tools}>
+            <div class="logbook">
+                if matches!(*query, Query::Invalid) {
+                    <p class="empty">{ lang.text("This expression cannot be read.") }</p>
+                }
+                if rows.is_empty() { <p class="empty">{ lang.text(empty_message) }</p> }
+                <ol class="lines" onkeydown={navigate}>{ for rows.iter().enumerate().map(render_row) }</ol>
+            </div>
+        </Pane>
+    }
+}
+
+#[wasm_bindgen]
+extern "C" {
+    /// Unlike `RegExp::new`, this returns a syntax error instead of throwing it.
+    #[wasm_bindgen(js_name = RegExp, catch)]
+    fn compile_regex(pattern: &str, flags: &str) -> Result<RegExp, JsValue>;
+}
+
+/// A case-insensitive search: plain text, or a regular expression between slashes.
+enum Query {
+    Everything,
+    Substring(String),
+    Regex(RegExp),
+    Invalid,
+}
+
+impl Query {
+    fn parse(text: &str, language: Language) -> Self {
+        let between_slashes = text.strip_prefix('/').and_then(|rest| rest.strip_suffix('/'));
+        let pattern = between_slashes.filter(|pattern| !pattern.is_empty()).map(str::to_owned);
+        match pattern.or_else(|| language.source_pattern(text)) {
+            Some(pattern) => compile_regex(&pattern, "i").map_or(Self::Invalid, Self::Regex),
+            None if text.is_empty() => Self::Everything,
+            None => Self::Substring(text.to_ascii_lowercase()),
+        }
+    }
+
+    fn matches(&self, line: &str) -> bool {
+        match self {
+            Self::Everything | Self::Invalid => true,
+            Self::Substring(text) => line.to_ascii_lowercase().contains(text),
+            Self::Regex(regex) => regex.test(line),
+        }
+    }
+}

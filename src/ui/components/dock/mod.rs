@@ -1,0 +1,155 @@
+//! The linked views below the stage.
+
+mod charts;
+mod log;
+mod pane;
+mod space_time;
+mod trace;
+
+use gloo::utils::window;
+use web_sys::Element;
+use yew::prelude::*;
+
+use crate::player::{Action, LogFilter, Looking};
+use crate::ui::browser::dom;
+use crate::ui::hooks::{use_language, use_session, use_session_handle};
+use crate::views::Kind;
+
+use super::widgets::Button;
+use charts::ChartsPane;
+use log::LogPane;
+use space_time::SpaceTimePane;
+use trace::TracePane;
+
+/// In pixels.
+const PREFERRED_HEIGHT: f64 = 248.0;
+const MIN_HEIGHT: f64 = 96.0;
+const MAX_HEIGHT: f64 = 720.0;
+const KEYBOARD_STEP: f64 = 24.0;
+
+#[derive(Properties, PartialEq)]
+pub struct DockProps {
+    #[prop_or_default]
+    pub class: Classes,
+}
+
+/// Stays mounted while no view is open, so that its height and the log's filter survive.
+#[component]
+pub fn Dock(DockProps { class }: &DockProps) -> Html {
+    let lang = use_language();
+    let open = use_session().player().views().to_vec();
+    let height = use_state_eq(initial_height);
+    let filter = use_state_eq(LogFilter::default);
+    if open.is_empty() {
+        return Html::default();
+    }
+
+    let pane = |kind: &Kind| match kind {
+        Kind::SpaceTime => html! { <SpaceTimePane key={kind.name()} /> },
+        Kind::Trace => html! { <TracePane key={kind.name()} /> },
+        Kind::Charts => html! { <ChartsPane key={kind.name()} /> },
+        Kind::Log => html! { <LogPane key={kind.name()} filter={&filter} /> },
+    };
+    let on_resize = height.setter().to_callback().reform(|height: f64| height.clamp(MIN_HEIGHT, MAX_HEIGHT));
+
+    html! {
+        <section
+            class={classes!("dock", class.clone())}
+            aria-label={lang.attr("Views")}
+            ~style={format!("height: {}px", *height)}
+        >
+            <ResizeHandle height={*height} {on_resize} />
+            <ViewToggles open={open.clone()} exclusive=true />
+            { open.iter().map(pane).collect::<Html>() }
+        </section>
+    }
+}
+
+fn initial_height() -> f64 {
+    let viewport = window().inner_height().ok().and_then(|height| height.as_f64()).unwrap_or(800.0);
+    PREFERRED_HEIGHT.clamp(0.18 * viewport, 0.3 * viewport)
+}
+
+#[derive(Properties, PartialEq)]
+pub struct ViewTogglesProps {
+    pub open: Vec<Kind>,
+    /// Makes each button close the other views. A narrow screen has room for only one.
+    #[prop_or_default]
+    pub exclusive: bool,
+}
+
+#[component]
+pub fn ViewToggles(ViewTogglesProps { open, exclusive }: &ViewTogglesProps) -> Html {
+    let lang = use_language();
+    let session = use_session_handle();
+    let action = |kind| Action::Look(if *exclusive { Looking::Only(kind) } else { Looking::Open(kind) });
+
+    html! {
+        <span class="views" role="group" aria-label={lang.attr("Views")}>
+            for (index, &(kind, title, name)) in Kind::ALL.iter().enumerate() {
+                <Button
+                    id={(!exclusive).then(|| format!("view-{name}"))}
+                    text={title}
+                    title={format!("{title} ({})", index + 1)}
+                    pressed={open.contains(&kind)}
+                    onclick={session.callback(action(kind))}
+                />
+            }
+        </span>
+    }
+}
+
+#[derive(Properties, PartialEq)]
+struct ResizeHandleProps {
+    height: f64,
+    on_resize: Callback<f64>,
+}
+
+/// The dock's draggable top edge.
+#[component]
+fn ResizeHandle(props: &ResizeHandleProps) -> Html {
+    let lang = use_language();
+    let handle = use_node_ref();
+    let height = props.height;
+
+    let onkeydown = {
+        let on_resize = props.on_resize.clone();
+        move |event: KeyboardEvent| {
+            match event.key().as_str() {
+                "ArrowUp" => on_resize.emit(height + KEYBOARD_STEP),
+                "ArrowDown" => on_resize.emit(height - KEYBOARD_STEP),
+                _ => return,
+            }
+            dom::consume(&event);
+        }
+    };
+    let onpointerdown = {
+        let handle = handle.clone();
+        move |event: PointerEvent| dom::capture_pointer(&handle, &event)
+    };
+    let onpointermove = {
+        let on_resize = props.on_resize.clone();
+        move |event: PointerEvent| {
+            let top = event.target_unchecked_into::<Element>().get_bounding_client_rect().top();
+            let growth = top - f64::from(event.client_y());
+            if dom::is_primary_button_down(&event) && growth.abs() >= 1.0 {
+                on_resize.emit(height + growth);
+            }
+        }
+    };
+
+    html! {
+        <div
+            ref={handle}
+            class="grip"
+            role="separator"
+            tabindex="0"
+            aria-orientation="horizontal"
+            aria-valuenow={(height as u32).to_string()}
+            aria-label={lang.attr("Height of the views")}
+            {onkeydown}
+            {onpointerdown}
+            {onpointermove}
+        />
+    }
+}

@@ -1,0 +1,117 @@
+//! Buttons and text fields that send edits.
+
+use yew::prelude::*;
+
+use crate::editor::Editing;
+use crate::ui::browser::dom;
+use crate::ui::components::widgets::Button;
+use crate::ui::hooks::{use_edit, use_language, use_session};
+
+/// Returns a callback that ignores its input and sends `editing`.
+pub fn send<T: 'static>(edit: &Callback<Editing>, editing: Editing) -> Callback<T> {
+    edit.reform(move |_| editing.clone())
+}
+
+#[derive(Properties, PartialEq)]
+pub struct IconButtonProps {
+    pub symbol: AttrValue,
+    pub label: AttrValue,
+    pub edit: Editing,
+    #[prop_or_default]
+    pub id: Option<AttrValue>,
+    #[prop_or_default]
+    pub pressed: Option<bool>,
+    #[prop_or_default]
+    pub disabled: Option<bool>,
+}
+
+#[component]
+pub fn IconButton(IconButtonProps { symbol, label, edit, id, pressed, disabled }: &IconButtonProps) -> Html {
+    let onclick = send(&use_edit(), edit.clone());
+
+    html! {
+        <Button
+            id={id.clone()}
+            class="icon"
+            text={symbol}
+            title={label}
+            {label}
+            pressed={*pressed}
+            disabled={*disabled}
+            {onclick}
+        />
+    }
+}
+
+#[derive(Properties, PartialEq)]
+pub struct CardProps {
+    pub title: AttrValue,
+    pub description: AttrValue,
+    pub edit: Editing,
+}
+
+/// A large button in a list of choices.
+#[component]
+pub fn Card(CardProps { title, description, edit }: &CardProps) -> Html {
+    let lang = use_language();
+    let onclick = send(&use_edit(), edit.clone());
+
+    html! {
+        <li>
+            <button class="card" {onclick}><b>{ lang.text(title) }</b><span>{ lang.text(description) }</span></button>
+        </li>
+    }
+}
+
+#[derive(Properties, PartialEq)]
+pub struct TextFieldProps {
+    /// The field's path in the document. The empty path is the whole document.
+    pub path: String,
+    /// The committed value.
+    pub value: AttrValue,
+    #[prop_or_default]
+    pub multiline: bool,
+    #[prop_or_default]
+    pub rows: Option<AttrValue>,
+    #[prop_or_default]
+    pub class: Classes,
+    #[prop_or_default]
+    pub label: Option<AttrValue>,
+    #[prop_or_default]
+    pub placeholder: Option<AttrValue>,
+    /// The ID of a `<datalist>`.
+    #[prop_or_default]
+    pub list: Option<AttrValue>,
+}
+
+/// A text field that commits on Enter or blur. Until then, the editor holds the typed text apart from the document.
+#[component]
+pub fn TextField(props: &TextFieldProps) -> Html {
+    let lang = use_language();
+    let edit = use_edit();
+    let session = use_session();
+    let player = session.player();
+    let Some(editor) = player.editor() else { return Html::default() };
+    let value = editor.typed(&props.path, &props.value).to_owned();
+
+    let path = props.path.clone();
+    let oninput = edit.reform(move |event: InputEvent| Editing::Type(path.clone(), dom::input_value(&event)));
+    let path = props.path.clone();
+    let onchange = edit.reform(move |event: Event| Editing::Write(path.clone(), dom::input_value(&event)));
+
+    html! {
+        <@{if props.multiline { "textarea" } else { "input" }}
+            class={props.class.clone()}
+            data-at={props.path.clone()}
+            rows={&props.rows}
+            list={&props.list}
+            aria-label={props.label.as_ref().map(|label| lang.attr(label))}
+            placeholder={props.placeholder.as_ref().map(|placeholder| lang.attr(placeholder))}
+            spellcheck="false"
+            autocomplete="off"
+            {value}
+            {oninput}
+            {onchange}
+        />
+    }
+}

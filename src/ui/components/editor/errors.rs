@@ -1,0 +1,50 @@
+use yew::prelude::*;
+
+use crate::editor::{Editing, Mistake, Page};
+use crate::ui::components::widgets::Button;
+use crate::ui::hooks::{use_edit, use_language, use_session};
+
+use super::controls::send;
+
+/// The forms also show every error next to its field.
+const MAX_LISTED: usize = 3;
+
+/// The document's first errors, each with a link to its field.
+#[component]
+pub fn ErrorSummary() -> Html {
+    let lang = use_language();
+    let edit = use_edit();
+    let session = use_session();
+    let player = session.player();
+    let Some(editor) = player.editor() else { return Html::default() };
+    let errors = editor.mistakes();
+    let count = match errors.len() {
+        0 => return Html::default(),
+        1 => "A mistake".to_owned(),
+        count => format!("{count} mistakes"),
+    };
+
+    // The JSON page refers to a field by line and path, and the forms by its label.
+    let in_source = editor.page() == Page::Text;
+    let item = |error: &Mistake| {
+        let field = if in_source { error.at.clone() } else { editor.called(&error.at) };
+        html! {
+            <li>
+                if let Some(line) = error.line.filter(|_| in_source) { { lang.text(&format!("line {line}: ")) } }
+                <Button
+                    class="way"
+                    text={if field.is_empty() { "the document".to_owned() } else { field }}
+                    onclick={send(&edit, Editing::Unfold(error.at.clone()))}
+                />
+                { " " }{ lang.text(&error.told) }
+            </li>
+        }
+    };
+
+    html! {
+        <div class="troubles" role="status">
+            <p>{ lang.text(&format!("{count}. The stage shows the scenario as it was before.")) }</p>
+            <ul>{ for errors.iter().take(MAX_LISTED).map(item) }</ul>
+        </div>
+    }
+}

@@ -1,0 +1,90 @@
+//! The scenario editor, shown in place of the lesson. [`crate::editor`] holds its state and describes the forms.
+
+mod catalog;
+mod controls;
+mod errors;
+mod forms;
+mod rows;
+mod source;
+mod start;
+
+use yew::prelude::*;
+
+use crate::editor::{Editing, Page};
+use crate::ui::browser::dom;
+use crate::ui::hooks::{use_edit, use_language, use_session};
+
+use catalog::{CheckCatalog, ComponentCatalog};
+use controls::IconButton;
+use forms::FormsPage;
+use source::SourcePage;
+use start::StartPage;
+
+#[component]
+pub fn Editor() -> Html {
+    let lang = use_language();
+    let edit = use_edit();
+    let session = use_session();
+    let player = session.player();
+    let Some(editor) = player.editor() else { return Html::default() };
+
+    let page = editor.page();
+    let (title, content) = match page {
+        Page::Start => ("Build a scenario", html! { <StartPage /> }),
+        Page::Forms => ("Your scenario", html! { <FormsPage /> }),
+        Page::Text => ("Your scenario", html! { <SourcePage /> }),
+        Page::Parts => ("Add a component", html! { <ComponentCatalog /> }),
+        Page::Checks => ("What must hold?", html! { <CheckCatalog /> }),
+    };
+    let (can_undo, can_redo) = editor.ways();
+    let toggle_source = Editing::Turn(if page == Page::Text { Page::Forms } else { Page::Text });
+
+    html! {
+        <div id="editor" class="editor" onkeydown={move |event| undo_shortcut(&event, &edit)}>
+            <header>
+                if !matches!(page, Page::Start | Page::Forms) {
+                    <IconButton symbol="←" label="Back to the scenario" edit={Editing::Turn(Page::Forms)} />
+                }
+                <h2>{ lang.text(title) }</h2>
+                if editor.begun() && page != Page::Start {
+                    <span class="edits">
+                        <IconButton
+                            symbol="↶"
+                            label="Take the last edit back"
+                            edit={Editing::Undo}
+                            disabled={!can_undo}
+                        />
+                        <IconButton symbol="↷" label="Do it again" edit={Editing::Redo} disabled={!can_redo} />
+                        <IconButton
+                            symbol="{}"
+                            label="The document as text"
+                            edit={toggle_source}
+                            pressed={page == Page::Text}
+                        />
+                    </span>
+                }
+                <IconButton
+                    id="close-editor"
+                    symbol="×"
+                    label="Close the editor; the scenario stays"
+                    edit={Editing::Leave}
+                />
+            </header>
+            { content }
+        </div>
+    }
+}
+
+/// Within the editor, undo and redo apply to the document rather than the run. Text fields keep their own undo.
+fn undo_shortcut(event: &KeyboardEvent, edit: &Callback<Editing>) {
+    let is_typing = dom::targets(event, "input:not([type=range], [type=checkbox]), textarea");
+    if is_typing || !(event.ctrl_key() || event.meta_key()) {
+        return;
+    }
+    match event.key().as_str() {
+        "z" => edit.emit(Editing::Undo),
+        "Z" | "y" => edit.emit(Editing::Redo),
+        _ => return,
+    }
+    dom::consume(event);
+}

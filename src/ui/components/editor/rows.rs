@@ -1,0 +1,189 @@
+//! Renders the editor's tree of form rows.
+
+use yew::prelude::*;
+
+use crate::editor::{Editing, Holds, Row};
+use crate::player::field_model;
+use crate::sim::Value;
+use crate::ui::components::widgets::{Button, Field, Select, SelectOption};
+use crate::ui::i18n::Language;
+
+use super::controls::{IconButton, TextField, send};
+
+/// Rows are rendered by recursive functions. As components, each level would have to clone its subtree into props.
+#[derive(Clone, Copy)]
+pub struct RowRenderer<'a> {
+    pub lang: Language,
+    pub edit: &'a Callback<Editing>,
+}
+
+impl RowRenderer<'_> {
+    /// Renders a row without a heading of its own.
+    pub fn contents(self, row: &Row) -> Html {
+        html! {
+            <>
+                if let Holds::Rows(rows) = &row.holds { { self.rows(rows) } } else { { self.row(row) } }
+                { self.errors(row) }
+            </>
+        }
+    }
+
+    /// Renders the common rows, followed by the advanced ones under "More".
+    fn rows(self, rows: &[Row]) -> Html {
+        let (common, advanced): (Vec<_>, Vec<_>) = rows.iter().partition(|row| row.first);
+        let names: Vec<_> = advanced.iter().map(|row| row.name.as_str()).collect();
+        html! {
+            <div class="rows">
+                for row in common { { self.row(row) } }
+                if !advanced.is_empty() {
+                    <details class="more">
+                        <summary>
+                            { self.lang.text("More") }{ " " }<small>{ self.lang.text(&names.join(", ")) }</small>
+                        </summary>
+                        for row in advanced { { self.row(row) } }
+                    </details>
+                }
+            </div>
+        }
+    }
+
+    fn row(self, row: &Row) -> Html {
+        html! {
+            <div class={classes!("field-of", (!row.wrong.is_empty()).then_some("wrong"))}>
+                { self.control(row) }
+                { self.errors(row) }
+            </div>
+        }
+    }
+
+    fn control(self, row: &Row) -> Html {
+        let path = row.at.clone();
+        match &row.holds {
+            Holds::Line { text, usual, offered, long } => self.text_field(row, text, usual, offered, *long),
+            &Holds::Flag(checked) => {
+                let onchange = send(self.edit, Editing::Set(path.clone(), Value::Flag(!checked)));
+                self.labeled(row, html! { <input type="checkbox" data-at={path} {checked} {onchange} /> })
+            }
+            Holds::One(value, choices) => self.select(row, value, choices),
+            Holds::Some(values, choices) => self.group(row, "tags", self.checkboxes(row, values, choices)),
+            Holds::Setting(field, value) => html! {
+                <Field
+                    model={field_model(field, value.clone())}
+                    title={if row.name.is_empty() { field.name.to_owned() } else { row.name.clone() }}
+                    path={row.at.clone()}
+                    onchange={self.edit.reform(move |value| Editing::Set(path.clone(), value))}
+                />
+            },
+            Holds::Rows(rows) => self.group(row, "group", self.rows(rows)),
+            Holds::Word(value, choices, rows) => html! {
+                <div class="word-of">
+                    { self.select(row, value, choices) }
+                    if !rows.is_empty() { <div class="belongs">{ self.rows(rows) }</div> }
+                </div>
+            },
+            Holds::List(items) => self.group(row, "list", self.list(row, items)),
+        }
+    }
+
+    fn text_field(self, row: &Row, text: &str, default: &str, suggestions: &[String], multiline: bool) -> Html {
+        let list = (!suggestions.is_empty()).then(|| format!("offer-{}", row.at));
+        let field = html! {
+            <TextField
+                path={row.at.clone()}
+                value={text.to_owned()}
+                placeholder={default.to_owned()}
+                {multiline}
+                rows={multiline.then_some("3")}
+                list={list.clone().filter(|_| !multiline)}
+            />
+        };
+        html! {
+            <div class={classes!(multiline.then_some("long"))}>
+                { self.labeled(row, field) }
+                if let Some(id) = list {
+                    <datalist {id}>for value in suggestions { <option value={value.clone()} /> }</datalist>
+                }
+            </div>
+        }
+    }
+
+    fn select(self, row: &Row, value: &str, choices: &[(String, String)]) -> Html {
+        let options: Vec<_> = choices.iter().map(|(name, label)| SelectOption::named(name, label)).collect();
+        let path = row.at.clone();
+        let onchange = self.edit.reform(move |name| Editing::Write(path.clone(), name));
+        self.labeled(
+            row,
+            html! { <Select<String> path={row.at.clone()} {options} value={value.to_owned()} {onchange} /> },
+        )
+    }
+
+    fn checkboxes(self, row: &Row, values: &[String], choices: &[(String, String)]) -> Html {
+        html! {
+            for (name, label) in choices {
+                <label class="tag">
+                    <input
+                        type="checkbox"
+                        checked={values.contains(name)}
+                        onchange={send(self.edit, Editing::Tick(row.at.clone(), name.clone()))}
+                    />
+                    { self.lang.text(label) }
+                </label>
+            }
+        }
+    }
+
+    fn list(self, row: &Row, items: &[Row]) -> Html {
+        html! {
+            <>
+                <ol>
+                    for item in items {
+                        <li key={item.at.as_str()}>
+                            { self.contents(item) }
+                            <IconButton symbol="×" label="Take this away" edit={Editing::Remove(item.at.clone())} />
+                        </li>
+                    }
+                </ol>
+                <Button
+                    class="way"
+                    text="+ One more"
+                    label={format!("Add to {}", accessible_name(row))}
+                    onclick={send(self.edit, Editing::Add(row.at.clone()))}
+                />
+            </>
+        }
+    }
+
+    fn labeled(self, row: &Row, control: Html) -> Html {
+        html! {
+            <label class="row" title={self.lang.attr(&row.help)}>
+                <span class={if row.name.is_empty() { "unseen" } else { "name" }}>
+                    { self.lang.text(accessible_name(row)) }
+                </span>
+                { control }
+            </label>
+        }
+    }
+
+    fn group(self, row: &Row, class: &'static str, controls: Html) -> Html {
+        html! {
+            <div
+                {class}
+                role="group"
+                aria-label={self.lang.attr(accessible_name(row))}
+                title={self.lang.attr(&row.help)}
+            >
+                if !row.name.is_empty() { <p class="name">{ self.lang.text(&row.name) }</p> }
+                { controls }
+            </div>
+        }
+    }
+
+    fn errors(self, row: &Row) -> Html {
+        html! { for error in &row.wrong { <p class="wrong">{ self.lang.text(error) }</p> } }
+    }
+}
+
+/// Returns the row's name, or the last segment of its path if it has none.
+fn accessible_name(row: &Row) -> &str {
+    if row.name.is_empty() { row.at.rsplit('.').next().unwrap_or_default() } else { &row.name }
+}

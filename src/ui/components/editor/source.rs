@@ -1,0 +1,27 @@
+use yew::prelude::*;
+
+use crate::ui::components::widgets::Button;
+use crate::ui::hooks::{use_language, use_session};
+
+use super::controls::TextField;
+use super::errors::ErrorSummary;
+
+/// The document as JSON.
+#[component]
+pub fn SourcePage() -> Html {
+    let lang = use_language();
+    let session = use_session();
+    let Some(value) = session.player().editor().map(|editor| editor.text()) else { return Html::default() };
+
+    html! {
+        <>
+            <p class="about">
+                { lang.text("The same as JSON, for those who prefer it. “faultline convert” makes TOML of it.") }
+            </p>
+            <ErrorSummary />
+            <TextField path="" {value} multiline=true class="source" label="The document as JSON" />
+            // The button needs no handler: clicking it blurs the field, which commits the text.
+            <Button class="way" text="Take it over" />
+        </>
+    }
+}

@@ -1,0 +1,43 @@
+use yew::prelude::*;
+
+use crate::editor::{Editing, Start, templates};
+use crate::ui::hooks::{use_language, use_session};
+
+use super::controls::Card;
+
+/// Offers the draft, earlier drafts, the templates, an empty scenario and a copy of the open one.
+#[component]
+pub fn StartPage() -> Html {
+    let lang = use_language();
+    let session = use_session();
+    let player = session.player();
+    let Some(editor) = player.editor() else { return Html::default() };
+    let open = player.timeline().document();
+
+    let card = |title: &str, description: &'static str, start: Start| {
+        html! { <Card title={title.to_owned()} {description} edit={Editing::Start(start)} /> }
+    };
+
+    html! {
+        <>
+            <p class="about">
+                { lang.text("It runs from the first click, and every change is seen at once. What you build travels as a link.") }
+            </p>
+            <ul class="cards">
+                if editor.begun() { { card(&editor.document().title, "Go on with what you began.", Start::Again) } }
+                for draft in editor.aside() {
+                    { card(&draft.title, "Put aside; go on with it.", Start::Copy(draft.clone())) }
+                }
+                for template in templates() {
+                    { card(template.title, template.summary, Start::Template(template.name.to_owned())) }
+                }
+                { card("An empty stage", "Choose the components yourself.", Start::Empty) }
+                { card(
+                    &format!("A copy of “{}”", open.title),
+                    "The scenario that is open, to be changed.",
+                    Start::Copy(open.clone()),
+                ) }
+            </ul>
+        </>
+    }
+}

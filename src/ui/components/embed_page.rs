@@ -1,0 +1,81 @@
+//! The compact layout for embedding in another page.
+
+use web_sys::Element;
+use yew::prelude::*;
+
+use crate::link;
+use crate::ui::browser::url;
+use crate::ui::hooks::{use_document_theme, use_focus_recovery, use_language, use_session, use_session_handle};
+use crate::ui::settings::Controls;
+
+use super::dock::Dock;
+use super::overlays::Overlays;
+use super::stage::Stage;
+use super::timeline::Timeline;
+use super::verdict::Verdict;
+
+#[derive(Properties, PartialEq)]
+pub struct EmbedPageProps {
+    pub controls: Controls,
+    /// Defaults to the scenario's summary.
+    pub caption: Option<String>,
+}
+
+#[component]
+pub fn EmbedPage(EmbedPageProps { controls, caption }: &EmbedPageProps) -> Html {
+    let lang = use_language();
+    let session = use_session();
+    use_focus_recovery();
+    use_document_theme();
+    let player = session.player();
+    let timeline = player.timeline();
+
+    html! {
+        <figure class="embed-figure">
+            <Stage embed=true />
+            <Dock />
+            if *controls != Controls::Hidden { <Timeline compact=true /> }
+            <figcaption>
+                <span>{ lang.text(caption.as_ref().unwrap_or(&timeline.document().summary)) }</span>
+                if timeline.run().broken() > 0 { <Verdict /> }
+                <OpenInApp />
+            </figcaption>
+            <Overlays />
+        </figure>
+    }
+}
+
+/// A link to the current moment in the full app.
+///
+/// Encoding a link on every update would be wasteful, so it is encoded when the reader interacts with it. The attribute
+/// is set directly, because the browser may follow the link before the next render.
+#[component]
+fn OpenInApp() -> Html {
+    let lang = use_language();
+    let session = use_session_handle();
+    let anchor = use_node_ref();
+    let update = Callback::from({
+        let anchor = anchor.clone();
+        move |()| {
+            if let Some(anchor) = anchor.cast::<Element>() {
+                let _ = anchor.set_attribute("href", &link::address(&url::base(), &session.fragment()));
+            }
+        }
+    });
+
+    html! {
+        <a
+            ref={anchor}
+            class="open"
+            href={link::address(&url::base(), &url::fragment())}
+            target="_blank"
+            rel="noopener"
+            onfocusin={update.reform(drop)}
+            onpointerdown={update.reform(drop)}
+            onclick={update.reform(drop)}
+            oncontextmenu={update.reform(drop)}
+        >
+            { lang.text("Open ↗") }
+        </a>
+    }
+}

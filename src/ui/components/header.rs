@@ -1,0 +1,113 @@
+use std::rc::Rc;
+
+use web_sys::HtmlSelectElement;
+use yew::prelude::*;
+
+use crate::editor::Editing;
+use crate::player::Action;
+use crate::scenario::{SHELVES, title, titles};
+use crate::ui::hooks::{
+    LayoutAction, MenuKind, Overlay, Panel, Tab, use_language, use_layout, use_overlay, use_session, use_session_handle,
+};
+
+use super::verdict::Verdict;
+use super::widgets::{Button, use_selected_value};
+
+#[component]
+pub fn Header() -> Html {
+    let lang = use_language();
+    let layout = use_layout();
+    let overlay = use_overlay();
+    let session = use_session();
+    let document = session.player().timeline().document().clone();
+
+    let toggle = |panel| layout.dispatcher().to_callback().reform(move |_| LayoutAction::Toggle(panel));
+    let open_editor = {
+        let layout = layout.dispatcher();
+        move |_| {
+            session.dispatch(Action::Edit(Rc::new(Editing::Begin)));
+            layout.dispatch(LayoutAction::ShowTab(Tab::Lesson));
+        }
+    };
+
+    html! {
+        <header class="top">
+            <a class="brand" href="gallery.html" title={lang.attr("All scenarios")}>{ "fault" }<b>{ "line" }</b></a>
+            <ScenarioPicker name={document.name.clone()} title={document.title.clone()} />
+            <Button id="new" text="+ New" title="Build a scenario of your own" onclick={open_editor} />
+            <Verdict />
+            <span class="grow" />
+            <Button
+                class="fold"
+                text="Lesson"
+                title="Lesson"
+                pressed={layout.lesson_open}
+                onclick={toggle(Panel::Lesson)}
+            />
+            <Button
+                class="fold"
+                text="Details"
+                title="Details"
+                pressed={layout.details_open}
+                onclick={toggle(Panel::Details)}
+            />
+            <button
+                id="more"
+                class="icon"
+                title={lang.attr("More")}
+                aria-label={lang.attr("More")}
+                aria-haspopup="menu"
+                onclick={overlay.dropdown_callback(MenuKind::More)}
+            >
+                { "⋯" }
+            </button>
+            <Button id="share" class="share" onclick={overlay.open_callback(Overlay::Share)}>
+                <span class="wide">{ lang.text("Share this moment") }</span>
+                <span class="slim">{ lang.text("Share") }</span>
+            </Button>
+        </header>
+    }
+}
+
+/// The open scenario.
+#[derive(Properties, PartialEq)]
+struct ScenarioPickerProps {
+    name: AttrValue,
+    title: AttrValue,
+}
+
+#[component]
+fn ScenarioPicker(props: &ScenarioPickerProps) -> Html {
+    let lang = use_language();
+    let session = use_session_handle();
+    let select = use_node_ref();
+    use_selected_value(&select, props.name.clone(), Vec::new());
+
+    let option = |name: &str, title: &str| {
+        html! {
+            <option value={name.to_owned()} selected={props.name == name} lang={lang.fallback_tag(title)}>
+                { lang.attr(title) }
+            </option>
+        }
+    };
+    let custom = titles().all(|(name, _)| props.name != name).then(|| {
+        let is_edited_copy = titles().any(|(_, title)| props.title == title);
+        option(&props.name, &if is_edited_copy { format!("{} (edited)", props.title) } else { props.title.to_string() })
+    });
+    let onchange =
+        session.callback_with(|event: Event| Action::Open(event.target_unchecked_into::<HtmlSelectElement>().value()));
+
+    html! {
+        <label class="pick">
+            <span class="unseen">{ lang.text("Scenario") }</span>
+            <select ref={select} id="scenario" {onchange}>
+                for (category, names) in SHELVES.iter() {
+                    <optgroup label={lang.attr(category)}>
+                        { for names.iter().map(|name| option(name, title(name))) }
+                    </optgroup>
+                }
+                { custom }
+            </select>
+        </label>
+    }
+}

@@ -1,0 +1,177 @@
+//! The lesson panel.
+
+use yew::prelude::*;
+
+use crate::player::{Action, StepModel, TaskModel, step_dials, steps};
+use crate::scenario::{in_order, title};
+use crate::ui::hooks::{LayoutAction, use_language, use_layout, use_session, use_session_handle};
+
+use super::widgets::{Button, Parameters, Prose};
+
+#[component]
+pub fn Lesson() -> Html {
+    let lang = use_language();
+    let layout = use_layout();
+    let session = use_session();
+    let player = session.player();
+    let document = player.timeline().document();
+    let (steps, index) = (steps(&player), player.lesson_step());
+    let parameters = step_dials(&player);
+
+    html! {
+        <div class="lesson-body" aria-live="polite">
+            if let Some(step) = steps.get(index) {
+                <p class="count">{ lang.text(&format!("{} · {} of {}", document.title, index + 1, steps.len())) }</p>
+                <Step model={step.clone()} />
+                if !parameters.is_empty() {
+                    <div class="dials"><Parameters models={parameters} /></div>
+                }
+                <StepNavigation scenario={document.name.clone()} {index} count={steps.len()} />
+                <p class="ways">
+                    <Button
+                        id="hands-free"
+                        text="▶ Hands-free"
+                        title="The lesson goes on by itself and does what it asks for"
+                        pressed={player.lectures()}
+                        onclick={session.callback(Action::Lecture(!player.lectures()))}
+                    />
+                    <Button
+                        id="lecture"
+                        text="Big type"
+                        title="For a lecture: only the lesson and the stage (L)"
+                        pressed={layout.lecture}
+                        onclick={layout.dispatcher().to_callback().reform(|_| LayoutAction::ToggleLecture)}
+                    />
+                </p>
+            } else {
+                <h2>{ lang.text(&document.title) }</h2>
+            }
+            if index == 0 || steps.is_empty() {
+                <p class="summary">{ lang.text(&document.summary) }</p>
+            }
+            if !document.simplifications.is_empty() {
+                // The key collapses the list when the scenario changes.
+                <details key={document.name.as_str()} class="simpler">
+                    <summary>{ lang.text("What is simplified here") }</summary>
+                    <ul>
+                        for point in &document.simplifications {
+                            <li>
+                                { lang.text(&point.what) }{ " " }
+                                if !point.source.is_empty() { <cite>{ lang.text(&point.source) }</cite> }
+                            </li>
+                        }
+                    </ul>
+                </details>
+            }
+        </div>
+    }
+}
+
+#[derive(Properties, PartialEq)]
+struct StepProps {
+    model: StepModel,
+}
+
+#[component]
+fn Step(StepProps { model }: &StepProps) -> Html {
+    let lang = use_language();
+    let session = use_session_handle();
+
+    html! {
+        <>
+            <h2>{ lang.text(&model.title) }</h2>
+            for parts in model.text_paragraphs() {
+                <p><Prose parts={parts.to_vec()} /></p>
+            }
+            <ul class="tasks">
+                for (index, TaskModel { text, done, shows }) in model.tasks.iter().cloned().enumerate() {
+                    // Screen readers announce the whole task when it is completed.
+                    <li class={classes!(done.then_some("done"))} aria-atomic="true">
+                        <span class="tick" aria-hidden="true" />
+                        <span>
+                            <span class="unseen">{ lang.text(if done { "done: " } else { "to do: " }) }</span>
+                            <Prose parts={text} />
+                            if shows && !done {
+                                <Button
+                                    class="show"
+                                    text="Show me"
+                                    title="Does it for you"
+                                    onclick={session.callback(Action::ShowTask(index))}
+                                />
+                            }
+                        </span>
+                    </li>
+                }
+            </ul>
+        </>
+    }
+}
+
+#[derive(Properties, PartialEq)]
+struct StepNavigationProps {
+    scenario: AttrValue,
+    index: usize,
+    count: usize,
+}
+
+/// Back and Next. The last step leads to the next built-in scenario.
+#[component]
+fn StepNavigation(StepNavigationProps { scenario, index, count }: &StepNavigationProps) -> Html {
+    let lang = use_language();
+    let session = use_session_handle();
+    let is_last = index + 1 >= *count;
+    let next_scenario = in_order().map(|(_, name)| name).skip_while(|name| scenario != name).nth(1).filter(|_| is_last);
+
+    let back = index.checked_sub(1).map(Action::Step);
+    let next = match next_scenario {
+        Some(name) => Some(Action::Open(name.to_owned())),
+        None => (!is_last).then_some(Action::Step(index + 1)),
+    };
+    let onclick = |action: &Option<Action>| action.clone().map(|action| session.callback(action)).unwrap_or_default();
+
+    html! {
+        <nav class="steps" aria-label={lang.attr("Steps")}>
+            <Button text="← Back" disabled={back.is_none().then_some(true)} onclick={onclick(&back)} />
+            <Button class="next" disabled={next.is_none().then_some(true)} onclick={onclick(&next)}>
+                if let Some(name) = next_scenario {
+                    { lang.text("Next: ") }{ lang.text(title(name)) }{ " →" }
+                } else {
+                    { lang.text("Next →") }
+                }
+            </Button>
+        </nav>
+    }
+}
+
+/// Keeps the current task in view on a narrow screen, whichever tab is open.
+#[component]
+pub fn TaskBar() -> Html {
+    let lang = use_language();
+    let layout = use_layout();
+    let session = use_session();
+    let player = session.player();
+    let (steps, index) = (steps(&player), player.lesson_step());
+    let Some(StepModel { tasks, .. }) = steps.get(index) else { return Html::default() };
+
+    let pending = tasks.iter().find(|task| !task.done);
+    let show_task = Callback::from(move |_| layout.dispatch(LayoutAction::ShowCurrentTask));
+    let (content, onclick) = match pending {
+        Some(task) => (html! { <Prose parts={task.text.clone()} /> }, show_task),
+        None if index + 1 < steps.len() => {
+            (html! { <span>{ lang.text("Done. Next step →") }</span> }, session.callback(Action::Step(index + 1)))
+        }
+        None => (html! { <span>{ lang.text("All is done.") }</span> }, show_task),
+    };
+
+    html! {
+        <button class={classes!("errand", pending.is_none().then_some("done"))} {onclick}>
+            <span class="tick" aria-hidden="true" />
+            <span class="doing">{ content }</span>
+            if tasks.len() > 1 {
+                <span class="sum">
+                    { format!("{}/{}", tasks.iter().filter(|task| task.done).count(), tasks.len()) }
+                </span>
+            }
+        </button>
+    }
+}

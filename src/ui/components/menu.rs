@@ -1,0 +1,225 @@
+//! Context menus and dropdown menus.
+
+use std::rc::Rc;
+
+use yew::prelude::*;
+
+use crate::editor::Editing;
+use crate::player::{self, Action, Entry, Player};
+use crate::scene::Theme;
+use crate::sim::{Purpose, Stream};
+use crate::ui::browser::dom;
+use crate::ui::hooks::{
+    LayoutAction, MenuAnchor, MenuKind, Overlay, Tab, use_language, use_layout, use_overlay, use_session,
+};
+
+/// The room reserved for the menu when keeping it inside the viewport, in pixels.
+const WIDTH: usize = 260;
+const ROW_HEIGHT: usize = 40;
+
+/// The number of items in [`MoreItems`].
+const MORE_ITEMS: usize = 7;
+
+/// The items that the arrow keys visit. Those in a collapsed group are skipped.
+const VISIBLE_ITEMS: &str = ":scope > :is(button, a), summary, details[open] > button";
+
+#[derive(Properties, PartialEq)]
+pub struct MenuProps {
+    pub kind: MenuKind,
+    pub anchor: MenuAnchor,
+}
+
+#[component]
+pub fn Menu(&MenuProps { kind, anchor }: &MenuProps) -> Html {
+    let lang = use_language();
+    let overlay = use_overlay();
+    let session = use_session();
+    let menu = use_node_ref();
+    use_effect_with((menu.clone(), kind), |(menu, _)| {
+        if let Some(first) = dom::descendants(menu, "button:not([aria-disabled=true])").first() {
+            dom::focus(first);
+        }
+    });
+
+    // Ending a long press produces a click on whatever has appeared under the finger. Pointer clicks count only after
+    // a new press. Keyboard clicks have a `detail` of 0.
+    let awaits_press = use_state_eq(|| anchor.long_press);
+    let onpointerdown = awaits_press.setter().to_callback().reform(|_| false);
+    let on_item_click = Callback::from(move |(event, on_choose): (MouseEvent, Callback<()>)| {
+        if !*awaits_press || event.detail() == 0 {
+            on_choose.emit(());
+        }
+    });
+    let guarded = |on_choose: Callback<()>| on_item_click.reform(move |event| (event, on_choose.clone()));
+
+    let choose = Callback::from({
+        let (overlay, session) = (overlay.clone(), session.clone());
+        move |action| {
+            overlay.close();
+            session.dispatch(action);
+        }
+    });
+
+    let entries = entries(kind, &session.player());
+    let groups = group_names(entries.iter().map(|(entry, _)| entry));
+    let items = |group: &str| -> Html {
+        let item = |(entry, description): &(Entry, &str)| {
+            let action = entry.chosen();
+            html! {
+                <button
+                    role="menuitem"
+                    aria-disabled={entry.idle.is_some().to_string()}
+                    title={lang.attr(entry.idle.as_deref().unwrap_or(description))}
+                    onclick={guarded(choose.reform(move |()| action.clone()))}
+                >
+                    <span>{ lang.text(&entry.label) }</span>
+                    if let Some(key) = entry.key { <kbd>{ key }</kbd> }
+                </button>
+            }
+        };
+        entries.iter().filter(|(entry, _)| entry.group == group).map(item).collect()
+    };
+
+    let shortcuts: Vec<_> = entries.iter().filter_map(|(entry, _)| Some((entry.key?, entry.chosen()))).collect();
+    let onkeydown = {
+        let (overlay, menu, choose) = (overlay.clone(), menu.clone(), choose.clone());
+        move |event: KeyboardEvent| {
+            match event.key().as_str() {
+                "Escape" | "Tab" => overlay.close(),
+                "ArrowDown" => move_focus(&menu, 1),
+                "ArrowUp" => move_focus(&menu, -1),
+                key => match shortcuts.iter().find(|(shortcut, _)| key.chars().eq([*shortcut])) {
+                    Some((_, action)) if !dom::has_modifier(&event) => choose.emit(action.clone()),
+                    _ => return,
+                },
+            }
+            dom::consume(&event);
+        }
+    };
+    let oncontextmenu = overlay.close_callback().reform(|event: MouseEvent| event.prevent_default());
+
+    // The position assumes collapsed groups. If expanding one moved the menu, a second click would hit another item.
+    let rows = match kind {
+        MenuKind::More => MORE_ITEMS,
+        _ => groups.len() + entries.iter().filter(|(entry, _)| entry.group.is_empty()).count(),
+    };
+    let (x, y, height) = (anchor.position.0 as i64, anchor.position.1 as i64, 20 + ROW_HEIGHT * rows);
+    let style =
+        format!("left: max(4px, min({x}px, 100vw - {WIDTH}px)); --top: max(4px, min({y}px, 100dvh - {height}px))");
+
+    html! {
+        <>
+            <div
+                class="veil"
+                onpointerdown={&onpointerdown}
+                onclick={guarded(overlay.close_callback())}
+                {oncontextmenu}
+            />
+            <div ref={menu} class="menu" role="menu" ~style={style} {onpointerdown} {onkeydown}>
+                if kind == MenuKind::More { <MoreItems on_choose={&choose} /> }
+                { items("") }
+                for group in groups {
+                    <details role="group">
+                        <summary role="menuitem">{ lang.text(group) }</summary>
+                        { items(group) }
+                    </details>
+                }
+            </div>
+        </>
+    }
+}
+
+#[derive(Properties, PartialEq)]
+struct MoreItemsProps {
+    on_choose: Callback<Action>,
+}
+
+/// The items of the header's overflow menu.
+#[component]
+fn MoreItems(MoreItemsProps { on_choose }: &MoreItemsProps) -> Html {
+    let lang = use_language();
+    let layout = use_layout();
+    let overlay = use_overlay();
+    let session = use_session();
+    let player = session.player();
+
+    let seed = player.timeline().seed();
+    // Deriving the next seed from this one keeps a sequence of clicks reproducible.
+    let next_seed = Stream::new(seed, Purpose::Faults).bits() & 0xffff;
+    let (theme_label, other_theme) = match player.view().theme {
+        Theme::Dark => ("Light theme", Theme::Light),
+        Theme::Light => ("Dark theme", Theme::Dark),
+    };
+    let choose = |action: Action| on_choose.reform(move |_| action.clone());
+    let open_editor = on_choose.reform(move |_| {
+        layout.dispatch(LayoutAction::ShowTab(Tab::Lesson));
+        Action::Edit(Rc::new(Editing::Begin))
+    });
+    let item = |id: &'static str, label: &str, title: &str, hint: &str, onclick: Callback<MouseEvent>| {
+        html! {
+            <button {id} role="menuitem" title={lang.attr(title)} {onclick}>
+                <span>{ lang.text(label) }</span>
+                if !hint.is_empty() { <kbd>{ hint }</kbd> }
+            </button>
+        }
+    };
+    let items: [Html; MORE_ITEMS] = [
+        item("begin", "New scenario", "Build a scenario of your own", "", open_editor),
+        item(
+            "reseed",
+            "Another seed",
+            "The run's luck: the same seed, the same run",
+            &format!("{seed:x}"),
+            choose(Action::Reseed(next_seed)),
+        ),
+        item(
+            "hunt",
+            "Hunt for a failure",
+            "Other luck and other faults, until a promise breaks",
+            "H",
+            choose(Action::Hunt),
+        ),
+        item("theme", theme_label, "How the page looks", "", choose(Action::Theme(other_theme))),
+        item("language", "Language", "Language", "文", overlay.open_callback(Overlay::Languages)),
+        item(
+            "keys",
+            "Keys and signs",
+            "What keys do, and what the stage's signs mean",
+            "?",
+            overlay.open_callback(Overlay::Help),
+        ),
+        html! { <a role="menuitem" href="gallery.html">{ lang.text("All scenarios") }</a> },
+    ];
+    items.into_iter().collect()
+}
+
+/// Returns the menu's entries, each with a description.
+fn entries(kind: MenuKind, player: &Player) -> Vec<(Entry, &'static str)> {
+    let entries = match kind {
+        MenuKind::Palette => return player::palette(player.timeline().document()),
+        MenuKind::Arrange => player::arrangements(player),
+        MenuKind::Target(target) => player::menu(player, target),
+        MenuKind::More => Vec::new(),
+    };
+    entries.into_iter().map(|entry| (entry, "")).collect()
+}
+
+/// Returns the distinct group names, in order of first appearance.
+pub fn group_names<'a>(entries: impl IntoIterator<Item = &'a Entry>) -> Vec<&'a str> {
+    let mut names = Vec::new();
+    for Entry { group, .. } in entries {
+        if !group.is_empty() && !names.contains(&group.as_str()) {
+            names.push(group.as_str());
+        }
+    }
+    names
+}
+
+fn move_focus(menu: &NodeRef, step: isize) {
+    let items = dom::descendants(menu, VISIBLE_ITEMS);
+    let current = items.iter().position(|item| dom::matches(item, ":focus"));
+    let next = current.map_or(0, |index| (index as isize + step).rem_euclid(items.len() as isize) as usize);
+    if let Some(item) = items.get(next) {
+        dom::focus(item);
+    }
+}

@@ -1,0 +1,23 @@
+//! Function components. [`Page`] and [`EmbedPage`] are the two layouts, and `widgets` holds the shared building blocks.
+
+mod details;
+mod dialogs;
+mod dock;
+mod editor;
+mod embed_page;
+mod header;
+mod language_offer;
+mod lesson;
+mod menu;
+mod notices;
+mod overlays;
+mod page;
+mod stage;
+mod tabs;
+mod timeline;
+mod verdict;
+mod widgets;
+
+pub use embed_page::EmbedPage;
+pub use language_offer::LanguageOffer;
+pub use page::Page;

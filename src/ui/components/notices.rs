@@ -1,0 +1,36 @@
+use yew::prelude::*;
+
+use crate::player::{Action, Tone};
+use crate::ui::hooks::{use_language, use_session};
+
+use super::widgets::Button;
+
+/// The player's messages to the user, as a live region.
+#[component]
+pub fn Notices() -> Html {
+    let lang = use_language();
+    let session = use_session();
+    let player = session.player();
+
+    html! {
+        <ul class="notices" role="status" aria-live="polite">
+            for notice in player.notices() {
+                <li key={notice.id} role="none" class={tone_class(notice.tone)}>
+                    <span>{ lang.text(&notice.told) }</span>
+                    if let Some((text, action)) = notice.leads.clone() {
+                        <Button {text} class="show" onclick={session.callback(action)} />
+                    }
+                    <Button text="×" label="Dismiss" onclick={session.callback(Action::Dismiss(notice.id))} />
+                </li>
+            }
+        </ul>
+    }
+}
+
+fn tone_class(tone: Tone) -> &'static str {
+    match tone {
+        Tone::Quiet => "quiet",
+        Tone::Good => "good",
+        Tone::Warn => "warn",
+    }
+}

@@ -1,0 +1,27 @@
+use yew::prelude::*;
+
+use crate::ui::hooks::{Overlay, use_overlay};
+
+use super::dialogs::{BreakpointsDialog, EmbedDialog, HelpDialog, LanguageDialog, ShareDialog};
+use super::menu::Menu;
+use super::notices::Notices;
+
+/// The notices, and the open dialog or menu.
+#[component]
+pub fn Overlays() -> Html {
+    let overlay = use_overlay().current().map(|overlay| match overlay {
+        Overlay::Share => html! { <ShareDialog /> },
+        Overlay::Embed => html! { <EmbedDialog /> },
+        Overlay::Help => html! { <HelpDialog /> },
+        Overlay::Languages => html! { <LanguageDialog /> },
+        Overlay::Breakpoints => html! { <BreakpointsDialog /> },
+        Overlay::Menu(kind, anchor) => html! { <Menu {kind} {anchor} /> },
+    });
+
+    html! {
+        <>
+            <Notices />
+            { overlay }
+        </>
+    }
+}

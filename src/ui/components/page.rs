@@ -1,0 +1,96 @@
+//! The layout of the full app.
+
+use web_sys::{Element, HtmlElement};
+use yew::prelude::*;
+
+use crate::ui::browser::dom;
+use crate::ui::hooks::{
+    ScrollTarget, Tab, use_autofocus, use_document_theme, use_document_title, use_focus_recovery, use_language,
+    use_layout, use_session, use_shortcuts, use_tab_follows_player,
+};
+
+use super::details::Details;
+use super::dock::Dock;
+use super::editor::Editor;
+use super::header::Header;
+use super::lesson::{Lesson, TaskBar};
+use super::overlays::Overlays;
+use super::stage::Stage;
+use super::tabs::Tabs;
+use super::timeline::Timeline;
+
+#[component]
+pub fn Page() -> Html {
+    let lang = use_language();
+    let layout = use_layout();
+    let shortcuts = use_shortcuts();
+    let editing = use_session().player().editor().is_some();
+    let (page, lesson, details) = (use_node_ref(), use_node_ref(), use_node_ref());
+
+    // The page itself is focusable, so shortcuts work from the start and after a click on empty space.
+    use_autofocus(&page);
+    use_focus_recovery();
+    use_tab_follows_player();
+    use_panel_scrolling(&lesson, &details);
+    use_document_title();
+    use_document_theme();
+
+    let class = classes!(
+        "page",
+        editing.then_some("building"),
+        (!editing && !layout.lesson_open).then_some("no-lesson"),
+        (!layout.details_open).then_some("no-side"),
+        layout.lecture.then_some("lecture"),
+    );
+
+    html! {
+        <div ref={page} {class} tabindex="-1" onkeydown={shortcuts.onkeydown} onclick={shortcuts.onclick}>
+            <Header />
+            <aside
+                ref={lesson}
+                class={classes!("lesson", layout.sheet_class(Tab::Lesson))}
+                aria-label={lang.attr("Lesson")}
+            >
+                if editing { <Editor /> } else { <Lesson /> }
+            </aside>
+            <Stage />
+            <aside ref={details} class="side" aria-label={lang.attr("Details")}>
+                <Details />
+            </aside>
+            <Dock class={layout.sheet_class(Tab::Views)} />
+            <Timeline />
+            <Tabs />
+            if !editing { <TaskBar /> }
+            <Overlays />
+        </div>
+    }
+}
+
+/// Carries out the layout's scroll requests, and scrolls to the inspector when the selection changes.
+#[hook]
+fn use_panel_scrolling(lesson: &NodeRef, details: &NodeRef) {
+    let selected = use_session().player().view().selected;
+    use_effect_with((selected, details.clone()), |(_, details)| {
+        if let Some(details) = details.cast::<Element>().filter(|details| !dom::matches(details, ":focus-within")) {
+            details.set_scroll_top(0);
+        }
+    });
+
+    let (lesson, details) = (lesson.clone(), details.clone());
+    let request = use_layout().scroll;
+    use_effect_with(request, move |request| match request.map(|(target, _)| target) {
+        Some(ScrollTarget::LessonTop) => scroll_to(&lesson, ":scope > *"),
+        Some(ScrollTarget::CurrentTask) => scroll_to(&lesson, ".tasks li:not(.done), .tasks li:last-child"),
+        Some(ScrollTarget::DetailsTop) => scroll_to(&details, ":scope > .sheet-shown"),
+        Some(ScrollTarget::Properties) => scroll_to(&details, ".promises"),
+        None => {}
+    });
+}
+
+/// Scrolls only `panel`, unlike `scrollIntoView`, which also moves its ancestors.
+fn scroll_to(panel: &NodeRef, selector: &str) {
+    if let (Some(target), Some(panel)) = (dom::descendants(panel, selector).first(), panel.cast::<HtmlElement>()) {
+        let offset = target.get_bounding_client_rect().top() - panel.get_bounding_client_rect().top();
+        panel.set_scroll_top(panel.scroll_top() + offset as i32);
+    }
+}

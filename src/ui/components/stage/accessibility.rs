@@ -1,0 +1,72 @@
+//! Visually hidden equivalents of the canvas, for keyboards and screen readers.
+
+use yew::prelude::*;
+
+use crate::player::{Action, heard, news};
+use crate::scene::Target;
+use crate::sim::Status;
+use crate::ui::hooks::{use_language, use_session};
+
+/// Tabbing through more buttons than this is of no use.
+const MAX_BUTTONS: usize = 200;
+
+/// One button per node. `data-x` and `data-y` tell automated tests where the node is on the canvas.
+#[component]
+pub fn NodeButtons() -> Html {
+    let lang = use_language();
+    let session = use_session();
+    let player = session.player();
+
+    let nodes = player.timeline().run().world.nodes().filter(|(_, node)| player.view().draws(node.template));
+    let buttons = nodes.take(MAX_BUTTONS).map(|(id, node)| {
+        let status = match node.status {
+            Status::Up if node.slow > 1000 => "slow",
+            Status::Up => "up",
+            Status::Starting => "starting",
+            Status::Paused => "paused",
+            Status::Crashed => "crashed",
+        };
+        let select = Action::Select(Some(Target::Node(id)));
+        let position = player.place_of(id);
+        html! {
+            <button
+                key={id.0}
+                data-x={position.map(|point| (point.x as i32).to_string())}
+                data-y={position.map(|point| (point.y as i32).to_string())}
+                onclick={session.callback(select.clone())}
+                onfocus={session.callback(select)}
+            >
+                { lang.text(&format!("{}, {status}", node.name)) }
+            </button>
+        }
+    });
+
+    html! { <div class="unseen" role="group" aria-label={lang.attr("Components")}>{ for buttons }</div> }
+}
+
+#[derive(Properties, PartialEq)]
+pub struct AnnouncementsProps {
+    pub embed: bool,
+}
+
+/// Live regions for notable events, and for the state of a paused run or of the selection.
+#[component]
+pub fn Announcements(AnnouncementsProps { embed }: &AnnouncementsProps) -> Html {
+    let lang = use_language();
+    let session = use_session();
+    let player = session.player();
+    let describes_state = !embed && (!player.playing() || player.view().selected.is_some());
+
+    html! {
+        <>
+            <p class="unseen" role="log" aria-label={lang.attr("What happens")}>
+                for sentence in news(&player) { <span>{ lang.text(&sentence) }</span> }
+            </p>
+            <p class="unseen" aria-live="polite">
+                if describes_state {
+                    for sentence in heard(&player) { <span>{ lang.text(&sentence) }</span> }
+                }
+            </p>
+        </>
+    }
+}

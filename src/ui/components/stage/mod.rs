@@ -1,0 +1,82 @@
+//! The stage: the main canvas and the controls on top of it.
+
+mod accessibility;
+mod hint;
+mod toolbar;
+
+use yew::prelude::*;
+
+use crate::player::Action;
+use crate::ui::hooks::{
+    use_language, use_layout, use_session, use_shortcuts, use_stage, use_stage_canvas, use_stage_pointer,
+};
+
+use super::widgets::{Button, SeekProgress};
+use accessibility::{Announcements, NodeButtons};
+use hint::{ScenarioHint, ToolHint};
+use toolbar::Toolbar;
+
+const CANVAS_LABEL: &str =
+    "The cluster. Tab goes through its components; letters act on the selected one; question mark shows the keys.";
+
+#[derive(Properties, PartialEq)]
+pub struct StageProps {
+    #[prop_or_default]
+    pub embed: bool,
+}
+
+#[component]
+pub fn Stage(&StageProps { embed }: &StageProps) -> Html {
+    let lang = use_language();
+    let session = use_session();
+    let stage = use_stage();
+    let shortcuts = use_shortcuts();
+    let player = session.player();
+    let wiring = player.view().wire.is_some();
+    let mode = if wiring { Some("wiring") } else { stage.tool().map(|_| "tooling") };
+
+    html! {
+        // In the full app, the page handles shortcuts. An embed handles them only while its stage has the focus.
+        <div class={classes!("stage", mode)} onkeydown={embed.then_some(shortcuts.onkeydown)}>
+            if !embed { <Toolbar {wiring} read_only={player.timeline().document().is_recording()} /> }
+            <StageCanvas {embed} />
+            <NodeButtons />
+            <Announcements {embed} />
+            <SeekProgress />
+            if player.hunts() {
+                <p class="journey hunt" role="status">
+                    { lang.text(&player.hunting().unwrap_or_default()) }
+                    <Button text="Stop" onclick={session.callback(Action::Hunt)} />
+                </p>
+            }
+            if let Some(tool) = stage.tool() {
+                <ToolHint {tool} />
+            } else if !embed && !player.touched() && player.lesson_step() == 0 {
+                <ScenarioHint text={player.timeline().document().hint.clone()} />
+            }
+        </div>
+    }
+}
+
+#[component]
+fn StageCanvas(&StageProps { embed }: &StageProps) -> Html {
+    let lang = use_language();
+    let layout = use_layout();
+    let canvas = use_stage().canvas;
+    let pointer = use_stage_pointer(embed);
+    use_stage_canvas(&canvas, embed, !embed && !layout.lecture);
+
+    html! {
+        <canvas
+            ref={canvas}
+            tabindex="0"
+            aria-label={lang.attr(CANVAS_LABEL)}
+            onpointerdown={pointer.onpointerdown}
+            onpointermove={pointer.onpointermove}
+            onpointerup={pointer.onpointerup}
+            onpointercancel={pointer.onpointercancel}
+            onpointerleave={pointer.onpointerleave}
+            oncontextmenu={pointer.oncontextmenu}
+        />
+    }
+}

@@ -1,0 +1,166 @@
+use yew::prelude::*;
+
+use crate::player::{Action, Stop};
+use crate::sim::{Plain, clock};
+use crate::ui::components::dock::ViewToggles;
+use crate::ui::components::widgets::{Button, Select, options};
+use crate::ui::hooks::{Overlay, use_language, use_overlay, use_session, use_session_handle};
+
+#[derive(Properties, PartialEq)]
+pub struct TransportProps {
+    pub compact: bool,
+}
+
+/// The row of playback controls.
+#[component]
+pub fn Transport(&TransportProps { compact }: &TransportProps) -> Html {
+    let lang = use_language();
+    let session = use_session();
+    let player = session.player();
+    let timeline = player.timeline();
+    let (play_symbol, play_label) = if player.playing() { ("❚❚", "Pause") } else { ("▶", "Play") };
+
+    html! {
+        <div class="transport">
+            if !compact {
+                <Button
+                    text="|◀"
+                    label="From the beginning"
+                    title="From the beginning, nothing done"
+                    onclick={session.callback(Action::Restart)}
+                />
+                <Button
+                    class={classes!("back", player.backwards().then_some("current"))}
+                    text="◀◀"
+                    label="Backwards"
+                    title="Backwards (<)"
+                    onclick={session.callback(Action::PlayBack)}
+                />
+                <Button
+                    text="◀|"
+                    label="One event back"
+                    title="One event back (,)"
+                    onclick={session.callback(Action::StepBack)}
+                />
+            }
+            <Button
+                id="play"
+                class="play"
+                text={play_symbol}
+                label={play_label}
+                title="Play or pause (space)"
+                onclick={session.callback(Action::Toggle)}
+            />
+            if !compact {
+                <Button
+                    id="step"
+                    text="▶|"
+                    label="One event on"
+                    title="One event on (.)"
+                    onclick={session.callback(Action::StepOn)}
+                />
+            }
+            <span id="clock" class="clock">{ clock(timeline.now()) }{ lang.text(" s") }</span>
+            <SpeedPicker speeds={player.speeds()} current={player.speed()} />
+            if !compact {
+                <JumpControls stop={player.stop()} />
+                <Button
+                    text="↶"
+                    label="Take back"
+                    title="Take back (z)"
+                    disabled={timeline.done() == 0}
+                    onclick={session.callback(Action::Undo)}
+                />
+                <Button
+                    text="↷"
+                    label="Do again"
+                    title="Do again (Z)"
+                    disabled={timeline.next_redo().is_none()}
+                    onclick={session.callback(Action::Redo)}
+                />
+            }
+            if player.late() {
+                <span class="late" title={lang.attr("More happens than a frame can hold.")}>
+                    { lang.text("slower than asked") }
+                </span>
+            }
+            if !compact { <ViewToggles open={player.views().to_vec()} /> }
+        </div>
+    }
+}
+
+#[derive(Properties, PartialEq)]
+struct SpeedPickerProps {
+    speeds: Vec<f64>,
+    current: f64,
+}
+
+#[component]
+fn SpeedPicker(SpeedPickerProps { speeds, current }: &SpeedPickerProps) -> Html {
+    let lang = use_language();
+    let session = use_session_handle();
+    let label = |speed: f64| match speed {
+        1.0.. => format!("{}×", Plain(speed)),
+        _ => format!("1/{}×", (1.0 / speed).round() as u64),
+    };
+
+    html! {
+        <label class="speed" title={lang.attr("Simulated seconds a second (+ and −)")}>
+            <span class="unseen">{ lang.text("Speed") }</span>
+            <Select<f64>
+                id="speed"
+                options={options(speeds.iter().map(|speed| (*speed, label(*speed))))}
+                value={*current}
+                onchange={session.callback_with(Action::Speed)}
+            />
+        </label>
+    }
+}
+
+#[derive(Properties, PartialEq)]
+struct JumpControlsProps {
+    /// The kind of event to jump to.
+    stop: Stop,
+}
+
+#[component]
+fn JumpControls(JumpControlsProps { stop }: &JumpControlsProps) -> Html {
+    let overlay = use_overlay();
+    let session = use_session_handle();
+
+    html! {
+        <span class="stops">
+            <Button
+                text="⟨"
+                label="To the previous"
+                title="To the previous ([)"
+                onclick={session.callback(Action::Jump(false))}
+            />
+            <Select<Stop>
+                label="What to go to"
+                options={options(Stop::ALL.iter().copied())}
+                value={*stop}
+                onchange={session.callback_with(Action::LookFor)}
+            />
+            <Button
+                text="⟩"
+                label="To the next"
+                title="To the next (])"
+                onclick={session.callback(Action::Jump(true))}
+            />
+            <Button
+                id="breaks"
+                text="●"
+                label="Breakpoints"
+                title="Breakpoints (B)"
+                onclick={overlay.open_callback(Overlay::Breakpoints)}
+            />
+            <Button
+                text="⚑"
+                label="Bookmark"
+                title="A bookmark here, or none (*)"
+                onclick={session.callback(Action::Bookmark)}
+            />
+        </span>
+    }
+}

@@ -1,0 +1,41 @@
+use yew::prelude::*;
+
+use crate::check::Judged;
+use crate::player::{Action, verdict};
+use crate::ui::hooks::{LayoutAction, use_language, use_layout, use_session};
+
+use super::widgets::Button;
+
+/// Shows whether the scenario's properties hold. A click goes to the next violation, or else opens the list of
+/// properties.
+#[component]
+pub fn Verdict() -> Html {
+    let lang = use_language();
+    let layout = use_layout();
+    let session = use_session();
+    let player = session.player();
+    let Some((outcome, summary)) = verdict(player.timeline().document(), &player) else { return Html::default() };
+
+    let next = player.next_broken().map(|(index, _)| index);
+    let title = match next.and_then(|index| player.timeline().run().violations().get(index)) {
+        Some(violation) => format!("{}. Click to go there.", violation.told),
+        None if outcome == Judged::Unknown => "Click to see why.".to_owned(),
+        None => "Checked at every step.".to_owned(),
+    };
+    let (class, symbol) = match outcome {
+        Judged::Holds => ("well", "✓ "),
+        Judged::Unknown => ("unknown", "? "),
+        Judged::Broken => ("broken", "✗ "),
+    };
+    let onclick = match next {
+        Some(index) => session.callback(Action::Show(index)),
+        None => Callback::from(move |_| layout.dispatch(LayoutAction::ShowProperties)),
+    };
+
+    html! {
+        <Button id="verdict" class={classes!("verdict", class)} {title} {onclick}>
+            <span aria-hidden="true">{ symbol }</span>
+            <span class="words">{ lang.text(&summary) }</span>
+        </Button>
+    }
+}

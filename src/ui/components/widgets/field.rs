@@ -1,0 +1,118 @@
+use web_sys::HtmlInputElement;
+use yew::prelude::*;
+
+use crate::player::{Action, DialModel, FieldModel, Slider};
+use crate::sim::{FieldKind, Value};
+use crate::ui::hooks::{use_language, use_session_handle};
+
+use super::select::{Select, SelectOption};
+
+/// The − and + buttons cross a slider in at most this many taps.
+const MAX_TAPS: u32 = 40;
+
+#[derive(Properties, PartialEq)]
+pub struct FieldProps {
+    pub model: FieldModel,
+    pub title: AttrValue,
+    pub onchange: Callback<Value>,
+    /// Overrides the ends of a slider. Durations are in seconds.
+    #[prop_or_default]
+    pub range: Option<(f64, f64)>,
+    /// The path of the document field that the control edits.
+    #[prop_or_default]
+    pub path: Option<AttrValue>,
+}
+
+/// A labeled checkbox, list or slider, depending on the values that the setting accepts.
+#[component]
+pub fn Field(FieldProps { model, title, onchange, range, path }: &FieldProps) -> Html {
+    let lang = use_language();
+    let formatted = format_value(&model.value, model.unit);
+    let control = match (model.kind, &model.value) {
+        (FieldKind::Flag, &Value::Flag(checked)) => html! {
+            <input type="checkbox" {checked} onchange={onchange.reform(move |_| Value::Flag(!checked))} />
+        },
+        (FieldKind::Choice(words), value) => html! {
+            <Select<String>
+                options={words.iter().map(|word| SelectOption::named(word, word)).collect::<Vec<_>>()}
+                value={value.to_string()}
+                onchange={onchange.reform(Value::text)}
+            />
+        },
+        (kind, value) => match Slider::of(kind, *range) {
+            Some(slider) => slider_control(slider, value, lang.attr(&formatted), onchange),
+            None => html! { <span /> },
+        },
+    };
+
+    html! {
+        <label class="field" title={lang.attr(&model.help)} data-at={path}>
+            <span class="name">{ lang.text(title) }</span>
+            { control }
+            <span class="now">if !formatted.is_empty() { { lang.text(&formatted) } }</span>
+        </label>
+    }
+}
+
+fn slider_control(slider: Slider, value: &Value, value_text: AttrValue, onchange: &Callback<Value>) -> Html {
+    let notch = slider.notch(value);
+    let step = slider.last().div_ceil(MAX_TAPS);
+    // These buttons are for touch screens. Keyboards and screen readers operate the slider itself.
+    let nudge = |symbol: &str, notch: u32| {
+        let onclick = onchange.reform(move |_| slider.value(notch));
+        html! { <button class="beside" aria-hidden="true" tabindex="-1" {onclick}>{ symbol }</button> }
+    };
+    let on_slide = onchange.reform(move |event: Event| {
+        slider.value(event.target_unchecked_into::<HtmlInputElement>().value_as_number() as u32)
+    });
+
+    html! {
+        <span class="range">
+            <input
+                type="range"
+                min="0"
+                max={slider.last().to_string()}
+                step="1"
+                value={notch.to_string()}
+                aria-valuetext={value_text}
+                onchange={on_slide}
+            />
+            { nudge("−", notch.saturating_sub(step)) }
+            { nudge("+", (notch + step).min(slider.last())) }
+        </span>
+    }
+}
+
+/// Formats a number or a duration. Checkboxes and lists show their value themselves.
+fn format_value(value: &Value, unit: &str) -> String {
+    match value {
+        // A rate reads "2/s", not "2 1/s".
+        Value::Number(_) if unit.starts_with("1/") => format!("{value}{}", &unit[1..]),
+        Value::Number(_) => format!("{value} {unit}").trim().to_owned(),
+        Value::Text(text) if text.starts_with(|first: char| first.is_ascii_digit()) => text.to_string(),
+        _ => String::new(),
+    }
+}
+
+#[derive(Properties, PartialEq)]
+pub struct ParametersProps {
+    pub models: Vec<DialModel>,
+}
+
+/// Controls for a scenario's parameters. Playback does not re-render them, which would reset a slider during a drag.
+#[component]
+pub fn Parameters(ParametersProps { models }: &ParametersProps) -> Html {
+    let session = use_session_handle();
+
+    html! {
+        for DialModel { place, title, field, range } in models.iter().cloned() {
+            <Field
+                key={title.clone()}
+                model={field}
+                title={title.clone()}
+                {range}
+                onchange={session.callback_with(move |value| Action::Turn(place, value))}
+            />
+        }
+    }
+}

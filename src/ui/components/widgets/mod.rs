@@ -1,0 +1,16 @@
+//! Building blocks that several panels use. They translate the English text that they are given.
+
+mod button;
+mod dialog;
+mod field;
+pub mod log_list;
+mod prose;
+mod seek_progress;
+mod select;
+
+pub use button::Button;
+pub use dialog::Dialog;
+pub use field::{Field, Parameters};
+pub use prose::{Prose, family_class, kind_classes};
+pub use seek_progress::SeekProgress;
+pub use select::{Select, SelectOption, options, use_selected_value};

@@ -1,0 +1,20 @@
+use yew::prelude::*;
+
+use crate::sim::clock;
+use crate::ui::hooks::{use_language, use_session};
+
+/// A progress bar, shown while a seek takes more than one frame.
+#[component]
+pub fn SeekProgress() -> Html {
+    let lang = use_language();
+    let session = use_session();
+    let Some((fraction, destination)) = session.player().journey() else { return Html::default() };
+    let status = format!("Replaying to {} s", clock(destination));
+
+    html! {
+        <p class="journey" role="status">
+            { lang.text(&status) }
+            <progress max="100" value={((fraction * 100.0) as u32).to_string()} aria-label={lang.attr(&status)} />
+        </p>
+    }
+}

@@ -1,0 +1,23 @@
+use yew::platform::spawn_local;
+use yew::prelude::*;
+
+use crate::player::Tone;
+use crate::ui::browser::clipboard;
+
+use super::session::use_session_handle;
+
+/// Returns a callback that copies text and reports the result in a notice.
+#[hook]
+pub fn use_copy() -> Callback<String> {
+    let session = use_session_handle();
+    Callback::from(move |text: String| {
+        let session = session.clone();
+        spawn_local(async move {
+            if clipboard::copy(&text).await {
+                session.notify(Tone::Good, "Copied.");
+            } else {
+                session.notify(Tone::Warn, "The browser does not let this page copy.");
+            }
+        });
+    })
+}

@@ -1,0 +1,31 @@
+//! Contexts, shared state and input handling.
+
+mod canvas;
+mod clipboard;
+mod document;
+mod focus;
+mod form;
+mod language;
+mod layout;
+mod overlay;
+mod session;
+mod shortcuts;
+mod stage;
+mod stage_pointer;
+mod view_input;
+mod workspace;
+
+pub use canvas::{use_renderer, use_stage_canvas, use_view_canvas};
+pub use clipboard::use_copy;
+pub use document::{use_document_theme, use_document_title};
+pub use focus::{use_autofocus, use_focus_recovery};
+pub use form::UpdateField;
+pub use language::{LanguageProvider, use_language, use_language_switch};
+pub use layout::{LayoutAction, Panel, ScrollTarget, Tab, use_layout, use_tab_follows_player};
+pub use overlay::{MenuAnchor, MenuKind, Overlay, use_overlay};
+pub use session::{SessionProvider, use_edit, use_session, use_session_handle};
+pub use shortcuts::use_shortcuts;
+pub use stage::{TOOLS, Tool, use_stage};
+pub use stage_pointer::use_stage_pointer;
+pub use view_input::use_view_input;
+pub use workspace::WorkspaceProvider;

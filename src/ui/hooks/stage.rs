@@ -1,0 +1,114 @@
+//! The stage's canvas and active tool, shared by the toolbar, the pointer and the keyboard.
+
+use std::cell::Cell;
+use std::rc::Rc;
+
+use yew::prelude::*;
+
+use crate::player::{Action, Choosing, Tone, key_action};
+use crate::scenario::Act;
+use crate::scene::Target;
+use crate::sim::NodeId;
+use crate::ui::session::Session;
+
+use super::session::use_session_handle;
+
+/// A toolbar mode in which the next click applies a fault.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub struct Tool {
+    /// The shortcut that applies the same fault to the selection.
+    pub key: char,
+    pub name: &'static str,
+    pub hint: &'static str,
+}
+
+pub const TOOLS: [Tool; 5] = [
+    Tool { key: 'k', name: "Kill", hint: "Choose what is to crash" },
+    Tool { key: 'p', name: "Pause", hint: "Choose what is to stand still" },
+    Tool { key: 's', name: "Slow", hint: "Choose what is to be slow" },
+    Tool { key: 'c', name: "Cut", hint: "Choose a link, or a component for all of its links" },
+    Tool { key: 'r', name: "Restart", hint: "Choose what is to start again" },
+];
+
+#[derive(Clone, PartialEq)]
+pub struct StageHandle {
+    pub canvas: NodeRef,
+    tool: UseStateHandle<Option<Tool>>,
+    last_click: Rc<Cell<Option<Target>>>,
+    session: Session,
+}
+
+impl StageHandle {
+    pub fn tool(&self) -> Option<Tool> {
+        *self.tool
+    }
+
+    /// Activates `tool`, or returns to plain selection if it is `None` or already active.
+    pub fn toggle_tool(&self, tool: Option<Tool>) {
+        self.session.dispatch(Action::Wire(None));
+        self.tool.set(tool.filter(|_| tool != self.tool()));
+    }
+
+    /// Starts drawing a link from the selected node.
+    pub fn start_wiring(&self) {
+        self.tool.set(None);
+        let selected = self.session.player().view().selected;
+        match selected {
+            Some(Target::Node(id)) => self.session.dispatch(Action::Wire(Some(id))),
+            _ => self
+                .session
+                .notify(Tone::Quiet, "Select a component first, then Wire, then click what it is to be wired to."),
+        }
+    }
+
+    /// Handles a click on `target` or on the background: completes a link, applies the tool or selects.
+    pub fn click(&self, target: Option<Target>) {
+        self.last_click.set(target);
+        let wire = self.session.player().view().wire;
+        match (target, wire, self.tool()) {
+            (Some(Target::Node(to)), Some(wire), _) if to != wire.from => self.connect(wire.from, to),
+            (_, Some(_), _) => self.session.dispatch(Action::Wire(None)),
+            (Some(target), None, Some(tool)) => self.apply(tool, target),
+            (target, None, _) => {
+                if !self.session.player().view().also.is_empty() {
+                    self.session.dispatch(Action::Choose(Choosing::Only));
+                }
+                self.session.dispatch(Action::Select(target));
+            }
+        }
+    }
+
+    pub(super) fn take_last_click(&self) -> Option<Target> {
+        self.last_click.take()
+    }
+
+    fn connect(&self, from: NodeId, to: NodeId) {
+        let name = |id| self.session.player().timeline().run().world.name(id).to_owned();
+        self.session.dispatch(Action::Act(Act::Wire { between: (name(from), name(to)) }));
+    }
+
+    fn apply(&self, tool: Tool, target: Target) {
+        self.session.dispatch(Action::Select(Some(target)));
+        let action = key_action(&self.session.player(), &tool.key.to_string(), false);
+        if let Some(action) = action {
+            self.session.dispatch(action);
+            // A tool lasts for one use, so that the next click cannot kill a node by accident.
+            self.tool.set(None);
+        }
+    }
+}
+
+#[hook]
+pub(super) fn use_stage_state() -> StageHandle {
+    StageHandle {
+        canvas: use_node_ref(),
+        tool: use_state_eq(|| None),
+        last_click: use_ref(Cell::default),
+        session: use_session_handle(),
+    }
+}
+
+#[hook]
+pub fn use_stage() -> StageHandle {
+    use_context().expect("a WorkspaceProvider encloses the page")
+}

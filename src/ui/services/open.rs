@@ -1,0 +1,117 @@
+//! Opens the scenario that the URL names: a link in the fragment, a document at `?src=`, or both.
+//!
+//! A fetched document is untrusted data. It goes through the same parser as a file that the user opens.
+
+use gloo::net::http::{Request, Response};
+use js_sys::Uint8Array;
+use wasm_bindgen::JsCast;
+use wasm_bindgen_futures::JsFuture;
+use web_sys::{
+    AbortSignal, ReadableStreamDefaultReader, ReadableStreamReadResult, ReferrerPolicy, RequestCredentials,
+    RequestInit, Url,
+};
+
+use crate::player::Player;
+use crate::scenario::MAX_DOCUMENT;
+use crate::ui::browser::url;
+
+const TIMEOUT_SECONDS: u32 = 20;
+
+/// Hosts that may be fetched over plain HTTP.
+const LOOPBACK_HOSTS: [&str; 3] = ["localhost", "127.0.0.1", "[::1]"];
+
+#[derive(Debug, thiserror::Error)]
+enum FetchError {
+    #[error("The address after ?src= is none: it begins with https://.")]
+    InvalidUrl,
+    #[error("A scenario is only fetched by https://, or from this machine.")]
+    Insecure,
+    #[error("The address after ?src= has a name or a password in it, which is nobody's business.")]
+    HasCredentials,
+    #[error("{0} did not answer within {TIMEOUT_SECONDS} seconds.")]
+    TimedOut(String),
+    #[error(
+        "The scenario cannot be fetched from {0}: the host is out of reach, or does not let other pages read it (by \
+         CORS, it has to send Access-Control-Allow-Origin: *)."
+    )]
+    Unreachable(String),
+    #[error("{0} has no scenario at this address: it answers {1}.")]
+    Status(String, u16),
+    #[error("What {0} sends is longer than {MAX_DOCUMENT} bytes, which is the limit for a scenario.")]
+    TooLarge(String),
+    #[error("What {0} sends broke off, or is not text in UTF-8.")]
+    Unreadable(String),
+}
+
+/// Opens a link fragment. An invalid link opens a fallback scenario with a notice; `quiet` suppresses other notices.
+pub fn open_link(fragment: &str, quiet: bool) -> Player {
+    Player::from_link(fragment, quiet).expect("the built-in scenarios are valid")
+}
+
+/// Opens the current URL, like [`open_link`], after fetching the document at `?src=` if there is one.
+pub async fn open_url(quiet: bool) -> Player {
+    let fragment = url::fragment();
+    let Some(source) = url::query_param("src") else { return open_link(&fragment, quiet) };
+    // The player takes a fetched document as the lines `src`, host, fragment and text. Without a host, the text is an
+    // error.
+    let lines = match fetch(&source).await {
+        Ok((host, document)) => format!("src\n{host}\n{fragment}\n{document}"),
+        Err(error) => format!("src\n\n\n{error}"),
+    };
+    open_link(&lines, quiet)
+}
+
+/// Returns the host that answered and the document, without sending cookies or a referrer.
+async fn fetch(source: &str) -> Result<(String, String), FetchError> {
+    let url = validate(source)?;
+    let timeout = AbortSignal::timeout_with_u32(TIMEOUT_SECONDS * 1000);
+    let options = RequestInit::new();
+    options.set_credentials(RequestCredentials::Omit);
+    options.set_referrer_policy(ReferrerPolicy::NoReferrer);
+    options.set_signal(Some(&timeout));
+    // gloo's request builder appends `&` to a query, which invalidates signed URLs.
+    let request = web_sys::Request::new_with_str_and_init(&url.href(), &options).map_err(|_| FetchError::InvalidUrl)?;
+    let response = Request::from(request).send().await.map_err(|_| {
+        if timeout.aborted() { FetchError::TimedOut(url.host()) } else { FetchError::Unreachable(url.host()) }
+    })?;
+
+    // The request may have been redirected.
+    let host = validate(&response.url())?.host();
+    if !response.ok() {
+        return Err(FetchError::Status(host, response.status()));
+    }
+    let document = read_text(&response, &host).await?;
+    Ok((host, document))
+}
+
+fn validate(source: &str) -> Result<Url, FetchError> {
+    let url = Url::new_with_base(source, &url::href()).map_err(|_| FetchError::InvalidUrl)?;
+    let is_loopback = url.protocol() == "http:" && LOOPBACK_HOSTS.contains(&url.hostname().as_str());
+    if url.protocol() != "https:" && !is_loopback {
+        return Err(FetchError::Insecure);
+    }
+    if !url.username().is_empty() || !url.password().is_empty() {
+        return Err(FetchError::HasCredentials);
+    }
+    Ok(url)
+}
+
+/// Streams the body, so that an oversized response is canceled instead of buffered.
+async fn read_text(response: &Response, host: &str) -> Result<String, FetchError> {
+    let unreadable = || FetchError::Unreadable(host.to_owned());
+    let reader: ReadableStreamDefaultReader = response.body().ok_or_else(unreadable)?.get_reader().unchecked_into();
+    let mut bytes = Vec::new();
+    loop {
+        let result = JsFuture::from(reader.read()).await.map_err(|_| unreadable())?;
+        let Ok(chunk) = result.unchecked_into::<ReadableStreamReadResult>().get_value().dyn_into::<Uint8Array>() else {
+            break;
+        };
+        if bytes.len() + chunk.length() as usize > MAX_DOCUMENT {
+            let _ = JsFuture::from(reader.cancel()).await;
+            return Err(FetchError::TooLarge(host.to_owned()));
+        }
+        bytes.extend(chunk.to_vec());
+    }
+    let text = String::from_utf8(bytes).map_err(|_| unreadable())?;
+    Ok(text.trim_start_matches('\u{feff}').to_owned())
+}

@@ -1,0 +1,33 @@
+//! The user's place in a scenario, in a form that can be stored.
+
+use serde::{Deserialize, Serialize};
+
+use crate::player::Player;
+use crate::ui::session::Session;
+
+use super::open::open_link;
+
+/// A link fragment and the completed lesson tasks, stored as one string: `1~chat.at~3s.end 0.0,1.1`.
+#[derive(Clone, Debug, Serialize, Deserialize)]
+pub struct Snapshot(String);
+
+impl Snapshot {
+    pub fn capture(session: &Session) -> Self {
+        Self(format!("{} {}", session.fragment(), session.player().ticks()))
+    }
+
+    pub fn restore(&self) -> Player {
+        let (fragment, tasks) = self.0.split_once(' ').unwrap_or((&self.0, ""));
+        let mut player = open_link(fragment, true);
+        if !tasks.is_empty() {
+            player.tick_again(tasks);
+        }
+        player
+    }
+}
+
+impl From<String> for Snapshot {
+    fn from(stored: String) -> Self {
+        Self(stored)
+    }
+}

@@ -1,0 +1,197 @@
+//! The player, shared between components, the frame loop and the services.
+//!
+//! The player changes on every frame and is too large to clone, so it lives in a `RefCell` rather than in Yew state.
+//! Subscribers learn about changes through [`Event`]s.
+
+use std::cell::{Cell, Ref, RefCell};
+use std::rc::{Rc, Weak};
+
+use yew::Callback;
+use yew::html::ImplicitClone;
+
+use crate::editor::Editing;
+use crate::link::{self, Shown};
+use crate::player::{Action, Player, Tone};
+use crate::scene::Target;
+use crate::sim::Time;
+use crate::timeline::{Cursor, Moment};
+
+/// A change to the session. The player is never borrowed while subscribers run.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Event {
+    /// The user is about to switch to another scenario.
+    BeforeSwitch,
+    /// The editor is about to handle an action.
+    BeforeEdit,
+    /// The editor has handled an action.
+    Edited,
+    /// The canvases are out of date.
+    Redraw,
+    /// The panels are out of date. Sent after an action, and a few times per second during playback.
+    Updated,
+}
+
+type Listener = dyn Fn(Event);
+
+/// Unsubscribes when dropped.
+#[must_use]
+pub struct Subscription {
+    _listener: Rc<Listener>,
+}
+
+/// A cheap handle to the player. Handles compare by identity.
+#[derive(Clone)]
+pub struct Session(Rc<Inner>);
+
+struct Inner {
+    player: RefCell<Player>,
+    listeners: RefCell<Vec<Weak<Listener>>>,
+    /// The run before the last action and the time before the last frame, for recovery after a panic.
+    checkpoint: RefCell<Option<Moment>>,
+    last_frame: Cell<Time>,
+}
+
+impl PartialEq for Session {
+    fn eq(&self, other: &Self) -> bool {
+        Rc::ptr_eq(&self.0, &other.0)
+    }
+}
+
+impl ImplicitClone for Session {}
+
+impl Session {
+    pub fn new(player: Player) -> Self {
+        Self(Rc::new(Inner {
+            player: RefCell::new(player),
+            listeners: RefCell::default(),
+            checkpoint: RefCell::default(),
+            last_frame: Cell::default(),
+        }))
+    }
+
+    /// Borrows the player. Drop the guard before dispatching, or before moving the focus, which can dispatch.
+    pub fn player(&self) -> Ref<'_, Player> {
+        self.0.player.borrow()
+    }
+
+    /// Borrows the player, unless it is being updated or a panic interrupted an update.
+    pub fn try_player(&self) -> Option<Ref<'_, Player>> {
+        self.0.player.try_borrow().ok()
+    }
+
+    /// Applies an action, then updates the canvases and the panels.
+    pub fn dispatch(&self, action: Action) {
+        let is_edit = matches!(action, Action::Edit(_));
+        if switches_scenario(&action) {
+            self.emit(Event::BeforeSwitch);
+        }
+        if is_edit {
+            self.emit(Event::BeforeEdit);
+        }
+        self.0.checkpoint.replace(Some(self.player().moment()));
+        self.update(|player| player.dispatch(action));
+        if is_edit {
+            self.emit(Event::Edited);
+        }
+    }
+
+    /// Applies an action that affects only the canvases, such as hovering or panning, without rendering any component.
+    pub fn dispatch_to_canvas(&self, action: Action) {
+        self.with_player_mut(|player| player.dispatch(action));
+        self.emit(Event::Redraw);
+    }
+
+    /// Returns a callback that ignores its input and dispatches `action`.
+    pub fn callback<T: 'static>(&self, action: Action) -> Callback<T> {
+        let session = self.clone();
+        Callback::from(move |_| session.dispatch(action.clone()))
+    }
+
+    /// Returns a callback that dispatches the action built from its input.
+    pub fn callback_with<T: 'static>(&self, action: impl Fn(T) -> Action + 'static) -> Callback<T> {
+        let session = self.clone();
+        Callback::from(move |input| session.dispatch(action(input)))
+    }
+
+    /// Shows a notice.
+    pub fn notify(&self, tone: Tone, message: impl Into<String>) {
+        self.dispatch(Action::Tell(tone, message.into()));
+    }
+
+    /// Pauses at `time` and selects `target`, if there is one.
+    pub fn go_to(&self, time: Time, target: Option<Target>) {
+        self.dispatch(Action::Pause);
+        self.dispatch(Action::Seek(time));
+        if target.is_some() {
+            self.dispatch(Action::Select(target));
+        }
+    }
+
+    /// Switches to another run, keeping the canvas size, the theme and the editor's draft.
+    pub fn switch_to(&self, other: Player) {
+        self.emit(Event::BeforeSwitch);
+        self.update(|player| player.become_player(other));
+    }
+
+    /// Mutates the player, then updates the canvases and the panels.
+    pub fn update<T>(&self, mutate: impl FnOnce(&mut Player) -> T) -> T {
+        let result = self.with_player_mut(mutate);
+        self.emit(Event::Redraw);
+        self.emit(Event::Updated);
+        result
+    }
+
+    /// Mutates the player without telling subscribers.
+    pub fn with_player_mut<T>(&self, mutate: impl FnOnce(&mut Player) -> T) -> T {
+        mutate(&mut self.0.player.borrow_mut())
+    }
+
+    /// Advances playback by `seconds` of wall-clock time. Returns whether another frame is needed.
+    pub fn advance(&self, seconds: f64) -> bool {
+        self.0.last_frame.set(self.player().timeline().now());
+        self.with_player_mut(|player| player.frame(seconds))
+    }
+
+    pub fn subscribe(&self, listener: impl Fn(Event) + 'static) -> Subscription {
+        let listener: Rc<Listener> = Rc::new(listener);
+        let mut listeners = self.0.listeners.borrow_mut();
+        listeners.retain(|listener| listener.strong_count() > 0);
+        listeners.push(Rc::downgrade(&listener));
+        Subscription { _listener: listener }
+    }
+
+    pub fn emit(&self, event: Event) {
+        // A listener may dispatch or subscribe, so the list must not stay borrowed.
+        let listeners: Vec<_> = self.0.listeners.borrow().iter().filter_map(Weak::upgrade).collect();
+        for listener in listeners {
+            listener(event);
+        }
+    }
+
+    /// Returns the URL fragment that reproduces the current moment and view.
+    pub fn fragment(&self) -> String {
+        let (moment, shown) = self.player().share();
+        link::write(&moment, &shown).fragment
+    }
+
+    /// Returns the URL fragment of the last consistent state. Safe to call from the panic hook.
+    pub fn recovery_fragment(&self) -> Option<String> {
+        let moment = match self.try_player() {
+            Some(player) => player.moment(),
+            None => {
+                let moment = self.0.checkpoint.try_borrow().ok()?.clone()?;
+                let cursor = Cursor { at: self.0.last_frame.get().max(moment.cursor.at), steps: None };
+                Moment { cursor, ..moment }
+            }
+        };
+        Some(link::write(&moment, &Shown::default()).fragment)
+    }
+}
+
+fn switches_scenario(action: &Action) -> bool {
+    match action {
+        Action::Open(_) | Action::Return => true,
+        Action::Edit(editing) => matches!(**editing, Editing::Start(_)),
+        _ => false,
+    }
+}

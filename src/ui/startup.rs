@@ -1,0 +1,122 @@
+//! Entry points: open the scenario in the URL, start the services and mount the app.
+
+use std::cell::RefCell;
+use std::rc::Rc;
+
+use gloo::utils::{body, document, document_element};
+use yew::platform::spawn_local;
+
+use crate::player::Player;
+use crate::scenario::schema;
+
+use super::app::{App, AppProps};
+use super::browser::{crash, url};
+use super::i18n::Language;
+use super::services::{self, Services, Snapshot};
+use super::session::Session;
+use super::settings::{Controls, Settings};
+
+thread_local! {
+    /// Keeps the services alive, and lets the panic hook and the exported functions reach the session.
+    static RUNNING: RefCell<Option<Rc<Running>>> = const { RefCell::new(None) };
+}
+
+struct Running {
+    session: Session,
+    services: Services,
+}
+
+fn running() -> Option<Rc<Running>> {
+    RUNNING.with_borrow(Clone::clone)
+}
+
+/// Starts the app in the `#app` element, replacing its content.
+///
+/// After a reload, Back or Forward, the app resumes where the user left. Otherwise it opens the link in the URL,
+/// fetching the scenario first if the URL has `?src=`.
+pub fn run() {
+    install_panic_hook();
+    spawn_local(async {
+        let settings = Settings::from_url();
+        let player = match services::snapshot_to_resume() {
+            Some(snapshot) => snapshot.restore(),
+            None => services::open_url(settings.embed).await,
+        };
+        mount(player, settings, Language::active());
+    });
+}
+
+fn install_panic_hook() {
+    yew::set_custom_panic_hook(Box::new(|info| {
+        let fragment = running().and_then(|app| app.session.recovery_fragment());
+        crash::show(&info.to_string(), &fragment.unwrap_or_default());
+    }));
+}
+
+fn mount(player: Player, settings: Settings, language: Language) {
+    let Some(root) = document().get_element_by_id("app") else { return };
+    root.set_inner_html("");
+    if settings.embed {
+        body().set_class_name("embed");
+        if settings.controls == Controls::PlayOnly {
+            let _ = document_element().class_list().add_1("min-controls");
+        }
+    }
+    let session = Session::new(player);
+    let services = Services::start(&session, &settings);
+    RUNNING.set(Some(Rc::new(Running { session: session.clone(), services })));
+    yew::Renderer::<App>::with_root_and_props(root, AppProps { session, settings, language }).render();
+}
+
+/// Runs a command of the embed protocol (`docs/embed.md`) synchronously. Returns the state of the run as JSON, or an
+/// error message.
+///
+/// The extra command `hasten` advances a long seek by one slice and returns `true` if more remains, otherwise `false`.
+pub fn figure(ask: &str, with: &str) -> String {
+    let Some(app) = running() else { return "the figure has not started yet".to_owned() };
+    let embed = &app.services.embed;
+    match ask {
+        "hasten" => embed.advance_seek().to_string(),
+        _ => embed.execute(ask, with).map_or_else(|message| message, |state| schema::json(&state)),
+    }
+}
+
+/// Starts the app at `kept`, a link fragment optionally followed by a space and the completed tasks, or else at the
+/// URL's fragment. If `translated`, the root element's `lang` attribute selects the language.
+#[deprecated(note = "use `run`, which finds the saved state and the language itself")]
+pub fn start(kept: Option<String>, translated: bool) {
+    install_panic_hook();
+    let settings = Settings::from_url();
+    let player = match kept {
+        // A fetched scenario contains spaces, and no tasks follow it.
+        Some(fetched) if fetched.starts_with("src") => services::open_link(&fetched, true),
+        Some(kept) => Snapshot::from(kept).restore(),
+        None => services::open_link(&url::fragment(), settings.embed),
+    };
+    mount(player, settings, if translated { Language::active() } else { Language::English });
+}
+
+/// Returns the link fragment of the current moment, or an empty string if the app is not running or is busy.
+#[deprecated(note = "the app saves its state itself")]
+pub fn here() -> String {
+    with_idle_session(Session::fragment)
+}
+
+/// Returns the scenario's name, the number of completed tasks and their positions, such as `raft 2 0.0,1.1`.
+#[deprecated(note = "the app saves lesson progress itself")]
+pub fn learnt() -> String {
+    with_idle_session(|session| {
+        let player = session.player();
+        format!("{} {} {}", player.timeline().document().name, player.learnt(), player.ticks())
+    })
+}
+
+/// Returns the editor's draft, after restoring it from `given` if that is not empty and the editor has none.
+#[deprecated(note = "the app saves the draft itself")]
+pub fn draft(given: &str) -> String {
+    with_idle_session(|session| session.update(|player| player.draft(given)))
+}
+
+fn with_idle_session(read: impl FnOnce(&Session) -> String) -> String {
+    running().filter(|app| app.session.try_player().is_some()).map(|app| read(&app.session)).unwrap_or_default()
+}
