@@ -4,7 +4,7 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { screenshot, setUp } from "./harness.mjs";
 import {
-  choose, click, clock, clockPasses, component, componentIs, countFrames, framesAskedDuring, later, log, logged, notice, pause,
+  choose, click, clock, clockPasses, component, componentIs, countFrames, framesAskedDuring, later, log, logged, notice,
   picture, place, play, press, settled, spot, standAt, verdict,
 } from "./gestures.mjs";
 
@@ -52,8 +52,8 @@ test("a gateway dies by pointer and menu, traffic goes on, and it comes back", a
 
   await play(page);
   await logged(page, /does not answer|is down/);
-  await pause(page);
-  await later(page, 5);
+  // A fixed time, because the last 60 lines do not always include an accepted message.
+  await standAt(page, 9);
   await page.locator("canvas").press("Escape");
   await page.getByLabel("every message").check();
   await logged(page, /was told that .* is safe/);
