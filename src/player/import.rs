@@ -7,7 +7,7 @@ use crate::scenario::{Document, Problem, recording};
 /// The number of errors listed for an invalid document.
 const MAX_ERRORS: usize = 3;
 
-/// The result of a `?src=` fetch, which static/site/source.js passes in place of a URL fragment.
+/// The result of a `?src=` fetch, which the UI passes in place of a URL fragment.
 pub struct Fetched<'a> {
     /// Empty if the fetch failed.
     pub host: &'a str,

@@ -84,7 +84,7 @@ test("values stored by version 0.1 are read", async (t) => {
   await page.getByRole("button", { name: "Set aside" }).waitFor();
 });
 
-test("damaged values are ignored", async (t) => {
+test("damaged values do not stop the app", async (t) => {
   const page = await stage.open(t);
   await page.addInitScript(() => {
     for (const key of ["faultline", "faultline.history"]) sessionStorage.setItem(key, "[{");
@@ -95,7 +95,9 @@ test("damaged values are ignored", async (t) => {
   await standAt(page, 3);
   await page.locator(".tasks li.done").first().waitFor();
   assert(JSON.parse(await stored(page, "faultline.lessons")).chat >= 1);
-  await beginDraft(page, "Fresh start");
+  // The editor opens the unreadable draft as a document with an error.
+  await page.locator("#new").click();
+  await page.locator("#editor .troubles").waitFor();
 });
 
 test("the editor and Back work where the browser denies storage", async (t) => {

@@ -191,10 +191,11 @@ impl Renderer {
         let hits_changed = self.paint_views();
 
         let interval = if self.embed { EMBED_UPDATE_INTERVAL } else { PAGE_UPDATE_INTERVAL };
-        let update_panels = match running {
-            true => timestamp - self.last_update.get() >= interval,
+        let update_panels = if running {
+            timestamp - self.last_update.get() >= interval
+        } else {
             // The panels show the exact state at which playback stopped, and list the views' hit areas.
-            false => previous.is_some() || hits_changed,
+            previous.is_some() || hits_changed
         };
         if update_panels {
             self.last_update.set(timestamp);

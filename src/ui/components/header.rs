@@ -11,7 +11,7 @@ use crate::ui::hooks::{
 };
 
 use super::verdict::Verdict;
-use super::widgets::{Button, use_selected_value};
+use super::widgets::{Button, use_controlled_select};
 
 #[component]
 pub fn Header() -> Html {
@@ -81,7 +81,8 @@ fn ScenarioPicker(props: &ScenarioPickerProps) -> Html {
     let lang = use_language();
     let session = use_session_handle();
     let select = use_node_ref();
-    use_selected_value(&select, props.name.clone(), Vec::new());
+    let open = session.callback_with(|select: HtmlSelectElement| Action::Open(select.value()));
+    let onchange = use_controlled_select(&select, props.name.clone(), Vec::new(), open);
 
     let option = |name: &str, title: &str| {
         html! {
@@ -94,8 +95,6 @@ fn ScenarioPicker(props: &ScenarioPickerProps) -> Html {
         let is_edited_copy = titles().any(|(_, title)| props.title == title);
         option(&props.name, &if is_edited_copy { format!("{} (edited)", props.title) } else { props.title.to_string() })
     });
-    let onchange =
-        session.callback_with(|event: Event| Action::Open(event.target_unchecked_into::<HtmlSelectElement>().value()));
 
     html! {
         <label class="pick">

@@ -32,8 +32,11 @@ pub fn use_document_title() {
     let lang = use_language();
     let scenario = session.player().timeline().document().clone();
     let is_home = scenario.name == OPENING && url::fragment().is_empty();
-    use_effect_with((scenario.title.clone(), is_home, lang), move |(title, ..)| match is_home {
-        true => document().set_title(&lang.translate(HOME_TITLE)),
-        false => document().set_title(&format!("{} · Faultline", lang.translate(title))),
+    use_effect_with((scenario.title.clone(), is_home, lang), move |(title, ..)| {
+        if is_home {
+            document().set_title(&lang.translate(HOME_TITLE));
+        } else {
+            document().set_title(&format!("{} · Faultline", lang.translate(title)));
+        }
     });
 }

@@ -8,6 +8,7 @@ mod form;
 mod language;
 mod layout;
 mod overlay;
+mod pointer;
 mod session;
 mod shortcuts;
 mod stage;

@@ -14,13 +14,11 @@ use crate::ui::session::Session;
 
 use super::canvas::use_renderer;
 use super::overlay::{MenuAnchor, MenuKind, Overlay, OverlayHandle, use_overlay};
+use super::pointer::{bind, is_drag, position};
 use super::session::use_session_handle;
 use super::stage::{StageHandle, use_stage};
 
 const LONG_PRESS_MS: u32 = 500;
-
-/// A pointer that moves farther than this many pixels drags instead of clicking.
-const DRAG_THRESHOLD: f32 = 4.0;
 
 pub struct PointerHandlers {
     pub onpointerdown: Callback<PointerEvent>,
@@ -49,21 +47,6 @@ pub fn use_stage_pointer(embed: bool) -> PointerHandlers {
         onpointerleave: bind(&input, |input, _| input.hover(None)),
         oncontextmenu: bind(&input, StageInput::on_context_menu),
     }
-}
-
-/// Turns a method into an event handler.
-pub(super) fn bind<T: 'static, E: 'static>(receiver: &Rc<T>, method: fn(&T, &E)) -> Callback<E> {
-    let receiver = receiver.clone();
-    Callback::from(move |event| method(&receiver, &event))
-}
-
-pub(super) fn position(event: &MouseEvent) -> Point {
-    let (x, y) = dom::local_position(event);
-    Point::new(x, y)
-}
-
-pub(super) fn is_drag(start: Point, current: Point) -> bool {
-    (current.x - start.x).abs().max((current.y - start.y).abs()) > DRAG_THRESHOLD
 }
 
 #[derive(Default)]

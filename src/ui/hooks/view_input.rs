@@ -15,8 +15,8 @@ use crate::views::Kind;
 
 use super::canvas::use_renderer;
 use super::overlay::{MenuAnchor, MenuKind, Overlay, OverlayHandle, use_overlay};
+use super::pointer::{bind, is_drag, position};
 use super::session::use_session_handle;
-use super::stage_pointer::{bind, is_drag, position};
 
 /// Pixels of vertical drag per lifeline scrolled.
 const ROW_HEIGHT: f32 = 14.0;

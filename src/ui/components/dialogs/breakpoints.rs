@@ -12,9 +12,10 @@ pub fn BreakpointsDialog() -> Html {
     let first_field = use_node_ref();
     let player = session.player();
     let breakpoints = player.breakpoints();
-    let introduction = match breakpoints.is_empty() {
-        true => "The run stops by itself where what is set here comes to be. Nothing is set yet.",
-        false => "The run stops by itself where one of these comes to be; ] runs on to the next.",
+    let introduction = if breakpoints.is_empty() {
+        "The run stops by itself where what is set here comes to be. Nothing is set yet."
+    } else {
+        "The run stops by itself where one of these comes to be; ] runs on to the next."
     };
 
     html! {

@@ -96,9 +96,10 @@ pub fn Exports() -> Html {
 }
 
 fn report_download(session: &Session, saved: bool) {
-    match saved {
-        true => session.notify(Tone::Good, "The browser has the file."),
-        false => session.notify(Tone::Warn, "The browser does not let this page save files."),
+    if saved {
+        session.notify(Tone::Good, "The browser has the file.");
+    } else {
+        session.notify(Tone::Warn, "The browser does not let this page save files.");
     }
 }
 

@@ -102,9 +102,10 @@ pub fn LogPane(LogPaneProps { filter }: &LogPaneProps) -> Html {
             </li>
         }
     };
-    let empty_message = match filter.sort.is_story() {
-        true => "Nothing of this kind has happened. Everyday work stands under messages and facts.",
-        false => "No line fits among the last 20 000 records, which the log keeps; for older ones go back in time.",
+    let empty_message = if filter.sort.is_story() {
+        "Nothing of this kind has happened. Everyday work stands under messages and facts."
+    } else {
+        "No line fits among the last 20 000 records, which the log keeps; for older ones go back in time."
     };
 
     html! {

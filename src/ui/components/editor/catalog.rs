@@ -20,9 +20,10 @@ pub fn ComponentCatalog() -> Html {
 
     let card = |kind: &&'static Kind| {
         let partners: Vec<_> = partners(kind).map(|partner| partner.title).collect();
-        let works_with = match partners.is_empty() {
-            true => "Needs nobody.".to_owned(),
-            false => format!("Works with: {}.", partners.join(", ")),
+        let works_with = if partners.is_empty() {
+            "Needs nobody.".to_owned()
+        } else {
+            format!("Works with: {}.", partners.join(", "))
         };
         html! {
             <li>

@@ -13,4 +13,4 @@ pub use dialog::Dialog;
 pub use field::{Field, Parameters};
 pub use prose::{Prose, family_class, kind_classes};
 pub use seek_progress::SeekProgress;
-pub use select::{Select, SelectOption, options, use_selected_value};
+pub use select::{Select, SelectOption, options, use_controlled_select};

@@ -49,13 +49,12 @@ pub fn Select<T: Clone + PartialEq + 'static>(props: &SelectProps<T>) -> Html {
     let node_ref = props.node_ref.clone().unwrap_or(own_ref);
     let selected = props.options.iter().position(|option| option.value == props.value).unwrap_or(0);
     let names: Vec<_> = props.options.iter().map(|option| option.name.clone()).collect();
-    use_selected_value(&node_ref, names.get(selected).cloned().unwrap_or_default(), names);
+    let value = names.get(selected).cloned().unwrap_or_default();
 
     let values: Vec<T> = props.options.iter().map(|option| option.value.clone()).collect();
-    let onchange = props.onchange.filter_reform(move |event: Event| {
-        let index = event.target_unchecked_into::<HtmlSelectElement>().selected_index();
-        values.get(usize::try_from(index).ok()?).cloned()
-    });
+    let on_pick =
+        props.onchange.reform(move |select: HtmlSelectElement| values[select.selected_index() as usize].clone());
+    let onchange = use_controlled_select(&node_ref, value, names, on_pick);
 
     html! {
         <select
@@ -63,7 +62,7 @@ pub fn Select<T: Clone + PartialEq + 'static>(props: &SelectProps<T>) -> Html {
             id={&props.id}
             aria-label={props.label.as_ref().map(|label| lang.attr(label))}
             data-at={&props.path}
-            onchange={move |event| _ = onchange.emit(event)}
+            {onchange}
         >
             for (index, SelectOption { name, label, .. }) in props.options.iter().enumerate() {
                 <option value={name} selected={index == selected} lang={lang.fallback_tag(label)}>
@@ -74,13 +73,26 @@ pub fn Select<T: Clone + PartialEq + 'static>(props: &SelectProps<T>) -> Html {
     }
 }
 
-/// Sets a `<select>`'s value when the value or the options change. Browsers ignore an option's `selected` attribute
-/// once the user has picked that option.
+/// Keeps a `<select>` at `value` and returns its change handler.
+///
+/// Browsers ignore an option's `selected` attribute once the user has picked that option. The value is therefore set
+/// whenever it or the options change, and after each pick, in case the owner rejected it. Setting it on every render
+/// would disturb an open dropdown.
 #[hook]
-pub fn use_selected_value(select: &NodeRef, value: AttrValue, options: Vec<AttrValue>) {
-    use_effect_with((select.clone(), value, options), |(select, value, _)| {
+pub fn use_controlled_select(
+    select: &NodeRef,
+    value: AttrValue,
+    options: Vec<AttrValue>,
+    on_pick: Callback<HtmlSelectElement>,
+) -> Callback<Event> {
+    let picks = use_state(|| 0_u32);
+    use_effect_with((select.clone(), value, options, *picks), |(select, value, ..)| {
         if let Some(select) = select.cast::<HtmlSelectElement>() {
             select.set_value(value);
         }
     });
+    on_pick.reform(move |event: Event| {
+        picks.set(*picks + 1);
+        event.target_unchecked_into()
+    })
 }

@@ -15,7 +15,7 @@ use yew::platform::spawn_local;
 use crate::player::Standing;
 use crate::ui::browser::crash;
 
-use super::Embed;
+use super::commands::Embed;
 use super::messages::{Notification, Request};
 
 /// Starts listening and tells the host that the embed is ready.

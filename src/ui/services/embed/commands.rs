@@ -1,0 +1,150 @@
+//! The commands that a host page can send to an embed.
+
+use std::cell::{Cell, RefCell};
+use std::rc::Rc;
+
+use gloo::utils::body;
+
+use crate::player::{Player, Standing};
+use crate::sim::Time;
+use crate::ui::browser::url;
+use crate::ui::session::{Event, Session, Subscription};
+
+use super::messages::{Notification, Progress};
+
+/// The query parameters that work like commands of the same name.
+const QUERY_COMMANDS: [&str; 4] = ["speed", "reveal", "panel", "loop"];
+
+pub struct Embed {
+    pub(super) session: Session,
+    /// The link that `show` builds on, if the host has replaced the one in the URL.
+    base_link: RefCell<Option<String>>,
+    /// The link words that lead from the base link to the starting point, such as `at 12s`.
+    start: RefCell<String>,
+    looping: Cell<bool>,
+    /// Whether the host has subscribed to `state`, `marker` and `height` events.
+    watched: Cell<bool>,
+    /// Markers up to this time have been reported.
+    reported_until: Cell<Time>,
+    reported_height: Cell<Option<i32>>,
+}
+
+impl Embed {
+    pub fn new(session: Session) -> Rc<Self> {
+        Rc::new(Self {
+            session,
+            base_link: RefCell::default(),
+            start: RefCell::default(),
+            looping: Cell::default(),
+            watched: Cell::default(),
+            reported_until: Cell::default(),
+            reported_height: Cell::default(),
+        })
+    }
+
+    /// Applies the query parameters that affect the run. An invalid value is logged and ignored.
+    pub fn apply_query(&self) {
+        let apply = |name: &str, run: &dyn Fn(&str) -> Result<Standing, String>| {
+            if let Some(value) = url::query_param(name).filter(|value| !value.is_empty())
+                && let Err(error) = run(&value)
+            {
+                gloo::console::warn!(format!("Faultline passes over {name}={value}: {error}"));
+            }
+        };
+        // The start time comes first, because going there resets the view.
+        apply("t", &|time| {
+            let unit = if time.ends_with(|last: char| last.is_ascii_digit()) { "s" } else { "" };
+            let words = format!("at {time}{unit}");
+            self.execute("show", &words)?;
+            self.execute("begins", &words)
+        });
+        for name in QUERY_COMMANDS {
+            apply(name, &|value| self.execute(name, value));
+        }
+    }
+
+    /// Runs a command and returns the resulting state, or an error message.
+    pub fn execute(&self, command: &str, argument: &str) -> Result<Standing, String> {
+        match command {
+            "own" => self.set_base_link(argument),
+            "load" => {
+                self.forward(command, argument)?;
+                self.set_base_link(argument);
+            }
+            "begins" => *self.start.borrow_mut() = argument.to_owned(),
+            "show" if argument.trim().is_empty() => self.rewind()?,
+            "loop" => self.looping.set(argument != "0"),
+            "watch" => self.watched.set(argument != "0"),
+            _ => self.forward(command, argument)?,
+        }
+        Ok(self.take_state())
+    }
+
+    /// Advances a long seek by one frame's worth of work, without drawing. Returns whether more remains.
+    pub fn advance_seek(&self) -> bool {
+        let was_seeking = self.session.player().journey().is_some();
+        let is_seeking = self.session.with_player_mut(Player::hasten);
+        if was_seeking && !is_seeking {
+            self.session.emit(Event::Updated);
+        }
+        is_seeking
+    }
+
+    /// Loops the run and reports to the host, once the host has asked for either.
+    pub fn follow_session(self: &Rc<Self>) -> Subscription {
+        let embed = self.clone();
+        self.session.subscribe(move |event| {
+            if event != Event::Updated {
+                return;
+            }
+            if embed.looping.get() && embed.session.player().is_over() {
+                embed.restart_loop();
+            } else if embed.watched.get() {
+                embed.report();
+            }
+        })
+    }
+
+    fn forward(&self, command: &str, argument: &str) -> Result<(), String> {
+        let base_link = self.base_link.borrow().clone().unwrap_or_else(url::fragment);
+        self.session.update(|player| player.asked(command, argument, &base_link))
+    }
+
+    fn set_base_link(&self, fragment: &str) {
+        self.base_link.replace(Some(fragment.to_owned()));
+        self.start.take();
+    }
+
+    fn rewind(&self) -> Result<(), String> {
+        let start = self.start.borrow().clone();
+        self.forward("show", &start)
+    }
+
+    fn restart_loop(&self) {
+        // Rewinding emits an update, which must not rewind again. Looping stays off if the start is past the end.
+        self.looping.set(false);
+        let rewound = self.rewind().is_ok();
+        self.looping.set(rewound && !self.session.player().is_over());
+    }
+
+    /// Returns the state, with the markers that were passed since the previous call.
+    fn take_state(&self) -> Standing {
+        let player = self.session.player();
+        player.standing(self.reported_until.replace(player.timeline().now()))
+    }
+
+    fn report(&self) {
+        let state = self.take_state();
+        for marker in &state.marks {
+            Notification::Marker(marker.into()).send();
+        }
+        Notification::State(Progress::from(&state)).send();
+
+        // The controls and the caption keep their height; only the canvas has a preferred one.
+        let chrome = f64::from(body().client_height()) - f64::from(self.session.player().view().height);
+        let height = (state.height + chrome).round() as i32;
+        if self.reported_height.replace(Some(height)) != Some(height) {
+            Notification::Height { height }.send();
+        }
+    }
+}
