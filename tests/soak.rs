@@ -1,9 +1,11 @@
-//! A simulated day of the chat service under a fault plan: it promises what it promised, and neither the run nor the time
-//! machine over it holds more at the end than after an hour.
+//! The chat service under a fault plan for 3 simulated hours, or 24 in `make test-long`. Its properties hold, and memory
+//! grows by no more than the snapshot budget after the first hour.
 #![cfg(not(target_arch = "wasm32"))]
 
 #[path = "shared/counting.rs"]
 mod counting;
+#[path = "shared/length.rs"]
+mod length;
 
 use std::rc::Rc;
 
@@ -30,14 +32,15 @@ up = "20s"
 );
 
 #[test]
-fn a_day_goes_by() {
+fn properties_hold_and_memory_is_bounded_over_hours() {
+    let hours = length::quick_or_long(3, 24);
     let document = Rc::new(Document::from_toml(ROUGH_CHAT).expect("it has no problems"));
     let mut timeline = Timeline::new(document, 20_261_123, Vec::new()).expect("it runs");
     timeline.advance(Time(HOUR), u64::MAX);
     let after_an_hour = held();
     let faults = |timeline: &Timeline| timeline.tape().marks().len();
     assert!(faults(&timeline) > 60, "the plan was carried out: {}", faults(&timeline));
-    for hour in 2..=24 {
+    for hour in 2..=hours {
         timeline.advance(Time(hour * HOUR), u64::MAX);
         let run = timeline.run();
         assert!(run.broken() == 0 && run.world.halted().is_none(), "hour {hour}: {:?}", run.violations());
@@ -45,15 +48,15 @@ fn a_day_goes_by() {
     }
     let written = timeline.run().metrics.whole("written").expect("people wrote").count;
     let shown = timeline.run().metrics.whole("accepted").expect("and were heard").count;
-    assert!(written > 700_000 && written - shown < 200, "{written} written, {shown} accepted");
+    assert!(written > 29_200 * hours && written - shown < 200, "{written} written, {shown} accepted");
     assert!(timeline.log().iter().any(|record| matches!(record.what, What::Arrived { .. })));
 
     let bounded = after_an_hour + MAX_BYTES;
-    assert!(held() <= bounded, "{} bytes after an hour, {} after a day", after_an_hour, held());
+    assert!(held() <= bounded, "{} bytes after an hour, {} at the end", after_an_hour, held());
     let (now, digest) = (timeline.now(), timeline.run().digest());
-    timeline.seek(Cursor { at: Time(11 * HOUR + 7), steps: None });
+    timeline.seek(Cursor { at: Time((hours / 2) * HOUR + 7), steps: None });
     timeline.seek(Cursor { at: now, steps: None });
-    assert_eq!(timeline.run().digest(), digest, "and back from half a day ago");
+    assert_eq!(timeline.run().digest(), digest, "after seeking to the middle and back");
     println!(
         "{} steps, {} keyframes of {} bytes, {} bytes in all",
         timeline.run().steps(),

@@ -3,4 +3,5 @@
 pub mod binary;
 pub mod figures;
 pub mod golden;
+pub mod length;
 pub mod station;

@@ -12,6 +12,8 @@ use faultline::trace::course::Course;
 use faultline::trace::spans::{cost, request, spans};
 use serde_json::Value;
 
+use crate::shared::length::quick_or_long;
+
 const FOLDER: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/tests/cost");
 
 fn metered(arguments: &[&str]) -> Output {
@@ -37,7 +39,7 @@ fn figure(case: &Value, key: &str) -> f64 {
 
 #[test]
 fn every_sheet_comes_to_what_it_expects() {
-    let output = metered(&[FOLDER, "--markdown"]);
+    let output = metered(quick_or_long(&[FOLDER, "--markdown", "--seeds", "2"][..], &[FOLDER, "--markdown"]));
     println!("{}", said(&output));
     assert!(output.status.success(), "{}", said(&output));
     let told = said(&output);
