@@ -1,7 +1,7 @@
 //! Scenarios that are not built in: read from a file, or fetched from the URL in `?src=`.
 
-use crate::check::Violation;
 use crate::link::{Builtins, Shelf};
+use crate::model::Violation;
 use crate::scenario::{Document, Problem, recording};
 
 /// The number of errors listed for an invalid document.

@@ -1,7 +1,7 @@
 //! Routes actions and embed commands to the parts.
 
-use crate::components::{World, kind};
 use crate::editor::{Editing, together};
+use crate::model::{World, kind};
 use crate::player::action::{Action, Breaking, Choosing, Looking, Stop};
 use crate::player::embedding::command::{Command, Context};
 use crate::player::parts::{FaultSearch, Reschedule};

@@ -1,6 +1,6 @@
 //! Moves time: playback, stepping, seeks and lesson demonstrations.
 
-use crate::check::Violation;
+use crate::model::Violation;
 use crate::player::parts::{Announcer, AutoplayEvent, DemoPlan, Jump, SeekOutcome, Stops};
 use crate::player::text::sentence_case;
 use crate::sim::Time;

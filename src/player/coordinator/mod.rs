@@ -8,9 +8,9 @@ mod open;
 
 use std::rc::Rc;
 
-use crate::check::Judged;
 use crate::editor::{Editor, Known};
 use crate::link::{self, Link, Shown};
+use crate::model::Judged;
 use crate::scenario::Document;
 use crate::scene::{DisplayList, Point, View};
 use crate::sim::{NodeId, Time};

@@ -1,7 +1,7 @@
 //! Parses the commands that a host page sends to an embed.
 
-use crate::components::World;
 use crate::link::{self, Opened, Shown, spoken};
+use crate::model::World;
 use crate::player::action::{Action, Looking};
 use crate::player::parts::SPEEDS;
 use crate::scenario::{Act, OPENING};

@@ -1,7 +1,7 @@
 //! Downloadable files: images, the scenario, and the log in the formats of other tools.
 
-use crate::components::Record;
 use crate::link::Shown;
+use crate::model::Record;
 use crate::scenario::schema;
 use crate::scene::{DisplayList, View, svg};
 use crate::sim::{Time, clock};

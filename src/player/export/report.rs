@@ -2,8 +2,8 @@
 
 use std::fmt::Write;
 
-use crate::components::{Record, What};
 use crate::link::{self, Shown};
+use crate::model::{Record, What};
 use crate::player::queries::properties;
 use crate::sim::{NodeId, Time, clock};
 use crate::timeline::Timeline;

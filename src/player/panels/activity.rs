@@ -1,6 +1,6 @@
 //! The inspector's charts of recent traffic at a node or on a link.
 
-use crate::components::{Record, What};
+use crate::model::{Record, What};
 use crate::player::Player;
 use crate::sim::{NodeId, Time};
 use crate::trace::WINDOW;

@@ -1,8 +1,7 @@
 //! The inspector, which describes the selected node, link or message.
 
-use crate::components::{Node, Record, What, World, kind};
+use crate::model::{Family, Node, Record, What, World, kind};
 use crate::player::Player;
-use crate::protocols::Family;
 use crate::scene::Target;
 use crate::sim::{Field, FieldKind, Kept, Link, Micros, NodeId, Payload, Plain, RecordId, Status, Time, clock, fixed};
 use crate::trace::clocks::Clocks;
@@ -330,7 +329,7 @@ fn fate(what: &What) -> bool {
 
 /// Lists the messages in service and in the queue, and counts the queued ones that are left out.
 fn inbox(node: &Node, world: &World, log: &Log) -> (Vec<KeptModel>, usize) {
-    let model = |kept: Kept<'_, crate::components::Message>| {
+    let model = |kept: Kept<'_, crate::model::Message>| {
         let (since, does) = kept.started.map_or((kept.arrived, "waits"), |started| (started, "served"));
         let span = world.now().since(since).0 as f64;
         let span =

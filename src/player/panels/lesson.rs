@@ -1,8 +1,7 @@
 //! The lesson panel.
 
-use crate::components::kind;
+use crate::model::{Family, kind};
 use crate::player::Player;
-use crate::protocols::Family;
 use crate::scenario::{Dial, Document, Task};
 use crate::sim::Value;
 

@@ -1,8 +1,7 @@
 //! The event log: a short list beside the canvas, and a filterable view.
 
-use crate::components::{Record, What};
+use crate::model::{Family, Record, What};
 use crate::player::Player;
-use crate::protocols::Family;
 use crate::scene::{Target, sign};
 use crate::sim::{NodeId, RecordId, Time, clock};
 use crate::trace::{is_routine, is_telling, sentence};

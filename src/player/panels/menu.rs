@@ -1,6 +1,6 @@
 //! The actions available for an item, shared by the context menu, the inspector and the keyboard.
 
-use crate::components::{KINDS, Node, World};
+use crate::model::{KINDS, Node, World};
 use crate::player::Player;
 use crate::player::action::{Action, Choosing, Tone};
 use crate::player::parts::MAX_CHOSEN;
@@ -344,7 +344,7 @@ pub fn palette(document: &Document) -> Vec<(Entry, &'static str)> {
         (Entry { group: group.to_owned(), label, key: None, action, idle: None }, about)
     };
     let grouped = document.groups.iter().filter_map(|group| {
-        let kind = crate::components::kind(&group.kind).filter(|kind| kind.by_hand())?;
+        let kind = crate::model::kind(&group.kind).filter(|kind| kind.by_hand())?;
         let alike = document.groups.iter().filter(|other| other.kind == group.kind).count();
         let which = if alike > 1 { format!(" of {}", group.name) } else { String::new() };
         Some(entry("", group.name.clone(), format!("{}, one more{which}", kind.title), kind.about))

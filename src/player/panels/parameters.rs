@@ -1,6 +1,6 @@
 //! Controls for component settings and scenario parameters.
 
-use crate::components::kind;
+use crate::model::kind;
 use crate::player::Player;
 use crate::scenario::dial_range;
 use crate::sim::{Field, FieldKind, Value};

@@ -1,6 +1,6 @@
 //! The state of the run: property results, and text for screen readers.
 
-use crate::check::Judged;
+use crate::model::Judged;
 use crate::player::Player;
 use crate::player::parts::RECENT;
 use crate::player::queries::properties::{self, Promised};

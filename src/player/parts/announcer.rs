@@ -1,6 +1,6 @@
 //! Turns scheduled events and property violations into notices.
 
-use crate::check::Violation;
+use crate::model::Violation;
 use crate::player::action::Action;
 use crate::player::queries::properties::culprit;
 use crate::player::text::sentence_case;

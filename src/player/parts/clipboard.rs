@@ -1,6 +1,6 @@
 //! Copy and paste of nodes.
 
-use crate::components::{World, kind};
+use crate::model::{World, kind};
 use crate::scenario::Act;
 use crate::scene::Point;
 use crate::sim::{NodeId, Value};

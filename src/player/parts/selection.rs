@@ -1,7 +1,7 @@
 //! The selected node, link or message, and multiple selection of nodes.
 
-use crate::components::World;
 use crate::link::Picked;
+use crate::model::World;
 use crate::scene::{Target, View};
 use crate::sim::{NodeId, RecordId};
 use crate::timeline::Timeline;

@@ -2,8 +2,8 @@
 
 use std::rc::Rc;
 
-use crate::components::World;
 use crate::link::{Framing, Shown};
+use crate::model::World;
 use crate::player::queries::overlays;
 use crate::scenario::Document;
 use crate::scene::{self, DisplayList, Insets, Layout, LayoutKind, Plan, Point, Target, Theme, View, Wire};

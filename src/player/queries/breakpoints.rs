@@ -1,6 +1,6 @@
 //! The breakpoint form: its choices, and the condition that a filled-in form describes.
 
-use crate::components::{Fact, World};
+use crate::model::{Fact, World};
 use crate::player::action::{BreakSort, Draft};
 use crate::scenario::STATES;
 use crate::sim::{Plain, Table, Time, clock, read_number};

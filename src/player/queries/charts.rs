@@ -1,6 +1,6 @@
 //! The series that can be plotted in the charts view, and their data.
 
-use crate::components::{Settings, kind};
+use crate::model::{Settings, kind};
 use crate::player::action::Plotted;
 use crate::scenario::{Act, Group, VitalLine};
 use crate::scene::Target;

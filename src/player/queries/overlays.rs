@@ -1,6 +1,6 @@
 //! Lost and retransmitted messages, which the canvas draws on top of the nodes.
 
-use crate::components::What;
+use crate::model::What;
 use crate::scene::Loss;
 use crate::sim::{RecordId, Time};
 use crate::timeline::Timeline;

@@ -1,7 +1,6 @@
 //! The scenario's properties and their violations.
 
-use crate::check::{Doubt, Violation};
-use crate::components::What;
+use crate::model::{Doubt, Violation, What};
 use crate::player::text::sentence_case;
 use crate::scenario::CheckRule;
 use crate::sim::{RecordId, Time, clock};

@@ -6,8 +6,8 @@ mod classic;
 mod shrunk;
 mod simulated;
 
-use brute::{Call, Model, brute_force, brute_force_without_time, random_history, random_history_of, to_history};
 use crate::shared::length::quick_or_long;
+use brute::{Call, Model, brute_force, brute_force_without_time, random_history, random_history_of, to_history};
 use faultline::check::linear::Verdict;
 use faultline::sim::{Purpose, Stream};
 use simulated::{Plan, simulated, spoil_late};

@@ -1,6 +1,6 @@
 //! The state of the space-time diagram.
 
-use crate::components::{Record, World};
+use crate::model::{Record, World};
 use crate::player::parts::notices::Notices;
 use crate::player::parts::playback::Playback;
 use crate::player::parts::selection::Selection;
