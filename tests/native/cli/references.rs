@@ -9,6 +9,8 @@ use faultline::scenario::{Document, Run};
 use faultline::sim::{Micros, Time, What};
 use toml::{Table, Value};
 
+use crate::shared::length::quick_or_long;
+
 const FOLDER: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/tests/references");
 
 fn validate(arguments: &[&str]) -> Output {
@@ -33,9 +35,16 @@ fn sheets() -> Vec<(String, Table)> {
     paths.into_iter().map(read).collect()
 }
 
+/// These five take 70% of the time. Fewer runs would widen their confidence intervals, so only `make test-long` has them.
+const SLOW: &[&str] = &["choices", "erlang-b", "fan-out", "stale", "storm"];
+
 #[test]
 fn every_published_result_comes_out() {
-    let output = validate(&[FOLDER]);
+    let skipped = quick_or_long(SLOW, &[]);
+    let sheets = sheets();
+    let paths = sheets.iter().map(|(path, _)| path.as_str());
+    let is_skipped = |path: &str| skipped.iter().any(|name| path.ends_with(&format!("/{name}.expect.toml")));
+    let output = validate(&paths.filter(|path| !is_skipped(path)).collect::<Vec<_>>());
     println!("{}", said(&output));
     assert!(output.status.success(), "{}\n{}", said(&output), String::from_utf8_lossy(&output.stderr));
 }
