@@ -13,7 +13,7 @@ use std::fmt::Write as _;
 use std::hint::black_box;
 use std::rc::Rc;
 
-use faultline::components::World;
+use faultline::model::World;
 use faultline::scenario::{Run, builtin, builtins};
 use faultline::sim::{Micros, Purpose, Record, RecordId, Recorder, Stream, Time};
 use faultline::timeline::{Cursor, Timeline};

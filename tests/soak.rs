@@ -10,7 +10,7 @@ mod length;
 use std::rc::Rc;
 
 use counting::held;
-use faultline::components::What;
+use faultline::model::What;
 use faultline::scenario::Document;
 use faultline::sim::{Micros, Time};
 use faultline::timeline::{Cursor, MAX_BYTES, Timeline};

@@ -9,7 +9,7 @@ use std::rc::Rc;
 use crate::model::{Check, Fact, Record, Violation, What, World};
 use crate::sim::{NodeId, RecordId, Scale, Table};
 
-/// How many names one side of the equation may have.
+/// How many names one side of the equation may have. A document that exceeds it is rejected.
 pub const MAX_NAMES: usize = 16;
 /// How many of the last records that were counted a violation shows.
 const SHOWN: usize = 4;

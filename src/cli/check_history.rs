@@ -16,7 +16,7 @@ use crate::sim::{Micros, nearest_hint};
 use super::out::{Failure, Out};
 use super::{Verdict, input};
 
-/// How many bytes of a history are read.
+/// How many bytes of a history are read. Exceeding it is an error.
 const MAX_HISTORY: u64 = 1 << 30;
 
 #[derive(clap::Args)]

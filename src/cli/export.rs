@@ -3,7 +3,7 @@
 use std::collections::VecDeque;
 use std::path::PathBuf;
 
-use crate::components::Record;
+use crate::model::Record;
 use crate::scenario::Run;
 use crate::sim::{Micros, Time};
 use crate::trace::export::{LEAD, Stretch, chrome, csv, jsonl, mermaid, otlp, shiviz};
@@ -13,7 +13,7 @@ use super::out::{Failure, Out};
 use super::play::{Watcher, play};
 use super::{Verdict, Which, input};
 
-/// How many records one export may be made of, with its lead.
+/// How many records one export may be made of, with its lead. Exceeding it is an error.
 const MAX_EXPORTED: usize = 200_000;
 /// How many for a table, which does not grow with them.
 const MAX_TABLED: usize = 1_000_000;

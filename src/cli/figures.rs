@@ -8,7 +8,7 @@
 
 use serde_json::{Map, Value as Json, json};
 
-use crate::components::{Record, What, World};
+use crate::model::{Record, What, World};
 use crate::scenario::Sink;
 use crate::sim::{Micros, NodeId, Time, fixed};
 use crate::trace::Reads;
@@ -17,7 +17,7 @@ use super::out::{span, table};
 
 /// How many values are kept in all; a run with more has no figures beyond.
 const MAX_VALUES: usize = 100_000_000;
-/// How many arrivals of a group are kept in their order.
+/// How many arrivals of a group are kept in their order. Later ones are left out of the figures.
 const MAX_ORDER: usize = 1_024;
 
 /// What leaves the system, as generators measure it.

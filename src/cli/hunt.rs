@@ -4,8 +4,8 @@
 use std::rc::Rc;
 use std::sync::atomic::{AtomicU32, Ordering};
 
-use crate::check::Judged;
 use crate::link::{self, Shown};
+use crate::model::Judged;
 use crate::scenario::Tree;
 use crate::scenario::schema::{self, Schema};
 use crate::sim::clock;

@@ -184,7 +184,7 @@ fn no_such(text: &str, problem: Problem) -> Failure {
     problem.into()
 }
 
-/// How long a recording may be that is read as a scenario, in bytes.
+/// How long a recording may be that is read as a scenario, in bytes. Exceeding it is an error.
 const MAX_RECORDING: usize = 16_000_000;
 
 /// Reads and checks the document in a file, or reads a recording as one.

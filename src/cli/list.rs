@@ -2,7 +2,7 @@
 
 use serde_json::{Value as Json, json};
 
-use crate::components;
+use crate::model;
 use crate::scenario::{Dial, Document, builtin, builtins, dial_range};
 use crate::sim::{Field, FieldKind, Value};
 
@@ -77,7 +77,7 @@ fn kinds(document: &Document) -> Vec<&str> {
 /// The setting that a dial turns, and its value when nothing was turned.
 fn setting_of(document: &Document, dial: &Dial) -> Option<(&'static Field, Value)> {
     let group = document.groups.iter().find(|group| group.name == dial.group)?;
-    components::kind(&group.kind)?.setting(&dial.field, &group.config)
+    model::kind(&group.kind)?.setting(&dial.field, &group.config)
 }
 
 fn as_json(document: &Document) -> Json {

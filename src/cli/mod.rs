@@ -35,7 +35,7 @@ use std::process::ExitCode;
 
 use clap::{Parser, Subcommand};
 
-use crate::check::Judged;
+use crate::model::Judged;
 use input::Given;
 use out::{Failure, Out};
 

@@ -3,7 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::rc::Rc;
 
-use crate::components::{Record, What, World};
+use crate::model::{Record, What, World};
 use crate::scenario::Run;
 use crate::sim::{RecordId, Why};
 use crate::timeline::{Cursor, Moment};

@@ -2,8 +2,7 @@
 
 use serde_json::{Map, Value as Json, json};
 
-use crate::check::Violation;
-use crate::components::{Record, What};
+use crate::model::{Record, Violation, What};
 use crate::scenario::Run;
 use crate::sim::{Micros, Time};
 use crate::timeline::Moment;

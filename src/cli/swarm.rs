@@ -5,8 +5,8 @@ pub mod sheet;
 
 use std::sync::atomic::{AtomicU64, Ordering};
 
-use crate::check::Violation;
 use crate::link::{self, Shown};
+use crate::model::Violation;
 use crate::scenario::Run;
 use crate::sim::{Time, clock};
 use crate::timeline::{Cursor, Moment};

@@ -11,8 +11,7 @@
 
 use std::collections::VecDeque;
 
-use crate::components::{Message, Record, What, World};
-use crate::protocols::Form;
+use crate::model::{Form, Message, Record, What, World};
 use crate::scenario::{Problem, Run};
 use crate::sim::{Micros, NodeId, RecordId, Time, Why};
 use crate::trace::clocks::{Clocks, is_event};
@@ -54,7 +53,7 @@ pub struct Arguments {
 }
 
 pub fn main(arguments: &Arguments, out: &mut Out) -> Result<Verdict, Failure> {
-    let words = || KIND_WORDS.iter().chain(crate::components::Fact::NAMES).copied();
+    let words = || KIND_WORDS.iter().chain(crate::model::Fact::NAMES).copied();
     for kind in &arguments.kinds {
         if !words().any(|word| word == kind) {
             return Err(Problem::unknown("", "kind of record", kind, words()).into());

@@ -3,7 +3,7 @@
 
 use std::path::PathBuf;
 
-use crate::components::{Record, World};
+use crate::model::{Record, World};
 use crate::scenario::Run;
 use crate::sim::{Micros, Purpose, Stream, Time, clock};
 use crate::timeline::{Cursor, Moment, Timeline};
@@ -18,7 +18,7 @@ use super::{Verdict, Which, input};
 const STRIDE: u64 = 1_000;
 /// How many letters of a line are shown.
 const MAX_LINE: usize = 300;
-/// How many records are compared with a file.
+/// How many records are compared with a file. Exceeding it is an error.
 const MAX_COMPARED: usize = 500_000;
 
 #[derive(clap::Args)]

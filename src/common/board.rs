@@ -6,7 +6,7 @@ use crate::sim::{Item, NodeId, Scale, Table};
 use super::history::Logs;
 use super::post::{Post, count};
 
-/// How many messages that came before their turn it keeps.
+/// How many messages that came before their turn it keeps. Further ones are refused, and their senders retry.
 pub const PARKED: usize = 256;
 
 /// A message that is to stand in a conversation.

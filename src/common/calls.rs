@@ -23,7 +23,8 @@ use super::request::{About, Message};
 
 /// How many calls may be open at once; one more fails at once.
 pub const MAX_CALLS: usize = 1_000_000;
-/// How many attempts that nobody waits for any more are remembered, so that their answers free their server.
+/// How many attempts that nobody waits for any more are remembered, so that their answers free their server. Beyond it
+/// the reply to the oldest counts as late.
 pub const MAX_ATTEMPTS: usize = 2_000_000;
 /// How many second attempts a budget that is a share of the calls saves up at most.
 const SAVED: u64 = 10;

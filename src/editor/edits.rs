@@ -1,6 +1,6 @@
 //! What an edit does to the tree, and what follows from it.
 
-use crate::components::KINDS;
+use crate::model::KINDS;
 use crate::scenario::schema::{Need, Part, Schema, Shape};
 use crate::scenario::{Act, Document, Tree};
 use crate::sim::{Dist, FieldKind, Micros, Time};
@@ -242,7 +242,7 @@ fn rename(tree: &mut Tree, at: &str, trail: &str, from: &str, to: &str) {
 /// A group of another kind has none of the settings that this one does not know.
 fn forget_settings(tree: &mut Tree, at: &str) {
     let group = place::around(at).to_owned();
-    let Some(kind) = crate::components::kind(place::text(tree, at)) else { return };
+    let Some(kind) = crate::model::kind(place::text(tree, at)) else { return };
     if let Some(Tree::Fields(settings)) = place::get(tree, &format!("{group}.config")) {
         let unknown = |name: &String| kind.fields().iter().all(|field| field.name != name);
         let unknown: Vec<String> = settings.iter().map(|(name, _)| name.clone()).filter(unknown).collect();

@@ -157,7 +157,7 @@ impl Editor {
     /// The settings of a group, as its kind describes them.
     fn settings(&self, at: &str, known: &Known) -> Vec<Row> {
         let law = Part { name: "", help: "", need: Need::Silent, shape: Dist::shape, usual: None };
-        let kind = crate::components::kind(place::text(self.tree(), &format!("{}.kind", place::around(at))));
+        let kind = crate::model::kind(place::text(self.tree(), &format!("{}.kind", place::around(at))));
         let row = |(place, field): (usize, &'static Field)| {
             let at = format!("{at}.{}", field.name);
             let said = place::get(self.tree(), &at);

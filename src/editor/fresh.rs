@@ -1,6 +1,6 @@
 //! What stands in a new item: something that is right at once and can be seen to do something, and is then changed.
 
-use crate::components::Kind;
+use crate::model::Kind;
 use crate::scenario::Tree;
 use crate::scenario::schema::{Need, Part, Shape};
 use crate::sim::{Field, FieldKind, Plain, Value};

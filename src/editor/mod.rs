@@ -26,7 +26,7 @@ pub use start::{Start, Template, templates};
 pub use text::Mistake;
 pub use words::{Item, SECTIONS, Section};
 
-/// How many edits can be taken back.
+/// How many edits can be taken back. Beyond it the oldest is dropped.
 pub const MAX_UNDO: usize = 200;
 /// How many of those that were built and left are kept.
 const MAX_ASIDE: usize = 12;

@@ -1,8 +1,7 @@
 //! What texts of a document name, which names there are, and how all of them follow when one is changed.
 
-use crate::check::CHECKS;
 use crate::check::linear::Model;
-use crate::components::{Fact, KINDS, Kind, kind};
+use crate::model::{CHECKS, Fact, KINDS, Kind, kind};
 use crate::scenario::schema::{Schema, Shape};
 use crate::scenario::{Document, STATES, Tree};
 use crate::sim::{Field, FieldKind};

@@ -1,10 +1,9 @@
 //! What there is to choose from: components, by what they are about and whom they work with; and checks, those first that
 //! are chosen for such components elsewhere.
 
-use crate::check::{CHECKS, CheckKind};
-use crate::components::{KINDS, Kind, SERVES, kind};
-use crate::protocols::Family;
+use crate::model::{CHECKS, CheckKind, Family, KINDS, Kind, kind};
 use crate::scenario::{Tree, builtin, builtins};
+use crate::systems::traffic::SERVES;
 
 use super::names::{Written, groups};
 use super::{Editor, fresh, place};
@@ -160,7 +159,7 @@ impl Editor {
         }
         let needs =
             NEEDS.iter().filter(|(one, other)| *one == kind.name && talks.iter().all(|kind| kind.name != *other));
-        let needs: Vec<&'static Kind> = needs.filter_map(|(_, other)| crate::components::kind(other)).collect();
+        let needs: Vec<&'static Kind> = needs.filter_map(|(_, other)| crate::model::kind(other)).collect();
         if !needs.is_empty() {
             return Some(("Comes to nothing yet. It needs", needs));
         }

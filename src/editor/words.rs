@@ -1,7 +1,6 @@
 //! The sections of a document, and each item of them in a line.
 
-use crate::check::CHECKS;
-use crate::components::Kind;
+use crate::model::{CHECKS, Kind};
 use crate::scenario::{Act, Tree, schema};
 
 use super::names::{self, Known};
@@ -85,7 +84,7 @@ impl Editor {
             let at = format!("{}[{place}]", section.at);
             let (name, more) = called(section.at, tree);
             Item {
-                kind: if section.at == "groups" { crate::components::kind(place::text(tree, "kind")) } else { None },
+                kind: if section.at == "groups" { crate::model::kind(place::text(tree, "kind")) } else { None },
                 wrong: self.problems().iter().any(|problem| place::within(&problem.at, &at)),
                 open: (self.open.1 == at).then(|| self.form(&at, known)).flatten(),
                 at,
@@ -121,7 +120,7 @@ fn called(section: &str, tree: &Tree) -> (String, String) {
     let text = |at: &str| place::text(tree, at).to_owned();
     match section {
         "groups" => {
-            let kind = crate::components::kind(place::text(tree, "kind"));
+            let kind = crate::model::kind(place::text(tree, "kind"));
             let count = match place::get(tree, "count") {
                 Some(Tree::Number(count) | Tree::Text(count)) => count,
                 _ => "1",

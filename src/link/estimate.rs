@@ -1,6 +1,6 @@
 //! What it would cost to get to a cursor, told before anything is built.
 
-use crate::components::kind;
+use crate::model::kind;
 use crate::scenario::{Act, Document};
 use crate::sim::{Time, Value};
 use crate::timeline::Stamped;

@@ -33,7 +33,7 @@ pub use spoken::spoken;
 pub const VERSION: u32 = 1;
 /// The revision of the engine and the components: counts up whenever the same document, seed and acts may run otherwise.
 pub const ENGINE: u32 = 4;
-/// How long a link may be, in bytes.
+/// How long a link may be, in bytes. A link that exceeds it is rejected.
 pub const MAX_LINK: usize = 200_000;
 /// Up to this many characters a link fits every messenger.
 pub const SHORT: usize = 1_900;
@@ -41,15 +41,15 @@ pub const SHORT: usize = 1_900;
 pub const AMBER: usize = 8_000;
 /// How many acts, settings and moved components a link may name and still be readable.
 pub const MAX_READABLE: usize = 24;
-/// How long a name, a value or a selection may be, in characters.
+/// How long a name, a value or a selection may be, in characters. A link that exceeds it is rejected.
 pub const MAX_WORD: usize = 200;
-/// How many settings a link may have.
+/// How many settings a link may have. A link that exceeds it is rejected.
 pub const MAX_SETTINGS: usize = 256;
-/// How many components a link may have moved.
+/// How many components a link may have moved. A link that exceeds it is rejected.
 pub const MAX_MOVED: usize = 2_000;
-/// How many bookmarks a link may have.
+/// How many bookmarks a link may have. A link that exceeds it is rejected.
 pub const MAX_BOOKMARKS: usize = 100;
-/// How many bytes a packed link may unpack to.
+/// How many bytes a packed link may unpack to. A link that exceeds it is rejected.
 pub const MAX_UNPACKED: usize = 4 * MAX_DOCUMENT;
 
 /// A link, without the `#`.

@@ -5,7 +5,7 @@ use crate::scenario::schema::schema;
 use crate::sim::{Table, Time};
 use crate::timeline::OtherCourse;
 
-/// How many views beside the stage a link may open.
+/// How many views beside the stage a link may open. A link that exceeds it is rejected.
 pub const MAX_VIEWS: usize = 2;
 /// The views beside the stage, by their names in links.
 pub const VIEWS: [&str; 4] = ["space-time", "log", "trace", "charts"];

@@ -4,11 +4,12 @@ mod commands;
 mod meant;
 mod words;
 
-use crate::components::World;
+use crate::model::World;
 use crate::sim::{Dist, Micros, Profile, Refusal, Value};
 
 use super::Document;
 use super::schema::schema;
+
 pub use meant::Meant;
 pub(super) use meant::named_in;
 
@@ -273,7 +274,7 @@ impl Act {
         &self,
         document: &Document,
         world: &mut World,
-        records: &mut Vec<crate::components::Record>,
+        records: &mut Vec<crate::model::Record>,
     ) -> Result<(), String> {
         let commands = self.commands(document, world).map_err(|problem| problem.to_string())?;
         let mut done = false;

@@ -2,7 +2,7 @@
 
 use std::rc::Rc;
 
-use crate::components::{Fact, Record, What, World};
+use crate::model::{Fact, Record, What, World};
 use crate::sim::{Micros, NodeId, Plain, Status, Time, Value};
 use crate::trace::{KIND_WORDS, MAX_SPREAD, Metrics, Stat, kind_word};
 
@@ -60,7 +60,7 @@ schema! {
     }
 }
 
-/// How deep conditions may stand within one another.
+/// How deep conditions may stand within one another. A document that exceeds it is rejected.
 pub const MAX_DEPTH: usize = 8;
 
 impl Condition {
@@ -406,7 +406,7 @@ impl Watch {
 pub const STATES: [&str; 9] =
     ["up", "crashed", "paused", "starting", "slow", "disk-full", "unsynced", "lying", "skewed"];
 
-pub(super) fn is_in(node: &crate::components::Node, state: &str) -> bool {
+pub(super) fn is_in(node: &crate::model::Node, state: &str) -> bool {
     match state {
         "up" => node.status == Status::Up,
         "crashed" => node.status == Status::Crashed,

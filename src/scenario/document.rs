@@ -1,7 +1,7 @@
 //! The scenario document: one schema, written in TOML by authors and in JSON by links. `docs/scenario.md` says what
 //! each field means to an author; a test holds the two together.
 
-use crate::components::Settings;
+use crate::model::Settings;
 use crate::sim::{Discipline, Dist, Micros, Time};
 use crate::trace::Stat;
 

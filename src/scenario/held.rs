@@ -3,7 +3,7 @@
 use std::hash::Hasher;
 use std::rc::Rc;
 
-use crate::components::{Record, World};
+use crate::model::{Record, World};
 use crate::sim::{Command, Digest, NodeId};
 
 use super::{Act, Dial, Document};

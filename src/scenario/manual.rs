@@ -2,8 +2,7 @@
 
 use std::fmt::Write;
 
-use crate::check::CHECKS;
-use crate::components::{Fact, KINDS, Kind};
+use crate::model::{CHECKS, Fact, KINDS, Kind};
 use crate::sim::{Dist, FieldKind, Value};
 use crate::trace::KIND_WORDS;
 

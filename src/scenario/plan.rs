@@ -2,7 +2,7 @@
 
 use std::rc::Rc;
 
-use crate::components::{Record, World};
+use crate::model::{Record, World};
 use crate::sim::{Command, Digest, Dist, Micros, NodeId, Plain, Profile, Purpose, Status, Stream, Time};
 
 use super::act::{border, profile_between};
@@ -10,11 +10,11 @@ use super::problem::short;
 use super::schema::{Reader, schema};
 use super::{Act, Document};
 
-/// How many plans a document may have.
+/// How many plans a document may have. A document that exceeds it is rejected.
 pub const MAX_PLANS: usize = 32;
-/// How many faults of one plan may last at once.
+/// How many faults of one plan may last at once. A document that exceeds it is rejected.
 pub const MAX_AT_ONCE: u32 = 1_000;
-/// The least mean time between two faults of a plan.
+/// The least mean time between two faults of a plan. A document with a shorter one is rejected.
 pub const MIN_EVERY: Micros = Micros::ms(10);
 
 crate::choice! {

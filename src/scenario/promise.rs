@@ -1,8 +1,8 @@
 //! What must hold, as a document says it: a check by its name, or a promise with conditions, sums or a model of its own.
 
 use crate::check::linear::Model;
-use crate::check::{CHECKS, Check, CheckKind, Conserved, Doubt, Linearizable, MAX_NAMES, Violation};
-use crate::components::Record;
+use crate::check::{Conserved, Linearizable, MAX_NAMES};
+use crate::model::{CHECKS, Check, CheckKind, Doubt, Record, Violation};
 use crate::sim::{Micros, Scale, Time};
 
 use super::condition::Surroundings;

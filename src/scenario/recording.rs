@@ -8,22 +8,23 @@ mod shiviz;
 
 use std::rc::Rc;
 
-use crate::check::Violation;
-use crate::components::recorded::{Deed, Script};
+use crate::model::Violation;
 use crate::sim::{LONGEST, Micros, Time};
+use crate::systems::recorded::process::{Deed, Script};
 
 use super::promise::LEAST_EVERY;
 use super::{Document, Problem, Run, Tree};
 
 /// The kind of component that a recording consists of.
 pub(super) const KIND: &str = "recorded";
-/// How many bytes of scripts a document has room for, beside all else.
+/// How many bytes of scripts a document has room for, beside all else. Of a longer recording only the beginning is
+/// shown.
 const ROOM: usize = 200_000;
-/// How many of the processes of a recording can be told apart.
+/// How many of the processes of a recording can be told apart. Exceeding it is an error.
 const MAX_PROCESSES: usize = 60;
 /// How many events are read: more than there is room for.
 const MAX_EVENTS: usize = 40_000;
-/// How many characters of a line are kept.
+/// How many characters of a line are kept. The rest is cut off.
 const MAX_LINE: usize = 300;
 /// What is promised of a history that there is no room for.
 const CUT_SHORT: &str =

@@ -4,8 +4,7 @@ mod copies;
 
 use std::rc::Rc;
 
-use crate::check::{Doubt, Judged, Violation};
-use crate::components::{Record, World};
+use crate::model::{Doubt, Judged, Record, Violation, World};
 use crate::sim::{Digest, RecordId, Time};
 use crate::trace::Metrics;
 

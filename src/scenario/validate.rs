@@ -5,27 +5,28 @@ mod zones;
 
 use std::rc::Rc;
 
-use crate::components::{self, KINDS, Kind, Message, SERVES, Settings, kind};
+use crate::model;
+use crate::model::{KINDS, Kind, Message, Settings, kind};
 use crate::sim::{
     Dist, FieldKind, FieldType, LONGEST, MAX_BANDWIDTH, MAX_ZONES, Machine, Micros, Plain, Profile, Shares, Table,
     Template, Value,
 };
+use crate::systems::traffic::SERVES;
 
-use super::held;
 use super::problem::{Problem, hidden, short};
 use super::schema::{self, Reader};
 use super::tree::Tree;
-use super::{Act, CheckRule, Condition, Dial, Document, Group, LinkRule, Load, MAX_PLANS, is_member};
+use super::{Act, CheckRule, Condition, Dial, Document, Group, LinkRule, Load, MAX_PLANS, held, is_member};
 
-/// How long a document may be, in bytes of JSON.
+/// How long a document may be, in bytes of JSON. A document that exceeds it is rejected.
 pub const MAX_DOCUMENT: usize = 262_144;
-/// How many groups.
+/// How many groups. A document that exceeds it is rejected.
 pub const MAX_GROUPS: usize = 64;
-/// How many members a group.
+/// How many members a group. A document that exceeds it is rejected.
 pub const MAX_MEMBERS: u32 = 20_000;
-/// How many nodes at the start.
+/// How many nodes at the start. A document that exceeds it is rejected.
 pub const MAX_NODES_AT_START: u32 = 50_000;
-/// How many links at the start.
+/// How many links at the start. A document that exceeds it is rejected.
 pub const MAX_LINKS_AT_START: u64 = 400_000;
 /// How many of anything else: link rules, cues, dials, steps, tasks.
 pub const MAX_LIST: usize = 256;
@@ -33,7 +34,7 @@ pub const MAX_LIST: usize = 256;
 pub const MAX_CONDITIONS: usize = 1_000;
 /// How many problems are looked for; a document from a stranger may have more than anyone wants to find.
 pub const MAX_PROBLEMS: usize = 20;
-/// How long a text may be, in characters.
+/// How long a text may be, in characters. A document that exceeds it is rejected.
 pub const MAX_TEXT: usize = 4_000;
 
 impl Document {
@@ -285,7 +286,7 @@ impl Document {
     /// Who has others do things asks those that stand after it in the document; if all stand before it, it asks nobody.
     fn check_behind(&self, place: usize, found: &mut Reader) {
         let group = &self.groups[place];
-        if !components::delegates(&group.kind, &group.config) {
+        if !crate::systems::traffic::delegates(&group.kind, &group.config) {
             return;
         }
         let serves = |other: &&Group| {
@@ -506,7 +507,7 @@ fn check_length(text: &str) -> Result<(), Vec<Problem>> {
     Err(vec![Problem::new("", told)])
 }
 
-fn template(group: &Group, kind: &Kind) -> Result<Template<Message>, crate::components::Unfit> {
+fn template(group: &Group, kind: &Kind) -> Result<Template<Message>, crate::model::Unfit> {
     let usual = (kind.machine)();
     let machine = Machine {
         cores: group.cores.unwrap_or(usual.cores),

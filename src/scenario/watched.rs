@@ -4,8 +4,7 @@
 
 use std::rc::Rc;
 
-use crate::check::{Doubt, Violation};
-use crate::components::{Record, What, World};
+use crate::model::{Doubt, Record, Violation, What, World};
 use crate::sim::{Micros, NodeId, RecordId, Time, Value, fixed};
 use crate::trace::{Stat, WINDOW};
 

@@ -3,8 +3,7 @@
 
 use std::rc::Rc;
 
-use crate::components::Glyph;
-use crate::protocols::Family;
+use crate::model::{Family, Glyph};
 use crate::sim::{NodeId, Status, Table};
 
 use super::flows;

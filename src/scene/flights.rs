@@ -1,7 +1,6 @@
 //! Messages under way, and those that were just lost.
 
-use crate::components::Message;
-use crate::protocols::Form;
+use crate::model::{Form, Message};
 use crate::sim::{Flight, NodeId, Status, Table, Time, Why};
 
 use super::flows::Traffic;

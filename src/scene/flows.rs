@@ -1,14 +1,14 @@
 //! Flows: where messages follow one another too closely to be told apart, a stream of beads stands for them, the wider
 //! the more there are, as fast as they are.
 
-use crate::protocols::{Family, Form};
+use crate::model::{Family, Form};
 use crate::sim::{Micros, NodeId};
 
 use super::list::{BEADS, Dash, DisplayList, Item, Pen, Point};
 use super::path::Stage;
 use super::theme::{FAMILIES, Ink};
 
-/// Messages are counted a link where there are up to this many nodes.
+/// Messages are counted a link where there are up to this many nodes. With more, messages are always drawn as dots.
 pub const MAX_FLOWN: usize = 128;
 /// While no more than this are under way in all, nobody counts them.
 const LEAST: usize = 40;

@@ -1,7 +1,6 @@
 //! The shapes of components: one a kind, so that colour is never the only sign.
 
-use crate::components::{Glyph, kind};
-use crate::protocols::Family;
+use crate::model::{Family, Glyph, kind};
 
 use super::list::{Item, Layer, Outline, Pen, Point, length};
 use super::theme::Ink;

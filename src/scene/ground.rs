@@ -1,7 +1,6 @@
 //! What changes seldom: captions of tiers, links, bodies, names; and where all of these can be pointed at.
 
-use crate::components::Node;
-use crate::protocols::Family;
+use crate::model::{Family, Node};
 use crate::sim::{Link, NodeId, Status};
 
 use super::labels::{NAME, Wish, place, shorten, text_width};

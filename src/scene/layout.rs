@@ -10,13 +10,14 @@ mod shapes;
 
 use std::rc::Rc;
 
-use crate::components::{Node, World};
-pub use crate::scenario::Layout as LayoutKind;
+use crate::model::{Node, World};
 use crate::scenario::{self, Document};
 use crate::sim::{NodeId, Table};
 
 use super::glyph;
 use super::list::{Key, Point, between, segment_distance};
+pub use crate::scenario::Layout as LayoutKind;
+
 pub use map::Patch;
 
 /// What shape a canvas has.

@@ -1,6 +1,6 @@
 //! What changes often: timer arcs, queues, stars, second lines, rings, badges, losses, and what the pointer asks for.
 
-use crate::components::Node;
+use crate::model::Node;
 use crate::scenario::profile_between;
 use crate::sim::{Micros, NodeId, RecordId, Status, clock};
 

@@ -40,7 +40,7 @@ pub use note::note;
 pub use theme::{FAMILIES, Ink, Rgba, Theme, family_name};
 pub use view::{Camera, FIT_ZOOM, Insets, Loss, MAX_ZOOM, MIN_ZOOM, View, Wire};
 
-use crate::components::World;
+use crate::model::World;
 
 /// Draws the world into `list`. `layout` must be up to date; see [`Layout::update`].
 pub fn build(world: &World, view: &View, layout: &Layout, list: &mut DisplayList) {

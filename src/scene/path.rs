@@ -1,7 +1,6 @@
 //! Where things are on the canvas: nodes, and the ways between their edges.
 
-use crate::components::{Glyph, World};
-use crate::protocols::Family;
+use crate::model::{Family, Glyph, World};
 use crate::sim::NodeId;
 
 use super::crowds::Crowds;

@@ -5,12 +5,13 @@ mod arranged;
 
 use std::rc::Rc;
 
-use super::*;
-use crate::components::{Message, World};
-use crate::protocols::{Family, health};
+use crate::common::health;
+use crate::model::{Family, Message, World};
 use crate::sim::{
     Command, Component, Context, Dist, Look, Machine, Micros, NodeId, Profile, RecordId, Template, Time, Why, Work,
 };
+
+use super::*;
 
 crate::config! {
     /// Dummies can do little.

@@ -5,7 +5,7 @@
 
 use std::fmt::Write;
 
-use crate::protocols::Family;
+use crate::model::Family;
 
 /// A colour.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]

@@ -1,6 +1,6 @@
 //! How one looks at the world: the camera, what is selected, what has just been lost.
 
-use crate::protocols::Family;
+use crate::model::Family;
 use crate::sim::{NodeId, RecordId, Why};
 
 use super::layout::{Form, Layout};

@@ -2,9 +2,10 @@
 
 use super::{Dist, LONGEST, Micros, NodeId, Plain, Purpose, Stream, Time};
 
-/// The slowest and the fastest that a clock may run, in parts per million more than true time.
+/// The slowest and the fastest that a clock may run, in parts per million more than true time. Other values are
+/// refused.
 pub const DRIFT: (i32, i32) = (-500_000, 1_000_000);
-/// How many cores a machine may have.
+/// How many cores a machine may have. Exceeding it is an error.
 pub const MAX_CORES: u32 = 1_024;
 
 /// A change of a node.

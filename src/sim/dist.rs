@@ -5,7 +5,7 @@ use std::rc::Rc;
 
 use super::{Micros, Plain, Stream};
 
-/// How many quantiles an empirical law may have.
+/// How many quantiles an empirical law may have. Exceeding it is an error.
 pub const MAX_QUANTILES: usize = 256;
 
 /// A law for a length of time. Each sample takes exactly two draws from its stream, whatever the law and its
@@ -85,11 +85,11 @@ pub enum Dist {
     },
 }
 
-/// How many phases an Erlang law may have.
+/// How many phases an Erlang law may have. Exceeding it is an error.
 pub const MAX_SHAPE: u32 = 1_000;
-/// How many laws a mixture may have.
+/// How many laws a mixture may have. Exceeding it is an error.
 pub const MAX_PARTS: usize = 32;
-/// How deep laws may stand in one another.
+/// How deep laws may stand in one another. Exceeding it is an error.
 const MAX_INSIDE: u32 = 4;
 
 /// The standard normal's 99th percentile.

@@ -13,13 +13,14 @@ use super::{
 use event::Event;
 pub use place::Names;
 
-/// How many nodes a run may ever place.
+/// How many nodes a run may ever place. Beyond it the run halts and reports the limit.
 pub const MAX_NODES: usize = 100_000;
-/// How many messages may be under way at once.
+/// How many messages may be under way at once. Beyond it the run halts and reports the limit.
 pub const MAX_IN_FLIGHT: usize = 1_000_000;
-/// How many links may leave a node.
+/// How many links may leave a node. A command that exceeds it is refused; a new node gets no further links, and the log
+/// records that.
 pub const MAX_LINKS_A_NODE: usize = 10_000;
-/// How many links there may be, each way counted.
+/// How many links there may be, each way counted. Beyond it the run halts and reports the limit.
 pub const MAX_LINKS: usize = 1_000_000;
 /// How many events may happen in one microsecond before the run is taken to be a loop and halted.
 pub const MAX_EVENTS_AN_INSTANT: u32 = 1_000_000;

@@ -4,7 +4,7 @@ use std::rc::Rc;
 
 use super::Micros;
 
-/// How many zones there may be.
+/// How many zones there may be. A document that exceeds it is rejected.
 pub const MAX_ZONES: usize = 64;
 
 /// A place that nodes stand in.

@@ -1,12 +1,12 @@
 //! Breakpoints: a run that goes on stops where something comes to be. They are no part of a history, and change nothing in
 //! it.
 
-use crate::components::Record;
+use crate::model::Record;
 use crate::scenario::{Condition, GLANCE, Run, Watch};
 use crate::sim::Time;
 use crate::trace::{Stat, WINDOW, kind_word};
 
-/// How many breakpoints there may be.
+/// How many breakpoints there may be. Further ones are refused.
 pub const MAX_BREAKS: usize = 32;
 
 /// What a run stops at.

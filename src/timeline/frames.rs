@@ -14,7 +14,7 @@ const CROWDED_STEPS: u64 = 5_000;
 const STEPS_A_NODE: u64 = 10;
 /// After how many steps the first is taken: a page that only opens and plays need not know how a run is copied.
 pub const FIRST_KEYFRAME: u64 = 5_000;
-/// How many keyframes are kept.
+/// How many keyframes are kept. Beyond it they are thinned out.
 pub const MAX_KEYFRAMES: usize = 512;
 /// How many bytes all keyframes may hold, as [`Run::weight`] counts them; three are kept whatever they hold.
 pub const MAX_BYTES: usize = 64_000_000;

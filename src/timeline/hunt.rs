@@ -3,8 +3,7 @@
 
 use std::rc::Rc;
 
-use crate::check::{Judged, Violation};
-use crate::components::{Glyph, kind};
+use crate::model::{Glyph, Judged, Violation, kind};
 use crate::scenario::{Act, Document, FaultKind, MAX_PLANS, Problem};
 use crate::sim::{Dist, Micros, Plain, Purpose, Stream, Time, Value};
 

@@ -20,7 +20,7 @@ pub use turns::Shelved;
 
 use std::rc::Rc;
 
-use crate::components::Record;
+use crate::model::Record;
 use crate::scenario::{Act, Document, Place, Problem, Run, Sink};
 use crate::sim::{RecordId, Time, Value};
 use crate::trace::Log;

@@ -6,7 +6,7 @@ use crate::scenario::schema::schema;
 use crate::scenario::{Act, Document};
 use crate::sim::{Time, Value};
 
-/// How many acts a history may hold.
+/// How many acts a history may hold. Further actions are refused.
 pub const MAX_ACTS: usize = 2_000;
 
 schema! {

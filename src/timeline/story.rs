@@ -3,7 +3,7 @@
 
 use std::rc::Rc;
 
-use crate::components::{Record, What};
+use crate::model::{Record, What};
 use crate::sim::RecordId;
 use crate::trace::is_telling;
 

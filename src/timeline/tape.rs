@@ -2,10 +2,9 @@
 
 use std::rc::Rc;
 
-use crate::check::Violation;
-use crate::components::{Fact, Record, What};
-use crate::protocols::swim::Standing;
+use crate::model::{Fact, Record, Violation, What};
 use crate::sim::{Change, NodeId, RecordId, Time};
+use crate::systems::membership::swim::Standing;
 
 use super::story::Story;
 

@@ -3,7 +3,7 @@
 
 use std::rc::Rc;
 
-use crate::components::World;
+use crate::model::World;
 use crate::scenario::Act;
 use crate::sim::{Micros, Names, RecordId, Time};
 

@@ -11,7 +11,7 @@
 use std::collections::VecDeque;
 use std::rc::Rc;
 
-use crate::components::{Record, What, World};
+use crate::model::{Record, What, World};
 use crate::sim::{NodeId, RecordId, Table};
 
 use super::course::{cause, lived};

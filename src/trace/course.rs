@@ -1,6 +1,6 @@
 //! A stretch of records that one can walk along causes: what the log keeps, or a whole run.
 
-use crate::components::{Record, What};
+use crate::model::{Record, What};
 use crate::sim::{NodeId, RecordId};
 
 /// Records in the order of their numbers, and for each the two that come right before it: the one that brought it about,

@@ -3,7 +3,7 @@
 //! Nothing is inferred. A record that changes what a machine has to do says what that was until then, and the world says what
 //! it is now; so this is exact under every discipline and every fault, wherever the records begin.
 
-use crate::components::{Record, What, World};
+use crate::model::{Record, What, World};
 use crate::sim::{Micros, NodeId, Occupancy, Time};
 
 /// How many windows are made for each node; what comes after them is left out.

@@ -1,9 +1,9 @@
 //! The last records, bounded; older ones can be had again by replay.
 
-use crate::components::Record;
+use crate::model::Record;
 use crate::sim::{RecordId, Time};
 
-/// How many records are kept.
+/// How many records are kept. Beyond it the oldest is dropped.
 pub const MAX_LOG: usize = 20_000;
 
 /// The last records, oldest first.
@@ -68,7 +68,7 @@ impl Log {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::components::What;
+    use crate::model::What;
     use crate::sim::NodeId;
 
     fn record(id: u64) -> Record {

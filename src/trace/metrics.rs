@@ -4,11 +4,11 @@ use std::rc::Rc;
 
 use hdrhistogram::Histogram;
 
+use crate::model::{Fact, Record, What};
+use crate::sim::{Blocks, Micros, Scale, Time};
+
 use super::Reads;
 use super::folded::{Folded, histogram};
-
-use crate::components::{Fact, Record, What};
-use crate::sim::{Blocks, Micros, Scale, Time};
 
 /// The width of a window.
 pub const WINDOW: Micros = Micros::ms(500);

@@ -1,7 +1,7 @@
 //! How old what clients read is: what is measured of their reads.
 
-use crate::components::Record;
-use crate::components::writes::Writes;
+use crate::model::Record;
+use crate::model::writes::Writes;
 use crate::sim::{Micros, Scale};
 
 /// What came of a read.
@@ -43,8 +43,8 @@ impl Reads {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::components::writes::WRITES;
-    use crate::components::{Datum, Fact, Step, What};
+    use crate::model::writes::WRITES;
+    use crate::model::{Datum, Fact, Step, What};
     use crate::sim::{NodeId, RecordId, Time};
 
     /// A history, record by record, a millisecond apart; what came of its last read.

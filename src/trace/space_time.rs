@@ -3,7 +3,7 @@
 //! A record happens before another if it comes earlier at the same node, or brought it about, or by a chain of these.
 //! Both kinds of steps lead to smaller numbers, so one pass over the records answers every question.
 
-use crate::components::What;
+use crate::model::What;
 use crate::sim::{NodeId, Payload, RecordId, Time, Why};
 
 use super::course::{Course, lived, nodes};

@@ -4,8 +4,7 @@
 //! A chain begins where a timer runs out, a node boots or someone acts. A write to a disk goes on with the chain of what
 //! asked for it.
 
-use crate::components::{Message, What};
-use crate::protocols::Form;
+use crate::model::{Form, Message, What};
 use crate::sim::{Micros, NodeId, Payload, Record, RecordId, Time, Why};
 
 use super::course::Course;

@@ -1,9 +1,8 @@
 //! A record in words: for the log, the transcript and the tape.
 
-use crate::components::{Fact, Message, Record, Step, What, World};
-use crate::protocols::Family;
-use crate::protocols::queue::label;
+use crate::model::{Fact, Family, Message, Record, Step, What, World};
 use crate::sim::{Micros, Payload, Plain, Why, clock};
+use crate::systems::queue::protocol::label;
 
 /// The word by which conditions name a record's kind; facts have their own.
 pub fn kind_word(what: &What) -> &'static str {
@@ -243,7 +242,7 @@ fn fact_sentence(fact: &Fact, me: &str, world: &World) -> String {
         Fact::Suspected { node } => format!("{me} takes {} for dead", world.name(*node)),
         Fact::Copied { from } => format!("{me} has a copy of everything that {} has", world.name(*from)),
         Fact::Books(ledger) => {
-            let holds = crate::protocols::physiology::SUBSTANCES.map(|what| (what.word(), ledger.holds.get(what)));
+            let holds = crate::systems::body::protocol::SUBSTANCES.map(|what| (what.word(), ledger.holds.get(what)));
             let holds = holds.map(|(word, much)| format!("{} of {word}", much / 1_000));
             format!("{me} holds {}", holds.join(", "))
         }

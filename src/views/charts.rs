@@ -1,7 +1,7 @@
 //! Charts: lines over time with the faults, and how values are distributed. Lines differ in colour and in how they are
 //! broken; the instant that is pointed at runs through all of them.
 
-use crate::protocols::Family;
+use crate::model::Family;
 use crate::scene::{Anchor, Dash, DisplayList, Ink, Layer, Pen, Point, Text, between, note, shorten, text_width};
 use crate::sim::{Time, clock, fixed};
 

@@ -1,7 +1,6 @@
 //! Requests as a trace shows them: which there are, what each has come to, its spans as rows, and its critical path.
 
-use crate::components::{What, World};
-use crate::protocols::{Family, Form};
+use crate::model::{Family, Form, What, World};
 use crate::scene::sign;
 use crate::sim::{Micros, RecordId, Time};
 use crate::trace::course::Course;

@@ -1,8 +1,7 @@
 //! The space–time diagram (Lamport 1978): time runs to the right, each component has a line, each message leads from one
 //! line to another. What is selected stands out with all that can have influenced it and all that it can have influenced.
 
-use crate::components::{Record, What, World};
-use crate::protocols::{Family, Form};
+use crate::model::{Family, Form, Record, What, World};
 use crate::scene::{
     Anchor, Area, Dash, DisplayList, Hit, Ink, Layer, Pen, Point, Target, between, draw_glyph, note, shorten, sign,
 };

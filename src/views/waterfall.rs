@@ -3,8 +3,7 @@
 
 mod bars;
 
-use crate::components::{Record, World};
-use crate::protocols::Family;
+use crate::model::{Family, Record, World};
 use crate::scene::{
     Anchor, Area, Dash, DisplayList, Hit, Ink, Layer, Pen, Point, Target, Text, between, draw_glyph, note, shorten,
     sign, text_width,
@@ -14,12 +13,12 @@ use crate::trace::Log;
 use crate::trace::course::Course;
 use crate::trace::spans::{Span, Spent, spans};
 
-use bars::{boxed, hatched};
-
 use super::requests::{Request, Row, Stretch, listed, path, requests, rows, spent};
 use super::{Axis, text};
 
-/// How many records are looked at, the latest, or those about what is selected.
+use bars::{boxed, hatched};
+
+/// How many records are looked at, the latest, or those about what is selected. Older records get no spans.
 pub const MAX_TRACED: usize = 6_000;
 /// How many of them lie before what is selected, where that is not among the latest.
 const BEFORE: u64 = 2_000;
@@ -249,7 +248,7 @@ impl<'a> Drawing<'a> {
         ABOVE + self.rows.len().saturating_sub(self.first).min(self.fit) as f32 * PITCH
     }
 
-    fn look(&self, node: NodeId) -> (crate::components::Glyph, Family) {
+    fn look(&self, node: NodeId) -> (crate::model::Glyph, Family) {
         sign(self.sight.world.node(node).map_or("", |node| node.kind))
     }
 

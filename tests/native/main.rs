@@ -4,6 +4,7 @@
 
 mod checks;
 mod cli;
+mod compat;
 mod engine;
 mod export;
 mod links;

@@ -11,10 +11,9 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use faultline::protocols::raft::Mistake;
+use faultline::sim::{self, Purpose, Stream};
+use faultline::systems::raft::protocol::Mistake;
 // Where the desk, which belongs to the library's own tests, looks for it.
-use faultline::sim;
-use faultline::sim::{Purpose, Stream};
 
 mod ours;
 mod theirs;

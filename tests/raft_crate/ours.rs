@@ -2,11 +2,12 @@
 
 use std::collections::BTreeMap;
 
-use faultline::protocols::kv::{self, Op};
-use faultline::protocols::raft::{
-    Command, Entry, Message, Mistake, News, Reads, Role, Rules, Server as Raft, Store, Timer, Write,
-};
+use faultline::common::kv::{self, Op};
+use faultline::common::state_machine::Command;
 use faultline::sim::{Disk, Micros, NodeId, Purpose, Stream, Time};
+use faultline::systems::raft::protocol::{
+    Entry, Message, Mistake, News, Reads, Role, Rules, Server as Raft, Store, Timer, Write,
+};
 
 use super::{COMPACTION, Did, Heard, KEYS, Kind, MS, Net, PROPOSALS, SERVERS, Seen, Server};
 

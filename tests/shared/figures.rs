@@ -6,7 +6,7 @@
 use std::collections::BTreeMap;
 use std::rc::Rc;
 
-use faultline::components::{Record, What};
+use faultline::model::{Record, What};
 use faultline::scenario::{Document, Run, Sink};
 use faultline::sim::{Time, Value as Setting};
 use toml::{Table, Value};

@@ -20,7 +20,7 @@ use super::model::{Action, Model, Store};
 use super::value::Value;
 use super::whole;
 
-/// How many configurations a search remembers before it gives up.
+/// How many configurations a search remembers before it gives up. The verdict is then inconclusive.
 pub const MAX_CONFIGURATIONS: usize = 8_000_000;
 
 /// How many steps a dive may take before all paths are followed at once; some more for each operation.

@@ -7,14 +7,13 @@
 
 use std::collections::BTreeMap;
 
-use crate::components::{Fact, Message, Record, Step, What};
-use crate::protocols::Form;
-use crate::protocols::chat::count;
-use crate::protocols::lease::{Message as Lease, Sale};
-use crate::protocols::primary_backup::Message as History;
-use crate::protocols::{pbft, two_phase};
+use crate::common::post::count;
+use crate::model::{Fact, Form, Message, Record, Step, What};
 use crate::scenario::{Act, Run, Sink};
 use crate::sim::{Micros, NodeId, Payload, Purpose, RecordId, Stream, Time, Value};
+use crate::systems::chat::primary_backup::Message as History;
+use crate::systems::lease::protocol::{Message as Lease, Sale};
+use crate::systems::{pbft, two_phase};
 
 use super::sheet::{Case, HOP, Sheet, Strikes, document};
 
@@ -286,9 +285,9 @@ impl Sink for Meter {
             }
             What::Fact(Fact::Transaction(told)) if told.tx.coordinator == record.node => {
                 let step = match told.step {
-                    two_phase::Step::Began { .. } => Step::Invoke,
-                    two_phase::Step::Decided { commit, .. } if commit != self.aborts => Step::Ok,
-                    two_phase::Step::Decided { .. } => Step::Fail,
+                    two_phase::protocol::Step::Began { .. } => Step::Invoke,
+                    two_phase::protocol::Step::Decided { commit, .. } if commit != self.aborts => Step::Ok,
+                    two_phase::protocol::Step::Decided { .. } => Step::Fail,
                     _ => return,
                 };
                 self.operation(record.node, told.tx.number, step, true, record.at);
@@ -300,8 +299,8 @@ impl Sink for Meter {
 
 fn is_answer(message: &Message) -> bool {
     match message {
-        Message::Kv(answer) => crate::protocols::Wire::form(answer) == Form::Accept,
-        Message::Pbft(answer) => matches!(answer, pbft::Message::Reply { .. }),
+        Message::Kv(answer) => crate::model::Wire::form(answer) == Form::Accept,
+        Message::Pbft(answer) => matches!(answer, pbft::protocol::Message::Reply { .. }),
         _ => false,
     }
 }

@@ -15,7 +15,7 @@ use crate::sim::{Dist, Micros, Time, nearest_hint};
 
 use super::table::KEYS;
 
-/// How often a case may have a server killed in a run.
+/// How often a case may have a server killed in a run. Exceeding it is an error.
 pub const MAX_STRIKES: u32 = 1_000;
 /// How long a message is under way where round trips are counted, and nothing else takes time.
 pub const HOP: Micros = Micros::ms(5);

@@ -3,7 +3,7 @@
 use std::rc::Rc;
 
 use crate::cli::figures::{Figures, LEAVES, Sample, autocorrelation};
-use crate::components::World;
+use crate::model::World;
 use crate::scenario::{Document, Run};
 use crate::sim::{Micros, Time};
 use crate::trace::Metrics;

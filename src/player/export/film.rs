@@ -8,7 +8,7 @@ use crate::sim::{Time, clock};
 use crate::timeline::{Cursor, Moment, Timeline};
 use crate::views::Kind;
 
-/// The maximum number of frames in an animation.
+/// The maximum number of frames in an animation. A longer one is refused.
 pub const MAX_FRAMES: u32 = 3_000;
 /// The allowed frames per second. GIF delays are in hundredths of a second, and browsers slow down faster GIFs.
 pub const RATES: RangeInclusive<u32> = 1..=50;

@@ -8,7 +8,7 @@ use crate::timeline::Timeline;
 
 use super::notices::Notices;
 
-/// The number of nodes that can be selected at once.
+/// The number of nodes that can be selected at once. A larger selection is refused.
 pub const MAX_CHOSEN: usize = 256;
 
 /// Write access to the selection and the hovered item.

@@ -1,6 +1,6 @@
 //! Acts of deeds, which name a component by what it is just now: `@leader`, `@servers:follower`, `@star`.
 
-use crate::components::World;
+use crate::model::World;
 use crate::scenario::condition::is_in;
 use crate::scenario::schema::{self, Reader, Schema, Shape};
 use crate::scenario::{Problem, Tree};
@@ -88,7 +88,7 @@ fn name_all(tree: &mut Tree, world: &World) -> Result<(), String> {
 fn find(meant: &str, world: &World) -> Option<NodeId> {
     let (group, state) = meant.split_once(':').map_or((None, meant), |(group, state)| (Some(group), state));
     let here = |id: NodeId| group.is_none_or(|group| world.is_called(id, group));
-    let fits = |node: &crate::components::Node| match state {
+    let fits = |node: &crate::model::Node| match state {
         STAR => node.status == Status::Up && node.look().star,
         // One that is down may still have the role on its disk.
         state => is_in(node, state) && (node.status == Status::Up || *node.look().role != *state),

@@ -1,6 +1,6 @@
 //! What an act is called: for the log, the tape and the transcript.
 
-use crate::components::World;
+use crate::model::World;
 use crate::sim::{Dist, Payload, Plain, RecordId};
 
 use super::Act;

@@ -1,9 +1,9 @@
 //! Histories of clients, as Jepsen and Maelstrom write them (`history.edn`, `history.txt`) and as docs/history.md has them,
 //! a JSON object a line. Each process becomes a client of one system, about which a history says nothing.
 
-use crate::components::Datum;
-use crate::components::recorded::{Deed, End, Operation};
+use crate::model::Datum;
 use crate::sim::{Micros, Table, Time};
+use crate::systems::recorded::process::{Deed, End, Operation};
 
 use super::edn::Edn;
 use super::{Lane, MAX_EVENTS, MAX_PROCESSES, Problem, Reel, Tree, fitting, line, name, several};

@@ -1,8 +1,8 @@
 //! ShiViz logs (Beschastnikh, Wang, Brun and Ernst, *Debugging distributed systems*, CACM 59(8), 2016): events with the
 //! process that each was at and its vector clock. Who said something to whom follows from the clocks.
 
-use crate::components::recorded::Deed;
 use crate::sim::{Micros, Time};
+use crate::systems::recorded::process::Deed;
 
 use super::{Lane, MAX_EVENTS, MAX_PROCESSES, Problem, Reel, Tree, crowded, fitting, line, name, several};
 

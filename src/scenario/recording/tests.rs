@@ -1,12 +1,12 @@
 use std::rc::Rc;
 
+use crate::model::{Fact, Judged, Step, What};
+
 use super::super::Run;
 use super::*;
-use crate::check::Judged;
-use crate::components::{Fact, Step, What};
 
 /// A run of a recording to its end, and its records.
-fn run(text: &str) -> (Run, Vec<crate::components::Record>) {
+fn run(text: &str) -> (Run, Vec<crate::model::Record>) {
     let document =
         recording(text).expect("it is a recording").unwrap_or_else(|problems| panic!("{problems:?}")).document;
     let length = document.length;
@@ -16,10 +16,9 @@ fn run(text: &str) -> (Run, Vec<crate::components::Record>) {
     (run, records)
 }
 
-fn said(run: &Run, records: &[crate::components::Record]) -> Vec<String> {
-    let telling = |record: &&crate::components::Record| {
-        matches!(record.what, What::Arrived { .. } | What::Note(_) | What::Fact(_))
-    };
+fn said(run: &Run, records: &[crate::model::Record]) -> Vec<String> {
+    let telling =
+        |record: &&crate::model::Record| matches!(record.what, What::Arrived { .. } | What::Note(_) | What::Fact(_));
     let told = records.iter().filter(telling);
     told.map(|record| format!("{} {}", crate::sim::clock(record.at), crate::trace::sentence(record, &run.world)))
         .collect()

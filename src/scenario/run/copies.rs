@@ -1,6 +1,6 @@
 //! Copies of a run: to go on with, and to be kept.
 
-use crate::components::World;
+use crate::model::World;
 use crate::sim::Scale;
 
 use super::Run;

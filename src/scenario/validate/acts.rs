@@ -1,6 +1,6 @@
 //! What is wrong with cues and their acts, as far as one can tell before the run.
 
-use crate::components::{KINDS, kind};
+use crate::model::{KINDS, kind};
 use crate::scenario::act::{check_pairs, check_sides, named_in};
 use crate::scenario::schema::Reader;
 use crate::scenario::{Act, Cue, Document, Task};

@@ -3,7 +3,7 @@
 //!
 //! Only `+ − × ÷` and roots, from the same beginning each time, so that everybody sees the same picture.
 
-use crate::components::World;
+use crate::model::World;
 use crate::sim::NodeId;
 
 use super::super::list::{Point, between};

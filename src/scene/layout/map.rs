@@ -3,7 +3,7 @@
 
 use std::rc::Rc;
 
-use crate::components::World;
+use crate::model::World;
 use crate::sim::{Micros, Table};
 
 use super::super::list::{Point, length};

@@ -32,7 +32,7 @@ use crate::sim::{Micros, NodeId, Port, Table};
 
 pub use wire::{Message, Reading, Told, offset, shown};
 
-/// How many answers of a server are remembered.
+/// How many answers of a server are remembered. Beyond it the oldest is dropped.
 pub const SAMPLES: usize = 8;
 /// After how many poll intervals an answer is forgotten.
 pub const STALE: u64 = 8;

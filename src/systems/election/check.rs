@@ -23,7 +23,7 @@ const PROMISE: &str = "No two that can talk to one another, and ran and could fo
 pub const GRACE: Micros = Micros::secs(3);
 /// How long after the last trouble everyone is to follow the highest.
 pub const WITHIN: Micros = Micros::secs(12);
-/// How many electors are watched.
+/// How many electors are watched. Beyond it the verdict is inconclusive.
 pub const WATCHED: usize = 4_096;
 /// How often it looks.
 const EVERY: Micros = Micros::ms(500);

@@ -17,7 +17,7 @@ const PROMISE: &str = "Everyone who is up and within reach hears in time what on
      put in is forgotten, and nothing that was deleted comes back.";
 /// How many peers are watched, and how many updates; with more of them it stops looking, which is no verdict.
 pub const WATCHED: usize = 4_096;
-/// How many updates are remembered.
+/// How many updates are remembered. Beyond it the verdict is inconclusive.
 pub const UPDATES: usize = 20_000;
 /// How many breaches one look tells of.
 pub const TOLD: usize = 8;

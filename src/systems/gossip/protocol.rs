@@ -28,9 +28,10 @@ use crate::sim::{Disk, Micros, NodeId, Port, Stream, Table, Time};
 
 pub use wire::{Entry, Message, Stamp, Told};
 
-/// How many items a site keeps.
+/// How many items a site keeps. Further ones are ignored.
 pub const MAX_ITEMS: usize = 1_024;
-/// How many writes under way a site remembers, so that no stamp is given twice.
+/// How many writes under way a site remembers, so that no stamp is given twice. Beyond it the oldest is dropped, and
+/// its stamp may be reused.
 pub const MAX_WRITING: usize = 64;
 
 crate::choice! {

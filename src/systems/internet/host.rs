@@ -19,7 +19,7 @@ const KEPT: u64 = 3;
 const ASKS: Micros = Micros::secs(1);
 /// How many names a name server knows, and a client remembers; for others there is no room.
 const NAMES: usize = 4_096;
-/// How many servers of one name are known.
+/// How many servers of one name are known. Further ones are ignored.
 const SERVERS: usize = 64;
 
 crate::choice! {

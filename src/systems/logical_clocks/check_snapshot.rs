@@ -22,7 +22,7 @@ const NAME: &str = "snapshot";
 const PROMISE: &str = "A snapshot is a consistent cut, with what was under way in each channel, and adds up; nothing is received but what was paid, once.";
 /// How many payments of a channel are remembered; a snapshot that is about older ones is not judged.
 pub const PAYMENTS: usize = 1_024;
-/// How many snapshots are remembered.
+/// How many snapshots are remembered. Older ones are not checked.
 pub const SNAPSHOTS: usize = 8;
 
 /// A payment: when it was made and received, as numbers of records.

@@ -17,7 +17,7 @@ use std::collections::VecDeque;
 
 use crate::sim::Micros;
 
-/// How many intervals a window holds at most.
+/// How many intervals a window holds at most. Beyond it the oldest is dropped.
 pub const MAX_WINDOW: usize = 1_000;
 
 /// The last intervals between heartbeats, in microseconds.

@@ -33,9 +33,9 @@ use crate::sim::{Micros, NodeId, Port};
 pub use list::List;
 pub use wire::{Incarnation, Message, News, Rider, Standing};
 
-/// How many members a list can hold.
+/// How many members a list can hold. Further ones are ignored.
 pub const MAX_MEMBERS: usize = 4096;
-/// How many pings a member may have made in others' places without an answer yet.
+/// How many pings a member may have made in others' places without an answer yet. Beyond it the oldest is dropped.
 pub const MAX_RELAYS: usize = 256;
 
 crate::choice! {

@@ -28,7 +28,7 @@ use crate::systems::gossip::protocol::{Database, Entry, Stamp, Told, Write};
 
 use super::tree::Tree;
 
-/// How many keys there are at most.
+/// How many keys there are at most. Higher keys are ignored.
 pub const MAX_KEYS: u32 = 65_536;
 /// How many bytes the number of a node and its hash are.
 const HASH: u64 = 12;

@@ -16,7 +16,7 @@ use super::telemetry::{Figures, Message as Telemetry};
 
 /// How many traces are kept; the one with the lowest key is forgotten for one more.
 const TRACES: usize = 512;
-/// How many spans of a trace are kept.
+/// How many spans of a trace are kept. Further ones are ignored.
 const SPANS: usize = 64;
 /// How many requests of users must have failed, without a look at which none had, before it is called.
 const CALLED: u64 = 3;

@@ -16,7 +16,7 @@ use crate::systems::chat::{delivery, routing};
 
 use super::protocol::{self, LINES, Line, Told, lost_connections};
 
-/// How many senders it looks after.
+/// How many senders it looks after. Further ones are not probed.
 const SENDERS: usize = 256;
 /// The conversation that its own messages go to; nobody reads it.
 const PROBES: u32 = 9_999;

@@ -42,9 +42,10 @@ pub use wire::{Ballot, Instance, Last, Message, Store, Told, Write};
 
 /// How many commands may wait at a node; one more is refused.
 pub const PENDING: usize = 256;
-/// How many instances a proposer has under way at once, and how far beyond what is known one may accept.
+/// How many instances a proposer has under way at once, and how far beyond what is known one may accept. Further
+/// commands wait.
 pub const WINDOW: u64 = 64;
-/// How many clients' questions a node remembers to answer.
+/// How many clients' questions a node remembers to answer. Further requests are refused.
 pub const ASKED: usize = 4_096;
 /// How many of the last chosen values it shows.
 const SHOWN: usize = 8;

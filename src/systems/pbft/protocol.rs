@@ -49,7 +49,7 @@ pub use wire::{Change, Core, Mark, Message, NewView, Prepared, Seq, Slot, Stable
 
 /// How many clients' requests a replica keeps at once; one more is not taken.
 pub const WAITING: usize = 256;
-/// How many replicas there are at most.
+/// How many replicas there are at most. Further replicas stand by.
 pub const MAX_REPLICAS: usize = 64;
 /// How many checkpoints, and how many views, it collects what others say of; the oldest go.
 pub const COLLECTED: usize = 16;

@@ -56,7 +56,7 @@ pub use log::{Log, Snapshot};
 pub use mistake::Mistake;
 pub use wire::{Message, Store, Write};
 
-/// How many servers a configuration may have, and as many may be on their way into it.
+/// How many servers a configuration may have, and as many may be on their way into it. Further servers are not added.
 pub const MAX_MEMBERS: usize = 32;
 /// How many entries a leader takes in beyond what is committed; to what comes then it answers that it cannot.
 pub const MAX_UNCOMMITTED: u64 = 1_024;
@@ -64,7 +64,7 @@ pub const MAX_UNCOMMITTED: u64 = 1_024;
 pub const MAX_READS: usize = 1_024;
 /// How many answers may wait for the disk; more are not sent, as if the network had lost them.
 pub const MAX_WAITING: usize = 1_024;
-/// How many rounds a leader remembers the beginning of.
+/// How many rounds a leader remembers the beginning of. A lease from an older round is void.
 pub const MAX_ROUNDS: usize = 64;
 /// Of a lease only this share, in per mille, is used: clocks may run differently fast.
 pub const LEASE_PERMILLE: u64 = 900;

@@ -27,7 +27,7 @@ mod wire;
 pub use told::Told;
 pub use wire::{Cause, Line, Trunk};
 
-/// How many circuits there are between two exchanges at most.
+/// How many circuits there are between two exchanges at most. Further ones are ignored.
 pub const MAX_CIRCUITS: u32 = 500;
 /// How many calls an exchange has at once at most; one more is refused.
 pub const MAX_CALLS: usize = 20_000;

@@ -31,7 +31,7 @@ use crate::sim::NodeId;
 
 /// How many transactions may be open at a coordinator, or prepared at a participant; one more is not begun, or refused.
 pub const MAX_OPEN: usize = 1_024;
-/// How many of its last decisions a participant remembers.
+/// How many of its last decisions a participant remembers. It does not answer queries about older ones.
 pub const KEPT: usize = 4_096;
 /// A coordinator numbers the transactions of each of its lives in a range of its own, this wide; at the end of it, none
 /// is begun until it starts again.

@@ -5,8 +5,7 @@ use std::borrow::Cow;
 
 use serde::Serialize;
 
-use crate::components::{Record, What};
-use crate::protocols::Form;
+use crate::model::{Form, Record, What};
 use crate::sim::{MAX_NODES, NodeId, Payload, RecordId, Time};
 
 use super::super::load::levels;

@@ -2,7 +2,7 @@
 
 use serde::ser::{Serialize, SerializeMap, Serializer};
 
-use crate::components::{Datum, Fact, Message, Record, What, World};
+use crate::model::{Datum, Fact, Message, Record, What, World};
 use crate::sim::Payload;
 
 use super::super::words::{kind_word, sentence};
@@ -133,7 +133,7 @@ fn fact_entries<M: SerializeMap>(map: &mut M, fact: &Fact, world: &World) -> Res
             }
         }
         Fact::Books(ledger) => {
-            for what in crate::protocols::physiology::SUBSTANCES {
+            for what in crate::systems::body::protocol::SUBSTANCES {
                 map.serialize_entry(what.word(), &ledger.holds.get(what))?;
             }
         }

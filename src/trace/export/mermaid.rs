@@ -5,8 +5,7 @@
 
 use std::fmt::Write;
 
-use crate::components::{Message, Record, What, World};
-use crate::protocols::Form;
+use crate::model::{Form, Message, Record, What, World};
 use crate::sim::{NodeId, Payload, clock};
 
 use super::super::words::{is_telling, sentence};

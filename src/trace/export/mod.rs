@@ -15,7 +15,7 @@ pub use mermaid::{MAX_LINES, mermaid};
 pub use otlp::{EPOCH, otlp};
 pub use shiviz::shiviz;
 
-use crate::components::{Record, World};
+use crate::model::{Record, World};
 use crate::sim::{Micros, RecordId, Time};
 
 use super::Metrics;

@@ -3,7 +3,7 @@
 
 use serde::Serialize;
 
-use crate::protocols::Form;
+use crate::model::Form;
 use crate::sim::{NodeId, RecordId, Time};
 
 use super::super::spans::Span;

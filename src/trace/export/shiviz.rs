@@ -1,6 +1,6 @@
 //! ShiViz logs (Beschastnikh et al. 2016): each event with its host and its vector clock.
 
-use crate::components::World;
+use crate::model::World;
 use crate::sim::{NodeId, Table};
 
 use super::super::clocks::{Clocks, Stamp, is_event};

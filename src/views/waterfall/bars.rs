@@ -1,6 +1,6 @@
 //! The rows of a trace: names, segments, and the critical path through them.
 
-use crate::protocols::Form;
+use crate::model::Form;
 use crate::scene::{
     Anchor, Dash, DisplayList, Ink, Layer, Pen, Point, Target, Text, between, draw_glyph, shorten, text_width,
 };

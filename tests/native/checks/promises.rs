@@ -2,8 +2,8 @@
 
 use std::rc::Rc;
 
-use faultline::check::{CHECKS, Check, Conserved, Judged, Violation};
-use faultline::components::{Fact, Message, Record, What};
+use faultline::check::Conserved;
+use faultline::model::{CHECKS, Check, Fact, Judged, Message, Record, Violation, What};
 use faultline::player::{Action, Player, verdict};
 use faultline::scenario::schema::{self, Schema};
 use faultline::scenario::{Act, CheckRule, Document, MAX_VIOLATIONS, Run, Tree, builtin};
@@ -292,7 +292,7 @@ fn at_queue(id: u64, what: What) -> Record {
 /// What comes of these events, each some measures of a queue; the last of each event is how much it holds.
 fn judged(check: &Conserved, events: &[&[(&'static str, u64)]]) -> Vec<Violation> {
     let (mut check, mut found, mut id) = (check.clone_box(), Vec::new(), 0);
-    let world = faultline::components::World::new(1, Vec::new());
+    let world = faultline::model::World::new(1, Vec::new());
     for event in events {
         for (name, value) in *event {
             id += 1;
@@ -417,10 +417,10 @@ fn a_network_that_loses_doubles_or_invents_a_message_is_found_out() {
 #[test]
 fn facts_and_messages_have_the_names_that_sums_go_by() {
     assert!(Fact::NAMES.contains(&"accepted"));
-    let message: Message = faultline::protocols::health::Message::Ping { round: 1 }.into();
+    let message: Message = faultline::common::health::Message::Ping { round: 1 }.into();
     let check = Conserved::new("m", "", &["messages sent".to_owned()], &["messages arrived".to_owned()], None, None);
     let (mut check, mut found) = (check.clone_box(), Vec::new());
-    let world = faultline::components::World::new(1, Vec::new());
+    let world = faultline::model::World::new(1, Vec::new());
     assert_eq!(message.name(), "Ping");
     let arrived = What::Arrived { from: NodeId(0), message, waiting: 0 };
     check.observe(&at_queue(1, arrived), &world, &mut found);

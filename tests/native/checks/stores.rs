@@ -3,7 +3,7 @@
 
 use std::rc::Rc;
 
-use faultline::components::{Fact, Record, Step, What};
+use faultline::model::{Fact, Record, Step, What};
 use faultline::scenario::{Act, Document, Run};
 use faultline::sim::{Time, Value};
 use faultline::timeline::{Cursor, Timeline};

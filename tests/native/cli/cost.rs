@@ -5,14 +5,13 @@
 use std::process::{Command, Output};
 use std::rc::Rc;
 
-use faultline::components::Record;
+use crate::shared::length::quick_or_long;
+use faultline::model::Record;
 use faultline::scenario::{Document, Run};
 use faultline::sim::Time;
 use faultline::trace::course::Course;
 use faultline::trace::spans::{cost, request, spans};
 use serde_json::Value;
-
-use crate::shared::length::quick_or_long;
 
 const FOLDER: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/tests/cost");
 

@@ -134,7 +134,7 @@ fn measured(document: &Value) -> Vec<(&'static str, Time)> {
     let length = Time(document.length.0);
     let (mut run, mut records) = (Run::new(Rc::new(document), 4).expect("it has no problems"), Vec::new());
     run.run_until(length, &mut records);
-    let measure = |record: faultline::components::Record| match record.what {
+    let measure = |record: faultline::model::Record| match record.what {
         What::Measure { name, .. } => Some((name, record.at)),
         _ => None,
     };
@@ -175,10 +175,8 @@ fn of_tied_requests_as_many_are_worked_on_as_answers_are_wanted() {
     let document = Document::from_toml(&text).unwrap_or_else(|problems| panic!("{problems:?}"));
     let (mut run, mut records) = (Run::new(Rc::new(document), 4).expect("it has no problems"), Vec::new());
     run.run_until(Time(1_000_000_000), &mut records);
-    let worked =
-        |record: &&faultline::components::Record| matches!(record.what, What::Served { took, .. } if took.0 > 0);
-    let answered =
-        |record: &&faultline::components::Record| matches!(record.what, What::Measure { name: "sojourn", .. });
+    let worked = |record: &&faultline::model::Record| matches!(record.what, What::Served { took, .. } if took.0 > 0);
+    let answered = |record: &&faultline::model::Record| matches!(record.what, What::Measure { name: "sojourn", .. });
     let (worked, answered) = (records.iter().filter(worked).count(), records.iter().filter(answered).count());
     // Two for each, and up to two for each that is not answered yet.
     assert!(answered > 700 && (2 * answered..2 * answered + 8).contains(&worked), "{worked} for {answered}");
@@ -196,7 +194,7 @@ fn a_request_that_is_refused_is_asked_again_of_the_group_that_it_goes_on_to() {
     let (mut run, mut records) = (Run::new(Rc::new(document), 4).expect("it has no problems"), Vec::new());
     run.run_until(Time(200_000_000), &mut records);
     let served = |name: &str| {
-        let at = |record: &&faultline::components::Record| run.world.name(record.node) == name;
+        let at = |record: &&faultline::model::Record| run.world.name(record.node) == name;
         records.iter().filter(at).filter(|record| matches!(record.what, What::Served { .. })).count()
     };
     assert!(served("first-1") > 80 && served("second-1") > 50, "{} {}", served("first-1"), served("second-1"));

@@ -2,9 +2,9 @@
 
 use std::rc::Rc;
 
-use faultline::components::{Message, Record, What};
+use faultline::common::health;
+use faultline::model::{Message, Record, What};
 use faultline::player::{Action, Player};
-use faultline::protocols::health;
 use faultline::scenario::{FaultPlan, Run, Tree, builtin, builtins, schema};
 use faultline::scene::Target;
 use faultline::sim::{NodeId, RecordId, Table, Time};

@@ -4,15 +4,14 @@
 use std::fmt::Write as _;
 use std::rc::Rc;
 
-use faultline::components::{Fact, Record, What};
+use crate::shared::golden;
+use faultline::model::{Fact, Record, What};
 use faultline::scenario::{Act, Run, builtin};
 use faultline::sim::{Micros, NodeId, Payload, RecordId, Time, Why};
 use faultline::trace::course::{Course, cause, lived};
 use faultline::trace::load::{levels, windows};
 use faultline::trace::space_time::{self, End, Order, arrows, lifelines};
 use faultline::trace::spans::{Span, Spent, cost, critical_path, request, spans};
-
-use crate::shared::golden;
 
 /// Ten seconds of the chat service in which much goes wrong, and the run at its end.
 fn troubled() -> (Vec<Record>, Run) {

@@ -3,7 +3,7 @@
 
 use std::rc::Rc;
 
-use faultline::components::kind;
+use faultline::model::kind;
 use faultline::player::Slider;
 use faultline::scenario::{Act, Document, builtin, builtins, dial_range};
 use faultline::sim::{Field, FieldKind, Purpose, Stream, Time, Value};

@@ -3,15 +3,14 @@
 
 use std::rc::Rc;
 
-use faultline::components::{Record, What};
+use crate::shared::station::{HOLD, PAUSE, RELEASE, RESUME, asks, station};
+use faultline::model::{Record, What};
 use faultline::scenario::{Act, Document, Run, builtin};
 use faultline::sim::{Choice, Discipline, Micros, NodeId, Payload, Status, Time, Why};
 use faultline::trace::course::Course;
 use faultline::trace::export::{Stretch, csv, shiviz};
 use faultline::trace::load::{Load, windows};
 use faultline::trace::spans::{Spent, critical_path, spans};
-
-use crate::shared::station::{HOLD, PAUSE, RELEASE, RESUME, asks, station};
 
 const END: Time = Time(20_000_000);
 const SECOND: Micros = Micros::secs(1);

@@ -3,7 +3,7 @@
 
 use std::rc::Rc;
 
-use faultline::components::{Record, What, World, kind};
+use faultline::model::{Record, What, World, kind};
 use faultline::scenario::{Act, Document, FaultKind, FaultPlan, Run, builtin, builtins};
 use faultline::sim::{
     Choice, Command, Discipline, Dist, MAX_LINKS_A_NODE, Micros, NodeId, Purpose, RecordId, Refusal, Stream, Time,

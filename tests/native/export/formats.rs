@@ -3,15 +3,14 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::rc::Rc;
 
-use faultline::components::{Fact, Record, What};
+use crate::shared::golden;
+use crate::shared::station::{asks, station};
+use faultline::model::{Fact, Record, What};
 use faultline::scenario::{Act, Document, Run, builtin};
 use faultline::sim::Time;
 use faultline::trace::export::{EPOCH, LEAD, Stretch, chrome, csv, jsonl, otlp, shiviz};
 use faultline::trace::{KIND_WORDS, WINDOW};
 use serde_json::Value as Json;
-
-use crate::shared::golden;
-use crate::shared::station::{asks, station};
 
 /// A chat service in which much goes wrong, until ten seconds.
 fn troubled(seed: u64) -> (Vec<Record>, Run) {

@@ -3,7 +3,7 @@
 
 use std::rc::Rc;
 
-use faultline::components::{Fact, What};
+use faultline::model::{Fact, What};
 use faultline::scenario::{Act, Document, builtin};
 use faultline::sim::{Micros, Payload, Purpose, Stream, Time, Value};
 use faultline::timeline::{Cursor, MAX_BRANCHES, MAX_BYTES, MarkKind, Timeline};

@@ -1,6 +1,6 @@
 //! Every fault has an entry, which its key leads to, which is greyed out where it would change nothing, and a way back.
 
-use faultline::components::What;
+use faultline::model::What;
 use faultline::player::{Action, Choosing, Entry, Player, Tone, key_action, menu};
 use faultline::scene::Target;
 use faultline::sim::{NodeId, Status, Time};

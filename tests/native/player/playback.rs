@@ -2,7 +2,7 @@
 
 use std::rc::Rc;
 
-use faultline::components::{Fact, What};
+use faultline::model::{Fact, What};
 use faultline::player::{
     Action, Player, Stop, Tone, inspector, key_action, lanes, log_lines, menu, palette, steps, vitals,
 };

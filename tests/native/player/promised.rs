@@ -3,8 +3,8 @@
 
 use std::rc::Rc;
 
-use faultline::components::What;
 use faultline::link::{self, Picked};
+use faultline::model::What;
 use faultline::player::{Action, LogFilter, Looking, Player, Sort, log_lines, log_rows, promises};
 use faultline::scenario::{Act, builtin};
 use faultline::scene::Target;

@@ -2,10 +2,9 @@
 
 use std::rc::Rc;
 
-use faultline::components::{Message, Record, What, World};
+use faultline::common::request::{About, Message as Asked};
+use faultline::model::{Family, Message, Record, What, World};
 use faultline::player::{Action, Back, Charting, Looking, MAX_CHARTS, Player, Plotted, Tracing};
-use faultline::protocols::Family;
-use faultline::protocols::request::{About, Message as Asked};
 use faultline::scenario::{Act, Run, builtin};
 use faultline::scene::{Dash, DisplayList, Ink, Item, Outline, Pen, Point, Target};
 use faultline::sim::{Micros, NodeId, RecordId, Time, Value, Why};

@@ -2,7 +2,7 @@
 
 use std::rc::Rc;
 
-use faultline::components::{Record, What};
+use faultline::model::{Record, What};
 use faultline::player::{Action, LogFilter, Looking, Player, Sort, log_rows, menu};
 use faultline::scenario::{Act, builtin};
 use faultline::scene::{Area, DisplayList, Ink, Item, Point, Target};

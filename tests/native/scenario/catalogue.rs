@@ -8,12 +8,11 @@
 
 use std::rc::Rc;
 
-use faultline::components::{Record, What};
+use crate::shared::{binary, golden};
+use faultline::model::{Record, What};
 use faultline::scenario::{Document, Run, builtins};
 use faultline::sim::{Micros, Time, Value};
 use toml::{Table, Value as Toml};
-
-use crate::shared::{binary, golden};
 
 /// Ideas and systems: their ids are the names of their scenarios.
 const ROWS: [&str; 20] = [

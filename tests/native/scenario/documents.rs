@@ -1,8 +1,7 @@
 //! Documents: those that are built in are right, those that are wrong are told where and how, and the manual is true.
 #![expect(clippy::disallowed_methods, reason = "these tests read the files that authors write")]
 
-use faultline::check::CHECKS;
-use faultline::components::KINDS;
+use faultline::model::{CHECKS, KINDS};
 use faultline::scenario::schema::{self, Schema};
 use faultline::scenario::{
     Act, Condition, Cue, Deed, Dial, Document, FaultKind, FaultPlan, Group, Layout, Lesson, LinkRule, Load, LoadStep,

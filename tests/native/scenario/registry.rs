@@ -2,8 +2,7 @@
 
 use std::rc::Rc;
 
-use faultline::check::CHECKS;
-use faultline::components::{KINDS, kind};
+use faultline::model::{CHECKS, KINDS, kind};
 use faultline::scenario::{Act, Document, Run, builtin, builtins};
 use faultline::sim::{Time, What};
 

@@ -3,8 +3,7 @@
 use std::collections::BTreeMap;
 use std::rc::Rc;
 
-use faultline::check::{CHECKS, Check, Violation};
-use faultline::components::{Fact, Message, Record, Settings, What, World, kind};
+use faultline::model::{CHECKS, Check, Fact, Message, Record, Settings, Violation, What, World, kind};
 use faultline::sim::{
     Command, Dist, Micros, NodeId, Profile, Purpose, RecordId, Status, Stream, Template, Time, Value,
 };

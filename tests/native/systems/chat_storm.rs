@@ -3,7 +3,7 @@
 
 use std::rc::Rc;
 
-use faultline::components::{Record, World};
+use faultline::model::{Record, World};
 use faultline::sim::{Change, Command, Dist, Micros, NodeId, Profile, RecordId, Stream, Time, Value};
 
 use super::chat::{GROUPS, Run, between, busy, chat_of, everyone_writes, luck, number, profile, soak};

@@ -3,12 +3,11 @@
 
 use std::rc::Rc;
 
-use faultline::components::{Fact, Record, What};
-use faultline::protocols::two_phase::Step;
+use crate::shared::{binary, golden};
+use faultline::model::{Fact, Record, What};
 use faultline::scenario::{Document, Run};
 use faultline::sim::Time;
-
-use crate::shared::{binary, golden};
+use faultline::systems::two_phase::protocol::Step;
 
 /// One transfer of a lone coordinator between two banks of one account each; 10 ms a link, 4 ms a write.
 const SMALL: &str = r#"

@@ -2,14 +2,13 @@
 
 use std::rc::Rc;
 
-use faultline::components::{Fact, Record, What};
-use faultline::protocols::internet::Told;
+use crate::shared::figures;
+use faultline::model::{Fact, Record, What};
 use faultline::scenario::{Document, Sink};
 use faultline::sim::{Time, Value as Setting};
+use faultline::systems::internet::protocol::Told;
 use figures::{Measured, constant, ran, scenario, whole_scenario};
 use toml::{Table, Value};
-
-use crate::shared::figures;
 
 /// What was measured by name, and when a way last changed.
 #[derive(Default)]

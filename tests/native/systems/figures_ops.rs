@@ -1,12 +1,11 @@
 //! What the lessons about running a service say in figures, beside the formulas.
 #![expect(clippy::disallowed_methods, reason = "it reads files")]
 
-use faultline::components::{Fact, Record, What};
+use crate::shared::figures;
+use faultline::model::{Fact, Record, What};
 use faultline::sim::{Time, Value as Setting};
 use figures::{near, ran, scenario};
 use toml::Table;
-
-use crate::shared::figures;
 
 /// A built-in scenario for so many seconds, with dials turned and these cues instead of its own; every record that counts.
 fn run(name: &str, seed: u64, seconds: u64, settings: &[(&str, &str)], cues: &str) -> Vec<Record> {

@@ -3,13 +3,12 @@
 
 use std::collections::BTreeMap;
 
-use faultline::components::{Record, What};
+use crate::shared::figures;
+use faultline::model::{Record, What};
 use faultline::scenario::{Run, Sink};
 use faultline::sim::{Payload, Time, Value as Setting};
 use figures::{Measured, constant, every_way_takes, near, ran, scenario};
 use toml::{Table, Value};
-
-use crate::shared::figures;
 
 /// What was measured, and how many messages of each name were sent.
 #[derive(Default)]

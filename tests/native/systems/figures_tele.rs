@@ -4,15 +4,14 @@
 use std::collections::BTreeMap;
 use std::rc::Rc;
 
-use faultline::components::{Fact, Record, What};
-use faultline::protocols::cellular;
-use faultline::protocols::flight::{self, TRAVEL};
+use crate::shared::figures;
+use faultline::model::{Fact, Record, What};
 use faultline::scenario::{Document, Sink};
 use faultline::sim::Value;
+use faultline::systems::aircraft::protocol::TRAVEL;
+use faultline::systems::{aircraft, cellular};
 use figures::{Measured, every_way_takes, near, ran, scenario};
 use toml::{Table, Value as Toml};
-
-use crate::shared::figures;
 
 /// What was measured, and where the surface last stood.
 #[derive(Default)]
@@ -24,7 +23,7 @@ struct Seen {
 impl Sink for Seen {
     fn take(&mut self, record: Record) {
         match record.what {
-            What::Fact(Fact::Flight(flight::Told::Deflected { surface, .. })) => self.surface = surface,
+            What::Fact(Fact::Flight(aircraft::protocol::Told::Deflected { surface, .. })) => self.surface = surface,
             _ => self.measured.take(record),
         }
     }
@@ -207,10 +206,10 @@ struct Channels {
 impl Sink for Channels {
     fn take(&mut self, record: Record) {
         match &record.what {
-            What::Fact(Fact::Cellular(cellular::Told::Carries { phone })) => {
+            What::Fact(Fact::Cellular(cellular::protocol::Told::Carries { phone })) => {
                 self.since.insert((record.node.0, phone.0), record.at.0);
             }
-            What::Fact(Fact::Cellular(cellular::Told::LetsGo { phone })) => {
+            What::Fact(Fact::Cellular(cellular::protocol::Told::LetsGo { phone })) => {
                 if let Some(since) = self.since.remove(&(record.node.0, phone.0)) {
                     self.held += (record.at.0 - since) as f64 / 1e6;
                     self.holds += 1.0;

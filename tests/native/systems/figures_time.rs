@@ -4,10 +4,10 @@
 use std::collections::BTreeMap;
 use std::rc::Rc;
 
-use faultline::components::{Fact, Record, What};
-use faultline::protocols::time_sync::Told as Clock;
+use faultline::model::{Fact, Record, What};
 use faultline::scenario::{Document, Run, Sink};
 use faultline::sim::{Payload, Time, Value as Setting};
+use faultline::systems::clock_sync::protocol::Told as Clock;
 use toml::{Table, Value};
 
 /// What was measured, and how many messages of each name were sent.

@@ -7,10 +7,10 @@ use std::num::{NonZeroU8, NonZeroUsize};
 use std::rc::Rc;
 use std::time::Duration;
 
-use faultline::components::{Fact, What};
-use faultline::protocols::swim::Standing;
+use faultline::model::{Fact, What};
 use faultline::scenario::{Document, Run};
 use faultline::sim::Time;
+use faultline::systems::membership::swim::Standing;
 use foca::{AccumulatingRuntime, Config, Foca, Member, NoCustomBroadcast, PostcardCodec, State, Timer};
 use rand::SeedableRng;
 use rand::rngs::StdRng;

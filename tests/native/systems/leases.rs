@@ -3,12 +3,11 @@
 
 use std::rc::Rc;
 
-use faultline::components::{Fact, What};
-use faultline::protocols::lease::Told;
+use crate::shared::{binary, golden};
+use faultline::model::{Fact, What};
 use faultline::scenario::{Document, Run};
 use faultline::sim::Time;
-
-use crate::shared::{binary, golden};
+use faultline::systems::lease::protocol::Told;
 
 /// Two buyers; 10 ms a link, 2 ms a write. The first to have the lease stands still for three seconds while it thinks.
 const SMALL: &str = r#"

@@ -3,13 +3,11 @@
 
 use std::rc::Rc;
 
-use faultline::check::Violation;
-use faultline::components::{Fact, Record, What};
-use faultline::protocols::swim::Standing;
+use crate::shared::{binary, golden};
+use faultline::model::{Fact, Record, Violation, What};
 use faultline::scenario::{Document, Run};
 use faultline::sim::{NodeId, Time};
-
-use crate::shared::{binary, golden};
+use faultline::systems::membership::swim::Standing;
 
 /// Members that all know one another, with these settings, and what else the document says.
 fn group(count: u32, config: &str, more: &str) -> String {

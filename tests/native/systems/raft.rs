@@ -5,14 +5,14 @@
 use std::collections::BTreeMap;
 use std::rc::Rc;
 
-use faultline::components::{Fact, Message as Said, Record, Step, What};
-use faultline::protocols::raft::{
-    Command, Entry, Log, Member, Message, Mistake, Reads, Role, Rules, Server, Snapshot, Store, Timer, Write,
-};
+use crate::shared::{binary, golden};
+use faultline::common::state_machine::{Command, Member};
+use faultline::model::{Fact, Message as Said, Record, Step, What};
 use faultline::scenario::{Document, Run};
 use faultline::sim::{Micros, NodeId, Port, Purpose, Stream, Time};
-
-use crate::shared::{binary, golden};
+use faultline::systems::raft::protocol::{
+    Entry, Log, Message, Mistake, Reads, Role, Rules, Server, Snapshot, Store, Timer, Write,
+};
 
 /// A client and servers, with delays that one can reckon with: 10 ms a link, 2 ms a write, and no service times.
 fn small(servers: u32, client: &str, server: &str, cues: &str) -> String {

@@ -3,13 +3,12 @@
 
 use std::rc::Rc;
 
-use faultline::components::{Fact, Record, What};
-use faultline::protocols::oral_messages;
-use faultline::protocols::voting::Told;
+use crate::shared::{binary, golden};
+use faultline::model::{Fact, Record, What};
 use faultline::scenario::{Document, Run};
 use faultline::sim::Time;
-
-use crate::shared::{binary, golden};
+use faultline::systems::generals;
+use faultline::systems::voting::protocol::Told;
 
 macro_rules! compare {
     ($name:literal, $found:expr) => {
@@ -132,8 +131,9 @@ fn the_message_counts_of_the_paper() {
         let (run, records) = ran(&generals(count, m, ""), 1, 5);
         let sent = records.iter().filter(|record| matches!(record.what, What::Sent { .. })).count();
         assert_eq!(run.violations()[..], []);
-        let obeyed =
-            |record: &&Record| matches!(record.what, What::Fact(Fact::General(oral_messages::Told::Obeyed { .. })));
+        let obeyed = |record: &&Record| {
+            matches!(record.what, What::Fact(Fact::General(generals::protocol::Told::Obeyed { .. })))
+        };
         // The fifth battle begins at the end, and has had the commander's orders only.
         assert_eq!(records.iter().filter(obeyed).count(), 4 * (count as usize - 1));
         assert_eq!(sent, 4 * messages + count as usize - 1, "{count} generals, {m} traitors");

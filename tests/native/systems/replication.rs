@@ -3,12 +3,11 @@
 
 use std::rc::Rc;
 
-use faultline::components::{Fact, Record, What};
+use crate::shared::golden;
+use faultline::model::{Fact, Record, What};
 use faultline::scenario::{Act, Document, FaultPlan, Run, Tree, builtin, schema};
 use faultline::sim::{Dist, Micros, Table, Time, Value, clock};
 use faultline::trace::sentence;
-
-use crate::shared::golden;
 
 fn word(text: &str) -> Value {
     Value::text(text)
@@ -337,8 +336,8 @@ mod crdt {
     /// The same script for ours and for the crate `crdts`: what one can see is the same at every step.
     #[test]
     fn a_kept_implementation_comes_to_the_same_on_the_same_script() {
+        use super::systems::crdt::protocol::{Counting, Removing, Rules, State, Update};
         use crdts::{CmRDT as _, CvRDT as _, GCounter, LWWReg, Orswot, PNCounter};
-        use faultline::protocols::crdt::{Counting, Removing, Rules, State, Update};
         use faultline::sim::{NodeId, Purpose, Stream};
 
         #[derive(Clone, Default)]

@@ -3,11 +3,10 @@
 use std::process::Command;
 use std::rc::Rc;
 
-use faultline::components::{Fact, Record, What};
+use crate::shared::golden;
+use faultline::model::{Fact, Record, What};
 use faultline::scenario::{Act, FaultPlan, Run, Sink, Tree, builtin, schema};
 use faultline::sim::{Time, Value};
-
-use crate::shared::golden;
 
 /// What the command line prints.
 fn said(arguments: &[&str]) -> String {

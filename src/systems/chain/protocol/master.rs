@@ -10,7 +10,7 @@ use crate::sim::{Disk, Micros, NodeId, Port, Table, Time};
 
 use super::{Message, Report, Told, View};
 
-/// How many servers a master knows.
+/// How many servers a master knows. Further ones are ignored.
 pub const SERVERS: usize = 64;
 /// How long the first view waits for servers to come.
 const GATHERING: Micros = Micros::ms(500);

@@ -12,7 +12,7 @@ use super::{Entry, MAX_PARTITIONS, Message, Told};
 
 /// How many records a partition holds at most; for one more the oldest goes.
 pub const MAX_RECORDS: usize = 50_000;
-/// How many producers a partition knows the last number of.
+/// How many producers a partition knows the last number of. A retry from any other producer is written twice.
 pub const MAX_PRODUCERS: usize = 1_024;
 
 /// A partition.

@@ -12,7 +12,7 @@ use crate::sim::{Micros, NodeId, Port, Table, Time};
 use super::broker::{Stored, Timer, Write};
 use super::{Message, Told};
 
-/// How many members a group has at most.
+/// How many members a group has at most. Further consumers cannot join.
 pub const MAX_MEMBERS: usize = 64;
 /// How often it is seen who is still there.
 const LOOK: Micros = Micros::ms(250);

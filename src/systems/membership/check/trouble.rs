@@ -3,7 +3,7 @@
 use crate::model::{Record, What, World};
 use crate::sim::{Micros, NodeId, Status, Table, Time, Value};
 
-/// How many stretches of trouble are remembered of a member or of a pair.
+/// How many stretches of trouble are remembered of a member or of a pair. Beyond it the oldest is dropped.
 pub const STRETCHES: usize = 16;
 
 /// The troubles of one member, or of one pair.

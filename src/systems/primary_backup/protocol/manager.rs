@@ -14,7 +14,7 @@ use crate::sim::{Disk, Micros, NodeId, Port, Table, Time};
 
 use super::{Message, Report, View};
 
-/// How many servers a manager knows.
+/// How many servers a manager knows. Further ones are ignored.
 pub const SERVERS: usize = 64;
 /// How long a view stays at least before a newcomer is taken in.
 const SETTLED: Micros = Micros::secs(1);

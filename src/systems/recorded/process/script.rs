@@ -20,7 +20,7 @@ use std::rc::Rc;
 use crate::model::{Datum, Fact, Step};
 use crate::sim::{Digest, FieldKind, FieldType, Micros, Time, Value, hidden};
 
-/// The most deeds that a process may have done.
+/// The most deeds that a process may have done. Exceeding it is an error.
 const MAX_DEEDS: usize = 50_000;
 /// The operations that a check of histories knows.
 const OPERATIONS: [&str; 12] =
