@@ -5,7 +5,6 @@ mod zones;
 
 use std::rc::Rc;
 
-use crate::model;
 use crate::model::{KINDS, Kind, Message, Settings, kind};
 use crate::sim::{
     Dist, FieldKind, FieldType, LONGEST, MAX_BANDWIDTH, MAX_ZONES, Machine, Micros, Plain, Profile, Shares, Table,

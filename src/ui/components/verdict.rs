@@ -1,6 +1,6 @@
 use yew::prelude::*;
 
-use crate::check::Judged;
+use crate::model::Judged;
 use crate::player::{Action, verdict};
 use crate::ui::hooks::{LayoutAction, use_language, use_layout, use_session};
 

@@ -2,8 +2,8 @@
 
 use yew::prelude::*;
 
-use crate::components::Kind;
 use crate::editor::{Editing, partners};
+use crate::model::Kind;
 use crate::ui::browser::dom;
 use crate::ui::components::widgets::kind_classes;
 use crate::ui::hooks::{use_autofocus, use_edit, use_language, use_session_handle};

@@ -1,8 +1,7 @@
 use yew::prelude::*;
 
-use crate::components::{Glyph, Kind, kind};
+use crate::model::{Family, Glyph, Kind, kind};
 use crate::player::{Action, Wordy};
-use crate::protocols::Family;
 use crate::scene::family_name;
 use crate::ui::hooks::{use_language, use_session_handle};
 
