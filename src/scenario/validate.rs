@@ -68,7 +68,7 @@ impl Document {
         Document::from_tree(tree)
     }
 
-    /// Reads one of our own documents, which were checked before they were compiled in (`tests/registry.rs`).
+    /// Reads one of our own documents, which were checked before they were compiled in (`tests/native/scenario/registry.rs`).
     pub(super) fn from_own(json: &str) -> Result<Document, Problem> {
         schema::read::<Document>(&Tree::from_json(json)?).map_err(|mut problems| problems.remove(0))
     }

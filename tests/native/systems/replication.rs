@@ -336,9 +336,9 @@ mod crdt {
     /// The same script for ours and for the crate `crdts`: what one can see is the same at every step.
     #[test]
     fn a_kept_implementation_comes_to_the_same_on_the_same_script() {
-        use super::systems::crdt::protocol::{Counting, Removing, Rules, State, Update};
         use crdts::{CmRDT as _, CvRDT as _, GCounter, LWWReg, Orswot, PNCounter};
         use faultline::sim::{NodeId, Purpose, Stream};
+        use faultline::systems::crdt::protocol::{Counting, Removing, Rules, State, Update};
 
         #[derive(Clone, Default)]
         struct Theirs {
