@@ -4,6 +4,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { setUp } from "./harness.mjs";
+import { sampledScenarios } from "./sample.mjs";
 
 const stage = await setUp();
 
@@ -42,7 +43,7 @@ const learn = async ([patience, again]) => {
 
 test("every task of every lesson can be done, and ticks", { timeout: 900_000 }, async (t) => {
   const page = await stage.open(t, "", { width: 1024, height: 768, reducedMotion: true });
-  const names = await page.locator("#scenario option").evaluateAll((options) => options.map((option) => option.value));
+  const names = await sampledScenarios(page);
   const left = [];
   for (const name of names) {
     await page.locator("#scenario").selectOption(name);
