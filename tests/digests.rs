@@ -312,6 +312,14 @@ fn runs_have_the_digests_of_the_table() {
     golden::compare("digests.txt", TABLE, &table());
 }
 
+/// The table pins the compressor's output, which may change with its version. What the link says may not.
+#[test]
+fn the_packed_link_says_the_same_as_the_released_one() {
+    let (_, link) = drawn(&Rc::new(builtin("chat").unwrap()));
+    let released = include_str!("fixtures/links/packed-by-0.1.0.txt").trim();
+    assert_eq!(faultline::link::read(&link).unwrap(), faultline::link::read(released).unwrap());
+}
+
 /// Or the benchmark would compare the engine with something that has less to do.
 #[test]
 fn the_bare_loop_makes_the_run_that_the_engine_makes() {

@@ -6,7 +6,6 @@ mod classic;
 mod shrunk;
 mod simulated;
 
-use crate::shared::length::quick_or_long;
 use brute::{Call, Model, brute_force, brute_force_without_time, random_history, random_history_of, to_history};
 use faultline::check::linear::Verdict;
 use faultline::sim::{Purpose, Stream};
@@ -149,7 +148,6 @@ fn plans() -> Vec<(&'static str, Plan)> {
 fn large_histories_hold_until_something_is_spoiled() {
     let mut luck = luck(5);
     for (name, plan) in plans() {
-        let plan = Plan { calls: quick_or_long(plan.calls / 5, plan.calls), ..plan };
         let mut calls = simulated(&plan, &mut luck);
         let found = verdict(plan.model, &calls);
         assert!(found == Verdict::Holds, "{name}: {found:#?}");

@@ -38,7 +38,11 @@ fn figure(case: &Value, key: &str) -> f64 {
 
 #[test]
 fn every_sheet_comes_to_what_it_expects() {
-    let output = metered(quick_or_long(&[FOLDER, "--markdown", "--seeds", "2"][..], &[FOLDER, "--markdown"]));
+    // The sheet with five servers repeats the protocols of the one with three, so only `make test-long` has it.
+    let paths = std::fs::read_dir(FOLDER).expect(FOLDER).map(|entry| entry.expect("an entry").path());
+    let paths = paths.filter(|path| quick_or_long(!path.ends_with("servers-5.toml"), true));
+    let sheets: Vec<String> = paths.map(|path| path.display().to_string()).collect();
+    let output = metered(&sheets.iter().map(String::as_str).chain(["--markdown"]).collect::<Vec<_>>());
     println!("{}", said(&output));
     assert!(output.status.success(), "{}", said(&output));
     let told = said(&output);

@@ -7,6 +7,7 @@ use std::fs;
 use std::path::Path;
 use std::rc::Rc;
 
+use crate::shared::length::quick_or_long;
 use faultline::player::{Action, Player, Slider, Tone, dials, step_dials};
 use faultline::scenario::{Document, Step, builtins};
 use faultline::sim::{Micros, Time, Value};
@@ -115,7 +116,8 @@ fn every_lesson_shows_itself_without_hands() {
 
 #[test]
 fn deeds_are_done_at_their_instants_however_fast_one_watches() {
-    let wrong: Vec<String> = builtins().flat_map(|name| lecture(name, &taught(name), FAST)).collect();
+    let names = builtins().step_by(quick_or_long(6, 1));
+    let wrong: Vec<String> = names.flat_map(|name| lecture(name, &taught(name), FAST)).collect();
     assert!(wrong.is_empty(), "{}", wrong.join("\n"));
 }
 

@@ -279,7 +279,8 @@ fn zones_fail(whole: &mut Table) {
 }
 
 #[test]
-fn availability_is_what_parts_in_a_row_and_side_by_side_come_to() {
+#[ignore = "slow: make test-long runs it"]
+fn slow_availability_of_series_and_parallel_parts_matches_the_formulas() {
     let a = 0.8_f64;
     let runs = 30_000;
     let shop = |hosts: u32| {
