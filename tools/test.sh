@@ -55,7 +55,7 @@ step 'wasm tests in Node' wasm_tests
 step 'native tests' cargo test --quiet --no-fail-fast
 [ "${1:-}" = long ] && step 'slow native tests' cargo test --quiet --test native ::slow_ -- --ignored
 step 'release build' release_result
-step 'browser tests' node --test --test-reporter=spec tests/browser/*.test.mjs
+step 'browser tests' node --test --test-concurrency=2 --test-reporter=spec tests/browser/*.test.mjs
 
 echo
 [ -z "$broken" ] || echo "failed: ${broken#, }"

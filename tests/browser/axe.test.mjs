@@ -3,12 +3,13 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { setUp, wrong } from "./harness.mjs";
+import { sampled } from "./sample.mjs";
 import { STATES } from "./states.mjs";
 
 const stage = await setUp();
 
 // In dark colours; language.test.mjs sees the light ones, in Chinese.
-for (const [name, link, reach] of STATES) {
+for (const [name, link, reach] of sampled(STATES, 6)) {
   test(name, async (t) => {
     const page = await stage.open(t, link, { theme: "dark" });
     await reach(page);

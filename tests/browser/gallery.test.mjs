@@ -4,6 +4,7 @@ import assert from "node:assert/strict";
 import { readFileSync } from "node:fs";
 import { test } from "node:test";
 import { DIST, load, screenshot, setUp, started } from "./harness.mjs";
+import { sampled } from "./sample.mjs";
 import { clockPasses } from "./gestures.mjs";
 
 const stage = await setUp();
@@ -88,11 +89,11 @@ test("a scenario can be read about, with a figure that runs, and without any scr
   await page.locator("#scenario").waitFor();
 });
 
-for (const [name, options] of [
+for (const [name, options] of sampled([
+  ["a phone", { width: 390, height: 844 }],
   ["wide", { width: 1440, height: 900 }],
   ["a tablet", { width: 1024, height: 768, theme: "dark" }],
-  ["a phone", { width: 390, height: 844 }],
-]) {
+], 3)) {
   test(`gallery, tour and a page have nothing seriously wrong and nothing too wide: ${name}`, async (t) => {
     for (const path of ["gallery.html", "tour.html", "s/quorum/"]) {
       const page = await stage.goto(t, `${stage.host.url}/${path}`, options);
