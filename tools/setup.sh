@@ -149,8 +149,9 @@ part_build_tools() {
 }
 link_tool() { [ -x "$2/$1" ] || { mkdir -p "$2" && ln -sf "$(command -v "$1")" "$2/$1"; }; }
 
+# The headless shell comes first: the browser tests take half as long in it as in the full browser.
 find_browser() {
-    for c in "${CHROME:-}" chromium chromium-browser google-chrome google-chrome-stable chrome microsoft-edge \
+    for c in "${CHROME:-}" chromium-headless-shell chrome-headless-shell chromium chromium-browser google-chrome google-chrome-stable chrome microsoft-edge \
         '/Applications/Google Chrome.app/Contents/MacOS/Google Chrome' \
         '/Applications/Chromium.app/Contents/MacOS/Chromium'; do
         if [ -n "$c" ] && command -v "$c" 2>/dev/null; then return; fi
@@ -163,7 +164,8 @@ part_browser() {
     if [ "$(id -u)" = 0 ] && have apt-get; then
         export DEBIAN_FRONTEND=noninteractive
         run apt-update apt-get update
-        run chromium apt-get install -y --no-install-recommends chromium
+        run chromium apt-get install -y --no-install-recommends chromium-headless-shell ||
+            run chromium apt-get install -y --no-install-recommends chromium
         say "chromium: installed by apt-get ($(($(now) - t)) s)"
     elif have apt-get; then
         die 'the browser tests need Chromium or Chrome: «sudo apt-get install chromium», or CHROME=/path/to/it'

@@ -43,6 +43,9 @@ export function launch() {
       "--disable-sync",
       // A page that is still gliding is not where a click was meant to go.
       "--disable-smooth-scrolling",
+      // The headless shell and the full browser render text differently by default; screenshots must match in both.
+      "--font-render-hinting=slight",
+      "--disable-font-subpixel-positioning",
       // There is no GPU in CI; without these flags Chromium warns about WebGL on the console.
       "--disable-gpu",
       "--use-angle=swiftshader",

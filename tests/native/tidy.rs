@@ -312,10 +312,9 @@ fn declared(path: &str, files: &[(String, String)]) -> Vec<Finding> {
     }
     let parents = ["", "/mod", "/main", "/lib"].map(|file| format!("{folder}{file}.rs"));
     let by_path = format!("{}/{name}.rs\"]", folder.rsplit('/').next().unwrap_or_default());
-    let declares = |(file, text): &(String, String)| {
-        text.contains(&by_path) || parents.contains(file) && code(text).contains(&format!("mod {name};"))
-    };
-    if files.iter().any(declares) {
+    let declares =
+        |(file, text): &(String, String)| parents.contains(file) && code(text).contains(&format!("mod {name};"));
+    if files.iter().any(declares) || files.iter().any(|(_, text)| text.contains(&by_path)) {
         return Vec::new();
     }
     vec![(1, format!("this file is never compiled: add `mod {name};` to the module of {folder}"))]

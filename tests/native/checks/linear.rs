@@ -11,6 +11,8 @@ use faultline::check::linear::Verdict;
 use faultline::sim::{Purpose, Stream};
 use simulated::{Plan, simulated, spoil_late};
 
+use crate::shared::length::quick_or_long;
+
 const MODELS: &[Model] = &[Model::Register, Model::CasRegister, Model::Kv, Model::Queue, Model::ListAppend, Model::Set];
 
 fn verdict(model: Model, calls: &[Call]) -> Verdict {
@@ -82,7 +84,7 @@ fn sets_agree_with_brute_force() {
 fn crowded_histories_of_equal_values_agree_with_brute_force() {
     for model in [Model::CasRegister, Model::Queue, Model::Set] {
         let mut luck = luck(model as u64 + 1_001);
-        let (mut held, count) = (0, 20_000);
+        let (mut held, count) = (0, quick_or_long(4_000, 20_000));
         for number in 0..count {
             let (processes, calls) = (3 + luck.below(4) as u32, 8 + luck.below(5) as u32);
             let values = if luck.below(3) == 0 { 100 } else { 2 };

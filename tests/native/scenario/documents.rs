@@ -13,6 +13,8 @@ use proptest::prelude::*;
 use proptest::test_runner::RngSeed;
 use serde_json::{Value, json};
 
+use crate::shared::length::quick_or_long;
+
 const MANUAL: &str = "docs/scenario.md";
 
 fn manual_text() -> String {
@@ -478,7 +480,8 @@ fn a_tree_with_other_leaves_and_branches_has_an_answer() {
     let mut stream = Stream::new(11, Purpose::Faults);
     let mut pick = |count: usize| stream.below(count as u64) as usize;
     let (mut right_still, mut wrong) = (0, 0);
-    for _ in 0..20_000 {
+    let cases = quick_or_long(4_000, 20_000);
+    for _ in 0..cases {
         let mut tree = right.clone();
         for _ in 0..=pick(3) {
             let put = if pick(2) == 0 {
@@ -503,7 +506,7 @@ fn a_tree_with_other_leaves_and_branches_has_an_answer() {
             }
         }
     }
-    assert!(right_still > 300 && wrong > 3_000, "{right_still} right, {wrong} wrong");
+    assert!(right_still > cases * 3 / 200 && wrong > cases * 3 / 20, "{right_still} right, {wrong} wrong");
 }
 
 proptest! {

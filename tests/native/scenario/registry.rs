@@ -6,6 +6,8 @@ use faultline::model::{CHECKS, KINDS, kind};
 use faultline::scenario::{Act, Document, Run, builtin, builtins};
 use faultline::sim::{Time, What};
 
+use crate::shared::length::quick_or_long;
+
 #[test]
 fn every_built_in_document_is_in_order_and_runs() {
     for name in builtins() {
@@ -33,8 +35,9 @@ fn every_built_in_document_is_in_order_and_runs() {
 fn every_kind_can_be_placed_alone_beside_any_scenario() {
     for (place, name) in builtins().enumerate() {
         let document = Rc::new(builtin(name).expect("the test above says so"));
-        // Each kind beside a third of them, and beside each a third of the kinds.
-        for kind in KINDS.iter().skip(place % 3).step_by(3) {
+        // Each scenario gets a different sample of the kinds.
+        let stride = quick_or_long(9, 3);
+        for kind in KINDS.iter().skip(place % stride).step_by(stride) {
             let mut run = Run::new(document.clone(), 1).expect("the test above says so");
             let mut records = Vec::new();
             run.run_until(Time(1_000_000), &mut ());

@@ -127,7 +127,8 @@ fn erlang_c(servers: u32, load: f64) -> f64 {
 }
 
 #[test]
-fn with_one_queue_one_waits_as_erlang_has_it_and_with_many_as_if_alone() {
+#[ignore = "slow: make test-long runs it"]
+fn slow_waiting_times_match_erlang_c_for_a_shared_queue_and_mm1_for_separate_queues() {
     let (work, busy) = (0.2, 0.8);
     for cores in [1, 4, 8] {
         let rate = busy * f64::from(cores) / work;

@@ -73,7 +73,8 @@ fn two_of_three_are_right_as_often_as_lyons_and_vanderkulk_say() {
 }
 
 #[test]
-fn three_of_mean_life_one_live_for_five_sixths_and_are_as_good_as_one_at_ln_2() {
+#[ignore = "slow: make test-long runs it"]
+fn slow_triple_redundancy_has_five_sixths_of_the_mean_life_and_breaks_even_at_ln_2() {
     let sensor = "period = \"2s\", error = 0, life = \"1000s\"";
     let document = modules(3, sensor, "rule = \"exact-majority\", window = \"1s\"");
     let runs = 300u32;
