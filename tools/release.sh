@@ -14,9 +14,14 @@ rm -rf "$out"
 mkdir -p "$out/$name"
 cp -R "$dist/." "$out/$name/"
 find "$out/$name" -exec touch -t 200001010000 {} +
+# GNU tar and the bsdtar of macOS name these options differently.
+case $(tar --version) in
+*GNU*) set -- --owner=0 --group=0 ;;
+*) set -- --uid=0 --gid=0 ;;
+esac
 (
     cd "$out"
-    find "$name" -type f | LC_ALL=C sort | tar --owner=0 --group=0 --numeric-owner --format=ustar -cf "$name.tar" -T -
+    find "$name" -type f | LC_ALL=C sort | COPYFILE_DISABLE=1 tar "$@" --numeric-owner --format=ustar -cf "$name.tar" -T -
     gzip -9 -n "$name.tar"
     rm -r "$name"
     if command -v sha256sum >/dev/null; then sha256sum "$name.tar.gz"; else shasum -a 256 "$name.tar.gz"; fi >SHA256SUMS

@@ -11,6 +11,10 @@ on:
 permissions:
   contents: read
 
+env:
+  # Pinned, so that a release is built by the compiler that tested it. Keep it equal to rust-version in Cargo.toml.
+  RUST: 1.95.0
+
 concurrency:
   group: ${{ github.workflow }}-${{ github.ref }}
   # A release comes to its end.
@@ -32,7 +36,7 @@ jobs:
             ~/.cargo/registry
             target
           key: ${{ runner.os }}-${{ hashFiles('Cargo.lock', 'tools/setup.sh', 'tools/package-lock.json', 'tests/browser/package-lock.json') }}
-      - run: rustup toolchain install stable --profile minimal --component clippy,rustfmt && rustup default stable
+      - run: rustup toolchain install "$RUST" --profile minimal --component clippy,rustfmt && rustup default "$RUST"
       - run: make test
 
   publish:
@@ -49,7 +53,7 @@ jobs:
       - uses: actions/setup-node@v4
         with:
           node-version: 22
-      - run: rustup toolchain install stable --profile minimal && rustup default stable
+      - run: rustup toolchain install "$RUST" --profile minimal && rustup default "$RUST"
       - name: The tag is the version
         run: grep -qx "version = \"${GITHUB_REF_NAME#v}\"" Cargo.toml
       - name: Archive
@@ -69,16 +73,4 @@ jobs:
         run: |
           git config user.name "$GITHUB_ACTOR"
           git config user.email "$GITHUB_ACTOR@users.noreply.github.com"
-          # The branch has one commit: earlier engines are folders in it, not history.
-          if git fetch --depth 1 origin gh-pages; then
-            git worktree add ../site FETCH_HEAD
-          else
-            git worktree add --detach ../site
-            git -C ../site rm -rq .
-          fi
-          sh tools/publish.sh dist ../site
-          cd ../site
-          git checkout --orphan published
-          git add --all --force
-          git commit --quiet --message "$GITHUB_REF_NAME"
-          git push --force origin published:gh-pages
+          sh tools/deploy.sh dist "$GITHUB_REF_NAME"
