@@ -257,6 +257,8 @@
         // Where it was let go of it stands again.
         if (value !== null && !(this.#stood && name === "t")) query.set(name, value);
       }
+      const lang = new URL(this.src, home).searchParams.get("lang");
+      if (lang && !query.has("lang")) query.set("lang", lang);
       const frame = document.createElement("iframe");
       frame.title = this.title || this.getAttribute("aria-label") || this.getAttribute("caption") || "A distributed system, running";
       // Beside a page of its own host a sandbox with that origin would hold nothing back.

@@ -54,3 +54,8 @@ test("a shortcode that says something wrong stops the build, and says where", { 
   assert.throws(broken("caption=", "captoin="), told(/no "captoin", only .*the-line-that-was-sent\.md:8/));
   assert.throws(broken('src="chat"', 'src=""'), told(/needs src, the link of a moment.*the-line-that-was-sent\.md:8/));
 });
+
+test("a caption that the embed dialog escaped stays text", { skip: missing }, (t) => {
+  const root = build(t, (text) => text.replace(/caption="[^"]*"/, 'caption="a &quot;b&quot; &lt;i&gt; &#125;&#125;"'));
+  assert.match(readFileSync(join(root, "posts/the-line-that-was-sent/index.html"), "utf8"), /caption="a &#34;b&#34; &lt;i&gt; }}"/);
+});
