@@ -10,10 +10,24 @@ const FILES = {
 const OURS = `faultline ${registration.scope} `;
 const cacheOf = (version) => OURS + version;
 
+/** The files that pages request with `?v=VERSION`. They must all come from one build. */
+const VERSIONED = /\.(js|css|wasm)$/;
+
 const fits = async (path, bytes) => {
   const digest = new Uint8Array(await crypto.subtle.digest("SHA-256", bytes));
   return [...digest].map((byte) => byte.toString(16).padStart(2, "0")).join("").startsWith(FILES[path]);
 };
+
+/**
+ * Returns whether a downloaded file may be cached for this version. Hosts rewrite HTML and recompress images, so their
+ * checksums prove nothing. index.html only has to request this version's code.
+ * @param {string} path
+ * @param {ArrayBuffer} bytes
+ */
+async function belongs(path, bytes) {
+  if (VERSIONED.test(path)) return fits(path, bytes);
+  return path !== "index.html" || new TextDecoder().decode(bytes).includes(`?v=${VERSION}`);
+}
 
 /** Keeps a file: from an earlier version where it has not changed, or else from the host. */
 async function keep(cache, path) {
@@ -23,7 +37,7 @@ async function keep(cache, path) {
   const response = await fetch(path.replace(/(^|\/)index\.html$/, "$1") || "./", { cache: "no-cache" });
   const bytes = await response.arrayBuffer();
   // Half of the files are new already: the browser tries again another time.
-  if (!response.ok || !(await fits(path, bytes))) throw new Error(`${path} is of another version`);
+  if (!response.ok || !(await belongs(path, bytes))) throw new Error(`${path} is of another version`);
   const headers = new Headers(response.headers);
   headers.delete("Content-Encoding"); // it is unpacked
   headers.delete("Content-Length");
@@ -58,7 +72,7 @@ addEventListener("fetch", (event) => {
   const path = [bare, `${bare}index.html`, `${bare}.html`].find((path) => path in FILES);
   if (!path) return;
   // Scripts, styles and wasm are asked for by version, and are never had of another.
-  const version = new URL(url).searchParams.get("v");
+  const version = VERSIONED.test(path) ? new URL(url).searchParams.get("v") : null;
   const kept = caches.match(path, { cacheName: cacheOf(version ?? VERSION) });
   const other = () => (version && version !== VERSION ? Response.error() : fetch(event.request));
   event.respondWith(kept.then((found) => found ?? other()));

@@ -37,8 +37,7 @@ test("after the first visit it works without a connection", async (t) => {
   assert.deepEqual(await scopes(page), [url], "it looks after its own folder only");
   await host.close();
 
-  await page.goto(`${url}#1.raft`);
-  await page.reload();
+  await page.goto(`${url}?v=2#1.raft`);
   await started(page);
   await clockPasses(page, 0.2);
   await page.locator("#share").click();
@@ -69,9 +68,11 @@ test("a new version is offered, and whoever takes it stands where they stood", a
   const publish = (number) => {
     const index = file("index.html").replaceAll(`?v=${version}`, `?v=${number}`);
     const sum = createHash("sha256").update(index).digest("hex").slice(0, 16);
+    // The second time, the host rewrites HTML, as hosts that inject analytics do.
+    const served = number === "1002" ? `${index}<!-- added by the host -->` : index;
     const worker = file("offline.js").replaceAll(version, number).replace(/"index.html": "\w+"/, `"index.html": "${sum}"`);
     pages["/lab/"] = pages["/lab/index.html"] = (_, response) =>
-      response.writeHead(200, { "Content-Type": "text/html; charset=utf-8" }).end(index);
+      response.writeHead(200, { "Content-Type": "text/html; charset=utf-8" }).end(served);
     pages["/lab/offline.js"] = (_, response) => response.writeHead(200, { "Content-Type": "text/javascript" }).end(worker);
   };
   const running = () => page.evaluate(() => document.querySelector("script[data-wasm]").src.split("?v=")[1]);
@@ -119,4 +120,10 @@ test("a link of an earlier engine is offered to that engine, where the site stil
   await page.goto(`${url}${link}`);
   const there = page.getByRole("link", { name: "Open it there" });
   assert.equal(await there.evaluate((anchor) => anchor.href), `${url}v/1/${link}`);
+});
+
+test("an app installed from a folder is identified by that folder", () => {
+  // An `id` would be resolved against the origin. Without one, it is the start URL.
+  const { id, start_url } = JSON.parse(readFileSync(join(DIST, "manifest.json"), "utf8"));
+  assert.deepEqual([id, start_url], [undefined, "./"]);
 });
