@@ -36,9 +36,11 @@ fn scenarios() -> String {
             Some("advanced") => "Advanced",
             _ => invalid("gallery.difficulty must be beginner, intermediate or advanced"),
         };
+        let keywords: Vec<&str> =
+            gallery["keywords"].as_array().into_iter().flatten().filter_map(Value::as_str).collect();
         let (title, json) = (document["title"].as_str().unwrap_or(&name), document.to_string());
         entries += &format!(
-            "Entry {{ name: {name:?}, title: {title:?}, difficulty: Difficulty::{difficulty}, json: {json:?} }},\n"
+            "Entry {{ name: {name:?}, title: {title:?}, difficulty: Difficulty::{difficulty}, keywords: &{keywords:?}, json: {json:?} }},\n"
         );
         members.push((order, name));
     }

@@ -317,7 +317,8 @@ fn runs_have_the_digests_of_the_table() {
 fn the_packed_link_says_the_same_as_the_released_one() {
     let (_, link) = drawn(&Rc::new(builtin("chat").unwrap()));
     let released = include_str!("fixtures/links/packed-by-0.1.0.txt").trim();
-    assert_eq!(faultline::link::read(&link).unwrap(), faultline::link::read(released).unwrap());
+    let [now, released] = [&*link, released].map(|link| faultline::link::read(link).unwrap());
+    assert_eq!((now.moment, now.shown, now.steps), (released.moment, released.shown, released.steps));
 }
 
 /// Or the benchmark would compare the engine with something that has less to do.

@@ -138,6 +138,9 @@ impl Check for Converged {
     fn promise(&self) -> &str {
         PROMISE
     }
+    fn events(&self) -> &'static [&'static str] {
+        &["kept"]
+    }
     fn observe(&mut self, record: &Record, _: &World, _: &mut Vec<Violation>) {
         match &record.what {
             What::Fact(Fact::Kept { key, mark, told, homes, through }) => {

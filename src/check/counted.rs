@@ -111,6 +111,12 @@ impl Check for Counted {
     fn promise(&self) -> &str {
         PROMISE
     }
+    fn events(&self) -> &'static [&'static str] {
+        &["ok"]
+    }
+    fn is_evidence(&self, record: &Record, _: &World) -> bool {
+        matches!(record.what, What::Fact(Fact::Operation { step: Step::Ok, op: "increment", .. }))
+    }
     fn observe(&mut self, record: &Record, world: &World, found: &mut Vec<Violation>) {
         match &record.what {
             What::Fact(Fact::Operation { step, op: "increment", .. }) => {

@@ -250,9 +250,7 @@ fn in_short(violation: &super::linear::Violation) -> String {
     let Some(stuck) = violation.operations.get(violation.stuck) else { return violation.told.clone() };
     let who = stuck.process.split('/').next().unwrap_or_default();
     let mut told = format!("{who}’s “{}” fits no order that respects real time", stuck.what);
-    if let [only] = &violation.states[..] {
-        told += &format!("; when it returned, only {only} was left");
-    }
+    told.extend(violation.possible().map(|possible| format!("; {possible}")));
     told
 }
 
@@ -287,6 +285,13 @@ impl Check for Linearizable {
     }
     fn promise(&self) -> &str {
         &self.terms.promise
+    }
+    fn events(&self) -> &'static [&'static str] {
+        &["ok"]
+    }
+    fn is_evidence(&self, record: &Record, world: &World) -> bool {
+        matches!(record.what, What::Fact(Fact::Operation { step: Step::Ok, .. }))
+            && self.terms.at.as_ref().is_none_or(|at| world.is_called(record.node, at))
     }
     fn observe(&mut self, record: &Record, world: &World, _: &mut Vec<Violation>) {
         let What::Fact(Fact::Operation { process, step, op, key, value, result }) = &record.what else { return };

@@ -8,7 +8,7 @@
 use std::rc::Rc;
 
 use crate::model::writes::{Answered, Of, Writes, Wrote};
-use crate::model::{Check, CheckKind, Doubt, Limit, Record, Violation, World};
+use crate::model::{Check, CheckKind, Doubt, Fact, Limit, Record, Step, Violation, What, World};
 use crate::sim::{RecordId, Scale};
 
 /// Its name in documents.
@@ -58,6 +58,12 @@ impl Check for Regular {
     }
     fn promise(&self) -> &str {
         PROMISE
+    }
+    fn events(&self) -> &'static [&'static str] {
+        &["ok"]
+    }
+    fn is_evidence(&self, record: &Record, _: &World) -> bool {
+        matches!(record.what, What::Fact(Fact::Operation { step: Step::Ok, op: "read", .. }))
     }
     fn observe(&mut self, record: &Record, world: &World, found: &mut Vec<Violation>) {
         self.limit.reached(self.writes.overflown, record.at);

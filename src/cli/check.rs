@@ -1,31 +1,26 @@
-//! `faultline check`: everything that is wrong with a document.
+//! `faultline check`: lists the errors and warnings of a document.
 
-use std::path::Path;
+use crate::scenario::RecordingOptions;
 
-use super::out::{Failure, Out};
-use super::{Verdict, input};
+use super::out::{Failure, Out, complain};
+use super::{Exit, input};
 
 #[derive(clap::Args)]
 pub struct Arguments {
-    /// The document, TOML or JSON; - for standard input
+    /// The document, TOML or JSON, or a recording; - for standard input
     file: String,
 }
 
-pub fn main(arguments: &Arguments, out: &mut Out) -> Result<Verdict, Failure> {
+pub fn main(arguments: &Arguments, out: &mut Out) -> Result<Exit, Failure> {
     let file = &arguments.file;
-    if !input::is_file(file) {
-        let what = if Path::new(file).is_dir() { "a folder, not a file" } else { "not there" };
-        return Err(Failure::told(format!("{file} is {what}")));
+    let (document, skipped) = input::document(file, &RecordingOptions::default())?;
+    let warnings = document.warnings();
+    if !warnings.is_empty() {
+        return Err(Failure::Told(warnings.iter().map(|warning| format!("{file}: {warning}")).collect()));
     }
-    match input::document(file) {
-        Ok(document) => {
-            let nodes: u32 = document.groups.iter().map(|group| group.count).sum();
-            out.line(format_args!(
-                "{file}: {}, revision {}: {nodes} components, no problem",
-                document.name, document.revision
-            ))?;
-            Ok(Verdict::Well)
-        }
-        Err(problems) => Err(Failure::Told(problems.iter().map(|problem| format!("{file}: {problem}")).collect())),
-    }
+    complain(&skipped.iter().map(|warning| format!("{file}: warning: {warning}")).collect::<Vec<_>>());
+    let nodes: u32 = document.groups.iter().map(|group| group.count).sum();
+    let result = if skipped.is_empty() { "no problem" } else { "with warnings" };
+    out.line(format_args!("{file}: {}, revision {}: {nodes} components, {result}", document.name, document.revision))?;
+    Ok(Exit::Well)
 }

@@ -1,10 +1,10 @@
 //! `faultline convert`: a document as TOML, which authors write, or as JSON, which the page writes.
 
 use crate::scenario::schema::Schema;
-use crate::scenario::{Document, Tree};
+use crate::scenario::{Document, RecordingOptions, Tree};
 
-use super::out::{Failure, Out};
-use super::{Verdict, input};
+use super::out::{Failure, Out, complain};
+use super::{Exit, input};
 
 #[derive(clap::Args)]
 pub struct Arguments {
@@ -21,14 +21,16 @@ enum Form {
     Json,
 }
 
-pub fn main(arguments: &Arguments, out: &mut Out) -> Result<Verdict, Failure> {
-    let document = input::find(&arguments.input, None, &[])?.moment.document;
-    let usual = if arguments.input.ends_with(".toml") { Form::Json } else { Form::Toml };
+pub fn main(arguments: &Arguments, out: &mut Out) -> Result<Exit, Failure> {
+    let given = input::find(&arguments.input, None, &[], &RecordingOptions::default())?;
+    complain(&given.warnings.iter().map(|warning| format!("warning: {warning}")).collect::<Vec<_>>());
+    let document = given.moment.document;
+    let usual = if super::destination::extension(&arguments.input) == "toml" { Form::Json } else { Form::Toml };
     match arguments.to.unwrap_or(usual) {
         Form::Json => out.json(&super::out::written(&*document))?,
         Form::Toml => out.text(&toml(&document)?)?,
     }
-    Ok(Verdict::Well)
+    Ok(Exit::Well)
 }
 
 /// How long a list of tables may be on one line before each gets a head of its own.

@@ -7,7 +7,7 @@ mod table;
 
 use super::out::{Failure, Out};
 use super::sheets::Many;
-use super::{Verdict, pool};
+use super::{Exit, pool};
 
 use sheet::{Case, Sheet};
 use table::Row;
@@ -24,7 +24,7 @@ pub struct Arguments {
     json: bool,
 }
 
-pub fn main(arguments: &Arguments, out: &mut Out) -> Result<Verdict, Failure> {
+pub fn main(arguments: &Arguments, out: &mut Out) -> Result<Exit, Failure> {
     let sheets = arguments.many.sheets(sheet::read)?;
     let mut wrong = Vec::new();
     let mut told = Vec::new();
@@ -45,7 +45,7 @@ pub fn main(arguments: &Arguments, out: &mut Out) -> Result<Verdict, Failure> {
     }
     out.flush()?;
     super::out::complain(&wrong);
-    Ok(if wrong.is_empty() { Verdict::Well } else { Verdict::Broken })
+    Ok(if wrong.is_empty() { Exit::Well } else { Exit::Broken })
 }
 
 /// Every seed of every case; whichever thread was first.

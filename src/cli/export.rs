@@ -1,17 +1,17 @@
 //! `faultline export`: a run in the formats of other tools. `docs/export.md` says what stands in each.
 
 use std::collections::VecDeque;
-use std::path::PathBuf;
+use std::time::UNIX_EPOCH;
 
 use crate::model::Record;
 use crate::scenario::Run;
 use crate::sim::{Micros, Time};
-use crate::trace::export::{LEAD, Stretch, chrome, csv, jsonl, mermaid, otlp, shiviz};
+use crate::trace::export::{EPOCH, LEAD, Stretch, chrome, csv, jsonl, mermaid, otlp_at, shiviz};
 use crate::trace::load;
 
 use super::out::{Failure, Out};
-use super::play::{Watcher, play};
-use super::{Verdict, Which, input};
+use super::play::{Watcher, play, warn_of_skipped};
+use super::{Exit, Which, input};
 
 /// How many records one export may be made of, with its lead. Exceeding it is an error.
 const MAX_EXPORTED: usize = 200_000;
@@ -29,11 +29,23 @@ pub struct Arguments {
     #[arg(long, value_name = "TIME", value_parser = input::span, default_value = "0")]
     from: Micros,
     /// How far, such as 30s; otherwise to a link's own instant, or as long as the document says
-    #[arg(long, value_name = "TIME", value_parser = input::span)]
+    #[arg(long, visible_alias = "until", value_name = "TIME", value_parser = input::span)]
     to: Option<Micros>,
-    /// Into this file instead of standard output
-    #[arg(long, value_name = "FILE")]
-    out: Option<PathBuf>,
+    /// For otlp: when the run starts, as Unix time in seconds; or now, which makes it end at the current time, where
+    /// trace searches look. Otherwise 1 January 2000
+    #[arg(long, value_name = "now|SECONDS", value_parser = epoch)]
+    epoch: Option<Epoch>,
+}
+
+#[derive(Clone, Copy)]
+enum Epoch {
+    Now,
+    Seconds(u32),
+}
+
+fn epoch(text: &str) -> Result<Epoch, String> {
+    let seconds = || text.parse().map(Epoch::Seconds).map_err(|_| "expected now, or Unix time in seconds".to_owned());
+    if text == "now" { Ok(Epoch::Now) } else { seconds() }
 }
 
 #[derive(Clone, Copy, PartialEq, clap::ValueEnum)]
@@ -76,9 +88,12 @@ impl Watcher for Keeper {
     }
 }
 
-pub fn main(arguments: &Arguments, out: &mut Out) -> Result<Verdict, Failure> {
+pub fn main(arguments: &Arguments, out: &mut Out) -> Result<Exit, Failure> {
     if let Some(to) = arguments.to.filter(|to| *to < arguments.from) {
         return Err(Failure::told(format!("there is nothing from {} to {to}", arguments.from)));
+    }
+    if arguments.epoch.is_some() && arguments.format != Format::Otlp {
+        return Err(Failure::told("--epoch applies only to --format otlp"));
     }
     let given = arguments.which.find()?;
     let from = Time(arguments.from.0);
@@ -87,20 +102,24 @@ pub fn main(arguments: &Arguments, out: &mut Out) -> Result<Verdict, Failure> {
     let begin = Time(from.0.saturating_sub(lead.0));
     let mut keeper = Keeper { from: begin, records: VecDeque::new(), table: arguments.format == Format::Csv };
     let run = play(&given.moment, given.until(arguments.to), &mut keeper)?;
+    warn_of_skipped(&run);
+    let epoch = match arguments.epoch {
+        None => EPOCH,
+        Some(Epoch::Seconds(seconds)) => u64::from(seconds),
+        Some(Epoch::Now) => {
+            UNIX_EPOCH.elapsed().unwrap_or_default().as_secs().saturating_sub(run.world.now().0.div_ceil(1_000_000))
+        }
+    };
     let title = &run.document().title;
     let stretch = Stretch::new(keeper.records.make_contiguous(), &run.world, &run.metrics, title, from);
     let text = match arguments.format {
         Format::Chrome => chrome(&stretch),
-        Format::Otlp => otlp(&stretch),
+        Format::Otlp => otlp_at(&stretch, epoch),
         Format::Shiviz => shiviz(&stretch),
         Format::Csv => csv(&stretch),
         Format::Jsonl => jsonl(&stretch),
         Format::Mermaid => mermaid(&stretch),
     };
-    match &arguments.out {
-        None => out.text(&text)?,
-        Some(path) => std::fs::write(path, text)
-            .map_err(|why| Failure::told(format!("{}: it cannot be written: {why}", path.display())))?,
-    }
-    Ok(if run.world.halted().is_some() { Verdict::Broken } else { Verdict::Well })
+    out.text(&text)?;
+    Ok(if run.world.halted().is_some() { Exit::Broken } else { Exit::Well })
 }

@@ -8,12 +8,12 @@
 
 use serde_json::{Map, Value as Json, json};
 
-use crate::model::{Record, What, World};
+use crate::model::{Record, What, World, metric_unit};
 use crate::scenario::Sink;
 use crate::sim::{Micros, NodeId, Time, fixed};
 use crate::trace::Reads;
 
-use super::out::{span, table};
+use super::out::{quantity, table};
 
 /// How many values are kept in all; a run with more has no figures beyond.
 const MAX_VALUES: usize = 100_000_000;
@@ -261,7 +261,7 @@ impl Figures {
             if sample.quantile(1.0).is_some_and(|max| max > 1.0) {
                 let tail = [0.5, 0.95, 0.99, 0.999, 1.0].map(|q| sample.quantile(q));
                 let all = [sample.mean(), deviation].into_iter().chain(tail);
-                row.extend(all.map(|value| value.map_or(String::new(), |us| span(Micros::from_f64(us)))));
+                row.extend(all.map(|value| value.map_or(String::new(), |value| quantity(value, metric_unit(name)))));
             }
             rows.push(row);
         }

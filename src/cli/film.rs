@@ -11,10 +11,11 @@ use crate::player::{Action, Film, RATES, Shot};
 use crate::scene::gif::{Gif, Trial};
 use crate::sim::{Micros, Time};
 
+use super::destination::{Destination, Frames, extension};
 use super::out::{Failure, Out, complain, progress_bar};
 use super::raster::Raster;
 use super::svg::{Paper, Shows, looked_at};
-use super::{Verdict, Which, input};
+use super::{Exit, Which, input};
 
 /// How long the stretch is when nobody says to where.
 const STRETCH: Micros = Micros::ms(5_000);
@@ -29,7 +30,7 @@ pub struct Arguments {
     #[arg(long, value_name = "TIME", value_parser = input::span)]
     from: Option<Micros>,
     /// The last; otherwise five seconds later
-    #[arg(long, value_name = "TIME", value_parser = input::span)]
+    #[arg(long, visible_alias = "until", value_name = "TIME", value_parser = input::span)]
     to: Option<Micros>,
     /// Pictures a second
     #[arg(long, default_value_t = 20, value_parser = clap::value_parser!(u32).range(i64::from(*RATES.start())..=i64::from(*RATES.end())))]
@@ -46,21 +47,19 @@ pub struct Arguments {
     /// Which view of the run
     #[arg(long, value_enum, default_value = "stage")]
     view: Shows,
-    /// Where to: a name ending in .gif, one ending in .webm or .mp4 (which ffmpeg has to be there for), or a folder for
-    /// the pictures
-    #[arg(long, short, value_name = "FILE")]
-    out: String,
 }
 
-/// What becomes of the pictures.
-enum Reel<'a> {
-    Gif(Gif),
-    /// ffmpeg takes them in.
-    Video(Child),
-    Folder(&'a Path),
+/// The encoder of the frames, with its output.
+enum Reel {
+    Gif(Gif, Destination),
+    /// An ffmpeg process.
+    Video(Child, Destination),
+    Folder(Frames),
 }
 
-pub fn main(arguments: &Arguments, out: &mut Out) -> Result<Verdict, Failure> {
+pub fn main(arguments: &Arguments, path: Option<&str>, out: &mut Out) -> Result<Exit, Failure> {
+    let path =
+        path.ok_or_else(|| Failure::told("film needs --out: a name ending in .gif, .webm or .mp4, or a folder"))?;
     let given = arguments.which.find()?;
     // Both sides even: encoders of video want that.
     let (width, height) = (arguments.width & !1, (arguments.width * 5 / 8) & !1);
@@ -75,7 +74,7 @@ pub fn main(arguments: &Arguments, out: &mut Out) -> Result<Verdict, Failure> {
     let mut film = player.film(shot).map_err(Failure::told)?;
     let mut raster = Raster::new(size, 1.0, player.view().theme)?;
 
-    let (mut reel, about) = begin(&arguments.out, &mut film, &mut raster, (width, height))?;
+    let (mut reel, about) = begin(path, &mut film, &mut raster, (width, height))?;
     let frames = film.frames();
     let seconds = f64::from(frames) / f64::from(arguments.fps);
     complain([&format!("{frames} pictures of {width}×{height}, {seconds:.1} s{about}")]);
@@ -83,9 +82,9 @@ pub fn main(arguments: &Arguments, out: &mut Out) -> Result<Verdict, Failure> {
         let picture = pictured(&mut film, &mut raster, frame);
         reel.add(frame, &picture)?;
     }
-    let told = reel.finish(&arguments.out, arguments.fps)?;
+    let told = reel.finish(path, arguments.fps)?;
     out.line(told)?;
-    Ok(Verdict::Well)
+    Ok(Exit::Well)
 }
 
 fn pictured(film: &mut Film, raster: &mut Raster, frame: u32) -> Pixmap {
@@ -97,32 +96,36 @@ fn pictured(film: &mut Film, raster: &mut Raster, frame: u32) -> Pixmap {
 }
 
 /// What takes the pictures, and a word on how much that will be.
-fn begin<'a>(
-    out: &'a str,
+fn begin(
+    out: &str,
     film: &mut Film,
     raster: &mut Raster,
     (width, height): (u32, u32),
-) -> Result<(Reel<'a>, String), Failure> {
+) -> Result<(Reel, String), Failure> {
     let path = Path::new(out);
     let rate = film.shot().rate;
     let about = |bytes: usize| format!(", about {:.1} MB", bytes as f64 / 1e6);
-    match path.extension().and_then(|end| end.to_str()) {
-        Some("gif") => {
+    match &*extension(out) {
+        "gif" => {
+            let file = Destination::create(path)?;
             let mut trial = Trial::new((width as u16, height as u16), rate);
             film.samples().into_iter().for_each(|frame| trial.add(pictured(film, raster, frame).take()));
             let (gif, bytes) = trial.begin(film.frames()).map_err(|why| Failure::told(format!("{out}: {why}")))?;
-            Ok((Reel::Gif(gif), about(bytes)))
+            Ok((Reel::Gif(gif, file), about(bytes)))
         }
-        Some("webm" | "mp4") => Ok((Reel::Video(ffmpeg(out, rate, (width, height))?), String::new())),
-        Some(other) if !path.is_dir() => Err(Failure::told(format!(
+        "webm" | "mp4" => {
+            let file = Destination::create(path)?;
+            Ok((Reel::Video(ffmpeg(out, file.working_path(), rate, (width, height))?, file), String::new()))
+        }
+        other if !other.is_empty() && !path.is_dir() => Err(Failure::told(format!(
             "{out}: expected a name ending in .gif, .webm or .mp4, or a folder, found .{other}"
         ))),
         _ => {
-            fs::create_dir_all(path).map_err(|why| Failure::told(format!("{out}: {why}")))?;
+            let frames = Frames::create(path)?;
             let samples = film.samples();
             let sizes = samples.iter().map(|frame| Ok(png(&pictured(film, raster, *frame))?.len()));
             let all = sizes.sum::<Result<usize, Failure>>()?;
-            Ok((Reel::Folder(path), about(all / samples.len() * film.frames() as usize)))
+            Ok((Reel::Folder(frames), about(all / samples.len() * film.frames() as usize)))
         }
     }
 }
@@ -133,28 +136,28 @@ fn png(picture: &Pixmap) -> Result<Vec<u8>, Failure> {
 
 /// What makes a video of pixels that it is fed. Its own name and the date stay out of the file, so that the same pictures
 /// come to the same bytes.
-fn ffmpeg(out: &str, rate: u32, (width, height): (u32, u32)) -> Result<Child, Failure> {
+fn ffmpeg(out: &str, file: &Path, rate: u32, (width, height): (u32, u32)) -> Result<Child, Failure> {
     let mut command = Command::new("ffmpeg");
     command.args(["-loglevel", "error", "-y", "-f", "rawvideo", "-pix_fmt", "rgba"]);
     command.args(["-s", &format!("{width}x{height}"), "-r", &rate.to_string(), "-i", "-"]);
-    match out.ends_with(".webm") {
+    match extension(out) == "webm" {
         true => command.args(["-c:v", "libvpx-vp9", "-crf", "32", "-b:v", "0", "-pix_fmt", "yuv420p"]),
         false => command.args(["-c:v", "libx264", "-crf", "20", "-pix_fmt", "yuv420p", "-movflags", "+faststart"]),
     };
     command.args(["-threads", "1", "-map_metadata", "-1", "-fflags", "+bitexact", "-flags:v", "+bitexact"]);
     // A name that begins with a dash is a name.
-    command.arg(format!("file:{out}")).stdin(Stdio::piped()).stdout(Stdio::null()).spawn().map_err(|why| {
+    command.arg(format!("file:{}", file.display())).stdin(Stdio::piped()).stdout(Stdio::null()).spawn().map_err(|why| {
         Failure::told(format!(
             "{out}: a video takes ffmpeg, which cannot be started ({why}); a name ending in .gif or a folder needs nothing"
         ))
     })
 }
 
-impl Reel<'_> {
+impl Reel {
     fn add(&mut self, frame: u32, picture: &Pixmap) -> Result<(), Failure> {
         match self {
-            Reel::Gif(gif) => gif.add(picture.data()).map_err(|why| Failure::told(format!("a picture: {why}"))),
-            Reel::Video(ffmpeg) => {
+            Reel::Gif(gif, _) => gif.add(picture.data()).map_err(|why| Failure::told(format!("a picture: {why}"))),
+            Reel::Video(ffmpeg, _) => {
                 let fed = ffmpeg.stdin.as_mut().map(|stdin| stdin.write_all(picture.data()));
                 match fed {
                     Some(Ok(())) => Ok(()),
@@ -162,10 +165,7 @@ impl Reel<'_> {
                     _ => Err(Failure::told("ffmpeg takes no more pictures")),
                 }
             }
-            Reel::Folder(folder) => {
-                let file = folder.join(format!("{frame:05}.png"));
-                fs::write(&file, png(picture)?).map_err(|why| Failure::told(format!("{}: {why}", file.display())))
-            }
+            Reel::Folder(frames) => frames.write(frame, &png(picture)?),
         }
     }
 
@@ -173,21 +173,19 @@ impl Reel<'_> {
     fn finish(self, out: &str, rate: u32) -> Result<String, Failure> {
         let failed = |why: &dyn std::fmt::Display| Failure::told(format!("{out}: {why}"));
         match self {
-            Reel::Gif(gif) => {
-                let bytes = gif.finish().map_err(|why| failed(&why))?;
-                fs::write(out, &bytes).map_err(|why| failed(&why))?;
-            }
-            Reel::Video(mut ffmpeg) => {
+            Reel::Gif(gif, file) => file.replace(&gif.finish().map_err(|why| failed(&why))?)?,
+            Reel::Video(mut ffmpeg, file) => {
                 drop(ffmpeg.stdin.take());
                 let done = ffmpeg.wait().map_err(|why| failed(&why))?;
                 if !done.success() {
-                    return Err(failed(&"ffmpeg did not come to its end"));
+                    return Err(failed(&"ffmpeg failed"));
                 }
+                file.commit()?;
             }
-            Reel::Folder(folder) => {
+            Reel::Folder(frames) => {
+                frames.commit()?;
                 return Ok(format!(
-                    "ffmpeg -framerate {rate} -i {}/%05d.png -c:v libvpx-vp9 -crf 32 -b:v 0 -pix_fmt yuv420p film.webm",
-                    folder.display()
+                    "ffmpeg -framerate {rate} -i {out}/%05d.png -c:v libvpx-vp9 -crf 32 -b:v 0 -pix_fmt yuv420p film.webm"
                 ));
             }
         }

@@ -6,13 +6,13 @@ use std::sync::atomic::{AtomicU32, Ordering};
 
 use crate::link::{self, Shown};
 use crate::model::Judged;
-use crate::scenario::Tree;
 use crate::scenario::schema::{self, Schema};
+use crate::scenario::{Run, Tree};
 use crate::sim::clock;
 use crate::timeline::{Cursor, Hunt, MAX_RUNS, Moment};
 
 use super::out::{Failure, Out};
-use super::{Verdict, Which, pool, run};
+use super::{Exit, Which, pool, run};
 
 #[derive(clap::Args)]
 pub struct Arguments {
@@ -20,8 +20,12 @@ pub struct Arguments {
     which: Which,
 }
 
-pub fn main(arguments: &Arguments, out: &mut Out) -> Result<Verdict, Failure> {
+pub fn main(arguments: &Arguments, out: &mut Out) -> Result<Exit, Failure> {
     let given = arguments.which.find()?;
+    let start = Run::new(Rc::new(given.moment.document.with_settings(&given.moment.settings)?), given.moment.seed)?;
+    if let Some(reason) = start.nothing_to_check() {
+        return Err(Failure::told(format!("there is nothing to check: {reason}")));
+    }
     run::head(&given.moment, out)?;
     out.line("")?;
     let mut hunt = Hunt::new(&given.moment)?;
@@ -31,10 +35,10 @@ pub fn main(arguments: &Arguments, out: &mut Out) -> Result<Verdict, Failure> {
     let Some(found) = hunt.found() else {
         if hunt.unknown() > 0 {
             out.line(format_args!("nothing broke in {}; in {} a check could not tell", hunt.tried(), hunt.unknown()))?;
-            return Ok(Verdict::Unknown);
+            return Ok(Exit::Unknown);
         }
         out.line(format_args!("every promise held in {}", hunt.tried()))?;
-        return Ok(Verdict::Well);
+        return Ok(Exit::Well);
     };
     out.line(format_args!(
         "run {} breaks {} at {} s: {}",
@@ -45,8 +49,8 @@ pub fn main(arguments: &Arguments, out: &mut Out) -> Result<Verdict, Failure> {
     ))?;
     out.line("")?;
     out.line(found.takes())?;
-    out.line(link::write(&found.moment, &Shown { playing: false, ..Shown::default() }).fragment)?;
-    Ok(Verdict::Broken)
+    out.line(link::for_markdown(&link::write(&found.moment, &Shown { playing: false, ..Shown::default() }).fragment))?;
+    Ok(Exit::Broken)
 }
 
 /// Tries the search's runs on all cores, and returns the verdicts of those before the first violation. A run depends only

@@ -6,11 +6,15 @@ use std::path::Path;
 use std::rc::Rc;
 
 use crate::link::{self, Opened};
-use crate::scenario::{Document, FaultPlan, MAX_DOCUMENT, Problem, Tree, builtin, builtins, recording, schema};
+use crate::scenario::input::{Format, Input, decode};
+use crate::scenario::{
+    Document, FaultPlan, Problem, RecordingOptions, Tree, builtin, builtins, schema, search_builtins,
+};
 use crate::sim::{Micros, Table, Time, Value, nearest_hint};
 use crate::timeline::{Cursor, Moment};
 
-use super::out::Failure;
+use super::destination::extension;
+use super::out::{Failure, complain};
 use super::validate::put;
 
 /// What it came to.
@@ -19,13 +23,16 @@ pub struct Given {
     pub moment: Moment,
     /// The link that it came as, as it was read.
     pub opened: Option<Opened>,
+    /// What the reader skipped in a recording, and the names in a document that nothing reports.
+    pub warnings: Vec<Problem>,
 }
 
 impl Given {
     /// How far to run: as asked, or to the cursor of a link, or as long as the document's tape.
     pub fn until(&self, asked: Option<Micros>) -> Cursor {
         let length = Cursor { at: Time(self.moment.document.length.0), steps: None };
-        if asked.is_none() && self.opened.is_none() { length } else { self.at(asked) }
+        // A link that names no time, such as `1.raft`, would otherwise be checked at time 0.
+        if asked.is_none() && self.moment.cursor == Cursor::default() { length } else { self.at(asked) }
     }
 
     /// Which instant to show: as asked, or the cursor of a link, or the beginning.
@@ -68,21 +75,25 @@ pub fn span(text: &str) -> Result<Micros, String> {
 
 /// Finds what is meant: a file, a link or a fragment, or a built-in name. The seed replaces the one that comes with it,
 /// and so do the settings, dial by dial.
-pub fn find(text: &str, seed: Option<u64>, settings: &[(String, Value)]) -> Result<Given, Failure> {
-    let (mut moment, opened) = if is_file(text) {
-        let document = document(text).map_err(|problems| {
-            let many = problems.len() > 1;
-            let told = problems.iter().map(|problem| format!("{text}: {problem}"));
-            let hint = format!("{text}: {} problems", problems.len());
-            Failure::Told(told.chain(many.then_some(hint)).collect())
-        })?;
-        (beginning(document), None)
+pub fn find(
+    text: &str,
+    seed: Option<u64>,
+    settings: &[(String, Value)],
+    options: &RecordingOptions,
+) -> Result<Given, Failure> {
+    let (mut moment, opened, mut warnings) = if is_file(text) {
+        let (document, warnings) = document(text, options)?;
+        (beginning(document), None, warnings)
     } else if is_link(text) {
         let opened = link::read(text).map_err(|why| Failure::told(why.told))?;
-        (opened.moment.clone(), Some(opened))
+        (opened.moment.clone(), Some(opened), Vec::new())
     } else {
-        (beginning(builtin(text).map_err(|problem| no_such(text, problem))?), None)
+        (beginning(named(text)?), None, Vec::new())
     };
+    let is_history = is_file(text) && moment.document.is_recording() && !moment.document.checks.is_empty();
+    if !is_history && (options.model.is_some() || options.initial.is_some()) {
+        return Err(Failure::told("--model and --initial apply only to the file of a history"));
+    }
     if let Some(seed) = seed {
         moment.seed = seed;
     }
@@ -95,8 +106,8 @@ pub fn find(text: &str, seed: Option<u64>, settings: &[(String, Value)]) -> Resu
         moment.settings.push((dial.clone(), value.clone()));
     }
     // A setting that no dial takes is said before anything runs.
-    moment.document.with_settings(&moment.settings)?;
-    Ok(Given { moment, opened })
+    warnings.extend(moment.document.with_settings(&moment.settings)?.warnings());
+    Ok(Given { moment, opened, warnings })
 }
 
 /// A document with fields of its groups set, each as `group.field` or `group.setting`.
@@ -160,13 +171,38 @@ pub fn is_file(text: &str) -> bool {
 
 /// Whether this is meant as a link: an address, or a fragment, which begins with its version.
 pub fn is_link(text: &str) -> bool {
+    let text = text.trim_matches([' ', '\n', '`', '<', '>', '"']);
     let rest = text.trim_start_matches(|c: char| c.is_ascii_digit());
-    let versioned = rest.len() < text.len() && rest.starts_with(['.', '~', 'z']) && !is_file_name(text);
+    let versioned = rest.len() < text.len() && rest.starts_with(['.', '~', 'z', '%', '\\']) && !is_file_name(text);
     text.contains('#') || text.contains("://") || versioned
 }
 
 fn is_file_name(text: &str) -> bool {
-    [".toml", ".json"].iter().any(|end| text.ends_with(end))
+    // `1.log` is the link to the scenario `log`.
+    text != "1.log" && matches!(&*extension(text), "toml" | "json" | "jsonl" | "edn" | "txt" | "log")
+}
+
+/// Returns the built-in scenario with this name, or the only one with this title or keyword.
+fn named(text: &str) -> Result<Document, Failure> {
+    let problem = match builtin(text) {
+        Ok(document) => return Ok(document),
+        Err(problem) => problem,
+    };
+    let is_path = text.contains(['/', '\\', '.']);
+    match &search_builtins(text)[..] {
+        [(name, true)] if !is_path => {
+            complain([&format!("\"{text}\" is the scenario \"{name}\"")]);
+            Ok(builtin(name)?)
+        }
+        found @ [_, ..] if !is_path && !Path::new(text).is_dir() => {
+            let names: Vec<String> = found.iter().map(|(name, _)| format!("\"{name}\"")).collect();
+            Err(Failure::told(format!(
+                "there is no built-in scenario \"{text}\", did you mean {}?",
+                names.join(" or ")
+            )))
+        }
+        _ => Err(no_such(text, problem)),
+    }
 }
 
 fn no_such(text: &str, problem: Problem) -> Failure {
@@ -184,38 +220,49 @@ fn no_such(text: &str, problem: Problem) -> Failure {
     problem.into()
 }
 
-/// How long a recording may be that is read as a scenario, in bytes. Exceeding it is an error.
-const MAX_RECORDING: usize = 16_000_000;
+/// The size of the largest file that is read, in bytes.
+const MAX_FILE: u64 = 1 << 30;
 
-/// Reads and checks the document in a file, or reads a recording as one.
-pub fn document(path: &str) -> Result<Document, Vec<Problem>> {
-    let text = read(path).map_err(|told| vec![Problem::new("", told)])?;
-    if let Some(recorded) = recording(&text) {
-        return recorded.map(|recorded| recorded.document);
-    }
-    let json = match Path::new(path).extension().and_then(|end| end.to_str()) {
-        Some("json") => true,
-        Some("toml") => false,
-        _ => text.trim_start_matches(|c: char| c.is_whitespace() || c == '\u{feff}').starts_with('{'),
+/// Reads a scenario or a recording from a file. The warnings say what a recording's scenario leaves out.
+pub fn document(path: &str, options: &RecordingOptions) -> Result<(Document, Vec<Problem>), Failure> {
+    let by_name = match &*extension(path) {
+        "json" => Some(Format::Json),
+        "toml" => Some(Format::Toml),
+        _ => None,
     };
-    if json { Document::from_json(&text) } else { Document::from_toml(&text) }
+    let input = read(path).map_err(|problem| vec![problem]).and_then(|text| Input::parse(&text, by_name, options));
+    match input {
+        Ok(Input::Scenario(document)) => Ok((document, Vec::new())),
+        Ok(Input::Recording(recording)) => Ok((recording.document, recording.warnings)),
+        Err(problems) => {
+            let total = (problems.len() > 1).then(|| format!("{path}: {} problems", problems.len()));
+            Err(Failure::Told(problems.iter().map(|problem| format!("{path}: {problem}")).chain(total).collect()))
+        }
+    }
 }
 
-fn read(path: &str) -> Result<String, String> {
-    let mut bytes = Vec::new();
-    // One byte more than may be, so that a device without an end is not read for ever.
-    let limit = MAX_RECORDING as u64 + 1;
-    let done = match path {
-        "-" => std::io::stdin().lock().take(limit).read_to_end(&mut bytes),
-        _ => File::open(path).and_then(|file| file.take(limit).read_to_end(&mut bytes)),
+/// Reads and decodes a text file, or standard input for `-`.
+pub fn read(path: impl AsRef<Path>) -> Result<String, Problem> {
+    /// The bytes that are read first, to recognize a binary file or an endless device.
+    const HEAD: u64 = 1 << 16;
+    let path = path.as_ref();
+    let unreadable = |why: std::io::Error| Problem::new("", format!("it cannot be read: {why}"));
+    let mut source: Box<dyn Read> = match path {
+        _ if path == Path::new("-") => Box::new(std::io::stdin().lock()),
+        _ if path.is_dir() => return Err(Problem::new("", "it is a folder, not a file")),
+        _ if !path.exists() => return Err(Problem::new("", "the file is not there")),
+        _ => Box::new(File::open(path).map_err(unreadable)?),
     };
-    done.map_err(|why| format!("it cannot be read: {why}"))?;
-    if bytes.len() > MAX_RECORDING {
-        return Err(format!(
-            "it is longer than {MAX_DOCUMENT} bytes, which is the limit; that of a recording is {MAX_RECORDING}"
-        ));
+    let mut bytes = Vec::new();
+    source.by_ref().take(HEAD).read_to_end(&mut bytes).map_err(unreadable)?;
+    if bytes.windows(4).any(|four| four == [0; 4]) {
+        return Err(decode(bytes).err().unwrap_or_else(|| Problem::new("", "this is not a text file")));
     }
-    String::from_utf8(bytes).map_err(|_| "it is not text in UTF-8".to_owned())
+    source.take(MAX_FILE).read_to_end(&mut bytes).map_err(unreadable)?;
+    if bytes.len() as u64 > MAX_FILE {
+        return Err(Problem::new("", format!("it is longer than {MAX_FILE} bytes, which is the limit")));
+    }
+    decode(bytes)
 }
 
 #[cfg(test)]

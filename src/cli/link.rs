@@ -6,10 +6,9 @@ use crate::link::{self, Opened, Picked, Shown};
 use crate::sim::Micros;
 use crate::timeline::{Cursor, Moment, Source};
 
-use super::input::Given;
 use super::out::{Failure, Out, written};
-use super::play::{Accounts, play};
-use super::{Verdict, Which, convert, input};
+use super::play::{Accounts, play, warn_of_skipped};
+use super::{Exit, Which, convert, input};
 
 #[derive(clap::Args)]
 pub struct Arguments {
@@ -26,23 +25,23 @@ pub struct Arguments {
     document: bool,
 }
 
-pub fn main(arguments: &Arguments, out: &mut Out) -> Result<Verdict, Failure> {
-    let Given { mut moment, opened } = {
-        let given = arguments.which.find()?;
-        Given { moment: Moment { cursor: given.at(arguments.at), ..given.moment }, opened: given.opened }
-    };
+pub fn main(arguments: &Arguments, out: &mut Out) -> Result<Exit, Failure> {
+    let given = arguments.which.find()?;
+    let cursor = given.at(arguments.at);
+    let (mut moment, opened) = (Moment { cursor, ..given.moment }, given.opened);
     if arguments.document {
         out.text(&convert::toml(&moment.document)?)?;
-        return Ok(Verdict::Well);
+        return Ok(Exit::Well);
     }
     let changed = arguments.at.is_some() || arguments.which.changes();
     if let Some(opened) = opened.as_ref().filter(|_| !changed) {
         out.json(&as_json(opened))?;
-        return Ok(Verdict::Well);
+        return Ok(Exit::Well);
     }
     // What was done after the instant is no part of it.
     moment.acts.retain(|act| act.at <= moment.cursor.at);
     let run = play(&moment, moment.cursor, &mut Accounts::default())?;
+    warn_of_skipped(&run);
     // What else had been done, and from where it was played up to, was of the link as it came.
     let mut shown = opened.map_or_else(Shown::default, |opened| Shown { from: None, ..opened.shown.alone() });
     shown.digest = Some(run.digest());
@@ -61,7 +60,7 @@ pub fn main(arguments: &Arguments, out: &mut Out) -> Result<Verdict, Failure> {
     } else {
         out.line(link.fragment)?;
     }
-    Ok(Verdict::Well)
+    Ok(Exit::Well)
 }
 
 fn as_json(opened: &Opened) -> Json {

@@ -6,7 +6,7 @@ use crate::model;
 use crate::scenario::{Dial, Document, builtin, builtins, dial_range};
 use crate::sim::{Field, FieldKind, Value};
 
-use super::Verdict;
+use super::Exit;
 use super::out::{Failure, Out, written};
 
 #[derive(clap::Args)]
@@ -16,11 +16,11 @@ pub struct Arguments {
     json: bool,
 }
 
-pub fn main(arguments: &Arguments, out: &mut Out) -> Result<Verdict, Failure> {
+pub fn main(arguments: &Arguments, out: &mut Out) -> Result<Exit, Failure> {
     let documents: Vec<Document> = builtins().map(builtin).collect::<Result<_, _>>()?;
     if arguments.json {
         out.json(&Json::Array(documents.iter().map(as_json).collect()))?;
-        return Ok(Verdict::Well);
+        return Ok(Exit::Well);
     }
     for (place, document) in documents.iter().enumerate() {
         if place > 0 {
@@ -31,7 +31,7 @@ pub fn main(arguments: &Arguments, out: &mut Out) -> Result<Verdict, Failure> {
     if documents.is_empty() {
         out.line("There are no built-in scenarios.")?;
     }
-    Ok(Verdict::Well)
+    Ok(Exit::Well)
 }
 
 fn tell(document: &Document, out: &mut Out) -> Result<(), Failure> {

@@ -3,13 +3,14 @@
 //! `docs/cli.md` says what each prints.
 //!
 //! Exit status: 0; 1 where a check found a broken promise or the run halted at a limit; 2 for bad input, which is always
-//! one sentence on stderr, or one a problem; 3 where a check could not be decided in its time.
+//! one sentence on stderr, or one a problem; 3 where a check is inconclusive or not checked, or an invalid action was skipped.
 #![expect(clippy::disallowed_methods, reason = "the command line reads files and arguments")]
 
 mod check;
 mod check_history;
 mod convert;
 mod cost;
+mod destination;
 mod export;
 mod figures;
 mod film;
@@ -33,9 +34,12 @@ mod verify;
 
 use std::process::ExitCode;
 
-use clap::{Parser, Subcommand};
+use clap::{ArgMatches, CommandFactory, FromArgMatches, Parser, Subcommand};
 
+use crate::check::linear::Model;
 use crate::model::Judged;
+use crate::scenario::{RecordingOptions, Tree};
+use crate::sim::nearest_hint;
 use input::Given;
 use out::{Failure, Out};
 
@@ -46,12 +50,15 @@ use out::{Failure, Out};
     version,
     after_help = "INPUT is a file (TOML or JSON), a link or its fragment, or the name of a built-in scenario; - reads a \
                   document from standard input.\n\
-                  Exit status: 0; 1 where a check found a broken promise; 2 for bad input; 3 where it could not \
-                  be decided in time."
+                  Exit status: 0; 1 where a check found a broken promise; 2 for bad input; 3 where a check is \
+                  inconclusive or not checked, or an invalid action was skipped."
 )]
 struct Arguments {
     #[command(subcommand)]
     verb: Verb,
+    /// Write to this file instead of standard output. It is replaced only if the command succeeds
+    #[arg(long, short, global = true, value_name = "FILE")]
+    out: Option<String>,
 }
 
 #[derive(Subcommand)]
@@ -64,9 +71,9 @@ enum Verb {
     Trace(trace::Arguments),
     /// A run for other tools: Chrome's trace events (Perfetto), OpenTelemetry, ShiViz, CSV, JSON lines
     Export(export::Arguments),
-    /// What the stage shows at an instant, as a picture
+    /// What the stage shows at an instant, as a picture: SVG, or PNG with -o NAME.png
     Svg(svg::Arguments),
-    /// What it shows over a stretch of time, as a film: GIF, WebM, or a folder of pictures
+    /// What it shows over a stretch of time, as a film: -o NAME.gif, NAME.webm or NAME.mp4 (with ffmpeg), or a folder
     Film(film::Arguments),
     /// What must hold and where it was broken by an instant: what shows it, what led there, links to it; as Markdown
     Report(report::Arguments),
@@ -107,16 +114,51 @@ struct Which {
     /// Adds a fault plan, such as 'faults = ["kill"], every = "10s", repair = "2s"'; may be given more than once
     #[arg(long = "plan", value_name = "PLAN")]
     plans: Vec<String>,
+    #[command(flatten)]
+    assumptions: Assumptions,
+    /// For a ShiViz log with several executions: which one to read
+    #[arg(long, value_name = "N", default_value_t = 1)]
+    execution: usize,
+}
+
+/// What a history's file does not say.
+#[derive(clap::Args)]
+struct Assumptions {
+    /// For a history: register, cas-register, kv, queue, list-append, set or counter; otherwise inferred from its operations
+    #[arg(long, value_parser = model)]
+    model: Option<Model>,
+    /// For a history: the state before its first operation, such as 0 or '[1, 2]'; otherwise null, or empty
+    #[arg(long, value_name = "JSON", allow_hyphen_values = true)]
+    initial: Option<String>,
+}
+
+impl Assumptions {
+    fn initial(&self) -> Result<Option<Tree>, Failure> {
+        let initial = self.initial.as_deref().map(RecordingOptions::parse_initial).transpose();
+        initial.map_err(|told| Failure::told(format!("--initial: {told}")))
+    }
+}
+
+fn model(word: &str) -> Result<Model, String> {
+    Model::ALL.iter().find(|model| model.name() == word).copied().ok_or_else(|| {
+        let names: Vec<&str> = Model::ALL.iter().map(|model| model.name()).collect();
+        format!("expected {}{}", names.join(", "), nearest_hint(word, names.iter().copied()))
+    })
 }
 
 impl Which {
     fn find(&self) -> Result<Given, Failure> {
+        /// Some tens of seconds, which is like the default of `check-history --budget` but the same on every machine.
+        const MAX_STEPS: u64 = 1 << 28;
         let settings = self.settings.iter().map(|text| input::setting(text));
         let settings: Vec<_> = settings.collect::<Result<_, _>>().map_err(Failure::told)?;
-        let mut given = input::find(&self.input, self.seed, &settings)?;
+        let (model, initial) = (self.assumptions.model, self.assumptions.initial()?);
+        let options = RecordingOptions { model, initial, execution: self.execution, max_steps: MAX_STEPS };
+        let mut given = input::find(&self.input, self.seed, &settings, &options)?;
         input::add_plans(&mut given.moment, &self.plans)?;
         // What the reader of a link should know, such as a scenario that has changed since.
         out::complain(given.opened.iter().flat_map(|opened| &opened.notes));
+        out::complain(&given.warnings.iter().map(|warning| format!("warning: {warning}")).collect::<Vec<_>>());
         Ok(given)
     }
 
@@ -127,7 +169,7 @@ impl Which {
 }
 
 /// What a command came to.
-enum Verdict {
+enum Exit {
     /// All is well.
     Well,
     /// A promise was broken, or the run went no further.
@@ -136,27 +178,35 @@ enum Verdict {
     Unknown,
 }
 
-impl From<Judged> for Verdict {
-    fn from(judged: Judged) -> Verdict {
+impl From<Judged> for Exit {
+    fn from(judged: Judged) -> Exit {
         match judged {
-            Judged::Holds => Verdict::Well,
-            Judged::Unknown => Verdict::Unknown,
-            Judged::Broken => Verdict::Broken,
+            Judged::Holds => Exit::Well,
+            Judged::Unknown => Exit::Unknown,
+            Judged::Broken => Exit::Broken,
         }
     }
 }
 
-/// Runs the command line that this process was given.
-pub fn main() -> ExitCode {
-    let arguments = Arguments::parse();
-    let mut out = Out::new();
-    let result = match &arguments.verb {
+/// Returns the paths that a command reads.
+fn inputs(matches: &ArgMatches) -> Vec<String> {
+    let values = |id| matches.subcommand()?.1.try_get_raw(id).ok()?;
+    let paths = ["input", "inputs", "file", "against"].into_iter().filter_map(values).flatten();
+    paths.map(|path| path.to_string_lossy().into_owned()).collect()
+}
+
+fn execute(arguments: &Arguments, inputs: &[String]) -> Result<Exit, Failure> {
+    let path = arguments.out.as_deref();
+    path.map_or(Ok(()), |path| destination::refuse_input(path, inputs))?;
+    // `film` writes its own files, and reports on standard output.
+    let mut out = Out::new(path.filter(|_| !matches!(arguments.verb, Verb::Film(_))))?;
+    let exit = match &arguments.verb {
         Verb::List(arguments) => list::main(arguments, &mut out),
         Verb::Run(arguments) => run::main(arguments, &mut out),
         Verb::Trace(arguments) => trace::main(arguments, &mut out),
         Verb::Export(arguments) => export::main(arguments, &mut out),
-        Verb::Svg(arguments) => svg::main(arguments, &mut out),
-        Verb::Film(arguments) => film::main(arguments, &mut out),
+        Verb::Svg(arguments) => svg::main(arguments, path, &mut out),
+        Verb::Film(arguments) => film::main(arguments, path, &mut out),
         Verb::Report(arguments) => report::main(arguments, &mut out),
         Verb::Hunt(arguments) => hunt::main(arguments, &mut out),
         Verb::Site(arguments) => site::main(arguments, &mut out),
@@ -168,15 +218,20 @@ pub fn main() -> ExitCode {
         Verb::Swarm(arguments) => swarm::main(arguments, &mut out),
         Verb::Cost(arguments) => cost::main(arguments, &mut out),
         Verb::Verify(arguments) => verify::main(arguments, &mut out),
-    };
-    match result.and_then(|verdict| out.flush().map(|()| verdict)) {
+    }?;
+    out.finish().map(|()| exit)
+}
+
+/// Runs the command line that this process was given.
+pub fn main() -> ExitCode {
+    let matches = Arguments::command().get_matches();
+    let arguments = Arguments::from_arg_matches(&matches).unwrap_or_else(|error| error.exit());
+    match execute(&arguments, &inputs(&matches)) {
         // A reader that has read enough, as `head` does, is no mistake.
-        Ok(Verdict::Well) | Err(Failure::Closed) => ExitCode::SUCCESS,
-        Ok(Verdict::Broken) => ExitCode::from(1),
-        Ok(Verdict::Unknown) => ExitCode::from(3),
+        Ok(Exit::Well) | Err(Failure::Closed) => ExitCode::SUCCESS,
+        Ok(Exit::Broken) => ExitCode::from(1),
+        Ok(Exit::Unknown) => ExitCode::from(3),
         Err(Failure::Told(lines)) => {
-            // What was printed so far belongs before the complaint; that it may fail too changes nothing.
-            let _ = out.flush();
             out::complain(&lines);
             ExitCode::from(2)
         }

@@ -1,12 +1,16 @@
-//! Standard output that may close at any time, and complaints.
+//! A command's output and its error messages. Neither lets control characters through to a terminal.
 
+use std::borrow::Cow;
 use std::io::{self, BufWriter, StdoutLock, Write};
 
 use indicatif::{ProgressBar, ProgressFinish, ProgressStyle};
 
+use crate::model::Unit;
 use crate::scenario::schema::Schema;
 use crate::scenario::{Problem, hidden};
 use crate::sim::Micros;
+
+use super::destination::Destination;
 
 /// Why a command did not come to its end.
 #[derive(Debug)]
@@ -28,7 +32,7 @@ impl From<io::Error> for Failure {
     fn from(why: io::Error) -> Failure {
         match why.kind() {
             io::ErrorKind::BrokenPipe => Failure::Closed,
-            _ => Failure::told(format!("standard output: {why}")),
+            _ => Failure::told(format!("the output cannot be written: {why}")),
         }
     }
 }
@@ -39,33 +43,71 @@ impl From<Problem> for Failure {
     }
 }
 
-/// Standard output, locked and buffered: a transcript is a hundred thousand lines.
-pub struct Out {
-    inner: BufWriter<StdoutLock<'static>>,
+/// A command's output, buffered because a trace can have 100,000 lines.
+pub enum Out {
+    Standard(BufWriter<StdoutLock<'static>>),
+    File(BufWriter<Destination>),
 }
 
 impl Out {
-    /// Locks it.
-    pub fn new() -> Out {
-        Out { inner: BufWriter::with_capacity(1 << 16, io::stdout().lock()) }
+    /// Opens a file, or standard output for `None` and `-`.
+    pub fn new(path: Option<&str>) -> Result<Out, Failure> {
+        const BUFFER: usize = 1 << 16;
+        Ok(match path {
+            None | Some("-") => Out::Standard(BufWriter::with_capacity(BUFFER, io::stdout().lock())),
+            Some(path) => Out::File(BufWriter::with_capacity(BUFFER, Destination::create(path)?)),
+        })
     }
-    /// Writes a line.
+
     pub fn line(&mut self, line: impl std::fmt::Display) -> Result<(), Failure> {
-        Ok(writeln!(self.inner, "{line}")?)
+        self.text(&format!("{line}\n"))
     }
-    /// Writes text as it is.
+
+    /// Writes text, with invisible characters replaced.
     pub fn text(&mut self, text: &str) -> Result<(), Failure> {
-        Ok(self.inner.write_all(text.as_bytes())?)
+        self.bytes(replace_hidden(text, |_| "\u{fffd}".to_owned()).as_bytes())
     }
-    /// Writes a value as JSON, a line a field.
+
+    /// Writes indented JSON, with invisible characters escaped.
     pub fn json(&mut self, value: &serde_json::Value) -> Result<(), Failure> {
-        serde_json::to_writer_pretty(&mut self.inner, value).map_err(io::Error::from)?;
-        self.line("")
+        let escape = |c: char| c.encode_utf16(&mut [0; 2]).iter().map(|unit| format!("\\u{unit:04x}")).collect();
+        self.bytes(replace_hidden(&format!("{value:#}\n"), escape).as_bytes())
     }
-    /// Hands everything on.
+
+    /// Writes bytes as they are.
+    pub fn bytes(&mut self, bytes: &[u8]) -> Result<(), Failure> {
+        Ok(self.writer().write_all(bytes)?)
+    }
+
     pub fn flush(&mut self) -> Result<(), Failure> {
-        Ok(self.inner.flush()?)
+        Ok(self.writer().flush()?)
     }
+
+    /// Flushes the output and puts a file in place. Without this call, the file keeps its old content.
+    pub fn finish(mut self) -> Result<(), Failure> {
+        self.flush()?;
+        match self {
+            Out::Standard(_) => Ok(()),
+            Out::File(buffered) => buffered.into_parts().0.commit(),
+        }
+    }
+
+    fn writer(&mut self) -> &mut dyn Write {
+        match self {
+            Out::Standard(writer) => writer,
+            Out::File(writer) => writer,
+        }
+    }
+}
+
+/// Replaces the characters that a terminal would obey or hide. Tabs and line endings, including CSV's `\r\n`, stay.
+fn replace_hidden(text: &str, replacement: impl Fn(char) -> String) -> Cow<'_, str> {
+    let is_unsafe =
+        |(index, c): (usize, char)| hidden(c) && !matches!(c, '\n' | '\t') && !text[index..].starts_with("\r\n");
+    if !text.char_indices().any(is_unsafe) {
+        return text.into();
+    }
+    text.char_indices().map(|(index, c)| if is_unsafe((index, c)) { replacement(c) } else { c.to_string() }).collect()
 }
 
 /// Says what is wrong, or what one should know, on stderr; if nobody listens there either, the exit status still says it.
@@ -117,5 +159,23 @@ pub fn span(span: Micros) -> String {
         0..1_000 => format!("{us} µs"),
         1_000..1_000_000 => format!("{}.{:02} ms", us / 1_000, us % 1_000 / 10),
         _ => format!("{}.{:02} s", us / 1_000_000, us % 1_000_000 / 10_000),
+    }
+}
+
+/// Formats a metric's value with its unit. A name without a declared unit is a duration that `--from` derives.
+pub fn quantity(value: f64, unit: Option<Unit>) -> String {
+    match unit {
+        None | Some(Unit::Duration) => span(Micros::from_f64(value)),
+        Some(Unit::Count) => number(value),
+        Some(Unit::Amount(unit)) => format!("{} {unit}", number(value)),
+    }
+}
+
+/// Formats a number as an integer, or with about three significant digits.
+pub fn number(value: f64) -> String {
+    match value {
+        value if value >= 100.0 || value == value.trunc() => format!("{value:.0}"),
+        value if value >= 10.0 => format!("{value:.1}"),
+        value => format!("{value:.2}"),
     }
 }

@@ -8,7 +8,7 @@ use crate::scenario::Run;
 use crate::sim::{RecordId, Why};
 use crate::timeline::{Cursor, Moment};
 
-use super::out::Failure;
+use super::out::{Failure, complain};
 
 /// What watches a run as it is played.
 pub trait Watcher {
@@ -46,7 +46,7 @@ pub fn play(moment: &Moment, until: Cursor, watcher: &mut impl Watcher) -> Resul
                     Ok(()) => watcher.act(&words, &run)?,
                     Err(told) => {
                         run.pass_over();
-                        watcher.act(&format!("{words}: passed over, {told}"), &run)?
+                        watcher.act(&format!("{words}: skipped, {told}"), &run)?
                     }
                 }
             }
@@ -68,6 +68,11 @@ pub fn play(moment: &Moment, until: Cursor, watcher: &mut impl Watcher) -> Resul
     Ok(run)
 }
 
+/// Lists the skipped actions on stderr, for commands whose output has no place for them.
+pub fn warn_of_skipped(run: &Run) {
+    complain(&run.skipped().iter().map(|skipped| format!("warning: {skipped}")).collect::<Vec<_>>());
+}
+
 /// Where every message went. A message is named by the record of its sending.
 #[derive(Default)]
 pub struct Accounts {
@@ -81,8 +86,8 @@ pub struct Accounts {
     pub lost: BTreeMap<Why, u64>,
     /// Messages for a node that there was no link to: they never left.
     pub never_left: u64,
-    /// Messages that had arrived and died with the node that was to serve them, or were swallowed by one that lies.
-    pub died: u64,
+    /// Messages that arrived and were not served, by reason: shed, canceled, or lost with their receiver.
+    pub unserved: BTreeMap<Why, u64>,
     on_the_way: BTreeSet<RecordId>,
 }
 
@@ -105,7 +110,7 @@ impl Accounts {
                 } else if *why == Why::NoLink {
                     self.never_left += 1;
                 } else {
-                    self.died += 1;
+                    *self.unserved.entry(*why).or_default() += 1;
                 }
             }
             _ => {}

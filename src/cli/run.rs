@@ -1,25 +1,31 @@
 //! `faultline run`: what came of a run.
 
+use std::collections::BTreeMap;
+
+use indicatif::ProgressBar;
 use serde_json::{Map, Value as Json, json};
 
-use crate::model::{Record, Violation, What};
+use crate::model::{Judged, Record, Unit, Verdict, Violation, What};
 use crate::scenario::Run;
-use crate::sim::{Micros, Time};
+use crate::sim::{Micros, Time, Why};
 use crate::timeline::Moment;
 use crate::trace::{Point, Stat};
 
 use super::figures::Figures;
 use super::input::{self, Given};
-use super::out::{Failure, Out, span, table, written};
+use super::out::{Failure, Out, number, progress_bar, quantity, table, written};
 use super::play::{Accounts, Watcher, play};
-use super::{Verdict, Which};
+use super::{Exit, Which};
+
+/// The steps between two updates of the progress bar. A run with fewer shows none.
+const STEPS_PER_UPDATE: u64 = 1 << 16;
 
 #[derive(clap::Args)]
 pub struct Arguments {
     #[command(flatten)]
     which: Which,
     /// How far, such as 30s; otherwise to a link's own instant, or as long as the document says
-    #[arg(long, value_name = "TIME", value_parser = input::span)]
+    #[arg(long, visible_alias = "to", value_name = "TIME", value_parser = input::span)]
     until: Option<Micros>,
     /// Exact figures of what happens from this instant on, such as 5s: moments, percentiles, the number in the system
     #[arg(long, value_name = "TIME", value_parser = input::span)]
@@ -33,6 +39,8 @@ pub struct Arguments {
 struct Watch {
     accounts: Accounts,
     figures: Option<Figures>,
+    /// Counts simulated seconds.
+    progress: ProgressBar,
 }
 
 impl Watcher for Watch {
@@ -49,16 +57,21 @@ impl Watcher for Watch {
             fresh.iter().for_each(|record| figures.see(record));
             figures.pass(run.world.now());
         }
+        if run.steps().is_multiple_of(STEPS_PER_UPDATE) {
+            self.progress.set_position(run.world.now().0 / 1_000_000);
+        }
         self.accounts.step(fresh, run)
     }
 }
 
-pub fn main(arguments: &Arguments, out: &mut Out) -> Result<Verdict, Failure> {
+pub fn main(arguments: &Arguments, out: &mut Out) -> Result<Exit, Failure> {
     let given = arguments.which.find()?;
     let figures = arguments.from.map(|from| Figures::new(Time(from.0)));
-    let mut watch = Watch { accounts: Accounts::default(), figures };
-    let run = play(&given.moment, given.until(arguments.until), &mut watch)?;
-    let Watch { accounts, figures } = &watch;
+    let until = given.until(arguments.until);
+    let mut watch = Watch { accounts: Accounts::default(), figures, progress: progress_bar(until.at.0 / 1_000_000) };
+    let run = play(&given.moment, until, &mut watch)?;
+    let Watch { accounts, figures, progress } = &watch;
+    progress.finish_and_clear();
     if arguments.json {
         let mut json = as_json(&given, &run, accounts);
         if let (Some(figures), Some(fields)) = (figures, json.as_object_mut()) {
@@ -72,10 +85,18 @@ pub fn main(arguments: &Arguments, out: &mut Out) -> Result<Verdict, Failure> {
     Ok(verdict(&run, accounts))
 }
 
-/// What the exit status says: whether every promise held and the run came to its end.
-pub fn verdict(run: &Run, accounts: &Accounts) -> Verdict {
-    let well = run.world.halted().is_none() && accounts.balance(&run.world);
-    if well { run.judged().into() } else { Verdict::Broken }
+/// Returns the exit status of a run that was played with these accounts.
+pub fn verdict(run: &Run, accounts: &Accounts) -> Exit {
+    if accounts.balance(&run.world) { exit(run) } else { Exit::Broken }
+}
+
+/// Returns the exit status of a run. Skipping an invalid action makes it another run than the one that was asked for.
+pub fn exit(run: &Run) -> Exit {
+    match run.judged() {
+        _ if run.world.halted().is_some() => Exit::Broken,
+        Judged::Holds if run.skipped().iter().any(|skipped| skipped.invalid) => Exit::Unknown,
+        judged => judged.into(),
+    }
 }
 
 /// The head of a report: what runs, and how it is set.
@@ -97,18 +118,33 @@ fn tell(given: &Given, run: &Run, accounts: &Accounts, out: &mut Out) -> Result<
     let world = &run.world;
     head(&given.moment, out)?;
     out.line("")?;
-    let until = Micros(world.now().0);
-    out.line(format_args!("  {until} in {} events, {} records", world.events(), world.last_record().0))?;
+    if run.document().is_recording() {
+        out.line(format_args!("  {}", run.document().summary))?;
+    }
+    out.line(format_args!(
+        "  {} in {} events, {} records",
+        Micros(world.now().0),
+        world.events(),
+        world.last_record().0
+    ))?;
     out.line(format_args!("  digest {:016x}", run.digest()))?;
     if let Some(halt) = world.halted() {
         out.line(format_args!("  halted: {halt}"))?;
     }
+    print_messages(run, accounts, out)?;
+    print_metrics(run, out)?;
+    if !run.skipped().is_empty() {
+        out.line("\nskipped actions")?;
+        run.skipped().iter().try_for_each(|skipped| out.line(format_args!("  {skipped}")))?;
+    }
+    print_checks(run, out)
+}
 
-    let lost = accounts.lost_in_all();
-    out.line("")?;
-    out.line("messages")?;
+fn print_messages(run: &Run, accounts: &Accounts, out: &mut Out) -> Result<(), Failure> {
+    let (world, in_transit) = (&run.world, accounts.lost_in_all());
+    out.line("\nmessages")?;
     out.line(format_args!(
-        "  {} sent{} = {} arrived + {lost} lost + {} in flight{}",
+        "  {} sent{} = {} arrived + {in_transit} lost in transit + {} in flight{}",
         accounts.sent,
         if accounts.doubled > 0 { format!(" + {} doubled", accounts.doubled) } else { String::new() },
         accounts.arrived,
@@ -116,59 +152,60 @@ fn tell(given: &Given, run: &Run, accounts: &Accounts, out: &mut Out) -> Result<
         if accounts.balance(world) { "" } else { ": THIS IS FALSE, which is a fault of the engine" }
     ))?;
     for (why, count) in &accounts.lost {
-        out.line(format_args!("  {count} lost: {}", why.word()))?;
+        out.line(format_args!("  {count} lost in transit: {}", why.word()))?;
     }
-    if accounts.died > 0 {
-        out.line(format_args!("  {} of those that arrived died with the node that was to serve them", accounts.died))?;
+    for (why, count) in &accounts.unserved {
+        out.line(format_args!("  {count} lost after arrival: {}", why.word()))?;
     }
     if accounts.never_left > 0 {
-        out.line(format_args!("  {} more never left: there was no link", accounts.never_left))?;
+        out.line(format_args!("  {} never left: there was no link", accounts.never_left))?;
     }
-
-    let measures: Vec<_> = measures(run).collect();
-    if !measures.is_empty() {
-        out.line("")?;
-        let head = ["measure", "count", "a second", "mean", "p50", "p90", "p99", "max"];
-        let mut rows = vec![head.iter().map(|word| (*word).to_owned()).collect()];
-        for (name, point) in measures {
-            let rate = point.stat(Stat::Rate, until).map_or(String::new(), short);
-            let mut row = vec![name.to_owned(), point.count.to_string(), rate];
-            // What is counted one by one has no distribution to speak of.
-            if !counts(&point) && point.max > 1 {
-                let figure = |stat| point.stat(stat, until).map_or(String::new(), |us| span(Micros::from_f64(us)));
-                row.extend([Stat::Mean, Stat::P50, Stat::P90, Stat::P99, Stat::Max].map(figure));
-            }
-            rows.push(row);
-        }
-        out.text(&table(&rows))?;
-    }
-
-    if run.checks().next().is_some() {
-        out.line("")?;
-        out.line("checks")?;
-    }
-    for (name, promise) in run.checks() {
-        match broken(run, name) {
-            (_, None) => match run.doubt(name) {
-                None => out.line(format_args!("  {name} holds: {promise}"))?,
-                Some(doubt) => out.line(format_args!("  {name} IS UNKNOWN: {doubt}"))?,
-            },
-            (count, Some(first)) => {
-                let more = if count > 1 { format!("; {} more times since", count - 1) } else { String::new() };
-                out.line(format_args!("  {name} IS BROKEN at {}: {}{more}", first.at, first.told))?;
-            }
-        }
+    let total = in_transit + accounts.unserved.values().sum::<u64>() + accounts.never_left;
+    if total > in_transit {
+        out.line(format_args!("  {total} messages lost in all"))?;
     }
     Ok(())
 }
 
-/// A number for people: whole, or with three significant digits.
-fn short(value: f64) -> String {
-    match value {
-        value if value >= 100.0 || value == value.trunc() => format!("{value:.0}"),
-        value if value >= 10.0 => format!("{value:.1}"),
-        value => format!("{value:.2}"),
+fn print_metrics(run: &Run, out: &mut Out) -> Result<(), Failure> {
+    let elapsed = Micros(run.world.now().0);
+    let head = ["measure", "count", "a second", "mean", "p50", "p90", "p99", "max"];
+    let mut rows = vec![head.map(str::to_owned).to_vec()];
+    for (name, point) in measures(run) {
+        let rate = point.stat(Stat::Rate, elapsed).map_or(String::new(), number);
+        let mut row = vec![name.to_owned(), point.count.to_string(), rate];
+        let unit = run.document().metric_unit(name);
+        if unit != Some(Unit::Count) {
+            let figure = |stat| point.stat(stat, elapsed).map_or(String::new(), |value| quantity(value, unit));
+            row.extend([Stat::Mean, Stat::P50, Stat::P90, Stat::P99, Stat::Max].map(figure));
+        }
+        rows.push(row);
     }
+    if rows.len() == 1 { Ok(()) } else { out.text(&format!("\n{}", table(&rows))) }
+}
+
+fn print_checks(run: &Run, out: &mut Out) -> Result<(), Failure> {
+    out.line("\nchecks")?;
+    if run.document().checks.is_empty() {
+        let what = if run.document().is_recording() {
+            "a ShiViz log has no operations"
+        } else {
+            "this scenario has no checks"
+        };
+        return out.line(format_args!("  not checked: {what}"));
+    }
+    for (rule, verdict) in run.verdicts() {
+        let name = rule.name();
+        match (broken(run, name), verdict.reason()) {
+            ((count, Some(first)), _) => {
+                let more = if count > 1 { format!("; {} more times since", count - 1) } else { String::new() };
+                out.line(format_args!("  {name} IS VIOLATED at {}: {}{more}", first.at, first.told))?;
+            }
+            (_, Some(reason)) => out.line(format_args!("  {name} IS {}: {reason}", verdict.word().to_uppercase()))?,
+            (_, None) => out.line(format_args!("  {name} holds: {}", rule.promise()))?,
+        }
+    }
+    Ok(())
 }
 
 /// The measures of a run over the whole of it.
@@ -193,12 +230,14 @@ fn as_json(given: &Given, run: &Run, accounts: &Accounts) -> Json {
     let until = Micros(world.now().0);
     let settings: Map<String, Json> =
         moment.settings.iter().map(|(dial, value)| (dial.clone(), written(value))).collect();
-    let lost: Map<String, Json> =
-        accounts.lost.iter().map(|(why, count)| (why.word().to_owned(), json!(count))).collect();
+    let by_reason = |counts: &BTreeMap<Why, u64>| -> Map<String, Json> {
+        counts.iter().map(|(why, count)| (why.word().to_owned(), json!(count))).collect()
+    };
     let measures = measures(run).map(|(name, point)| {
         let figure = |stat| point.stat(stat, until).filter(|_| !counts(&point));
         json!({
             "name": name,
+            "unit": run.document().metric_unit(name).map(Unit::name),
             "count": point.count,
             "rate": point.stat(Stat::Rate, until),
             "mean": figure(Stat::Mean),
@@ -208,7 +247,8 @@ fn as_json(given: &Given, run: &Run, accounts: &Accounts) -> Json {
             "max": figure(Stat::Max),
         })
     });
-    let checks = run.checks().map(|(name, promise)| {
+    let checks = run.verdicts().map(|(rule, verdict)| {
+        let name = rule.name();
         let (count, first) = broken(run, name);
         let first = first.map(|first| {
             json!({
@@ -220,8 +260,19 @@ fn as_json(given: &Given, run: &Run, accounts: &Accounts) -> Json {
             })
         });
         let doubt = run.doubt(name).map(|doubt| json!({ "since": written(&doubt.since), "why": doubt.why }));
-        let holds = doubt.is_none().then_some(count == 0);
-        json!({ "name": name, "promise": promise, "holds": holds, "doubt": doubt, "violations": count, "first": first })
+        json!({
+            "name": name,
+            "promise": rule.promise(),
+            "verdict": verdict.word(),
+            "reason": verdict.reason(),
+            "holds": verdict.reason().is_none().then_some(verdict == Verdict::Holds),
+            "doubt": doubt,
+            "violations": count,
+            "first": first,
+        })
+    });
+    let skipped = run.skipped().iter().map(|skipped| {
+        json!({ "at": written(&skipped.at), "act": skipped.act.words(), "reason": skipped.reason, "invalid": skipped.invalid })
     });
     json!({
         "name": moment.document.name,
@@ -241,13 +292,17 @@ fn as_json(given: &Given, run: &Run, accounts: &Accounts) -> Json {
             "doubled": accounts.doubled,
             "arrived": accounts.arrived,
             "lost": accounts.lost_in_all(),
-            "lost_by": lost,
+            "lost_by": by_reason(&accounts.lost),
             "in_flight": world.in_flight(),
             "balance": accounts.balance(world),
-            "died_after_arrival": accounts.died,
+            "lost_after_arrival": accounts.unserved.values().sum::<u64>(),
+            "lost_after_arrival_by": by_reason(&accounts.unserved),
+            "died_after_arrival": ([Why::Died, Why::Swallowed].iter().filter_map(|why| accounts.unserved.get(why)).sum::<u64>()),
             "never_left": accounts.never_left,
         },
         "measures": measures.collect::<Vec<_>>(),
         "checks": checks.collect::<Vec<_>>(),
+        "skipped": skipped.collect::<Vec<_>>(),
+        "warnings": given.warnings.iter().map(ToString::to_string).collect::<Vec<_>>(),
     })
 }

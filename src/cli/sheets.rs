@@ -100,7 +100,7 @@ pub fn read_all<S>(
 
 /// A sheet as it is written in a file.
 pub fn parse<W: DeserializeOwned>(path: &Path) -> Result<W, String> {
-    let text = std::fs::read_to_string(path).map_err(|why| format!("it cannot be read: {why}"))?;
+    let text = super::input::read(path).map_err(|problem| problem.to_string())?;
     toml::from_str(&text).map_err(|why| why.to_string())
 }
 
@@ -112,5 +112,5 @@ pub fn stem(path: &Path) -> String {
 /// Whether a file is a sheet; the documents beside sheets have no cases.
 fn has_cases(path: &Path) -> bool {
     path.extension().is_some_and(|end| end == "toml")
-        && std::fs::read_to_string(path).is_ok_and(|text| text.contains("[[cases]]"))
+        && super::input::read(path).is_ok_and(|text| text.contains("[[cases]]"))
 }

@@ -13,7 +13,7 @@ use crate::scene::svg::Escaped;
 use crate::scene::{self, DisplayList, Theme, family_name};
 use crate::sim::Time;
 
-use super::Verdict;
+use super::Exit;
 use super::out::{Failure, Out};
 
 #[derive(clap::Args)]
@@ -32,11 +32,11 @@ const SIZE: (f32, f32) = (480.0, 300.0);
 const LOOKS: std::ops::RangeInclusive<u64> = 16..=48;
 const LOOK: u64 = 250_000;
 
-pub fn main(arguments: &Arguments, out: &mut Out) -> Result<Verdict, Failure> {
+pub fn main(arguments: &Arguments, out: &mut Out) -> Result<Exit, Failure> {
     let folder = Path::new(&arguments.folder);
     if let Some(site) = &arguments.published {
         cards::write_all(folder, site)?;
-        return Ok(Verdict::Well);
+        return Ok(Exit::Well);
     }
     let gallery = folder.join("gallery.html");
     let shell = match fs::read_to_string(&gallery) {
@@ -70,7 +70,7 @@ pub fn main(arguments: &Arguments, out: &mut Out) -> Result<Verdict, Failure> {
     write(&gallery, &whole)?;
     write(&folder.join("search.json"), format!("{:#}\n", serde_json::Value::Object(found_by)))?;
     out.line(format!("{} scenarios", order.len()))?;
-    Ok(Verdict::Well)
+    Ok(Exit::Well)
 }
 
 fn failed(path: &Path, error: &std::io::Error) -> Failure {
@@ -80,7 +80,8 @@ fn failed(path: &Path, error: &std::io::Error) -> Failure {
 /// Writes a file, in a folder that may not be there yet.
 fn write(path: &Path, content: impl AsRef<[u8]>) -> Result<(), Failure> {
     let made = path.parent().map_or(Ok(()), fs::create_dir_all);
-    made.and_then(|()| fs::write(path, content)).map_err(|error| failed(path, &error))
+    made.map_err(|error| failed(path, &error))?;
+    super::destination::Destination::create(path)?.replace(content.as_ref())
 }
 
 /// A text with something else between its marks.
@@ -163,6 +164,7 @@ fn search_words(player: &Player) -> String {
     }
     texts.extend(document.simplifications.iter().flat_map(|point| [point.what.clone(), point.source.clone()]));
     texts.extend(document.dials.iter().map(|dial| dial.title.clone()));
+    texts.extend(crate::scenario::keywords(&document.name).iter().map(ToString::to_string));
     let words = texts.iter().flat_map(|text| text.split(|letter: char| !letter.is_alphanumeric()));
     let words: BTreeSet<String> = words.filter(|word| word.chars().count() > 2).map(str::to_lowercase).collect();
     words.into_iter().collect::<Vec<_>>().join(" ")

@@ -1,26 +1,30 @@
 //! `faultline svg`: what the stage or another view shows at an instant, as a picture.
 
-use std::fs;
-
 use crate::player::{Action, Player};
 use crate::scene::{self, DisplayList, Theme};
 use crate::sim::{Micros, clock};
 use crate::timeline::Cursor;
 use crate::views::Kind;
 
+use super::destination::extension;
 use super::input::Given;
 use super::out::{Failure, Out};
+use super::play::warn_of_skipped;
 use super::raster::Raster;
-use super::{Verdict, Which, input};
+use super::{Exit, Which, input};
 
 /// The least and the greatest side of a picture, in pixels.
 const SIDES: std::ops::RangeInclusive<u32> = 100..=8_000;
+
+/// Extensions under which SVG text would be a broken file.
+const OTHER_FORMATS: [&str; 15] =
+    ["apng", "avif", "bmp", "eps", "gif", "heic", "ico", "jpeg", "jpg", "mp4", "pdf", "tif", "tiff", "webm", "webp"];
 
 #[derive(clap::Args)]
 pub struct Arguments {
     #[command(flatten)]
     which: Which,
-    /// The instant, such as 12s; otherwise a link's own, or the beginning
+    /// The instant, such as 12s; otherwise a link's own, the end of a recording, or the beginning
     #[arg(long, value_name = "TIME", value_parser = input::span)]
     at: Option<Micros>,
     /// On light or dark paper
@@ -32,9 +36,6 @@ pub struct Arguments {
     /// Which view of the run
     #[arg(long, value_enum, default_value = "stage")]
     view: Shows,
-    /// A file instead of standard output; as pixels where its name ends in .png
-    #[arg(long, short, value_name = "FILE")]
-    out: Option<String>,
 }
 
 /// What can be pictured.
@@ -86,6 +87,7 @@ pub fn looked_at(given: &Given, at: Cursor, (width, height): (f32, f32), paper: 
         Paper::Light => Theme::Light,
         Paper::Dark => Theme::Dark,
     };
+    warn_of_skipped(player.timeline().run());
     player.dispatch(Action::Resize(width, height));
     player.dispatch(Action::Theme(theme));
     // Who was moved by hand and what is selected is part of what a link shows.
@@ -95,10 +97,25 @@ pub fn looked_at(given: &Given, at: Cursor, (width, height): (f32, f32), paper: 
     Ok(player)
 }
 
-pub fn main(arguments: &Arguments, out: &mut Out) -> Result<Verdict, Failure> {
+/// Writes SVG, or PNG if `path` has that extension.
+pub fn main(arguments: &Arguments, path: Option<&str>, out: &mut Out) -> Result<Exit, Failure> {
+    let extension = path.map(extension).unwrap_or_default();
+    if OTHER_FORMATS.contains(&&*extension) {
+        let path = path.unwrap_or_default();
+        return Err(Failure::told(format!(
+            "{path}: expected a name ending in .svg or .png; `faultline film` makes animations"
+        )));
+    }
     let given = arguments.which.find()?;
     let size = (arguments.size.0 as f32, arguments.size.1 as f32);
-    let mut player = looked_at(&given, given.at(arguments.at), size, arguments.theme)?;
+    let cursor = given.at(arguments.at);
+    let whole_recording =
+        given.moment.document.recorded_until().filter(|_| arguments.at.is_none() && cursor == Cursor::default());
+    let cursor = whole_recording.map_or(cursor, |at| Cursor { at, steps: None });
+    let mut player = looked_at(&given, cursor, size, arguments.theme)?;
+    if whole_recording.is_some() {
+        player.fit_space_time();
+    }
     // Messages then say what they are: nothing moves in a picture.
     player.dispatch(Action::Pause);
     let mut list = DisplayList::default();
@@ -108,15 +125,10 @@ pub fn main(arguments: &Arguments, out: &mut Out) -> Result<Verdict, Failure> {
     }
     let document = player.timeline().document();
     let title = format!("{} at {} s", document.title, clock(player.timeline().now()));
-    let drawn = || scene::svg::paint(&list, player.view(), &title, &document.summary);
-    let Some(file) = &arguments.out else {
-        out.text(&drawn())?;
-        return Ok(Verdict::Well);
-    };
-    let bytes = match file.ends_with(".png") {
-        true => Raster::new(size, 1.0, player.view().theme)?.png(&list)?,
-        false => drawn().into_bytes(),
-    };
-    fs::write(file, bytes).map_err(|error| Failure::told(format!("{file}: {error}")))?;
-    Ok(Verdict::Well)
+    if extension == "png" {
+        out.bytes(&Raster::new(size, 1.0, player.view().theme)?.png(&list)?)?;
+    } else {
+        out.text(&scene::svg::paint(&list, player.view(), &title, &document.summary))?;
+    }
+    Ok(Exit::Well)
 }

@@ -6,14 +6,14 @@ pub mod sheet;
 use std::sync::atomic::{AtomicU64, Ordering};
 
 use crate::link::{self, Shown};
-use crate::model::Violation;
-use crate::scenario::Run;
+use crate::model::{Verdict, Violation};
+use crate::scenario::{CheckRule, Run};
 use crate::sim::{Time, clock};
 use crate::timeline::{Cursor, Moment};
 
 use super::out::{Failure, Out, table};
 use super::sheets::Many;
-use super::{Verdict, pool};
+use super::{Exit, pool};
 
 use sheet::{Case, Sheet};
 
@@ -69,21 +69,21 @@ impl Outcome {
     }
 }
 
-pub fn main(arguments: &Arguments, out: &mut Out) -> Result<Verdict, Failure> {
+pub fn main(arguments: &Arguments, out: &mut Out) -> Result<Exit, Failure> {
     let sheets = arguments.many.sheets(sheet::read)?;
     let mut well = true;
     for sheet in &sheets {
         let run = |case: &Case| {
             // A mistake ends with the first seed that shows it, so that it may have many to do so.
             let usual = if case.breaks.is_some() { sheet.seeds.saturating_mul(10) } else { sheet.seeds };
-            run_case(case, arguments.many.from, arguments.many.seeds(usual))
+            run_case(case, arguments.many.from, arguments.many.seeds(usual) * case.variants())
         };
         let outcomes: Vec<Outcome> = sheet.cases.iter().map(run).collect::<Result<_, _>>()?;
         well &= sheet.cases.iter().zip(&outcomes).all(|(case, outcome)| outcome.well(case));
         tell(sheet, &outcomes, arguments.markdown, out)?;
         out.flush()?;
     }
-    Ok(if well { Verdict::Well } else { Verdict::Broken })
+    Ok(if well { Exit::Well } else { Exit::Broken })
 }
 
 /// Makes the runs of a case. Where something is to be broken, seeds after the first that breaks it are not needed; which
@@ -157,10 +157,14 @@ fn run_one(case: &Case, seed: u64) -> Result<Came, String> {
         }
         seen = run.violations().len();
     }
-    let doubt = run.doubts().next().filter(|_| case.breaks.is_none());
-    match (run.world.halted(), doubt) {
+    let undecided = |(rule, verdict): (&CheckRule, Verdict)| {
+        let reason = verdict.reason().filter(|_| case.breaks.is_none() && !verdict.is_pending())?;
+        Some(format!("{} is {}. {reason}", rule.name(), verdict.word()))
+    };
+    let skipped = run.skipped().iter().find(|skipped| skipped.invalid).map(ToString::to_string);
+    match (run.world.halted(), run.verdicts().find_map(undecided).or(skipped)) {
         (Some(why), _) => Ok(Came::Halted(why.to_string())),
-        (None, Some((check, doubt))) => Ok(Came::Unknown(format!("{check} is unknown. {doubt}"))),
+        (None, Some(reason)) => Ok(Came::Unknown(reason)),
         (None, None) => Ok(Came::Held { steps: run.steps() }),
     }
 }
@@ -169,7 +173,7 @@ fn run_one(case: &Case, seed: u64) -> Result<Came, String> {
 fn link_to(case: &Case, seed: u64, at: Time) -> String {
     let Ok(moment) = case.moment(seed) else { return String::new() };
     let moment = Moment { cursor: Cursor { at, steps: None }, ..moment };
-    link::write(&moment, &Shown::default()).fragment
+    link::for_markdown(&link::write(&moment, &Shown::default()).fragment)
 }
 
 fn verdict(case: &Case, outcome: &Outcome) -> String {

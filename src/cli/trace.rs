@@ -19,7 +19,7 @@ use crate::trace::{KIND_WORDS, kind_word, sentence};
 
 use super::out::{Failure, Out, span};
 use super::play::{Accounts, Watcher, play};
-use super::{Verdict, Which, input, run};
+use super::{Exit, Which, input, run};
 
 /// Of how many of the last records the origin is remembered; an older cause is named by its own number.
 const MAX_ORIGINS: usize = 1 << 20;
@@ -36,7 +36,7 @@ pub struct Arguments {
     #[arg(long, value_name = "TIME", value_parser = input::span, default_value = "0")]
     from: Micros,
     /// How far, such as 30s; otherwise to a link's own instant, or as long as the document says
-    #[arg(long, value_name = "TIME", value_parser = input::span)]
+    #[arg(long, visible_alias = "to", value_name = "TIME", value_parser = input::span)]
     until: Option<Micros>,
     /// Only what happens at this node or group, or goes to or comes from it; may be given more than once
     #[arg(long = "node", value_name = "NAME")]
@@ -52,7 +52,7 @@ pub struct Arguments {
     clocks: bool,
 }
 
-pub fn main(arguments: &Arguments, out: &mut Out) -> Result<Verdict, Failure> {
+pub fn main(arguments: &Arguments, out: &mut Out) -> Result<Exit, Failure> {
     let words = || KIND_WORDS.iter().chain(crate::model::Fact::NAMES).copied();
     for kind in &arguments.kinds {
         if !words().any(|word| word == kind) {
@@ -87,6 +87,7 @@ pub fn main(arguments: &Arguments, out: &mut Out) -> Result<Verdict, Failure> {
     if let Some(halt) = world.halted() {
         out.line(format_args!("halted: {halt}"))?;
     }
+    run.skipped().iter().try_for_each(|skipped| out.line(skipped))?;
     out.line(format_args!(
         "{} at the end, {shown} of {} records shown, digest {:016x}",
         Micros(world.now().0),

@@ -8,7 +8,7 @@ mod expect;
 mod measured;
 
 use super::out::{Failure, Out, table};
-use super::{Verdict, pool, sheets};
+use super::{Exit, pool, sheets};
 
 use expect::{Case, Expect, Sheet};
 pub use expect::{put, with};
@@ -33,7 +33,7 @@ pub struct Arguments {
     markdown: bool,
 }
 
-pub fn main(arguments: &Arguments, out: &mut Out) -> Result<Verdict, Failure> {
+pub fn main(arguments: &Arguments, out: &mut Out) -> Result<Exit, Failure> {
     let mut sheets = expect::read_all(&arguments.inputs)?;
     for sheet in &mut sheets {
         let runs = |case: &Case| arguments.runs.unwrap_or(if arguments.long { case.long } else { case.runs });
@@ -50,7 +50,7 @@ pub fn main(arguments: &Arguments, out: &mut Out) -> Result<Verdict, Failure> {
     } else {
         tell(&sheets, &results, out)?
     }
-    Ok(if well { Verdict::Well } else { Verdict::Broken })
+    Ok(if well { Exit::Well } else { Exit::Broken })
 }
 
 /// Whether a case came out as it should: everything agrees, or, of a faulty one, something does not.

@@ -12,7 +12,7 @@ use crate::trace::{Log, sentence};
 
 use super::out::{Failure, Out};
 use super::play::{Watcher, play};
-use super::{Verdict, Which, input};
+use super::{Exit, Which, input};
 
 /// After so many steps the time machine goes back, and comes again; at first sooner, for the sake of short runs.
 const STRIDE: u64 = 1_000;
@@ -26,7 +26,7 @@ pub struct Arguments {
     #[command(flatten)]
     which: Which,
     /// How far, such as 30s; otherwise to a link's own instant, or as long as the document says
-    #[arg(long, value_name = "TIME", value_parser = input::span)]
+    #[arg(long, visible_alias = "to", value_name = "TIME", value_parser = input::span)]
     until: Option<Micros>,
     /// Compares with these records, which `export --format jsonl` wrote, by another build or elsewhere
     #[arg(long, value_name = "FILE")]
@@ -113,7 +113,7 @@ fn first_difference<'a>(
     Some(format!("record {} differs: straight on {}; by the time machine {other}", record.id.0, told(record)))
 }
 
-pub fn main(arguments: &Arguments, out: &mut Out) -> Result<Verdict, Failure> {
+pub fn main(arguments: &Arguments, out: &mut Out) -> Result<Exit, Failure> {
     let given = arguments.which.find()?;
     let until = given.until(arguments.until);
     let differs = match &arguments.against {
@@ -125,10 +125,10 @@ pub fn main(arguments: &Arguments, out: &mut Out) -> Result<Verdict, Failure> {
         None => beside(&given.moment, until, out)?,
     };
     match differs {
-        None => Ok(Verdict::Well),
+        None => Ok(Exit::Well),
         Some(told) => {
             out.text(&format!("{told}\n"))?;
-            Ok(Verdict::Broken)
+            Ok(Exit::Broken)
         }
     }
 }

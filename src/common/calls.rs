@@ -155,6 +155,8 @@ struct Attempt {
     call: u64,
     to: NodeId,
     at: Later<Option<Time>>,
+    /// Whether it is the trial request of a half-open circuit breaker.
+    trial: Later<bool>,
 }
 
 /// Calls under way.
@@ -235,8 +237,9 @@ impl Calls {
             oldest.and_then(|oldest| self.attempts.remove(&oldest));
         }
         let at = Later((manner.rule.policy == Policy::PeakEwma).then_some(now));
-        self.attempts.insert(attempt, Attempt { call: number, to, at });
-        if self.chooser.sent(manner.rule.with, to, now) {
+        let trial = self.chooser.sent(manner.rule.with, to, now);
+        self.attempts.insert(attempt, Attempt { call: number, to, at, trial: Later(trial) });
+        if trial {
             port.note(format!("the breaker for {to} is half open: one request tries"));
         }
         let about = About { tied: Later(manner.calling.tied), ..call.about };
@@ -308,12 +311,12 @@ impl Calls {
 
     /// An answer to an attempt.
     fn on_answer(&mut self, port: &mut Host, manner: &Manner, attempt: u64, done: bool) -> Outcome {
-        let Some(Attempt { call, to, at }) = self.attempts.remove(&attempt) else { return Outcome::Late };
+        let Some(Attempt { call, to, at, trial }) = self.attempts.remove(&attempt) else { return Outcome::Late };
         self.chooser.done(to);
         let outcome = self.answer(port, manner, call, attempt, done);
         if outcome != Outcome::Late {
             let at = at.0.filter(|_| done);
-            self.learn(port, manner, to, at, done);
+            self.learn(port, manner, to, at, trial.0, done);
         }
         self.let_go(port, manner);
         outcome
@@ -334,10 +337,13 @@ impl Calls {
     }
 
     /// What an attempt says about a server.
-    fn learn(&mut self, port: &mut Host, manner: &Manner, to: NodeId, at: Option<Time>, well: bool) {
+    fn learn(&mut self, port: &mut Host, manner: &Manner, to: NodeId, at: Option<Time>, trial: bool, well: bool) {
         let (with, now) = (manner.rule.with, port.now());
         if let Some(at) = at {
             self.chooser.took(with, to, now, now.since(at));
+        }
+        if !trial && self.chooser.is_half_open(to) {
+            return;
         }
         match self.chooser.judge(with, to, now, well) {
             None => {}
@@ -352,12 +358,14 @@ impl Calls {
     pub fn on_timer(&mut self, port: &mut Host, manner: &Manner, timer: Timer) -> Outcome {
         match timer {
             Timer::Expired(attempt) => {
-                let Some(Attempt { call, to, at }) = self.attempts.remove(&attempt) else { return Outcome::Nothing };
+                let Some(Attempt { call, to, at, trial }) = self.attempts.remove(&attempt) else {
+                    return Outcome::Nothing;
+                };
                 self.chooser.done(to);
                 if manner.calling.cancel {
                     port.send(to, Message::Cancel { attempt });
                 }
-                self.learn(port, manner, to, at.0, false);
+                self.learn(port, manner, to, at.0, trial.0, false);
                 let outcome = match self.fail(port, manner, call, attempt) {
                     Outcome::Refused(number) => Outcome::Expired(number),
                     other => other,

@@ -236,6 +236,10 @@ impl Chooser {
         let place = self.place(id).filter(|_| with.breaker > 0)?;
         let breaker = &mut self.servers[place].breaker.0;
         if well {
+            // A late response to a request from before the breaker opened says nothing about the server now.
+            if breaker.open.is_some() && !breaker.half {
+                return None;
+            }
             let was = std::mem::take(breaker);
             return was.open.map(|_| Turned::Closed);
         }
@@ -245,6 +249,11 @@ impl Chooser {
         }
         (breaker.open, breaker.half) = (Some(now + with.open), false);
         Some(Turned::Open(breaker.failures))
+    }
+
+    /// Returns whether a server's breaker awaits the result of its trial request.
+    pub(crate) fn is_half_open(&self, id: NodeId) -> bool {
+        self.place(id).is_some_and(|place| self.servers[place].breaker.0.half)
     }
 
     /// How many breakers are not closed.

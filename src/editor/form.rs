@@ -70,7 +70,10 @@ impl Editor {
         let (shape, _) = shape_at(at)?;
         let part = Part { name: "", help: "", need: Need::Required, shape: || Shape::Flag, usual: None };
         let mut row = self.row(at, &part, shape, known);
-        blame(&mut row, &mut self.problems().iter().collect());
+        blame(
+            &mut row,
+            &mut self.problems().iter().chain(self.warnings().iter().filter(|_| self.problems().is_empty())).collect(),
+        );
         Some(row)
     }
 

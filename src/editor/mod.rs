@@ -103,6 +103,8 @@ pub struct Editor {
     /// The last document without mistakes.
     sound: Rc<Document>,
     problems: Vec<Problem>,
+    /// The warnings of `sound`.
+    warnings: Vec<Problem>,
     page: Page,
     /// The section that is open, and the item in one.
     open: (String, String),
@@ -131,6 +133,7 @@ impl Editor {
             now: Written { tree, text: None },
             done: Vec::new(),
             undone: Vec::new(),
+            warnings: document.warnings(),
             sound: document,
             problems: Vec::new(),
             page: Page::Start,
@@ -168,6 +171,10 @@ impl Editor {
     /// Everything that is wrong with it.
     pub fn problems(&self) -> &[Problem] {
         &self.problems
+    }
+    /// Returns the names that the running document reads and nothing reports. They do not keep it from running.
+    pub fn warnings(&self) -> &[Problem] {
+        &self.warnings
     }
     /// The page that is open.
     pub fn page(&self) -> Page {
@@ -263,6 +270,7 @@ impl Editor {
             Ok(_) => {}
             Err(problems) => self.problems = problems,
         }
+        self.warnings = self.sound.warnings();
     }
 
     fn turn(&mut self, page: Page) {

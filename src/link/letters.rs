@@ -12,20 +12,32 @@ pub(super) fn allowed(c: char) -> bool {
     c.is_ascii_alphanumeric() || matches!(c, '-' | '_' | '.' | '~')
 }
 
-/// The link in what was pasted: behind the `#` of an address, with `%7E` read as `~`, and without the brackets, quotes
-/// and full stops that no link begins or ends with.
+/// Extracts the link from what was pasted, and undoes what mail, chat and Markdown do to it: percent-encoding, backslashes,
+/// line breaks, surrounding punctuation, and appended tracking parameters or text fragments.
 pub(super) fn tidy(pasted: &str) -> String {
-    let mut text = pasted.to_owned();
+    // What was appended may have escapes of its own, so it is cut before and after decoding.
+    let mut text = without_additions(pasted).to_owned();
     // Some messengers encode what is encoded already.
     for _ in 0..2 {
         match decode_percent(&text) {
-            Some(decoded) => text = decoded,
+            Some(decoded) => text = without_additions(&decoded).to_owned(),
             None => break,
         }
     }
+    let lines = text.split(['\n', '\r']).map(|line| line.trim_start_matches([' ', '\t', '>']).trim_end());
+    let text: String = lines.flat_map(str::chars).filter(|c| !matches!(c, '\\' | '\u{ad}' | '\u{200b}')).collect();
     let foreign = |c: char| !c.is_ascii_alphanumeric();
     let text = text.trim_matches(foreign);
     text.split_once('#').map_or(text, |(_, fragment)| fragment).trim_matches(foreign).to_owned()
+}
+
+/// Cuts a query or a text fragment (`:~:text=`) off the end of a link's fragment.
+fn without_additions(text: &str) -> &str {
+    let text = text.split_once(":~:").map_or(text, |(link, _)| link);
+    let is_bare = text.trim_start().starts_with(|c: char| c.is_ascii_digit()) && !text.contains('/');
+    let start = text.find('#').or(is_bare.then_some(0));
+    let end = start.and_then(|start| Some(start + text[start..].find(['?', '&'])?));
+    &text[..end.unwrap_or(text.len())]
 }
 
 /// Decodes `%XX` escapes. Returns `None` if any `%` starts no escape, or if the result is not UTF-8.

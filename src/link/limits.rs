@@ -1,6 +1,6 @@
 //! What a link may say: documents that can run, no more than the limits, one thing selected, texts that show what they are.
 
-use crate::scenario::{Act, Document, hidden};
+use crate::scenario::{Document, hidden};
 use crate::sim::{LONGEST, Time, Value, nearest_hint};
 use crate::timeline::{MAX_ACTS, MAX_BRANCHES, Stamped};
 
@@ -85,7 +85,7 @@ fn check_acts(mut before: Time, acts: &[Stamped]) -> Result<Time, LinkError> {
             return Err(LinkError::new(Fault::Limit, format!("{told} is earlier than the one before it.")));
         }
         before = *at;
-        texts(act).into_iter().try_for_each(check_text)?;
+        act.texts().into_iter().try_for_each(check_text)?;
     }
     Ok(before)
 }
@@ -128,39 +128,4 @@ fn check_text(text: &str) -> Result<(), LinkError> {
         }
         None => Ok(()),
     }
-}
-
-/// Every text of an act that someone else may have written.
-fn texts(act: &Act) -> Vec<&str> {
-    match act {
-        Act::Add { what, name } => [Some(what), name.as_ref()].into_iter().flatten().map(String::as_str).collect(),
-        Act::Remove { node }
-        | Act::Kill { node, .. }
-        | Act::Restart { node }
-        | Act::Pause { node }
-        | Act::Resume { node }
-        | Act::Slow { node, .. }
-        | Act::Clock { node, .. }
-        | Act::Disk { node, .. }
-        | Act::Lie { node, .. }
-        | Act::Cores { node, .. }
-        | Act::Isolate { node }
-        | Act::Rejoin { node } => vec![node],
-        Act::Partition { sides } => sides.iter().flatten().map(String::as_str).collect(),
-        Act::Wire { between: (a, b) }
-        | Act::Unwire { between: (a, b) }
-        | Act::Cut { between: (a, b), .. }
-        | Act::Heal { between: (a, b), .. }
-        | Act::Hold { between: (a, b), .. }
-        | Act::Release { between: (a, b), .. }
-        | Act::Link { between: (a, b), .. } => vec![a, b],
-        Act::HealAll {} => Vec::new(),
-        Act::Drop { .. } | Act::Hurry { .. } | Act::Delay { .. } | Act::Duplicate { .. } => Vec::new(),
-        Act::Set { node, field, value } => vec![node, field, text_of(value)],
-        Act::Dial { dial, value } => vec![dial, text_of(value)],
-    }
-}
-
-fn text_of(value: &Value) -> &str {
-    if let Value::Text(text) = value { text } else { "" }
 }

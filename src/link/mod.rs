@@ -18,7 +18,7 @@ use std::fmt;
 use std::rc::Rc;
 
 use crate::scenario::schema::schema;
-use crate::scenario::{Document, Layout, MAX_DOCUMENT, builtin, builtins, hidden};
+use crate::scenario::{Document, Layout, MAX_DOCUMENT, builtin, builtins, hidden, search_builtins};
 use crate::sim::{Table, Time, Value, nearest};
 use crate::timeline::{Cursor, Moment, OtherCourse, Stamped};
 
@@ -32,7 +32,7 @@ pub use spoken::spoken;
 /// The version of codec and schema, with which every link begins.
 pub const VERSION: u32 = 1;
 /// The revision of the engine and the components: counts up whenever the same document, seed and acts may run otherwise.
-pub const ENGINE: u32 = 4;
+pub const ENGINE: u32 = 5;
 /// How long a link may be, in bytes. A link that exceeds it is rejected.
 pub const MAX_LINK: usize = 200_000;
 /// Up to this many characters a link fits every messenger.
@@ -225,6 +225,12 @@ const READERS: [Reader; VERSION as usize] = [read_1];
 /// Where a link leads: the address of a page, and a fragment with or without its `#`.
 pub fn address(page: &str, fragment: &str) -> String {
     format!("{page}#{}", fragment.trim_start_matches('#'))
+}
+
+/// Percent-encodes the tildes and underscores of a fragment, which Markdown would turn into strikethrough and emphasis.
+/// [`read`] decodes them.
+pub fn for_markdown(fragment: &str) -> String {
+    fragment.replace('~', "%7E").replace('_', "%5F")
 }
 
 /// The link to a moment.
@@ -495,7 +501,8 @@ fn unknown(name: &str, shelf: &dyn Shelf) -> LinkError {
 fn near(name: &str, shelf: &dyn Shelf) -> Option<String> {
     let names = shelf.names();
     let longer = || names.iter().find(|known| name.len() > 1 && known.starts_with(name)).copied();
-    nearest(name, names.iter().copied()).or_else(longer).map(str::to_owned)
+    let by_keyword = || search_builtins(name).first().map(|(name, _)| *name).filter(|name| names.contains(name));
+    nearest(name, names.iter().copied()).or_else(longer).or_else(by_keyword).map(str::to_owned)
 }
 
 /// The scenario that a broken link is about, if it can still be told.

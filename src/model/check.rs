@@ -4,7 +4,7 @@ use std::rc::Rc;
 
 use crate::sim::{NodeId, RecordId, Scale, Time};
 
-use super::{Doubt, Record, World};
+use super::{Doubt, Record, What, World};
 
 /// A promise that was broken.
 #[derive(Clone, Debug, PartialEq)]
@@ -29,6 +29,16 @@ pub trait Check {
     fn name(&self) -> &str;
     /// What it promises: a sentence.
     fn promise(&self) -> &str;
+    /// The events of which at least one must occur for the check to have examined anything. Empty if it reads only the
+    /// engine's own records.
+    fn events(&self) -> &'static [&'static str] {
+        &[]
+    }
+    /// Returns whether a record is such an event. Until one occurs, the verdict is "not checked".
+    fn is_evidence(&self, record: &Record, world: &World) -> bool {
+        let _ = world;
+        matches!(&record.what, What::Fact(fact) if self.events().contains(&fact.name()))
+    }
     /// Looks at one record; `world` is as it is after the event that made it. Breaches go to `found`.
     fn observe(&mut self, record: &Record, world: &World, found: &mut Vec<Violation>);
     /// Looks at the world after an event; `fresh` are its records, all of which were observed.

@@ -3,7 +3,7 @@
 use crate::sim::{Component, Config, Field, Machine, Table, Template, Usual, Value};
 use crate::systems::recorded::process::Recorded;
 
-use super::{Family, Message};
+use super::{Family, Message, Metric};
 
 /// The sign that a kind of component is drawn by; what it looks like is the scene's business.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
@@ -36,6 +36,12 @@ pub trait Placeable: Component<Message = Message> {
     const FAMILY: Family;
     /// The kinds that it talks to.
     const TALKS_TO: &'static [&'static str];
+    /// Every metric that it reports. Development builds panic on an undeclared one.
+    const METRICS: &'static [Metric] = &[];
+    /// The name of every [`Fact`](super::Fact) that it reports. Development builds panic on an undeclared one.
+    const EVENTS: &'static [&'static str] = &[];
+    /// Every [`Look::role`](crate::sim::Look::role) that it shows, or `None` if the role is free text.
+    const ROLES: Option<&'static [&'static str]> = None;
     /// The machine that it stands on when a document is silent.
     fn machine() -> Machine {
         Machine::default()
@@ -59,6 +65,12 @@ pub struct Kind {
     pub family: Family,
     /// The kinds that it talks to.
     pub talks_to: &'static [&'static str],
+    /// See [`Placeable::METRICS`].
+    pub metrics: &'static [Metric],
+    /// See [`Placeable::EVENTS`].
+    pub events: &'static [&'static str],
+    /// See [`Placeable::ROLES`].
+    pub roles: Option<&'static [&'static str]>,
     /// The machine that it stands on when a document is silent.
     pub machine: fn() -> Machine,
     fields: &'static [Field],
@@ -88,6 +100,9 @@ impl Kind {
             glyph: C::GLYPH,
             family: C::FAMILY,
             talks_to: C::TALKS_TO,
+            metrics: C::METRICS,
+            events: C::EVENTS,
+            roles: C::ROLES,
             machine: C::machine,
             fields: C::Config::FIELDS,
             build: build::<C>,
@@ -98,6 +113,11 @@ impl Kind {
     /// Whether one can place it by hand: what does again what was recorded would do nothing.
     pub fn by_hand(&self) -> bool {
         self.name != Recorded::KIND
+    }
+
+    /// Returns the declaration of a metric that this kind reports.
+    pub fn metric(&self, name: &str) -> Option<&'static Metric> {
+        self.metrics.iter().find(|metric| metric.name == name)
     }
 
     /// What can be set about it.

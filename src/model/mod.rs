@@ -9,7 +9,9 @@ mod doubt;
 mod fact;
 mod kind;
 mod message;
+mod metric;
 mod registry;
+mod verdict;
 mod wire;
 
 pub use check::{Check, CheckKind, Violation};
@@ -18,8 +20,11 @@ pub(crate) use doubt::{FORGOTTEN, Limit};
 pub use fact::{Datum, Fact, Step, writes};
 pub use kind::{Glyph, Kind, Placeable, Settings, Unfit};
 pub use message::Message;
+pub(crate) use metric::{MESSAGE_COUNTERS, engine_metrics};
+pub use metric::{Metric, Unit, metric_unit};
 pub(crate) use registry::System;
 pub use registry::{CHECKS, KINDS, kind};
+pub use verdict::Verdict;
 pub use wire::{Family, Form, Wire};
 
 /// The engine's world, carrying [`Message`].

@@ -26,6 +26,8 @@ pub use coordinator::Player;
 pub use embedding::status::{Marked, Standing};
 pub use export::files::{Save, Saved};
 pub use export::film::{Film, MAX_FRAMES, RATES, Shot};
+#[cfg(target_arch = "wasm32")]
+pub(crate) use import::Fetched;
 pub use panels::branches::{Lane, lanes};
 pub use panels::breakpoints::offered;
 pub use panels::inspector::{Card, Inspector, KeptModel, WiredModel, inspector};

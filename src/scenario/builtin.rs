@@ -10,6 +10,7 @@ struct Entry {
     name: &'static str,
     title: &'static str,
     difficulty: Difficulty,
+    keywords: &'static [&'static str],
     json: &'static str,
 }
 
@@ -48,6 +49,33 @@ pub fn title(name: &str) -> &'static str {
 /// The difficulty of a built-in scenario, or `None` for an unknown name.
 pub fn difficulty(name: &str) -> Option<Difficulty> {
     ENTRIES.iter().find(|entry| entry.name == name).map(|entry| entry.difficulty)
+}
+
+/// Returns other words for a built-in scenario's topic, such as `kafka` for `log`.
+pub fn keywords(name: &str) -> &'static [&'static str] {
+    ENTRIES.iter().find(|entry| entry.name == name).map_or(&[], |entry| entry.keywords)
+}
+
+/// Finds built-in scenarios by name, title or keyword, ignoring letter case and punctuation.
+///
+/// Returns their names, each with whether the query is all of such a term. If any is, partial matches are left out.
+pub fn search_builtins(query: &str) -> Vec<(&'static str, bool)> {
+    let plain =
+        |text: &str| text.chars().filter(|c| c.is_alphanumeric()).flat_map(char::to_lowercase).collect::<String>();
+    let query = plain(query);
+    let find = |matches: &dyn Fn(&Entry) -> bool, exact: bool| {
+        let found: Vec<_> = ENTRIES.iter().filter(|entry| matches(entry)).map(|entry| (entry.name, exact)).collect();
+        (!found.is_empty()).then_some(found)
+    };
+    let terms = |entry: &Entry| [entry.name, entry.title].into_iter().chain(entry.keywords.iter().copied());
+    let starts_a_word = |term: &str| {
+        let words: Vec<&str> = term.split(|c: char| !c.is_alphanumeric()).collect();
+        (0..words.len()).any(|first| plain(&words[first..].concat()).starts_with(&query))
+    };
+    find(&|entry| plain(entry.name) == query, true)
+        .or_else(|| find(&|entry| terms(entry).any(|term| plain(term) == query), true))
+        .or_else(|| find(&|entry| query.len() >= 4 && terms(entry).any(starts_a_word), false))
+        .unwrap_or_default()
 }
 
 /// A built-in document.

@@ -6,7 +6,7 @@ use std::rc::Rc;
 use crate::model::{Record, World};
 use crate::sim::{Command, Digest, NodeId};
 
-use super::{Act, Dial, Document};
+use super::{Act, Dial, Document, Problem};
 
 /// Whose setting it is.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -45,13 +45,23 @@ impl Held {
         !self.0.is_empty() && act.commands(document, world).is_ok_and(all)
     }
 
-    /// Carries out an act of the scenario, but for what is held. One that comes too late to change anything is no mistake.
-    pub fn carry_out(&self, act: &Act, document: &Document, world: &mut World, records: &mut Vec<Record>) {
-        for command in act.commands(document, world).unwrap_or_default() {
+    /// Performs an action of the scenario, except on held settings. An action that changes nothing is no error.
+    ///
+    /// # Errors
+    /// Fails if the action names something that does not exist.
+    pub fn carry_out(
+        &self,
+        act: &Act,
+        document: &Document,
+        world: &mut World,
+        records: &mut Vec<Record>,
+    ) -> Result<(), Problem> {
+        for command in act.commands(document, world)? {
             if !self.has(&command, world) {
                 let _ = world.command(&command, records);
             }
         }
+        Ok(())
     }
 
     fn has(&self, command: &Command, world: &World) -> bool {
@@ -98,7 +108,7 @@ pub(super) fn hold(document: &mut Document, dial: &Dial) {
 }
 
 /// Whether the document sets a setting of this name as time goes on.
-fn sets(document: &Document, field: &str) -> bool {
+pub(super) fn sets(document: &Document, field: &str) -> bool {
     let by_act = |act: &Act| match act {
         Act::Set { field: set, .. } => set == field,
         Act::Dial { dial, .. } => document.dials.iter().any(|known| known.name == *dial && known.field == field),

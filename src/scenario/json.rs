@@ -12,17 +12,41 @@ use serde::{Serialize, Serializer};
 use super::Problem;
 use super::tree::{Path, Tree};
 
+/// A syntax error.
+pub(super) struct SyntaxError {
+    /// The path of the enclosing value.
+    pub path: String,
+    pub cause: String,
+    pub line: usize,
+    pub column: usize,
+}
+
 /// Parses JSON. An error carries the path of the enclosing value, the cause, and the line and column.
 pub(super) fn parse(text: &str) -> Result<Tree, Problem> {
+    parse_located(text).map_err(|SyntaxError { path, cause, line, column }| {
+        Problem::new(path, format!("{cause} (line {line}, column {column})"))
+    })
+}
+
+/// Like [`parse`], with the parts of an error kept apart.
+pub(super) fn parse_located(text: &str) -> Result<Tree, SyntaxError> {
     let mut deserializer = serde_json::Deserializer::from_str(text);
     let mut builder = TreeBuilder { path: Path::default(), numbers: NumberLiterals { rest: text } };
-    let problem = |path: &str, cause: &str, error: &serde_json::Error| {
+    let located = |path: &str, cause: String, error: &serde_json::Error| {
         let (line, column) = position(text, error);
-        Problem::new(path, format!("{cause} (line {line}, column {column})"))
+        let rest = text.split('\n').nth(line.saturating_sub(1)).and_then(|text| text.get(column.checked_sub(1)?..));
+        let cause = match rest.unwrap_or_default() {
+            rest if rest.starts_with("//") || rest.starts_with("/*") || rest.starts_with('#') => {
+                "JSON does not allow comments".to_owned()
+            }
+            rest if rest.starts_with(['\'', '“', '”']) => "JSON needs straight double quotes".to_owned(),
+            _ => cause,
+        };
+        SyntaxError { path: path.to_owned(), cause, line, column }
     };
     let tree =
-        builder.deserialize(&mut deserializer).map_err(|error| problem(builder.path.text(), &cause(&error), &error))?;
-    deserializer.end().map_err(|error| problem("", "there is something after the end", &error))?;
+        builder.deserialize(&mut deserializer).map_err(|error| located(builder.path.text(), cause(&error), &error))?;
+    deserializer.end().map_err(|error| located("", "there is something after the end".to_owned(), &error))?;
     Ok(tree)
 }
 

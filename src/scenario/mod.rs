@@ -5,6 +5,7 @@ mod builtin;
 mod condition;
 mod document;
 mod held;
+pub(crate) mod input;
 mod json;
 pub mod manual;
 mod plan;
@@ -13,12 +14,15 @@ mod promise;
 mod recording;
 mod run;
 pub mod schema;
+mod signals;
 mod tree;
 mod validate;
 mod watched;
 
 pub use act::{Act, Meant, profile_between};
-pub use builtin::{Difficulty, OPENING, SHELVES, builtin, builtins, difficulty, in_order, title, titles};
+pub use builtin::{
+    Difficulty, OPENING, SHELVES, builtin, builtins, difficulty, in_order, keywords, search_builtins, title, titles,
+};
 pub use condition::{Condition, GLANCE, MAX_DEPTH, Place, STATES, Surroundings, Watch};
 use document::is_member;
 pub use document::{
@@ -28,8 +32,10 @@ pub use document::{
 pub use plan::{FaultKind, FaultPlan, MAX_AT_ONCE, MAX_PLANS, MIN_EVERY};
 pub use problem::{Problem, hidden};
 pub use promise::{CheckRule, LEAST_EVERY, Promise};
-pub use recording::{Recording, recording};
-pub use run::{MAX_VIOLATIONS, Run, Sink};
+#[cfg(not(target_arch = "wasm32"))]
+pub(crate) use recording::{Checked, History, Syntax};
+pub use recording::{Recording, RecordingOptions, StoredVerdict, recording, recording_with};
+pub use run::{MAX_VIOLATIONS, Run, Sink, Skipped};
 pub use tree::{MAX_NESTING, Tree};
 pub use validate::{MAX_DOCUMENT, dial_range};
 pub use watched::MAX_WAITING;

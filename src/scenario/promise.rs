@@ -2,13 +2,14 @@
 
 use crate::check::linear::Model;
 use crate::check::{Conserved, Linearizable, MAX_NAMES};
-use crate::model::{CHECKS, Check, CheckKind, Doubt, Record, Violation};
+use crate::model::{CHECKS, Check, CheckKind, Doubt, Record, Violation, World};
 use crate::sim::{Micros, Scale, Time};
 
 use super::condition::Surroundings;
+use super::recording::{StoredVerdict, StoredViolation};
 use super::schema::{Reader, Schema, Shape, schema};
 use super::tree::Tree;
-use super::validate::{check_name, check_text};
+use super::validate::{MAX_LIST, check_name, check_text};
 use super::watched::{Watched, called};
 use super::{Condition, Document, Problem};
 
@@ -76,6 +77,19 @@ schema! {
             /// Whether the run has only the beginning of what they did: then what is not broken is unknown.
             partial: bool [silent],
         },
+        /// The verdict on a whole recorded history. Opening a history writes it.
+        Recorded = "recorded" {
+            /// What conditions, links and the command line call it.
+            name: String,
+            /// What it promises: a sentence.
+            promise: String [silent],
+            /// The result of the check.
+            verdict: StoredVerdict,
+            /// The violation, or why there is no result.
+            reason: String [silent],
+            /// The node and time of each call and return that shows a violation. The last is the violation itself.
+            evidence: Vec<(String, Time)> [silent],
+        },
     }
 }
 
@@ -115,7 +129,8 @@ impl CheckRule {
             | Promise::Always { name, .. }
             | Promise::Eventually { name, .. }
             | Promise::Conserved { name, .. }
-            | Promise::Linearizable { name, .. } => name,
+            | Promise::Linearizable { name, .. }
+            | Promise::Recorded { name, .. } => name,
         }
     }
 
@@ -180,6 +195,13 @@ impl CheckRule {
         }
         match &self.0 {
             Promise::Named(_) => {}
+            Promise::Recorded { promise, reason, evidence, .. } => {
+                check_text("promise", promise, found);
+                check_text("reason", reason, found);
+                if evidence.len() > MAX_LIST {
+                    found.wrong_in("evidence", &format!("{MAX_LIST} is the limit"));
+                }
+            }
             Promise::Always { promise, holds, from, until, .. } => {
                 check_text("promise", promise, found);
                 document.check_condition("holds", holds, names, found);
@@ -279,6 +301,10 @@ impl Judge {
     pub fn new(rule: &CheckRule) -> Option<Judge> {
         Some(match &rule.0 {
             Promise::Named(_) => Judge::Check((rule.kind()?.make)()),
+            Promise::Recorded { name, promise, verdict, reason, evidence } => {
+                let evidence = if *verdict == StoredVerdict::Violated { &evidence[..] } else { &[] };
+                Judge::Check(Box::new(StoredViolation::new(name, promise, reason, evidence)))
+            }
             Promise::Always { .. } | Promise::Eventually { .. } => Judge::Watched(Box::new(Watched::new(&rule.0)?)),
             Promise::Conserved { name, promise, entered, left, inside, at } => {
                 let (inside, at) = (inside.as_deref(), at.as_deref());
@@ -302,6 +328,18 @@ impl Judge {
             Judge::Check(check) => check.promise(),
             Judge::Watched(watched) => watched.promise(),
         }
+    }
+    /// See [`Check::events`].
+    pub fn events(&self) -> &'static [&'static str] {
+        if let Judge::Check(check) = self { check.events() } else { &[] }
+    }
+    /// See [`Check::is_evidence`].
+    pub fn is_evidence(&self, record: &Record, world: &World) -> bool {
+        matches!(self, Judge::Check(check) if check.is_evidence(record, world))
+    }
+    /// Returns whether a liveness property has a deadline open.
+    pub fn is_waiting(&self) -> bool {
+        matches!(self, Judge::Watched(watched) if watched.is_waiting())
     }
     /// The instant at which it must look even if nothing happens.
     pub fn due(&self) -> Option<Time> {

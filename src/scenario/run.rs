@@ -1,10 +1,11 @@
 //! A run: a world built from a document, with the cues that act on it, the checks that watch it and its metrics.
 
 mod copies;
+mod verdicts;
 
 use std::rc::Rc;
 
-use crate::model::{Doubt, Judged, Record, Violation, World};
+use crate::model::{Doubt, Record, Violation, What, World, kind};
 use crate::sim::{Digest, RecordId, Time};
 use crate::trace::Metrics;
 
@@ -13,6 +14,8 @@ use super::held::Held;
 use super::plan::{self, Planned};
 use super::promise::Judge;
 use super::{Act, Document, Problem, Step, Watch};
+
+pub use verdicts::Skipped;
 
 /// How many broken promises are kept; more are counted.
 pub const MAX_VIOLATIONS: usize = 100;
@@ -44,6 +47,9 @@ pub struct Run {
     /// The signs of the records that may touch a cue or a task.
     watched: Signs,
     checks: Vec<Judge>,
+    /// The indices of the checks that still wait for their first event.
+    unobserved: Rc<[usize]>,
+    skipped: Rc<Vec<Skipped>>,
     /// The first instant at which a check must look even if nothing happens.
     due_check: Option<Time>,
     /// When something is done that is no event: a timed cue, what a plan does, the look of a check. Never so late where
@@ -182,6 +188,7 @@ impl Run {
             .collect();
         let steps = document.lesson.iter().flat_map(|lesson| &lesson.steps);
         let tasks = steps.map(Tasks::of).collect();
+        let checks: Vec<Judge> = document.checks.iter().filter_map(Judge::new).collect();
         let mut run = Run {
             world,
             metrics,
@@ -196,7 +203,9 @@ impl Run {
             tasks,
             reading: None,
             watched: Signs::default(),
-            checks: document.checks.iter().filter_map(Judge::new).collect(),
+            unobserved: (0..checks.len()).filter(|index| !checks[*index].events().is_empty()).collect(),
+            checks,
+            skipped: Rc::default(),
             due_check: None,
             aside: Time(u64::MAX),
             violations: Rc::default(),
@@ -245,14 +254,6 @@ impl Run {
     /// The doubt of the check of this name.
     pub fn doubt(&self, check: &str) -> Option<Doubt> {
         self.doubts().find_map(|(name, doubt)| (name == check).then_some(doubt))
-    }
-    /// What can be said of all promises together.
-    pub fn judged(&self) -> Judged {
-        match (self.broken, self.doubts().next()) {
-            (0, None) => Judged::Holds,
-            (0, Some(_)) => Judged::Unknown,
-            _ => Judged::Broken,
-        }
     }
     /// For a run that goes no further: checks that judge from time to time judge what has come since.
     pub fn conclude(&mut self) {
@@ -352,7 +353,7 @@ impl Run {
                 self.next_timed += 1;
                 match timed {
                     Timed::Cue(place) => self.give(place),
-                    Timed::Act(act) => self.held.carry_out(&act, &self.document, &mut self.world, &mut self.fresh),
+                    Timed::Act(act) => self.perform_scheduled(&act),
                 }
             }
             (None, Some((_, place))) => {
@@ -397,7 +398,8 @@ impl Run {
     pub fn act(&mut self, act: &Act, sink: &mut dyn Sink) -> Result<(), String> {
         let now = self.world.now();
         while self.next_at().is_some_and(|at| at <= now) && self.step(sink) {}
-        act.carry_out(&self.document, &mut self.world, &mut self.fresh)?;
+        let result = act.carry_out(&self.document, &mut self.world, &mut self.fresh);
+        result.inspect_err(|reason| self.skip(act, reason.clone()))?;
         self.held.remember(act, &self.document, &self.world);
         self.steps += 1;
         self.settle(sink);
@@ -417,7 +419,13 @@ impl Run {
             return;
         }
         Rc::make_mut(&mut self.given).push((place, self.world.now()));
-        acts.iter().for_each(|act| self.held.carry_out(act, &document, &mut self.world, &mut self.fresh));
+        acts.iter().for_each(|act| self.perform_scheduled(act));
+    }
+
+    fn perform_scheduled(&mut self, act: &Act) {
+        if let Err(problem) = self.held.carry_out(act, &self.document, &mut self.world, &mut self.fresh) {
+            self.skip(act, problem.to_string());
+        }
     }
 
     /// Shows what has just happened to metrics, checks, tasks and cues; cues may act, which happens here too. Only
@@ -458,7 +466,8 @@ impl Run {
 
     /// Keeps what the checks have found.
     fn keep(&mut self) {
-        let found = std::mem::take(&mut self.found);
+        let mut found = std::mem::take(&mut self.found);
+        found.retain(|violation| !self.is_blind(&violation.check));
         self.broken += found.len() as u64;
         let here = (self.world.now(), self.steps);
         for violation in found {
@@ -482,7 +491,14 @@ impl Run {
 
     fn watch(&mut self) {
         for record in &self.fresh {
+            debug_assert!(
+                is_declared(record, &self.world),
+                "missing from the component's METRICS or EVENTS: {record:?}"
+            );
             self.metrics.observe(record);
+        }
+        if !self.unobserved.is_empty() {
+            self.note_evidence();
         }
         let now = self.world.now();
         let glance = now >= self.glance_at;
@@ -525,5 +541,15 @@ impl Run {
         let tasks = self.tasks.iter().chain(self.reading.as_ref().map(|reading| &reading.tasks)).map(Tasks::signs);
         let signs = self.waiting.iter().map(|(_, watch)| watch.signs()).chain(tasks);
         self.watched = signs.fold(Signs::default(), Signs::and);
+    }
+}
+
+/// Returns whether the component that reported a metric or an event declares it.
+fn is_declared(record: &Record, world: &World) -> bool {
+    let reporter = || kind(world.node(record.node)?.kind);
+    match &record.what {
+        What::Measure { name, .. } => reporter().is_none_or(|kind| kind.metric(name).is_some()),
+        What::Fact(fact) => reporter().is_none_or(|kind| kind.events.contains(&fact.name())),
+        _ => true,
     }
 }

@@ -7,12 +7,13 @@ use std::rc::Rc;
 
 use crate::model::{KINDS, Kind, Message, Settings, kind};
 use crate::sim::{
-    Dist, FieldKind, FieldType, LONGEST, MAX_BANDWIDTH, MAX_ZONES, Machine, Micros, Plain, Profile, Shares, Table,
-    Template, Value,
+    Dist, FieldKind, FieldType, LONGEST, MAX_BANDWIDTH, MAX_LINKS_A_NODE, MAX_ZONES, Machine, Micros, Plain, Profile,
+    Shares, Table, Template, Value,
 };
 use crate::systems::traffic::SERVES;
 
 use super::problem::{Problem, hidden, short};
+use super::recording::MAX_NAME;
 use super::schema::{self, Reader};
 use super::tree::Tree;
 use super::{Act, CheckRule, Condition, Dial, Document, Group, LinkRule, Load, MAX_PLANS, held, is_member};
@@ -46,7 +47,7 @@ impl Document {
         // Some editors put a mark of the order of bytes before it.
         let text = text.strip_prefix('\u{feff}').unwrap_or(text);
         // Said before anything is read, since what is deep is most often no document.
-        if !text.trim_ascii_start().starts_with('{') {
+        if !text.trim_ascii_start().starts_with(['{', '/', '#']) {
             return Err(vec![Problem::new("", "expected a document: an object with at least a name and a title")]);
         }
         Document::from_tree(Tree::from_json(text))
@@ -232,7 +233,12 @@ impl Document {
 
     fn check_group(&self, place: usize, found: &mut Reader) {
         let group = &self.groups[place];
-        check_name("name", &group.name, found);
+        if group.kind != super::recording::KIND {
+            check_name("name", &group.name, found);
+        } else if !(1..=MAX_NAME).contains(&group.name.chars().count()) || group.name.contains(hidden) {
+            // A recorded process keeps the name that its file gives it.
+            found.wrong_in("name", &format!("expected 1 to {MAX_NAME} visible characters"));
+        }
         if let Some(prefix) = &group.prefix {
             check_name("prefix", prefix, found);
         }
@@ -334,6 +340,17 @@ impl Document {
         let links: u64 = self.links.iter().map(wired).sum();
         if links > MAX_LINKS_AT_START {
             found.wrong_in("links", &format!("they wire {links} pairs; {MAX_LINKS_AT_START} is the limit"));
+        }
+        for group in self.groups.iter().filter(|group| group.count > 0) {
+            let linked = |other: &&Group| self.links.iter().any(|rule| rule.joins(&group.name, &other.name));
+            let peers = |other: &Group| (other.count - u32::from(other.name == group.name && other.count > 0)) as usize;
+            let degree: usize = self.groups.iter().filter(linked).map(peers).sum();
+            if degree > MAX_LINKS_A_NODE {
+                let name = short(&group.name);
+                let told =
+                    format!("each member of \"{name}\" would have {degree} links; {MAX_LINKS_A_NODE} is the limit");
+                found.wrong_in("links", &told);
+            }
         }
     }
 

@@ -131,6 +131,11 @@ impl Watched {
         &self.rule.promise
     }
 
+    /// Returns whether a liveness property has a deadline open.
+    pub fn is_waiting(&self) -> bool {
+        matches!(&self.state, State::Eventually { waiting, .. } if !waiting.is_empty())
+    }
+
     /// About how many bytes a copy of it holds.
     pub fn bytes(&self) -> usize {
         let waiting = if let State::Eventually { waiting, .. } = &self.state { waiting.len() } else { 1 };

@@ -345,7 +345,7 @@ fn names(stage: &Stage, list: &mut DisplayList, lines: &[(Point, Point)]) {
         wishes.push(Wish {
             at: spot.at,
             half: (arc.max(w), arc.max(h + hang)),
-            text: node.name.to_string(),
+            text: super::node_label(stage.world, id),
             second: if people { 0.0 } else { kept },
         });
         ids.push(id);

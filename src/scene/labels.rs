@@ -1,5 +1,9 @@
 //! Names beside nodes: how wide a text is, and where it has room.
 
+use crate::model::{Placeable, World};
+use crate::sim::NodeId;
+use crate::systems::recorded::process::Recorded;
+
 use super::list::{Anchor, Point};
 
 /// Advances of the letters from space to tilde, in thousandths of the size: those of Helvetica, on which system fonts are
@@ -54,7 +58,7 @@ pub fn shorten(text: &str, size: f32, room: f32) -> String {
 }
 
 /// A name that fits. The number at its end stays, by which it differs from its neighbours: `call…14`.
-fn abbreviate(name: &str, size: f32, room: f32) -> String {
+pub(crate) fn abbreviate(name: &str, size: f32, room: f32) -> String {
     match name.rsplit_once('-') {
         Some((group, number)) if text_width(name, size) > room && number.bytes().all(|b| b.is_ascii_digit()) => {
             let group = shorten(group, size, room - text_width(number, size));
@@ -62,6 +66,42 @@ fn abbreviate(name: &str, size: f32, room: f32) -> String {
         }
         _ => shorten(name, size, room),
     }
+}
+
+/// Returns the label of a node. Recorded processes often have long names that differ only near the end, so those are
+/// reduced to the parts that tell them apart.
+pub(crate) fn node_label(world: &World, id: NodeId) -> String {
+    let name = world.name(id);
+    match world.node(id) {
+        Some(node) if node.kind == Recorded::KIND => distinguish(name, world.nodes().map(|(_, other)| &*other.name)),
+        _ => name.to_owned(),
+    }
+}
+
+/// Keeps the parts of a long name at which it first differs from each of the others: `…picker`.
+fn distinguish<'a>(name: &str, others: impl Iterator<Item = &'a str>) -> String {
+    /// The number of characters that every label has room for.
+    const VISIBLE: usize = 12;
+    /// How many characters of the same word are kept before a difference, and from it on.
+    const CONTEXT: (usize, usize) = (3, 7);
+    let letters: Vec<char> = name.chars().collect();
+    let shared = |other: &str| name.chars().zip(other.chars()).take_while(|(own, theirs)| own == theirs).count();
+    let differences: Vec<usize> = others.filter(|other| *other != name).map(shared).collect();
+    if letters.len() <= VISIBLE || differences.iter().all(|at| *at < VISIBLE / 2) {
+        return name.to_owned();
+    }
+    let mut kept = vec![false; letters.len()];
+    for at in differences.into_iter().map(|at| at.min(letters.len() - 1)) {
+        let before = letters[..at].iter().rev().take(CONTEXT.0).take_while(|c| c.is_alphanumeric()).count();
+        let after = letters[at + 1..].iter().take(CONTEXT.1 - 1).take_while(|c| c.is_alphanumeric()).count();
+        // Near the start, one character is enough and leaves room for the later differences.
+        kept[at - before..=if at < VISIBLE / 2 { at } else { at + after }].fill(true);
+    }
+    let mut label = String::new();
+    for (index, letter) in letters.iter().enumerate().filter(|(index, _)| kept[*index]) {
+        label.extend((index > 0 && !kept[index - 1]).then_some('…').into_iter().chain([*letter]));
+    }
+    label
 }
 
 /// A box.
@@ -238,6 +278,18 @@ mod tests {
         assert!(short.ends_with("…14") && short.starts_with("dis") && text_width(&short, 12.0) <= 60.0, "{short}");
         assert_eq!(abbreviate("dispatcher-14", 12.0, 200.0), "dispatcher-14");
         assert!(abbreviate("a-very-long-name", 12.0, 60.0).ends_with('…'));
+    }
+
+    #[test]
+    fn long_names_keep_the_parts_that_differ() {
+        let names = [
+            "9001@workerThread[pool-a,picker]",
+            "9001@workerThread[pool-a,packer]",
+            "9002@workerThread[pool-a,packer]",
+            "db",
+        ];
+        let labels = names.map(|name| distinguish(name, names.into_iter()));
+        assert_eq!(labels, ["9001…picker", "9001…packer", "9002@workerThread[pool-a,packer]", "db"]);
     }
 
     proptest! {

@@ -31,6 +31,7 @@ mod view;
 mod tests;
 
 pub use glyph::{draw as draw_glyph, sign};
+pub(crate) use labels::{abbreviate, node_label};
 pub use labels::{shorten, text_width};
 pub use layout::{Form, Heading, Layout, LayoutKind, Patch, Plan, PlanGroup};
 pub use list::{

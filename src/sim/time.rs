@@ -74,7 +74,7 @@ impl Micros {
         Micros(self.0.saturating_mul(whole).saturating_add(part))
     }
 
-    /// Reads `250us`, `40ms`, `1.5s`, `2min` or `0`.
+    /// Parses a duration such as `250us`, `40ms`, `.5s`, `5 sec`, `1m30s` or `0`. Units may have any letter case.
     ///
     /// # Errors
     /// A sentence that says what was expected, for text that is not a length of time or is longer than [`LONGEST`].
@@ -86,29 +86,38 @@ impl Micros {
         if text == "0" {
             return Ok(Micros::ZERO);
         }
-        let split = text.find(|c: char| c.is_ascii_alphabetic() || c == 'µ').ok_or_else(wrong)?;
-        let unit: u64 = match &text[split..] {
-            "us" | "µs" => 1,
-            "ms" => 1_000,
-            "s" => 1_000_000,
-            "min" => 60_000_000,
-            "h" => 3_600_000_000,
-            _ => return Err(wrong()),
-        };
-        let (whole, fraction) = text[..split].trim().split_once('.').unwrap_or((text[..split].trim(), ""));
-        let digits = |part: &str| part.bytes().all(|b| b.is_ascii_digit()) && part.len() <= 18;
-        if whole.is_empty() || !digits(whole) || !digits(fraction) {
-            return Err(wrong());
+        let (mut rest, mut us, mut previous_unit) = (text, 0_u64, u64::MAX);
+        while !rest.is_empty() || previous_unit == u64::MAX {
+            let (number, after) = rest.split_at(rest.find(char::is_alphabetic).ok_or_else(wrong)?);
+            let (name, after) = after.split_at(after.find(|c: char| !c.is_alphabetic()).unwrap_or(after.len()));
+            let unit = unit_micros(name).filter(|unit| *unit < previous_unit).ok_or_else(wrong)?;
+            let (whole, fraction) = number.trim().split_once('.').unwrap_or((number.trim(), ""));
+            let digits = |part: &str| part.bytes().all(|b| b.is_ascii_digit()) && part.len() <= 18;
+            if whole.len() + fraction.len() == 0 || !digits(whole) || !digits(fraction) {
+                return Err(wrong());
+            }
+            // From the last digit to the first, so that nothing is lost and nothing overflows.
+            let part = fraction.bytes().rev().fold(0, |part, digit| (u64::from(digit - b'0') * unit + part) / 10);
+            us = us.saturating_add(whole.parse().unwrap_or(0_u64).saturating_mul(unit)).saturating_add(part);
+            (rest, previous_unit) = (after, unit);
         }
-        let whole: u64 = whole.parse().map_err(|_| wrong())?;
-        // From the last digit to the first, so that nothing is lost and nothing overflows.
-        let part = fraction.bytes().rev().fold(0, |part, digit| (u64::from(digit - b'0') * unit + part) / 10);
-        let us = whole.saturating_mul(unit).saturating_add(part);
         if us > LONGEST.0 {
             return Err(format!("\"{}\" is longer than the longest time allowed, 744h", shorten(text)));
         }
         Ok(Micros(us))
     }
+}
+
+fn unit_micros(name: &str) -> Option<u64> {
+    Some(match &*name.to_ascii_lowercase() {
+        "us" | "µs" | "μs" | "usec" | "microsecond" | "microseconds" => 1,
+        "ms" | "msec" | "millisecond" | "milliseconds" => 1_000,
+        "s" | "sec" | "secs" | "second" | "seconds" => 1_000_000,
+        "m" | "min" | "mins" | "minute" | "minutes" => 60_000_000,
+        "h" | "hr" | "hrs" | "hour" | "hours" => 3_600_000_000,
+        "d" | "day" | "days" => 86_400_000_000,
+        _ => return None,
+    })
 }
 
 fn shorten(text: &str) -> String {
@@ -177,6 +186,14 @@ mod tests {
         }
         assert_eq!(Micros::parse("1.5s"), Ok(Micros(1_500_000)));
         assert_eq!(Micros::parse("0.25ms"), Ok(Micros(250)));
+        for (text, ms) in
+            [("1m", 60_000), ("1m30s", 90_000), ("5sec", 5_000), ("500MS", 500), (".5s", 500), ("1h 2 min", 3_720_000)]
+        {
+            assert_eq!(Micros::parse(text), Ok(Micros::ms(ms)), "{text}");
+        }
+        for text in ["1m30", "30s1m", "1s1s", ".s"] {
+            assert!(Micros::parse(text).is_err(), "{text}");
+        }
     }
 
     #[test]

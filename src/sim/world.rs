@@ -74,6 +74,9 @@ pub enum Halt {
     /// More links than [`MAX_LINKS`].
     #[error("the run has {MAX_LINKS} links, each way counted, which is the limit")]
     Links,
+    /// More links at one node than [`MAX_LINKS_A_NODE`].
+    #[error("a node has {MAX_LINKS_A_NODE} links, which is the limit")]
+    NodeLinks,
 }
 
 /// The whole state of a run.
@@ -172,9 +175,17 @@ impl<P: Payload> World<P> {
     /// A text of a component with the names of nodes put in: `@7` becomes the name of node 7.
     pub fn named(&self, text: &str) -> String {
         let mut out = String::with_capacity(text.len() + 16);
-        let mut parts = text.split('@');
+        let mut parts = text.split('@').peekable();
         out.push_str(parts.next().unwrap_or_default());
-        for part in parts {
+        while let Some(part) = parts.next() {
+            // `@@7` is a literal `@7`.
+            if let Some(literal) =
+                parts.next_if(|next| part.is_empty() && next.starts_with(|c: char| c.is_ascii_digit()))
+            {
+                out.push('@');
+                out.push_str(literal);
+                continue;
+            }
             let end = part.find(|c: char| !c.is_ascii_digit()).unwrap_or(part.len());
             match part[..end].parse().ok().and_then(|id: u32| self.names.get(id as usize)) {
                 Some(called) => out.push_str(&called.name),

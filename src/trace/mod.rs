@@ -14,5 +14,6 @@ mod words;
 
 pub use log::{Log, MAX_LOG};
 pub use metrics::{LEVELS, MAX_SPREAD, MAX_WINDOWS, Metrics, Point, Stat, WINDOW};
+pub(crate) use reads::READ_METRICS;
 pub use reads::{Read, Reads};
 pub use words::{KIND_WORDS, is_routine, is_telling, kind_word, says_again, sentence};

@@ -4,6 +4,9 @@ use crate::model::Record;
 use crate::model::writes::Writes;
 use crate::sim::{Micros, Scale};
 
+/// The metrics that [`Reads`] derives from operations.
+pub(crate) const READ_METRICS: [&str; 2] = ["reads", "stale reads"];
+
 /// What came of a read.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Read {

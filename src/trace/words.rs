@@ -1,6 +1,6 @@
 //! A record in words: for the log, the transcript and the tape.
 
-use crate::model::{Fact, Family, Message, Record, Step, What, World};
+use crate::model::{Fact, Family, Message, Record, Step, Unit, What, World, kind, metric_unit};
 use crate::sim::{Micros, Payload, Plain, Why, clock};
 use crate::systems::queue::protocol::label;
 
@@ -197,7 +197,14 @@ fn told(record: &Record, world: &World) -> String {
         What::Unsynced { writes } => format!("{me} lost {writes} writes that its disk had confirmed"),
         What::Spoilt { from, name: message } => format!("{me} spoils {message} of {}", name(*from)),
         What::Note(line) => format!("{me}: {}", world.named(line)),
-        What::Measure { name, value } => format!("{me} measured {name} {}", Micros(*value)),
+        What::Measure { name, value } => {
+            let declared = world.node(record.node).and_then(|node| kind(node.kind)?.metric(name));
+            match declared.map(|metric| metric.unit).or_else(|| metric_unit(name)) {
+                Some(Unit::Duration) => format!("{me} measured {name} {}", Micros(*value)),
+                Some(Unit::Amount(unit)) => format!("{me} measured {name} {value} {unit}"),
+                Some(Unit::Count) | None => format!("{me} measured {name} {value}"),
+            }
+        }
         What::Fact(fact) => fact_sentence(fact, me, world),
     }
 }

@@ -13,6 +13,7 @@ mod waterfall;
 pub use axis::Axis;
 pub use charts::{Chart, ChartSight, Line, MAX_POINTS, Plot, Spread, build as charts, in_words};
 pub use kin::led;
+pub(crate) use space_time::{Annotations, build_annotated as annotated_space_time};
 pub use space_time::{Look, MAX_RECORDS, Sight, build as space_time};
 pub use waterfall::{MAX_TRACED, PITCH, TraceLook, TraceSight, Traced, build as waterfall, length};
 

@@ -1,9 +1,12 @@
 //! The space–time diagram (Lamport 1978): time runs to the right, each component has a line, each message leads from one
 //! line to another. What is selected stands out with all that can have influenced it and all that it can have influenced.
 
+mod annotations;
+
 use crate::model::{Family, Form, Record, What, World};
 use crate::scene::{
-    Anchor, Area, Dash, DisplayList, Hit, Ink, Layer, Pen, Point, Target, between, draw_glyph, note, shorten, sign,
+    Anchor, Area, Dash, DisplayList, Hit, Ink, Layer, Pen, Point, Target, abbreviate, between, draw_glyph, node_label,
+    note, sign,
 };
 use crate::sim::{Micros, NodeId, Payload, RecordId, Time, clock};
 use crate::trace::course::Course;
@@ -12,6 +15,8 @@ use crate::trace::{Log, is_routine, sentence};
 
 use super::kin::{Kin, related};
 use super::{Axis, small};
+
+pub(crate) use annotations::Annotations;
 
 /// How many records are drawn at most, the latest.
 pub const MAX_RECORDS: usize = 6_000;
@@ -33,6 +38,8 @@ const ABOVE: f32 = 20.0;
 const BELOW: f32 = 10.0;
 /// The least and the greatest distance between lifelines, in pixels.
 const ROWS: (f32, f32) = (11.5, 34.0);
+/// The greatest distance between lifelines that carry descriptions, in pixels.
+const DESCRIBED_ROW: f32 = 140.0;
 /// Events nearer to one another than this are one tick, in pixels.
 const APART: f32 = 4.0;
 /// How near to a tick one points at it, in pixels.
@@ -95,8 +102,8 @@ impl Sight<'_> {
     /// How much time is seen.
     pub fn span(&self) -> Micros {
         let watched = self.speed * WATCHED * 1e6;
-        let asked = self.look.span.map_or(watched, |span| span.0 as f64);
-        Micros(asked.max(SPANS.0).min(SPANS.1) as u64)
+        let asked = self.look.span.map_or(watched.min(SPANS.1), |span| span.0 as f64);
+        Micros(asked.max(SPANS.0) as u64)
     }
 }
 
@@ -121,12 +128,19 @@ struct Diagram<'a> {
 
 /// Draws the diagram. The axis that it was drawn on tells which instant is where.
 pub fn build(sight: &Sight, list: &mut DisplayList) -> Axis {
+    build_annotated(sight, Annotations::default(), list)
+}
+
+/// Like [`build`], with descriptions and violations.
+pub(crate) fn build_annotated(sight: &Sight, annotations: Annotations, list: &mut DisplayList) -> Axis {
     list.clear();
     let names = if sight.size.0 < NARROW { NAMES.1 } else { NAMES.0 };
     let axis = axis(sight, names);
     // What left before the left edge and arrived after it is to be seen as well.
     let from = Time(axis.from.0.saturating_sub(sight.span().0 / 2));
-    let mut records: Vec<&Record> = sight.log.since(from).rev().take(MAX_RECORDS).collect();
+    // A recording is small enough to be drawn whole.
+    let limit = if annotations.descriptions { usize::MAX } else { MAX_RECORDS };
+    let mut records: Vec<&Record> = sight.log.since(from).rev().take(limit).collect();
     records.reverse();
     let course = Course::new(records.into_iter());
     let messages = arrows(&course);
@@ -145,7 +159,7 @@ pub fn build(sight: &Sight, list: &mut DisplayList) -> Axis {
     if sight.look.events {
         diagram.axis.ranks = Some(diagram.instants());
     }
-    diagram.arrange(&messages);
+    diagram.arrange(&messages, if annotations.descriptions { DESCRIBED_ROW } else { ROWS.1 });
     let wide = (diagram.axis.right - diagram.axis.left).max(1.0);
     let seen = messages.iter().filter(|arrow| arrow.left >= diagram.axis.from).count() as f32;
     // The more lifelines there are, the more room there is between them.
@@ -157,6 +171,10 @@ pub fn build(sight: &Sight, list: &mut DisplayList) -> Axis {
     }
     diagram.ways_through_hidden(&messages, &mut list.live);
     let pointed = diagram.events(&mut list.live);
+    if annotations.descriptions {
+        diagram.descriptions(&mut list.live);
+    }
+    diagram.violations(annotations.violations, &mut list.live);
     diagram.names(list);
     diagram.cursors(&mut list.over);
     diagram.tell(&messages, pointed, &mut list.over);
@@ -192,7 +210,7 @@ impl Diagram<'_> {
     }
 
     /// Which lifelines are shown, and how far from one another.
-    fn arrange(&mut self, messages: &[Arrow]) {
+    fn arrange(&mut self, messages: &[Arrow], max_pitch: f32) {
         let (sight, look) = (self.sight, self.sight.look);
         let mut all: Vec<NodeId> = sight.world.nodes().map(|(id, _)| id).collect();
         all.extend(
@@ -221,7 +239,7 @@ impl Diagram<'_> {
         let start = look.scroll.min(ordered.len().saturating_sub(fit));
         self.unseen = (start, ordered.len().saturating_sub(start + fit));
         self.rows = ordered.into_iter().skip(start).take(fit).collect();
-        self.pitch = between(room / self.rows.len().max(1) as f32, ROWS.0, ROWS.1);
+        self.pitch = between(room / self.rows.len().max(1) as f32, ROWS.0, max_pitch);
     }
 
     /// Where a lifeline runs.
@@ -472,7 +490,7 @@ impl Diagram<'_> {
                 Some(Pen::new(ink, 1.25)),
             );
             let chosen = self.sight.selected == Some(Target::Node(*node));
-            let name = shorten(self.sight.world.name(*node), 11.0, self.names - 26.0);
+            let name = abbreviate(&node_label(self.sight.world, *node), 11.0, self.names - 26.0);
             let mut text = small(
                 Point::new(20.0, y + 4.0),
                 name,

@@ -38,8 +38,9 @@
     return new Response(stream).json();
   };
   const lookBack = async () => {
-    const packed = /^#1z~[^~.]*~([\w-]+)/.exec(location.hash);
-    const engine = packed ? (await unpacked(packed[1])).engine : /^#1~.*?\.e~(\d+)/.exec(location.hash)?.[1];
+    const link = location.hash.replace(/%7E|(%5C|\\)~/gi, "~");
+    const packed = /^#1z~[^~.]*~([\w-]+)/.exec(link);
+    const engine = packed ? (await unpacked(packed[1])).engine : /^#1~.*?\.e~(\d+)/.exec(link)?.[1];
     if (!(engine < ENGINE)) return;
     const kept = await (await fetch("engines.json")).json();
     if (!kept.includes(Number(engine))) return;

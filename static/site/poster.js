@@ -18,7 +18,7 @@
     } catch {
       // Malformed escapes stay as they are.
     }
-    text = trim(text);
+    text = trim(text.replaceAll("\\~", "~"));
     return trim(text.slice(text.indexOf("#") + 1));
   }
 

@@ -1,4 +1,4 @@
-// What axe-core says of the page in every state: nothing serious.
+// What axe-core says of the page in every state: nothing.
 
 import assert from "node:assert/strict";
 import { test } from "node:test";
@@ -18,6 +18,13 @@ for (const [name, link, reach] of sampled(STATES, 6)) {
 }
 
 for (const theme of ["dark", "light"]) {
+  test(`the share dialog, ${theme}`, async (t) => {
+    const page = await stage.open(t, "#1~chat.at~3s.end", { theme });
+    await page.locator("#share").click();
+    await page.getByRole("dialog").waitFor();
+    assert.deepEqual(await wrong(page), []);
+  });
+
   test(`a narrow screen, ${theme}`, async (t) => {
     const page = await stage.open(t, "#1~lease.at~3s.pick~buyer-1.end", { theme, width: 390, height: 844 });
     await page.locator("#inspector").waitFor();

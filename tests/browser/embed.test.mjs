@@ -119,7 +119,7 @@ test("the article's figures run, in both themes and on a phone", async (t) => {
     await page.locator("iframe").first().scrollIntoViewIfNeeded();
     await clockPasses(first, 0);
     assert((await clock(second)) > 2, "the second figure opens at its moment");
-    assert.equal(await second.getByRole("status").locator("li").count(), 0, "and has nothing to complain of");
+    assert.equal(await second.getByRole("status").locator(".message").count(), 0, "and has nothing to complain of");
     assert.equal(await second.getByRole("button", { name: "sender-1, crashed" }).count(), 1);
     const { scrollWidth, innerWidth } = await page.evaluate(() => ({
       scrollWidth: document.scrollingElement.scrollWidth,

@@ -66,7 +66,7 @@ test("a history from elsewhere opens where it cannot have been right, and is lef
   const buffer = Buffer.from(history.join("\n"));
   await page.locator("#open-file").setInputFiles({ name: "history.edn", mimeType: "", buffer });
   await page.locator(".dialog").waitFor({ state: "detached" });
-  await notice(page, "client-2’s “read 1” fits no order");
+  await notice(page, "is not linearizable: only 2 was possible");
   assert.equal(await clock(page), 1.2);
   await page.getByRole("group", { name: "Space–time" }).waitFor();
   await press(page, "client-2", "k");
@@ -149,4 +149,14 @@ test("a stretch is saved as a film, picture by picture, while the page goes on",
   await page.locator("#film-to").fill("1");
   await page.getByRole("button", { name: "Film, GIF" }).click();
   await notice(page, "has to end after it begins");
+});
+
+test("a history can be checked again with another initial value", async (t) => {
+  const page = await stage.open(t);
+  await page.locator("#share").click();
+  await page.locator("#open-file").setInputFiles(new URL("../fixtures/inputs/starts-at-zero.txt", import.meta.url).pathname);
+  await notice(page, "The initial value is assumed to be null");
+  await page.getByLabel("Initial value").fill("0");
+  await page.getByRole("button", { name: "Check again" }).click();
+  await page.locator(".verdict.well").waitFor();
 });

@@ -16,6 +16,6 @@ test("a hunt finds the one fault that loses a message, and leads back to where o
   await notice(page, /Found in run \d+\. It takes one fault: /);
   await page.locator("#verdict.broken").waitFor();
   await page.getByRole("button", { name: "Back to yours" }).click();
-  await page.locator("#verdict.well").waitFor();
+  await page.locator("#verdict:not(.broken)").waitFor();
   assert.equal(await clock(page), before);
 });

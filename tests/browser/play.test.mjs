@@ -137,7 +137,7 @@ test("a component from the palette is wired by clicking another", async (t) => {
   await standAt(page, 1);
   await page.getByRole("button", { name: "+ Add" }).click();
   const alone = page.getByRole("menu").getByRole("group").filter({ hasText: "Not wired to anything" });
-  await alone.locator("summary").click();
+  await alone.locator(".submenu").click();
   await alone.getByRole("menuitem", { name: "Gateway", exact: true }).click();
   await notice(page, /Click what gateway-3 is to be wired to/);
   const cut = page.locator("#inspector").getByRole("button", { name: /Cut all links/ });

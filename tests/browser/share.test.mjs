@@ -138,7 +138,7 @@ test("a scenario is fetched from another host, which is named, and what cannot b
     // Chromium writes a refused fetch to the console, whatever the page does about it.
     const { page, errors } = await visit(stage.browser, `${stage.host.url}/${at(path)}`);
     await started(page);
-    await page.getByRole("status").locator("li").filter({ hasText: told }).waitFor();
+    await page.getByRole("status").locator(".message").filter({ hasText: told }).waitFor();
     assert.equal(await page.evaluate(() => window.hurt), undefined);
     assert.ok(errors.every((error) => /CORS|404|ERR_FAILED/.test(error)), errors.join("\n"));
     await page.context().close();
@@ -165,7 +165,7 @@ test("what is no link is told in a sentence, and the chat runs", async (t) => {
   for (const [what, [hash, told]] of Object.entries(broken)) {
     await t.test(`a link ${what}`, async (t) => {
       const page = await stage.open(t, hash);
-      const said = page.getByRole("status").locator("li");
+      const said = page.getByRole("status").locator(".message");
       await said.filter({ hasText: "from its beginning." }).waitFor();
       assert.match(await said.innerText(), told);
       assert.equal(await page.evaluate(() => window.hurt), undefined);
@@ -253,4 +253,10 @@ test("what is shared on a long way is where it leads, and the run plays on after
   await page.locator("#copy-moment:focus").waitFor();
   await page.keyboard.press("Escape");
   await clockPasses(page, 12_000.1);
+});
+
+test("a link with an open view shows a readable notice above the controls", async (t) => {
+  const page = await stage.open(t, "#1~raft.e~3.view~log.at~2s.end");
+  const [notice, controls] = await Promise.all([".notices .message", ".transport"].map((part) => page.locator(part).boundingBox()));
+  assert(notice.width > 300 && notice.y + notice.height < controls.y, JSON.stringify(notice));
 });

@@ -24,3 +24,43 @@ pub fn traced(document: &str, arguments: &[&str]) -> String {
     assert!(told.is_empty(), "{told}");
     String::from_utf8(output.stdout).expect("UTF-8")
 }
+
+/// The folder of the files that test input handling.
+pub const INPUTS: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/tests/fixtures/inputs");
+
+/// The result of a command.
+pub struct Finished {
+    pub code: i32,
+    pub stdout: String,
+    pub stderr: String,
+}
+
+impl Finished {
+    /// Asserts the exit code, and that the output contains each of the texts.
+    #[track_caller]
+    pub fn expect(self, code: i32, texts: &[&str]) -> Finished {
+        let output = format!("{}{}", self.stderr, self.stdout);
+        assert_eq!(self.code, code, "{output}");
+        for text in texts {
+            assert!(output.contains(text), "{text:?} is missing from:\n{output}");
+        }
+        self
+    }
+
+    #[track_caller]
+    pub fn json(&self) -> serde_json::Value {
+        serde_json::from_str(&self.stdout).unwrap_or_else(|error| panic!("{error}: {}{}", self.stderr, self.stdout))
+    }
+}
+
+/// Runs the binary in a folder.
+pub fn run_in(folder: impl AsRef<std::path::Path>, arguments: &[&str]) -> Finished {
+    let mut command = Command::new(env!("CARGO_BIN_EXE_faultline"));
+    let output = command.current_dir(folder).args(arguments).output().expect("the binary runs");
+    let text = |bytes| String::from_utf8(bytes).expect("UTF-8");
+    Finished {
+        code: output.status.code().expect("no signal"),
+        stdout: text(output.stdout),
+        stderr: text(output.stderr),
+    }
+}

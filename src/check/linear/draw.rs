@@ -62,42 +62,30 @@ impl Shown {
 }
 
 impl Violation {
-    /// What is wrong, in a sentence or two.
-    pub(super) fn sentence(&self, model: Model) -> String {
-        let Some(stuck) = self.operations.get(self.stuck) else { return "there is no order".to_owned() };
-        let place = self.key.as_ref().map_or(String::new(), |key| format!("of key {}, ", short(key.clone())));
-        let mut told = format!(
-            "{place}process {}'s {} ({}) fits no order of the {} operations below that respects real time.",
-            stuck.process,
-            stuck.what,
-            stuck.lines(),
-            self.operations.len(),
-        );
-        if self.operations.len() == 1 {
-            told = told.replace("the 1 operations below that respects real time", "itself");
-        }
+    /// Names the operation that cannot be linearized, and the values that it could have seen.
+    pub(crate) fn headline(&self) -> String {
+        let Some(stuck) = self.operations.get(self.stuck) else {
+            return "No order of the operations is possible.".to_owned();
+        };
+        let key = self.key.as_ref().map_or(String::new(), |key| format!(" on key {}", short(key.clone())));
+        let possible = self.possible().map_or(String::new(), |possible| format!(": {possible}"));
+        format!("process {}'s {}{key} ({}) is not linearizable{possible}.", stuck.process, stuck.what, stuck.lines())
+    }
+
+    /// Lists the states that the operation could have found, if they are known and few.
+    pub(crate) fn possible(&self) -> Option<String> {
         let states: Vec<String> = self.states.iter().map(|state| short(state.clone())).collect();
-        let what = match model {
-            Model::Queue => "the queue",
-            Model::ListAppend => "the list",
-            Model::Set => "the set",
-            Model::Counter => "the counter",
-            _ => "the register",
-        };
-        let initial = match &self.initial {
-            Some(initial) => format!("It begins with {}", short(initial.clone())),
-            None => "Whatever it begins with".to_owned(),
-        };
         match &states[..] {
-            [only] => told += &format!(" {initial}; when that returned, {what} could only be {only}."),
-            [most @ .., last] if states.len() < 9 => {
-                told += &format!(" {initial}; when that returned, {what} could be {} or {last}.", most.join(", "));
-            }
-            // The beginning matters all the same.
-            _ if self.initial.is_some() => told += &format!(" {initial}."),
-            _ => {}
+            [only] => Some(format!("only {only} was possible")),
+            [most @ .., last] if states.len() < 9 => Some(format!("only {} or {last} was possible", most.join(", "))),
+            _ => None,
         }
-        told
+    }
+
+    /// Returns the headline, followed by an introduction to the operations that show it.
+    pub(super) fn sentence(&self) -> String {
+        let initial = self.initial.as_ref().map_or("any state".to_owned(), |initial| short(initial.clone()));
+        format!("{} The smallest part that shows it starts from {initial}.", self.headline())
     }
 
     /// The operations as lanes, a process a line: `├─ write 1 ─┤`; one without an end never returned.

@@ -1,8 +1,9 @@
 //! From events to operations: who called and when, what came of it, and which of them touch the same thing.
 
+use std::collections::BTreeMap;
 use std::rc::Rc;
 
-use crate::sim::{Table, nearest_hint};
+use crate::sim::nearest_hint;
 
 use super::model::{Action, Model, Store};
 use super::state::{EMPTY_SET, SET_BITS};
@@ -112,7 +113,7 @@ pub struct History {
     pub(super) model: Model,
     pub(super) store: Store,
     pub(super) processes: Vec<Rc<str>>,
-    numbers: Table<Rc<str>, u32>,
+    numbers: BTreeMap<Rc<str>, u32>,
     open: Vec<Option<Call>>,
     /// The last call of each that is over.
     over: Vec<Option<Over>>,
@@ -129,7 +130,7 @@ impl History {
             model,
             store: Store::default(),
             processes: Vec::new(),
-            numbers: Table::new(),
+            numbers: BTreeMap::new(),
             open: Vec::new(),
             over: Vec::new(),
             operations: Vec::new(),
@@ -299,8 +300,7 @@ impl History {
         let alone = self.model == Model::Set
             && !self.operations.iter().any(|(_, operation)| matches!(operation.action, Action::Read(_)));
         let first = self.initial(initial)?;
-        let mut parts: Table<Option<Value>, Vec<Operation>> = Table::new();
-        // Keys first in order of their numbers: the table then only grows at its end.
+        let mut parts: BTreeMap<Option<Value>, Vec<Operation>> = BTreeMap::new();
         let mut all = std::mem::take(&mut self.operations);
         all.sort_unstable_by_key(|(_, operation)| operation.invoked);
         if alone {
@@ -312,17 +312,12 @@ impl History {
             }
         }
         for (key, operation) in &all {
-            match parts.get_mut(key) {
-                Some(part) => part.push(*operation),
-                None => {
-                    parts.insert(*key, vec![*operation]);
-                }
-            }
+            parts.entry(*key).or_default().push(*operation);
         }
         self.operations = all;
         let mut found = Vec::new();
-        for (key, operations) in parts.iter() {
-            let mut part = Part { key: *key, model: self.model, initial: first, operations: operations.clone() };
+        for (key, operations) in parts {
+            let mut part = Part { key, model: self.model, initial: first, operations };
             if self.model == Model::Kv {
                 self.in_bytes(&mut part);
             }

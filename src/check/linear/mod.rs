@@ -138,7 +138,7 @@ impl History {
             states: states.map(|state| self.store.state_text(part.model, *state)).collect(),
             told: String::new(),
         };
-        violation.told = violation.sentence(part.model);
+        violation.told = violation.sentence();
         Verdict::Violated(Box::new(violation))
     }
 }

@@ -23,6 +23,8 @@ const ALL_STEPS: u64 = 12_000_000;
 const FEW_STEPS: u64 = 5_000;
 /// How many it may cost to say which states the small history comes to.
 const LAST_STEPS: u64 = 30_000;
+/// The number of values that are tried in place of a violating read.
+const MAX_CANDIDATES: usize = 12;
 /// How many reads are tried for a beginning.
 const MOST_READS: usize = 200;
 
@@ -56,6 +58,7 @@ struct Shrinker<'a, 'b, 'c> {
 
 /// The smallest violated part found, which of its operations no order brings to its return, and the states there.
 pub(super) fn shrink(store: &mut Store, part: Part, budget: &mut Budget) -> (Part, usize, Vec<u32>) {
+    let whole = part.clone();
     let until = budget.steps + ALL_STEPS;
     let mut shrinker = Shrinker { store, budget, until, part };
     match shrinker.part.model {
@@ -94,10 +97,11 @@ pub(super) fn shrink(store: &mut Store, part: Part, budget: &mut Budget) -> (Par
     if shrinker.part.model == Model::Counter {
         shrinker.count_before();
     }
-    let Shrinker { store, mut part, .. } = shrinker;
+    let mut part = std::mem::replace(&mut shrinker.part, whole);
     part.operations = relevant(&part.operations);
-    let (stuck, states) = stuck(store, &part);
-    (part, stuck, states)
+    let (stuck, states) = stuck(shrinker.store, &part);
+    let states = part.operations.get(stuck).and_then(|stuck| shrinker.possible_states(stuck, &part, states));
+    (part, stuck, states.unwrap_or_default())
 }
 
 /// Which operation of a small history no order brings to its return, and the states there, if the search sees every order.
@@ -117,6 +121,37 @@ fn stuck(store: &mut Store, part: &Part) -> (usize, Vec<u32>) {
 impl Shrinker<'_, '_, '_> {
     fn spent(&self) -> bool {
         self.budget.over || self.budget.steps > self.until
+    }
+
+    /// Returns the states that an operation could have found in the whole history, if they can be determined.
+    ///
+    /// `states` are those of the `shrunk` history, which may have lost the very write that the operation should have seen.
+    fn possible_states(&mut self, stuck: &Operation, shrunk: &Part, states: Vec<u32>) -> Option<Vec<u32>> {
+        let mut before = self.until(stuck.returned);
+        if !before.model.holds_a_value() || before.operations.iter().any(|one| matches!(one.action, Action::Append(_)))
+        {
+            let effects = |part: &Part| part.operations.iter().filter(|one| !one.action.observes()).count();
+            return (shrunk.initial == before.initial && effects(shrunk) == effects(&before)).then_some(states);
+        }
+        let index = before.operations.iter().position(|one| one.invoked == stuck.invoked)?;
+        // A value is gone for good once a later write has completed before the operation began.
+        let writes =
+            || before.operations.iter().filter(|one| one.invoked != stuck.invoked && one.action.puts().is_some());
+        let overwritten = writes().filter(|one| one.returned < stuck.invoked).map(|one| one.invoked).max();
+        let surviving = writes().filter(|one| overwritten.is_none_or(|at| one.returned > at));
+        let mut candidates: Vec<u32> = surviving.filter_map(|one| one.action.puts()).map(|value| value.0).collect();
+        candidates.extend(overwritten.is_none().then_some(before.initial));
+        candidates.sort_unstable();
+        candidates.dedup();
+        if candidates.len() > MAX_CANDIDATES {
+            return None;
+        }
+        let mut possible = Vec::new();
+        for candidate in candidates {
+            before.operations[index].action = Action::Read(candidate);
+            possible.extend(holds(self.store, &before, self.budget, ONE_STEPS)?.then_some(candidate));
+        }
+        Some(possible)
     }
 
     /// Takes a smaller part if it is violated too.

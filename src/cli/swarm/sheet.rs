@@ -9,9 +9,12 @@ use toml::{Table, Value};
 use crate::cli::out::written;
 use crate::cli::sheets::{self, stem};
 use crate::cli::validate::with;
-use crate::scenario::{Document, builtin};
+use crate::scenario::{Act, Cue, Document, builtin};
 use crate::sim::{Micros, Time, nearest_hint};
 use crate::timeline::{Cursor, Moment};
+
+/// The largest group whose partitions are enumerated. Seven members have 224 with a majority.
+const MAX_PARTITIONED: u32 = 7;
 
 /// A sheet as it is written.
 #[derive(Deserialize)]
@@ -66,14 +69,23 @@ struct WrittenCase {
     checks: Vec<Value>,
     /// The check, or a part of what it tells, that some seed must break.
     breaks: Option<String>,
+    /// Repeats the case for every partition of a group that leaves it a majority.
+    every_partition: Option<EveryPartition>,
+}
+
+#[derive(Deserialize)]
+#[serde(deny_unknown_fields)]
+struct EveryPartition {
+    group: String,
+    at: String,
 }
 
 /// A case, ready to be run.
 pub struct Case {
     /// What it is called.
     pub name: String,
-    /// The document as JSON: documents do not go from thread to thread.
-    document: String,
+    /// One document per partition, or just one. They are JSON because a `Document` cannot be shared between threads.
+    documents: Vec<String>,
     /// How long a run is.
     until: Time,
     /// What some seed must break; otherwise no seed may break anything.
@@ -115,8 +127,12 @@ pub fn read(path: &Path) -> Result<Sheet, String> {
         let told = |told: String| format!("case \"{}\": {told}", case.name);
         let document = compose(path, &sheet, case).map_err(told)?;
         let until = Micros::parse(case.until.as_ref().unwrap_or(&sheet.until)).map_err(told)?;
-        let document = written(&document).to_string();
-        cases.push(Case { name: case.name.clone(), document, until: Time(until.0), breaks: case.breaks.clone() });
+        let documents = match &case.every_partition {
+            Some(every) => partitioned(&document, every).map_err(told)?,
+            None => vec![document],
+        };
+        let documents = documents.iter().map(|document| written(document).to_string()).collect();
+        cases.push(Case { name: case.name.clone(), documents, until: Time(until.0), breaks: case.breaks.clone() });
     }
     let stem = stem(path);
     let title = sheet.title.unwrap_or_else(|| stem.clone());
@@ -129,7 +145,7 @@ fn compose(path: &Path, sheet: &Written, case: &WrittenCase) -> Result<Document,
     let name = case.scenario.as_ref().unwrap_or(&sheet.scenario);
     let file = path.with_file_name(name);
     let document = if file.is_file() {
-        let text = std::fs::read_to_string(&file).map_err(|why| format!("{}: {why}", file.display()))?;
+        let text = crate::cli::input::read(&file).map_err(|why| format!("{}: {why}", file.display()))?;
         Document::from_toml(&text).map_err(first)?
     } else {
         builtin(name).map_err(|problem| format!("{problem}; nor is there such a file beside the sheet"))?
@@ -159,6 +175,37 @@ fn compose(path: &Path, sheet: &Written, case: &WrittenCase) -> Result<Document,
     Document::from_toml(&text).map_err(first)
 }
 
+/// Returns a copy of the document for each way to split a group into sides of which one is a majority.
+fn partitioned(document: &Document, every: &EveryPartition) -> Result<Vec<Document>, String> {
+    let group = document.groups.iter().find(|group| group.name == every.group);
+    let group = group.filter(|group| (3..=MAX_PARTITIONED).contains(&group.count)).ok_or_else(|| {
+        format!("every_partition: expected a group of 3 to {MAX_PARTITIONED} members, found \"{}\"", every.group)
+    })?;
+    let at = Some(Time(Micros::parse(&every.at)?.0));
+    let mut splits: Vec<Vec<Vec<String>>> = vec![Vec::new()];
+    for ordinal in 1..=group.count {
+        let name = format!("{}-{ordinal}", group.prefix.as_ref().unwrap_or(&group.name));
+        // The next member joins each existing side in turn, or starts a new one.
+        let placements = |sides: &Vec<Vec<String>>| {
+            let join = |side: usize| {
+                let mut sides = sides.clone();
+                sides.resize(sides.len().max(side + 1), Vec::new());
+                sides[side].push(name.clone());
+                sides
+            };
+            (0..=sides.len()).map(join).collect::<Vec<_>>()
+        };
+        splits = splits.iter().flat_map(placements).collect();
+    }
+    splits.retain(|sides| sides.len() > 1 && sides.iter().any(|side| 2 * side.len() > group.count as usize));
+    let with_cue = |sides| {
+        let mut document = document.clone();
+        document.cues.push(Cue { at, when: None, then: vec![Act::Partition { sides }], say: String::new() });
+        document
+    };
+    Ok(splits.into_iter().map(with_cue).collect())
+}
+
 fn append(table: &mut Table, list: &str, more: &[Value]) {
     if let Some(list) = table.entry(list).or_insert_with(|| Value::Array(Vec::new())).as_array_mut() {
         list.extend(more.iter().cloned());
@@ -166,9 +213,15 @@ fn append(table: &mut Table, list: &str, more: &[Value]) {
 }
 
 impl Case {
+    /// Returns the number of documents, which consecutive seeds cycle through.
+    pub fn variants(&self) -> u32 {
+        self.documents.len() as u32
+    }
+
     /// A run of it, at its end.
     pub fn moment(&self, seed: u64) -> Result<Moment, String> {
-        let document = Document::from_json(&self.document).map_err(|problems| problems[0].to_string())?;
+        let json = &self.documents[(seed % u64::from(self.variants())) as usize];
+        let document = Document::from_json(json).map_err(|problems| problems[0].to_string())?;
         let cursor = Cursor { at: self.until, steps: None };
         Ok(Moment { document: Rc::new(document), seed, settings: Vec::new(), acts: Vec::new(), cursor })
     }

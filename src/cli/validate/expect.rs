@@ -168,8 +168,7 @@ fn seeds(stem: &str, case: usize) -> u64 {
 }
 
 fn read(path: &Path) -> Result<Sheet, String> {
-    let text =
-        |path: &Path| std::fs::read_to_string(path).map_err(|why| format!("{} cannot be read: {why}", path.display()));
+    let text = |path: &Path| crate::cli::input::read(path).map_err(|why| format!("{}: {why}", path.display()));
     let written: Written = toml::from_str(&text(path)?).map_err(|why| why.to_string())?;
     let name = path.file_name().unwrap_or_default().to_string_lossy().into_owned();
     let stem = name.strip_suffix(END).unwrap_or(&name).to_owned();

@@ -255,6 +255,27 @@ fn an_open_breaker_fails_calls_at_once_and_one_request_tries_it() {
 }
 
 #[test]
+fn only_the_trial_request_closes_a_breaker() {
+    let (mut calls, mut desk) = (Calls::default(), TestDesk::new(9));
+    calls.chooser.know([NodeId(1)].into_iter());
+    let manner = manner(Calling { retries: 0, ..calling() }, Choosing { breaker: 1, ..Choosing::default() });
+    for number in 1..=4 {
+        calls.start(&mut desk, &manner, number, ABOUT, None);
+    }
+    calls.on_answer(&mut desk, &manner, 1, false);
+    assert_eq!(calls.on_answer(&mut desk, &manner, 2, true), Outcome::Answered(2));
+    assert_eq!(calls.chooser.open(), 1, "a late success leaves it open");
+
+    desk.now = Time(5_000_000);
+    calls.start(&mut desk, &manner, 5, ABOUT, None);
+    calls.on_answer(&mut desk, &manner, 3, true);
+    calls.on_answer(&mut desk, &manner, 4, false);
+    assert!(calls.chooser.is_half_open(NodeId(1)), "late responses leave it half open");
+    calls.on_answer(&mut desk, &manner, 5, true);
+    assert_eq!(calls.chooser.open(), 0);
+}
+
+#[test]
 fn a_hedge_that_was_turned_off_meanwhile_is_not_waited_for() {
     let (mut calls, mut desk) = calls();
     let full = || Choosing { window: 1, ..Choosing::default() };

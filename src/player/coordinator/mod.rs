@@ -51,6 +51,8 @@ pub struct Player {
     previous_run: Option<Box<SavedRun>>,
     /// The scenario as it was fetched from `?src=`.
     fetched: Option<Rc<Document>>,
+    /// The text of the history that this run replays.
+    history_text: Option<Rc<str>>,
     /// Whether the user has changed the run.
     touched: bool,
     /// Whether anything has changed since the last frame.
@@ -206,6 +208,11 @@ impl Player {
         self.views.space_time().look()
     }
 
+    /// Zooms the space-time diagram to show everything from time 0 to the cursor.
+    pub fn fit_space_time(&mut self) {
+        self.views.fit_space_time(self.timeline.now());
+    }
+
     /// Returns the time at `x` pixels in the space-time diagram, or `None` left of its axis.
     pub fn instant_at(&self, x: f32) -> Option<Time> {
         self.views.space_time().time_at(x)
@@ -298,10 +305,10 @@ impl Player {
         self.editor.editor(self.timeline.document())
     }
 
-    /// Returns the metrics and roles seen in the run, which the editor suggests.
+    /// Returns the declared metrics and the roles seen in the run, which the editor suggests.
     pub fn known(&self) -> Known {
         let run = self.timeline.run();
-        Known { measures: run.metrics.names().collect(), roles: queries::breakpoints::roles(&run.world) }
+        Known { measures: run.document().metric_names(), roles: queries::breakpoints::roles(&run.world) }
     }
 
     /// Returns the number of user actions up to the cursor.
@@ -389,9 +396,14 @@ impl Player {
         report::report(&self.timeline, &self.shown(), address)
     }
 
+    /// Completes the checks that run only periodically, for a run that ends at the cursor.
+    pub(crate) fn conclude(&mut self) {
+        self.timeline.conclude();
+    }
+
     /// Ends the run at the cursor, completes its checks, and returns the report and the verdict.
     pub fn last_report(mut self, address: &str) -> (String, Judged) {
-        self.timeline.conclude();
+        self.conclude();
         (self.report(address), self.timeline.run().judged())
     }
 }

@@ -2,6 +2,7 @@
 
 use std::rc::Rc;
 
+use crate::check::linear::Model;
 use crate::link::{self, Fault, LinkError, Opened, Shown};
 use crate::player::action::{Action, Stop, Tone};
 use crate::player::import::{self, Fetched, WithFetched};
@@ -9,7 +10,8 @@ use crate::player::parts::{
     Announcer, Bookmarks, Breakpoints, Clipboard, EditorSession, FaultSearch, LessonProgress, LinkedViews, Notices,
     Playback, Seeker, Viewport, same_simulation,
 };
-use crate::scenario::{Document, OPENING, Problem, builtin};
+use crate::scenario::input::{Input, decode};
+use crate::scenario::{Document, OPENING, Problem, RecordingOptions, builtin};
 use crate::scene::Target;
 use crate::timeline::{Cursor, Found, Moment, Timeline};
 use crate::views::Kind;
@@ -50,15 +52,53 @@ impl Player {
     /// # Errors
     /// Returns a message for the user if the text is neither, or is invalid.
     pub fn from_text(text: &str) -> Result<Player, String> {
-        let imported = import::parse(text)?;
-        let mut player = Player::new(Rc::new(imported.document)).map_err(|problem| import::describe(&[problem]))?;
-        if imported.is_recording {
-            player.views.toggle(Kind::SpaceTime);
-        }
-        if let Some(violation) = imported.violation {
+        Player::from_input(text, &RecordingOptions::default())
+    }
+
+    /// Like [`Player::from_text`], for the bytes of a file in UTF-8, UTF-16 or Windows-1252.
+    ///
+    /// # Errors
+    /// Returns a message for the user.
+    pub fn from_file(bytes: Vec<u8>) -> Result<Player, String> {
+        Player::from_text(&decode(bytes).map_err(|problem| import::describe(&[problem]))?)
+    }
+
+    /// Returns whether the run is a history whose file is at hand, so that it can be checked again.
+    pub fn has_history(&self) -> bool {
+        self.history_text.is_some()
+    }
+
+    /// Opens the same history with another model or initial value. `None` and an empty text choose the defaults.
+    ///
+    /// # Errors
+    /// Returns a message for the user if the value is invalid or the history does not fit the model.
+    pub fn recheck_history(&self, model: Option<Model>, initial: &str) -> Result<Player, String> {
+        let text = self.history_text.as_ref().ok_or("No history is open.")?;
+        let initial = Some(initial.trim()).filter(|text| !text.is_empty()).map(RecordingOptions::parse_initial);
+        let initial = initial.transpose().map_err(|told| format!("Initial value: {told}."))?;
+        Player::from_input(text, &RecordingOptions { model, initial, ..RecordingOptions::default() })
+    }
+
+    fn from_input(text: &str, options: &RecordingOptions) -> Result<Player, String> {
+        let open = |document| Player::new(Rc::new(document)).map_err(|problem| import::describe(&[problem]));
+        let recording = match import::parse(text, options)? {
+            Input::Scenario(document) => return open(document).map(Player::with_warnings),
+            Input::Recording(recording) => recording,
+        };
+        let mut player = open(recording.document)?;
+        player.history_text = recording.is_history.then(|| text.into());
+        player.views.toggle(Kind::SpaceTime);
+        player.notices.warn_of(&recording.warnings);
+        if let Some(violation) = recording.broken {
             player.seek_violation(violation);
         }
         Ok(player)
+    }
+
+    /// Shows the warnings of a document that came from the user.
+    fn with_warnings(mut self) -> Player {
+        self.notices.warn_of(&self.timeline.document().warnings());
+        self
     }
 
     /// Opens a URL fragment. An invalid link opens a fallback scenario with a warning. `quiet` suppresses the notices
@@ -86,11 +126,11 @@ impl Player {
         })
     }
 
-    fn from_fetched(fetched: &Fetched<'_>, quiet: bool) -> Result<Player, Problem> {
-        let Fetched { host, fragment, body } = *fetched;
-        let opened = if host.is_empty() { Err(body.to_owned()) } else { Player::from_text(body) };
-        let mut player = match opened {
-            Ok(player) => player,
+    pub(crate) fn from_fetched(fetched: &Fetched<'_>, quiet: bool) -> Result<Player, Problem> {
+        let Fetched { response, fragment } = *fetched;
+        let opened = response.map_err(str::to_owned).and_then(|(host, body)| Ok((host, Player::from_text(body)?)));
+        let (host, mut player) = match opened {
+            Ok(opened) => opened,
             Err(reason) => {
                 let mut player = Player::opening()?;
                 let title = &player.timeline.document().title;
@@ -102,7 +142,7 @@ impl Player {
         if !fragment.trim_start_matches('#').is_empty() {
             match link::read_with(fragment, &WithFetched(&document)).and_then(|link| Player::from_opened(&link, quiet))
             {
-                Ok(linked) => player = linked,
+                Ok(linked) => player = Player { history_text: player.history_text, ..linked },
                 Err(error) => player.notices.warn(error.told),
             }
         }
@@ -155,6 +195,7 @@ impl Player {
             jump_target: Stop::default(),
             previous_run: None,
             fetched: None,
+            history_text: None,
             touched: false,
             dirty: true,
         };

@@ -2,6 +2,7 @@
 
 use crate::link::{self, Shown};
 use crate::player::Player;
+use crate::player::export::markdown::{Literal, destination};
 use crate::scene::svg::Escaped;
 use crate::sim::{Choice, Micros, Time};
 use crate::timeline::{Cursor, Moment};
@@ -155,11 +156,9 @@ impl Embedding {
     pub fn code(&self, page: &str) -> String {
         let (link, height) = (link::address(page, self.link()), word(self.height));
         let title = format!("{}, running", self.title);
-        let (link_text, title_text) = (Escaped(&link), Escaped(&title));
-        let quoted = |between: &str| -> String {
-            let options = self.options();
-            options.iter().map(|(name, value)| format!("{between}{name}=\"{}\"", Escaped(value))).collect()
-        };
+        let (link_text, title_text) = (Escaped(&link), attribute(&title));
+        let options: String =
+            self.options().iter().map(|(name, value)| format!(" {name}=\"{}\"", attribute(value))).collect();
         let folder = page.rsplit_once('/').map_or(page, |(folder, _)| folder);
         match self.form {
             Form::Frame => {
@@ -172,27 +171,19 @@ impl Embedding {
             }
             Form::Element => format!(
                 "<script src=\"{folder}/embed.js\" async></script>\n<faultline-figure src=\"{link_text}\" \
-                 title=\"{title_text}\"{} style=\"height:{height}px\">{}</faultline-figure>",
-                quoted(" "),
+                 title=\"{title_text}\"{options} style=\"height:{height}px\">{}</faultline-figure>",
                 self.picture(folder, |picture, title| {
                     format!("<a href=\"{link_text}\"><img src=\"{picture}\" alt=\"{title}\" /></a>")
                 })
                 .unwrap_or_default()
             ),
-            Form::Hugo => {
-                format!("{{{{< faultline src=\"{link}\" height=\"{height}\"{} >}}}}", self.shortcode_attributes(" "))
-            }
-            Form::Jekyll => {
-                format!(
-                    "{{% include faultline.html src=\"{link}\" height=\"{height}\"{} %}}",
-                    self.shortcode_attributes(" ")
-                )
-            }
-            Form::Mdx => format!("<Faultline src=\"{link_text}\" height={{{height}}}{} />", quoted(" ")),
+            Form::Hugo => format!("{{{{< faultline src=\"{link}\" height=\"{height}\"{options} >}}}}"),
+            Form::Jekyll => format!("{{% include faultline.html src=\"{link}\" height=\"{height}\"{options} %}}"),
+            Form::Mdx => format!("<Faultline src=\"{link_text}\" height={{{height}}}{options} />"),
             Form::Markdown => {
-                let alt = self.title.replace(['[', ']'], "");
-                let picture = self.picture(folder, |picture, _| format!("![{alt}]({picture})"));
-                format!("[{}]({link})", picture.unwrap_or(alt))
+                let alt = Literal(&self.title).to_string();
+                let picture = self.picture(folder, |picture, _| format!("![{alt}]({})", destination(picture)));
+                format!("[{}]({})", picture.unwrap_or(alt), destination(&link))
             }
         }
     }
@@ -200,14 +191,14 @@ impl Embedding {
     /// Renders the poster's URL and title, if the scenario is built in.
     fn picture(&self, folder: &str, render: impl Fn(&str, &str) -> String) -> Option<String> {
         let name = self.built_in.as_ref()?;
-        Some(render(&format!("{folder}/posters/{name}-light.svg"), &Escaped(&self.title).to_string()))
+        Some(render(&format!("{folder}/posters/{name}-light.svg"), &attribute(&self.title)))
     }
+}
 
-    /// Formats the options for a shortcode, whose values cannot contain straight quotes.
-    fn shortcode_attributes(&self, between: &str) -> String {
-        let options = self.options();
-        options.iter().map(|(name, value)| format!("{between}{name}=\"{}\"", value.replace('"', "”"))).collect()
-    }
+/// Escapes an attribute value for HTML and JSX, and for the Hugo and Liquid tags that it may stand in or pass through.
+fn attribute(text: &str) -> String {
+    let html = Escaped(text).to_string();
+    html.chars().map(|c| if "{}\\`\n\r".contains(c) { format!("&#{};", c as u32) } else { c.to_string() }).collect()
 }
 
 /// Returns the label of an option in the dialog.

@@ -1,5 +1,6 @@
 //! The status that an embed reports to its host page.
 
+use crate::model::Judged;
 use crate::player::parts::{Playback, Viewport};
 use crate::scenario::schema::schema;
 use crate::sim::Time;
@@ -25,7 +26,7 @@ schema! {
         pub speed: f64,
         /// The number of violations.
         pub broken: u64,
-        /// The number of checks that are inconclusive because they reached a limit.
+        /// The number of checks that are inconclusive or cannot be checked.
         pub unknown: u64,
         /// The preferred canvas height for the current width, in pixels.
         pub height: f64,
@@ -77,7 +78,7 @@ pub fn status(timeline: &Timeline, playback: &Playback, viewport: &Viewport, sin
         playing: playback.is_playing(),
         speed: playback.speed(),
         broken: timeline.run().broken(),
-        unknown: timeline.run().doubts().count() as u64,
+        unknown: timeline.run().verdicts().filter(|(_, verdict)| verdict.judged() == Judged::Unknown).count() as u64,
         height: f64::from(libm::roundf(viewport.preferred_height())),
         marks: marks.collect(),
     }

@@ -3,4 +3,5 @@
 pub mod files;
 pub mod film;
 pub mod links;
+pub mod markdown;
 pub mod report;

@@ -3,13 +3,14 @@
 use std::fmt::Write;
 
 use crate::link::{self, Shown};
-use crate::model::{Record, What};
+use crate::model::{Record, Verdict, What};
 use crate::player::queries::properties;
 use crate::sim::{NodeId, Time, clock};
 use crate::timeline::Timeline;
 use crate::trace::export::{Stretch, mermaid};
 
 use super::links;
+use super::markdown::{Literal, destination};
 
 /// The number of messages in the sequence diagram of a violation.
 const DIAGRAM_MESSAGES: usize = 40;
@@ -21,9 +22,9 @@ const MAX_REPLAY_STEPS: u64 = 1_000_000;
 /// Lists the user's actions, the properties, and each violation with its evidence, a diagram and a link.
 pub fn report(timeline: &Timeline, shown: &Shown, address: &str) -> String {
     let document = timeline.document();
-    let mut out = format!("# {}\n\n{}\n\n", document.title, document.summary);
+    let url = |fragment: &str| destination(&link::address(address, &link::for_markdown(fragment)));
+    let mut out = format!("# {}\n\n{}\n\n", Literal(&document.title), Literal(&document.summary));
     let (moment, shared) = links::to_cursor(timeline, shown.clone());
-    let here = link::write(&moment, &shared).fragment;
     let _ = writeln!(
         out,
         "Scenario `{}`, seed {}, up to {} s. [The run at this moment]({}). It is a simulation, and the same on every \
@@ -31,40 +32,52 @@ pub fn report(timeline: &Timeline, shown: &Shown, address: &str) -> String {
         document.name,
         timeline.seed(),
         clock(timeline.now()),
-        link::address(address, &here)
+        url(&link::write(&moment, &shared).fragment)
     );
-    let acts = timeline.acts().iter().take_while(|stamped| stamped.at <= timeline.now());
-    let acts: Vec<_> = acts.enumerate().collect();
-    if !acts.is_empty() {
-        out.push_str("## What was done\n\n");
-        for (place, done) in acts {
-            let _ = writeln!(out, "- {} s: {}", clock(done.at), timeline.course().told(place));
+    let run = timeline.run();
+    if let Some(halt) = run.world.halted() {
+        let _ = writeln!(out, "**The run halted:** {halt}.\n");
+    }
+    let mut skipped: Vec<_> = run.skipped().iter().collect();
+    let mut performed = String::new();
+    for (index, done) in timeline.acts().iter().enumerate().take(timeline.done()) {
+        match skipped.iter().position(|skipped| skipped.at == done.at && skipped.act == done.act) {
+            Some(position) => drop(skipped.remove(position)),
+            None => performed += &format!("- {} s: {}\n", clock(done.at), Literal(&timeline.course().told(index))),
         }
+    }
+    if !performed.is_empty() {
+        let _ = writeln!(out, "## What was done\n\n{performed}");
+    }
+    if !run.skipped().is_empty() {
+        out.push_str("## Skipped actions\n\n");
+        out.extend(run.skipped().iter().map(|skipped| format!("- {}\n", Literal(&skipped.to_string()))));
         out.push('\n');
     }
     out.push_str("## What must hold\n\n");
     let results = properties::results(timeline);
+    if results.is_empty() {
+        out.push_str("**Not checked:** this scenario has no checks.\n");
+    }
     for property in &results {
-        let verdict = match property.broken.len() + property.more {
-            0 if property.doubt.is_some() => "**unknown**".to_owned(),
-            0 => "holds so far".to_owned(),
-            1 => "**broken**".to_owned(),
-            count => format!("**broken {count} times**"),
+        let verdict = match (&property.verdict, property.broken.len() + property.more) {
+            (Verdict::Holds, _) => "holds so far".to_owned(),
+            (Verdict::Violated, count @ 2..) => format!("**violated {count} times**"),
+            (verdict, _) => format!("**{}**", verdict.word()),
         };
-        let _ = writeln!(out, "- {}: {verdict}. {}", property.brief, property.promise);
-        out.extend(property.doubt.map(|doubt| format!("  {doubt}\n")));
+        let _ = writeln!(out, "- {}: {verdict}. {}", Literal(&property.brief), Literal(&property.promise));
+        out.extend(property.verdict.reason().map(|reason| format!("  {}\n", Literal(reason))));
     }
     let mut replays_left = MAX_REPLAYS;
     for broken in results.iter().flat_map(|property| &property.broken) {
-        let _ = writeln!(out, "\n## Broken at {} s\n\n{}", broken.at, broken.told);
+        let _ = writeln!(out, "\n## Violation at {} s\n\n{}", broken.at, Literal(&broken.told));
         if let Some((moment, shown)) = links::to_violation(timeline, broken.which, shown.clone()) {
-            let there = link::write(&moment, &shown).fragment;
-            let _ = writeln!(out, "\n[See it happen]({}).", link::address(address, &there));
+            let _ = writeln!(out, "\n[See it happen]({}).", url(&link::write(&moment, &shown).fragment));
         }
         if !broken.evidence.is_empty() {
             out.push_str("\nWhat shows it:\n\n");
             for (at, event) in &broken.evidence {
-                let _ = writeln!(out, "- {at} s: {event}");
+                let _ = writeln!(out, "- {at} s: {}", Literal(event));
             }
         }
         out.push_str(&diagram(timeline, broken.which, shown, &mut replays_left));

@@ -1,6 +1,6 @@
 //! The state of the run: property results, and text for screen readers.
 
-use crate::model::Judged;
+use crate::model::{Judged, Verdict};
 use crate::player::Player;
 use crate::player::parts::RECENT;
 use crate::player::queries::properties::{self, Promised};
@@ -16,21 +16,26 @@ pub fn promises(player: &Player) -> Vec<Promised> {
     properties::results(player.timeline())
 }
 
-/// Returns the verdict of the document's checks with a short label, or `None` if it has no checks.
+/// Returns the verdict of the document's checks with a short label, or `None` if it has no checks. It is
+/// [`Judged::Holds`] only if every check has examined something.
 pub fn verdict(document: &Document, player: &Player) -> Option<(Judged, String)> {
-    if document.checks.is_empty() {
-        return None;
-    }
+    let first = document.checks.first()?;
     let run = player.timeline().run();
-    let judged = run.judged();
-    let words = match run.broken_checks() {
-        0 if judged == Judged::Unknown => "verdict unknown".to_owned(),
-        0 if document.checks.len() > 1 => format!("{} promises hold", document.checks.len()),
-        0 => document.checks.first().map_or("", |check| check.brief()).to_owned(),
-        1 => "1 promise broken".to_owned(),
-        many => format!("{many} promises broken"),
-    };
-    Some((judged, words))
+    let verdicts: Vec<Verdict> = run.verdicts().map(|(_, verdict)| verdict).collect();
+    let count = |matches: fn(&Verdict) -> bool| verdicts.iter().filter(|verdict| matches(verdict)).count();
+    let (total, holding) = (verdicts.len(), count(|verdict| *verdict == Verdict::Holds));
+    let inconclusive = count(|verdict| matches!(verdict, Verdict::Inconclusive(_)));
+    let only_pending = holding + count(Verdict::is_pending) == total;
+    Some(match run.broken_checks() {
+        0 if holding == total && total == 1 => (Judged::Holds, first.brief().to_owned()),
+        0 if holding == total => (Judged::Holds, format!("{total} promises hold")),
+        0 if inconclusive > 0 => (Judged::Unknown, "inconclusive".to_owned()),
+        0 if holding == 0 => (Judged::Unknown, if only_pending { "not checked yet" } else { "not checked" }.to_owned()),
+        0 if only_pending => (Judged::Unknown, format!("{holding} of {total} hold so far")),
+        0 => (Judged::Unknown, format!("{} of {total} not checked", total - holding)),
+        1 => (Judged::Broken, "1 promise broken".to_owned()),
+        many => (Judged::Broken, format!("{many} promises broken")),
+    })
 }
 
 /// Summarizes the state of the run in one line, for screen readers.

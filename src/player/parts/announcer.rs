@@ -1,10 +1,10 @@
 //! Turns scheduled events and property violations into notices.
 
 use crate::model::Violation;
-use crate::player::action::Action;
+use crate::player::action::{Action, Tone};
 use crate::player::queries::properties::culprit;
 use crate::player::text::sentence_case;
-use crate::scenario::{LEAST_EVERY, Run};
+use crate::scenario::{LEAST_EVERY, Promise, Run};
 use crate::scene::Target;
 use crate::sim::{Micros, Time, clock};
 use crate::timeline::Timeline;
@@ -20,6 +20,7 @@ pub const RECENT: Micros = Micros::secs(3);
 pub struct Announcer {
     cues_seen: usize,
     violations_seen: usize,
+    skipped_seen: usize,
     /// The violation that the cursor is seeking to. It is stored because a check may detect a violation only later,
     /// so the run may not list it yet at the time when it occurred.
     awaited: Option<Box<Violation>>,
@@ -30,6 +31,7 @@ impl Announcer {
     pub fn reset(&mut self, notices: &mut Notices) {
         self.cues_seen = 0;
         self.violations_seen = 0;
+        self.skipped_seen = 0;
         dismiss_violations(notices);
     }
 
@@ -38,9 +40,12 @@ impl Announcer {
         self.awaited = Some(Box::new(violation));
     }
 
-    /// Returns the time at which to show a violation. A recording is not checked before its first check interval.
+    /// Returns the time at which to show a violation. A recording with a `linearizable` check is not checked before its
+    /// first interval.
     pub fn time_to_show(violation: &Violation, timeline: &Timeline) -> Time {
-        let first_check = if timeline.document().is_recording() { Time(LEAST_EVERY.0) } else { Time::ZERO };
+        let document = timeline.document();
+        let periodic = document.checks.iter().any(|check| matches!(check.0, Promise::Linearizable { .. }));
+        let first_check = if document.is_recording() && periodic { Time(LEAST_EVERY.0) } else { Time::ZERO };
         violation.at.max(first_check)
     }
 
@@ -48,6 +53,10 @@ impl Announcer {
     pub fn update(&mut self, timeline: &Timeline, seeking: bool, mut selection: Selection<'_>, notices: &mut Notices) {
         let run = timeline.run();
         self.announce_cues(timeline, notices);
+        for skipped in run.skipped().iter().skip(self.skipped_seen) {
+            notices.push(if skipped.invalid { Tone::Warn } else { Tone::Quiet }, format!("The action {skipped}"));
+        }
+        self.skipped_seen = self.skipped_seen.max(run.skipped().len());
 
         let count = run.violations().len();
         if count < self.violations_seen {

@@ -27,8 +27,8 @@ impl FaultSearch {
 
     /// Starts a search from the timeline's current moment and returns `true`, or explains in a notice why it cannot.
     pub fn start(&mut self, timeline: &Timeline, notices: &mut Notices) -> bool {
-        if timeline.document().checks.is_empty() {
-            notices.info("This scenario promises nothing that could break.");
+        if let Some(reason) = timeline.run().nothing_to_check() {
+            notices.info(format!("There is nothing to check: {reason}."));
             return false;
         }
         match Hunt::new(&timeline.moment()) {

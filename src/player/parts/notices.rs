@@ -2,7 +2,10 @@
 
 use crate::player::action::{Action, Tone};
 use crate::player::text::sentence_case;
+use crate::scenario::Problem;
 
+/// The number of warnings about a file that a notice lists.
+const MAX_WARNINGS: usize = 3;
 /// The number of notices shown at once. A further notice replaces the oldest.
 const MAX_NOTICES: usize = 4;
 /// How long a notice that expires is shown, in seconds of playback.
@@ -46,6 +49,17 @@ impl Notices {
 
     pub fn warn(&mut self, text: impl Into<String>) {
         self.push(Tone::Warn, text);
+    }
+
+    /// Shows the warnings about a file as one notice.
+    pub fn warn_of(&mut self, warnings: &[Problem]) {
+        let listed: Vec<String> =
+            warnings.iter().take(MAX_WARNINGS).map(|warning| sentence_case(&warning.to_string())).collect();
+        let more = warnings.len() - listed.len();
+        let more = if more > 0 { format!(" And {more} more.") } else { String::new() };
+        if !listed.is_empty() {
+            self.warn(listed.join(" ") + &more);
+        }
     }
 
     pub fn push_with_button(&mut self, tone: Tone, text: impl Into<String>, label: &'static str, action: Action) {

@@ -53,7 +53,7 @@ pub fn choices(timeline: &Timeline, draft: &Draft) -> Offered {
             let names = run.metrics.names().map(str::to_owned).collect();
             let unit = match draft.stat.as_str() {
                 "" | "rate" => "/s",
-                _ => run.metrics.names().find(|name| *name == draft.what).map_or("", |name| scale(run, name).0),
+                _ => run.metrics.names().find(|name| *name == draft.what).map_or("", |name| scale(name).0),
             };
             Offered { what: names, stats: STATS.map(stat_word).into(), unit, ..Offered::default() }
         }
@@ -98,7 +98,7 @@ pub fn compile(timeline: &Timeline, draft: &Draft) -> Result<(Break, String), St
             let Some(known) = known else {
                 return Err("Nothing has been measured yet: let the run go on first.".to_owned());
             };
-            let (unit, scale) = if stat == Stat::Rate { ("/s", 1.0) } else { scale(run, known) };
+            let (unit, scale) = if stat == Stat::Rate { ("/s", 1.0) } else { scale(known) };
             let word = if draft.below { "below" } else { "above" };
             let words = format!("{} of {name} {word} {}{unit}", stat_word(stat), Plain(figure));
             (Break::Measure { name, stat, above: !draft.below, value: figure * scale }, words)

@@ -106,7 +106,7 @@ pub fn build(
         }
         Plotted::Rate(name) => Chart { unit: "/s", lines: vec![Line { name: String::new(), ..rate(name) }], ..chart },
         Plotted::Percentiles(name) => {
-            let (unit, _) = scale(timeline.run(), name);
+            let (unit, _) = scale(name);
             let of = |stat: Stat| {
                 let plain = unit.is_empty();
                 let asked = VitalLine { measure: name.to_owned(), stat, of: None, name: None, plain };
@@ -115,7 +115,7 @@ pub fn build(
             Chart { unit, lines: [Stat::P50, Stat::P90, Stat::P99, Stat::Max].map(of).into(), ..chart }
         }
         Plotted::Values(name) => {
-            let (unit, scale) = scale(timeline.run(), name);
+            let (unit, scale) = scale(name);
             Chart { unit, spread: Some(spread(metrics, name, scale)), ..chart }
         }
         Plotted::Waiting(node) | Plotted::Busy(node) => {

@@ -1,6 +1,7 @@
 //! Time series, units and labels of metrics.
 
-use crate::scenario::{Document, Run, Vital, VitalLine};
+use crate::model::{Unit, metric_unit};
+use crate::scenario::{Vital, VitalLine};
 use crate::sim::{Micros, Time};
 use crate::trace::{Metrics, Point, Stat, WINDOW};
 
@@ -8,13 +9,12 @@ use crate::trace::{Metrics, Point, Stat, WINDOW};
 const SMOOTH: Micros = Micros::secs(3);
 
 const SMOOTH_WINDOWS: usize = (SMOOTH.0 / WINDOW.0) as usize;
-/// A metric whose maximum is below this is treated as a plain number rather than as microseconds.
-const MIN_DURATION: u64 = 1_000;
 
 /// Returns a line's points since `from`, at the end of each window. Recent points use the moving window, and older ones
 /// use the coarser summaries.
 pub fn series(line: &VitalLine, metrics: &Metrics, from: Time) -> Vec<(Time, Option<f64>)> {
     let mut all = if line.stat == Stat::Count { counted_before(&line.measure, metrics, from) } else { 0 };
+    let divisor = divisor(line);
     let whole = line.of.as_ref().map(|of| metrics.summaries(of, from));
     let summary = |(start, width, point): (Time, Micros, Point)| {
         all += point.count;
@@ -22,7 +22,7 @@ pub fn series(line: &VitalLine, metrics: &Metrics, from: Time) -> Vec<(Time, Opt
         let value = match &whole {
             Some(whole) => of(whole).and_then(|of| percent(point.count, of)),
             None if line.stat == Stat::Count => Some(all as f64),
-            None => point.stat(line.stat, width).map(|value| in_display_unit(value, line)),
+            None => point.stat(line.stat, width).map(|value| value / divisor),
         };
         (start + width, value)
     };
@@ -38,6 +38,7 @@ fn percent(part: u64, all: u64) -> Option<f64> {
 
 /// Returns the moving-window points. `all` is the number of samples before them.
 fn recent_series(line: &VitalLine, metrics: &Metrics, from: Time, mut all: u64) -> Vec<(Time, Option<f64>)> {
+    let divisor = divisor(line);
     let before = Time(from.0.saturating_sub(SMOOTH.0));
     let known = |name: &str| -> Vec<(Time, Point)> {
         metrics.windows(name, before).map(|(start, point)| (start, *point)).collect()
@@ -71,7 +72,7 @@ fn recent_series(line: &VitalLine, metrics: &Metrics, from: Time, mut all: u64) 
             },
             None => sum.stat(line.stat, Micros((start + WINDOW).0.min(SMOOTH.0))),
         };
-        value.map(|value| in_display_unit(value, line))
+        value.map(|value| value / divisor)
     };
     let windows = of.as_ref().unwrap_or(&own).iter().enumerate().filter(|(_, (start, _))| *start >= from);
     windows.map(|(place, (start, point))| (*start + WINDOW, value(place, *start, point))).collect()
@@ -109,20 +110,14 @@ pub fn line_name(line: &VitalLine, vital: &Vital) -> String {
     }
 }
 
-/// Returns the name of a metric that states its unit, such as `lag` for `lag, in records`. Such a metric is not a
-/// duration.
+/// Returns the name of a metric that states its unit, such as `lag` for `lag, in records`.
 fn name_without_unit(measure: &str) -> Option<&str> {
     measure.split_once(',').map(|(name, _)| name)
 }
 
-/// Returns whether the document declares that a metric is a plain number rather than a duration.
-fn is_declared_plain(document: &Document, measure: &str) -> bool {
-    document.vitals.iter().flat_map(|vital| &vital.lines).any(|line| line.plain && line.measure == measure)
-}
-
-/// Converts durations to milliseconds and leaves other values unchanged.
-fn in_display_unit(value: f64, line: &VitalLine) -> f64 {
-    if unit(line) == " ms" { value / 1e3 } else { value }
+/// Returns the divisor that converts a line's values to its [`unit`].
+fn divisor(line: &VitalLine) -> f64 {
+    if unit(line) == " ms" { 1e3 } else { 1.0 }
 }
 
 pub fn unit(line: &VitalLine) -> &'static str {
@@ -130,8 +125,8 @@ pub fn unit(line: &VitalLine) -> &'static str {
         (_, Some(_)) => " %",
         (Stat::Rate, None) => "/s",
         (Stat::Count, None) => "",
-        _ if line.plain || name_without_unit(&line.measure).is_some() => "",
-        _ => " ms",
+        _ if line.plain => "",
+        _ => scale(&line.measure).0,
     }
 }
 
@@ -148,8 +143,6 @@ pub fn stat_word(stat: Stat) -> &'static str {
 }
 
 /// Returns a metric's display unit and the divisor that converts to it.
-pub fn scale(run: &Run, name: &str) -> (&'static str, f64) {
-    let amounts = name_without_unit(name).is_some() || is_declared_plain(run.document(), name);
-    let time = !amounts && run.metrics.whole(name).is_some_and(|whole| whole.max >= MIN_DURATION);
-    if time { (" ms", 1e3) } else { ("", 1.0) }
+pub fn scale(name: &str) -> (&'static str, f64) {
+    if metric_unit(name) == Some(Unit::Duration) { (" ms", 1e3) } else { ("", 1.0) }
 }

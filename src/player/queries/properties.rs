@@ -1,6 +1,6 @@
 //! The scenario's properties and their violations.
 
-use crate::model::{Doubt, Violation, What};
+use crate::model::{Doubt, Verdict, Violation, What};
 use crate::player::text::sentence_case;
 use crate::scenario::CheckRule;
 use crate::sim::{RecordId, Time, clock};
@@ -25,8 +25,10 @@ pub struct Promised {
     pub broken: Vec<Broken>,
     /// The number of further recorded violations.
     pub more: usize,
-    /// The reason why the check is inconclusive, if it is.
+    /// The limit that the check reached, if that is why it is inconclusive.
     pub doubt: Option<Doubt>,
+    /// The result, with its reason.
+    pub verdict: Verdict,
 }
 
 /// A violation of a property.
@@ -45,7 +47,7 @@ pub struct Broken {
 /// Returns the result of each property, in document order.
 pub fn results(timeline: &Timeline) -> Vec<Promised> {
     let run = timeline.run();
-    let of = |check: &CheckRule| {
+    let of = |(check, verdict): (&CheckRule, Verdict)| {
         let all = run.violations().iter().enumerate().filter(|(_, broken)| *broken.check == *check.name());
         let count = all.clone().count();
         Promised {
@@ -53,10 +55,11 @@ pub fn results(timeline: &Timeline) -> Vec<Promised> {
             promise: check.promise(),
             broken: all.take(MAX_BROKEN).map(|(which, broken)| describe(timeline, which, check, broken)).collect(),
             doubt: run.doubt(check.name()),
+            verdict,
             more: count.saturating_sub(MAX_BROKEN),
         }
     };
-    run.document().checks.iter().map(of).collect()
+    run.verdicts().map(of).collect()
 }
 
 fn describe(timeline: &Timeline, which: usize, check: &CheckRule, broken: &Violation) -> Broken {

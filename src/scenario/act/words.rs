@@ -1,11 +1,42 @@
 //! What an act is called: for the log, the tape and the transcript.
 
 use crate::model::World;
-use crate::sim::{Dist, Payload, Plain, RecordId};
+use crate::sim::{Dist, Payload, Plain, RecordId, Value};
 
 use super::Act;
 
 impl Act {
+    /// Returns every name and value in the action, all of which come from the user.
+    pub(crate) fn texts(&self) -> Vec<&str> {
+        match self {
+            Act::Add { what, name } => [Some(what), name.as_ref()].into_iter().flatten().map(String::as_str).collect(),
+            Act::Remove { node }
+            | Act::Kill { node, .. }
+            | Act::Restart { node }
+            | Act::Pause { node }
+            | Act::Resume { node }
+            | Act::Slow { node, .. }
+            | Act::Clock { node, .. }
+            | Act::Disk { node, .. }
+            | Act::Lie { node, .. }
+            | Act::Cores { node, .. }
+            | Act::Isolate { node }
+            | Act::Rejoin { node } => vec![node],
+            Act::Partition { sides } => sides.iter().flatten().map(String::as_str).collect(),
+            Act::Wire { between: (a, b) }
+            | Act::Unwire { between: (a, b) }
+            | Act::Cut { between: (a, b), .. }
+            | Act::Heal { between: (a, b), .. }
+            | Act::Hold { between: (a, b), .. }
+            | Act::Release { between: (a, b), .. }
+            | Act::Link { between: (a, b), .. } => vec![a, b],
+            Act::HealAll {} => Vec::new(),
+            Act::Drop { .. } | Act::Hurry { .. } | Act::Delay { .. } | Act::Duplicate { .. } => Vec::new(),
+            Act::Set { node, field, value } => vec![node, field, text_of(value)],
+            Act::Dial { dial, value } => vec![dial, text_of(value)],
+        }
+    }
+
     /// The message that it is done to, by the record of its sending.
     pub fn message(&self) -> Option<RecordId> {
         match self {
@@ -98,4 +129,8 @@ impl Act {
             Act::Dial { dial, value } => format!("turn {dial} to {value}"),
         }
     }
+}
+
+fn text_of(value: &Value) -> &str {
+    if let Value::Text(text) = value { text } else { "" }
 }

@@ -1,7 +1,10 @@
-//! EDN, as Clojure writes it and so Jepsen and Maelstrom do: read into the same tree as JSON. Keywords are texts without
-//! their colon, sets are lists, and a tag before a value is left out.
+//! Parses EDN, and the extensions that Clojure's printer adds, into the same tree as JSON.
+//!
+//! Keywords, symbols and characters become strings, sets become lists, and tags and metadata are dropped.
 
 use super::super::{MAX_NESTING, Tree};
+
+const DELIMITERS: &str = ",;\"{}[]()";
 
 /// Reads one value after another.
 pub(super) struct Edn<'a> {
@@ -10,72 +13,78 @@ pub(super) struct Edn<'a> {
 }
 
 impl<'a> Edn<'a> {
-    /// At the beginning of a text.
     pub fn new(text: &'a str) -> Edn<'a> {
         Edn { rest: text, depth: 0 }
     }
 
-    /// What has not been read yet.
+    /// Returns the unread text.
     pub fn rest(&self) -> &'a str {
         self.rest
     }
 
-    fn skip(&mut self) {
+    /// Skips whitespace, comments and values that `#_` discards.
+    pub fn skip(&mut self) -> Result<(), &'static str> {
         loop {
             self.rest = self.rest.trim_start_matches(|c: char| c.is_whitespace() || c == ',');
-            match self.rest.strip_prefix(';') {
-                Some(comment) => self.rest = comment.split_once('\n').map_or("", |(_, rest)| rest),
-                None => return,
+            if let Some(comment) = self.rest.strip_prefix(';') {
+                self.rest = comment.split_once('\n').map_or("", |(_, rest)| rest);
+            } else if self.eat("#_") {
+                self.nested(Edn::value)?;
+            } else {
+                return Ok(());
             }
         }
     }
 
-    /// The next value, or `None` at the end.
-    ///
-    /// # Errors
-    /// What was expected.
-    pub fn next(&mut self) -> Result<Option<Tree>, &'static str> {
-        self.skip();
-        let Some(first) = self.rest.chars().next() else { return Ok(None) };
-        let after = |edn: &Edn<'a>| &edn.rest[first.len_utf8()..];
-        Ok(Some(match first {
-            '"' => self.text()?,
-            '{' => {
-                self.rest = after(self);
-                let mut all = self.until('}')?.into_iter();
-                let mut fields = Vec::new();
-                while let Some(name) = all.next() {
-                    let name = if let Tree::Text(name) = name { name } else { name.json() };
-                    fields.push((name, all.next().ok_or("a map with a key and no value")?));
-                }
-                Tree::Fields(fields)
-            }
-            '[' | '(' => {
-                self.rest = after(self);
-                Tree::List(self.until(if first == '[' { ']' } else { ')' })?)
-            }
-            '#' => {
-                self.rest = after(self);
-                if let Some(inside) = self.rest.strip_prefix('{') {
-                    self.rest = inside;
-                    return Ok(Some(Tree::List(self.until('}')?)));
-                }
-                // `#_` is a value that is not there; any other word says what kind of value follows.
-                let gone = self.rest.starts_with('_');
-                self.rest = self.rest.trim_start_matches(|c: char| !c.is_whitespace() && !"{[(\"".contains(c));
-                if gone {
-                    self.deeper(Edn::next)?;
-                }
-                return self.deeper(Edn::next);
-            }
-            ']' | '}' | ')' => return Err("a bracket that closes nothing"),
-            _ => self.word(),
-        }))
+    /// Consumes a token if the text continues with it.
+    pub fn eat(&mut self, token: &str) -> bool {
+        self.rest.strip_prefix(token).map(|rest| self.rest = rest).is_some()
     }
 
-    fn deeper<T>(&mut self, read: impl FnOnce(&mut Edn<'a>) -> Result<T, &'static str>) -> Result<T, &'static str> {
+    /// Returns the next value, or `None` at the end of the text.
+    pub fn next(&mut self) -> Result<Option<Tree>, &'static str> {
+        self.skip()?;
+        if self.rest.is_empty() { Ok(None) } else { self.value().map(Some) }
+    }
+
+    fn value(&mut self) -> Result<Tree, &'static str> {
+        self.skip()?;
+        if self.rest.is_empty() {
+            Err("the text ends in the middle of a value")
+        } else if self.rest.starts_with([']', '}', ')']) {
+            Err("unmatched closing bracket")
+        } else if self.eat("\"") || self.eat("#\"") {
+            self.string()
+        } else if self.eat("{") {
+            self.map()
+        } else if self.eat("[") {
+            self.items("]").map(Tree::List)
+        } else if self.eat("(") {
+            self.items(")").map(Tree::List)
+        } else if self.eat("#{") {
+            self.items("}").map(Tree::List)
+        } else if self.eat("#<") {
+            let (object, rest) = self.rest.split_once('>').ok_or("an object starts with #< and has no closing >")?;
+            self.rest = rest;
+            Ok(Tree::Text(object.to_owned()))
+        } else if self.eat("^") {
+            self.nested(|edn| edn.value().and_then(|_| edn.value()))
+        } else if self.eat("\\") {
+            let first = self.rest.chars().next().map_or(0, char::len_utf8);
+            let (character, rest) = self.rest.split_at(first);
+            self.rest = rest;
+            Ok(Tree::Text(character.to_owned() + self.word()))
+        } else if !self.rest.starts_with("##") && !self.rest.starts_with("#'") && self.eat("#") {
+            self.word();
+            self.nested(Edn::value)
+        } else {
+            Ok(scalar(self.word()))
+        }
+    }
+
+    fn nested<T>(&mut self, read: impl FnOnce(&mut Edn<'a>) -> Result<T, &'static str>) -> Result<T, &'static str> {
         if self.depth >= MAX_NESTING {
-            return Err("lists and maps too deep in one another");
+            return Err("values are nested too deeply");
         }
         self.depth += 1;
         let read = read(self);
@@ -83,54 +92,102 @@ impl<'a> Edn<'a> {
         read
     }
 
-    fn until(&mut self, end: char) -> Result<Vec<Tree>, &'static str> {
-        self.deeper(|edn| {
-            let mut all = Vec::new();
+    fn items(&mut self, closing: &str) -> Result<Vec<Tree>, &'static str> {
+        self.nested(|edn| {
+            let mut items = Vec::new();
             loop {
-                edn.skip();
-                if let Some(rest) = edn.rest.strip_prefix(end) {
-                    edn.rest = rest;
-                    return Ok(all);
+                edn.skip()?;
+                if edn.eat(closing) {
+                    return Ok(items);
                 }
-                all.push(edn.next()?.ok_or("the end of a list or a map is missing")?);
+                items.push(edn.next()?.ok_or("a closing bracket is missing; the file may be cut short")?);
             }
         })
     }
 
-    fn text(&mut self) -> Result<Tree, &'static str> {
-        let (mut text, mut quoted) = (String::new(), false);
-        for (at, c) in self.rest.char_indices().skip(1) {
-            match c {
-                _ if quoted => {
-                    text.push(match c {
-                        'n' => '\n',
-                        't' => '\t',
-                        'r' => '\r',
-                        c => c,
-                    });
-                    quoted = false;
-                }
-                '\\' => quoted = true,
-                '"' => {
-                    self.rest = &self.rest[at + 1..];
-                    return Ok(Tree::Text(text));
-                }
-                c => text.push(c),
-            }
+    fn map(&mut self) -> Result<Tree, &'static str> {
+        let mut items = self.items("}")?.into_iter();
+        let mut fields = Vec::with_capacity(items.len() / 2);
+        while let Some(key) = items.next() {
+            let key = if let Tree::Text(key) = key { key } else { key.json() };
+            fields.push((key, items.next().ok_or("a map has a key without a value")?));
         }
-        Err("the end of a text is missing")
+        Ok(Tree::Fields(fields))
     }
 
-    fn word(&mut self) -> Tree {
-        let end = self.rest.find(|c: char| c.is_whitespace() || ",;\"{}[]()".contains(c));
+    /// Reads the rest of a string whose opening quote has been consumed.
+    fn string(&mut self) -> Result<Tree, &'static str> {
+        const UNCLOSED: &str = "a closing quote is missing; the file may be cut short";
+        let mut units: Vec<u16> = Vec::new();
+        let mut letters = self.rest.chars();
+        loop {
+            let letter = match letters.next().ok_or(UNCLOSED)? {
+                '"' => break,
+                '\\' => match letters.next().ok_or(UNCLOSED)? {
+                    'n' => '\n',
+                    't' => '\t',
+                    'r' => '\r',
+                    'b' => '\u{8}',
+                    'f' => '\u{c}',
+                    'u' => {
+                        let digits: String = letters.by_ref().take(4).collect();
+                        units.push(u16::from_str_radix(&digits, 16).map_err(|_| "expected 4 hex digits after \\u")?);
+                        continue;
+                    }
+                    other => other,
+                },
+                other => other,
+            };
+            units.extend(&*letter.encode_utf16(&mut [0; 2]));
+        }
+        self.rest = letters.as_str();
+        Ok(Tree::Text(String::from_utf16_lossy(&units)))
+    }
+
+    fn word(&mut self) -> &'a str {
+        let end = self.rest.find(|c: char| c.is_whitespace() || DELIMITERS.contains(c));
         let (word, rest) = self.rest.split_at(end.unwrap_or(self.rest.len()));
         self.rest = rest;
-        let number = word.trim_end_matches(['N', 'M']);
-        match word {
-            "nil" => Tree::Nothing,
-            "true" | "false" => Tree::Flag(word == "true"),
-            _ if crate::sim::read_number(number).is_some() => Tree::Number(number.to_owned()),
-            _ => Tree::Text(word.trim_start_matches(':').to_owned()),
+        word
+    }
+}
+
+fn scalar(word: &str) -> Tree {
+    // `N` marks a big integer and `M` a big decimal.
+    let number = word.trim_end_matches(['N', 'M']);
+    match word {
+        "nil" => Tree::Nothing,
+        "true" | "false" => Tree::Flag(word == "true"),
+        _ if !word.starts_with(':') && crate::sim::read_number(number).is_some() => Tree::Number(number.to_owned()),
+        _ => Tree::Text(word.trim_start_matches(':').to_owned()),
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn everything_that_clojure_prints_is_read() {
+        for (edn, json) in [
+            ("{:a 1, :b [2N 0.5M nil true]}", r#"{"a":1,"b":[2,0.5,null,true]}"#),
+            ("#jepsen.history.Op{:f :read}", r#"{"f":"read"}"#),
+            ("[1 #_2 #_ #_ 3 4 5 #_6]", "[1,5]"),
+            ("(#{1} #inst \"2020\" #uuid \"0\" #\"a+\")", r#"[[1],"2020","0","a+"]"#),
+            (r#"["\u00e9\ud83d\ude00\n\"" \a \( \newline]"#, r#"["é😀\n\"","a","(","newline"]"#),
+            (
+                "[1/2 ##Inf ^{:m 1} sym #object[A 0x1f \"x\"] #<B c>]",
+                r###"["1/2","##Inf","sym",["A","0x1f","x"],"B c"]"###,
+            ),
+        ] {
+            assert_eq!(Edn::new(edn).next().expect(edn).expect(edn).json(), json);
+        }
+    }
+
+    #[test]
+    fn deep_nesting_is_an_error_and_not_a_stack_overflow() {
+        for opening in ["[", "#a ", "#_", "^"] {
+            assert_eq!(Edn::new(&opening.repeat(100_000)).next(), Err("values are nested too deeply"), "{opening}");
         }
     }
 }

@@ -1,211 +1,162 @@
-//! ShiViz logs (Beschastnikh, Wang, Brun and Ernst, *Debugging distributed systems*, CACM 59(8), 2016): events with the
-//! process that each was at and its vector clock. Who said something to whom follows from the clocks.
+//! ShiViz logs (Beschastnikh, Wang, Brun and Ernst, *Debugging distributed systems*, CACM 59(8), 2016): events with a host
+//! and a vector clock. The messages follow from the clocks.
 
+mod graph;
+mod syntax;
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use crate::scenario::Problem;
 use crate::sim::{Micros, Time};
 use crate::systems::recorded::process::Deed;
 
-use super::{Lane, MAX_EVENTS, MAX_PROCESSES, Problem, Reel, Tree, crowded, fitting, line, name, several};
+use super::replay::{Capacity, Lane, Replay, script_text, unique_name, visible};
+use super::{MAX_NAME, at_line, count};
+use graph::Graph;
 
-/// How far apart events are that came one after another: the log does not say when they were.
-const APART: Micros = Micros::ms(200);
-/// How many lines are looked at for the first clock.
-const HEAD: usize = 40;
+pub(crate) use syntax::{has_clocks, is_shiviz_line};
 
-/// An event.
+/// The time between an event and one that depends on it. The log itself has no times.
+const SPACING: Micros = Micros::ms(200);
+
+/// An event of the log.
 #[derive(Debug)]
 struct Event {
+    line: u32,
+    /// An index into the names of the hosts.
     host: usize,
-    /// How many events of each process were known of there, by the place of the process.
+    /// The number of events of each host that happened before it or are it, ascending by host.
     clock: Vec<(usize, u64)>,
     text: String,
 }
 
 impl Event {
-    fn of(&self, host: usize) -> u64 {
-        self.clock.iter().find(|(of, _)| *of == host).map_or(0, |(_, count)| *count)
+    fn seen_of(&self, host: usize) -> u64 {
+        self.clock.binary_search_by_key(&host, |(host, _)| *host).map_or(0, |index| self.clock[index].1)
+    }
+
+    /// Returns its position among the events of its host, from 1.
+    fn number(&self) -> u64 {
+        self.seen_of(self.host)
     }
 }
 
-/// Reads a log; `None` for what has no vector clocks.
-pub(super) fn read(text: &str) -> Option<Result<Reel, Problem>> {
-    let clocks = |text: &str| text.lines().take(HEAD).any(|line| clock(line).is_some());
-    clocks(text).then(|| log(text).map(|log| log.reel()))
-}
-
-/// How many events of each process were known of.
-type Counts = Vec<(String, u64)>;
-
-/// `host {"host": 3, "other": 1}`, with what may come after it.
-fn clock(line: &str) -> Option<(&str, Counts, &str)> {
-    let (host, rest) = line.trim().split_once(char::is_whitespace)?;
-    let end = rest.trim_start().strip_prefix('{')?.find('}')? + 2;
-    let (object, rest) = rest.trim_start().split_at(end);
-    let Ok(Tree::Fields(fields)) = Tree::from_json(object) else { return None };
-    let count = |(name, tree): (String, Tree)| match tree {
-        Tree::Number(count) => Some((name, count.parse().ok()?)),
-        _ => None,
-    };
-    Some((host, fields.into_iter().map(count).collect::<Option<_>>()?, rest.trim()))
-}
-
-#[derive(Default)]
-struct Log {
-    hosts: Vec<String>,
-    events: Vec<Event>,
-    /// Whether there were more executions than the first.
-    others: bool,
-    /// Whether there were more events in it.
-    more: bool,
-}
-
-impl Log {
-    fn host(&mut self, name: &str) -> usize {
-        self.hosts.iter().position(|host| host == name).unwrap_or_else(|| {
-            self.hosts.push(name.to_owned());
-            self.hosts.len() - 1
-        })
+/// Reads one execution of a log, counted from 1.
+pub(super) fn read(text: &str, execution: usize) -> Result<Replay, Problem> {
+    let syntax::Log { hosts, blocks, mut warnings } = syntax::parse(text)?;
+    let mut executions: Vec<Vec<Event>> = blocks.into_iter().flat_map(split_at_restarts).collect();
+    let total = executions.len();
+    if !(1..=total).contains(&execution) {
+        return Err(Problem::new("", format!("there is no execution {execution}; the log has {total}")));
     }
-
-    /// The event at a process that was its so-manieth; the events of each are in order.
-    fn find(&self, host: usize, count: u64, own: &[Vec<usize>]) -> Option<usize> {
-        let place = own[host].binary_search_by_key(&count, |event| self.events[*event].of(host));
-        place.ok().map(|place| own[host][place])
+    let events = executions.swap_remove(execution - 1);
+    let mut left_out = Vec::new();
+    if total > 1 {
+        left_out.push(format!("The log has {total} executions, of which number {execution} is drawn."));
     }
-}
-
-fn log(text: &str) -> Result<Log, Problem> {
-    let mut log = Log::default();
-    // ShiViz writes how its events are to be read at the top: an expression, and what stands between executions.
-    let lines = text.lines().enumerate().filter(|(_, line)| !line.trim().is_empty() && !line.contains("(?<"));
-    let mut said: Option<&str> = None;
-    // Whether the words of an event stand below its clock.
-    let mut below = None;
-    for (place, text) in lines {
-        let Some((host, counts, rest)) = clock(text) else {
-            match (below == Some(true), log.events.last_mut()) {
-                (true, Some(event)) if event.text.is_empty() => event.text = line(text),
-                _ => said = Some(text),
-            }
-            continue;
-        };
-        let below = *below.get_or_insert(said.is_none() && rest.is_empty());
-        let host = log.host(host);
-        let clock: Vec<(usize, u64)> = counts.iter().map(|(name, count)| (log.host(name), *count)).collect();
-        let words = if rest.is_empty() { said.take().filter(|_| !below).unwrap_or_default() } else { rest };
-        let event = Event { host, clock, text: line(words) };
-        if log.hosts.len() > MAX_PROCESSES {
-            return Err(crowded());
-        }
-        let before = log.events.iter().rev().find(|other| other.host == host).map_or(0, |before| before.of(host));
-        match event.of(host) {
-            0 => {
-                let told = format!("the clock of {} does not count its own events", log.hosts[host]);
-                return Err(Problem::new(format!("line {}", place + 1), told));
-            }
-            // Another execution begins; one is enough to look at.
-            own if own <= before => {
-                log.others = true;
-                break;
-            }
-            _ if log.events.len() == MAX_EVENTS => {
-                log.more = true;
-                break;
-            }
-            _ => log.events.push(event),
-        }
+    let graph = Graph::new(&events, &hosts, &mut warnings);
+    let drawn = fitting(&graph, &hosts);
+    if drawn < graph.order.len() {
+        left_out.push(format!("Only the first {drawn} events are drawn."));
     }
-    Ok(log)
-}
+    warnings.splice(0..0, left_out.iter().map(|told| Problem::new("", told)));
 
-impl Log {
-    /// Who sent what an event received, if anybody: of the events that it knows of and the one before it did not, those
-    /// that no other of them knows of.
-    fn senders(&self, event: usize, before: Option<usize>, own: &[Vec<usize>]) -> Vec<usize> {
-        let event = &self.events[event];
-        let knew = |host: usize| before.map_or(0, |before| self.events[before].of(host));
-        let news = event.clock.iter().filter(|(host, count)| *host != event.host && *count > knew(*host));
-        let news: Vec<usize> = news.filter_map(|(host, count)| self.find(*host, *count, own)).collect();
-        let known = |one: &usize| {
-            let of = &self.events[*one];
-            news.iter().any(|other| other != one && self.events[*other].of(of.host) >= of.of(of.host))
-        };
-        news.iter().copied().filter(|one| !known(one)).collect()
-    }
-
-    fn reel(&self) -> Reel {
-        fitting(|until| self.up_to(until))
-    }
-
-    /// What was before an instant, or all of it.
-    fn up_to(&self, until: Option<Time>) -> Reel {
-        let mut own: Vec<Vec<usize>> = vec![Vec::new(); self.hosts.len()];
-        self.events.iter().enumerate().for_each(|(place, event)| own[event.host].push(place));
-        // Whatever knows more came later, wherever it stands in the log.
-        let mut order: Vec<usize> = (0..self.events.len()).collect();
-        order.sort_by_key(|place| {
-            self.events[*place].clock.iter().map(|(_, count)| *count).fold(0, u64::saturating_add)
-        });
-        let mut depth = vec![0u64; self.events.len()];
-        let mut last: Vec<Option<usize>> = vec![None; self.hosts.len()];
-        let mut heard: Vec<(usize, usize)> = Vec::new();
-        for place in order {
-            let before = last[self.events[place].host].replace(place);
-            let mut senders = self.senders(place, before, &own);
-            // Clocks that are wrong may know of what came later.
-            senders.retain(|sender| depth[*sender] > 0);
-            let earlier = senders.iter().chain(&before).map(|earlier| depth[*earlier]).max();
-            depth[place] = earlier.map_or(1, |earlier| earlier + 1);
-            heard.extend(senders.into_iter().map(|sender| (sender, place)));
-        }
-        heard.sort_unstable();
-        // A microsecond after what arrives there then, which it came of.
-        let at = |place: usize| Time(depth[place] * APART.0 + 1);
-        let mut lanes: Vec<Lane> = Vec::new();
-        let mut links: Vec<(usize, usize)> = Vec::new();
-        for (host, called) in self.hosts.iter().enumerate() {
-            let mut lane = Lane { name: name(called, &lanes), ..Lane::default() };
-            for place in &own[host] {
-                lane.deeds.push((at(*place), Deed::Note(self.events[*place].text.as_str().into())));
-                let from = heard.partition_point(|(sender, _)| sender < place);
-                for (_, receiver) in heard[from..].iter().take_while(|(sender, _)| sender == place) {
-                    let to = self.events[*receiver].host;
-                    let takes = Micros(at(*receiver).since(at(*place)).0 - 1);
-                    lane.deeds.push((at(*place), Deed::Tell { to: to as u32, takes, text: "".into() }));
-                    let pair = (host.min(to), host.max(to));
-                    if !links.contains(&pair) {
-                        links.push(pair);
-                    }
-                }
-            }
-            lane.deeds.sort_by_key(|(at, _)| *at);
-            lane.deeds.retain(|(at, _)| until.is_none_or(|until| *at < until));
-            lanes.push(lane);
-        }
-        let deeds = || lanes.iter().flat_map(|lane| &lane.deeds);
-        let messages = deeds().filter(|(_, deed)| matches!(deed, Deed::Tell { .. })).count();
-        let events = deeds().count() - messages;
-        let others = if self.others { " The log has more executions: this is the first." } else { "" };
-        Reel {
-            title: "A recorded log".to_owned(),
-            more: self.more,
-            summary: format!(
-                "{} of {}, and {} between them, as they were recorded.{others}",
-                several(events, "event"),
-                if lanes.len() == 1 { "1 process".to_owned() } else { format!("{} processes", lanes.len()) },
-                several(messages, "message"),
+    let active: BTreeSet<usize> = events.iter().map(|event| event.host).collect();
+    let messages: usize = graph.senders.iter().map(Vec::len).sum();
+    let counts = (count(graph.order.len(), "event"), count(active.len(), "process"), count(messages, "message"));
+    let summary = format!("{} of {}, and {} between them.", counts.0, counts.1, counts.2);
+    Ok(Replay {
+        title: "A recorded log",
+        summary: left_out.iter().fold(summary, |summary, told| format!("{summary} {told}")),
+        layout: "ring",
+        speed: 1.0,
+        simplifications: vec![
+            ("The log has no times, so each event is drawn 200 ms after the events that it depends on.", ""),
+            (
+                "Messages are inferred from the vector clocks, so a message that tells its receiver nothing new is missing.",
+                "https://bestchai.bitbucket.io/shiviz/",
             ),
-            layout: "ring",
-            speed: 1.0,
-            lanes,
-            links,
-            judged: None,
-            simpler: vec![
-                ("The log does not say when anything was. What came after something else stands 200 ms after it.", ""),
-                (
-                    "Messages are read from the vector clocks: one that told its receiver nothing new is not seen.",
-                    "https://bestchai.bitbucket.io/shiviz/",
-                ),
-            ],
+        ],
+        warnings,
+        ..draw(&graph, &hosts, drawn)
+    })
+}
+
+/// Splits events into executions where no heading does: a host whose clock starts at 1 again has been run again.
+fn split_at_restarts(events: Vec<Event>) -> Vec<Vec<Event>> {
+    let mut starts: BTreeMap<usize, usize> = BTreeMap::new();
+    let mut executions: Vec<Vec<Event>> = Vec::new();
+    for event in events {
+        let started = starts.entry(event.host).or_default();
+        *started += usize::from(event.number() == 1);
+        let execution = started.saturating_sub(1);
+        if execution == executions.len() {
+            executions.push(Vec::new());
+        }
+        executions[execution].push(event);
+    }
+    executions
+}
+
+/// Returns the time of an event: a microsecond after the messages that it receives arrive.
+fn time(graph: &Graph, event: usize) -> Time {
+    Time(graph.depth[event] * SPACING.0 + 1)
+}
+
+fn note(graph: &Graph, event: usize) -> Deed {
+    Deed::Note(script_text(&graph.events[event].text).into())
+}
+
+fn message(graph: &Graph, sender: usize, receiver: usize, to: usize) -> Deed {
+    let takes = Micros(time(graph, receiver).since(time(graph, sender)).0 - 1);
+    Deed::Tell { to: to as u32, takes, text: "".into() }
+}
+
+/// Counts how many events, in causal order, fit into a document.
+fn fitting(graph: &Graph, hosts: &[String]) -> usize {
+    let (mut capacity, mut lanes, mut links) = (Capacity::default(), BTreeSet::new(), BTreeSet::new());
+    let name = |host: usize| visible(&hosts[host], MAX_NAME);
+    let fits = |event: &&usize| {
+        let host = graph.events[**event].host;
+        let has_lane = !lanes.insert(host) || capacity.add_lane(&name(host));
+        let has_messages = graph.senders[**event].iter().all(|sender| {
+            let from = graph.events[*sender].host;
+            let has_link =
+                !links.insert((from.min(host), from.max(host))) || capacity.add_link(&name(from), &name(host));
+            has_link && capacity.add_deed(time(graph, *sender), &message(graph, *sender, **event, host))
+        });
+        has_lane && has_messages && capacity.add_deed(time(graph, **event), &note(graph, **event))
+    };
+    graph.order.iter().take_while(fits).count()
+}
+
+/// Draws the first events in causal order, which include the senders of all their messages.
+fn draw(graph: &Graph, hosts: &[String], events: usize) -> Replay {
+    let drawn = &graph.order[..events];
+    let (mut lanes, mut lane_of) = (Vec::new(), BTreeMap::new());
+    for host in drawn.iter().map(|event| graph.events[*event].host).collect::<BTreeSet<_>>() {
+        lane_of.insert(host, lanes.len());
+        lanes.push(Lane { name: unique_name(&hosts[host], &lanes), ..Lane::default() });
+    }
+    let lane = |event: usize| lane_of[&graph.events[event].host];
+    let mut receivers: BTreeMap<usize, Vec<usize>> = BTreeMap::new();
+    for receiver in drawn.iter().copied().collect::<BTreeSet<_>>() {
+        graph.senders[receiver].iter().for_each(|sender| receivers.entry(*sender).or_default().push(receiver));
+    }
+    let mut links = BTreeSet::new();
+    for event in drawn {
+        let (from, at) = (lane(*event), time(graph, *event));
+        lanes[from].deeds.push((at, note(graph, *event)));
+        for receiver in receivers.get(event).into_iter().flatten() {
+            let to = lane(*receiver);
+            lanes[from].deeds.push((at, message(graph, *event, *receiver, to)));
+            links.insert((from.min(to), from.max(to)));
         }
     }
+    let end = drawn.last().map_or(Time::ZERO, |event| time(graph, *event));
+    Replay { lanes, links: links.into_iter().collect(), end, ..Replay::default() }
+}
+
+fn warn(warnings: &mut Vec<Problem>, event: &Event, told: String) {
+    warnings.push(at_line(event.line, told));
 }

@@ -1,6 +1,7 @@
 use std::rc::Rc;
 
 use crate::model::{Fact, Judged, Step, What};
+use crate::sim::Micros;
 
 use super::super::Run;
 use super::*;
@@ -107,9 +108,10 @@ fn a_history_is_gone_through_and_judged() {
 
 #[test]
 fn histories_are_known_in_each_of_their_forms() {
-    let op = "#jepsen.history.Op{:process 0, :type :invoke, :f :read, :value nil} ";
+    let op = "#jepsen.history.Op{:process 0, :type :invoke, :f :read} {:process 0, :type :ok, :value nil}";
     let table = "0\t:invoke\t:read\tnil\n0\t:ok\t:read\t3\n:nemesis\t:info\t:start\tnil\n";
-    let json = "{\"process\": 0, \"type\": \"invoke\", \"op\": \"write\", \"value\": 3}\n";
+    let json =
+        "{\"process\": 0, \"type\": \"invoke\", \"op\": \"write\", \"value\": 3}\n{\"process\": 0, \"type\": \"ok\"}";
     let keyed = "[{:process 0 :type :invoke :f :read :value [7 nil]} {:process 0 :type :ok :f :read :value [7 3]}]";
     let other = "{:process 0 :type :invoke :f :txn :value [[:r 1 nil] [:append 1 2]]}";
     for (text, model) in [
@@ -120,9 +122,8 @@ fn histories_are_known_in_each_of_their_forms() {
         (other, None),
     ] {
         let document = recording(text).expect(text).unwrap_or_else(|problems| panic!("{text}: {problems:?}")).document;
-        let judged = document.checks.first().map(|check| super::super::schema::json(check));
-        assert_eq!(judged.is_some(), model.is_some(), "{text}");
-        assert!(judged.is_none_or(|judged| judged.contains(model.unwrap_or_default())), "{text}");
+        let check = super::super::schema::json(&document.checks[0]);
+        assert!(check.contains(model.unwrap_or("not-checked")), "{text}: {check}");
         assert!(document.is_recording());
     }
 }
@@ -163,7 +164,7 @@ fn what_is_wrong_with_one_is_said_with_its_line() {
 }
 
 #[test]
-fn of_a_long_one_the_beginning_is_kept() {
+fn a_long_history_is_drawn_in_part_and_checked_in_full() {
     let mut text = String::new();
     for number in 0..20_000u64 {
         for kind in ["invoke", "ok"] {
@@ -171,9 +172,9 @@ fn of_a_long_one_the_beginning_is_kept() {
         }
     }
     let document = recording(&text).expect("a history").unwrap_or_else(|problems| panic!("{problems:?}")).document;
-    assert!(document.summary.contains("These are its first "), "{}", document.summary);
+    assert!(document.summary.contains("Only lines 1 to "), "{}", document.summary);
     assert!(document.length < Micros::secs(200));
-    assert_eq!(run(&text).0.judged(), Judged::Unknown, "what was not read may be wrong");
+    assert_eq!(run(&text).0.judged(), Judged::Holds);
     let short: String = text.split_inclusive('\n').take(100).collect();
     assert_eq!(run(&short).0.judged(), Judged::Holds);
     let stale = "{:process 1 :type :invoke :f :read :time 0}\n{:process 1 :type :ok :f :read :value 7 :time 1}\n";

@@ -35,6 +35,8 @@ impl Run {
             reading: self.reading.clone(),
             watched: self.watched,
             checks: self.checks.clone(),
+            unobserved: self.unobserved.clone(),
+            skipped: self.skipped.clone(),
             due_check: self.due_check,
             aside: self.aside,
             violations: self.violations.clone(),

@@ -310,7 +310,7 @@ macro_rules! words {
     };
 }
 
-words! { Discipline, FaultKind, Layout, Stat }
+words! { Discipline, FaultKind, Layout, Stat, crate::scenario::StoredVerdict }
 
 impl<T: Schema> Schema for Option<T> {
     fn blank() -> Self {

@@ -45,6 +45,11 @@ impl<P: Payload> World<P> {
         self.names.get(id.0 as usize).map_or("?", |called| &self.templates[called.template as usize].name)
     }
 
+    /// Returns whether a node of this name has been removed.
+    pub fn was_removed(&self, name: &str) -> bool {
+        self.nodes.iter().zip(self.names.iter()).any(|(node, called)| node.is_none() && *called.name == *name)
+    }
+
     /// The names of all nodes that it knows of.
     pub fn names(&self) -> Names {
         Names(self.names.clone())
@@ -231,9 +236,7 @@ impl<P: Payload> World<P> {
         let Some(node) = self.node_mut(from) else { return false };
         let Err(place) = node.peers.find(to) else { return false };
         if node.links.len() >= MAX_LINKS_A_NODE {
-            let told =
-                || What::Note(Rc::from(format!("is not linked to {to}: {MAX_LINKS_A_NODE} links are the limit")));
-            self.emit(records, cause, from, u64::from(to.0), told);
+            self.halted = Some(Halt::NodeLinks);
             return false;
         }
         if self.links >= MAX_LINKS {

@@ -1,7 +1,7 @@
 //! An actuator: one of several that push one surface. It takes a command a round from each flight computer before it,
 //! chooses one, and pushes there.
 
-use crate::model::{Fact, Family, Glyph, Message, Placeable};
+use crate::model::{Fact, Family, Glyph, Message, Metric, Placeable};
 use crate::sim::{Component, Context, Dist, Look, Machine, Micros, NodeId};
 use crate::systems::voting::protocol::{MidValue, Rule, Sample, Tolerance, vote};
 
@@ -128,6 +128,8 @@ impl Placeable for Actuator {
     const GLYPH: Glyph = Glyph::Worker;
     const FAMILY: Family = Family::Work;
     const TALKS_TO: &'static [&'static str] = &["flight-computer", "airframe"];
+    const METRICS: &'static [Metric] = &[Metric::count("no push"), Metric::count("worn out")];
+    const EVENTS: &'static [&'static str] = &["pushed"];
     fn machine() -> Machine {
         Machine { service: Dist::Constant(Micros::ms(1)), ..Machine::default() }
     }

@@ -3,7 +3,7 @@
 //!
 //! That the one in the middle wins is no rule that anybody follows: of three that push equally hard, two stop the third.
 
-use crate::model::{Fact, Family, Glyph, Message, Placeable};
+use crate::model::{Fact, Family, Glyph, Message, Metric, Placeable};
 use crate::sim::{Component, Context, Look, Micros, NodeId, Work};
 use crate::systems::voting::Sensor;
 use crate::systems::voting::protocol::{MAX_INPUTS, Sample, median};
@@ -134,4 +134,7 @@ impl Placeable for Airframe {
     const GLYPH: Glyph = Glyph::Gateway;
     const FAMILY: Family = Family::Edge;
     const TALKS_TO: &'static [&'static str] = &["sensor", "actuator"];
+    const METRICS: &'static [Metric] =
+        &[Metric::amount("outvoted", "actuators"), Metric::count("rounds"), Metric::count("out of the envelope")];
+    const EVENTS: &'static [&'static str] = &["deflected", "departed"];
 }

@@ -89,6 +89,9 @@ impl Check for Steered {
     fn promise(&self) -> &str {
         PROMISE
     }
+    fn events(&self) -> &'static [&'static str] {
+        &["deflected"]
+    }
     fn observe(&mut self, record: &Record, world: &World, found: &mut Vec<Violation>) {
         match &record.what {
             What::Spoilt { .. } => self.liars.spoilt(record),

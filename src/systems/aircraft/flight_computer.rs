@@ -3,7 +3,7 @@
 //!
 //! Its program may have a flaw: above some pitch it turns the surface the wrong way. Copies of one program all have it.
 
-use crate::model::{Fact, Family, Glyph, Message, Placeable};
+use crate::model::{Fact, Family, Glyph, Message, Metric, Placeable};
 use crate::sim::{Component, Context, Dist, Look, Machine, Micros, NodeId};
 use crate::systems::voting::Designs;
 use crate::systems::voting::Sensor;
@@ -171,6 +171,9 @@ impl Placeable for FlightComputer {
     const GLYPH: Glyph = Glyph::Supervisor;
     const FAMILY: Family = Family::Control;
     const TALKS_TO: &'static [&'static str] = &["sensor", "actuator"];
+    const METRICS: &'static [Metric] =
+        &[Metric::count("no command"), Metric::count("flawed"), Metric::count("worn out")];
+    const EVENTS: &'static [&'static str] = &["commanded"];
     fn machine() -> Machine {
         Machine { service: Dist::Constant(Micros::ms(1)), ..Machine::default() }
     }

@@ -6,7 +6,7 @@
 
 use std::collections::VecDeque;
 
-use crate::model::{Family, Glyph, Message, Placeable};
+use crate::model::{Family, Glyph, Message, Metric, Placeable};
 use crate::sim::{Component, Context, Look, Micros, NodeId, Work};
 
 use super::lungs::Lungs;
@@ -238,4 +238,13 @@ impl Placeable for Brain {
     const GLYPH: Glyph = Glyph::Supervisor;
     const FAMILY: Family = Family::Control;
     const TALKS_TO: &'static [&'static str] = &["heart", "lungs", "organ"];
+    const METRICS: &'static [Metric] = &[
+        Metric::amount("oxygen that leaves the brain", "ml/l"),
+        Metric::amount("oxygen in blood", "ml/l"),
+        Metric::amount("carbon dioxide pressure", "mmHg"),
+        Metric::amount("sugar in blood", "mg/l"),
+        Metric::amount("urea in blood", "mg/l"),
+    ];
+    const EVENTS: &'static [&'static str] = &["books"];
+    const ROLES: Option<&'static [&'static str]> = Some(&["has fainted", "awake"]);
 }

@@ -1,7 +1,7 @@
 //! A heart: sends what comes back from the organs through the lungs, and what comes back from there to the organs, to each
 //! as much as its open vessels let through. So it pumps what all of them need together, up to what it can (Guyton).
 
-use crate::model::{Family, Glyph, Message, Placeable};
+use crate::model::{Family, Glyph, Message, Metric, Placeable};
 use crate::sim::{Component, Context, Look, Micros, NodeId, Table, Time, Work};
 
 use super::lungs::Lungs;
@@ -218,4 +218,7 @@ impl Placeable for Heart {
     const GLYPH: Glyph = Glyph::Balancer;
     const FAMILY: Family = Family::Edge;
     const TALKS_TO: &'static [&'static str] = &["lungs", "organ", "brain"];
+    const METRICS: &'static [Metric] =
+        &[Metric::count("beats"), Metric::amount("blood a minute", "ml/min"), Metric::amount("heart rate", "1/min")];
+    const EVENTS: &'static [&'static str] = &["books"];
 }

@@ -2,7 +2,7 @@
 
 use std::collections::VecDeque;
 
-use crate::model::{Family, Glyph, Message, Placeable};
+use crate::model::{Family, Glyph, Message, Metric, Placeable};
 use crate::sim::{Component, Context, Look, Micros, NodeId, Time, Work};
 
 use super::metabolism::{self, Keeper};
@@ -174,4 +174,11 @@ impl Placeable for Lungs {
     const GLYPH: Glyph = Glyph::Gateway;
     const FAMILY: Family = Family::Edge;
     const TALKS_TO: &'static [&'static str] = &["heart", "brain"];
+    const METRICS: &'static [Metric] = &[
+        Metric::count("breaths"),
+        Metric::amount("oxygen taken up", "ml/min"),
+        Metric::amount("carbon dioxide given off", "ml/min"),
+        Metric::amount("air a minute", "ml/min"),
+    ];
+    const EVENTS: &'static [&'static str] = &["books"];
 }

@@ -1,6 +1,6 @@
 //! An organ: blood passes through it, it uses what that brings, and does its own part for the others.
 
-use crate::model::{Family, Glyph, Message, Placeable};
+use crate::model::{Family, Glyph, Message, Metric, Placeable};
 use crate::sim::{Component, Context, Look, Micros, NodeId, Work};
 
 use super::brain::Brain;
@@ -309,4 +309,6 @@ impl Placeable for Organ {
     const GLYPH: Glyph = Glyph::Worker;
     const FAMILY: Family = Family::Work;
     const TALKS_TO: &'static [&'static str] = &["heart", "brain", "organ"];
+    const METRICS: &'static [Metric] = &[Metric::amount("oxygen short", "µl")];
+    const EVENTS: &'static [&'static str] = &["books"];
 }

@@ -1,7 +1,7 @@
 //! The core of a cellular network: knows in which tracking area each phone is, by which tower its call goes, and pages it
 //! when somebody calls it.
 
-use crate::model::{Fact, Family, Glyph, Message, Placeable};
+use crate::model::{Fact, Family, Glyph, Message, Metric, Placeable};
 use crate::sim::{Component, Context, Look, Micros, NodeId, Table, Work};
 
 use super::protocol::{Message as Cellular, Told};
@@ -166,4 +166,6 @@ impl Placeable for MobileCore {
     const GLYPH: Glyph = Glyph::Database;
     const FAMILY: Family = Family::Control;
     const TALKS_TO: &'static [&'static str] = &["tower"];
+    const METRICS: &'static [Metric] = &[Metric::count("found"), Metric::count("not found")];
+    const EVENTS: &'static [&'static str] = &["page-answered", "page-lost"];
 }

@@ -1,6 +1,6 @@
 //! A phone that moves along the road: measures the towers that it hears, belongs to one of them, and calls and is called.
 
-use crate::model::{Fact, Family, Glyph, Message, Placeable};
+use crate::model::{Fact, Family, Glyph, Message, Metric, Placeable};
 use crate::sim::{Component, Context, Look, Micros, NodeId, Table, Time, Work};
 
 use super::protocol::{
@@ -325,4 +325,15 @@ impl Placeable for Phone {
     const GLYPH: Glyph = Glyph::Client;
     const FAMILY: Family = Family::People;
     const TALKS_TO: &'static [&'static str] = &["tower"];
+    const METRICS: &'static [Metric] = &[
+        Metric::count("calls"),
+        Metric::count("blocked"),
+        Metric::count("dropped"),
+        Metric::count("unanswered"),
+        Metric::count("ended well"),
+        Metric::count("handovers"),
+        Metric::count("ping-pong"),
+        Metric::count("location updates"),
+    ];
+    const EVENTS: &'static [&'static str] = &["dropped", "handed-over"];
 }

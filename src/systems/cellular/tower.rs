@@ -1,6 +1,6 @@
 //! A tower of a cellular network: gives channels to phones, and hands those in a call over to other towers.
 
-use crate::model::{Fact, Family, Glyph, Message, Placeable};
+use crate::model::{Fact, Family, Glyph, Message, Metric, Placeable};
 use crate::sim::{Component, Context, Look, Micros, NodeId, Table, Time, Work};
 
 use super::mobile_core::MobileCore;
@@ -287,4 +287,6 @@ impl Placeable for Tower {
     const GLYPH: Glyph = Glyph::Gateway;
     const FAMILY: Family = Family::Edge;
     const TALKS_TO: &'static [&'static str] = &["phone", "tower", "mobile-core"];
+    const METRICS: &'static [Metric] = &[Metric::count("handovers refused"), Metric::count("pages")];
+    const EVENTS: &'static [&'static str] = &["carries", "lets-go"];
 }

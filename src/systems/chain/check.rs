@@ -95,6 +95,9 @@ impl Check for Chain {
     fn promise(&self) -> &str {
         PROMISE
     }
+    fn events(&self) -> &'static [&'static str] {
+        &["took"]
+    }
     fn observe(&mut self, record: &Record, world: &World, found: &mut Vec<Violation>) {
         let What::Fact(Fact::Chain(told)) = &record.what else { return };
         let broken = match told {

@@ -1,7 +1,7 @@
 //! The master of a chain: says who stands where.
 
 use crate::common::health;
-use crate::model::{Fact, Family, Glyph, Message, Placeable};
+use crate::model::{Fact, Family, Glyph, Message, Metric, Placeable};
 use crate::sim::{Component, Context, Dist, Lift, Look, Machine, Micros, NodeId, Time, Work};
 
 use super::node::ChainNode;
@@ -115,6 +115,9 @@ impl Placeable for ChainMaster {
     const GLYPH: Glyph = Glyph::Supervisor;
     const FAMILY: Family = Family::Control;
     const TALKS_TO: &'static [&'static str] = &["chain-node"];
+    const METRICS: &'static [Metric] = &[Metric::count("views")];
+    const EVENTS: &'static [&'static str] = &["formed"];
+    const ROLES: Option<&'static [&'static str]> = Some(&["watches"]);
     fn machine() -> Machine {
         Machine {
             disk: Dist::Lognormal { median: Micros::ms(2), p99: Micros::ms(8) },

@@ -3,7 +3,7 @@
 use std::rc::Rc;
 
 use crate::common::{health, kv};
-use crate::model::{Fact, Family, Glyph, Message, Placeable};
+use crate::model::{Fact, Family, Glyph, Message, Metric, Placeable};
 use crate::sim::{Cell, Component, Context, Lift, Look, Machine, Micros, NodeId, Scale, Work};
 
 use super::master::ChainMaster;
@@ -181,6 +181,11 @@ impl Placeable for ChainNode {
     const GLYPH: Glyph = Glyph::Database;
     const FAMILY: Family = Family::Storage;
     const TALKS_TO: &'static [&'static str] = &["kv-client", "chain-node", "chain-master"];
+    const METRICS: &'static [Metric] =
+        &[Metric::count("unavailable"), Metric::count("sent on"), Metric::count("answers"), Metric::count("updates")];
+    const EVENTS: &'static [&'static str] = &["took", "transferred"];
+    const ROLES: Option<&'static [&'static str]> =
+        Some(&["in no view", "joins", "head", "middle", "tail", "head and tail"]);
     fn machine() -> Machine {
         crate::common::store_machine()
     }

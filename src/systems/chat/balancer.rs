@@ -181,6 +181,7 @@ impl Placeable for Balancer {
     const GLYPH: Glyph = Glyph::Balancer;
     const FAMILY: Family = Family::Edge;
     const TALKS_TO: &'static [&'static str] = &["client", "gateway"];
+    const ROLES: Option<&'static [&'static str]> = Some(&["balancer"]);
     fn machine() -> Machine {
         Machine {
             cores: 1,

@@ -402,6 +402,9 @@ impl Check for Chat {
     fn promise(&self) -> &str {
         PROMISE
     }
+    fn events(&self) -> &'static [&'static str] {
+        &["accepted", "shown"]
+    }
     fn observe(&mut self, record: &Record, world: &World, found: &mut Vec<Violation>) {
         match &record.what {
             What::Fact(fact) => self.on_fact(record, fact, world, found),

@@ -8,7 +8,7 @@
 use crate::common::backoff::Backoff;
 use crate::common::health;
 use crate::common::post::{Page, Post, Text, count, item};
-use crate::model::{Fact, Family, Glyph, Message, Placeable};
+use crate::model::{Fact, Family, Glyph, Message, Metric, Placeable};
 use crate::sim::{Cell, Component, Context, Discipline, Disk, Dist, Item, Look, Machine, Micros, NodeId, Table, Work};
 
 use super::protocol::{self, Why};
@@ -571,6 +571,9 @@ impl Placeable for Client {
     const GLYPH: Glyph = Glyph::Client;
     const FAMILY: Family = Family::People;
     const TALKS_TO: &'static [&'static str] = &["balancer", "gateway"];
+    const METRICS: &'static [Metric] =
+        &[Metric::count("written"), Metric::duration("accepted"), Metric::duration("delivery"), Metric::count("shown")];
+    const EVENTS: &'static [&'static str] = &["joined", "accepted", "shown"];
     fn machine() -> Machine {
         Machine {
             cores: 1,

@@ -202,6 +202,9 @@ impl Placeable for Database {
     const GLYPH: Glyph = Glyph::Database;
     const FAMILY: Family = Family::Storage;
     const TALKS_TO: &'static [&'static str] = &["sender", "database", "supervisor"];
+    const EVENTS: &'static [&'static str] = &["stored", "copied"];
+    const ROLES: Option<&'static [&'static str]> =
+        Some(&["waits for a view", "copies to its backup", "prepares", "primary", "backup", "deposed"]);
     fn machine() -> Machine {
         Machine {
             cores: 1,

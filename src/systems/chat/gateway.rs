@@ -184,6 +184,7 @@ impl Placeable for Gateway {
     const GLYPH: Glyph = Glyph::Gateway;
     const FAMILY: Family = Family::Edge;
     const TALKS_TO: &'static [&'static str] = &["client", "balancer", "sender", "supervisor", "operator"];
+    const ROLES: Option<&'static [&'static str]> = Some(&["gateway"]);
     fn machine() -> Machine {
         Machine {
             cores: 1,

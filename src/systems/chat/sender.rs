@@ -5,7 +5,7 @@
 
 use crate::common::health;
 use crate::common::post::{Post, author};
-use crate::model::{Family, Glyph, Message, Placeable};
+use crate::model::{Family, Glyph, Message, Metric, Placeable};
 use crate::sim::{Component, Context, Discipline, Dist, Item, Later, Look, Machine, Micros, NodeId, Table, Time, Work};
 use crate::systems::operations;
 use crate::systems::operations::protocol::Line;
@@ -445,6 +445,8 @@ impl Placeable for Sender {
     const GLYPH: Glyph = Glyph::Worker;
     const FAMILY: Family = Family::Work;
     const TALKS_TO: &'static [&'static str] = &["gateway", "database", "supervisor", "raft-node", "operator"];
+    const METRICS: &'static [Metric] = &[Metric::count("out of connections")];
+    const ROLES: Option<&'static [&'static str]> = Some(&["sender", "sender, promises first"]);
     fn machine() -> Machine {
         Machine {
             cores: 2,

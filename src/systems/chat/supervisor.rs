@@ -382,6 +382,8 @@ impl Placeable for Supervisor {
     const GLYPH: Glyph = Glyph::Supervisor;
     const FAMILY: Family = Family::Control;
     const TALKS_TO: &'static [&'static str] = &["sender", "gateway", "database"];
+    const EVENTS: &'static [&'static str] = &["suspected", "replacing"];
+    const ROLES: Option<&'static [&'static str]> = Some(&["watches", "replaces"]);
     fn machine() -> Machine {
         Machine {
             cores: 1,

@@ -76,6 +76,9 @@ impl Check for Clocks {
     fn promise(&self) -> &str {
         PROMISE
     }
+    fn events(&self) -> &'static [&'static str] {
+        &["reads-clock"]
+    }
     fn observe(&mut self, record: &Record, world: &World, found: &mut Vec<Violation>) {
         let (now, node) = (record.at, record.node);
         let (reading, bound) = match &record.what {

@@ -1,6 +1,6 @@
 //! A client of time servers: has an oscillator that is wrong, keeps a clock by it that is right, and stamps what it writes.
 
-use crate::model::{Fact, Family, Glyph, Message, Placeable};
+use crate::model::{Fact, Family, Glyph, Message, Metric, Placeable};
 use crate::sim::{Component, Context, Lift, Look, Micros, NodeId, Work};
 
 use super::observer::TimeObserver;
@@ -262,4 +262,12 @@ impl Placeable for TimeClient {
     const GLYPH: Glyph = Glyph::Worker;
     const FAMILY: Family = Family::Work;
     const TALKS_TO: &'static [&'static str] = &["time-server", "time-observer", "stamped-register"];
+    const METRICS: &'static [Metric] = &[
+        Metric::duration("clock set back by"),
+        Metric::duration("stated bound"),
+        Metric::duration("offset found"),
+        Metric::count("writes"),
+    ];
+    const EVENTS: &'static [&'static str] = &["synchronised", "undecided", "reads-clock"];
+    const ROLES: Option<&'static [&'static str]> = Some(&["set", "not set"]);
 }

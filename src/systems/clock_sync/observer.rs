@@ -1,6 +1,6 @@
 //! An observer of clocks, who has one that is right, and sees all others without delay.
 
-use crate::model::{Family, Glyph, Message, Placeable};
+use crate::model::{Family, Glyph, Message, Metric, Placeable};
 use crate::sim::{Component, Context, Look, NodeId, Table, Work};
 
 use super::protocol::{Message as Said, offset};
@@ -74,4 +74,6 @@ impl Placeable for TimeObserver {
     const GLYPH: Glyph = Glyph::Client;
     const FAMILY: Family = Family::People;
     const TALKS_TO: &'static [&'static str] = &["time-client"];
+    const METRICS: &'static [Metric] = &[Metric::duration("clock error"), Metric::duration("spread of clocks")];
+    const ROLES: Option<&'static [&'static str]> = Some(&["observes"]);
 }

@@ -1,6 +1,6 @@
 //! A register in which the last writer wins, by the writers' own clocks.
 
-use crate::model::{Fact, Family, Glyph, Message, Placeable};
+use crate::model::{Fact, Family, Glyph, Message, Metric, Placeable};
 use crate::sim::{Component, Context, Look, NodeId, Work};
 
 use super::protocol::{Message as Said, Reading, Told, shown};
@@ -102,4 +102,7 @@ impl Placeable for StampedRegister {
     const GLYPH: Glyph = Glyph::Database;
     const FAMILY: Family = Family::Storage;
     const TALKS_TO: &'static [&'static str] = &["time-client"];
+    const METRICS: &'static [Metric] = &[Metric::count("writes lost to what they came after")];
+    const EVENTS: &'static [&'static str] = &["older-wins"];
+    const ROLES: Option<&'static [&'static str]> = Some(&["keeps"]);
 }

@@ -80,4 +80,5 @@ impl Placeable for TimeServer {
     const GLYPH: Glyph = Glyph::Supervisor;
     const FAMILY: Family = Family::Control;
     const TALKS_TO: &'static [&'static str] = &["time-client"];
+    const ROLES: Option<&'static [&'static str]> = Some(&["serves"]);
 }

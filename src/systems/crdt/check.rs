@@ -173,6 +173,9 @@ impl Check for Crdt {
     fn promise(&self) -> &str {
         PROMISE
     }
+    fn events(&self) -> &'static [&'static str] {
+        &["updated"]
+    }
     fn observe(&mut self, record: &Record, world: &World, found: &mut Vec<Violation>) {
         match &record.what {
             What::Fact(Fact::Updated { number, update, seen }) => self.updated(record, *number, *update, seen),

@@ -5,7 +5,7 @@ use std::rc::Rc;
 
 use crate::common::health;
 use crate::common::kv::{self, Op};
-use crate::model::{Fact, Family, Glyph, Message, Placeable};
+use crate::model::{Fact, Family, Glyph, Message, Metric, Placeable};
 use crate::sim::{Component, Context, Disk, Later, Look, Machine, Micros, NodeId, Table, Work};
 
 use super::protocol::{self, Counting, Removing, Rules, State, Update};
@@ -264,6 +264,8 @@ impl Placeable for CrdtReplica {
     const GLYPH: Glyph = Glyph::Database;
     const FAMILY: Family = Family::Storage;
     const TALKS_TO: &'static [&'static str] = &["kv-client", "crdt-replica"];
+    const METRICS: &'static [Metric] = &[Metric::count("updates")];
+    const EVENTS: &'static [&'static str] = &["updated", "merged", "kept"];
     fn machine() -> Machine {
         crate::common::store_machine()
     }

@@ -22,6 +22,10 @@ impl Check for NoStrayReply {
         CHECK.promise
     }
 
+    fn events(&self) -> &'static [&'static str] {
+        &["echoed"]
+    }
+
     fn observe(&mut self, record: &Record, world: &World, found: &mut Vec<Violation>) {
         if let What::Fact(Fact::Echo(echoed)) = &record.what
             && echoed.number > echoed.sent

@@ -67,4 +67,6 @@ impl Placeable for Echo {
     const GLYPH: Glyph = Glyph::Worker;
     const FAMILY: Family = Family::Work;
     const TALKS_TO: &'static [&'static str] = &["echo"];
+    const EVENTS: &'static [&'static str] = &["echoed"];
+    const ROLES: Option<&'static [&'static str]> = Some(&["echo"]);
 }

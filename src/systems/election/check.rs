@@ -165,6 +165,9 @@ impl Check for Election {
     fn promise(&self) -> &str {
         PROMISE
     }
+    fn events(&self) -> &'static [&'static str] {
+        &["called", "coordinates"]
+    }
     fn observe(&mut self, record: &Record, world: &World, found: &mut Vec<Violation>) {
         let here = record.node;
         match &record.what {

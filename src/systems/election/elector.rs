@@ -1,7 +1,7 @@
 //! An elector: one of a group that always wants one coordinator, the highest that is up, by the [bully or the
 //! ring](protocol).
 
-use crate::model::{Fact, Family, Glyph, Message, Placeable};
+use crate::model::{Fact, Family, Glyph, Message, Metric, Placeable};
 use crate::sim::{Cell, Component, Context, Lift, Look, Micros, NodeId, Work};
 
 use super::protocol::{self, Algorithm, Desk, Direction, Elector as State, Mistake, News, Phase, Rules, Timer};
@@ -139,4 +139,15 @@ impl Placeable for Elector {
     const GLYPH: Glyph = Glyph::Worker;
     const FAMILY: Family = Family::Control;
     const TALKS_TO: &'static [&'static str] = &["elector"];
+    const METRICS: &'static [Metric] = &[
+        Metric::count("elections"),
+        Metric::duration("time to be elected"),
+        Metric::duration("without a coordinator"),
+        Metric::count("questions"),
+        Metric::count("halts"),
+        Metric::count("numbers passed on"),
+        Metric::count("announcements"),
+    ];
+    const EVENTS: &'static [&'static str] = &["called", "stepped-aside", "coordinates", "follows"];
+    const ROLES: Option<&'static [&'static str]> = Some(&["coordinator", "follows", "asks", "halts others", "waits"]);
 }

@@ -43,6 +43,9 @@ impl Check for Generals {
     fn promise(&self) -> &str {
         PROMISE
     }
+    fn events(&self) -> &'static [&'static str] {
+        &["ordered", "obeyed"]
+    }
     fn observe(&mut self, record: &Record, world: &World, found: &mut Vec<Violation>) {
         let What::Fact(Fact::General(told)) = &record.what else { return };
         let (Told::Ordered { battle: number, order, loyal } | Told::Obeyed { battle: number, order, loyal }) = *told;

@@ -1,7 +1,7 @@
 //! A general: takes part in battles, of which each begins with an order of the commander, by [oral
 //! messages](oral_messages). Whoever is a traitor is drawn, or set by hand.
 
-use crate::model::{Fact, Family, Glyph, Message, Placeable};
+use crate::model::{Fact, Family, Glyph, Message, Metric, Placeable};
 use crate::sim::{Cell, Component, Context, Look, Machine, Micros, NodeId, Time, Work};
 
 use super::protocol::{Battle, MAX_GENERALS, MAX_TRAITORS, Message as Said, Order, Path, RETREAT, Told, word};
@@ -270,6 +270,9 @@ impl Placeable for General {
     const GLYPH: Glyph = Glyph::Supervisor;
     const FAMILY: Family = Family::Control;
     const TALKS_TO: &'static [&'static str] = &["general"];
+    const METRICS: &'static [Metric] = &[Metric::count("battles"), Metric::count("attacks"), Metric::count("retreats")];
+    const EVENTS: &'static [&'static str] = &["ordered", "obeyed"];
+    const ROLES: Option<&'static [&'static str]> = Some(&["traitor", "commander", "attacks", "retreats", "lieutenant"]);
     fn machine() -> Machine {
         Machine { inbox: 10_000, ..Machine::default() }
     }

@@ -1,5 +1,5 @@
 //! Oral messages: loyal generals agree although some of them are traitors (Lamport, Shostak and Pease, «The Byzantine
-//! Generals Problem», ACM TOPLAS 4(3), 1982). The algorithm is OM(m) of section 4, the properties are its IC1 and IC2:
+//! Generals Problem», ACM TOPLAS 4(3), 1982). The algorithm is OM(m) of section 3, the properties are its IC1 and IC2:
 //!
 //! - IC1: all loyal lieutenants obey the same order.
 //! - IC2: if the commanding general is loyal, every loyal lieutenant obeys the order he sends.

@@ -208,6 +208,9 @@ impl Check for Rumours {
     fn promise(&self) -> &str {
         PROMISE
     }
+    fn events(&self) -> &'static [&'static str] {
+        &["published", "deleted"]
+    }
     fn observe(&mut self, record: &Record, world: &World, found: &mut Vec<Violation>) {
         if self.limit.0.is_some() {
             return;

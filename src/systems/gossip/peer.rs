@@ -1,6 +1,6 @@
 //! A peer: a site with a copy of a database, of which it hears and tells by rumours, anti-entropy or flooding.
 
-use crate::model::{Fact, Family, Glyph, Message, Placeable};
+use crate::model::{Fact, Family, Glyph, Message, Metric, Placeable};
 use crate::sim::{Component, Context, Lift, Look, Micros, NodeId, Time, Work};
 
 use super::protocol::{
@@ -239,4 +239,9 @@ impl Placeable for Peer {
     const GLYPH: Glyph = Glyph::Gateway;
     const FAMILY: Family = Family::Edge;
     const TALKS_TO: &'static [&'static str] = &["peer"];
+    const METRICS: &'static [Metric] =
+        &[Metric::duration("heard"), Metric::amount("hops", "hops"), Metric::count("updates sent")];
+    const EVENTS: &'static [&'static str] = &["published", "deleted", "learnt", "lost-interest", "discarded", "found"];
+    const ROLES: Option<&'static [&'static str]> =
+        Some(&["has not heard", "has heard", "tells it", "knows of the deletion", "tells of the deletion"]);
 }

@@ -140,6 +140,9 @@ impl Check for Routes {
     fn promise(&self) -> &str {
         PROMISE
     }
+    fn events(&self) -> &'static [&'static str] {
+        &["routed"]
+    }
     fn observe(&mut self, record: &Record, _: &World, _: &mut Vec<Violation>) {
         match &record.what {
             What::Fact(Fact::Network(Told::Routed { to, via, .. })) => {

@@ -40,6 +40,9 @@ impl Check for Pieces {
     fn promise(&self) -> &str {
         PROMISE
     }
+    fn events(&self) -> &'static [&'static str] {
+        &["handed"]
+    }
     fn observe(&mut self, record: &Record, world: &World, found: &mut Vec<Violation>) {
         let What::Fact(Fact::Network(Told::Handed { from, connection, piece })) = &record.what else { return };
         let key = (record.node, *from);

@@ -2,7 +2,7 @@
 //! server; everything else it asks for.
 
 use crate::common::health;
-use crate::model::{Fact, Family, Glyph, Message, Placeable};
+use crate::model::{Fact, Family, Glyph, Message, Metric, Placeable};
 use crate::sim::{Component, Context, Look, Micros, NodeId, Port, Stream, Table, Time, Work};
 
 use super::protocol::{Load, Message as Packet, Told};
@@ -434,4 +434,15 @@ impl Placeable for Host {
     const GLYPH: Glyph = Glyph::Client;
     const FAMILY: Family = Family::People;
     const TALKS_TO: &'static [&'static str] = &[Router::KIND];
+    const METRICS: &'static [Metric] = &[
+        Metric::count("pieces sent"),
+        Metric::count("sent again"),
+        Metric::count("time-outs"),
+        Metric::count("lookups"),
+        Metric::count("delivered"),
+        Metric::duration("download"),
+        Metric::amount("window", "segments"),
+        Metric::count("given up"),
+    ];
+    const EVENTS: &'static [&'static str] = &["handed", "complete", "gave-up"];
 }

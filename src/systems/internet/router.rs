@@ -1,7 +1,7 @@
 //! A router: finds ways to every host, by distance vectors or by link states, and passes packets on.
 
 use crate::common::health;
-use crate::model::{Fact, Family, Glyph, Message, Placeable};
+use crate::model::{Fact, Family, Glyph, Message, Metric, Placeable};
 use crate::sim::{Component, Context, Dist, Lift, Look, Machine, Micros, NodeId, Table, Time, Work};
 
 use super::distance_vector::{self, Horizon, News};
@@ -297,6 +297,10 @@ impl Placeable for Router {
     const GLYPH: Glyph = Glyph::Balancer;
     const FAMILY: Family = Family::Edge;
     const TALKS_TO: &'static [&'static str] = &["router", Host::KIND];
+    const METRICS: &'static [Metric] =
+        &[Metric::count("ttl expired"), Metric::count("no way"), Metric::count("routing messages")];
+    const EVENTS: &'static [&'static str] = &["routed"];
+    const ROLES: Option<&'static [&'static str]> = Some(&["router"]);
     fn machine() -> Machine {
         Machine { service: Dist::Constant(Micros::ms(1)), ..Machine::default() }
     }

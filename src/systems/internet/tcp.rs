@@ -344,7 +344,11 @@ impl Sender {
             return Outcome::default();
         }
         if rules.congestion == Congestion::Reno {
-            flow.threshold = flow.halved();
+            // RFC 5681, 3.1: ssthresh is held constant when the same segment times out again. Only a timeout with no new
+            // acknowledgment since leaves the window at one segment.
+            if flow.window > PIECE {
+                flow.threshold = flow.halved();
+            }
             flow.window = PIECE;
             flow.timeout = Micros((2 * flow.timeout.0).min(LONGEST_TIMEOUT.0));
         }
@@ -508,6 +512,22 @@ mod tests {
         line.port.now = Time(900_000);
         line.sender.on_segment(&mut line.port, &least, TO, Segment::Ack { connection: 1, next: 2 });
         assert_eq!(line.flow().round_trip, Some((100_000, 50_000)));
+    }
+
+    #[test]
+    fn repeated_timeouts_of_one_segment_keep_ssthresh() {
+        let (mut line, _) = Line::open(0);
+        for next in 1..=9 {
+            line.ack(next);
+        }
+        for _ in 0..3 {
+            line.sender.on_timer(&mut line.port, &RULES, Timer::Retransmit { to: TO, connection: 1 });
+            assert_eq!((line.flow().threshold, line.flow().window()), (6_000, 1_000));
+        }
+        for next in 10..=14 {
+            line.ack(next);
+        }
+        assert_eq!(line.flow().window(), 6_000, "slow start runs up to ssthresh");
     }
 
     #[test]

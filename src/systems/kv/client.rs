@@ -10,7 +10,7 @@
 //! attempts an answer does not say which it is for: a late refusal of an early one says nothing about the last.
 
 use crate::common::kv::{self, Op};
-use crate::model::{Datum, Fact, Family, Glyph, Message, Placeable, Step};
+use crate::model::{Datum, Fact, Family, Glyph, Message, Metric, Placeable, Step};
 use crate::sim::{Component, Context, Disk, Later, Look, Micros, NodeId, Table, Time, Work};
 
 crate::choice! {
@@ -40,6 +40,17 @@ macro_rules! stores {
         /// Answered, not answered, and how long an answer took.
         const COUNTED: &[[&str; 3]] =
             &[$([concat!("answered by ", $kind), concat!("not answered by ", $kind), concat!("latency of ", $kind)]),+];
+        const METRICS: &[Metric] = &[
+            Metric::count("operations"),
+            Metric::duration("latency"),
+            Metric::count("reads"),
+            Metric::duration("stale reads"),
+            $(
+                Metric::count(concat!("answered by ", $kind)),
+                Metric::count(concat!("not answered by ", $kind)),
+                Metric::duration(concat!("latency of ", $kind)),
+            )+
+        ];
     };
 }
 
@@ -112,6 +123,15 @@ struct Open {
     perhaps: bool,
 }
 
+/// The stores that the open operation has tried in its current round. It is left out of the digest, which already covers
+/// the messages that it follows from.
+#[derive(Clone, Debug, Default)]
+struct Tried(Vec<NodeId>);
+
+impl std::hash::Hash for Tried {
+    fn hash<H: std::hash::Hasher>(&self, _: &mut H) {}
+}
+
 /// A client of stores.
 #[derive(Clone, Debug, Hash)]
 pub struct KvClient {
@@ -119,6 +139,7 @@ pub struct KvClient {
     number: u64,
     process: u64,
     open: Option<Open>,
+    tried: Tried,
     ready: bool,
     /// What it last saw or wrote under each key, to compare with.
     seen: Table<u32, u64>,
@@ -193,6 +214,7 @@ impl KvClient {
     fn call(&mut self, cx: &mut Context<Self>, key: u32, op: Op, store: NodeId) {
         let open = Open { number: self.number, key, op, since: cx.now(), asked: store, attempts: 0, perhaps: false };
         self.tell(cx, Step::Invoke, key, op, None);
+        self.tried.0.clear();
         self.ask(cx, open, store);
     }
 
@@ -207,6 +229,12 @@ impl KvClient {
     fn ask(&mut self, cx: &mut Context<Self>, open: Open, store: NodeId) {
         let Open { number, key, op, attempts, .. } = open;
         self.open = Some(Open { asked: store, attempts: attempts + 1, ..open });
+        if self.untried_store(cx, store).is_none() {
+            self.tried.0.clear();
+        }
+        if !self.tried.0.contains(&store) {
+            self.tried.0.push(store);
+        }
         cx.send(store, kv::Message::Ask { number, key, op }.into());
         cx.cancel(&Timer::Again);
         cx.set(Timer::Unanswered, cx.config().timeout);
@@ -216,7 +244,7 @@ impl KvClient {
     fn unanswered(&mut self, cx: &mut Context<Self>, open: Open) {
         let open = Open { perhaps: true, ..open };
         self.place(cx, open.op, None);
-        match KvClient::next_store(cx, &open) {
+        match self.next_store(cx, &open) {
             Some(store) => self.ask(cx, open, store),
             None => self.give_up(cx, open),
         }
@@ -226,7 +254,7 @@ impl KvClient {
     fn refused(&mut self, cx: &mut Context<Self>, from: NodeId, number: u64, ask: Option<NodeId>, perhaps: bool) {
         let Some(open) = self.open.filter(|open| open.number == number && open.asked == from) else { return };
         let open = Open { perhaps: open.perhaps || perhaps, ..open };
-        if KvClient::next_store(cx, &open).is_none() {
+        if self.next_store(cx, &open).is_none() {
             return self.give_up(cx, open);
         }
         match ask.filter(|ask| *ask != from && stores(cx).contains(ask)) {
@@ -242,15 +270,26 @@ impl KvClient {
         }
     }
 
-    /// Whom it asks after the store that it asked last, round and round; nobody when it has asked often enough.
-    fn next_store(cx: &Context<Self>, open: &Open) -> Option<NodeId> {
-        let stores = stores(cx);
-        let place = stores.iter().position(|store| *store == open.asked).map_or(0, |place| place + 1);
-        let next = stores.get(place).or(stores.first()).copied();
-        next.filter(|_| open.attempts < cx.config().attempts)
+    /// Returns the store to retry at, or `None` if the attempts are used up.
+    fn next_store(&self, cx: &Context<Self>, open: &Open) -> Option<NodeId> {
+        self.store_after(cx, open.asked).filter(|_| open.attempts < cx.config().attempts)
+    }
+
+    /// Returns the next store in rotation, skipping those already tried in this round. Otherwise a deposed leader and a
+    /// follower that still redirects to it would use up every attempt.
+    fn store_after(&self, cx: &Context<Self>, previous: NodeId) -> Option<NodeId> {
+        self.untried_store(cx, previous).or_else(|| rotation(cx, previous).first().copied())
+    }
+
+    fn untried_store(&self, cx: &Context<Self>, previous: NodeId) -> Option<NodeId> {
+        rotation(cx, previous).into_iter().find(|store| !self.tried.0.contains(store))
     }
 
     fn give_up(&mut self, cx: &mut Context<Self>, open: Open) {
+        // With fewer attempts than stores, the next operation continues the search.
+        if cx.config().asks == Asks::Last {
+            self.last = self.store_after(cx, open.asked);
+        }
         let step = if open.perhaps || open.attempts > 1 { Step::Info } else { Step::Fail };
         self.end(cx, open.number, step, None);
     }
@@ -336,6 +375,14 @@ fn stores(cx: &Context<KvClient>) -> Vec<NodeId> {
     STORES.iter().flat_map(|kind| cx.peers_of(kind)).collect()
 }
 
+/// Returns all stores, starting with the one after `previous`.
+fn rotation(cx: &Context<KvClient>, previous: NodeId) -> Vec<NodeId> {
+    let mut stores = stores(cx);
+    let next = stores.iter().position(|store| *store == previous).map_or(0, |index| index + 1);
+    stores.rotate_left(next);
+    stores
+}
+
 impl Component for KvClient {
     type Message = Message;
     type Config = KvClientConfig;
@@ -350,6 +397,7 @@ impl Component for KvClient {
             number,
             process: number,
             open: None,
+            tried: Tried::default(),
             ready: false,
             seen: Table::new(),
             last: None,
@@ -374,7 +422,7 @@ impl Component for KvClient {
     fn on_timer(&mut self, cx: &mut Context<Self>, timer: Timer) {
         match (timer, self.open) {
             (Timer::Unanswered, Some(open)) => self.unanswered(cx, open),
-            (Timer::Again, Some(open)) => match KvClient::next_store(cx, &open) {
+            (Timer::Again, Some(open)) => match self.next_store(cx, &open) {
                 Some(store) => self.ask(cx, open, store),
                 None => self.give_up(cx, open),
             },
@@ -435,4 +483,6 @@ impl Placeable for KvClient {
     const GLYPH: Glyph = Glyph::Client;
     const FAMILY: Family = Family::People;
     const TALKS_TO: &'static [&'static str] = STORES;
+    const METRICS: &'static [Metric] = METRICS;
+    const EVENTS: &'static [&'static str] = &["invoke", "ok", "fail", "info"];
 }

@@ -200,6 +200,7 @@ impl Placeable for KvStore {
     const GLYPH: Glyph = Glyph::Database;
     const FAMILY: Family = Family::Storage;
     const TALKS_TO: &'static [&'static str] = &["kv-client", "kv-store"];
+    const ROLES: Option<&'static [&'static str]> = Some(&["store"]);
     fn machine() -> Machine {
         crate::common::store_machine()
     }

@@ -1,6 +1,6 @@
 //! A store of rows with versions: reads, and writes that are refused if the row has changed since it was read.
 
-use crate::model::{Family, Glyph, Message, Placeable};
+use crate::model::{Family, Glyph, Message, Metric, Placeable};
 use crate::sim::{Component, Context, Disk, Dist, Look, Machine, Micros, NodeId, Table};
 
 use super::versioned::Message as Versioned;
@@ -102,6 +102,8 @@ impl Placeable for Store {
     const GLYPH: Glyph = Glyph::Database;
     const FAMILY: Family = Family::Storage;
     const TALKS_TO: &'static [&'static str] = &["writer"];
+    const METRICS: &'static [Metric] = &[Metric::count("conflicts")];
+    const ROLES: Option<&'static [&'static str]> = Some(&["store"]);
     fn machine() -> Machine {
         Machine { service: Dist::Constant(Micros::ms(1)), inbox: 1_000, ..Machine::default() }
     }

@@ -2,7 +2,7 @@
 //! again. What many of them do to one row is what backoff and jitter are for.
 
 use crate::common::backoff::{Backoff, Jitter};
-use crate::model::{Family, Glyph, Message, Placeable};
+use crate::model::{Family, Glyph, Message, Metric, Placeable};
 use crate::sim::{Component, Context, Look, Micros, NodeId, Time, Work};
 
 use super::versioned::Message as Versioned;
@@ -166,4 +166,7 @@ impl Placeable for Writer {
     const GLYPH: Glyph = Glyph::Client;
     const FAMILY: Family = Family::People;
     const TALKS_TO: &'static [&'static str] = &["store"];
+    const METRICS: &'static [Metric] =
+        &[Metric::count("arrivals"), Metric::count("writes"), Metric::duration("sojourn")];
+    const ROLES: Option<&'static [&'static str]> = Some(&["writing", "idle"]);
 }

@@ -1,7 +1,7 @@
 //! A box office: one ticket is left at a time, and whoever buys it must be the only one who does. What guards it, a
 //! buyer's request says: see [`Guard`].
 
-use crate::model::{Fact, Family, Glyph, Message, Placeable};
+use crate::model::{Fact, Family, Glyph, Message, Metric, Placeable};
 use crate::sim::{Component, Context, Disk, Dist, Look, Machine, Micros, NodeId, Table};
 
 use super::protocol::{Guard, Sale, Told};
@@ -142,6 +142,9 @@ impl Placeable for BoxOffice {
     const GLYPH: Glyph = Glyph::Database;
     const FAMILY: Family = Family::Storage;
     const TALKS_TO: &'static [&'static str] = &["buyer"];
+    const METRICS: &'static [Metric] = &[Metric::count("sold"), Metric::count("refused")];
+    const EVENTS: &'static [&'static str] = &["looked", "sold", "turned-away"];
+    const ROLES: Option<&'static [&'static str]> = Some(&["open"]);
     fn machine() -> Machine {
         Machine {
             service: Dist::Constant(Micros(500)),

@@ -1,7 +1,7 @@
 //! A buyer: now and then wants the last ticket. It takes the lock, looks which ticket is left, thinks, and buys it;
 //! between any two of these it may stand still, and its clock may be wrong.
 
-use crate::model::{Family, Glyph, Message, Placeable};
+use crate::model::{Family, Glyph, Message, Metric, Placeable};
 use crate::sim::{Component, Context, Disk, Dist, Look, Machine, Micros, NodeId, Time, Work};
 
 use super::protocol::{Guard, Message as Lease, Sale};
@@ -312,6 +312,8 @@ impl Placeable for Buyer {
     const GLYPH: Glyph = Glyph::Client;
     const FAMILY: Family = Family::People;
     const TALKS_TO: &'static [&'static str] = &["lock-service", "box-office"];
+    const METRICS: &'static [Metric] = &[Metric::duration("waited")];
+    const ROLES: Option<&'static [&'static str]> = Some(&["idle", "waits for the lock", "looks", "thinks", "buys"]);
     fn machine() -> Machine {
         Machine { disk: Dist::Constant(Micros::ms(1)), ..Machine::default() }
     }

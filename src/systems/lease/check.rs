@@ -92,6 +92,9 @@ impl Check for MutualExclusion {
     fn promise(&self) -> &str {
         PROMISE
     }
+    fn events(&self) -> &'static [&'static str] {
+        &["granted", "looked", "sold"]
+    }
     fn observe(&mut self, record: &Record, world: &World, found: &mut Vec<Violation>) {
         let What::Fact(Fact::Lease(told)) = &record.what else { return };
         let broken = match *told {

@@ -111,6 +111,8 @@ impl Placeable for LockService {
     const GLYPH: Glyph = Glyph::Supervisor;
     const FAMILY: Family = Family::Control;
     const TALKS_TO: &'static [&'static str] = &["buyer"];
+    const EVENTS: &'static [&'static str] = &["granted"];
+    const ROLES: Option<&'static [&'static str]> = Some(&["waits for old leases to end", "leased", "free"]);
     fn machine() -> Machine {
         Machine {
             disk: Dist::Lognormal { median: Micros::ms(2), p99: Micros::ms(8) },

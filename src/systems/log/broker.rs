@@ -2,7 +2,7 @@
 
 use std::collections::VecDeque;
 
-use crate::model::{Fact, Family, Glyph, Message, Placeable};
+use crate::model::{Fact, Family, Glyph, Message, Metric, Placeable};
 use crate::sim::{Component, Context, Lift, Look, Machine, Micros, NodeId, Time, Work};
 
 use super::protocol::broker::{Partitions, Stored, Timer as Protocol, Write};
@@ -198,6 +198,10 @@ impl Placeable for LogBroker {
     const GLYPH: Glyph = Glyph::Database;
     const FAMILY: Family = Family::Storage;
     const TALKS_TO: &'static [&'static str] = &["log-producer", "log-consumer"];
+    const METRICS: &'static [Metric] =
+        &[Metric::count("records accepted"), Metric::count("rebalances"), Metric::amount("lag, in records", "records")];
+    const EVENTS: &'static [&'static str] = &["record-accepted", "offset-committed", "group-formed", "records-expired"];
+    const ROLES: Option<&'static [&'static str]> = Some(&["keeps", "deals out", "coordinates"]);
     fn machine() -> Machine {
         crate::common::store_machine()
     }

@@ -87,6 +87,9 @@ impl Check for Logs {
     fn promise(&self) -> &str {
         PROMISE
     }
+    fn events(&self) -> &'static [&'static str] {
+        &["record-accepted"]
+    }
     fn observe(&mut self, record: &Record, world: &World, found: &mut Vec<Violation>) {
         if let What::Fact(Fact::Log(told)) = &record.what {
             found.extend(self.told(record, told, world));

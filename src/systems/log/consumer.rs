@@ -1,7 +1,7 @@
 //! A consumer of a [log](super::protocol): one of a group, each of which reads some partitions. What comes of a record is
 //! written down by a ledger, if one is wired to it.
 
-use crate::model::{Fact, Family, Glyph, Message, Placeable};
+use crate::model::{Fact, Family, Glyph, Message, Metric, Placeable};
 use crate::sim::{Component, Context, Item, Lift, Look, Micros, NodeId, Work};
 use crate::systems::queue::protocol::{Message as Queued, label};
 
@@ -158,4 +158,7 @@ impl Placeable for LogConsumer {
     const GLYPH: Glyph = Glyph::Worker;
     const FAMILY: Family = Family::Work;
     const TALKS_TO: &'static [&'static str] = &["log-broker", "ledger"];
+    const METRICS: &'static [Metric] = &[Metric::count("records done")];
+    const EVENTS: &'static [&'static str] = &["record-done"];
+    const ROLES: Option<&'static [&'static str]> = Some(&["joins", "idle", "reads"]);
 }

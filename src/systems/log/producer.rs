@@ -5,7 +5,7 @@
 
 use std::collections::VecDeque;
 
-use crate::model::{Family, Glyph, Message, Placeable};
+use crate::model::{Family, Glyph, Message, Metric, Placeable};
 use crate::sim::{Component, Context, Item, Look, Micros, NodeId, Table, Work};
 use crate::systems::queue::protocol::label;
 
@@ -195,4 +195,7 @@ impl Placeable for LogProducer {
     const GLYPH: Glyph = Glyph::Client;
     const FAMILY: Family = Family::People;
     const TALKS_TO: &'static [&'static str] = &["log-broker"];
+    const METRICS: &'static [Metric] =
+        &[Metric::count("records made"), Metric::count("records dropped"), Metric::count("produced again")];
+    const ROLES: Option<&'static [&'static str]> = Some(&["produces"]);
 }

@@ -1,6 +1,6 @@
 //! An auditor of branches: has snapshots taken, adds them up, and puts what happened into an order.
 
-use crate::model::{Fact, Family, Glyph, Message, Placeable};
+use crate::model::{Fact, Family, Glyph, Message, Metric, Placeable};
 use crate::sim::{Component, Context, Lift, Look, Micros, NodeId, Work};
 
 use super::branch::Branch;
@@ -170,4 +170,19 @@ impl Placeable for Auditor {
     const GLYPH: Glyph = Glyph::Supervisor;
     const FAMILY: Family = Family::Control;
     const TALKS_TO: &'static [&'static str] = &["branch"];
+    const METRICS: &'static [Metric] = &[
+        Metric::count("pairs of cause and effect"),
+        Metric::count("effects before causes"),
+        Metric::count("pairs compared"),
+        Metric::count("concurrent pairs"),
+        Metric::count("audits"),
+        Metric::count("audits that add up"),
+        Metric::amount("money missing", "coins"),
+        Metric::amount("money too much", "coins"),
+        Metric::amount("money under way", "coins"),
+        Metric::duration("time of an audit"),
+        Metric::count("audits given up"),
+    ];
+    const EVENTS: &'static [&'static str] = &["totalled"];
+    const ROLES: Option<&'static [&'static str]> = Some(&["audits", "waits"]);
 }

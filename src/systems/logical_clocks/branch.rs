@@ -2,7 +2,7 @@
 
 use std::rc::Rc;
 
-use crate::model::{Fact, Family, Glyph, Message, Placeable};
+use crate::model::{Fact, Family, Glyph, Message, Metric, Placeable};
 use crate::sim::{Component, Context, Lift, Look, Machine, Micros, NodeId, Work};
 
 use super::auditor::Auditor;
@@ -178,6 +178,13 @@ impl Placeable for Branch {
     const GLYPH: Glyph = Glyph::Database;
     const FAMILY: Family = Family::Storage;
     const TALKS_TO: &'static [&'static str] = &["branch", "auditor"];
+    const METRICS: &'static [Metric] = &[
+        Metric::count("transfers"),
+        Metric::amount("amount of a transfer", "coins"),
+        Metric::count("states recorded"),
+    ];
+    const EVENTS: &'static [&'static str] = &["opened", "paid", "got", "recorded", "closed"];
+    const ROLES: Option<&'static [&'static str]> = Some(&["records", "open"]);
     fn machine() -> Machine {
         Machine { startup: Micros::ZERO, ..Machine::default() }
     }

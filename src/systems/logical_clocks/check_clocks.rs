@@ -104,6 +104,9 @@ impl Check for Clocks {
     fn promise(&self) -> &str {
         PROMISE
     }
+    fn events(&self) -> &'static [&'static str] {
+        &["paid", "got"]
+    }
     fn observe(&mut self, record: &Record, world: &World, found: &mut Vec<Violation>) {
         let told = match &record.what {
             What::Crashed { disk_lost: true } | What::Unsynced { .. } => {

@@ -172,6 +172,9 @@ impl Check for Snapshots {
     fn promise(&self) -> &str {
         PROMISE
     }
+    fn events(&self) -> &'static [&'static str] {
+        &["recorded"]
+    }
     fn observe(&mut self, record: &Record, world: &World, found: &mut Vec<Violation>) {
         let told = match &record.what {
             What::Crashed { disk_lost: true } | What::Unsynced { .. } => return self.limit.meet(record.at, FORGOTTEN),

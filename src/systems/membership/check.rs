@@ -244,6 +244,9 @@ impl Check for Membership {
     fn promise(&self) -> &str {
         PROMISE
     }
+    fn events(&self) -> &'static [&'static str] {
+        &["listed", "incarnated"]
+    }
     fn observe(&mut self, record: &Record, world: &World, found: &mut Vec<Violation>) {
         if self.limit.0.is_some() {
             return;

@@ -3,7 +3,7 @@
 
 use std::rc::Rc;
 
-use crate::model::{Fact, Family, Glyph, Message, Placeable};
+use crate::model::{Fact, Family, Glyph, Message, Metric, Placeable};
 use crate::sim::{Component, Context, Disk, Lift, Look, Micros, NodeId, Work};
 
 use super::heartbeats::{self, Heartbeats, Patience};
@@ -366,6 +366,17 @@ impl Placeable for Member {
     const GLYPH: Glyph = Glyph::Worker;
     const FAMILY: Family = Family::Control;
     const TALKS_TO: &'static [&'static str] = &["member"];
+    const METRICS: &'static [Metric] = &[
+        Metric::count("mistakes of SWIM"),
+        Metric::count("mistakes of heartbeats"),
+        Metric::count("mistakes of φ"),
+        Metric::amount("refuted", "incarnations"),
+        Metric::duration("suspected"),
+        Metric::duration("declared"),
+        Metric::duration("learned"),
+    ];
+    const EVENTS: &'static [&'static str] =
+        &["listed", "incarnated", "refuted", "suspected", "declared", "trusted", "learned"];
 }
 
 const _: () = assert!(phi::MAX_WINDOW == 1_000, "as the setting's range says");

@@ -3,7 +3,7 @@
 
 use std::rc::Rc;
 
-use crate::model::{Fact, Family, Glyph, Message, Placeable};
+use crate::model::{Fact, Family, Glyph, Message, Metric, Placeable};
 use crate::sim::{Component, Context, Digest, Lift, Look, Machine, Micros, NodeId, Work, clock};
 use crate::systems::gossip::protocol::{Database, Told, Write};
 
@@ -248,6 +248,16 @@ impl Placeable for MerkleReplica {
     const GLYPH: Glyph = Glyph::Database;
     const FAMILY: Family = Family::Storage;
     const TALKS_TO: &'static [&'static str] = &["merkle-replica"];
+    const METRICS: &'static [Metric] = &[
+        Metric::count("writes"),
+        Metric::duration("age of news"),
+        Metric::amount("a comparison, in bytes", "bytes"),
+        Metric::amount("a list of all keys, in bytes", "bytes"),
+        Metric::amount("a comparison, in hashes", "hashes"),
+        Metric::count("keys repaired"),
+        Metric::count("keys lost by a disk"),
+    ];
+    const EVENTS: &'static [&'static str] = &["kept", "published", "deleted", "learnt", "discarded", "found"];
     fn machine() -> Machine {
         crate::common::store_machine()
     }

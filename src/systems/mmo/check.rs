@@ -120,6 +120,9 @@ impl Check for OnePlace {
     fn promise(&self) -> &str {
         PROMISE
     }
+    fn events(&self) -> &'static [&'static str] {
+        &["entered-zone"]
+    }
     fn observe(&mut self, record: &Record, world: &World, found: &mut Vec<Violation>) {
         let told = match &record.what {
             What::Fact(Fact::Player(told)) => told,

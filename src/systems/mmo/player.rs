@@ -176,4 +176,5 @@ impl Placeable for Player {
     const GLYPH: Glyph = Glyph::Client;
     const FAMILY: Family = Family::People;
     const TALKS_TO: &'static [&'static str] = &["zone-server"];
+    const ROLES: Option<&'static [&'static str]> = Some(&["in the world", "outside"]);
 }

@@ -6,7 +6,7 @@
 
 use std::rc::Rc;
 
-use crate::model::{Fact, Family, Glyph, Message, Placeable};
+use crate::model::{Fact, Family, Glyph, Message, Metric, Placeable};
 use crate::sim::{Component, Context, Dist, Item, Lift, Look, Machine, Micros, NodeId, Work};
 
 use super::game::{self, Interest, Message as Game, WIDTH};
@@ -245,6 +245,13 @@ impl Placeable for ZoneServer {
     const GLYPH: Glyph = Glyph::Worker;
     const FAMILY: Family = Family::Work;
     const TALKS_TO: &'static [&'static str] = &["player", "zone-server"];
+    const METRICS: &'static [Metric] = &[
+        Metric::duration("tick"),
+        Metric::amount("states", "states"),
+        Metric::amount("players", "players"),
+        Metric::duration("handover"),
+    ];
+    const EVENTS: &'static [&'static str] = &["entered-zone", "left-zone", "item-given"];
     fn machine() -> Machine {
         Machine {
             disk: Dist::Lognormal { median: Micros::ms(2), p99: Micros::ms(8) },

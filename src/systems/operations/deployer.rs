@@ -10,7 +10,7 @@
 
 use std::rc::Rc;
 
-use crate::model::{Fact, Family, Glyph, Message, Placeable};
+use crate::model::{Fact, Family, Glyph, Message, Metric, Placeable};
 use crate::sim::{Component, Context, Look, Micros, NodeId, Table, Time, Work};
 use crate::systems::scaling::protocol::Message as Scaling;
 
@@ -380,4 +380,6 @@ impl Placeable for Deployer {
     const GLYPH: Glyph = Glyph::Supervisor;
     const FAMILY: Family = Family::Control;
     const TALKS_TO: &'static [&'static str] = &["dispatcher", "server"];
+    const METRICS: &'static [Metric] = &[Metric::count("rollouts")];
+    const EVENTS: &'static [&'static str] = &["rolled-out", "taken-back", "ended"];
 }

@@ -9,7 +9,7 @@
 //!   of which the greatest share fails, and so on until none that it asks fails (a walk down the service map);
 //! - with traces, into the one that failed in most traces without any that it had asked having failed.
 
-use crate::model::{Family, Glyph, Message, Placeable};
+use crate::model::{Family, Glyph, Message, Metric, Placeable};
 use crate::sim::{Component, Context, Look, Micros, NodeId, Table, Time, Work};
 
 use super::telemetry::{Figures, Message as Telemetry};
@@ -372,6 +372,8 @@ impl Placeable for Investigator {
     const GLYPH: Glyph = Glyph::Supervisor;
     const FAMILY: Family = Family::Control;
     const TALKS_TO: &'static [&'static str] = &["server"];
+    const METRICS: &'static [Metric] =
+        &[Metric::duration("time to find"), Metric::amount("services looked into", "services")];
 }
 
 #[cfg(test)]

@@ -10,7 +10,7 @@ use std::rc::Rc;
 
 use crate::common::health;
 use crate::common::post::{Post, Text, item};
-use crate::model::{Fact, Family, Glyph, Message, Placeable};
+use crate::model::{Fact, Family, Glyph, Message, Metric, Placeable};
 use crate::sim::{Component, Context, Disk, Dist, Item, Look, Machine, Micros, NodeId, Table, Time, Work};
 use crate::systems::chat::{delivery, routing};
 
@@ -465,6 +465,9 @@ impl Placeable for Operator {
     const GLYPH: Glyph = Glyph::Supervisor;
     const FAMILY: Family = Family::Control;
     const TALKS_TO: &'static [&'static str] = &["sender", "gateway"];
+    const METRICS: &'static [Metric] = &[Metric::duration("probe")];
+    const EVENTS: &'static [&'static str] = &["suspected", "replacing", "rolled-out", "ended", "diagnosed"];
+    const ROLES: Option<&'static [&'static str]> = Some(&["rolls out", "builds", "replaces", "watches"]);
     fn machine() -> Machine {
         let disk = Dist::Lognormal { median: Micros::ms(2), p99: Micros::ms(8) };
         Machine { inbox: 256, disk, startup: Micros::ms(500), ..Machine::default() }

@@ -192,6 +192,9 @@ impl Check for Paxos {
     fn promise(&self) -> &str {
         PROMISE
     }
+    fn events(&self) -> &'static [&'static str] {
+        &["proposed", "chosen"]
+    }
     fn observe(&mut self, record: &Record, world: &World, found: &mut Vec<Violation>) {
         let What::Fact(Fact::Paxos(told)) = &record.what else { return };
         let Some(node) = world.node(record.node) else { return };

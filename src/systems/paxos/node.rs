@@ -3,7 +3,7 @@
 //! Everyone that is wired to it in the first second of a run is an acceptor with it. Whoever is placed later only learns.
 
 use crate::common::{FOUNDING, health, kv};
-use crate::model::{Fact, Family, Glyph, Message, Placeable};
+use crate::model::{Fact, Family, Glyph, Message, Metric, Placeable};
 use crate::sim::{Cell, Component, Context, Lift, Look, Machine, Micros, NodeId, Scale, Work};
 
 use super::protocol::{
@@ -168,6 +168,11 @@ impl Placeable for PaxosNode {
     const GLYPH: Glyph = Glyph::Database;
     const FAMILY: Family = Family::Storage;
     const TALKS_TO: &'static [&'static str] = &["kv-client", "paxos-node"];
+    const METRICS: &'static [Metric] =
+        &[Metric::count("unavailable"), Metric::count("ballots"), Metric::count("values chosen")];
+    const EVENTS: &'static [&'static str] = &["founded", "promised", "proposed", "agreed", "chosen"];
+    const ROLES: Option<&'static [&'static str]> =
+        Some(&["learner", "acceptor", "gives way", "prepares", "distinguished proposer", "proposes"]);
     fn machine() -> Machine {
         crate::common::store_machine()
     }

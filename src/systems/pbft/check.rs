@@ -67,6 +67,9 @@ impl Check for Pbft {
     fn promise(&self) -> &str {
         PROMISE
     }
+    fn events(&self) -> &'static [&'static str] {
+        &["prepared", "executed"]
+    }
     fn observe(&mut self, record: &Record, world: &World, found: &mut Vec<Violation>) {
         let What::Fact(Fact::Pbft(told)) = &record.what else { return };
         let Some(node) = world.node(record.node).filter(|node| node.lies.is_none()) else { return };

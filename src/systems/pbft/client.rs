@@ -5,7 +5,7 @@
 
 use crate::common::kv::{self, Op};
 use crate::common::state_machine::Command;
-use crate::model::{Datum, Fact, Family, Glyph, Message, Placeable, Step};
+use crate::model::{Datum, Fact, Family, Glyph, Message, Metric, Placeable, Step};
 use crate::sim::{Component, Context, Disk, Look, Micros, NodeId, Table, Time, Work};
 
 use super::protocol::{Believes, Client, Message as Pbft, Outcome};
@@ -225,4 +225,12 @@ impl Placeable for PbftClient {
     const GLYPH: Glyph = Glyph::Client;
     const FAMILY: Family = Family::People;
     const TALKS_TO: &'static [&'static str] = &["pbft-replica"];
+    const METRICS: &'static [Metric] = &[
+        Metric::count("operations"),
+        Metric::duration("latency"),
+        Metric::count("reads"),
+        Metric::duration("stale reads"),
+    ];
+    const EVENTS: &'static [&'static str] = &["invoke", "ok", "fail", "info"];
+    const ROLES: Option<&'static [&'static str]> = Some(&["client"]);
 }

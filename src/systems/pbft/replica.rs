@@ -3,7 +3,7 @@
 //! Everyone that is wired to it in the first second of a run is a replica with it. Whoever is placed later stands by.
 
 use crate::common::{FOUNDING, health};
-use crate::model::{Fact, Family, Glyph, Message, Placeable};
+use crate::model::{Fact, Family, Glyph, Message, Metric, Placeable};
 use crate::sim::{Cell, Component, Context, Dist, Lift, Look, Machine, Micros, NodeId, Scale, Work};
 
 use super::protocol::{Lies, Message as Pbft, Mistake, News, Replica, Rules, Store, Timer as ReplicaTimer, Write};
@@ -157,6 +157,17 @@ impl Placeable for PbftReplica {
     const GLYPH: Glyph = Glyph::Database;
     const FAMILY: Family = Family::Storage;
     const TALKS_TO: &'static [&'static str] = &["pbft-client", "pbft-replica"];
+    const METRICS: &'static [Metric] = &[
+        Metric::count("executed"),
+        Metric::count("view changes"),
+        Metric::count("pre-prepares"),
+        Metric::count("prepares"),
+        Metric::count("commits"),
+    ];
+    const EVENTS: &'static [&'static str] =
+        &["prepared", "executed", "stable-checkpoint", "fetched", "changes-view", "enters-view"];
+    const ROLES: Option<&'static [&'static str]> =
+        Some(&["stands by", "changes view", "primary", "backup", "faulty primary", "faulty"]);
     fn machine() -> Machine {
         // The paper's replicas do not wait for disks.
         Machine { disk: Dist::Constant(Micros::ZERO), ..crate::common::store_machine() }

@@ -98,6 +98,9 @@ impl Check for Primary {
     fn promise(&self) -> &str {
         PROMISE
     }
+    fn events(&self) -> &'static [&'static str] {
+        &["serves"]
+    }
     fn observe(&mut self, record: &Record, world: &World, found: &mut Vec<Violation>) {
         match &record.what {
             What::Fact(Fact::Serves { view, holds }) => found.extend(self.serves(*view, holds, record, world)),

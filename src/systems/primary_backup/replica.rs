@@ -3,7 +3,7 @@
 use std::rc::Rc;
 
 use crate::common::{health, kv};
-use crate::model::{Fact, Family, Glyph, Message, Placeable};
+use crate::model::{Fact, Family, Glyph, Message, Metric, Placeable};
 use crate::sim::{Component, Context, Lift, Look, Machine, Micros, NodeId, Work};
 
 use super::protocol::{self, Outcome, Role, Rules, Server, Store, Timer as ServerTimer};
@@ -225,6 +225,9 @@ impl Placeable for KvReplica {
     const GLYPH: Glyph = Glyph::Database;
     const FAMILY: Family = Family::Storage;
     const TALKS_TO: &'static [&'static str] = &["kv-client", "kv-replica", "view-manager"];
+    const METRICS: &'static [Metric] = &[Metric::count("unavailable"), Metric::count("sent on")];
+    const EVENTS: &'static [&'static str] = &["kept", "serves", "answers"];
+    const ROLES: Option<&'static [&'static str]> = Some(&["waits for a view", "prepares", "primary", "backup"]);
     fn machine() -> Machine {
         crate::common::store_machine()
     }

@@ -128,6 +128,7 @@ impl Placeable for ViewManager {
     const GLYPH: Glyph = Glyph::Supervisor;
     const FAMILY: Family = Family::Control;
     const TALKS_TO: &'static [&'static str] = &["kv-replica"];
+    const ROLES: Option<&'static [&'static str]> = Some(&["changes the view", "watches"]);
     fn machine() -> Machine {
         Machine {
             disk: Dist::Lognormal { median: Micros::ms(2), p99: Micros::ms(8) },

@@ -2,7 +2,7 @@
 //! when the message is safe.
 
 use crate::common::request::Message as Request;
-use crate::model::{Fact, Family, Glyph, Message, Placeable};
+use crate::model::{Fact, Family, Glyph, Message, Metric, Placeable};
 use crate::sim::{Component, Context, Dist, Item, Lift, Look, Machine, Micros, NodeId, Work};
 
 use super::protocol::{self, Answers, Broker, Deletes, MAX_MESSAGES, Manner, Message as Queued, Outcome, Shelf, Write};
@@ -165,6 +165,16 @@ impl Placeable for Queue {
     const GLYPH: Glyph = Glyph::Database;
     const FAMILY: Family = Family::Work;
     const TALKS_TO: &'static [&'static str] = &["generator", "dispatcher", "consumer"];
+    const METRICS: &'static [Metric] = &[
+        Metric::amount("queue length, in messages", "messages"),
+        Metric::count("queue full"),
+        Metric::count("enqueued"),
+        Metric::duration("wait in the queue"),
+        Metric::count("delivered again"),
+        Metric::count("not done in time"),
+        Metric::count("dead letters"),
+    ];
+    const EVENTS: &'static [&'static str] = &["enqueued"];
     fn machine() -> Machine {
         Machine {
             service: Dist::Constant(Micros::ms(1)),

@@ -62,6 +62,9 @@ impl Check for AtLeast {
     fn promise(&self) -> &str {
         AT_LEAST_PROMISE
     }
+    fn events(&self) -> &'static [&'static str] {
+        &["enqueued"]
+    }
     fn observe(&mut self, record: &Record, _: &World, _: &mut Vec<Violation>) {
         match &record.what {
             What::Fact(Fact::Enqueued { item })
@@ -139,6 +142,9 @@ impl Check for AtMost {
     }
     fn promise(&self) -> &str {
         AT_MOST_PROMISE
+    }
+    fn events(&self) -> &'static [&'static str] {
+        &["worked"]
     }
     fn observe(&mut self, record: &Record, world: &World, found: &mut Vec<Violation>) {
         let What::Fact(Fact::Worked { item }) = record.what else { return };

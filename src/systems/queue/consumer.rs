@@ -2,7 +2,7 @@
 //! and then tells the queue that it is done. It keeps nothing: where it dies in between, the queue delivers again, and
 //! whether the same message then takes effect twice is up to the ledger.
 
-use crate::model::{Family, Glyph, Message, Placeable};
+use crate::model::{Family, Glyph, Message, Metric, Placeable};
 use crate::sim::{Component, Context, Dist, Item, Look, Machine, Micros, NodeId, Work};
 
 use super::protocol::{Message as Queued, label, number};
@@ -129,6 +129,8 @@ impl Placeable for Consumer {
     const GLYPH: Glyph = Glyph::Worker;
     const FAMILY: Family = Family::Work;
     const TALKS_TO: &'static [&'static str] = &["queue", "ledger"];
+    const METRICS: &'static [Metric] = &[Metric::count("failed")];
+    const ROLES: Option<&'static [&'static str]> = Some(&["consumer"]);
     fn machine() -> Machine {
         Machine {
             service: Dist::Lognormal { median: Micros::ms(800), p99: Micros::ms(2_000) },

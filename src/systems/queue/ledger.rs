@@ -1,7 +1,7 @@
 //! A ledger: writes down what messages bring about, each under the message's number and in the same write as the effect.
 //! So a message that comes twice takes effect once. Without looking at the numbers, which is a mistake, it does not.
 
-use crate::model::{Fact, Family, Glyph, Message, Placeable};
+use crate::model::{Fact, Family, Glyph, Message, Metric, Placeable};
 use crate::sim::{Component, Context, Disk, Dist, Item, Look, Machine, Micros, NodeId, Table};
 
 use super::protocol::{Message as Queued, label};
@@ -120,6 +120,8 @@ impl Placeable for Ledger {
     const GLYPH: Glyph = Glyph::Database;
     const FAMILY: Family = Family::Work;
     const TALKS_TO: &'static [&'static str] = &["consumer", "log-consumer"];
+    const METRICS: &'static [Metric] = &[Metric::count("worked"), Metric::count("known already")];
+    const EVENTS: &'static [&'static str] = &["worked"];
     fn machine() -> Machine {
         Machine {
             service: Dist::Constant(Micros::ms(1)),

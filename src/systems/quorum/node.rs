@@ -3,7 +3,7 @@
 use std::rc::Rc;
 
 use crate::common::{health, kv};
-use crate::model::{Fact, Family, Glyph, Message, Placeable};
+use crate::model::{Fact, Family, Glyph, Message, Metric, Placeable};
 use crate::sim::{Component, Context, Lift, Look, Machine, Micros, NodeId, Work};
 
 use super::protocol::{self, Node, Outcome, Repair, Rules, Store, Timer as QuorumTimer, Version, Versions};
@@ -233,6 +233,14 @@ impl Placeable for QuorumNode {
     const GLYPH: Glyph = Glyph::Database;
     const FAMILY: Family = Family::Storage;
     const TALKS_TO: &'static [&'static str] = &["kv-client", "quorum-node"];
+    const METRICS: &'static [Metric] = &[
+        Metric::count("siblings"),
+        Metric::count("read repairs"),
+        Metric::count("hints handed over"),
+        Metric::count("unavailable"),
+    ];
+    const EVENTS: &'static [&'static str] = &["kept", "suspected"];
+    const ROLES: Option<&'static [&'static str]> = Some(&["keeps hints", "node"]);
     fn machine() -> Machine {
         crate::common::store_machine()
     }

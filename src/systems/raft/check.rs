@@ -340,6 +340,9 @@ impl Check for Raft {
     fn promise(&self) -> &str {
         PROMISE
     }
+    fn events(&self) -> &'static [&'static str] {
+        &["elected", "appended"]
+    }
     fn observe(&mut self, record: &Record, world: &World, found: &mut Vec<Violation>) {
         let What::Fact(fact) = &record.what else { return };
         if !matches!(fact, Fact::Elected { .. } | Fact::Appended { .. } | Fact::Restored { .. } | Fact::Applied { .. })

@@ -5,7 +5,7 @@
 
 use crate::common::board::{Asked, Placed};
 use crate::common::{FOUNDING, health, kv};
-use crate::model::{Fact, Family, Glyph, Message, Placeable};
+use crate::model::{Fact, Family, Glyph, Message, Metric, Placeable};
 use crate::sim::{Cell, Component, Context, Item, Lift, Look, Machine, Micros, NodeId, Scale, Work};
 use crate::systems::chat::primary_backup::Message as History;
 
@@ -305,6 +305,10 @@ impl Placeable for RaftNode {
     const GLYPH: Glyph = Glyph::Database;
     const FAMILY: Family = Family::Storage;
     const TALKS_TO: &'static [&'static str] = &["kv-client", "raft-node", "sender"];
+    const METRICS: &'static [Metric] = &[Metric::count("elections")];
+    const EVENTS: &'static [&'static str] = &["elected", "appended", "restored", "applied", "stored"];
+    const ROLES: Option<&'static [&'static str]> =
+        Some(&["left", "waits to be added", "follower", "pre-candidate", "candidate", "leader"]);
     fn machine() -> Machine {
         crate::common::store_machine()
     }

@@ -5,7 +5,7 @@ mod script;
 
 use std::rc::Rc;
 
-use crate::model::{Family, Form, Glyph, Message, Placeable, Step};
+use crate::model::{Family, Form, Glyph, Message, Metric, Placeable, Step};
 use crate::sim::{Component, Context, Look, Micros, NodeId, Work};
 
 use super::protocol::Message as Said;
@@ -155,4 +155,7 @@ impl Placeable for Recorded {
     const GLYPH: Glyph = Glyph::Worker;
     const FAMILY: Family = Family::Work;
     const TALKS_TO: &'static [&'static str] = &["recorded"];
+    const METRICS: &'static [Metric] = &[Metric::count("reads"), Metric::duration("stale reads")];
+    const EVENTS: &'static [&'static str] = &["invoke", "ok", "fail", "info"];
+    const ROLES: Option<&'static [&'static str]> = Some(&["recorded"]);
 }

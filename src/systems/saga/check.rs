@@ -126,6 +126,9 @@ impl Check for Sagas {
     fn promise(&self) -> &str {
         PROMISE
     }
+    fn events(&self) -> &'static [&'static str] {
+        &["saga-began"]
+    }
     fn observe(&mut self, record: &Record, world: &World, found: &mut Vec<Violation>) {
         match &record.what {
             What::Fact(Fact::Saga(told)) => found.extend(self.told(record, told, world)),

@@ -1,6 +1,6 @@
 //! A coordinator of [`saga`]s: has the services behind it carry out a step each, one after another, or undo them.
 
-use crate::model::{Fact, Family, Glyph, Message, Placeable};
+use crate::model::{Fact, Family, Glyph, Message, Metric, Placeable};
 use crate::sim::{Component, Context, Dist, Lift, Look, Machine, Micros, NodeId, Table, Time, Work};
 
 use super::protocol::{Coordinator, Line, Log, Message as Saga, Rules, Timer as SagaTimer, Told};
@@ -187,6 +187,16 @@ impl Placeable for SagaCoordinator {
     const GLYPH: Glyph = Glyph::Supervisor;
     const FAMILY: Family = Family::Control;
     const TALKS_TO: &'static [&'static str] = &["saga-service"];
+    const METRICS: &'static [Metric] = &[
+        Metric::count("sagas begun"),
+        Metric::count("sagas done"),
+        Metric::count("sagas undone"),
+        Metric::count("sagas not begun"),
+        Metric::duration("time of a whole saga"),
+        Metric::duration("time of an undone saga"),
+    ];
+    const EVENTS: &'static [&'static str] = &["saga-began", "saga-ended"];
+    const ROLES: Option<&'static [&'static str]> = Some(&["coordinates"]);
     fn machine() -> Machine {
         Machine {
             disk: Dist::Lognormal { median: Micros::ms(2), p99: Micros::ms(8) },

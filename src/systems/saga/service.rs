@@ -1,6 +1,6 @@
 //! A service that carries out one step of each [`saga`], and undoes it: rooms, seats, a card.
 
-use crate::model::{Fact, Family, Glyph, Message, Placeable};
+use crate::model::{Fact, Family, Glyph, Message, Metric, Placeable};
 use crate::sim::{Component, Context, Look, Machine, NodeId, Table, Time, Work};
 
 use super::protocol::{Book, Booking, Came, Deed, Message as Saga, Saga as Which, Told, Undoes};
@@ -123,6 +123,14 @@ impl Placeable for SagaService {
     const GLYPH: Glyph = Glyph::Worker;
     const FAMILY: Family = Family::Work;
     const TALKS_TO: &'static [&'static str] = &["saga-coordinator"];
+    const METRICS: &'static [Metric] = &[
+        Metric::count("steps done"),
+        Metric::count("steps declined"),
+        Metric::count("steps undone"),
+        Metric::duration("held in vain"),
+    ];
+    const EVENTS: &'static [&'static str] = &["did", "declined", "undid"];
+    const ROLES: Option<&'static [&'static str]> = Some(&["serves"]);
     fn machine() -> Machine {
         crate::common::store_machine()
     }

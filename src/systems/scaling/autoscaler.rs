@@ -6,7 +6,7 @@
 
 use std::rc::Rc;
 
-use crate::model::{Family, Glyph, Message, Placeable};
+use crate::model::{Family, Glyph, Message, Metric, Placeable};
 use crate::sim::{Component, Context, Look, Micros, NodeId, Work};
 
 use super::protocol::{Aim, Decision, MAX_DRAINING, Message as Scaling, Scaler};
@@ -191,4 +191,7 @@ impl Placeable for Autoscaler {
     const GLYPH: Glyph = Glyph::Supervisor;
     const FAMILY: Family = Family::Control;
     const TALKS_TO: &'static [&'static str] = &["dispatcher", "server", "machine"];
+    const METRICS: &'static [Metric] =
+        &[Metric::count("turns"), Metric::count("scaled in"), Metric::count("scaled out")];
+    const ROLES: Option<&'static [&'static str]> = Some(&["autoscaler"]);
 }

@@ -1,7 +1,7 @@
 //! What machines share: a [directory](coherence) that makes one change after another, tells every other copy of it, and knows
 //! where sessions are. It also keeps the bill of its machines.
 
-use crate::model::{Family, Glyph, Message, Placeable};
+use crate::model::{Family, Glyph, Message, Metric, Placeable};
 use crate::sim::{Component, Context, Lift, Look, Micros, NodeId, Work};
 
 use super::coherence::{self, Directory, Sessions, Told, Write};
@@ -156,4 +156,14 @@ impl Placeable for SharedState {
     const GLYPH: Glyph = Glyph::Database;
     const FAMILY: Family = Family::Storage;
     const TALKS_TO: &'static [&'static str] = &["machine"];
+    const METRICS: &'static [Metric] = &[
+        Metric::count("changes"),
+        Metric::count("sessions moved"),
+        Metric::count("sessions lost"),
+        Metric::amount("the one, in cents an hour", "cents/h"),
+        Metric::amount("the many, in cents an hour", "cents/h"),
+        Metric::amount("the one, in cores", "cores"),
+        Metric::amount("the many, in cores", "cores"),
+    ];
+    const ROLES: Option<&'static [&'static str]> = Some(&["changes", "free"]);
 }

@@ -8,7 +8,7 @@
 use std::collections::VecDeque;
 
 use crate::common::request::Message as Request;
-use crate::model::{Family, Glyph, Message, Placeable};
+use crate::model::{Family, Glyph, Message, Metric, Placeable};
 use crate::sim::{Component, Context, Look, Machine, Micros, NodeId, Table, Time, Work};
 
 use super::coherence::{Change, Message as Coherence};
@@ -353,6 +353,8 @@ impl Placeable for Host {
     const GLYPH: Glyph = Glyph::Worker;
     const FAMILY: Family = Family::Work;
     const TALKS_TO: &'static [&'static str] = &["generator", "dispatcher", "autoscaler", "directory"];
+    const METRICS: &'static [Metric] = &[Metric::duration("waited for a core")];
+    const ROLES: Option<&'static [&'static str]> = Some(&["cold", "changes its size", "serves"]);
     fn machine() -> Machine {
         Machine { inbox: 1_000, ..Machine::default() }
     }

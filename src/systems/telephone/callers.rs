@@ -1,7 +1,7 @@
 //! The people of all exchanges and their telephones: they call one another at random, talk, and hang up. One number, at the
 //! last exchange, may be called by everybody at once: it has a few operators.
 
-use crate::model::{Fact, Family, Glyph, Message, Placeable};
+use crate::model::{Fact, Family, Glyph, Message, Metric, Placeable};
 use crate::sim::{Component, Context, Look, Micros, NodeId, Table, Work};
 
 use super::exchange::Exchange;
@@ -274,4 +274,19 @@ impl Placeable for Callers {
     const GLYPH: Glyph = Glyph::Client;
     const FAMILY: Family = Family::People;
     const TALKS_TO: &'static [&'static str] = &["exchange"];
+    const METRICS: &'static [Metric] = &[
+        Metric::count("calls"),
+        Metric::count("connected"),
+        Metric::count("blocked"),
+        Metric::count("busy"),
+        Metric::count("held back"),
+        Metric::count("failed"),
+        Metric::count("mass calls"),
+        Metric::count("mass connected"),
+        Metric::count("mass blocked"),
+        Metric::count("mass busy"),
+        Metric::count("mass held back"),
+        Metric::count("mass failed"),
+    ];
+    const EVENTS: &'static [&'static str] = &["call-over"];
 }

@@ -1,6 +1,6 @@
 //! A telephone exchange: takes calls from its telephones, and finds each a circuit to the exchange that it is for.
 
-use crate::model::{Fact, Family, Glyph, Message, Placeable};
+use crate::model::{Fact, Family, Glyph, Message, Metric, Placeable};
 use crate::sim::{Component, Context, Dist, Lift, Look, Machine, Micros, NodeId};
 
 use super::callers::Callers;
@@ -136,6 +136,8 @@ impl Placeable for Exchange {
     const GLYPH: Glyph = Glyph::Gateway;
     const FAMILY: Family = Family::Edge;
     const TALKS_TO: &'static [&'static str] = &["callers", "exchange"];
+    const METRICS: &'static [Metric] = &[Metric::count("detours"), Metric::count("dual seizures")];
+    const EVENTS: &'static [&'static str] = &["seized", "through", "freed", "dual-seizure", "detoured", "gapped"];
     fn machine() -> Machine {
         Machine { service: Dist::Constant(Micros::ms(1)), inbox: 1_000, ..Machine::default() }
     }

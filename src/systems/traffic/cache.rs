@@ -3,7 +3,7 @@
 use crate::common::calls::{self, Calling, Calls, Manner, Outcome};
 use crate::common::choosing::{Choosing, Policy};
 use crate::common::request::{self, About, Message as Request};
-use crate::model::{Family, Glyph, Message, Placeable};
+use crate::model::{Family, Glyph, Message, Metric, Placeable};
 use crate::sim::{Component, Context, Later, Lift, Look, Machine, Micros, NodeId, Work};
 
 use super::caching::{self, Answer, MAX_ENTRIES, Protection};
@@ -178,6 +178,18 @@ impl Placeable for Cache {
     const GLYPH: Glyph = Glyph::Gateway;
     const FAMILY: Family = Family::Work;
     const TALKS_TO: &'static [&'static str] = &["generator", "dispatcher", "server"];
+    const METRICS: &'static [Metric] = &[
+        Metric::count("hits"),
+        Metric::count("misses"),
+        Metric::duration("age"),
+        Metric::count("refreshed"),
+        Metric::count("waited for a load"),
+        Metric::amount("loads at once", "loads"),
+        Metric::count("late answers"),
+        Metric::count("retries"),
+        Metric::count("hedges"),
+    ];
+    const ROLES: Option<&'static [&'static str]> = Some(&["cache"]);
     fn machine() -> Machine {
         Machine { inbox: 1_000, ..Machine::default() }
     }

@@ -7,7 +7,7 @@ use crate::common::calls::{self, Calling, Calls, Manner, Outcome};
 use crate::common::choosing::{Choosing, Policy};
 use crate::common::request::{self, About, Message as Request};
 use crate::common::ring::{Ring, remainders_moved};
-use crate::model::{Family, Glyph, Message, Placeable};
+use crate::model::{Family, Glyph, Message, Metric, Placeable};
 use crate::sim::{Component, Context, Later, Lift, Look, Machine, NodeId, Table, Work};
 use crate::systems::scaling::protocol::Message as Scaling;
 
@@ -249,6 +249,15 @@ impl Placeable for Dispatcher {
     const GLYPH: Glyph = Glyph::Balancer;
     const FAMILY: Family = Family::Edge;
     const TALKS_TO: &'static [&'static str] = &["generator", "server", "autoscaler", "deployer", "machine"];
+    const METRICS: &'static [Metric] = &[
+        Metric::amount("keys moved", "ppb"),
+        Metric::amount("keys moved between those that stay", "ppb"),
+        Metric::amount("ring share", "ppb"),
+        Metric::count("limited"),
+        Metric::count("retries"),
+        Metric::count("hedges"),
+    ];
+    const ROLES: Option<&'static [&'static str]> = Some(&["dispatcher"]);
     fn machine() -> Machine {
         Machine { inbox: 1_000, ..Machine::default() }
     }

@@ -8,7 +8,7 @@
 use crate::common::calls::{self, Calling, Calls, Manner, Outcome};
 use crate::common::choosing::{Choosing, Policy};
 use crate::common::request::{self, About, Message as Request};
-use crate::model::{Family, Glyph, Message, Placeable};
+use crate::model::{Family, Glyph, Message, Metric, Placeable};
 use crate::sim::{Component, Context, Later, Law, Lift, Look, Micros, NodeId, Stream, Table, Time, Work, often};
 
 crate::choice! {
@@ -83,31 +83,28 @@ crate::config! {
     with calling: Calling;
 }
 
-/// What is measured by class: how long an answer took, and after how long there was none for good.
-const SOJOURN: [&str; 10] = [
-    "sojourn of class 0",
-    "sojourn of class 1",
-    "sojourn of class 2",
-    "sojourn of class 3",
-    "sojourn of class 4",
-    "sojourn of class 5",
-    "sojourn of class 6",
-    "sojourn of class 7",
-    "sojourn of class 8",
-    "sojourn of class 9",
-];
-const FAILED: [&str; 10] = [
-    "failed of class 0",
-    "failed of class 1",
-    "failed of class 2",
-    "failed of class 3",
-    "failed of class 4",
-    "failed of class 5",
-    "failed of class 6",
-    "failed of class 7",
-    "failed of class 8",
-    "failed of class 9",
-];
+/// Defines the metrics, with one pair per request class.
+macro_rules! metrics_by_class {
+    ($($class:literal),+) => {
+        /// The response time of each class.
+        const SOJOURN: &[&str] = &[$(concat!("sojourn of class ", $class)),+];
+        /// The time until a request of each class was refused or abandoned.
+        const FAILED: &[&str] = &[$(concat!("failed of class ", $class)),+];
+        const METRICS: &[Metric] = &[
+            Metric::count("arrivals"),
+            Metric::duration("sojourn"),
+            Metric::duration("refused"),
+            Metric::duration("abandoned"),
+            Metric::count("late answers"),
+            Metric::count("retries"),
+            Metric::count("hedges"),
+            $(Metric::duration(SOJOURN[$class]).requiring(&[("apart", "true"), ("class", stringify!($class))]),)+
+            $(Metric::duration(FAILED[$class]).requiring(&[("apart", "true"), ("class", stringify!($class))]),)+
+        ];
+    };
+}
+
+metrics_by_class!(0, 1, 2, 3, 4, 5, 6, 7, 8, 9);
 
 /// What a load generator waits for.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
@@ -238,7 +235,7 @@ impl Generator {
         let took = cx.now().since(open.since).0;
         cx.measure(measure, took);
         if cx.config().apart {
-            let names = if measure == "sojourn" { &SOJOURN } else { &FAILED };
+            let names = if measure == "sojourn" { SOJOURN } else { FAILED };
             names.get(cx.config().class as usize).into_iter().for_each(|name| cx.measure(name, took));
         }
         if let Some(user) = open.user {
@@ -357,4 +354,6 @@ impl Placeable for Generator {
     const GLYPH: Glyph = Glyph::Client;
     const FAMILY: Family = Family::People;
     const TALKS_TO: &'static [&'static str] = &["dispatcher", "server", "machine"];
+    const METRICS: &'static [Metric] = METRICS;
+    const ROLES: Option<&'static [&'static str]> = Some(&["generator"]);
 }

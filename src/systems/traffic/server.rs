@@ -13,7 +13,7 @@
 use crate::common::calls::{self, Calling, Calls, Manner, Outcome};
 use crate::common::choosing::{Choosing, Policy};
 use crate::common::request::{self, About, Message as Request};
-use crate::model::{Fact, Family, Glyph, Message, Placeable};
+use crate::model::{Fact, Family, Glyph, Message, Metric, Placeable};
 use crate::sim::{
     Component, Context, Discipline, Dist, Later, Lift, Look, Machine, Micros, NodeId, Shares, Table, Time, Turn, Work,
 };
@@ -467,6 +467,17 @@ impl Placeable for Server {
     const FAMILY: Family = Family::Work;
     const TALKS_TO: &'static [&'static str] =
         &["generator", "dispatcher", "server", "autoscaler", "deployer", "investigator"];
+    const METRICS: &'static [Metric] = &[
+        Metric::count("met a mistake"),
+        Metric::duration("gathered"),
+        Metric::count("too late"),
+        Metric::count("shed"),
+        Metric::count("late answers"),
+        Metric::count("retries"),
+        Metric::count("hedges"),
+    ];
+    const EVENTS: &'static [&'static str] = &["rightly-blamed", "wrongly-blamed"];
+    const ROLES: Option<&'static [&'static str]> = Some(&["server"]);
     fn machine() -> Machine {
         Machine { service: Dist::Exponential { mean: Micros::ms(50) }, inbox: 1_000, ..Machine::default() }
     }

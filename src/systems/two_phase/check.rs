@@ -192,6 +192,9 @@ impl Check for AtomicCommit {
     fn promise(&self) -> &str {
         PROMISE
     }
+    fn events(&self) -> &'static [&'static str] {
+        &["tx-began"]
+    }
     fn observe(&mut self, record: &Record, world: &World, found: &mut Vec<Violation>) {
         match &record.what {
             What::Fact(Fact::Transaction(told)) => self.told(record, told, world, found),

@@ -1,7 +1,7 @@
 //! A coordinator of transactions: moves money between accounts at several participants, by [`two_phase`] commit.
 
 use crate::common::health;
-use crate::model::{Fact, Family, Glyph, Message, Placeable};
+use crate::model::{Fact, Family, Glyph, Message, Metric, Placeable};
 use crate::sim::{Component, Context, Dist, Lift, Look, Machine, Micros, NodeId, Work};
 
 use super::participant::TxParticipant;
@@ -194,6 +194,15 @@ impl Placeable for TxCoordinator {
     const GLYPH: Glyph = Glyph::Supervisor;
     const FAMILY: Family = Family::Control;
     const TALKS_TO: &'static [&'static str] = &["tx-participant"];
+    const METRICS: &'static [Metric] = &[
+        Metric::count("forced writes"),
+        Metric::count("committed"),
+        Metric::count("aborted"),
+        Metric::duration("commit"),
+        Metric::duration("abort"),
+    ];
+    const EVENTS: &'static [&'static str] = &["tx-began", "votes-late", "tx-committed", "tx-aborted", "tx-ended"];
+    const ROLES: Option<&'static [&'static str]> = Some(&["idle", "phase two", "phase one"]);
     fn machine() -> Machine {
         Machine {
             disk: Dist::Lognormal { median: Micros::ms(2), p99: Micros::ms(8) },

@@ -1,7 +1,7 @@
 //! A participant of transactions: keeps accounts, locks those it is asked to change, and votes, by [`two_phase`] commit.
 
 use crate::common::health;
-use crate::model::{Fact, Family, Glyph, Message, Placeable};
+use crate::model::{Fact, Family, Glyph, Message, Metric, Placeable};
 use crate::sim::{Cell, Component, Context, Dist, Lift, Look, Machine, Micros, NodeId, Work};
 
 use super::protocol::{
@@ -106,6 +106,12 @@ impl Component for TxParticipant {
     fn on_timer(&mut self, cx: &mut Context<Self>, Timer(timer): Timer) {
         let rules = rules(cx.config());
         self.protocol.on_timer(&mut port(cx), &rules, timer);
+        // A blocked transaction may never release its locks, so each timeout reports their age.
+        if let ParticipantTimer::Unheard(tx) = timer
+            && let Some(since) = self.protocol.locked_since(tx)
+        {
+            cx.measure("locked", cx.now().since(since).0);
+        }
         self.tell(cx);
     }
 
@@ -157,6 +163,10 @@ impl Placeable for TxParticipant {
     const GLYPH: Glyph = Glyph::Database;
     const FAMILY: Family = Family::Storage;
     const TALKS_TO: &'static [&'static str] = &["tx-coordinator", "tx-participant"];
+    const METRICS: &'static [Metric] =
+        &[Metric::count("forced writes"), Metric::duration("locked"), Metric::count("refused")];
+    const EVENTS: &'static [&'static str] = &["voted-yes", "voted-no", "in-doubt", "tx-committed", "tx-aborted"];
+    const ROLES: Option<&'static [&'static str]> = Some(&["in doubt", "prepared", "ready"]);
     fn machine() -> Machine {
         Machine {
             service: Dist::Constant(Micros(500)),

@@ -75,6 +75,9 @@ impl Check for Voted {
     fn promise(&self) -> &str {
         PROMISE
     }
+    fn events(&self) -> &'static [&'static str] {
+        &["acted"]
+    }
     fn observe(&mut self, record: &Record, world: &World, found: &mut Vec<Violation>) {
         match &record.what {
             What::Spoilt { .. } => self.liars.spoilt(record),

@@ -199,4 +199,5 @@ impl Placeable for Sensor {
     const GLYPH: Glyph = Glyph::Client;
     const FAMILY: Family = Family::Edge;
     const TALKS_TO: &'static [&'static str] = &["voter", "flight-computer", "airframe"];
+    const EVENTS: &'static [&'static str] = &["sensed"];
 }

@@ -4,7 +4,7 @@
 //!
 //! Its program may have a flaw, above some value. Copies of one program have it all; of unlike programs one does.
 
-use crate::model::{Fact, Family, Glyph, Message, Placeable};
+use crate::model::{Fact, Family, Glyph, Message, Metric, Placeable};
 use crate::sim::{Component, Context, Dist, Look, Machine, Micros, NodeId, Table};
 
 use super::protocol::{MAX_INPUTS, MAX_ROUNDS, MidValue, Rule, Sample, Told, Tolerance, vote};
@@ -169,6 +169,8 @@ impl Placeable for Voter {
     const GLYPH: Glyph = Glyph::Worker;
     const FAMILY: Family = Family::Work;
     const TALKS_TO: &'static [&'static str] = &["sensor", "voter"];
+    const METRICS: &'static [Metric] = &[Metric::count("rounds"), Metric::count("acted"), Metric::count("no output")];
+    const EVENTS: &'static [&'static str] = &["heard", "acted"];
     fn machine() -> Machine {
         Machine { service: Dist::Constant(Micros::ms(1)), ..Machine::default() }
     }

@@ -127,13 +127,18 @@ impl Sheet<'_, '_> {
             effects[first..].iter().take_while(move |(cause, _)| *cause as usize == place).map(|(_, effect)| *effect)
         };
         for (place, record) in records.iter().enumerate() {
-            if record.at < stretch.from {
-                continue;
-            }
             let sent: Vec<&Record> = of(place)
                 .map(|effect| records[effect as usize])
-                .filter(|effect| matches!(effect.what, What::Sent { .. }))
+                .filter(|effect| matches!(effect.what, What::Sent { .. }) && effect.at >= stretch.from)
                 .collect();
+            // A node that was paused across the start answers within the stretch what arrived before it.
+            if record.at < stretch.from {
+                self.apart(super::super::kind_word(&record.what), &sent);
+                continue;
+            }
+            if matches!(record.what, What::Sent { .. }) && stretch.course.cause(place).is_none() {
+                self.apart("sent", &[record]);
+            }
             let served = || of(place).any(|effect| matches!(records[effect as usize].what, What::Served { .. }));
             self.turn = record.id;
             match &record.what {

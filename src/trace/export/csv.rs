@@ -76,6 +76,8 @@ fn loads(stretch: &Stretch, rows: &[(Time, Micros)], columns: &mut Vec<Column>) 
             0 => name.to_owned(),
             before => format!("{name}#{}", before + 1),
         };
+        // A spreadsheet would evaluate a recorded name that starts like a formula.
+        let name = if name.starts_with(['=', '+', '@']) { format!("'{name}") } else { name };
         for (head, of) in LOADS {
             // The windows of a node follow one another from the first start on.
             let fields = (0..rows.len()).map(|place| mine.get(place.checked_sub(wide)?).map(of)).collect();

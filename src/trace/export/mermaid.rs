@@ -96,7 +96,7 @@ fn plain(text: &str) -> String {
     let mut out = String::new();
     for char in text.chars().take(120) {
         match char {
-            '#' | ';' | ':' | '<' | '>' | '%' | '{' | '}' => {
+            '#' | ';' | ':' | '<' | '>' | '%' | '{' | '}' | '`' => {
                 let _ = write!(out, "#{};", char as u32);
             }
             char if char.is_control() => out.push(' '),

@@ -12,7 +12,7 @@ pub use chrome::chrome;
 pub use csv::{MAX_COLUMNS, csv};
 pub use jsonl::jsonl;
 pub use mermaid::{MAX_LINES, mermaid};
-pub use otlp::{EPOCH, otlp};
+pub use otlp::{EPOCH, otlp, otlp_at};
 pub use shiviz::shiviz;
 
 use crate::model::{Record, World};

@@ -11,7 +11,7 @@ use super::Stretch;
 use super::json::ArrayStyle::{Compact, Lines};
 use super::json::to_line;
 
-/// The instant at which every exported run begins: midnight, 1 January 2000 UTC, in seconds of Unix time.
+/// When an exported run begins by default: midnight, 1 January 2000 UTC, in seconds of Unix time.
 pub const EPOCH: u64 = 946_684_800;
 
 /// The bit that turns the ID of a server span into the ID of its client span.
@@ -62,8 +62,8 @@ struct OtlpSpan {
     parent_span_id: Option<String>,
     name: &'static str,
     kind: u32,
-    start_time_unix_nano: String,
-    end_time_unix_nano: String,
+    start_time_unix_nano: Nanos,
+    end_time_unix_nano: Nanos,
     #[serde(skip_serializing_if = "Vec::is_empty")]
     attributes: Vec<KeyValue>,
     #[serde(skip_serializing_if = "Option::is_none")]
@@ -102,6 +102,11 @@ impl KeyValue {
 
 /// The whole file: `{"resourceSpans": […]}`.
 pub fn otlp(stretch: &Stretch) -> String {
+    otlp_at(stretch, EPOCH)
+}
+
+/// Like [`otlp`], for a run that begins at `epoch`, in seconds of Unix time.
+pub fn otlp_at(stretch: &Stretch, epoch: u64) -> String {
     let spans = &stretch.spans;
     // A trace is exported whole if any of its spans reaches into the interval.
     let mut wanted = vec![false; spans.len()];
@@ -120,6 +125,10 @@ pub fn otlp(stretch: &Stretch) -> String {
             if span.node == node {
                 on_node.push(handler_span(stretch, span));
             }
+        }
+        for span in &mut on_node {
+            span.start_time_unix_nano.0 += epoch * 1_000_000_000;
+            span.end_time_unix_nano.0 += epoch * 1_000_000_000;
         }
         if !on_node.is_empty() {
             let attributes = vec![
@@ -184,16 +193,20 @@ fn bare_span(
         parent_span_id: parent.map(|parent| format!("{parent:016x}")),
         name: span.name,
         kind,
-        start_time_unix_nano: nanos(start),
-        end_time_unix_nano: nanos(end),
+        start_time_unix_nano: Nanos(start.0 * 1_000),
+        end_time_unix_nano: Nanos(end.0 * 1_000),
         attributes: Vec::new(),
         status: None,
     }
 }
 
-fn nanos(at: Time) -> String {
-    // Below 2⁶⁴ for every run: the longest is a month.
-    (EPOCH * 1_000_000_000 + at.0 * 1_000).to_string()
+/// Nanoseconds, which OTLP/JSON writes as a string.
+struct Nanos(u64);
+
+impl Serialize for Nanos {
+    fn serialize<S: serde::Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error> {
+        serializer.collect_str(&self.0)
+    }
 }
 
 fn form_word(form: Option<Form>) -> &'static str {

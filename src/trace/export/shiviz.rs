@@ -32,7 +32,8 @@ fn hosts(world: &World) -> Vec<String> {
     let host = |name| {
         let count = had.or_default(name);
         *count += 1;
-        if *count == 1 { name.to_owned() } else { format!("{name}#{count}") }
+        let name = str::replace(name, char::is_whitespace, "_");
+        if *count == 1 { name } else { format!("{name}#{count}") }
     };
     (0..world.placed() as u32).map(|id| world.name(NodeId(id))).map(host).collect()
 }

@@ -33,6 +33,7 @@ pub fn Header() -> Html {
     html! {
         <header class="top">
             <a class="brand" href="gallery.html" title={lang.attr("All scenarios")}>{ "fault" }<b>{ "line" }</b></a>
+            <h1 class="unseen">{ lang.text(&document.title) }</h1>
             <ScenarioPicker name={document.name.clone()} title={document.title.clone()} />
             <Button id="new" text="+ New" title="Build a scenario of your own" onclick={open_editor} />
             <Verdict />

@@ -20,8 +20,8 @@ const ROW_HEIGHT: usize = 40;
 /// The number of items in [`MoreItems`].
 const MORE_ITEMS: usize = 7;
 
-/// The items that the arrow keys visit. Those in a collapsed group are skipped.
-const VISIBLE_ITEMS: &str = ":scope > :is(button, a), summary, details[open] > button";
+/// The items that the arrow keys visit.
+const VISIBLE_ITEMS: &str = ":is(button, a)";
 
 #[derive(Properties, PartialEq)]
 pub struct MenuProps {
@@ -35,6 +35,7 @@ pub fn Menu(&MenuProps { kind, anchor }: &MenuProps) -> Html {
     let overlay = use_overlay();
     let session = use_session();
     let menu = use_node_ref();
+    let expanded = use_state_eq(String::new);
     use_effect_with((menu.clone(), kind), |(menu, _)| {
         if let Some(first) = dom::descendants(menu, "button:not([aria-disabled=true])").first() {
             dom::focus(first);
@@ -80,6 +81,11 @@ pub fn Menu(&MenuProps { kind, anchor }: &MenuProps) -> Html {
         entries.iter().filter(|(entry, _)| entry.group == group).map(item).collect()
     };
 
+    let expand = |group: &str| {
+        let next = if *expanded == group { String::new() } else { group.to_owned() };
+        expanded.setter().to_callback().reform(move |()| next.clone())
+    };
+
     let shortcuts: Vec<_> = entries.iter().filter_map(|(entry, _)| Some((entry.key?, entry.chosen()))).collect();
     let onkeydown = {
         let (overlay, menu, choose) = (overlay.clone(), menu.clone(), choose.clone());
@@ -119,10 +125,17 @@ pub fn Menu(&MenuProps { kind, anchor }: &MenuProps) -> Html {
                 if kind == MenuKind::More { <MoreItems on_choose={&choose} /> }
                 { items("") }
                 for group in groups {
-                    <details role="group">
-                        <summary role="menuitem">{ lang.text(group) }</summary>
-                        { items(group) }
-                    </details>
+                    <div role="group">
+                        <button
+                            role="menuitem"
+                            class="submenu"
+                            aria-expanded={(*expanded == group).to_string()}
+                            onclick={guarded(expand(group))}
+                        >
+                            { lang.text(group) }
+                        </button>
+                        if *expanded == group { { items(group) } }
+                    </div>
                 }
             </div>
         </>

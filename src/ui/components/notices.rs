@@ -13,17 +13,17 @@ pub fn Notices() -> Html {
     let player = session.player();
 
     html! {
-        <ul class="notices" role="status" aria-live="polite">
+        <div class="notices" role="status" aria-live="polite">
             for notice in player.notices() {
-                <li key={notice.id} role="none" class={tone_class(notice.tone)}>
+                <div key={notice.id} class={classes!("message", tone_class(notice.tone))}>
                     <span>{ lang.text(&notice.told) }</span>
                     if let Some((text, action)) = notice.leads.clone() {
                         <Button {text} class="show" onclick={session.callback(action)} />
                     }
                     <Button text="×" label="Dismiss" onclick={session.callback(Action::Dismiss(notice.id))} />
-                </li>
+                </div>
             }
-        </ul>
+        </div>
     }
 }
 

@@ -24,6 +24,7 @@ pub fn Verdict() -> Html {
     };
     let (class, symbol) = match outcome {
         Judged::Holds => ("well", "✓ "),
+        Judged::Unknown if player.timeline().run().judged() == Judged::Holds => ("unknown", "○ "),
         Judged::Unknown => ("unknown", "? "),
         Judged::Broken => ("broken", "✗ "),
     };

@@ -11,11 +11,13 @@ use web_sys::{
     RequestInit, Url,
 };
 
-use crate::player::Player;
-use crate::scenario::MAX_DOCUMENT;
+use crate::player::{Fetched, Player};
+use crate::scenario::input::decode;
 use crate::ui::browser::url;
 
 const TIMEOUT_SECONDS: u32 = 20;
+/// Far above the limit for a scenario, because `?src=` also opens recordings.
+const MAX_BYTES: usize = 16_000_000;
 
 /// Hosts that may be fetched over plain HTTP.
 const LOOPBACK_HOSTS: [&str; 3] = ["localhost", "127.0.0.1", "[::1]"];
@@ -37,7 +39,7 @@ enum FetchError {
     Unreachable(String),
     #[error("{0} has no scenario at this address: it answers {1}.")]
     Status(String, u16),
-    #[error("What {0} sends is longer than {MAX_DOCUMENT} bytes, which is the limit for a scenario.")]
+    #[error("What {0} sends is longer than {MAX_BYTES} bytes, which is the limit.")]
     TooLarge(String),
     #[error("What {0} sends broke off, or is not text in UTF-8.")]
     Unreadable(String),
@@ -52,13 +54,9 @@ pub fn open_link(fragment: &str, quiet: bool) -> Player {
 pub async fn open_url(quiet: bool) -> Player {
     let fragment = url::fragment();
     let Some(source) = url::query_param("src") else { return open_link(&fragment, quiet) };
-    // The player takes a fetched document as the lines `src`, host, fragment and text. Without a host, the text is an
-    // error.
-    let lines = match fetch(&source).await {
-        Ok((host, document)) => format!("src\n{host}\n{fragment}\n{document}"),
-        Err(error) => format!("src\n\n\n{error}"),
-    };
-    open_link(&lines, quiet)
+    let result = fetch(&source).await.map_err(|error| error.to_string());
+    let response = result.as_ref().map(|(host, text)| (host.as_str(), text.as_str())).map_err(String::as_str);
+    Player::from_fetched(&Fetched { response, fragment: &fragment }, quiet).expect("the built-in scenarios are valid")
 }
 
 /// Returns the host that answered and the document, without sending cookies or a referrer.
@@ -106,12 +104,11 @@ async fn read_text(response: &Response, host: &str) -> Result<String, FetchError
         let Ok(chunk) = result.unchecked_into::<ReadableStreamReadResult>().get_value().dyn_into::<Uint8Array>() else {
             break;
         };
-        if bytes.len() + chunk.length() as usize > MAX_DOCUMENT {
+        if bytes.len() + chunk.length() as usize > MAX_BYTES {
             let _ = JsFuture::from(reader.cancel()).await;
             return Err(FetchError::TooLarge(host.to_owned()));
         }
         bytes.extend(chunk.to_vec());
     }
-    let text = String::from_utf8(bytes).map_err(|_| unreadable())?;
-    Ok(text.trim_start_matches('\u{feff}').to_owned())
+    decode(bytes).map_err(|_| unreadable())
 }

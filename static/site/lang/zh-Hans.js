@@ -25,7 +25,24 @@ faultlineWords("zh-Hans", {
   "1 promise broken": "1 项保证被打破",
   "#1 promises broken": "#1 项保证被打破",
   "%1. Click to go there.": "%1。单击前往。",
-  "verdict unknown": "无法判定",
+  "inconclusive": "无法判定",
+  "not checked": "未检查",
+  "not checked yet": "尚未检查",
+  "#1 of #2 hold so far": "#2 项中已有 #1 项成立",
+  "#1 of #2 not checked": "#2 项中有 #1 项未检查",
+  "No operation that it checks has completed.": "它检查的操作还没有一个完成。",
+  "None of the events that it checks has occurred (%1).": "它检查的事件都还没有发生（%1）。",
+  "It starts at #1 s.": "从 #1 秒开始检查。",
+  "The metric \"%1\" has no samples.": "指标“%1”还没有样本。",
+  "Its condition has not been met, and its deadline is #1.": "条件尚未满足，期限是 #1。",
+  "The run halted at #1 s: %2.": "运行在 #1 秒停止：%2。",
+  "The history is violated later, at #1 s.": "这段历史在稍后的 #1 秒违反了性质。",
+  "The scenario runs, but it reads something that no component reports.": "场景可以运行，但它读取的内容没有任何组件报告。",
+  "\"%1\" at #2 s was skipped: %3": "#2 秒的“%1”被跳过：%3",
+  "Model": "模型",
+  "inferred": "自动推断",
+  "Initial value": "初始值",
+  "Check again": "重新检查",
   "Click to see why.": "点击查看原因。",
   "It held until %1 s; after that %2.": "直到 %1 秒都成立；此后%2。",
   "there were more operations than are kept": "操作多于可保留的数量",
@@ -1723,8 +1740,8 @@ faultlineWords("zh-Hans", {
   "See a leader elected": "看到领导者当选",
   "Let ten operations be answered": "让十个操作得到应答",
   "The leader dies": "领导者死了",
-  "Kill the leader. Its followers miss its heartbeats, and the first that runs out of patience stands for election. A server votes once a term, and only for a log that has all that its own has: so whoever wins has everything that was committed.":
-    "杀死领导者。跟随者收不到它的心跳，最先失去耐心的那台会参选。每台服务器在一个任期内只投一票，而且只投给日志不比自己旧的候选人：所以无论谁获胜，都拥有所有已提交的条目。",
+  "Kill the leader. Its followers miss its heartbeats, and the first that runs out of patience stands for election. A server votes once per term, and only for a candidate whose log is at least as up to date as its own (§5.4.1): the last entry has a later term, or the same term and at least the same index. So the winner has every committed entry.":
+    "杀死领导者。跟随者收不到它的心跳，最先超时的那个发起选举。每台服务器在一个任期内只投一票，而且只投给日志至少和自己一样新的候选人（§5.4.1）：最后一条日志的任期更大，或者任期相同而索引不更小。因此胜出者拥有所有已提交的条目。",
   "Then start the old one again. It hears of a newer term, and follows.": "然后重新启动旧领导者。它得知有了更新的任期，于是成为跟随者。",
   "Kill the leader, the one with the star": "杀死领导者，即带星号的那台",
   "See another elected": "看到另一台当选",
@@ -1737,10 +1754,12 @@ faultlineWords("zh-Hans", {
   "Cut the leader off, and see another elected": "隔离领导者，看到另一台当选",
   "Mend it, and see nothing broken": "修复链路，看到没有保证被打破",
   "Split votes": "选票瓜分",
-  "Why are the time-outs drawn at random? Turn the longest time-out down to the shortest, and kill the leader. All stand at once, each votes for itself, nobody has a majority, and all try again at once.":
-    "为什么超时要随机抽取？把最长超时调到与最短的一样，再杀死领导者。所有服务器同时参选，各投自己一票，没有谁得到多数，然后又同时重来。",
-  "Turn it up again: one is first, and has its votes before the others wake.": "再把它调大：总有一台最先参选，在其他服务器醒来之前就拿到选票。",
-  "Make the time-outs equal, and kill the leader": "让两个超时相等，再杀死领导者",
+  "Why are election timeouts random? Turn pre-vote off, set the longest timeout to the shortest, and kill the leader. The followers become candidates together and each votes for itself. No candidate gets a majority: a split vote. They time out together and split again.":
+    "选举超时为什么要随机？关闭预投票，把最长超时调到与最短超时相同，再杀死领导者。跟随者同时成为候选人，各自投票给自己，谁也得不到多数票：这就是选票瓜分。它们又同时超时，再次瓜分选票。",
+  "Raise the longest timeout again: one server times out first and collects its votes before the others do.":
+    "再把最长超时调高：有一台服务器最先超时，赶在其他服务器之前收齐选票。",
+  "Make the timeouts equal, kill the leader, and see the vote split":
+    "让两个超时相等，杀死领导者，观察选票瓜分",
   "See a leader elected at last": "看到终于有领导者当选",
   "Break it": "破坏它",
   "Choose a mistake. With half, a leader is content with two of five: cut the servers into two and three, and both sides elect a leader and promise things. With local reads a leader that was cut off, and does not know it, tells a client what has long been overwritten.":

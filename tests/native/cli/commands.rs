@@ -13,7 +13,7 @@ name = "pair"
 title = "Two who chat"
 seed = 7
 length = "3s"
-checks = ["chat"]
+checks = ["messages"]
 
 [[groups]]
 name = "clients"
@@ -86,22 +86,26 @@ fn list_names_every_scenario_with_its_dials_checks_and_kinds() {
 fn run_tells_digest_messages_measures_and_checks() {
     let told = faultline(&["run", "chat", "--until", "5s"]);
     let told = said(&told);
-    for word in ["digest ", " sent = ", " arrived + ", " lost + ", " in flight", "delivery", "chat holds: "] {
+    for word in ["digest ", " sent = ", " arrived + ", " lost in transit + ", " in flight", "delivery", "chat holds: "]
+    {
         assert!(told.contains(word), "{word} is missing in\n{told}");
     }
     let run = json(&faultline(&["run", "chat", "--until", "5s", "--json"]));
     let known = [
         "acts", "checks", "digest", "events", "halted", "measures", "messages", "name", "records", "revision", "seed",
-        "settings", "steps", "title", "until",
+        "settings", "skipped", "steps", "title", "until", "warnings",
     ];
     assert_eq!(keys(&run), known);
     assert_eq!(run["digest"].as_str().unwrap().len(), 16);
     assert!(told.contains(run["digest"].as_str().unwrap()));
     assert_eq!(run["until"], "5s");
     let measure = run["measures"].as_array().unwrap().iter().find(|one| one["name"] == "delivery").unwrap();
-    assert_eq!(keys(measure), ["count", "max", "mean", "name", "p50", "p90", "p99", "rate"]);
+    assert_eq!(keys(measure), ["count", "max", "mean", "name", "p50", "p90", "p99", "rate", "unit"]);
     assert!(measure["p50"].as_f64() <= measure["p99"].as_f64() && measure["p99"].as_f64() <= measure["max"].as_f64());
-    assert_eq!(keys(&run["checks"][0]), ["doubt", "first", "holds", "name", "promise", "violations"]);
+    assert_eq!(
+        keys(&run["checks"][0]),
+        ["doubt", "first", "holds", "name", "promise", "reason", "verdict", "violations"]
+    );
 }
 
 #[test]
@@ -116,6 +120,8 @@ fn every_message_is_accounted_for() {
             "doubled",
             "in_flight",
             "lost",
+            "lost_after_arrival",
+            "lost_after_arrival_by",
             "lost_by",
             "never_left",
             "sent",
@@ -217,7 +223,7 @@ fn check_says_every_problem_on_a_line() {
     assert!(lines.len() >= 2, "{told}");
     assert!(told.contains("did you mean \"client\"?") && told.contains("groups[0].kind"), "{told}");
     assert!(told.contains("links[0].loss: expected a number from 0 to 1, found 5"), "{told}");
-    for (input, part) in [("", "name"), ("name = ", "line 1"), ("{", "EOF"), ("\u{0}", "line 1")] {
+    for (input, part) in [("", "empty"), ("name = ", "line 1"), ("{", "EOF"), ("\u{0}", "unknown format")] {
         let output = fed(&["check", "-"], input);
         let told = String::from_utf8(output.stderr).unwrap();
         assert_eq!(output.status.code(), Some(2), "{input:?}");
@@ -393,8 +399,9 @@ fn a_terminal_does_not_obey_strangers() {
 #[test]
 fn what_could_not_be_done_is_said() {
     let output = faultline(&["trace", "1~chat.kill~sendr-1~1s.at~2s.end"]);
-    let told = said(&output);
-    let line = "── kill sendr-1: passed over, there is no component \"sendr-1\", did you mean \"sender-1\"?";
+    assert_eq!(output.status.code(), Some(3));
+    let told = String::from_utf8_lossy(&output.stdout);
+    let line = "── kill sendr-1: skipped, there is no component \"sendr-1\", did you mean \"sender-1\"?";
     assert!(told.contains(line), "{told}");
     assert!(complained(&["trace", "chat", "--from", "5s", "--until", "1s"]).contains("nothing from 5s until 1s"));
 }
@@ -537,9 +544,11 @@ cues = [{{ at = '{loses_disk}', then = [{{ kill = {{ node = 's', disk = true }} 
         )
     };
     // Before the loss; after it, but before the first judgement; after more than is kept.
-    for (at, until, status, word) in
-        [("5s", "4s", 0, "store holds"), ("5s", "15s", 1, "IS BROKEN"), ("50s", "60s", 3, "IS UNKNOWN: It held until")]
-    {
+    for (at, until, status, word) in [
+        ("5s", "4s", 0, "store holds"),
+        ("5s", "15s", 1, "IS VIOLATED"),
+        ("50s", "60s", 3, "IS INCONCLUSIVE: It held until"),
+    ] {
         assert_eq!(fed(&["report", "-", "--at", until], &store(at)).status.code(), Some(status));
         let output = fed(&["run", "-", "--until", until], &store(at));
         assert!(

@@ -75,7 +75,8 @@ fn every_model_has_its_say() {
     for (model, events, status) in [
         ("cas-register", &["0 invoke cas [null,2]", "0 ok cas [null,2]", "0 invoke read", "0 ok read 2"][..], 0),
         ("cas-register", &["0 invoke cas [1,2]", "0 ok cas [1,2]"], 1),
-        ("cas-register", &["0 invoke cas [1,2]", "0 fail cas [1,2]"], 0),
+        ("cas-register", &["0 invoke cas [1,2]", "0 fail cas [1,2]", "0 invoke read", "0 ok read null"], 0),
+        ("cas-register", &["0 invoke cas [1,2]", "0 fail cas [1,2]"], 3),
         ("queue", &["0 invoke enqueue 1", "0 info enqueue 1", "1 invoke dequeue", "1 ok dequeue 1"], 0),
         ("queue", &["0 invoke enqueue 1", "0 ok enqueue 1", "1 invoke dequeue", "1 ok dequeue null"], 1),
         (
@@ -144,7 +145,8 @@ fn numbers_are_the_same_however_they_are_written() {
         ("0.5", "5e-1", 0),
         ("1", "\"1\"", 1),
         ("9007199254740993", "9007199254740992", 1),
-        ("123456789012345678901234567890", "123456789012345678901234567891", 2),
+        ("123456789012345678901234567890", "123456789012345678901234567891", 1),
+        ("1e30", "1e30", 2),
     ] {
         let (found, told) = read(written, seen);
         assert_eq!(found, Some(status), "{written} and {seen}: {told}");
@@ -158,14 +160,14 @@ fn numbers_are_the_same_however_they_are_written() {
 fn counters_count_by_any_number() {
     for (events, status, part) in [
         (&["0 invoke increment 5", "0 ok increment 5", "0 invoke read", "0 ok read 5"][..], 0, ""),
-        (&["0 invoke increment 5", "0 ok increment 5", "0 invoke read", "0 ok read 1"], 1, "It begins with"),
+        (&["0 invoke increment 5", "0 ok increment 5", "0 invoke read", "0 ok read 1"], 1, "starts from 5"),
         (
             &["0 invoke add 5", "1 invoke decrement 2", "1 ok decrement", "0 ok add", "0 invoke read", "0 ok read 3"],
             0,
             "",
         ),
         (&["0 invoke decrement", "0 ok decrement", "0 invoke read", "0 ok read -1"], 0, ""),
-        (&["0 invoke read", "0 ok read -1"], 1, "It begins with 0"),
+        (&["0 invoke read", "0 ok read -1"], 1, "starts from 0"),
         (&["0 invoke read", "0 ok read 0.5"], 2, "expected a whole number"),
     ] {
         let (found, told) = answer("counter", &lines(events));
@@ -254,9 +256,9 @@ fn other_ways_to_write_a_history_are_read_or_named() {
         .collect();
     for (text, expected, part) in [
         (merged.as_str(), 1, "The \"time\" of line 5 is before that of line 4"),
-        ("{:process 0, :type :invoke, :f :read}\n", 2, "this is EDN"),
-        ("", 0, "there is no operation in it"),
-        ("{\"process\": \"nemesis\", \"type\": \"info\"}\n", 0, "there is no operation in it"),
+        ("{:process 0, :type :invoke, :f :read}\n", 3, "not checked"),
+        ("", 2, "nothing to check"),
+        ("{\"process\": \"nemesis\", \"type\": \"info\"}\n", 2, "nothing to check"),
     ] {
         let (status, told) = answer("register", text);
         assert!(status == Some(expected) && told.contains(part), "{told}");
@@ -269,13 +271,13 @@ fn what_is_wrong_is_said_with_its_line() {
         (
             "register",
             &["0 invoke read", "0 invoke read"][..],
-            "line 2: process 0 calls again before its read of line 1",
+            "line 2: process 0 invokes again before its read of line 1",
         ),
-        ("register", &["0 ok read 1"], "line 1: process 0 completes what it did not call"),
+        ("register", &["0 ok read 1"], "line 1: process 0 completes an operation that it never invoked"),
         (
             "register",
             &["0 invoke write 1", "0 info write 1", "0 ok write 1"],
-            "line 3: process 0 has nothing under way: its write of line 1 was over with the info of line 2",
+            "line 3: process 0 has no operation in progress: its write of line 1 completed on line 2",
         ),
         ("register", &["0 invoke raed"], "has no operation \"raed\", did you mean"),
         ("register", &["0 invoke read", "0 ok read"], "line 2: an ok read without \"value\""),
@@ -289,7 +291,7 @@ fn what_is_wrong_is_said_with_its_line() {
         assert!(status == Some(2) && told.contains(part), "{events:?}: {told}");
     }
     let (status, told) = answer("register", "{\"process\": 1,\n");
-    assert!(status == Some(2) && told.contains("line 1: expected a JSON object"), "{told}");
+    assert!(status == Some(2) && told.contains("line 1: invalid JSON"), "{told}");
     let output = check(&["--model", "registre"], "");
     assert!(output.status.code() == Some(2) && String::from_utf8_lossy(&output.stderr).contains("register"));
 }

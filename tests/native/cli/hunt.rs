@@ -50,6 +50,7 @@ fn parallel_search_finds_the_same_failure_as_sequential_search() {
 
         let (status, printed) = parallel(&link::write(&moment, &Shown::default()).fragment, "");
         let link = link::write(&found.moment, &Shown { playing: false, ..Shown::default() }).fragment;
+        let link = link.replace('~', "%7E");
         assert_eq!(status, Some(1), "{printed}");
         assert!(printed.contains(&format!("run {} breaks {} at", found.run, found.broken.check)), "{printed}");
         assert!(printed.ends_with(&format!("{}\n\n{}\n{link}\n", found.broken.told, found.takes())), "{printed}");
@@ -59,7 +60,8 @@ fn parallel_search_finds_the_same_failure_as_sequential_search() {
 
 #[test]
 fn parallel_search_reports_every_run_when_nothing_fails() {
-    let mut document = Document::from_json(r#"{"name":"idle","title":"Idle"}"#).expect("a valid document");
+    let mut document =
+        Document::from_json(r#"{"name":"idle","title":"Idle","checks":["messages"]}"#).expect("a valid document");
     document.length = Micros::secs(1);
     let json = schema::json(&document);
     let hunt = sequential(&start(document));

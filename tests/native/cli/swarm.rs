@@ -4,6 +4,8 @@
 
 use std::process::{Command, Output};
 
+use faultline::editor::templates;
+use faultline::scenario::{CheckRule, Document, builtin, builtins};
 use toml::{Table, Value};
 
 const FOLDER: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/tests/swarm");
@@ -33,6 +35,19 @@ fn every_protocol_holds_and_every_mistake_is_found_out() {
     let output = swarm(&[FOLDER]);
     println!("{}", said(&output));
     assert!(output.status.success(), "{}", said(&output));
+
+    // Each check of each scenario and template is violated by some case. Only a bug in the simulator itself can violate
+    // the exempt ones, so other tests feed them forged records.
+    let exempt = ["messages", "accounted-for", "flows"];
+    let report = said(&output);
+    let templates =
+        templates().iter().map(|template| ("templates", Document::from_json(template.json).expect("valid")));
+    for (sheet, document) in builtins().map(|name| (name, builtin(name).expect(name))).chain(templates) {
+        let section = report.split("\n\n").find(|section| section.contains(&format!(" ({sheet})\n"))).expect(sheet);
+        for check in document.checks.iter().map(CheckRule::name).filter(|name| !exempt.contains(name)) {
+            assert!(section.contains(&format!(": {check}: ")), "no case of {sheet} violates {check}");
+        }
+    }
 }
 
 #[test]

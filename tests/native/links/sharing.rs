@@ -216,7 +216,7 @@ fn a_scenario_comes_from_elsewhere_and_its_host_is_named() {
     assert_eq!(player.timeline().document().title, "My town");
     assert!(told(&player)[0].contains("did you mean \"my-town\""), "{:?}", told(&player));
     for (fetched, expected) in [
-        ("src\nexample.org\n\n<!doctype html>".to_owned(), "Nothing here can read this"),
+        ("src\nexample.org\n\n<!doctype html>".to_owned(), "unknown format"),
         ("src\nexample.org\n\n{\"name\": 5}".to_owned(), "This scenario cannot be opened: "),
         ("src\n\n\nexample.org did not answer.".to_owned(), "example.org did not answer. Here is “"),
         ("src\n".to_owned(), "Here is “"),

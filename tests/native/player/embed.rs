@@ -167,3 +167,22 @@ fn what_one_copies_leads_to_the_moment_in_every_form() {
         }
     }
 }
+
+#[test]
+fn captions_and_titles_stay_text_in_every_form() {
+    let markup = "a\" >}} %} {{ b }} <i>\n*c* [d](e)";
+    let document = faultline::scenario::Document {
+        title: markup.to_owned(),
+        ..faultline::scenario::builtin("chat").expect("chat")
+    };
+    let mut figure = Embedding::new(&Player::new(document.into()).expect("it is valid"));
+    figure.caption = markup.to_owned();
+    for form in Form::ALL {
+        figure.form = *form;
+        let code = figure.code("https://example.org/app/");
+        let markdown = (*form == Form::Markdown).then_some(["*c*", "[d]("]).into_iter().flatten();
+        for raw in [">}} %}", "{{ b", "<i>", "\n*c"].into_iter().chain(markdown) {
+            assert!(!code.contains(raw), "{raw} in {code}");
+        }
+    }
+}

@@ -3,6 +3,7 @@
 mod breaks;
 mod courses;
 mod embed;
+mod files;
 mod hunt;
 mod menus;
 mod playback;

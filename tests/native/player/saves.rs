@@ -68,7 +68,9 @@ fn a_report_tells_what_broke_and_leads_there() {
     let report = player.save(Save::Report, PAGE).text;
     let broken = player.timeline().run().violations()[0].clone();
     assert!(
-        report.contains(&*broken.told) && report.contains("kill sender-2") && report.contains("**broken"),
+        report.contains("is lost: the last copy went when sender-1 crashed")
+            && report.contains("kill sender-2")
+            && report.contains("**violated"),
         "{report}"
     );
     assert!(report.contains("```mermaid\nsequenceDiagram\n"), "{report}");

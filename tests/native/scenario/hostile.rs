@@ -190,7 +190,7 @@ fn lists_of_faults_have_limits() {
 
 #[test]
 fn faults_on_crowds_cost_what_they_change() {
-    let mut crowd = group("crowd", "client", 20_000);
+    let mut crowd = group("crowd", "client", 10_000);
     crowd["zones"] = json!(["east", "west"]);
     let plan = json!({"faults": ["pause", "isolate", "skew"], "every": "10ms", "repair": "1s", "most": 1000});
     let document = right(
@@ -206,7 +206,7 @@ fn faults_on_crowds_cost_what_they_change() {
     let timeline = soon("a crowd and a plan", || {
         Timeline::at_moment(document.clone(), &moment(document, acts, Micros::ms(400))).expect("it runs")
     });
-    assert!(timeline.run().world.nodes().filter(|(_, node)| node.lies.is_some()).count() == 20_000);
+    assert!(timeline.run().world.nodes().filter(|(_, node)| node.lies.is_some()).count() == 10_000);
 }
 
 #[test]

@@ -365,7 +365,7 @@ fn a_step_shows_the_dials_that_it_speaks_of() {
     assert_eq!(shown("one-computer", 3), ["rate"], "its text names it, and no task needs it");
     assert_eq!(shown("quorum", 3), ["r", "w", "rate"], "its text names the last");
     assert_eq!(shown("quorum", 5), ["versions"], "what only puts back what the step before has left is not meant");
-    assert_eq!(shown("raft", 4), ["longest"]);
+    assert_eq!(shown("raft", 4), ["longest", "pre-vote"]);
 }
 
 #[test]

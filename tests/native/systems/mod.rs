@@ -13,6 +13,7 @@ mod figures_tele;
 mod figures_time;
 mod foca;
 mod leases;
+mod lesson_faults;
 mod membership;
 mod raft;
 mod redundancy;

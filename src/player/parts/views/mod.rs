@@ -82,6 +82,10 @@ impl LinkedViews {
         }
     }
 
+    pub fn fit_space_time(&mut self, now: Time) {
+        self.space_time.fit(now);
+    }
+
     /// Scrolls the space-time diagram back to the cursor.
     pub fn follow_cursor(&mut self) {
         self.space_time.follow_cursor();

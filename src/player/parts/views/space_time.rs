@@ -9,7 +9,7 @@ use crate::scene::{DisplayList, Point, View};
 use crate::sim::{Micros, NodeId, Payload, RecordId, Time, clock};
 use crate::timeline::Timeline;
 use crate::trace::{Log, course};
-use crate::views::{self, Axis, Look, Sight};
+use crate::views::{self, Annotations, Axis, Look, Sight};
 
 /// The diagram's display options, and the time axis that maps pointer positions to times.
 #[derive(Clone, Default)]
@@ -70,7 +70,14 @@ impl SpaceTimeView {
             hovered: canvas.hovered,
             instant: hovered_time,
         };
-        self.axis = views::space_time(&sight, list);
+        let annotations =
+            Annotations { violations: timeline.run().violations(), descriptions: timeline.document().is_recording() };
+        self.axis = views::annotated_space_time(&sight, annotations, list);
+    }
+
+    /// Shows everything up to `now`, with room for the last descriptions.
+    pub fn fit(&mut self, now: Time) {
+        self.look.span = Some(Micros(now.0 + now.0 / 5));
     }
 
     pub fn reset(&mut self) {

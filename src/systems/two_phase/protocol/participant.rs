@@ -210,6 +210,10 @@ impl Participant {
     pub fn prepared(&self) -> usize {
         self.prepared.len()
     }
+    /// Returns since when a prepared transaction has held its locks.
+    pub(crate) fn locked_since(&self, tx: Tx) -> Option<Time> {
+        self.prepared.get(&tx).map(|prepared| prepared.since)
+    }
     /// The transactions that it is in doubt about.
     pub fn in_doubt(&self) -> impl Iterator<Item = Tx> {
         self.prepared.iter().filter(|(_, prepared)| prepared.in_doubt).map(|(tx, _)| *tx)

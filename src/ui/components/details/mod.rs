@@ -1,5 +1,6 @@
 //! The details panel: the selection, parameters, properties, charts and recent events.
 
+mod assumptions;
 mod chart;
 mod inspector;
 mod properties;

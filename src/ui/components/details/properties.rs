@@ -3,10 +3,13 @@
 use yew::prelude::*;
 
 use crate::link;
+use crate::model::Verdict;
 use crate::player::{Action, Broken, Promised, promises};
 use crate::ui::browser::url;
 use crate::ui::components::widgets::Button;
 use crate::ui::hooks::{LayoutAction, Panel, use_copy, use_language, use_layout, use_session, use_session_handle};
+
+use super::assumptions::Assumptions;
 
 #[component]
 pub fn PropertyList() -> Html {
@@ -17,6 +20,7 @@ pub fn PropertyList() -> Html {
 
     html! {
         <div class="promises">
+            <Assumptions />
             <Button
                 id="promises"
                 class="fold-head"
@@ -48,17 +52,20 @@ struct PropertyProps {
 #[component]
 fn Property(PropertyProps { model }: &PropertyProps) -> Html {
     let lang = use_language();
-    let (class, symbol) = match (model.broken.is_empty(), model.doubt) {
-        (true, None) => ("well", "✓ "),
-        (true, Some(_)) => ("unknown", "? "),
-        (false, _) => ("broken", "✗ "),
+    let (class, symbol) = match model.verdict {
+        Verdict::Holds => ("well", "✓ "),
+        Verdict::Violated => ("broken", "✗ "),
+        Verdict::Inconclusive(_) => ("unknown", "? "),
+        Verdict::NotChecked { .. } => ("unknown", "○ "),
     };
 
     html! {
         <li {class}>
             <p class="brief"><span aria-hidden="true">{ symbol }</span>{ lang.text(&model.brief) }</p>
             <p class="promise">{ lang.text(&model.promise) }</p>
-            if let Some(reason) = model.doubt { <p>{ lang.text(&reason.to_string()) }</p> }
+            if let Some(reason) = model.verdict.reason() {
+                <p class="reason"><b>{ lang.text(model.verdict.word()) }{ ": " }</b>{ lang.text(reason) }</p>
+            }
             if !model.broken.is_empty() {
                 <ol>
                     for violation in &model.broken { <Violation key={violation.which} model={violation.clone()} /> }

@@ -1,7 +1,7 @@
 //! Saving and opening files. Nothing leaves the browser.
 
 use gloo::file::File;
-use gloo::file::futures::read_as_text;
+use gloo::file::futures::read_as_bytes;
 use web_sys::HtmlInputElement;
 use yew::platform::spawn_local;
 use yew::prelude::*;
@@ -14,7 +14,7 @@ use crate::ui::hooks::{use_language, use_overlay, use_session_handle};
 use crate::ui::session::Session;
 
 /// Far above the limit for a scenario, because the recording of a long test can be this large.
-const MAX_FILE_BYTES: u64 = 16_000_000;
+const MAX_FILE_BYTES: u64 = 100_000_000;
 
 /// Saves the run as an image, an animation or data.
 #[component]
@@ -134,6 +134,11 @@ pub fn OpenFile() -> Html {
 }
 
 async fn open(file: &File) -> Result<Player, String> {
-    let text = if file.size() <= MAX_FILE_BYTES { read_as_text(file).await.ok() } else { None };
-    Player::from_text(&text.ok_or_else(|| format!("{} is too large, or cannot be read.", file.name()))?)
+    if file.size() > MAX_FILE_BYTES {
+        let (name, limit) = (file.name(), MAX_FILE_BYTES / 1_000_000);
+        return Err(format!(
+            "{name} is larger than {limit} MB, the limit of the page. The command line reads up to 1 GiB."
+        ));
+    }
+    Player::from_file(read_as_bytes(file).await.map_err(|_| format!("{} cannot be read.", file.name()))?)
 }

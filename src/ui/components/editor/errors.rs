@@ -1,6 +1,7 @@
 use yew::prelude::*;
 
 use crate::editor::{Editing, Mistake, Page};
+use crate::scenario::Problem;
 use crate::ui::components::widgets::Button;
 use crate::ui::hooks::{use_edit, use_language, use_session};
 
@@ -17,12 +18,17 @@ pub fn ErrorSummary() -> Html {
     let session = use_session();
     let player = session.player();
     let Some(editor) = player.editor() else { return Html::default() };
-    let errors = editor.mistakes();
-    let count = match errors.len() {
-        0 => return Html::default(),
-        1 => "A mistake".to_owned(),
-        count => format!("{count} mistakes"),
+    let mut errors = editor.mistakes();
+    let heading = match (errors.len(), editor.warnings().len()) {
+        (0, 0) => return Html::default(),
+        (0, _) => "The scenario runs, but it reads something that no component reports.".to_owned(),
+        (1, _) => "A mistake. The stage shows the scenario as it was before.".to_owned(),
+        (count, _) => format!("{count} mistakes. The stage shows the scenario as it was before."),
     };
+    if errors.is_empty() {
+        let unlocated = |warning: &Problem| Mistake { at: warning.at.clone(), told: warning.told.clone(), line: None };
+        errors = editor.warnings().iter().map(unlocated).collect();
+    }
 
     // The JSON page refers to a field by line and path, and the forms by its label.
     let in_source = editor.page() == Page::Text;
@@ -43,7 +49,7 @@ pub fn ErrorSummary() -> Html {
 
     html! {
         <div class="troubles" role="status">
-            <p>{ lang.text(&format!("{count}. The stage shows the scenario as it was before.")) }</p>
+            <p>{ lang.text(&heading) }</p>
             <ul>{ for errors.iter().take(MAX_LISTED).map(item) }</ul>
         </div>
     }

@@ -1,0 +1,289 @@
+//! The three ways to write a history: EDN, JSON, and the table in `history.txt` and `jepsen.log`.
+
+use std::collections::BTreeSet;
+use std::rc::Rc;
+
+use crate::check::linear::Kind;
+use crate::scenario::recording::edn::Edn;
+use crate::scenario::recording::{LineCounter, at_line, count};
+use crate::scenario::{Problem, Tree, hidden, json};
+
+use super::Event;
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) enum Syntax {
+    /// Maps, one after another or in a vector or list.
+    Edn,
+    /// Objects, one after another or in an array.
+    Json,
+    /// The columns process, type, operation, value and error, optionally after a logger's prefix.
+    Table,
+}
+
+impl Syntax {
+    /// Recognizes an EDN or JSON history by its first operation, even if that is malformed.
+    pub fn of_structured(text: &str) -> Option<Syntax> {
+        let mut edn = Edn::new(text);
+        edn.skip().ok()?;
+        let in_list = edn.eat("[") || edn.eat("(");
+        edn.skip().ok()?;
+        let rest = edn.rest();
+        if in_list && matches!(rest.trim_end(), "]" | ")") {
+            return Some(Syntax::Edn);
+        }
+        let (tag, fields) = rest.split_once('{')?;
+        let is_tag = tag.starts_with('#') && !tag.trim_end().contains(char::is_whitespace);
+        if (tag.is_empty() || is_tag) && fields.trim_start().starts_with(':') {
+            return Some(Syntax::Edn);
+        }
+        let first = &rest[..json_length(rest).unwrap_or(rest.len())];
+        let has = |key: &str| match Tree::from_json(first) {
+            Ok(object) => object.field(key).is_some(),
+            Err(_) => first.split(&format!("\"{key}\"")).skip(1).any(|after| after.trim_start().starts_with(':')),
+        };
+        (tag.is_empty() && (in_list || has("process") || has("type") && !has("groups"))).then_some(Syntax::Json)
+    }
+
+    pub fn is_table(text: &str) -> bool {
+        text.lines().filter_map(Row::find).any(|row| row.kind == Kind::Invoke)
+    }
+
+    /// Returns the events, and warnings about skipped lines.
+    pub(super) fn parse(self, text: &str) -> Result<(Vec<Event>, Vec<Problem>), Problem> {
+        let mut reader = Reader::default();
+        match self {
+            Syntax::Edn => reader.edn(text)?,
+            Syntax::Json => reader.json(text)?,
+            Syntax::Table => reader.table(text)?,
+        }
+        let Reader { mut events, warnings, .. } = reader;
+        if events.windows(2).any(|pair| pair[0].line == pair[1].line) {
+            events.iter_mut().zip(1..).for_each(|(event, position)| event.line = position);
+        }
+        Ok((events, warnings))
+    }
+}
+
+#[derive(Default)]
+struct Reader {
+    events: Vec<Event>,
+    warnings: Vec<Problem>,
+    /// The names of processes and operations, each allocated once.
+    names: BTreeSet<Rc<str>>,
+}
+
+const UNCLOSED_LIST: &str = "the closing bracket of the history is missing; the file may be cut short";
+
+impl Reader {
+    fn edn(&mut self, text: &str) -> Result<(), Problem> {
+        let (mut edn, mut lines, mut open_lists) = (Edn::new(text), LineCounter::new(text), 0);
+        loop {
+            let skipped = edn.skip();
+            let line = lines.line_of(edn.rest());
+            let invalid = |cause: &str| at_line(line, format!("invalid EDN: {cause}"));
+            skipped.map_err(invalid)?;
+            if edn.eat("[") || edn.eat("(") {
+                open_lists += 1;
+            } else if open_lists > 0 && (edn.eat("]") || edn.eat(")")) {
+                open_lists -= 1;
+            } else if let Some(map) = edn.next().map_err(invalid)? {
+                self.push(map, line).map_err(|told| at_line(line, told))?;
+            } else {
+                return if open_lists == 0 { Ok(()) } else { Err(invalid(UNCLOSED_LIST)) };
+            }
+        }
+    }
+
+    fn json(&mut self, text: &str) -> Result<(), Problem> {
+        let (mut rest, mut lines, mut open_lists) = (text, LineCounter::new(text), 0);
+        loop {
+            rest = rest.trim_start_matches(|c: char| c.is_whitespace() || c == ',');
+            let line = lines.line_of(rest);
+            if let Some(inside) = rest.strip_prefix('[') {
+                (rest, open_lists) = (inside, open_lists + 1);
+            } else if let Some(after) = rest.strip_prefix(']').filter(|_| open_lists > 0) {
+                (rest, open_lists) = (after, open_lists - 1);
+            } else if rest.is_empty() {
+                return if open_lists == 0 {
+                    Ok(())
+                } else {
+                    Err(at_line(line, format!("invalid JSON: {UNCLOSED_LIST}")))
+                };
+            } else {
+                let (object, after) = rest.split_at(json_length(rest).unwrap_or(rest.len()));
+                let object = json::parse_located(object.trim_end())
+                    .map_err(|error| at_line(line + error.line as u32 - 1, format!("invalid JSON: {}", error.cause)))?;
+                self.push(object, line).map_err(|told| at_line(line, told))?;
+                rest = after;
+            }
+        }
+    }
+
+    fn table(&mut self, text: &str) -> Result<(), Problem> {
+        // A log has other lines between the operations. In a bare table they are suspicious.
+        let is_log = text.lines().find_map(Row::find).is_some_and(|row| row.prefixed);
+        let mut skipped = Vec::new();
+        for (text, line) in text.lines().map(str::trim).zip(1..) {
+            if let Some(row) = Row::find(text) {
+                let event = self.row(&row, line).map_err(|told| at_line(line, told))?;
+                self.events.push(event);
+            } else if let Some(told) = Row::malformed(text) {
+                return Err(at_line(line, told));
+            } else if !is_log && !text.is_empty() && !text.starts_with(['#', ';']) {
+                skipped.push(line);
+            }
+        }
+        if let Some(first) = skipped.first() {
+            let told = format!("skipped {} without an operation, starting here", count(skipped.len(), "line"));
+            self.warnings.push(at_line(*first, told));
+        }
+        Ok(())
+    }
+
+    fn row(&mut self, row: &Row, line: u32) -> Result<Event, String> {
+        let (process, op) = (self.name(row.process), Some(self.name(row.op)));
+        let (kind, key, result, time, index) = (row.kind, None, None, None, None);
+        let mut event = Event { line, process, kind, op, key, value: None, result, error: None, time, index };
+        let (column, error) = row.rest.split_once('\t').unwrap_or((row.rest, ""));
+        let mut edn = Edn::new(column);
+        let (value, rest) = match edn.next() {
+            // Old versions of Jepsen print strings without their quotes.
+            Ok(Some(Tree::Text(_))) if row.tabbed && !column.starts_with([':', '"']) => (Some(text(column)), ""),
+            Ok(value) => (value, edn.rest()),
+            Err(cause) if event.is_client() && matches!(kind, Kind::Invoke | Kind::Ok) => {
+                return Err(format!("invalid value: {cause}"));
+            }
+            Err(_) => (Some(text(column)), ""),
+        };
+        event.value = value;
+        event.error = Some(format!("{rest} {error}").trim()).filter(|error| !error.is_empty()).map(Box::from);
+        Ok(event)
+    }
+
+    /// Adds the event that an EDN map or a JSON object describes.
+    fn push(&mut self, map: Tree, line: u32) -> Result<(), String> {
+        let Tree::Fields(mut fields) = map else {
+            return Err(format!("expected an operation with a process, a type and an f, found {}", map.words()));
+        };
+        let mut take = |name: &str| {
+            let index = fields.iter().position(|(key, _)| key.trim_start_matches(':') == name)?;
+            Some(fields.swap_remove(index).1)
+        };
+        let present = |value: &Tree| *value != Tree::Nothing;
+        let word = |name: &str, value: Tree| match value {
+            Tree::Text(word) | Tree::Number(word) => Ok(word),
+            other => Err(format!("expected a name as \"{name}\", found {}", other.words())),
+        };
+        let number = |value: Option<Tree>| match value? {
+            Tree::Number(number) | Tree::Text(number) => crate::sim::read_number(&number),
+            _ => None,
+        };
+        let process = take("process").ok_or("no \"process\"; expected a number or a name")?;
+        let process = self.name(word("process", process)?.trim_end_matches(".0"));
+        let kind = take("type").ok_or("no \"type\"; expected invoke, ok, fail or info")?;
+        let kind = Kind::parse(&word("type", kind)?.trim_start_matches(':').to_ascii_lowercase())?;
+        let op = take("f").filter(present).or_else(|| take("op")).filter(present);
+        let op = op.map(|op| word("f", op.clone()).unwrap_or_else(|_| op.json())).map(|op| self.name(&op));
+        let error = take("error").filter(present).map(|error| word("", error.clone()).unwrap_or_else(|_| error.json()));
+        self.events.push(Event {
+            line,
+            process,
+            kind,
+            op,
+            key: take("key").filter(present),
+            value: take("value"),
+            result: take("result").and_then(|result| if let Tree::Flag(flag) = result { Some(flag) } else { None }),
+            error: error.map(String::into_boxed_str),
+            time: number(take("time")),
+            index: number(take("index")),
+        });
+        Ok(())
+    }
+
+    /// Interns a name, without the colon of a keyword. Invisible characters are escaped, so different names stay different.
+    fn name(&mut self, name: &str) -> Rc<str> {
+        let name = name.trim_start_matches(':');
+        if name.contains(hidden) {
+            let escape = |c: char| if hidden(c) { format!("\\u{:04x}", c as u32) } else { c.to_string() };
+            return name.chars().map(escape).collect::<String>().into();
+        }
+        self.names.get(name).cloned().unwrap_or_else(|| {
+            let name: Rc<str> = name.into();
+            self.names.insert(name.clone());
+            name
+        })
+    }
+}
+
+fn text(text: &str) -> Tree {
+    Tree::Text(text.trim().to_owned())
+}
+
+/// Returns the length of the JSON object at the start of a text, or `None` if its brackets do not close.
+fn json_length(text: &str) -> Option<usize> {
+    let (mut depth, mut in_string, mut escaped) = (0, false, false);
+    let last = text.bytes().position(|byte| {
+        in_string ^= byte == b'"' && !escaped;
+        escaped = byte == b'\\' && !escaped;
+        if !in_string {
+            depth += i32::from(byte == b'{') - i32::from(byte == b'}');
+        }
+        !in_string && byte == b'}' && depth <= 0
+    })?;
+    Some(last + 1)
+}
+
+/// A line of the table.
+struct Row<'a> {
+    /// Whether a logger's text precedes the process.
+    prefixed: bool,
+    process: &'a str,
+    kind: Kind,
+    op: &'a str,
+    /// Whether a tab separates the operation from the value.
+    tabbed: bool,
+    /// The value and the error.
+    rest: &'a str,
+}
+
+fn is_integer(word: &str) -> bool {
+    !word.is_empty() && word.bytes().all(|byte| byte.is_ascii_digit())
+}
+
+fn split_word(text: &str) -> (&str, &str) {
+    let text = text.trim_start();
+    text.split_at(text.find(char::is_whitespace).unwrap_or(text.len()))
+}
+
+impl<'a> Row<'a> {
+    /// Finds the columns `process type operation`. After a prefix, the last two must be keywords.
+    fn find(line: &'a str) -> Option<Row<'a>> {
+        let (mut process, mut rest) = split_word(line);
+        let (mut first, mut prefixed) = (true, false);
+        while !rest.is_empty() {
+            let (word, after_kind) = split_word(rest);
+            let kind = Kind::WORDS.iter().find(|(name, _)| *name == word.trim_start_matches(':'));
+            if let Some((_, kind)) = kind {
+                let (op, after) = split_word(after_kind);
+                let keywords = word.starts_with(':') && op.starts_with(':');
+                let is_process = is_integer(process) || process.trim_start_matches(':') == "nemesis";
+                if !op.is_empty() && (is_process && (keywords || !prefixed) || first && keywords) {
+                    let tabbed = after.trim_start_matches(' ').starts_with('\t');
+                    return Some(Row { prefixed, process, kind: *kind, op, tabbed, rest: after.trim_start() });
+                }
+            }
+            // A column of indices is not a logger's prefix.
+            (prefixed, first) = (prefixed || !is_integer(process), false);
+            (process, rest) = (word, after_kind);
+        }
+        None
+    }
+
+    /// Explains what is wrong with a line that starts like a row but is not one.
+    fn malformed(line: &str) -> Option<String> {
+        let logged = line.split_once("jepsen.util").map(|(_, rest)| rest.trim_start_matches([' ', '-', ':']));
+        let (process, rest) = split_word(logged.unwrap_or(line));
+        let kind = split_word(rest).0.strip_prefix(':').filter(|_| is_integer(process))?;
+        Some(Kind::parse(kind).err().unwrap_or("the operation is missing; the file may be cut short".to_owned()))
+    }
+}

@@ -1,0 +1,157 @@
+//! Builds the document that replays a recording, within the limits of a document.
+
+use crate::scenario::schema::Schema;
+use crate::scenario::validate::MAX_LIST;
+use crate::scenario::{CheckRule, Document, Problem, Tree, hidden};
+use crate::sim::{Micros, Time};
+use crate::systems::recorded::process::{Deed, Script};
+
+use super::{KIND, MAX_NAME};
+
+/// The number of processes that are drawn.
+pub const MAX_PROCESSES: usize = 60;
+/// The bytes of a document that scripts, groups and links may take. The rest is for the verdict and the warnings.
+const MAX_BYTES: usize = 220_000;
+/// The bytes that a group or a link takes in a document, without its names.
+const ENTRY_BYTES: usize = 120;
+/// The number of characters of an event's text that are kept.
+const MAX_TEXT: usize = 300;
+
+/// A process of a recording.
+#[derive(Debug, Default)]
+pub struct Lane {
+    pub name: String,
+    /// The caption above it on the canvas.
+    pub title: &'static str,
+    /// Its column on the canvas.
+    pub tier: u32,
+    /// Ascending by time.
+    pub deeds: Vec<(Time, Deed)>,
+}
+
+/// The part of a recording that is drawn.
+#[derive(Debug, Default)]
+pub struct Replay {
+    pub title: &'static str,
+    pub summary: String,
+    pub layout: &'static str,
+    /// Simulated seconds per second.
+    pub speed: f64,
+    pub lanes: Vec<Lane>,
+    /// Pairs of indices into `lanes`.
+    pub links: Vec<(usize, usize)>,
+    /// The time of the last event.
+    pub end: Time,
+    pub check: Option<CheckRule>,
+    /// Each simplification with its source.
+    pub simplifications: Vec<(&'static str, &'static str)>,
+    pub warnings: Vec<Problem>,
+}
+
+/// Tracks how much more of a recording fits into a document. Each method returns whether the item still fits.
+#[derive(Default)]
+pub struct Capacity {
+    bytes: usize,
+    lanes: usize,
+    links: usize,
+}
+
+impl Capacity {
+    pub fn add_deed(&mut self, at: Time, deed: &Deed) -> bool {
+        let mut line = String::new();
+        Script::write(at, deed, &mut line);
+        self.add_bytes(json_bytes(&line))
+    }
+
+    pub fn add_lane(&mut self, name: &str) -> bool {
+        self.lanes += 1;
+        self.add_bytes(ENTRY_BYTES + json_bytes(name)) && self.lanes <= MAX_PROCESSES
+    }
+
+    pub fn add_link(&mut self, one: &str, other: &str) -> bool {
+        self.links += 1;
+        self.add_bytes(ENTRY_BYTES + json_bytes(one) + json_bytes(other)) && self.links <= MAX_LIST
+    }
+
+    fn add_bytes(&mut self, bytes: usize) -> bool {
+        self.bytes += bytes;
+        self.bytes <= MAX_BYTES
+    }
+}
+
+fn json_bytes(text: &str) -> usize {
+    text.len() + text.matches(['"', '\\', '\n']).count()
+}
+
+impl Replay {
+    pub fn document(&self) -> Result<Document, Vec<Problem>> {
+        let text = |text: &str| Tree::Text(text.to_owned());
+        let fields = |all: Vec<(&str, Tree)>| {
+            Tree::Fields(all.into_iter().map(|(name, value)| (name.to_owned(), value)).collect())
+        };
+        let group = |lane: &Lane| {
+            let mut script = String::new();
+            lane.deeds.iter().for_each(|(at, deed)| Script::write(*at, deed, &mut script));
+            fields(vec![
+                ("name", text(&lane.name)),
+                ("kind", text(KIND)),
+                ("title", text(lane.title)),
+                ("tier", Tree::Number(lane.tier.to_string())),
+                ("config", fields(vec![("script", Tree::Text(script))])),
+            ])
+        };
+        let link = |(one, other): &(usize, usize)| {
+            fields(vec![("between", Tree::List(vec![text(&self.lanes[*one].name), text(&self.lanes[*other].name)]))])
+        };
+        let note = |what: &str, source: &str| fields(vec![("what", text(what)), ("source", text(source))]);
+        // The warnings travel with the document, so that the recipient of a link can read them too.
+        let warnings = self.warnings.iter().map(|warning| note(&format!("Warning: {warning}"), ""));
+        let notes = warnings.chain(self.simplifications.iter().map(|(what, source)| note(what, source)));
+        let length = Micros::secs(self.end.0 / 1_000_000 + 2);
+        let document = fields(vec![
+            ("name", text("recording")),
+            ("title", text(self.title)),
+            ("summary", text(&self.summary)),
+            ("hint", text("A recording of another system: it can be gone through, not changed.")),
+            ("length", Tree::Text(length.to_string())),
+            ("speed", Tree::Number(self.speed.to_string())),
+            ("layout", text(self.layout)),
+            ("groups", Tree::List(self.lanes.iter().map(group).collect())),
+            ("links", Tree::List(self.links.iter().map(link).collect())),
+            ("checks", Tree::List(self.check.iter().map(Schema::to_tree).collect())),
+            ("simplifications", Tree::List(notes.collect())),
+        ]);
+        Document::from_json(&document.json())
+    }
+}
+
+/// Returns up to `limit` characters of a user's text, on one line and with invisible characters replaced.
+pub fn visible(text: &str, limit: usize) -> String {
+    let mut letters = text.trim().chars().map(|c| match c {
+        '\t' | '\n' | '\r' => ' ',
+        c if hidden(c) => '\u{fffd}',
+        c => c,
+    });
+    let kept: String = letters.by_ref().take(limit).collect();
+    kept + if letters.next().is_some() { "…" } else { "" }
+}
+
+/// Prepares a user's text for a script. `@7` would be shown as the name of node 7, so it is escaped as `@@7`.
+pub fn script_text(text: &str) -> String {
+    let mut escaped = String::new();
+    for c in visible(text, MAX_TEXT).chars() {
+        if c.is_ascii_digit() && escaped.ends_with('@') {
+            escaped.push('@');
+        }
+        escaped.push(c);
+    }
+    escaped
+}
+
+/// Returns the user's name for a process, with a suffix if replacing or cutting characters has made it ambiguous.
+pub fn unique_name(name: &str, lanes: &[Lane]) -> String {
+    let name = Some(visible(name, MAX_NAME - 8)).filter(|name| !name.is_empty()).unwrap_or("process".to_owned());
+    let numbered = (2..).map(|number| format!("{name}-{number}"));
+    let mut candidates = std::iter::once(name.clone()).chain(numbered);
+    candidates.find(|name| lanes.iter().all(|lane| lane.name != *name)).unwrap_or_default()
+}

@@ -1,0 +1,83 @@
+//! The verdict that a recording's document stores.
+
+use std::rc::Rc;
+
+use crate::model::{Check, Record, Verdict, Violation, What, World};
+use crate::sim::{RecordId, Scale, Time, clock};
+
+crate::choice! {
+    /// The result of checking a whole history when its file was read.
+    pub enum StoredVerdict {
+        /// The history is linearizable.
+        Holds = "holds",
+        /// It is not linearizable.
+        Violated = "violated",
+        /// The search gave up.
+        Inconclusive = "inconclusive",
+        /// No model fits its operations.
+        NotChecked = "not-checked",
+    }
+}
+
+impl StoredVerdict {
+    /// Returns the verdict for a replay that has not reached a violation.
+    pub(crate) fn before_violation(self, reason: &str, evidence: &[(String, Time)]) -> Verdict {
+        match self {
+            StoredVerdict::Holds => Verdict::Holds,
+            StoredVerdict::Violated => {
+                let at = clock(evidence.last().map_or(Time::ZERO, |(_, at)| *at));
+                Verdict::Inconclusive(format!("The history is violated later, at {at} s."))
+            }
+            StoredVerdict::Inconclusive => Verdict::Inconclusive(reason.to_owned()),
+            StoredVerdict::NotChecked => Verdict::NotChecked { reason: reason.to_owned(), pending: false },
+        }
+    }
+}
+
+/// Reports a stored violation when the replay reaches it.
+#[derive(Clone)]
+pub(crate) struct StoredViolation {
+    name: Rc<str>,
+    property: Rc<str>,
+    reason: Rc<str>,
+    /// The node and time of each call and return that shows the violation. The last one is the violation itself.
+    evidence: Rc<[(String, Time)]>,
+    records: Vec<RecordId>,
+}
+
+impl StoredViolation {
+    pub fn new(name: &str, property: &str, reason: &str, evidence: &[(String, Time)]) -> StoredViolation {
+        let (name, property, reason) = (name.into(), property.into(), reason.into());
+        StoredViolation { name, property, reason, evidence: evidence.into(), records: Vec::new() }
+    }
+}
+
+impl Check for StoredViolation {
+    fn name(&self) -> &str {
+        &self.name
+    }
+
+    fn promise(&self) -> &str {
+        &self.property
+    }
+
+    fn observe(&mut self, record: &Record, world: &World, found: &mut Vec<Violation>) {
+        let matches = |(node, at): &(String, Time)| *at == record.at && node == world.name(record.node);
+        if !matches!(record.what, What::Sent { .. } | What::Arrived { .. }) || !self.evidence.iter().any(matches) {
+            return;
+        }
+        self.records.push(record.id);
+        if self.evidence.last().is_some_and(matches) {
+            let (check, told, evidence) = (self.name.clone(), self.reason.clone(), self.records.clone());
+            found.push(Violation { check, at: record.at, record: record.id, node: record.node, told, evidence });
+        }
+    }
+
+    fn weigh(&self, scale: &mut Scale) {
+        scale.own(size_of::<Self>() + size_of_val(&self.records[..]));
+    }
+
+    fn clone_box(&self) -> Box<dyn Check> {
+        Box::new(self.clone())
+    }
+}

@@ -1,0 +1,237 @@
+//! Compares the metrics, events and roles that a document reads with those that its components declare.
+//!
+//! A condition on a name that nothing reports is never true, so a property built from it would hold, or fail, whatever
+//! the run does. Such a document still opens, because released documents must, but it gets a warning and the check has no
+//! verdict.
+
+use crate::model::{Fact, Kind, MESSAGE_COUNTERS, Metric, Unit, World, engine_metrics, kind};
+use crate::sim::{Value, nearest};
+use crate::trace::{KIND_WORDS, Metrics, READ_METRICS, Stat};
+
+use super::problem::short;
+use super::promise::Judge;
+use super::{Act, CheckRule, Condition, Document, Group, Problem, Promise, STATES};
+
+/// Names that users try, with the metrics that they most likely mean.
+const SYNONYMS: [(&[&str], &[&str]); 3] = [
+    (&["failed", "failures", "errors", "timeouts", "timed out"], &["abandoned", "unavailable"]),
+    (&["latency", "response time", "sojourn", "answered"], &["sojourn", "latency", "delivery"]),
+    (&["requests", "operations", "arrivals"], &["arrivals", "operations", "written"]),
+];
+
+/// The components that can appear in a run.
+pub(super) struct Reporters<'a> {
+    document: &'a Document,
+    /// Each kind with its group, or with `None` if it is added alone.
+    kinds: Vec<(&'static Kind, Option<&'a Group>)>,
+    /// The metrics of the run so far. A metric that has samples is reported, whatever the initial settings say.
+    measured: Option<&'a Metrics>,
+}
+
+impl Document {
+    /// Returns the checks, triggers, tasks and charts that read something that no component here reports.
+    pub fn warnings(&self) -> Vec<Problem> {
+        let reporters = Reporters::of(self);
+        let mut warnings = Vec::new();
+        let mut warn = |at: String, reason: Option<String>| warnings.extend(reason.map(|told| Problem::new(at, told)));
+        for (index, rule) in self.checks.iter().enumerate() {
+            warn(format!("checks[{index}]"), reporters.missing_for_check(rule));
+        }
+        for (index, cue) in self.cues.iter().enumerate() {
+            warn(format!("cues[{index}].when"), cue.when.as_ref().and_then(|when| reporters.missing_for(when)));
+        }
+        for (step_index, step) in self.lesson.iter().flat_map(|lesson| &lesson.steps).enumerate() {
+            for (index, task) in step.tasks.iter().enumerate() {
+                warn(format!("lesson.steps[{step_index}].tasks[{index}].done"), reporters.missing_for(&task.done));
+            }
+        }
+        for (chart_index, chart) in self.vitals.iter().enumerate() {
+            for (index, line) in chart.lines.iter().enumerate() {
+                let missing = line.of.iter().chain([&line.measure]).find_map(|name| reporters.metric(name, None).err());
+                warn(format!("vitals[{chart_index}].lines[{index}]"), missing);
+            }
+        }
+        warnings
+    }
+
+    /// Returns the names of the metrics that this document's components and the engine report.
+    pub fn metric_names(&self) -> Vec<&'static str> {
+        distinct(Reporters::of(self).metrics(None).map(|metric| metric.name).chain(engine_metrics()))
+    }
+
+    /// Returns the unit in which this document's components report a metric.
+    pub fn metric_unit(&self, name: &str) -> Option<Unit> {
+        Reporters::of(self).metric(name, None).ok().or_else(|| crate::model::metric_unit(name))
+    }
+}
+
+impl<'a> Reporters<'a> {
+    /// Collects the document's groups and the components that its cues add.
+    pub fn of(document: &'a Document) -> Reporters<'a> {
+        let groups = document.groups.iter().filter_map(|group| Some((kind(&group.kind)?, Some(group))));
+        let added = document.cues.iter().flat_map(|cue| &cue.then).filter_map(|act| match act {
+            Act::Add { what, .. } => kind(what.strip_prefix("lone-").unwrap_or(what)).map(|kind| (kind, None)),
+            _ => None,
+        });
+        Reporters { document, kinds: groups.chain(added).collect(), measured: None }
+    }
+
+    /// Also collects the components that the user has added to a run.
+    pub fn in_run(document: &'a Document, world: &World, metrics: &'a Metrics) -> Reporters<'a> {
+        let mut reporters = Reporters { measured: Some(metrics), ..Reporters::of(document) };
+        let alone = world.templates().iter().enumerate().skip(document.groups.len());
+        let present = alone.filter(|(template, _)| !world.members(*template).is_empty());
+        reporters.kinds.extend(present.filter_map(|(_, template)| Some((kind(template.kind)?, None))));
+        reporters
+    }
+
+    /// Explains what a check reads that nothing reports, if there is such a thing.
+    pub fn missing_for_check(&self, rule: &CheckRule) -> Option<String> {
+        match &rule.0 {
+            Promise::Conserved { entered, left, inside, at, .. } => {
+                let mut names = entered.iter().chain(left).chain(inside);
+                names.find_map(|name| self.counted(name, at.as_deref()).err())
+            }
+            Promise::Linearizable { at, .. } => {
+                let reported = self.reports_event("ok", at.as_deref());
+                (!reported).then(|| format!("no component {} reports reads and writes", place(at.as_deref())))
+            }
+            Promise::Recorded { .. } => {
+                (!self.document.is_recording()).then(|| "a stored verdict applies only to a recording".to_owned())
+            }
+            Promise::Named(name) => {
+                let events = Judge::new(rule)?.events();
+                let reported = events.is_empty() || events.iter().any(|event| self.reports_event(event, None));
+                let events = events.join(", ");
+                (!reported).then(|| format!("no component here reports the events that \"{name}\" checks ({events})"))
+            }
+            _ => rule.conditions().find_map(|condition| self.missing_for(condition)),
+        }
+    }
+
+    fn missing_for(&self, condition: &Condition) -> Option<String> {
+        let mut missing = None;
+        condition.leaves(&mut |leaf| {
+            let result = match leaf {
+                Condition::Happened { what, at, .. } => self.event(what, at.as_deref()),
+                Condition::Is { node, state, .. } => self.state(state, node),
+                Condition::Measure { name, stat, above, below, .. } => {
+                    let timed = [above, below].into_iter().any(|bound| matches!(bound, Some(Value::Text(_))));
+                    self.metric(name, None).and_then(|unit| comparable(name, unit, *stat, timed))
+                }
+                _ => Ok(()),
+            };
+            missing = missing.take().or(result.err());
+        });
+        missing
+    }
+
+    /// Returns the components that a node or group name can refer to. A zone or an unknown name can refer to any.
+    fn at(&self, at: Option<&str>) -> impl Iterator<Item = (&'static Kind, Option<&'a Group>)> + Clone {
+        let at = at.filter(|at| self.document.groups.iter().any(|group| group.may_hold(at)));
+        let matches = move |group: Option<&Group>| at.zip(group).is_none_or(|(at, group)| group.may_hold(at));
+        self.kinds.iter().copied().filter(move |(_, group)| matches(*group))
+    }
+
+    fn metrics(&self, at: Option<&str>) -> impl Iterator<Item = &'static Metric> {
+        let enabled = move |(kind, group): (&'static Kind, Option<&'a Group>)| {
+            kind.metrics.iter().filter(move |metric| group.is_none_or(|group| self.is_enabled(metric, kind, group)))
+        };
+        self.at(at).flat_map(enabled)
+    }
+
+    /// Returns whether a group has the settings that a metric requires, or can get them from a parameter or a cue.
+    fn is_enabled(&self, metric: &Metric, kind: &Kind, group: &Group) -> bool {
+        let satisfied = |(setting, value): &(&str, &str)| {
+            kind.setting(setting, &group.config).is_some_and(|(_, initial)| initial.to_string() == *value)
+                || self.document.dials.iter().any(|dial| dial.group == group.name && dial.field == *setting)
+                || super::held::sets(self.document, setting)
+        };
+        let measured = || self.measured.is_some_and(|metrics| metrics.names().any(|name| name == metric.name));
+        metric.requires.iter().all(satisfied) || measured()
+    }
+
+    /// Returns the unit of a metric, or explains that nothing reports it.
+    fn metric(&self, name: &str, at: Option<&str>) -> Result<Unit, String> {
+        let units = self.metrics(at).filter(|metric| metric.name == name).map(|metric| metric.unit);
+        let engine = engine_metrics().any(|counter| counter == name).then_some(Unit::Count);
+        if let Some(unit) = units.chain(engine).min_by_key(|unit| *unit == Unit::Count) {
+            return Ok(unit);
+        }
+        if let Some((kind, metric)) = self.at(at).find_map(|(kind, _)| Some((kind, kind.metric(name)?))) {
+            let settings: Vec<String> = metric.requires.iter().map(|(key, value)| format!("{key} = {value}")).collect();
+            return Err(format!("a {} reports the metric \"{name}\" only with {}", kind.name, settings.join(" and ")));
+        }
+        let known = distinct(self.metrics(at).map(|metric| metric.name).chain(MESSAGE_COUNTERS));
+        let synonyms = SYNONYMS.iter().filter(|(tried, _)| tried.contains(&name)).flat_map(|(_, meant)| *meant);
+        let synonym = synonyms.copied().find(|meant| known.contains(meant));
+        let suggestion = synonym.or_else(|| nearest(name, known.iter().copied().chain(engine_metrics())));
+        Err(unreported("metric", name, at, suggestion, &known))
+    }
+
+    fn reports_event(&self, name: &str, at: Option<&str>) -> bool {
+        KIND_WORDS.contains(&name) || self.at(at).any(|(kind, _)| kind.events.contains(&name))
+    }
+
+    fn event(&self, name: &str, at: Option<&str>) -> Result<(), String> {
+        if self.reports_event(name, at) {
+            return Ok(());
+        }
+        let known = distinct(self.at(at).flat_map(|(kind, _)| kind.events).copied());
+        let suggestion = nearest(name, known.iter().chain(KIND_WORDS).copied());
+        Err(unreported("event", name, at, suggestion, &known))
+    }
+
+    fn state(&self, name: &str, at: &str) -> Result<(), String> {
+        let roles = || self.at(Some(at)).map(|(kind, _)| kind.roles);
+        if STATES.contains(&name) || roles().any(|roles| roles.is_none_or(|roles| roles.contains(&name))) {
+            return Ok(());
+        }
+        let known = distinct(roles().flatten().flatten().chain(&STATES).copied());
+        Err(unreported("state", name, Some(at), nearest(name, known.iter().copied()), &known))
+    }
+
+    /// Looks up a name in a conservation law, which counts the records of components and the message totals.
+    fn counted(&self, name: &str, at: Option<&str>) -> Result<(), String> {
+        let declared = self.metrics(at).any(|metric| metric.name == name);
+        match name {
+            _ if MESSAGE_COUNTERS.contains(&name) => Ok(()),
+            _ if Fact::NAMES.contains(&name) => self.event(name, at),
+            _ if READ_METRICS.contains(&name) || !declared && engine_metrics().any(|reason| reason == name) => {
+                Err(format!("\"{name}\" is derived from other records, so a conservation law cannot count it"))
+            }
+            _ => self.metric(name, at).map(drop),
+        }
+    }
+}
+
+/// Rejects a duration as the bound of a figure that is not one, which would compare it with millions.
+fn comparable(name: &str, unit: Unit, stat: Stat, timed: bool) -> Result<(), String> {
+    match (stat, unit) {
+        (Stat::Rate | Stat::Count, _) if timed => Err(format!("the rate or count of \"{name}\" is not a duration")),
+        (_, Unit::Count | Unit::Amount(_)) if timed => {
+            Err(format!("the metric \"{name}\" is not a duration; its unit is {}", unit.name()))
+        }
+        _ => Ok(()),
+    }
+}
+
+fn place(at: Option<&str>) -> String {
+    at.map_or("here".to_owned(), |at| format!("at \"{}\"", short(at)))
+}
+
+fn unreported(what: &str, name: &str, at: Option<&str>, suggestion: Option<&str>, known: &[&str]) -> String {
+    let hint = suggestion.map_or(".".to_owned(), |name| format!("; did you mean \"{name}\"?"));
+    let known = if known.is_empty() { "none".to_owned() } else { known.join(", ") };
+    format!("no component {} reports the {what} \"{}\"{hint} Available: {known}", place(at), short(name))
+}
+
+fn distinct(names: impl Iterator<Item = &'static str>) -> Vec<&'static str> {
+    let mut distinct = Vec::new();
+    for name in names {
+        if !distinct.contains(&name) {
+            distinct.push(name);
+        }
+    }
+    distinct
+}

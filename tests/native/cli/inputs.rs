@@ -1,0 +1,229 @@
+//! Verdicts and errors for the files in `tests/fixtures/inputs`, each of which stands for a kind of input.
+#![expect(clippy::disallowed_methods, reason = "it reads and writes files")]
+
+use std::fs;
+
+use crate::shared::binary::{Finished, INPUTS, run_in};
+
+fn faultline(arguments: &[&str]) -> Finished {
+    run_in(INPUTS, arguments)
+}
+
+fn text(name: &str) -> String {
+    fs::read_to_string(format!("{INPUTS}/{name}")).expect(name)
+}
+
+/// Runs a command on a file with this content, which is appended to the arguments.
+fn on_content(arguments: &[&str], content: impl AsRef<[u8]>) -> Finished {
+    let folder = tempfile::tempdir().expect("a folder");
+    fs::write(folder.path().join("input"), content).expect("it is written");
+    run_in(&folder, &[arguments, &["input"]].concat())
+}
+
+#[test]
+fn a_check_of_an_unreported_metric_is_not_checked() {
+    let told = ["no component here reports the metric \"failed\"", "did you mean \"abandoned\""];
+    faultline(&["check", "false-green.toml"]).expect(2, &told);
+    let run = faultline(&["run", "false-green.toml", "--json"]).expect(3, &told).json();
+    assert_eq!(run["checks"][0]["verdict"], "not checked");
+    let corrected = text("false-green.toml").replace("\"failed\"", "\"abandoned\"");
+    assert_eq!(on_content(&["run", "--json"], corrected).expect(1, &[]).json()["checks"][0]["verdict"], "violated");
+}
+
+#[test]
+fn a_skipped_action_is_reported_with_the_nearest_node() {
+    let link = text("act-passed-over.txt");
+    let told = ["\"kill Sender-1\" at 10.000 s was skipped", "did you mean \"sender-1\""];
+    faultline(&["run", &link]).expect(3, &told);
+    faultline(&["report", &link]).expect(3, &told);
+    let skipped = &faultline(&["run", &link, "--json"]).json()["skipped"];
+    assert!(skipped[0]["reason"].as_str().is_some_and(|reason| reason.contains(told[1])), "{skipped}");
+}
+
+#[test]
+fn report_runs_to_the_end() {
+    faultline(&["report", "report-at-zero.edn"]).expect(1, &["**violated**"]);
+}
+
+#[test]
+fn too_many_links_per_node_are_refused_before_the_run() {
+    for command in ["check", "run"] {
+        faultline(&[command, "links-a-node.toml"]).expect(2, &["10003 links; 10000 is the limit"]);
+    }
+}
+
+#[test]
+fn the_initial_value_is_stated_and_can_be_set() {
+    for command in ["run", "check-history"] {
+        faultline(&[command, "starts-at-zero.txt"]).expect(1, &["initial value is assumed to be null"]);
+        faultline(&[command, "starts-at-zero.txt", "--initial", "0"]).expect(0, &["initial value is 0"]);
+        faultline(&[command, "starts-at-zero.txt", "--initial", "1"]).expect(1, &["only 1 was possible"]);
+    }
+}
+
+#[test]
+fn run_and_check_history_agree_on_every_history() {
+    for (file, code, told) in [
+        ("check-history-refuses.edn", 0, "linearizable"),
+        ("comment-first.edn", 0, "linearizable"),
+        ("epoch-time.edn", 0, "linearizable"),
+        ("free-text-error.txt", 0, "linearizable"),
+        ("jepsen-log.log", 0, "linearizable"),
+        ("json-array.json", 0, "linearizable"),
+        ("history-array.json", 1, "only 1 was possible"),
+        ("only-null-left.edn", 1, "only 11 was possible"),
+        ("silent-no-verdict.edn", 1, "read \"green\" on key \"hat\""),
+        ("text-as-number.edn", 1, "read \"8\" (lines 3 to 4) is not linearizable: only 8 was possible"),
+        ("recording-text-lost.jsonl", 1, "only \"alice\" was possible"),
+        ("called-twice.edn", 2, "line 2: process 0 invokes again"),
+        ("history-bad-op.jsonl", 2, "line 2: process 1 invokes without \"op\""),
+        ("history-empty.jsonl", 2, "empty"),
+    ] {
+        faultline(&["run", file]).expect(code, &[told]);
+        faultline(&["check-history", file]).expect(code, &[told]);
+    }
+    faultline(&["check-history", "--model", "register", "history-empty.jsonl"]).expect(2, &["nothing to check"]);
+}
+
+#[test]
+fn a_history_of_an_unknown_model_is_not_checked() {
+    let history =
+        "{:process 0 :type :invoke :f :txn :value [[:r 1 nil]]}\n{:process 0 :type :ok :f :txn :value [[:r 1 2]]}";
+    assert_eq!(on_content(&["run", "--json"], history).json()["checks"][0]["verdict"], "not checked");
+    assert_ne!(on_content(&["check-history"], history).code, 0);
+}
+
+#[test]
+fn a_violation_beyond_the_drawn_part_is_found() {
+    let event = |kind: &str, op: &str, value: u32| format!("{{:process 0 :type :{kind} :f :{op} :value {value}}}\n");
+    let writes: String = (0..20_000).flat_map(|n| [event("invoke", "write", n), event("ok", "write", n)]).collect();
+    let stale_read = event("invoke", "read", 0) + &event("ok", "read", 7);
+    on_content(&["run"], &writes).expect(0, &["holds", "are drawn"]);
+    on_content(&["run"], writes + &stale_read).expect(1, &["lines 40001 to 40002", "only 19999 was possible"]);
+}
+
+#[test]
+fn hunt_needs_something_to_check() {
+    faultline(&["hunt", "hunt-no-checks.toml"]).expect(2, &["nothing to check"]);
+    faultline(&["hunt", "false-green.toml"]).expect(2, &["nothing to check"]);
+}
+
+#[test]
+fn shed_requests_are_reported_as_shed() {
+    let run = faultline(&["run", "shed-as-crash.toml", "--json"]).json();
+    let messages = &run["messages"];
+    assert_eq!((&messages["lost_after_arrival_by"]["shed"], &messages["died_after_arrival"]), (&316.into(), &0.into()));
+    faultline(&["run", "shed-as-crash.toml"]).expect(0, &["316 lost after arrival: shed", "316 messages lost in all"]);
+}
+
+#[test]
+fn each_metric_has_its_own_unit() {
+    let run = faultline(&["run", "internet", "--until", "20s"]);
+    let row = |name: &str| run.stdout.lines().find(|line| line.trim_start().starts_with(name)).expect(name).to_owned();
+    assert!(row("window").ends_with(" segments") && row("download").ends_with(" s"), "{}", run.stdout);
+    assert!(!run.stdout.contains("µs"), "{}", run.stdout);
+}
+
+#[test]
+fn shiviz_logs_keep_all_events_and_messages() {
+    for (file, summary) in [
+        ("lines-swapped.log", "4 events of 2 processes, and 1 message"),
+        ("shiviz-cr.log", "5 events of 2 processes, and 2 messages"),
+        ("shiviz-json-event.log", "5 events of 2 processes, and 2 messages"),
+        ("clock-mid-line.log", "2 events of 2 processes, and 1 message"),
+    ] {
+        assert_eq!(faultline(&["run", file]).expect(0, &[summary, "not checked"]).stderr, "");
+    }
+}
+
+#[test]
+fn shiviz_events_keep_their_own_text_and_names() {
+    let events = ["lamp: switched on", "lamp: tells the meter", "meter: counts it"];
+    faultline(&["trace", "heading-shifts-words.log"]).expect(0, &events);
+    on_content(&["trace"], "服务器 {\"服务器\":1}\n启动\nserveré {\"serveré\":1}\ndémarre\n")
+        .expect(0, &["服务器: 启动", "serveré: démarre"]);
+}
+
+#[test]
+fn a_shiviz_parser_expression_is_used() {
+    let log =
+        "(?<event>\\w+) at (?<host>\\w+) -> (?<clock>{.*})\n\nsend at a -> {\"a\":1}\ngot at b -> {\"a\":1,\"b\":1}\n";
+    on_content(&["trace"], log).expect(0, &["a: send", "b: got"]);
+}
+
+#[test]
+fn dropped_arrows_are_reported_with_their_line() {
+    faultline(&["run", "sender-missing.log"]).expect(0, &["warning: line 5: no message is drawn"]);
+    faultline(&["run", "clocks-contradict.log"]).expect(0, &["warning: line 1: no message is drawn"]);
+}
+
+#[test]
+fn a_diagram_shows_the_whole_recording() {
+    let svg =
+        |file: &str, code: i32, texts: &[&str]| faultline(&["svg", file, "--view", "space-time"]).expect(code, texts);
+    svg("empty-picture.edn", 0, &[">write 5<", ">ok 5<"]);
+    svg("report-at-zero.edn", 0, &[">violation<"]);
+    svg("long-names.log", 0, &["…picker<", "…packer<"]);
+}
+
+#[test]
+fn encodings_and_line_endings_do_not_change_the_result() {
+    for file in ["out-file.toml", "only-null-left.edn", "history-array.json", "jepsen-log.log", "lines-swapped.log"] {
+        let clean = text(file);
+        let expected = on_content(&["run"], &clean).stdout;
+        let utf16 = |bytes: fn(u16) -> [u8; 2]| format!("\u{feff}{clean}").encode_utf16().flat_map(bytes).collect();
+        let others = [
+            clean.replace('\n', "\r\n"),
+            clean.replace('\n', "\r"),
+            format!("\u{feff}{clean}"),
+            clean.clone() + "\n\n",
+        ];
+        for content in
+            others.map(String::into_bytes).into_iter().chain([utf16(u16::to_le_bytes), utf16(u16::to_be_bytes)])
+        {
+            assert_eq!(on_content(&["run"], content).stdout, expected, "{file}");
+        }
+    }
+    let fenced = format!("```toml\n{}```\n", text("out-file.toml"));
+    assert_eq!(on_content(&["run"], fenced).stdout, faultline(&["run", "out-file.toml"]).stdout);
+    assert_eq!(faultline(&["run", "utf16.toml"]).stdout, faultline(&["run", "out-file.toml"]).stdout);
+}
+
+#[test]
+fn durations_are_accepted_as_people_write_them() {
+    faultline(&["run", "durations.toml"]).expect(0, &["60s in"]);
+    for (written, micros) in [("1m30s", 90_000_000), ("5sec", 5_000_000), ("500MS", 500_000), (".5s", 500_000)] {
+        assert_eq!(faultline::sim::Micros::parse(written), Ok(faultline::sim::Micros(micros)));
+    }
+}
+
+#[test]
+fn errors_are_in_the_terms_of_the_format() {
+    faultline(&["run", "wrong-cause.json"]).expect(2, &["JSON does not allow comments (line 1"]);
+    on_content(&["run"], "time,op\n1,read\n").expect(2, &["unknown format"]);
+    on_content(&["run"], b"\x1f\x8b\x08\x00").expect(2, &["not a text file"]);
+}
+
+#[test]
+fn links_survive_messengers_and_markdown() {
+    let clean = "1~chat.kill~sender-1~5s.at~9s.end";
+    let expected = faultline(&["run", clean]).stdout;
+    for link in [
+        text("link-mangled.txt"),
+        clean.replace("sender-1", "sen\nder-1"),
+        clean.replace('~', "\\~"),
+        clean.replace('~', "%7E"),
+        format!("https://example.org/#{clean}:~:text=Chat"),
+        format!("https://example.org/#{clean}#:~:text=Chat"),
+    ] {
+        assert_eq!(faultline(&["run", &link]).stdout, expected, "{link}");
+    }
+}
+
+#[test]
+fn scenarios_are_found_by_keyword_and_in_any_case() {
+    for (typed, name) in [("kafka", "log"), ("2pc", "two-phase-commit"), ("Raft", "raft")] {
+        assert_eq!(faultline(&["run", typed, "--to", "1s", "--json"]).json()["name"], name);
+    }
+    faultline(&["run", "rafft"]).expect(2, &["did you mean \"raft\""]);
+}

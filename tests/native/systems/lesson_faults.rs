@@ -1,0 +1,67 @@
+//! The faults that lessons describe really have the effects that they describe.
+
+use std::rc::Rc;
+
+use faultline::model::{CHECKS, Fact, Record, What};
+use faultline::player::{Action, Player};
+use faultline::scenario::{Act, Document, Run, builtin};
+use faultline::sim::Time;
+
+use crate::shared::figures::Measured;
+
+fn start(name: &str) -> Run {
+    let document = builtin(name).expect(name);
+    Run::new(Rc::new(document.clone()), document.seed).expect("it is valid")
+}
+
+#[test]
+fn equal_election_timeouts_split_the_vote_with_every_seed() {
+    for seed in 1..=10 {
+        let mut player =
+            Player::new(Rc::new(Document { seed, ..builtin("raft").expect("raft") })).expect("it is valid");
+        player.dispatch(Action::Speed(1.0));
+        for _ in 0..30 + seed {
+            player.frame(0.1);
+        }
+        player.dispatch(Action::Step(3));
+        player.dispatch(Action::ShowTask(0));
+        while !player.ticked(3, 0) && player.timeline().now() < Time(20_000_000) {
+            player.frame(0.1);
+        }
+        let roles = player.timeline().run().world.nodes().map(|(_, node)| node.look().role);
+        assert!(roles.filter(|role| &**role == "candidate").count() >= 3, "seed {seed}");
+    }
+}
+
+#[test]
+fn locks_that_are_still_held_count_as_locked() {
+    let mut run = start("two-phase-commit");
+    while !run.world.nodes().any(|(_, node)| &*node.look().role == "prepared") {
+        assert!(run.step(&mut ()));
+    }
+    run.act(&Act::Kill { node: "coordinators".to_owned(), disk: false }, &mut ()).expect("it is up");
+    let mut measured = Measured::default();
+    run.run_until(Time(run.world.now().0 + 5_000_000), &mut measured);
+    assert!(measured.of("locked").iter().any(|micros| *micros >= 4_000_000), "{:?}", measured.of("locked"));
+}
+
+#[test]
+fn the_flows_check_finds_substances_that_come_from_nowhere() {
+    let (mut run, mut records) = (start("the-body"), Vec::<Record>::new());
+    run.run_until(Time(10_000_000), &mut records);
+    let violations = |records: &[Record]| {
+        let (mut check, mut found) =
+            ((CHECKS.iter().find(|kind| kind.name == "flows").expect("flows").make)(), Vec::new());
+        records.iter().for_each(|record| check.observe(record, &run.world, &mut found));
+        found.len()
+    };
+    assert_eq!(violations(&records), 0);
+    let Some(What::Fact(Fact::Books(ledger))) =
+        records.iter_mut().rev().map(|record| &mut record.what).find(|what| matches!(what, What::Fact(Fact::Books(_))))
+    else {
+        panic!("no organ reported its ledger");
+    };
+    let ledger = Rc::make_mut(ledger);
+    ledger.holds = ledger.brought;
+    assert_eq!(violations(&records), 1);
+}
