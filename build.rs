@@ -1,11 +1,12 @@
 //! Compiles the documents in static/scenarios and static/templates into the crate as JSON, so that the page needs no TOML
-//! parser and a new scenario needs no list entry. The tests validate the documents.
+//! parser and a new scenario needs no list entry. The tests validate the documents. Also turns the icons into polylines.
 #![expect(clippy::disallowed_methods, reason = "a build script reads and writes files")]
 
 use std::path::{Path, PathBuf};
 use std::{env, fs};
 
 use serde_json::Value;
+use svgtypes::{SimplePathSegment as Segment, SimplifyingPathParser};
 
 /// The values of `gallery.category`, in the order of the scenario picker.
 const CATEGORIES: [&str; 8] =
@@ -14,6 +15,7 @@ const CATEGORIES: [&str; 8] =
 fn main() {
     write("scenarios.rs", &scenarios());
     write("templates.rs", &templates());
+    write("icons.rs", &icons());
 }
 
 /// The source that src/scenario/builtin.rs includes.
@@ -87,4 +89,88 @@ fn documents(folder: &str) -> Vec<(PathBuf, Value)> {
 fn write(name: &str, source: &str) {
     let folder = env::var_os("OUT_DIR").expect("cargo sets OUT_DIR");
     fs::write(Path::new(&folder).join(name), source).expect("OUT_DIR is writable");
+}
+
+/// Lists Lucide icons by name, with their SVG elements.
+macro_rules! lucide {
+    ($($name:ident),*) => { [$((stringify!($name), icondata_lu::$name.data)),*] };
+}
+
+/// The source that src/scene/icons.rs includes.
+fn icons() -> String {
+    #[rustfmt::skip]
+    let icons = lucide![
+        LuActivity, LuBrain, LuCable, LuClock, LuCog, LuCpu, LuDatabase, LuEye, LuGauge, LuHeart, LuInbox, LuLandmark,
+        LuLaptop, LuLayoutGrid, LuLock, LuMap, LuMaximize, LuMousePointer2, LuNetwork, LuPause, LuPhone, LuPlane, LuPlus,
+        LuRadioTower, LuRocket, LuRotateCcw, LuRouter, LuRows3, LuScaling, LuScissors, LuSend, LuServer, LuSkull,
+        LuSlash, LuSmartphone, LuSnail, LuSplit, LuSwords, LuTicket, LuUser, LuVote, LuWind, LuWorkflow, LuZap
+    ];
+    let constant = |(name, elements): (&str, &str)| {
+        let lines = elements.split('<').filter_map(path_data).flat_map(|data| flatten(&data));
+        let lines: Vec<String> = lines.map(|line| format!("&{line:?}")).collect();
+        format!("pub const {}: Icon = Icon(&[{}]);\n", &name[2..], lines.join(", "))
+    };
+    let allow = "#[allow(non_upper_case_globals, dead_code, reason = \"Lucide's names; only the page has tools\")]";
+    format!("{allow}\nimpl Icon {{\n{}}}\n", icons.map(constant).concat())
+}
+
+/// Converts an SVG element, given without its `<`, to path data.
+fn path_data(element: &str) -> Option<String> {
+    let text = |name: &str| Some(element.split_once(&format!(" {name}=\""))?.1.split_once('"')?.0);
+    let number = |name: &str| text(name).and_then(|text| text.parse::<f64>().ok()).unwrap_or(0.0);
+    Some(match element.split_whitespace().next()? {
+        "path" => text("d")?.to_owned(),
+        "line" => format!("M{} {} {} {}", number("x1"), number("y1"), number("x2"), number("y2")),
+        "polyline" => format!("M{}", text("points")?),
+        "polygon" => format!("M{}Z", text("points")?),
+        "circle" | "ellipse" => {
+            let (rx, ry) = (number("r") + number("rx"), number("r") + number("ry"));
+            let half = |dx: f64| format!("a{rx} {ry} 0 0 1 {dx} 0");
+            format!("M{} {}{}{}", number("cx") - rx, number("cy"), half(2.0 * rx), half(-2.0 * rx))
+        }
+        "rect" => {
+            let r = number("rx");
+            let (width, height) = (number("width") - 2.0 * r, number("height") - 2.0 * r);
+            let corner = |x: f64, y: f64| format!("a{r} {r} 0 0 1 {} {}", x * r, y * r);
+            let (a, b, c, d) = (corner(1.0, 1.0), corner(-1.0, 1.0), corner(-1.0, -1.0), corner(1.0, -1.0));
+            format!("M{} {}h{width}{a}v{height}{b}h-{width}{c}v-{height}{d}", number("x") + r, number("y"))
+        }
+        _ => return None,
+    })
+}
+
+/// Approximates a path by lines on a grid of tenths.
+fn flatten(data: &str) -> Vec<Vec<(u8, u8)>> {
+    let mut lines: Vec<Vec<(f64, f64)>> = Vec::new();
+    for segment in SimplifyingPathParser::from(data).map(|segment| segment.expect("valid path data")) {
+        let line = lines.last().map_or(&[][..], Vec::as_slice);
+        let [first, last] = [line.first(), line.last()].map(|point| point.copied().unwrap_or_default());
+        let controls = match segment {
+            Segment::MoveTo { x, y } => {
+                lines.push(vec![(x, y)]);
+                continue;
+            }
+            Segment::LineTo { x, y } => vec![last, (x, y)],
+            Segment::ClosePath => vec![last, first],
+            Segment::Quadratic { x1, y1, x, y } => vec![last, (x1, y1), (x, y)],
+            Segment::CurveTo { x1, y1, x2, y2, x, y } => vec![last, (x1, y1), (x2, y2), (x, y)],
+        };
+        let steps = if controls.len() == 2 { 1 } else { 3 };
+        let points = (1..=steps).map(|step| bezier(&controls, f64::from(step) / f64::from(steps)));
+        lines.last_mut().expect("a path starts with a move").extend(points);
+    }
+    // The odd offset keeps a last-bit difference between platforms from changing the rounding.
+    let snap = |(x, y): (f64, f64)| ((x * 10.0 + 0.500_123) as u8, (y * 10.0 + 0.500_123) as u8);
+    // Lucide draws a dot as a very short line, which must keep a length.
+    let widen = |line: Vec<(u8, u8)>| match line[..] {
+        [from, to] if from == to => vec![from, (to.0 + 1, to.1)],
+        _ => line,
+    };
+    lines.into_iter().map(|line| widen(line.into_iter().map(snap).collect())).collect()
+}
+
+/// Evaluates a Bézier curve of any degree.
+fn bezier(controls: &[(f64, f64)], t: f64) -> (f64, f64) {
+    let mix = |pair: &[(f64, f64)]| (pair[0].0 + (pair[1].0 - pair[0].0) * t, pair[0].1 + (pair[1].1 - pair[0].1) * t);
+    if let [point] = controls { *point } else { bezier(&controls.windows(2).map(mix).collect::<Vec<_>>(), t) }
 }

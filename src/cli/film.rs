@@ -47,6 +47,9 @@ pub struct Arguments {
     /// Which view of the run
     #[arg(long, value_enum, default_value = "stage")]
     view: Shows,
+    /// A line of text below the picture
+    #[arg(long, value_name = "TEXT", default_value = "", hide_default_value = true)]
+    caption: String,
 }
 
 /// The encoder of the frames, with its output.
@@ -70,6 +73,7 @@ pub fn main(arguments: &Arguments, path: Option<&str>, out: &mut Out) -> Result<
     if let Some(speed) = arguments.speed {
         player.dispatch(Action::Speed(speed));
     }
+    player.dispatch(Action::Caption(arguments.caption.clone()));
     let shot = Shot { from: start.at, to, rate: arguments.fps, view: arguments.view.kind(), size };
     let mut film = player.film(shot).map_err(Failure::told)?;
     let mut raster = Raster::new(size, 1.0, player.view().theme)?;

@@ -101,6 +101,9 @@ impl Raster {
                     path.quad_to(via.x, via.y, to.x, to.y);
                     self.stroke(on, path.finish().as_ref(), pen);
                 }
+                Item::Polyline { start, len, pen } => {
+                    self.stroke(on, way(layer.points_of(start, len), false).as_ref(), pen)
+                }
                 Item::Arc { at, radius, turn, pen } => {
                     let mut path = PathBuilder::new();
                     arc(&mut path, at, (radius, radius), (0.0, turn.clamp(0.0, 1.0)), true);

@@ -12,6 +12,7 @@ use crate::scenario::{Difficulty, builtin, difficulty, in_order, title};
 use crate::scene::svg::Escaped;
 use crate::scene::{self, DisplayList, Theme, family_name};
 use crate::sim::Time;
+use crate::views::Kind;
 
 use super::Exit;
 use super::out::{Failure, Out};
@@ -28,9 +29,8 @@ pub struct Arguments {
 
 /// How large a picture is: what has room on a card.
 const SIZE: (f32, f32) = (480.0, 300.0);
-/// Among which instants the one of a picture is, and how far apart they are: that at which most is on its way.
-const LOOKS: std::ops::RangeInclusive<u64> = 16..=48;
-const LOOK: u64 = 250_000;
+/// The time that a picture shows. The state view has a full history by then.
+const POSTER_TIME: Time = Time(12_300_000);
 
 pub fn main(arguments: &Arguments, out: &mut Out) -> Result<Exit, Failure> {
     let folder = Path::new(&arguments.folder);
@@ -92,29 +92,19 @@ fn filled(shell: &str, cards: &str) -> Option<String> {
     Some(format!("{before}{}{cards}{}{after}", MARKS.0, MARKS.1))
 }
 
-/// Draws the stage at the instant at which most is on its way, of those in which it has begun.
-fn busiest(player: &mut Player, (width, height): (f32, f32), theme: Theme) -> DisplayList {
-    let busiest = || {
-        let mut run = Player::new(player.timeline().document().clone()).ok()?;
-        let mut best = (0, 0);
-        for look in LOOKS {
-            run.dispatch(Action::Seek(Time(look * LOOK)));
-            best = best.max((run.timeline().run().world.in_flight(), u64::MAX - look));
-        }
-        Some(Time((u64::MAX - best.1) * LOOK))
-    };
-    let at = busiest().unwrap_or_default();
+/// Pauses a scenario at [`POSTER_TIME`].
+fn pose(player: &mut Player, (width, height): (f32, f32), theme: Theme) {
     player.dispatch(Action::Resize(width, height));
     player.dispatch(Action::Theme(theme));
-    player.dispatch(Action::Seek(at));
+    player.dispatch(Action::Seek(POSTER_TIME));
+    while player.hasten() {}
     player.dispatch(Action::Pause);
-    let mut list = DisplayList::default();
-    player.draw(&mut list);
-    list
 }
 
 fn poster(player: &mut Player, theme: Theme) -> String {
-    let list = busiest(player, SIZE, theme);
+    pose(player, SIZE, theme);
+    let mut list = DisplayList::default();
+    player.draw_view(Kind::State, SIZE, &mut list);
     let document = player.timeline().document();
     scene::svg::paint(&list, player.view(), &document.title, &document.summary)
 }

@@ -36,6 +36,9 @@ pub struct Arguments {
     /// Which view of the run
     #[arg(long, value_enum, default_value = "stage")]
     view: Shows,
+    /// A line of text below the picture
+    #[arg(long, value_name = "TEXT", default_value = "", hide_default_value = true)]
+    caption: String,
 }
 
 /// What can be pictured.
@@ -45,6 +48,8 @@ pub enum Shows {
     SpaceTime,
     Trace,
     Charts,
+    State,
+    Both,
 }
 
 impl Shows {
@@ -55,6 +60,8 @@ impl Shows {
             Shows::SpaceTime => Some(Kind::SpaceTime),
             Shows::Trace => Some(Kind::Trace),
             Shows::Charts => Some(Kind::Charts),
+            Shows::State => Some(Kind::State),
+            Shows::Both => Some(Kind::Both),
         }
     }
 }
@@ -119,10 +126,8 @@ pub fn main(arguments: &Arguments, path: Option<&str>, out: &mut Out) -> Result<
     // Messages then say what they are: nothing moves in a picture.
     player.dispatch(Action::Pause);
     let mut list = DisplayList::default();
-    match arguments.view.kind() {
-        None => player.draw(&mut list),
-        Some(kind) => player.draw_view(kind, size, &mut list),
-    }
+    player.dispatch(Action::Caption(arguments.caption.clone()));
+    player.picture_of_size(arguments.view.kind(), size, &mut list);
     let document = player.timeline().document();
     let title = format!("{} at {} s", document.title, clock(player.timeline().now()));
     if extension == "png" {

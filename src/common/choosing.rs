@@ -251,6 +251,12 @@ impl Chooser {
         Some(Turned::Open(breaker.failures))
     }
 
+    /// Describes a server's circuit breaker, unless it is closed.
+    pub(crate) fn breaker_state(&self, id: NodeId) -> Option<&'static str> {
+        let breaker = &self.servers[self.place(id)?].breaker.0;
+        breaker.open.map(|_| if breaker.half { "half open" } else { "breaker open" })
+    }
+
     /// Returns whether a server's breaker awaits the result of its trial request.
     pub(crate) fn is_half_open(&self, id: NodeId) -> bool {
         self.place(id).is_some_and(|place| self.servers[place].breaker.0.half)

@@ -13,6 +13,7 @@ pub mod health;
 pub mod history;
 mod hosting;
 pub mod kv;
+pub(crate) mod panels;
 pub mod post;
 pub mod rendezvous;
 pub mod request;

@@ -67,6 +67,11 @@ impl Ring {
         along.map(|(_, node)| *node).find(|node| load(*node) < capacity)
     }
 
+    /// Returns each token's position, as a fraction of a turn, and its node.
+    pub(crate) fn tokens(&self) -> impl Iterator<Item = (f32, NodeId)> {
+        self.places.iter().map(|(place, node)| (turn(*place), *node))
+    }
+
     /// The node of the first place at or after this one.
     fn after(&self, at: u64) -> Option<NodeId> {
         let next = self.places.partition_point(|(place, _)| *place < at);
@@ -131,6 +136,11 @@ pub fn capacity(permille: u64, keys: u64, nodes: u64) -> u64 {
 /// A key as a number in which nothing of its order is left: equal keys give equal ones.
 pub fn mixed(key: u64) -> u64 {
     place_of([0, key])
+}
+
+/// Converts a position on the ring to a fraction of a turn.
+pub(crate) fn turn(position: u64) -> f32 {
+    (position >> 40) as f32 / (1u32 << 24) as f32
 }
 
 /// How many remainders are looked at, at most, to see how many keys move.

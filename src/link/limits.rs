@@ -4,7 +4,9 @@ use crate::scenario::{Document, hidden};
 use crate::sim::{LONGEST, Time, Value, nearest_hint};
 use crate::timeline::{MAX_ACTS, MAX_BRANCHES, Stamped};
 
-use super::{Fault, LinkError, MAX_BOOKMARKS, MAX_MOVED, MAX_SETTINGS, MAX_VIEWS, MAX_WORD, Parts, VIEWS, clean};
+use super::{
+    Fault, LinkError, MAX_BOOKMARKS, MAX_MOVED, MAX_SETTINGS, MAX_VIEWS, MAX_WORD, Parts, STATE_VIEW, VIEWS, clean,
+};
 
 pub(super) fn check_document(document: &Document, name: &str) -> Result<(), LinkError> {
     let problems = document.problems();
@@ -96,19 +98,21 @@ fn check_views(parts: &Parts) -> Result<(), LinkError> {
     {
         return Err(LinkError::new(Fault::Word, "This link selects more than one thing; one is the limit."));
     }
-    if parts.views.len() > MAX_VIEWS {
-        let told = format!("This link opens {} views beside the stage; {MAX_VIEWS} is the limit.", parts.views.len());
+    let docked = parts.views.iter().filter(|view| *view != STATE_VIEW).count();
+    if docked > MAX_VIEWS {
+        let told = format!("This link opens {docked} views beside the stage; {MAX_VIEWS} is the limit.");
         return Err(LinkError::new(Fault::Limit, told));
     }
-    if parts.views.len() == MAX_VIEWS && parts.views[0] == parts.views[1] {
-        let told = format!("This link opens the view \"{}\" twice; once is enough.", clean(&parts.views[0]));
+    if let Some((_, view)) = parts.views.iter().enumerate().find(|(index, view)| parts.views[..*index].contains(view)) {
+        let told = format!("This link opens the view \"{}\" twice; once is enough.", clean(view));
         return Err(LinkError::new(Fault::Word, told));
     }
-    match parts.views.iter().find(|view| !VIEWS.contains(&view.as_str())) {
+    let known = [&[STATE_VIEW], &VIEWS[..]].concat();
+    match parts.views.iter().find(|view| !known.contains(&view.as_str())) {
         Some(view) => {
-            let hint = nearest_hint(view, VIEWS.iter().copied());
+            let hint = nearest_hint(view, known.iter().copied());
             let told = format!("This link opens a view that is not there, \"{}\"{hint}", clean(view));
-            Err(LinkError::new(Fault::Word, format!("{told} There are {}.", VIEWS.join(", "))))
+            Err(LinkError::new(Fault::Word, format!("{told} There are {}.", known.join(", "))))
         }
         None => Ok(()),
     }

@@ -26,7 +26,7 @@ use limits::{check_document, check_limits};
 
 pub use estimate::{EVENTS_A_SECOND, MAX_REPLAY, steps_to};
 pub use qr::{Code, MAX_CODE, code};
-pub use shown::{Framing, MAX_VIEWS, Picked, Shown, VIEWS};
+pub use shown::{Framing, MAX_VIEWS, Picked, STATE_VIEW, Shown, VIEWS};
 pub use spoken::spoken;
 
 /// The version of codec and schema, with which every link begins.

@@ -20,7 +20,7 @@ const FORMS: &[(&str, &str)] = &[
     ("speed", "speed~NUMBER"),
     ("pick", "pick~NAME, or pick~NAME~NAME for what links two"),
     ("message", "message~NUMBER, the number of the record of its sending"),
-    ("view", "view~NAME, of space-time, log, trace and charts"),
+    ("view", "view~NAME, of state, space-time, log, trace and charts"),
     ("step", "step~NUMBER, from 1 on"),
     ("play", "play"),
     ("still", "still"),

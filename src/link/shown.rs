@@ -9,6 +9,8 @@ use crate::timeline::OtherCourse;
 pub const MAX_VIEWS: usize = 2;
 /// The views beside the stage, by their names in links.
 pub const VIEWS: [&str; 4] = ["space-time", "log", "trace", "charts"];
+/// The name of the state view in links. It does not count toward [`MAX_VIEWS`].
+pub const STATE_VIEW: &str = "state";
 
 /// What is selected.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -43,7 +45,7 @@ pub struct Shown {
     pub speed: Option<f64>,
     /// What is selected.
     pub selection: Option<Picked>,
-    /// The views that are open beside the stage, of [`VIEWS`].
+    /// The views that are open beside the stage, of [`VIEWS`] and [`STATE_VIEW`].
     pub views: Vec<String>,
     /// The step of the lesson that is open, from 1 on; the first when silent.
     pub step: Option<u32>,

@@ -11,6 +11,7 @@ mod kind;
 mod message;
 mod metric;
 mod registry;
+pub mod state;
 mod verdict;
 mod wire;
 

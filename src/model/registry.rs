@@ -3,6 +3,7 @@
 use crate::check::GENERIC_CHECKS;
 use crate::systems::SYSTEMS;
 
+use super::state::StateView;
 use super::{CheckKind, Kind};
 
 /// The components and checks that one system contributes.
@@ -12,6 +13,8 @@ pub(crate) struct System {
     pub components: &'static [(u16, Kind)],
     /// The checks that documents can name.
     pub checks: &'static [CheckKind],
+    /// What the state view and the canvas show of its components.
+    pub view: StateView,
 }
 
 /// Every component kind, ordered by ID. The palette uses the same order.

@@ -21,7 +21,9 @@ mod parts;
 mod queries;
 mod text;
 
-pub use action::{Action, Back, BreakSort, Breaking, Charting, Choosing, Draft, Looking, Plotted, Stop, Tone, Tracing};
+pub use action::{
+    Action, Back, BreakSort, Breaking, Charting, Choosing, Draft, Looking, Plotted, StateMode, Stop, Tone, Tracing,
+};
 pub use coordinator::Player;
 pub use embedding::status::{Marked, Standing};
 pub use export::files::{Save, Saved};

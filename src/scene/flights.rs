@@ -4,9 +4,11 @@ use crate::model::{Form, Message};
 use crate::sim::{Flight, NodeId, Status, Table, Time, Why};
 
 use super::flows::Traffic;
-use super::labels::text_width;
-use super::list::{Anchor, DisplayList, Dot, Mark, Pen, Point, Target, Text};
+use super::ground::stroke;
+use super::labels::shorten;
+use super::list::{DisplayList, Dot, Mark, Pen, Point, Target, Text};
 use super::path::Stage;
+use super::placer::Placer;
 use super::theme::Ink;
 use super::view::Loss;
 
@@ -27,8 +29,11 @@ const QUEUE: f32 = 11.0;
 /// Marks are drawn from this zoom on.
 const MARKED: f32 = 1.3;
 
-/// The size of the word that says why a message was lost.
-const REASON: f32 = 10.5;
+/// During playback, messages are labeled if there are at most this many besides heartbeats.
+const SPARSE: usize = 6;
+const MAX_LABELS: usize = 6;
+/// Links brighten under their messages if there are at most this many messages.
+const MAX_LIT: usize = 80;
 
 /// How far a message has come: 0 when it leaves, 1 when it is due.
 pub(super) fn progress(now: Time, sent: Time, due: Time) -> f32 {
@@ -49,6 +54,7 @@ pub(super) fn build(stage: &Stage, traffic: Option<&Traffic>, list: &mut Display
     if dense && stage.scale < BARE {
         return multitude(stage, list);
     }
+    let mut lit: Vec<(NodeId, NodeId)> = Vec::new();
     let meant = [view.hovered, view.selected];
     for flight in world.flights() {
         if traffic.is_some() && list.flowing.binary_search(&(flight.from, flight.to)).is_ok() {
@@ -72,6 +78,11 @@ pub(super) fn build(stage: &Stage, traffic: Option<&Traffic>, list: &mut Display
             continue;
         }
         let form = flight.message.form();
+        let link = (flight.from.min(flight.to), flight.from.max(flight.to));
+        if world.in_flight() <= MAX_LIT && form != Form::Beat && !lit.contains(&link) {
+            lit.push(link);
+            stroke(&mut list.live, &path, Pen::new(Ink::Family(flight.message.family()), 1.5).alpha(110));
+        }
         let radius = size
             * match form {
                 Form::Request => 5.0,
@@ -136,8 +147,8 @@ pub(super) fn again(stage: &Stage, list: &mut DisplayList) {
 }
 
 /// A lost message bursts into a cross where it died.
-pub(super) fn lost(stage: &Stage, list: &mut DisplayList) {
-    let mut told: Vec<NodeId> = Vec::new();
+pub(super) fn lost(stage: &Stage, free: &mut Placer, list: &mut DisplayList) {
+    let (mut told, mut marked): (Vec<NodeId>, Vec<NodeId>) = Default::default();
     // The latest says why, for all that were lost on their way to the same receiver: their words would lie on one another.
     for loss in stage.view.recent.iter().rev().filter(|loss| loss.age < 1.0) {
         let Some(path) = stage.path(loss.from, loss.to) else { continue };
@@ -146,6 +157,13 @@ pub(super) fn lost(stage: &Stage, list: &mut DisplayList) {
         let at = on.towards(-dy, dx, LANE * size);
         if !stage.in_sight(at, 20.0) {
             continue;
+        }
+        // One cross stands for all the messages that reach a node that is down.
+        if loss.why == Why::Down && stage.detailed {
+            if marked.contains(&loss.to) {
+                continue;
+            }
+            marked.push(loss.to);
         }
         let age = loss.age.max(0.0);
         // Full while it opens, then fading.
@@ -157,29 +175,50 @@ pub(super) fn lost(stage: &Stage, list: &mut DisplayList) {
         list.live.cross(at, 4.6 * size, Pen::new(Ink::Warn, 2.0).alpha(alpha));
         // What the receiver did, its badge says; that it is down, one sees.
         let down = loss.why == Why::Down && stage.world.node(loss.to).is_some_and(|node| node.status != Status::Up);
-        if stage.detailed && !down && blame(loss).is_none() && told.len() < MAX_TOLD && !told.contains(&loss.to) {
+        let partitioned = loss.why == Why::Cut && !list.boundary.is_empty();
+        if stage.detailed
+            && !down
+            && !partitioned
+            && blame(loss).is_none()
+            && told.len() < MAX_TOLD
+            && !told.contains(&loss.to)
+        {
             told.push(loss.to);
-            tell(stage, list, loss, at, alpha);
+            free.place_near(&mut list.live, 8.0, &Text { alpha, ..Text::label(at, loss.why.word(), Ink::WarnText) });
         }
     }
 }
 
-/// Says why a message was lost, beside its cross.
-fn tell(stage: &Stage, list: &mut DisplayList, loss: &Loss, at: Point, alpha: u8) {
-    let text = loss.why.word().to_owned();
-    // On the other side where the canvas ends.
-    let fits = at.x + 8.0 + text_width(&text, REASON) <= stage.view.width;
-    let (off, anchor) = if fits { (8.0, Anchor::Start) } else { (-8.0, Anchor::End) };
-    list.live.texts.push(Text {
-        at: Point::new(at.x + off, at.y - 5.0),
-        text,
-        size: REASON,
-        weight: 400,
-        ink: Ink::WarnText,
-        alpha,
-        anchor,
-        halo: true,
-    });
+/// Labels messages with their name and first fields, when paused or when there are few.
+pub(super) fn label_messages(stage: &Stage, free: &mut Placer, list: &mut DisplayList) {
+    if !stage.detailed || list.dots.len() > MAX_LIT {
+        return;
+    }
+    let flights = list.dots.iter().filter_map(|dot| Some((dot, stage.world.flight(dot.record)?)));
+    let (heartbeats, others): (Vec<_>, Vec<_>) = flights.partition(|(_, flight)| flight.message.form() == Form::Beat);
+    if !stage.view.paused && others.len() > SPARSE {
+        return;
+    }
+    for dot in &list.dots {
+        let at = Point::new(dot.x, dot.y);
+        free.reserve(at.towards(-1.0, -1.0, dot.radius), at.towards(1.0, 1.0, dot.radius));
+    }
+    // Of a broadcast, one copy is labeled.
+    let mut labeled = Vec::new();
+    for (dot, flight) in others.iter().chain(heartbeats.iter().filter(|_| stage.view.paused && others.is_empty())) {
+        let name = crate::sim::Payload::name(&flight.message);
+        if labeled.len() >= MAX_LABELS || labeled.contains(&(flight.from, name)) {
+            continue;
+        }
+        let summary = stage.world.named(&flight.message.summary());
+        let first = summary.split([',', ':', ';', '·', '"']).next().unwrap_or_default();
+        let field: Vec<&str> = first.split(' ').take(2).filter(|word| *word != "number").collect();
+        let texts = [shorten(format!("{name} {}", field.join(" ")).trim_end(), 10.5, 170.0), name.to_owned()];
+        let label = |text| Text::label(Point::new(dot.x, dot.y), text, Ink::FamilyText(flight.message.family()));
+        if texts.into_iter().any(|text| free.place_near(&mut list.live, dot.radius + 4.0, &label(text))) {
+            labeled.push((flight.from, name));
+        }
+    }
 }
 
 /// What a badge says: only what the receiver did. Other losses are the network's.

@@ -1,19 +1,32 @@
 //! What changes seldom: captions of tiers, links, bodies, names; and where all of these can be pointed at.
 
-use crate::model::{Family, Node};
-use crate::sim::{Link, NodeId, Status};
+use std::hash::Hash;
 
+use crate::model::state::{Badge, Partition, duration};
+use crate::model::{Family, Node};
+use crate::scenario::profile_between;
+use crate::sim::{Link, Micros, NodeId, Status};
+
+use super::icons::Icon;
 use super::labels::{NAME, Wish, place, shorten, text_width};
 use super::layout::Patch;
 use super::list::{Anchor, Area, Caption, Dash, DisplayList, Hit, Item, Key, Layer, Pen, Point, Target, Text};
 use super::path::{Path, Spot, Stage};
+use super::placer::Placer;
 use super::theme::Ink;
-use super::{glyph, live};
+use super::{boundary, glyph, live};
 
 /// Names avoid lines while there are up to this many.
 const MAX_AVOIDED: usize = 160;
 /// The width kept for a second line.
 const SECOND_WIDTH: f32 = 88.0;
+/// With more links than this, each delay is shown once.
+const MAX_TIMED_LINKS: usize = 8;
+/// Idle links are hidden in a mesh of this many peers, and at a client that has this many.
+const MESH_SIZE: usize = 8;
+const CLIENT_DEGREE: usize = 4;
+/// From this scale on, a node has room for its badge's value.
+const VALUES_FROM: f32 = 0.62;
 /// A node this much slower than usual is drawn as slow.
 pub(super) const SLOW: u32 = 1001;
 
@@ -27,6 +40,8 @@ pub(super) fn build(stage: &Stage, list: &mut DisplayList) {
     list.ground.clear();
     list.hits.clear();
     list.captions.clear();
+    list.boundary.clear();
+    list.free = Placer::new(Point::default(), Point::new(stage.view.width, stage.view.height));
     if let Some(crowds) = &stage.crowds {
         super::crowds::bodies(stage, crowds, &mut list.ground);
         return;
@@ -37,14 +52,27 @@ pub(super) fn build(stage: &Stage, list: &mut DisplayList) {
     headings(stage, &mut list.ground);
     let links: usize = stage.world.nodes().map(|(_, node)| node.links.len()).sum();
     // The more there are, the paler each, so that together they are no brighter than a few.
-    let pale = (60_000 / links.max(1)).clamp(12, 130) as u8;
+    let pale =
+        if stage.detailed { (6_000 / links.max(1)).clamp(36, 120) } else { (60_000 / links.max(1)).clamp(12, 110) }
+            as u8;
+    let partition = Partition::of(stage.world);
     let mut lines = Vec::new();
     for (id, node) in stage.world.nodes() {
         for link in &node.links {
             let back = stage.world.node(link.to).and_then(|other| other.link(id));
             if link.to > id || back.is_none() {
-                draw_link(stage, list, id, link, back, &mut lines, pale);
+                let split = partition.as_ref().is_some_and(|partition| partition.separates(id, link.to));
+                draw_link(stage, list, id, (link, back), split, &mut lines, pale);
             }
+        }
+    }
+    if let Some(partition) = &partition {
+        list.boundary = boundary::segments(stage, partition);
+        for (from, to) in &list.boundary {
+            list.ground.line(*from, *to, Pen::new(Ink::WarnFill, 9.0));
+        }
+        for (from, to) in &list.boundary {
+            list.ground.line(*from, *to, Pen::new(Ink::Warn, 2.5).dash(Dash::Dashed));
         }
     }
     for (id, node) in stage.world.nodes() {
@@ -53,14 +81,97 @@ pub(super) fn build(stage: &Stage, list: &mut DisplayList) {
         if !stage.in_sight(spot.at, radius + 8.0) {
             continue;
         }
-        body(stage, &mut list.ground, spot, node.status, ails(node));
+        body(stage, &mut list.ground, spot, node, stage.badges.get(&id));
+        if stage.detailed {
+            list.free.reserve(spot.at.towards(-0.9, -0.9, radius), spot.at.towards(0.9, 0.9, radius));
+        }
         if node.links.is_empty() && stage.detailed {
             let pen = Pen::new(Ink::Muted, 1.25).dash(Dash::Dashed);
             list.ground.circle(spot.at, radius + 9.0 * stage.scale, None, Some(pen));
         }
         list.hits.push(Hit { target: Target::Node(id), area: Area::Disc { at: spot.at, radius } });
     }
+    // Where headings collide, the first one stays.
+    for heading in std::mem::take(&mut list.ground.texts) {
+        list.free.place(&mut list.ground, heading);
+    }
     names(stage, list, &lines);
+    if stage.detailed {
+        // The second lines of names come first, but they are drawn later.
+        let mut free = list.free.clone();
+        for caption in list.captions.iter().filter(|caption| caption.width > 0.0) {
+            let line = Text { anchor: caption.anchor, ..Text::label(caption.at, "", Ink::Muted) };
+            let (low, high) = line.extent();
+            let left = [(Anchor::Middle, 0.5), (Anchor::End, 1.0)].iter().find(|(anchor, _)| *anchor == caption.anchor);
+            let left = low.x - left.map_or(0.0, |(_, share)| share * caption.width);
+            free.reserve(Point::new(left, low.y), Point::new(left + caption.width, high.y));
+        }
+        let first = list.ground.texts.len();
+        let ends = list.boundary.iter().flat_map(|(from, to)| [0.04, 0.96, 0.5].map(|t| from.mix(*to, t)));
+        let _ = ends
+            .map(|at| Text { weight: 600, ..Text::label(at, "partition", Ink::WarnText) })
+            .any(|label| free.place_near(&mut list.ground, 8.0, &label));
+        delays(stage, &mut free, &mut list.ground, links / 2 <= MAX_TIMED_LINKS);
+        for (low, high) in list.ground.texts[first..].iter().map(Text::extent) {
+            list.free.reserve(low, high);
+        }
+    }
+}
+
+/// Returns whether the delay of a link has been raised above the scenario's.
+fn is_slowed(stage: &Stage, from: NodeId, link: &Link) -> bool {
+    let usual = || profile_between(stage.world, from, link.to);
+    stage.detailed
+        && usual().is_some_and(|usual| {
+            usual.delay != link.profile.delay && usual.delay.median() <= link.profile.delay.median()
+        })
+}
+
+/// Labels links with their median delay: every slowed link, and `all` others or one for each delay.
+fn delays(stage: &Stage, free: &mut Placer, layer: &mut Layer, all: bool) {
+    const MAX_LABELS: usize = 16;
+    let links = stage.world.nodes().flat_map(|(id, node)| node.links.iter().map(move |link| (id, node, link)));
+    let (faulty, healthy): (Vec<_>, Vec<_>) =
+        links.filter(|(.., link)| !link.cut).partition(|(id, _, link)| is_slowed(stage, *id, link));
+    let (mut labeled, mut attempts) = (Vec::new(), 0);
+    for (index, (id, node, link)) in faulty.iter().chain(&healthy).enumerate() {
+        let (slowed, delay) = (index < faulty.len(), link.profile.delay.median());
+        let Some((other, path)) = stage.world.node(link.to).zip(stage.path(*id, link.to)) else { continue };
+        let pair = (0, id.0.min(link.to.0), id.0.max(link.to.0), Micros::ZERO);
+        let groups = (1, u32::from(node.template == other.template), 0, delay);
+        let is_known =
+            labeled.contains(&pair) || !slowed && (!all && labeled.contains(&groups) || in_mesh(stage, *id, link.to));
+        if is_known || (path.long() < 56.0 || stage.scale < 0.55) && !slowed {
+            continue;
+        }
+        attempts += 1;
+        if labeled.len() >= 2 * MAX_LABELS || attempts > 8 * MAX_LABELS {
+            return;
+        }
+        let text = duration(delay);
+        let label = |t: f32| match slowed {
+            true => Text { weight: 600, ..Text::label(path.at(t).0, format!("slow: {text}"), Ink::WarnText) },
+            false => Text::label(path.at(t).0, text.clone(), Ink::Muted),
+        };
+        if [0.5, 0.35, 0.65].into_iter().any(|t| free.place_near(layer, 3.0, &label(t))) {
+            labeled.extend([pair, groups]);
+        }
+    }
+}
+
+/// Returns whether a link is one of so many alike that it is drawn only while it carries a message.
+fn in_mesh(stage: &Stage, a: NodeId, b: NodeId) -> bool {
+    let Some((node, other)) = stage.world.node(a).zip(stage.world.node(b)) else { return false };
+    let fans_out = |id, node: &Node| {
+        node.links.len() >= CLIENT_DEGREE && stage.spot(id).is_some_and(|spot| spot.family == Family::People)
+    };
+    let peers = stage.world.members(node.template as usize).len().min(node.links.len() + 1);
+    if node.template == other.template { peers >= MESH_SIZE } else { fans_out(a, node) || fans_out(b, other) }
+}
+
+/// Returns the value that is written inside a node, if there is one and room for it.
+pub(super) fn value<'a>(stage: &Stage, spot: &Spot, badge: Option<&'a Badge>) -> Option<&'a Badge> {
+    badge.filter(|badge| !badge.value.is_empty() && stage.half(spot).0 >= 26.0 * VALUES_FROM)
 }
 
 /// Whether a node does less than it seems to: it is slow, or it lies.
@@ -77,15 +188,23 @@ fn key(stage: &Stage) -> u64 {
     let mut digest = Key::default();
     let view = stage.view;
     digest.word(stage.layout.key());
-    for number in [view.width, view.height, view.camera.x, view.camera.y, view.camera.zoom] {
+    for number in
+        [view.width, view.height, view.camera.x, view.camera.y, view.scale().x, view.scale().y, view.insets.top]
+    {
         digest.word(u64::from(number.to_bits()));
     }
     for (id, node) in stage.world.nodes() {
         digest.word(u64::from(id.0) << 8 | (node.status as u64) << 1 | u64::from(ails(node)));
         digest.text(&node.name);
+        if let Some(badge) = stage.badges.get(&id) {
+            (badge.hue, badge.solid, badge.value.is_empty()).hash(&mut digest);
+        }
         for link in &node.links {
             let flags = u64::from(link.cut) << 2 | u64::from(link.held) << 1 | u64::from(bad(link));
             digest.word(u64::from(link.to.0) << 3 | flags);
+            if stage.detailed {
+                link.profile.delay.hash(&mut digest);
+            }
         }
     }
     view.only.iter().for_each(|template| digest.word(u64::from(*template) | 1 << 32));
@@ -112,7 +231,7 @@ const TIER: f32 = 95.0;
 
 /// Whether anyone is drawn under a caption.
 fn heads_nobody(stage: &Stage, heading: &super::Heading) -> bool {
-    let (at, room) = (stage.view.to_screen(heading.at), TIER * stage.view.camera.zoom);
+    let (at, room) = (stage.view.to_screen(heading.at), TIER * stage.view.scale().x);
     !stage.spots.iter().flatten().any(|spot| (spot.at.x - at.x).abs() < room)
 }
 
@@ -157,33 +276,34 @@ fn headings(stage: &Stage, layer: &mut Layer) {
     }
 }
 
-/// Where the name of a place on a map stands: on its upper edge, where it is farthest from who stands in it.
-fn title_at(stage: &Stage, patch: &Patch) -> Point {
-    let at = stage.view.to_screen(patch.at);
-    Point::new(at.x, at.y - patch.radius * stage.view.camera.zoom + 0.35 * HEADING)
+/// Returns the corners of the box around the nodes of a zone or a region.
+fn patch_box(stage: &Stage, patch: &Patch) -> (Point, Point) {
+    let inside = |at: &Point| at.distance(patch.at) <= patch.radius;
+    let places = stage.world.nodes().filter_map(|(id, _)| stage.layout.place(id)).filter(inside);
+    let mut places = places.map(|at| stage.view.to_screen(at));
+    let first = places.next().unwrap_or(stage.view.to_screen(patch.at));
+    let (low, high) = places.fold((first, first), |(low, high), at| {
+        (Point::new(low.x.min(at.x), low.y.min(at.y)), Point::new(high.x.max(at.x), high.y.max(at.y)))
+    });
+    let encloses = stage.layout.patches().iter().any(|other| other.inner && other != patch && inside(&other.at));
+    let margin = 26.0 * stage.scale + 11.0 + if encloses && !patch.inner { 14.0 } else { 0.0 };
+    (low.towards(-1.0, -1.0, margin), high.towards(1.0, 1.0, margin))
 }
 
-/// Zones and regions as soft places that their nodes stand in.
+/// The title of a zone or a region lies on the top edge of its box.
+fn title_at(stage: &Stage, patch: &Patch) -> Point {
+    let (low, high) = patch_box(stage, patch);
+    Point::new((low.x + high.x) * 0.5, low.y + 0.2 * HEADING)
+}
+
+/// Draws zones and regions as nested boxes.
 fn patches(stage: &Stage, layer: &mut Layer) {
     for patch in stage.layout.patches() {
-        let radius = patch.radius * stage.view.camera.zoom;
-        let at = stage.view.to_screen(patch.at);
-        if !stage.in_sight(at, radius) {
-            continue;
-        }
-        let pen = Pen::new(Ink::Faint, 1.25).dash(if patch.inner { Dash::Dashed } else { Dash::Solid });
-        layer.circle(at, radius, Some(Ink::Area), Some(pen));
-        let title = shorten(&patch.title.to_uppercase(), HEADING, radius * 2.0);
-        layer.texts.push(Text {
-            at: title_at(stage, patch),
-            text: title,
-            size: HEADING,
-            weight: 400,
-            ink: Ink::Muted,
-            alpha: 255,
-            anchor: Anchor::Middle,
-            halo: true,
-        });
+        let (low, high) = patch_box(stage, patch);
+        let pen = Pen::new(Ink::Line, 1.0).dash(if patch.inner { Dash::Dashed } else { Dash::Solid });
+        layer.rect(low, (high.x - low.x, high.y - low.y), 12.0, Some(Ink::Area), Some(pen));
+        let title = shorten(&patch.title.to_uppercase(), HEADING, (high.x - low.x).max(90.0));
+        layer.texts.push(Text { size: HEADING, ..Text::label(title_at(stage, patch), title, Ink::Muted) });
     }
 }
 
@@ -196,8 +316,8 @@ fn draw_link(
     stage: &Stage,
     list: &mut DisplayList,
     from: NodeId,
-    link: &Link,
-    back: Option<&Link>,
+    (link, back): (&Link, Option<&Link>),
+    across_partition: bool,
     lines: &mut Vec<(Point, Point)>,
     pale: u8,
 ) {
@@ -219,10 +339,16 @@ fn draw_link(
         (false, false) => Dash::Solid,
     };
     // Where there are thousands, thin and pale lines leave the shape of the whole to be seen.
-    let (width, alpha) = if stage.detailed { (1.25, 205) } else { (0.75, pale) };
+    let (width, alpha) = (if stage.detailed { 1.25 } else { 0.75 }, pale);
+    let hidden = in_mesh(stage, from, link.to);
     let layer = &mut list.ground;
     let (there, here) = (link.cut, back.is_some_and(|back| back.cut));
-    if there || here {
+    if across_partition {
+        // The boundary shows that it is cut.
+        if !hidden {
+            stroke(layer, &path, Pen::new(Ink::Warn, width).dash(Dash::Dotted).alpha(alpha));
+        }
+    } else if there || here {
         let gap = (9.0 / path.long().max(1.0)).min(0.3);
         // One direction still carries: the line stays what it was.
         let pen = if there && (here || back.is_none()) {
@@ -233,7 +359,9 @@ fn draw_link(
         stroke(layer, &path.split(0.5 - gap).0, pen);
         stroke(layer, &path.split(0.5 + gap).1, pen);
         wall(layer, &path, there, here || back.is_none(), stage.scale);
-    } else {
+    } else if is_slowed(stage, from, link) || back.is_some_and(|back| is_slowed(stage, link.to, back)) {
+        stroke(layer, &path, Pen::new(Ink::Warn, 3.0).dash(dash).alpha(200));
+    } else if !hidden {
         stroke(layer, &path, Pen::new(Ink::Line, width).dash(dash).alpha(alpha));
     }
     // A gate before the receiver: what comes waits there.
@@ -246,6 +374,9 @@ fn draw_link(
     let (a, b) = (from.min(link.to), from.max(link.to));
     list.hits
         .push(Hit { target: Target::Link(a, b), area: Area::Path { from: path.from, via: path.via, to: path.to } });
+    if hidden {
+        return;
+    }
     if path.straight {
         lines.push((path.from, path.to));
     } else {
@@ -273,8 +404,13 @@ fn gate(layer: &mut Layer, path: &Path, scale: f32) {
 }
 
 /// A node's body. Its pattern says how it is; colour alone never does.
-fn body(stage: &Stage, layer: &mut Layer, spot: &Spot, status: Status, slow: bool) {
-    let (fill, ink) = (Ink::FamilyFill(spot.family), Ink::Family(spot.family));
+fn body(stage: &Stage, layer: &mut Layer, spot: &Spot, node: &Node, badge: Option<&Badge>) {
+    let (status, solid) = (node.status, badge.is_some_and(|badge| badge.solid));
+    let (tint, ink) = match badge.and_then(|badge| badge.hue) {
+        Some(hue) => (Ink::tint(hue), Ink::of(hue)),
+        None => (Ink::FamilyFill(spot.family), Ink::Family(spot.family)),
+    };
+    let (fill, on_fill) = if solid { (ink, Ink::Paper) } else { (tint, ink) };
     let scale = stage.scale;
     if scale < 0.28 {
         // Too small for a shape.
@@ -292,9 +428,8 @@ fn body(stage: &Stage, layer: &mut Layer, spot: &Spot, status: Status, slow: boo
     match status {
         Status::Up => {
             shape(0.0, Some(fill), Pen::new(ink, width));
-            if slow {
-                // Inside, where no timer runs.
-                shape(-4.5 * scale, None, Pen::new(ink, 1.25));
+            if ails(node) {
+                shape(0.0, None, Pen::new(Ink::Warn, width * 2.0));
             }
         }
         Status::Starting => shape(0.0, Some(Ink::Paper), Pen::new(ink, width).dash(Dash::Dotted)),
@@ -306,7 +441,16 @@ fn body(stage: &Stage, layer: &mut Layer, spot: &Spot, status: Status, slow: boo
             shape(0.0, Some(Ink::DownFill), Pen::new(Ink::Line, width * 0.85).dash(Dash::Dashed));
             let (w, h) = stage.half(spot);
             layer.cross(spot.at, w.min(h) * 0.42, Pen::new(Ink::Warn, width * 1.15));
+            return;
         }
+    }
+    let half = stage.half(spot).0;
+    let (at, side) = match value(stage, spot, badge) {
+        Some(_) => (spot.at.towards(0.0, -0.36, half), half * 0.68),
+        None => (spot.at, half * 1.1),
+    };
+    if stage.detailed || stage.spots.len() <= super::path::MAX_DETAILED {
+        Icon::of(node.kind, spot.glyph).draw(layer, at, side, Pen::new(on_fill, (side / 14.0).clamp(1.0, 1.8)));
     }
 }
 
@@ -382,15 +526,18 @@ fn names(stage: &Stage, list: &mut DisplayList, lines: &[(Point, Point)]) {
             width: placed.second,
             whole: *placed.text == *node.name,
         });
-        list.ground.texts.push(Text {
-            at: placed.at,
-            text: placed.text,
-            size: NAME,
-            weight: 400,
-            ink: if up && !people { Ink::Text } else { Ink::Muted },
-            alpha: 255,
-            anchor: placed.anchor,
-            halo: true,
-        });
+        list.free.place(
+            &mut list.ground,
+            Text {
+                at: placed.at,
+                text: placed.text,
+                size: NAME,
+                weight: 400,
+                ink: if up && !people { Ink::Text } else { Ink::Muted },
+                alpha: 255,
+                anchor: placed.anchor,
+                halo: true,
+            },
+        );
     }
 }

@@ -105,7 +105,7 @@ fn distinguish<'a>(name: &str, others: impl Iterator<Item = &'a str>) -> String 
 }
 
 /// A box.
-#[derive(Clone, Copy, Debug, PartialEq)]
+#[derive(Clone, Copy, Debug, Default, PartialEq)]
 pub struct Room {
     /// Its upper left corner.
     pub low: Point,

@@ -141,6 +141,8 @@ pub struct Layout {
     /// Links that would run through a node, by the numbers of their ends: how far they bend.
     bends: Table<(NodeId, NodeId), f32>,
     bounds: Option<(Point, Point)>,
+    /// On a map, the least distance between two nodes. Zero for other layouts.
+    spacing: f32,
 }
 
 impl Layout {
@@ -172,6 +174,10 @@ impl Layout {
     /// The corners of a box around the middles of all nodes that are there, and around the places of a map.
     pub fn bounds(&self) -> Option<(Point, Point)> {
         self.bounds
+    }
+    /// Returns how much larger than usual nodes may be drawn, because a map leaves room between them.
+    pub(super) fn roominess(&self) -> f32 {
+        between(self.spacing / 80.0, 1.0, 2.0)
     }
     /// A number that changes whenever a place does.
     pub fn key(&self) -> u64 {
@@ -220,6 +226,12 @@ impl Layout {
         self.sit(plan, world);
         self.arrange(plan, world, form);
         self.bend_links(world);
+        self.spacing = 0.0;
+        if few && plan.layout == LayoutKind::Map {
+            let places: Vec<Point> = world.nodes().filter_map(|(id, _)| self.place(id)).collect();
+            let pairs = places.iter().enumerate().flat_map(|(index, a)| places[..index].iter().map(|b| a.distance(*b)));
+            self.spacing = pairs.fold(f32::MAX, f32::min);
+        }
     }
 
     /// Gives everyone a seat.

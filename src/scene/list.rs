@@ -60,6 +60,18 @@ impl Key {
     }
 }
 
+impl std::hash::Hasher for Key {
+    fn write(&mut self, bytes: &[u8]) {
+        bytes.iter().for_each(|byte| self.word(u64::from(*byte)));
+    }
+    fn write_u64(&mut self, word: u64) {
+        self.word(word);
+    }
+    fn finish(&self) -> u64 {
+        self.0
+    }
+}
+
 /// The length of a vector.
 pub fn length(x: f32, y: f32) -> f32 {
     (x * x + y * y).sqrt()
@@ -208,6 +220,15 @@ pub enum Item {
         /// How its outline is drawn.
         pen: Option<Pen>,
     },
+    /// An open line through `len` points of its layer from `start`.
+    Polyline {
+        /// The index of the first point.
+        start: u32,
+        /// The number of points.
+        len: u32,
+        /// The stroke.
+        pen: Pen,
+    },
     /// Part of a circle, clockwise from twelve o'clock.
     Arc {
         /// Its middle.
@@ -253,6 +274,13 @@ pub struct Text {
     pub halo: bool,
 }
 
+impl Text {
+    /// Creates a small label that stays legible on top of lines.
+    pub(super) fn label(at: Point, text: impl Into<String>, ink: Ink) -> Text {
+        Text { at, text: text.into(), size: 10.5, weight: 400, ink, alpha: 255, anchor: Anchor::Middle, halo: true }
+    }
+}
+
 /// Things drawn together: the items in order, then the texts.
 #[derive(Clone, Debug, Default, PartialEq)]
 pub struct Layer {
@@ -289,6 +317,17 @@ impl Layer {
         self.points.extend(points);
         let len = self.points.len() as u32 - start;
         self.items.push(Item::Shape { outline: Outline::Polygon { start, len }, fill, pen });
+    }
+    /// Adds an open line through these points.
+    pub fn polyline(&mut self, points: impl IntoIterator<Item = Point>, pen: Pen) {
+        let start = self.points.len() as u32;
+        self.points.extend(points);
+        let len = self.points.len() as u32 - start;
+        self.items.extend((len > 1).then_some(Item::Polyline { start, len, pen }));
+    }
+    /// Returns the points of a polygon or a polyline.
+    pub fn points_of(&self, start: u32, len: u32) -> &[Point] {
+        self.points.get(start as usize..(start + len) as usize).unwrap_or_default()
     }
     /// Adds a cross.
     pub fn cross(&mut self, at: Point, half: f32, pen: Pen) {
@@ -419,6 +458,10 @@ pub struct DisplayList {
     /// Links whose messages were drawn as a flow the last time, ascending: they stay so a little longer.
     pub(super) flowing: Vec<(NodeId, NodeId)>,
     pub(super) captions: Vec<Caption>,
+    /// The space that the ground's nodes and texts leave free.
+    pub(super) free: super::placer::Placer,
+    /// The line between the sides of a network partition.
+    pub(super) boundary: Vec<(Point, Point)>,
     pub(super) spots: Vec<Option<super::path::Spot>>,
 }
 
@@ -466,6 +509,12 @@ impl DisplayList {
             node @ Some(Target::Node(_)) => node,
             other => dot.1.or(other),
         }
+    }
+
+    /// Returns whether a point is on the boundary of a network partition.
+    pub fn is_on_boundary(&self, at: Point, touch: bool) -> bool {
+        let reach = if touch { LINK_TOUCH } else { LINK_REACH };
+        self.boundary.iter().any(|(from, to)| segment_distance(at, *from, *to) <= reach)
     }
 
     /// What is under a pointer that looks for no message: a tool would miss the link that one is on.

@@ -1,25 +1,30 @@
 //! What changes often: timer arcs, queues, stars, second lines, rings, badges, losses, and what the pointer asks for.
 
 use crate::model::Node;
+use crate::model::state::{Badge, duration};
 use crate::scenario::profile_between;
 use crate::sim::{Micros, NodeId, RecordId, Status, clock};
 
-use super::flights::{again, blame, lost, progress};
+use super::flights::{again, blame, label_messages, lost, progress};
 use super::flows::Traffic;
 use super::glyph;
-use super::ground::{SLOW, stroke};
+use super::ground::{SLOW, stroke, value};
 use super::labels::{LEADING, SECOND, shorten, text_width};
 use super::list::{Anchor, Caption, Dash, DisplayList, Item, Layer, Pen, Point, Target, Text};
 use super::note::{NOTE_ABOVE, note};
 use super::path::{Spot, Stage};
+use super::placer::Placer;
 use super::theme::Ink;
 
 /// From a name's base line to that of its second line.
 pub(super) const SECOND_BELOW: f32 = LEADING;
 /// Shorter timers would only flicker.
 const LEAST_TIMER: Micros = Micros::ms(50);
-/// More than this many wait: a bar instead of pips.
-const MAX_PIPS: usize = 5;
+/// A queue is drawn as columns of squares: this many in a column, and at most this many in all.
+const QUEUE_ROWS: usize = 5;
+const MAX_SQUARES: usize = 40;
+/// A client shows how long it has waited from this time on.
+const NOTICEABLE_WAIT: Micros = Micros::ms(500);
 /// At most this many badges.
 const MAX_BADGES: usize = 24;
 /// A second line may be this much wider than its room: both its ends share it.
@@ -30,27 +35,47 @@ pub(super) fn build(stage: &Stage, traffic: Option<&Traffic>, list: &mut Display
         super::crowds::signs(stage, crowds, traffic, &mut list.live);
         return;
     }
+    let mut free = list.free.clone();
     if stage.detailed {
         for (id, node) in stage.world.nodes() {
             let Some(spot) = stage.spot(id) else { continue };
             if stage.in_sight(spot.at, 60.0) {
-                node_state(stage, &mut list.live, spot, node);
+                node_state(stage, &mut list.live, spot, node, stage.badges.get(&id));
+                if matches!(node.status, Status::Up | Status::Paused) && node.waiting() > 0 {
+                    let named_left =
+                        list.captions.iter().any(|caption| caption.node == id && caption.anchor == Anchor::End);
+                    queue(stage, &mut list.live, spot, node, if named_left { 1.0 } else { -1.0 });
+                }
             }
         }
     }
     let captions = std::mem::take(&mut list.captions);
     for caption in captions.iter().filter(|caption| caption.width > 0.0) {
         if let Some(node) = stage.world.node(caption.node) {
-            second_line(stage, &mut list.live, caption, node);
+            second_line(stage, &mut free, &mut list.live, caption, node);
         }
     }
     list.captions = captions;
+    for (id, badge) in stage.badges.iter().filter(|_| stage.detailed) {
+        if let Some((spot, waited)) = stage.spot(*id).zip(badge.waiting.filter(|waited| *waited >= NOTICEABLE_WAIT)) {
+            let label = Text::label(
+                spot.at,
+                format!("waiting {}", duration(Micros(waited.0 / 100_000 * 100_000))),
+                Ink::WarnText,
+            );
+            free.place_near(&mut list.live, stage.around(spot) + 1.0, &label);
+        }
+    }
     if !stage.view.led.is_empty() {
         led(stage, &mut list.live);
     }
     if !stage.view.recent.is_empty() {
-        lost(stage, list);
-        badges(stage, &mut list.live);
+        badges(stage, &mut free, &mut list.live);
+        lost(stage, &mut free, list);
+    }
+    label_messages(stage, &mut free, list);
+    if let Some((from, to)) = stage.view.divider {
+        list.over.line(from, to, Pen::new(Ink::Warn, 2.5).dash(Dash::Dashed));
     }
     if !stage.view.again.is_empty() {
         again(stage, list);
@@ -76,7 +101,19 @@ pub(super) fn build(stage: &Stage, traffic: Option<&Traffic>, list: &mut Display
     }
 }
 
-fn node_state(stage: &Stage, layer: &mut Layer, spot: &Spot, node: &Node) {
+fn node_state(stage: &Stage, layer: &mut Layer, spot: &Spot, node: &Node, badge: Option<&Badge>) {
+    if let Some(badge) = value(stage, spot, badge) {
+        let half = stage.half(spot).0;
+        let fitting = 1.62 * half / text_width(&badge.value, 1.08).max(1.0);
+        let size = (half * 0.46).min(fitting).max(8.0);
+        let ink = if badge.solid { Ink::Paper } else { Ink::Text };
+        let text = Text::label(
+            spot.at.towards(0.0, 0.27, half).towards(0.0, 0.36, size),
+            shorten(&badge.value, size, 1.8 * half),
+            ink,
+        );
+        layer.texts.push(Text { size: (size * 2.0).floor() / 2.0, weight: 600, halo: false, ..text });
+    }
     let now = stage.world.now();
     let around = stage.around(spot) + 5.0 * stage.scale;
     let arc = |layer: &mut Layer, turn: f32, ink: Ink| {
@@ -88,27 +125,28 @@ fn node_state(stage: &Stage, layer: &mut Layer, spot: &Spot, node: &Node) {
             arc(layer, turn, Ink::Muted);
         }
         Status::Up | Status::Paused => {
-            // The next to run out, of those that last long enough to be seen.
-            let timers = node.timers();
+            let name = badge.map_or("", |badge| badge.timer);
+            let timers = if name.is_empty() { Vec::new() } else { node.timers() };
             let next = timers
                 .iter()
-                .filter(|timer| timer.due > now && timer.due.since(timer.set) >= LEAST_TIMER)
+                .filter(|timer| timer.name == name && timer.due > now && timer.due.since(timer.set) >= LEAST_TIMER)
                 .min_by_key(|timer| timer.due);
             if let Some(timer) = next {
-                arc(layer, 1.0 - progress(now, timer.set, timer.due), Ink::Family(spot.family));
+                arc(
+                    layer,
+                    1.0 - progress(now, timer.set, timer.due),
+                    badge.and_then(|badge| badge.hue).map_or(Ink::Family(spot.family), Ink::of),
+                );
             }
         }
         Status::Starting | Status::Crashed => {}
-    }
-    if matches!(node.status, Status::Up | Status::Paused) {
-        queue(stage, layer, spot, node);
     }
     if !node.clock.is_right(now) || node.disk != Default::default() {
         troubles(stage, layer, spot, node);
     }
     if node.status == Status::Up && node.look().star {
         let (_, h) = stage.half(spot);
-        glyph::star(layer, Point::new(spot.at.x, spot.at.y - h - 5.0 * stage.scale), 11.0 * stage.scale);
+        glyph::star(layer, Point::new(spot.at.x, spot.at.y - h - 3.0 * stage.scale), 10.0 * stage.scale);
     }
 }
 
@@ -133,70 +171,51 @@ fn troubles(stage: &Stage, layer: &mut Layer, spot: &Spot, node: &Node) {
     }
 }
 
-/// Pips for a few that wait, a bar for more; in the warning colour when one more would be refused.
-fn queue(stage: &Stage, layer: &mut Layer, spot: &Spot, node: &Node) {
+/// Draws a square per waiting message to the left (`side` −1) or right (1) of a node, in the warning color if the queue is full.
+fn queue(stage: &Stage, layer: &mut Layer, spot: &Spot, node: &Node, side: f32) {
     let waiting = node.waiting();
-    if waiting == 0 {
-        return;
+    let ink = if waiting >= node.machine.inbox as usize { Ink::Warn } else { Ink::Family(spot.family) };
+    let (pitch, rows) = (7.0 * stage.scale.min(1.1), waiting.min(QUEUE_ROWS));
+    let near = spot.at.x + side * (stage.around(spot) + 1.0) - pitch * 0.4;
+    for index in 0..waiting.min(MAX_SQUARES) {
+        let (column, row) = ((index / QUEUE_ROWS + 1) as f32, (index % QUEUE_ROWS) as f32 - rows as f32 * 0.5);
+        let at = Point::new(near + side * column * pitch, spot.at.y + row * pitch);
+        layer.rect(at, (pitch * 0.8, pitch * 0.8), 1.0, Some(ink), None);
     }
-    let scale = stage.scale;
-    let room = node.machine.inbox as usize;
-    let full = waiting >= room;
-    let ink = Ink::Family(spot.family);
-    let (_, h) = stage.half(spot);
-    let top = spot.at.y + h + 4.0 * scale;
-    let rim = Some(Pen::new(if full { Ink::Warn } else { ink }, if full { 1.75 } else { 1.0 }));
-    if waiting <= MAX_PIPS && room > MAX_PIPS {
-        for pip in 0..waiting {
-            let x = spot.at.x + (pip as f32 - (waiting as f32 - 1.0) * 0.5) * 7.0 * scale;
-            layer.circle(Point::new(x, top + 3.0 * scale), 2.4 * scale, Some(ink), None);
-        }
-        return;
-    }
-    let (width, height) = (40.0 * scale, 6.0 * scale);
-    let at = Point::new(spot.at.x - width * 0.5, top);
-    layer.rect(at, (width, height), height * 0.5, Some(Ink::Paper), rim);
-    let share = (waiting as f32 / room.max(1) as f32).min(1.0);
-    let inner = (height - 2.0).max(1.0);
-    let filled = ((width - 2.0) * share).max(inner);
-    let ink = if full { Ink::Warn } else { ink };
-    layer.rect(Point::new(at.x + 1.0, at.y + 1.0), (filled, inner), inner * 0.5, Some(ink), None);
 }
 
-fn second_line(stage: &Stage, layer: &mut Layer, caption: &Caption, node: &Node) {
+fn second_line(stage: &Stage, free: &mut Placer, layer: &mut Layer, caption: &Caption, node: &Node) {
     let now = stage.world.now();
     let (long, short, ink) = match node.status {
         Status::Crashed => (format!("crashed {} ago", ago(now.since(node.since))), "crashed".to_owned(), Ink::WarnText),
         Status::Paused => ("paused".to_owned(), String::new(), Ink::WarnText),
         Status::Starting => ("starting".to_owned(), String::new(), Ink::Muted),
         Status::Up if node.links.is_empty() => ("not wired".to_owned(), String::new(), Ink::Muted),
-        Status::Up => running(stage, node),
+        Status::Up => running(stage, node, stage.badges.get(&caption.node)),
     };
     if long.is_empty() {
         return;
     }
-    let room = caption.width + SPILL;
-    let fits = short.is_empty() || text_width(&long, SECOND) <= room;
-    let text = shorten(if fits { &long } else { &short }, SECOND, room);
-    layer.texts.push(Text {
-        at: caption.at,
-        text,
-        size: SECOND,
-        weight: 400,
-        ink,
-        alpha: 255,
-        anchor: caption.anchor,
-        halo: true,
-    });
+    for room in [caption.width + SPILL, caption.width] {
+        let fits = short.is_empty() || text_width(&long, SECOND) <= room;
+        let text = shorten(if fits { &long } else { &short }, SECOND, room);
+        if free.place(layer, Text { size: SECOND, anchor: caption.anchor, ..Text::label(caption.at, text, ink) }) {
+            return;
+        }
+    }
 }
 
 /// What a node that runs says under its name: what it is, how much waits, how slow it is; in full and in short.
-fn running(stage: &Stage, node: &Node) -> (String, String, Ink) {
+fn running(stage: &Stage, node: &Node, badge: Option<&Badge>) -> (String, String, Ink) {
     let look = node.look();
     let waiting = node.waiting();
     let full = waiting >= node.machine.inbox as usize && waiting > 0;
     let said = match waiting {
-        0 => look.role.to_string(),
+        0 => match badge.and_then(|badge| badge.caption.clone()) {
+            Some(caption) => caption,
+            None if node.name.contains(&*look.role) || *look.role == *node.kind => String::new(),
+            None => look.role.to_string(),
+        },
         _ if full => format!("queue {waiting} · full"),
         _ => format!("queue {waiting}"),
     };
@@ -247,7 +266,7 @@ fn ago(span: Micros) -> String {
     }
 }
 
-fn badges(stage: &Stage, layer: &mut Layer) {
+fn badges(stage: &Stage, free: &mut Placer, layer: &mut Layer) {
     let mut shown: Vec<NodeId> = Vec::new();
     for loss in stage.view.recent.iter().rev().filter(|loss| loss.age < 1.0) {
         let Some(reason) = blame(loss) else { continue };
@@ -259,7 +278,17 @@ fn badges(stage: &Stage, layer: &mut Layer) {
         let (w, h) = stage.half(spot);
         // Bold letters are wider than the table knows.
         let width = text_width(reason, 10.5) * 1.1 + 12.0;
-        let at = Point::new(spot.at.x + w * 0.5, spot.at.y - h - 12.0);
+        let at = Point::new(spot.at.x + w * 0.5, spot.at.y - h - 15.0);
+        let corner = Point::new(at.x + width, at.y + 17.0);
+        if !free.is_free(at, corner) {
+            free.place_near(
+                layer,
+                stage.around(spot),
+                &Text { weight: 600, ..Text::label(spot.at, reason, Ink::WarnText) },
+            );
+            continue;
+        }
+        free.reserve(at, corner);
         layer.rect(at, (width, 17.0), 8.5, Some(Ink::WarnFill), Some(Pen::new(Ink::Warn, 1.25)));
         layer.texts.push(Text {
             at: Point::new(at.x + 6.0, at.y + 12.25),

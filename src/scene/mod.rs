@@ -11,18 +11,21 @@
 //! svg::paint(&list, &view, "title", "what it shows")
 //! ```
 
+mod boundary;
 mod crowds;
 mod flights;
 mod flows;
 pub mod gif;
 mod glyph;
 mod ground;
+mod icons;
 mod labels;
 mod layout;
 mod list;
 mod live;
 mod note;
 mod path;
+mod placer;
 pub mod svg;
 mod theme;
 mod view;
@@ -30,7 +33,10 @@ mod view;
 #[cfg(test)]
 mod tests;
 
+pub(crate) use glyph::star as draw_star;
 pub use glyph::{draw as draw_glyph, sign};
+#[cfg(target_arch = "wasm32")]
+pub(crate) use icons::Icon;
 pub(crate) use labels::{abbreviate, node_label};
 pub use labels::{shorten, text_width};
 pub use layout::{Form, Heading, Layout, LayoutKind, Patch, Plan, PlanGroup};
@@ -38,6 +44,7 @@ pub use list::{
     Anchor, Area, Dash, DisplayList, Dot, Hit, Item, Layer, Mark, Outline, Pen, Point, Target, Text, between, bezier,
 };
 pub use note::note;
+pub(crate) use placer::{Placer, bold_factor};
 pub use theme::{FAMILIES, Ink, Rgba, Theme, family_name};
 pub use view::{Camera, FIT_ZOOM, Insets, Loss, MAX_ZOOM, MIN_ZOOM, View, Wire};
 

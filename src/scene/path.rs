@@ -1,7 +1,8 @@
 //! Where things are on the canvas: nodes, and the ways between their edges.
 
+use crate::model::state::{Badge, badge_of};
 use crate::model::{Family, Glyph, World};
-use crate::sim::NodeId;
+use crate::sim::{NodeId, Status, Table};
 
 use super::crowds::Crowds;
 use super::glyph::{edge, extent, radius, scale, sign};
@@ -102,15 +103,29 @@ pub(super) struct Stage<'a> {
     pub detailed: bool,
     /// Seen from far away, each group is one shape.
     pub crowds: Option<Crowds>,
+    /// The state to show on each running node. Empty if there are too many nodes.
+    pub badges: Table<NodeId, Badge>,
 }
 
 impl<'a> Stage<'a> {
     pub fn new(world: &'a World, view: &'a View, layout: &'a Layout, spots: &'a [Option<Spot>]) -> Stage<'a> {
-        let scale = scale(view.camera.zoom);
-        let mut stage = Stage { world, view, layout, spots, scale, detailed: false, crowds: None };
+        let scale = scale((view.camera.zoom * layout.roominess()).min(view.camera.zoom.max(0.8)));
+        let mut stage =
+            Stage { world, view, layout, spots, scale, detailed: false, crowds: None, badges: Table::new() };
         let seen = spots.iter().flatten().filter(|spot| stage.in_sight(spot.at, 0.0)).count();
         stage.crowds = Crowds::from_afar(&stage);
         stage.detailed = scale >= LEAST_DETAILED && seen <= MAX_DETAILED && stage.crowds.is_none();
+        if spots.len() <= MAX_DETAILED || stage.detailed {
+            let badges: Vec<_> = world.templates().iter().map(|template| badge_of(template.kind)).collect();
+            let visible = |id| stage.spot(id).is_some_and(|spot| stage.in_sight(spot.at, 60.0));
+            let running =
+                world.nodes().filter(|(id, node)| matches!(node.status, Status::Up | Status::Paused) && visible(*id));
+            stage.badges = running
+                .filter_map(|(id, node)| {
+                    Some((id, badges.get(node.template as usize)?(node, node.clock.read(world.now()))?))
+                })
+                .collect();
+        }
         stage
     }
 

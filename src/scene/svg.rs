@@ -132,8 +132,20 @@ impl Svg {
                 self.arc(at, radius, turn);
                 self.paint(None, Some(pen));
             }
+            Item::Polyline { start, len, pen } => {
+                self.points("polyline", layer.points_of(start, len));
+                self.paint(None, Some(pen));
+            }
             Item::Shape { outline, fill, pen } => self.shape(layer, outline, fill, pen),
         }
+    }
+
+    fn points(&mut self, element: &str, points: &[Point]) {
+        let _ = write!(self.out, "<{element} points=\"");
+        for (index, point) in points.iter().enumerate() {
+            let _ = write!(self.out, "{}{}", if index > 0 { " " } else { "" }, Pair(*point));
+        }
+        self.out.push('"');
     }
 
     /// An arc, clockwise from twelve o'clock. A full turn would end where it began and be nothing, so it stops short.
@@ -169,14 +181,7 @@ impl Svg {
                     Number(radius)
                 );
             }
-            Outline::Polygon { start, len } => {
-                self.out.push_str("<polygon points=\"");
-                let points = layer.points.get(start as usize..(start + len) as usize).unwrap_or(&[]);
-                for (index, point) in points.iter().enumerate() {
-                    let _ = write!(self.out, "{}{}", if index > 0 { " " } else { "" }, Pair(*point));
-                }
-                self.out.push('"');
-            }
+            Outline::Polygon { start, len } => self.points("polygon", layer.points_of(start, len)),
             Outline::Cylinder { at, half_width, half_height, lid } => {
                 let (left, right) = (at.x - half_width, at.x + half_width);
                 let (top, foot) = (at.y - half_height, at.y + half_height);

@@ -6,6 +6,7 @@
 use std::fmt::Write;
 
 use crate::model::Family;
+use crate::model::state::Hue;
 
 /// A colour.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -69,6 +70,43 @@ pub enum Ink {
     Star,
     /// The star's outline, which makes it a sign on light paper too.
     StarEdge,
+    /// Tells apart terms, owners and the like. The palette repeats after eight.
+    Series(u8),
+    /// A pale background in the same color.
+    SeriesFill(u8),
+}
+
+/// The colors of [`Ink::Series`]. Each has a contrast of 4.5:1 with the paper.
+const DARK_SERIES: [u32; 8] = [0x56b4e9, 0xe69f00, 0x1fb187, 0xd783ae, 0xa99cf5, 0x4cc9d8, 0xc2c24a, 0x9eabb8];
+const LIGHT_SERIES: [u32; 8] = [0x0072b2, 0x9a6200, 0x007a59, 0xa03f78, 0x5b4bb7, 0x00768a, 0x6b6b00, 0x5d594f];
+const DARK_FILLS: [u32; 8] = [0x16334a, 0x3a2c0c, 0x10352d, 0x382435, 0x2c2c48, 0x173740, 0x323522, 0x262e38];
+const LIGHT_FILLS: [u32; 8] = [0xdcedf8, 0xfbeccb, 0xd9f0e6, 0xf6e1ed, 0xe7e4f8, 0xd8f0f3, 0xefefce, 0xeeeae0];
+
+impl Ink {
+    /// Returns the color of marks in a hue.
+    pub(crate) fn of(hue: Hue) -> Ink {
+        match hue {
+            Hue::Plain => Ink::Series(7),
+            Hue::Good => Ink::Good,
+            Hue::Caution => Ink::Series(1),
+            Hue::Bad => Ink::WarnText,
+            Hue::Series(index) => Ink::Series(index % 7),
+        }
+    }
+
+    /// Returns the color of text in a hue.
+    pub(crate) fn text_of(hue: Hue) -> Ink {
+        if hue == Hue::Plain { Ink::Muted } else { Ink::of(hue) }
+    }
+
+    /// Returns a pale background in a hue.
+    pub(crate) fn tint(hue: Hue) -> Ink {
+        match Ink::of(hue) {
+            Ink::Series(index) => Ink::SeriesFill(index),
+            Ink::Good => Ink::SeriesFill(2),
+            _ => Ink::WarnFill,
+        }
+    }
 }
 
 /// Every family, in the order of their declaration.
@@ -118,6 +156,8 @@ impl Theme {
                 Ink::Focus => 0x8fd0f5,
                 Ink::Star => 0xf0e442,
                 Ink::StarEdge => 0xf0e442,
+                Ink::Series(index) => DARK_SERIES[index as usize % 8],
+                Ink::SeriesFill(index) => DARK_FILLS[index as usize % 8],
             },
             Theme::Light => match ink {
                 Ink::Paper => 0xfffdf7,
@@ -156,6 +196,8 @@ impl Theme {
                 Ink::Focus => 0x005a8f,
                 Ink::Star => 0xf0d800,
                 Ink::StarEdge => 0x7a6400,
+                Ink::Series(index) => LIGHT_SERIES[index as usize % 8],
+                Ink::SeriesFill(index) => LIGHT_FILLS[index as usize % 8],
             },
         })
     }
@@ -247,6 +289,11 @@ mod tests {
             for family in FAMILIES {
                 check(Ink::Family(family), Ink::FamilyFill(family), 3.0);
                 check(Ink::Text, Ink::FamilyFill(family), 4.5);
+            }
+            for index in 0..8 {
+                check(Ink::Series(index), Ink::Paper, 4.5);
+                check(Ink::Series(index), Ink::SeriesFill(index), 3.0);
+                check(Ink::Text, Ink::SeriesFill(index), 4.5);
             }
             check(Ink::Warn, Ink::DownFill, 3.0);
             check(Ink::WarnText, Ink::WarnFill, 4.5);

@@ -112,6 +112,10 @@ pub struct View {
     pub again: Vec<RecordId>,
     /// The way of the message that is pointed at or selected, and the ways of those that led to it, the last first.
     pub led: Vec<(NodeId, NodeId)>,
+    /// The ends of a partition line that is being drawn, in pixels.
+    pub divider: Option<(Point, Point)>,
+    /// How much the layout is stretched along each axis to fill the canvas. Zero means not at all.
+    pub stretch: Point,
 }
 
 impl View {
@@ -141,20 +145,25 @@ impl View {
 
     /// From the world to the canvas.
     pub fn to_screen(&self, at: Point) -> Point {
-        let Camera { x, y, zoom } = self.camera;
-        Point::new((at.x - x) * zoom + self.width * 0.5, (at.y - y) * zoom + self.height * 0.5)
+        let (Camera { x, y, .. }, scale) = (self.camera, self.scale());
+        Point::new((at.x - x) * scale.x + self.width * 0.5, (at.y - y) * scale.y + self.height * 0.5)
     }
 
     /// From the canvas to the world.
     pub fn to_world(&self, at: Point) -> Point {
-        let Camera { x, y, zoom } = self.camera;
-        Point::new((at.x - self.width * 0.5) / zoom + x, (at.y - self.height * 0.5) / zoom + y)
+        let (Camera { x, y, .. }, scale) = (self.camera, self.scale());
+        Point::new((at.x - self.width * 0.5) / scale.x + x, (at.y - self.height * 0.5) / scale.y + y)
+    }
+
+    /// Returns the pixels per world unit along each axis.
+    pub(super) fn scale(&self) -> Point {
+        Point::new(self.camera.zoom * (1.0 + self.stretch.x), self.camera.zoom * (1.0 + self.stretch.y))
     }
 
     /// Moves the world under the canvas by this many pixels, no farther than the leash allows.
     pub fn pan(&mut self, dx: f32, dy: f32, layout: &Layout) {
-        self.camera.x -= dx / self.camera.zoom;
-        self.camera.y -= dy / self.camera.zoom;
+        self.camera.x -= dx / self.scale().x;
+        self.camera.y -= dy / self.scale().y;
         self.leash(layout);
     }
 
@@ -173,7 +182,7 @@ impl View {
 
     /// Shows everything, between what lies over the canvas.
     pub fn fit(&mut self, layout: &Layout) {
-        self.camera = self.fitted(layout);
+        (self.camera, self.stretch) = self.fitting(layout);
     }
 
     /// The place of the world that is in the middle of what is free of the canvas, and how many times as large all is as
@@ -188,9 +197,10 @@ impl View {
     /// Looks at a place of the world, as [`View::framing`] tells it.
     pub fn frame(&mut self, at: Point, closer: f32, layout: &Layout) {
         let middle = self.middle();
-        let zoom = (self.fitted(layout).zoom * closer).clamp(MIN_ZOOM, MAX_ZOOM);
-        let off = |middle: f32, size: f32| (middle - size * 0.5) / zoom;
-        self.camera = Camera { x: at.x - off(middle.x, self.width), y: at.y - off(middle.y, self.height), zoom };
+        self.fit(layout);
+        self.camera.zoom = (self.camera.zoom * closer).clamp(MIN_ZOOM, MAX_ZOOM);
+        self.camera.x = at.x - (middle.x - self.width * 0.5) / self.scale().x;
+        self.camera.y = at.y - (middle.y - self.height * 0.5) / self.scale().y;
         self.leash(layout);
     }
 
@@ -201,8 +211,13 @@ impl View {
 
     /// From where everything is seen.
     pub(super) fn fitted(&self, layout: &Layout) -> Camera {
+        self.fitting(layout).0
+    }
+
+    /// Returns the camera that shows everything, and the stretch that then fills the other axis.
+    fn fitting(&self, layout: &Layout) -> (Camera, Point) {
         let insets = self.insets;
-        let Some((low, high)) = layout.bounds() else { return Camera::default() };
+        let Some((low, high)) = layout.bounds() else { return Default::default() };
         // Captions stand above the nodes and grow apart from them with the zoom; names are as large whatever the zoom.
         let (above, caption) = layout.headings().first().map_or((BODY, 0.0), |over| (low.y - over.at.y, CAPTION));
         let side = match self.tall() {
@@ -216,12 +231,19 @@ impl View {
         let height = room(self.height, insets.top + top, insets.bottom + bottom);
         let zoom = (width / (high.x - low.x + 2.0 * BODY)).min(height / (high.y - low.y + above + BODY));
         let zoom = zoom.clamp(MIN_ZOOM, FIT_ZOOM);
-        let off = |less: f32, more: f32| (less - more) * 0.5 / zoom;
-        Camera {
-            x: (low.x + high.x) * 0.5 - off(insets.left, insets.right),
-            y: (low.y + high.y - above + BODY) * 0.5 - off(insets.top + top, insets.bottom + bottom),
+        // Names are wider than nodes, so a stretched layout keeps more room at the sides.
+        let slack = |room: f32, span: f32| if span < 1.0 { 0.0 } else { between(room / span - 1.0, 0.0, MAX_STRETCH) };
+        let stretch = Point::new(
+            slack((width - 60.0) / zoom - 2.0 * BODY, high.x - low.x),
+            slack(height / zoom - 2.0 * BODY, high.y - low.y + above - BODY),
+        );
+        let off = |less: f32, more: f32, stretch: f32| (less - more) * 0.5 / (zoom * (1.0 + stretch));
+        let camera = Camera {
+            x: (low.x + high.x) * 0.5 - off(insets.left, insets.right, stretch.x),
+            y: (low.y + high.y - above + BODY) * 0.5 - off(insets.top + top, insets.bottom + bottom, stretch.y),
             zoom,
-        }
+        };
+        (camera, stretch)
     }
 
     /// How high the canvas would have to be for everything to be seen as large as its width allows, in pixels.
@@ -243,6 +265,8 @@ impl View {
 
 /// From the middle of a node to the outer edge of what runs around it, in world units: see [`super::glyph::radius`].
 const BODY: f32 = 40.0;
+/// The most that [`View::fit`] stretches an axis.
+const MAX_STRETCH: f32 = 0.6;
 /// The height of a caption, in pixels.
 const CAPTION: f32 = 12.0;
 /// The height of a name below a node and of its second line, in pixels.

@@ -1,5 +1,6 @@
 //! The author's contract: what a component is, and what it can do. Typed where it is written, erased once, here.
 
+use std::any::Any;
 use std::collections::VecDeque;
 use std::fmt::Debug;
 use std::hash::Hash;
@@ -408,6 +409,7 @@ pub(super) trait Actor<P: Payload> {
     fn turn(&mut self, turn: &Turn, message: &P) -> Work;
     fn order(&self, waiting: u32) -> Option<Discipline>;
     fn look(&self) -> Look;
+    fn as_any(&self) -> &dyn Any;
     fn timers(&self) -> Vec<TimerView>;
     fn get(&self, field: &str) -> Option<Value>;
     /// Sets a field of the configuration without telling the component.
@@ -431,6 +433,12 @@ struct Hosted<C: Component> {
     kept: Option<Box<(C::Disk, u64)>>,
     state: Option<C>,
     pending: Pending<C>,
+}
+
+/// Returns an actor's memory, configuration and disk if it hosts a `C`.
+pub(super) fn parts<C: Component>(actor: &dyn Actor<C::Message>) -> Option<(Option<&C>, &C::Config, &C::Disk)> {
+    let hosted = actor.as_any().downcast_ref::<Hosted<C>>()?;
+    Some((hosted.state.as_ref(), &hosted.config, &hosted.disk))
 }
 
 /// A component ready to be placed: not booted, with an empty disk.
@@ -516,6 +524,9 @@ impl<C: Component> Actor<C::Message> for Hosted<C> {
     }
     fn order(&self, waiting: u32) -> Option<Discipline> {
         self.state.as_ref().and_then(|state| state.order(&self.config, waiting))
+    }
+    fn as_any(&self) -> &dyn Any {
+        self
     }
     fn look(&self) -> Look {
         self.state.as_ref().map_or_else(Look::default, |state| state.look(&self.config))

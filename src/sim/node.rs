@@ -393,6 +393,10 @@ impl<P: Payload> Node<P> {
     pub fn look(&self) -> Look {
         self.actor.look()
     }
+    /// Returns the memory, configuration and disk of its component, if that is a `C`. A node that is down has no memory.
+    pub(crate) fn component<C: super::Component<Message = P>>(&self) -> Option<(Option<&C>, &C::Config, &C::Disk)> {
+        super::actor::parts(&*self.actor)
+    }
     /// What it waits for.
     pub fn timers(&self) -> Vec<TimerView> {
         self.actor.timers()

@@ -19,7 +19,7 @@ pub const MAX_KEYFRAMES: usize = 512;
 /// How many bytes all keyframes may hold, as [`Run::weight`] counts them; three are kept whatever they hold.
 pub const MAX_BYTES: usize = 64_000_000;
 /// How much of the log there should be before an instant that one has jumped to.
-const RUN_UP: Micros = Micros::secs(3);
+const RUN_UP: Micros = crate::model::state::HISTORY;
 /// How many steps may be spent on that.
 const RUN_UP_STEPS: u64 = 10_000;
 /// How many are spent in any case where keyframes stand so close: in a slow run three seconds are next to nothing.

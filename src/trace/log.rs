@@ -44,8 +44,12 @@ impl Log {
     }
     /// Those at or after `from`, oldest first.
     pub fn since(&self, from: Time) -> impl DoubleEndedIterator<Item = &Record> {
-        let [older, newer] = self.rows().map(|row| &row[row.partition_point(|record| record.at < from)..]);
+        let [older, newer] = self.slices_since(from);
         older.iter().chain(newer)
+    }
+    /// Returns the records from a time on as two slices, the older first.
+    pub(crate) fn slices_since(&self, from: Time) -> [&[Record]; 2] {
+        self.rows().map(|row| &row[row.partition_point(|record| record.at < from)..])
     }
     /// The record of this number, if it is kept.
     pub fn get(&self, id: RecordId) -> Option<&Record> {

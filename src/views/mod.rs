@@ -8,6 +8,7 @@ mod charts;
 mod kin;
 pub mod requests;
 mod space_time;
+mod state;
 mod waterfall;
 
 pub use axis::Axis;
@@ -15,6 +16,7 @@ pub use charts::{Chart, ChartSight, Line, MAX_POINTS, Plot, Spread, build as cha
 pub use kin::led;
 pub(crate) use space_time::{Annotations, build_annotated as annotated_space_time};
 pub use space_time::{Look, MAX_RECORDS, Sight, build as space_time};
+pub(crate) use state::{Rect, draw as state};
 pub use waterfall::{MAX_TRACED, PITCH, TraceLook, TraceSight, Traced, build as waterfall, length};
 
 use crate::scene::{Anchor, Ink, Point, Text};
@@ -40,6 +42,10 @@ pub enum Kind {
     Trace,
     /// What is measured, over time and as a distribution.
     Charts,
+    /// The state of the nodes. It has its own place on the page, so it is not in [`Kind::ALL`].
+    State,
+    /// The main canvas beside the state view, for exports.
+    Both,
 }
 
 impl Kind {
@@ -53,11 +59,19 @@ impl Kind {
 
     /// Its name on the page.
     pub fn title(self) -> &'static str {
-        Kind::ALL.iter().find(|(kind, ..)| *kind == self).map_or("", |(_, title, _)| title)
+        self.names().0
     }
 
     /// Its name in the page's structure.
     pub fn name(self) -> &'static str {
-        Kind::ALL.iter().find(|(kind, ..)| *kind == self).map_or("", |(.., name)| name)
+        self.names().1
+    }
+
+    fn names(self) -> (&'static str, &'static str) {
+        match Kind::ALL.iter().find(|(kind, ..)| *kind == self) {
+            Some((_, title, name)) => (title, name),
+            None if self == Kind::State => ("State", "state"),
+            None => ("Canvas and state", "both"),
+        }
     }
 }

@@ -11,7 +11,7 @@
   const home = document.currentScript ? new URL(".", document.currentScript.src).href : document.baseURI;
 
   /** What a figure that runs is told when it changes, and what it is then when the attribute goes. */
-  const LIVE = { speed: 1, reveal: "", panel: "", loop: 0 };
+  const LIVE = { speed: 1, reveal: "", panel: "", loop: 0, end: "" };
   /** What the address of a frame says, by the names of attributes. */
   const SAID = ["autoplay", "controls", "t", "lang", "caption", ...Object.keys(LIVE)];
   // With its own origin a frame can fetch, and readers download a quarter. What it opens in a window is no figure any more.

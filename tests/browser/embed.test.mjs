@@ -38,10 +38,10 @@ test("a figure plays when it is seen, and asks for nothing when it is not", asyn
 test("a figure out of sight holds no pixels, and is seen on paper all the same", async (t) => {
   const { page, figure } = await blog(t);
   await clockPasses(figure, 0);
-  await figure.evaluate(() => addEventListener("beforeprint", () => (window.printed = document.querySelector("canvas").width)));
+  await figure.evaluate(() => addEventListener("beforeprint", () => (window.printed = document.querySelector(".stage canvas").width)));
   await page.evaluate(() => scrollTo(0, 3000));
   // What is out of sight draws no frames that one could wait for.
-  await figure.waitForFunction(() => document.querySelector("canvas").width === 0, null, { polling: 100 });
+  await figure.waitForFunction(() => document.querySelector(".stage canvas").width === 0, null, { polling: 100 });
   await page.pdf();
   assert((await figure.evaluate(() => window.printed)) > 0);
 });

@@ -70,7 +70,7 @@ export async function spot(page, name) {
 
 /** Where a component is on the page, for a pointer. */
 export async function place(page, name) {
-  const [{ x, y }, canvas] = [await spot(page, name), await page.locator("canvas").boundingBox()];
+  const [{ x, y }, canvas] = [await spot(page, name), await page.locator(".stage canvas").boundingBox()];
   return { x: canvas.x + x, y: canvas.y + y };
 }
 
@@ -132,7 +132,7 @@ export async function framesAskedDuring(page, frame, count = 30) {
 export async function picture(page) {
   await settled(page);
   return page.evaluate(() => {
-    const canvas = document.querySelector("canvas");
+    const canvas = document.querySelector(".stage canvas");
     const { data } = canvas.getContext("2d").getImageData(0, 0, canvas.width, canvas.height);
     let hash = 17;
     for (let place = 0; place < data.length; place += 4) {

@@ -25,7 +25,7 @@ test("a lesson goes on by itself", async (t) => {
 });
 
 test("a lecture has big type and goes by a presenter's remote", async (t) => {
-  const page = await stage.open(t, "#1~chat.at~3s.end");
+  const page = await stage.open(t, "#1~chat.at~3s.end", { width: 1280, height: 720 });
   const size = () => page.locator(".lesson h2").evaluate((title) => parseFloat(getComputedStyle(title).fontSize));
   const before = await size();
   await standAt(page, 3);
@@ -36,12 +36,16 @@ test("a lecture has big type and goes by a presenter's remote", async (t) => {
   await page.locator(".count", { hasText: "2 of 6" }).waitFor();
   await page.keyboard.press("PageUp");
   await page.locator(".count", { hasText: "1 of 6" }).waitFor();
+  for (const part of [".toolbar .fault", ".state-view", ".steps .next"]) {
+    const box = await page.locator(part).last().boundingBox();
+    assert(box.width > 0 && box.x + box.width <= 1280 && box.y + box.height <= 720, part);
+  }
   // What is enlarged is still where one clicks.
   const canvas = await page.locator(".stage canvas").boundingBox();
   const node = page.locator(".stage .unseen button", { hasText: "sender-1" }).first();
   const [x, y] = [await node.getAttribute("data-x"), await node.getAttribute("data-y")].map(Number);
   const large = canvas.width / (await page.locator(".stage canvas").evaluate((canvas) => canvas.offsetWidth));
-  assert(large > 1.4, `${large} times as large`);
+  assert(large > 1.15, `${large} times as large`);
   await page.mouse.click(canvas.x + large * x, canvas.y + large * y);
   await page.keyboard.press("Shift+L");
   await page.locator("#inspector h2", { hasText: "sender-1" }).waitFor();

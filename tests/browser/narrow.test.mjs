@@ -18,7 +18,7 @@ for (const theme of ["light", "dark"]) {
     await page.evaluate((dir) => (document.documentElement.dir = dir), dir);
     for (const width of [320, 390, 768, 1024, 1440, 3840]) {
       await page.setViewportSize({ width, height: width < 500 ? 760 : width > 2000 ? 2160 : 800 });
-      await page.waitForFunction(() => document.querySelector("canvas").clientWidth <= innerWidth);
+      await page.waitForFunction(() => document.querySelector(".stage canvas").clientWidth <= innerWidth);
       assert.deepEqual(await sticksOut(page), [], `what leaves the window at ${width} pixels, ${dir}`);
       await screenshot(page, `page-${width}-${theme}`);
     }
@@ -100,7 +100,7 @@ test("on a phone, a task stays in sight, and each step begins at its top", async
   assert.equal(await page.locator(".simpler[open]").count(), 0);
 });
 
-test("on a phone, a tool says what it will do, and does it once", async (t) => {
+test("on a phone, a tool says what it will do, and stays active until it is put down", async (t) => {
   const page = await stage.open(t, "#1~one-computer.at~1s.end", PHONE);
   await standAt(page, 2);
   const tap = async (name) => {
@@ -115,13 +115,13 @@ test("on a phone, a tool says what it will do, and does it once", async (t) => {
   await componentIs(page, "server-1", "up"); // it was only selected
   await held.getByRole("button", { name: "server-1" }).tap();
   await componentIs(page, "server-1", "crashed");
-  await held.waitFor({ state: "detached" });
-  await bar.getByRole("button", { name: "Kill" }).tap();
-  await held.waitFor();
   assert.equal(await held.getByRole("button", { name: "server-1" }).count(), 0, "it is down already");
   await tap("server-2");
   await componentIs(page, "server-2", "crashed");
+  await held.getByRole("button", { name: "Put it down" }).tap();
+  await held.waitFor({ state: "detached" });
   await tap("server-3");
+  await page.getByRole("group", { name: "Actions" }).getByRole("button", { name: "Kill" }).waitFor();
   await page.locator(".tabs .unread").waitFor();
   await componentIs(page, "server-3", "up");
 });

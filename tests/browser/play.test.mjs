@@ -27,7 +27,7 @@ test("the page opens on the running chat, and stands still when told to", async 
   await clockPasses(page, 0.3);
   assert.notEqual(await picture(page), first, "the picture moves");
 
-  await page.locator("canvas").focus();
+  await page.locator(".stage canvas").focus();
   await page.keyboard.press("Space");
   await page.locator("#play[aria-label=Play]").waitFor();
   const still = await clock(page);
@@ -54,7 +54,7 @@ test("a gateway dies by pointer and menu, traffic goes on, and it comes back", a
   await logged(page, /does not answer|is down/);
   // A fixed time, because the last 60 lines do not always include an accepted message.
   await standAt(page, 9);
-  await page.locator("canvas").press("Escape");
+  await page.locator(".stage canvas").press("Escape");
   await page.getByLabel("every message").check();
   await logged(page, /was told that .* is safe/);
   const [at] = (await log(page).locator("li").filter({ hasText: /is safe/ }).first().innerText()).split(" ");
@@ -70,7 +70,7 @@ test("a gateway dies by pointer and menu, traffic goes on, and it comes back", a
 test("a gateway dies by keyboard alone", async (t) => {
   const page = await stage.open(t);
   await standAt(page, 2);
-  await page.locator("canvas").focus();
+  await page.locator(".stage canvas").focus();
   // The components come right after the canvas.
   for (let tabs = 0; tabs < 30; tabs++) {
     await page.keyboard.press("Tab");
@@ -135,7 +135,7 @@ test("senders that say “safe” too early lose a message, and the page says wh
 test("a component from the palette is wired by clicking another", async (t) => {
   const page = await stage.open(t);
   await standAt(page, 1);
-  await page.getByRole("button", { name: "+ Add" }).click();
+  await page.getByRole("button", { name: "Add", exact: true }).click();
   const alone = page.getByRole("menu").getByRole("group").filter({ hasText: "Not wired to anything" });
   await alone.locator(".submenu").click();
   await alone.getByRole("menuitem", { name: "Gateway", exact: true }).click();
@@ -145,7 +145,7 @@ test("a component from the palette is wired by clicking another", async (t) => {
   assert.equal(await cut.getAttribute("aria-disabled"), "true", "it stands alone");
 
   await click(page, "sender-1");
-  await page.locator("canvas").press("Escape"); // the tool stays in the hand until then
+  await page.locator(".stage canvas").press("Escape"); // the tool stays in the hand until then
   await page.locator(".stage:not(.wiring)").waitFor();
   await page.locator("#inspector").getByRole("heading", { name: /gateway-3/ }).waitFor();
   await page.locator('#inspector button[aria-disabled=false]', { hasText: "Cut all links" }).waitFor();
@@ -180,7 +180,7 @@ test("time goes step by step, to where one points, and back; acting in the past 
   };
   const LEAST = 1e-6;
 
-  await page.locator("canvas").focus();
+  await page.locator(".stage canvas").focus();
   for (let step = 0; step < 3; step++) await page.keyboard.press(".");
   const stepped = await comesTo(8 + LEAST, 9);
   await page.keyboard.press(",");
@@ -201,7 +201,7 @@ test("time goes step by step, to where one points, and back; acting in the past 
 
   await press(page, "gateway-2", "k");
   await later(page, 2);
-  await page.locator("canvas").focus();
+  await page.locator(".stage canvas").focus();
   await page.keyboard.press("0");
   await later(page, 2);
   await componentIs(page, "gateway-2", "up");

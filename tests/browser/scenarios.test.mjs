@@ -11,7 +11,7 @@ const stage = await setUp();
 /** How many colours the canvas shows, of every seventh pixel; a blank one shows one. */
 const colours = (page) =>
   page.evaluate(() => {
-    const canvas = document.querySelector("canvas");
+    const canvas = document.querySelector(".stage canvas");
     const { data } = canvas.getContext("2d").getImageData(0, 0, canvas.width, canvas.height);
     const seen = new Set();
     for (let place = 0; place < data.length; place += 28) seen.add(`${data[place]} ${data[place + 1]} ${data[place + 2]}`);
@@ -21,7 +21,7 @@ const colours = (page) =>
 /** The components whose middle is beside the canvas or under the tools. */
 const hidden = (page) =>
   page.evaluate(() => {
-    const canvas = document.querySelector("canvas").getBoundingClientRect();
+    const canvas = document.querySelector(".stage canvas").getBoundingClientRect();
     const top = document.querySelector(".toolbar").getBoundingClientRect().bottom;
     const parts = [...document.querySelectorAll("[aria-label=Components] button")];
     const out = parts.filter((part) => {
@@ -44,7 +44,7 @@ test("every scenario runs for three seconds and is all there, on a desk and on a
     await pause(page);
     for (const width of [1440, 390]) {
       await page.setViewportSize({ width, height: width < 500 ? 844 : 900 });
-      await page.waitForFunction(() => document.querySelector("canvas").clientWidth <= innerWidth);
+      await page.waitForFunction(() => document.querySelector(".stage canvas").clientWidth <= innerWidth);
       await page.getByRole("button", { name: "Fit" }).click(); // whatever is done refreshes the places
       assert.deepEqual(await sticksOut(page), [], `${name}: what leaves the window at ${width} pixels`);
       assert((await colours(page)) > 8, `${name}: the stage is blank at ${width} pixels`);

@@ -81,7 +81,7 @@ test("what is shared stands still meanwhile, and a caption can be written", asyn
   const at = await clock(page);
   assert.ok(told.includes(`${at.toFixed(3)} s`), `${told}: it stands at ${at}`);
   await page.locator(".into-article").click();
-  const caption = page.locator(".embedding input");
+  const caption = page.locator(".embedding").getByRole("textbox", { name: "Caption" });
   await caption.pressSequentially("Thirty at once");
   await page.locator(".embedding iframe").contentFrame().locator(".clock").waitFor();
   assert.equal(await caption.inputValue(), "Thirty at once");
@@ -107,7 +107,7 @@ test("a scenario is fetched from another host, which is named, and what cannot b
   const answers = {
     "/town.json": [200, JSON.stringify(scenario), { "Access-Control-Allow-Origin": "*" }],
     "/closed.json": [200, JSON.stringify(scenario), {}],
-    "/large.json": [200, " ".repeat(300_000), { "Access-Control-Allow-Origin": "*" }],
+    "/large.json": [200, " ".repeat(16_000_001), { "Access-Control-Allow-Origin": "*" }],
     "/page.html": [200, "<script>window.hurt = 1</script>", { "Access-Control-Allow-Origin": "*" }],
   };
   const asked = [];
@@ -131,7 +131,7 @@ test("a scenario is fetched from another host, which is named, and what cannot b
 
   for (const [path, told] of [
     ["/closed.json", /does not let other pages read it/],
-    ["/large.json", /longer than 262144 bytes/],
+    ["/large.json", /longer than 16000000 bytes/],
     ["/none.json", /it answers 404/],
     ["/page.html", /Nothing here can read this/],
   ]) {

@@ -1,8 +1,9 @@
 // Tools of the toolbar: with a real pointer, one after another.
 
+import assert from "node:assert/strict";
 import { test } from "node:test";
 import { setUp } from "./harness.mjs";
-import { spot } from "./gestures.mjs";
+import { click, clock, componentIs, place, spot } from "./gestures.mjs";
 
 const stage = await setUp();
 
@@ -10,15 +11,59 @@ test("another tool is taken while something is selected, and does what it says",
   const page = await stage.open(t, "#1~election.at~1s.end", { width: 1440, height: 900 });
   const bar = page.getByRole("toolbar", { name: "Tools" });
   const canvas = await page.locator(".stage canvas").boundingBox();
-  const click = async () => {
+  const clickNode = async () => {
     const { x, y } = await spot(page, "node-2");
     await page.mouse.click(canvas.x + x, canvas.y + y);
   };
   await bar.getByRole("button", { name: "Kill" }).click();
-  await click();
+  await clickNode();
   await page.getByRole("button", { name: "node-2, crashed" }).waitFor({ state: "attached" });
   await bar.getByRole("button", { name: "Restart" }).click();
   await bar.getByRole("button", { name: "Restart", pressed: true }).waitFor();
-  await click();
+  await clickNode();
   await page.getByRole("button", { name: "node-2, crashed" }).waitFor({ state: "detached" });
+});
+
+const tool = (page, name) => page.getByRole("toolbar", { name: "Tools" }).getByRole("button", { name, exact: true });
+
+test("a tool stays active until Escape", async (t) => {
+  const page = await stage.open(t, "#1~raft.at~1s.end", { width: 1440, height: 900 });
+  await tool(page, "Kill").click();
+  for (const name of ["server-1", "server-2"]) {
+    await click(page, name);
+    await componentIs(page, name, "crashed");
+  }
+  await page.keyboard.press("Escape");
+  await page.getByRole("button", { name: "Select", pressed: true }).waitFor();
+});
+
+test("a dragged line partitions the network, and a click on it heals it", async (t) => {
+  const page = await stage.open(t, "#1~election.at~1s.end", { width: 1440, height: 900 });
+  const canvas = await page.locator(".stage canvas").boundingBox();
+  const [a, b] = [await place(page, "node-1"), await place(page, "node-2")];
+  const y = (a.y + b.y) / 2;
+  const state = () => page.locator(".state-view li", { hasText: "across the partition" });
+  await tool(page, "Partition").click();
+  await page.mouse.move(canvas.x + 10, y);
+  await page.mouse.down();
+  await page.mouse.move(canvas.x + canvas.width - 10, y, { steps: 4 });
+  await page.mouse.up();
+  await state().first().waitFor({ state: "attached" });
+  await page.evaluate(() => new Promise(requestAnimationFrame));
+  await page.mouse.click(a.x, y);
+  await state().first().waitFor({ state: "detached" });
+});
+
+test("an embed shows the state view, offers Kill and Restart on a click, and stops at its end", async (t) => {
+  const page = await stage.open(t, "?embed=1&panel=state&speed=2&end=2s#1.raft", { width: 680, height: 480 });
+  await page.locator(".state-view h2", { hasText: "Replicated logs" }).waitFor({ state: "attached" });
+  await page.waitForFunction(() => parseFloat(document.querySelector("#clock").textContent) === 2);
+  await page.locator("#play[aria-label=Play]").waitFor();
+  assert.equal(await clock(page), 2);
+  await click(page, "server-3");
+  const actions = page.getByRole("group", { name: "Actions" });
+  await actions.getByRole("button", { name: "Kill" }).click();
+  await componentIs(page, "server-3", "crashed");
+  await actions.getByRole("button", { name: "Restart" }).click();
+  await page.getByRole("button", { name: "server-3, crashed" }).waitFor({ state: "detached" });
 });

@@ -9,12 +9,13 @@ use serde_json::json;
 use crate::cli::out::Failure;
 use crate::cli::pool;
 use crate::cli::raster::Raster;
-use crate::player::{Action, Player};
+use crate::player::Player;
 use crate::scenario::{builtin, in_order};
 use crate::scene::svg::Escaped;
-use crate::scene::{Anchor, Ink, Insets, Point, Text, Theme};
+use crate::scene::{Anchor, DisplayList, Ink, Point, Text, Theme};
+use crate::views::{self, Rect};
 
-use super::{busiest, write};
+use super::{pose, write};
 
 /// The size that most sites show a card in, and how many pixels it has to one of the stage, so that it can be read small.
 const SIZE: (f32, f32) = (600.0, 315.0);
@@ -55,11 +56,13 @@ pub fn write_all(folder: &Path, site: &str) -> Result<(), Failure> {
     write(&folder.join("sitemap.xml"), list)
 }
 
-/// A scenario's stage under its title, as a PNG.
+/// A scenario's state view under its title, as a PNG.
 fn card(name: &str, title: Option<&str>) -> Result<Vec<u8>, Failure> {
     let mut player = Player::new(Rc::new(builtin(name)?))?;
-    player.dispatch(Action::Inset(Insets { top: HEAD, ..Insets::default() }));
-    let mut list = busiest(&mut player, SIZE, Theme::Light);
+    pose(&mut player, SIZE, Theme::Light);
+    let (mut list, area) =
+        (DisplayList::default(), Rect { x: 8.0, y: HEAD, width: SIZE.0 - 16.0, height: SIZE.1 - HEAD });
+    views::state(&player.state_view(), area, None, &mut list.live, &mut list.hits);
     let line = |x, text: &str, size, weight, ink, anchor| {
         let at = Point::new(x, 33.0);
         Text { at, text: text.to_owned(), size, weight, ink, alpha: 255, anchor, halo: true }

@@ -4,7 +4,7 @@ mod breakpoints;
 mod views;
 
 pub use breakpoints::{BreakSort, Breaking, Draft};
-pub use views::{Back, Charting, Looking, Plotted, Tracing};
+pub use views::{Back, Charting, Looking, Plotted, StateMode, Tracing};
 
 use std::rc::Rc;
 
@@ -117,6 +117,12 @@ pub enum Action {
     Look(Looking),
     /// Edits the scenario.
     Edit(Rc<Editing>),
+    /// Shows the partition line that is being drawn between two points, or hides it.
+    Divider(Option<(Point, Point)>),
+    /// Partitions the network along the line through two points.
+    Partition(Point, Point),
+    /// Sets the caption of exported images and animations.
+    Caption(String),
 }
 
 /// The severity of a notice.

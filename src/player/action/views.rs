@@ -39,6 +39,20 @@ pub enum Looking {
     Cause(i32),
     Trace(Tracing),
     Chart(Charting),
+    /// Sets how an embed shows the state view.
+    State(StateMode),
+}
+
+/// How an embed shows the state view.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+pub enum StateMode {
+    /// Only the full page shows it.
+    #[default]
+    Default,
+    /// Beside the canvas, or below it in a narrow embed.
+    Beside,
+    /// Instead of the canvas.
+    Only,
 }
 
 /// An action on the trace view.

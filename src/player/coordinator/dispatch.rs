@@ -62,6 +62,17 @@ impl Player {
 
             Action::Act(act) => self.act(act),
             Action::Acts(acts) => self.act_all(acts),
+            Action::Divider(line) => self.viewport.set_divider(line),
+            Action::Partition(from, to) => {
+                self.viewport.set_divider(None);
+                match self.viewport.smaller_side(from, to, world) {
+                    side if side.is_empty() => {
+                        self.notices.info("Draw the line so that there are nodes on both sides.")
+                    }
+                    side => self.dispatch(Action::Act(Act::Partition { sides: vec![side] })),
+                }
+            }
+            Action::Caption(text) => self.caption = text,
             Action::Turn(index, value) => {
                 if let Some(parameter) = self.timeline.document().dials.get(index) {
                     self.act(Act::Dial { dial: parameter.name.clone(), value });

@@ -11,16 +11,18 @@ use std::rc::Rc;
 use crate::editor::{Editor, Known};
 use crate::link::{self, Link, Shown};
 use crate::model::Judged;
+use crate::model::state::Panel;
 use crate::scenario::Document;
 use crate::scene::{DisplayList, Point, View};
 use crate::sim::{NodeId, Time};
 use crate::timeline::{Moment, Shelved, Timeline};
 use crate::views::{Chart, Kind, Look, TraceLook, Traced};
 
-use super::action::{Back, Plotted, Stop};
+use super::action::{Back, Plotted, StateMode, Stop};
 use super::embedding::status::{self, Standing};
 use super::export::files::{self, Save, Saved, VIEW_IMAGE_SIZE};
 use super::export::film::{Film, Shot};
+use super::export::picture::Picture;
 use super::export::{links, report};
 use super::import::WithFetched;
 use super::parts::{
@@ -53,6 +55,8 @@ pub struct Player {
     fetched: Option<Rc<Document>>,
     /// The text of the history that this run replays.
     history_text: Option<Rc<str>>,
+    /// The caption of exported images and animations.
+    caption: String,
     /// Whether the user has changed the run.
     touched: bool,
     /// Whether anything has changed since the last frame.
@@ -198,6 +202,16 @@ impl Player {
         self.views.draw(kind, size, &self.timeline, &self.playback, self.viewport.view(), list);
     }
 
+    /// Returns the panels of the state view at the cursor, most important first.
+    pub fn state_view(&self) -> Vec<Panel> {
+        queries::state::panels(&self.timeline, self.view().selected)
+    }
+
+    /// Returns how an embed shows the state view.
+    pub fn state_mode(&self) -> StateMode {
+        self.views.state_mode()
+    }
+
     /// Returns the time under the pointer in any linked view.
     pub fn instant(&self) -> Option<Time> {
         self.views.hovered_time()
@@ -283,6 +297,11 @@ impl Player {
     /// Returns whether the open step has an incomplete task.
     pub fn has_task(&self) -> bool {
         self.lesson.has_open_task(self.timeline.document())
+    }
+
+    /// Returns the index of the task that is being demonstrated, and what the demonstration is waiting for.
+    pub fn demo_status(&self) -> Option<(usize, String)> {
+        self.lesson.demo_status(&self.timeline, self.speed())
     }
 
     /// Returns whether the lesson is on autoplay.
@@ -373,22 +392,29 @@ impl Player {
 
     /// Draws a still image of a linked view, or of the main canvas for `None`, and returns the view to paint it with.
     pub fn picture(&mut self, view: Option<Kind>, list: &mut DisplayList) -> View {
-        let Some(kind) = view else {
-            self.viewport.draw(&self.timeline, self.playback.speed(), true, list);
-            return self.view().clone();
-        };
-        // Drawing records the axes for hit testing, which must stay those of the view on screen.
-        self.views.clone().draw(kind, VIEW_IMAGE_SIZE, &self.timeline, &self.playback, self.view(), list);
-        View { width: VIEW_IMAGE_SIZE.0, height: VIEW_IMAGE_SIZE.1, ..self.view().clone() }
+        let size = if view.is_none() { (self.view().width, self.view().height) } else { VIEW_IMAGE_SIZE };
+        self.picture_of_size(view, size, list)
     }
 
-    /// Creates an animation with the current arrangement and selection, and with the current camera if the size
-    /// matches.
+    /// Like [`Player::picture`], at a size in CSS pixels.
+    pub fn picture_of_size(&self, view: Option<Kind>, size: (f32, f32), list: &mut DisplayList) -> View {
+        let mut picture = Picture::new(view, size, &self.caption, &self.viewport, &self.views);
+        picture.draw(&self.timeline, &self.playback, true, list);
+        picture.view()
+    }
+
+    /// Returns the caption of exported images and animations.
+    pub fn caption(&self) -> &str {
+        &self.caption
+    }
+
+    /// Creates an animation with the current arrangement, and with the current camera if the width matches.
     ///
     /// # Errors
     /// Returns a message if the interval is empty or needs more than [`MAX_FRAMES`](super::MAX_FRAMES) frames.
     pub fn film(&self, shot: Shot) -> Result<Film, String> {
-        Film::new(shot, &self.timeline, self.playback.speed(), &self.viewport, &self.views)
+        let picture = Picture::new(shot.view, shot.size, &self.caption, &self.viewport, &self.views);
+        Film::new(shot, &self.timeline, self.playback.speed(), picture)
     }
 
     /// Returns a Markdown report of the properties and their violations. `address` is the base URL for links in it.

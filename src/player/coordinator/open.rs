@@ -196,6 +196,7 @@ impl Player {
             previous_run: None,
             fetched: None,
             history_text: None,
+            caption: String::new(),
             touched: false,
             dirty: true,
         };

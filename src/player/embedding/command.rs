@@ -2,7 +2,7 @@
 
 use crate::link::{self, Opened, Shown, spoken};
 use crate::model::World;
-use crate::player::action::{Action, Looking};
+use crate::player::action::{Action, Looking, StateMode};
 use crate::player::parts::SPEEDS;
 use crate::scenario::{Act, OPENING};
 use crate::scene::{Target, Theme};
@@ -103,17 +103,22 @@ fn acts(text: &str, context: &Context<'_>) -> Result<Vec<Act>, String> {
 
 /// Returns the actions that leave only the named view open, or none if the name is empty.
 fn open_only(text: &str, open: &[Kind]) -> Result<Vec<Action>, String> {
+    let state = match text {
+        "state" => StateMode::Beside,
+        "state-only" => StateMode::Only,
+        _ => StateMode::Default,
+    };
     let wanted = match Kind::ALL.iter().find(|(.., name)| *name == text) {
         Some((kind, ..)) => Some(*kind),
-        None if text.is_empty() => None,
+        None if text.is_empty() || state != StateMode::Default => None,
         None => {
-            let names: Vec<&str> = Kind::ALL.iter().map(|(.., name)| *name).collect();
+            let names: Vec<&str> = Kind::ALL.iter().map(|(.., name)| *name).chain(["state", "state-only"]).collect();
             return Err(format!("a panel is one of {}, not \"{text}\"", names.join(", ")));
         }
     };
     let others = open.iter().copied().filter(|kind| Some(*kind) != wanted);
     let toggled = others.chain(wanted.filter(|kind| !open.contains(kind)));
-    Ok(toggled.map(|kind| Action::Look(Looking::Open(kind))).collect())
+    Ok(toggled.map(Looking::Open).chain([Looking::State(state)]).map(Action::Look).collect())
 }
 
 /// Returns the template indices of the groups in a list separated by spaces or commas.

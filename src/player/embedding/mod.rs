@@ -4,4 +4,4 @@ pub(super) mod command;
 mod snippet;
 pub(super) mod status;
 
-pub use snippet::{Begins, Controls, Embedding, Form, Height, Light, Runs, word};
+pub use snippet::{AtEnd, Begins, Controls, Embedding, Form, Height, Light, Runs, Shows, word};

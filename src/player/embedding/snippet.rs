@@ -6,6 +6,7 @@ use crate::player::export::markdown::{Literal, destination};
 use crate::scene::svg::Escaped;
 use crate::sim::{Choice, Micros, Time};
 use crate::timeline::{Cursor, Moment};
+use crate::views::Kind;
 
 /// The lead time of [`Begins::Before`], in simulated time.
 const BEFORE: Micros = Micros::secs(3);
@@ -76,11 +77,32 @@ crate::choice! {
     }
 }
 
+crate::choice! {
+    /// What the embed shows.
+    pub enum Shows {
+        Both = "canvas and state",
+        Canvas = "only the canvas",
+        State = "only the state",
+    }
+}
+
+crate::choice! {
+    /// What the embed does at its end.
+    pub enum AtEnd {
+        Stop = "play once",
+        Loop = "loop",
+    }
+}
+
 /// The options of an embed.
 #[derive(Clone, Debug, PartialEq)]
 pub struct Embedding {
     pub form: Form,
     pub begins: Begins,
+    pub shows: Shows,
+    /// The simulated time at which it stops or loops. `None` for the end of the scenario.
+    pub end: Option<Time>,
+    pub at_end: AtEnd,
     pub runs: Runs,
     pub light: Light,
     pub controls: Controls,
@@ -94,6 +116,8 @@ pub struct Embedding {
     built_in: Option<String>,
     /// One link fragment per variant of [`Begins`].
     links: [String; 3],
+    /// The same links with the state view open.
+    links_with_state: [String; 3],
 }
 
 impl Embedding {
@@ -101,15 +125,21 @@ impl Embedding {
     pub fn new(player: &Player) -> Embedding {
         let (moment, shown) = player.share();
         let document = moment.document.clone();
-        let link = |at: Option<Time>| {
+        let link = |at: Option<Time>, state: bool| {
             let cursor = at.map_or(Cursor::default(), |at| Cursor { at, steps: None });
-            // An embed keeps playing, and does not inherit the author's open views and lesson step.
-            let shown = Shown { digest: None, views: Vec::new(), step: None, playing: true, ..shown.clone() };
+            let views = player.views().iter().chain(state.then_some(&Kind::State));
+            let views = views.map(|kind| kind.name().to_owned()).collect();
+            // An embed keeps playing, and has no lesson.
+            let shown = Shown { digest: None, views, step: None, playing: true, ..shown.clone() };
             link::write(&Moment { cursor, ..moment.clone() }, &shown).fragment
         };
         let at = moment.cursor.at;
         let before = Time(at.0.saturating_sub(BEFORE.0));
+        let links = |state| [Some(at), Some(before), None].map(|at| link(at.filter(|at| *at > Time::ZERO), state));
         Embedding {
+            shows: Shows::Canvas,
+            end: None,
+            at_end: AtEnd::Stop,
             form: Form::Frame,
             begins: Begins::Here,
             runs: Runs::Seen,
@@ -120,12 +150,14 @@ impl Embedding {
             summary: document.summary.clone(),
             title: document.title.clone(),
             built_in: crate::scenario::builtins().any(|name| name == document.name).then(|| document.name.clone()),
-            links: [Some(at), Some(before), None].map(|at| link(at.filter(|at| *at > Time::ZERO))),
+            links: links(false),
+            links_with_state: links(true),
         }
     }
 
     fn link(&self) -> &str {
-        &self.links[self.begins as usize]
+        let links = if self.shows == Shows::Both { &self.links_with_state } else { &self.links };
+        &links[self.begins as usize]
     }
 
     /// Returns the names and values of the options that differ from their defaults.
@@ -141,6 +173,9 @@ impl Embedding {
                     Controls::None => Some("0".to_owned()),
                 },
             ),
+            ("panel", (self.shows == Shows::State).then(|| "state-only".to_owned())),
+            ("end", self.end.map(|end| format!("{}ms", end.0 / 1_000))),
+            ("loop", (self.at_end == AtEnd::Loop).then(|| "1".to_owned())),
             ("caption", (!self.caption.is_empty()).then(|| self.caption.clone())),
         ];
         options.into_iter().filter_map(|(name, value)| Some((name, value?))).collect()

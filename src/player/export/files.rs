@@ -39,12 +39,17 @@ pub enum Save {
 
 impl Save {
     /// The views that can be saved as images, with their labels and file name suffixes.
-    pub const PICTURES: [(Option<Kind>, &'static str, &'static str); 4] = [
+    pub const IMAGES: [(Option<Kind>, &'static str, &'static str); 6] = [
         (None, "Stage", ""),
         (Some(Kind::SpaceTime), "Space–time", "-space-time"),
         (Some(Kind::Trace), "Trace", "-trace"),
         (Some(Kind::Charts), "Charts", "-charts"),
+        (Some(Kind::State), "State", "-state"),
+        (Some(Kind::Both), "Canvas and state", "-both"),
     ];
+    /// The first four of [`Save::IMAGES`].
+    pub const PICTURES: [(Option<Kind>, &'static str, &'static str); 4] =
+        [Save::IMAGES[0], Save::IMAGES[1], Save::IMAGES[2], Save::IMAGES[3]];
     /// The other kinds of file, with their labels.
     pub const DATA: [(Save, &'static str); 8] = [
         (Save::Scenario, "Scenario, JSON"),
@@ -92,7 +97,7 @@ pub fn create(save: Save, timeline: &Timeline, shown: &Shown, address: &str, lis
 
 /// Returns a file name without its extension, such as `chat-12.5s-space-time`.
 pub fn file_stem(timeline: &Timeline, view: Option<Kind>) -> String {
-    let suffix = Save::PICTURES.iter().find(|(kind, ..)| *kind == view).map_or("", |(.., suffix)| suffix);
+    let suffix = Save::IMAGES.iter().find(|(kind, ..)| *kind == view).map_or("", |(.., suffix)| suffix);
     format!("{}-{}s{suffix}", timeline.document().name, clock(timeline.now()))
 }
 
@@ -100,7 +105,7 @@ fn image(timeline: &Timeline, kind: Option<Kind>, list: &DisplayList, view: &Vie
     let document = timeline.document();
     let title = format!("{} at {} s", document.title, clock(timeline.now()));
     let description = match kind {
-        None | Some(Kind::Log) => &*document.summary,
+        None | Some(Kind::Log | Kind::State | Kind::Both) => &*document.summary,
         Some(Kind::SpaceTime) => {
             "Lifelines of the components, and messages from one to the other, as time goes to the right."
         }

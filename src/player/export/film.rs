@@ -2,11 +2,13 @@
 
 use std::ops::RangeInclusive;
 
-use crate::player::parts::{LinkedViews, Playback, STEPS_AT_ONCE, Viewport};
-use crate::scene::{DisplayList, Target};
+use crate::player::parts::{Playback, STEPS_AT_ONCE};
+use crate::scene::DisplayList;
 use crate::sim::{Time, clock};
 use crate::timeline::{Cursor, Moment, Timeline};
 use crate::views::Kind;
+
+use super::picture::Picture;
 
 /// The maximum number of frames in an animation. A longer one is refused.
 pub const MAX_FRAMES: u32 = 3_000;
@@ -36,23 +38,14 @@ pub struct Film {
     interval: f64,
     timeline: Timeline,
     playback: Playback,
-    viewport: Viewport,
-    views: LinkedViews,
-    /// Selected in every frame in which it exists.
-    selected: Option<Target>,
+    picture: Picture,
     list: DisplayList,
     /// The frame that the timeline is seeking to.
     seeking: Option<u32>,
 }
 
 impl Film {
-    pub(in crate::player) fn new(
-        shot: Shot,
-        source: &Timeline,
-        speed: f64,
-        viewport: &Viewport,
-        views: &LinkedViews,
-    ) -> Result<Film, String> {
+    pub(in crate::player) fn new(shot: Shot, source: &Timeline, speed: f64, picture: Picture) -> Result<Film, String> {
         if shot.to <= shot.from {
             return Err(format!("A film has to end after it begins, at {} s.", clock(shot.from)));
         }
@@ -72,9 +65,7 @@ impl Film {
             frames,
             interval,
             playback: Playback::new(speed),
-            viewport: viewport.offscreen_copy(&timeline, shot.size, shot.view.is_none()),
-            views: views.clone(),
-            selected: viewport.view().selected,
+            picture,
             timeline,
             list: DisplayList::default(),
             seeking: None,
@@ -109,14 +100,8 @@ impl Film {
             return None;
         }
         self.seeking = None;
-        self.viewport.selection().set_primary(self.selected);
-        self.viewport.sync(&self.timeline.run().world);
-        self.views.follow_cursor();
-        let Film { timeline, playback, viewport, views, list, .. } = self;
-        match self.shot.view {
-            Some(kind) => views.draw(kind, self.shot.size, timeline, playback, viewport.view(), list),
-            None => viewport.draw(timeline, playback.speed(), false, list),
-        }
-        Some(list)
+        self.picture.follow_cursor();
+        self.picture.draw(&self.timeline, &self.playback, false, &mut self.list);
+        Some(&self.list)
     }
 }

@@ -1,10 +1,12 @@
 //! The contents of a shared link: a moment of the run, and how it is displayed.
 
 use crate::link::{Picked, Shown};
+use crate::player::action::StateMode;
 use crate::player::parts::{Bookmarks, LessonProgress, LinkedViews, Playback, Viewport};
 use crate::player::queries::properties::culprit;
 use crate::scene::Target;
 use crate::timeline::{Cursor, Moment, Timeline};
+use crate::views::Kind;
 
 /// Collects the display state that a link carries.
 pub fn display_state(
@@ -21,11 +23,12 @@ pub fn display_state(
         Target::Link(a, b) => Some(Picked::Between(world.name(a).to_owned(), world.name(b).to_owned())),
         Target::Flight(record) => Some(Picked::Message(record.0)),
     });
+    let state = (views.state_mode() != StateMode::Default).then_some(&Kind::State);
     Shown {
         digest: Some(timeline.run().digest()),
         speed: Some(playback.speed()).filter(|speed| *speed != document.speed),
         selection,
-        views: views.open().iter().map(|kind| kind.name().to_owned()).collect(),
+        views: views.open().iter().chain(state).map(|kind| kind.name().to_owned()).collect(),
         step: (lesson.step() > 0).then_some(lesson.step() as u32 + 1),
         playing: playback.is_playing(),
         layout: Some(viewport.layout_kind()).filter(|layout| *layout != document.layout),

@@ -4,4 +4,5 @@ pub mod files;
 pub mod film;
 pub mod links;
 pub mod markdown;
+pub mod picture;
 pub mod report;

@@ -23,6 +23,8 @@ pub struct LessonProgress {
     /// The step and task index of each task that completed while its step was open. Rewinding does not remove any.
     completed: Vec<(usize, usize)>,
     demo: Option<Demo>,
+    /// The task of the open step that was demonstrated last. It may complete some time after its last action.
+    demonstrated: Option<usize>,
     autoplay: Option<Autoplay>,
 }
 
@@ -130,7 +132,7 @@ impl LessonProgress {
     pub fn open_step(&mut self, step: usize, timeline: &mut Timeline) {
         self.step = step;
         self.clamp_step(timeline.document());
-        self.demo = None;
+        self.cancel_demo();
         self.begin_step(timeline);
     }
 
@@ -166,11 +168,26 @@ impl LessonProgress {
     /// Starts a task's script, with its first action at `due`.
     pub fn start_demo(&mut self, task: usize, due: Time) {
         let repeat = self.is_complete(self.step, task);
+        self.demonstrated = Some(task);
         self.demo = Some(Demo { step: self.step, task, next: 0, due, retries: 0, repeat });
     }
 
     pub fn cancel_demo(&mut self) {
-        self.demo = None;
+        (self.demo, self.demonstrated) = (None, None);
+    }
+
+    /// Returns the task that is being demonstrated, and what the demonstration is waiting for.
+    pub fn demo_status(&self, timeline: &Timeline, speed: f64) -> Option<(usize, String)> {
+        let task = self.demonstrated.filter(|task| !self.is_complete(self.step, *task))?;
+        let status = match &self.demo {
+            Some(demo) if demo.retries > 0 => "Waiting for a node in the right state".to_owned(),
+            Some(demo) => {
+                let seconds = (demo.due.since(timeline.now()).0 as f64 / 1e6 / speed).ceil().max(1.0) as u64;
+                format!("Letting the system run: next action in {seconds} s")
+            }
+            None => "Done. Waiting for the system to react".to_owned(),
+        };
+        Some((task, status))
     }
 
     /// Shortens a frame to end at the next scripted action, so that its time does not depend on the playback speed.

@@ -20,6 +20,7 @@ const MIN_SPACING: f32 = 100.0;
 /// Node positions and the camera that looks at them.
 ///
 /// The camera fits the whole layout until a link frames a part of it or the user moves it.
+#[derive(Clone)]
 pub struct Viewport {
     view: View,
     /// The input of the layout, including the positions of nodes that were moved by hand.
@@ -38,20 +39,12 @@ impl Viewport {
         Viewport { view: View::default(), plan, layout: Layout::default(), auto_fit: true, link_framing: None }
     }
 
-    /// Creates a viewport of `size` with the same arrangement and theme, for another timeline of the same scenario. It
-    /// keeps the camera if `keep_camera` is set and the size is unchanged.
-    pub fn offscreen_copy(&self, timeline: &Timeline, size: (f32, f32), keep_camera: bool) -> Viewport {
-        let world = &timeline.run().world;
-        let mut copy = Viewport::new(timeline.document());
-        copy.relayout(world);
-        let same_size = (self.view.width, self.view.height) == size;
-        let View { camera, theme, .. } = self.view;
-        let insets = if same_size { self.view.insets } else { Insets::default() };
-        copy.view = View { width: size.0, height: size.1, insets, camera, theme, ..View::default() };
-        copy.plan = self.plan.clone();
-        copy.auto_fit = self.auto_fit || !same_size || !keep_camera;
-        copy.relayout(world);
-        copy
+    /// Returns a copy of this size without selection or highlights. It keeps the camera if the width is unchanged.
+    pub fn for_export(&self, (width, height): (f32, f32)) -> Viewport {
+        let View { camera, stretch, theme, .. } = self.view;
+        let view = View { width, height, camera, stretch, theme, only: self.view.only.clone(), ..View::default() };
+        let refit = self.link_framing.is_none() && (self.view.width - width).abs() > 2.0;
+        Viewport { view, auto_fit: self.auto_fit || refit, ..self.clone() }
     }
 
     pub fn view(&self) -> &View {
@@ -259,6 +252,19 @@ impl Viewport {
         let nodes = world.nodes().map(|(id, _)| id);
         let inside: Vec<NodeId> = nodes.filter(|id| self.screen_position(*id).is_some_and(contains)).collect();
         self.selection().select_group(inside);
+    }
+
+    pub fn set_divider(&mut self, divider: Option<(Point, Point)>) {
+        self.view.divider = divider;
+    }
+
+    /// Returns the names of the nodes on the smaller side of the line through two points, in pixels.
+    pub fn smaller_side(&self, from: Point, to: Point, world: &World) -> Vec<String> {
+        let is_left = |at: Point| (to.x - from.x) * (at.y - from.y) < (to.y - from.y) * (at.x - from.x);
+        let (left, right): (Vec<_>, Vec<_>) =
+            world.nodes().partition(|(id, _)| self.screen_position(*id).is_some_and(is_left));
+        let smaller = if left.len() <= right.len() { left } else { right };
+        smaller.iter().map(|(_, node)| node.name.to_string()).collect()
     }
 
     pub fn end_lasso(&mut self) {

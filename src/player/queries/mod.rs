@@ -5,3 +5,4 @@ pub mod charts;
 pub mod metrics;
 pub mod overlays;
 pub mod properties;
+pub mod state;

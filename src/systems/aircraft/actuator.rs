@@ -42,7 +42,7 @@ crate::config! {
 #[derive(Clone, Debug, Hash)]
 pub struct Actuator {
     rounds: Rounds,
-    position: i64,
+    pub(super) position: i64,
     failed: bool,
 }
 

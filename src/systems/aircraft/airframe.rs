@@ -31,8 +31,8 @@ pub struct Airframe {
     rounds: Rounds,
     round: u64,
     surface: i64,
-    pitch: i64,
-    departed: bool,
+    pub(super) pitch: i64,
+    pub(super) departed: bool,
 }
 
 impl Airframe {

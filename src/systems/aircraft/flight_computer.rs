@@ -57,7 +57,7 @@ pub struct FlightComputer {
     rounds: Rounds,
     monitor: MidValue,
     pitch: Option<i64>,
-    command: Option<i64>,
+    pub(super) command: Option<i64>,
     failed: bool,
 }
 

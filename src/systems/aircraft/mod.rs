@@ -6,6 +6,7 @@ mod check;
 mod flight_computer;
 mod lane;
 pub mod protocol;
+mod state;
 
 pub(super) use airframe::Airframe;
 pub(super) use flight_computer::FlightComputer;
@@ -19,4 +20,5 @@ pub(super) const SYSTEM: System = System {
         (49, Kind::of::<actuator::Actuator>()),
     ],
     checks: &[check::CHECK],
+    view: state::VIEW,
 };

@@ -80,7 +80,7 @@ pub struct Brain {
     keeper: Keeper,
     vessels: Vessels,
     /// Of the blood that came last, a litre: oxygen in ml, carbon dioxide in thousandths of mmHg, sugar and urea in mg.
-    blood: [i64; 4],
+    pub(super) blood: [i64; 4],
     /// How much more air than at rest it wanted in each of the last seconds, the latest last: ml a minute.
     wanted: VecDeque<i64>,
     /// The oxygen that muscles use, and what has come of that by and by: ml a minute.
@@ -90,7 +90,7 @@ pub struct Brain {
 }
 
 impl Brain {
-    fn fainted(&self) -> bool {
+    pub(super) fn fainted(&self) -> bool {
         self.tissue.concentration(Substance::Oxygen) < FAINT
     }
 

@@ -66,7 +66,7 @@ pub struct Heart {
     needs: Table<NodeId, (u32, Time)>,
     keeper: Keeper,
     /// How much it moves: millilitres a minute.
-    output: u32,
+    pub(super) output: u32,
 }
 
 /// How much it moves with a beat, in microlitres, where it moves so many millilitres a minute.

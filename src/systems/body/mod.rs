@@ -7,6 +7,7 @@ mod lungs;
 mod metabolism;
 mod organ;
 pub mod protocol;
+mod state;
 
 use crate::model::{Kind, System};
 
@@ -18,4 +19,5 @@ pub(super) const SYSTEM: System = System {
         (46, Kind::of::<organ::Organ>()),
     ],
     checks: &[check::CHECK],
+    view: state::VIEW,
 };

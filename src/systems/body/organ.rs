@@ -104,7 +104,7 @@ pub enum Timer {
 /// An organ.
 #[derive(Clone, Debug, Hash)]
 pub struct Organ {
-    tissue: Tissue,
+    pub(super) tissue: Tissue,
     keeper: Keeper,
     vessels: Vessels,
     /// How much sugar it has in store, or has still to take up: micrograms.
@@ -114,7 +114,7 @@ pub struct Organ {
     /// What it was last told to store, in milligrams a minute.
     told: i32,
     /// How much oxygen it has been short of, for a while: microlitres.
-    short: u64,
+    pub(super) short: u64,
 }
 
 impl Organ {

@@ -4,6 +4,7 @@ mod check;
 mod mobile_core;
 mod phone;
 pub mod protocol;
+mod state;
 mod tower;
 
 use crate::model::{Kind, System};
@@ -15,4 +16,5 @@ pub(super) const SYSTEM: System = System {
         (54, Kind::of::<mobile_core::MobileCore>()),
     ],
     checks: &[check::CHECK],
+    view: state::VIEW,
 };

@@ -58,7 +58,7 @@ pub enum Timer {
 
 /// Where its call stands.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
-enum Stage {
+pub(super) enum Stage {
     Idle,
     Asking,
     Talking,
@@ -68,13 +68,13 @@ enum Stage {
 #[derive(Clone, Debug, Hash)]
 pub struct Phone {
     /// Where it is, in millimetres along the road.
-    place: i64,
+    pub(super) place: i64,
     /// How it moves, in thousandths of the usual speed; forwards or backwards.
     pace: i64,
     heard: Table<NodeId, (Time, u32)>,
     shadows: Table<NodeId, i64>,
-    tower: Option<NodeId>,
-    stage: Stage,
+    pub(super) tower: Option<NodeId>,
+    pub(super) stage: Stage,
     a3: A3,
     drowned: Option<Time>,
     reported: Time,

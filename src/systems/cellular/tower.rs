@@ -56,7 +56,7 @@ enum Use {
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
-struct Channel {
+pub(super) struct Channel {
     used: Use,
     heard: Time,
     /// Another tower was asked to take it over.
@@ -68,7 +68,7 @@ struct Channel {
 /// A tower.
 #[derive(Clone, Debug, Hash)]
 pub struct Tower {
-    channels: Table<NodeId, Channel>,
+    pub(super) channels: Table<NodeId, Channel>,
     beacons: u64,
 }
 

@@ -4,10 +4,12 @@ mod check;
 mod master;
 mod node;
 pub mod protocol;
+mod state;
 
 use crate::model::{Kind, System};
 
 pub(super) const SYSTEM: System = System {
     components: &[(37, Kind::of::<node::ChainNode>()), (38, Kind::of::<master::ChainMaster>())],
     checks: &[check::CHECK],
+    view: state::VIEW,
 };

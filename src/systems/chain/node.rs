@@ -35,7 +35,7 @@ pub enum Timer {
 /// A server.
 #[derive(Clone, Debug, Hash)]
 pub struct ChainNode {
-    server: Server,
+    pub(super) server: Server,
     answered: u64,
 }
 

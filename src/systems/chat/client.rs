@@ -9,7 +9,9 @@ use crate::common::backoff::Backoff;
 use crate::common::health;
 use crate::common::post::{Page, Post, Text, count, item};
 use crate::model::{Fact, Family, Glyph, Message, Metric, Placeable};
-use crate::sim::{Cell, Component, Context, Discipline, Disk, Dist, Item, Look, Machine, Micros, NodeId, Table, Work};
+use crate::sim::{
+    Cell, Component, Context, Discipline, Disk, Dist, Item, Later, Look, Machine, Micros, NodeId, Table, Work,
+};
 
 use super::protocol::{self, Why};
 
@@ -43,6 +45,9 @@ crate::config! { /// What can be set about a person.
         cap: Micros = Micros::secs(2), in 0.02, 60.0, "";
         /// How often it asks whether it missed anything.
         sync: Micros = Micros::secs(2), in 0.1, 60.0, "";
+        later:
+        /// Raising this number makes the person write one more message at once.
+        extra: u32 = 0, in 0, 1000000, "";
     }
 }
 
@@ -127,7 +132,7 @@ pub enum Timer {
 
 /// Where the device is with its connection.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
-enum Link {
+pub(super) enum Link {
     /// Asks for a gateway.
     Asking,
     /// Has said hello.
@@ -139,13 +144,13 @@ enum Link {
 /// A person.
 #[derive(Clone, Debug, Hash)]
 pub struct Client {
-    conversation: u32,
-    link: Link,
+    pub(super) conversation: u32,
+    pub(super) link: Link,
     /// A gateway that did not answer.
     avoid: Option<NodeId>,
     count: u64,
     /// What is not acknowledged, in the order in which it was written.
-    outbox: Vec<(u32, Post)>,
+    pub(super) outbox: Vec<(u32, Post)>,
     /// How many of the outbox, from the first on, are under way.
     sent: usize,
     /// Tries in a row: of the connection, of sending, of the fetch.
@@ -155,10 +160,12 @@ pub struct Client {
     /// Requests in a row without an answer.
     unanswered: u32,
     /// The last place taken in order; none before the first page.
-    place: Option<u64>,
+    pub(super) place: Option<u64>,
     early: Table<u64, Post>,
-    screen: Vec<(u64, Text)>,
+    pub(super) screen: Vec<(u64, Text)>,
     full: bool,
+    /// The setting `extra` when it was last seen.
+    extra: Later<u32>,
 }
 
 impl Client {
@@ -443,6 +450,7 @@ impl Component for Client {
             early: Table::new(),
             screen: Vec::new(),
             full: false,
+            extra: Later(cx.config().extra),
         };
         Client::next_writing(cx);
         client.connect(cx);
@@ -506,6 +514,9 @@ impl Component for Client {
 
     fn on_dial(&mut self, cx: &mut Context<Self>) {
         Client::next_writing(cx);
+        if std::mem::replace(&mut self.extra.0, cx.config().extra) < cx.config().extra {
+            self.write(cx);
+        }
         let conversation = cx.id().0 % cx.config().conversations;
         if conversation != self.conversation {
             self.conversation = conversation;

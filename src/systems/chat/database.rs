@@ -32,7 +32,7 @@ pub enum Timer {
 /// A database.
 #[derive(Clone, Debug, Hash)]
 pub struct Database {
-    server: Server,
+    pub(super) server: Server,
     /// The last report that was sent, so that news goes out at once.
     reported: (u64, u64),
 }

@@ -12,6 +12,7 @@ pub mod primary_backup;
 pub mod protocol;
 pub mod routing;
 mod sender;
+mod state;
 mod supervisor;
 pub mod view_service;
 
@@ -27,4 +28,5 @@ pub(super) const SYSTEM: System = System {
         (5, Kind::of::<supervisor::Supervisor>()),
     ],
     checks: &[check::CHECK],
+    view: state::VIEW,
 };

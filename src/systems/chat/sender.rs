@@ -66,7 +66,7 @@ pub enum Timer {
 }
 
 #[derive(Clone, Debug, Hash)]
-struct Waiting {
+pub(super) struct Waiting {
     conversation: u32,
     post: Post,
     floor: u64,
@@ -92,7 +92,7 @@ struct Reading {
 #[derive(Clone, Debug, Hash)]
 pub struct Sender {
     primary: Option<NodeId>,
-    waiting: Table<Item, Waiting>,
+    pub(super) waiting: Table<Item, Waiting>,
     /// By reader.
     reading: Table<NodeId, Reading>,
     /// When the history last answered; a silent primary is given up.

@@ -67,14 +67,14 @@ pub enum Timer {
 
 /// What counts the time in it: right but for how wrong it was at the start, and for what it has gained since.
 #[derive(Clone, Copy, Debug, Hash)]
-struct Oscillator {
+pub(super) struct Oscillator {
     since: i64,
     showed: Reading,
     drift: i64,
 }
 
 impl Oscillator {
-    fn read(&self, now: i64) -> Reading {
+    pub(super) fn read(&self, now: i64) -> Reading {
         let passed = now - self.since;
         self.showed + passed + passed * self.drift / 1_000_000
     }
@@ -83,8 +83,8 @@ impl Oscillator {
 /// A client.
 #[derive(Clone, Debug, Hash)]
 pub struct TimeClient {
-    client: Client,
-    oscillator: Oscillator,
+    pub(super) client: Client,
+    pub(super) oscillator: Oscillator,
     reading: (Reading, Micros),
     /// What it has told last, once it was set.
     told: Option<Reading>,

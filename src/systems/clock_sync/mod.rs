@@ -6,6 +6,7 @@ mod observer;
 pub mod protocol;
 mod register;
 mod server;
+mod state;
 
 use crate::model::{Kind, System};
 
@@ -17,4 +18,5 @@ pub(super) const SYSTEM: System = System {
         (65, Kind::of::<register::StampedRegister>()),
     ],
     checks: &[check::CHECK],
+    view: state::VIEW,
 };

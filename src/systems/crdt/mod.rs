@@ -3,8 +3,9 @@
 mod check;
 pub mod protocol;
 mod replica;
+pub(super) mod state;
 
 use crate::model::{Kind, System};
 
 pub(super) const SYSTEM: System =
-    System { components: &[(32, Kind::of::<replica::CrdtReplica>())], checks: &[check::CHECK] };
+    System { components: &[(32, Kind::of::<replica::CrdtReplica>())], checks: &[check::CHECK], view: state::VIEW };

@@ -28,7 +28,7 @@ crate::config! {
 
 /// What is on the disk.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Hash)]
-pub struct Kept(Rc<State>);
+pub struct Kept(pub(super) Rc<State>);
 
 /// A write to the disk.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]

@@ -6,6 +6,8 @@ pub mod protocol;
 #[cfg(test)]
 mod tests;
 
+use crate::model::state::StateView;
 use crate::model::{Kind, System};
 
-pub(super) const SYSTEM: System = System { components: &[(1000, Kind::of::<node::Echo>())], checks: &[check::CHECK] };
+pub(super) const SYSTEM: System =
+    System { components: &[(1000, Kind::of::<node::Echo>())], checks: &[check::CHECK], view: StateView::NONE };

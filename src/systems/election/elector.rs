@@ -29,7 +29,7 @@ crate::config! {
 /// An elector.
 #[derive(Clone, Debug, Hash)]
 pub struct Elector {
-    state: State,
+    pub(super) state: State,
 }
 
 type Told<'c, 'a> = Lift<'c, 'a, Elector, protocol::Message, Timer, ()>;

@@ -3,8 +3,9 @@
 mod check;
 mod elector;
 pub mod protocol;
+mod state;
 
 use crate::model::{Kind, System};
 
 pub(super) const SYSTEM: System =
-    System { components: &[(57, Kind::of::<elector::Elector>())], checks: &[check::CHECK] };
+    System { components: &[(57, Kind::of::<elector::Elector>())], checks: &[check::CHECK], view: state::VIEW };

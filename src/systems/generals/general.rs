@@ -84,8 +84,8 @@ pub struct General {
     /// How many rounds of it are over.
     over: u32,
     /// What was decided, the last one last.
-    decided: Vec<(u64, Order)>,
-    commands: bool,
+    pub(super) decided: Vec<(u64, Order)>,
+    pub(super) commands: bool,
 }
 
 /// The battle that has begun. A timer by a clock that gains may run out a little early.
@@ -95,7 +95,7 @@ fn number(config: &GeneralConfig, now: Time) -> u64 {
 }
 
 impl General {
-    fn traitor(&self, config: &GeneralConfig) -> bool {
+    pub(super) fn traitor(&self, config: &GeneralConfig) -> bool {
         config.traitor || (self.loyalty as f64) < config.treason * LOYALTIES as f64
     }
 

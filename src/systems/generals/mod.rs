@@ -3,8 +3,9 @@
 mod check;
 mod general;
 pub mod protocol;
+mod state;
 
 use crate::model::{Kind, System};
 
 pub(super) const SYSTEM: System =
-    System { components: &[(28, Kind::of::<general::General>())], checks: &[check::CHECK] };
+    System { components: &[(28, Kind::of::<general::General>())], checks: &[check::CHECK], view: state::VIEW };

@@ -3,7 +3,9 @@
 mod check;
 mod peer;
 pub mod protocol;
+mod state;
 
 use crate::model::{Kind, System};
 
-pub(super) const SYSTEM: System = System { components: &[(13, Kind::of::<peer::Peer>())], checks: &[check::CHECK] };
+pub(super) const SYSTEM: System =
+    System { components: &[(13, Kind::of::<peer::Peer>())], checks: &[check::CHECK], view: state::VIEW };

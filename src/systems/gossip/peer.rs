@@ -84,7 +84,7 @@ pub enum Timer {
 /// A peer.
 #[derive(Clone, Debug, Hash)]
 pub struct Peer {
-    site: Site,
+    pub(super) site: Site,
 }
 
 type SitePort<'c, 'a> = Lift<'c, 'a, Peer, Rumour, protocol::Timer, Write>;

@@ -7,6 +7,7 @@ mod host;
 pub mod link_state;
 pub mod protocol;
 mod router;
+mod state;
 pub mod tcp;
 
 use crate::model::{Kind, System};
@@ -14,4 +15,5 @@ use crate::model::{Kind, System};
 pub(super) const SYSTEM: System = System {
     components: &[(55, Kind::of::<host::Host>()), (56, Kind::of::<router::Router>())],
     checks: &[check_streams::CHECK, check_routes::CHECK],
+    view: state::VIEW,
 };

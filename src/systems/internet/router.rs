@@ -62,7 +62,7 @@ pub enum Timer {
 
 /// How it finds ways just now.
 #[derive(Clone, Debug, Hash)]
-enum Ways {
+pub(super) enum Ways {
     Distance(distance_vector::Router),
     Link(link_state::Router),
 }
@@ -70,9 +70,9 @@ enum Ways {
 /// A router.
 #[derive(Clone, Debug, Hash)]
 pub struct Router {
-    ways: Ways,
+    pub(super) ways: Ways,
     /// The hosts that are wired to it, and when each was last heard.
-    hosts: Table<NodeId, Time>,
+    pub(super) hosts: Table<NodeId, Time>,
     passed: u64,
     dropped: u64,
 }

@@ -111,11 +111,11 @@ pub enum Timer {
 
 /// An operation that waits for its answer.
 #[derive(Clone, Copy, Debug, Hash)]
-struct Open {
+pub(super) struct Open {
     number: u64,
     key: u32,
     op: Op,
-    since: Time,
+    pub(super) since: Time,
     /// Whom it asked last, and how often it asked.
     asked: NodeId,
     attempts: u32,
@@ -138,7 +138,7 @@ pub struct KvClient {
     /// Numbers this life's processes, and its questions after them.
     number: u64,
     process: u64,
-    open: Option<Open>,
+    pub(super) open: Option<Open>,
     tried: Tried,
     ready: bool,
     /// What it last saw or wrote under each key, to compare with.

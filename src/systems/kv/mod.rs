@@ -4,6 +4,7 @@
 //! linearizability check.
 
 mod client;
+mod state;
 mod store;
 pub mod versioned;
 mod versioned_store;
@@ -19,4 +20,5 @@ pub(super) const SYSTEM: System = System {
         (12, Kind::of::<writer::Writer>()),
     ],
     checks: &[],
+    view: state::VIEW,
 };

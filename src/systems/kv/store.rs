@@ -39,7 +39,7 @@ type Held = (u64, u64);
 /// What is on the disk.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Hash)]
 pub struct Store {
-    held: Table<u32, Held>,
+    pub(super) held: Table<u32, Held>,
     /// The last question of each client.
     asked: Table<NodeId, u64>,
 }

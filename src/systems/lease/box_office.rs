@@ -21,7 +21,7 @@ crate::config! {
 #[derive(Clone, Debug, Default, PartialEq, Eq, Hash)]
 pub struct Book {
     /// How many tickets are sold: the number of the last one.
-    sold: u64,
+    pub(super) sold: u64,
     /// The largest token that it has seen.
     token: u64,
     /// The last question of each buyer.

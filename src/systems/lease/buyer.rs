@@ -61,7 +61,7 @@ pub enum Timer {
 
 /// What it is about.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
-enum Doing {
+pub(super) enum Doing {
     Nothing,
     WaitsForLease,
     Looks,
@@ -71,8 +71,8 @@ enum Doing {
 
 /// A lease as its holder sees it.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
-struct Held {
-    token: u64,
+pub(super) struct Held {
+    pub(super) token: u64,
     /// Until when it believes in it, by its own clock.
     until: Time,
 }
@@ -81,14 +81,14 @@ struct Held {
 #[derive(Clone, Debug, Hash)]
 pub struct Buyer {
     number: u64,
-    doing: Doing,
+    pub(super) doing: Doing,
     /// When it first and last asked for the lease, and whether it did so for longer.
     wanted: Time,
     asked: Time,
     renewed: bool,
     /// The number of the first asking.
     first: u64,
-    held: Option<Held>,
+    pub(super) held: Option<Held>,
     bought: u64,
     refused: u64,
     late: u64,

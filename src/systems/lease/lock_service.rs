@@ -25,7 +25,7 @@ pub struct Timer(protocol::Timer);
 /// A lock service.
 #[derive(Clone, Debug, Hash)]
 pub struct LockService {
-    protocol: Service,
+    pub(super) protocol: Service,
 }
 
 fn port<'c, 'a>(

@@ -5,6 +5,7 @@ mod buyer;
 mod check;
 mod lock_service;
 pub mod protocol;
+mod state;
 
 use crate::model::{Kind, System};
 
@@ -15,4 +16,5 @@ pub(super) const SYSTEM: System = System {
         (25, Kind::of::<box_office::BoxOffice>()),
     ],
     checks: &[check::CHECK],
+    view: state::VIEW,
 };

@@ -43,7 +43,7 @@ pub enum Timer {
 #[derive(Clone, Debug, Hash)]
 pub struct LogBroker {
     partitions: Partitions,
-    group: Group,
+    pub(super) group: Group,
     /// Where partitions ended at which instant.
     marks: VecDeque<(Time, Vec<(u32, u64)>)>,
 }

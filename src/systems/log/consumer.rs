@@ -31,7 +31,7 @@ pub struct Timer(Protocol);
 /// A consumer.
 #[derive(Clone, Debug, Hash)]
 pub struct LogConsumer {
-    reader: Reader,
+    pub(super) reader: Reader,
 }
 
 fn port<'c, 'a>(cx: &'c mut Context<'a, LogConsumer>) -> Lift<'c, 'a, LogConsumer, Log, Protocol, ()> {

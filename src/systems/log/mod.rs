@@ -5,6 +5,7 @@ mod check;
 mod consumer;
 mod producer;
 pub mod protocol;
+mod state;
 
 use crate::model::{Kind, System};
 
@@ -15,4 +16,5 @@ pub(super) const SYSTEM: System = System {
         (70, Kind::of::<consumer::LogConsumer>()),
     ],
     checks: &[check::CHECK],
+    view: state::VIEW,
 };

@@ -41,7 +41,7 @@ pub enum Timer {
 /// A branch.
 #[derive(Clone, Debug, Hash)]
 pub struct Branch {
-    bank: Bank,
+    pub(super) bank: Bank,
 }
 
 fn port<'c, 'a>(cx: &'c mut Context<'a, Branch>) -> Lift<'c, 'a, Branch, Said, BankTimer, Rc<Book>> {

@@ -6,10 +6,12 @@ mod check_clocks;
 mod check_snapshot;
 pub mod clocks;
 pub mod protocol;
+mod state;
 
 use crate::model::{Kind, System};
 
 pub(super) const SYSTEM: System = System {
     components: &[(60, Kind::of::<branch::Branch>()), (61, Kind::of::<auditor::Auditor>())],
     checks: &[check_clocks::CHECK, check_snapshot::CHECK],
+    view: state::VIEW,
 };

@@ -79,11 +79,11 @@ pub enum Timer {
 
 /// What is known of another.
 #[derive(Clone, Debug, Hash)]
-struct Watched {
-    news: News,
+pub(super) struct Watched {
+    pub(super) news: News,
     /// When it was last heard of; nothing before the first time.
-    heard: Option<Time>,
-    window: Window,
+    pub(super) heard: Option<Time>,
+    pub(super) window: Window,
 }
 
 /// One of a group that tells everyone.
@@ -91,7 +91,7 @@ struct Watched {
 pub struct Heartbeats {
     life: u32,
     number: u32,
-    watched: Table<NodeId, Watched>,
+    pub(super) watched: Table<NodeId, Watched>,
     events: Vec<Event>,
 }
 

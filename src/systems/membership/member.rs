@@ -136,7 +136,7 @@ pub enum Timer {
 
 /// By what it finds out.
 #[derive(Clone, Debug, Hash)]
-enum Way {
+pub(super) enum Way {
     Swim(Swim),
     Heartbeats(Heartbeats),
 }
@@ -146,7 +146,7 @@ enum Way {
 pub struct Member {
     life: u32,
     detector: Detector,
-    way: Option<Way>,
+    pub(super) way: Option<Way>,
 }
 
 type SwimPort<'c, 'a> = Lift<'c, 'a, Member, swim::Message, swim::Timer, u32>;
@@ -244,7 +244,7 @@ impl Member {
         cx.fact(Fact::Believes { node: news.node, standing: news.standing, incarnation: news.incarnation, from });
     }
 
-    fn rows(&self) -> Vec<News> {
+    pub(super) fn rows(&self) -> Vec<News> {
         match &self.way {
             Some(Way::Swim(swim)) => swim.list().rows().collect(),
             Some(Way::Heartbeats(beats)) => beats.rows().collect(),

@@ -4,8 +4,10 @@ mod check;
 pub mod heartbeats;
 mod member;
 pub mod phi;
+mod state;
 pub mod swim;
 
 use crate::model::{Kind, System};
 
-pub(super) const SYSTEM: System = System { components: &[(22, Kind::of::<member::Member>())], checks: &[check::CHECK] };
+pub(super) const SYSTEM: System =
+    System { components: &[(22, Kind::of::<member::Member>())], checks: &[check::CHECK], view: state::VIEW };

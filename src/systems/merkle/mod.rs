@@ -2,8 +2,10 @@
 
 pub mod protocol;
 mod replica;
+mod state;
 pub mod tree;
 
 use crate::model::{Kind, System};
 
-pub(super) const SYSTEM: System = System { components: &[(71, Kind::of::<replica::MerkleReplica>())], checks: &[] };
+pub(super) const SYSTEM: System =
+    System { components: &[(71, Kind::of::<replica::MerkleReplica>())], checks: &[], view: state::VIEW };

@@ -232,7 +232,7 @@ pub enum Event {
 #[derive(Clone, Debug)]
 pub struct Replica {
     items: Table<u32, Entry>,
-    tree: Tree,
+    pub(super) tree: Tree,
     /// The last instant that it gave to a stamp.
     last: Time,
     round: u64,

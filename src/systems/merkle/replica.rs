@@ -55,7 +55,7 @@ pub enum Timer {
 /// A replica.
 #[derive(Clone, Debug, Hash)]
 pub struct MerkleReplica {
-    replica: Replica,
+    pub(super) replica: Replica,
     compared: u64,
     repaired: u64,
 }

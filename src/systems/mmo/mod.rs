@@ -4,6 +4,7 @@ mod check;
 pub mod game;
 pub mod handover;
 mod player;
+mod state;
 mod zone_server;
 
 use crate::model::{Kind, System};
@@ -11,4 +12,5 @@ use crate::model::{Kind, System};
 pub(super) const SYSTEM: System = System {
     components: &[(41, Kind::of::<zone_server::ZoneServer>()), (42, Kind::of::<player::Player>())],
     checks: &[check::CHECK],
+    view: state::VIEW,
 };

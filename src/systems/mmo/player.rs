@@ -41,9 +41,9 @@ pub enum Timer {
 pub struct Player {
     /// The zone that one is in, and the number of the handover that brought one there.
     zone: Option<(NodeId, u64)>,
-    at: (i32, i32),
+    pub(super) at: (i32, i32),
     items: Rc<[Item]>,
-    sees: Rc<[NodeId]>,
+    pub(super) sees: Rc<[NodeId]>,
     /// From 0 to 999 999: whether one goes where something happens.
     fond: u64,
 }

@@ -61,9 +61,9 @@ pub enum Timer {
 /// A zone server.
 #[derive(Clone, Debug, Hash)]
 pub struct ZoneServer {
-    handover: Handover,
+    pub(super) handover: Handover,
     /// Of this tick: how long it takes, and what is to be told to whom.
-    took: Micros,
+    pub(super) took: Micros,
     sights: Vec<(NodeId, Rc<[NodeId]>)>,
     states: u64,
 }

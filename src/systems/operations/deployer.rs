@@ -87,7 +87,7 @@ enum Phase {
 pub struct Deployer {
     phase: Phase,
     /// The group of the old version, once one of its servers was seen, and how many there are to be.
-    old: Option<u32>,
+    pub(super) old: Option<u32>,
     size: usize,
     wants: bool,
     /// How many of the next version there are to be in this step.
@@ -95,7 +95,7 @@ pub struct Deployer {
     /// Who has answered since it started.
     up: Table<NodeId, Figures>,
     /// Servers that are to get nothing, and of those the ones that are to end.
-    resting: Vec<NodeId>,
+    pub(super) resting: Vec<NodeId>,
     ending: Vec<NodeId>,
     /// What ended servers of the next version had done.
     past: Figures,

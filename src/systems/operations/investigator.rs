@@ -87,14 +87,14 @@ struct Known {
 
 /// A search.
 #[derive(Clone, Debug, Hash)]
-struct Search {
+pub(super) struct Search {
     since: Time,
     /// Looks at figures since then.
     beats: u64,
     /// Services that were looked into, and are well.
-    well: Vec<NodeId>,
+    pub(super) well: Vec<NodeId>,
     /// The one that is looked into.
-    now: Option<NodeId>,
+    pub(super) now: Option<NodeId>,
     /// When that was asked what is seen there.
     asked: Option<Time>,
 }
@@ -104,7 +104,7 @@ struct Search {
 pub struct Investigator {
     known: Table<NodeId, Known>,
     traces: Table<u64, Vec<Span>>,
-    search: Option<Search>,
+    pub(super) search: Option<Search>,
     /// Requests of users that failed, without a look in between at which none had.
     failed: u64,
     calm: Time,

@@ -4,6 +4,7 @@ mod deployer;
 mod investigator;
 mod operator;
 pub mod protocol;
+mod state;
 pub mod telemetry;
 
 use crate::model::{Kind, System};
@@ -15,4 +16,5 @@ pub(super) const SYSTEM: System = System {
         (35, Kind::of::<investigator::Investigator>()),
     ],
     checks: &[],
+    view: state::VIEW,
 };

@@ -94,7 +94,7 @@ pub enum Timer {
 
 /// What a sender is there for.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
-enum Part {
+pub(super) enum Part {
     /// It serves.
     Serves,
     /// It is to take another's place when its first probe is accepted.
@@ -104,11 +104,11 @@ enum Part {
 }
 
 #[derive(Clone, Debug, Hash)]
-struct Watched {
-    template: u32,
-    part: Part,
+pub(super) struct Watched {
+    pub(super) template: u32,
+    pub(super) part: Part,
     /// Questions in a row that came to nothing.
-    failed: u32,
+    pub(super) failed: u32,
     /// The probe that is under way, and since when.
     probe: Option<(Item, Time)>,
     /// When it last answered a health check.
@@ -126,7 +126,7 @@ impl Watched {
 #[derive(Clone, Debug, Hash)]
 pub struct Operator {
     kept: Ledger,
-    watched: Table<NodeId, Watched>,
+    pub(super) watched: Table<NodeId, Watched>,
     /// In whose place a new sender was started that has not been seen yet, and from which template.
     awaited: Vec<(NodeId, u32)>,
     round: u32,

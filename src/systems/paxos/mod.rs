@@ -3,8 +3,9 @@
 mod check;
 mod node;
 pub mod protocol;
+mod state;
 
 use crate::model::{Kind, System};
 
 pub(super) const SYSTEM: System =
-    System { components: &[(36, Kind::of::<node::PaxosNode>())], checks: &[check::CHECK] };
+    System { components: &[(36, Kind::of::<node::PaxosNode>())], checks: &[check::CHECK], view: state::VIEW };

@@ -31,7 +31,7 @@ crate::config! {
 /// A node.
 #[derive(Clone, Debug, Hash)]
 pub struct PaxosNode {
-    server: Server,
+    pub(super) server: Server,
     ballots: u64,
 }
 

@@ -136,9 +136,9 @@ pub enum Phase {
 
 /// A value that is proposed and not known to be chosen.
 #[derive(Clone, Debug, Hash)]
-struct Open {
+pub(super) struct Open {
     value: Command,
-    accepted: Vec<NodeId>,
+    pub(super) accepted: Vec<NodeId>,
 }
 
 /// What has happened, for the host to tell.
@@ -170,7 +170,7 @@ pub struct Server {
     phase: Phase,
     /// What clients ask for and is not proposed; whether it ever was.
     waiting: VecDeque<(Command, bool)>,
-    open: Table<Instance, Open>,
+    pub(super) open: Table<Instance, Open>,
     /// The last question of each client, to be answered here.
     asked: Table<NodeId, u64>,
     heard: Table<NodeId, Time>,

@@ -61,7 +61,7 @@ pub struct PbftClient {
     client: Client,
     process: u64,
     number: u64,
-    open: Option<(u32, Op, Time)>,
+    pub(super) open: Option<(u32, Op, Time)>,
     ready: bool,
     /// What it last saw or wrote under each key, to compare with.
     seen: Table<u32, u64>,

@@ -4,10 +4,12 @@ mod check;
 mod client;
 pub mod protocol;
 mod replica;
+mod state;
 
 use crate::model::{Kind, System};
 
 pub(super) const SYSTEM: System = System {
     components: &[(58, Kind::of::<client::PbftClient>()), (59, Kind::of::<replica::PbftReplica>())],
     checks: &[check::CHECK],
+    view: state::VIEW,
 };

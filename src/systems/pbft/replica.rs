@@ -30,7 +30,7 @@ crate::config! {
 /// A replica.
 #[derive(Clone, Debug, Hash)]
 pub struct PbftReplica {
-    replica: Replica,
+    pub(super) replica: Replica,
 }
 
 fn port<'c, 'a>(cx: &'c mut Context<'a, PbftReplica>) -> Lift<'c, 'a, PbftReplica, Pbft, ReplicaTimer, Write> {

@@ -3,6 +3,7 @@
 mod check;
 pub mod protocol;
 mod replica;
+pub(super) mod state;
 mod view_manager;
 
 use crate::model::{Kind, System};
@@ -10,4 +11,5 @@ use crate::model::{Kind, System};
 pub(super) const SYSTEM: System = System {
     components: &[(30, Kind::of::<replica::KvReplica>()), (31, Kind::of::<view_manager::ViewManager>())],
     checks: &[check::CHECK],
+    view: state::VIEW,
 };

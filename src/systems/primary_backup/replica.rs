@@ -65,7 +65,7 @@ pub enum Timer {
 /// A server.
 #[derive(Clone, Debug, Hash)]
 pub struct KvReplica {
-    server: Server,
+    pub(super) server: Server,
     answered: u64,
 }
 

@@ -26,7 +26,7 @@ crate::config! {
 /// A queue.
 #[derive(Clone, Debug, Hash)]
 pub struct Queue {
-    broker: Broker,
+    pub(super) broker: Broker,
     done: u64,
 }
 

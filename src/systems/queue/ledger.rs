@@ -20,7 +20,7 @@ crate::config! {
 /// What is on the disk: how often each message took effect.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Hash)]
 pub struct Effects {
-    effects: Table<Item, u32>,
+    pub(super) effects: Table<Item, u32>,
 }
 
 impl Disk for Effects {

@@ -5,6 +5,7 @@ mod check;
 mod consumer;
 mod ledger;
 pub mod protocol;
+mod state;
 
 pub(super) use broker::Queue;
 pub(super) use ledger::Ledger;
@@ -14,4 +15,5 @@ use crate::model::{Kind, System};
 pub(super) const SYSTEM: System = System {
     components: &[(17, Kind::of::<Queue>()), (18, Kind::of::<consumer::Consumer>()), (19, Kind::of::<Ledger>())],
     checks: &[check::AT_LEAST_ONCE, check::AT_MOST_ONCE],
+    view: state::VIEW,
 };

@@ -158,9 +158,9 @@ pub struct Manner {
 #[derive(Clone, Debug, Default, PartialEq, Eq, Hash)]
 pub struct Shelf {
     /// Messages, with how often each was received.
-    messages: Table<Item, u32>,
+    pub(super) messages: Table<Item, u32>,
     /// Dead letters.
-    dead: Table<Item, u32>,
+    pub(super) dead: Table<Item, u32>,
     /// The last that came, dead or deleted too.
     seen: VecDeque<Item>,
 }
@@ -249,9 +249,9 @@ pub enum Outcome {
 pub struct Broker {
     receives: Table<Item, u32>,
     /// Visible, first come first, each with since when by the host's clock.
-    ready: VecDeque<(Item, Time)>,
+    pub(super) ready: VecDeque<(Item, Time)>,
     /// Received and not deleted.
-    invisible: Table<Item, NodeId>,
+    pub(super) invisible: Table<Item, NodeId>,
     dead: usize,
     seen: VecDeque<Item>,
 }

@@ -64,7 +64,7 @@ crate::config! {
 /// A node.
 #[derive(Clone, Debug, Hash)]
 pub struct QuorumNode {
-    node: Node,
+    pub(super) node: Node,
     answered: u64,
 }
 

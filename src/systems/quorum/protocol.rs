@@ -175,7 +175,7 @@ pub struct Node {
     asked: Table<NodeId, u64>,
     /// The highest number it gave to a write.
     last_stamp: u64,
-    open: Table<u64, Open>,
+    pub(super) open: Table<u64, Open>,
     suspected: Table<NodeId, ()>,
     /// Who waits for what is on its way to the disk already.
     awaited: Vec<(Write, Then)>,
@@ -183,7 +183,7 @@ pub struct Node {
     cursor: u32,
     members: Rc<[NodeId]>,
     places: u32,
-    ring: Ring,
+    pub(super) ring: Ring,
 }
 
 impl Node {

@@ -4,7 +4,9 @@ mod check;
 mod node;
 pub mod protocol;
 mod runs;
+pub(super) mod state;
 
 use crate::model::{Kind, System};
 
-pub(super) const SYSTEM: System = System { components: &[(16, Kind::of::<node::RaftNode>())], checks: &[check::CHECK] };
+pub(super) const SYSTEM: System =
+    System { components: &[(16, Kind::of::<node::RaftNode>())], checks: &[check::CHECK], view: state::VIEW };

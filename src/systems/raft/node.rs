@@ -83,7 +83,7 @@ pub enum Timer {
 /// A server.
 #[derive(Clone, Debug, Hash)]
 pub struct RaftNode {
-    server: Server,
+    pub(super) server: Server,
     /// Counts its questions to be added, each to another while it knows no leader.
     asked: u64,
 }

@@ -52,7 +52,7 @@ pub enum Timer {
 /// A coordinator.
 #[derive(Clone, Debug, Hash)]
 pub struct SagaCoordinator {
-    coordinator: Coordinator,
+    pub(super) coordinator: Coordinator,
     since: Table<u64, Time>,
     whole: u64,
     undone: u64,

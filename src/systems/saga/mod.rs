@@ -4,10 +4,12 @@ mod check;
 mod coordinator;
 pub mod protocol;
 mod service;
+mod state;
 
 use crate::model::{Kind, System};
 
 pub(super) const SYSTEM: System = System {
     components: &[(39, Kind::of::<coordinator::SagaCoordinator>()), (40, Kind::of::<service::SagaService>())],
     checks: &[check::CHECK],
+    view: state::VIEW,
 };

@@ -46,12 +46,12 @@ pub enum Timer {
 pub struct Autoscaler {
     scaler: Scaler,
     /// Servers that are to go.
-    draining: Vec<NodeId>,
+    pub(super) draining: Vec<NodeId>,
     /// The group that servers are started from, once one was seen.
-    template: Option<u32>,
+    pub(super) template: Option<u32>,
     started: u64,
     ended: u64,
-    under_way: u32,
+    pub(super) under_way: u32,
 }
 
 fn aim(config: &AutoscalerConfig) -> Aim {

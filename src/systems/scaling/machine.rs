@@ -70,7 +70,7 @@ pub enum Timer {
 
 /// A request.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
-struct Job {
+pub(super) struct Job {
     from: NodeId,
     attempt: u64,
     key: u64,
@@ -79,7 +79,7 @@ struct Job {
 
 /// What a core does.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
-struct Busy {
+pub(super) struct Busy {
     job: Job,
     /// The change that it has made, once its own part is done.
     change: Option<Change>,
@@ -90,11 +90,11 @@ struct Busy {
 /// A machine.
 #[derive(Clone, Debug, Hash)]
 pub struct Host {
-    waiting: VecDeque<Job>,
-    cores: Vec<Option<Busy>>,
+    pub(super) waiting: VecDeque<Job>,
+    pub(super) cores: Vec<Option<Busy>>,
     sessions: Table<u64, u64>,
-    warm: bool,
-    resizing: bool,
+    pub(super) warm: bool,
+    pub(super) resizing: bool,
     /// Who wants it to go, until it is asked for something again.
     leaves: Option<NodeId>,
     life: Time,

@@ -5,6 +5,7 @@ pub mod coherence;
 mod directory;
 mod machine;
 pub mod protocol;
+mod state;
 
 pub(super) use machine::Host;
 
@@ -17,4 +18,5 @@ pub(super) const SYSTEM: System = System {
         (67, Kind::of::<directory::SharedState>()),
     ],
     checks: &[],
+    view: state::VIEW,
 };

@@ -41,7 +41,7 @@ crate::config! {
 /// An exchange.
 #[derive(Clone, Debug, Hash)]
 pub struct Exchange {
-    switch: protocol::Exchange,
+    pub(super) switch: protocol::Exchange,
 }
 
 fn port<'c, 'a>(cx: &'c mut Context<'a, Exchange>) -> Lift<'c, 'a, Exchange, Signal, protocol::Timer, ()> {

@@ -38,10 +38,10 @@ pub enum Timer {
 /// A cache.
 #[derive(Clone, Debug, Default, Hash)]
 pub struct Cache {
-    cache: caching::Cache,
+    pub(super) cache: caching::Cache,
     calls: Calls,
-    hits: u64,
-    misses: u64,
+    pub(super) hits: u64,
+    pub(super) misses: u64,
 }
 
 fn port<'c, 'a>(cx: &'c mut Context<'a, Cache>) -> Lift<'c, 'a, Cache, request::Message, calls::Timer, ()> {

@@ -47,9 +47,9 @@ pub struct Manner {
 }
 
 #[derive(Clone, Copy, Debug, Hash)]
-struct Entry {
+pub(super) struct Entry {
     /// When its load began, and how long that took.
-    since: Time,
+    pub(super) since: Time,
     took: Micros,
     /// Its place in the order of use.
     used: u64,
@@ -59,10 +59,10 @@ struct Entry {
 pub type Waiter = (NodeId, u64);
 
 #[derive(Clone, Debug, Hash)]
-struct Load {
-    key: u64,
+pub(super) struct Load {
+    pub(super) key: u64,
     begun: Time,
-    waiting: Vec<Waiter>,
+    pub(super) waiting: Vec<Waiter>,
 }
 
 /// What is done about a request.
@@ -81,14 +81,14 @@ pub enum Answer {
 /// A cache.
 #[derive(Clone, Debug, Default, Hash)]
 pub struct Cache {
-    entries: Table<u64, Entry>,
+    pub(super) entries: Table<u64, Entry>,
     /// Keys by when they were last used.
     order: Table<u64, u64>,
     clock: u64,
     /// Loads under way, by their number.
-    loads: Table<u64, Load>,
+    pub(super) loads: Table<u64, Load>,
     /// Those of a key.
-    of_key: Table<u64, Vec<u64>>,
+    pub(super) of_key: Table<u64, Vec<u64>>,
     last: u64,
 }
 

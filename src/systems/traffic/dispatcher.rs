@@ -38,7 +38,7 @@ pub enum Timer {
 /// A dispatcher.
 #[derive(Clone, Debug, Default, Hash)]
 pub struct Dispatcher {
-    calls: Calls,
+    pub(super) calls: Calls,
     /// Who asked for what is under way, and under which number.
     passed: Table<u64, (NodeId, u64)>,
     last: u64,

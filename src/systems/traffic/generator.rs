@@ -118,8 +118,8 @@ pub enum Timer {
 }
 
 #[derive(Clone, Debug, Hash)]
-struct Open {
-    since: Time,
+pub(super) struct Open {
+    pub(super) since: Time,
     /// Which of the population waits for it.
     user: Option<u32>,
 }
@@ -127,8 +127,8 @@ struct Open {
 /// A load generator.
 #[derive(Clone, Debug, Hash)]
 pub struct Generator {
-    calls: Calls,
-    open: Table<u64, Open>,
+    pub(super) calls: Calls,
+    pub(super) open: Table<u64, Open>,
     made: u64,
     answered: u64,
     refused: u64,

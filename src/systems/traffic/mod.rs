@@ -5,6 +5,7 @@ pub mod caching;
 mod dispatcher;
 mod generator;
 mod server;
+mod state;
 mod wiring;
 
 pub use wiring::{SERVES, delegates};
@@ -23,4 +24,5 @@ pub(super) const SYSTEM: System = System {
         (21, Kind::of::<cache::Cache>()),
     ],
     checks: &[],
+    view: state::VIEW,
 };

@@ -97,7 +97,7 @@ struct Watched {
 /// A server.
 #[derive(Clone, Debug, Hash)]
 pub struct Server {
-    calls: Calls,
+    pub(super) calls: Calls,
     gathering: Table<u64, Gathering>,
     /// Which request a call is for.
     legs: Table<u64, u64>,

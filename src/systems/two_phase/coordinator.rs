@@ -47,7 +47,7 @@ pub enum Timer {
 /// A coordinator.
 #[derive(Clone, Debug, Hash)]
 pub struct TxCoordinator {
-    protocol: Coordinator,
+    pub(super) protocol: Coordinator,
     committed: u64,
     aborted: u64,
 }

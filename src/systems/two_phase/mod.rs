@@ -4,10 +4,12 @@ mod check;
 mod coordinator;
 mod participant;
 pub mod protocol;
+mod state;
 
 use crate::model::{Kind, System};
 
 pub(super) const SYSTEM: System = System {
     components: &[(14, Kind::of::<coordinator::TxCoordinator>()), (15, Kind::of::<participant::TxParticipant>())],
     checks: &[check::CHECK],
+    view: state::VIEW,
 };

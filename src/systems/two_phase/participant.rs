@@ -35,7 +35,7 @@ pub struct Timer(ParticipantTimer);
 /// A participant.
 #[derive(Clone, Debug, Hash)]
 pub struct TxParticipant {
-    protocol: Participant,
+    pub(super) protocol: Participant,
     committed: u64,
     aborted: u64,
 }

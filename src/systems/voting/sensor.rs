@@ -68,7 +68,7 @@ pub enum Timer {
 pub struct Sensor {
     failed: bool,
     reading: i64,
-    said: i64,
+    pub(super) said: i64,
     /// Whether it feels an airframe, in thousandths of a degree.
     feels: bool,
 }

@@ -52,7 +52,7 @@ pub struct Voter {
     /// The last round that is over.
     closed: Option<u64>,
     monitor: MidValue,
-    value: Option<i64>,
+    pub(super) value: Option<i64>,
     without: u64,
 }
 

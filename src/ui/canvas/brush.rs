@@ -123,6 +123,12 @@ impl Brush {
                     self.cx.quadratic_curve_to(f64::from(via.x), f64::from(via.y), f64::from(to.x), f64::from(to.y));
                     self.cx.stroke();
                 }
+                Item::Polyline { start, len, pen } => {
+                    self.set_pen(pen);
+                    self.cx.begin_path();
+                    layer.points_of(start, len).iter().for_each(|point| self.line_to(*point));
+                    self.cx.stroke();
+                }
                 Item::Shape { outline, fill, pen } => self.shape(outline, &layer.points, fill, pen),
                 Item::Arc { at, radius, turn, pen } => {
                     self.set_pen(pen);

@@ -98,7 +98,8 @@ pub fn start_animation(
     record(&canvas, &name, frames, rate, step.into_js_value()).map_err(|_| unsupported())
 }
 
-fn parse_seconds(text: &str) -> Result<Option<Time>, String> {
+/// Parses a time in seconds. An empty text is `None`.
+pub fn parse_seconds(text: &str) -> Result<Option<Time>, String> {
     let text = text.trim();
     match text.replace(',', ".").trim_end_matches([' ', 's']).parse::<f64>() {
         Ok(seconds) if (0.0..1e7).contains(&seconds) => Ok(Some(Time((seconds * 1e6) as u64))),

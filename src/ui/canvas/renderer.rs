@@ -21,6 +21,9 @@ use super::surface::Surface;
 const PAGE_UPDATE_INTERVAL: f64 = 200.0;
 const EMBED_UPDATE_INTERVAL: f64 = 400.0;
 
+/// Milliseconds between repaints of the state view during playback. Its contents change in steps.
+const STATE_INTERVAL: f64 = 60.0;
+
 /// Milliseconds that an embed waits between frames. About 30 frames per second halves its cost to the host page.
 const EMBED_FRAME_DELAY: u32 = 28;
 
@@ -42,6 +45,7 @@ pub struct Renderer {
     /// The previous frame's timestamp, or `None` after sleeping, so that playback does not catch up.
     last_frame: Cell<Option<f64>>,
     last_update: Cell<f64>,
+    last_state_paint: Cell<f64>,
     /// Whether an action has been applied since the previous frame.
     invalidated: Cell<bool>,
     _subscription: Subscription,
@@ -76,6 +80,7 @@ impl Renderer {
                 delay: RefCell::default(),
                 last_frame: Cell::default(),
                 last_update: Cell::default(),
+                last_state_paint: Cell::default(),
                 invalidated: Cell::default(),
                 _subscription: subscription,
             }
@@ -137,6 +142,10 @@ impl Renderer {
         if skip_messages { list.standing(point.x, point.y, touch) } else { list.hit(point.x, point.y, touch) }
     }
 
+    pub fn is_on_boundary(&self, point: Point, touch: bool) -> bool {
+        self.stage_list.borrow().is_on_boundary(point, touch)
+    }
+
     pub fn hit_view(&self, kind: Kind, point: Point, touch: bool) -> Option<Target> {
         self.views.borrow().iter().find(|view| view.kind == kind)?.list.hit(point.x, point.y, touch)
     }
@@ -169,9 +178,9 @@ impl Renderer {
     }
 
     /// Returns whether any view's hit areas changed.
-    fn paint_views(&self) -> bool {
+    fn paint_views(&self, with_state: bool) -> bool {
         let mut changed = false;
-        for view in self.views.borrow_mut().iter_mut() {
+        for view in self.views.borrow_mut().iter_mut().filter(|view| with_state || view.kind != Kind::State) {
             changed |= self.session.with_player_mut(|player| view.draw(player, self.language.get()));
         }
         changed
@@ -188,7 +197,11 @@ impl Renderer {
         if self.invalidated.take() {
             mark_painted();
         }
-        let hits_changed = self.paint_views();
+        let with_state = !running || timestamp - self.last_state_paint.get() >= STATE_INTERVAL;
+        if with_state {
+            self.last_state_paint.set(timestamp);
+        }
+        let hits_changed = self.paint_views(with_state);
 
         let interval = if self.embed { EMBED_UPDATE_INTERVAL } else { PAGE_UPDATE_INTERVAL };
         let update_panels = if running {

@@ -4,6 +4,7 @@ use web_sys::Element;
 use yew::prelude::*;
 
 use crate::link;
+use crate::player::StateMode;
 use crate::ui::browser::url;
 use crate::ui::hooks::{use_document_theme, use_focus_recovery, use_language, use_session, use_session_handle};
 use crate::ui::settings::Controls;
@@ -11,6 +12,7 @@ use crate::ui::settings::Controls;
 use super::dock::Dock;
 use super::overlays::Overlays;
 use super::stage::Stage;
+use super::state_view::StateView;
 use super::timeline::Timeline;
 use super::verdict::Verdict;
 
@@ -32,7 +34,10 @@ pub fn EmbedPage(EmbedPageProps { controls, caption }: &EmbedPageProps) -> Html 
 
     html! {
         <figure class="embed-figure">
-            <Stage embed=true />
+            <div class={classes!("panels", (player.state_mode() == StateMode::Only).then_some("state-only"))}>
+                <Stage embed=true />
+                if player.state_mode() != StateMode::Default { <StateView /> }
+            </div>
             <Dock />
             if *controls != Controls::Hidden { <Timeline compact=true /> }
             <figcaption>

@@ -22,7 +22,7 @@ pub fn Lesson() -> Html {
         <div class="lesson-body" aria-live="polite">
             if let Some(step) = steps.get(index) {
                 <p class="count">{ lang.text(&format!("{} · {} of {}", document.title, index + 1, steps.len())) }</p>
-                <Step model={step.clone()} />
+                <Step model={step.clone()} demo={player.demo_status()} />
                 if !parameters.is_empty() {
                     <div class="dials"><Parameters models={parameters} /></div>
                 }
@@ -38,7 +38,7 @@ pub fn Lesson() -> Html {
                     <Button
                         id="lecture"
                         text="Big type"
-                        title="For a lecture: only the lesson and the stage (L)"
+                        title="Large type for a projector (L)"
                         pressed={layout.lecture}
                         onclick={layout.dispatcher().to_callback().reform(|_| LayoutAction::ToggleLecture)}
                     />
@@ -70,10 +70,12 @@ pub fn Lesson() -> Html {
 #[derive(Properties, PartialEq)]
 struct StepProps {
     model: StepModel,
+    /// The task that is being demonstrated, and what it is waiting for.
+    demo: Option<(usize, String)>,
 }
 
 #[component]
-fn Step(StepProps { model }: &StepProps) -> Html {
+fn Step(StepProps { model, demo }: &StepProps) -> Html {
     let lang = use_language();
     let session = use_session_handle();
 
@@ -98,6 +100,9 @@ fn Step(StepProps { model }: &StepProps) -> Html {
                                     title="Does it for you"
                                     onclick={session.callback(Action::ShowTask(index))}
                                 />
+                            }
+                            if let Some((_, status)) = demo.as_ref().filter(|(task, _)| *task == index) {
+                                <span class="demo" aria-live="off">{ lang.text(status) }</span>
                             }
                         </span>
                     </li>

@@ -13,6 +13,7 @@ mod notices;
 mod overlays;
 mod page;
 mod stage;
+mod state_view;
 mod tabs;
 mod timeline;
 mod verdict;

@@ -16,6 +16,7 @@ use super::header::Header;
 use super::lesson::{Lesson, TaskBar};
 use super::overlays::Overlays;
 use super::stage::Stage;
+use super::state_view::StateView;
 use super::tabs::Tabs;
 use super::timeline::Timeline;
 
@@ -54,6 +55,7 @@ pub fn Page() -> Html {
                 if editing { <Editor /> } else { <Lesson /> }
             </aside>
             <Stage />
+            if layout.state_open { <StateView class={layout.sheet_class(Tab::State)} /> }
             <aside ref={details} class="side" aria-label={lang.attr("Details")}>
                 <Details />
             </aside>

@@ -4,8 +4,9 @@ use crate::player::{Action, Looking};
 use crate::ui::hooks::{LayoutAction, Tab, use_language, use_layout, use_renderer, use_session_handle};
 use crate::views::Kind;
 
-const TABS: [(Tab, &str); 5] = [
+const TABS: [(Tab, &str); 6] = [
     (Tab::Lesson, "Lesson"),
+    (Tab::State, "State"),
     (Tab::Selection, "Selected"),
     (Tab::Charts, "Charts"),
     (Tab::Log, "Log"),

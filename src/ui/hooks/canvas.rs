@@ -62,7 +62,14 @@ pub fn use_view_canvas(kind: Kind) -> NodeRef {
     use_effect_with((canvas.clone(), kind), move |(canvas, kind)| {
         let canvas = mounted(canvas);
         renderer.attach_view(*kind, canvas.clone());
-        move || renderer.detach_view(&canvas)
+        let observer = SizeObserver::new(&canvas, {
+            let renderer = renderer.clone();
+            move || renderer.request_frame()
+        });
+        move || {
+            drop(observer);
+            renderer.detach_view(&canvas);
+        }
     });
     canvas
 }

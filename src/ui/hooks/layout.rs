@@ -13,6 +13,7 @@ use super::stage::use_stage;
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Tab {
     Lesson,
+    State,
     Selection,
     Charts,
     Log,
@@ -22,6 +23,7 @@ pub enum Tab {
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Panel {
     Lesson,
+    State,
     Details,
     Properties,
 }
@@ -37,9 +39,10 @@ pub enum ScrollTarget {
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Layout {
     pub lesson_open: bool,
+    pub state_open: bool,
     pub details_open: bool,
     pub properties_open: bool,
-    /// Large type, with only the lesson and the stage.
+    /// Large type, without the details panel.
     pub lecture: bool,
     pub tab: Tab,
     /// Whether the selection changed while the lesson's tab stayed open.
@@ -70,10 +73,11 @@ impl Default for Layout {
     fn default() -> Self {
         Self {
             lesson_open: true,
+            state_open: true,
             details_open: true,
             properties_open: false,
             lecture: false,
-            tab: Tab::Lesson,
+            tab: Tab::State,
             selection_unread: false,
             scroll: None,
         }
@@ -88,6 +92,7 @@ impl Layout {
 
     fn show(&mut self, tab: Tab, scroll: Option<ScrollTarget>) {
         self.tab = tab;
+        self.state_open |= tab == Tab::State;
         self.selection_unread &= tab != Tab::Selection;
         if let Some(target) = scroll {
             self.scroll = Some((target, self.scroll.map_or(0, |(_, serial)| serial + 1)));
@@ -102,6 +107,7 @@ impl Reducible for Layout {
         let mut next = *self;
         match action {
             LayoutAction::Toggle(Panel::Lesson) => next.lesson_open = !self.lesson_open,
+            LayoutAction::Toggle(Panel::State) => next.state_open = !self.state_open,
             LayoutAction::Toggle(Panel::Details) => next.details_open = !self.details_open,
             LayoutAction::Toggle(Panel::Properties) => next.properties_open = !self.properties_open,
             LayoutAction::ToggleLecture => next.lecture = !self.lecture,
@@ -113,7 +119,7 @@ impl Reducible for Layout {
             }
             LayoutAction::LessonChanged => next.show(Tab::Lesson, Some(ScrollTarget::LessonTop)),
             LayoutAction::SelectionChanged { selected, during_task } if self.tab != Tab::Views => {
-                next.selection_unread = selected && during_task && self.tab == Tab::Lesson;
+                next.selection_unread = selected && during_task && matches!(self.tab, Tab::Lesson | Tab::State);
                 if selected && !next.selection_unread {
                     next.tab = Tab::Selection;
                 }
@@ -145,9 +151,14 @@ pub fn use_tab_follows_player() {
     let scenario = editor_page.is_none().then(|| player.timeline().document().name.clone());
     let is_first_page = use_mut_ref(|| true);
     use_effect_with((scenario, player.lesson_step(), editor_page), {
-        let layout = layout.clone();
+        let (session, layout) = (session.clone(), layout.clone());
         move |_| {
-            if !is_first_page.replace(false) {
+            let has_state = || !session.player().state_view().is_empty();
+            if !is_first_page.replace(false)
+                || editor_page.is_some()
+                || session.player().lesson_step() > 0
+                || !has_state()
+            {
                 layout.dispatch(LayoutAction::LessonChanged);
             }
         }

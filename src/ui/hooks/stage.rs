@@ -7,27 +7,39 @@ use yew::prelude::*;
 
 use crate::player::{Action, Choosing, Tone, key_action};
 use crate::scenario::Act;
-use crate::scene::Target;
+use crate::scene::{Icon, Target};
 use crate::sim::NodeId;
 use crate::ui::session::Session;
 
 use super::session::use_session_handle;
 
-/// A toolbar mode in which the next click applies a fault.
+/// A toolbar mode in which each click or drag applies a fault. It stays active until Escape.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Tool {
-    /// The shortcut that applies the same fault to the selection.
-    pub key: char,
+    /// The shortcut that applies the same fault to the selection. `None` for the tool that draws a partition.
+    pub key: Option<char>,
     pub name: &'static str,
     pub hint: &'static str,
+    pub icon: Icon,
 }
 
-pub const TOOLS: [Tool; 5] = [
-    Tool { key: 'k', name: "Kill", hint: "Choose what is to crash" },
-    Tool { key: 'p', name: "Pause", hint: "Choose what is to stand still" },
-    Tool { key: 's', name: "Slow", hint: "Choose what is to be slow" },
-    Tool { key: 'c', name: "Cut", hint: "Choose a link, or a component for all of its links" },
-    Tool { key: 'r', name: "Restart", hint: "Choose what is to start again" },
+pub const TOOLS: [Tool; 6] = [
+    Tool { key: Some('k'), name: "Kill", hint: "Choose what is to crash", icon: Icon::Skull },
+    Tool { key: Some('p'), name: "Pause", hint: "Choose what is to stand still", icon: Icon::Pause },
+    Tool { key: Some('s'), name: "Slow", hint: "Choose what is to be slow", icon: Icon::Snail },
+    Tool {
+        key: Some('c'),
+        name: "Cut",
+        hint: "Choose a link, or a component for all of its links",
+        icon: Icon::Scissors,
+    },
+    Tool {
+        key: None,
+        name: "Partition",
+        hint: "Drag a line between the nodes. Click the line to heal it",
+        icon: Icon::Slash,
+    },
+    Tool { key: Some('r'), name: "Restart", hint: "Choose what is to start again", icon: Icon::RotateCcw },
 ];
 
 #[derive(Clone, PartialEq)]
@@ -35,12 +47,22 @@ pub struct StageHandle {
     pub canvas: NodeRef,
     tool: UseStateHandle<Option<Tool>>,
     last_click: Rc<Cell<Option<Target>>>,
+    /// What the user last selected by clicking the canvas.
+    clicked: UseStateHandle<Option<Target>>,
     session: Session,
 }
 
 impl StageHandle {
     pub fn tool(&self) -> Option<Tool> {
         *self.tool
+    }
+
+    pub fn clicked(&self) -> Option<Target> {
+        *self.clicked
+    }
+
+    pub fn draws_partition(&self) -> bool {
+        self.tool().is_some_and(|tool| tool.key.is_none())
     }
 
     /// Activates `tool`, or returns to plain selection if it is `None` or already active.
@@ -70,6 +92,7 @@ impl StageHandle {
             (_, Some(_), _) => self.session.dispatch(Action::Wire(None)),
             (Some(target), None, Some(tool)) => self.apply(tool, target),
             (target, None, _) => {
+                self.clicked.set(target);
                 if !self.session.player().view().also.is_empty() {
                     self.session.dispatch(Action::Choose(Choosing::Only));
                 }
@@ -89,11 +112,9 @@ impl StageHandle {
 
     fn apply(&self, tool: Tool, target: Target) {
         self.session.dispatch(Action::Select(Some(target)));
-        let action = key_action(&self.session.player(), &tool.key.to_string(), false);
+        let action = tool.key.and_then(|key| key_action(&self.session.player(), &key.to_string(), false));
         if let Some(action) = action {
             self.session.dispatch(action);
-            // A tool lasts for one use, so that the next click cannot kill a node by accident.
-            self.tool.set(None);
         }
     }
 }
@@ -104,6 +125,7 @@ pub(super) fn use_stage_state() -> StageHandle {
         canvas: use_node_ref(),
         tool: use_state_eq(|| None),
         last_click: use_ref(Cell::default),
+        clicked: use_state_eq(|| None),
         session: use_session_handle(),
     }
 }

@@ -7,6 +7,7 @@ use gloo::timers::callback::Timeout;
 use yew::prelude::*;
 
 use crate::player::{Action, Choosing};
+use crate::scenario::Act;
 use crate::scene::{Point, Target};
 use crate::ui::browser::dom;
 use crate::ui::canvas::Renderer;
@@ -117,6 +118,7 @@ impl StageInput {
         }
         if gesture.dragging && !gesture.opened_menu {
             self.session.dispatch_to_canvas(match gesture.target {
+                _ if self.stage.draws_partition() => Action::Divider(Some((gesture.start, point))),
                 Some(Target::Node(id)) => Action::Move(id, point.x, point.y),
                 _ if gesture.multi_select => Action::Choose(Choosing::Drawn(gesture.start, point)),
                 // One finger on an embed scrolls the host page.
@@ -132,9 +134,15 @@ impl StageInput {
             let is_only_pointer = matches!(gesture.pointers[..], [(id, _)] if id == event.pointer_id());
             (is_only_pointer && !gesture.dragging && !gesture.opened_menu, gesture.target, gesture.multi_select)
         };
+        let divider = self.session.player().view().divider;
         self.release(event);
+        if let Some((from, to)) = divider {
+            return self.session.dispatch(Action::Partition(from, to));
+        }
+        let on_boundary = self.renderer.is_on_boundary(position(event), dom::is_touch(event));
         match target {
             _ if !is_click => {}
+            None | Some(Target::Link(..)) if on_boundary => self.session.dispatch(Action::Act(Act::HealAll {})),
             Some(Target::Node(id)) if multi_select => self.session.dispatch(Action::Choose(Choosing::Also(id))),
             target => self.stage.click(target),
         }
@@ -152,6 +160,7 @@ impl StageInput {
             gesture.pointers.retain(|(id, _)| *id != event.pointer_id());
             gesture.multi_select && gesture.dragging
         };
+        self.session.dispatch_to_canvas(Action::Divider(None));
         if ends_box_selection {
             self.session.dispatch(Action::Choose(Choosing::Enough));
         }

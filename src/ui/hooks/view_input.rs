@@ -48,6 +48,9 @@ pub fn use_view_input(kind: Kind, canvas: &NodeRef) -> ViewHandlers {
         overlay: use_overlay(),
         press: use_ref(Cell::default),
     });
+    if kind == Kind::State {
+        return ViewHandlers { onclick: Some(bind(&input, ViewInput::on_state_click)), ..ViewHandlers::default() };
+    }
     let onkeydown = Some(bind(&input, ViewInput::on_key));
     if kind == Kind::Charts {
         let point = bind(&input, |input, event: &PointerEvent| input.point_at(Some(position(event))));
@@ -155,6 +158,12 @@ impl ViewInput {
         self.session.dispatch_to_canvas(Action::Hover(None));
     }
 
+    fn on_state_click(&self, event: &MouseEvent) {
+        if let Some(target) = self.renderer.hit_view(self.kind, position(event), false) {
+            self.session.dispatch(Action::Select(Some(target)));
+        }
+    }
+
     fn on_chart_click(&self, event: &MouseEvent) {
         let Some(time) = self.session.player().charted_at(position(event)) else { return };
         self.session.go_to(time, None);
@@ -199,7 +208,7 @@ impl ViewInput {
         let action = match self.kind {
             Kind::Charts => charts_key(&key),
             Kind::Trace => trace_key(&key, shift),
-            Kind::SpaceTime | Kind::Log => view_key(&self.session.player(), &key, shift),
+            _ => view_key(&self.session.player(), &key, shift),
         };
         if let Some(action) = action {
             dom::consume(event);
@@ -215,7 +224,7 @@ impl ViewInput {
         self.look(match self.kind {
             Kind::Trace => Looking::Trace(Tracing::Point(point)),
             Kind::Charts => Looking::Chart(Charting::Point(point)),
-            Kind::SpaceTime | Kind::Log => Looking::Point(point),
+            _ => Looking::Point(point),
         });
     }
 

@@ -41,7 +41,8 @@ fn every_scenario_has_its_own_poster_in_both_themes() {
             assert!(poster.contains(&format!("<rect width=\"480\" height=\"300\" fill=\"{background}\"/>")), "{name}");
             assert!(poster.len() < 100_000, "{name}: the poster must load long before the wasm");
             let (_, drawing) = poster.split_once("</desc>").expect("a description");
-            let shapes: usize = ["<path ", "<circle ", "<rect "].iter().map(|tag| drawing.matches(tag).count()).sum();
+            let shapes: usize =
+                ["<path ", "<circle ", "<rect ", "<poly"].iter().map(|tag| drawing.matches(tag).count()).sum();
             assert!(shapes >= 5, "{name}: the poster is nearly empty");
             assert!(drawings.insert(drawing.to_owned()), "{name}: same drawing as another poster");
         }

@@ -7,11 +7,13 @@ mod trace;
 pub use charts::MAX_CHARTS;
 pub use space_time::Reschedule;
 
-use crate::player::action::Looking;
+use crate::link::STATE_VIEW;
+use crate::player::action::{Looking, StateMode};
+use crate::player::queries::state;
 use crate::scene::{DisplayList, View};
 use crate::sim::Time;
 use crate::timeline::Timeline;
-use crate::views::{Chart, Kind};
+use crate::views::{self, Chart, Kind, Rect};
 
 use super::notices::Notices;
 use super::playback::Playback;
@@ -28,6 +30,7 @@ pub const MAX_OPEN: usize = crate::link::MAX_VIEWS;
 pub struct LinkedViews {
     /// Oldest first.
     open: Vec<Kind>,
+    state: StateMode,
     space_time: SpaceTimeView,
     trace: TraceView,
     charts: ChartsView,
@@ -38,6 +41,10 @@ pub struct LinkedViews {
 impl LinkedViews {
     pub fn open(&self) -> &[Kind] {
         &self.open
+    }
+
+    pub fn state_mode(&self) -> StateMode {
+        self.state
     }
 
     pub fn space_time(&self) -> &SpaceTimeView {
@@ -60,11 +67,15 @@ impl LinkedViews {
     pub fn restore(&mut self, names: &[String]) {
         let find = |name: &String| Kind::ALL.iter().find(|(.., known)| known == name).map(|(kind, ..)| *kind);
         self.open = names.iter().filter_map(find).collect();
+        self.state = if names.iter().any(|name| name == STATE_VIEW) { StateMode::Beside } else { StateMode::Default };
     }
 
     /// Opens the views that were open for the previous run, unless some are open already. Their state refers to that
     /// run and is dropped.
     pub fn inherit_open(&mut self, previous: LinkedViews) {
+        if previous.state != StateMode::Default {
+            self.state = previous.state;
+        }
         if self.open.is_empty() {
             self.open = previous.open;
         }
@@ -101,6 +112,10 @@ impl LinkedViews {
     ) -> Option<Reschedule> {
         let diagram = &mut self.space_time;
         match action {
+            Looking::State(mode) => self.state = mode,
+            Looking::Open(Kind::State | Kind::Both) | Looking::Only(Kind::State | Kind::Both) => {
+                self.state = StateMode::Beside
+            }
             Looking::Open(kind) => self.toggle(kind),
             Looking::Only(kind) => self.open = vec![kind],
             Looking::Zoom(factor) => diagram.zoom(factor),
@@ -142,6 +157,12 @@ impl LinkedViews {
             Kind::SpaceTime => self.space_time.draw(size, timeline, playback, canvas, self.hovered_time, list),
             Kind::Trace => self.trace.draw(size, timeline, playback, canvas, self.hovered_time, list),
             Kind::Charts => self.charts.draw(size, timeline, playback, self.hovered_time, list),
+            Kind::State | Kind::Both => {
+                list.clear();
+                let (panels, selected) =
+                    (state::panels(timeline, canvas.selected), state::selected_node(canvas.selected));
+                views::state(&panels, Rect::of_size(size), selected, &mut list.live, &mut list.hits);
+            }
             Kind::Log => {}
         }
     }

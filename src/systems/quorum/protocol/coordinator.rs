@@ -19,12 +19,12 @@ enum Phase {
 
 /// One whom it asks.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
-struct Target {
-    node: NodeId,
+pub(crate) struct Target {
+    pub(crate) node: NodeId,
     /// In whose place.
     instead_of: Option<NodeId>,
     /// What it has, as one number, once it has said so.
-    found: Option<u64>,
+    pub(crate) found: Option<u64>,
     stored: bool,
 }
 
@@ -33,10 +33,10 @@ struct Target {
 pub struct Open {
     client: NodeId,
     number: u64,
-    key: u32,
-    op: Op,
+    pub(crate) key: u32,
+    pub(crate) op: Op,
     phase: Phase,
-    targets: Vec<Target>,
+    pub(crate) targets: Vec<Target>,
     /// All that was found, or what is written.
     versions: Rc<[Version]>,
     answered: bool,

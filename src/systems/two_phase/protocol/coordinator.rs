@@ -133,6 +133,10 @@ impl Coordinator {
         }
     }
 
+    /// Returns when each transaction that has no decision yet began.
+    pub(crate) fn undecided_since(&self) -> impl Iterator<Item = Time> {
+        self.open.values().filter(|open| !matches!(open.phase, Phase::Telling { .. })).map(|open| open.since)
+    }
     /// Whether it can begin a transaction.
     pub fn ready(&self) -> bool {
         self.ready && self.open.len() < MAX_OPEN && self.number + 1 < self.end

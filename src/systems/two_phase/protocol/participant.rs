@@ -146,13 +146,13 @@ enum Stage {
 }
 
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
-struct Prepared {
+pub(crate) struct Prepared {
     /// Its own part: these accounts are locked.
     own: Vec<Change>,
     terms: Terms,
     stage: Stage,
-    since: Time,
-    in_doubt: bool,
+    pub(crate) since: Time,
+    pub(crate) in_doubt: bool,
 }
 
 impl Prepared {
@@ -167,7 +167,7 @@ pub struct Participant {
     /// As on the disk.
     log: ParticipantLog,
     /// What it works at: their accounts are locked.
-    prepared: Table<Tx, Prepared>,
+    pub(crate) prepared: Table<Tx, Prepared>,
     /// What came of the last event.
     pub news: News,
 }

@@ -57,9 +57,15 @@ pub fn Inspector() -> Html {
             </h2>
             <p class="kind">{ lang.text(&model.kind) }</p>
             if player.view().also.len() > 1 { <p class="several">{ lang.text(&selection_summary(&player)) }</p> }
-            <Actions entries={model.entries} />
             // A message's cause matters more than its timestamps.
-            if matches!(model.target, Target::Flight(_)) { { related }{ facts } } else { { facts }{ related } }
+            if matches!(model.target, Target::Flight(_)) {
+                <Actions entries={model.entries} />
+                { related }{ facts }
+            } else {
+                { facts }
+                <Actions entries={model.entries} />
+                { related }
+            }
             if !model.log.is_empty() {
                 <ol class="cells" aria-label={lang.attr("log")}>
                     for entry in &model.log {

@@ -1,10 +1,12 @@
 use yew::prelude::*;
 
-use crate::player::embedding::{Embedding, word};
+use crate::player::Tone;
+use crate::player::embedding::{Embedding, Shows, word};
 use crate::sim::Choice;
 use crate::ui::browser::{dom, url};
+use crate::ui::canvas::export::parse_seconds;
 use crate::ui::components::widgets::{Button, Dialog, Select, options};
-use crate::ui::hooks::{UpdateField, use_copy, use_language, use_session_handle};
+use crate::ui::hooks::{UpdateField, use_copy, use_language, use_layout, use_session_handle};
 use crate::ui::i18n::Language;
 use crate::ui::settings::MAX_CAPTION;
 
@@ -15,12 +17,26 @@ pub fn EmbedDialog() -> Html {
     let session = use_session_handle();
     let copy = use_copy();
     let first_field = use_node_ref();
-    let embed = use_state(|| Embedding::new(&session.player()));
+    let state_open = use_layout().state_open;
+    let embed = use_state(|| {
+        let mut embed = Embedding::new(&session.player());
+        if state_open && !session.player().state_view().is_empty() {
+            embed.shows = Shows::Both;
+        }
+        embed
+    });
 
     let (src, code) = (embed.address(&url::base()), embed.code(&url::base()));
     let begins = embed.update(|embed, begins| embed.begins = begins);
     let set_caption = embed.update(|embed, event: Event| {
         embed.caption = dom::input_value(&event).chars().take(MAX_CAPTION).collect();
+    });
+    let set_end = Callback::from({
+        let (session, update) = (session.clone(), embed.update(|embed, end| embed.end = end));
+        move |event: Event| match parse_seconds(&dom::input_value(&event)) {
+            Ok(end) => update.emit(end),
+            Err(message) => session.notify(Tone::Warn, message),
+        }
     });
     let copy_code = copy.reform({
         let code = code.clone();
@@ -32,6 +48,12 @@ pub fn EmbedDialog() -> Html {
             <div class="embedding">
                 <div class="ways">
                     { choice(lang, "It begins", embed.begins, begins, Some(first_field.clone())) }
+                    <label>
+                        <span>{ lang.text("End, in seconds") }</span>
+                        <input id="embed-end" inputmode="decimal" autocomplete="off" onchange={set_end} />
+                    </label>
+                    { choice(lang, "Playback", embed.at_end, embed.update(|embed, at_end| embed.at_end = at_end), None) }
+                    { choice(lang, "View", embed.shows, embed.update(|embed, shows| embed.shows = shows), None) }
                     { choice(lang, "It runs", embed.runs, embed.update(|embed, runs| embed.runs = runs), None) }
                     { choice(lang, "Light or dark", embed.light, embed.update(|embed, light| embed.light = light), None) }
                     { choice(lang, "Controls", embed.controls, embed.update(|embed, set| embed.controls = set), None) }

@@ -6,7 +6,7 @@ use web_sys::HtmlInputElement;
 use yew::platform::spawn_local;
 use yew::prelude::*;
 
-use crate::player::{Player, Save, Tone};
+use crate::player::{Action, Player, Save, Tone};
 use crate::ui::browser::{dom, download, url};
 use crate::ui::canvas::export::{self, AnimationFormat};
 use crate::ui::components::widgets::{Button, Select, options};
@@ -24,7 +24,7 @@ pub fn Exports() -> Html {
     let subject = use_state(|| 0);
     let (from, to) = (use_state(String::new), use_state(String::new));
     // `None` is the stage.
-    let (view, ..) = Save::PICTURES[*subject];
+    let (view, ..) = Save::IMAGES[*subject];
 
     let save = |format| {
         let session = session.clone();
@@ -75,7 +75,7 @@ pub fn Exports() -> Html {
                 <Select<usize>
                     id="save-view"
                     label="What is pictured"
-                    options={options(Save::PICTURES.iter().map(|(_, name, _)| *name).enumerate())}
+                    options={options(Save::IMAGES.iter().map(|(_, name, _)| *name).enumerate())}
                     value={*subject}
                     onchange={subject.setter().to_callback()}
                 />
@@ -88,6 +88,17 @@ pub fn Exports() -> Html {
                 <span>{ lang.text("s") }</span>
                 <Button text="Film, GIF" onclick={animate(AnimationFormat::Gif)} />
                 <Button text="Film, WebM" onclick={animate(AnimationFormat::WebM)} />
+            </div>
+            <div class="row">
+                <label>
+                    { lang.text("Caption") }
+                    <input
+                        id="save-caption"
+                        size="36"
+                        value={session.player().caption().to_owned()}
+                        oninput={session.callback_with(|event: InputEvent| Action::Caption(dom::input_value(&event)))}
+                    />
+                </label>
             </div>
             <h3>{ lang.text("As data") }</h3>
             <div class="row">for (format, text) in Save::DATA { <Button {text} onclick={save(format)} /> }</div>

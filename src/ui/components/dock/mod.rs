@@ -12,7 +12,7 @@ use yew::prelude::*;
 
 use crate::player::{Action, LogFilter, Looking};
 use crate::ui::browser::dom;
-use crate::ui::hooks::{use_language, use_session, use_session_handle};
+use crate::ui::hooks::{LayoutAction, Panel, use_language, use_layout, use_session, use_session_handle};
 use crate::views::Kind;
 
 use super::widgets::Button;
@@ -49,6 +49,7 @@ pub fn Dock(DockProps { class }: &DockProps) -> Html {
         Kind::Trace => html! { <TracePane key={kind.name()} /> },
         Kind::Charts => html! { <ChartsPane key={kind.name()} /> },
         Kind::Log => html! { <LogPane key={kind.name()} filter={&filter} /> },
+        Kind::State | Kind::Both => Html::default(),
     };
     let on_resize = height.setter().to_callback().reform(|height: f64| height.clamp(MIN_HEIGHT, MAX_HEIGHT));
 
@@ -82,10 +83,19 @@ pub struct ViewTogglesProps {
 pub fn ViewToggles(ViewTogglesProps { open, exclusive }: &ViewTogglesProps) -> Html {
     let lang = use_language();
     let session = use_session_handle();
+    let layout = use_layout();
     let action = |kind| Action::Look(if *exclusive { Looking::Only(kind) } else { Looking::Open(kind) });
 
     html! {
         <span class="views" role="group" aria-label={lang.attr("Views")}>
+            if !exclusive {
+                <Button
+                    id="view-state"
+                    text="State"
+                    pressed={layout.state_open}
+                    onclick={layout.dispatcher().to_callback().reform(|_| LayoutAction::Toggle(Panel::State))}
+                />
+            }
             for (index, &(kind, title, name)) in Kind::ALL.iter().enumerate() {
                 <Button
                     id={(!exclusive).then(|| format!("view-{name}"))}

@@ -34,8 +34,9 @@ pub fn ToolHint(ToolHintProps { tool }: &ToolHintProps) -> Html {
     let player = session.player();
 
     let selected = player.view().selected;
-    let applies_to =
-        |target: &_| menu(&player, *target).iter().any(|entry| entry.key == Some(tool.key) && entry.idle.is_none());
+    let applies_to = |target: &_| {
+        menu(&player, *target).iter().any(|entry| tool.key.is_some() && entry.key == tool.key && entry.idle.is_none())
+    };
     let applicable = selected.filter(applies_to).and_then(|target| inspector(&player, target));
     let apply = {
         let stage = stage.clone();

@@ -2,18 +2,18 @@
 
 mod accessibility;
 mod hint;
+mod quick_actions;
 mod toolbar;
 
 use yew::prelude::*;
 
 use crate::player::Action;
-use crate::ui::hooks::{
-    use_language, use_layout, use_session, use_shortcuts, use_stage, use_stage_canvas, use_stage_pointer,
-};
+use crate::ui::hooks::{use_language, use_session, use_shortcuts, use_stage, use_stage_canvas, use_stage_pointer};
 
 use super::widgets::{Button, SeekProgress};
 use accessibility::{Announcements, NodeButtons};
 use hint::{ScenarioHint, ToolHint};
+use quick_actions::QuickActions;
 use toolbar::Toolbar;
 
 const CANVAS_LABEL: &str =
@@ -43,6 +43,7 @@ pub fn Stage(&StageProps { embed }: &StageProps) -> Html {
             <NodeButtons />
             <Announcements {embed} />
             <SeekProgress />
+            if mode.is_none() { <QuickActions /> }
             if player.hunts() {
                 <p class="journey hunt" role="status">
                     { lang.text(&player.hunting().unwrap_or_default()) }
@@ -61,10 +62,9 @@ pub fn Stage(&StageProps { embed }: &StageProps) -> Html {
 #[component]
 fn StageCanvas(&StageProps { embed }: &StageProps) -> Html {
     let lang = use_language();
-    let layout = use_layout();
     let canvas = use_stage().canvas;
     let pointer = use_stage_pointer(embed);
-    use_stage_canvas(&canvas, embed, !embed && !layout.lecture);
+    use_stage_canvas(&canvas, embed, !embed);
 
     html! {
         <canvas

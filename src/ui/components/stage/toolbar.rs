@@ -1,8 +1,9 @@
 use yew::prelude::*;
 
 use crate::player::Action;
+use crate::scene::Icon;
 use crate::ui::components::widgets::Button;
-use crate::ui::hooks::{MenuKind, TOOLS, use_language, use_overlay, use_session_handle, use_stage};
+use crate::ui::hooks::{MenuKind, TOOLS, Tool, use_language, use_overlay, use_session_handle, use_stage};
 
 #[derive(Properties, PartialEq)]
 pub struct ToolbarProps {
@@ -27,37 +28,45 @@ pub fn Toolbar(&ToolbarProps { wiring, read_only }: &ToolbarProps) -> Html {
         move |_| stage.start_wiring()
     };
 
+    let face = |icon: Icon, text: &str| {
+        html! {
+            <>
+                <svg viewBox="0 0 240 240" aria-hidden="true"><path d={icon.path()} /></svg>
+                <span>{ lang.text(text) }</span>
+            </>
+        }
+    };
+    let title = |tool: Tool| tool.key.map_or(tool.hint.to_owned(), |key| format!("{} ({key})", tool.hint));
+
     html! {
         <div class="toolbar" role="toolbar" aria-label={lang.attr("Tools")}>
-            <Button
-                text="Select"
-                title="Select and drag (Escape)"
-                pressed={stage.tool().is_none() && !wiring}
-                onclick={toggle(None)}
-            />
+            <Button title="Select and drag (Escape)" pressed={stage.tool().is_none() && !wiring} onclick={toggle(None)}>
+                { face(Icon::MousePointer2, "Select") }
+            </Button>
             if !read_only {
-                <Button
-                    id="add"
-                    text="+ Add"
-                    title="Place a component"
-                    onclick={overlay.dropdown_callback(MenuKind::Palette)}
-                />
-                <Button text="Wire" title="Link two components (w)" pressed={wiring} onclick={start_wiring} />
+                <Button id="add" title="Place a component" onclick={overlay.dropdown_callback(MenuKind::Palette)}>
+                    { face(Icon::Plus, "Add") }
+                </Button>
+                <Button title="Link two components (w)" pressed={wiring} onclick={start_wiring}>
+                    { face(Icon::Cable, "Wire") }
+                </Button>
                 for tool in TOOLS {
                     <Button
-                        text={tool.name}
-                        title={format!("{} ({})", tool.hint, tool.key)}
+                        class="fault"
+                        title={title(tool)}
                         pressed={stage.tool() == Some(tool)}
                         onclick={toggle(Some(tool))}
-                    />
+                    >
+                        { face(tool.icon, tool.name) }
+                    </Button>
                 }
             }
-            <Button text="Fit" title="Show everything (f)" onclick={session.callback(Action::Fit)} />
-            <Button
-                text="Arrange"
-                title="Where components stand"
-                onclick={overlay.dropdown_callback(MenuKind::Arrange)}
-            />
+            <Button title="Show everything (f)" onclick={session.callback(Action::Fit)}>
+                { face(Icon::Maximize, "Fit") }
+            </Button>
+            <Button title="Where components stand" onclick={overlay.dropdown_callback(MenuKind::Arrange)}>
+                { face(Icon::LayoutGrid, "Arrange") }
+            </Button>
         </div>
     }
 }

@@ -6,14 +6,14 @@ use std::rc::Rc;
 use gloo::utils::body;
 
 use crate::player::{Player, Standing};
-use crate::sim::Time;
+use crate::sim::{Micros, Time};
 use crate::ui::browser::url;
 use crate::ui::session::{Event, Session, Subscription};
 
 use super::messages::{Notification, Progress};
 
 /// The query parameters that work like commands of the same name.
-const QUERY_COMMANDS: [&str; 4] = ["speed", "reveal", "panel", "loop"];
+const QUERY_COMMANDS: [&str; 5] = ["speed", "reveal", "panel", "loop", "end"];
 
 pub struct Embed {
     pub(super) session: Session,
@@ -22,6 +22,10 @@ pub struct Embed {
     /// The link words that lead from the base link to the starting point, such as `at 12s`.
     start: RefCell<String>,
     looping: Cell<bool>,
+    /// The time at which to loop or pause, if it is not the end of the scenario.
+    end: Cell<Option<Time>>,
+    /// Whether playback has paused at `end`. The reader may then play on.
+    ended: Cell<bool>,
     /// Whether the host has subscribed to `state`, `marker` and `height` events.
     watched: Cell<bool>,
     /// Markers up to this time have been reported.
@@ -36,6 +40,8 @@ impl Embed {
             base_link: RefCell::default(),
             start: RefCell::default(),
             looping: Cell::default(),
+            end: Cell::default(),
+            ended: Cell::default(),
             watched: Cell::default(),
             reported_until: Cell::default(),
             reported_height: Cell::default(),
@@ -53,8 +59,7 @@ impl Embed {
         };
         // The start time comes first, because going there resets the view.
         apply("t", &|time| {
-            let unit = if time.ends_with(|last: char| last.is_ascii_digit()) { "s" } else { "" };
-            let words = format!("at {time}{unit}");
+            let words = format!("at {}", with_unit(time));
             self.execute("show", &words)?;
             self.execute("begins", &words)
         });
@@ -74,6 +79,8 @@ impl Embed {
             "begins" => *self.start.borrow_mut() = argument.to_owned(),
             "show" if argument.trim().is_empty() => self.rewind()?,
             "loop" => self.looping.set(argument != "0"),
+            "end" if argument.is_empty() => self.end.set(None),
+            "end" => self.end.set(Some(Time(Micros::parse(&with_unit(argument))?.0))),
             "watch" => self.watched.set(argument != "0"),
             _ => self.forward(command, argument)?,
         }
@@ -97,12 +104,23 @@ impl Embed {
             if event != Event::Updated {
                 return;
             }
-            if embed.looping.get() && embed.session.player().is_over() {
+            let is_over = embed.is_over();
+            if embed.end.get().is_some_and(|end| embed.session.player().destination() < end) {
+                embed.ended.set(false);
+            }
+            if embed.looping.get() && is_over {
                 embed.restart_loop();
+            } else if let Some(end) = embed.end.get().filter(|_| is_over && !embed.ended.replace(true)) {
+                embed.session.go_to(end, None);
             } else if embed.watched.get() {
                 embed.report();
             }
         })
+    }
+
+    fn is_over(&self) -> bool {
+        let player = self.session.player();
+        self.end.get().map_or(player.is_over(), |end| player.playing() && player.destination() >= end)
     }
 
     fn forward(&self, command: &str, argument: &str) -> Result<(), String> {
@@ -124,7 +142,7 @@ impl Embed {
         // Rewinding emits an update, which must not rewind again. Looping stays off if the start is past the end.
         self.looping.set(false);
         let rewound = self.rewind().is_ok();
-        self.looping.set(rewound && !self.session.player().is_over());
+        self.looping.set(rewound && !self.is_over());
     }
 
     /// Returns the state, with the markers that were passed since the previous call.
@@ -147,4 +165,9 @@ impl Embed {
             Notification::Height { height }.send();
         }
     }
+}
+
+/// A time without a unit is in seconds.
+fn with_unit(time: &str) -> String {
+    format!("{time}{}", if time.ends_with(|last: char| last.is_ascii_digit()) { "s" } else { "" })
 }

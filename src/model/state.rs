@@ -1,0 +1,160 @@
+//! The data of the state view: what a system's nodes hold, as panels that a few generic widgets draw.
+//!
+//! Each system builds its panels in its own `state.rs`, from a read-only [`Scope`]. Panels are a pure function of the world
+//! and the last [`HISTORY`] of the log, so they follow time travel and cannot change a run.
+
+mod partition;
+mod scope;
+mod text;
+mod widget;
+
+pub(crate) use partition::Partition;
+pub(crate) use scope::{Instance, Scope};
+pub use widget::{
+    Arrow, Bar, Bubble, Chip, Column, Diagram, Fault, Fill, Grid, Hue, Label, Lane, Lanes, Marker, Plot, Ring, Row,
+    Screen, Series, Shape, Span, Widget,
+};
+
+use crate::sim::{Micros, NodeId, Time, Value, fixed};
+use crate::systems::SYSTEMS;
+
+use super::Node;
+
+/// How far back a panel looks in the log.
+pub const HISTORY: Micros = Micros::secs(10);
+
+/// One titled widget.
+#[derive(Clone, Debug, PartialEq)]
+pub struct Panel {
+    /// The standard name of what it shows.
+    pub title: String,
+    /// A legend or a headline figure, below the title.
+    pub note: String,
+    /// Panels are shown in this order, as far as there is room.
+    pub rank: Rank,
+    /// The data.
+    pub widget: Widget,
+    /// A button that goes with the panel.
+    pub control: Option<Control>,
+}
+
+/// The importance of a panel.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub enum Rank {
+    /// Explains a combination of systems, so it precedes each system's own panels.
+    Overview,
+    /// A system's central idea.
+    Main,
+    /// Adds to a main panel.
+    Detail,
+    /// Applies to almost any scenario.
+    General,
+}
+
+/// A button that changes one setting of a node.
+#[derive(Clone, Debug, PartialEq)]
+pub struct Control {
+    /// The button's text.
+    pub label: &'static str,
+    /// The node to change.
+    pub node: NodeId,
+    /// The name of the setting.
+    pub field: &'static str,
+    /// Its new value.
+    pub value: Value,
+}
+
+impl Panel {
+    pub(crate) fn new(rank: Rank, title: impl Into<String>, note: impl Into<String>, widget: Widget) -> Panel {
+        Panel { title: title.into(), note: note.into(), rank, widget, control: None }
+    }
+}
+
+/// The state that the canvas shows on a node.
+#[derive(Clone, Debug, Default, PartialEq)]
+pub(crate) struct Badge {
+    /// A few characters inside the node.
+    pub value: String,
+    /// Replaces the node's role below its name.
+    pub caption: Option<String>,
+    /// Replaces the color of the node's family.
+    pub hue: Option<Hue>,
+    /// Whether the node is filled with its color, as a leader is.
+    pub solid: bool,
+    /// The name of the timer to draw as an arc.
+    pub timer: &'static str,
+    /// How long a client has been waiting for a response.
+    pub waiting: Option<Micros>,
+}
+
+impl Badge {
+    pub fn value(value: impl ToString) -> Badge {
+        Badge { value: value.to_string(), ..Badge::default() }
+    }
+
+    pub fn caption(self, caption: impl Into<String>) -> Badge {
+        Badge { caption: Some(caption.into()), ..self }
+    }
+
+    pub fn colored(self, hue: Hue, solid: bool) -> Badge {
+        Badge { hue: Some(hue), solid, ..self }
+    }
+}
+
+/// Returns a node's badge, given the time on the node's own clock.
+pub(crate) type BadgeFn = fn(&Node, Time) -> Option<Badge>;
+
+/// A system's contribution to the state view and the canvas.
+#[derive(Clone, Copy)]
+pub(crate) struct StateView {
+    /// Called only for worlds that have one of the system's components.
+    pub panels: fn(&Scope) -> Vec<Panel>,
+    pub badge: BadgeFn,
+}
+
+impl StateView {
+    pub const NONE: StateView = StateView { panels: |_| Vec::new(), badge: |_, _| None };
+}
+
+/// Returns the panels of every system in the world, most important first.
+pub(crate) fn panels(scope: &Scope) -> Vec<Panel> {
+    let used = SYSTEMS.iter().filter(|system| system.components.iter().any(|(_, kind)| scope.has(kind.name)));
+    let mut panels: Vec<Panel> = used.flat_map(|system| (system.view.panels)(scope)).collect();
+    panels.extend(crate::common::panels::latency(scope));
+    panels.retain(|panel| !panel.widget.is_empty());
+    let ranks = [Rank::Overview, Rank::Main, Rank::Detail, Rank::General];
+    ranks.iter().flat_map(|rank| panels.extract_if(.., |panel| panel.rank == *rank).collect::<Vec<_>>()).collect()
+}
+
+/// Returns the badge function for a component kind.
+pub(crate) fn badge_of(kind: &str) -> BadgeFn {
+    let system = SYSTEMS.iter().find(|system| system.components.iter().any(|(_, known)| known.name == kind));
+    system.map_or(StateView::NONE.badge, |system| system.view.badge)
+}
+
+/// Formats a duration with two or three digits: `800 µs`, `118 ms`, `1.4 s`.
+pub(crate) fn duration(span: Micros) -> String {
+    let short = |value: f64| fixed(value, u32::from(value < 9.95)).trim_end_matches(".0").to_owned();
+    match span.0 {
+        0 => "0 ms".to_owned(),
+        micros @ 1..1_000 => format!("{micros} µs"),
+        micros @ 1_000..999_500 => format!("{} ms", short(micros as f64 / 1e3)),
+        micros => format!("{} s", short(micros as f64 / 1e6)),
+    }
+}
+
+/// Returns `part / whole`, or 0 if `whole` is 0.
+pub(crate) fn ratio(part: u64, whole: u64) -> f32 {
+    if whole == 0 { 0.0 } else { part as f32 / whole as f32 }
+}
+
+/// Formats a share from 0 to 1 as a whole percentage.
+pub(crate) fn percent(share: f32) -> String {
+    format!("{}%", (share * 100.0 + 0.5) as u32)
+}
+
+/// Returns the point at a fraction of a turn around the unit circle, clockwise from the top. The y axis points down.
+pub(crate) fn on_circle(turn: f32) -> (f32, f32) {
+    let angle = turn * std::f32::consts::TAU;
+    (libm::sinf(angle), -libm::cosf(angle))
+}

@@ -1,0 +1,226 @@
+//! The read-only access to a run that systems build their panels from.
+
+use std::cell::OnceCell;
+
+use crate::model::{Fact, Node, Placeable, Record, What, World};
+use crate::sim::{Micros, NodeId, Status, Table, Time};
+
+use super::{Chip, Fault, HISTORY, Hue, Label, Lane, Lanes, Partition, Plot, Row, Series, Span, Widget};
+
+/// The number of nodes of one kind that panels show.
+const MAX_NODES: usize = 64;
+
+pub(crate) struct Scope<'a> {
+    pub world: &'a World,
+    pub selected: Option<NodeId>,
+    /// The last [`HISTORY`] of the log, as far as it is kept, older part first.
+    records: [&'a [Record]; 2],
+    faults: OnceCell<Vec<Fault>>,
+}
+
+/// A node that runs the component `C`.
+pub(crate) struct Instance<'a, C: Placeable> {
+    pub id: NodeId,
+    pub node: &'a Node,
+    /// `None` while the node is down.
+    pub state: Option<&'a C>,
+    pub config: &'a C::Config,
+    pub disk: &'a C::Disk,
+}
+
+impl<'a> Scope<'a> {
+    pub fn new(world: &'a World, records: [&'a [Record]; 2], selected: Option<NodeId>) -> Scope<'a> {
+        Scope { world, selected, records, faults: OnceCell::new() }
+    }
+
+    pub fn now(&self) -> Time {
+        self.world.now()
+    }
+
+    pub fn ago(&self, span: Micros) -> Time {
+        Time(self.now().0.saturating_sub(span.0))
+    }
+
+    pub fn name(&self, id: NodeId) -> &'a str {
+        self.world.name(id)
+    }
+
+    /// Returns the number at the end of a node's name, or else the whole name.
+    pub fn ordinal(&self, id: NodeId) -> &'a str {
+        let name = self.name(id);
+        name.rsplit_once('-').map(|(_, number)| number).filter(|number| number.parse::<u32>().is_ok()).unwrap_or(name)
+    }
+
+    fn of_kind(&self, kind: &'a str) -> impl Iterator<Item = NodeId> + use<'a> {
+        let world = self.world;
+        let templates = world.templates().iter().enumerate().filter(move |(_, template)| template.kind == kind);
+        templates.flat_map(|(index, _)| world.members(index).iter().copied())
+    }
+
+    /// Returns whether any node is of this kind.
+    pub fn has(&self, kind: &'static str) -> bool {
+        self.of_kind(kind).next().is_some()
+    }
+
+    pub fn get<C: Placeable>(&self, id: NodeId) -> Option<Instance<'a, C>> {
+        let node = self.world.node(id)?;
+        let (state, config, disk) = node.component::<C>()?;
+        Some(Instance { id, node, state, config, disk })
+    }
+
+    /// Returns the nodes that run `C`, group by group. Of very many, it returns the first ones and the selected one.
+    pub fn all<C: Placeable>(&self) -> Vec<Instance<'a, C>> {
+        let mut ids: Vec<NodeId> = self.of_kind(C::KIND).take(MAX_NODES).collect();
+        ids.extend(self.selected.filter(|id| !ids.contains(id)));
+        ids.into_iter().filter_map(|id| self.get(id)).collect()
+    }
+
+    /// Returns the selected one of these nodes, or else the first that is preferred, or else the first.
+    pub fn focus<'b, C: Placeable>(
+        &self,
+        nodes: &'b [Instance<'a, C>],
+        preferred: impl Fn(&Instance<'a, C>) -> bool,
+    ) -> Option<&'b Instance<'a, C>> {
+        let selected = nodes.iter().find(|node| Some(node.id) == self.selected);
+        selected.or_else(|| nodes.iter().find(|node| preferred(node))).or(nodes.first())
+    }
+
+    /// Returns the records of the last `span`, oldest first.
+    pub fn records(&self, span: Micros) -> impl DoubleEndedIterator<Item = &'a Record> + use<'a> {
+        let from = self.ago(span);
+        let [older, newer] = self.records.map(|part| &part[part.partition_point(|record| record.at < from)..]);
+        older.iter().chain(newer)
+    }
+
+    /// Returns the time from which the log is complete, but at most `span` ago.
+    pub fn known_since(&self, span: Micros) -> Time {
+        let first = self.records.iter().find_map(|part| part.first());
+        first.map_or(self.ago(span), |first| first.at.max(self.ago(span)))
+    }
+
+    /// Returns the recent events that components have reported, with their times and nodes.
+    pub fn events(&self) -> impl DoubleEndedIterator<Item = (Time, NodeId, &'a Fact)> + use<'a> {
+        self.records(HISTORY).filter_map(|record| match &record.what {
+            What::Fact(fact) => Some((record.at, record.node, fact)),
+            _ => None,
+        })
+    }
+
+    /// Returns the recent samples of these metrics, with their times and nodes.
+    pub fn samples<'n>(&self, names: &'n [&'n str]) -> impl Iterator<Item = (Time, NodeId, u64)> + use<'a, 'n> {
+        self.records(HISTORY).filter_map(|record| match record.what {
+            What::Measure { name, value } if names.contains(&name) => Some((record.at, record.node, value)),
+            _ => None,
+        })
+    }
+
+    /// Returns a node's name, with a note if it has a fault.
+    pub fn label(&self, id: NodeId) -> Label {
+        let label = Label { node: Some(id), ..Label::new(self.name(id)) };
+        let down = |note: &str, hue| Label { down: true, ..label.clone().note(note, hue) };
+        match self.world.node(id).map(|node| (node.status, node.slow)) {
+            None => down("removed", Hue::Bad),
+            Some((Status::Crashed, _)) => down("down", Hue::Bad),
+            Some((Status::Paused, _)) => down("paused", Hue::Bad),
+            Some((Status::Starting, _)) => down("starting", Hue::Caution),
+            Some((Status::Up, slow @ 1_500..)) => label.note(format!("slow ×{}", (slow + 500) / 1_000), Hue::Bad),
+            Some((Status::Up, _)) => label,
+        }
+    }
+
+    /// Groups the rows of nodes by their side of a network partition, and marks where the sides meet.
+    pub fn by_side(&self, mut rows: Vec<Row>) -> Vec<Row> {
+        let Some(partition) = Partition::of(self.world) else { return rows };
+        let side = |row: &Row| row.label.node.and_then(|id| partition.side(id));
+        let mut grouped: Vec<Row> = Vec::new();
+        while let Some(next) = rows.first().map(side) {
+            let first = grouped.len();
+            grouped.extend(rows.extract_if(.., |row| side(row) == next));
+            grouped[first].partitioned = first > 0;
+        }
+        grouped
+    }
+
+    /// Returns the recent intervals with a fault. It starts from the present faults and reads the log backward.
+    pub fn faults(&self) -> &[Fault] {
+        self.faults.get_or_init(|| {
+            let mut ends: Table<(NodeId, &'static str), Time> = Table::new();
+            for (id, node) in self.world.nodes().take(4 * MAX_NODES) {
+                let present = [
+                    ("down", node.status == Status::Crashed),
+                    ("paused", node.status == Status::Paused),
+                    ("slow", node.slow > 1_000),
+                    ("link cut", node.links.iter().any(|link| link.cut)),
+                    ("link held", node.links.iter().any(|link| link.held)),
+                ];
+                for (name, _) in present.into_iter().filter(|(_, present)| *present) {
+                    ends.insert((id, name), self.now());
+                }
+            }
+            let (mut faults, mut removed) = (Vec::new(), Table::new());
+            for record in self.records(HISTORY).rev() {
+                let (node, at) = (record.node, record.at);
+                let (name, begins) = match record.what {
+                    What::Crashed { .. } => ("down", true),
+                    What::Restarted => ("down", false),
+                    What::Paused => ("paused", true),
+                    What::Resumed => ("paused", false),
+                    What::Slowed { permille } => ("slow", permille > 1_000),
+                    What::Cut { .. } => ("link cut", true),
+                    What::Healed { .. } => ("link cut", false),
+                    What::Held { .. } => ("link held", true),
+                    What::Released { .. } => ("link held", false),
+                    What::Removed { .. } => {
+                        removed.insert(node, at);
+                        continue;
+                    }
+                    _ => continue,
+                };
+                if !begins {
+                    ends.or_insert_with((node, name), || at);
+                } else if let Some(to) = ends.remove(&(node, name)).or(removed.get(&node).copied()) {
+                    faults.push(Fault { node, from: at, to, name });
+                }
+            }
+            let from = self.ago(HISTORY);
+            faults.extend(ends.iter().map(|(&(node, name), &to)| Fault { node, from, to, name }));
+            faults
+        })
+    }
+
+    /// Returns a node's lane, with its crashes and pauses drawn over the given spans.
+    pub fn lane(&self, label: Label, mut spans: Vec<Span>) -> Lane {
+        let own = |fault: &&Fault| Some(fault.node) == label.node && matches!(fault.name, "down" | "paused");
+        let span = |fault: &Fault| Span::new(fault.from, fault.to, Chip::dashed(fault.name, Hue::Bad));
+        spans.extend(self.faults().iter().filter(own).map(span));
+        Lane { label, spans }
+    }
+
+    /// Returns swimlanes over the last `span`. At the start of a run they fill up from the left.
+    pub fn lanes(&self, span: Micros, lanes: Vec<Lane>) -> Lanes {
+        let from = self.ago(span);
+        Lanes { from, to: from + span, lanes, arrows: Vec::new() }
+    }
+
+    /// Returns a plot over the last [`HISTORY`], with faults shaded.
+    pub fn plot(&self, unit: &'static str, series: Vec<Series>) -> Widget {
+        let from = self.ago(HISTORY);
+        Widget::Plot(Plot { from, to: from + HISTORY, unit, series, faults: self.faults().to_vec() })
+    }
+
+    /// Returns how many samples of these metrics there were in each of the last whole seconds.
+    pub fn rate(&self, name: &str, hue: Hue, metrics: &[&str]) -> Series {
+        const SECOND: u64 = 1_000_000;
+        let first = self.known_since(HISTORY).0.div_ceil(SECOND);
+        let mut points: Vec<(Time, f64)> =
+            (first..self.now().0 / SECOND).map(|at| (Time((at + 1) * SECOND), 0.0)).collect();
+        for (at, ..) in self.samples(metrics) {
+            if let Some((_, count)) =
+                (at.0 / SECOND).checked_sub(first).and_then(|index| points.get_mut(index as usize))
+            {
+                *count += 1.0;
+            }
+        }
+        Series { name: name.to_owned(), hue, points, joined: true }
+    }
+}

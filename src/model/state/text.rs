@@ -1,0 +1,94 @@
+//! The text form of panels, for screen readers.
+
+use crate::sim::{Micros, fixed};
+
+use super::{Chip, Fill, Label, Panel, Widget, duration};
+
+/// The number of a row's last cells, spans or messages that are described.
+const MAX_ITEMS: usize = 12;
+
+impl Panel {
+    /// Describes the data line by line. Each line is a list of phrases, which are translated separately.
+    pub fn describe(&self) -> Vec<Vec<String>> {
+        let mut lines: Vec<Vec<String>> = match &self.widget {
+            Widget::Grid(grid) => (grid.rows.iter())
+                .map(|row| {
+                    let cells = row.cells.iter().enumerate().filter_map(|(index, cell)| Some((index, cell.as_ref()?)));
+                    let cell = |(index, chip): (usize, &Chip)| {
+                        let title = grid.columns.get(index).map_or("", |column| &column.title);
+                        [title.to_owned(), chip.text.clone(), tentative(chip).to_owned()]
+                    };
+                    let partition = if row.partitioned { "across the partition" } else { "" };
+                    let cells = last(cells.collect()).flat_map(cell);
+                    [partition.to_owned()].into_iter().chain(heading(&row.label)).chain(cells).collect()
+                })
+                .collect(),
+            Widget::Bars(bars) => (bars.iter())
+                .map(|bar| {
+                    let queue = bar.queue.as_ref().map(|queue| format!("{} queued", queue.len()));
+                    heading(&bar.label).chain([bar.text.clone()]).chain(queue).collect()
+                })
+                .collect(),
+            Widget::Lanes(lanes) => (lanes.lanes.iter())
+                .map(|lane| {
+                    let spans = lane.spans.iter().filter(|span| span.to >= lanes.from && !span.chip.text.is_empty());
+                    heading(&lane.label).chain(last(spans.collect()).map(|span| span.chip.text.clone())).collect()
+                })
+                .collect(),
+            Widget::Plot(plot) => (plot.series.iter())
+                .filter_map(|series| Some(vec![series.name.clone(), plot.format(series.points.last()?.1)]))
+                .collect(),
+            Widget::Histogram(samples) => {
+                let percentile =
+                    |(name, share)| Some(vec![format!("{name} {}", duration(Widget::percentile(samples, share)?))]);
+                [("p50", 50), ("p99", 99)].into_iter().filter_map(percentile).collect()
+            }
+            Widget::Ring(ring) => vec![ring.center.clone()],
+            Widget::Diagram(diagram) => {
+                diagram.markers.iter().map(|marker| vec![marker.caption.clone(), marker.chip.text.clone()]).collect()
+            }
+            Widget::Screens(screens) => (screens.iter())
+                .map(|screen| {
+                    let bubbles = last(screen.bubbles.iter().collect());
+                    let bubbles = bubbles.flat_map(|bubble| [bubble.chip.text.clone(), bubble.status.clone()]);
+                    heading(&screen.label).chain(bubbles).collect()
+                })
+                .collect(),
+        };
+        lines.iter_mut().for_each(|line| line.retain(|phrase| !phrase.is_empty()));
+        lines.retain(|line| !line.is_empty());
+        lines
+    }
+}
+
+impl Widget {
+    /// Returns a percentile of sorted durations, by the nearest rank.
+    pub(crate) fn percentile(sorted: &[u64], percent: usize) -> Option<Micros> {
+        sorted.get((sorted.len() * percent).div_ceil(100).checked_sub(1)?).copied().map(Micros)
+    }
+}
+
+impl super::Plot {
+    /// Formats a value with the plot's unit.
+    pub(crate) fn format(&self, value: f64) -> String {
+        let sign = if value < 0.0 { "−" } else { "" };
+        match self.unit {
+            "µs" => format!("{sign}{}", duration(Micros(value.abs() as u64))),
+            unit => format!("{sign}{}{unit}", fixed(value.abs(), u32::from(value.fract() != 0.0))),
+        }
+    }
+}
+
+fn heading(label: &Label) -> impl Iterator<Item = String> {
+    [label.text.clone(), label.note.clone()].into_iter()
+}
+
+/// Names the pattern that the panels' legends explain.
+fn tentative(chip: &Chip) -> &'static str {
+    if chip.fill == Fill::Dashed { "(dashed)" } else { "" }
+}
+
+fn last<T>(items: Vec<T>) -> impl Iterator<Item = T> {
+    let skipped = items.len().saturating_sub(MAX_ITEMS);
+    items.into_iter().skip(skipped)
+}

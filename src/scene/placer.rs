@@ -1,0 +1,69 @@
+//! Keeps texts from overlapping each other or leaving the canvas.
+
+use super::labels::{Room, text_width};
+use super::list::{Anchor, Layer, Point, Text};
+
+/// Returns how much wider than regular text a font weight is.
+pub(crate) fn bold_factor(weight: u16) -> f32 {
+    if weight > 400 { 1.08 } else { 1.0 }
+}
+
+impl Text {
+    /// Returns the top left and bottom right corners of the text, in the widest common system font.
+    pub fn extent(&self) -> (Point, Point) {
+        let width = text_width(&self.text, self.size * bold_factor(self.weight));
+        let left = match self.anchor {
+            Anchor::Start => self.at.x,
+            Anchor::Middle => self.at.x - width * 0.5,
+            Anchor::End => self.at.x - width,
+        };
+        (Point::new(left, self.at.y - self.size * 0.8), Point::new(left + width, self.at.y + self.size * 0.2))
+    }
+}
+
+/// Hands out the free space of a rectangle, first come, first served.
+#[derive(Clone, Debug, Default)]
+pub(crate) struct Placer {
+    bounds: Room,
+    taken: Vec<Room>,
+}
+
+impl Placer {
+    pub fn new(low: Point, high: Point) -> Placer {
+        Placer { bounds: Room { low, high }, taken: Vec::new() }
+    }
+
+    pub fn reserve(&mut self, low: Point, high: Point) {
+        self.taken.push(Room { low, high });
+    }
+
+    pub fn is_free(&self, low: Point, high: Point) -> bool {
+        let Room { low: min, high: max } = self.bounds;
+        let inside = low.x >= min.x && low.y >= min.y && high.x <= max.x && high.y <= max.y;
+        inside && !self.taken.iter().any(|taken| taken.overlaps(&Room { low, high }))
+    }
+
+    /// Adds the text to the layer if there is room for it. Returns whether there was.
+    pub fn place(&mut self, layer: &mut Layer, text: Text) -> bool {
+        let (low, high) = text.extent();
+        let fits = !text.text.is_empty() && self.is_free(low, high);
+        if fits {
+            self.reserve(low, high);
+            layer.texts.push(text);
+        }
+        fits
+    }
+
+    /// Places a small label on a side of a point that has room, at least `gap` pixels away.
+    pub fn place_near(&mut self, layer: &mut Layer, gap: f32, label: &Text) -> bool {
+        let (up, down) = (-gap - label.size * 0.2, gap + label.size * 0.8);
+        let sides = [
+            (0.0, up, Anchor::Middle),
+            (gap, label.size * 0.3, Anchor::Start),
+            (-gap, label.size * 0.3, Anchor::End),
+            (0.0, down, Anchor::Middle),
+        ];
+        let moved = |(dx, dy, anchor)| Text { at: label.at.towards(dx, dy, 1.0), anchor, ..label.clone() };
+        sides.into_iter().any(|side| self.place(layer, moved(side)))
+    }
+}

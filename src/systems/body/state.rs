@@ -1,0 +1,98 @@
+//! The state view of the body: the oxygen in each organ, and the levels in the blood that are regulated.
+
+use crate::model::state::{Bar, Chip, Diagram, Fill, Hue, Label, Marker, Panel, Rank, Scope, Shape, StateView, Widget};
+use crate::sim::NodeId;
+
+use super::brain::Brain;
+use super::heart::Heart;
+use super::lungs::Lungs;
+use super::organ::{Organ, Part};
+use super::protocol::Substance;
+
+pub(super) const VIEW: StateView = StateView { panels, ..StateView::NONE };
+
+/// The right half of a torso with its head, from the top down. Each x is the distance from the middle.
+const OUTLINE: [(f32, f32); 14] = [
+    (0.0, 0.0),
+    (0.08, 0.015),
+    (0.12, 0.07),
+    (0.11, 0.14),
+    (0.06, 0.2),
+    (0.06, 0.23),
+    (0.3, 0.27),
+    (0.38, 0.33),
+    (0.48, 0.72),
+    (0.4, 0.74),
+    (0.29, 0.45),
+    (0.26, 0.72),
+    (0.3, 1.0),
+    (0.03, 1.0),
+];
+const HEART: (f32, f32) = (0.64, 0.42);
+
+fn panels(scope: &Scope) -> Vec<Panel> {
+    let mirrored = OUTLINE.iter().rev().map(|(x, y)| (0.5 - x, *y));
+    let points = OUTLINE.iter().map(|(x, y)| (0.5 + x, *y)).chain([(0.5, 0.9)]).chain(mirrored).collect();
+    let (mut shapes, mut markers) = (vec![Shape::Area { points, hue: Hue::Plain, fill: Fill::Light }], Vec::new());
+    let mut place = |id: NodeId, at: (f32, f32), text: String, failing: bool| {
+        let label = scope.label(id);
+        let chip = match label.down {
+            true => Chip::dashed(format!("{}: {}", scope.world.group(id), label.note), Hue::Bad).or("×"),
+            false => Chip::new(text, Hue::Series(3).unless(failing), if failing { Fill::Solid } else { Fill::Light })
+                .or(scope.world.group(id)),
+        };
+        shapes.push(Shape::line(HEART, at, Hue::Series(3), 1.0));
+        markers.push(Marker::new(at, chip).of(id, ""));
+    };
+    let brains = scope.all::<Brain>();
+    for brain in brains.iter().take(1) {
+        let fainted = brain.state.is_some_and(Brain::fainted);
+        place(brain.id, (0.5, 0.1), if fainted { "brain: fainted" } else { "brain" }.to_owned(), fainted);
+    }
+    for lungs in scope.all::<Lungs>().iter().take(1) {
+        place(lungs.id, (0.4, 0.31), "lungs".to_owned(), lungs.config.hold);
+    }
+    for heart in scope.all::<Heart>().iter().take(1) {
+        let output = heart.state.map_or(0, |state| state.output);
+        place(heart.id, HEART, format!("heart {} l/min", (output + 500) / 1_000), output >= heart.config.most);
+    }
+    let mut kidneys = [(0.32, 0.74), (0.68, 0.74)].into_iter();
+    for organ in scope.all::<Organ>() {
+        let (name, at) = match organ.config.part {
+            Part::Liver => ("liver", Some((0.34, 0.53))),
+            Part::Pancreas => ("pancreas", Some((0.66, 0.63))),
+            Part::Kidney => ("kidney", kidneys.next()),
+            Part::Gut => ("gut", Some((0.5, 0.84))),
+            Part::Muscles => ("muscles", Some((0.3, 0.95))),
+            Part::Tissue => ("skin", Some((0.7, 0.95))),
+        };
+        let oxygen = organ.state.map_or(0.0, |state| state.tissue.concentration(Substance::Oxygen)) as u32;
+        at.into_iter().for_each(|at| {
+            place(organ.id, at, format!("{name} {oxygen}"), organ.state.is_some_and(|state| state.short > 0))
+        });
+    }
+    let body = Widget::Diagram(Diagram { aspect: (0.9, 1.3), shapes, markers });
+    let body = Panel::new(Rank::Main, "Organs", "Oxygen in ml per liter of blood · red: short of oxygen", body);
+    [body].into_iter().chain(brains.first().and_then(|brain| brain.state).map(blood)).collect()
+}
+
+fn blood(brain: &Brain) -> Panel {
+    let [oxygen, carbon_dioxide, sugar, urea] = brain.blood;
+    // Each level has its value at rest, which is drawn in the middle, and its healthy range.
+    let levels = [
+        ("oxygen", oxygen, "ml/l", 200, 150..=250),
+        ("CO2", carbon_dioxide / 1_000, "mmHg", 40, 25..=55),
+        ("sugar", sugar, "mg/l", 900, 600..=1_500),
+        ("urea", urea, "mg/l", 250, 0..=400),
+    ];
+    let bars = levels.map(|(name, value, unit, usual, healthy)| {
+        let bar = Bar::new(
+            Label::new(name),
+            value as f32 / (2 * usual) as f32,
+            Hue::Good.unless(!healthy.contains(&value)),
+            format!("{value} {unit}"),
+        );
+        Bar { mark: Some(0.5), ..bar }
+    });
+    Panel::new(Rank::Main, "Blood levels", "The line is the level at rest", Widget::Bars(bars.into()))
+}

@@ -1,0 +1,75 @@
+//! The state view of gossip: how far the newest update has spread.
+
+use crate::model::state::{
+    Badge, Chip, Fill, Grid, HISTORY, Hue, Instance, Label, Panel, Rank, Row, Scope, Series, StateView,
+};
+use crate::model::{Fact, Node};
+use crate::sim::Time;
+
+use super::peer::Peer;
+use super::protocol::{Entry, Told};
+
+pub(super) const VIEW: StateView = StateView { panels, badge };
+
+/// Peers that are further from the origin share the last row.
+const MAX_HOPS: u32 = 5;
+
+fn panels(scope: &Scope) -> Vec<Panel> {
+    let peers = scope.all::<Peer>();
+    let newest = peers
+        .iter()
+        .filter_map(|peer| peer.state)
+        .flat_map(|peer| peer.site.items())
+        .max_by_key(|entry| entry.stamp.at);
+    let is_newest = |entry: &Entry| newest.is_some_and(|newest| (entry.key, entry.value) == (newest.key, newest.value));
+    let hops = |peer: &Instance<Peer>| {
+        peer.state?.site.items().find(|entry| is_newest(entry)).map(|entry| entry.hops.min(MAX_HOPS))
+    };
+    let chip = |peer: &Instance<Peer>| {
+        let spreading = newest.zip(peer.state).is_some_and(|(newest, peer)| peer.site.infective(newest.key));
+        match (scope.label(peer.id).down, hops(peer)) {
+            (true, _) => Chip::dashed(format!("× {}", scope.ordinal(peer.id)), Hue::Bad).or("×"),
+            (_, None) => Chip::dashed(scope.ordinal(peer.id), Hue::Plain),
+            _ => Chip::new(scope.ordinal(peer.id), Hue::Series(0), if spreading { Fill::Solid } else { Fill::Light }),
+        }
+    };
+    let row = |distance: Option<u32>| {
+        let label = match distance {
+            None => "susceptible".to_owned(),
+            Some(0) => "origin".to_owned(),
+            Some(MAX_HOPS) => format!("hop {MAX_HOPS}+"),
+            Some(hops) => format!("hop {hops}"),
+        };
+        Row::new(Label::new(label), peers.iter().filter(|peer| hops(peer) == distance).map(chip))
+    };
+    let rows = (0..=MAX_HOPS).map(Some).chain([None]).map(row).collect();
+    let reached = peers.iter().filter(|peer| hops(peer).is_some()).count();
+
+    // The curve is counted backward from the present.
+    let mut points = vec![(scope.now(), reached as f64)];
+    let mut count = reached as f64;
+    for (at, _, fact) in scope.events().rev() {
+        if let Fact::Rumour(Told::Published(entry) | Told::Learnt { entry, .. }) = fact
+            && is_newest(entry)
+        {
+            points.extend([(at, count), (at, (count - 1.0).max(0.0))]);
+            count = (count - 1.0).max(0.0);
+        }
+    }
+    points.push((scope.known_since(HISTORY), count));
+    points.reverse();
+    let curve = Series { name: "peers with the update".to_owned(), hue: Hue::Series(0), points, joined: true };
+    let title = format!("Gossip: {reached} of {} peers have the update", peers.len());
+    vec![
+        Panel::new(Rank::Main, title, "solid: infected and spreading · pale: stopped spreading", Grid::lists(rows)),
+        Panel::new(Rank::Detail, "Epidemic curve", "", scope.plot("", vec![curve])),
+    ]
+}
+
+fn badge(node: &Node, _: Time) -> Option<Badge> {
+    let site = &node.component::<Peer>()?.0?.site;
+    Some(match site.items().max_by_key(|entry| entry.stamp.at) {
+        Some(entry) => Badge::default().colored(Hue::Series(0), site.infective(entry.key)).caption(""),
+        None => Badge::default().colored(Hue::Plain, false).caption(""),
+    })
+}

@@ -1,0 +1,56 @@
+//! The state view of the internet: routing tables and the congestion window.
+
+use crate::model::state::{Chip, Fill, Grid, Hue, Instance, Panel, Rank, Row, Scope, Series, StateView};
+use crate::sim::NodeId;
+
+use super::host::{Host, Role};
+use super::router::{Router, Ways};
+
+pub(super) const VIEW: StateView = StateView { panels, ..StateView::NONE };
+
+/// The number of destinations and of senders that are shown.
+const MAX_HOSTS: usize = 6;
+
+/// Returns a router's next hop, which is `None` for a directly attached host, and the route's cost.
+fn route(router: &Instance<Router>, to: NodeId) -> Option<(Option<NodeId>, u32)> {
+    let state = router.state?;
+    match &state.ways {
+        _ if state.hosts.contains_key(&to) => Some((None, 0)),
+        Ways::Distance(table) => {
+            let (_, route) =
+                table.routes().find(|(host, route)| *host == to && route.metric < router.config.infinity)?;
+            Some((route.via, route.metric))
+        }
+        Ways::Link(table) => table.routes().find(|(host, _)| *host == to).map(|(_, (via, cost))| (Some(via), cost)),
+    }
+}
+
+fn panels(scope: &Scope) -> Vec<Panel> {
+    let (routers, mut hosts) = (scope.all::<Router>(), scope.all::<Host>());
+    hosts.truncate(MAX_HOSTS);
+    let row = |router: &Instance<Router>| {
+        let cell = |host: &Instance<Host>| match route(router, host.id) {
+            None => Chip::dashed("no route", Hue::Bad).or("×"),
+            Some((None, _)) => Chip::solid("direct", Hue::Plain).or("0"),
+            Some((Some(via), cost)) => {
+                let broken = scope.label(via).down || router.node.link(via).is_none_or(|link| link.cut);
+                let hue = Hue::nth(routers.iter().position(|other| other.id == via).unwrap_or(0)).unless(broken);
+                let name = scope.ordinal(via);
+                Chip::new(format!("R{name} ({cost})"), hue, if broken { Fill::Dashed } else { Fill::Light })
+                    .or(format!("R{name}"))
+            }
+        };
+        Row::new(scope.label(router.id), hosts.iter().filter(|_| router.state.is_some()).map(cell))
+    };
+    let tables = Grid::table(hosts.iter().map(|host| scope.name(host.id)), routers.iter().map(row).collect());
+    let window = |(index, host): (usize, &Instance<Host>)| {
+        let samples = scope.samples(&["window"]).filter(|(_, node, _)| *node == host.id);
+        let points = samples.map(|(at, _, segments)| (at, segments as f64)).collect();
+        Series { name: scope.name(host.id).to_owned(), hue: Hue::nth(index), points, joined: false }
+    };
+    let windows = hosts.iter().filter(|host| host.config.role == Role::Server).enumerate().map(window).collect();
+    vec![
+        Panel::new(Rank::Main, "Routing tables", "The next hop toward each host, and the cost", tables),
+        Panel::new(Rank::Main, "TCP congestion window", "", scope.plot("", windows)),
+    ]
+}

@@ -1,0 +1,60 @@
+//! The state view of key-value stores: the value of one key on every replica of every kind.
+
+use crate::model::state::{Badge, Chip, Grid, Hue, Label, Panel, Rank, Row, Scope, StateView};
+use crate::model::{Node, Placeable};
+use crate::sim::{Status, Time};
+use crate::systems::{crdt, primary_backup, raft};
+
+use super::client::KvClient;
+use super::store::KvStore;
+
+pub(super) const VIEW: StateView = StateView { panels, badge };
+
+const KEY: u32 = 0;
+
+/// Returns the replication scheme of a store and its value, which a Raft server has only while it runs.
+fn replica(node: &Node) -> Option<(&'static str, Option<u64>)> {
+    Some(match node.kind {
+        KvStore::KIND => (
+            "no replication",
+            node.component::<KvStore>().map(|(.., disk)| disk.held.get(&KEY).map_or(0, |held| held.0)),
+        ),
+        "kv-replica" => ("primary-backup", primary_backup::state::read(node, KEY)),
+        "raft-node" => ("Raft", raft::state::read(node, KEY)),
+        "crdt-replica" => ("CRDT", crdt::state::count(node)),
+        _ => return None,
+    })
+}
+
+fn panels(scope: &Scope) -> Vec<Panel> {
+    let counts = scope.all::<KvClient>().iter().any(|client| client.config.adds > 0.0);
+    if !counts && !scope.has(KvStore::KIND) {
+        return Vec::new();
+    }
+    let row = |group: usize| {
+        let members = scope.world.members(group).iter().take(12).filter_map(|id| scope.world.node(*id));
+        let replicas: Vec<_> = members.map(|node| Some((node, replica(node)?))).collect::<Option<_>>()?;
+        let scheme = replicas.first()?.1.0;
+        let values = || replicas.iter().filter_map(|(_, (_, value))| *value);
+        let (least, most) = (values().min(), values().max());
+        let cell = |(node, (_, value)): &(&Node, (&str, Option<u64>))| match value {
+            Some(value) if node.status == Status::Up && Some(*value) == most => Chip::light(value, Hue::Good),
+            Some(value) if node.status == Status::Up => Chip::dashed(value, Hue::Caution),
+            _ => Chip::dashed("down", Hue::Bad),
+        };
+        let (note, hue) = if least == most { ("agree", Hue::Good) } else { ("disagree", Hue::Caution) };
+        Some(Row::new(Label::new(scheme).note(note, hue), replicas.iter().map(cell)))
+    };
+    let rows: Vec<Row> = (0..scope.world.templates().len()).filter_map(row).collect();
+    let width = rows.iter().map(|row| row.cells.len()).max().unwrap_or(0);
+    let title = if counts { "One shared counter on each replica" } else { "The value of k0 on each replica" };
+    let grid = Grid::table((1..=width).map(|replica| format!("replica {replica}")), rows);
+    vec![Panel::new(Rank::Overview, title, "dashed: differs from the highest value", grid)]
+}
+
+fn badge(node: &Node, now: Time) -> Option<Badge> {
+    if let Some((client, ..)) = node.component::<KvClient>() {
+        return Some(Badge { waiting: client?.open.map(|open| now.since(open.since)), ..Badge::default() });
+    }
+    replica(node)?.1.map(Badge::value)
+}

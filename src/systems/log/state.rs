@@ -1,0 +1,57 @@
+//! The state view of a partitioned log: the offsets, owner and lag of each partition.
+
+use crate::model::Node;
+use crate::model::state::{Badge, Chip, Fill, Grid, Hue, Instance, Label, Panel, Rank, Row, Scope, StateView};
+use crate::sim::{NodeId, Time};
+
+use super::broker::LogBroker;
+use super::consumer::LogConsumer;
+use super::protocol::leader;
+
+pub(super) const VIEW: StateView = StateView { panels, badge };
+
+/// The number of records shown before and after a committed offset.
+const SHOWN: (u64, u64) = (3, 4);
+
+fn panels(scope: &Scope) -> Vec<Panel> {
+    let (brokers, consumers) = (scope.all::<LogBroker>(), scope.all::<LogConsumer>());
+    let Some(coordinator) = brokers.first() else { return Vec::new() };
+    let ids: Vec<NodeId> = brokers.iter().map(|broker| broker.id).collect();
+    let rebalancing = coordinator.state.is_some_and(|state| state.group.preparing());
+    let row = |partition: u32| {
+        let broker = scope.get::<LogBroker>(leader(&ids, partition)?)?;
+        let (start, end) = broker.disk.partitions.get(&partition).map_or((0, 0), |log| (log.start, log.end()));
+        let committed = coordinator.disk.committed.get(&partition).copied().unwrap_or(0).clamp(start, end);
+        let reads = |consumer: &Instance<LogConsumer>| {
+            consumer.state.is_some_and(|state| state.reader.places.contains_key(&partition))
+        };
+        let owner = consumers.iter().enumerate().find(|(_, consumer)| reads(consumer));
+        let hue = owner.map_or(Hue::Plain, |(index, _)| Hue::nth(index));
+        let (note, note_hue) = match owner {
+            _ if broker.state.is_none() => ("broker down", Hue::Bad),
+            _ if rebalancing => ("rebalancing", Hue::Caution),
+            Some((_, owner)) => (scope.name(owner.id), hue),
+            None => ("no consumer", Hue::Bad),
+        };
+        let lag = end - committed;
+        let summary = Chip::light(format!("lag {lag}"), Hue::Plain.unless(lag > 2 * SHOWN.1)).or(format!("+{lag}"));
+        let first = committed.saturating_sub(SHOWN.0).max(start);
+        let record = |offset| Chip::new(offset, hue, if offset < committed { Fill::Solid } else { Fill::Dashed });
+        let records = (first..end.min(committed + SHOWN.1)).map(record);
+        let label = Label { node: owner.map(|(_, owner)| owner.id), ..Label::new(format!("partition {partition}")) };
+        Some(Row::new(label.note(note, note_hue), [summary].into_iter().chain(records)))
+    };
+    let rows = (0..coordinator.config.partitions).filter_map(row).collect();
+    vec![Panel::new(
+        Rank::Main,
+        "Partitions and the consumer group",
+        "Offsets · solid: committed · color: owner",
+        Grid::lists(rows),
+    )]
+}
+
+fn badge(node: &Node, _: Time) -> Option<Badge> {
+    let reader = &node.component::<LogConsumer>()?.0?.reader;
+    let owned: Vec<String> = reader.places.keys().map(|partition| format!("P{partition}")).collect();
+    (!owned.is_empty()).then(|| Badge::default().caption(owned.join(" ")))
+}

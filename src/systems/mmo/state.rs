@@ -1,0 +1,76 @@
+//! The state view of a game world: the zones, and the players who move across their borders.
+
+use crate::model::Node;
+use crate::model::state::{
+    Badge, Bar, Chip, Diagram, Fill, Hue, Marker, Panel, Rank, Scope, Shape, StateView, Widget, duration, ratio,
+};
+use crate::sim::{Micros, Time};
+
+use super::game::{HEIGHT, WIDTH};
+use super::player::Player;
+use super::zone_server::ZoneServer;
+
+pub(super) const VIEW: StateView = StateView { panels, badge };
+
+/// The share of the height above the world, where the zone servers are.
+const HEADER: f32 = 0.26;
+
+fn at((x, y): (i32, i32)) -> (f32, f32) {
+    (x as f32 / WIDTH as f32, HEADER + (1.0 - HEADER) * y as f32 / HEIGHT as f32)
+}
+
+fn panels(scope: &Scope) -> Vec<Panel> {
+    let zones = scope.all::<ZoneServer>();
+    let Some(stripes) = zones.first().map(|zone| zone.config.stripes as usize) else { return Vec::new() };
+    let active = &zones[..stripes.min(zones.len())];
+    let (mut shapes, mut markers, mut ticks) = (Vec::new(), Vec::new(), Vec::new());
+    for (index, zone) in active.iter().enumerate() {
+        // The last server takes all remaining stripes.
+        let (left, right) = (
+            index as f32 / stripes as f32,
+            if index + 1 == active.len() { 1.0 } else { (index + 1) as f32 / stripes as f32 },
+        );
+        let (hue, down) = (Hue::nth(index), scope.label(zone.id).down);
+        let points = vec![(left, HEADER), (right, HEADER), (right, 1.0), (left, 1.0)];
+        shapes.push(Shape::Area { points, hue: hue.unless(down), fill: if down { Fill::Dashed } else { Fill::Light } });
+        let chip = match zone.state.filter(|_| !down) {
+            Some(state) => {
+                Chip::solid(format!("{} players", state.handover.here().len()), hue).or(state.handover.here().len())
+            }
+            None => Chip::dashed("down", Hue::Bad),
+        };
+        markers.push(Marker::new(((left + right) / 2.0, 0.06), chip).of(zone.id, scope.name(zone.id)));
+        let (took, budget) = (zone.state.map_or(Micros::ZERO, |state| state.took), zone.config.tick);
+        ticks.push(Bar {
+            mark: Some(0.5),
+            ..Bar::new(scope.label(zone.id), ratio(took.0, 2 * budget.0), hue.unless(took > budget), duration(took))
+        });
+    }
+    for player in scope.all::<Player>() {
+        let Some(state) = player.state else { continue };
+        let mut hosts = active
+            .iter()
+            .enumerate()
+            .filter_map(|(index, zone)| Some((index, zone.state?.handover.here().get(&player.id)?)));
+        let (position, chip) = match (hosts.next(), hosts.next()) {
+            (Some((index, body)), None) => (body.at, Chip::solid("", Hue::nth(index))),
+            (Some((_, body)), Some(_)) => (body.at, Chip::solid("twice", Hue::Bad)),
+            _ => (state.at, Chip::dashed("", Hue::Plain)),
+        };
+        if Some(player.id) == scope.selected {
+            let seen = state.sees.iter().filter_map(|other| scope.get::<Player>(*other)?.state);
+            shapes.extend(seen.map(|other| Shape::line(at(position), at(other.at), Hue::Plain, 1.0)));
+        }
+        markers.push(Marker::new(at(position), chip).of(player.id, ""));
+    }
+    let map = Widget::Diagram(Diagram { aspect: (1.6, 3.0), shapes, markers });
+    vec![
+        Panel::new(Rank::Main, "Game world, split into zones", "Dots are players · hollow: on no zone server", map),
+        Panel::new(Rank::Detail, "Work per tick", "The line is the length of a tick", Widget::Bars(ticks)),
+    ]
+}
+
+fn badge(node: &Node, _: Time) -> Option<Badge> {
+    let players = node.component::<ZoneServer>()?.0?.handover.here().len();
+    Some(Badge::default().caption(format!("{players} players")))
+}

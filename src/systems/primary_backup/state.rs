@@ -1,0 +1,74 @@
+//! The state view of primary-backup replication: how far each copy is behind the primary.
+
+use crate::common::panels::{log_matrix, log_window};
+use crate::model::Node;
+use crate::model::state::{Badge, Chip, Fill, Grid, Hue, Instance, Panel, Rank, Row, Scope, StateView};
+use crate::sim::{Table, Time};
+
+use super::protocol::Role;
+use super::replica::KvReplica;
+
+pub(super) const VIEW: StateView = StateView { panels, badge };
+
+fn panels(scope: &Scope) -> Vec<Panel> {
+    let replicas = scope.all::<KvReplica>();
+    let position = |replica: &Instance<KvReplica>| replica.disk.state.last.position;
+    let newest = replicas.iter().map(position).max().unwrap_or(0);
+    let label = |replica: &Instance<KvReplica>| {
+        let role = replica.state.map(|state| state.server.role());
+        let (note, hue) = match (role, newest - position(replica)) {
+            (Some(Role::Primary), _) => ("primary".to_owned(), Hue::Good),
+            (Some(Role::Backup), 0) => ("backup".to_owned(), Hue::Plain),
+            (Some(Role::Backup), lag) => (format!("backup, lag {lag}"), Hue::Caution),
+            _ => ("no role".to_owned(), Hue::Caution),
+        };
+        scope.label(replica.id).note(note, hue).star(role == Some(Role::Primary))
+    };
+    let log = |replica: &Instance<KvReplica>| {
+        let cell = |write: u64| {
+            let copies = replicas.iter().filter(|other| position(other) >= write).count();
+            (
+                write,
+                Chip::new(format!("×{copies}"), Hue::Series(0), if copies > 1 { Fill::Solid } else { Fill::Dashed }),
+            )
+        };
+        (label(replica), log_window(position(replica)).map(cell).collect())
+    };
+    let keys: Table<u32, ()> =
+        replicas.iter().flat_map(|replica| replica.disk.state.held.keys()).map(|key| (*key, ())).collect();
+    let keys: Vec<u32> = keys.keys().copied().take(6).collect();
+    let values = |replica: &Instance<KvReplica>| {
+        let cell = |key: &u32| {
+            let (value, written) = replica.disk.state.held.get(key)?;
+            let order = |place: &super::protocol::Place| (place.view, place.position);
+            let mut others = replicas.iter().filter_map(|other| other.disk.state.held.get(key));
+            let stale = others.any(|(_, other)| order(other) > order(written));
+            Some(if stale { Chip::dashed(value, Hue::Bad).or("stale") } else { Chip::light(value, Hue::Good).or("ok") })
+        };
+        Row::new(label(replica), keys.iter().map(cell))
+    };
+    let values = Grid::table(keys.iter().map(|key| format!("k{key}")), replicas.iter().map(values).collect());
+    let logs = log_matrix(scope, replicas.iter().map(log).collect());
+    vec![
+        Panel::new(
+            Rank::Main,
+            "Writes on the primary and its backups",
+            "Copies of each write · dashed: on one disk only",
+            logs,
+        ),
+        Panel::new(Rank::Detail, "Replica values", "dashed: stale", values),
+    ]
+}
+
+fn badge(node: &Node, _: Time) -> Option<Badge> {
+    let (state, _, disk) = node.component::<KvReplica>()?;
+    Some(
+        Badge::value(format!("#{}", disk.state.last.position))
+            .colored(Hue::Series(0), state?.server.role() == Role::Primary),
+    )
+}
+
+/// Returns the value that a replica has on disk for a key.
+pub(in crate::systems) fn read(node: &Node, key: u32) -> Option<u64> {
+    Some(node.component::<KvReplica>()?.2.state.held.get(&key).map_or(0, |held| held.0))
+}

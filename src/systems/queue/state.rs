@@ -1,0 +1,57 @@
+//! The state view of a message queue: visible, in-flight and dead-lettered messages.
+
+use crate::model::Node;
+use crate::model::state::{Badge, Chip, Fill, Grid, Hue, Label, Panel, Rank, Row, Scope, StateView, duration};
+use crate::sim::{Item, Time};
+
+use super::broker::Queue;
+use super::consumer::Consumer;
+use super::ledger::Ledger;
+use super::protocol::{number, producer};
+
+pub(super) const VIEW: StateView = StateView { panels, badge };
+
+/// The number of messages listed per row.
+const MAX_LISTED: usize = 24;
+
+fn panels(scope: &Scope) -> Vec<Panel> {
+    let queues = scope.all::<Queue>();
+    let Some(queue) = scope.focus(&queues, |_| true) else { return Vec::new() };
+    let name = |item: Item| format!("{}.{}", scope.ordinal(producer(item)), number(item) % 1_000);
+    let chip = |item: Item, fill: Fill| match queue.disk.messages.get(&item).copied().unwrap_or(0)
+        + u32::from(fill != Fill::Solid)
+    {
+        0 | 1 => Chip::new(name(item), Hue::Series(0), fill),
+        delivery => Chip::new(format!("{} ×{delivery}", name(item)), Hue::Caution, fill).or(format!("×{delivery}")),
+    };
+    let broker = queue.state.map(|state| &state.broker);
+    let visible: Vec<Item> = match broker {
+        Some(broker) => broker.ready.iter().map(|(item, _)| *item).collect(),
+        None => queue.disk.messages.keys().copied().collect(),
+    };
+    let label = scope.label(queue.id).note(format!("{} visible", visible.len()), Hue::Plain);
+    let mut rows = vec![Row::new(label, visible.into_iter().take(MAX_LISTED).map(|item| chip(item, Fill::Light)))];
+    for consumer in scope.all::<Consumer>() {
+        let held =
+            broker.into_iter().flat_map(|broker| broker.invisible.iter()).filter(|(_, holder)| **holder == consumer.id);
+        let cells: Vec<Chip> = held.take(MAX_LISTED).map(|(item, _)| chip(*item, Fill::Solid)).collect();
+        rows.push(Row::new(
+            scope.label(consumer.id).note(if cells.is_empty() { "idle" } else { "in flight" }, Hue::Plain),
+            cells,
+        ));
+    }
+    let bad = |item: &Item| Chip::dashed(name(*item), Hue::Bad);
+    rows.push(Row::new(Label::new("dead letters"), queue.disk.dead.keys().rev().take(MAX_LISTED).map(bad)));
+    for ledger in scope.all::<Ledger>() {
+        let twice = ledger.disk.effects.iter().rev().filter(|(_, times)| **times > 1).map(|(item, _)| bad(item));
+        let twice: Vec<Chip> = twice.take(MAX_LISTED).collect();
+        rows.extend((!twice.is_empty()).then(|| Row::new(Label::new("done twice"), twice)));
+    }
+    let note = format!("Visibility timeout {} · ×2: redelivered", duration(queue.config.visibility));
+    vec![Panel::new(Rank::Main, "Message queue", note, Grid::lists(rows))]
+}
+
+fn badge(node: &Node, _: Time) -> Option<Badge> {
+    let (visible, in_flight, _) = node.component::<Queue>()?.0?.broker.counts();
+    Some(Badge::value(visible).caption(format!("{in_flight} in flight")))
+}

@@ -1,0 +1,86 @@
+//! The state view of a Dynamo-style store: a key's replicas on the ring, and its read and write quorums.
+
+use crate::common::kv::Op;
+use crate::common::ring::{mixed, turn};
+use crate::model::Node;
+use crate::model::state::{Badge, Chip, Fill, Grid, Hue, Instance, Panel, Rank, Ring, Row, Scope, StateView, Widget};
+use crate::sim::{NodeId, Table, Time};
+
+use super::node::QuorumNode;
+use super::protocol::Version;
+
+pub(super) const VIEW: StateView = StateView { panels, badge };
+
+/// The number of keys that are shown.
+const MAX_KEYS: usize = 6;
+
+fn newest(versions: &[Version]) -> Option<(u64, NodeId, u64)> {
+    versions.iter().map(|version| (version.stamp.time, version.stamp.node, version.stamp.id)).max()
+}
+
+fn panels(scope: &Scope) -> Vec<Panel> {
+    let nodes = scope.all::<QuorumNode>();
+    let running = || nodes.iter().filter_map(|node| Some((node, &node.state?.node)));
+    let Some((first, coordinator)) = running().next() else { return Vec::new() };
+    let (n, r, w) = (first.config.n, first.config.r, first.config.w);
+    let homes = |key: u32| coordinator.ring.preference(u64::from(key), n as usize);
+    let keys: Table<u32, ()> = nodes.iter().flat_map(|node| node.disk.iter()).map(|(key, _)| (key, ())).collect();
+    let keys: Vec<u32> = keys.keys().copied().take(MAX_KEYS).collect();
+    let mut reads = running().flat_map(|(_, node)| node.open.values()).filter(|open| open.op == Op::Read);
+    let read = reads.find(|open| open.targets.iter().any(|target| target.found.is_some()));
+
+    let row = |node: &Instance<QuorumNode>| {
+        let cell = |key: &u32| {
+            if let Some((home, ..)) = node.disk.hints().find(|(_, hinted, _)| hinted == key) {
+                return Some(Chip::dashed(format!("hint for {}", scope.ordinal(home)), Hue::Caution).or("hint"));
+            }
+            let own = node.disk.get(*key);
+            let latest = nodes.iter().filter_map(|other| newest(other.disk.get(*key))).max();
+            homes(*key).contains(&node.id).then(|| match own {
+                [_, _, ..] => Chip::solid(format!("{} siblings", own.len()), Hue::Caution).or(own.len()),
+                [version] if newest(own) == latest => Chip::solid(version.value, Hue::Good).or("new"),
+                _ => Chip::dashed("stale", Hue::Bad),
+            })
+        };
+        let target = read.and_then(|read| Some((read.key, read.targets.iter().find(|target| target.node == node.id)?)));
+        let in_read = target.map(|(key, target)| match target.found {
+            Some(_) => Chip::light(format!("read k{key}"), Hue::Series(0)).or(format!("k{key}")),
+            None => Chip::dashed("asked", Hue::Series(0)),
+        });
+        Row::new(scope.label(node.id), keys.iter().map(cell).chain([in_read]))
+    };
+    let columns = keys.iter().map(|key| format!("k{key}")).chain(["R set".to_owned()]);
+    let values = Grid::table(columns, scope.by_side(nodes.iter().map(row).collect()));
+    let overlap =
+        if r + w > n { "R + W > N, so quorums overlap" } else { "R + W is at most N, so a read can be stale" };
+
+    let chip = |id: NodeId, text: &str| {
+        let index = nodes.iter().position(|node| node.id == id).unwrap_or(0);
+        Chip::new(text, Hue::nth(index), if scope.label(id).down { Fill::Dashed } else { Fill::Solid })
+    };
+    let focus = keys.first().copied().unwrap_or(0);
+    let replicas: Vec<&str> = homes(focus).into_iter().map(|id| scope.ordinal(id)).collect();
+    let ring = Ring {
+        arcs: coordinator.ring.tokens().map(|(at, id)| (at, chip(id, scope.ordinal(id)))).collect(),
+        keys: (keys.iter())
+            .filter_map(|key| Some((turn(mixed(u64::from(*key))), chip(*homes(*key).first()?, &format!("k{key}")))))
+            .collect(),
+        center: vec![format!("k{focus} is on nodes"), replicas.join(", ")],
+    };
+    // In a larger system the store is one part among several.
+    let rank = if scope.has("generator") { Rank::Detail } else { Rank::Main };
+    vec![
+        Panel::new(rank, format!("Quorum replicas: N = {n}, R = {r}, W = {w}"), overlap, values),
+        Panel::new(
+            Rank::Detail,
+            "Preference lists",
+            "A key is stored on the next N nodes clockwise",
+            Widget::Ring(ring),
+        ),
+    ]
+}
+
+fn badge(node: &Node, _: Time) -> Option<Badge> {
+    let hints = node.component::<QuorumNode>()?.2.hints().count();
+    Some(Badge::default().caption(if hints > 0 { format!("hints: {hints}") } else { String::new() }))
+}

@@ -1,0 +1,69 @@
+//! The state view of scaling: the cores of each machine, and the instances that an autoscaler runs.
+
+use crate::model::Node;
+use crate::model::state::{Badge, Chip, Fill, Grid, Hue, Instance, Label, Panel, Rank, Row, Scope, StateView};
+use crate::sim::{NodeId, Status, Time};
+
+use super::autoscaler::Autoscaler;
+use super::machine::Host;
+
+pub(super) const VIEW: StateView = StateView { panels, badge };
+
+/// The number of cores or waiting requests that a row lists.
+const MAX_LISTED: usize = 32;
+
+fn panels(scope: &Scope) -> Vec<Panel> {
+    let machines = machines(scope);
+    let autoscaler = scope.all::<Autoscaler>().first().map(|autoscaler| instances(scope, autoscaler));
+    [machines].into_iter().chain(autoscaler).collect()
+}
+
+fn machines(scope: &Scope) -> Panel {
+    let row = |machine: Instance<Host>| {
+        let label = scope.label(machine.id);
+        let Some(state) = machine.state else { return Row::new(label, [None]) };
+        let busy = state.cores.iter().flatten().count();
+        let cores = (0..machine.config.cores as usize)
+            .map(|core| Chip::new("", Hue::Series(0), if core < busy { Fill::Solid } else { Fill::Light }));
+        let waiting = state.waiting.iter().map(|_| Chip::dashed("", Hue::Bad));
+        let (note, hue) = match () {
+            () if state.resizing => ("resizing".to_owned(), Hue::Caution),
+            () if !state.warm => ("warming up".to_owned(), Hue::Caution),
+            () => (format!("cores: {}", machine.config.cores), Hue::Plain),
+        };
+        Row::new(label.note(note, hue), cores.chain(waiting).take(MAX_LISTED))
+    };
+    let rows = scope.all::<Host>().into_iter().map(row).collect();
+    Panel::new(
+        Rank::Overview,
+        "Scaling up and scaling out",
+        "solid: busy core · pale: idle core · dashed: waiting request",
+        Grid::lists(rows),
+    )
+}
+
+fn instances(scope: &Scope, autoscaler: &Instance<Autoscaler>) -> Panel {
+    let group = autoscaler.state.and_then(|state| state.template);
+    let members = group.map_or(&[][..], |group| scope.world.members(group as usize));
+    let draining = autoscaler.state.map_or(&[][..], |state| &state.draining);
+    let status = |id: &NodeId| scope.world.node(*id).map(|node| node.status);
+    let row = |name: &str, hue, fill, is: &dyn Fn(&NodeId) -> bool| {
+        Row::new(
+            Label::new(name),
+            members.iter().filter(|id| is(id)).take(MAX_LISTED).map(|id| Chip::new(scope.ordinal(*id), hue, fill)),
+        )
+    };
+    let rows = vec![
+        row("booting", Hue::Caution, Fill::Dashed, &|id| status(id) == Some(Status::Starting)),
+        row("serving", Hue::Good, Fill::Solid, &|id| status(id) == Some(Status::Up) && !draining.contains(id)),
+        row("draining", Hue::Plain, Fill::Light, &|id| draining.contains(id)),
+    ];
+    let (config, in_flight) = (autoscaler.config, autoscaler.state.map_or(0, |state| state.under_way));
+    let note = format!("{in_flight} requests in flight · {} to {} instances", config.least, config.most);
+    Panel::new(Rank::Overview, format!("Autoscaler: {} instances", members.len()), note, Grid::lists(rows))
+}
+
+fn badge(node: &Node, _: Time) -> Option<Badge> {
+    let (machine, config, _) = node.component::<Host>()?;
+    Some(Badge::value(format!("{}/{}", machine?.cores.iter().flatten().count(), config.cores)))
+}

@@ -1,0 +1,52 @@
+//! The state view of a telephone network: the busy circuits of each trunk.
+
+use crate::model::state::{Chip, Diagram, Hue, Marker, Panel, Rank, Scope, Shape, StateView, Widget, on_circle, ratio};
+
+use super::exchange::Exchange;
+
+pub(super) const VIEW: StateView = StateView { panels, ..StateView::NONE };
+
+fn panels(scope: &Scope) -> Vec<Panel> {
+    let exchanges = scope.all::<Exchange>();
+    let at = |index: usize| {
+        let (x, y) = on_circle(index as f32 / exchanges.len() as f32);
+        (0.5 + 0.42 * x, 0.52 + 0.46 * y)
+    };
+    let (mut shapes, mut markers) = (Vec::new(), Vec::new());
+    for (index, exchange) in exchanges.iter().enumerate() {
+        let chip = if exchange.state.is_some() {
+            Chip::solid(scope.name(exchange.id), Hue::Plain)
+        } else {
+            Chip::dashed("down", Hue::Bad)
+        };
+        markers.push(Marker::new(at(index), chip.or(scope.ordinal(exchange.id))).of(exchange.id, ""));
+    }
+    for (a, exchange) in exchanges.iter().enumerate() {
+        for (b, other) in exchanges.iter().enumerate().skip(a + 1) {
+            let Some(link) = exchange.node.link(other.id) else { continue };
+            let (Some(state), Some(_), false) = (exchange.state, other.state, link.cut) else {
+                shapes.push(Shape::dashed(at(a), at(b), Hue::Bad));
+                continue;
+            };
+            let (busy, circuits) = (state.switch.busy(other.id) as u64, u64::from(exchange.config.circuits));
+            let hue = Hue::Series(0).unless(busy >= circuits);
+            shapes.push(Shape::line(at(a), at(b), hue, 0.6 + 6.0 * ratio(busy, circuits)));
+            let middle = ((at(a).0 + at(b).0) / 2.0, (at(a).1 + at(b).1) / 2.0);
+            markers.push(Marker::new(middle, Chip::light(format!("{busy}/{circuits}"), hue)));
+        }
+    }
+    let calls = vec![
+        scope.rate("connected", Hue::Good, &["connected", "mass connected"]),
+        scope.rate("blocked", Hue::Bad, &["blocked", "mass blocked"]),
+    ];
+    let map = Widget::Diagram(Diagram { aspect: (1.3, 2.2), shapes, markers });
+    vec![
+        Panel::new(
+            Rank::Main,
+            "Trunks between telephone exchanges",
+            "Busy circuits · a full trunk blocks or reroutes calls",
+            map,
+        ),
+        Panel::new(Rank::Detail, "Calls", "", scope.plot("/s", calls)),
+    ]
+}

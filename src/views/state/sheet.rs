@@ -1,0 +1,162 @@
+//! The drawing primitives that the widgets share.
+
+use crate::model::state::{Chip, Fill};
+use crate::scene::{
+    Anchor, Area, Dash, Hit, Ink, Layer, Pen, Placer, Point, Target, Text, abbreviate, bold_factor, text_width,
+};
+use crate::sim::NodeId;
+
+#[derive(Clone, Copy, Debug)]
+pub(crate) struct Rect {
+    pub x: f32,
+    pub y: f32,
+    pub width: f32,
+    pub height: f32,
+}
+
+impl Rect {
+    pub fn of_size((width, height): (f32, f32)) -> Rect {
+        Rect { x: 0.0, y: 0.0, width, height }
+    }
+
+    pub fn around(center: Point, width: f32, height: f32) -> Rect {
+        Rect { x: center.x - width * 0.5, y: center.y - height * 0.5, width, height }
+    }
+
+    pub fn right(self) -> f32 {
+        self.x + self.width
+    }
+
+    pub fn bottom(self) -> f32 {
+        self.y + self.height
+    }
+
+    /// Returns the point at these fractions of the width and the height.
+    pub fn at(self, (x, y): (f32, f32)) -> Point {
+        Point::new(self.x + x * self.width, self.y + y * self.height)
+    }
+
+    pub fn center(self) -> Point {
+        self.at((0.5, 0.5))
+    }
+
+    pub fn inset(self, x: f32, y: f32) -> Rect {
+        Rect::around(self.center(), (self.width - 2.0 * x).max(0.0), (self.height - 2.0 * y).max(0.0))
+    }
+
+    /// Returns the part between two x coordinates.
+    pub fn between(self, left: f32, right: f32) -> Rect {
+        Rect { x: left, width: (right - left).max(0.0), ..self }
+    }
+}
+
+#[derive(Clone, Copy)]
+pub(super) struct Font {
+    pub size: f32,
+    pub weight: u16,
+    pub ink: Ink,
+    pub halo: bool,
+}
+
+impl Font {
+    pub const NAME: Font = Font { size: 12.0, weight: 400, ink: Ink::Text, halo: false };
+    pub const TITLE: Font = Font { size: 13.0, weight: 600, ..Font::NAME };
+    pub const CHIP: Font = Font { size: 11.0, ..Font::NAME };
+    pub const NOTE: Font = Font { size: 10.5, ink: Ink::Muted, ..Font::NAME };
+    /// For text on top of lines.
+    pub const CAPTION: Font = Font { halo: true, ..Font::NOTE };
+
+    pub fn ink(self, ink: Ink) -> Font {
+        Font { ink, ..self }
+    }
+
+    pub fn width(self, text: &str) -> f32 {
+        text_width(text, self.size * bold_factor(self.weight))
+    }
+}
+
+/// One panel's part of a layer. A text that would leave it, or overlap an earlier text, is left out.
+pub(super) struct Sheet<'a> {
+    pub layer: &'a mut Layer,
+    hits: &'a mut Vec<Hit>,
+    placer: Placer,
+    selected: Option<NodeId>,
+}
+
+impl<'a> Sheet<'a> {
+    pub fn new(layer: &'a mut Layer, hits: &'a mut Vec<Hit>, area: Rect, selected: Option<NodeId>) -> Sheet<'a> {
+        Sheet { layer, hits, placer: Placer::new(area.at((0.0, 0.0)), area.at((1.0, 1.0))), selected }
+    }
+
+    /// Writes a text centered vertically on `at`, shortened to `room`. Returns whether it was written.
+    pub fn text(&mut self, at: Point, anchor: Anchor, font: Font, room: f32, text: &str) -> bool {
+        let Font { size, weight, ink, halo } = font;
+        let text = abbreviate(text, size * bold_factor(weight), room + 0.01);
+        let at = Point::new(at.x, at.y + size * 0.34);
+        self.placer.place(self.layer, Text { at, text, size, weight, ink, alpha: 255, anchor, halo })
+    }
+
+    pub fn is_free(&self, area: Rect) -> bool {
+        self.placer.is_free(area.at((0.0, 0.0)), area.at((1.0, 1.0)))
+    }
+
+    /// Keeps later texts out of an area.
+    pub fn reserve(&mut self, area: Rect) {
+        self.placer.reserve(area.at((0.0, 0.0)), area.at((1.0, 1.0)));
+    }
+
+    pub fn rect(&mut self, area: Rect, radius: f32, fill: Option<Ink>, pen: Option<Pen>) {
+        let radius = radius.min(area.width * 0.5).min(area.height * 0.5).max(0.0);
+        self.layer.rect(area.at((0.0, 0.0)), (area.width, area.height), radius, fill, pen);
+    }
+
+    pub fn chip(&mut self, area: Rect, chip: &Chip, prefer_short: bool) {
+        self.chip_box(area, chip);
+        self.chip_text(area, chip, prefer_short);
+    }
+
+    pub fn chip_box(&mut self, area: Rect, chip: &Chip) {
+        let (fill, pen) = style(chip);
+        self.rect(area, 4.0, Some(fill), pen);
+    }
+
+    /// Writes a chip's text into its box, in the short form if the long one does not fit.
+    pub fn chip_text(&mut self, area: Rect, chip: &Chip, prefer_short: bool) -> bool {
+        let ink = if chip.fill == Fill::Solid { Ink::Paper } else { Ink::Text };
+        let (font, room) = (Font::CHIP.ink(ink), area.width - 2.0);
+        let use_short = !chip.short.is_empty() && (prefer_short || font.width(&chip.text) > room);
+        let text = if use_short { &chip.short } else { &chip.text };
+        // A number that is cut short would be read as another number.
+        let fits = font.width(text) <= room || room >= 44.0;
+        fits && area.height >= 11.0 && self.text(area.center(), Anchor::Middle, font, room, text)
+    }
+
+    pub fn dot(&mut self, at: Point, radius: f32, chip: &Chip) {
+        let (fill, pen) = style(chip);
+        self.layer.circle(at, radius, Some(fill), pen.map(|pen| pen.dash(Dash::Solid)));
+    }
+
+    /// Makes a click in `area` select the node, and outlines the area if the node is selected.
+    pub fn select(&mut self, area: Rect, node: Option<NodeId>) {
+        let Some(node) = node else { return };
+        let radius = (area.height * 0.5).max(4.0);
+        let discs = (area.width / radius).max(1.0) as u16;
+        self.hits.extend((0..discs).map(|disc| Hit {
+            target: Target::Node(node),
+            area: Area::Disc { at: area.at(((f32::from(disc) + 0.5) / f32::from(discs), 0.5)), radius },
+        }));
+        if self.selected == Some(node) {
+            self.rect(area, 5.0, None, Some(Pen::new(Ink::Focus, 1.5)));
+        }
+    }
+}
+
+/// Returns a chip's fill and outline.
+pub(super) fn style(chip: &Chip) -> (Ink, Option<Pen>) {
+    let ink = Ink::of(chip.hue);
+    match chip.fill {
+        Fill::Solid => (ink, None),
+        Fill::Light => (Ink::tint(chip.hue), Some(Pen::new(ink, 1.0))),
+        Fill::Dashed => (Ink::Paper, Some(Pen::new(ink, 1.25).dash(Dash::Dashed))),
+    }
+}

@@ -1,0 +1,250 @@
+//! The state view and the canvas of every built-in scenario.
+
+use std::rc::Rc;
+
+use faultline::model::state::{Fill, Grid, Label, Panel, Widget};
+use faultline::player::{Action, Looking, Player, StateMode, steps};
+use faultline::scenario::{Act, builtin, builtins};
+use faultline::scene::{DisplayList, Point, Target, Text};
+use faultline::sim::{Status, Time};
+use faultline::views::Kind;
+
+fn seek(player: &mut Player, millis: u64) {
+    player.dispatch(Action::Seek(Time(millis * 1_000)));
+    while player.hasten() {}
+}
+
+fn at(name: &str, millis: u64) -> Player {
+    let mut player = Player::new(Rc::new(builtin(name).unwrap())).unwrap();
+    player.dispatch(Action::Resize(700.0, 600.0));
+    seek(&mut player, millis);
+    player
+}
+
+/// Runs a scenario until shortly after the first fault that its lesson demonstrates.
+fn after_fault(name: &str) -> Player {
+    let mut player = at(name, 6_000);
+    let tasks = steps(&player).into_iter().enumerate();
+    let mut tasks = tasks.filter_map(|(step, model)| Some((step, model.tasks.iter().position(|task| task.shows)?)));
+    let (step, task) = tasks.next().expect("the lesson demonstrates a task");
+    player.dispatch(Action::Step(step));
+    player.dispatch(Action::ShowTask(task));
+    player.dispatch(Action::Speed(2.0));
+    for _ in 0..100 {
+        if player.demo_status().is_some() {
+            player.frame(0.1);
+        }
+    }
+    // Five seconds as a viewer would watch them.
+    let later = player.timeline().now().0 / 1_000 + (5_000.0 * player.timeline().document().speed.min(1.0)) as u64;
+    seek(&mut player, later);
+    player.dispatch(Action::Pause);
+    player
+}
+
+fn labels(panel: &Panel) -> Vec<&Label> {
+    match &panel.widget {
+        Widget::Grid(grid) => grid.rows.iter().map(|row| &row.label).collect(),
+        Widget::Bars(bars) => bars.iter().map(|bar| &bar.label).collect(),
+        Widget::Lanes(lanes) => lanes.lanes.iter().map(|lane| &lane.label).collect(),
+        Widget::Screens(screens) => screens.iter().map(|screen| &screen.label).collect(),
+        _ => Vec::new(),
+    }
+}
+
+fn first_grid(player: &Player) -> Grid {
+    let grid = |panel: Panel| if let Widget::Grid(grid) = panel.widget { Some(grid) } else { None };
+    player.state_view().into_iter().find_map(grid).expect("a grid")
+}
+
+fn texts(list: &DisplayList) -> Vec<&Text> {
+    [&list.ground, &list.live, &list.over].into_iter().flat_map(|layer| &layer.texts).collect()
+}
+
+fn label_problems(list: &DisplayList, (width, height): (f32, f32)) -> Vec<String> {
+    let (texts, mut problems) = (texts(list), Vec::new());
+    for (index, text) in texts.iter().enumerate() {
+        let (low, high) = text.extent();
+        if low.x < 0.0 || low.y < 0.0 || high.x > width || high.y > height {
+            problems.push(format!("{:?} is clipped", text.text));
+        }
+        for other in &texts[..index] {
+            let (min, max) = other.extent();
+            if low.x < max.x && min.x < high.x && low.y < max.y && min.y < high.y {
+                problems.push(format!("{:?} overlaps {:?}", text.text, other.text));
+            }
+        }
+    }
+    problems
+}
+
+#[test]
+fn no_label_overlaps_or_is_clipped_after_a_fault() {
+    let mut problems = Vec::new();
+    for name in builtins() {
+        let mut player = after_fault(name);
+        player.dispatch(Action::Select(None));
+        for size in [(360.0, 300.0), (680.0, 420.0), (1440.0, 800.0)] {
+            player.dispatch(Action::Resize(size.0, size.1));
+            let (mut canvas, mut state) = (DisplayList::default(), DisplayList::default());
+            player.draw(&mut canvas);
+            player.draw_view(Kind::State, size, &mut state);
+            // Labels without room are left out, which must not empty the view.
+            let title = &player.state_view()[0].title;
+            assert!(texts(&state).len() >= 3 && texts(&state)[0].text == *title, "{name} at {size:?}");
+            let found = [canvas, state].into_iter().flat_map(|list| label_problems(&list, size));
+            problems.extend(found.map(|problem| format!("{name} at {}: {problem}", size.0)));
+        }
+    }
+    assert_eq!(problems, Vec::<String>::new());
+}
+
+#[test]
+fn every_view_follows_a_crash_and_time_travel_without_changing_the_run() {
+    for name in builtins() {
+        let mut player = at(name, 5_000);
+        let before = player.state_view();
+        assert!(before.iter().any(|panel| !panel.describe().is_empty()), "{name} has no text form");
+        seek(&mut player, 6_000);
+        let world = &player.timeline().run().world;
+        let shown = before.iter().flat_map(labels).filter_map(|label| label.node);
+        let candidates: Vec<_> = shown.chain(world.nodes().map(|(id, _)| id)).collect();
+        let victim =
+            candidates.into_iter().find(|id| world.node(*id).is_some_and(|node| node.status == Status::Up)).unwrap();
+        let kill = Action::Act(Act::Kill { node: world.name(victim).to_owned(), disk: false });
+        player.dispatch(kill.clone());
+        for label in player.state_view().iter().flat_map(labels) {
+            let node = label.node.and_then(|id| player.timeline().run().world.node(id));
+            assert!(node.is_none_or(|node| label.down == (node.status != Status::Up)), "{name}: {label:?}");
+        }
+        seek(&mut player, 8_000);
+        player.draw_view(Kind::State, (600.0, 400.0), &mut DisplayList::default());
+
+        let mut unwatched = at(name, 6_000);
+        unwatched.dispatch(kill);
+        seek(&mut unwatched, 8_000);
+        assert_eq!(player.timeline().run().digest(), unwatched.timeline().run().digest(), "{name}");
+        seek(&mut player, 5_000);
+        assert_eq!(player.state_view(), before, "{name} after seeking back");
+    }
+}
+
+#[test]
+fn raft_logs_match_the_servers_and_diverge_across_a_partition() {
+    let mut player = at("raft", 6_000);
+    let leader = first_grid(&player).rows.iter().find(|row| row.label.star).unwrap().label.text.clone();
+    player.dispatch(Action::Act(Act::Isolate { node: leader.clone() }));
+    seek(&mut player, 9_000);
+    let (grid, world) = (first_grid(&player), &player.timeline().run().world);
+    assert_eq!(grid.rows.iter().filter(|row| row.partitioned).count(), 1);
+    let last_committed = |name: &str| {
+        let row = grid.rows.iter().find(|row| row.label.text == name).unwrap();
+        row.cells.iter().rposition(|cell| cell.as_ref().is_some_and(|chip| chip.fill == Fill::Solid))
+    };
+    for row in &grid.rows {
+        assert_eq!(row.label.star, world.node(row.label.node.unwrap()).unwrap().look().star);
+        assert!(row.label.text == leader || last_committed(&row.label.text) > last_committed(&leader));
+    }
+}
+
+#[test]
+fn queues_match_the_servers() {
+    let mut player = at("balancing", 3_000);
+    player.dispatch(Action::Act(Act::Slow { node: "server-1".to_owned(), factor: 50.0 }));
+    seek(&mut player, 9_000);
+    let bars = |panel: Panel| if let Widget::Bars(bars) = panel.widget { Some(bars) } else { None };
+    let bars = player.state_view().into_iter().find_map(bars).unwrap();
+    let queued: Vec<usize> = bars.iter().map(|bar| bar.queue.as_ref().unwrap().len()).collect();
+    let world = &player.timeline().run().world;
+    let waiting: Vec<usize> = bars.iter().map(|bar| world.node(bar.label.node.unwrap()).unwrap().waiting()).collect();
+    assert_eq!(queued, waiting);
+    assert!(queued[0] > 0);
+}
+
+#[test]
+fn a_drawn_line_partitions_the_network_and_shows_its_boundary() {
+    let mut player = at("raft", 2_000);
+    let place =
+        |player: &Player, name: &str| player.place_of(player.timeline().run().world.find(name).unwrap()).unwrap();
+    let x = place(&player, "server-1").x + 40.0;
+    player.dispatch(Action::Partition(Point::new(x, 0.0), Point::new(x, 600.0)));
+    let world = &player.timeline().run().world;
+    for (id, node) in world.nodes() {
+        let is_left = |id| player.place_of(id).unwrap().x < x;
+        node.links.iter().for_each(|link| assert_eq!(link.cut, is_left(id) != is_left(link.to)));
+    }
+    let (a, b) = (place(&player, "server-1"), place(&player, "server-2"));
+    let has_boundary = |player: &mut Player| {
+        let mut list = DisplayList::default();
+        player.draw(&mut list);
+        (0..100u8).any(|step| list.is_on_boundary(a.mix(b, f32::from(step) / 100.0), false))
+    };
+    assert!(has_boundary(&mut player));
+    player.dispatch(Action::Act(Act::HealAll {}));
+    assert!(!has_boundary(&mut player));
+}
+
+#[test]
+fn an_export_has_a_clock_and_a_caption_and_no_selection() {
+    let mut player = at("raft", 2_500);
+    player.dispatch(Action::Caption("After the election".to_owned()));
+    let picture = |player: &mut Player| {
+        let mut list = DisplayList::default();
+        player.picture(Some(Kind::Both), &mut list);
+        list
+    };
+    let plain = picture(&mut player);
+    for wanted in ["t = 2.500 s", "After the election", "Replicated logs"] {
+        assert!(texts(&plain).iter().any(|text| text.text == wanted), "{wanted}");
+    }
+    player.dispatch(Action::Select(player.timeline().run().world.find("server-1").map(Target::Node)));
+    let selected = picture(&mut player);
+    assert_eq!((plain.live, plain.over), (selected.live, selected.over));
+}
+
+#[test]
+fn links_and_embeds_open_the_state_view() {
+    let mut player = Player::from_link("1~raft.view~state.view~log.view~charts.end", true).unwrap();
+    assert_eq!((player.state_mode(), player.views()), (StateMode::Beside, &[Kind::Log, Kind::Charts][..]));
+    assert_eq!(player.shown().views, ["log", "charts", "state"]);
+    player.asked("panel", "state-only", "").unwrap();
+    assert_eq!((player.state_mode(), player.views()), (StateMode::Only, &[][..]));
+    player.dispatch(Action::Look(Looking::State(StateMode::Default)));
+    assert!(player.shown().views.is_empty());
+}
+
+/// Prints a link to each scenario just after a fault, for `faultline svg --view both`.
+#[test]
+#[ignore = "prints links for a visual review"]
+fn links_after_a_fault() {
+    for name in builtins() {
+        let player = after_fault(name);
+        println!("{name} {}", player.link(&player.moment(), &player.shown()).0.fragment);
+    }
+}
+
+/// Runs a link to its end and returns the text form of the state view.
+fn described(words: &str) -> String {
+    let mut player = Player::from_link(&format!("1~{words}.end"), true).unwrap();
+    while player.hasten() {}
+    let lines = |panel: &Panel| panel.describe().iter().map(|line| line.join(" ")).collect::<Vec<_>>().join("\n");
+    player.state_view().iter().map(|panel| format!("{}\n{}\n{}\n", panel.title, panel.note, lines(panel))).collect()
+}
+
+#[test]
+fn views_show_the_effect_of_a_fault() {
+    for (scenario, fault, effect) in [
+        ("swim", "kill~member-4~6s.at~8500ms", "4 suspect"),
+        ("crdt", "isolate~replica-2~6s.at~9s", "across the partition"),
+        ("quorum", "kill~node-2~6s.at~9s", "hint for 2"),
+        ("cloud", "kill~north-a~6s.at~9s", "0 of 4 up"),
+    ] {
+        let cursor = fault.split_once('.').unwrap().1;
+        assert!(
+            !described(&format!("{scenario}.{cursor}")).lines().skip(2).any(|line| line.contains(effect)),
+            "{scenario}"
+        );
+        let faulty = described(&format!("{scenario}.{fault}"));
+        assert!(faulty.lines().skip(2).any(|line| line.contains(effect)), "{scenario}: {faulty}");
+    }
+}
