@@ -211,7 +211,7 @@ pub(super) fn label_messages(stage: &Stage, free: &mut Placer, list: &mut Displa
             continue;
         }
         let summary = stage.world.named(&flight.message.summary());
-        let first = summary.split([',', ':', ';', '·', '"']).next().unwrap_or_default();
+        let first = summary.split([',', ':', ';', '·', '"', '“']).next().unwrap_or_default();
         let field: Vec<&str> = first.split(' ').take(2).filter(|word| *word != "number").collect();
         let texts = [shorten(format!("{name} {}", field.join(" ")).trim_end(), 10.5, 170.0), name.to_owned()];
         let label = |text| Text::label(Point::new(dot.x, dot.y), text, Ink::FamilyText(flight.message.family()));

@@ -70,7 +70,7 @@ pub enum Ink {
     Star,
     /// The star's outline, which makes it a sign on light paper too.
     StarEdge,
-    /// Tells apart terms, owners and the like. The palette repeats after eight.
+    /// Distinguishes terms, owners and the like. The palette repeats after eight.
     Series(u8),
     /// A pale background in the same color.
     SeriesFill(u8),

@@ -235,7 +235,7 @@ impl View {
         let slack = |room: f32, span: f32| if span < 1.0 { 0.0 } else { between(room / span - 1.0, 0.0, MAX_STRETCH) };
         let stretch = Point::new(
             slack((width - 60.0) / zoom - 2.0 * BODY, high.x - low.x),
-            slack(height / zoom - 2.0 * BODY, high.y - low.y + above - BODY),
+            if high.y > low.y { slack(height / zoom, high.y - low.y + above + BODY) } else { 0.0 },
         );
         let off = |less: f32, more: f32, stretch: f32| (less - more) * 0.5 / (zoom * (1.0 + stretch));
         let camera = Camera {
