@@ -133,7 +133,7 @@ test("a scenario is fetched from another host, which is named, and what cannot b
     ["/closed.json", /does not let other pages read it/],
     ["/large.json", /longer than 16000000 bytes/],
     ["/none.json", /it answers 404/],
-    ["/page.html", /Nothing here can read this/],
+    ["/page.html", /unknown format; expected a scenario/],
   ]) {
     // Chromium writes a refused fetch to the console, whatever the page does about it.
     const { page, errors } = await visit(stage.browser, `${stage.host.url}/${at(path)}`);
