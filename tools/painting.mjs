@@ -50,7 +50,7 @@ delay.uniform = { min = "${DELAY * 0.5}s", max = "${DELAY * 1.5}s" }
 `;
 
 const bare = (nodes, messages) => `<!doctype html><canvas width="${WIDTH}" height="${HEIGHT}"></canvas><script>
-const cx = document.querySelector(".stage canvas").getContext("2d");
+const cx = document.querySelector("canvas").getContext("2d");
 let seed = 1; const luck = () => (seed = (seed * 16807) % 2147483647) / 2147483647;
 const nodes = Array.from({ length: ${nodes} }, () => [luck() * ${WIDTH}, luck() * ${HEIGHT}]);
 const links = Array.from({ length: ${3 * nodes} }, (_, i) => [nodes[i % nodes.length], nodes[(luck() * nodes.length) | 0]]);
