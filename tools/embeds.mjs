@@ -18,7 +18,7 @@ const element = `<faultline-figure src="${app.url}/#1.chat" style="height: 400px
 const script = `<script src="${app.url}/embed.js"></script>`;
 /** The least that an animated figure can be: a canvas as large, cleared, and twenty dots, as often as the browser asks. */
 const bare = `<canvas width="640" height="400"></canvas><script>
-  const cx = document.querySelector(".stage canvas").getContext("2d");
+  const cx = document.querySelector("canvas").getContext("2d");
   const frame = (now) => {
     cx.clearRect(0, 0, 640, 400);
     for (let i = 0; i < 20; i++) cx.beginPath(), cx.arc((now / 9 + 97 * i) % 640, 20 * i + 9, 3, 0, 7), cx.fill();
