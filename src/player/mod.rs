@@ -1,6 +1,9 @@
 //! The application's state, without Yew or a browser: [`Action`]s go in, frames and panel models come out.
 //!
-//! | Module | Job |
+//! It reads no clock and does no I/O. The caller supplies elapsed time and file contents, so the same calls produce the
+//! same frames, and the whole app can be tested natively.
+//!
+//! | Module | Responsibility |
 //! |---|---|
 //! | `action` | Everything that a user can ask for, as values |
 //! | `queries` | Pure functions of a timeline: chart series, property results, canvas overlays |

@@ -1,4 +1,4 @@
-//! Text helpers.
+//! Formats error messages for display.
 
 /// Capitalizes an error message and ends it with a period, so that it can be shown on its own.
 pub fn sentence_case(text: &str) -> String {

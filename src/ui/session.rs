@@ -141,7 +141,7 @@ impl Session {
         result
     }
 
-    /// Mutates the player without telling subscribers.
+    /// Mutates the player without notifying subscribers.
     pub fn with_player_mut<T>(&self, mutate: impl FnOnce(&mut Player) -> T) -> T {
         mutate(&mut self.0.player.borrow_mut())
     }

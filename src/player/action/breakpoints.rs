@@ -15,9 +15,9 @@ pub enum Breaking {
 #[derive(Clone, Debug, Default, PartialEq)]
 pub struct Draft {
     pub sort: BreakSort,
-    /// The name of the event kind, state, metric or property.
+    /// The subject: the name of an event kind, state, metric or property.
     pub what: String,
-    /// The name of a node or group; empty for any.
+    /// The location: the name of a node or group, or empty for any.
     pub place: String,
     /// The statistic of a metric, such as `p99`.
     pub stat: String,

@@ -25,9 +25,9 @@ pub enum Action {
     Pause,
     /// Plays or pauses. During a seek, cancels the seek and pauses.
     Toggle,
-    /// Simulates one step and pauses.
+    /// Steps forward by one event and pauses.
     StepOn,
-    /// Rewinds one step and pauses.
+    /// Steps back by one event and pauses.
     StepBack,
     /// Sets the speed, in simulated seconds per second.
     Speed(f64),
@@ -161,7 +161,7 @@ pub enum Choosing {
     Also(NodeId),
     /// Selects the nodes in the rectangle that is being dragged between two corners.
     Drawn(Point, Point),
-    /// Ends the drag.
+    /// Ends the rectangle selection.
     Enough,
     /// Selects every node.
     All,
@@ -178,7 +178,7 @@ pub enum Choosing {
     Paste,
 }
 
-/// A kind of time that [`Action::Jump`] can go to.
+/// The kind of timeline position that [`Action::Jump`] goes to.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub enum Stop {
     /// Any mark, user action or bookmark.
@@ -209,7 +209,7 @@ impl Stop {
         (Stop::Break, "breakpoint"),
     ];
 
-    /// Returns the start of a sentence that reports no such stop, such as "No bookmark".
+    /// Returns the start of the message for a jump that finds no target, such as "No bookmark".
     pub fn none(self) -> String {
         match Stop::ALL.iter().find(|(stop, _)| *stop == self) {
             Some((Stop::Any, _)) | None => "No notable event".to_owned(),

@@ -96,7 +96,7 @@ pub enum Charting {
     Step(i32),
 }
 
-/// A series that can be plotted.
+/// The data source of a chart.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Plotted {
     /// The scenario's chart with this index.

@@ -55,7 +55,7 @@ impl Player {
         self.rerun(run);
     }
 
-    /// Returns the current run's seed, parameters and actions for an edited document.
+    /// Builds a timeline for an edited document, with the current run's seed, parameters and actions.
     pub(super) fn run_for(&self, document: &Rc<Document>) -> Result<Timeline, Problem> {
         let mut run = Pinned { document: document.clone(), ..Pinned::of(&self.timeline) };
         // An edit of a parameter's setting replaces the parameter's value.

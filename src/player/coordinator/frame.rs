@@ -1,4 +1,4 @@
-//! Moves time: playback, stepping, seeks and lesson demonstrations.
+//! Advances time: playback, stepping, seeks and lesson demonstrations.
 
 use crate::model::Violation;
 use crate::player::parts::{Announcer, AutoplayEvent, DemoPlan, Jump, SeekOutcome, Stops};
@@ -175,7 +175,7 @@ impl Player {
         }
     }
 
-    /// Does one frame's share of the seek in progress, if there is one.
+    /// Advances the seek in progress, if there is one, by one frame's step budget.
     pub(super) fn continue_seek(&mut self) {
         match self.seeker.advance(&mut self.timeline, &self.bookmarks, &self.breakpoints, &mut self.notices) {
             None => {}

@@ -1,6 +1,6 @@
 //! [`Player`] owns the parts and sequences the changes that involve more than one of them.
 //!
-//! This file holds its accessors. `dispatch` routes actions, `frame` moves time, and `open` creates and replaces runs.
+//! This file holds its accessors. `dispatch` routes actions, `frame` advances time, and `open` creates and replaces runs.
 //! `compare` manages the pinned run, and `design` turns canvas gestures into edits.
 
 mod compare;

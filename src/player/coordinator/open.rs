@@ -63,7 +63,7 @@ impl Player {
         Player::from_text(&decode(bytes).map_err(|problem| import::describe(&[problem]))?)
     }
 
-    /// Returns whether the run is a history whose file is at hand, so that it can be checked again.
+    /// Returns whether the run is a history whose source text is available, so that it can be checked again.
     pub fn has_history(&self) -> bool {
         self.history_text.is_some()
     }

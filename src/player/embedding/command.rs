@@ -167,7 +167,7 @@ fn read_link(fragment: &str) -> Result<Opened, String> {
         .map_err(|error| error.told)
 }
 
-/// Reads link words that come without a scenario.
+/// Parses the body of a readable link, such as `at~3s`, without a scenario.
 fn read_words(words: &str) -> Result<Opened, String> {
     read_link(&format!("1~{OPENING}.{words}.end"))
 }

@@ -230,7 +230,7 @@ impl Embedding {
     }
 }
 
-/// Escapes an attribute value for HTML and JSX, and for the Hugo and Liquid tags that it may stand in or pass through.
+/// Escapes an attribute value for HTML and JSX, and for the Hugo and Liquid tags that may contain it.
 fn attribute(text: &str) -> String {
     let html = Escaped(text).to_string();
     html.chars().map(|c| if "{}\\`\n\r".contains(c) { format!("&#{};", c as u32) } else { c.to_string() }).collect()

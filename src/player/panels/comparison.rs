@@ -15,7 +15,7 @@ const NOTABLE_CHANGE: f64 = 5.0;
 pub struct ComparisonModel {
     /// How B differs from A.
     pub changes: Vec<String>,
-    /// The verdicts, and then the figures.
+    /// The verdicts, followed by the metrics.
     pub rows: Vec<ComparisonRow>,
 }
 
@@ -60,7 +60,7 @@ fn figure_row(difference: &Difference) -> ComparisonRow {
     }
 }
 
-/// Formats a change in percent, or as a factor from a tripling on.
+/// Formats a change in percent, or as a factor if it is 3× or more.
 pub fn format_change(percent: f64) -> String {
     match percent {
         _ if percent.abs() < 0.5 => "=".to_owned(),

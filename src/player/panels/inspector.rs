@@ -34,11 +34,11 @@ pub struct Inspector {
     pub well: bool,
     /// Labels and values.
     pub lines: Vec<(String, String)>,
-    /// A node's links, a link's ends or a message's cause.
+    /// The related items: a node's links, a link's endpoints or a message's cause.
     pub wired: Vec<WiredModel>,
     /// The tail of the node's own log, oldest first.
     pub log: Vec<Card>,
-    /// The messages in service, then the queued ones in arrival order.
+    /// The inbox: the messages in service, then the queued ones in arrival order.
     pub kept: Vec<KeptModel>,
     /// The number of queued messages that are not listed.
     pub more: usize,

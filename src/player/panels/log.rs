@@ -17,7 +17,7 @@ pub struct LogLine {
     pub at: String,
     pub time: Time,
     pub text: String,
-    /// Whether the event is a fault, loss or violation.
+    /// Whether to show it as a warning: the event is a fault, loss or violation.
     pub warn: bool,
     /// The index of the violation, if the line reports one.
     pub broken: Option<usize>,
@@ -93,7 +93,7 @@ pub struct LogRow {
     pub family: Family,
     /// A sentence that describes the event, including the node's name.
     pub text: String,
-    /// Whether the event is a fault, loss or violation.
+    /// Whether to show it as a warning: the event is a fault, loss or violation.
     pub warn: bool,
     /// The index of the violation, if the row reports one.
     pub broken: Option<usize>,

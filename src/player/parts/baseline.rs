@@ -13,10 +13,11 @@ use super::viewport::Viewport;
 /// Each of two compared runs gets half of the snapshot budget.
 pub const SHARED_BUDGET: usize = MAX_BYTES / 2;
 
+/// Run A of a comparison, with its own canvas.
 pub struct Baseline {
     timeline: Timeline,
     viewport: Viewport,
-    /// The time to reach, and whether the run is there.
+    /// The target time, and whether the run has reached it.
     target: Option<(Time, bool)>,
 }
 
@@ -37,7 +38,7 @@ impl Baseline {
         self.target.is_none_or(|(_, reached)| !reached)
     }
 
-    /// Does one frame's share of the way to a time.
+    /// Advances toward `at` by at most one frame's step budget.
     pub fn follow(&mut self, at: Time) {
         /// A step forward up to this long, in microseconds, is played instead of looking for a snapshot.
         const MAX_STEP: u64 = 1_000_000;

@@ -27,6 +27,7 @@ struct Seek {
     purpose: Purpose,
 }
 
+/// Determines what happens when a seek ends.
 enum Purpose {
     Plain,
     /// Ends early at the first stop of this kind.

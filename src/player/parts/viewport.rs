@@ -382,7 +382,7 @@ impl Viewport {
         self.selected_nodes(world).into_iter().filter_map(|id| Some((id, self.position(id)?))).collect()
     }
 
-    /// Hands the camera to the user.
+    /// Stops positioning the camera automatically.
     fn release_camera(&mut self) {
         self.auto_fit = false;
         self.link_framing = None;

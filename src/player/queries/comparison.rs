@@ -10,10 +10,10 @@ use crate::trace::Stat;
 
 use super::metrics::{divisor, line_name, unit};
 
-/// One figure of both runs. A value is `None` if its run has no samples.
+/// One metric of both runs. A value is `None` if its run has no samples.
 #[derive(Clone, Debug, PartialEq)]
 pub struct Difference {
-    /// The name of the figure.
+    /// The metric's label.
     pub name: String,
     /// The suffix of its values: ` ms`, `/s`, ` %`, or nothing.
     pub unit: &'static str,

@@ -19,7 +19,7 @@ const MAX_CAUSE_DEPTH: usize = 6;
 pub struct Promised {
     /// A short label.
     pub brief: String,
-    /// The property as a sentence.
+    /// The property's description, as a sentence.
     pub promise: String,
     /// The first [`MAX_BROKEN`] violations, oldest first.
     pub broken: Vec<Broken>,

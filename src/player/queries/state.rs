@@ -1,4 +1,4 @@
-//! The panels of the state view at the cursor.
+//! The state view's panels and the bottleneck, at the cursor.
 
 use crate::model::state::{self, HISTORY, Panel, Scope};
 use crate::scene::Target;

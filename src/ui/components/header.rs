@@ -1,3 +1,5 @@
+//! The top bar: the scenario picker, the verdict and the main commands.
+
 use std::rc::Rc;
 
 use web_sys::HtmlSelectElement;

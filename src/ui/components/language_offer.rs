@@ -1,3 +1,5 @@
+//! The banner that offers a translation.
+
 use yew::prelude::*;
 
 use crate::ui::hooks::use_language_switch;

@@ -1,3 +1,5 @@
+//! The list of notices.
+
 use yew::prelude::*;
 
 use crate::player::{Action, Tone};

@@ -1,3 +1,5 @@
+//! The layer above the page.
+
 use yew::prelude::*;
 
 use crate::ui::hooks::{Overlay, use_overlay};

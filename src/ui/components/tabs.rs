@@ -1,3 +1,5 @@
+//! The tab bar of the narrow layout.
+
 use yew::prelude::*;
 
 use crate::player::{Action, Looking};

@@ -1,3 +1,5 @@
+//! The badge that summarizes the scenario's properties.
+
 use yew::prelude::*;
 
 use crate::model::Judged;

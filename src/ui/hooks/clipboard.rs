@@ -1,3 +1,5 @@
+//! Copying to the clipboard.
+
 use yew::platform::spawn_local;
 use yew::prelude::*;
 

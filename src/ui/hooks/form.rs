@@ -1,3 +1,5 @@
+//! Form state.
+
 use yew::prelude::*;
 
 /// Builds callbacks that update one field of a struct held in state.

@@ -138,7 +138,7 @@ pub fn use_layout() -> LayoutContext {
     use_context().expect("a WorkspaceProvider encloses the page")
 }
 
-/// Switches tabs when the lesson turns a page, the selection changes or the last view closes.
+/// Switches tabs when the lesson step changes, the selection changes or the last view closes.
 #[hook]
 pub fn use_tab_follows_player() {
     let session = use_session();

@@ -1,4 +1,4 @@
-//! The user's place in a scenario, in a form that can be stored.
+//! The user's position and progress in a scenario, in a form that can be stored.
 
 use serde::{Deserialize, Serialize};
 

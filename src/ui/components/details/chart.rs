@@ -1,3 +1,5 @@
+//! The small line chart of the details panel, drawn as SVG.
+
 use yew::prelude::*;
 
 use crate::player::{ChartLine, VitalModel};

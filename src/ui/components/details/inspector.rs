@@ -18,7 +18,7 @@ const MAX_NAMES: usize = 8;
 const SHORT_VALUE: usize = 14;
 /// The shortcuts of the actions in the first row: kill, restart, pause, slow down, cut and hold.
 const COMMON_KEYS: [char; 6] = ['k', 'r', 'p', 's', 'c', 'h'];
-/// With more top-level actions than this, the uncommon ones are folded away.
+/// With more top-level actions than this, the uncommon ones are collapsed.
 const MAX_UNFOLDED: usize = 4;
 
 #[component]
@@ -101,7 +101,7 @@ struct ActionsProps {
     entries: Vec<Entry>,
 }
 
-/// One row of common actions. The others are folded away.
+/// One row of common actions. The others are collapsed.
 #[component]
 fn Actions(ActionsProps { entries }: &ActionsProps) -> Html {
     let lang = use_language();

@@ -1,3 +1,5 @@
+//! The short lists of recent events in the details panel.
+
 use yew::prelude::*;
 
 use crate::player::{latest_events, log_lines};

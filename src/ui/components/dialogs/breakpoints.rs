@@ -1,3 +1,5 @@
+//! The dialog that lists, adds and removes breakpoints.
+
 use yew::prelude::*;
 
 use crate::model::names::Vocabulary;

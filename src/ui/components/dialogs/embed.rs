@@ -1,3 +1,5 @@
+//! The dialog that generates the code to embed a scenario in another page.
+
 use yew::prelude::*;
 
 use crate::player::Tone;

@@ -1,3 +1,5 @@
+//! The dialog that lists the keyboard shortcuts, gestures and canvas symbols.
+
 use yew::prelude::*;
 
 use crate::ui::components::widgets::Dialog;

@@ -1,3 +1,5 @@
+//! The dialog that switches the language.
+
 use yew::prelude::*;
 
 use crate::ui::components::widgets::Dialog;

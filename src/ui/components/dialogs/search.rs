@@ -1,3 +1,5 @@
+//! The dialog that searches the built-in scenarios.
+
 use yew::prelude::*;
 
 use crate::player::Action;

@@ -1,3 +1,5 @@
+//! The charts view, with its time range and its list of series.
+
 use yew::prelude::*;
 
 use crate::player::{Action, Back, Charting, Looking};

@@ -1,3 +1,5 @@
+//! The space-time diagram and its toolbar.
+
 use yew::prelude::*;
 
 use crate::player::{Action, Looking};

@@ -1,3 +1,5 @@
+//! The request trace and its toolbar.
+
 use yew::prelude::*;
 
 use crate::player::{Action, Looking, Tracing};

@@ -14,8 +14,8 @@ pub fn send<T: 'static>(edit: &Callback<Editing>, editing: Editing) -> Callback<
     edit.reform(move |_| editing.clone())
 }
 
-/// Returns a callback that adds a component. An everyday component is connected with arrows, and any other is linked to
-/// the groups that speak its protocol.
+/// Returns a callback that adds a component. A palette component is connected with arrows, and any other is linked to
+/// the groups that use its protocol.
 pub fn add_component<T: 'static>(edit: &Callback<Editing>, session: &Session, kind: &'static Kind) -> Callback<T> {
     let session = session.clone();
     edit.reform(move |_| match Preset::of(kind.name) {

@@ -1,3 +1,5 @@
+//! The editor's summary of validation errors and warnings.
+
 use yew::prelude::*;
 
 use crate::editor::{Editing, Mistake, Page};

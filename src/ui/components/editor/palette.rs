@@ -1,4 +1,4 @@
-//! The palette of everyday components, which are dragged to the canvas or added with a click.
+//! The palette of common components, which are dragged to the canvas or added with a click.
 
 use web_sys::Element;
 use yew::prelude::*;

@@ -1,3 +1,5 @@
+//! The editor's JSON page.
+
 use yew::prelude::*;
 
 use crate::ui::components::widgets::Button;

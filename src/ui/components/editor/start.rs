@@ -1,3 +1,5 @@
+//! The editor's first page, which chooses a starting point.
+
 use yew::prelude::*;
 
 use crate::editor::{Editing, Start, templates};

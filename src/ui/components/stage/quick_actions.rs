@@ -1,4 +1,4 @@
-//! The common faults of a clicked node, for embeds and phones, which have no inspector in sight.
+//! The common faults of a clicked node, for embeds and phones, where the inspector is not visible.
 
 use yew::prelude::*;
 

@@ -1,3 +1,5 @@
+//! The toolbar above the canvas.
+
 use yew::prelude::*;
 
 use crate::player::Action;

@@ -1,3 +1,5 @@
+//! The tree of branches below the time slider.
+
 use web_sys::Element;
 use yew::prelude::*;
 

@@ -1,3 +1,5 @@
+//! The horizontal scale of the timeline.
+
 use crate::sim::Time;
 
 /// Maps simulated time to a horizontal position. The slider and the branch tree share it.

@@ -1,3 +1,5 @@
+//! The time slider and its markers.
+
 use web_sys::Element;
 use yew::prelude::*;
 

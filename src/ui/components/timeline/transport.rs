@@ -1,3 +1,5 @@
+//! The playback controls: play, step, speed, jump, undo and redo.
+
 use yew::prelude::*;
 
 use crate::player::{Action, Stop};

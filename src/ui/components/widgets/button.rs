@@ -1,3 +1,5 @@
+//! A button with translated text and ARIA states.
+
 use yew::prelude::*;
 
 use crate::ui::hooks::use_language;

@@ -1,3 +1,5 @@
+//! The frame of a modal dialog.
+
 use yew::prelude::*;
 
 use crate::ui::browser::dom;

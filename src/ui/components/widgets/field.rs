@@ -1,3 +1,5 @@
+//! Form controls for settings and parameters.
+
 use web_sys::HtmlInputElement;
 use yew::prelude::*;
 

@@ -1,3 +1,5 @@
+//! Inline SVG icons.
+
 use yew::prelude::*;
 
 use crate::scene::Icon;

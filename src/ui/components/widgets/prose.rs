@@ -1,3 +1,5 @@
+//! Lesson text, with glossary terms and component names marked up.
+
 use yew::prelude::*;
 
 use crate::model::{Family, Glyph, Kind, kind};

@@ -1,3 +1,5 @@
+//! The progress of a long seek.
+
 use yew::prelude::*;
 
 use crate::sim::clock;

@@ -1,3 +1,5 @@
+//! A typed, controlled `<select>`.
+
 use web_sys::HtmlSelectElement;
 use yew::prelude::*;
 
