@@ -333,7 +333,7 @@ impl Editor {
         Ok(())
     }
 
-    /// Makes a call the one before its caller's previous call.
+    /// Swaps a call with its caller's previous call.
     pub(super) fn call_earlier(&mut self, from: &str, to: &str) {
         let Some(index) = link_index(self.tree(), from, to) else { return };
         let previous =
@@ -370,7 +370,7 @@ impl Editor {
         });
     }
 
-    /// Changes the components or their links. A lesson that still is the template's no longer describes them, so it goes.
+    /// Changes the components or their links, and removes the template's lesson, hint and summary if they are unedited.
     pub(super) fn restructure(&mut self, edit: impl FnOnce(&mut Tree)) {
         let inherited = self.inherited.clone();
         self.change(|tree| {

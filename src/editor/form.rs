@@ -386,7 +386,7 @@ mod tests {
     use crate::scenario::builtin;
 
     fn editor() -> Editor {
-        Editor::new(Rc::new(builtin("one-computer").expect("it is built in")))
+        Editor::new(Rc::new(builtin("one-computer").expect("built-in scenario")))
     }
 
     #[test]

@@ -193,11 +193,10 @@ impl Editor {
     pub fn problems(&self) -> &[Problem] {
         &self.problems
     }
-    /// Returns the names that the running document reads and nothing reports. They do not keep it from running.
+    /// Returns warnings about names that the running document reads but no component reports.
     pub fn warnings(&self) -> &[Problem] {
         &self.warnings
     }
-    /// Returns the current page.
     pub fn page(&self) -> Page {
         self.page
     }

@@ -265,7 +265,7 @@ fn zones(tree: &Tree) -> Vec<String> {
 
 /// A rename to apply to all references.
 pub struct Renamed<'a> {
-    /// The kind of thing that is renamed.
+    /// The kind of name that changes.
     pub of: Names,
     pub from: &'a str,
     pub to: &'a str,
@@ -372,18 +372,18 @@ mod tests {
     fn every_name_in_builtin_scenarios_is_suggested() {
         let mut seen = 0;
         for name in builtins() {
-            let document = builtin(name).expect("it is built in");
-            let whole = Tree::from_json(&schema::json(&document)).expect("it was just written");
+            let document = builtin(name).expect("built-in scenario");
+            let whole = Tree::from_json(&schema::json(&document)).expect("valid JSON");
             each_text(&mut whole.clone(), Document::shape(), "", &mut |at, names, text| {
                 let free = names.open() || text.starts_with('@') || names == Names::State;
                 let member = names == Names::Node && kind_of(&whole, text).is_some();
                 if !free && !member {
                     let offered = offered(names, at, &whole, &Known::default());
-                    assert!(offered.iter().any(|(name, _)| name == text), "{name}: {at}: {text} is no {names:?}");
+                    assert!(offered.iter().any(|(name, _)| name == text), "{name}: {at}: {text} is not a suggested {names:?}");
                     seen += 1;
                 }
             });
         }
-        assert!(seen > 1_000, "documents name a lot: {seen}");
+        assert!(seen > 1_000, "only {seen} references were checked");
     }
 }

@@ -1,4 +1,4 @@
-//! The everyday components of an architecture, as presets of the component kinds.
+//! The common components of an architecture, as presets of the component kinds.
 
 /// A component in the palette.
 pub struct Preset {
@@ -8,7 +8,7 @@ pub struct Preset {
     pub title: &'static str,
     /// The name of the first group of this kind.
     pub(super) name: &'static str,
-    /// What else people call it, in lowercase.
+    /// Search keywords, in lowercase and separated by spaces.
     keywords: &'static str,
     /// The group's initial fields, as JSON.
     pub(super) fields: &'static str,

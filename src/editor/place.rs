@@ -80,7 +80,7 @@ fn reach<'t>(tree: &'t mut Tree, at: &str) -> &'t mut Tree {
             if !matches!(tree, Tree::Fields(_)) {
                 *tree = Tree::Fields(Vec::new());
             }
-            let Tree::Fields(fields) = tree else { unreachable!("it was made a table just now") };
+            let Tree::Fields(fields) = tree else { unreachable!("converted to a table above") };
             let place = fields.iter().position(|(known, _)| known == name).unwrap_or(fields.len());
             if place == fields.len() {
                 fields.push((name.to_owned(), Tree::Nothing));
@@ -91,7 +91,7 @@ fn reach<'t>(tree: &'t mut Tree, at: &str) -> &'t mut Tree {
             if !matches!(tree, Tree::List(_)) {
                 *tree = Tree::List(Vec::new());
             }
-            let Tree::List(items) = tree else { unreachable!("it was made a list just now") };
+            let Tree::List(items) = tree else { unreachable!("converted to a list above") };
             // Grow the list by at most one item, so that a huge index cannot exhaust memory.
             let place = place.min(items.len());
             if place == items.len() {

@@ -15,7 +15,7 @@ pub(super) fn allowed(c: char) -> bool {
 /// Extracts the link from what was pasted, and undoes what mail, chat and Markdown do to it: percent-encoding,
 /// backslashes, line breaks, surrounding punctuation, and appended tracking parameters or text fragments.
 pub(super) fn tidy(pasted: &str) -> String {
-    // What was appended may have escapes of its own, so it is cut before and after decoding.
+    // An appended query may have escapes of its own, so strip it both before and after decoding.
     let mut text = without_additions(pasted).to_owned();
     // Some messengers percent-encode a link twice.
     for _ in 0..2 {

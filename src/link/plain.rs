@@ -613,7 +613,7 @@ mod tests {
         for (law, tells) in [("constant\": \"1us\"", true), ("erlang\": { \"shape\": 2, \"mean\": \"1us\" }", false)] {
             for field in ["delay", "detour"] {
                 let json = format!("{{\"link\": {{\"between\": [\"a\", \"b\"], \"{field}\": {{\"{law}}}}}}}");
-                let act = schema::read(&Tree::from_json(&json).expect("it is JSON")).expect("it is an act");
+                let act = schema::read(&Tree::from_json(&json).expect("valid JSON")).expect("valid action");
                 assert_eq!(can_encode([Stamped { at: Time::ZERO, act }].iter()), tells, "{json}");
             }
         }

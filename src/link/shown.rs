@@ -36,7 +36,7 @@ impl Pinned {
     }
 }
 
-/// The selection.
+/// The selected node, link or message.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Picked {
     /// A node, by name.

@@ -47,7 +47,7 @@ pub fn titles() -> impl Iterator<Item = (&'static str, &'static str)> + Clone {
     ENTRIES.iter().map(|entry| (entry.name, entry.title))
 }
 
-/// Returns the category and name of every built-in scenario, in the order of a course: the fundamentals come first.
+/// Returns the category and name of every built-in scenario, in teaching order: the fundamentals come first.
 pub fn in_order() -> impl Iterator<Item = (&'static str, &'static str)> + Clone {
     SHELVES.iter().flat_map(|(category, names)| names.iter().map(|name| (*category, *name)))
 }
@@ -57,7 +57,7 @@ pub fn title(name: &str) -> &'static str {
     titles().find(|(other, _)| *other == name).map_or("", |(_, title)| title)
 }
 
-/// The difficulty of a built-in scenario, or `None` for an unknown name.
+/// Returns the difficulty of a built-in scenario, or `None` for an unknown name.
 pub fn difficulty(name: &str) -> Option<Difficulty> {
     ENTRIES.iter().find(|entry| entry.name == name).map(|entry| entry.difficulty)
 }
@@ -73,7 +73,7 @@ pub fn keywords(name: &str) -> &'static [&'static str] {
 /// punctuation. If any is, the others are left out.
 pub fn search_builtins(query: &str) -> Vec<(&'static str, bool)> {
     const MAX_FOUND: usize = 5;
-    // A link with an unknown name comes here, so this does not build a `SearchIndex`, which parses every scenario.
+    // This runs for a link with an unknown name, so it avoids building a `SearchIndex`, which parses every scenario.
     fn plain(text: &str) -> impl Iterator<Item = char> {
         text.chars().filter(|c| c.is_alphanumeric()).map(|c| c.to_ascii_lowercase())
     }

@@ -215,11 +215,9 @@ impl KindSet {
         }
         KindSet(kind_set)
     }
-    /// Returns the union of two sets.
     pub fn and(self, other: KindSet) -> KindSet {
         KindSet(self.0 | other.0)
     }
-    /// Returns whether two sets intersect.
     pub fn meets(self, other: KindSet) -> bool {
         self.0 & other.0 != 0
     }
@@ -228,7 +226,7 @@ impl KindSet {
 /// The state of the incremental evaluation of a condition.
 #[derive(Clone, Debug)]
 pub struct Watch {
-    /// The condition without its subconditions, which are in `parts`. Keyframes share it.
+    /// The condition without its subconditions, which are in `parts`. Snapshots share it.
     condition: Rc<Condition>,
     count: u32,
     /// For `then`: the number of parts satisfied so far.
@@ -433,7 +431,7 @@ mod tests {
         let always = ["sent", "arrived", "served", "timer", "written", "measured", "accepted", "stored", "shown"];
         let always = always.map(KindSet::of_word).into_iter().fold(KindSet::default(), KindSet::and);
         for word in ["crashed", "booted", "removed", "cut", "healed", "lost", "elected", "suspected", "dialled"] {
-            assert!(!always.meets(KindSet::of_word(word)), "each event would be held against what waits for {word}");
+            assert!(!always.meets(KindSet::of_word(word)), "{word} collides with a frequent record kind");
         }
     }
 

@@ -44,7 +44,7 @@ impl Overrides {
         !self.0.is_empty() && act.commands(document, world).is_ok_and(all)
     }
 
-    /// Performs an action of the scenario, except on held settings. An action that changes nothing is no error.
+    /// Performs a scheduled action, skipping overridden settings. An action that changes nothing is not an error.
     ///
     /// # Errors
     /// Fails if the action names something that does not exist.
@@ -127,16 +127,16 @@ mod tests {
 
     /// Returns the first client group's final rate, its machine's final cores, and the number of events fired.
     fn scaling(acts: &[(u64, Act)]) -> (Value, Value, usize) {
-        let document = Rc::new(builtin("scaling").expect("it is built in"));
-        let mut run = Run::new(document.clone(), document.seed).expect("it runs");
+        let document = Rc::new(builtin("scaling").expect("built-in scenario"));
+        let mut run = Run::new(document.clone(), document.seed).expect("valid document");
         for (at, act) in acts {
             run.run_until(Time(at * 1_000_000), &mut ());
-            run.act(act, &mut ()).expect("it can be done");
+            run.act(act, &mut ()).expect("valid action");
         }
         run.run_until(Time(70_000_000), &mut ());
         let of = |name: &str, field: &str| {
-            let node = run.world.node(run.world.find(name).expect("it is there")).expect("it is there");
-            node.get(field).expect("it has that setting")
+            let node = run.world.node(run.world.find(name).expect("node exists")).expect("node exists");
+            node.get(field).expect("setting exists")
         };
         (of("crowd-1", "rate"), of("machine-1", "cores"), run.given().len())
     }
@@ -146,7 +146,7 @@ mod tests {
         let turned = |dial: &str, value: f64| Act::Dial { dial: dial.to_owned(), value: Value::Number(value) };
         assert_eq!(scaling(&[]), (Value::Number(5.0), Value::Number(2.0), 2));
         let rate = [(20, turned("rate-one", 60.0))];
-        assert_eq!(scaling(&rate), (Value::Number(60.0), Value::Number(2.0), 2), "only what was set");
+        assert_eq!(scaling(&rate), (Value::Number(60.0), Value::Number(2.0), 2), "other settings still change");
         // An event that would change only overridden settings does not fire, so its notice is not shown.
         let cores = [(20, turned("cores", 24.0))];
         assert_eq!(scaling(&cores), (Value::Number(5.0), Value::Number(24.0), 1));
@@ -154,8 +154,8 @@ mod tests {
 
     /// Sets a parameter before the start. Returns the number of load schedules left and whether each event can fire.
     fn scheduled_after_setting(name: &str, dial: &str, value: Value) -> (usize, Vec<bool>) {
-        let document = builtin(name).expect("it is built in");
-        let set = document.with_settings(&[(dial.to_owned(), value)]).expect("it is a dial");
+        let document = builtin(name).expect("built-in scenario");
+        let set = document.with_settings(&[(dial.to_owned(), value)]).expect("known parameter");
         let comes = |cue: &super::super::Cue| cue.at.is_some() || cue.when.is_some();
         (set.load.len(), set.cues.iter().map(comes).collect())
     }
@@ -163,12 +163,12 @@ mod tests {
     #[test]
     fn parameters_set_before_the_start_are_overrides() {
         let rate =
-            builtin("scaling").expect("it is built in").with_settings(&[("rate-one".to_owned(), Value::Number(60.0))]);
-        let document = Rc::new(rate.expect("it is a dial"));
-        let mut run = Run::new(document.clone(), document.seed).expect("it runs");
+            builtin("scaling").expect("built-in scenario").with_settings(&[("rate-one".to_owned(), Value::Number(60.0))]);
+        let document = Rc::new(rate.expect("known parameter"));
+        let mut run = Run::new(document.clone(), document.seed).expect("valid document");
         for second in [1, 20, 70] {
             run.run_until(Time(second * 1_000_000), &mut ());
-            let crowd = run.world.node(run.world.find("crowd-1").expect("it is there")).expect("it is there");
+            let crowd = run.world.node(run.world.find("crowd-1").expect("node exists")).expect("node exists");
             assert_eq!(crowd.get("rate"), Some(Value::Number(60.0)), "after {second} s");
         }
         // The other client group's load schedule and the machine's two events remain. An event that sets only the

@@ -28,7 +28,7 @@ pub fn pages() -> [(&'static str, String); 3] {
     ]
 }
 
-/// Replaces what is between `<!-- kinds -->` and `<!-- /kinds -->` with [`kinds`], and likewise [`checks`] and [`words`].
+/// Puts [`kinds`] between the markers `<!-- kinds -->` and `<!-- /kinds -->`, and likewise [`checks`] and [`words`].
 ///
 /// # Errors
 /// Names the marker that is missing.
@@ -58,7 +58,7 @@ fn table(headings: &[&str], rows: impl Iterator<Item = String>) -> String {
     format!("| {} |\n|{}\n{rows}", headings.join(" | "), "---|".repeat(headings.len()))
 }
 
-/// The tables of the schema that have been found so far, each with its title.
+/// The schema's tables discovered so far, each with its title, shape and keys.
 #[derive(Default)]
 struct Sections(Vec<(String, Shape, Vec<&'static str>)>);
 

@@ -1,4 +1,4 @@
-//! The scenario document (groups, links, load, events, parameters, checks and lesson) and the run that it describes.
+//! The scenario document (groups, links, load, triggers, parameters, checks and lesson) and the run that it describes.
 //!
 //! Documents are untrusted input: parsing enforces size limits and reports each problem with its path. A [`Run`] is
 //! deterministic: the same document, seed and actions produce the same records, however often it is paused or cloned.

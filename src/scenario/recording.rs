@@ -34,20 +34,20 @@ pub(super) const MAX_NAME: usize = 160;
 /// The number of warnings listed for one recording. The rest are counted.
 const MAX_WARNINGS: usize = 10;
 
-/// A recording that has been read.
+/// A parsed recording.
 #[derive(Debug)]
 pub struct Recording {
     /// The scenario that replays it.
     pub document: Document,
     /// The violation of linearizability in a history.
     pub broken: Option<Violation>,
-    /// Everything in the file that the scenario leaves out or could not make sense of.
+    /// The parts of the file that were omitted or could not be parsed.
     pub warnings: Vec<Problem>,
     /// Whether it is a history, to which a model and an initial value apply.
     pub is_history: bool,
 }
 
-/// What a recording's file does not say.
+/// Options for reading a recording.
 #[derive(Clone, Debug, PartialEq)]
 pub struct RecordingOptions {
     /// The model that a history is checked against. By default it is inferred from the operations.

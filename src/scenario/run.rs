@@ -1,4 +1,4 @@
-//! A run: the world built from a document, with its scheduled events (cues), checks and metrics.
+//! A run: the world built from a document, with its triggers, checks and metrics.
 
 mod copies;
 mod verdicts;
@@ -25,24 +25,24 @@ pub struct Run {
     pub world: World,
     pub metrics: Metrics,
     document: Rc<Document>,
-    /// Timed cues and load steps, sorted by time. Those before `next_timed` are done.
+    /// Timed triggers and load steps, sorted by time. Those before `next_timed` are done.
     timed: Rc<Vec<(Time, Timed)>>,
     next_timed: usize,
     /// The state of each fault plan, in document order.
     plans: Vec<PlanState>,
-    /// Conditional cues that have not fired yet, with their indices in the document.
+    /// Conditional triggers that have not fired yet, with their indices in the document.
     waiting: Vec<(usize, Watch)>,
-    /// Conditional cues that are ready to fire. Always empty between events.
+    /// Conditional triggers that are ready to fire. Always empty between events.
     due: Vec<usize>,
     /// The time at which conditions are next polled: the end of the current [`GLANCE`] interval.
     glance_at: Time,
-    /// The index and time of each cue that has fired.
+    /// The index and time of each trigger that has fired.
     given: Rc<Vec<(usize, Time)>>,
     /// The user's overrides, which scheduled actions must not change.
     held: Overrides,
     tasks: Vec<Tasks>,
     reading: Option<Reading>,
-    /// The record kinds that can affect a cue or a task.
+    /// The record kinds that can affect a trigger or a task.
     watched: KindSet,
     checks: Vec<Checker>,
     /// The indices of the checks that still wait for their first event.
@@ -50,7 +50,7 @@ pub struct Run {
     skipped: Rc<Vec<Skipped>>,
     /// The earliest time at which a check must run even if no event occurs.
     due_check: Option<Time>,
-    /// The time of the next step that is not an engine event: a timed cue, a planned fault or a due check.
+    /// The time of the next step that is not an engine event: a timed trigger, a planned fault or a due check.
     /// `u64::MAX` if there is none.
     next_scheduled_at: Time,
     violations: Rc<Vec<Violation>>,
@@ -58,7 +58,7 @@ pub struct Run {
     broken: u64,
     /// The position of the latest violation of each violated property.
     last_broken: Rc<Vec<(Rc<str>, Place)>>,
-    /// The number of steps taken: events, timed cues and actions.
+    /// The number of steps taken: events, timed triggers and actions.
     steps: u64,
     /// The records of the current event. Always empty between events.
     fresh: Vec<Record>,
@@ -166,7 +166,7 @@ impl Run {
                 timed.push((step.at, Timed::Act(act)));
             }
         }
-        // The sort is stable: at equal times, cues come before load steps, each in document order.
+        // The sort is stable: at equal times, triggers come before load steps, each in document order.
         timed.sort_by_key(|(at, _)| *at);
         let mut metrics = Metrics::default();
         for condition in document.conditions() {
@@ -235,7 +235,7 @@ impl Run {
     pub fn broken_checks(&self) -> usize {
         self.last_broken.len()
     }
-    /// Returns the number of steps taken (events, timed cues and actions), which orders positions within a microsecond.
+    /// Returns the number of steps taken (events, triggers and actions), which orders positions within a microsecond.
     pub fn steps(&self) -> u64 {
         self.steps
     }
@@ -265,7 +265,7 @@ impl Run {
     pub fn tasks(&self, step: usize) -> &[Option<Time>] {
         self.tasks.get(step).map_or(&[], |tasks| &tasks.done)
     }
-    /// Notes that the user has had a lesson step open since `from`. Repeating the call keeps the progress.
+    /// Records that the user has had a lesson step open since `from`. Repeating the call keeps the progress.
     pub fn read(&mut self, step: usize, from: Place) {
         if self.reading.as_ref().is_some_and(|reading| (reading.step, reading.from) == (step, from)) {
             return;
@@ -287,7 +287,7 @@ impl Run {
     fn lesson_step(&self, step: usize) -> Option<&Step> {
         self.document.lesson.as_ref()?.steps.get(step)
     }
-    /// Returns the index in the document and the time of each cue that has fired.
+    /// Returns the index in the document and the time of each trigger that has fired.
     pub fn given(&self) -> &[(usize, Time)] {
         &self.given
     }
@@ -307,7 +307,7 @@ impl Run {
         std::hash::Hasher::finish(&digest)
     }
 
-    /// Returns the time of the next step: an event, a timed cue, a planned fault or a due check.
+    /// Returns the time of the next step: an event, a timed trigger, a planned fault or a due check.
     #[inline]
     pub fn next_at(&self) -> Option<Time> {
         if self.world.halted().is_some() {
@@ -317,7 +317,7 @@ impl Run {
         self.world.next_at().map(|event| event.min(self.next_scheduled_at)).or(next_scheduled_at)
     }
 
-    /// Takes one step. Within a microsecond, engine events come first, then timed cues, then fault plans, then due
+    /// Takes one step. Within a microsecond, engine events come first, then timed triggers, then fault plans, then due
     /// checks. Returns `false` if nothing is left to do.
     pub fn step(&mut self, sink: &mut dyn Sink) -> bool {
         if self.world.next_at().is_some_and(|event| event <= self.next_scheduled_at) {
@@ -407,7 +407,7 @@ impl Run {
         self.steps += 1;
     }
 
-    /// Fires a cue. A cue that would change only overridden settings is skipped, because its notice would be false.
+    /// Fires a trigger, unless it would change only overridden settings, in which case its notice would be false.
     fn fire_cue(&mut self, place: usize) {
         let document = self.document.clone();
         let acts = document.cues.get(place).map_or(&[][..], |cue| &cue.then);
@@ -424,13 +424,13 @@ impl Run {
         }
     }
 
-    /// Passes the new records to metrics, checks, tasks and cues, and fires the cues that they trigger. This runs only
+    /// Passes the new records to metrics, checks, tasks and triggers, and fires the ready triggers. This runs only
     /// after a step and never on a pause, because the time at which the user pauses must not change the run.
     fn settle(&mut self, sink: &mut dyn Sink) {
         loop {
             self.watch();
             sink.take_all(&mut self.fresh);
-            // One cue can trigger another. Each fires only once, so the loop terminates.
+            // One trigger can set off another. Each fires only once, so the loop terminates.
             if self.due.is_empty() {
                 return;
             }
@@ -440,7 +440,7 @@ impl Run {
         }
     }
 
-    /// Builds the context in which cues, tasks and checks are evaluated.
+    /// Builds the context in which triggers, tasks and checks are evaluated.
     fn around<'a>(world: &'a World, metrics: &'a Metrics, broken: &'a [(Rc<str>, Place)]) -> Surroundings<'a> {
         Surroundings { world, metrics, broken, since: Place::default() }
     }
@@ -485,6 +485,7 @@ impl Run {
         }
     }
 
+    /// Feeds the current step's records to metrics and checks, and to the triggers and tasks that they can affect.
     fn watch(&mut self) {
         for record in &self.fresh {
             debug_assert!(
@@ -516,7 +517,7 @@ impl Run {
         }
     }
 
-    /// Passes the new records to cues and tasks.
+    /// Passes the new records to triggers and tasks.
     fn follow(&mut self, kind_set: KindSet, glance: bool) {
         let (around, fresh) = (Run::around(&self.world, &self.metrics, &self.last_broken), &self.fresh);
         for (place, watch) in &mut self.waiting {
@@ -532,7 +533,7 @@ impl Run {
         self.update_watched_kinds();
     }
 
-    /// Recomputes the record kinds that can affect a cue or a task.
+    /// Recomputes the record kinds that can affect a trigger or a task.
     fn update_watched_kinds(&mut self) {
         let tasks = self.tasks.iter().chain(self.reading.as_ref().map(|reading| &reading.tasks)).map(Tasks::kind_set);
         let kind_set = self.waiting.iter().map(|(_, watch)| watch.kind_set()).chain(tasks);

@@ -67,7 +67,7 @@ impl Document {
 }
 
 impl<'a> Reporters<'a> {
-    /// Collects the document's groups and the components that its cues add.
+    /// Collects the document's groups and the components that its triggers add.
     pub fn of(document: &'a Document) -> Reporters<'a> {
         let groups = document.groups.iter().filter_map(|group| Some((kind(&group.kind)?, Some(group))));
         let added = document.cues.iter().flat_map(|cue| &cue.then).filter_map(|act| match act {
@@ -86,7 +86,7 @@ impl<'a> Reporters<'a> {
         reporters
     }
 
-    /// Explains what a check reads that nothing reports, if there is such a thing.
+    /// Returns a message if a check reads a metric, event or role that no component reports.
     pub fn missing_for_check(&self, rule: &CheckRule) -> Option<String> {
         match &rule.0 {
             Promise::Conserved { entered, left, inside, at, .. } => {
@@ -142,7 +142,7 @@ impl<'a> Reporters<'a> {
         self.at(at).flat_map(enabled)
     }
 
-    /// Returns whether a group has the settings that a metric requires, or can get them from a parameter or a cue.
+    /// Returns whether a group has the settings that a metric requires, or can get them from a parameter or a trigger.
     fn is_enabled(&self, metric: &Metric, kind: &Kind, group: &Group) -> bool {
         let satisfied = |(setting, value): &(&str, &str)| {
             kind.setting(setting, &group.config).is_some_and(|(_, initial)| initial.to_string() == *value)
@@ -211,7 +211,7 @@ impl<'a> Reporters<'a> {
     }
 }
 
-/// Rejects a duration as the bound of a figure that is not one, which would compare it with millions.
+/// Rejects a duration as the bound of a statistic that is not a duration. It would be compared in microseconds.
 fn comparable(name: &str, unit: Unit, stat: Stat, timed: bool) -> Result<(), String> {
     let name = Vocabulary::Metric.standard(name);
     match (stat, unit) {

@@ -114,7 +114,7 @@ impl Document {
     }
 
     /// Returns the document with parameters set before the start. Scheduled changes to those parameters are removed,
-    /// because the user's value takes precedence, as it does during a run (see `held.rs`).
+    /// because the user's value takes precedence, as it does during a run (see `overrides.rs`).
     ///
     /// # Errors
     /// Fails for an unknown parameter or an invalid value.

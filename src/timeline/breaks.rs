@@ -5,10 +5,10 @@ use crate::scenario::{Condition, GLANCE, Run, Watch};
 use crate::sim::Time;
 use crate::trace::{Stat, WINDOW, kind_word};
 
-/// How many breakpoints there may be. Further ones are refused.
+/// The maximum number of breakpoints. Further ones are rejected.
 pub const MAX_BREAKS: usize = 32;
 
-/// What a run stops at.
+/// The condition of a breakpoint.
 #[derive(Clone, Debug, PartialEq)]
 pub enum Break {
     /// A point in time.
@@ -45,9 +45,9 @@ struct Watched {
     of: Break,
     /// Set for [`Break::State`].
     watch: Option<Watch>,
-    /// Whether the condition held at the last check. Breakpoints are edge-triggered.
+    /// Whether the condition held at the last evaluation. Breakpoints are edge-triggered.
     held: bool,
-    /// The number of violations at the last check.
+    /// The number of violations at the last evaluation.
     broken: u64,
 }
 
@@ -58,6 +58,7 @@ pub(super) struct Breaks {
     /// Whether breakpoints are enabled. Seeking disables them.
     active: bool,
     fresh: Vec<Record>,
+    /// The index of the last [`GLANCE`] interval in which conditions were polled.
     glanced: u64,
     /// The index of the breakpoint that stopped the run.
     hit: Option<usize>,

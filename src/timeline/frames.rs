@@ -1,4 +1,4 @@
-//! Keyframes: snapshots of a run that bound how far a seek has to replay.
+//! Snapshots of a run, which bound how far a seek has to replay.
 
 use std::rc::Rc;
 
@@ -7,22 +7,22 @@ use crate::sim::{Micros, Scale, Time};
 
 use super::moment::{Cursor, Stamped};
 
-/// The minimum number of steps between keyframes.
+/// The minimum number of steps between snapshots.
 const KEYFRAME_STEPS: u64 = 1_000;
 /// Snapshots of large worlds cost more, so the minimum grows by `STEPS_A_NODE` per node, up to this value.
 const CROWDED_STEPS: u64 = 5_000;
 const STEPS_A_NODE: u64 = 10;
-/// The step of the first keyframe. It is late so that opening and playing a page does not need the snapshot code.
+/// The step of the first snapshot. It is late so that opening and playing a page does not need the snapshot code.
 pub const FIRST_KEYFRAME: u64 = 5_000;
-/// How many keyframes are kept. Beyond it they are thinned out.
+/// The maximum number of snapshots. Beyond it, the least useful one is evicted.
 pub const MAX_KEYFRAMES: usize = 512;
-/// The memory budget for keyframes, as measured by [`Run::weight`]. Three are kept regardless of size.
+/// The memory budget for snapshots, as measured by [`Run::weight`]. Three are kept regardless of size.
 pub const MAX_BYTES: usize = 64_000_000;
 /// How much log should precede the target of a seek.
 const RUN_UP: Micros = crate::model::state::HISTORY;
 /// The maximum number of extra steps replayed to rebuild that log.
 const RUN_UP_STEPS: u64 = 10_000;
-/// The extra steps replayed in any case if a keyframe is that close, since 3 s of a slow run contain few records.
+/// The extra steps replayed in any case if a snapshot is that close, since 3 s of a slow run contain few records.
 const LOOK_BACK: u64 = 3 * KEYFRAME_STEPS / 2;
 /// Returns the time from which a seek to `at` logs records, in a run that took `steps` steps to reach `now`.
 pub(super) fn run_up(at: Time, (now, steps): (Time, u64)) -> Time {
@@ -34,7 +34,7 @@ pub(super) fn run_up(at: Time, (now, steps): (Time, u64)) -> Time {
     Time(at.0.saturating_sub(u64::try_from(back).unwrap_or(u64::MAX)))
 }
 
-/// Keyframes within this many steps of the cursor are thinned last while the user steps backward.
+/// Snapshots within this many steps of the cursor are evicted last while the user steps backward.
 const NEAR: u64 = 8 * CROWDED_STEPS;
 
 /// A snapshot of a run, valid for all branches that start with the same actions.
@@ -47,7 +47,7 @@ pub(super) struct Keyframe {
     now: Time,
     steps: u64,
     weight: Scale,
-    /// The number of bytes not shared with the previous keyframe.
+    /// The number of bytes not shared with the previous snapshot.
     alone: usize,
 }
 
@@ -74,16 +74,16 @@ pub(super) fn is_on_branch(acts: &Rc<Vec<Stamped>>, done: usize, now: Time, cour
     same && course.get(done).is_none_or(|next| next.at >= now)
 }
 
-/// The keyframes of all branches, sorted by step. The first is the start of the run.
+/// The snapshots of all branches, sorted by step. The first is the start of the run.
 pub(super) struct Frames {
     frames: Vec<Keyframe>,
-    /// Whether extra keyframes are taken between existing ones, for stepping backward.
+    /// Whether extra snapshots are taken between existing ones, for stepping backward.
     pub dense: bool,
-    /// The number of bytes that they may hold.
+    /// The memory budget, in bytes.
     budget: usize,
-    /// The earliest step at which another keyframe may be due.
+    /// The earliest step at which another snapshot may be due.
     next: u64,
-    /// The current spacing of keyframes, in steps.
+    /// The current spacing of snapshots, in steps.
     pace: u64,
 }
 
@@ -103,7 +103,7 @@ impl Frames {
         self.frames.iter().map(|frame| frame.alone).sum()
     }
 
-    /// Recomputes the unshared size of the keyframe at an index.
+    /// Recomputes the unshared size of the snapshot at an index.
     fn weigh(&mut self, index: usize) {
         if let Some([before, frame]) = self.frames.get_mut(index.wrapping_sub(1)..=index) {
             frame.alone = frame.weight.beside(Some(&before.weight));
@@ -114,7 +114,7 @@ impl Frames {
         self.frames.len()
     }
 
-    /// Returns the keyframe from which to seek to `cursor`: the last one before it, or a slightly earlier one so that
+    /// Returns the snapshot from which to seek to `cursor`: the last one before it, or a slightly earlier one so that
     /// some log is rebuilt. Falls back to the start.
     pub fn before(&self, cursor: Cursor, course: &Rc<Vec<Stamped>>) -> &Keyframe {
         let usable = |frame: &&Keyframe| {
@@ -131,17 +131,17 @@ impl Frames {
         earlier.filter(|frame| within(frame, RUN_UP_STEPS)).unwrap_or(close)
     }
 
-    /// Resets the keyframe schedule after a seek.
+    /// Resets the snapshot schedule after a seek.
     pub fn moved(&mut self, steps: u64) {
         self.next = steps + 1;
     }
 
-    /// Returns whether a keyframe may be due. Cheap enough to call on every step.
+    /// Returns whether a snapshot may be due. Cheap enough to call on every step.
     pub fn wants(&self, steps: u64) -> bool {
         steps >= self.next
     }
 
-    /// Takes a keyframe, if there is none near.
+    /// Takes a snapshot, unless this branch has one nearby.
     pub fn take(&mut self, run: &mut Run, acts: &Rc<Vec<Stamped>>, next_act: usize) {
         let steps = run.steps();
         let on_way = |frame: &&Keyframe| is_on_branch(&frame.acts, frame.next_act, frame.now, acts);
@@ -152,7 +152,7 @@ impl Frames {
         // Use the minimum spacing while the user steps backward.
         let pace = if after.is_some() && self.dense { least } else { self.pace.max(least) };
         self.next = before.max(steps.saturating_sub(pace)) + pace;
-        // Thinning never leaves a gap of 3 intervals, but the delay before the first keyframe does.
+        // Eviction never leaves a gap of 3 intervals, but the delay before the first snapshot does.
         let wide = |after: u64| self.dense || after - before >= 3 * pace;
         if let Some(after) = after.filter(|after| !wide(*after) || after - steps < pace / 2) {
             self.next = self.next.max(after);
@@ -168,7 +168,7 @@ impl Frames {
         self.set_budget(self.budget, steps, acts);
     }
 
-    /// Thins the keyframes until they fit in `budget` bytes, for a run that is at this step of this branch.
+    /// Evicts snapshots until they fit in `budget` bytes, for a run that is at this step of this branch.
     pub fn set_budget(&mut self, budget: usize, steps: u64, acts: &Rc<Vec<Stamped>>) {
         self.budget = budget;
         while self.frames.len() > MAX_KEYFRAMES || self.frames.len() > 3 && self.held() > budget {
@@ -176,7 +176,7 @@ impl Frames {
         }
     }
 
-    /// Removes the keyframe that leaves the smallest gap, preferring other branches. Never removes the start.
+    /// Removes the snapshot that leaves the smallest gap, preferring other branches. Never removes the start.
     fn thin(&mut self, here: u64, course: &Rc<Vec<Stamped>>) {
         let last = self.frames.len() - 1;
         let cost = |index: &usize| {

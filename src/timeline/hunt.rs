@@ -64,7 +64,7 @@ struct ShrinkState {
     fewer: bool,
 }
 
-/// A counterexample.
+/// A run that violates a property, with the faults that cause the violation.
 #[derive(Clone, Debug)]
 pub struct Found {
     /// The shrunk run, with its cursor at the violation.
@@ -214,7 +214,7 @@ impl Hunt {
         Some(Found { moment, broken: broken.clone(), faults, fewest, run: self.runs })
     }
 
-    /// A run with these faults, at its beginning.
+    /// Returns the inputs of a run with these faults.
     fn moment(&self, seed: u64, faults: &[Fault]) -> Moment {
         let mut acts = self.built.clone();
         for fault in faults.iter().flatten() {

@@ -1,7 +1,7 @@
 //! Time travel: seeking, branching, breakpoints and fault search.
 //!
 //! A history is a document, a seed, settings and a list of actions. Runs are deterministic, so any point of a history
-//! can be restored exactly by replaying from a keyframe (a snapshot).
+//! can be restored exactly by replaying from a snapshot.
 
 mod breaks;
 mod frames;
@@ -109,7 +109,7 @@ impl Timeline {
         })
     }
 
-    /// The history of a moment, at the moment's cursor.
+    /// Creates the history of a moment and seeks to its cursor.
     ///
     /// # Errors
     /// As [`Timeline::new`]. Actions that cannot be applied are skipped, as in the original run.
@@ -119,7 +119,7 @@ impl Timeline {
         Ok(timeline)
     }
 
-    /// The history of a moment, at its beginning.
+    /// Creates the history of a moment, positioned at the start.
     ///
     /// # Errors
     /// As [`Timeline::new`].
@@ -129,11 +129,11 @@ impl Timeline {
         Ok(timeline)
     }
 
-    /// The run as it is at the cursor.
+    /// Returns the run's state at the cursor.
     pub fn run(&self) -> &Run {
         &self.run
     }
-    /// The document as it was given, without the settings.
+    /// Returns the original document, without the parameter settings applied.
     pub fn document(&self) -> &Rc<Document> {
         &self.document
     }
@@ -152,7 +152,7 @@ impl Timeline {
     pub fn reached(&self) -> Time {
         self.tree.here().reached
     }
-    /// The records up to the cursor, as far back as they are kept.
+    /// Returns the retained records up to the cursor.
     pub fn log(&self) -> &Log {
         &self.log
     }
@@ -160,11 +160,10 @@ impl Timeline {
     pub fn tape(&self) -> &Tape {
         &self.tree.here().tape
     }
-    /// Returns the keyframes' size in bytes, counting shared data once. At most about [`MAX_BYTES`].
+    /// Returns the snapshots' size in bytes, counting shared data once. At most about [`MAX_BYTES`].
     pub fn held(&self) -> usize {
         self.frames.held()
     }
-    /// How many keyframes there are.
     pub fn keyframes(&self) -> usize {
         self.frames.count()
     }
@@ -222,7 +221,7 @@ impl Timeline {
         self.run.read(step, self.reads.1);
     }
 
-    /// Ends the history; see [`Run::conclude`].
+    /// Runs the final checks; see [`Run::conclude`].
     pub fn conclude(&mut self) {
         self.run.conclude();
     }
@@ -237,7 +236,7 @@ impl Timeline {
         self.breaks.watch(active, &self.run);
     }
 
-    /// The breakpoint at which the run has stopped.
+    /// Returns the breakpoint at which the run stopped, if any.
     pub fn stopped_at(&self) -> Option<&Break> {
         self.breaks.hit()
     }
@@ -346,7 +345,7 @@ impl Timeline {
         self.frames.set_budget(bytes, self.run.steps(), &self.tree.here().acts);
     }
 
-    /// Sets whether extra keyframes are taken between existing ones, to speed up stepping backward.
+    /// Sets whether extra snapshots are taken between existing ones, to speed up stepping backward.
     pub fn set_dense(&mut self, dense: bool) {
         self.frames.dense = dense;
     }
@@ -357,7 +356,7 @@ impl Timeline {
         self.go_on(cursor, u64::MAX);
     }
 
-    /// Starts a seek from the current position or the best keyframe. [`Timeline::go_on`] completes it.
+    /// Starts a seek from the current position or the best snapshot. [`Timeline::go_on`] completes it.
     pub fn seek_towards(&mut self, cursor: Cursor) {
         let done = self.depart();
         self.start_seek(cursor, &done);
@@ -442,7 +441,7 @@ impl Timeline {
         true
     }
 
-    /// This history with its cursor, as a value that can be shared.
+    /// Returns the inputs up to the cursor, as a value that can be shared.
     pub fn moment(&self) -> Moment {
         Moment {
             document: self.document.clone(),

@@ -11,14 +11,14 @@ use super::story::Story;
 /// The maximum number of marks. Beyond it, every second mark in the older half is dropped, except violations.
 pub const MAX_MARKS: usize = 2_000;
 
-/// What kind of thing a mark stands for.
+/// The category of a mark, which determines how it is drawn.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
 pub enum MarkKind {
     /// A fault began.
     Fault,
     /// A node recovered or a fault was healed.
     Recovery,
-    /// Something else was changed.
+    /// A setting, link or message was changed in a way that is not a fault.
     Change,
     /// A failure detector suspected a node.
     Notice,
@@ -61,7 +61,7 @@ impl Tape {
         self.until
     }
 
-    /// Whether it has seen this record, and all before it.
+    /// Returns whether this record, and every earlier one, has been processed.
     #[inline]
     pub(super) fn knows(&self, record: RecordId) -> bool {
         record <= self.seen

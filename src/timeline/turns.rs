@@ -16,7 +16,7 @@ pub(super) struct Undone {
     before: Vec<Before>,
 }
 
-/// A suspended history, with all its branches but no keyframes.
+/// A suspended history, with all its branches but no snapshots.
 pub struct Shelved {
     /// The position when it was suspended.
     pub moment: Moment,

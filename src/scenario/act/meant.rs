@@ -1,4 +1,4 @@
-//! Actions in a task's demonstration, which can select a node by its current state: `@leader`, `@servers:follower`,
+//! Selectors, with which an action in a task's demonstration picks a node by its state: `@leader`, `@servers:follower`,
 //! `@star`.
 
 use crate::model::World;

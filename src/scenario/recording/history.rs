@@ -18,7 +18,7 @@ pub(crate) use syntax::Syntax;
 /// One line of a history: the invocation or the completion of an operation.
 #[derive(Debug)]
 struct Event {
-    /// From 1. If several events share a line, as in a compact JSON array, it is the event's position instead.
+    /// The 1-based line number, or the event's position if several events share a line, as in a compact JSON array.
     line: u32,
     process: Rc<str>,
     kind: Kind,
@@ -91,7 +91,7 @@ impl History {
         Ok(History { events, operations, warnings })
     }
 
-    /// Describes the first place where both `time` and `index`, as far as the file has them, run backward.
+    /// Describes the first pair of consecutive events whose `time` and `index`, where present, both decrease.
     pub fn disorder(&self) -> Option<String> {
         let clients = || self.events.iter().filter(|event| event.is_client());
         clients().zip(clients().skip(1)).find_map(|(before, after)| {

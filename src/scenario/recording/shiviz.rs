@@ -25,7 +25,7 @@ struct Event {
     line: u32,
     /// An index into the names of the hosts.
     host: usize,
-    /// The number of events of each host that happened before it or are it, ascending by host.
+    /// The vector clock, as (host, counter) pairs sorted by host.
     clock: Vec<(usize, u64)>,
     text: String,
 }
@@ -82,7 +82,7 @@ pub(super) fn read(text: &str, execution: usize) -> Result<Replay, Problem> {
     })
 }
 
-/// Splits events into executions where no heading does: a host whose clock starts at 1 again has been run again.
+/// Splits executions that no heading separates: a new one begins when a host's clock restarts at 1.
 fn split_at_restarts(events: Vec<Event>) -> Vec<Vec<Event>> {
     let mut starts: BTreeMap<usize, usize> = BTreeMap::new();
     let mut executions: Vec<Vec<Event>> = Vec::new();

@@ -1,3 +1,5 @@
+//! Tests that read histories and ShiViz logs and replay them.
+
 use std::rc::Rc;
 
 use crate::model::{Fact, Judged, Step, What};
@@ -9,9 +11,9 @@ use super::*;
 /// Runs a recording to its end and collects its records.
 fn run(text: &str) -> (Run, Vec<crate::model::Record>) {
     let document =
-        recording(text).expect("it is a recording").unwrap_or_else(|problems| panic!("{problems:?}")).document;
+        recording(text).expect("recognized format").unwrap_or_else(|problems| panic!("{problems:?}")).document;
     let length = document.length;
-    let mut run = Run::new(Rc::new(document), 1).expect("it has no problems");
+    let mut run = Run::new(Rc::new(document), 1).expect("valid document");
     let mut records = Vec::new();
     run.run_until(Time(length.0), &mut records);
     (run, records)
@@ -97,7 +99,7 @@ fn history_is_replayed_and_checked() {
             (6_000, 0, Step::Ok),
         ]
     );
-    assert_eq!(run.broken(), 1, "it is not linearizable");
+    assert_eq!(run.broken(), 1, "a stale read is not linearizable");
     assert_eq!(run.violations()[0].at, Time(5_000));
     assert!(run.world.find("nemesis").is_some() && run.world.find("client-2").is_some());
     let right =
@@ -138,7 +140,7 @@ fn crashed_process_continues_under_a_new_number() {
 {:process 1 :type :ok :f :write :value 2}";
     let (run, _) = run(text);
     let names: Vec<&str> = run.world.nodes().map(|(_, node)| &*node.name).collect();
-    assert_eq!(names, ["system", "client-0", "client-1"], "by their numbers");
+    assert_eq!(names, ["system", "client-0", "client-1"], "process 2 continues in the lane of process 0");
     assert_eq!(run.broken(), 0);
 }
 
@@ -177,12 +179,12 @@ fn a_long_history_is_drawn_in_part_and_checked_in_full() {
     let short: String = text.split_inclusive('\n').take(100).collect();
     assert_eq!(run(&short).0.judged(), Judged::Holds);
     let stale = "{:process 1 :type :invoke :f :read :time 0}\n{:process 1 :type :ok :f :read :value 7 :time 1}\n";
-    assert_eq!(run(&(stale.to_owned() + &text)).0.judged(), Judged::Broken, "what was read is judged");
+    assert_eq!(run(&(stale.to_owned() + &text)).0.judged(), Judged::Broken, "a violation at the start is reported");
 }
 
 #[test]
 fn recordings_reject_actions() {
     let (mut run, _) = run(LOG);
     let told = run.act(&super::super::Act::Kill { node: "server".to_owned(), disk: false }, &mut ());
-    assert!(told.expect_err("it is over").contains("recording"));
+    assert!(told.expect_err("recordings are read-only").contains("recording"));
 }

@@ -15,7 +15,7 @@ use super::Run;
 /// The number of skipped actions that a run lists. Later ones are dropped.
 const MAX_SKIPPED: usize = 100;
 
-/// An action of a link or a cue that could not be performed.
+/// An action of a link or a trigger that could not be performed.
 #[derive(Clone, Debug, PartialEq)]
 pub struct Skipped {
     pub at: Time,
@@ -75,7 +75,7 @@ impl Run {
         rule.is_some_and(|rule| self.reporters().missing_for_check(rule).is_some())
     }
 
-    /// Notes the checks for which the current records are the first evidence.
+    /// Removes from `unobserved` the checks for which the current records are the first evidence.
     pub(super) fn note_evidence(&mut self) {
         let starts =
             |index: &usize| self.fresh.iter().any(|record| self.checks[*index].is_evidence(record, &self.world));

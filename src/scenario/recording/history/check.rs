@@ -9,7 +9,7 @@ use crate::scenario::{Problem, Tree};
 
 use super::{Event, History};
 
-/// Floats from 2⁵³ on cannot be told from their neighbors.
+/// Floats from 2⁵³ on cannot represent every integer.
 const MAX_EXACT_FLOAT: f64 = 9_007_199_254_740_992.0;
 
 /// The result of checking a history.
@@ -29,7 +29,7 @@ pub(crate) enum Checked {
 }
 
 impl History {
-    /// Checks the whole history. `go_on` is called with the number of search steps so far.
+    /// Checks the whole history. `go_on` receives the number of search steps so far and returns `false` to give up.
     ///
     /// # Errors
     /// Fails on an operation that does not fit the model.

@@ -19,7 +19,7 @@ pub struct Graph<'a> {
 
 impl<'a> Graph<'a> {
     pub fn new(events: &'a [Event], hosts: &[String], warnings: &mut Vec<Problem>) -> Graph<'a> {
-        // A host's own clock orders its events, wherever their lines stand.
+        // A host's own clock entry orders its events, regardless of line order.
         let mut by_number: BTreeMap<(usize, u64), usize> = BTreeMap::new();
         for (index, event) in events.iter().enumerate() {
             let first = *by_number.entry((event.host, event.number())).or_insert(index);
@@ -106,7 +106,7 @@ impl<'a> Graph<'a> {
     }
 }
 
-/// Keeps the events that no other of them has seen. The receiver learned of the rest indirectly.
+/// Keeps the candidates that happen before no other candidate. The receiver learned of the rest transitively.
 fn direct(events: &[Event], learned: Vec<usize>) -> Vec<usize> {
     let has_seen = |one: usize, other: usize| events[one].seen_of(events[other].host) >= events[other].number();
     let mut direct: Vec<usize> = Vec::new();
