@@ -18,24 +18,22 @@ use super::protocol::{Told, degrees, law};
 const NAME: &str = "steered";
 const PROMISE: &str = "While fewer than half of the components in each stage (sensors, computers, actuators) are \
     faulty, the elevator position matches a correct computer's command.";
-/// The number of recent rounds that are tracked.
 pub const ROUNDS: usize = 32;
 /// The number of redundant components per stage.
 const LANES: u32 = 3;
 
-/// The observations of one round.
 #[derive(Clone, Debug, Default)]
 struct Round {
     /// The readings of correct sensors, with their records.
     honest: Vec<(i64, RecordId)>,
     targets: Vec<i64>,
-    /// The number of sensors that misreported. `missing_samples` is the most inputs that any computer missed.
+    /// The number of sensors that misreported.
     liars: u32,
+    /// The maximum number of samples that any computer missed.
     missing_samples: u32,
-    /// The number of failed computers. `missing_commands` is the most commands that any actuator missed.
     broken: u32,
+    /// The maximum number of commands that any actuator missed.
     missing_commands: u32,
-    /// The number of failed actuators.
     stuck: u32,
 }
 

@@ -106,7 +106,6 @@ impl FlightComputer {
     }
 }
 
-/// Converts degrees to thousandths of a degree.
 fn thousandths(degrees: f64) -> i64 {
     (degrees * 1_000.0) as i64
 }

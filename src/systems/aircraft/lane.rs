@@ -19,7 +19,6 @@ crate::choice! {
 pub enum Timer {
     /// The voting window of a round has expired.
     Round(u64),
-    /// The component wears out.
     Fail,
 }
 

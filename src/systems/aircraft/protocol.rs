@@ -20,9 +20,9 @@ pub const ENVELOPE: i64 = 30_000;
 /// The limit to which the pitch is clamped.
 const MAX_PITCH: i64 = 90_000;
 
-/// The control law. Returns the elevator command that halves the error between `pitch` and the target `wish`.
+/// The control law. Returns the elevator command that halves the error between `pitch` and `wish`.
 pub fn law(wish: i64, pitch: i64) -> i64 {
-    // The next pitch is 1.1 × pitch + surface, and it should equal wish + (pitch − wish) ÷ 2.
+    // The next pitch is 1.1 × pitch + surface, and it should equal target + (pitch − target) ÷ 2.
     ((5 * wish - 6 * pitch) / 10).clamp(-TRAVEL, TRAVEL)
 }
 
@@ -55,7 +55,7 @@ pub struct Rounds {
 }
 
 impl Rounds {
-    /// Records one of the `of` samples expected in a round. Ignores late and duplicate samples.
+    /// Records a sample of a round that is complete with `of` samples. Ignores late and duplicate samples.
     pub fn take(&mut self, round: u64, from: NodeId, value: i64, of: usize) -> Taken {
         let mut taken = Taken::default();
         if self.closed.is_some_and(|closed| round <= closed) {
@@ -102,7 +102,7 @@ pub enum Told {
         command: i64,
         /// The number of missing sensor samples.
         missing: u32,
-        /// Whether the computer has a known fault.
+        /// Whether the computer is faulty (failed or injected; a design flaw does not count).
         broken: bool,
     },
     /// An actuator moved.
@@ -186,14 +186,14 @@ mod tests {
             }
             assert!(pitch.abs_diff(wish) < 50, "from {start} to {wish}: {pitch}");
         }
-        assert_eq!(airframe(10_000, law(10_000, 10_000), 0), 10_000, "it stays there");
+        assert_eq!(airframe(10_000, law(10_000, 10_000), 0), 10_000, "the target is a fixed point");
     }
 
     #[test]
     fn control_law_is_monotonic() {
         for wish in [-10_000, 0, 7_000] {
             let along: Vec<i64> = (-60..60).map(|pitch| law(wish, pitch * 1_000)).collect();
-            assert!(along.is_sorted_by(|one, next| one >= next), "what lies between two readings is steered between");
+            assert!(along.is_sorted_by(|one, next| one >= next), "the command falls as the pitch rises");
             assert!(along.iter().all(|command| command.abs() <= TRAVEL));
         }
     }
@@ -203,14 +203,14 @@ mod tests {
         let mut rounds = Rounds::default();
         let (one, two) = (NodeId(1), NodeId(2));
         assert_eq!(rounds.take(3, one, 10, 2), Taken { first: true, ..Taken::default() });
-        assert_eq!(rounds.take(3, one, 11, 2), Taken::default(), "nobody speaks twice");
+        assert_eq!(rounds.take(3, one, 11, 2), Taken::default(), "duplicates are ignored");
         assert!(rounds.take(3, two, 12, 2).last);
         assert_eq!(rounds.close(3), [(one, 10), (two, 12)]);
-        assert_eq!(rounds.take(3, one, 10, 2), Taken::default(), "it is over");
+        assert_eq!(rounds.take(3, one, 10, 2), Taken::default(), "the round is closed");
         for round in 4..4 + MAX_ROUNDS as u64 {
             assert_eq!(rounds.take(round, one, 0, 2).dropped, None);
         }
-        assert_eq!(rounds.take(99, one, 0, 2).dropped, Some(4), "the oldest is given up");
+        assert_eq!(rounds.take(99, one, 0, 2).dropped, Some(4), "the oldest round is evicted");
         rounds.forget(98);
         assert_eq!(rounds.close(50), []);
         assert_eq!(rounds.take(98, one, 0, 2), Taken::default());

@@ -66,7 +66,6 @@ crate::config! {
 
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub enum Timer {
-    /// Runs a metabolism step.
     Live,
     /// Reports the ledger and requests blood flow.
     Books,

@@ -16,7 +16,6 @@ const PROMISE: &str =
 /// The maximum number of organs tracked. Beyond it, the check is inconclusive.
 pub const WATCHED: usize = 1_024;
 
-/// The observed flows of one organ.
 #[derive(Clone, Debug, Default)]
 struct Seen {
     /// The total sent to the organ, minus losses.
@@ -100,7 +99,7 @@ impl Check for Flows {
                     }
                 }
             }
-            // A restarted organ has a new ledger, but blood in flight can still reach it, so keep `coming`.
+            // A restarted organ has a new ledger, but blood in flight can still reach it, so keep its inbound total.
             What::Booted => {
                 if let Some(seen) = self.organ(record.node, record.at) {
                     seen.sent = Content::default();

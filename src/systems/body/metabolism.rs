@@ -20,7 +20,6 @@ pub struct Keeper {
 }
 
 impl Keeper {
-    /// Records the initial content.
     pub fn begin(&mut self, holds: Content) {
         self.ledger.began = holds;
     }
@@ -49,7 +48,7 @@ impl Keeper {
         self.ledger.made.pour(came);
         self.ledger.used.pour(left);
     }
-    /// Reports the ledger as an event, with `holds` as the current content.
+    /// Reports the ledger as an event, with the organ's current content.
     pub fn tell<C>(&mut self, cx: &mut Context<C>, holds: Content)
     where
         C: Component<Message = Message>,
@@ -87,7 +86,6 @@ pub fn pass<C>(
     cx.send(next, Body::Blood { microlitres, content: out }.into());
 }
 
-/// Returns the linked heart, if any.
 pub fn heart<C>(cx: &Context<C>) -> Option<NodeId>
 where
     C: Component<Message = Message>,
@@ -104,7 +102,7 @@ pub struct Vessels {
 }
 
 impl Vessels {
-    /// Adjusts the flow within `least..=most` to move the venous oxygen level `holds` toward the target `target` (ml/l).
+    /// Adjusts the flow within `min_flow..=max_flow` to move the venous oxygen level toward `target` (ml/l).
     pub fn adjust(&mut self, holds: f64, target: f64, min_flow: u32, max_flow: u32) {
         let wider = 1.0 + 0.5 * (target - holds) / target.max(1.0);
         self.flow = ((f64::from(self.flow) * wider.clamp(0.8, 1.25)) as u32).clamp(min_flow, max_flow.max(min_flow));

@@ -61,7 +61,6 @@ impl Content {
     pub fn of(microlitres: u64, concentrations: [f64; 4]) -> Content {
         Content(concentrations.map(|one| (one * microlitres as f64 / 1e3) as u64))
     }
-    /// Returns the amount of a substance.
     pub fn get(&self, what: Substance) -> u64 {
         self.0[what as usize]
     }
@@ -69,7 +68,6 @@ impl Content {
     pub fn concentration(&self, what: Substance, microlitres: u64) -> f64 {
         self.get(what) as f64 * 1e3 / microlitres.max(1) as f64
     }
-    /// Adds an amount of a substance.
     pub fn add(&mut self, what: Substance, amount: u64) {
         self.0[what as usize] += amount;
     }
@@ -79,13 +77,12 @@ impl Content {
         self.0[what as usize] -= taken;
         taken
     }
-    /// Adds all of `other`.
     pub fn pour(&mut self, other: &Content) {
         for (own, more) in self.0.iter_mut().zip(other.0) {
             *own += more;
         }
     }
-    /// Removes and returns the fraction `microlitres / of` of every substance.
+    /// Removes and returns the share of every substance that a part of the total volume contains.
     pub fn draw(&mut self, microlitres: u64, of: u64) -> Content {
         self.draw_each(microlitres, [of; 4])
     }
@@ -150,7 +147,6 @@ pub fn carbon_pressure(held: f64) -> f64 {
     CARBON_AIM + (held - CARBON_HELD) / CARBON_SLOPE
 }
 
-/// The alveolar gas.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub struct Gas {
     /// The volume in µl (STPD).
@@ -304,7 +300,7 @@ mod tests {
     use super::*;
 
     fn near(found: f64, right: f64, tolerance: f64) {
-        assert!((found - right).abs() <= tolerance, "{found}, not {right}");
+        assert!((found - right).abs() <= tolerance, "expected {right}, got {found}");
     }
 
     #[test]

@@ -14,9 +14,8 @@ const PROMISE: &str =
 const HANDOVER: Micros = Micros::secs(5);
 /// The grace period after a fault, during which paging may fail.
 const GRACE_PERIOD: Micros = Micros::secs(10);
-/// The interval between checks.
 const EVERY: Micros = Micros::ms(500);
-/// The maximum number of calls tracked, and of refused phones. Beyond it, the check is inconclusive.
+/// The maximum number of calls tracked, and of phones with failed calls. Beyond it, the check is inconclusive.
 pub const WATCHED: usize = 65_536;
 
 /// A phone and a tower that carries its call.

@@ -24,15 +24,12 @@ crate::config! {
 pub enum Timer {
     /// Starts the next incoming call.
     Call,
-    /// Paging this phone has timed out.
     Page(NodeId),
 }
 
 #[derive(Clone, Debug, Hash)]
 pub struct MobileCore {
-    /// The tracking area of each tower.
     towers: Table<NodeId, u32>,
-    /// The tracking area of each phone.
     phones: Table<NodeId, u32>,
     /// The serving tower of each phone in a call.
     paths: Table<NodeId, NodeId>,

@@ -10,7 +10,8 @@ use super::tower::Tower;
 
 /// The time without a beacon after which a tower counts as out of range.
 const BEACON_TIMEOUT: Micros = Micros::ms(1_300);
-/// The time without a usable serving tower after which a call is dropped.
+/// The time without a usable serving tower after which a call is dropped (T310). It also spaces tracking area
+/// updates.
 const LOST: Micros = Micros::secs(1);
 /// The margin by which another tower must be stronger for an idle phone to reselect, in thousandths of a decibel.
 const RESELECT: i64 = 3_000;
@@ -49,13 +50,10 @@ pub enum Timer {
     Measure,
     /// Starts an outgoing call.
     Call,
-    /// The connection request times out.
     Asking,
-    /// The conversation ends.
     Talked,
 }
 
-/// The state of a phone's call.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
 pub(super) enum Stage {
     Idle,
@@ -69,6 +67,7 @@ pub struct Phone {
     pub(super) place: i64,
     /// The velocity, in thousandths of the configured speed. Negative values move backward.
     pace: i64,
+    /// The time and tracking area of each tower's last beacon.
     heard: Table<NodeId, (Time, u32)>,
     shadows: Table<NodeId, i64>,
     pub(super) tower: Option<NodeId>,
@@ -79,6 +78,7 @@ pub struct Phone {
     /// The tracking area that the core last confirmed.
     known: Option<u32>,
     last_update: Time,
+    /// The source and time of this call's last handover, to detect ping-pong.
     left: Option<(NodeId, Time)>,
 }
 

@@ -293,9 +293,9 @@ mod tests {
         let mut a3 = A3::default();
         let mut at =
             |ms: u64, own, other| a3.measure(Time(ms * 1_000), OWN, &heard(own, other), 3_000, Micros::ms(400));
-        assert_eq!(at(0, 0, 2_900), None, "not by the hysteresis");
-        assert_eq!((at(200, 0, 3_100), at(400, 0, 5_000)), (None, None), "not for long enough");
-        assert_eq!(at(500, 0, 1_000), None, "and it begins anew");
+        assert_eq!(at(0, 0, 2_900), None, "within the hysteresis");
+        assert_eq!((at(200, 0, 3_100), at(400, 0, 5_000)), (None, None), "before the time to trigger");
+        assert_eq!(at(500, 0, 1_000), None, "the timer resets");
         assert_eq!((at(600, 0, 4_000), at(900, 0, 4_000), at(1_000, 0, 4_000)), (None, None, Some(OTHER)));
     }
 
@@ -319,7 +319,7 @@ mod tests {
         let variance = squares / f64::from(of);
         assert!((variance - 36.0).abs() < 1.0, "{variance}");
         assert!((together / squares - libm::exp(-1.0)).abs() < 0.02, "{}", together / squares);
-        assert_eq!(shadow(1_234, 0, 6.0, &mut rng), 1_234, "who stands still stays in it");
+        assert_eq!(shadow(1_234, 0, 6.0, &mut rng), 1_234, "fading is constant for a stationary phone");
     }
 
     #[test]

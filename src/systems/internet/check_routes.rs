@@ -17,7 +17,6 @@ const PROMISE: &str = "Routing converges within 20 s of the last fault: every ro
 pub const WITHIN: Micros = Micros::secs(20);
 /// The loss rate at which a link counts as an ongoing fault: its ends repeatedly declare each other failed.
 const LOSSY: f64 = 0.5;
-/// The interval between checks.
 const EVERY: Micros = Micros::ms(500);
 /// The maximum number of routers tracked, and of routes per router. Beyond it, the check is inconclusive.
 pub const ROUTERS: usize = 1_000;
@@ -28,7 +27,6 @@ type NextHops = Table<NodeId, (NodeId, RecordId)>;
 #[derive(Clone, Debug)]
 pub struct Routes {
     next_hops: Table<NodeId, Rc<NextHops>>,
-    /// The time of the last fault.
     last_fault: Time,
     last: RecordId,
     /// Whether the current routes have already been checked.

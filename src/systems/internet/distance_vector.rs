@@ -32,7 +32,6 @@ crate::choice! {
     }
 }
 
-/// The configuration of distance-vector routing.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Rules {
     /// The interval between full updates.
@@ -123,7 +122,6 @@ impl Router {
         self.table.get(&to).filter(|route| route.metric < rules.infinity).and_then(|route| route.via)
     }
 
-    /// Takes the route changes since the last call.
     pub fn news(&mut self) -> Vec<News> {
         std::mem::take(&mut self.news)
     }

@@ -13,7 +13,7 @@ use super::tcp::{self, Congestion, Duplicates, Outcome, Receiver, Rules, Segment
 pub const HERE: Micros = Micros::ms(500);
 /// The interval between a server's DNS registrations.
 const REGISTER_INTERVAL: Micros = Micros::secs(1);
-/// The lifetime of a registration, in multiples of [`REGISTERS`].
+/// The lifetime of a registration, in multiples of [`REGISTER_INTERVAL`].
 const REGISTRATION_LIFETIME: u64 = 3;
 /// The retry interval for DNS queries, and the initial one for download requests, which doubles with each retry.
 const RETRY_INTERVAL: Micros = Micros::secs(1);
@@ -68,23 +68,18 @@ crate::config! {
 
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub enum Timer {
-    /// Sends a heartbeat to the router.
     Here,
     /// Renews the DNS registration.
     Register,
-    /// Starts the next download.
     Next,
-    /// Retries the DNS query.
     Ask,
-    /// Retries the download request.
     Get,
-    /// The connection timeout: abandons a download that makes no progress.
+    /// Abandons a download that makes no progress.
     Patience,
     /// TCP's retransmission timeout.
     Stream(tcp::Timer),
 }
 
-/// What a client is currently doing.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 enum ClientState {
     Nothing,
@@ -97,7 +92,7 @@ pub struct Host {
     state: ClientState,
     /// The ID of the last query or connection.
     number: u64,
-    /// The DNS cache: each name's address and expiry time.
+    /// Each name's address and expiry time.
     cache: Table<u32, (NodeId, Time)>,
     sender: Sender,
     /// On a DNS server, the servers registered for each name and their expiry times.
@@ -208,7 +203,6 @@ impl Host {
         cx.set(Timer::Next, cx.config().pause);
     }
 
-    /// Handles a data segment.
     fn piece(&mut self, cx: &mut Context<Self>, from: NodeId, connection: u64, number: u32) {
         let size = cx.config().size;
         let (handed, next, since) = match &mut self.state {

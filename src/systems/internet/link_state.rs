@@ -137,7 +137,6 @@ impl Router {
         self.database.len()
     }
 
-    /// Takes the route changes since the last call.
     pub fn news(&mut self) -> Vec<News> {
         std::mem::take(&mut self.news)
     }
@@ -188,7 +187,6 @@ impl Router {
         port.send(to, Message::Update(all));
     }
 
-    /// Handles a message from a neighbor.
     pub fn on_message<P>(&mut self, port: &mut P, from: NodeId, message: &Message)
     where
         P: Port<Message = Message, Timer = Timer>,
@@ -266,7 +264,6 @@ impl Router {
         port.send(to, Message::Hello(self.neighbours.keys().copied().collect()));
     }
 
-    /// Handles a timer. `wired` lists the directly linked routers.
     pub fn on_timer<P>(&mut self, port: &mut P, hello: Micros, timer: Timer, wired: &[NodeId])
     where
         P: Port<Message = Message, Timer = Timer>,
@@ -428,14 +425,14 @@ mod tests {
         for _ in 0..3 {
             ring.beat();
         }
-        let before = ring.routers[1].database.get(&NodeId(0)).expect("it is known").sequence;
+        let before = ring.routers[1].database.get(&NodeId(0)).expect("the LSA is in the database").sequence;
         ring.routers[0] = Router::default();
         ring.routers[0].start(&mut ring.ports[0], HELLO);
         ring.routers[0].attached(&mut ring.ports[0], &[NodeId(100)]);
         for _ in 0..3 {
             ring.beat();
         }
-        assert!(ring.routers[2].database.get(&NodeId(0)).expect("it is known").sequence >= before);
+        assert!(ring.routers[2].database.get(&NodeId(0)).expect("the LSA is in the database").sequence >= before);
         assert_eq!(ring.way(2, 0).len(), 3);
     }
 
@@ -445,7 +442,7 @@ mod tests {
         for _ in 0..3 {
             ring.beat();
         }
-        let own = ring.routers[0].database.get(&NodeId(0)).expect("it is known").clone();
+        let own = ring.routers[0].database.get(&NodeId(0)).expect("the LSA is in the database").clone();
         for hosts in [[NodeId(1)], [NodeId(900)]] {
             let other = Advertisement { hosts: hosts.into(), ..own.clone() };
             ring.routers[1].database.insert(NodeId(0), other.clone());
@@ -479,7 +476,7 @@ mod tests {
         for _ in 0..3 {
             ring.beat();
         }
-        let own = ring.routers[1].database.get(&NodeId(2)).expect("it is known").clone();
+        let own = ring.routers[1].database.get(&NodeId(2)).expect("the LSA is in the database").clone();
         let old = Advertisement { sequence: own.sequence - 1, ..own.clone() };
         ring.routers[1].on_message(&mut ring.ports[1], NodeId(0), &Message::Update([old].into()));
         assert_eq!(ring.ports[1].sent(), [(NodeId(0), Message::Update([own].into()))]);

@@ -17,7 +17,6 @@ pub const MAX_EARLY: usize = 1_024;
 pub const DUPLICATES: u32 = 3;
 /// The retransmission timeout (RTO) before the first round-trip sample.
 pub const FIRST_TIMEOUT: Micros = Micros::secs(1);
-/// The maximum RTO.
 pub const LONGEST_TIMEOUT: Micros = Micros::secs(60);
 
 crate::choice! {
@@ -103,11 +102,13 @@ pub enum Timer {
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub struct Flow {
     size: u32,
-    /// The first unacknowledged segment. `next` is the next one to send, and `fresh` is the first that was never sent.
+    /// The first unacknowledged segment (SND.UNA).
     acknowledged: u32,
+    /// The next segment to send (SND.NXT). A timeout moves it back.
     next: u32,
+    /// The first segment that has never been sent.
     fresh: u32,
-    /// cwnd and ssthresh, in thousandths of a segment.
+    /// The congestion window. It and `ssthresh` are in thousandths of a segment.
     window: u64,
     ssthresh: u64,
     /// The number of consecutive duplicate acknowledgments.
@@ -444,7 +445,7 @@ mod tests {
             self.pieces()
         }
         fn flow(&self) -> &Flow {
-            self.sender.flows().next().expect("it is open").1
+            self.sender.flows().next().expect("the connection is open").1
         }
     }
 

@@ -23,7 +23,7 @@ struct Present {
     since: RecordId,
 }
 
-/// The state that the check has observed.
+/// Where each player and item is, according to the observed events.
 #[derive(Clone, Debug, Default)]
 struct Seen {
     /// The players in each zone, keyed by (player, zone).

@@ -89,7 +89,7 @@ pub fn apart(one: (i32, i32), other: (i32, i32)) -> i64 {
     x * x + y * y
 }
 
-/// Returns the players visible to each player in `all`.
+/// Returns the players visible to each player, in the order of the input.
 pub fn sights(interest: Interest, reach: u32, max_visible: usize, all: &[(NodeId, (i32, i32))]) -> Vec<Vec<NodeId>> {
     let reach = i64::from(reach) * i64::from(reach);
     let sight = |(me, at): &(NodeId, (i32, i32))| {
@@ -107,7 +107,7 @@ pub fn sights(interest: Interest, reach: u32, max_visible: usize, all: &[(NodeId
     all.iter().map(sight).collect()
 }
 
-/// Returns the position after moving from `at` toward `to` by at most `far`.
+/// Returns the position after moving toward `to` by at most the given distance.
 pub fn step(at: (i32, i32), to: (i32, i32), far: f64) -> (i32, i32) {
     let way = (apart(at, to) as f64).sqrt();
     if way <= far || way == 0.0 {

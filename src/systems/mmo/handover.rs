@@ -42,7 +42,6 @@ crate::choice! {
     }
 }
 
-/// The handover configuration.
 #[derive(Clone, Copy, Debug)]
 pub struct Rules {
     /// Whether the source keeps the player until the target accepts. Disabling this is an injected bug.
@@ -199,7 +198,7 @@ pub enum Write {
     },
     /// The intent to hand a player over.
     Leaving { player: NodeId, leaving: Leaving },
-    /// An outgoing handover finished.
+    /// An outgoing handover finished, so the source forgets the player.
     Gone {
         player: NodeId,
         /// The handover number.
@@ -299,7 +298,6 @@ pub struct Handover {
     book: Book,
     entering: Table<NodeId, Entering>,
     since: Table<NodeId, Time>,
-    /// Pending events.
     told: Vec<Told>,
     /// The durations of completed handovers that have not been reported yet.
     took: Vec<Micros>,
@@ -390,7 +388,6 @@ impl Handover {
         port.set(Timer::Again(player, number), rules.again);
     }
 
-    /// Handles a message from another zone.
     pub fn on_message<P: Port<Message = Message, Timer = Timer, Write = Write>>(
         &mut self,
         port: &mut P,
@@ -471,11 +468,9 @@ impl Handover {
         port.persist(Write::Snapshot { at: port.now(), bodies }, None);
     }
 
-    /// Returns the players in this zone.
     pub fn here(&self) -> &Table<NodeId, Body> {
         &self.book.here
     }
-    /// Returns the players in this zone, mutably.
     pub fn here_mut(&mut self) -> impl Iterator<Item = (&NodeId, &mut Body)> {
         self.book.here.iter_mut()
     }

@@ -27,7 +27,6 @@ crate::config! {
 
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub enum Timer {
-    /// Retries the join request.
     Join,
     /// Picks a new destination.
     Roam,

@@ -12,7 +12,6 @@ use crate::sim::{Component, Context, Dist, Item, Lift, Look, Machine, Micros, No
 use super::game::{self, Interest, Message as Game, WIDTH};
 use super::handover::{self, Body, Book, Gifts, Handover, Message as Offer, Rules};
 
-/// How many items a player begins with.
 const ITEMS: u32 = 3;
 
 crate::config! {
@@ -47,11 +46,8 @@ crate::config! {
 
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub enum Timer {
-    /// Starts a tick.
     Tick,
-    /// Finishes a tick's work.
     Done,
-    /// Takes a snapshot.
     Snapshot,
     Handover(handover::Timer),
 }

@@ -63,7 +63,6 @@ crate::config! {
 
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub enum Timer {
-    /// Runs the next periodic check.
     Look,
 }
 
@@ -92,8 +91,8 @@ pub struct Deployer {
     step: usize,
     /// The servers that have reported ready, with their latest counters.
     up: Table<NodeId, Figures>,
-    /// The servers that are out of rotation. `ending` lists those to terminate once drained.
     pub(super) out_of_rotation: Vec<NodeId>,
+    /// The servers to terminate once drained, a subset of `out_of_rotation`.
     ending: Vec<NodeId>,
     /// The accumulated counters of terminated new-version servers.
     past: Figures,
@@ -145,7 +144,6 @@ impl Deployer {
         self.ending.extend(servers);
     }
 
-    /// Takes servers out of rotation.
     fn rest(&mut self, servers: &[NodeId]) {
         let new: Vec<NodeId> =
             servers.iter().copied().filter(|server| !self.out_of_rotation.contains(server)).collect();
@@ -158,7 +156,7 @@ impl Deployer {
         }
     }
 
-    /// Starts new-version servers until there are `step` of them.
+    /// Starts new-version servers until the target count is reached.
     fn step(&mut self, cx: &mut Context<Self>, step: usize) {
         let Some(next) = self.old.map(|old| old + 1) else { return };
         let missing = step.saturating_sub(self.new_servers(cx).len());

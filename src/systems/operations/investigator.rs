@@ -60,7 +60,6 @@ crate::config! {
 pub enum Timer {
     /// Scrapes metrics and advances the search.
     Beat,
-    /// The inspection of a service has finished.
     Looked(NodeId),
 }
 
@@ -83,7 +82,6 @@ struct Known {
     lines: u64,
 }
 
-/// An investigation in progress.
 #[derive(Clone, Debug, Hash)]
 pub(super) struct Search {
     since: Time,
@@ -351,7 +349,7 @@ impl Component for Investigator {
 }
 
 impl Investigator {
-    /// Returns inspector lines for the 5 services with the highest value of `of`.
+    /// Returns inspector lines for the 5 services with the highest score.
     fn worst(&self, of: impl Fn(&Known) -> u64, unit: &str) -> impl Iterator<Item = (&'static str, String)> {
         let mut all: Vec<(u64, NodeId)> = self.known.iter().map(|(node, known)| (of(known), *node)).collect();
         all.sort_by_key(|(count, node)| (std::cmp::Reverse(*count), *node));

@@ -60,7 +60,6 @@ crate::config! {
     }
 }
 
-/// The operator's durable state.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Hash)]
 pub struct Ledger {
     epoch: u64,
@@ -83,7 +82,6 @@ impl Disk for Ledger {
 pub enum Timer {
     /// Probes all senders.
     Beat,
-    /// The new routes have been persisted.
     Routed,
     /// Polls a draining sender for its pending work.
     Drain(NodeId),
@@ -96,7 +94,7 @@ pub enum Timer {
 pub(super) enum Part {
     /// Serving users.
     Serves,
-    /// Starting. It replaces `instead_of` once its first probe succeeds.
+    /// Starting. It takes over from the old sender once its first probe succeeds.
     Comes { instead_of: NodeId, since: Time },
     /// Draining after being replaced.
     Goes { since: Time, was_bad: bool, left: Option<u32> },
@@ -265,7 +263,6 @@ impl Operator {
         }
     }
 
-    /// Starts a replacement for a sender.
     fn start(&mut self, cx: &mut Context<Self>, instead_of: NodeId, template: u32) {
         self.awaited.push((instead_of, template));
         cx.spawn(template);
@@ -291,7 +288,6 @@ impl Operator {
         }
     }
 
-    /// Handles a successful probe.
     fn accepted(&mut self, cx: &mut Context<Self>, from: NodeId, item: Item) {
         let Some(watched) = self.watched.get_mut(&from) else { return };
         let Some((_, since)) = watched.probe.filter(|(probe, _)| *probe == item) else { return };

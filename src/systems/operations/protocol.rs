@@ -46,7 +46,7 @@ impl Line {
 pub enum Message {
     /// Asks an instance how much work is pending.
     Drain,
-    /// The response to `Drain`.
+    /// The pending work, in response to `Drain`.
     Left {
         /// The number of messages and requests that await a response.
         messages: u32,
@@ -184,15 +184,15 @@ mod tests {
     fn a_log_is_read_from_its_end() {
         let whole = [LATE, gone(2), LATE, gone(1), LATE, gone(0), WAITS, WAITS];
         assert_eq!(lost_connections(&whole), Some(3));
-        assert_eq!(lost_connections(&whole[2..]), Some(2), "what was forgotten is not made up");
+        assert_eq!(lost_connections(&whole[2..]), Some(2), "only retained lines count");
     }
 
     #[test]
     fn incomplete_log_gives_no_diagnosis() {
-        assert_eq!(lost_connections(&[]), None, "one that lies writes nothing");
-        assert_eq!(lost_connections(&[LATE, LATE]), None, "time-outs alone harm nobody");
+        assert_eq!(lost_connections(&[]), None, "a gray failure logs nothing");
+        assert_eq!(lost_connections(&[LATE, LATE]), None, "timeouts alone are no leak");
         assert_eq!(lost_connections(&[WAITS]), None, "a burst: all connections are busy");
-        assert_eq!(lost_connections(&[LATE, gone(1), WAITS]), None, "one is left");
-        assert_eq!(lost_connections(&[LATE, gone(1), LATE, gone(0)]), None, "nobody has had to wait");
+        assert_eq!(lost_connections(&[LATE, gone(1), WAITS]), None, "one connection remains");
+        assert_eq!(lost_connections(&[LATE, gone(1), LATE, gone(0)]), None, "no message has waited");
     }
 }

@@ -15,7 +15,6 @@ use super::protocol::Told;
 
 pub(super) const VIEW: StateView = StateView { panels, ..StateView::NONE };
 
-/// The interval over which error rates are measured.
 const WINDOW: Micros = Micros::secs(3);
 
 fn panels(scope: &Scope) -> Vec<Panel> {

@@ -26,7 +26,6 @@ impl Figures {
         }
         Figures { served: self.served - earlier.served, failed: self.failed - earlier.failed }
     }
-    /// Returns the total number of requests.
     pub fn all(&self) -> u64 {
         self.served + self.failed
     }
@@ -41,7 +40,7 @@ impl Figures {
 pub enum Message {
     /// Requests a service's counters.
     Scrape,
-    /// The response to `Scrape`.
+    /// The service's metrics, in response to `Scrape`.
     Figures {
         /// The request counters.
         figures: Figures,
@@ -67,6 +66,7 @@ pub enum Message {
         /// The caller.
         parent: NodeId,
         failed: bool,
+        /// The span's duration.
         took: Micros,
     },
     /// Inspects the service directly, as with a debugger.

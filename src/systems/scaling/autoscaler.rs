@@ -36,7 +36,6 @@ crate::config! {
 
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub enum Timer {
-    /// The next poll of the load balancer is due.
     Look,
 }
 

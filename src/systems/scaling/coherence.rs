@@ -199,7 +199,6 @@ impl Disk for Sessions {
 /// The phase of the change at the head of the queue.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 enum Step {
-    /// Applying the change.
     Making,
     /// Recalling the session from its owner.
     Recalling,
@@ -476,7 +475,7 @@ mod tests {
         let mut directory = ready(&mut desk);
         directory.on_message(&mut desk, MACHINES[0], change(1, 7, true));
         directory.on_message(&mut desk, MACHINES[1], change(1, 8, true));
-        assert_eq!(desk.sent(), [], "it takes its time");
+        assert_eq!(desk.sent(), [], "the change is still being applied");
         directory.on_timer(&mut desk, Timer::Made);
         assert_eq!(answered(&mut directory, &mut desk), ["@2 Update", "@3 Update", "@1 Changed"]);
         directory.on_timer(&mut desk, Timer::Made);
@@ -505,15 +504,15 @@ mod tests {
             directory.on_message(&mut desk, from, change(number, 7, false));
             directory.on_timer(&mut desk, Timer::Made);
             if let Some(session) = answer {
-                let Some((_, Message::Recall { round, key: 7 })) = desk.sent().pop() else { panic!("it is recalled") };
+                let Some((_, Message::Recall { round, key: 7 })) = desk.sent().pop() else { panic!("expected a Recall") };
                 directory.on_message(&mut desk, MACHINES[0], Message::Returned { round, session });
             }
             answered(&mut directory, &mut desk);
             std::mem::take(&mut directory.told)
         };
-        assert_eq!(asked(MACHINES[0], 1, None), [Told::Changed], "it is new");
+        assert_eq!(asked(MACHINES[0], 1, None), [Told::Changed], "new session");
         assert_eq!(asked(MACHINES[1], 1, Some(Some(4))), [Told::Moved, Told::Changed]);
-        assert_eq!(asked(MACHINES[1], 2, None), [Told::Lost(7), Told::Changed], "it has forgotten it");
+        assert_eq!(asked(MACHINES[1], 2, None), [Told::Lost(7), Told::Changed], "the owner has restarted");
         directory.on_message(&mut desk, MACHINES[1], Message::Park { sessions: [(7, 5)].into() });
         directory.on_timer(&mut desk, Timer::Parked(MACHINES[1]));
         assert_eq!(desk.sent(), [(MACHINES[1], Message::Parked)]);

@@ -6,7 +6,6 @@ use crate::sim::{Component, Context, Lift, Look, Micros, NodeId, Work};
 
 use super::coherence::{self, Directory, Sessions, Told, Write};
 
-/// The interval between cost samples.
 const BILL: Micros = Micros::ms(500);
 
 crate::choice! {
@@ -34,7 +33,6 @@ crate::config! {
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub enum Timer {
     Directory(coherence::Timer),
-    /// The next cost sample is due.
     Bill,
 }
 

@@ -20,7 +20,6 @@ const MAX_WAITING: usize = 10_000;
 const MAX_SESSIONS: usize = 8_192;
 /// The retry interval for an unacknowledged change.
 const RETRY_INTERVAL: Micros = Micros::secs(2);
-/// The heartbeat interval.
 const HEARTBEAT_INTERVAL: Micros = Micros::secs(1);
 /// Machines that boot before this time belong to the initial deployment and start warm.
 const COLD_START_FROM: Time = Time(1_000_000);
@@ -55,7 +54,6 @@ crate::config! {
 
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub enum Timer {
-    /// The warm-up has ended.
     Warm,
     /// This core has finished the parallel part of its request.
     Own(u32),
@@ -63,7 +61,6 @@ pub enum Timer {
     Again(u32),
     /// The downtime of a resize has ended.
     Resized,
-    /// The next heartbeat is due.
     Beat,
 }
 
@@ -75,7 +72,6 @@ pub(super) struct Job {
     came: Time,
 }
 
-/// The state of a busy core.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
 pub(super) struct Busy {
     job: Job,
@@ -85,7 +81,6 @@ pub(super) struct Busy {
     takes: Micros,
 }
 
-/// A multicore machine.
 #[derive(Clone, Debug, Hash)]
 pub struct Host {
     pub(super) waiting: VecDeque<Job>,

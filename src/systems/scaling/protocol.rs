@@ -75,7 +75,6 @@ impl Wire for Message {
     }
 }
 
-/// The scaling policy.
 #[derive(Clone, Copy, Debug)]
 pub struct Aim {
     /// The target number of requests in flight per server, in thousandths.
@@ -90,7 +89,6 @@ pub struct Aim {
     pub stabilization: Micros,
 }
 
-/// A scaling decision.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Decision {
     Stay,
@@ -103,6 +101,7 @@ pub enum Decision {
 /// The history on which scaling decisions depend.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Hash)]
 pub struct Scaler {
+    /// The time of the last scaling action, and whether it scaled out.
     acted: Option<(Time, bool)>,
     /// Recent recommendations with their expiry times, for a sliding-window maximum. Counts descend and times ascend.
     recommendations: Later<Vec<(u32, Time)>>,
@@ -186,7 +185,7 @@ mod tests {
         ];
         for (servers, under_way, expected) in cases {
             let decided = Scaler::default().decide(&AIM, at(1), servers, under_way);
-            assert_eq!(decided, (expected, false), "{servers} servers, {under_way} under way");
+            assert_eq!(decided, (expected, false), "{servers} servers, {under_way} in flight");
         }
     }
 

@@ -38,7 +38,7 @@ pub enum Timer {
     Arrive(bool),
     /// The callee answers.
     Ring(u64),
-    /// The conversation ends.
+    /// The caller ends the conversation.
     Talked(u64),
     /// The call setup times out, or an unacknowledged DISCONNECT is retried.
     Patience(u64),

@@ -12,7 +12,6 @@ const PROMISE: &str =
     "A circuit carries at most 1 call and is released within 25 s after the call ends or the last fault clears.";
 /// The time that an exchange has to release a circuit.
 pub const WITHIN: Micros = Micros::secs(25);
-/// The interval between checks.
 const EVERY: Micros = Micros::secs(1);
 /// The maximum number of circuits tracked, and of ended calls. Beyond it, the check is inconclusive.
 pub const WATCHED: usize = 65_536;

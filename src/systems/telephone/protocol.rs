@@ -148,7 +148,7 @@ pub struct Exchange {
     calls: Table<u64, Call>,
     /// Mass calls are rejected until this time.
     gap: Time,
-    /// The node that holds this exchange's subscribers.
+    /// The node that simulates this exchange's telephones.
     lines: Option<NodeId>,
     /// Pending events, which the hosting component drains.
     pub told: Vec<Told>,
@@ -452,7 +452,7 @@ impl Exchange {
         own.or_else(|| all.rev().find(idle))
     }
 
-    /// Ends a call and releases every leg except `by`, which ended it.
+    /// Ends a call and releases every leg except the one that ended it.
     fn clear(&mut self, port: &mut impl Switch, policy: &Manner, call: u64, cause: Cause, by: Option<Leg>) {
         let Some(known) = self.calls.remove(&call) else { return };
         for leg in [Some(known.from), known.to].into_iter().flatten().filter(|leg| Some(*leg) != by) {

@@ -43,12 +43,12 @@ pub struct Cache {
     calls: Calls,
     pub(super) hits: u64,
     pub(super) misses: u64,
-    /// The sender and the sender's number of each write in progress, by call number.
+    /// The sender and attempt ID of each write in progress, by call ID.
     writes: Later<Table<u64, (NodeId, u64)>>,
     write_count: Later<u64>,
 }
 
-/// Sets the call numbers of writes apart from those of loads.
+/// Distinguishes the call IDs of writes from those of loads.
 const WRITE: u64 = 1 << 63;
 
 fn is_cache_aside(cx: &Context<Cache>) -> bool {

@@ -33,7 +33,6 @@ crate::choice! {
     }
 }
 
-/// The configuration of a cache.
 #[derive(Clone, Copy, Debug)]
 pub struct Manner {
     pub ttl: Micros,
@@ -55,7 +54,7 @@ pub(super) struct Entry {
     used: u64,
 }
 
-/// The sender of a waiting request, and the sender's number for it.
+/// The sender of a waiting request, and its attempt ID.
 pub type Waiter = (NodeId, u64);
 
 #[derive(Clone, Debug, Hash)]
@@ -156,7 +155,7 @@ impl Cache {
         self.last
     }
 
-    /// Ends a load, which succeeded if `done` is set. Returns the waiting requests and the age of the result.
+    /// Ends a load and caches the result if it succeeded. Returns the waiting requests and the age of the result.
     pub fn loaded(&mut self, manner: &Manner, load: u64, now: Time, done: bool) -> (Vec<Waiter>, Micros) {
         let Some(Load { key, begun, waiting }) = self.loads.remove(&load) else { return (Vec::new(), Micros::ZERO) };
         if let Some(others) = self.of_key.get_mut(&key) {
@@ -227,7 +226,7 @@ mod tests {
         }
         /// Loads a key, which takes 1 s.
         fn fill(&mut self, manner: &Manner, key: u64, millis: u64) {
-            let Answer::Load(load, _) = self.ask(manner, key, millis) else { panic!("it is there") };
+            let Answer::Load(load, _) = self.ask(manner, key, millis) else { panic!("expected a miss") };
             self.0.loaded(manner, load, at(millis + 1_000), true);
         }
     }
@@ -261,7 +260,7 @@ mod tests {
         bench.fill(&stale, 7, 0);
         assert_eq!(bench.ask(&stale, 7, 12_000), Answer::Hit(Micros::ms(12_000), Some(2)));
         assert_eq!(bench.ask(&stale, 7, 12_001), Answer::Hit(Micros::ms(12_001), None));
-        assert_eq!(bench.ask(&stale, 7, 15_000), Answer::Waits, "too old, but somebody is at it");
+        assert_eq!(bench.ask(&stale, 7, 15_000), Answer::Waits, "past the grace period, with a load in flight");
         let (told, _) = bench.0.loaded(&stale, 2, at(15_100), true);
         assert_eq!(told, [(NodeId(1), 15_000)]);
         assert_eq!(bench.ask(&stale, 7, 15_200), Answer::Hit(Micros::ms(3_200), None));
@@ -296,7 +295,7 @@ mod tests {
         bench.fill(&MANNER, 3, 2_000);
         assert!(matches!(bench.ask(&MANNER, 1, 4_000), Answer::Hit(..)));
         assert_eq!((bench.0.counts(), bench.0.order.len()), ((2, 0), 2));
-        let Answer::Load(load, 1) = bench.ask(&MANNER, 2, 4_000) else { panic!("2 went") };
+        let Answer::Load(load, 1) = bench.ask(&MANNER, 2, 4_000) else { panic!("key 2 must be evicted") };
         bench.0.loaded(&MANNER, load, at(4_100), false);
         assert!(matches!(bench.ask(&MANNER, 2, 4_200), Answer::Load(..)));
         assert_eq!(bench.0.counts(), (2, 1));

@@ -42,7 +42,7 @@ pub struct Database {
     /// `None` for a node without replicas, which is always the primary.
     elector: Option<Elector>,
     forwards: Calls,
-    /// The sender and the sender's number of each forwarded write.
+    /// The sender and attempt ID of each forwarded write, by call ID.
     senders: crate::sim::Table<u64, (NodeId, u64)>,
     last_forward: u64,
     reads: u64,

@@ -3,7 +3,7 @@
 //! Each dependency is a link with a `call` table. It has its own [`Calls`], and therefore its own timeout, retry budget
 //! and circuit breakers.
 //!
-//! A cache that has no backend is used cache-aside: a read asks it first, and a hit skips the calls that are only for
+//! A cache that has no backend is used cache-aside: a read queries it first, and a hit skips the calls that are only for
 //! misses. A miss or a write is stored once the request has succeeded. A failed lookup counts as a miss, so the loss of
 //! a cache moves its load to the database.
 
@@ -93,10 +93,10 @@ struct Dependency {
     calls: Calls,
 }
 
-/// A request that waits for its dependencies. Its number is also the number of each of its calls.
+/// A request that waits for its dependencies. Each of its calls uses the task's ID as its call ID.
 #[derive(Clone, Debug, Hash)]
 pub struct Task {
-    /// The sender of the request, and the sender's number for it.
+    /// The sender of the request, and its attempt ID.
     pub origin: (NodeId, u64),
     pub about: About,
     pub since: Time,
@@ -157,7 +157,7 @@ impl Dependencies {
         };
         let mut all: Vec<Dependency> = templates[cx.template() as usize].calls.iter().map(dependency).collect();
         all.sort_by_key(|dependency| dependency.role != Role::CacheAside);
-        // A queue deduplicates by task number, so the numbers must not repeat after a restart.
+        // A queue deduplicates by task ID, so the IDs must not repeat after a restart.
         Dependencies { all, tasks: Table::new(), last: cx.now().0 }
     }
 
@@ -259,7 +259,7 @@ impl Dependencies {
         }
     }
 
-    /// Records an outcome. If it ends a call, returns the task's number and whether the task can continue.
+    /// Records an outcome. If it ends a call, returns the task's ID and whether the task can continue.
     fn settle<C: Caller>(&mut self, cx: &mut Context<C>, index: usize, outcome: Outcome) -> Option<(u64, bool)> {
         let (metric, ended) = match outcome {
             Outcome::Nothing | Outcome::Begun(_) => (None, None),

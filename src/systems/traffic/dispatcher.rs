@@ -37,11 +37,10 @@ pub enum Timer {
     Call(calls::Timer),
 }
 
-/// A load balancer.
 #[derive(Clone, Debug, Default, Hash)]
 pub struct Dispatcher {
     pub(super) calls: Calls,
-    /// The sender and the sender's number of each request in flight, by call number.
+    /// The sender and attempt ID of each request in flight, by call ID.
     passed: Table<u64, (NodeId, u64)>,
     last: u64,
     refused: u64,
@@ -91,7 +90,6 @@ impl Dispatcher {
         }
     }
 
-    /// Handles a message of the autoscaling protocol.
     fn scale(&mut self, cx: &mut Context<Self>, from: NodeId, message: Scaling) {
         match message {
             Scaling::Ready => {

@@ -106,7 +106,6 @@ struct FanOut {
     from: NodeId,
     attempt: u64,
     since: Time,
-    /// The number of responses still needed.
     wanted: u32,
     /// The calls in flight.
     legs: Vec<u64>,
@@ -212,7 +211,7 @@ impl Server {
         }
     }
 
-    /// Refreshes the set of backends: the groups in `onward`, or else the first `uses` downstream neighbors.
+    /// Refreshes the set of backends: the groups in `onward`, or else a prefix of the downstream neighbors.
     fn know(&mut self, cx: &Context<Self>, uses: usize) {
         let onward = &cx.config().onward.0;
         if onward.is_empty() {
@@ -262,7 +261,7 @@ impl Server {
         cx.block(if blocking { self.dependencies.waiting() } else { 0 });
     }
 
-    /// Calls the backends in parallel. A non-empty `among` restricts the candidates.
+    /// Calls the backends in parallel. An empty candidate list allows all backends.
     fn gather(&mut self, cx: &mut Context<Self>, from: NodeId, attempt: u64, about: About, among: &[NodeId]) {
         let mut manner = manner(cx.config());
         manner.rule.among = among;

@@ -20,7 +20,7 @@ pub(super) const EXTERNAL_API: &str = "external-api";
 pub const SERVES: &[&str] =
     &[Server::KIND, Dispatcher::KIND, Queue::KIND, Cache::KIND, Host::KIND, Database::KIND, RATE_LIMITER, EXTERNAL_API];
 
-/// Returns whether the document says that one group calls another.
+/// Returns whether the document declares a call from one group to another.
 pub(crate) fn calls(templates: &[Template<Message>], from: u32, to: u32) -> bool {
     templates[from as usize].calls.iter().any(|(callee, _)| *callee == to)
 }

@@ -16,16 +16,14 @@ use super::protocol::Told;
 const NAME: &str = "voted";
 const PROMISE: &str =
     "While fewer than half of the inputs are faulty or missing, the output lies between two correct sensor readings.";
-/// The number of recent rounds that are tracked.
 pub const ROUNDS: usize = 64;
 
-/// The observations of one round.
 #[derive(Clone, Debug, Default)]
 struct Round {
     /// The readings of correct sensors, with their records.
     honest: Vec<(i64, RecordId)>,
     liars: u32,
-    /// The most inputs that any voter missed, out of `of`.
+    /// The maximum number of inputs that any voter missed.
     missing: u32,
     of: u32,
 }

@@ -43,7 +43,7 @@ pub fn round<R: Clone + Default>(rounds: &mut Table<u64, Rc<R>>, number: u64, ma
     Some(Rc::make_mut(rounds.or_default(number)))
 }
 
-/// Adds the memory used by `rounds` and `liars` to `scale`. `lists` returns a round's heap size in bytes.
+/// Reports the memory used by a check's state. The closure returns a round's heap size.
 pub fn weigh<R>(rounds: &Table<u64, Rc<R>>, liars: &Liars, lists: impl Fn(&R) -> usize, scale: &mut Scale) {
     scale.own(500 + rounds.bytes() + liars.bytes());
     for round in rounds.values() {

@@ -156,7 +156,6 @@ pub struct MidValue {
 }
 
 impl MidValue {
-    /// Returns the excluded inputs.
     pub fn out(&self) -> &[NodeId] {
         &self.out
     }
@@ -219,8 +218,8 @@ mod tests {
             assert_eq!((majority(&heard, 3), median(&heard)), (Some(100), Some(100)));
         }
         assert_eq!(mean(&[100, 100, 400]), Some(200));
-        assert_eq!(majority(&[100, 101, 102], 3), None, "honest sensors never agree to the last bit");
-        assert_eq!(majority(&[100, 100], 5), None, "two are no majority of five");
+        assert_eq!(majority(&[100, 101, 102], 3), None, "correct sensors never agree exactly");
+        assert_eq!(majority(&[100, 100], 5), None, "2 of 5 is not a majority");
         assert_eq!((median(&[]), mean(&[]), majority(&[], 0)), (None, None, None));
         assert_eq!(
             (median(&[1, 4]), median(&[-4, -1]), mean(&[i64::MAX, i64::MAX])),
@@ -235,9 +234,9 @@ mod tests {
             let n = 1 + 2 * random.below(5) as usize;
             let liars = random.below(n as u64 / 2 + 1) as usize;
             let mut heard: Vec<i64> = (0..n - liars).map(|_| 1_000 + random.below(20) as i64).collect();
-            let (low, high) = (*heard.iter().min().expect("one"), *heard.iter().max().expect("one"));
+            let (low, high) = (*heard.iter().min().expect("there is at least one input"), *heard.iter().max().expect("there is at least one input"));
             heard.extend((0..liars).map(|_| random.bits() as i64));
-            let median = median(&heard).expect("one");
+            let median = median(&heard).expect("there is at least one input");
             assert!((low..=high).contains(&median), "round {round}: {median} of {heard:?}");
         }
     }
@@ -250,13 +249,13 @@ mod tests {
             assert_eq!(state.select(&round(100, 500, 104), tolerance), Some(104));
             assert_eq!(state.out(), []);
         }
-        assert_eq!(state.select(&round(100, 105, 104), tolerance), Some(104), "it is well again");
+        assert_eq!(state.select(&round(100, 105, 104), tolerance), Some(104), "the input has recovered");
         for _ in 0..3 {
             state.select(&round(100, 500, 104), tolerance);
         }
         assert_eq!(state.out(), [NodeId(2)]);
-        assert_eq!(state.select(&round(100, 500, 104), tolerance), Some(102), "the mean of the two that are left");
-        assert_eq!(state.select(&round(100, 100, 300), tolerance), None, "and those two differ");
+        assert_eq!(state.select(&round(100, 500, 104), tolerance), Some(102), "the mean of the remaining two");
+        assert_eq!(state.select(&round(100, 100, 300), tolerance), None, "the remaining two disagree");
     }
 
     /// Returns the probability of a correct majority among `n` independent inputs of reliability `r`, assuming that
@@ -273,7 +272,7 @@ mod tests {
 
     #[test]
     fn the_published_reliabilities() {
-        let near = |found: f64, right: f64| assert!((found - right).abs() < 1e-10, "{found}, not {right}");
+        let near = |found: f64, right: f64| assert!((found - right).abs() < 1e-10, "expected {right}, got {found}");
         near(reliability(3, 0.9), 0.972);
         near(reliability(5, 0.99), 0.9999901494);
         for r in [0.0, 0.3, 0.5, 0.77, 1.0] {

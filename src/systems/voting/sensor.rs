@@ -58,7 +58,6 @@ crate::config! {
 pub enum Timer {
     /// Takes a sample.
     Measure,
-    /// The sensor wears out.
     Fail,
 }
 

@@ -68,12 +68,12 @@ fn two() -> (Zone, Zone) {
 fn a_player_goes_over_with_two_messages_and_three_writes() {
     let (mut a, mut b) = two();
     a.1.leave(&mut a.0, &rules(), P, B);
-    assert!(!a.has(P) && a.said().is_empty(), "nothing is offered before the intent is on the disk");
+    assert!(!a.has(P) && a.said().is_empty(), "no Offer before the intent is durable");
     a.sync(&rules());
     let offer = a.said();
     assert_eq!(offer, [(B, Message::Offer { player: P, number: 2, body: body(P) })]);
     b.1.on_message(&mut b.0, &rules(), A, offer[0].1.clone());
-    assert!(!b.has(P) && b.said().is_empty(), "nothing is accepted before they are on the disk");
+    assert!(!b.has(P) && b.said().is_empty(), "no Accept before the player is durable");
     b.sync(&rules());
     assert!(b.has(P));
     let accept = b.said();
@@ -133,7 +133,7 @@ fn fencing_ignores_a_late_duplicate_offer() {
         a.receive(B, &back, &rules);
         assert!(a.has(P));
         b.receive(A, &offer, &rules);
-        assert_eq!(b.has(P), !fencing, "the first offer, a second time");
+        assert_eq!(b.has(P), !fencing, "duplicate of the first offer");
     }
 }
 

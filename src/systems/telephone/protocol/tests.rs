@@ -45,7 +45,7 @@ fn transcript(port: &mut Port) -> Vec<String> {
 fn a_call_is_set_up_answered_and_released() {
     let ((mut one, mut a), (mut two, mut b)) = (exchange(1), exchange(2));
     one.on_line(&mut a, &POLICY, CALLERS, setup(7, 1));
-    assert_eq!(transcript(&mut a), ["@2 IAM cic 1, call 7, to area 2"], "of 1 and 2, 1 controls the odd circuits");
+    assert_eq!(transcript(&mut a), ["@2 IAM cic 1, call 7, to area 2"], "exchange 1 controls the odd circuits");
     two.on_trunk(&mut b, &POLICY, ONE, iam(1, 7, 1));
     assert_eq!(transcript(&mut b), ["@9 SETUP call 7, to area 2"]);
     two.on_line(&mut b, &POLICY, CALLERS, Line::Alerting { call: 7 });
@@ -54,12 +54,12 @@ fn a_call_is_set_up_answered_and_released() {
     one.on_trunk(&mut a, &POLICY, TWO, Trunk::Acm { cic: 1 });
     one.on_trunk(&mut a, &POLICY, TWO, Trunk::Anm { cic: 1 });
     assert_eq!(transcript(&mut a), ["@9 ALERTING call 7", "@9 CONNECT call 7"]);
-    assert_eq!(a.timers, [], "T7 is off");
+    assert_eq!(a.timers, [], "T7 is stopped");
     one.on_line(&mut a, &POLICY, CALLERS, Line::Disconnect { call: 7, cause: Cause::Normal });
     assert_eq!(transcript(&mut a), ["@9 RELEASE call 7, cause 16 normal", "@2 REL cic 1, cause 16 normal"]);
-    assert_eq!((one.busy(TWO), &a.timers[0].0), (1, &Timer::T1(TWO, 1)), "it is not idle before RLC");
+    assert_eq!((one.busy(TWO), &a.timers[0].0), (1, &Timer::T1(TWO, 1)), "the circuit is busy until RLC");
     one.on_timer(&mut a, &POLICY, Timer::T1(TWO, 1));
-    assert_eq!(transcript(&mut a), ["@2 REL cic 1, cause 16 normal"], "and REL is repeated");
+    assert_eq!(transcript(&mut a), ["@2 REL cic 1, cause 16 normal"], "REL is retransmitted");
     two.on_trunk(&mut b, &POLICY, ONE, Trunk::Rel { cic: 1, cause: Cause::Normal });
     two.on_trunk(&mut b, &POLICY, ONE, Trunk::Rel { cic: 1, cause: Cause::Normal });
     assert_eq!(transcript(&mut b), ["@1 RLC cic 1", "@9 RELEASE call 7, cause 16 normal", "@1 RLC cic 1"]);
@@ -81,10 +81,10 @@ fn controlling_exchange_wins_a_dual_seizure() {
     assert_eq!(transcript(&mut a), ["@2 IAM cic 2, call 3, to area 2"]);
     assert_eq!(transcript(&mut b), ["@1 IAM cic 2, call 4, to area 1"]);
     two.on_trunk(&mut b, &policy, ONE, iam(2, 3, 1));
-    assert_eq!(transcript(&mut b), Vec::<String>::new(), "it controls the even one, and goes on");
+    assert_eq!(transcript(&mut b), Vec::<String>::new(), "the controlling exchange proceeds");
     one.on_trunk(&mut a, &policy, TWO, iam(2, 4, 0));
     let detour = "@3 IAM cic 1, call 3, to area 2, route detour";
-    assert_eq!(transcript(&mut a), ["@9 SETUP call 4, to area 1", detour], "it yields");
+    assert_eq!(transcript(&mut a), ["@9 SETUP call 4, to area 1", detour], "the other exchange backs off");
     let careless = Manner { yields: false, ..policy };
     two.on_trunk(&mut b, &careless, ONE, iam(2, 3, 1));
     two.on_line(&mut b, &careless, CALLERS, Line::Alerting { call: 3 });
@@ -103,11 +103,11 @@ fn alternate_routing_respects_trunk_reservation() {
     transcript(&mut a);
     let kept = Manner { reserve: 2, ..POLICY };
     one.on_line(&mut a, &kept, CALLERS, setup(3, 1));
-    assert_eq!(transcript(&mut a), ["@9 RELEASE call 3, cause 34 no circuit"], "two are kept for direct calls");
+    assert_eq!(transcript(&mut a), ["@9 RELEASE call 3, cause 34 no circuit"], "2 circuits are reserved for direct calls");
     one.on_line(&mut a, &Manner { reserve: 1, ..POLICY }, CALLERS, setup(4, 1));
     assert_eq!(transcript(&mut a), ["@3 IAM cic 1, call 4, to area 2, route detour"]);
     one.on_trunk(&mut a, &POLICY, THREE, Trunk::Rel { cic: 1, cause: Cause::NoCircuit });
-    assert_eq!(transcript(&mut a), ["@3 RLC cic 1", "@9 RELEASE call 4, cause 34 no circuit"], "there is no third way");
+    assert_eq!(transcript(&mut a), ["@3 RLC cic 1", "@9 RELEASE call 4, cause 34 no circuit"], "no alternate route remains");
     // A transit exchange forwards a call directly or not at all.
     let (mut three, mut c) = exchange(3);
     three.on_trunk(&mut c, &POLICY, ONE, Trunk::Iam { cic: 1, call: 5, area: 1, show: false, detour: true });
@@ -165,5 +165,5 @@ fn call_gapping_admits_one_mass_call_per_gap() {
     }
     assert_eq!(through, [0, 10, 20]);
     one.on_line(&mut a, &policy, CALLERS, setup(99, 2));
-    assert!(transcript(&mut a)[0].contains("IAM"), "other calls do not feel it");
+    assert!(transcript(&mut a)[0].contains("IAM"), "ordinary calls are not gapped");
 }

@@ -89,7 +89,7 @@ fn sharding(scope: &Scope, router: &Instance<Dispatcher>) -> Option<[Panel; 2]> 
             Chip::new("", hue(owner(&with, &servers, key)?), if moves(key) { Fill::Solid } else { Fill::Light }),
         ))
     };
-    // The figures come from a larger sample than is drawn.
+    // The percentages come from a larger sample than is drawn.
     const KEYS: u64 = 1_000;
     let share = |is: &dyn Fn(u64) -> bool| ratio((0..KEYS).filter(|key| is(*key)).count() as u64, KEYS);
     let owners: Vec<Option<NodeId>> = (0..KEYS).map(|key| owner(&with, &servers, key)).collect();

@@ -40,7 +40,7 @@ pub fn panels(scope: &Scope, servers: &[Instance<Server>]) -> Vec<Panel> {
     [domains].into_iter().chain(redundancy(scope, servers)).collect()
 }
 
-/// Compares the measured availability with the formula, if a server asks all replicas and needs only one.
+/// Compares the measured availability with the formula, if a server calls all replicas and needs only one.
 fn redundancy(scope: &Scope, servers: &[Instance<Server>]) -> Vec<Panel> {
     let [front, replicas @ ..] = servers else { return Vec::new() };
     if front.config.quorum != 1 || (front.config.fanout as usize) < replicas.len() {
