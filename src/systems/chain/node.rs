@@ -25,7 +25,6 @@ crate::config! {
 
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub enum Timer {
-    /// Sends the next heartbeat to the master.
     Report,
     Server(ServerTimer),
 }

@@ -77,7 +77,7 @@ pub enum Timer {
     Installed(u64),
     /// A state transfer is durable. Holds the view number, the last position and the sender.
     Replaced(u64, u64, NodeId),
-    /// Retransmits unacknowledged messages.
+    /// The retry timer, which retransmits unacknowledged messages.
     Again,
 }
 
@@ -119,7 +119,7 @@ pub struct Server {
     /// Whether a state transfer or view installation is being written to disk.
     copying: bool,
     held: u64,
-    /// The expiry of the tail's read lease.
+    /// Until when this server may serve reads as the tail.
     lease: Time,
     /// The history's generation: the number of state transfers that have replaced it.
     replaced: u32,

@@ -1,3 +1,5 @@
+//! Runs the echo scenario with and without its injected bug.
+
 use std::rc::Rc;
 
 use crate::model::{Fact, Record, What};

@@ -127,7 +127,7 @@ impl Election {
         self.told = both;
     }
 
-    /// Assertion 2.
+    /// Checks Assertion 2: every node follows the reachable node with the highest ID.
     fn agreement(&self, world: &World) -> Option<Violation> {
         for (id, known) in self.electors.iter().filter(|(id, _)| up(world, **id)) {
             let reachable = self.reachable(world, *id);

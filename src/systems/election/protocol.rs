@@ -84,7 +84,7 @@ pub struct Rules {
     pub algorithm: Algorithm,
     /// Heartbeat interval.
     pub beat: Micros,
-    /// How long a follower waits for a heartbeat before it starts an election.
+    /// Leader timeout: how long a follower waits for a heartbeat before it starts an election.
     pub patience: Micros,
     /// Reply timeout. Must exceed the round-trip time.
     pub timeout: Micros,
@@ -99,13 +99,13 @@ pub struct Rules {
 /// An elector's timers.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub enum Timer {
-    /// The coordinator's next heartbeat is due.
+    /// The coordinator's heartbeat timer.
     Beat,
-    /// The coordinator's heartbeats timed out.
+    /// The leader timeout: no heartbeat arrived from the coordinator.
     Silent,
-    /// Replies to AreYouUp or Halt timed out.
+    /// The reply timeout for AreYouUp or Halt.
     Answers,
-    /// An election did not finish in time.
+    /// The election timeout: no coordinator was announced.
     Waited,
     /// The ring successor did not acknowledge the message with this serial number.
     Unpassed(u64),
@@ -140,7 +140,7 @@ pub enum News {
     Sent(&'static str),
 }
 
-/// An unacknowledged ring message and its recipient.
+/// A ring message and its recipient.
 type Passed = (Message, NodeId);
 
 /// The protocol state of one election node.
@@ -220,7 +220,6 @@ impl Elector {
     pub fn news(&mut self) -> Vec<News> {
         std::mem::take(&mut self.news)
     }
-    /// Returns the current phase.
     pub fn phase(&self) -> Phase {
         self.phase
     }
@@ -249,7 +248,6 @@ impl Elector {
         desk.port.send(to, message);
     }
 
-    /// Starts an election.
     fn call<P: Host>(&mut self, desk: &mut Desk<'_, P>) {
         let number = self.number(desk.rules.shuffle);
         self.calls += 1;
@@ -297,7 +295,6 @@ impl Elector {
         }
     }
 
-    /// Becomes the coordinator.
     fn coordinate<P: Host>(&mut self, desk: &mut Desk<'_, P>) {
         self.settle(desk, self.me);
         let number = self.number(desk.rules.shuffle);

@@ -1,5 +1,5 @@
-//! A general component. It runs the [oral messages](oral_messages) algorithm in repeated battles, each of which starts
-//! with the commander's order. Traitors are chosen at random or configured explicitly.
+//! A general component. It runs the [oral messages](super::protocol) algorithm in repeated battles, each of which
+//! starts with the commander's order. Traitors are chosen at random or configured explicitly.
 
 use crate::model::{Fact, Family, Glyph, Message, Metric, Placeable};
 use crate::sim::{Cell, Component, Context, Look, Machine, Micros, NodeId, Time, Work};
@@ -65,12 +65,9 @@ crate::config! {
     }
 }
 
-/// A general's timers.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub enum Timer {
-    /// The next battle.
     Battle,
-    /// The end of a round.
     Round,
 }
 

@@ -119,7 +119,6 @@ impl Told {
 /// A lieutenant's state in one battle.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub struct Battle {
-    /// The battle's number.
     pub number: u64,
     me: NodeId,
     /// All generals, in ascending order.
@@ -317,6 +316,6 @@ mod tests {
         assert!(battle.heard.is_empty());
         battle.hear(NodeId(0), &[NodeId(0)], ATTACK);
         battle.hear(NodeId(0), &[NodeId(0)], RETREAT);
-        assert_eq!(battle.decide(0), ATTACK, "the first counts");
+        assert_eq!(battle.decide(0), ATTACK, "the first order counts");
     }
 }

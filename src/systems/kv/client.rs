@@ -99,11 +99,8 @@ impl Disk for Numbers {
 pub enum Timer {
     /// The incarnation's base request number is durable.
     Ready,
-    /// Starts the next operation.
     Next,
-    /// The request timeout.
     Unanswered,
-    /// Retries the operation.
     Again,
 }
 
@@ -121,7 +118,7 @@ pub(super) struct Open {
     perhaps: bool,
 }
 
-/// The stores that the open operation has tried in its current round. It is left out of the digest, which already
+/// The stores that the pending operation has tried in its current round. It is left out of the digest, which already
 /// covers the messages that it follows from.
 #[derive(Clone, Debug, Default)]
 struct Tried(Vec<NodeId>);

@@ -31,11 +31,9 @@ crate::config! {
 
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub enum Timer {
-    /// Starts the next update.
     Begin,
     /// Ends the backoff and reads the row again.
     Again,
-    /// The request timeout.
     Unanswered,
 }
 

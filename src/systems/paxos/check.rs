@@ -27,7 +27,7 @@ struct Proposal {
     accepted: Vec<NodeId>,
 }
 
-/// The observed state of one instance.
+/// The observed state of one instance, which Lamport 1998 calls a decree.
 #[derive(Clone, Debug, Default)]
 struct Decree {
     proposals: Vec<Proposal>,
@@ -281,7 +281,7 @@ mod tests {
         // One acceptance does not choose a value: a later proposer that misses it gets its own value chosen.
         let other = [good, &[(1, 'v', 2, 8), (2, 'a', 2, 8), (3, 'a', 2, 8), (3, 'l', 0, 8)]].concat();
         assert_eq!(found(&other), [""; 0]);
-        assert_eq!(found(&[good, &[(2, 'a', 1, 7)][..]].concat()), ["P1a"], "it has promised a higher number");
+        assert_eq!(found(&[good, &[(2, 'a', 1, 7)][..]].concat()), ["P1a"], "the acceptor promised a higher ballot");
         assert_eq!(found(&[(1, 'a', 1, 7)]), ["Nontriviality"]);
         assert_eq!(found(&[(1, 'v', 1, 7), (1, 'a', 1, 7), (1, 'l', 0, 7)]), ["Learner safety"]);
         let chosen = [(1, 'v', 1, 7), (1, 'a', 1, 7), (2, 'a', 1, 7)];

@@ -1,4 +1,4 @@
-//! A [`paxos`] node component: proposer, acceptor and learner for a log of key-value commands.
+//! A [Paxos](super::protocol) node component: proposer, acceptor and learner for a log of key-value commands.
 //!
 //! The nodes linked together in the first second of a run are the acceptors. A node added later is only a learner.
 

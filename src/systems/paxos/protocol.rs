@@ -104,9 +104,9 @@ pub enum Timer {
     Promised(Ballot, Instance),
     /// An acceptance is on the disk.
     Accepted(Ballot, Instance, Command),
-    /// The next heartbeat is due.
+    /// The heartbeat timer.
     Beat,
-    /// A retransmission is due, or the backoff has ended.
+    /// The retry timer: a retransmission is due, or the backoff has ended.
     Again,
 }
 

@@ -1,5 +1,5 @@
-//! A [PBFT](pbft) client component. It issues reads, writes and compare-and-sets one at a time, waits for enough
-//! matching replies, and records each operation in the history.
+//! A [PBFT](super::protocol) client component. It issues reads, writes and compare-and-sets one at a time, waits for
+//! enough matching replies, and records each operation in the history.
 //!
 //! It retries with the same request number until it gets a result, so each operation is executed once.
 
@@ -44,12 +44,10 @@ impl Disk for Lives {
     }
 }
 
-/// A client's timers.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub enum Timer {
     /// The incarnation number is durable.
     Ready,
-    /// The next operation is due.
     Next,
     /// The request timed out and is broadcast to all replicas.
     Unanswered,

@@ -115,7 +115,7 @@ impl Rules {
 pub enum Timer {
     /// The view change timeout: a request was not executed, or a new view did not start, in time.
     Patience,
-    /// Retransmits VIEW-CHANGE.
+    /// The retry timer, which retransmits VIEW-CHANGE.
     Again,
     /// The write in flight is durable.
     Kept,
@@ -201,7 +201,7 @@ impl Replica {
     pub fn is_primary(&self) -> bool {
         self.primary() == Some(self.me) && !self.core.changing
     }
-    /// Returns the number of pending requests.
+    /// Returns the number of client requests that await execution.
     pub fn waiting(&self) -> usize {
         self.waiting.len()
     }
@@ -232,7 +232,7 @@ impl Replica {
             self.send(rules, other, message.clone());
         }
     }
-    /// Returns the high watermark.
+    /// Returns H, the highest sequence number that the replica accepts.
     fn high(&self, rules: &Rules) -> Seq {
         self.core.stable.seq + 2 * rules.checkpoint
     }

@@ -1,4 +1,4 @@
-//! A [`pbft`] replica component: executes client requests in an agreed order despite Byzantine replicas.
+//! A [PBFT](super::protocol) replica component: executes client requests in an agreed order despite Byzantine replicas.
 //!
 //! The replicas linked together in the first second of a run form the group. A replica added later stands by.
 

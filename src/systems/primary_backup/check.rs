@@ -13,7 +13,7 @@ const PROPERTY: &str =
 /// The maximum number of keys tracked. Writes to more keys make the verdict inconclusive.
 pub const KEYS: usize = 65_536;
 
-/// The last acknowledged write to a key. `place` is its view and position.
+/// The last acknowledged write to a key. Its log position is a (view, sequence number) pair.
 #[derive(Clone, Copy, Debug)]
 struct Last {
     place: (u64, u64),

@@ -72,7 +72,7 @@ pub struct Place {
 /// A write, as forwarded to the backups.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
 pub struct Entry {
-    /// The write's view and position.
+    /// The write's log position.
     pub place: Place,
     pub key: u32,
     /// The new value, or `None` for a failed compare-and-set.
@@ -147,7 +147,7 @@ pub enum Timer {
     Installed(u64),
     /// The state transfer for this view is durable.
     Replaced(u64),
-    /// Retransmits unacknowledged entries and state transfers.
+    /// The retry timer, which retransmits unacknowledged entries and state transfers.
     Again,
 }
 

@@ -55,7 +55,6 @@ crate::config! {
 
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub enum Timer {
-    /// Sends the next heartbeat to the manager.
     Report,
     Server(ServerTimer),
 }

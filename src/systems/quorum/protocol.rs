@@ -110,6 +110,7 @@ pub struct Rules {
 /// The acknowledgment to send once a write is durable.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
 pub enum Then {
+    /// Sends no acknowledgment.
     Nobody,
     /// Sends `Stored` to the operation's coordinator, which may be this node.
     Stored {
@@ -159,7 +160,7 @@ pub struct Outcome {
 /// The protocol state of one node, as both replica and coordinator.
 #[derive(Clone, Debug, Hash)]
 pub struct Node {
-    /// The durable state.
+    /// The state on disk.
     settled: Store,
     /// The state including writes in flight to the disk.
     next: Store,
@@ -227,7 +228,7 @@ impl Node {
     pub fn open(&self) -> usize {
         self.open.len()
     }
-    /// Returns the N replicas of `key` (its preference list).
+    /// Returns the N replicas of `key`, in ring order.
     pub fn homes(&self, key: u32, rules: &Rules) -> Vec<NodeId> {
         self.ring.preference(u64::from(key), rules.n)
     }

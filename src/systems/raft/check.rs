@@ -1,7 +1,7 @@
 //! Checks Raft's five safety properties (Ongaro and Ousterhout 2014, figure 3) on every step, from servers' log events.
 //!
-//! The check mirrors each server's log. Every entry has a *chain*: a hash of the entry and all earlier entries, so one
-//! comparison shows whether two logs match up to that index. A server that loses durable state is not detected
+//! The check mirrors each server's log. Every entry has a *prefix hash*: a hash of the entry and all earlier entries,
+//! so one comparison shows whether two logs match up to that index. A server that loses durable state is not detected
 //! directly, only through the violations that follow.
 
 use std::hash::Hasher;
@@ -19,7 +19,6 @@ const PROMISE: &str =
 /// Number of log entries, committed entries and terms to retain. Older ones are not checked.
 pub const REMEMBERED: usize = 256;
 
-/// An entry in a log.
 #[derive(Clone, Copy, Debug)]
 struct MirroredEntry {
     term: u64,
@@ -30,10 +29,9 @@ struct MirroredEntry {
 /// A server's log, reconstructed from its events.
 #[derive(Clone, Debug, Default)]
 struct Mirror {
-    /// The last index of its snapshot, and the chain there.
     base: u64,
     before: Option<u64>,
-    /// Term and chain.
+    /// The term and prefix hash of each entry after the snapshot.
     entries_by_index: Runs<u64, Option<NonZeroU64>>,
     applied: u64,
     /// The last term in which the server was elected since it started.
@@ -62,7 +60,7 @@ impl Mirror {
     }
 }
 
-/// The first observation of an entry: its chain, the node and the record.
+/// The first observation of an entry: its prefix hash, the node and the record.
 #[derive(Clone, Copy, Debug)]
 struct Observation {
     chain: u64,
@@ -78,7 +76,7 @@ type Key = (u64, u64);
 /// The most recent entries, in ascending order.
 #[derive(Clone, Debug, Default)]
 struct Entries {
-    /// The run-length encoded fields, and each entry's chain and record.
+    /// The run-length encoded fields, and each entry's prefix hash and record.
     rows: Runs<Common, (u64, RecordId)>,
 }
 
@@ -255,7 +253,7 @@ impl Cluster {
                 }
                 _ => {}
             }
-            // An unknown chain is recovered if another server has reported the same entry.
+            // An unknown prefix hash is recovered if another server has reported the same entry.
             let chain = chain.or(seen.map(|seen| seen.chain));
             entries_by_index.push(stamp.0, chain.and_then(NonZeroU64::new));
             before = chain;

@@ -71,12 +71,9 @@ impl RaftNodeConfig {
     }
 }
 
-/// A server's timers.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub enum Timer {
-    /// Retries a membership request.
     Ask,
-    /// A protocol timer.
     Raft(protocol::Timer),
 }
 

@@ -216,12 +216,11 @@ pub struct Server {
     /// The request number and term of each client's last command that this server appended as leader. These commands
     /// may still commit, so they cannot be reported as failed.
     taken: Table<NodeId, (u64, u64)>,
-    /// Whether term or vote must be written.
+    /// Whether currentTerm or votedFor changed since they were last written.
     unsaved: bool,
-    /// The number of writes issued, and the number that are durable.
     writes: u64,
     written: u64,
-    /// The last durable log index.
+    /// The highest log index that is on disk.
     stored: u64,
     waiting: VecDeque<(u64, Waiting)>,
     /// Output events that the host has not yet taken.
@@ -300,7 +299,7 @@ impl Server {
     pub fn log(&self) -> &Log {
         &self.log
     }
-    /// Returns the last durable log index.
+    /// Returns the highest log index that is on disk.
     pub fn stored(&self) -> u64 {
         self.stored
     }
@@ -400,7 +399,7 @@ impl Server {
         true
     }
 
-    /// Becomes a follower of `leader` in `term`.
+    /// Adopts `term` if it is newer, and follows `leader` if one is known.
     fn follow<P: RaftPort>(&mut self, port: &mut P, rules: &Rules, term: u64, leader: Option<NodeId>) {
         if term > self.term {
             (self.term, self.vote, self.unsaved) = (term, None, true);
@@ -436,7 +435,7 @@ impl Server {
         self.news.push(News::Answer { client, message });
     }
 
-    /// Returns the size of a majority of the members.
+    /// Returns the quorum size of the latest configuration.
     fn majority(&self, rules: &Rules) -> usize {
         let members = self.members().len();
         if rules.mistake == Mistake::Half { (members / 2).max(1) } else { members / 2 + 1 }
@@ -462,7 +461,7 @@ impl Server {
         port.persist(write, Some(Timer::Written(self.writes)));
     }
 
-    /// Writes term and vote, if they have changed.
+    /// Writes currentTerm and votedFor, if they have changed.
     fn save<P: RaftPort>(&mut self, port: &mut P, rules: &Rules) {
         if std::mem::take(&mut self.unsaved) {
             let vote = self.vote.filter(|_| rules.mistake != Mistake::VoteForgotten);

@@ -1,12 +1,12 @@
-//! A sequence of pairs whose first elements are run-length encoded, such as log entries and their terms. This keeps the
-//! check's state small, which matters because every keyframe contains it.
+//! A sequence of (header, value) pairs with run-length encoded headers, such as log entries' terms. This keeps the
+//! check's state small, which matters because every timeline snapshot contains it.
 
 use crate::sim::{Blocks, Scale};
 
 /// Pairs, oldest first. Like [`Blocks`], it grows at the end and can shrink from either end.
 #[derive(Clone, Debug)]
 pub struct Runs<A, B> {
-    /// Each run's starting sequence number and first element. The first run may start among the dropped pairs.
+    /// Each run's starting sequence number and header. The first run may start among the dropped pairs.
     firsts: Vec<(u64, A)>,
     seconds: Blocks<B>,
     /// Number of pairs dropped from the front.
@@ -35,7 +35,6 @@ impl<A: Copy + PartialEq, B: Copy> Runs<A, B> {
         self.firsts.iter().rfind(|(from, _)| *from <= number).map(|(_, first)| (*first, second))
     }
 
-    /// Appends a pair.
     pub fn push(&mut self, first: A, second: B) {
         if self.firsts.last().is_none_or(|(_, last)| *last != first) {
             self.firsts.push((self.number(self.len()), first));
@@ -43,7 +42,7 @@ impl<A: Copy + PartialEq, B: Copy> Runs<A, B> {
         self.seconds.push(second);
     }
 
-    /// Drops the oldest pairs until at most the given number remain.
+    /// Drops the oldest pairs until at most `max` remain.
     pub fn keep(&mut self, max: usize) {
         self.dropped += self.len().saturating_sub(max) as u64;
         self.seconds.keep(max);
@@ -52,7 +51,7 @@ impl<A: Copy + PartialEq, B: Copy> Runs<A, B> {
         }
     }
 
-    /// Drops the newest pairs until at most the given number remain.
+    /// Drops the newest pairs until at most `max` remain.
     pub fn truncate(&mut self, max: usize) {
         self.seconds.truncate(max);
         let end = self.number(self.len());

@@ -1,4 +1,4 @@
-//! A [`saga`] orchestrator component: calls its linked services in order to execute or compensate one step each.
+//! A [saga](super::protocol) orchestrator component: calls each linked service to execute or compensate its step.
 
 use crate::model::{Fact, Family, Glyph, Message, Metric, Placeable};
 use crate::sim::{Component, Context, Dist, Lift, Look, Machine, Micros, NodeId, Table, Time, Work};
@@ -40,12 +40,9 @@ crate::config! {
     }
 }
 
-/// An orchestrator's timers.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub enum Timer {
-    /// The next saga is due.
     Next,
-    /// A protocol timer.
     Saga(SagaTimer),
 }
 

@@ -192,7 +192,7 @@ impl Disk for Log {
 pub enum Timer {
     /// A saga's progress is durable.
     Written(u64),
-    /// Retries a saga's current request.
+    /// The retry timer, which resends a saga's current request.
     Again(u64),
 }
 
@@ -466,7 +466,7 @@ mod tests {
     fn all_steps_are_done_one_after_another() {
         let mut harness = Harness::new();
         assert!(harness.coordinator.begin(&mut harness.desk, &SERVICES, false, &RULES));
-        assert!(harness.desk.sent().is_empty(), "it is written first");
+        assert!(harness.desk.sent().is_empty(), "progress is logged before the first step");
         harness.settle(9);
         assert_eq!(harness.lines, ["Do @1 Done", "Do @2 Done", "Do @3 Done"]);
         assert!(harness.log.open.is_empty() && harness.coordinator.open().is_empty());

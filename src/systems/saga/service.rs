@@ -1,4 +1,4 @@
-//! A service component that executes and compensates one step of each [`saga`], such as booking a room or a seat.
+//! A service component that executes and compensates one step of each [saga](super::protocol), such as booking a room.
 
 use crate::model::{Fact, Family, Glyph, Message, Metric, Placeable};
 use crate::sim::{Component, Context, Look, Machine, NodeId, Table, Time, Work};

@@ -1,4 +1,5 @@
-//! A coordinator component: transfers money between accounts at several participants using [`two_phase`] commit.
+//! A coordinator component: transfers money between accounts at several participants using
+//! [two-phase commit](super::protocol).
 
 use crate::common::health;
 use crate::model::{Fact, Family, Glyph, Message, Metric, Placeable};
@@ -35,12 +36,9 @@ crate::config! {
     }
 }
 
-/// A coordinator's timers.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub enum Timer {
-    /// The next transfer is due.
     Next,
-    /// A protocol timer.
     Protocol(CoordinatorTimer),
 }
 

@@ -1,4 +1,4 @@
-//! A participant component for [`two_phase`] commit: stores accounts, locks them for transactions, and votes.
+//! A participant component for [two-phase commit](super::protocol): stores accounts, locks them, and votes.
 
 use crate::common::health;
 use crate::model::{Fact, Family, Glyph, Message, Metric, Placeable};

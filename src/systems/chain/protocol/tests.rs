@@ -225,7 +225,7 @@ fn new_tail_replies_to_pending_updates() {
     let mut cluster = Cluster::new(Mistake::None);
     cluster.cut.push((SERVERS[1], SERVERS[2]));
     cluster.ask(SERVERS[0], 1, Op::Write(11));
-    assert_eq!(cluster.told(), [], "the tail does not have it");
+    assert_eq!(cluster.told(), [], "the update has not reached the tail");
     cluster.kill(SERVERS[2]);
     cluster.pass(10);
     assert_eq!(cluster.view(), "2: @1 → @2");
@@ -329,7 +329,7 @@ fn updates_sent_before_a_crash_reach_the_successor() {
     let mut cluster = Cluster::new(Mistake::None);
     cluster.cut.push((SERVERS[1], SERVERS[2]));
     cluster.ask(SERVERS[0], 1, Op::Write(11));
-    assert_eq!(cluster.told(), [], "the tail does not have it");
+    assert_eq!(cluster.told(), [], "the update has not reached the tail");
     // After a quick restart, `Sent` holds only the next update, which the tail rejects because of the gap.
     cluster.kill(SERVERS[1]);
     cluster.restart(SERVERS[1]);

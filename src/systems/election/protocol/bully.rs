@@ -69,7 +69,7 @@ impl Elector {
         }
     }
 
-    /// Handles the reply timeout.
+    /// Treats the nodes that have not replied as failed, and continues the election.
     pub(super) fn on_reply_timeout<P: Host>(&mut self, desk: &mut Desk<'_, P>) {
         match self.phase {
             Phase::Asking => self.halt_lower(desk),

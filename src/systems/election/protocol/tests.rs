@@ -185,7 +185,7 @@ fn the_ring_discards_all_but_the_highest_id() {
         group.run(1_400);
         assert_eq!(group.follow(), [Some(6); 7]);
         assert_eq!(group.count("Election"), expected as usize, "{direction:?}");
-        assert_eq!(group.count("Elected"), n as usize, "once round");
+        assert_eq!(group.count("Elected"), n as usize, "one trip around the ring");
         assert_eq!(group.elected(), [6]);
     }
 }
@@ -209,11 +209,11 @@ fn a_short_timeout_or_forwarding_every_id_elects_two_coordinators() {
     group.told.clear();
     group.run(4_000);
     let among = group.elected();
-    assert!((0..3).any(|low| among.contains(&low)), "those that have a higher one above them, too: {among:?}");
+    assert!((0..3).any(|low| among.contains(&low)), "a node wins although a higher one is running: {among:?}");
     let careless = Rules { mistake: Mistake::PassesEverything, ..rules(Algorithm::Ring) };
     let mut group = Group::new(5, careless);
     group.run(600);
-    assert_eq!(group.elected().len(), 5, "every number comes back");
+    assert_eq!(group.elected().len(), 5, "every ID returns to its owner");
 }
 
 #[test]

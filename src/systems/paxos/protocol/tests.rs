@@ -244,7 +244,7 @@ fn dueling_proposers_still_agree() {
 #[test]
 fn a_distinguished_proposer_does_phase_1_once_and_the_next_one_finishes_what_it_left() {
     let mut stage = Stage::new(Rules { proposes: Proposes::One, ..RULES });
-    assert_eq!(stage.ballots, 1, "before anybody asked");
+    assert_eq!(stage.ballots, 1, "phase 1 runs before any request");
     stage.lines.clear();
     stage.ask(NODES[0], CLIENT, 1, Op::Write(11));
     assert_eq!(stage.lines.len(), 6, "{:?}", stage.lines);
@@ -305,7 +305,7 @@ fn an_acceptor_that_lost_its_disk_makes_no_promises() {
     stage.node(NODES[1]).disk = Store::default();
     stage.restart(NODES[1]);
     stage.ask(NODES[0], CLIENT, 1, Op::Write(11));
-    assert_eq!(stage.told, [kv::Message::Done { number: 1, value: None }], "the third makes a majority with the first");
+    assert_eq!(stage.told, [kv::Message::Done { number: 1, value: None }], "nodes 1 and 3 form a majority");
     assert!(!stage.lines.iter().any(|line| line.starts_with("@2 @1 Promise")), "{:?}", stage.lines);
-    assert_eq!(stage.value(NODES[1]), Some(11), "it learns");
+    assert_eq!(stage.value(NODES[1]), Some(11), "the node is still a learner");
 }

@@ -145,7 +145,7 @@ fn a_request_takes_as_many_messages_as_the_paper_counts() {
         let n = n as usize;
         let counts = ["PRE-PREPARE", "PREPARE", "COMMIT", "REPLY"].map(|name| group.count(name));
         assert_eq!(counts, [n - 1, (n - 1) * (n - 1), n * (n - 1), n]);
-        assert_eq!(group.replies.len(), n, "five messages one after another");
+        assert_eq!(group.replies.len(), n, "a request takes five message delays");
         assert!(group.replies.iter().all(|(_, answer)| *answer == kv::Message::Done { number: 1, value: None }));
     }
 }
@@ -227,7 +227,7 @@ fn an_equivocating_primary_commits_at_most_one_order() {
         }
         group.run(8_000);
         let orders: Vec<_> = (1..4).map(|id| group.executed(id)).collect();
-        assert!(orders.iter().filter(|order| order.len() == 2).count() >= 2, "they are answered: {orders:?}");
+        assert!(orders.iter().filter(|order| order.len() == 2).count() >= 2, "both requests execute: {orders:?}");
         for order in &orders {
             assert!(orders.iter().all(|other| other.starts_with(order) || order.starts_with(other)), "{orders:?}");
         }
@@ -285,9 +285,9 @@ fn a_client_needs_f_plus_1_matching_replies() {
     let answer = |value| kv::Message::Done { number: 7, value: Some(value) };
     let mut hear = |from: u32, value| client.on_reply(NodeId(from), 1, answer(value), 1, Believes::Enough);
     assert_eq!(hear(3, 666), Outcome::Waits);
-    assert_eq!(hear(3, 666), Outcome::Waits, "the same one twice is one");
+    assert_eq!(hear(3, 666), Outcome::Waits, "a duplicate reply counts once");
     assert_eq!(hear(0, 5), Outcome::Waits);
     assert_eq!(hear(2, 5), Outcome::Answer(answer(5)));
-    assert_eq!(hear(1, 5), Outcome::Waits, "it is over");
+    assert_eq!(hear(1, 5), Outcome::Waits, "the request has completed");
     assert_eq!(client.view(), 1);
 }

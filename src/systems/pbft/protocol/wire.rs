@@ -15,7 +15,7 @@ pub type Seq = u64;
 /// The digest of a request, or of a state.
 pub type Mark = u64;
 
-/// Returns the digest of a value.
+/// Returns the digest D(m) of a request or a state.
 pub fn mark_of<T: Hash + ?Sized>(of: &T) -> Mark {
     let mut digest = Digest::default();
     of.hash(&mut digest);

@@ -193,7 +193,7 @@ fn a_write_is_answered_when_all_of_the_view_have_it() {
     assert_eq!(cluster.view(), "view 1: primary @1, backups @2 @3");
     cluster.lines.clear();
     cluster.ask(SERVERS[0], 1, Op::Write(11));
-    assert_eq!(cluster.told, [], "not before they have it");
+    assert_eq!(cluster.told, [], "no reply before the backups have the write");
     assert_eq!(cluster.told(), done(1, None));
     let written = "view 1, position 1, key 7, value 11";
     assert_eq!(
@@ -251,7 +251,7 @@ fn backup_stays_behind_without_retransmission() {
         assert_eq!(cluster.has(SERVERS[1], 7), Some(10));
         cluster.pass(20);
         assert_eq!(SERVERS.map(|id| cluster.has(id, 7)), [Some(12), later, Some(12)], "once: {once}");
-        assert_eq!(cluster.view(), "view 1: primary @1, backups @2 @3", "the manager hears nothing of it");
+        assert_eq!(cluster.view(), "view 1: primary @1, backups @2 @3", "the manager does not detect the lag");
     }
 }
 
@@ -276,7 +276,7 @@ fn asynchronous_failover_loses_acknowledged_writes() {
     let mut cluster = Cluster::new(Acknowledge::None);
     cluster.cut.extend([(SERVERS[0], SERVERS[1]), (SERVERS[0], SERVERS[2])]);
     cluster.ask(SERVERS[0], 1, Op::Write(11));
-    assert_eq!(cluster.told(), done(1, None), "it does not wait for them");
+    assert_eq!(cluster.told(), done(1, None), "the primary does not wait for the backups");
     cluster.kill(SERVERS[0]);
     cluster.pass(12);
     assert_eq!(cluster.view(), "view 2: primary @2, backups @3");
@@ -299,7 +299,7 @@ fn an_old_primary_stops_before_another_begins_and_without_fencing_it_does_not() 
         // The primary is healthy but cut off from the manager.
         cluster.cut.push((SERVERS[0], MANAGER));
         cluster.pass(4);
-        assert_eq!(cluster.view(), "view 1: primary @1, backups @2 @3", "the lease runs");
+        assert_eq!(cluster.view(), "view 1: primary @1, backups @2 @3", "the lease has not expired");
         cluster.pass(10);
         assert_eq!(cluster.view(), "view 2: primary @2, backups @3");
         cluster.ask(SERVERS[1], 2, Op::Write(12));
@@ -310,7 +310,7 @@ fn an_old_primary_stops_before_another_begins_and_without_fencing_it_does_not() 
         if fenced {
             assert!(matches!(told[..], [kv::Message::Elsewhere { .. }]), "{told:?}");
         } else {
-            assert_eq!(told, done(3, Some(11)), "it is no longer true");
+            assert_eq!(told, done(3, Some(11)), "the read is stale");
         }
     }
 }
@@ -341,7 +341,7 @@ fn expired_confirmation_does_not_activate_a_primary() {
         server.on_message(&mut desk, MANAGER, appoint(false, Time::ZERO), &rules);
         server.on_timer(&mut desk, Timer::Installed(1), &rules);
         let copied = Message::Transferred { view: 1, position: 0 };
-        assert!(server.on_message(&mut desk, SERVERS[1], copied, &rules).news, "it is ready");
+        assert!(server.on_message(&mut desk, SERVERS[1], copied, &rules).news, "the primary reports that it is ready");
         // The server was paused for a whole lease with the confirmation queued, so it may have been replaced.
         desk.now = Time::ZERO + LEASE;
         let late = server.on_message(&mut desk, MANAGER, appoint(true, Time::ZERO), &rules);
@@ -367,7 +367,7 @@ fn view_change_completes_after_a_manager_crash() {
     assert_eq!((cluster.view(), cluster.manager.active()), ("view 2: primary @1, backups @2 @3".to_owned(), true));
     cluster.ask(SERVERS[0], 1, Op::Write(11));
     assert_eq!(cluster.told(), done(1, None));
-    assert_eq!(SERVERS.map(|id| cluster.has(id, 7)), [Some(11); 3], "the one that was sealed takes part again");
+    assert_eq!(SERVERS.map(|id| cluster.has(id, 7)), [Some(11); 3], "the sealed server rejoins");
 }
 
 #[test]
@@ -383,7 +383,7 @@ fn manager_that_lost_its_disk_never_reuses_a_view_number() {
     assert_eq!((cluster.view(), cluster.manager.active()), ("view 2: primary @2, backups @3".to_owned(), false));
     cluster.forget();
     cluster.pass(12);
-    assert_eq!(cluster.view(), "none", "whoever is away may know of a view that the others know nothing of");
+    assert_eq!(cluster.view(), "none", "the crashed server may know a newer view");
     cluster.restart(SERVERS[0]);
     cluster.pass(5);
     assert_eq!(cluster.view(), "view 3: primary @1, backups @2 @3");

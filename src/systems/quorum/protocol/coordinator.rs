@@ -231,7 +231,7 @@ impl Node {
         }
     }
 
-    /// Handles the request timeout.
+    /// Fails an operation that has not reached its quorum in time.
     pub(super) fn on_request_timeout<P>(&mut self, port: &mut P, id: u64, rules: &Rules, outcome: &mut Outcome)
     where
         P: Port<Message = Message, Timer = Timer, Write = Write>,
@@ -245,7 +245,7 @@ impl Node {
         self.finish(port, id, true, rules, outcome);
     }
 
-    /// Removes an operation that is complete or timed out (`timed_out`), then performs read repair or stores hints.
+    /// Removes an operation that is complete or has timed out, then performs read repair or stores hints.
     fn finish<P>(&mut self, port: &mut P, id: u64, timed_out: bool, rules: &Rules, outcome: &mut Outcome)
     where
         P: Port<Message = Message, Timer = Timer, Write = Write>,

@@ -176,7 +176,7 @@ fn hinted_handoff_delivers_a_missed_write() {
     ring.host(along[0]).up = true;
     ring.beats();
     assert_eq!((ring.has(along[0]), ring.outcome.handed), (vec![11], 1));
-    assert_eq!(ring.host(along[1]).disk.hints().count(), 0, "what was handed over is let go");
+    assert_eq!(ring.host(along[1]).disk.hints().count(), 0, "a delivered hint is deleted");
 }
 
 #[test]
@@ -215,7 +215,7 @@ fn a_sloppy_quorum_writes_where_a_strict_one_refuses_and_a_read_may_miss_it() {
     ring.host(along[2]).up = false;
     assert_eq!(ring.ask(along[0], 2, Op::Read), done(2, None));
     ring.beats();
-    assert_eq!(ring.ask(along[0], 3, Op::Read), done(3, Some(11)), "the hints were handed over");
+    assert_eq!(ring.ask(along[0], 3, Op::Read), done(3, Some(11)), "the hints were delivered");
 }
 
 #[test]

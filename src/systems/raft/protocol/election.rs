@@ -151,7 +151,6 @@ impl Server {
         }
     }
 
-    /// Becomes the leader.
     fn lead<P: RaftPort>(&mut self, port: &mut P, rules: &Rules) {
         port.cancel(&super::Timer::Election);
         self.leader = Some(self.me.node);

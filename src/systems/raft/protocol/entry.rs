@@ -11,13 +11,12 @@ use crate::sim::{COUNTS, Digest, Scale};
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Entry(Rc<Taken>);
 
-/// The contents of an entry.
+/// The contents that all clones of an [`Entry`] share.
 #[derive(Debug, PartialEq, Eq)]
 pub struct Taken {
     /// The term in which a leader appended the entry.
     pub term: u64,
     pub command: Command,
-    /// A hash of the command.
     command_hash: u64,
 }
 

@@ -58,7 +58,7 @@ impl Progress {
     }
 }
 
-/// A read query.
+/// What a client reads.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
 pub enum Question {
     /// The value of a key.
@@ -88,7 +88,7 @@ impl Question {
     }
 }
 
-/// A pending read.
+/// A read that waits for the leader to confirm its leadership.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
 pub struct Read {
     pub client: NodeId,

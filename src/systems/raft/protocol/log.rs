@@ -74,7 +74,7 @@ impl Log {
     pub fn get(&self, index: u64) -> Option<&Entry> {
         self.entries.get(index.checked_sub(self.snapshot.index + 1)? as usize)
     }
-    /// Returns a bounded number of entries, starting at `index` or after the snapshot, whichever is later.
+    /// Returns up to `max` entries, starting at `index` or after the snapshot, whichever is later.
     pub fn from(&self, index: u64, most: usize) -> &[Entry] {
         let first = (index.max(self.snapshot.index + 1) - self.snapshot.index - 1) as usize;
         let rest = self.entries.get(first..).unwrap_or(&[]);

@@ -85,7 +85,7 @@ impl Server {
         }
     }
 
-    /// Returns the index of the latest configuration.
+    /// Returns the log index of the latest configuration.
     fn last_change(&self) -> u64 {
         self.configurations.last().map_or(0, |(index, _)| *index)
     }

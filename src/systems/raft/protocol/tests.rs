@@ -210,7 +210,7 @@ fn figure_8(mistake: Mistake) -> (bool, Cluster) {
     }
     // Deliver the reply and nothing after it.
     step(&mut cluster);
-    assert_eq!(cluster.terms(2)[..2], [1, 2], "it is on a majority");
+    assert_eq!(cluster.terms(2)[..2], [1, 2], "the entry is on a majority");
     let committed = cluster.commit(0) >= 2;
     cluster.away = vec![0];
     cluster.seats.iter_mut().for_each(|seat| drop(seat.desk.sent()));
@@ -251,12 +251,12 @@ fn an_entry_of_an_earlier_term_is_not_committed_by_counting() {
     assert!(!cluster.elect(4) && cluster.elect(4), "in term 5: nothing that was committed is lost");
     assert_eq!(cluster.terms(1)[..2], [1, 3]);
     let (committed, mut cluster) = figure_8(Mistake::OldTerm);
-    assert!(committed, "it counts copies");
+    assert!(committed, "the leader counts replicas");
     assert!(!cluster.elect(4) && cluster.elect(4));
     let value = |index: u64, term: u64| Some(index * 100 + term);
-    assert_eq!(cluster.seats[0].server.machine().read(0), value(2, 2), "S1 has told a client that this is done");
+    assert_eq!(cluster.seats[0].server.machine().read(0), value(2, 2), "S1 has applied the entry");
     cluster.ask(4, 10_000, Op::Write(5));
-    assert_eq!(cluster.terms(1)[1], 3, "and it is gone");
+    assert_eq!(cluster.terms(1)[1], 3, "the committed entry was overwritten");
 }
 
 #[test]
@@ -268,7 +268,7 @@ fn a_vote_is_durable_before_it_is_sent_and_granted_once_per_term() {
     assert_eq!(seat.desk.sent(), [], "the vote is not on the disk");
     let (write, done) = seat.desk.writes.remove(0);
     seat.store.apply(write);
-    seat.server.on_timer(&mut seat.desk, &cluster.rules, done.expect("it waits for it"));
+    seat.server.on_timer(&mut seat.desk, &cluster.rules, done.expect("the write has a completion timer"));
     let reply = |granted| Message::RequestVoteReply { term: 1, vote_granted: granted, pre: false };
     assert_eq!(seat.desk.sent(), [(NodeId(1), reply(true))]);
     seat.server.on_message(&mut seat.desk, &cluster.rules, NodeId(2), ask(1));
@@ -302,7 +302,7 @@ fn a_wrong_next_index_costs_messages_and_nothing_else() {
     for next in 1..=11 {
         let mut cluster = Cluster::with_logs(rules(), 7, &FIGURE_7);
         assert!(cluster.elect(0));
-        let Role::Leader(leader) = &mut cluster.seats[0].server.role else { panic!("it leads") };
+        let Role::Leader(leader) = &mut cluster.seats[0].server.role else { panic!("not the leader") };
         leader.others.values_mut().for_each(|progress| progress.next = next);
         cluster.ask(0, 10_000, Op::Write(7));
         cluster.fire(0, Timer::Heartbeat);
@@ -319,7 +319,7 @@ fn a_duplicate_command_is_applied_once_and_answered_twice() {
     let done = |number| kv::Message::Done { number, value: None };
     assert_eq!(cluster.ask(0, 1, Op::Write(1)), [done(1)]);
     assert_eq!(cluster.ask(0, 2, Op::Cas(1, 2)), [done(2)]);
-    assert_eq!(cluster.ask(0, 2, Op::Cas(1, 2)), [done(2)], "the machine knows it");
+    assert_eq!(cluster.ask(0, 2, Op::Cas(1, 2)), [done(2)], "the session holds the result");
     let elsewhere = kv::Message::Elsewhere { number: 3, ask: Some(NodeId(0)) };
     assert_eq!(cluster.ask(1, 3, Op::Read), [elsewhere]);
     // A leader that appended a command cannot report it as failed.
@@ -328,7 +328,7 @@ fn a_duplicate_command_is_applied_once_and_answered_twice() {
     assert!(cluster.elect(1));
     cluster.away.clear();
     cluster.fire(1, Timer::Heartbeat);
-    assert_eq!(cluster.answers, [], "of what it did not take in itself a leader tells nobody");
+    assert_eq!(cluster.answers, [], "a leader replies only for entries that it appended");
     assert_eq!(cluster.ask(0, 4, Op::Write(9)), [kv::Message::Unable { number: 4, perhaps: true }]);
     // Entries sent during the partition are retransmitted on the second unacknowledged heartbeat.
     cluster.fire(1, Timer::Heartbeat);
@@ -355,10 +355,10 @@ fn a_chat_post_commits_on_a_majority() {
     let placed =
         |count, place| News::Placed(Placed { asker: CLIENT, conversation: 1, item: post::item(CLIENT, count), place });
     assert_eq!(post(&mut cluster, 0, 1), [placed(1, 1)]);
-    assert_eq!(post(&mut cluster, 0, 3), [], "it waits for what its author wrote before");
+    assert_eq!(post(&mut cluster, 0, 3), [], "post 3 waits for post 2");
     assert_eq!(post(&mut cluster, 0, 2), [placed(2, 2), placed(3, 3)]);
-    assert_eq!(post(&mut cluster, 0, 2), [placed(2, 2)], "a retry hears the same, and nothing is done");
-    assert_eq!(cluster.terms(0).len(), 4, "an entry of its own, and three messages");
+    assert_eq!(post(&mut cluster, 0, 2), [placed(2, 2)], "a retry gets the same reply");
+    assert_eq!(cluster.terms(0).len(), 4, "a no-op and three posts");
     assert_eq!(post(&mut cluster, 1, 4), [News::Elsewhere(CLIENT)]);
     // Without a majority the post is not acknowledged, and a later leader does not have it.
     cluster.away = vec![0];
@@ -388,14 +388,14 @@ fn a_post_rejected_as_full_is_not_appended() {
         }
         let before = cluster.seats[0].server.log().last();
         assert_eq!(post_of(&mut cluster, 0, NodeId(99), 2), [News::Full(CLIENT)]);
-        assert_eq!(cluster.seats[0].server.log().last(), before, "{committed}: it would be committed for nothing");
+        assert_eq!(cluster.seats[0].server.log().last(), before, "{committed}: a rejected post is not appended");
         cluster.away.clear();
         cluster.fire(0, Timer::Heartbeat);
         cluster.fire(0, Timer::Heartbeat);
-        assert_eq!((cluster.commit(0), &cluster.told[..]), (before, &[][..]), "of what was taken in nobody hears no");
-        assert_eq!(post_of(&mut cluster, 0, NodeId(99), 1).len(), 1, "what waits for nothing has room");
-        assert_eq!(post_of(&mut cluster, 0, NodeId(100), 1).len(), 2, "and what it is waited for, too");
-        assert_eq!(post_of(&mut cluster, 0, NodeId(99), 2).len(), 1, "asked again it is taken in");
+        assert_eq!((cluster.commit(0), &cluster.told[..]), (before, &[][..]), "no appended post is rejected later");
+        assert_eq!(post_of(&mut cluster, 0, NodeId(99), 1).len(), 1, "an in-order post needs no parking slot");
+        assert_eq!(post_of(&mut cluster, 0, NodeId(100), 1).len(), 2, "the missing post releases the parked one");
+        assert_eq!(post_of(&mut cluster, 0, NodeId(99), 2).len(), 1, "the retry is accepted");
     }
 }
 
@@ -415,11 +415,11 @@ fn a_conversation_is_read_by_index_as_any_value_is() {
     assert!(matches!(&came[..], [News::Page { page, .. }] if page.posts.len() == 1 && page.last == 1), "{came:?}");
     assert_eq!(ask(&mut cluster, 2), [News::Elsewhere(CLIENT)]);
     cluster.away = vec![0];
-    assert_eq!(ask(&mut cluster, 0), [], "cut off, it does not know whether it still leads");
+    assert_eq!(ask(&mut cluster, 0), [], "an isolated leader cannot confirm its leadership");
     assert!(cluster.elect(1));
     cluster.away.clear();
     cluster.fire(1, Timer::Heartbeat);
-    assert_eq!(cluster.told, [News::Elsewhere(CLIENT)], "deposed, it sends on whoever waits");
+    assert_eq!(cluster.told, [News::Elsewhere(CLIENT)], "a deposed leader redirects pending reads");
 }
 
 #[test]
@@ -445,9 +445,9 @@ fn a_lease_answers_without_a_round_and_runs_out() {
     cluster.ask(0, 1, Op::Write(1));
     cluster.fire(0, Timer::Heartbeat);
     cluster.away = vec![0];
-    assert_eq!(cluster.ask(0, 2, Op::Read).len(), 1, "nobody else can have been elected yet");
+    assert_eq!(cluster.ask(0, 2, Op::Read).len(), 1, "the lease is still valid");
     cluster.pass(Micros::ms(140));
-    assert_eq!(cluster.ask(0, 3, Op::Read), [], "150 ms, less a tenth");
+    assert_eq!(cluster.ask(0, 3, Op::Read), [], "the lease lasts 90% of 150 ms");
     // No server votes against the leader within an election timeout of its last message.
     let mut cluster = Cluster::new(Rules { reads: Reads::Lease, ..rules() }, 3);
     assert!(cluster.elect(0));
@@ -465,7 +465,7 @@ fn a_pre_vote_does_not_disrupt_the_cluster() {
         cluster.pass(Micros::ms(400));
         cluster.fire(2, Timer::Election);
     }
-    assert_eq!(cluster.seats[2].server.term(), 1, "it asks before it counts its term up");
+    assert_eq!(cluster.seats[2].server.term(), 1, "a failed pre-vote does not increment the term");
     cluster.away.clear();
     cluster.fire(0, Timer::Heartbeat);
     assert!(cluster.leads(0) && cluster.seats[2].server.leader() == Some(NodeId(0)));
@@ -487,7 +487,7 @@ fn leadership_is_handed_over() {
     assert!(cluster.elect(0));
     cluster.ask(0, 1, Op::Write(1));
     cluster.tell(2, 1, Message::TransferLeadership { server: NodeId(2) });
-    assert!(cluster.leads(2) && !cluster.leads(0), "at once, though all have just heard from a leader");
+    assert!(cluster.leads(2) && !cluster.leads(0), "a transfer bypasses leader stickiness");
     cluster.tell(1, 2, Message::TransferLeadership { server: NodeId(0) });
     assert!(cluster.leads(0));
 }
@@ -548,7 +548,7 @@ fn a_leader_without_a_committed_entry_of_its_term_changes_no_configuration() {
     cluster.away = vec![1, 2, 3];
     assert!(cluster.leads(0) && cluster.commit(0) < cluster.seats[0].server.log().last());
     cluster.tell(3, 0, Message::RemoveServer { server: NodeId(3) });
-    assert_eq!(cluster.members(0), [0, 1, 2, 3], "the mistake of the thesis, as corrected in 2015");
+    assert_eq!(cluster.members(0), [0, 1, 2, 3], "the 2015 correction blocks the change");
 }
 
 #[test]
@@ -565,6 +565,6 @@ fn a_server_that_lost_its_disk_does_not_vote_until_it_was_added_anew() {
     cluster.pass(Micros::ms(400));
     assert!(cluster.elect(0));
     join(&mut cluster, 1, 0);
-    assert!(cluster.seats[1].server.is_member(), "the one that it was went, and it came");
+    assert!(cluster.seats[1].server.is_member(), "the new incarnation replaced the old one");
     assert_eq!(cluster.terms(1), cluster.terms(0));
 }

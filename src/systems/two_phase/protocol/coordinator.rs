@@ -72,7 +72,7 @@ pub enum CoordinatorTimer {
     Votes(u64),
     /// A decision is on the disk.
     Decided(u64),
-    /// Retransmits a decision.
+    /// The retry timer, which retransmits a decision.
     Again(u64),
 }
 

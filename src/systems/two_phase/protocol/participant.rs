@@ -97,7 +97,7 @@ impl Disk for ParticipantLog {
 pub enum ParticipantTimer {
     /// The prepare record is durable.
     Prepared(Tx),
-    /// The decision timed out.
+    /// The decision timeout: no decision has arrived since the Yes vote or the last request.
     Unheard(Tx),
     /// The decision on a prepared transaction is durable.
     Decided {

@@ -63,7 +63,7 @@ fn a_coordinator_commits_when_the_last_has_voted_yes_and_forgets_when_the_last_h
     let mut one = Coordinator::boot(&CoordinatorLog::default(), Time::ZERO);
     one.start(&mut desk, &rules);
     one.begin(&mut desk, &rules, &transfer(0));
-    assert_eq!(said(desk.sent()), [""; 0], "not before the number of this life is safe");
+    assert_eq!(said(desk.sent()), [""; 0], "the incarnation number is not durable yet");
     let mut log = CoordinatorLog::default();
     let mut sync = |desk: &mut Coordinating, one: &mut Coordinator| {
         for (write, done) in std::mem::take(&mut desk.writes) {
@@ -82,14 +82,14 @@ fn a_coordinator_commits_when_the_last_has_voted_yes_and_forgets_when_the_last_h
         one.on_message(&mut desk, &rules, from, &Message::Yes { tx: tx(1) });
     }
     let (told, log) = sync(&mut desk, &mut one);
-    assert_eq!(told, ["@2 Commit 1", "@3 Commit 1"], "when it is on the disk");
+    assert_eq!(told, ["@2 Commit 1", "@3 Commit 1"], "the decision is sent once it is durable");
     // After a crash, the next incarnation resends the decision and uses a new range of numbers.
     let mut again = Coordinator::boot(&log, Time::ZERO);
     again.start(&mut desk, &rules);
     assert_eq!(said(desk.sent()), ["@2 Commit 1", "@3 Commit 1"]);
     again.on_message(&mut desk, &rules, Q, &Message::DecisionReq { tx: tx(1) });
     again.on_message(&mut desk, &rules, Q, &Message::DecisionReq { tx: tx(2) });
-    assert_eq!(said(desk.sent()), ["@3 Commit 1", "@3 Abort 2"], "of the second it knows nothing");
+    assert_eq!(said(desk.sent()), ["@3 Commit 1", "@3 Abort 2"], "an unknown transaction is presumed aborted");
     for from in [Q, P] {
         again.on_message(&mut desk, &rules, from, &Message::Ack { tx: tx(1) });
     }
@@ -105,15 +105,15 @@ fn a_participant_votes_once_and_locks_until_it_decides() {
     let mut one = Participant::boot(&ParticipantLog::default(), Time::ZERO);
     let ask = |number: u64, account: u32| Message::VoteReq { tx: tx(number), terms: terms(account) };
     assert_eq!(hears(&mut desk, &mut one, C, ask(1, 0)), ["@1 Yes 1"]);
-    assert_eq!(hears(&mut desk, &mut one, C, ask(1, 0)), ["@1 Yes 1"], "it came a second time");
-    assert_eq!(hears(&mut desk, &mut one, C, ask(2, 0)), ["@1 No 2"], "it is locked");
-    assert_eq!(hears(&mut desk, &mut one, Q, Message::DecisionReq { tx: tx(1) }), [""; 0], "it cannot help");
+    assert_eq!(hears(&mut desk, &mut one, C, ask(1, 0)), ["@1 Yes 1"], "a duplicate gets the same vote");
+    assert_eq!(hears(&mut desk, &mut one, C, ask(2, 0)), ["@1 No 2"], "the account is locked");
+    assert_eq!(hears(&mut desk, &mut one, Q, Message::DecisionReq { tx: tx(1) }), [""; 0], "the participant is uncertain too");
     assert_eq!(hears(&mut desk, &mut one, C, Message::Commit { tx: tx(1) }), ["@1 Ack 1"]);
     assert_eq!((one.balance(&rules(), 0), one.total(&rules()), one.locks()), (40, 340, vec![]));
-    assert_eq!(hears(&mut desk, &mut one, C, Message::Commit { tx: tx(1) }), ["@1 Ack 1"], "and is done once");
+    assert_eq!(hears(&mut desk, &mut one, C, Message::Commit { tx: tx(1) }), ["@1 Ack 1"], "a duplicate is applied once");
     assert_eq!(one.balance(&rules(), 0), 40);
     assert_eq!(hears(&mut desk, &mut one, Q, Message::DecisionReq { tx: tx(1) }), ["@3 Commit 1"]);
-    assert_eq!(hears(&mut desk, &mut one, C, ask(3, 0)), ["@1 No 3"], "there are only 40");
+    assert_eq!(hears(&mut desk, &mut one, C, ask(3, 0)), ["@1 No 3"], "the balance is only 40");
     assert_eq!(hears(&mut desk, &mut one, C, ask(4, 4)), ["@1 No 4"], "there is no such account");
 }
 

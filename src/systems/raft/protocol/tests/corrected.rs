@@ -28,8 +28,8 @@ fn two_leaders_change_the_members(mistake: Mistake) -> [Option<Command>; 2] {
 
     cluster.away = vec![1, 2];
     cluster.fire(0, Timer::Heartbeat);
-    assert!(!cluster.leads(0), "it hears of the newer term");
-    assert!((0..3).any(|_| cluster.elect(0)), "3 has heard of neither change");
+    assert!(!cluster.leads(0), "the old leader sees the newer term");
+    assert!((0..3).any(|_| cluster.elect(0)), "3 has received neither change");
     (0..4).for_each(|_| cluster.fire(0, Timer::Heartbeat));
     [0, 1].map(|id| {
         let server = &cluster.seats[id].server;
@@ -42,12 +42,12 @@ fn two_leaders_change_the_members(mistake: Mistake) -> [Option<Command>; 2] {
 fn a_leader_that_waits_for_an_entry_of_its_own_term_keeps_what_is_committed() {
     let [first, second] = two_leaders_change_the_members(Mistake::None);
     assert!(matches!(first, Some(Command::Configuration(_))), "{first:?}");
-    assert!(second.is_none(), "nothing came to a majority of the four: {second:?}");
+    assert!(second.is_none(), "no entry reached a majority of the four: {second:?}");
 }
 
 #[test]
 fn an_early_membership_change_commits_conflicting_entries() {
     let [first, second] = two_leaders_change_the_members(Mistake::EarlyChange);
     assert!(matches!((&first, &second), (Some(_), Some(_))), "{first:?} {second:?}");
-    assert_ne!(first, second, "one place of the log, and two entries: State Machine Safety is broken");
+    assert_ne!(first, second, "two entries at one index violate State Machine Safety");
 }

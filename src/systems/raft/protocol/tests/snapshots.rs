@@ -31,7 +31,7 @@ fn beats(cluster: &mut Cluster, count: usize) -> usize {
 fn a_server_that_is_far_behind_gets_the_snapshot() {
     let mut cluster = far_behind();
     cluster.away.clear();
-    assert_eq!(beats(&mut cluster, 1), 1, "it answers, and gets it");
+    assert_eq!(beats(&mut cluster, 1), 1, "the follower's reply triggers a snapshot");
     assert_eq!((cluster.commit(2), cluster.terms(2).len()), (11, 3));
     assert_eq!(cluster.seats[2].server.machine(), cluster.seats[0].server.machine());
     cluster.crash(2);
@@ -69,7 +69,7 @@ fn a_lost_snapshot_is_sent_again_and_one_that_may_still_come_is_not() {
         beat: true,
     };
     let answers = |cluster: &mut Cluster| {
-        let Role::Leader(leader) = cluster.seats[0].server.role() else { panic!("it leads") };
+        let Role::Leader(leader) = cluster.seats[0].server.role() else { panic!("not the leader") };
         let (round, before) = (leader.round(), cluster.snapshots);
         cluster.tell(2, 0, missing(round));
         cluster.snapshots - before
@@ -83,9 +83,9 @@ fn a_lost_snapshot_is_sent_again_and_one_that_may_still_come_is_not() {
     assert_eq!(beats(&mut cluster, 1), 0);
     let before = cluster.snapshots;
     cluster.tell(2, 0, early);
-    assert_eq!(cluster.snapshots, before, "it has answered an early round late, which shows nothing");
+    assert_eq!(cluster.snapshots, before, "a late reply to an earlier round does not imply loss");
     assert_eq!(answers(&mut cluster), 1);
-    assert_eq!(answers(&mut cluster), 0, "one is under way again");
+    assert_eq!(answers(&mut cluster), 0, "a snapshot is in flight again");
 }
 
 #[test]
@@ -113,7 +113,7 @@ fn a_follower_with_the_last_included_entry_needs_no_snapshot() {
         cluster.fire(0, Timer::Heartbeat);
     }
     cluster.away.clear();
-    let Role::Leader(leader) = cluster.seats[0].server.role() else { panic!("it leads") };
+    let Role::Leader(leader) = cluster.seats[0].server.role() else { panic!("not the leader") };
     assert_eq!(leader.others.get(&NodeId(2)).map(|progress| progress.next), Some(2), "as far as the leader knows");
     assert_eq!(cluster.seats[0].server.log().snapshot().index, 4);
     assert_eq!(beats(&mut cluster, 2), 0);
