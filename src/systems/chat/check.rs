@@ -200,7 +200,7 @@ impl Chat {
         }
     }
 
-    #[expect(clippy::too_many_arguments, reason = "the fields of one fact")]
+    #[expect(clippy::too_many_arguments, reason = "the fields of one event")]
     fn on_shown(
         &mut self,
         record: &Record,

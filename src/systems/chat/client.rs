@@ -51,7 +51,6 @@ crate::config! { /// Chat client settings.
     }
 }
 
-/// A client's durable state.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Hash)]
 pub struct Device {
     /// The number of the last message written.
@@ -99,7 +98,6 @@ pub enum Timer {
     Resend,
     /// Polls for missed messages.
     Sync,
-    /// A fetch timed out.
     Unanswered,
     /// A gap has not closed by itself.
     Gap,
@@ -137,7 +135,7 @@ pub struct Client {
     connects: u32,
     sends: u32,
     fetches: u32,
-    /// Consecutive unanswered requests.
+    /// Consecutive request timeouts.
     unanswered: u32,
     /// The last sequence number received in order, or `None` before the first page.
     pub(super) place: Option<u64>,
@@ -193,7 +191,7 @@ impl Client {
         cx.send(gateway, protocol::Message::Hello { conversation: self.conversation }.into());
     }
 
-    /// Counts an unanswered request, and switches gateways after `GIVE_UP` in a row.
+    /// Counts a request timeout, and switches gateways after `GIVE_UP` in a row.
     fn miss(&mut self, cx: &mut Context<Self>) {
         self.unanswered += 1;
         if self.unanswered >= GIVE_UP

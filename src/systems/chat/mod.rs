@@ -1,6 +1,7 @@
 //! A chat service: clients, a load balancer, gateways, message senders, a supervisor and a replicated history.
 //!
-//! The history runs on the primary-backup database in this module or on [Raft](super::raft).
+//! The history runs on the primary-backup database in this module or on [Raft](super::raft). No acknowledged message is
+//! lost, no client displays a message twice, and all clients see a conversation in the same order.
 
 mod balancer;
 mod check;

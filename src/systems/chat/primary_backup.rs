@@ -12,8 +12,6 @@
 //! rejects the request. Losing one server loses no acknowledged message: the message is on the disk of every member of
 //! its view, and only a member of the last acknowledged view can become primary. The primary rejects writes during the
 //! state transfer to a new backup. This costs one round trip and avoids a catch-up phase.
-//!
-//! In the code, `place` is a message's sequence number and `settled` means committed.
 
 use crate::common::history::{Log, Logs};
 use crate::common::post::Post;
@@ -84,7 +82,6 @@ impl Disk for Store {
     }
 }
 
-/// A server's timers.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
 pub enum Timer {
     /// An appended message is on disk.
@@ -210,7 +207,7 @@ impl Server {
     pub fn logs(&self) -> &Logs {
         &self.logs
     }
-    /// Returns the newest view that this server has learned of.
+    /// Returns the newest view that this server has learned of, whether or not it takes part in it.
     pub fn told(&self) -> Option<View> {
         self.told
     }

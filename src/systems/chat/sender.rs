@@ -96,7 +96,6 @@ pub struct Sender {
     /// When the history last responded. The sender tries another server if the primary stays silent.
     heard: Time,
     delivered: u64,
-    /// Number of leaked connections to the history.
     leaked: Later<u32>,
 }
 

@@ -34,7 +34,6 @@ crate::config! { /// Supervisor settings.
     }
 }
 
-/// A supervisor's durable state.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Hash)]
 pub struct Ledger {
     epoch: u64,
@@ -67,9 +66,8 @@ pub enum Timer {
     Beat,
     /// New routes are on the disk.
     Routed,
-    /// Terminates a replaced sender.
+    /// The grace period of a replaced sender has ended.
     End(NodeId),
-    /// A timer of the view service.
     Views(view_service::Timer),
 }
 

@@ -116,7 +116,6 @@ impl Disk for Register {
     }
 }
 
-/// The service's timers.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
 pub enum Timer {
     /// A view is on the disk: now it may be announced.
@@ -423,7 +422,7 @@ mod tests {
     fn a_view_that_was_not_acknowledged_promotes_nobody() {
         let mut served = Served::started();
         served.pass(&[(B, 1, 0), (C, 0, 0)]);
-        // B never acknowledges view 2, and dies. C has nothing yet.
+        // B crashes without acknowledging view 2. C has no state yet.
         let view = served.pass(&[(C, 0, 0)]);
         assert_eq!(view, "view 2: primary @2, backup @3 (not acknowledged)");
         assert!(served.desk.notes.iter().any(|note| note.starts_with("no replica can take over from @2")));
@@ -437,7 +436,7 @@ mod tests {
     fn a_backup_that_dies_while_it_is_brought_up_to_date_is_replaced() {
         let mut served = Served::started();
         served.pass(&[(B, 1, 0), (C, 0, 0)]);
-        // B is preparing view 2 and has not acknowledged it. C dies.
+        // B is preparing view 2 and has not acknowledged it. C crashes.
         assert_eq!(served.pass(&[(B, 0, 0)]), "view 3: primary @2, no backup (not acknowledged)");
         assert_eq!(served.pass(&[(B, 3, 0)]), "view 3: primary @2, no backup");
         assert_eq!(served.pass(&[(B, 3, 0), (A, 0, 7)]), "view 4: primary @2, backup @1 (not acknowledged)");
@@ -492,7 +491,7 @@ mod tests {
         assert_eq!(served.pass(&[(A, 1, 0)]), format!("{alone} (not acknowledged)"));
         assert_eq!(served.pass(&[(A, 2, 0)]), alone);
         let (first, second) = (View { number: 1, primary: A, backup: Some(B) }, served.service.view());
-        // A dies, and the service loses its disk. B and C are back, and B held view 1.
+        // A crashes, and the service loses its disk. B and C are back, and B held view 1.
         served.register = Register::default();
         served.service = ViewService::boot(&served.register, served.desk.now);
         for _ in 0..8 {
@@ -521,7 +520,7 @@ mod tests {
             served.desk.now += Micros::ms(250);
             served.ping(B, 0, held, 0);
         }
-        // A has been silent since. B is about to install view 2 with A as its backup; here it has another.
+        // A has been silent since. The first view 2 had A as its backup, but this one has C.
         assert_eq!(served.ping(C, 0, None, 0), "view 2: primary @2, backup @3 (not acknowledged)");
     }
 

@@ -10,7 +10,6 @@ use super::protocol::{
 use super::register::StampedRegister;
 use super::server::TimeServer;
 
-/// Interval between clock readings.
 const READ_INTERVAL: Micros = Micros::ms(200);
 
 crate::config! {

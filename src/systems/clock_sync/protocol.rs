@@ -153,7 +153,6 @@ pub struct Clock {
     /// The correction that was in effect at the last adjustment, at oscillator time `at`.
     from: i64,
     at: Reading,
-    /// The target correction.
     to: i64,
     slew: u32,
     /// The error bound of the target correction at time `at`.

@@ -28,8 +28,9 @@ pub struct StampedRegister {
     stands: Option<Reading>,
     writer: Option<NodeId>,
     kept: u64,
-    /// Writes discarded because of a concurrent write. `lost` counts those discarded because of clock skew.
+    /// Writes discarded because of a concurrent write.
     late: u64,
+    /// Writes discarded because of clock skew.
     lost: u64,
 }
 

@@ -11,7 +11,6 @@ use crate::sim::{COUNTS, NodeId, RecordId, Scale, Table};
 
 use super::protocol::{Shown, Update};
 
-/// The check's name in documents.
 const NAME: &str = "crdt";
 const PROPERTY: &str =
     "Replicas with the same updates have the same state, and no increment, set element or latest write is lost.";

@@ -1,4 +1,6 @@
 //! State-based conflict-free replicated data types (CRDTs): counters, a set and a register.
+//!
+//! Replicas that have the same updates have the same state (strong eventual consistency).
 
 mod check;
 pub mod protocol;

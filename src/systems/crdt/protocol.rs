@@ -215,6 +215,7 @@ pub struct State {
     pub counter: GCounter,
     /// The timestamp of the latest known increment, which `Counting::Overwrite` compares.
     counted: (u64, NodeId),
+    /// The PN-counter.
     pub stock: PnCounter,
     pub set: OrSet,
     pub register: LwwRegister,
@@ -373,7 +374,7 @@ mod tests {
             assert!(merged(&a, &b).covers(&a) && merged(&a, &b).covers(&b), "an upper bound");
             assert_eq!(merged(&merged(&a, &b), &b), merged(&a, &b));
             // This must hold even though the random timestamps go backward.
-            assert!(!a.covers(&b) || merged(&a, &b) == a, "who knows of everything learns nothing");
+            assert!(!a.covers(&b) || merged(&a, &b) == a, "merging a covered state changes nothing");
         }
     }
 

@@ -26,11 +26,9 @@ crate::config! {
     }
 }
 
-/// A replica's disk.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Hash)]
 pub struct Kept(pub(super) Rc<State>);
 
-/// A write to the disk.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub enum Write {
     /// Applies a local update.
@@ -58,7 +56,6 @@ impl Disk for Kept {
 
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub enum Timer {
-    /// Generates the next local update.
     Next,
     /// Sends the state to a random peer.
     Gossip,

@@ -70,9 +70,7 @@ const FIRST: u32 = 0;
 
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub enum Timer {
-    /// Publishes the initial update.
     Start,
-    /// Deletes the initial update.
     End,
     /// Publishes the next random update.
     Next,

@@ -90,7 +90,7 @@ crate::choice! {
     }
 }
 
-/// The protocol's configuration.
+/// The variant of the epidemic, and its parameters.
 #[derive(Clone, Copy, Debug)]
 pub struct Rules {
     /// How updates spread.
@@ -181,7 +181,6 @@ impl Disk for Database {
 struct Rumour {
     /// When the site became infective.
     since: Time,
-    /// The number of unnecessary contacts.
     vain: u32,
     /// The number of recipients in this cycle. `knew` counts those that already had the update.
     contacts: u32,
@@ -330,7 +329,6 @@ impl Site {
         self.rumours.remove(&key);
     }
 
-    /// Discards expired tombstones.
     fn discard<P: Port<Write = Write>>(&mut self, port: &mut P, rules: &Rules) {
         if rules.keeps == Micros::ZERO {
             return;

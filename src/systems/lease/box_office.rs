@@ -22,7 +22,7 @@ crate::config! {
 pub struct Book {
     /// The number of the last ticket sold.
     pub(super) sold: u64,
-    /// The highest fencing token seen.
+    /// The highest fencing token seen. Requests with a lower one are stale.
     token: u64,
     /// Each buyer's last request number.
     asked: Table<NodeId, u64>,

@@ -48,13 +48,10 @@ const IDS_PER_INCARNATION: u64 = 1 << 32;
 
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub enum Timer {
-    /// The incarnation number is durable.
     Ready,
-    /// Starts the next purchase.
     Want,
     /// The work between the read and the write is finished.
     Thought,
-    /// The request timeout.
     Unanswered,
 }
 
@@ -80,7 +77,7 @@ pub(super) struct Held {
 pub struct Buyer {
     number: u64,
     pub(super) doing: Doing,
-    /// The time of this purchase's first lease request. `asked` is the time of the latest one.
+    /// The time of this purchase's first lease request.
     wanted: Time,
     asked: Time,
     renewed: bool,

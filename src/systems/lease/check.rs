@@ -11,7 +11,6 @@ use crate::sim::{NodeId, RecordId, Scale, Table};
 
 use super::protocol::Told;
 
-/// The check's name in documents.
 const NAME: &str = "mutual-exclusion";
 const PROPERTY: &str = "No ticket is sold twice, no write is accepted with a token lower than one already seen, and \
     lease tokens strictly increase.";

@@ -111,7 +111,7 @@ pub enum Sale {
         /// The concurrency control to apply.
         guard: Guard,
     },
-    /// The reply to `Look`.
+    /// The reply to `Look`, with the number of the next unsold ticket.
     Left {
         /// The request's number.
         number: u64,
@@ -388,7 +388,7 @@ mod tests {
 
     fn granted(desk: &mut Serving, service: &mut Service) -> Vec<(u32, u64)> {
         for (_, done) in std::mem::take(&mut desk.writes) {
-            service.on_timer(desk, &RULES, done.expect("a token is waited for"));
+            service.on_timer(desk, &RULES, done.expect("a completion timer"));
         }
         let grant = |(to, message): (NodeId, Message)| match message {
             Message::Grant { token, .. } => Some((to.0, token)),
@@ -408,13 +408,13 @@ mod tests {
         let ask = Message::Request { number: 1 };
         assert_eq!(receive(&mut desk, &mut service, A, ask.clone()), [(1, 1)]);
         assert_eq!(receive(&mut desk, &mut service, B, ask.clone()), []);
-        assert_eq!(receive(&mut desk, &mut service, B, ask.clone()), [], "it waits already");
-        assert_eq!(receive(&mut desk, &mut service, A, ask.clone()), [(1, 1)], "for longer, under the same token");
+        assert_eq!(receive(&mut desk, &mut service, B, ask.clone()), [], "B is already queued");
+        assert_eq!(receive(&mut desk, &mut service, A, ask.clone()), [(1, 1)], "a renewal keeps the token");
         let back = Message::Release { token: 1, number: 1 };
         assert_eq!(receive(&mut desk, &mut service, A, back.clone()), [(2, 2)]);
-        assert_eq!(receive(&mut desk, &mut service, A, back), [], "not its any more");
+        assert_eq!(receive(&mut desk, &mut service, A, back), [], "a stale release is ignored");
         assert_eq!(receive(&mut desk, &mut service, A, ask), []);
-        let over = desk.timers.iter().find(|(timer, _)| *timer == Timer::Over).expect("it ends by itself").1;
+        let over = desk.timers.iter().find(|(timer, _)| *timer == Timer::Over).expect("the expiry timer is running").1;
         assert_eq!(over.since(Time::ZERO), RULES.wait());
         service.on_timer(&mut desk, &RULES, Timer::Over);
         assert_eq!(granted(&mut desk, &mut service), [(1, 3)]);

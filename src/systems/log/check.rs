@@ -13,7 +13,6 @@ use crate::systems::queue::protocol::label;
 
 use super::protocol::Told;
 
-/// The check's name in documents.
 const NAME: &str = "log";
 const PROPERTY: &str = "The records of each partition are processed in order with none skipped, no record is appended \
     twice, and only the current generation commits offsets.";

@@ -1,4 +1,7 @@
 //! A partitioned log with consumer groups, as in Kafka (Kreps, Narkhede and Rao, 2011).
+//!
+//! The records of each partition are processed in order, at least once, and only the group's current generation can
+//! commit offsets.
 
 mod broker;
 mod check;

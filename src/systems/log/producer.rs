@@ -30,7 +30,6 @@ crate::config! {
 
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub enum Timer {
-    /// Generates the next record.
     Make,
     /// Retries the request for the partition count.
     Ask,

@@ -31,7 +31,6 @@ use crate::systems::queue::protocol::label;
 /// The maximum number of partitions in a topic.
 pub const MAX_PARTITIONS: u32 = 64;
 
-/// One record.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
 pub struct Entry {
     /// The record's ID: its producer and sequence number.

@@ -25,7 +25,7 @@ crate::config! {
 #[derive(Clone, Debug, Hash)]
 pub struct Auditor {
     audit: Audit,
-    /// The number of receives ordered after their sends. `effects` counts those ordered before.
+    /// The number of receives ordered after their sends.
     causes: u64,
     effects: u64,
 }

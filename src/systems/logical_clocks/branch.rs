@@ -31,7 +31,6 @@ crate::config! {
 
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub enum Timer {
-    /// Sends the next transfer.
     Next,
     /// A timer of the snapshot protocol.
     Bank(BankTimer),

@@ -14,7 +14,7 @@
 //! - **Marker-Receiving Rule.** If the process has not recorded its state, it does so and records that channel as
 //!   empty. Otherwise the channel's state is the messages received on it since the process recorded.
 //!
-//! The paper assumes reliable FIFO channels, which this module implements: messages ("parcels") are numbered,
+//! The paper assumes reliable FIFO channels, which this module implements: payloads are numbered,
 //! acknowledged and retransmitted, and out-of-order ones are buffered. A branch persists each change before sending
 //! any message about it, so money survives a crash. A recording in progress does not: the branch never reports it, and
 //! the auditor abandons the snapshot.
@@ -33,13 +33,13 @@ use super::clocks::{Receipt, Stamp, Vector};
 pub use auditor::{Auditor, Compared, Compares, MATCHED, Method, Numbers, RECENT, Timer as AuditorTimer, Totals};
 pub use wire::{How, Line, Message, Parcel, Report, Told};
 
-/// Maximum number of unacknowledged parcels per channel. A full channel takes no new transfers.
+/// Maximum number of unacknowledged payloads per channel. A full channel takes no new transfers.
 pub const SENT: usize = 256;
-/// Maximum number of out-of-order parcels buffered. Further ones are dropped and later retransmitted.
+/// Maximum number of out-of-order payloads buffered. Further ones are dropped and later retransmitted.
 pub const EARLY: usize = 1_024;
-/// Maximum number of journal lines per report to the auditors. Further ones are dropped.
+/// Maximum number of journal entries per report to the auditors. Further ones are dropped.
 pub const LINES: usize = 64;
-/// Maximum number of parcels retransmitted at a time.
+/// Maximum number of payloads retransmitted at a time.
 const RETRANSMIT_BATCH: usize = 16;
 
 crate::choice! {
@@ -57,7 +57,7 @@ crate::choice! {
 /// The sending end of a channel.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Hash)]
 pub struct Out {
-    /// The sequence number of the last parcel.
+    /// The sequence number of the last payload.
     last: u64,
     unacknowledged: Vec<(u64, Parcel)>,
 }
@@ -65,13 +65,12 @@ pub struct Out {
 /// The receiving end of a channel.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Hash)]
 pub struct In {
-    /// All parcels up to this sequence number have been delivered.
+    /// All payloads up to this sequence number have been delivered.
     upto: u64,
-    /// Parcels beyond `upto` that were delivered out of order.
+    /// Payloads beyond `upto` that were delivered out of order.
     beyond: Table<u64, ()>,
 }
 
-/// A branch's durable state.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Hash)]
 pub struct Book {
     /// The opening balance, or `None` before the branch first starts.
@@ -104,7 +103,7 @@ pub struct Done {
 pub enum Timer {
     /// A write is on disk.
     Written(Rc<Done>),
-    /// Retransmits the parcels that this branch has not acknowledged.
+    /// Retransmits the payloads that the given peer has not acknowledged.
     Again(NodeId),
     /// Sends the journal to the auditors.
     Page,
@@ -157,7 +156,7 @@ pub struct Branch {
     recording: Option<Recording>,
     /// The peers with a running retransmission timer.
     resending: Table<NodeId, ()>,
-    /// The last persisted parcel of each channel. Later ones must not be sent yet.
+    /// The last persisted payload of each channel. Later ones must not be sent yet.
     written: Table<NodeId, u64>,
     page: Vec<Line>,
     doing: Done,
@@ -170,7 +169,7 @@ pub trait Host: Port<Message = Message, Timer = Timer, Write = Rc<Book>> {}
 impl<P: Port<Message = Message, Timer = Timer, Write = Rc<Book>>> Host for P {}
 
 impl Branch {
-    /// Opens a new branch, or recovers from disk and retransmits unacknowledged parcels.
+    /// Opens a new branch, or recovers from disk and retransmits unacknowledged payloads.
     pub fn boot<P: Host>(port: &mut P, book: &Book, rules: &Rules) -> Branch {
         let mut branch = Branch {
             book: book.clone(),
@@ -202,7 +201,7 @@ impl Branch {
     pub fn recording(&self) -> Option<&Recording> {
         self.recording.as_ref()
     }
-    /// Returns the numbers of unacknowledged parcels and of buffered out-of-order parcels.
+    /// Returns the numbers of unacknowledged payloads and of buffered out-of-order payloads.
     pub fn waiting(&self) -> (usize, usize) {
         (self.book.sent.values().map(|out| out.unacknowledged.len()).sum(), self.early.len())
     }
@@ -315,7 +314,7 @@ impl Branch {
             channel.beyond.insert(number, ());
             self.take(port, from, number, what, rules);
         }
-        // Deliver any buffered parcels that are now in order.
+        // Deliver any buffered payloads that are now in order.
         loop {
             let channel = self.book.received.or_default(from);
             let next = channel.upto + 1;

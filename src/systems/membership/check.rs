@@ -8,7 +8,7 @@
 //! - *Incarnations:* only a member itself increments its incarnation.
 //!
 //! Two members can reach each other if their link works in both directions, or if most other members have working links
-//! to both. The two time bounds are member settings (`detects` and `forgives`) that only this check reads.
+//! to both. The two time bounds are member settings ("detects" and "forgives") that only this check reads.
 
 mod trouble;
 
@@ -31,7 +31,7 @@ pub const MAX_DUE: usize = 4_096;
 /// Maximum number of violations reported.
 pub const TOLD: usize = 32;
 
-/// One member's belief about another.
+/// One member's entry for another, with the record that set it.
 #[derive(Clone, Copy, Debug)]
 struct View {
     standing: Standing,
@@ -64,7 +64,6 @@ struct Membership {
     limit: Limit,
 }
 
-/// Reads a duration setting of a node.
 fn span(world: &World, node: NodeId, field: &str) -> Micros {
     let value = world.node(node).and_then(|node| node.get(field));
     if let Some(Value::Text(text)) = value { Micros::parse(&text).unwrap_or_default() } else { Micros::ZERO }
@@ -229,7 +228,7 @@ impl Membership {
     }
 }
 
-/// Returns whether two members use the same detector. Different detectors do not interoperate.
+/// Different detectors do not interoperate, so only members with the same one must list each other.
 fn alike(a: NodeId, b: NodeId, world: &World) -> bool {
     let detector = |node| world.node(node).and_then(|node| node.get("detector"));
     detector(a) == detector(b)

@@ -17,14 +17,14 @@ use super::swim::{Event, Incarnation, MAX_MEMBERS, News, Standing};
 pub enum Message {
     /// Shows that the sender is alive.
     Heartbeat {
-        /// The sender's incarnation.
+        /// The sender's generation, which increases with every restart.
         life: u32,
         /// The heartbeat's sequence number.
         number: u32,
     },
     /// Announces that the sender is leaving the group.
     Goodbye {
-        /// The sender's incarnation.
+        /// The sender's generation, which increases with every restart.
         life: u32,
     },
 }
@@ -96,7 +96,7 @@ pub struct Heartbeats {
 }
 
 impl Heartbeats {
-    /// Creates a member in incarnation `life` with `known` on its membership list.
+    /// Creates a member in the given generation, with the given members on its membership list.
     pub fn new(life: u32, known: &[NodeId], rules: &Rules) -> Heartbeats {
         let fresh = |node: &NodeId| (*node, Watched::new(News::alive(*node, Incarnation::FIRST), rules));
         let watched = known.iter().take(MAX_MEMBERS).map(fresh).collect();
@@ -107,7 +107,7 @@ impl Heartbeats {
     pub fn rows(&self) -> impl Iterator<Item = News> + Clone {
         self.watched.values().map(|watched| watched.news)
     }
-    /// Drains the events since the last call.
+    /// Takes the outputs produced since the last call.
     pub fn events(&mut self) -> Vec<Event> {
         std::mem::take(&mut self.events)
     }
@@ -257,7 +257,7 @@ mod tests {
 
     fn due(desk: &Desk<Message, Timer, ()>, node: NodeId) -> Micros {
         let timer = desk.timers.iter().find(|(timer, _)| *timer == Timer::Silent(node));
-        timer.expect("it is set").1.since(desk.now)
+        timer.expect("the timeout is running").1.since(desk.now)
     }
 
     #[test]
@@ -287,7 +287,7 @@ mod tests {
         // The member was paused for 20 s, and handles queued messages before its timers.
         desk.now += Micros::secs(20);
         own.on_message(&mut desk, &rules, A, Message::Heartbeat { life: 1, number: 11 });
-        assert_eq!(due(&desk, A).0 / 1_000, 159, "as before the pause; with 20 s among the intervals it was 32 s");
+        assert_eq!(due(&desk, A).0 / 1_000, 159, "the timeout is unchanged; sampling the pause would make it 32 s");
         // An interval below the threshold is sampled.
         desk.now += Micros::ms(150);
         own.on_message(&mut desk, &rules, A, Message::Heartbeat { life: 1, number: 12 });

@@ -111,7 +111,7 @@ impl MemberConfig {
     }
 }
 
-/// A member's durable state: its incarnation counter, which increases with every start.
+/// A member's durable state: its generation, which increases with every start.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Hash)]
 pub struct Lives(u32);
 
@@ -126,11 +126,9 @@ impl Disk for Lives {
 pub enum Timer {
     Swim(swim::Timer),
     Heartbeats(heartbeats::Timer),
-    /// The new incarnation is on disk.
     Kept,
 }
 
-/// The running failure detector.
 #[derive(Clone, Debug, Hash)]
 pub(super) enum Way {
     Swim(Swim),
@@ -203,7 +201,7 @@ impl Member {
         }
     }
 
-    /// Emits the detector's pending events and their metrics.
+    /// Emits the detector's pending outputs as events and metrics.
     fn emit_events(&mut self, cx: &mut Context<Self>) {
         let events = match &mut self.way {
             Some(Way::Swim(swim)) => swim.events(),
@@ -256,7 +254,7 @@ impl Component for Member {
 
     fn boot(cx: &mut Context<Self>, disk: &Lives) -> Self {
         let life = disk.0 + 1;
-        // Persist the incarnation before using it. Otherwise a restart could reuse it.
+        // Persist the generation before using it. Otherwise a restart could reuse it.
         cx.persist(life, Some(Timer::Kept));
         Member { life, detector: cx.config().detector, way: None }
     }
@@ -374,4 +372,4 @@ impl Placeable for Member {
         &["listed", "incarnated", "refuted", "suspected", "declared", "trusted", "learned"];
 }
 
-const _: () = assert!(phi::MAX_WINDOW == 1_000, "as the setting's range says");
+const _: () = assert!(phi::MAX_WINDOW == 1_000, "must match the range of the window setting");

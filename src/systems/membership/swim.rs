@@ -17,7 +17,7 @@
 //! - Halfway through the suspicion timeout, each member that still suspects a node pings it directly. A briefly
 //!   partitioned member uses up the retransmissions of its suspicions while they cannot be delivered, so the suspects
 //!   would otherwise never learn of them.
-//! - Some list entries are unconfirmed ("guesses"): the initial members after a restart, and the faulty members after
+//! - Some list entries are unconfirmed: the initial members after a restart, and the faulty members after
 //!   this member was itself declared faulty, since it may have been the unreachable one. A member does not disseminate
 //!   these entries, and accepts corrections to them from any other member.
 //! - A member periodically sends a join request to a faulty member, as HashiCorp's Serf does. Otherwise the two sides
@@ -72,7 +72,7 @@ crate::choice! {
     }
 }
 
-/// The protocol's configuration.
+/// The parameters of SWIM.
 #[derive(Clone, Copy, Debug)]
 pub struct Rules {
     /// The protocol period.
@@ -153,12 +153,11 @@ pub struct Swim {
     probe: Option<Probe>,
     number: u32,
     relays: Vec<Relay>,
-    /// Events that the host has not collected yet.
     events: Vec<Event>,
 }
 
 impl Swim {
-    /// Creates a member in generation `life` with `known` on its membership list.
+    /// Creates a member in the given generation, with the given members on its membership list.
     pub fn new(life: u32, known: &[NodeId]) -> Swim {
         let mut list = List::default();
         for node in known {
@@ -182,7 +181,7 @@ impl Swim {
     pub fn joined(&self) -> bool {
         self.joined
     }
-    /// Drains the events since the last call.
+    /// Takes the outputs produced since the last call.
     pub fn events(&mut self) -> Vec<Event> {
         std::mem::take(&mut self.events)
     }
@@ -220,7 +219,6 @@ impl Swim {
         }
     }
 
-    /// Returns half of the suspicion timeout.
     fn half(&self, rules: &Rules) -> Micros {
         Micros(rules.period.0 * u64::from(rules.patience * self.list.logarithm()) / 2)
     }

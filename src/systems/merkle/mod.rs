@@ -1,4 +1,6 @@
 //! Anti-entropy with Merkle trees, as in Dynamo (DeCandia et al., 2007).
+//!
+//! Replicas that can reach each other converge. The gossip system's check verifies this.
 
 pub mod protocol;
 mod replica;

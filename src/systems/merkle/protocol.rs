@@ -213,7 +213,7 @@ pub enum Timer {
     Written(Entry),
 }
 
-/// An event for the host to emit.
+/// A result of a handler, for the host component to report.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub enum Event {
     /// An event in the format of the gossip system.
@@ -256,7 +256,7 @@ impl Replica {
         replica
     }
 
-    /// Takes the events produced since the last call.
+    /// Takes the outputs produced since the last call.
     pub fn events(&mut self) -> Vec<Event> {
         std::mem::take(&mut self.events)
     }
@@ -437,7 +437,6 @@ impl Replica {
         self.touched(entry.key, rules);
     }
 
-    /// Discards expired tombstones.
     fn discard<P: Port<Write = Write>>(&mut self, port: &mut P, rules: &Rules) {
         let now = port.now();
         let old: Vec<u32> =
@@ -502,7 +501,6 @@ impl Replica {
         }
     }
 
-    /// Starts a comparison with `other`.
     fn compare<P: Port<Message = Message>>(&mut self, port: &mut P, rules: &Rules, other: NodeId) {
         self.round += 1;
         let (mut nodes, mut leaves) = (Vec::new(), Vec::new());

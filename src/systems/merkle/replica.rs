@@ -43,9 +43,7 @@ crate::config! {
 
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub enum Timer {
-    /// Generates the next local write.
     Next,
-    /// Loses a key to bit rot.
     Rot,
     Protocol(Protocol),
 }

@@ -49,7 +49,7 @@ impl Queue {
         self.broker.counts().0
     }
 
-    /// Records the number of visible messages, excluding the `own` message that triggers the sample. Arrivals and
+    /// Records the number of visible messages, excluding the message that triggers the sample. Arrivals and
     /// departures both sample it, because on average they see the same queue length.
     fn measure_length(&self, cx: &mut Context<Self>, own: usize) {
         cx.measure("queue length, in messages", self.broker.counts().0.saturating_sub(own) as u64);

@@ -1,4 +1,6 @@
 //! A message queue with a visibility timeout, as in Amazon SQS, with consumers and a deduplicating ledger.
+//!
+//! The queue delivers each accepted message at least once, and the ledger applies its effect at most once.
 
 mod broker;
 mod check;

@@ -125,7 +125,6 @@ crate::choice! {
     }
 }
 
-/// The configuration of a broker.
 #[derive(Clone, Copy, Debug)]
 pub struct Manner {
     /// The visibility timeout.
@@ -140,7 +139,6 @@ pub struct Manner {
     pub capacity: usize,
 }
 
-/// The durable state of a broker.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Hash)]
 pub struct Shelf {
     /// The delivery count of each message.
@@ -441,7 +439,7 @@ mod tests {
         bench.put(5);
         assert_eq!(bench.broker.put(&mut bench.desk, &MANNER, 6, PRODUCER, 6), Outcome::Nothing);
         assert_eq!(bench.receive(&MANNER, 7), delivered(7, 5, 1));
-        assert_eq!(bench.receive(&MANNER, 7), [(NodeId(7), Message::Empty)], "6 is not there yet");
+        assert_eq!(bench.receive(&MANNER, 7), [(NodeId(7), Message::Empty)], "6 is not durable yet");
         // The broker crashes before these writes complete.
         bench.broker = Broker::boot(&bench.disk, Time::ZERO);
         assert_eq!(bench.receive(&MANNER, 8), delivered(8, 5, 1));
@@ -456,9 +454,9 @@ mod tests {
         (1..=3).for_each(|item| bench.put(item));
         let one_more = |bench: &mut Bench| bench.broker.put(&mut bench.desk, &MANNER, 4, PRODUCER, 4);
         bench.receive(&MANNER, 7);
-        assert_eq!(one_more(&mut bench), Outcome::Full, "what is invisible is still there");
+        assert_eq!(one_more(&mut bench), Outcome::Full, "in-flight messages count toward the capacity");
         bench.broker.delete(&mut bench.desk, 1);
-        assert_eq!(one_more(&mut bench), Outcome::Nothing, "it is on its way to the disk");
+        assert_eq!(one_more(&mut bench), Outcome::Nothing, "the write is pending");
     }
 
     #[test]

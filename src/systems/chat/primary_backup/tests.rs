@@ -116,14 +116,14 @@ fn parked_appends_do_not_block_their_predecessor() {
     for author in 100..100 + PENDING as u32 {
         ask(&mut a, author, 2);
     }
-    assert_eq!(a.sent_text(), Vec::<String>::new(), "all wait for the first message of their authors");
+    assert_eq!(a.sent_text(), Vec::<String>::new(), "each append is parked behind its author's first");
     ask(&mut a, 99, 2);
-    assert_eq!(a.sent_text(), ["@7 Busy"], "one more has no room to wait");
+    assert_eq!(a.sent_text(), ["@7 Busy"], "the parked table is full");
     ask(&mut a, 100, 2);
-    assert_eq!(a.sent_text(), Vec::<String>::new(), "of one that waits nobody is told no");
+    assert_eq!(a.sent_text(), Vec::<String>::new(), "a retry of a parked append is not rejected");
     ask(&mut a, 100, 1);
     settle(&mut a, &mut b);
-    assert_eq!(a.server.logs().get(0).map(Log::last), Some(2), "the first, and what waited for it");
+    assert_eq!(a.server.logs().get(0).map(Log::last), Some(2), "the first append and its parked successor");
 }
 
 #[test]

@@ -1,3 +1,5 @@
+//! Tests of sampling, interval intersection and clock correction.
+
 use crate::common::testing::Desk;
 
 use super::*;
@@ -52,19 +54,19 @@ impl Asked {
 fn the_offset_error_is_half_the_delay_asymmetry() {
     let of = |there, back, way| {
         let (t4, message) = reply(1_000, 500, there, back);
-        let Message::Reply { t1, t2, t3, .. } = message else { panic!("it is a reply") };
-        let sample = Sample::new([t1, t2, t3, t4], Micros(7), way).expect("it can be");
+        let Message::Reply { t1, t2, t3, .. } = message else { panic!("expected a reply") };
+        let sample = Sample::new([t1, t2, t3, t4], Micros(7), way).expect("consistent timestamps");
         (sample.offset, sample.error)
     };
     assert_eq!(of(100, 100, Way::Half), (500, 100 + 7 + 2));
     assert_eq!(
         of(180, 20, Way::Half),
         (580, 100 + 7 + 2),
-        "wrong by (180 - 20) / 2, and never by more than half of 200"
+        "the error is (180 - 20) / 2, within the bound of half the round trip"
     );
     assert_eq!(of(0, 200, Way::Half), (400, 100 + 7 + 2));
     assert_eq!(of(100, 100, Way::None).0, 400);
-    assert_eq!(Sample::new([10, 20, 30, 12], Micros::ZERO, Way::Half), None, "it came before it left");
+    assert_eq!(Sample::new([10, 20, 30, 12], Micros::ZERO, Way::Half), None, "a negative delay is rejected");
 }
 
 /// From Marzullo 1990: with 1 of 3 servers faulty, the true time is where 2 intervals overlap.
@@ -118,7 +120,7 @@ fn a_clock_that_is_ahead_runs_slower_and_never_back_unless_it_is_stepped() {
         assert_eq!(reading, later, "{corrects:?}");
         // The error bound includes the correction that is not yet applied.
         assert_eq!(bound, Micros(if corrects == Corrects::Slew { 50 + 9_900 + 1 } else { 51 }));
-        assert_eq!(clock.read(1_200_000).0, 1_190_000, "a hundred milliseconds later both are right");
+        assert_eq!(clock.read(1_200_000).0, 1_190_000, "the correction is complete after 100 ms");
     }
 }
 

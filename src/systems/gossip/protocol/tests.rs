@@ -74,7 +74,7 @@ fn a_rumour_is_told_until_k_contacts_were_unnecessary() {
         assert_eq!(cycle(knew), ["to @2: Rumour item 7 = 3 (@1, 0.000 s)"]);
     }
     assert_eq!(cycle(true), ["stops spreading item 7"]);
-    assert!(!own.infective(7) && own.item(7).is_some(), "it is removed, and knows it");
+    assert!(!own.infective(7) && own.item(7).is_some(), "a removed site keeps the update");
 }
 
 #[test]
@@ -95,7 +95,7 @@ fn one_useful_pull_in_a_cycle_resets_the_counter() {
         own.infective(7)
     };
     assert!([&[true, true][..], &[false, true], &[true], &[]].into_iter().all(&mut cycle));
-    assert!(!cycle(&[true]), "the second of two in a row");
+    assert!(!cycle(&[true]), "two unnecessary cycles in a row stop the rumor");
 }
 
 #[test]
@@ -164,8 +164,8 @@ fn a_local_update_spreads_once_persisted_with_a_newer_timestamp() {
     port.now = Time(1_000_000);
     own.publish(&mut port, &rules, 7, Some(4), &[A, B]);
     assert_eq!(lines(&mut own, &mut port), Vec::<String>::new());
-    let (write, done) = port.writes.pop().expect("it is written");
-    own.on_timer(&mut port, &rules, done.expect("it waits for that"), &[A, B]);
+    let (write, done) = port.writes.pop().expect("a pending write");
+    own.on_timer(&mut port, &rules, done.expect("a completion timer"), &[A, B]);
     let told = "item 7 = 4 (@0, 5.000 s)";
     assert_eq!(
         lines(&mut own, &mut port),
@@ -185,7 +185,7 @@ fn two_updates_in_the_same_microsecond_have_stamps_of_their_own() {
     own.publish(&mut port, &rules, 8, Some(5), &[A]);
     own.publish(&mut port, &rules, 7, Some(6), &[A]);
     for (_, done) in std::mem::take(&mut port.writes) {
-        own.on_timer(&mut port, &rules, done.expect("it waits for that"), &[A]);
+        own.on_timer(&mut port, &rules, done.expect("a completion timer"), &[A]);
     }
     let stamps: Vec<(u32, u64)> = own.items().map(|entry| (entry.key, entry.stamp.at.0)).collect();
     assert_eq!(stamps, [(7, 1_000_002), (8, 1_000_001)]);

@@ -62,12 +62,10 @@ pub enum Message {
     },
 }
 
-/// Formats keys for display.
 fn keys(keys: impl Iterator<Item = u32>) -> String {
     keys.map(|key| key.to_string()).collect::<Vec<_>>().join(" ")
 }
 
-/// Formats entries for display.
 fn list(entries: &[Entry]) -> String {
     entries.iter().map(Entry::to_string).collect::<Vec<_>>().join(", ")
 }

@@ -53,7 +53,6 @@ impl Partition {
     }
 }
 
-/// A broker's disk.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Hash)]
 pub struct Stored {
     pub partitions: Table<u32, Partition>,
@@ -243,7 +242,7 @@ mod tests {
                 settle(&mut broker, &mut desk);
             }
             assert_eq!(broker.end(0), expected, "sequenced: {sequenced}");
-            assert_eq!(desk.sent().len(), 3, "all three are answered");
+            assert_eq!(desk.sent().len(), 3, "every request is acknowledged");
         }
     }
 

@@ -42,7 +42,6 @@ pub struct Group {
     members: Table<NodeId, Member>,
     /// Whether a rebalance is in progress.
     preparing: bool,
-    /// Whether the session check timer is running.
     looks: bool,
     /// Events for the host to emit.
     pub told: Vec<Told>,

@@ -36,7 +36,7 @@ pub struct Rules {
     pub heartbeat: Micros,
 }
 
-/// The timeout after which a request is retried.
+/// How long the consumer waits for a reply before it retries.
 pub const PATIENCE: Micros = Micros::ms(700);
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]

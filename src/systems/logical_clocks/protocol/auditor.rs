@@ -8,9 +8,9 @@ use crate::systems::logical_clocks::clocks::Vector;
 
 use super::{How, Line, Message, Report, Told};
 
-/// Maximum number of journal lines waiting for their matching send or receive. Beyond it, the lowest key is dropped.
+/// Maximum number of journal entries waiting for their matching send or receive. Beyond it, the lowest key is dropped.
 pub const MATCHED: usize = 1_024;
-/// The number of recent journal lines that a new one may be compared with.
+/// The number of recent journal entries that a new one may be compared with.
 pub const RECENT: usize = 64;
 
 crate::choice! {
@@ -84,7 +84,7 @@ pub struct Totals {
     pub took: Micros,
 }
 
-/// The result of comparing two journal lines.
+/// The result of comparing two journal entries.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Compared {
     /// A transfer's receive is ordered after its send.
@@ -176,8 +176,8 @@ impl Auditor {
         Some(Told::Totalled { snapshot, of, total, due, consistent })
     }
 
-    /// Compares a journal line with its matching send or receive, and with a recent line from another branch that the
-    /// random value `random` selects.
+    /// Compares a journal entry with its matching send or receive, and with a recent entry from another branch,
+    /// which `random` selects.
     pub fn on_line(&mut self, line: &Line, compares: Compares, random: u64) -> Vec<Compared> {
         let mut found = Vec::new();
         let key = (line.from, line.to, line.number);

@@ -1,3 +1,5 @@
+//! Step-by-step tests of branches and the auditor.
+
 use crate::common::testing::Desk;
 use crate::sim::Time;
 
@@ -136,7 +138,7 @@ fn a_marker_that_overtakes_money_waits_unless_channels_have_no_order() {
         }
         let report = format!("@9 Report: snapshot 1, balance 100, in channels {in_channel}, vector [0 0]");
         assert!(words(&q.said()).contains(&report), "{channels:?}");
-        assert_eq!(q.branch.book().balance, 105, "the money itself is not lost");
+        assert_eq!(q.branch.book().balance, 105, "the transfer is still delivered");
     }
 }
 
@@ -173,12 +175,12 @@ fn transfers_are_persisted_before_sending_and_survive_crashes() {
     p.branch.pay(&mut p.port, 0, 5, &rules(&[Q], Channels::InOrder));
     assert!(p.said().is_empty());
     p.crash();
-    assert_eq!((p.branch.book().balance, p.said().len()), (100, 0), "it never was");
+    assert_eq!((p.branch.book().balance, p.said().len()), (100, 0), "an unpersisted transfer is rolled back");
     p.pay(6);
     p.said();
     p.crash();
     let again = parcels(p.said());
-    assert_eq!((p.branch.book().balance, again.len()), (94, 1), "it was, and is sent again");
+    assert_eq!((p.branch.book().balance, again.len()), (94, 1), "a persisted transfer is retransmitted");
     q.hear(P, again[0].clone());
     q.crash();
     assert_eq!(q.branch.book().balance, 106);
@@ -212,10 +214,10 @@ fn an_auditor_adds_up_and_tells_by_vectors_whether_a_cut_is_consistent() {
         let mut auditor = Auditor::boot(Numbers(0));
         assert!(!auditor.next(&mut port));
         auditor.begin(&mut port, 1, &[P, Q], Method::Markers, Micros::ZERO);
-        assert_eq!(port.sent().len(), 1, "anyone may begin");
+        assert_eq!(port.sent().len(), 1, "one branch initiates the snapshot");
         assert_eq!(auditor.on_report(Time::ZERO, P, report(90, 0, vector(&[(P, 2)]))), None);
         let theirs = report(total - 95, 5, vector(&[(P, known_of_p), (Q, 1)]));
-        let told = auditor.on_report(Time::ZERO, Q, theirs).expect("it has both");
+        let told = auditor.on_report(Time::ZERO, Q, theirs).expect("both branches have reported");
         let word = if consistent { "consistent" } else { "inconsistent" };
         assert_eq!(told.sentence(), format!("totals snapshot 1: {total} of 200 coins, {word} cut"));
     }

@@ -82,7 +82,7 @@ pub enum Message {
     },
     /// A branch's part of a snapshot, sent to the auditors.
     Report(Report),
-    /// A batch of journal lines, sent to the auditors.
+    /// A batch of journal entries, sent to the auditors.
     Page(Rc<[Line]>),
 }
 

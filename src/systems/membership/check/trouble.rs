@@ -1,4 +1,4 @@
-//! Tracks the outages ("troubles") of members and of the paths between them: when each began and how long it lasted.
+//! Tracks the outages of members and of the paths between them: when each began and how long it lasted.
 
 use crate::model::{Record, What, World};
 use crate::sim::{Micros, NodeId, Status, Table, Time, Value};

@@ -69,7 +69,7 @@ impl Sat {
     }
     /// Returns the target and sequence number of the current probe.
     fn probed(&self) -> (NodeId, u32) {
-        let probe = self.swim.probe.as_ref().expect("it pings somebody");
+        let probe = self.swim.probe.as_ref().expect("a probe is in progress");
         (probe.node, probe.number)
     }
     fn is_set(&self, timer: Timer) -> bool {

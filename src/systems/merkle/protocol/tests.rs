@@ -1,3 +1,5 @@
+//! Tests of comparisons between two replicas.
+
 use crate::common::testing::Desk;
 
 use super::*;
@@ -29,7 +31,7 @@ impl Two {
         Two { replicas: [replica(), replica()], desks: [Tested::new(A.0), Tested::new(B.0)], rules }
     }
 
-    /// Writes a value at replica `at`, and replicates it to the other only if `heard` is true.
+    /// Writes a value at one replica, and replicates it to the other only if `heard` is true.
     fn put(&mut self, at: usize, key: u32, value: Option<u32>, heard: bool) {
         self.replicas[at].publish(&mut self.desks[at], key, value);
         for (_, done) in std::mem::take(&mut self.desks[at].writes) {
@@ -63,7 +65,7 @@ impl Two {
             })
         };
         let [a, b] = &mut self.replicas;
-        (said, spent(a).or_else(|| spent(b)).expect("it came to an end"))
+        (said, spent(a).or_else(|| spent(b)).expect("the comparison finishes"))
     }
 
     fn same(&self) -> bool {
@@ -132,7 +134,7 @@ fn scrub_detects_bit_rot() {
     let mut two = Two::new(RULES);
     two.put(0, 5, Some(1), true);
     assert!(two.replicas[1].rot(&mut two.desks[1], 5));
-    assert_eq!(two.compare().0, ["Compare", "Same"], "the tree does not know");
+    assert_eq!(two.compare().0, ["Compare", "Same"], "bit rot does not change the tree");
     two.replicas[1].on_timer(&mut two.desks[1], &RULES, Timer::Scrub, &[A]);
     two.compare();
     assert!(two.same() && two.replicas[1].item(5).is_some());

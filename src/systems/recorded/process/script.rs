@@ -35,7 +35,6 @@ pub struct Script {
     deeds: Rc<[(Time, Deed)]>,
 }
 
-/// An event in a script.
 #[derive(Clone, Debug, PartialEq)]
 pub enum Deed {
     /// A local event.
@@ -311,7 +310,7 @@ mod tests {
 
     #[test]
     fn script_round_trips() {
-        let script = Script::parse(LINES).expect("it is right");
+        let script = Script::parse(LINES).expect("a valid script");
         let mut again = String::new();
         script.deeds().iter().for_each(|(at, deed)| Script::write(*at, deed, &mut again));
         assert_eq!(again, LINES);
