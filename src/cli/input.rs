@@ -20,7 +20,6 @@ use super::destination::extension;
 use super::out::{Failure, complain};
 use super::validate::put;
 
-/// A resolved input.
 #[derive(Clone)]
 pub struct Given {
     /// The scenario with its seed, settings and actions. For a document, the cursor is at time 0.
@@ -72,7 +71,6 @@ pub fn setting(text: &str) -> Result<(String, Value), String> {
     Ok((dial.to_owned(), value))
 }
 
-/// Parses a duration.
 pub fn span(text: &str) -> Result<Micros, String> {
     Micros::parse(text)
 }

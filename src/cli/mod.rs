@@ -162,7 +162,7 @@ impl Which {
 
     /// Reads an input without applying the seed, settings or fault plans.
     fn read(&self, input: &str) -> Result<Given, Failure> {
-        /// Some tens of seconds, which is like the default of `check-history --budget` but the same on every machine.
+        /// Takes tens of seconds, like the default of `check-history --budget`, but is the same on every machine.
         const MAX_STEPS: u64 = 1 << 28;
         let (model, initial) = (self.assumptions.model, self.assumptions.initial()?);
         input::find(input, &RecordingOptions { model, initial, execution: self.execution, max_steps: MAX_STEPS })
@@ -187,7 +187,7 @@ impl Which {
 
 /// The outcome of a command, which determines the exit status.
 enum Exit {
-    /// Success.
+    /// Every property holds, or the command checks none.
     Success,
     /// A property was violated, or the run halted.
     Broken,

@@ -1,4 +1,4 @@
-//! Plays a run from time 0 to a cursor, passes every record to an observer, and accounts for the messages.
+//! Plays a run from time 0 to a cursor, passes every record to an observer, and counts the messages.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::rc::Rc;
@@ -10,7 +10,7 @@ use crate::timeline::{Cursor, Moment};
 
 use super::out::{Failure, complain};
 
-/// An observer of a run.
+/// Receives the records and actions of a run as it is played.
 pub trait Watcher {
     /// Called after all nodes are placed and before the first step.
     fn begin(&mut self, run: &Run) -> Result<(), Failure> {
@@ -73,7 +73,7 @@ pub fn warn_of_skipped(run: &Run) {
     complain(&run.skipped().iter().map(|skipped| format!("warning: {skipped}")).collect::<Vec<_>>());
 }
 
-/// Counts messages by their fate. A message is identified by its send record.
+/// Counts messages by outcome. A message is identified by its send record.
 #[derive(Default)]
 pub struct Accounts {
     /// Messages sent.

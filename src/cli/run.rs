@@ -86,7 +86,7 @@ pub fn main(arguments: &Arguments, out: &mut Out) -> Result<Exit, Failure> {
     Ok(verdict(&run, accounts))
 }
 
-/// Returns the exit status of a run that was played with these accounts.
+/// Returns the exit status of a run, which is a failure if its message counts do not add up.
 pub fn verdict(run: &Run, accounts: &Accounts) -> Exit {
     if accounts.balance(&run.world) { exit(run) } else { Exit::Broken }
 }

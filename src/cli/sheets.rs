@@ -1,4 +1,4 @@
-//! Shared support for commands that run test suites (*sheets*): selecting the files, the cases and the seeds.
+//! Shared support for commands that run test suites: selecting the files, the cases and the seeds.
 
 use std::path::{Path, PathBuf};
 

@@ -199,15 +199,15 @@ mod tests {
 
     #[test]
     fn the_first_record_that_differs_is_named() {
-        let document = builtin("chat").expect("it is built in");
-        let mut run = Run::new(std::rc::Rc::new(document), 1).expect("it runs");
+        let document = builtin("chat").expect("the scenario exists");
+        let mut run = Run::new(std::rc::Rc::new(document), 1).expect("the scenario is valid");
         let mut records: Vec<Record> = Vec::new();
         run.run_until(Time(200_000), &mut records);
         let place = records.len() / 2;
         let mut other = records.clone();
         other[place].at = Time(other[place].at.0 + 1);
         let found = |record: &Record| other.iter().find(|other| other.id == record.id).cloned();
-        let told = first_difference(&records, found, &run.world).expect("one differs");
+        let told = first_difference(&records, found, &run.world).expect("a record differs");
         assert!(told.starts_with(&format!("record {} differs: original run", records[place].id.0)), "{told}");
         assert_eq!(first_difference(&records[..place], found, &run.world), None);
         let gone = |record: &Record| (record.id != records[3].id).then(|| record.clone());

@@ -1,4 +1,4 @@
-//! The zoomed-out view. Each group, or each zone on a map, is collapsed into one shape (a crowd), labeled with its
+//! The zoomed-out view. Each group, or each zone on a map, is collapsed into one shape, labeled with its
 //! number of running nodes, its queue length and its incoming traffic.
 
 use std::rc::Rc;
@@ -22,14 +22,12 @@ const BEYOND: f32 = 0.62;
 const APART: (f32, f32) = (112.0, 104.0);
 /// The number of iterations of overlap removal.
 const PUSHES: usize = 24;
-/// The scale of a shape.
 const SCALE: f32 = 0.8;
 /// The number of messages in flight that suffices to estimate a rate.
 const MANY: u32 = 20;
 /// The distance from a shape's center to the end of a flow.
 const EDGE: f32 = 32.0;
 
-/// A collapsed group.
 pub(super) struct Crowd {
     pub at: Point,
     glyph: Glyph,

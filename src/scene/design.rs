@@ -20,7 +20,7 @@ pub(super) fn arrows(stage: &Stage, layer: &mut Layer) {
         let is_called =
             |to: &NodeId| world.node(*to).is_some_and(|to| calls(world.templates(), node.template, to.template));
         for path in node.links.iter().map(|link| link.to).filter(is_called).filter_map(|to| stage.path(id, to)) {
-            // Queues and names surround the nodes, so the head stands on the line.
+            // Queues and names surround the nodes, so the arrowhead is drawn along the line.
             let (tip, dx, dy) = path.at(0.68);
             let base = tip.towards(dx, dy, -8.0);
             layer.polygon([tip, base.towards(-dy, dx, 4.0), base.towards(dy, -dx, 4.0)], Some(Ink::Line), None);

@@ -13,7 +13,7 @@ use gif::{DisposalMethod, Encoder, EncodingError, Frame, Repeat};
 /// The number of palette colors. The remaining index is for transparency.
 const COLOURS: usize = 255;
 /// The base-2 logarithm of the size of the palette's lookup cache.
-const CACHE_BITS: u32 = 12; // bits
+const CACHE_BITS: u32 = 12;
 
 /// Sample frames of an animation, which determine its palette and an estimate of its file size.
 pub struct Trial {
@@ -251,25 +251,25 @@ mod tests {
         let pictures = pictures(7);
         let mut trial = Trial::new((32, 24), 30);
         [0, 2, 3, 5, 6].iter().for_each(|at| trial.add(pictures[*at].clone()));
-        let (mut gif, about) = trial.begin(7).expect("it is written into memory");
-        pictures.iter().for_each(|picture| gif.add(picture).expect("it is written into memory"));
-        let bytes = gif.finish().expect("it is written into memory");
-        assert!(about.abs_diff(bytes.len()) < bytes.len() / 10, "about {about}, in fact {}", bytes.len());
+        let (mut gif, about) = trial.begin(7).expect("writing to memory cannot fail");
+        pictures.iter().for_each(|picture| gif.add(picture).expect("writing to memory cannot fail"));
+        let bytes = gif.finish().expect("writing to memory cannot fail");
+        assert!(about.abs_diff(bytes.len()) < bytes.len() / 10, "estimated {about}, actual {}", bytes.len());
 
         let mut options = gif::DecodeOptions::new();
         options.set_color_output(gif::ColorOutput::RGBA);
-        let mut decoder = options.read_info(&bytes[..]).expect("it is a GIF");
+        let mut decoder = options.read_info(&bytes[..]).expect("the header is valid");
         assert_eq!((decoder.width(), decoder.height()), (32, 24));
         let mut shown = vec![0; 32 * 24 * 4];
         let (mut seen, mut lasted) = (0, 0);
-        while let Some(frame) = decoder.read_next_frame().expect("it is whole") {
+        while let Some(frame) = decoder.read_next_frame().expect("the frame is complete") {
             for (place, pixel) in frame.buffer.chunks_exact(4).enumerate().filter(|(_, pixel)| pixel[3] > 0) {
                 let (x, y) = (place % usize::from(frame.width), place / usize::from(frame.width));
                 let at = ((y + usize::from(frame.top)) * 32 + x + usize::from(frame.left)) * 4;
                 shown[at..at + 4].copy_from_slice(pixel);
             }
             let off = shown.iter().zip(&pictures[seen]).map(|(shown, drawn)| shown.abs_diff(*drawn)).max();
-            assert!(off <= Some(12), "picture {seen} is off by {off:?}");
+            assert!(off <= Some(12), "frame {seen} is off by {off:?}");
             (seen, lasted) = (seen + 1, lasted + u32::from(frame.delay));
         }
         assert_eq!((seen, lasted), (7, 23), "seven thirtieths of a second, in hundredths");
@@ -283,10 +283,10 @@ mod tests {
         assert_eq!(changed(&[1, 1, 1, 1], &[1, 1, 1, 2], 2), (1, 1, 2, 2));
         let mut trial = Trial::new((32, 24), 10);
         trial.add(one[0].clone());
-        let (mut gif, _) = trial.begin(2).expect("it is written into memory");
-        gif.add(&one[0]).expect("it is written into memory");
+        let (mut gif, _) = trial.begin(2).expect("writing to memory cannot fail");
+        gif.add(&one[0]).expect("writing to memory cannot fail");
         let before = gif.len();
-        gif.add(&one[0]).expect("it is written into memory");
+        gif.add(&one[0]).expect("writing to memory cannot fail");
         assert!(gif.len() - before < 40);
     }
 }

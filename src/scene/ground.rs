@@ -1,4 +1,4 @@
-//! The layer that seldom changes: headings, zones, links, node bodies and names, and their hit areas.
+//! The ground (static background) layer: headings, zones, links, node bodies and names, and their hit areas.
 
 mod bodies;
 mod links;
@@ -139,6 +139,6 @@ fn key(stage: &Stage) -> u64 {
     }
     view.only.iter().for_each(|template| digest.word(u64::from(*template) | 1 << 32));
     digest.word(u64::from(stage.crowds.is_some()));
-    // Zero stands for a list that was never built.
+    // Zero is reserved for a list that was never built.
     digest.finish() | 1
 }

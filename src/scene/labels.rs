@@ -137,7 +137,6 @@ impl Room {
     }
 }
 
-/// A request to place a node's name.
 #[derive(Clone, Debug)]
 pub struct Wish {
     /// The center of the node.
@@ -149,10 +148,8 @@ pub struct Wish {
     pub second: f32,
 }
 
-/// A placed name.
 #[derive(Clone, Debug, PartialEq)]
 pub struct Placed {
-    /// The index of the request.
     pub wish: usize,
     /// The anchor point, on the name's baseline.
     pub at: Point,

@@ -1,7 +1,7 @@
-//! Node positions. The layout is stable: existing nodes keep their positions, and a new node takes a free slot (a
-//! "seat") of its group or gets a new one.
+//! Node positions. The layout is stable: existing nodes keep their positions, and a new node takes a free slot of its
+//! group or gets a new one.
 //!
-//! The world assigns each node's seat within its group, so a shared URL shows the same arrangement to everyone. Seat
+//! The world numbers each node within its group (`Node::seat`), so a shared URL shows everyone the same layout. Slot
 //! positions persist across calls of [`Layout::update`], even for removed nodes, so rewinding shows nodes where they
 //! were. Everything else is derived from the plan and the world.
 
@@ -47,7 +47,7 @@ impl Form {
         if self == Form::Tall { (at.y / Form::TRANSPOSED.1, at.x / Form::TRANSPOSED.0) } else { (at.x, at.y) }
     }
 
-    /// Returns the place of a member of a group that is centered on a position.
+    /// Returns the position of a member of a group that is centered on a position.
     fn member_place(self, (x, y): (f32, f32), seat: u32, count: u32) -> Point {
         const PITCH: f32 = 72.0;
         let columns = count.div_ceil(5).min(count.isqrt()).max(1);
@@ -124,14 +124,14 @@ const FLAT: (f32, f32) = (1.15, 0.62);
 /// The distance from a zone's edge to the nearest node center.
 const EDGE: f32 = 40.0;
 
-/// Maps a column and a seat index to a position.
+/// Maps a column and a slot index to a position.
 type Places = Box<dyn Fn(usize, usize) -> Point>;
 
 #[derive(Clone, Debug)]
 struct Seat {
-    /// The seat's group, or `None` for a spacer between two groups of a tier.
+    /// The slot's group, or `None` for a spacer between two groups of a tier.
     template: Option<u32>,
-    /// The seat number within the group, or `None` if it has never been occupied.
+    /// The occupant's number within its group, or `None` if the slot has never been occupied.
     number: Option<u32>,
 }
 
@@ -140,7 +140,7 @@ struct Column {
     tier: u32,
     title: Rc<str>,
     seats: Vec<Seat>,
-    /// The initial number of seats. It alone determines the spacing, which therefore never changes.
+    /// The initial number of slots. It alone determines the spacing, which therefore never changes.
     first: usize,
 }
 
@@ -159,18 +159,18 @@ pub struct Layout {
     plan: u64,
     key: u64,
     columns: Vec<Column>,
-    /// The column and seat of each node, by node ID.
+    /// The column and slot of each node, by node ID.
     seats: Vec<Option<(u32, u32)>>,
     /// The position of each node, by node ID. A removed node keeps its position for the messages still in flight.
     places: Vec<Option<Point>>,
     headings: Vec<Heading>,
-    /// The seat positions of the force-directed layout. Once computed, they do not change.
+    /// The slot positions of the force-directed layout. Once computed, they do not change.
     spread: Vec<Point>,
     patches: Vec<Patch>,
     /// The bend of each link that would otherwise pass through a node, keyed by its endpoints.
     bends: Table<(NodeId, NodeId), f32>,
     bounds: Option<(Point, Point)>,
-    /// On a map, the least distance between two nodes. Zero for other layouts.
+    /// On a map, the minimum distance between two nodes. Zero for other layouts.
     spacing: f32,
 }
 
@@ -216,7 +216,7 @@ impl Layout {
     }
 
     /// Updates the positions. If nothing has changed, this only hashes the nodes (and the links of a small world), so
-    /// it can be called every frame. Call it once with the initial world, so that seats are assigned in run order.
+    /// it can be called every frame. Call it once with the initial world, so that slots are assigned in run order.
     pub fn update(&mut self, plan: &Plan, world: &World, form: Form) {
         let mut digest = Key::default();
         digest.word(plan.layout as u64);
@@ -269,10 +269,9 @@ impl Layout {
         }
     }
 
-    /// Assigns a seat to every node.
     fn assign_seats(&mut self, plan: &Plan, world: &World) {
         let begins = self.columns.is_empty();
-        // On a map, seats belong to zones instead of tiers.
+        // On a map, slots belong to zones instead of tiers.
         if begins && plan.layout != LayoutKind::Map {
             self.found(plan, world);
         }
@@ -289,7 +288,7 @@ impl Layout {
                 unseated.push((id, node));
             }
         }
-        // The search for an unused seat resumes where the last one for the same column and template ended.
+        // The search for an unused slot resumes where the last one for the same column and template ended.
         let mut from: Table<(usize, u32), usize> = Table::new();
         for (id, node) in unseated {
             let template = node.template;
@@ -324,7 +323,7 @@ impl Layout {
         found.unwrap_or_else(|| self.add_column(tier, Rc::from("")))
     }
 
-    /// Creates the initial seats, in the order of the plan.
+    /// Creates the initial slots, in the order of the plan.
     fn found(&mut self, plan: &Plan, world: &World) {
         let mut counts: Table<u32, usize> = Table::new();
         for (_, node) in world.nodes() {
@@ -373,7 +372,7 @@ impl Layout {
         self.add_column(tier, title)
     }
 
-    /// Appends a column. Indices are stable because seats refer to them, and the tier determines the display order.
+    /// Appends a column. Indices are stable because slots refer to them, and the tier determines the display order.
     fn add_column(&mut self, tier: u32, title: Rc<str>) -> usize {
         self.columns.push(Column { tier, title, seats: Vec::new(), first: 0 });
         self.columns.len() - 1
@@ -428,7 +427,6 @@ impl Layout {
         }
     }
 
-    /// Extends the bounding box to include a point.
     fn reach(&mut self, place: Point) {
         self.bounds = bounding_box(self.bounds.into_iter().flat_map(|(low, high)| [low, high]).chain([place]));
     }
@@ -437,7 +435,7 @@ impl Layout {
     fn tiers(&mut self, form: Form, tall: bool) -> Places {
         struct Tier {
             at: f32,
-            /// The number of seats after which the tier wraps.
+            /// The number of slots after which the tier wraps.
             rows: usize,
             pitch: f32,
             begin: f32,
@@ -524,7 +522,7 @@ impl Layout {
     }
 }
 
-/// The link from `from` to `to`, if there is one.
+/// Returns `Some` if there is a link from `from` to `to`.
 fn linked_back(world: &World, from: NodeId, to: NodeId) -> Option<()> {
     world.node(from)?.link(to).map(drop)
 }

@@ -121,7 +121,8 @@ impl Dash {
 /// A stroke style. Line caps are round.
 #[derive(Clone, Copy, Debug, PartialEq)]
 pub struct Pen {
-    pub ink: Ink,
+    /// The color.
+pub ink: Ink,
     pub width: f32,
     pub dash: Dash,
     /// The opacity, from 0 to 255.
@@ -133,11 +134,9 @@ impl Pen {
     pub const fn new(ink: Ink, width: f32) -> Pen {
         Pen { ink, width, dash: Dash::Solid, alpha: 255 }
     }
-    /// Sets the dash pattern.
     pub const fn dash(self, dash: Dash) -> Pen {
         Pen { dash, ..self }
     }
-    /// Sets the opacity.
     pub const fn alpha(self, alpha: u8) -> Pen {
         Pen { alpha, ..self }
     }
@@ -195,7 +194,6 @@ pub enum Item {
         start: u32,
         /// The number of points.
         len: u32,
-        /// The stroke.
         pen: Pen,
     },
     /// Part of a circle, clockwise from twelve o'clock.
@@ -227,7 +225,8 @@ pub struct Text {
     pub size: f32,
     /// The font weight: 400 or 600.
     pub weight: u16,
-    pub ink: Ink,
+    /// The color.
+pub ink: Ink,
     /// The opacity, from 0 to 255.
     pub alpha: u8,
     pub anchor: Anchor,
@@ -286,7 +285,7 @@ impl Layer {
     pub fn points_of(&self, start: u32, len: u32) -> &[Point] {
         self.points.get(start as usize..(start + len) as usize).unwrap_or_default()
     }
-    /// Adds a cross.
+    /// Adds a diagonal cross that extends `half` pixels from `at` along each axis.
     pub fn cross(&mut self, at: Point, half: f32, pen: Pen) {
         let corner = |x: f32, y: f32| Point::new(at.x + half * x, at.y + half * y);
         self.line(corner(-1.0, -1.0), corner(1.0, 1.0), pen);
@@ -316,8 +315,9 @@ pub struct Dot {
     pub radius: f32,
     /// The length of the fading tail behind it; 0 for none.
     pub tail: f32,
-    pub ink: Ink,
-    /// Drawn as a ring of 1.75 px, filled with paper: a reply.
+    /// The color.
+pub ink: Ink,
+    /// Whether the dot is drawn as a ring, which marks a reply.
     pub hollow: bool,
     /// Drawn with an arrowhead, which shows the direction when nothing is moving.
     pub arrow: bool,
@@ -389,13 +389,13 @@ pub(super) struct Caption {
 pub struct DisplayList {
     /// A hash of the ground layer's inputs. A painter can cache the layer until this changes.
     pub ground_key: u64,
-    /// The static layer: column headings, links, node bodies and names.
+    /// The static background layer: column headings, links, node bodies and names.
     pub ground: Layer,
     /// The per-frame layer: timer arcs, queues, stars, rings, badges, lost messages and status lines.
     pub live: Layer,
     /// Messages in flight.
     pub dots: Vec<Dot>,
-    /// The layer above the dots, for tooltips.
+    /// The overlay above the dots, for tooltips and handles.
     pub over: Layer,
     /// The hit areas of nodes and links. Messages are hit-tested through `dots`.
     pub hits: Vec<Hit>,

@@ -4,7 +4,6 @@ use super::labels::{shorten, text_width};
 use super::list::{Anchor, Layer, Pen, Point, Text, between};
 use super::theme::Ink;
 
-/// The maximum width of a tooltip.
 const TOOLTIP: f32 = 320.0;
 
 /// The distance between a tooltip and its anchor.

@@ -1,5 +1,5 @@
 //! Drawing tests on a small cluster of dummy components.
-#![expect(clippy::disallowed_methods, reason = "the pictures are written to be looked at")]
+#![expect(clippy::disallowed_methods, reason = "an ignored test writes images for inspection")]
 
 mod arranged;
 
@@ -119,7 +119,7 @@ fn a_message_is_between_its_ends_on_the_right_of_its_link() {
         let (view, layout, list) = draw(&world, &plan, 900.0, 650.0);
         assert_eq!(list.dots.len(), world.flights().count());
         for dot in &list.dots {
-            let flight = world.flight(dot.record).expect("a flight");
+            let flight = world.flight(dot.record).expect("the message is in flight");
             let (from, to) = (layout.place(flight.from).expect("from"), layout.place(flight.to).expect("to"));
             let (from, to) = (view.to_screen(from), view.to_screen(to));
             let at = Point::new(dot.x, dot.y);
@@ -127,14 +127,14 @@ fn a_message_is_between_its_ends_on_the_right_of_its_link() {
             assert!(at.distance(from) + at.distance(to) < from.distance(to) * 1.3 + 8.0, "not near its link");
             if layout.bend(flight.from, flight.to) == 0.0 {
                 let side = (to.x - from.x) * (at.y - from.y) - (to.y - from.y) * (at.x - from.x);
-                assert!(side > 0.0, "on the left of its way");
+                assert!(side > 0.0, "the dot is left of its link");
                 let nearer = at.distance(from) < at.distance(to);
-                assert!(nearer == (t < 0.5) || (t - 0.5).abs() < 0.15, "{t} of the way");
+                assert!(nearer == (t < 0.5) || (t - 0.5).abs() < 0.15, "wrong position at progress {t}");
             }
             seen += 1;
         }
     }
-    assert!(seen > 200, "only {seen} messages looked at");
+    assert!(seen > 200, "only {seen} messages were checked");
 }
 
 /// The layouts under test.
@@ -158,22 +158,22 @@ fn existing_nodes_keep_their_positions() {
         };
         let before = layout.clone();
         let mut later = world.clone();
-        let newcomer = later.place(3, None, false, RecordId(0), &mut ()).expect("room");
+        let newcomer = later.place(3, None, false, RecordId(0), &mut ()).expect("below the node limit");
         layout.update(&plan, &later, Form::Wide);
         stay(&later, &layout);
-        assert!(places.iter().all(|(_, place)| *place != layout.place(newcomer)), "{kind:?}: stands on another");
-        // A replacement takes the seat of the one that was removed.
+        assert!(places.iter().all(|(_, place)| *place != layout.place(newcomer)), "{kind:?}: the new node overlaps another");
+        // A replacement takes the slot of the removed node.
         let mut layout = before;
         let mut replaced = world.clone();
         let gone = node(&replaced, "sender-1");
         replaced.command(&Command::Remove { node: gone }, &mut ()).expect("removed");
         layout.update(&plan, &replaced, Form::Wide);
         let place = layout.place(gone);
-        let replacement = replaced.place(3, None, false, RecordId(0), &mut ()).expect("room");
+        let replacement = replaced.place(3, None, false, RecordId(0), &mut ()).expect("below the node limit");
         layout.update(&plan, &replaced, Form::Wide);
         stay(&replaced, &layout);
         assert_eq!(layout.place(replacement), place, "{kind:?}");
-        // Rewinding shows the original node in that seat again.
+        // Rewinding shows the original node in that slot again.
         layout.update(&plan, &world, Form::Wide);
         stay(&world, &layout);
     }
@@ -196,7 +196,7 @@ fn positions_do_not_depend_on_update_frequency() {
         let node = node(&world, gone);
         world.command(&Command::Remove { node }, &mut ()).expect("removed");
         always.update(&plan, &world, Form::Wide);
-        world.place(3, None, false, RecordId(0), &mut ()).expect("room");
+        world.place(3, None, false, RecordId(0), &mut ()).expect("below the node limit");
         always.update(&plan, &world, Form::Wide);
     }
     seldom.update(&plan, &world, Form::Wide);
@@ -220,7 +220,7 @@ fn fitted_low_canvas_shows_individual_nodes() {
         view.fit(&layout);
         build(&world, &view, &layout, &mut list);
         for (id, node) in world.nodes() {
-            let at = view.to_screen(layout.place(id).expect("a place"));
+            let at = view.to_screen(layout.place(id).expect("the node has a position"));
             assert_eq!(list.standing(at.x, at.y, true), Some(Target::Node(id)), "{} at {width} × {height}", node.name);
             assert!(at.y >= insets.top && at.y <= height - insets.bottom, "{} is covered", node.name);
         }
@@ -257,7 +257,7 @@ fn hit_testing_finds_nodes_messages_and_links() {
     world.run_until(Time(900_000), &mut ());
     let (view, layout, list) = draw(&world, &plan, 900.0, 650.0);
     for (id, _) in world.nodes() {
-        let at = view.to_screen(layout.place(id).expect("a place"));
+        let at = view.to_screen(layout.place(id).expect("the node has a position"));
         let near_dot = list.dots.iter().any(|dot| at.distance(Point::new(dot.x, dot.y)) <= list::DOT_SURE);
         if !near_dot {
             assert_eq!(list.hit(at.x, at.y, false), Some(Target::Node(id)));
@@ -270,7 +270,7 @@ fn hit_testing_finds_nodes_messages_and_links() {
     }
     let (a, b) = (node(&world, "gateway-1"), node(&world, "balancer-1"));
     let (from, to) =
-        (view.to_screen(layout.place(a).expect("a place")), view.to_screen(layout.place(b).expect("a place")));
+        (view.to_screen(layout.place(a).expect("the node has a position")), view.to_screen(layout.place(b).expect("the node has a position")));
     let bare = DisplayList { dots: Vec::new(), ..list.clone() };
     let middle = from.mix(to, 0.5);
     assert_eq!(bare.hit(middle.x, middle.y + 2.0, false), Some(Target::Link(a.min(b), a.max(b))));
@@ -344,7 +344,7 @@ fn trouble() -> (World, Plan) {
         Command::Hold { a: at(&world, "balancer-1"), b: at(&world, "gateway-1"), both: false },
     ];
     for command in &commands {
-        world.command(command, &mut ()).expect("carried out");
+        world.command(command, &mut ()).expect("the command is valid");
     }
     world.run_until(Time(3_105_000), &mut ());
     (world, plan)
@@ -411,7 +411,7 @@ fn thousands_of_nodes_lose_their_names_not_their_places() {
     // Names reappear after zooming in.
     let mut near = view.clone();
     near.camera.zoom = 1.2;
-    let place = layout.place(NodeId(0)).expect("a place");
+    let place = layout.place(NodeId(0)).expect("the node has a position");
     (near.camera.x, near.camera.y) = (place.x, place.y);
     let mut list = DisplayList::default();
     build(&world, &near, &layout, &mut list);

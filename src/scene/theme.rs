@@ -73,7 +73,7 @@ pub enum Ink {
     SeriesFill(u8),
 }
 
-/// The colors of [`Ink::Series`]. Each has a contrast of 4.5:1 with the paper.
+/// The colors of [`Ink::Series`]. Each has a contrast of 4.5:1 with the canvas background.
 const DARK_SERIES: [u32; 8] = [0x56b4e9, 0xe69f00, 0x1fb187, 0xd783ae, 0xa99cf5, 0x4cc9d8, 0xc2c24a, 0x9eabb8];
 const LIGHT_SERIES: [u32; 8] = [0x0072b2, 0x9a6200, 0x007a59, 0xa03f78, 0x5b4bb7, 0x00768a, 0x6b6b00, 0x5d594f];
 const DARK_FILLS: [u32; 8] = [0x16334a, 0x3a2c0c, 0x10352d, 0x382435, 0x2c2c48, 0x173740, 0x323522, 0x262e38];

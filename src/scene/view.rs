@@ -42,6 +42,7 @@ pub struct Loss {
     pub age: f32,
     /// The message's color family.
     pub family: Family,
+    /// The drop reason.
     pub why: Why,
 }
 
@@ -254,7 +255,7 @@ impl View {
 
 /// The radius of a node with its arcs and rings, in world units. See [`super::glyph::radius`].
 const BODY: f32 = 40.0;
-/// The most that [`View::fit`] stretches an axis.
+/// The maximum fraction by which [`View::fit`] stretches an axis.
 const MAX_STRETCH: f32 = 0.6;
 /// The height of a heading, in pixels.
 const CAPTION: f32 = 12.0;

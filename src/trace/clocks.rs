@@ -27,7 +27,6 @@ pub type Vector = Rc<Vec<(NodeId, u32)>>;
 pub struct Stamp {
     /// Lamport's clock, from 1.
     pub lamport: u64,
-    /// The vector clock.
     pub vector: Vector,
 }
 

@@ -6,7 +6,7 @@ use crate::sim::leb::{read, write};
 
 /// Creates an auto-resizing histogram with two significant digits, which is an error of at most 0.8%.
 pub fn histogram() -> Histogram<u32> {
-    Histogram::new(2).expect("two significant digits are within what the histogram takes")
+    Histogram::new(2).expect("two significant digits are supported")
 }
 
 /// A compressed histogram. For each recorded value in ascending order, it stores the difference from the previous value
@@ -15,7 +15,6 @@ pub fn histogram() -> Histogram<u32> {
 pub struct Folded(Box<[u8]>);
 
 impl Folded {
-    /// Compresses a histogram.
     pub fn new(histogram: &Histogram<u32>) -> Folded {
         let (mut bytes, mut last) = (Vec::new(), 0);
         for step in histogram.iter_recorded() {
@@ -54,9 +53,9 @@ mod tests {
         let mut rng = Stream::new(4, Purpose::Faults);
         for values in [1, 2, 40, 3_000] {
             let mut full = histogram();
-            (0..values).for_each(|_| full.record(rng.bits() >> (2 + rng.below(62))).expect("it widens itself"));
+            (0..values).for_each(|_| full.record(rng.bits() >> (2 + rng.below(62))).expect("the histogram auto-resizes"));
             let folded = Folded::new(&full);
-            let again = folded.unfolded().expect("it holds something");
+            let again = folded.unfolded().expect("the histogram is not empty");
             assert!(again == full && (again.max(), again.min()) == (full.max(), full.min()));
             assert_eq!(again.value_at_quantile(0.9), full.value_at_quantile(0.9));
             assert!(folded.bytes() <= 11 * full.iter_recorded().count());

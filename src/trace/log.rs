@@ -3,7 +3,7 @@
 use crate::model::Record;
 use crate::sim::{RecordId, Time};
 
-/// How many records are kept. Beyond it the oldest is dropped.
+/// The maximum number of records in the log. Beyond it, the oldest record is dropped.
 pub const MAX_LOG: usize = 20_000;
 
 /// A ring buffer of the most recent records.
@@ -15,7 +15,7 @@ pub struct Log {
     records: Vec<Record>,
     /// The index of the next write.
     next: usize,
-    /// Whether older records were dropped. If so, all slots are valid, and otherwise only those before `next`.
+    /// Whether the log is truncated: older records were dropped. If not, only the slots before `next` are valid.
     pub cut_short: bool,
 }
 

@@ -207,7 +207,7 @@ struct Series {
 struct Level {
     /// The number of the window that is being filled.
     current: u64,
-    /// The number of the first window that is kept; a multiple of how many go into one of the next level.
+    /// The number of the first window that is kept; a multiple of the next level's group size.
     first: u64,
 }
 

@@ -1,6 +1,6 @@
 //! Views derived from a run's records: metrics, a bounded log, logical clocks, spans, descriptions and exports.
 //!
-//! This module only reads records and the world. It never modifies them.
+//! This module only reads records and the world, so observing a run cannot change it.
 
 pub mod clocks;
 pub mod course;

@@ -49,7 +49,7 @@ pub type Cut = Vec<(NodeId, RecordId)>;
 /// The causal relation between two records.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Order {
-    /// They are the same one.
+    /// The records are identical.
     Same,
     /// The first happens before the second.
     Before,

@@ -26,21 +26,21 @@ pub struct Span {
     pub name: &'static str,
     /// The message's role, or `None` for a root event.
     pub form: Option<Form>,
-    /// Its size in bytes.
+    /// The message's size in bytes.
     pub bytes: u32,
     /// The sender, or the node itself for a root event.
     pub from: NodeId,
     /// The node that handles the message.
     pub node: NodeId,
-    /// When it was sent.
+    /// The send time.
     pub sent: Time,
-    /// When it arrived.
+    /// The arrival time.
     pub arrived: Option<Time>,
-    /// How long it waited for a core.
+    /// The queueing time.
     pub waited: Micros,
-    /// How long it was served.
+    /// The service time.
     pub served: Micros,
-    /// How long its handler's work waited for the disk.
+    /// The time that the handler spent waiting for the disk.
     pub stored: Micros,
     /// The time of the last known work for this span.
     pub end: Time,
@@ -121,11 +121,9 @@ pub struct Leg {
     pub spent: Spent,
     /// The node, which is the destination for a message in flight.
     pub node: NodeId,
-    /// When it began.
     pub from: Time,
-    /// When it ended.
     pub until: Time,
-    /// The record that ended it.
+    /// The record that ended the leg.
     pub record: RecordId,
 }
 

@@ -5,7 +5,7 @@ use crate::model::{Fact, Family, Message, Record, Step, Unit, What, World, kind,
 use crate::sim::{Micros, Payload, Plain, Why, clock};
 use crate::systems::queue::protocol::label;
 
-/// Returns the released name of a record's kind, as used in conditions. Each kind of fact has its own name.
+/// Returns the released name of a record's kind, as used in conditions. Each kind of event has its own name.
 pub fn kind_word(what: &What) -> &'static str {
     match what {
         What::Placed => "placed",
@@ -48,7 +48,7 @@ fn message_label(message: &Message) -> String {
     if summary.is_empty() { message.name().to_owned() } else { tr!("{} {summary}", message.name()) }
 }
 
-/// The record kinds that a condition may name, apart from facts.
+/// The record kinds that a condition may name, apart from component events.
 pub const KIND_WORDS: &[&str] = &[
     "placed",
     "booted",
@@ -145,7 +145,7 @@ pub fn says_again(timer: &str) -> bool {
         || matches!(timer, "hedge" | "backoff" | "unanswered" | "timeout")
 }
 
-/// One line: who did what, without the time.
+/// Describes a record in one line, without its time.
 pub fn sentence(record: &Record, world: &World) -> String {
     match &record.what {
         // A healthy run needs only notes. The other sentences are separate so that the page can load them later.

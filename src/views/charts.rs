@@ -55,7 +55,7 @@ pub struct Line {
     pub steps: bool,
 }
 
-/// A histogram.
+/// A histogram with logarithmic bins.
 #[derive(Clone, Debug, Default, PartialEq)]
 pub struct Spread {
     /// The lower bound, upper bound and count of each bin, in ascending order. Widths are equal on a logarithmic scale.

@@ -20,6 +20,7 @@ pub struct Request {
     pub root: u32,
     /// The first message.
     pub first: RecordId,
+    /// The start time.
     pub begun: Time,
     /// When the first response to one of the root's messages arrived.
     pub answered: Option<Time>,

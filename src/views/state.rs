@@ -13,7 +13,7 @@ pub(crate) use sheet::Rect;
 use sheet::{Font, Sheet};
 
 const MARGIN: f32 = 12.0;
-/// Between two panels.
+/// The vertical gap between two panels.
 const GAP: f32 = 16.0;
 const TITLE_HEIGHT: f32 = 19.0;
 const NOTE_HEIGHT: f32 = 14.0;

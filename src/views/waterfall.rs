@@ -26,7 +26,7 @@ const BEFORE: u64 = 2_000;
 pub const PITCH: f32 = 16.0;
 /// The height of the header: the summary line and the time labels.
 const ABOVE: f32 = 37.0;
-/// The room for the legend below the rows, in pixels; none on a canvas lower than [`LOW`].
+/// The height of the legend in pixels. It is omitted on a canvas lower than [`LOW`].
 const BELOW: f32 = 18.0;
 const LOW: f32 = 120.0;
 /// The widths of the request list and the name column: a fraction of the canvas, then a minimum and maximum in pixels.

@@ -1,6 +1,6 @@
 //! Runs a case and measures messages, bytes, disk writes, latency, and recovery after a server is killed.
 //!
-//! In a quiet (fault-free) run, one client sends requests for a while, and counting continues until their effects have
+//! In a fault-free run, one client sends requests for a while, and counting continues until their effects have
 //! ended. The same run without requests gives the idle cost. The difference is the cost of the operations, whether the
 //! protocol does the work immediately, in batches or later on a timer.
 
@@ -30,7 +30,7 @@ const OVER: Time = Time(34_000_000);
 /// The extra time that a run with crashes gets, for checks that run only periodically.
 const JUDGED: Micros = Micros::secs(10);
 
-/// The length of the counted interval of a quiet run.
+/// The length of the measured interval of a fault-free run.
 pub const SPAN: Micros = Micros(OVER.0 - COUNTED.0);
 
 /// Counts of messages and disk writes.
@@ -38,7 +38,7 @@ pub const SPAN: Micros = Micros(OVER.0 - COUNTED.0);
 pub struct Count {
     /// Messages sent, whether or not they arrived.
     pub messages: u64,
-    /// Their bytes.
+    /// The total size of the messages.
     pub bytes: u64,
     /// Completed disk writes.
     pub writes: u64,

@@ -40,6 +40,7 @@ struct Written {
     /// Whether aborted transactions are measured instead of committed ones.
     #[serde(default)]
     aborts: bool,
+    /// The crash schedule.
     strikes: Option<WrittenStrikes>,
     /// The base document, to which each case adds.
     document: Table,
@@ -89,7 +90,6 @@ pub struct Strikes {
     pub every: Micros,
     /// The time from a crash to the restart.
     pub repair: Micros,
-    /// The number of crashes.
     pub count: u32,
     /// The deadline for an operation.
     pub within: Micros,

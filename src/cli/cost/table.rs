@@ -41,7 +41,6 @@ pub struct Row {
     pub broken: Vec<usize>,
     /// The number of seeds for which each check was inconclusive.
     pub unknown: Vec<usize>,
-    /// The number of seeds.
     pub seeds: usize,
 }
 

@@ -400,7 +400,7 @@ mod tests {
     use super::*;
 
     fn expect(value: f64) -> Expect {
-        toml::from_str(&format!("what = \"a\"\nmeasure = \"b\"\nvalue = {value:?}")).expect("it is right")
+        toml::from_str(&format!("what = \"a\"\nmeasure = \"b\"\nvalue = {value:?}")).expect("the expectation is valid")
     }
 
     #[test]

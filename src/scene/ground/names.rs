@@ -13,9 +13,7 @@ use super::value;
 
 /// Names avoid link lines only if there are at most this many.
 const MAX_AVOIDED: usize = 160;
-/// The width reserved for a status line.
 const SECOND_WIDTH: f32 = 88.0;
-/// The font size of headings.
 const HEADING: f32 = 11.0;
 /// Headings are hidden below this scale.
 const HEADINGS_FROM: f32 = 0.5;

@@ -53,7 +53,7 @@ impl Layout {
         })
     }
 
-    /// Returns each link once, as a pair of seats.
+    /// Returns each link once, as a pair of slots.
     fn ends(&self, world: &World) -> Vec<(usize, usize)> {
         let seat = |id: NodeId| self.seats.get(id.0 as usize).copied().flatten().map(|(_, seat)| seat as usize);
         let mut ends = Vec::new();
@@ -75,7 +75,7 @@ fn middle(points: &[Point]) -> Point {
     Point::new(sum.x / count, sum.y / count)
 }
 
-/// Returns the next point of a sunflower spiral, and rotates `turn` by the golden angle.
+/// Returns the next point of a sunflower spiral, and rotates its direction by the golden angle.
 fn seed(turn: &mut Point, place: usize, apart: f32) -> Point {
     let (sine, cosine) = GOLDEN;
     *turn = Point::new(turn.x * cosine - turn.y * sine, turn.x * sine + turn.y * cosine);

@@ -48,7 +48,7 @@ struct Region {
     radius: f32,
 }
 
-/// Returns a seat's offset from the center of a zone that initially had `first` nodes.
+/// Returns a slot's offset from the center of its zone, given the zone's initial number of nodes.
 fn inside(first: usize, seat: usize) -> Point {
     match first {
         1 if seat == 0 => Point::default(),
@@ -150,7 +150,6 @@ impl Layout {
     }
 }
 
-/// Returns the centers of the regions.
 fn places(regions: &[Region], plan: &Plan, world: &World, tall: bool) -> Vec<Point> {
     let found = |region: &Region| plan.regions.iter().find(|(name, _)| *name == region.name).map(|(_, at)| *at);
     let given: Vec<Option<(f32, f32)>> = regions.iter().map(found).collect();

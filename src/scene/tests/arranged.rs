@@ -15,16 +15,16 @@ fn messages_that_cannot_be_told_apart_are_a_flow() {
     let group = |template: u32| PlanGroup { template, title: Rc::from(""), tier: template, row: 0 };
     let plan = Plan { groups: vec![group(0), group(1)], ..Plan::default() };
     let (from, to) = (NodeId(0), NodeId(1));
-    // The client's first timer goes off after 137 ms; a message takes 120 ms.
+    // The client's first timer fires after 137 ms; a message takes 120 ms.
     world.run_until(Time(150_000), &mut ());
     let (_, _, few) = draw(&world, &plan, 900.0, 650.0);
-    assert_eq!(few.dots.len(), world.in_flight(), "a few are dots");
+    assert_eq!(few.dots.len(), world.in_flight(), "sparse messages are dots");
     // A hundred at once on one link.
-    let message = world.flights().next().expect("one is under way").record;
+    let message = world.flights().next().expect("a message is in flight").record;
     for _ in 0..100 {
-        world.command(&Command::Duplicate { message }, &mut ()).expect("doubled");
+        world.command(&Command::Duplicate { message }, &mut ()).expect("the message exists");
     }
-    let way = world.flights().next().map(|flight| (flight.from, flight.to)).expect("one is under way");
+    let way = world.flights().next().map(|flight| (flight.from, flight.to)).expect("a message is in flight");
     let (view, layout, mut many) = draw(&world, &plan, 900.0, 650.0);
     assert!(world.in_flight() > 100 && [(from, to), (to, from)].contains(&way));
     assert_eq!(many.flowing, [way]);
@@ -99,7 +99,7 @@ fn force_layout_keeps_linked_nodes_close() {
     let plan = Plan { layout: LayoutKind::Force, ..Plan::default() };
     let (_, layout, _) = draw(&world, &plan, 900.0, 650.0);
     let away =
-        |a: u32, b: u32| layout.place(NodeId(a)).expect("a place").distance(layout.place(NodeId(b)).expect("a place"));
+        |a: u32, b: u32| layout.place(NodeId(a)).expect("the node has a position").distance(layout.place(NodeId(b)).expect("the node has a position"));
     for (a, b) in [(0, 1), (1, 2), (3, 4), (4, 5)] {
         assert!(away(a, b) < away(1, 4) && away(a, b) < away(2, 5), "{a} and {b} are far apart");
     }
@@ -133,14 +133,14 @@ fn a_map_is_true_to_distances() {
         let first = patches.iter().all(|patch| {
             if form == Form::Tall { patches[0].at.y <= patch.at.y } else { patches[0].at.x <= patch.at.x }
         });
-        assert!(first, "the first is not at the beginning");
+        assert!(first, "the first zone is not first in reading order");
         for (id, node) in world.nodes() {
             let patch = &patches[usize::from(node.zone.expect("a zone"))];
-            assert!(layout.place(id).expect("a place").distance(patch.at) < patch.radius, "{} is outside", node.name);
+            assert!(layout.place(id).expect("the node has a position").distance(patch.at) < patch.radius, "{} is outside", node.name);
         }
         for (place, one) in patches.iter().enumerate() {
             let clear = |other: &Patch| one.at.distance(other.at) > one.radius + other.radius;
-            assert!(patches[place + 1..].iter().all(clear), "places lie on one another");
+            assert!(patches[place + 1..].iter().all(clear), "zones overlap");
         }
     }
     // Coordinates in the document take priority.

@@ -48,12 +48,12 @@ fn moving_percentiles_match_the_raw_values() {
             assert!((found - right).abs() <= 0.008 * right, "{stat:?} over {span} s: {found}, not {right}");
             let windows = span * 1_000_000 / WINDOW.0 as usize;
             let each = metrics.quantiles("delivery", stat.share().expect("a percentile"), windows, Time::ZERO);
-            assert_eq!(each.last(), Some(&(Time(30_000_000 - WINDOW.0), Some(found as u64))), "the same, at the end");
-            assert_eq!(each.len(), 60, "and one for each window");
+            assert_eq!(each.last(), Some(&(Time(30_000_000 - WINDOW.0), Some(found as u64))), "the last moving quantile matches");
+            assert_eq!(each.len(), 60, "there is one quantile per window");
         }
     }
     metrics.pass(Time(30_000_000 + 2 * MAX_SPREAD.0));
-    assert_eq!(metrics.recent("delivery", Stat::P50, MAX_SPREAD), None, "after a long silence");
+    assert_eq!(metrics.recent("delivery", Stat::P50, MAX_SPREAD), None, "old samples have expired");
     assert_eq!(metrics.series[0].spreads.len(), SPREADS);
 }
 
@@ -85,12 +85,12 @@ fn older_windows_live_on_in_summaries_of_the_same_values() {
         all.add(value, false);
         of.push((at, value));
     }
-    assert_eq!(metrics.whole("delivery"), Some(all.point()), "the whole is as if each were counted once");
+    assert_eq!(metrics.whole("delivery"), Some(all.point()), "each value is counted once");
     let summaries = metrics.summaries("delivery", Time::ZERO);
     let oldest = metrics.windows("delivery", Time::ZERO).next().expect("there are windows").0;
     let mut until = 0;
     for (start, width, point) in &summaries {
-        assert_eq!(start.0, until, "one begins where another ends");
+        assert_eq!(start.0, until, "summaries are contiguous");
         until = start.0 + width.0;
         let mut expected = Tally::empty();
         let within = |(at, _): &&(u64, u64)| (start.0..until).contains(at);
