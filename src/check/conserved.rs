@@ -1,6 +1,6 @@
 //! Checks a conservation law that a document defines: inflow = outflow + current level, after every event.
 //!
-//! The flows count records: metrics, facts, and messages sent, arrived and lost. The level is a gauge metric, summed
+//! The flows count records: metrics, events, and messages sent, arrived and lost. The level is a gauge metric, summed
 //! over the last value that each component reported. Without a gauge, the outflow must not exceed the inflow.
 
 use std::rc::Rc;
@@ -14,7 +14,6 @@ pub const MAX_NAMES: usize = 16;
 /// The number of recently counted records that a violation cites.
 const SHOWN: usize = 4;
 
-/// The conservation check.
 #[derive(Clone, Debug)]
 pub struct Conserved {
     terms: Rc<Equation>,
@@ -119,7 +118,7 @@ impl Check for Conserved {
     }
     fn observe(&mut self, record: &Record, world: &World, _: &mut Vec<Violation>) {
         let name = match &record.what {
-            // An event that is both a fact and a metric counts once.
+            // A name that is reported both as an event and as a metric counts once.
             What::Measure { name, .. } if Fact::NAMES.contains(name) => return,
             What::Measure { name, .. } => name,
             What::Fact(fact) => fact.name(),

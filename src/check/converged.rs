@@ -42,7 +42,6 @@ struct KeyState {
     judged: bool,
 }
 
-/// The convergence check.
 #[derive(Clone, Debug)]
 pub struct Converged {
     keys: Table<u64, Rc<KeyState>>,

@@ -32,7 +32,6 @@ struct Counter {
     over: bool,
 }
 
-/// The lost-update check.
 #[derive(Clone, Debug, Default)]
 pub struct Counted {
     /// The counters, by client group.

@@ -16,7 +16,7 @@ use super::linear::{Event, History, Kind, Model, Value, Values, Verdict};
 pub const MAX_EVENTS: usize = 40_000;
 /// The step limit of one check, beyond which the verdict is inconclusive. A step takes tens to hundreds of nanoseconds.
 pub const MAX_STEPS: u64 = 1 << 21;
-/// The number of events per chunk. Keyframes share full chunks.
+/// The number of events per chunk. Snapshots share full chunks.
 const CHUNK: usize = 256;
 
 const TOO_MANY: &str = "the history exceeded the checker's operation limit";
@@ -51,7 +51,6 @@ impl OperationEvent {
     }
 }
 
-/// A pending operation.
 #[derive(Clone, Debug)]
 struct Open {
     /// Node and process.
@@ -61,7 +60,6 @@ struct Open {
     alone: bool,
 }
 
-/// The linearizability check.
 #[derive(Clone, Debug)]
 pub struct Linearizable {
     terms: Rc<Config>,
@@ -82,7 +80,6 @@ pub struct Linearizable {
     lacks: Option<&'static str>,
 }
 
-/// The check's configuration.
 #[derive(Debug)]
 struct Config {
     name: String,
@@ -183,7 +180,7 @@ impl Linearizable {
     }
 
     /// Returns a short history whose linearizability implies that of the whole. For each key with new events, it has
-    /// the suffix after the last read that [pins](Noted::pins) the key, preceded by an update that produces that value.
+    /// the suffix after the last read that [pins](OperationEvent::pins) the key, preceded by an update that produces that value.
     fn rest(&self) -> Option<Vec<OperationEvent>> {
         let Config { model, initial, .. } = *self.terms;
         self.open.as_ref().filter(|_| self.verified > 0 && (model.holds_a_value() || model == Model::Counter))?;

@@ -14,7 +14,6 @@ use crate::sim::{RecordId, Scale};
 const NAME: &str = "regular";
 const PROMISE: &str = "A read returns the last write that completed before it began, or a concurrent write, so no acknowledged write is lost.";
 
-/// The regularity check.
 #[derive(Clone, Debug, Default)]
 pub struct Regular {
     writes: Writes,

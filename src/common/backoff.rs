@@ -108,7 +108,7 @@ mod tests {
             let waits: Vec<u64> =
                 (0..4000).map(|_| DEFAULT.wait(jitter, 2, Micros::ms(300), &mut rng).0 / 1000).collect();
             (0..4000).for_each(|_| _ = drawn.bits());
-            assert_eq!(rng, drawn, "{jitter:?} takes one draw");
+            assert_eq!(rng, drawn, "{jitter:?} consumes one random number");
             assert!(waits.iter().all(|wait| (least..=greatest).contains(wait)), "{jitter:?}");
             // Three standard errors of the widest are 11 ms.
             assert!((waits.iter().sum::<u64>() / 4000).abs_diff(mean) < 12, "{jitter:?}");

@@ -46,7 +46,6 @@ impl Board {
         self.logs.weigh_tables(scale);
         scale.own(self.parked.bytes());
     }
-    /// All conversations.
     pub fn logs(&self) -> &Logs {
         &self.logs
     }
@@ -130,10 +129,10 @@ mod tests {
         let mut board = Board::default();
         assert_eq!(places(board.append(asked(1, 3, 1))), []);
         assert_eq!(places(board.append(asked(1, 2, 1))), []);
-        assert_eq!(places(board.append(asked(2, 1, 1))), [(1, 1)], "another author waits for nobody");
+        assert_eq!(places(board.append(asked(2, 1, 1))), [(1, 1)], "authors are independent");
         assert_eq!(places(board.append(asked(1, 1, 1))), [(1, 2), (2, 3), (3, 4)]);
         assert_eq!(places(board.append(asked(1, 2, 1))), [(2, 3)], "a retry changes nothing");
-        assert_eq!(places(board.append(asked(1, 9, 9))), [(9, 5)], "what lies before the floor is not waited for");
+        assert_eq!(places(board.append(asked(1, 9, 9))), [(9, 5)], "gaps below the floor are ignored");
         assert!(board.carries(item(NodeId(1), 9)) && !board.carries(item(NodeId(1), 8)));
     }
 
@@ -142,14 +141,14 @@ mod tests {
         let mut board = Board::default();
         for author in 0..PARKED as u32 {
             assert!(board.has_room(&asked(author, 2, 1), 0));
-            assert!(!board.has_room(&asked(author, 2, 1), PARKED - author as usize), "those that come may all wait");
+            assert!(!board.has_room(&asked(author, 2, 1), PARKED - author as usize), "pending posts could fill the buffer");
             assert_eq!(places(board.append(asked(author, 2, 1))), []);
         }
         assert!(!board.has_room(&asked(1_000, 2, 1), 0));
         assert_eq!(board.append(asked(1_000, 2, 1)), []);
-        assert!(!board.carries(item(NodeId(1_000), 2)), "nothing has happened");
-        assert!(board.has_room(&asked(1_000, 1, 1), 1_000), "what waits for nothing needs no room to wait");
-        assert!(board.has_room(&asked(3, 2, 1), 1_000), "what waits already may be asked again");
+        assert!(!board.carries(item(NodeId(1_000), 2)), "a rejected post is not stored");
+        assert!(board.has_room(&asked(1_000, 1, 1), 1_000), "an in-order post needs no buffer");
+        assert!(board.has_room(&asked(3, 2, 1), 1_000), "a buffered post may be retried");
         assert_eq!(places(board.append(asked(3, 2, 1))), []);
         assert_eq!(places(board.append(asked(3, 1, 1))), [(1, 1), (2, 2)]);
     }

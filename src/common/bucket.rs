@@ -3,7 +3,7 @@
 
 use crate::sim::Time;
 
-/// One token, in the unit of what a bucket holds.
+/// The fixed-point scale of a bucket's level.
 const ONE: u64 = 1_000_000_000;
 
 /// A token bucket, empty by default.

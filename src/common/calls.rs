@@ -154,10 +154,10 @@ struct Attempt {
     trial: Later<bool>,
 }
 
-/// A caller's open calls.
+/// A caller's open calls and their attempts. The host forwards messages and timers to it.
 #[derive(Clone, Debug, Default, Hash)]
 pub struct Calls {
-    /// The load balancer.
+    /// The client-side load balancer.
     pub chooser: Chooser,
     calls: Table<u64, Call>,
     attempts: Table<u64, Attempt>,
@@ -168,7 +168,6 @@ pub struct Calls {
 }
 
 impl Calls {
-    /// How many calls are open.
     pub fn open(&self) -> usize {
         self.calls.len()
     }

@@ -190,7 +190,6 @@ impl Chooser {
         self.servers.binary_search_by_key(&id, |server| server.id).ok()
     }
 
-    /// Sets a server's weight.
     pub fn weigh(&mut self, id: NodeId, weight: u32) {
         if let Some(place) = self.place(id) {
             (self.servers[place].weight, self.servers[place].credit) = (weight, 0);
@@ -254,7 +253,7 @@ impl Chooser {
         self.place(id).is_some_and(|place| self.servers[place].breaker.0.half)
     }
 
-    /// How many breakers are not closed.
+    /// Returns the number of breakers that are open or half-open.
     pub fn open(&self) -> usize {
         self.servers.iter().filter(|server| server.breaker.0.open.is_some()).count()
     }
@@ -399,7 +398,7 @@ mod tests {
             }
             assert_eq!(rng, drawn, "{policy:?}");
             let all = [1, 2, 3].map(NodeId);
-            assert!(choose(&mut chooser, *policy, 0, &all, &mut rng).is_some(), "better one again than nobody");
+            assert!(choose(&mut chooser, *policy, 0, &all, &mut rng).is_some(), "falls back to an avoided server");
             assert_eq!(choose(&mut Chooser::default(), *policy, 0, &[], &mut rng), None);
         }
     }
@@ -421,7 +420,7 @@ mod tests {
         chooser.weigh(NodeId(3), 2);
         let mut counts = [0_i32; 3];
         for _ in 0..10_000 {
-            let chosen = choose(&mut chooser, Policy::WeightedRandom, 0, &[], &mut rng).expect("there are three");
+            let chosen = choose(&mut chooser, Policy::WeightedRandom, 0, &[], &mut rng).expect("a server is available");
             counts[chosen.0 as usize - 1] += 1;
         }
         // Four standard deviations are at most 184.
@@ -456,8 +455,8 @@ mod tests {
             let most = (asked * 125).div_ceil(400);
             assert!(counts.iter().all(|count| *count <= most), "{counts:?} after {asked}");
         }
-        let owner = first.expect("the key was asked for").0 as usize - 1;
-        assert_eq!(counts[owner], 125, "its owner has as much as it may");
+        let owner = first.expect("the hot key was requested").0 as usize - 1;
+        assert_eq!(counts[owner], 125, "the owner is at the bound");
         // Once all requests complete, the key returns to its owner.
         for server in 1..=4 {
             (0..400).for_each(|_| chooser.done(NodeId(server)));
@@ -518,7 +517,7 @@ mod tests {
         chooser.sent(&with, NodeId(1), secs(11));
         assert_eq!(chooser.servers[0].load(with.decay, secs(11)), 3 * u128::from(known(&chooser)));
         assert!(chooser.servers[0].load(with.decay, secs(111)) < 12);
-        assert!(Server { under_way: 1, ..Server::new(NodeId(7)) }.load(with.decay, secs(1)) > 1 << 60, "no answer yet");
+        assert!(Server { under_way: 1, ..Server::new(NodeId(7)) }.load(with.decay, secs(1)) > 1 << 60, "no estimate yet");
     }
 
     #[test]
@@ -529,11 +528,11 @@ mod tests {
         let only = NodeId(1);
         let mut asks = |chooser: &mut Chooser, now: Time| chooser.choose(rule, 0, &[], now, &mut rng) == Some(only);
         for succeeded in [false, false, true, false, false] {
-            assert_eq!(chooser.judge(&with, only, secs(1), succeeded), None, "three in a row, not in all");
+            assert_eq!(chooser.judge(&with, only, secs(1), succeeded), None, "only consecutive failures count");
         }
         assert!(asks(&mut chooser, secs(1)));
         assert_eq!(chooser.judge(&with, only, secs(1), false), Some(Turned::Open(3)));
-        assert_eq!(chooser.judge(&with, only, secs(2), false), None, "what was under way changes nothing");
+        assert_eq!(chooser.judge(&with, only, secs(2), false), None, "a late failure changes nothing");
         assert!(!asks(&mut chooser, secs(5)) && chooser.open() == 1);
         // Half-open: exactly one trial request is allowed.
         assert!(asks(&mut chooser, secs(6)));

@@ -3,7 +3,7 @@
 use crate::model::{Family, Form, Wire};
 use crate::sim::{Micros, Time};
 
-/// A probe and its answer.
+/// A health probe or its response.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub enum Message {
     Ping {
@@ -11,7 +11,7 @@ pub enum Message {
         round: u32,
     },
     Pong {
-        /// The probe's number.
+        /// The sequence number of the probe that this answers.
         round: u32,
     },
 }

@@ -9,9 +9,8 @@ use super::post::{PAGE, Page, Post, WELCOME, author, count};
 
 /// How many of a conversation's latest posts are kept; older ones are forgotten.
 pub const WINDOW: usize = 512;
-/// How many conversations there may be.
 pub const CONVERSATIONS: usize = 4096;
-/// How many authors a conversation may have.
+/// The maximum number of authors per conversation.
 pub const AUTHORS: usize = 10_000;
 /// The maximum spread of an author's outstanding numbers: about twice a device's outbox.
 const SPAN: u64 = 63;
@@ -28,7 +27,6 @@ pub struct Seen {
 }
 
 impl Seen {
-    /// Whether `number` has been seen.
     pub fn contains(&self, number: u64) -> bool {
         if number > self.high {
             return false;
@@ -49,7 +47,7 @@ impl Seen {
     }
 }
 
-/// One conversation.
+/// One conversation's recent posts and its deduplication state.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Hash)]
 pub struct Log {
     posts: Blocks<Post>,
@@ -136,14 +134,14 @@ impl Logs {
     pub fn are_full(&self, coming: usize) -> bool {
         self.logs.len() + coming >= CONVERSATIONS
     }
-    /// A conversation to write to; `None` at the limit of [`CONVERSATIONS`].
+    /// Returns a conversation for writing, creating it if needed, or `None` at the limit of [`CONVERSATIONS`].
     pub fn get_mut(&mut self, conversation: u32) -> Option<&mut Log> {
         if self.are_full(0) && !self.logs.contains_key(&conversation) {
             return None;
         }
         Some(Rc::make_mut(&mut self.logs).or_default(conversation))
     }
-    /// Every conversation, ascending.
+    /// Iterates over the conversations in ascending order.
     pub fn iter(&self) -> impl Iterator<Item = (u32, &Log)> {
         self.logs.iter().map(|(conversation, log)| (*conversation, log))
     }

@@ -7,7 +7,7 @@ use std::rc::Rc;
 
 use crate::sim::{Item, NodeId, Time};
 
-/// How many entries one answer to a fetch holds at most.
+/// The maximum number of posts in one response to a fetch.
 pub const PAGE: usize = 32;
 /// The number of recent messages shown to a user who has just joined.
 pub const WELCOME: u64 = 8;

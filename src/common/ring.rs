@@ -77,7 +77,7 @@ impl Ring {
         self.points.get(next).or(self.points.first()).map(|(_, node)| *node)
     }
 
-    /// The share of the ring that belongs to each of `nodes`, in parts of a billion.
+    /// Returns the share of the ring that each of `nodes` owns, in parts per billion. `nodes` must be sorted.
     pub fn shares(&self, nodes: &[NodeId]) -> Vec<u64> {
         let mut arcs = vec![0_u128; nodes.len()];
         let mut last = self.points.last().map_or(0, |(place, _)| *place);
@@ -158,7 +158,7 @@ pub fn remainders_moved(before: &[NodeId], after: &[NodeId]) -> (u64, u64) {
     (share(moved().count() as u64), share(between))
 }
 
-/// The bucket, below `buckets`, that a key belongs to by jump consistent hashing; zero where there is none.
+/// Returns a key's bucket in `0..buckets` by jump consistent hashing, or 0 if there are no buckets.
 pub fn jump(mut key: u64, buckets: u64) -> u64 {
     let (mut bucket, mut next) = (0, 0_u64);
     while next < buckets {
@@ -240,7 +240,7 @@ mod tests {
         let place = |node: NodeId| nodes.binary_search(&node).unwrap();
         (0..keys)
             .map(|key| {
-                let node = ring.owner_below(key, full, &|node| loads[place(node)]).expect("there is room for all");
+                let node = ring.owner_below(key, full, &|node| loads[place(node)]).expect("the total capacity suffices");
                 loads[place(node)] += 1;
                 node.0 as usize
             })

@@ -160,11 +160,11 @@ impl Machine {
     pub fn session(&self, client: NodeId) -> Option<(u64, Came)> {
         self.sessions.get(&client).copied()
     }
-    /// The history of conversations.
+    /// Returns the chat history.
     pub fn board(&self) -> &Board {
         &self.board
     }
-    /// How many keys it has.
+    /// Returns the number of keys.
     pub fn keys(&self) -> usize {
         self.values.len()
     }

@@ -72,7 +72,7 @@ pub trait Check {
     }
     /// Adds the check's memory use to `scale`, marking shared data. Prefer to overestimate.
     fn weigh(&self, scale: &mut Scale);
-    /// A copy, for keyframes.
+    /// Clones the check for a snapshot.
     fn clone_box(&self) -> Box<dyn Check>;
 }
 

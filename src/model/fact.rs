@@ -275,7 +275,7 @@ impl Fact {
     };
 }
 
-/// Facts are moved as often as messages, and a large one would enlarge every record and effect. Put large data behind
+/// Events are moved as often as messages, and a large one would enlarge every record and effect. Put large data behind
 /// an `Rc`, so that a record stays at 112 bytes in wasm, the most that Chromium moves without a function call.
 const _: () = assert!(size_of::<Fact>() <= 72);
 

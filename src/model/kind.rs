@@ -10,13 +10,9 @@ use super::{Family, Message, Metric};
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
 pub enum Glyph {
     Client,
-    /// Spreads requests.
     Balancer,
-    /// Holds connections.
     Gateway,
-    /// Does work.
     Worker,
-    /// Keeps data.
     Database,
     /// Monitors and repairs other nodes.
     Supervisor,
@@ -32,7 +28,7 @@ pub trait Placeable: Component<Message = Message> {
     const ABOUT: &'static str;
     const GLYPH: Glyph;
     const FAMILY: Family;
-    /// The kinds that it talks to.
+    /// The kinds that it exchanges messages with.
     const TALKS_TO: &'static [&'static str];
     /// Every metric that it reports. Development builds panic on an undeclared one.
     const METRICS: &'static [Metric] = &[];
@@ -48,7 +44,7 @@ pub trait Placeable: Component<Message = Message> {
 
 type Build = fn(&str, &str, &'static str, Machine, &Settings) -> Result<Template<Message>, Unfit>;
 
-/// A kind of component: [`Placeable`] as a value.
+/// A component kind's metadata and constructor: [`Placeable`] as a value.
 #[derive(Clone, Copy)]
 pub struct Kind {
     /// Its name in documents.
@@ -59,7 +55,7 @@ pub struct Kind {
     pub about: &'static str,
     pub glyph: Glyph,
     pub family: Family,
-    /// The kinds that it talks to.
+    /// The kinds that it exchanges messages with.
     pub talks_to: &'static [&'static str],
     /// See [`Placeable::METRICS`].
     pub metrics: &'static [Metric],
@@ -88,7 +84,7 @@ pub struct Unfit {
 }
 
 impl Kind {
-    /// The kind of component `C`.
+    /// Returns the metadata of component `C`.
     pub const fn of<C: Placeable>() -> Kind {
         Kind {
             name: C::KIND,
@@ -139,7 +135,7 @@ impl Kind {
         Template::usual(name, self.name, self.name, (self.machine)(), &(self.usual)())
     }
 
-    /// A template for nodes of this kind.
+    /// Builds a template for nodes of this kind.
     ///
     /// # Errors
     /// Returns the first unknown or invalid setting.

@@ -34,7 +34,7 @@ pub enum Family {
     Control,
 }
 
-/// One protocol's messages.
+/// The message type of one protocol.
 pub trait Wire: Clone + Hash + Debug + 'static {
     const FAMILY: Family;
     /// The message's name, as in its paper.

@@ -70,7 +70,7 @@ impl Disk for () {
     fn apply(&mut self, (): ()) {}
 }
 
-/// The service time that a message needs.
+/// The service demand of a message: whether it queues, and how long it occupies a core.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Work {
     /// The message is handled on arrival and bypasses the queue (health checks, acknowledgments).
@@ -107,7 +107,7 @@ impl Work {
 pub struct Look {
     /// Its role in the protocol's terms: `primary`, `follower`, `serving`.
     pub role: Rc<str>,
-    /// Whether it leads, or holds the lease or the token.
+    /// Whether it is marked as the leader, or as the holder of the lease or token.
     pub star: bool,
     /// Whether it is doing its job; a component may know that it cannot (no route, no quorum).
     pub ready: bool,
@@ -148,7 +148,7 @@ pub trait Component: Clone + Hash + 'static {
         let _ = message;
         Work::Service
     }
-    /// Like [`Component::work`], but for admission control. Called on arrival and again when the message is dequeued,
+    /// Admission control: like [`Component::work`], but may shed. Called on arrival and again when the message is dequeued,
     /// but not while the node is paused.
     fn turn(&mut self, config: &Self::Config, turn: &Turn, message: &Self::Message) -> Work {
         let _ = (config, turn);
@@ -171,7 +171,7 @@ pub trait Component: Clone + Hash + 'static {
     fn on_full(&mut self, cx: &mut Context<Self>, from: NodeId, message: &Self::Message) {
         let _ = (cx, from, message);
     }
-    /// Called after a parameter changes. The context already has the new configuration.
+    /// Called after a configuration change. The context already has the new configuration.
     fn on_dial(&mut self, cx: &mut Context<Self>) {
         let _ = cx;
     }
@@ -180,7 +180,7 @@ pub trait Component: Clone + Hash + 'static {
         let _ = item;
         false
     }
-    /// Adds the [`Blocks`](super::Blocks) in memory and on disk to `scale`. Other state is measured automatically.
+    /// Memory accounting: adds the [`Blocks`](super::Blocks) in memory and on disk. Other state is measured automatically.
     fn weigh(&self, disk: &Self::Disk, scale: &mut Scale) {
         let _ = (disk, scale);
     }
@@ -234,7 +234,7 @@ impl<'a, C: Component> Context<'a, C> {
     pub fn template(&self) -> u32 {
         self.env.template
     }
-    /// This node's clock, which may be wrong.
+    /// Returns the time on this node's clock, which may be skewed.
     pub fn now(&self) -> Time {
         self.env.clock.read(self.env.now)
     }
@@ -284,7 +284,7 @@ impl<'a, C: Component> Context<'a, C> {
     pub fn cancel(&mut self, timer: &C::Timer) {
         self.pending.disarm(timer);
     }
-    /// Whether a timer is set.
+    /// Returns whether `timer` is pending.
     pub fn is_set(&self, timer: &C::Timer) -> bool {
         self.pending.timers.filled.iter().flatten().any(|set| set.timer == *timer)
     }
@@ -336,7 +336,7 @@ pub trait Port {
     type Write;
     /// Returns the host's node ID.
     fn id(&self) -> NodeId;
-    /// The host's clock.
+    /// Returns the time on the host's clock.
     fn now(&self) -> Time;
     /// Returns the host's random stream.
     fn rng(&mut self) -> &mut Stream;
@@ -345,19 +345,16 @@ pub trait Port {
     fn cancel(&mut self, timer: &Self::Timer);
     /// Writes to disk and fires `done` once the write is durable.
     fn persist(&mut self, write: Self::Write, done: Option<Self::Timer>);
-    /// A line for the log.
+    /// Writes a human-readable line to the log.
     fn note(&mut self, line: String);
 }
 
-/// Adapts a host's [`Context`] to a protocol's [`Port`].
+/// Adapts a host's [`Context`] to a protocol's [`Port`]. The three functions wrap the protocol's messages, timers and
+/// writes in the host's types.
 pub struct Lift<'c, 'a, C: Component, M, T, W> {
-    /// The host's context.
     pub cx: &'c mut Context<'a, C>,
-    /// Wraps a message.
     pub message: fn(M) -> C::Message,
-    /// Wraps a timer.
     pub timer: fn(T) -> C::Timer,
-    /// Wraps a write.
     pub write: fn(W) -> <C::Disk as Disk>::Write,
 }
 
@@ -399,7 +396,7 @@ pub struct TimerView {
     pub due: Time,
 }
 
-/// A component with its type erased: what the engine holds.
+/// A type-erased component, which lets one world hold nodes of different types.
 pub(super) trait Actor<P: Payload> {
     fn clone_box(&self) -> Box<dyn Actor<P>>;
     /// Discards volatile state, and the disk too if `lose_disk`. Returns the number of acknowledged writes lost.
@@ -435,7 +432,7 @@ pub(super) trait Actor<P: Payload> {
     fn weigh(&self, scale: &mut Scale) -> usize;
 }
 
-/// The one adapter between a component and the engine.
+/// Implements [`Actor`] for a component, and owns its configuration, disk, memory and pending operations.
 struct Hosted<C: Component> {
     config: Rc<C::Config>,
     disk: C::Disk,

@@ -7,7 +7,7 @@ use std::rc::Rc;
 use super::{COUNTS, Scale, apart};
 
 /// The block size, and so the most elements copied on a write. Larger blocks would have less overhead, but consecutive
-/// keyframes would share less.
+/// snapshots would share less.
 pub const TOGETHER: usize = 16;
 
 /// A list, oldest first, that grows at the end and shrinks at either end. It compares and hashes like a `Vec` of

@@ -7,7 +7,7 @@ pub const DRIFT: (i32, i32) = (-500_000, 1_000_000);
 /// How many cores a machine may have. Exceeding it is an error.
 pub const MAX_CORES: u32 = 1_024;
 
-/// A change to a node.
+/// A fault, repair or resize that applies to one node.
 #[derive(Clone, Debug, PartialEq)]
 pub enum Change {
     /// Sets the clock's offset and drift.
@@ -19,9 +19,9 @@ pub enum Change {
     },
     /// Sets the disk write latency.
     Disk(Dist),
-    /// Whether its disk is full: writes fail.
+    /// Sets whether the disk is full, which makes writes fail.
     Full(bool),
-    /// Whether acknowledged writes survive a crash.
+    /// Sets whether acknowledged writes survive a crash (fsync).
     Sync(bool),
     /// Makes the node drop (gray failure) or corrupt (Byzantine fault) a fraction of its work.
     Lie {
@@ -30,7 +30,7 @@ pub enum Change {
         /// Whether to corrupt messages, where possible, instead of dropping them.
         spoils: bool,
     },
-    /// How many cores it has.
+    /// Sets the number of cores.
     Cores(u32),
 }
 
@@ -84,7 +84,7 @@ impl Change {
         }
     }
 
-    /// Every word of [`Change::word`].
+    /// Every name that [`Change::word`] returns.
     pub const WORDS: [&'static str; 9] =
         ["clock-set", "disk-changed", "disk-full", "disk-freed", "sync-lost", "sync-kept", "lying", "honest", "scaled"];
 
@@ -110,7 +110,7 @@ pub(super) fn percent(share: f64) -> String {
     format!("{}%", super::fixed(share * 100.0, 1).trim_end_matches(".0"))
 }
 
-/// `is 200ms ahead and gains 50 ppm`.
+/// Describes the offset and drift: `is 200ms ahead and gains 50 ppm`.
 fn clock_words(ahead: i64, drift: i32) -> String {
     let stands = match (ahead, Micros(ahead.unsigned_abs())) {
         (0, _) => "is accurate".to_owned(),
@@ -177,7 +177,7 @@ impl Clock {
         self.drift == 0 && self.ahead(now) == 0
     }
 
-    /// `is 200ms ahead and gains 50 ppm`.
+    /// Describes the offset and drift: `is 200ms ahead and gains 50 ppm`.
     pub fn words(&self, now: Time) -> String {
         clock_words(self.ahead(now), self.drift)
     }

@@ -126,13 +126,13 @@ pub enum Command {
     },
 }
 
-/// Why a command was not carried out.
+/// The reason why a command was rejected.
 #[derive(Clone, Debug, PartialEq, thiserror::Error)]
 pub enum Refusal {
     /// The command would have no effect. Menus disable it.
     #[error("{0}")]
     Nothing(String),
-    /// It cannot be done.
+    /// The command is invalid, or its target does not exist.
     #[error("{0}")]
     Impossible(String),
 }

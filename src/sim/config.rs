@@ -6,14 +6,14 @@ use std::rc::Rc;
 
 use super::{Digest, Micros, Plain, Table};
 
-/// A setting as documents and links write it.
+/// The value of a setting, as it appears in documents and links.
 #[derive(Clone, Debug, PartialEq)]
 pub enum Value {
     /// `true` or `false`.
     Flag(bool),
     /// Any number.
     Number(f64),
-    /// A word, or a duration such as `40ms`.
+    /// A keyword, or a duration such as `40ms`.
     Text(Rc<str>),
 }
 
@@ -48,13 +48,13 @@ impl std::fmt::Display for Value {
 pub enum FieldKind {
     /// A number from `min` to `max`.
     Number { min: f64, max: f64 },
-    /// A whole number from `min` to `max`.
+    /// An integer from `min` to `max`.
     Whole { min: u64, max: u64 },
     /// A duration from `min` to `max`.
     Span { min: Micros, max: Micros },
     /// `true` or `false`.
     Flag,
-    /// One of these words.
+    /// One of these keywords.
     Choice(&'static [&'static str]),
     /// Multiline text, which cannot be changed during a run.
     Script,
@@ -111,7 +111,7 @@ pub struct Field {
 pub trait Config: Clone + Default + 'static {
     /// Every field, in the order of its declaration.
     const FIELDS: &'static [Field];
-    /// A field's value; `None` for a name that is not there.
+    /// Returns a field's value, or `None` for an unknown name.
     fn get(&self, name: &str) -> Option<Value>;
     /// Sets a field.
     ///
@@ -228,9 +228,9 @@ impl FieldType for Micros {
     }
 }
 
-/// An enumeration whose variants are words; write it with [`choice!`](crate::choice).
+/// An enum whose variants are keywords in documents; declare it with [`choice!`](crate::choice).
 pub trait Choice: Copy + Hash + 'static {
-    /// The words, in the order of the variants.
+    /// The keywords, in the order of the variants.
     const WORDS: &'static [&'static str];
     /// The doc comment of each variant.
     const HELP: &'static [&'static str] = &[];
@@ -319,12 +319,12 @@ pub fn unknown_field<T>(name: &str, fields: &[Field]) -> Result<T, String> {
     Err(tr!("there is no setting \"{}\"{hint}; {known}", name.chars().take(60).collect::<String>()))
 }
 
-/// `, did you mean "x"?`, or nothing where no name is near.
+/// Returns `, did you mean "x"?`, or an empty string if no name is similar.
 pub fn nearest_hint<'a>(found: &str, names: impl Iterator<Item = &'a str>) -> String {
     nearest(found, names).map_or(String::new(), |name| tr!(", did you mean \"{name}\"?"))
 }
 
-/// The name nearest to `found` by edit distance, when it is near enough to have been meant.
+/// Returns the name nearest to `found` by edit distance, if it is close enough to be a typo.
 pub fn nearest<'a>(found: &str, names: impl Iterator<Item = &'a str>) -> Option<&'a str> {
     // Truncation bounds the quadratic cost on untrusted input.
     let normalize = |name: &str| name.chars().take(64).collect::<String>().to_ascii_lowercase();
@@ -346,17 +346,17 @@ impl<C: Config> Hash for Hashed<'_, C> {
 
 /// Declares a configuration struct whose fields are described once, for documents, parameters, the inspector and links.
 ///
-/// A shared configuration is embedded after the closing brace: `with calling: Calling;`. Documents see its fields
+/// A shared configuration is embedded after the closing brace: `with rpc: RpcConfig;`. Documents see its fields
 /// alongside the others. Fields after `later:` are omitted from the digest at their defaults, so adding one does not
 /// change released digests.
 ///
 /// ```
 /// faultline::config! {
-///     /// What a heart wants.
+///     /// Settings of a pacemaker.
 ///     pub struct HeartConfig {
-///         /// Beats a minute.
+///         /// The heart rate.
 ///         rate: f64 = 70.0, in 20.0, 220.0, "1/min";
-///         /// How long a beat takes.
+///         /// The duration of one beat.
 ///         beat: faultline::sim::Micros = faultline::sim::Micros::ms(300), in 0.1, 1.0, "";
 ///     }
 /// }
@@ -461,7 +461,7 @@ macro_rules! config {
     (@opening $($rest:tt)*) => { $crate::config!($($rest)*); };
 }
 
-/// Declares an enumeration whose variants are words in documents.
+/// Declares an enum whose variants are keywords in documents.
 #[macro_export]
 macro_rules! choice {
     (@doc doc = $line:literal) => { $line };

@@ -31,7 +31,7 @@ pub struct Digest {
 /// The result of a counting digest. `finish` is the only way for a `Hash` implementation to query its hasher.
 const NO_FINGERPRINT: u64 = 0;
 
-/// Hashes shared data that a `weigh` method accounts for separately. A counting digest skips it.
+/// Hashes shared data whose memory use is accounted for separately. A counting digest skips it.
 pub fn apart<H: Hasher>(state: &mut H, write: impl FnOnce(&mut H)) {
     if state.finish() != NO_FINGERPRINT {
         write(state);

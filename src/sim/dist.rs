@@ -272,7 +272,7 @@ impl Law {
     }
 }
 
-/// A standard normal number (Box and Muller 1958); 1 − u is never zero.
+/// Returns a standard normal sample (Box and Muller 1958). 1 − u is never zero.
 fn normal(u: f64, v: f64) -> f64 {
     // The standard library's `sqrt` is correctly rounded, and one instruction on every platform.
     (-2.0 * libm::log(1.0 - u)).sqrt() * libm::cos(std::f64::consts::TAU * v)
@@ -381,7 +381,7 @@ mod tests {
         for (place, quantile) in [(25_000, 2_000), (50_000, 3_000), (75_000, 4_000)] {
             assert!(all[place].abs_diff(quantile) < 30, "{} at {place}", all[place]);
         }
-        // In the last quarter, evenly up to the longest.
+        // The last quarter is uniform up to the maximum.
         assert!(all[87_500].abs_diff(54_000) < 2_000, "{}", all[87_500]);
         assert_eq!(Dist::Empirical(measured.into()).median(), Micros(3_000));
         let wrong = |quantiles: &[u64]| Dist::Empirical(quantiles.iter().copied().map(Micros).collect()).check();

@@ -120,9 +120,9 @@ pub struct Link {
 /// Rarely used link state, boxed to keep [`Link`] small.
 #[derive(Clone, Default, PartialEq)]
 struct LinkExtras {
-    /// The distance between the zones, added to every delay.
+    /// The latency between the endpoints' zones, added to every delay.
     away: Micros,
-    /// Flights that wait at the end of a held link, in the order of their arrival.
+    /// The slots of the messages that wait at the end of a held link, in arrival order.
     waiting: Vec<u32>,
     twist: Option<Twist>,
 }
@@ -167,12 +167,12 @@ impl Link {
         Link { to, profile, cut: false, held: false, luck, last_due: Time::ZERO, more }
     }
 
-    /// Returns the delay that the distance between the zones adds to every message.
+    /// Returns the latency between the endpoints' zones, which is added to every message.
     pub fn away(&self) -> Micros {
         self.more.as_ref().map_or(Micros::ZERO, |more| more.away)
     }
 
-    /// Returns the held flights in arrival order.
+    /// Returns the slots of the held messages in arrival order.
     #[cold]
     pub(super) fn waiting(&mut self) -> &mut Vec<u32> {
         &mut self.more.get_or_insert_default().waiting

@@ -2,6 +2,9 @@
 //!
 //! The engine is deterministic. A run depends only on its templates and links, its seed and the commands applied to
 //! it. This module uses no wall clock, ambient randomness or browser API, and names no protocol or component.
+//!
+//! Start with [`World`], which holds the state and runs one event per [`World::step`]. A node's behavior is a
+//! [`Component`], which acts only through its [`Context`]. Everything that happens is reported as a [`Record`].
 
 mod actor;
 mod blocks;

@@ -24,12 +24,11 @@ impl std::fmt::Display for NodeId {
     }
 }
 
-/// Whether a node runs.
+/// A node's life-cycle state.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
 pub enum Status {
-    /// Placed, not yet booted.
+    /// Added or restarted, but not yet booted.
     Starting,
-    /// Running.
     Up,
     /// Not running, but with its memory intact.
     Paused,
@@ -103,7 +102,7 @@ impl Hash for Machine {
     }
 }
 
-/// What all nodes of a group have in common.
+/// The blueprint of a group of nodes: component, configuration, machine and links.
 pub struct Template<P: Payload> {
     /// The group's name.
     pub name: Rc<str>,
@@ -151,7 +150,7 @@ impl<P: Payload> Template<P> {
         }
     }
 
-    /// A template for nodes of component `C`, not yet wired to anything.
+    /// Creates a template for nodes of component `C`, with no links.
     pub fn new<C: Component<Message = P>>(
         name: &str,
         prefix: &str,
@@ -206,7 +205,7 @@ pub struct Turn {
     pub waiting: u32,
 }
 
-/// A message that waits or is being served.
+/// A message that is queued or in service.
 #[derive(Clone, Hash)]
 pub(super) struct Envelope<P> {
     pub from: NodeId,
@@ -233,7 +232,7 @@ impl<P> Envelope<P> {
     }
 }
 
-/// A message on a core.
+/// A message in service on a core.
 #[derive(Clone, Hash)]
 pub(super) struct Job<P> {
     pub envelope: Envelope<P>,
@@ -292,10 +291,10 @@ pub struct Node<P: Payload> {
     pub since: Time,
     /// The record of the last status change.
     pub since_record: RecordId,
-    /// For processor sharing: each job's remaining work in 2⁻²⁰ µs, as of the time `shared`.
+    /// For processor sharing: each job's remaining work in 2⁻²⁰ µs, as of `shares_updated_at`.
     pub(super) shares: Vec<u64>,
     pub(super) shared: Time,
-    /// Sorted by arrival record.
+    /// The service times that size-based and preemptive disciplines track, sorted by arrival record.
     pub(super) known: Vec<ServiceTime>,
     pub(super) load: Stream,
     pub(super) disk_free: Time,
@@ -330,7 +329,7 @@ pub struct DiskState {
     pub stuck: bool,
 }
 
-/// Something that came due while its node was paused.
+/// An event that came due while its node was paused, and is handled on resume.
 #[derive(Clone, Copy, PartialEq, Hash)]
 pub(super) enum Overdue {
     Timer { slot: u32, generation: u32 },
@@ -416,11 +415,10 @@ impl<P: Payload> Node<P> {
     pub fn inbox(&self) -> impl Iterator<Item = Kept<'_, P>> {
         self.inbox.iter().map(|envelope| envelope.kept(None))
     }
-    /// The messages on its cores.
+    /// Returns the messages in service.
     pub fn serving(&self) -> impl Iterator<Item = Kept<'_, P>> {
         self.cores.iter().flatten().map(|job| job.envelope.kept(Some(job.started)))
     }
-    /// The link to `to`.
     pub fn link(&self, to: NodeId) -> Option<&Link> {
         self.link_index(to).map(|index| &self.links[index])
     }

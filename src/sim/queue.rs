@@ -7,7 +7,6 @@
 
 use super::{Time, leb};
 
-/// The bits of a digit.
 const BITS: u32 = 6;
 /// A bucket with more events than this cascades instead of being sorted.
 const SORTED: usize = 12;
@@ -17,7 +16,7 @@ const DEEP: usize = 128;
 /// A priority queue of events. Events with equal times are popped in insertion order.
 #[derive(Clone)]
 pub struct Queue<E> {
-    /// All events before `limit`, sorted. Entries before index `taken` are already popped, so popping moves nothing.
+    /// All events before `bottom_end`, sorted. Entries before `cursor` are already popped, so popping moves nothing.
     bottom: Vec<Entry<E>>,
     taken: usize,
     /// The exclusive upper time bound of the bottom.

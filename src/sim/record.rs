@@ -9,7 +9,7 @@ use super::{Change, Micros, NodeId, Payload, Time, Value};
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub struct RecordId(pub u64);
 
-/// One thing that happened.
+/// An entry in the log of a run.
 #[derive(Clone, Debug, PartialEq)]
 pub struct Record<P: Payload> {
     pub id: RecordId,
@@ -34,11 +34,11 @@ impl Occupancy {
     pub(super) fn new(waiting: u32, busy: u32) -> Occupancy {
         Occupancy(NonZeroU32::MIN.saturating_add(waiting.min(u32::MAX >> Self::BITS) << Self::BITS | busy))
     }
-    /// How many messages are in its inbox.
+    /// Returns the queue length.
     pub fn waiting(self) -> u32 {
         (self.0.get() - 1) >> Self::BITS
     }
-    /// How many cores are at work.
+    /// Returns the number of busy cores.
     pub fn busy(self) -> u32 {
         (self.0.get() - 1) % (1 << Self::BITS)
     }
@@ -47,7 +47,7 @@ impl Occupancy {
 /// Why a message did not arrive.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, PartialOrd, Ord)]
 pub enum Why {
-    /// The link lost it: its loss rate.
+    /// Random packet loss on the link.
     Loss,
     /// The link is cut.
     Cut,
@@ -61,7 +61,7 @@ pub enum Why {
     Gone,
     /// The receiver crashed or was removed while the message waited or was being served.
     Died,
-    /// The queue before the link was full.
+    /// The link's send queue was full.
     Congested,
     /// An action dropped it manually.
     Dropped,
@@ -107,7 +107,7 @@ impl Why {
         }
     }
 
-    /// One or two words, for badges and counts.
+    /// Returns a short label, which is also the released name of the reason's metric.
     pub fn word(self) -> &'static str {
         match self {
             Why::Loss => "network loss",
@@ -129,11 +129,9 @@ impl Why {
 /// The content of a [`Record`].
 #[derive(Clone, Debug, PartialEq)]
 pub enum What<P: Payload> {
-    /// The node was placed; it starts.
+    /// The node was added and is starting.
     Placed,
-    /// The node booted.
     Booted,
-    /// The node crashed.
     Crashed {
         disk_lost: bool,
     },
@@ -158,7 +156,7 @@ pub enum What<P: Payload> {
         /// How many cores it had.
         cores: u32,
     },
-    /// A link was made.
+    /// A link was added.
     Wired {
         to: NodeId,
     },
@@ -170,7 +168,7 @@ pub enum What<P: Payload> {
     Cut {
         to: NodeId,
     },
-    /// A cut link works again.
+    /// A cut link was healed.
     Healed {
         to: NodeId,
     },
@@ -273,7 +271,7 @@ pub enum What<P: Payload> {
     Fact(P::Fact),
     /// A component logged a line.
     Note(Rc<str>),
-    /// A component measured something.
+    /// A component recorded a metric sample.
     Measure {
         /// The metric.
         name: &'static str,
@@ -313,13 +311,13 @@ impl<P: Payload> What<P> {
     }
 }
 
-/// Keeps nothing.
+/// Discards all records.
 impl<P: Payload> Recorder<P> for () {
     const ON: bool = false;
     fn record(&mut self, _: Record<P>) {}
 }
 
-/// Keeps everything; for tests and for one step at a time.
+/// Collects all records.
 impl<P: Payload> Recorder<P> for Vec<Record<P>> {
     const ON: bool = true;
     fn record(&mut self, record: Record<P>) {

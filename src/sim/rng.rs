@@ -34,7 +34,7 @@ pub struct Stream {
 }
 
 impl Stream {
-    /// The stream of the run `seed` for `purpose`.
+    /// Derives the stream for `purpose` from the run's seed.
     pub fn new(seed: u64, purpose: Purpose) -> Stream {
         let (tag, a, b) = match purpose {
             Purpose::Node(node) => (1, node, 0),
@@ -62,7 +62,7 @@ impl Stream {
         Stream { state: [mix.next(), mix.next(), mix.next(), mix.next()] }
     }
 
-    /// The next 64 random bits.
+    /// Returns the next 64 random bits.
     #[inline]
     pub fn bits(&mut self) -> u64 {
         let s = &mut self.state;
@@ -77,14 +77,14 @@ impl Stream {
         result
     }
 
-    /// A number in [0, 1), in steps of 2⁻⁵³.
+    /// Returns a uniform number in [0, 1), in steps of 2⁻⁵³.
     #[inline]
     pub fn unit(&mut self) -> f64 {
         (self.bits() >> 11) as f64 * (1.0 / (1u64 << 53) as f64)
     }
 
-    /// A whole number below `bound` (Lemire's multiply-shift: always one draw; the bias is below `bound`/2⁶⁴). Zero
-    /// for a bound of zero.
+    /// Returns an integer in `0..bound`, or 0 if `bound` is 0. Lemire's multiply-shift consumes exactly one random
+    /// number, with a bias below `bound`/2⁶⁴.
     #[inline]
     pub fn below(&mut self, bound: u64) -> u64 {
         product(self.bits(), bound).1

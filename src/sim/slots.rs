@@ -4,7 +4,6 @@ use std::hash::{Hash, Hasher};
 
 use super::{Component, Disk, Time};
 
-/// A timer that is set.
 #[derive(Clone, Hash)]
 pub(super) struct Armed<T> {
     pub timer: T,
@@ -13,7 +12,6 @@ pub(super) struct Armed<T> {
     pub generation: u32,
 }
 
-/// A write that is not on the disk yet.
 #[derive(Clone, Hash)]
 pub(super) struct PendingWrite<W, T> {
     pub write: W,

@@ -63,7 +63,7 @@ impl Micros {
         Micros(((us + 0.5) as i64).clamp(0, LONGEST.0 as i64) as u64)
     }
 
-    /// This span times `permille` / 1000, rounded down, never overflowing.
+    /// Multiplies by `permille` / 1000, rounding down and saturating.
     pub fn scaled(self, permille: u64) -> Micros {
         if permille == 1000 {
             return self;
@@ -123,7 +123,7 @@ fn shorten(text: &str) -> String {
 }
 
 impl fmt::Display for Micros {
-    /// The largest unit that needs no fraction: it reads back to the same value.
+    /// Uses the largest unit that needs no fraction, so that the text parses back to the same value.
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self.0 {
             0 => write!(f, "0s"),

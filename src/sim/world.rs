@@ -17,15 +17,15 @@ pub use place::Names;
 pub const MAX_NODES: usize = 100_000;
 /// The maximum number of messages in flight. Beyond it the run halts and reports the limit.
 pub const MAX_IN_FLIGHT: usize = 1_000_000;
-/// How many links may leave a node. A command that exceeds it is refused; a new node gets no further links, and the log
-/// records that.
+/// The maximum number of outgoing links per node. A command that would exceed it is rejected. If a new node's
+/// template would exceed it, the run halts.
 pub const MAX_LINKS_A_NODE: usize = 10_000;
 /// The maximum number of directed links. Beyond it the run halts and reports the limit.
 pub const MAX_LINKS: usize = 1_000_000;
 /// The maximum number of events in one microsecond. Beyond it the run is assumed to be looping and halts.
 pub const MAX_EVENTS_AN_INSTANT: u32 = 1_000_000;
 
-/// A message in flight.
+/// A message that was sent and has neither arrived nor been lost.
 #[derive(Clone, Debug, Hash)]
 pub struct Flight<P> {
     pub from: NodeId,
@@ -127,7 +127,7 @@ impl<P: Payload> World<P> {
     pub fn seed(&self) -> u64 {
         self.seed
     }
-    /// How many events have happened.
+    /// Returns the number of events processed so far.
     pub fn events(&self) -> u64 {
         self.events
     }
@@ -135,7 +135,7 @@ impl<P: Payload> World<P> {
     pub fn last_record(&self) -> RecordId {
         RecordId(self.last_record)
     }
-    /// When the next event is due.
+    /// Returns the time of the next event, or `None` if there is none or the run has halted.
     pub fn next_at(&self) -> Option<Time> {
         if self.halted.is_some() { None } else { self.queue.next_at() }
     }
@@ -157,7 +157,7 @@ impl<P: Payload> World<P> {
     pub fn placed(&self) -> usize {
         self.nodes.len()
     }
-    /// A node, unless it was removed.
+    /// Returns a node, or `None` if it was removed.
     pub fn node(&self, id: NodeId) -> Option<&Node<P>> {
         self.nodes.get(id.0 as usize)?.as_deref()
     }
@@ -242,7 +242,7 @@ impl<P: Payload> World<P> {
 
 // Execution.
 impl<P: Payload> World<P> {
-    /// An empty world.
+    /// Creates a world with no nodes.
     pub fn new(seed: u64, templates: Vec<Template<P>>) -> World<P> {
         World {
             now: Time::ZERO,
@@ -301,7 +301,7 @@ impl<P: Payload> World<P> {
         self.rest_at(until);
     }
 
-    /// Runs one event. `false` when there is none, or the run has halted.
+    /// Runs the next event. Returns `false` if there is none or the run has halted.
     pub fn step<R: Recorder<P>>(&mut self, records: &mut R) -> bool {
         if self.halted.is_some() {
             return false;
@@ -528,7 +528,7 @@ fn own<P: Payload>(nodes: &mut [Option<Rc<Node<P>>>], id: NodeId) -> Option<&mut
     Rc::get_mut(node)
 }
 
-/// Runs once per node and keyframe. Out of line, because `make_mut` prepares a copy before it knows if it needs one.
+/// Runs once per node and snapshot. Out of line, because `make_mut` prepares a copy before it knows if it needs one.
 #[cold]
 #[inline(never)]
 fn unshare<P: Payload>(node: &mut Rc<Node<P>>) -> &mut Node<P> {

@@ -252,7 +252,7 @@ mod tests {
             let reads = matches!(action, Action::Read(_));
             if !took {
                 let action = if reads { Action::Read(state) } else { action };
-                state = store.apply(state, action).expect("everything can be appended to");
+                state = store.apply(state, action).expect("every state accepts an append");
                 open[who] = Some((invoked, action, true));
                 continue;
             }

@@ -1,18 +1,18 @@
 //! Searches for a linearization of a queue history that may contain duplicate values.
 //!
-//! Elements leave in the order in which they entered, so a linearization is a sequence (the *row*) of pairs of an
+//! Elements leave in the order in which they entered, so a linearization is a sequence of pairs of an
 //! enqueue and its dequeue. The enqueues and the dequeues must each respect real-time order, and no element is dequeued
 //! before all elements up to it could have been enqueued. At an empty dequeue, all earlier pairs must be complete and
-//! no later pair may have begun. The row is built from the front, with these reductions:
-//! - Among enqueues of the same value that could be next, the one that returns first is chosen: any other row can be
+//! no later pair may have begun. The sequence is built from the front, with these reductions:
+//! - Among enqueues of the same value that could be next, the one that returns first is chosen: any other sequence can be
 //!   swapped into this form. The same holds for dequeues, unless an empty dequeue lies between the two.
 //! - If a pair could be next and no operation on its value returns earlier, it is chosen without branching: in any
-//!   other row it can be moved to the front, unless an empty dequeue precedes it. With unique values this rule always
+//!   other sequence it can be moved to the front, unless an empty dequeue precedes it. With unique values this rule always
 //!   applies. It is then the third aspect of Henzinger, Sezgin and Vafeiadis (2013), and reduces the history as Emmi
 //!   and Enea (2018) do.
 //! - A dequeue with an unknown outcome (a *lost* dequeue) can take effect as late as possible: just before an enqueue
 //!   that was called after its element was enqueued, or before an empty dequeue. Lost dequeues therefore remove only
-//!   elements that block the row, and never the value that comes next.
+//!   elements that block the sequence, and never the value that comes next.
 
 use super::history::Partition;
 use super::history::{NEVER, Operation};
@@ -160,7 +160,7 @@ impl Side {
     }
 }
 
-/// An entry of the row: an enqueue ([`NONE`] for an empty dequeue) and its dequeue ([`NONE`] for a lost one).
+/// An entry of the sequence: an enqueue ([`NONE`] for an empty dequeue) and its dequeue ([`NONE`] for a lost one).
 #[derive(Clone, Copy)]
 struct Pair {
     put: u32,
@@ -169,7 +169,6 @@ struct Pair {
     lost: u32,
 }
 
-/// An undo log entry.
 struct Undo {
     pair: Pair,
     latest: u32,
@@ -177,7 +176,7 @@ struct Undo {
 
 /// A backtracking point.
 struct Choice {
-    /// The length of the row at this point.
+    /// The length of the sequence at this point.
     done: usize,
     /// The index of its first candidate pair. `next` is the one to try next.
     first: usize,
@@ -189,12 +188,12 @@ struct Fifo {
     takes: Side,
     /// The empty dequeues, by call time. They are also in `takes`.
     empty: Links,
-    /// The call times of the lost dequeues, in ascending order. The first `used` are in the row.
+    /// The call times of the lost dequeues, in ascending order. The first `used` are in the sequence.
     lost: Vec<u32>,
     used: usize,
-    /// The latest call time in the row.
+    /// The latest call time in the sequence.
     latest: u32,
-    /// The hash of the set of calls in the row.
+    /// The hash of the set of calls in the sequence.
     key: u128,
     row: Vec<Undo>,
     stamps: Vec<u64>,
@@ -291,11 +290,11 @@ impl Fifo {
         }
     }
 
-    /// Extends the row while there is no choice, then puts the candidates in `open`. Returns whether all dequeues fit.
+    /// Extends the sequence while there is no choice, then puts the candidates in `open`. Returns whether all dequeues fit.
     fn extend_row(&mut self, open: &mut Vec<Pair>) -> bool {
         loop {
             let (put_by, taken_by) = (self.puts.returns(), self.takes.returns());
-            // An operation that was called after this time must come later in the row.
+            // An operation that was called after this time must come later in the sequence.
             let until = put_by.min(taken_by);
             let empty = self.empty.first(0);
             if let Some(call) = empty
@@ -381,7 +380,7 @@ impl Fifo {
         None
     }
 
-    /// Adds a pair to the row, after the lost dequeues that it needs. Returns whether that is possible.
+    /// Adds a pair to the sequence, after the lost dequeues that it needs. Returns whether that is possible.
     fn choose(&mut self, pair: Pair) -> bool {
         let taken_by = self.takes.returns();
         let before = if pair.put == NONE {
@@ -424,7 +423,7 @@ impl Fifo {
             if !budget.spend(steps) || budget.steps > until || seen.len() > MAX_CONFIGURATIONS {
                 return None;
             }
-            // The set of calls in the row determines how the row can continue.
+            // The set of calls in the sequence determines how the sequence can continue.
             let key = self.key;
             if !found.is_empty() && index.find(key as u64, |place| seen[place as usize] == key).is_none() {
                 seen.push(key);

@@ -86,7 +86,6 @@ pub(super) struct Partition {
     pub(super) operations: Vec<Operation>,
 }
 
-/// A pending call.
 #[derive(Clone, Debug)]
 struct Call {
     op: &'static str,
@@ -96,7 +95,6 @@ struct Call {
     line: u32,
 }
 
-/// A completed call.
 #[derive(Clone, Copy, Debug)]
 struct Completed {
     op: &'static str,

@@ -2,7 +2,7 @@
 //! and its return, in an order that the object's sequential specification allows (Herlihy and Wing 1990).
 //!
 //! A [`History`] records events in Jepsen's format and is partitioned by key. Each partition is decided directly if the
-//! observed values determine the order (`quick`), and otherwise by a memoized search (`search`). A violation is shrunk
+//! observed values determine the order (`direct`), and otherwise by a memoized search (`search`). A violation is shrunk
 //! to a small counterexample that can be drawn. `docs/import.md` describes the format, the models and the verdicts.
 //!
 //! The checker reads no clock. Instead, a callback decides after every [`SLICE`] steps whether to continue.

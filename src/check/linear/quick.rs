@@ -447,7 +447,7 @@ fn set(store: &mut Store, part: &Partition) -> Option<bool> {
             },
             Action::Read(set) => {
                 let index = shown.binary_search_by_key(&(sets.len(set), set), |set| (sets.len(*set), *set));
-                let step = 2 * index.expect("it was put there") as u32 + 1;
+                let step = 2 * index.expect("every set that was read is listed") as u32 + 1;
                 steps.push((step, Zone { returned: one.returned, invoked: one.invoked }));
             }
             _ => {}

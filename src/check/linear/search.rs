@@ -7,7 +7,7 @@
 //! - Optional operations (`info`) are counted per action, and used only if no equal mandatory operation is pending.
 //! - A write that was pending when another write was observed may have taken effect just before it. That decision is
 //!   deferred until the write returns.
-//! - If the depth-first search (a *dive*) takes long, a breadth-first search (a *sweep*) advances all configurations
+//! - If the depth-first search takes long, a breadth-first search advances all configurations
 //!   one return at a time and drops the dominated ones.
 //! - A list or string that can only grow must remain a prefix of the next value that is read.
 
@@ -23,10 +23,10 @@ use super::whole;
 /// How many configurations a search remembers before it gives up. The verdict is then inconclusive.
 pub const MAX_CONFIGURATIONS: usize = 8_000_000;
 
-/// The step limit of the first dive, to which a few steps per operation are added.
+/// The step limit of the first depth-first search, to which a few steps per operation are added.
 const DIVE_STEPS: u64 = 50_000;
 
-/// The step limit of the first sweep, after which a longer dive is tried.
+/// The step limit of the first breadth-first search, after which a longer depth-first search is tried.
 const SWEEP_STEPS: u64 = 3_000_000;
 
 /// The number of steps between calls of the callback that decides whether to continue.
@@ -233,7 +233,7 @@ pub(super) fn search(store: &mut Store, part: &Partition, budget: &mut Budget, l
         Found::NoOrder(stuck, states) => {
             let invoked = search.operations[stuck].invoked;
             let index = part.operations.iter().position(|one| one.invoked == invoked);
-            Found::NoOrder(index.expect("it came from there"), states)
+            Found::NoOrder(index.expect("the relevant operations are a subset"), states)
         }
         other => other,
     }

@@ -81,7 +81,7 @@ fn incremental_check_matches_full_check_at_every_step() {
         broken += found.0.len();
     }
     assert!((100..300).contains(&broken), "both verdicts are common: {broken} of 400 are violated");
-    assert!(spared > judged * 3 / 4, "{spared} of {judged} events were not judged again");
+    assert!(spared > judged * 3 / 4, "{spared} of {judged} events were not rechecked");
 }
 
 #[test]

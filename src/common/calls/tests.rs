@@ -48,10 +48,10 @@ fn a_call_that_is_not_answered_is_tried_again_elsewhere_and_then_given_up() {
     assert_eq!(calls.start(&mut desk, &manner, 7, ABOUT, None), Outcome::Nothing);
     assert_eq!(asked(&mut desk), [(1, 1)]);
     assert_eq!(calls.on_timer(&mut desk, &manner, Timer::Expired(1)), Outcome::Nothing);
-    assert!(desk.timers.contains(&(Timer::Again(7), Time(10_000))), "after a wait: {:?}", desk.timers);
+    assert!(desk.timers.contains(&(Timer::Again(7), Time(10_000))), "the retry waits for the backoff: {:?}", desk.timers);
     assert_eq!(calls.on_timer(&mut desk, &manner, Timer::Again(7)), Outcome::Retried);
     assert_eq!(asked(&mut desk), [(2, 2)]);
-    // The answer to the first comes too late.
+    // The response to the first attempt is late.
     assert_eq!(calls.on_answer(&mut desk, &manner, 1, true), Outcome::Late);
     assert_eq!(calls.on_timer(&mut desk, &manner, Timer::Expired(2)), Outcome::Expired(7));
     assert_eq!((calls.open(), asked(&mut desk)), (0, vec![]));
@@ -67,7 +67,7 @@ fn a_hedge_goes_to_somebody_else_and_the_first_answer_counts() {
     // One rejection does not fail the call while the other attempt is outstanding.
     assert_eq!(calls.on_answer(&mut desk, &manner, 1, false), Outcome::Nothing);
     assert_eq!(calls.on_answer(&mut desk, &manner, 2, true), Outcome::Answered(7));
-    assert_eq!(desk.timers, [], "nothing is left to wait for");
+    assert_eq!(desk.timers, [], "no timer remains");
     assert_eq!((calls.chooser.under_way(NodeId(1)), calls.chooser.under_way(NodeId(2))), (0, 0));
 }
 
@@ -80,12 +80,12 @@ fn what_is_no_longer_waited_for_is_taken_back() {
     calls.on_timer(&mut desk, &manner, Timer::Hedge(7));
     assert_eq!(asked(&mut desk), [(1, 1), (2, 2)]);
     assert_eq!(calls.on_answer(&mut desk, &manner, 2, true), Outcome::Answered(7));
-    assert_eq!(desk.sent(), [(NodeId(1), Message::Cancel { attempt: 1 })], "from the other alone");
-    assert_eq!(calls.on_answer(&mut desk, &manner, 1, true), Outcome::Late, "it was on its way already");
+    assert_eq!(desk.sent(), [(NodeId(1), Message::Cancel { attempt: 1 })], "only the other attempt is canceled");
+    assert_eq!(calls.on_answer(&mut desk, &manner, 1, true), Outcome::Late, "the response was already in flight");
     calls.start(&mut desk, &manner, 8, ABOUT, Some(NodeId(2)));
     asked(&mut desk);
     assert_eq!(calls.on_timer(&mut desk, &manner, Timer::Expired(3)), Outcome::Expired(8));
-    assert_eq!(desk.sent(), [(NodeId(2), Message::Cancel { attempt: 3 })], "nor does anybody wait for this");
+    assert_eq!(desk.sent(), [(NodeId(2), Message::Cancel { attempt: 3 })], "a timed-out attempt is canceled");
 }
 
 #[test]
@@ -98,14 +98,14 @@ fn of_tied_attempts_the_one_that_is_begun_is_left() {
     let tied = |message: &Message| matches!(message, Message::Request { about, .. } if about.tied.0);
     assert!(
         desk.sent().iter().all(|(_, message)| tied(message)),
-        "those who are asked must know that they should say so"
+        "every attempt is marked as tied"
     );
     let mut hear = |message| (calls.on_message(&mut desk, &manner, &message), desk.sent());
     let cancelled = vec![(NodeId(1), Message::Cancel { attempt: 1 })];
     assert_eq!(hear(Message::Begun { attempt: 2 }), (Outcome::Begun(7), cancelled));
-    assert_eq!(hear(Message::Begun { attempt: 1 }), (Outcome::Nothing, vec![]), "the other had begun, too: too late");
+    assert_eq!(hear(Message::Begun { attempt: 1 }), (Outcome::Nothing, vec![]), "the attempt was already canceled");
     assert_eq!(hear(Message::Response { attempt: 2 }), (Outcome::Answered(7), vec![]));
-    assert_eq!(desk.timers, [], "nothing is left to wait for");
+    assert_eq!(desk.timers, [], "no timer remains");
 }
 
 #[test]
@@ -150,7 +150,7 @@ fn a_share_of_the_calls_bounds_second_attempts() {
             retries += u32::from(outcome == Outcome::Retried);
         }
     }
-    assert_eq!(retries, 100, "a tenth");
+    assert_eq!(retries, 100, "10% of the calls");
 }
 
 #[test]
@@ -187,13 +187,13 @@ fn beyond_the_window_calls_wait_their_turn_and_then_fail() {
     for number in 1..=4 {
         assert_eq!(start(&mut calls, &mut desk, number), Outcome::Nothing);
     }
-    assert_eq!(start(&mut calls, &mut desk, 5), Outcome::Refused(5), "two are asked and two wait");
+    assert_eq!(start(&mut calls, &mut desk, 5), Outcome::Refused(5), "2 in flight and 2 queued");
     assert_eq!((asked(&mut desk), calls.held()), (vec![(1, 1), (2, 2)], 2));
     assert_eq!(calls.on_answer(&mut desk, &manner, 2, true), Outcome::Answered(2));
-    assert_eq!((asked(&mut desk), calls.held()), (vec![(2, 3)], 1), "an answer makes room");
+    assert_eq!((asked(&mut desk), calls.held()), (vec![(2, 3)], 1), "a response frees a slot");
     calls.give_up(&mut desk, &manner, 4);
     assert_eq!(calls.on_answer(&mut desk, &manner, 1, true), Outcome::Answered(1));
-    assert_eq!((asked(&mut desk), calls.held()), (vec![], 0), "who gave up waits no more");
+    assert_eq!((asked(&mut desk), calls.held()), (vec![], 0), "an abandoned call leaves the queue");
 }
 
 #[test]
@@ -206,9 +206,9 @@ fn the_time_of_a_hedge_begins_when_there_was_room_and_a_hedge_waits_for_room_too
     }
     assert_eq!((asked(&mut desk), calls.held()), (vec![(1, 1), (2, 2)], 1));
     desk.now = Time(20_000);
-    assert_eq!(calls.on_timer(&mut desk, &manner, Timer::Hedge(3)), Outcome::Nothing, "it waits itself");
-    assert_eq!(calls.on_timer(&mut desk, &manner, Timer::Hedge(1)), Outcome::Nothing, "nobody has room");
-    assert!(desk.timers.contains(&(Timer::Hedge(1), Time(40_000))), "later perhaps: {:?}", desk.timers);
+    assert_eq!(calls.on_timer(&mut desk, &manner, Timer::Hedge(3)), Outcome::Nothing, "the call is still queued");
+    assert_eq!(calls.on_timer(&mut desk, &manner, Timer::Hedge(1)), Outcome::Nothing, "all windows are full");
+    assert!(desk.timers.contains(&(Timer::Hedge(1), Time(40_000))), "the hedge is postponed: {:?}", desk.timers);
     assert_eq!((asked(&mut desk), calls.held()), (vec![], 1));
     assert_eq!(calls.on_answer(&mut desk, &manner, 2, true), Outcome::Answered(2));
     assert_eq!(asked(&mut desk), [(2, 3)]);
@@ -226,7 +226,7 @@ fn who_is_left_out_by_a_breaker_does_not_keep_others_from_being_waited_for() {
     calls.start(&mut desk, &manner, 1, ABOUT, None);
     assert_eq!(calls.on_timer(&mut desk, &manner, Timer::Expired(1)), Outcome::Expired(1));
     calls.start(&mut desk, &manner, 2, ABOUT, None);
-    assert_eq!(calls.start(&mut desk, &manner, 3, ABOUT, None), Outcome::Nothing, "2 is busy and will answer");
+    assert_eq!(calls.start(&mut desk, &manner, 3, ABOUT, None), Outcome::Nothing, "server 2 is busy but available");
     assert_eq!(calls.held(), 1);
 }
 

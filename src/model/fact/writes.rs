@@ -14,10 +14,9 @@ pub const KEYS: usize = 4_096;
 /// The maximum number of still-readable writes per key. A key with more is no longer tracked.
 pub const WRITES: usize = 512;
 
-/// A position in the history.
+/// A record's ID and time.
 pub type Instant = (RecordId, Time);
 
-/// A write.
 #[derive(Clone, Copy, Debug)]
 pub struct Wrote {
     /// The record of its invocation.
@@ -67,7 +66,6 @@ impl Of {
     }
 }
 
-/// A completed read.
 pub struct Answered<'a> {
     pub key: u64,
     /// The key's tracked state.

@@ -296,7 +296,7 @@ impl<P: Payload> World<P> {
         self.deliver(id, envelope, true, records);
     }
 
-    /// Puts waiting messages on free cores.
+    /// Starts serving queued messages while cores are free.
     pub(super) fn next_job<R: Recorder<P>>(&mut self, id: NodeId, records: &mut R) {
         let now = self.now;
         loop {

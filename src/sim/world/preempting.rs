@@ -32,7 +32,7 @@ impl<P: Payload> Node<P> {
         usual.scaled(u64::from(self.slow))
     }
 
-    /// Returns the index in `known` for an arrival record, or else its insertion point.
+    /// Returns the index in `service_times` for an arrival record, or else its insertion point.
     #[inline]
     fn known_at(&self, of: RecordId) -> Result<usize, usize> {
         self.known.binary_search_by_key(&of, |known| known.of)

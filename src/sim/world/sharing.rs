@@ -9,7 +9,7 @@ use super::super::node::{Envelope, Job};
 use super::super::{Discipline, Micros, Node, NodeId, Payload, Status, Time};
 use super::{Event, World};
 
-/// A microsecond of work, in the unit of shares.
+/// The fixed-point scale of remaining work.
 const ONE: u64 = 1 << 20;
 
 impl<P: Payload> Node<P> {

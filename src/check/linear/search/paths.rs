@@ -1,4 +1,4 @@
-//! The two search strategies: depth-first (`dive`) and breadth-first (`sweep`).
+//! The two search strategies: depth-first and breadth-first.
 
 use crate::check::linear::history::NEVER;
 use crate::check::linear::memo::Memo;
