@@ -26,7 +26,6 @@ const PAIRS: usize = 21;
 /// Events per batch.
 const STRETCH: u64 = 200_000;
 
-/// How far the chat service runs.
 const CHAT: Time = Time(Micros::secs(90).0);
 
 /// Keeps only the last few records, which is the minimum cost of a log.
@@ -47,7 +46,7 @@ impl Recorder<phold::Ball> for Ring {
     }
 }
 
-/// Nanoseconds of processor time since some beginning.
+/// Returns the process's CPU time in nanoseconds.
 #[cfg(unix)]
 fn clock() -> f64 {
     let now = rustix::time::clock_gettime(rustix::time::ClockId::ProcessCPUTime);
@@ -72,7 +71,7 @@ fn clock() -> f64 {
     (of("user") + of("system")) * 1e3
 }
 
-/// Nanoseconds on the wall since some beginning.
+/// Returns monotonic wall-clock time in nanoseconds.
 #[cfg(not(target_arch = "wasm32"))]
 fn wall() -> f64 {
     static START: std::sync::LazyLock<std::time::Instant> = std::sync::LazyLock::new(std::time::Instant::now);
@@ -102,12 +101,12 @@ fn median(mut values: Vec<f64>) -> (f64, f64, f64) {
     (at(1), at(2), at(3))
 }
 
-/// Returns a table row: the engine's time relative to the baseline, without and with records.
+/// Appends a table row: the engine's time relative to the baseline, without and with records.
 fn phold_row(balls: u32, world: impl Fn() -> faultline::sim::World<phold::Ball>, table: &mut String) {
     let mut plain = phold::Plain::new(balls, 1);
     let (mut bare, mut told) = (world(), world());
     let mut ring = Ring { records: Vec::new(), next: 0 };
-    // Warm up: memory, caches, branch predictors, and in Node the optimising compiler.
+    // Warm up: memory, caches, branch predictors, and in Node the optimizing compiler.
     plain.run(STRETCH);
     phold::run(&mut bare, STRETCH, &mut ());
     phold::run(&mut told, STRETCH, &mut ring);
@@ -123,7 +122,7 @@ fn phold_row(balls: u32, world: impl Fn() -> faultline::sim::World<phold::Ball>,
     let _ = writeln!(table, "{balls:>10}{unit:>14.1}{off:>12.2}{:>16}{on:>14.2}", format!("{low:.2}–{high:.2}"));
 }
 
-/// Returns a table row: a bare loop's time for the same run and records relative to the baseline, and the
+/// Appends a table row: a bare loop's time for the same run and records relative to the baseline, and the
 /// engine's time relative to that loop.
 fn bare_row(balls: u32, table: &mut String) {
     let (mut plain, mut bare, mut world) =
@@ -134,14 +133,14 @@ fn bare_row(balls: u32, table: &mut String) {
         let least = time(STRETCH, || bare.run(STRETCH, &mut rings[0]));
         (least / unit, time(STRETCH, || phold::run(&mut world, STRETCH, &mut rings[1])) / least)
     };
-    // The first warms up.
+    // The first pair is a warm-up.
     let (least, more): (Vec<f64>, Vec<f64>) = (0..=PAIRS).map(pair).skip(1).unzip();
     black_box((plain.sum, bare.history, world.digest(), rings));
     let _ = writeln!(table, "{balls:>10}{:>14.2}{:>18.2}", median(least).1, median(more).1);
 }
 
-/// The chat service, three times as deep: the world alone; with records, measures and
-/// checks; with log, tape and keyframes as the page has it.
+/// Times the chat service at three levels: the world alone; with records, metrics and checks; and with the log,
+/// timeline and snapshots, as in the app.
 fn chat_rows(table: &mut String) {
     let document = Rc::new(builtin("chat").expect("the chat service is built in"));
     let begin = |seed: u64| {
@@ -181,9 +180,7 @@ fn chat_rows(table: &mut String) {
 
 /// The number of clients that produces 10,000 events per second.
 const PEOPLE: u32 = 77;
-/// For how long.
 const TEN_MINUTES: Time = Time(Micros::secs(600).0);
-/// How many seeks.
 const SEEKS: usize = 300;
 /// Repetitions per seek, to distinguish a slow seek from background load.
 const ROUNDS_OF_SEEKS: usize = 3;
@@ -230,11 +227,10 @@ fn seek_row(table: &mut String) {
     );
 }
 
-/// How many seeks in each of the built-in scenarios, and how many of the slowest are named.
 const SEEKS_IN_EACH: usize = 21;
 const SLOWEST: usize = 6;
 
-/// The same in every built-in scenario as it is: few things happen in them, but a step may be dear.
+/// Times random seeks in every built-in scenario. They have few events, but each can be expensive.
 fn scenario_rows(table: &mut String) {
     let row = |name: &'static str| {
         let document = Rc::new(builtin(name).expect("it is built in"));
@@ -259,7 +255,7 @@ fn scenario_rows(table: &mut String) {
     }
 }
 
-/// Everything, or only the rows with so many balls.
+/// Returns the whole report, or only the PHOLD rows with the given numbers of messages in flight.
 fn report(only: &[u32]) -> String {
     let mut table = String::from("PHOLD, 64 halls, all linked: time an event as a ratio to a plain BinaryHeap loop\n");
     table.push_str("  in flight  yardstick ns      engine       quartiles  with records\n");
@@ -294,7 +290,6 @@ fn main() {
     #[cfg(not(target_arch = "wasm32"))]
     {
         use std::io::Write as _;
-        // A closed pipe is no reason to fail.
         let only: Vec<u32> = std::env::args().filter_map(|argument| argument.parse().ok()).collect();
         let seeks = std::env::args().any(|argument| argument == "seeks");
         let mut table = String::new();

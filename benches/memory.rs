@@ -6,7 +6,7 @@
 mod counting;
 #[cfg(not(target_arch = "wasm32"))]
 #[path = "phold.rs"]
-#[expect(dead_code, reason = "the yardstick is for what is timed")]
+#[expect(dead_code, reason = "this benchmark does not time the baseline loops")]
 mod phold;
 
 #[cfg(not(target_arch = "wasm32"))]
@@ -22,7 +22,7 @@ mod weighed {
     use super::counting::held;
     use super::phold;
 
-    /// What something holds, beside what there was before.
+    /// Returns the heap bytes retained by the value that `make` builds.
     fn of<T>(make: impl FnOnce() -> T) -> f64 {
         let before = held();
         let made = make();
@@ -72,7 +72,7 @@ fn main() {
     #[cfg(not(target_arch = "wasm32"))]
     {
         use std::io::Write as _;
-        // A closed pipe is no reason to fail.
+        // Ignore a closed pipe.
         let _ = write!(std::io::stdout(), "\n{}", weighed::table());
     }
 }

@@ -1,5 +1,5 @@
-//! PHOLD (Fujimoto, 1990), the standard event queue benchmark. A fixed number of messages (balls) circulate among
-//! nodes (halls). Each is forwarded on arrival to a random node, with an exponentially distributed delay.
+//! PHOLD (Fujimoto, 1990), the standard event queue benchmark. A fixed number of messages circulate among
+//! the nodes. Each is forwarded on arrival to a random node, with an exponentially distributed delay.
 
 use std::cmp::Reverse;
 use std::collections::BinaryHeap;
@@ -10,14 +10,14 @@ use faultline::sim::{
     Queue, Record, RecordId, Recorder, Stream, Template, Time, What, Work, World,
 };
 
-/// How many halls there are.
+/// The number of nodes in the fully connected topology.
 pub const HALLS: u32 = 64;
-/// How long a ball flies on average.
+/// The mean link delay.
 const MEAN: Micros = Micros::secs(1);
-/// How long it flies.
+/// The distribution of link delays.
 const FLIGHT: Dist = Dist::Exponential { mean: MEAN };
 
-/// What is thrown.
+/// The message that circulates. It has no content.
 #[derive(Clone, Debug, PartialEq, Hash)]
 pub struct Ball;
 
@@ -36,7 +36,7 @@ faultline::config! {
     }
 }
 
-/// Where balls are caught and thrown.
+/// A node that forwards every message to a random peer.
 #[derive(Clone, Hash)]
 pub struct Hall;
 
@@ -75,7 +75,7 @@ impl Component for Hall {
     }
 }
 
-/// Halls that are all linked to one another, with this many balls in the air: a multiple of [`HALLS`].
+/// Builds a fully connected world. The number of messages in flight must be a multiple of [`HALLS`].
 pub fn world(balls: u32, seed: u64) -> World<Ball> {
     let config = HallConfig { balls: balls / HALLS };
     let mut template = Template::new::<Hall>("hall", "hall", "hall", Machine::default(), config);
@@ -89,7 +89,7 @@ pub fn world(balls: u32, seed: u64) -> World<Ball> {
     world
 }
 
-/// Halls in a ring, each linked to the four on either side, with one ball each in the air: so that there can be many.
+/// Builds a ring in which each node is linked to 4 neighbors on either side, which scales to many nodes.
 pub fn ring(halls: u32, balls: u32, seed: u64) -> World<Ball> {
     let config = HallConfig { balls: balls / halls };
     let template = Template::new::<Hall>("hall", "hall", "hall", Machine::default(), config);
@@ -109,25 +109,25 @@ pub fn ring(halls: u32, balls: u32, seed: u64) -> World<Ball> {
     world
 }
 
-/// Lets this many events happen.
+/// Processes this many events.
 pub fn run<R: Recorder<Ball>>(world: &mut World<Ball>, events: u64, records: &mut R) {
     for _ in 0..events {
         world.step(records);
     }
 }
 
-/// The same in the plainest loop: what the engine's time is compared with. The flight times are those of the usual
-/// benchmark, −ln u + 0.1.
+/// The baseline that the engine is compared with: PHOLD as a minimal `BinaryHeap` loop. Delays are the customary
+/// −ln u + 0.1.
 pub struct Plain {
     heap: BinaryHeap<Reverse<(u64, u64, u32)>>,
     luck: Stream,
     sequence: u64,
-    /// Adds up who was hit, so that nothing can be left out.
+    /// The sum of all receivers' IDs, which keeps the optimizer from removing the work.
     pub sum: u64,
 }
 
 impl Plain {
-    /// With this many balls in the air.
+    /// Starts with this many messages in flight.
     pub fn new(balls: u32, seed: u64) -> Plain {
         let luck = Stream::new(seed, Purpose::Faults);
         let mut plain = Plain { heap: BinaryHeap::new(), luck, sequence: 0, sum: 0 };
@@ -144,7 +144,7 @@ impl Plain {
         self.heap.push(Reverse((now + delay as u64, self.sequence, to)));
     }
 
-    /// Lets this many events happen.
+    /// Processes this many events.
     pub fn run(&mut self, events: u64) {
         for _ in 0..events {
             let Some(Reverse((now, _, to))) = self.heap.pop() else { return };
@@ -154,7 +154,7 @@ impl Plain {
     }
 }
 
-/// A ball in the air; it stands in the queue itself.
+/// A message in flight, stored inline in the event queue.
 #[derive(Clone, Copy)]
 struct Thrown {
     from: u32,
@@ -176,15 +176,15 @@ impl Numbers for Thrown {
 pub struct Bare {
     queue: Queue<Thrown>,
     halls: Vec<Stream>,
-    /// From each hall to each.
+    /// One stream per ordered pair of nodes.
     links: Vec<Stream>,
     last_record: u64,
-    /// Of all records.
+    /// A running hash of all records.
     pub history: Digest,
 }
 
 impl Bare {
-    /// As [`world`].
+    /// Starts in the same state as [`world`].
     pub fn new(balls: u32, seed: u64) -> Bare {
         let halls = (0..HALLS).map(|hall| Stream::new(seed, Purpose::Node(hall))).collect();
         let links =
@@ -211,13 +211,13 @@ impl Bare {
         let to = other + u32::from(other >= from);
         let luck = &mut self.links[(from * HALLS + to) as usize];
         let due = now + FLIGHT.sample(luck);
-        // Whether it is lost: drawn on every link.
+        // The engine draws a number for loss on every send.
         luck.bits();
         let record = self.emit(now, from, cause, What::Sent { to: NodeId(to), message: Ball, due }, records);
         self.queue.push(due, Thrown { from, to, record });
     }
 
-    /// Lets this many events happen.
+    /// Processes this many events.
     pub fn run<R: Recorder<Ball>>(&mut self, events: u64, records: &mut R) {
         for _ in 0..events {
             let Some((now, Thrown { from, to, record })) = self.queue.pop() else { return };

@@ -1,4 +1,4 @@
-//! The same run natively and in a browser's wasm: one table of digests, checked by both.
+//! Runs are identical natively and in wasm: both targets check the same table of digests.
 //!
 //! `cargo test --test digests` natively; `cargo test --target wasm32-unknown-unknown --test digests` in Node.
 //! `UPDATE_GOLDEN=1 cargo test --test digests` rewrites tests/golden/digests.txt. A change there means that saved links
@@ -7,7 +7,7 @@
 #[path = "shared/golden.rs"]
 mod golden;
 #[path = "../benches/phold.rs"]
-#[allow(dead_code, reason = "the benchmark uses more of it")]
+#[allow(dead_code, reason = "the benchmarks use the rest")]
 mod phold;
 
 use std::fmt::Write as _;
@@ -27,7 +27,7 @@ struct Row {
     name: &'static str,
     seed: u64,
     settings: Vec<(&'static str, Value)>,
-    /// In seconds.
+    /// Each action with its time in seconds.
     acts: Vec<(u64, Act)>,
     until: Micros,
 }
@@ -40,12 +40,11 @@ fn pair(a: &str, b: &str) -> (String, String) {
     (a.to_owned(), b.to_owned())
 }
 
-/// An empirical distribution.
 fn measured() -> Dist {
     Dist::Empirical([1_000, 2_000, 4_000, 90_000].map(Micros).into())
 }
 
-/// The chat service in two regions, with faults drawn from the seed.
+/// The chat service in two regions, with a random fault plan.
 fn planned() -> Document {
     let mut chat = builtin("chat").unwrap();
     let extra = r#"{"plan": {"faults": ["kill", "pause", "isolate", "skew", "lie", "full-disk"], "every": "1s",
@@ -190,7 +189,7 @@ fn rows() -> Vec<Row> {
     ]
 }
 
-/// Everything that is compared: a name and a digest a line.
+/// Returns one line per case: its digest and its name. The names are part of the golden file.
 fn table() -> String {
     let mut table = String::new();
     let chat = Rc::new(builtin("chat").unwrap());
@@ -227,7 +226,7 @@ fn table() -> String {
     table
 }
 
-/// A moment with a crash in it, as a picture and as a packed link.
+/// Returns a moment after a crash, as an SVG image and as a packed link.
 fn drawn(chat: &Rc<Document>) -> (String, String) {
     let mut player = Player::new(chat.clone()).unwrap();
     for action in [Action::Resize(1_200.0, 800.0), Action::Pause, Action::Seek(Time(2_500_000))] {
@@ -239,7 +238,7 @@ fn drawn(chat: &Rc<Document>) -> (String, String) {
     let mut list = DisplayList::default();
     player.draw(&mut list);
     let picture = faultline::scene::svg::paint(&list, player.view(), "Chat", "at 3 s");
-    // Too many moved components to be written readably.
+    // This many moved nodes force the packed link format.
     let (moment, mut shown) = player.share();
     for place in 0..40 {
         shown.moved.insert(format!("node-{place}"), (place, -place));
@@ -256,7 +255,7 @@ fn digest_of<T: Hash>(values: impl IntoIterator<Item = T>) -> u64 {
 /// Digests the primitives separately, so that a difference can be traced to its source.
 fn vectors() -> Vec<(String, u64)> {
     let mut vectors = Vec::new();
-    // From the smallest to the largest of numbers and everything between, evenly by exponent.
+    // Positive numbers of every magnitude, uniform in the exponent.
     let mut luck = Stream::new(1, Purpose::Faults);
     let numbers: Vec<f64> =
         (0..20_000).map(|_| f64::from_bits(luck.bits() >> 1)).filter(|number| number.is_finite()).collect();
@@ -312,7 +311,7 @@ fn runs_have_the_digests_of_the_table() {
     golden::compare("digests.txt", TABLE, &table());
 }
 
-/// The table pins the compressor's output, which may change with its version. What the link says may not.
+/// The table pins the compressor's output, which may change with its version. The decoded link must not.
 #[test]
 fn packed_link_decodes_to_the_same_as_the_released_link() {
     let (_, link) = drawn(&Rc::new(builtin("chat").unwrap()));

@@ -1,4 +1,4 @@
-//! Checks that a keyframe's reported size matches its allocations, since the snapshot budget relies on it.
+//! Checks that a snapshot's reported size matches its allocations, since the snapshot budget relies on it.
 //! Runs natively and in Node, where pointers are half the size.
 
 #[path = "shared/counting.rs"]
@@ -44,7 +44,7 @@ fn a_keyframe_weighs_what_it_is_said_to_weigh() {
     let mut wrong = Vec::new();
     for (name, document, until, longer) in chats.into_iter().chain(builtins) {
         let (bytes, said) = copy_of(document, until * 1_000_000, longer * 1_000_000);
-        tell!("{name} after {until} s, {longer} s later: {bytes} bytes, said to be {said}");
+        tell!("{name} after {until} s, {longer} s later: {bytes} bytes allocated, {said} reported");
         if !(bytes..=2 * bytes).contains(&said) {
             wrong.push(format!("{name} after {until} s, {longer} s later: {bytes} bytes, not {said}"));
         }

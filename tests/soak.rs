@@ -39,7 +39,7 @@ fn properties_hold_and_memory_is_bounded_over_hours() {
     timeline.advance(Time(HOUR), u64::MAX);
     let after_an_hour = held();
     let faults = |timeline: &Timeline| timeline.tape().marks().len();
-    assert!(faults(&timeline) > 60, "the plan was carried out: {}", faults(&timeline));
+    assert!(faults(&timeline) > 60, "the plan injects faults: {}", faults(&timeline));
     for hour in 2..=hours {
         timeline.advance(Time(hour * HOUR), u64::MAX);
         let run = timeline.run();
@@ -58,7 +58,7 @@ fn properties_hold_and_memory_is_bounded_over_hours() {
     timeline.seek(Cursor { at: now, steps: None });
     assert_eq!(timeline.run().digest(), digest, "after seeking to the middle and back");
     println!(
-        "{} steps, {} keyframes of {} bytes, {} bytes in all",
+        "{} steps, {} snapshots of {} bytes, {} bytes in total",
         timeline.run().steps(),
         timeline.keyframes(),
         timeline.held(),

@@ -1,6 +1,6 @@
 //! Checks the rules of ARCHITECTURE.md against the sources: layering, determinism, and that no file is left out of the
-//! build. Each finding names the place and the fix, and each rule has a test that it finds something.
-#![expect(clippy::disallowed_methods, reason = "it reads the sources")]
+//! build. Each finding gives the location and the fix, and each rule has a test that it detects a violation.
+#![expect(clippy::disallowed_methods, reason = "the tests read the sources")]
 
 use std::fmt::Write as _;
 use std::fs;
@@ -40,26 +40,26 @@ const OUTER: &[&str] = &["ui", "cli"];
 /// Identifiers that refer to browser APIs.
 const WEB: &[&str] = &["yew", "web_sys", "js_sys", "wasm_bindgen", "wasm_bindgen_futures", "gloo"];
 
-/// What the core must not name, and why. `clippy.toml` says the same of most by type; this also sees what a macro hides
-/// and what an `#[allow]` would let through.
+/// Names that the core must not use, with the reason. `clippy.toml` bans most of them too, but this list also catches
+/// uses in macros and under `#[allow]`.
 const FORBIDDEN: &[(&str, &str)] = &[
-    ("HashMap", "its order differs from map to map: BTreeMap, IndexMap or Vec"),
-    ("HashSet", "its order differs from set to set: BTreeSet or Vec"),
+    ("HashMap", "iteration order is random: use BTreeMap, IndexMap or Vec"),
+    ("HashSet", "iteration order is random: use BTreeSet or Vec"),
     ("RandomState", "differs from run to run"),
-    ("std::time", "simulated time is a value: sim::Time, sim::Micros"),
-    ("std::thread", "wasm has none, and their order is not ours"),
+    ("std::time", "use simulated time: sim::Time, sim::Micros"),
+    ("std::thread", "wasm has no threads, and scheduling is nondeterministic"),
     ("std::sync", "nothing is shared between threads, and globals outlive a run"),
     ("std::fs", "only src/cli reads and writes files"),
-    ("std::env", "what changes a run is a value in its document"),
-    ("std::net", "the core talks to nobody"),
+    ("std::env", "all inputs of a run belong in its document"),
+    ("std::net", "the core does no network I/O"),
     ("std::process", "only src/cli and src/main.rs end the process"),
     ("thread_local!", "a run keeps its state in its world"),
     ("static mut", "a run keeps its state in its world"),
-    ("unsafe", "nothing here needs it"),
-    ("println!", "records, notes and returned values speak; only src/cli prints"),
-    ("eprintln!", "records, notes and returned values speak; only src/cli prints"),
-    ("print!", "records, notes and returned values speak; only src/cli prints"),
-    ("eprint!", "records, notes and returned values speak; only src/cli prints"),
+    ("unsafe", "the core needs no unsafe code"),
+    ("println!", "only src/cli prints; emit a record or return a value"),
+    ("eprintln!", "only src/cli prints; emit a record or return a value"),
+    ("print!", "only src/cli prints; emit a record or return a value"),
+    ("eprint!", "only src/cli prints; emit a record or return a value"),
 ];
 
 /// Methods of `f32` and `f64` whose last bits differ between native code and wasm.
@@ -68,12 +68,12 @@ const INEXACT: &[&str] = &[
     "hypot", "ln", "ln_1p", "log", "log10", "log2", "powf", "powi", "sin", "sin_cos", "sinh", "tan", "tanh",
 ];
 
-/// A rule violation: line, problem and fix.
+/// A rule violation: its line number, and a message with the problem and the fix.
 type Finding = (usize, String);
 
 // Reading the sources.
 
-/// The repository's own text files: path and content. Build folders and what tools keep in hidden folders are left out.
+/// Returns the path and content of each text file, except for build output and the hidden folders of tools.
 fn files() -> Vec<(String, String)> {
     fn walk(root: &Path, folder: &Path, found: &mut Vec<(String, String)>) {
         let mut entries: Vec<_> = fs::read_dir(folder)
@@ -103,7 +103,7 @@ fn files() -> Vec<(String, String)> {
     found
 }
 
-/// A Rust source with comments and the insides of its strings blanked, line for line: only code is left.
+/// Replaces the comments and literals of Rust source with spaces, keeping line numbers.
 fn code(text: &str) -> String {
     let chars: Vec<char> = text.chars().collect();
     let mut out = String::with_capacity(text.len());
@@ -220,8 +220,8 @@ fn layering(path: &str, text: &str) -> Vec<Finding> {
     let mut see = |at: usize, names: Vec<String>| {
         for name in names {
             if LAYERS.iter().any(|(known, _)| *known == name) && name != room && !allowed.contains(&&*name) {
-                let knows = if allowed.is_empty() { "nobody".to_owned() } else { allowed.join(", ") };
-                let told = format!("{room} names {name}, but knows {knows}: move what it needs down, or hand it in");
+                let knows = if allowed.is_empty() { "nothing".to_owned() } else { allowed.join(", ") };
+                let told = format!("{room} imports {name}, but may import {knows}: move the item down or pass it in");
                 found.push((line_of(&code, at), told));
             }
         }
@@ -242,7 +242,7 @@ fn browser_only_in_ui(path: &str, text: &str) -> Vec<Finding> {
         return Vec::new();
     }
     let code = code(text);
-    let told = |name: &str| format!("{name} stands outside of src/ui: turn it into a value there and hand that in");
+    let told = |name: &str| format!("{name} is used outside src/ui: convert it to a plain value there and pass that in");
     let uses = |name: &'static str| places(&code, name).filter(|at| code[at + name.len()..].starts_with("::"));
     WEB.iter().flat_map(|name| uses(name).map(|at| (line_of(&code, at), told(name)))).collect()
 }
@@ -255,7 +255,7 @@ fn nothing_ambient(path: &str, text: &str) -> Vec<Finding> {
         return Vec::new();
     }
     let code = code(text);
-    let told = |name: &str, why: &str| format!("{name} stands in the core: {why}");
+    let told = |name: &str, why: &str| format!("{name} is used in the core: {why}");
     FORBIDDEN
         .iter()
         .flat_map(|(name, why)| places(&code, name).map(|at| (line_of(&code, at), told(name, why))).collect::<Vec<_>>())
@@ -269,11 +269,11 @@ fn exact_floats(path: &str, text: &str) -> Vec<Finding> {
     let code = code(text);
     let mut found = Vec::new();
     for name in INEXACT {
-        let told = format!("{name} of the standard library differs between native and wasm: take libm's");
+        let told = format!("the standard library's {name} differs between native and wasm: use libm");
         for at in places(&code, name) {
             let (before, after) = (&code[..at], &code[at + name.len()..]);
             let method = before.ends_with('.') && after.starts_with('(');
-            // `log` with nothing in its brackets is not a logarithm: that of a float takes its base.
+            // `log()` without arguments is a getter: the logarithm takes a base.
             let logbook = *name == "log" && after.starts_with("()");
             let path = before.ends_with("f64::") || before.ends_with("f32::");
             if method && !logbook || path {
@@ -291,13 +291,13 @@ fn finished(path: &str, text: &str) -> Vec<Finding> {
     let code = code(text);
     let mut found = Vec::new();
     for name in ["todo!", "unimplemented!", "dbg!"] {
-        let told = format!("{name}: finish it, or leave it out");
+        let told = format!("{name}: finish the code or remove it");
         found.extend(places(&code, name).map(|at| (line_of(&code, at), told.clone())));
     }
     for at in code.match_indices("#[ignore").map(|(at, _)| at) {
         let reason = code[at..].split(']').next().is_some_and(|attribute| attribute.contains('='));
         if !reason {
-            found.push((line_of(&code, at), "a test is left out and does not say why: #[ignore = \"…\"]".to_owned()));
+            found.push((line_of(&code, at), "an ignored test needs a reason: #[ignore = \"…\"]".to_owned()));
         }
     }
     found
@@ -324,7 +324,7 @@ fn declared(path: &str, files: &[(String, String)]) -> Vec<Finding> {
 }
 
 fn no_machine(path: &str, text: &str) -> Vec<Finding> {
-    // Written in two halves, so that this file keeps its own rule.
+    // The strings are split so that this file passes its own check.
     let folders = [concat!("/wo", "rk/"), concat!("/ro", "ot/"), concat!("/ho", "me/"), concat!("/Use", "rs/")];
     let hosts = [
         concat!("npm", "js.org"),
@@ -339,7 +339,7 @@ fn no_machine(path: &str, text: &str) -> Vec<Finding> {
         for folder in folders {
             let starts = |at: usize| !line[..at].ends_with(|c: char| is_word(c) || "./-~}*>".contains(c));
             if line.match_indices(folder).any(|(at, _)| starts(at)) {
-                let told = format!("a path of one machine, {folder}…: say it from the repository's root");
+                let told = format!("machine-specific path {folder}…: make it relative to the repository");
                 found.push((place + 1, told));
             }
         }
@@ -347,13 +347,13 @@ fn no_machine(path: &str, text: &str) -> Vec<Finding> {
             if line.contains(host) {
                 found.push((
                     place + 1,
-                    format!("a registry's host, {host}: which one is used is the reader's business"),
+                    format!("hard-coded registry host {host}: leave the registry to the user's configuration"),
                 ));
             }
         }
         let source = "source = \"registry+https://github.com/rust-lang/crates.io-index\"";
         if path == "Cargo.lock" && line.starts_with("source = ") && line != source {
-            found.push((place + 1, "a package from somewhere else than crates.io".to_owned()));
+            found.push((place + 1, "a package does not come from crates.io".to_owned()));
         }
     }
     found
@@ -371,7 +371,7 @@ fn documents(path: &str, text: &str, exists: &dyn Fn(&str) -> bool) -> Vec<Findi
         for target in linked.filter(|target| !target.contains("://") && !target.starts_with(['#', '<'])) {
             let file = target.split('#').next().unwrap_or_default();
             if !exists(&joined(folder, file)) {
-                found.push((place + 1, format!("a link to {file}, which is not there")));
+                found.push((place + 1, format!("broken link to {file}: the file does not exist")));
             }
         }
         let rooted = ["src/", "tests/", "tools/", "docs/", "static/", "benches/", ".ci/", ".cargo/"];
@@ -380,7 +380,7 @@ fn documents(path: &str, text: &str, exists: &dyn Fn(&str) -> bool) -> Vec<Findi
             let whole = !named.contains(|c: char| c.is_whitespace() || "*…<{$".contains(c));
             let shouted = named.contains(|c: char| c.is_ascii_uppercase());
             if whole && !shouted && rooted.iter().any(|root| named.starts_with(root)) && !exists(named) {
-                found.push((place + 1, format!("names {named}, which is not there: say where it went")));
+                found.push((place + 1, format!("{named} does not exist: update the path")));
             }
         }
     }
@@ -403,7 +403,7 @@ fn joined(folder: &str, file: &str) -> String {
 
 fn hold(rule: impl Fn(&str, &str) -> Vec<Finding>) {
     let files = files();
-    assert!(files.iter().any(|(path, _)| path == "src/lib.rs"), "the sources are where this test looks for them");
+    assert!(files.iter().any(|(path, _)| path == "src/lib.rs"), "the repository root has src/lib.rs");
     let mut told = String::new();
     for (path, text) in &files {
         for (line, what) in rule(path, text) {

@@ -1,45 +1,43 @@
-//! Our Raft beside `raft`, the implementation under TiKV, on one script: five servers; a client that proposes something
-//! every 60 ms, whatever happens; the leader cut off together with a follower, and healed; a follower that dies and comes
-//! back when what it missed is in a snapshot only; leadership handed over. What clients can see is the same.
+//! Differential test of our Raft against raft-rs, the implementation in TiKV. Both run the same script on 5 servers,
+//! with a proposal every 60 ms: the leader and a follower are partitioned and healed, a follower crashes and restarts
+//! after the entries it missed were compacted, and leadership is transferred. Clients must observe the same results.
 //!
-//! What may differ, and is not compared: who is elected and how fast, since each draws its time-outs in its own way (both
-//! are held to the same bound); how entries are put together into messages after a fault; and the order of what was
-//! proposed while nobody led, which is concurrent. Theirs tells followers of a commitment at once, ours with the next
-//! message; `skip_bcast_commit` makes theirs do the same. Answers are not counted: a heartbeat that is answered while entries
-//! are under way makes theirs send an append without any, which is answered too.
+//! The test does not compare which server is elected or how fast (both must meet the same bound), how entries are
+//! batched after a fault, or the order of proposals made without a leader, which are concurrent.
+//!
+//! We piggyback the commit index on the next message; `skip_bcast_commit` makes raft-rs do the same. Responses are not
+//! counted, because raft-rs sends an empty append when a heartbeat response arrives while entries are in flight.
 #![cfg(all(target_os = "linux", target_env = "gnu", any(target_arch = "x86_64", target_arch = "aarch64")))]
 
 use std::collections::{BTreeMap, BTreeSet};
 
 use faultline::sim::{self, Purpose, Stream};
 use faultline::systems::raft::protocol::Mistake;
-// Where the desk, which belongs to the library's own tests, looks for it.
 
 mod ours;
 mod theirs;
 
-/// How many servers there are.
 const SERVERS: usize = 5;
-/// How many proposals there are, and how many keys they write to in turn.
+/// Proposal `n` writes `n` to key `n % KEYS`.
 const PROPOSALS: u64 = 200;
 const KEYS: u64 = 8;
-/// After how many applied entries a snapshot takes their place.
+/// The number of applied entries that triggers a snapshot.
 const COMPACTION: u64 = 25;
-/// How many snapshots one run may take: who was away twice, and perhaps once more what was cut off on its way.
+/// The most snapshots that a run may send: one per lagging server, plus retransmissions.
 const MOST_SNAPSHOTS: usize = 5;
-/// Instants and lengths of time are in microseconds.
+/// All times and durations are in microseconds.
 const MS: u64 = 1_000;
 const FIRST: u64 = 1_000 * MS;
 const EVERY: u64 = 60 * MS;
 const END: u64 = 16_000 * MS;
-/// From a client to a server; between servers it is 4 ms and up to 2 ms more.
+/// The one-way delay between the client and a server. Between servers it is 4 to 6 ms.
 const WAY: u64 = MS;
-/// After so long a client asks another server.
+/// The client retries at another server after this long.
 const PATIENCE: u64 = 200 * MS;
-/// Within so long whoever asks has an answer again, whatever has just happened: an election by time-outs of 150 to 300 ms,
-/// perhaps a second one, and the client's patience.
+/// After any step of the script, a proposal must succeed within this time. It allows for two elections with timeouts of
+/// 150 to 300 ms, and a client timeout.
 const AGAIN: u64 = 1_500 * MS;
-/// The script.
+// The times of the script's steps.
 const CUT: u64 = 3_000 * MS;
 const HEAL: u64 = 5_500 * MS;
 const CRASH: u64 = 7_000 * MS;
@@ -47,7 +45,7 @@ const RESTART: u64 = 9_500 * MS;
 const HAND_OVER: u64 = 11_000 * MS;
 const STEPS: [u64; 5] = [CUT, HEAL, CRASH, RESTART, HAND_OVER];
 
-/// What a server says to a client about a proposal.
+/// A server's response to a proposal.
 #[derive(Clone, Copy, Debug, PartialEq)]
 enum Heard {
     Done,
@@ -55,38 +53,36 @@ enum Heard {
     Unable,
 }
 
-/// What a message is for.
+/// The classes of messages that the test counts.
 #[derive(Clone, Copy, PartialEq)]
 enum Kind {
-    /// Entries.
+    /// An append with at least one entry.
     Replicates,
     Snapshot,
-    /// Answers, heartbeats, votes.
+    /// Responses, heartbeats and votes.
     Other,
 }
 
-/// What a server did.
+/// The messages to peers and the replies to the client that one call produced.
 struct Did<M> {
     sent: Vec<(usize, M)>,
     told: Vec<(u64, Heard)>,
 }
 
-/// A server of either, on a disk that takes no time.
+/// A server of either implementation. Disk writes complete immediately.
 trait Server {
     type Message;
-    /// When it is to run next.
+    /// Returns the time of the next timer or tick.
     fn due(&self) -> u64;
     fn run(&mut self, now: u64) -> Did<Self::Message>;
     fn hear(&mut self, now: u64, from: usize, message: Self::Message) -> Did<Self::Message>;
     fn ask(&mut self, now: u64, number: u64) -> Did<Self::Message>;
-    /// The leader is asked to hand over.
     fn hand_over(&mut self, now: u64, to: usize) -> Did<Self::Message>;
-    /// Starts again from its disk.
+    /// Restarts from persisted state.
     fn restart(&mut self, now: u64) -> Did<Self::Message>;
     fn leads(&self) -> bool;
-    /// At which index it applied which proposal, ascending; what came with a snapshot may be missing.
+    /// Returns the applied (index, proposal) pairs in order. Those installed from a snapshot may be missing.
     fn applied(&self) -> &[(u64, u64)];
-    /// What is under each key.
     fn read(&self, key: u64) -> Option<u64>;
     fn kind(message: &Self::Message) -> Kind;
 }
@@ -108,7 +104,7 @@ enum Event<M> {
         said: u64,
     },
     Propose(u64),
-    /// The client has waited for this one for long enough, if it has not asked again since.
+    /// Ignored if a later attempt has superseded this one.
     Impatient {
         number: u64,
         attempt: u32,
@@ -116,37 +112,37 @@ enum Event<M> {
     Step(u64),
 }
 
-/// What can be seen of a run.
+/// The observable results of a run.
 struct Seen {
-    /// When each proposal was first asked, and when, to the client's knowledge, it was done.
+    /// When each proposal was first sent.
     asked: BTreeMap<u64, u64>,
     done: BTreeMap<u64, u64>,
-    /// Which servers first said of what, while they were cut off from a majority, that it is done.
+    /// The (server, proposal) pairs that were first acknowledged from the minority side of the partition.
     in_the_minority: Vec<(usize, u64)>,
-    /// What the state machines did, in order.
+    /// The proposals in the order that they were applied.
     order: Vec<u64>,
-    /// What is then under each key.
+    /// The final value of each key.
     values: Vec<Option<u64>>,
-    /// Whether whom leadership was handed to led half a second later.
+    /// Whether the transferee was the leader 500 ms after the transfer.
     handed_over: bool,
-    /// How often snapshots were sent.
+    /// The number of snapshots sent.
     snapshots: usize,
-    /// Messages with entries, for each proposal in a quiet time.
+    /// Measured in the steady state before the first fault.
     messages: f64,
-    /// What must not be, found at the servers.
+    /// Disagreements between the servers' state machines.
     broken: Vec<String>,
 }
 
 struct Net<S: Server> {
     servers: Vec<S>,
     up: [bool; SERVERS],
-    /// Who is cut off from the others.
+    /// Whether each server is on the minority side of the partition.
     cut: [bool; SERVERS],
     now: u64,
     queue: BTreeMap<(u64, u64), Event<S::Message>>,
     count: u64,
     luck: Stream,
-    /// When the last message from one to another comes.
+    /// The latest delivery time on each link, which keeps links FIFO.
     last: BTreeMap<(usize, usize), u64>,
     guess: usize,
     attempts: BTreeMap<u64, (u32, usize)>,
@@ -155,7 +151,7 @@ struct Net<S: Server> {
     seen: Seen,
 }
 
-/// The proposals of the quiet time in which messages are counted.
+/// Returns the proposals before the first fault, for which messages are counted.
 fn counted() -> impl Iterator<Item = u64> {
     (1..=PROPOSALS).filter(|number| (FIRST + 500 * MS..CUT - 500 * MS).contains(&proposed(*number)))
 }
@@ -206,7 +202,7 @@ impl<S: Server> Net<S> {
         self.queue.insert((at, self.count), event);
     }
 
-    /// Carries what a server did.
+    /// Schedules the delivery of a server's messages and replies.
     fn carry(&mut self, from: usize, did: Did<S::Message>) {
         let window = counted().next().map(proposed).zip(counted().last().map(|last| proposed(last) + EVERY));
         for (to, message) in did.sent {
@@ -214,7 +210,7 @@ impl<S: Server> Net<S> {
             if S::kind(&message) == Kind::Replicates && window.is_some_and(|(a, b)| (a..b).contains(&self.now)) {
                 self.replicating += 1;
             }
-            // In order, as over a connection.
+            // Links are FIFO, like TCP connections.
             let last = self.last.entry((from, to)).or_default();
             *last = (*last).max(self.now + 4 * MS + self.luck.below(2 * MS));
             let at = *last;
@@ -237,14 +233,14 @@ impl<S: Server> Net<S> {
     }
 
     fn step(&mut self, step: u64) {
-        let leader = self.leader().unwrap_or_else(|| panic!("nobody leads at {step}"));
+        let leader = self.leader().unwrap_or_else(|| panic!("no leader at {step}"));
         let follower = (0..SERVERS).find(|id| *id != leader).expect("five");
         match step {
             CUT => (self.cut[leader], self.cut[follower]) = (true, true),
             HEAL => self.cut = [false; SERVERS],
             CRASH => self.up[follower] = false,
             RESTART => {
-                let dead = self.up.iter().position(|up| !up).expect("it died");
+                let dead = self.up.iter().position(|up| !up).expect("a crashed server");
                 self.up[dead] = true;
                 let did = self.servers[dead].restart(self.now);
                 self.carry(dead, did);
@@ -322,18 +318,18 @@ impl<S: Server> Net<S> {
         self.seen
     }
 
-    /// What the state machines did: at one index the same everywhere, and every server has come to the same values.
+    /// Checks that all servers applied the same proposal at each index and ended with the same values.
     fn look(&mut self) {
         let mut at: BTreeMap<u64, u64> = BTreeMap::new();
         for server in &self.servers {
             for (index, number) in server.applied() {
                 let other = at.entry(*index).or_insert(*number);
                 if other != number {
-                    self.seen.broken.push(format!("at index {index} one did {number} and another {other}"));
+                    self.seen.broken.push(format!("servers applied both {number} and {other} at index {index}"));
                 }
             }
         }
-        // What is asked twice may stand in the log twice; it is done once.
+        // A retried proposal may be in the log twice, but takes effect once.
         let mut once = BTreeSet::new();
         self.seen.order = at.into_values().filter(|number| once.insert(*number)).collect();
         self.seen.values = (0..KEYS).map(|key| self.servers[0].read(key)).collect();
@@ -341,14 +337,14 @@ impl<S: Server> Net<S> {
             let last = self.seen.order.iter().rev().find(|number| **number % KEYS == key);
             for (id, server) in self.servers.iter().enumerate() {
                 if server.read(key).as_ref() != last {
-                    self.seen.broken.push(format!("server {id} has another value under {key} than was last put there"));
+                    self.seen.broken.push(format!("server {id} does not have the last write to key {key}"));
                 }
             }
         }
     }
 }
 
-/// What is wrong with a run, whoever's it is.
+/// Returns the safety and liveness violations of a run.
 fn complaints(seen: &Seen) -> Vec<String> {
     let mut told = seen.broken.clone();
     if let Some((from, number)) = seen.in_the_minority.first() {
@@ -362,19 +358,19 @@ fn complaints(seen: &Seen) -> Vec<String> {
         };
         let later = seen.asked.iter().filter(|(_, asked)| *asked > done);
         for (other, _) in later.filter(|(other, _)| place.get(other).is_some_and(|theirs| theirs < mine)) {
-            told.push(format!("{other} was asked after {number} was done, and was done before it"));
+            told.push(format!("{other} was proposed after {number} was acknowledged, but applied before it"));
         }
     }
     for step in STEPS {
         let first = seen.done.iter().filter(|(number, _)| seen.asked[number] >= step).map(|(_, done)| *done).min();
         if first.is_none_or(|first| first > step + AGAIN) {
-            told.push(format!("after what happened at {} ms nobody was served until {first:?}", step / MS));
+            told.push(format!("after the step at {} ms, no proposal succeeded until {first:?}", step / MS));
         }
     }
     told
 }
 
-/// The proposals of times in which somebody led all the while: what happens to a follower no client feels.
+/// Returns whether a proposal was made away from any leader change. Follower faults do not affect clients.
 fn calm(number: &u64) -> bool {
     let at = proposed(*number);
     !(CUT - 100 * MS..HEAL + AGAIN).contains(&at) && !(HAND_OVER - 100 * MS..HAND_OVER + AGAIN).contains(&at)
@@ -385,26 +381,26 @@ fn clients_of_ours_and_of_theirs_see_the_same() {
     for seed in 1..=20 {
         let ours = ours::run(seed, Mistake::None);
         let theirs = theirs::run(seed);
-        for (name, seen) in [("ours", &ours), ("theirs", &theirs)] {
+        for (name, seen) in [("faultline", &ours), ("raft-rs", &theirs)] {
             assert_eq!(complaints(seen), Vec::<String>::new(), "seed {seed}, {name}");
-            assert_eq!(seen.done.len() as u64, PROPOSALS, "seed {seed}, {name}: all are acknowledged in the end");
-            assert!(seen.handed_over, "seed {seed}, {name}: who was to lead leads");
-            assert!(seen.snapshots > 0, "seed {seed}, {name}: who was away needs a snapshot");
+            assert_eq!(seen.done.len() as u64, PROPOSALS, "seed {seed}, {name}: every proposal is eventually acknowledged");
+            assert!(seen.handed_over, "seed {seed}, {name}: the transferee becomes leader");
+            assert!(seen.snapshots > 0, "seed {seed}, {name}: the lagging follower needs a snapshot");
             assert!(
                 seen.snapshots <= MOST_SNAPSHOTS,
-                "seed {seed}, {name}: {} snapshots, each as large as the state",
+                "seed {seed}, {name}: {} snapshots were sent",
                 seen.snapshots
             );
             assert_eq!(
                 seen.messages,
                 (SERVERS - 1) as f64,
-                "seed {seed}, {name}: messages with entries, each proposal"
+                "seed {seed}, {name}: appends per proposal"
             );
         }
         let quiet = |seen: &Seen| seen.order.iter().copied().filter(calm).collect::<Vec<_>>();
         assert!(quiet(&ours).len() > 100);
-        assert_eq!(quiet(&ours), quiet(&theirs), "seed {seed}: the order of what was asked one after another");
-        assert_eq!(ours.values, theirs.values, "seed {seed}: what is read in the end");
+        assert_eq!(quiet(&ours), quiet(&theirs), "seed {seed}: the order of sequential proposals");
+        assert_eq!(ours.values, theirs.values, "seed {seed}: the final values");
     }
 }
 

@@ -1,4 +1,4 @@
-//! Ours, on the network of the test.
+//! Adapts our Raft to the test's [`Server`] interface.
 
 use std::collections::BTreeMap;
 
@@ -11,10 +11,10 @@ use faultline::systems::raft::protocol::{
 
 use super::{COMPACTION, Did, Heard, KEYS, Kind, MS, Net, PROPOSALS, SERVERS, Seen, Server};
 
-/// Each proposal is the first and only one of a client with a number of its own.
+/// Each proposal comes from its own client, whose ID is this plus the proposal's number.
 const CLIENTS: u32 = 100;
 
-#[expect(dead_code, reason = "each server here has luck of its own")]
+#[expect(dead_code, reason = "this test uses only part of the mock port")]
 #[path = "../../src/common/testing.rs"]
 mod testing;
 
@@ -25,7 +25,7 @@ struct Ours {
     rules: Rules,
     desk: Desk,
     store: Store,
-    /// Which proposal stands at which index of its log, and up to where it has applied it.
+    /// The proposal at each log index, or `None` for other entries.
     log: BTreeMap<u64, Option<u64>>,
     up_to: u64,
     applied: Vec<(u64, u64)>,
@@ -41,7 +41,7 @@ fn command(number: u64) -> Command {
     Command::Ask { client, number: 1, key: (number % KEYS) as u32, op: Op::Write(number) }
 }
 
-/// Which proposal an entry is.
+/// Returns the proposal whose entry has this term and hash.
 fn number(stamp: (u64, u64)) -> Option<u64> {
     (1..=PROPOSALS).find(|number| Entry::new(stamp.0, command(*number)).stamp() == stamp)
 }
@@ -68,7 +68,7 @@ impl Ours {
         Ours { raft, rules, desk, store, log, up_to: 0, applied, told }
     }
 
-    /// What it wrote reaches the disk, and what has happened is taken down.
+    /// Completes pending disk writes, tracks the log, and returns the messages and replies.
     fn did(&mut self) -> Did<Message> {
         while !self.desk.writes.is_empty() {
             let (write, done) = self.desk.writes.remove(0);
@@ -167,7 +167,7 @@ impl Server for Ours {
     }
 }
 
-/// The script with our servers.
+/// Runs the script on our servers.
 pub fn run(seed: u64, mistake: Mistake) -> Seen {
     assert!(MS == Micros::ms(1).0);
     Net::new(seed, (0..SERVERS).map(|id| Ours::new(id, seed, mistake)).collect()).run()

@@ -1,4 +1,4 @@
-//! Theirs, on the network of the test: its state machine and its snapshots are the embedder's, so they are here.
+//! Adapts raft-rs to the test's [`Server`] interface, with the state machine and snapshots that it leaves to its user.
 
 use std::collections::BTreeMap;
 
@@ -9,18 +9,18 @@ use raft::{Config, INVALID_ID, RawNode, SnapshotStatus, StateRole, Storage};
 
 use super::{COMPACTION, Did, Heard, KEYS, Kind, MS, Net, SERVERS, Seen, Server};
 
-/// It counts time in ticks.
+/// The length of a raft-rs tick.
 const TICK: u64 = 10 * MS;
 
 struct Theirs {
     node: RawNode<MemStorage>,
     config: Config,
-    /// Its disk: log, term, vote.
+    /// The persistent log, term and vote.
     store: MemStorage,
     due: u64,
-    /// The state machine: at which index it did which proposal. What stands before the log's first entry is on its disk.
+    /// The state machine, as (index, proposal) pairs. Those before the log's first index survive a restart.
     applied: Vec<(u64, u64)>,
-    /// What it has put into its log as a leader, and in which term.
+    /// The term in which this server, as leader, appended each proposal.
     taken: BTreeMap<u64, u64>,
     did: Did<Message>,
 }
@@ -29,7 +29,6 @@ fn logger() -> slog::Logger {
     slog::Logger::root(slog::Discard, slog::o!())
 }
 
-/// Proposals as bytes, in snapshots.
 fn packed(applied: &[(u64, u64)]) -> Vec<u8> {
     applied.iter().flat_map(|(index, number)| [index.to_be_bytes(), number.to_be_bytes()]).flatten().collect()
 }
@@ -40,8 +39,7 @@ fn unpacked(bytes: &[u8]) -> Vec<(u64, u64)> {
 }
 
 impl Theirs {
-    /// `patience` in ticks: it draws from a generator that has no seed, so each server has a time-out of its own instead,
-    /// drawn here.
+    /// raft-rs randomizes election timeouts with an unseeded RNG, so each server gets a distinct fixed timeout instead.
     fn new(id: usize, patience: usize) -> Theirs {
         let config = Config {
             id: id as u64 + 1,
@@ -59,7 +57,7 @@ impl Theirs {
         let store = MemStorage::new_with_conf_state(ConfState::from((voters, Vec::new())));
         let node = RawNode::new(&config, store.clone(), &logger()).expect("the settings are in order");
         let did = Did { sent: Vec::new(), told: Vec::new() };
-        // They have not all been started at the same instant.
+        // Stagger the servers' ticks.
         let due = TICK + id as u64 * MS;
         Theirs { node, config, store, due, applied: Vec::new(), taken: BTreeMap::new(), did }
     }
@@ -87,17 +85,17 @@ impl Theirs {
         }
     }
 
-    /// Does what it wants to have done, in the order that its manual gives.
+    /// Processes each `Ready` in the order that the raft-rs documentation prescribes.
     fn did(&mut self) -> Did<Message> {
         while self.node.has_ready() {
             let mut ready = self.node.ready();
             self.send(ready.take_messages());
             if *ready.snapshot() != Snapshot::default() {
-                self.store.wl().apply_snapshot(ready.snapshot().clone()).expect("it is newer");
+                self.store.wl().apply_snapshot(ready.snapshot().clone()).expect("the snapshot is newer than the log");
                 self.applied = unpacked(&ready.snapshot().data);
             }
             self.apply(ready.take_committed_entries());
-            self.store.wl().append(ready.entries()).expect("it follows");
+            self.store.wl().append(ready.entries()).expect("the entries follow the log");
             if let Some(state) = ready.hs() {
                 self.store.wl().set_hardstate(state.clone());
             }
@@ -112,7 +110,7 @@ impl Theirs {
         }
         let (first, applied) = (self.store.first_index().expect("in memory"), self.node.raft.raft_log.applied);
         if applied >= first + COMPACTION {
-            self.store.wl().compact(applied).expect("it has that");
+            self.store.wl().compact(applied).expect("the applied index is in the log");
         }
         std::mem::replace(&mut self.did, Did { sent: Vec::new(), told: Vec::new() })
     }
@@ -129,7 +127,7 @@ impl Server for Theirs {
         self.did()
     }
     fn hear(&mut self, _: u64, _: usize, message: Message) -> Did<Message> {
-        // It says by an error that a message is of no use.
+        // An error only means that the message was ignored.
         let _ = self.node.step(message);
         self.did()
     }
@@ -141,7 +139,7 @@ impl Server for Theirs {
         } else if self.applied.iter().any(|(_, done)| *done == number) {
             self.did.told.push((number, Heard::Done));
         } else if self.taken.get(&number) != Some(&term) {
-            // While it hands over it takes nothing in.
+            // Proposals are dropped during a leadership transfer.
             match self.node.propose(Vec::new(), number.to_be_bytes().to_vec()) {
                 Ok(()) => drop(self.taken.insert(number, term)),
                 Err(_) => self.did.told.push((number, Heard::Elsewhere(None))),
@@ -168,7 +166,7 @@ impl Server for Theirs {
         &self.applied
     }
     fn read(&self, key: u64) -> Option<u64> {
-        // Where something stands in the log twice, it is done once.
+        // A proposal that is in the log twice takes effect once.
         let first = |at: usize| !self.applied[..at].iter().any(|(_, other)| *other == self.applied[at].1);
         let of_key = (0..self.applied.len()).filter(|at| self.applied[*at].1 % KEYS == key && first(*at));
         of_key.last().map(|at| self.applied[at].1)
@@ -182,7 +180,7 @@ impl Server for Theirs {
     }
 }
 
-/// The script with their servers.
+/// Runs the script on raft-rs servers.
 pub fn run(seed: u64) -> Seen {
     let mut luck = Stream::new(seed, Purpose::Load(0));
     let mut patience: Vec<usize> = (15..30).collect();

@@ -1,5 +1,5 @@
 //! Helpers that run a modified built-in scenario and compare its metrics with a formula.
-#![allow(dead_code, reason = "no test uses all of it")]
+#![allow(dead_code, reason = "no test binary uses all of these")]
 
 use std::collections::BTreeMap;
 use std::rc::Rc;
@@ -80,6 +80,6 @@ pub fn every_way_takes(whole: &mut Table, span: &str) {
 
 #[track_caller]
 pub fn near(what: &str, found: f64, expected: f64, tolerance: f64) {
-    println!("{what}: {found:.4}, by the formula {expected:.4}");
-    assert!((found - expected).abs() <= tolerance, "{what}: {found} and not {expected} ± {tolerance}");
+    println!("{what}: {found:.4}, expected {expected:.4}");
+    assert!((found - expected).abs() <= tolerance, "{what}: {found}, expected {expected} ± {tolerance}");
 }

@@ -31,7 +31,7 @@ pub fn compare(name: &str, accepted: &str, found: &str) {
 }
 
 #[cfg(not(target_arch = "wasm32"))]
-#[expect(clippy::disallowed_methods, reason = "accepting is writing a file because a person asked for it")]
+#[expect(clippy::disallowed_methods, reason = "the user asked to update the golden files")]
 fn update(name: &str, found: &str) -> bool {
     let wanted = std::env::var_os("UPDATE_GOLDEN").is_some_and(|value| !value.is_empty() && value != "0");
     if wanted {

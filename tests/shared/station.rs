@@ -1,7 +1,7 @@
 //! A fixture with one server and its clients. Every link takes 100 ms.
 
 /// Builds a document. The server `s` is configured by `machine`, and the clients `a`, `b`, … by their own settings.
-/// Each cue is a time in milliseconds and its actions.
+/// Each trigger is a time in milliseconds and its actions.
 pub fn station(machine: &str, askers: &[String], cues: &[(u64, &str)]) -> String {
     let mut text = "name = 'station'\ntitle = 'A station'\nlength = '20s'\nchecks = ['messages']\n".to_owned();
     for (name, config) in ('a'..).zip(askers) {

@@ -22,7 +22,7 @@ fn luck(seed: u64) -> Stream {
     Stream::new(seed, Purpose::Faults)
 }
 
-/// The number of random histories per model; a release build can afford more.
+/// The number of random histories per model.
 const HISTORIES: u64 = 24_000;
 
 fn agree(model: Model) {
@@ -33,19 +33,19 @@ fn agree(model: Model) {
         let expected = brute_force(model, &calls);
         held += u64::from(expected);
         match verdict(model, &calls) {
-            Verdict::Holds => assert!(expected, "{model:?} {number}: found an order where there is none: {calls:#?}"),
+            Verdict::Holds => assert!(expected, "{model:?} {number}: accepted a non-linearizable history: {calls:#?}"),
             Verdict::Violated(violation) => {
-                assert!(!expected, "{model:?} {number}: found no order where there is one: {violation:#?} {calls:#?}");
+                assert!(!expected, "{model:?} {number}: rejected a linearizable history: {violation:#?} {calls:#?}");
                 assert!(!violation.operations.is_empty() && violation.operations.len() <= calls.len());
                 // The counterexample must be a violation on its own.
                 let broken = shrunk::is_broken(model, &violation);
                 assert_eq!(broken, Some(true), "{model:?} {number}: {violation:#?} of {calls:#?}");
             }
-            Verdict::Unknown(_) => panic!("{model:?} {number}: nothing was found: {calls:#?}"),
+            Verdict::Unknown(_) => panic!("{model:?} {number}: inconclusive: {calls:#?}"),
         }
     }
     let share = held as f64 / HISTORIES as f64;
-    assert!((0.2..=0.8).contains(&share), "{model:?}: {share} of the histories hold");
+    assert!((0.2..=0.8).contains(&share), "{model:?}: {share} of the histories are linearizable");
 }
 
 #[test]
@@ -91,11 +91,11 @@ fn highly_concurrent_histories_with_duplicates_agree_with_brute_force() {
             let expected = brute_force(model, &calls);
             held += u64::from(expected);
             let found = verdict(model, &calls);
-            assert!(!matches!(found, Verdict::Unknown(_)), "{model:?} {number}: nothing was found: {calls:#?}");
+            assert!(!matches!(found, Verdict::Unknown(_)), "{model:?} {number}: inconclusive: {calls:#?}");
             assert_eq!(found == Verdict::Holds, expected, "{model:?} {number}: {found:#?} of {calls:#?}");
         }
         let share = held as f64 / count as f64;
-        assert!((0.2..=0.8).contains(&share), "{model:?}: {share} of the histories hold");
+        assert!((0.2..=0.8).contains(&share), "{model:?}: {share} of the histories are linearizable");
     }
 }
 
@@ -138,7 +138,7 @@ fn plans() -> Vec<(&'static str, Plan)> {
         ("queue, unique, growing", Plan { model: Model::Queue, processes: 20, reads: 40, ..plan }),
         ("list-append", Plan { model: Model::ListAppend, processes: 20, reads: 5, ..plan }),
         (
-            "list-append, 20 keys, values again",
+            "list-append, 20 keys, repeated values",
             Plan { model: Model::ListAppend, keys: 20, values: 100, reads: 30, ..plan },
         ),
         ("set with reads", Plan { model: Model::Set, values: 20, processes: 3, calls: 10_000, infos: 0, ..plan }),
@@ -153,7 +153,7 @@ fn large_histories_hold_until_something_is_spoiled() {
         let found = verdict(plan.model, &calls);
         assert!(found == Verdict::Holds, "{name}: {found:#?}");
         let told = spoil_late(&mut calls, &mut luck);
-        let Verdict::Violated(violation) = verdict(plan.model, &calls) else { panic!("{name}: holds with {told}") };
+        let Verdict::Violated(violation) = verdict(plan.model, &calls) else { panic!("{name}: still linearizable with {told}") };
         assert!(violation.operations.len() < 200, "{name}: {told}: {violation:#?}");
     }
 }
@@ -182,8 +182,8 @@ fn large_histories_of_equal_values_are_decided() {
 
 /// Histories of 50,000 calls per model, with few and many processes, in which 1% of calls never return.
 #[test]
-#[ignore = "takes minutes, and prints what it took: docs/import.md has the table"]
-#[expect(clippy::disallowed_types, reason = "it measures")]
+#[ignore = "takes minutes; prints the timings for docs/performance.md"]
+#[expect(clippy::disallowed_types, reason = "the benchmark reads the wall clock")]
 fn how_long_large_histories_take() {
     let plan = Plan {
         model: Model::Register,
@@ -196,16 +196,16 @@ fn how_long_large_histories_take() {
         reads: 50,
     };
     let kinds = [
-        ("register, each value once", Plan { ..plan }),
+        ("register, unique", Plan { ..plan }),
         ("register, 5 values", Plan { values: 5, ..plan }),
-        ("cas-register, each value once", Plan { model: Model::CasRegister, ..plan }),
+        ("cas-register, unique", Plan { model: Model::CasRegister, ..plan }),
         ("cas-register, 5 values", Plan { model: Model::CasRegister, values: 5, ..plan }),
         ("kv, 100 keys", Plan { model: Model::Kv, keys: 100, values: 5, ..plan }),
-        ("queue, each value once", Plan { model: Model::Queue, reads: 52, ..plan }),
+        ("queue, unique", Plan { model: Model::Queue, reads: 52, ..plan }),
         ("queue, 50 values", Plan { model: Model::Queue, values: 50, reads: 52, ..plan }),
         ("queue, 50 values, growing", Plan { model: Model::Queue, values: 50, reads: 45, ..plan }),
         ("list-append, 1 in 100 reads", Plan { model: Model::ListAppend, reads: 1, ..plan }),
-        ("set with remove, 100 values, read whole", Plan { model: Model::Set, values: 100, reads: 20, ..plan }),
+        ("set with remove, 100 values, full reads", Plan { model: Model::Set, values: 100, reads: 20, ..plan }),
     ];
     for (name, plan) in kinds {
         for processes in [5, 20, 50] {

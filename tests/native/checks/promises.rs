@@ -54,14 +54,14 @@ fn violation_uses_the_documents_text_and_lists_each_fact_once() {
     run.run_until(secs(3), &mut ());
     run.act(&kill("server-1"), &mut ()).expect("it runs");
     let records = until(&mut run, secs(8));
-    let broken = run.violations().first().expect("whoever it was working for is refused");
-    let (title, facts) = broken.told.split_once(" is violated: ").expect("what, and why");
+    let broken = run.violations().first().expect("requests in progress fail");
+    let (title, facts) = broken.told.split_once(" is violated: ").expect("a title and its conditions");
     assert!(title.starts_with("“No request fails") && title.ends_with("been up at all times”"), "{title}");
     let facts: Vec<&str> = facts.split("; ").collect();
     assert!(facts[0].starts_with("failed: ") && facts[0].ends_with(" over the last 5s"), "{facts:?}");
     assert_eq!(facts[1..], ["server-2 and server-3 are up", "address-1 is up"]);
     // The violation points to a failed request, not to the most recent event.
-    let by = records.iter().find(|record| record.id == broken.record).expect("it was kept");
+    let by = records.iter().find(|record| record.id == broken.record).expect("the record is in the log");
     assert!(matches!(by.what, What::Measure { name: "failed of class 0", .. }), "{by:?}");
 }
 
@@ -71,18 +71,18 @@ fn invariant_violation_is_reported_once_until_it_recovers() {
     run.run_until(secs(5), &mut ());
     run.act(&kill("sender-1"), &mut ()).expect("it runs");
     run.run_until(secs(6), &mut ());
-    assert_eq!(run.broken(), 0, "the other one is up");
+    assert_eq!(run.broken(), 0, "the other sender is up");
     let mut records = Vec::new();
     run.act(&kill("sender-2"), &mut records).expect("it runs");
-    let crash = records.iter().find(|record| matches!(record.what, What::Crashed { .. })).expect("it crashed").id;
+    let crash = records.iter().find(|record| matches!(record.what, What::Crashed { .. })).expect("a crash record").id;
     let [broken] = &run.violations()[..] else { panic!("{:?}", run.violations()) };
     assert_eq!((&*broken.check, broken.at, broken.record), ("a-sender", secs(6), crash));
     assert_eq!(&*broken.told, "“a-sender” is violated: no node of senders is up");
     assert!(broken.evidence.contains(&crash));
     run.run_until(secs(20), &mut ());
-    assert_eq!(run.broken(), 1, "replacements are up: it holds again");
+    assert_eq!(run.broken(), 1, "the property holds again once replacements are up");
     run.act(&kill("senders"), &mut ()).expect("they run");
-    assert_eq!(run.broken(), 2, "a second time is a breach of its own");
+    assert_eq!(run.broken(), 2, "a second outage is a separate violation");
     // The property does not apply after its interval.
     run.run_until(secs(61), &mut ());
     run.act(&kill("senders"), &mut ()).expect("they run");
@@ -112,7 +112,7 @@ fn single_event_violation_is_detected_at_that_event() {
     let [broken] = &run.violations()[..] else { panic!("{:?}", run.violations()) };
     assert_eq!(broken.at, run.world.now());
     assert!(broken.told.ends_with("history-1 and history-2 are primary"), "{}", broken.told);
-    assert!(broken.evidence.len() >= 2, "one record for each of the two: {:?}", broken.evidence);
+    assert!(broken.evidence.len() >= 2, "one record per primary: {:?}", broken.evidence);
 }
 
 const REPLACED: &str = r#"[{"eventually": {"name": "replaced", "within": "5s",
@@ -166,7 +166,7 @@ fn deadline_expires_without_further_events() {
     let [broken] = &run.violations()[..] else { panic!("{:?}", run.violations()) };
     assert_eq!(broken.at, secs(3));
     assert_eq!(&*broken.told, "“crash” did not become true within 3s of the start: “crashed” occurred 0 times");
-    assert_eq!(run.given(), [(0, secs(3))], "a cue that waits for it is given then");
+    assert_eq!(run.given(), [(0, secs(3))], "the trigger fires at the violation");
     assert_eq!(run.next_at(), None);
     // Seeking to before the violation, to it and back across it all work.
     let mut timeline = Timeline::new(document, 1, Vec::new()).expect("it has no problems");
@@ -184,7 +184,7 @@ fn startup_property_is_satisfied_once() {
     let mut run = run(chat(checks), 1);
     run.run_until(secs(10), &mut ());
     let broken: Vec<&str> = run.violations().iter().map(|broken| &*broken.check).collect();
-    assert_eq!(broken, ["seven"], "there are six");
+    assert_eq!(broken, ["seven"], "there are only 6 clients");
 }
 
 #[test]
@@ -244,7 +244,7 @@ fn properties_round_trip_and_errors_have_a_location() {
     let again: Vec<CheckRule> =
         schema::read(&Tree::from_json(&schema::json(&checks)).expect("JSON")).expect("what was written");
     assert_eq!(again, checks);
-    assert!(schema::json(&checks).ends_with(r#","chat"]"#), "a name alone stays a word");
+    assert!(schema::json(&checks).ends_with(r#","chat"]"#), "a named check is written as a string");
     assert!(CheckRule::names().contains(&"always"));
     let told = |checks: &str| {
         let mut document = builtin("chat").expect("it is there");
@@ -285,7 +285,7 @@ fn properties_round_trip_and_errors_have_a_location() {
     }
 }
 
-// Sums.
+// Conservation checks.
 
 /// A record of a queue at node 1.
 fn at_queue(id: u64, what: What) -> Record {
@@ -333,7 +333,7 @@ fn queue_conservation_holds_after_every_event() {
     let twice: &[&[(&str, u64)]] =
         &[&arrive(1), &[("completed", 1), ("in the system", 0)], &[("completed", 1), ("in the system", 0)]];
     let found = judged(&exact, forgets);
-    assert_eq!(found.len(), 1, "told once as long as it lasts");
+    assert_eq!(found.len(), 1, "an ongoing violation is reported once");
     assert_eq!(&*found[0].told, "arrived is 3, but completed + refused + timed out is 0, in the system 2");
     assert_eq!((found[0].record, &found[0].evidence[..]), (RecordId(5), &[2, 3, 4, 5].map(RecordId)[..]));
     assert_eq!(judged(&exact, twice).len(), 1);
@@ -354,7 +354,7 @@ fn acknowledgments_never_exceed_messages_sent() {
     assert!(run.broken() > 0);
 }
 
-// Messages.
+// The message conservation check.
 
 fn messages() -> Box<dyn Check> {
     (CHECKS.iter().find(|kind| kind.name == "messages").expect("it is there").make)()
@@ -407,13 +407,13 @@ fn lost_duplicated_or_forged_messages_violate_conservation() {
         let swallowed = [&records[..at], &records[at + 1..]].concat();
         let found = judge(&swallowed);
         assert!(found.len() == 1 && found[0].told.contains("are in flight instead of"), "{found:?}");
-        assert_eq!(found[0].evidence[0], records[at].cause, "it names the message");
+        assert_eq!(found[0].evidence[0], records[at].cause, "the evidence names the message");
         let doubled = [&records[..=at], &records[at..]].concat();
         let found = judge(&doubled);
         assert!(found.len() == 1 && found[0].told.contains("but that message was not in flight"), "{found:?}");
         let mut strange = records.clone();
         strange[at].cause = RecordId(0);
-        assert_eq!(judge(&strange).len(), 2, "one that was never sent, and one that never came");
+        assert_eq!(judge(&strange).len(), 2, "one message was never sent, and one never arrived");
     }
 }
 
@@ -447,7 +447,7 @@ fn too_many_pending_deadlines_are_inconclusive_unless_coalesced() {
         assert_eq!(
             figure.standing(Time::ZERO).unknown,
             u64::from(judged == Judged::Unknown),
-            "a figure tells its page"
+            "an embed reports the verdict to its host page"
         );
     }
 }

@@ -58,7 +58,7 @@ fn single_store_is_linearizable_under_crashes() {
         assert_eq!(run.violations()[..], []);
         let (called, done) = (steps(&records, Step::Invoke), steps(&records, Step::Ok));
         assert!(done > 800 && called < done + steps(&records, Step::Info) + 20, "{done} of {called}");
-        assert!(steps(&records, Step::Info) > 20, "some answers never came");
+        assert!(steps(&records, Step::Info) > 20, "some operations time out");
     }
 }
 
@@ -70,7 +70,7 @@ fn acknowledging_before_fsync_violates_linearizability() {
         run.broken() > 0
     });
     let found = found.count();
-    assert!(found >= 3, "a crash must fall between answer and disk: {found} of 6");
+    assert!(found >= 3, "a crash must fall between the response and the fsync: {found} of 6 seeds");
 }
 
 #[test]
@@ -84,7 +84,7 @@ fn async_replication_violates_linearizability_with_evidence() {
     assert!(broken.evidence.contains(&broken.record) && broken.evidence.len() >= 3, "{broken:?}");
     let shown: Vec<&Record> = records.iter().filter(|record| broken.evidence.contains(&record.id)).collect();
     assert!(shown.iter().all(|record| matches!(record.what, What::Fact(Fact::Operation { .. }))));
-    let last = shown.iter().find(|record| record.id == broken.record).expect("the one that fits nowhere");
+    let last = shown.iter().find(|record| record.id == broken.record).expect("the non-linearizable operation");
     assert_eq!((last.at, last.node), (broken.at, broken.node));
     // If all clients use the same store, there is no violation: the others are only replicas.
     let (run, _) = troubled(document(2, CLIENT, "{}"), 1);
@@ -102,7 +102,7 @@ fn the_verdict_survives_time_travel() {
     for second in [9, 1, 5, 9] {
         timeline.seek(Cursor { at: Time(second * 1_000_000), steps: None });
         let told = timeline.run().violations();
-        assert_eq!(told.is_empty(), second < 2, "it is judged at the end of each window");
+        assert_eq!(told.is_empty(), second < 2, "the history is checked at the end of each window");
     }
     assert_eq!(timeline.run().violations(), run.violations());
     assert_eq!(timeline.run().digest(), run.digest());
@@ -118,7 +118,7 @@ fn client_parameters_apply_to_the_next_operation() {
     run.act(&set(20.0), &mut records).expect("it can be set");
     run.run_until(Time(6_000_000), &mut records);
     let called = steps(&records, Step::Invoke);
-    assert!((200..420).contains(&called), "six clients, three seconds, up to twenty a second: {called}");
+    assert!((200..420).contains(&called), "6 clients × 3 s × up to 20 per second: {called}");
 }
 
 #[test]
@@ -132,8 +132,8 @@ fn client_retries_reach_a_live_store() {
         assert_eq!(run.violations()[..], []);
         (steps(&records, Step::Ok), steps(&records, Step::Info))
     };
-    assert_eq!(reads(1).0, 0, "the first is dead, and no other is asked");
+    assert_eq!(reads(1).0, 0, "without retries, every read goes to the crashed store");
     let (ok, unknown) = reads(3);
     // Every third attempt goes to the dead store again, and some messages to the other store are lost.
-    assert!(ok > 200 && unknown < ok / 10, "the second answers: {ok}, {unknown} unanswered");
+    assert!(ok > 200 && unknown < ok / 10, "retries reach the second store: {ok} succeeded, {unknown} timed out");
 }

@@ -1,5 +1,5 @@
 //! End-to-end tests of the command line: output, error messages and exit status.
-#![expect(clippy::disallowed_methods, reason = "a test of the command line writes the files that it is to read")]
+#![expect(clippy::disallowed_methods, reason = "the tests write input files")]
 
 use std::process::{Command, Output, Stdio};
 
@@ -42,7 +42,7 @@ fn faultline(arguments: &[&str]) -> Output {
 
 fn fed(arguments: &[&str], input: &str) -> Output {
     let (output, read) = binary::fed(arguments, input);
-    read.expect("it reads");
+    read.expect("the command reads all of its input");
     output
 }
 
@@ -195,7 +195,6 @@ fn documents_come_from_files_and_from_standard_input() {
     let from_pipe = json(&fed(&["run", "-", "--json"], PAIR));
     assert_eq!(from_file["digest"], from_pipe["digest"]);
     assert!(said(&faultline(&["check", path])).contains("no errors"));
-    // A program that says which of two documents it means is wrong before anything runs.
     assert!(complained(&["run", &format!("{path}x")]).contains("there is no file"));
     std::fs::remove_dir_all(&folder).unwrap();
 }
@@ -339,7 +338,7 @@ fn link_round_trips_the_run_and_time() {
     let start = said(&faultline(&["link", "chat"])).trim().to_owned();
     assert_eq!(start, "1.chat");
     let link = said(&faultline(&["link", "chat", "--seed", "9", "--set", "rate=2", "--at", "4s"])).trim().to_owned();
-    assert!(!link.contains(".play"), "a moment stands still unless asked: {link}");
+    assert!(!link.contains(".play"), "a link opens paused by default: {link}");
     let back = json(&faultline(&["link", &link]));
     assert_eq!(back["playing"], false);
     let known = [
@@ -369,7 +368,7 @@ fn link_round_trips_the_run_and_time() {
     ];
     assert_eq!(keys(&back), known);
     assert_eq!((&back["name"], &back["seed"], &back["cursor"]["at"]), (&"chat".into(), &"9".into(), &"4s".into()));
-    // The run that the link leads to is the run that it was made from, whichever way it is given.
+    // The link reproduces the run, whether it is given as a fragment or as a URL.
     let run = json(&faultline(&["run", "chat", "--seed", "9", "--set", "rate=2", "--until", "4s", "--json"]));
     assert_eq!(back["digest"], run["digest"]);
     for address in [link.clone(), format!("#{link}"), format!("https://example.org/page#{link}")] {
@@ -443,7 +442,7 @@ fn export_writes_third_party_formats() {
         let arguments = ["export", "chat", "--format", format, "--from", "500ms", "--to", "2s"];
         let (one, other) = (faultline(&arguments), faultline(&arguments));
         assert!(said(&one).starts_with(begins), "{format}");
-        assert_eq!(said(&one), said(&other), "the same input, the same bytes");
+        assert_eq!(said(&one), said(&other), "exports are deterministic");
         let path = std::env::temp_dir().join(format!("faultline-export-{}-{format}", std::process::id()));
         let path = path.to_str().expect("a path in UTF-8");
         let to_file = faultline(&[&arguments[..], &["--out", path]].concat());
@@ -526,7 +525,7 @@ fn run_is_verified_against_replay_and_another_build() {
     assert!(said(&same).starts_with(&format!("identical: {} lines", said(&records).lines().count())));
 
     std::fs::write(path, said(&records).replace(" → ", " to ")).expect("there is room for it");
-    assert_eq!(said(&faultline(&against)), said(&same), "other words are the same run");
+    assert_eq!(said(&faultline(&against)), said(&same), "event text is not compared");
 
     // Another build in which one message took a little longer.
     let place = said(&records).lines().position(|line| line.contains("\"kind\":\"arrived\"")).unwrap();

@@ -1,6 +1,6 @@
 //! Operation costs: exact counts from the papers, an independent count, and the effect of a crash on clients where
 //! it can be calculated by hand. Most expectations are in the files in `tests/cost`.
-#![expect(clippy::disallowed_methods, reason = "it reads and writes files")]
+#![expect(clippy::disallowed_methods, reason = "the tests read and write files")]
 
 use std::process::{Command, Output};
 use std::rc::Rc;
@@ -28,7 +28,7 @@ fn said(output: &Output) -> String {
 fn figures(arguments: &[&str]) -> Vec<Value> {
     let output = metered(arguments);
     let sheets: Value = serde_json::from_slice(&output.stdout).unwrap_or_else(|_| panic!("{}", said(&output)));
-    let sheets = sheets.as_array().expect("a list of sheets").clone();
+    let sheets = sheets.as_array().expect("a list of suites").clone();
     sheets.iter().flat_map(|sheet| sheet["cases"].as_array().expect("cases").clone()).collect()
 }
 
@@ -38,7 +38,7 @@ fn figure(case: &Value, key: &str) -> f64 {
 
 #[test]
 fn every_cost_suite_meets_its_expectations() {
-    // The sheet with five servers repeats the protocols of the one with three, so only `make test-long` has it.
+    // The suite with five servers repeats the protocols of the one with three, so only `make test-long` has it.
     let paths = std::fs::read_dir(FOLDER).expect(FOLDER).map(|entry| entry.expect("an entry").path());
     let paths = paths.filter(|path| quick_or_long(!path.ends_with("servers-5.toml"), true));
     let sheets: Vec<String> = paths.map(|path| path.display().to_string()).collect();
@@ -60,12 +60,12 @@ fn message_and_write_counts_match_the_papers() {
         let cases = figures(&[&format!("{FOLDER}/servers-{n}.toml"), "--seeds", "2", "--json"]);
         let case = |name: &str| {
             let found = cases.iter().find(|case| case["name"].as_str().is_some_and(|other| other.starts_with(name)));
-            found.unwrap_or_else(|| panic!("there is {name}"))
+            found.unwrap_or_else(|| panic!("no case named {name}"))
         };
         let raft = case("Raft, reads by index");
         // Ongaro and Ousterhout 2014, figure 2: AppendEntries to each of the others, and its reply.
         assert_eq!(figure(raft, "write.messages"), 2.0 + 2.0 * (n - 1.0));
-        assert_eq!(figure(raft, "write.disk-writes"), n, "each puts the entry on its disk");
+        assert_eq!(figure(raft, "write.disk-writes"), n, "every server persists the entry");
         // §8: a read exchanges heartbeats with a majority first; they go to everyone.
         assert_eq!(figure(raft, "read.messages"), 2.0 + 2.0 * (n - 1.0));
         assert_eq!(figure(raft, "read.disk-writes"), 0.0);
@@ -73,11 +73,11 @@ fn message_and_write_counts_match_the_papers() {
         assert_eq!(figure(raft, "idle.messages"), 20.0 * (n - 1.0));
         for kept in ["asynchronous", "synchronous"] {
             let copies = case(&format!("Primary and backups, {kept}"));
-            // A backup that is slow is forwarded the write again: never less, and seldom more.
+            // A write is occasionally retransmitted to a slow backup, so the count can be slightly higher.
             let more = figure(copies, "write.messages") - (2.0 + 2.0 * (n - 1.0));
             assert!((0.0..0.6).contains(&more), "{kept}: {more}");
             assert_eq!(figure(copies, "write.disk-writes"), n);
-            assert_eq!(figure(copies, "read.messages"), 2.0, "the primary knows");
+            assert_eq!(figure(copies, "read.messages"), 2.0, "the primary serves reads locally");
         }
         let trips = |name: &str, key: &str| (figure(case(name), key) * 1e6).round() / 1e6;
         assert_eq!(trips("Raft", "write.round-trips"), 2.0);
@@ -137,30 +137,30 @@ fn lease_costs_3_messages_and_a_write_and_renewal_2_messages() {
     let of = |key: &str| cases.iter().map(|case| figure(case, key)).collect::<Vec<_>>();
     assert_eq!(of("write.messages"), [4.0, 4.0, 7.0, 7.0, 9.0]);
     assert_eq!(of("write.disk-writes"), [2.0, 2.0, 3.0, 3.0, 3.0]);
-    // The service is away for 2 s, starts for 0.3 s, and waits for a lease of 2 s that it does not remember, and a
-    // little more for clocks.
+    // The lock service is down for 2 s and starts in 0.3 s. It then waits out any 2 s lease that it has forgotten,
+    // plus a margin for clock drift.
     for place in [2, 3] {
         let recovers = figure(&cases[place], "recover.p50");
         assert!((4300.0..4500.0).contains(&recovers), "{recovers}");
     }
     let without = figure(&cases[1], "recover.max");
-    assert!(without < 300.0, "who asks for no lock does not notice: {without}");
+    assert!(without < 300.0, "clients that need no lock are unaffected: {without}");
 }
 
-/// Send, Send, Append, and back Appended, Accepted, Accepted; Deliver to the gateway, and to both; and what the history
-/// does among itself: AppendEntries and its reply with each of two others, or Forward and Forwarded.
+/// The 9 messages are Send, Send, Append, Appended, Accepted, Accepted and 3 Delivers. Replication adds AppendEntries
+/// and its reply for each of two followers, or Forward and Forwarded for one backup.
 #[test]
 fn chat_message_costs_9_messages_plus_replication() {
     let cases = figures(&[&format!("{FOLDER}/chat.toml"), "--seeds", "2", "--json"]);
     assert_eq!(cases.len(), 2);
     for (case, messages, servers) in [(&cases[0], 9.0 + 4.0, 3.0), (&cases[1], 9.0 + 2.0, 2.0)] {
-        // Two that come together share one; a gap on a screen, which mostly closes by itself, asks for what is missing.
+        // Batching saves a few messages, and clients that fetch a gap in their history add a few.
         let off = figure(case, "write.messages") - messages;
         assert!(off.abs() < 0.1, "{off}");
         let more = figure(case, "write.disk-writes") - 4.0 - servers;
-        assert!(more.abs() < 0.01, "the devices' four, and the history's: {more}");
+        assert!(more.abs() < 0.01, "4 client writes, plus one per history server: {more}");
         let trips = figure(case, "write.round-trips");
-        assert!((4.0..4.05).contains(&trips), "eight messages follow one another: {trips}");
+        assert!((4.0..4.05).contains(&trips), "the critical path has 8 messages: {trips}");
     }
 }
 
@@ -197,7 +197,7 @@ count = 4
 within = "100ms"
 "#;
 
-/// Writes a sheet, and measures it.
+/// Writes a suite to a temporary file and runs `faultline cost` on it.
 fn sheet(name: &str, text: &str, arguments: &[&str]) -> Output {
     let folder = std::env::temp_dir().join(format!("faultline-cost-{}-{name}", std::process::id()));
     std::fs::create_dir_all(&folder).expect("a folder");
@@ -289,7 +289,7 @@ fn same_seeds_give_identical_output() {
     assert!(!first.is_empty() && first == once(), "{}", String::from_utf8_lossy(&first));
 }
 
-/// One client of Raft, one write at a time, in constant time.
+/// A Raft cluster with constant delays and one client that sends one write at a time.
 const ALONE: &str = r#"
 name = "alone"
 title = "Alone"

@@ -67,7 +67,7 @@ fn json_output_has_the_same_verdict() {
     let read: serde_json::Value = serde_json::from_slice(&output.stdout).expect("JSON");
     assert_eq!((&read["verdict"], &read["operations"]), (&"violated".into(), &3.into()));
     let shown = read["violation"]["operations"].as_array().expect("operations");
-    assert!(shown.len() <= 3 && shown[read["violation"]["stuck"].as_u64().expect("a place") as usize]["returned"] == 5);
+    assert!(shown.len() <= 3 && shown[read["violation"]["stuck"].as_u64().expect("an index") as usize]["returned"] == 5);
 }
 
 #[test]
@@ -191,7 +191,7 @@ fn string_or_list_type_is_inferred_per_key() {
         (&[("x", "write", "[]"), ("y", "write", "\"a\""), ("y", "append", "\"b\""), ("y", "read", "\"ab\"")][..], 0),
         (&[("x", "append", "\"b\""), ("x", "read", "[\"b\"]"), ("y", "append", "\"b\""), ("y", "read", "\"b\"")], 0),
         (&[("y", "write", "\"a\""), ("y", "append", "\"b\""), ("y", "write", "[1]"), ("y", "read", "[1]")], 0),
-        // What begins with nothing is what the next reader sees, each time anew.
+        // After a key is reset to null, the next read decides its type again.
         (
             &[
                 ("x", "append", "\"a\""),
@@ -235,7 +235,7 @@ fn keys_may_be_embedded_in_values() {
         ),
         ("register", &["0 invoke write [3,1]", "0 ok write [3,1]", "0 invoke read [3,null]", "0 ok read [3,null]"], 1),
         ("register", &["0 invoke write 1", "0 ok write 1", "0 invoke read [3,null]", "0 ok read [3,null]"], 2),
-        // A value that is a pair is no key.
+        // A pair is a plain value if reads are invoked without a key.
         ("register", &["0 invoke write [3,1]", "0 ok write [3,1]", "0 invoke read", "0 ok read [3,1]"], 0),
     ] {
         let (found, told) = answer(model, &lines(events));

@@ -1,5 +1,5 @@
 //! Verdicts and errors for the files in `tests/fixtures/inputs`, each of which stands for a kind of input.
-#![expect(clippy::disallowed_methods, reason = "it reads and writes files")]
+#![expect(clippy::disallowed_methods, reason = "the tests read and write files")]
 
 use std::fs;
 

@@ -1,5 +1,5 @@
 //! What `cargo install` needs from the repository and from the package.
-#![expect(clippy::disallowed_methods, reason = "it reads files")]
+#![expect(clippy::disallowed_methods, reason = "the tests read files")]
 
 use std::fs;
 use std::path::{Path, PathBuf};

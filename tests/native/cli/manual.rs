@@ -4,7 +4,7 @@
 //! under that name. Each line of an `sh` block that calls `faultline` must exit
 //! with 0, or with the status in its comment: `# exits with 1`.
 #![cfg(unix)]
-#![expect(clippy::disallowed_methods, reason = "it reads the manual and runs its commands")]
+#![expect(clippy::disallowed_methods, reason = "the test reads the manual and runs its commands")]
 
 use std::fs;
 use std::path::Path;

@@ -1,5 +1,5 @@
 //! Commands never destroy a file, and users' text stays text in their output.
-#![expect(clippy::disallowed_methods, reason = "it reads and writes files")]
+#![expect(clippy::disallowed_methods, reason = "the tests read and write files")]
 
 use std::fs;
 use std::path::Path;

@@ -1,6 +1,6 @@
-//! Published results, from scenario documents. Each `tests/references/NAME.expect.toml` says what was published about a
-//! document beside it; `faultline validate` runs them and compares. To add one, write these two files: no Rust.
-#![expect(clippy::disallowed_methods, reason = "it reads files")]
+//! Reproduces published results. Each `tests/references/NAME.expect.toml` lists the published values for a scenario in
+//! the same folder, and `faultline validate` compares them with simulation. Adding a reference needs no Rust.
+#![expect(clippy::disallowed_methods, reason = "the tests read files")]
 
 use std::process::{Command, Output};
 use std::rc::Rc;
@@ -22,7 +22,7 @@ fn said(output: &Output) -> String {
     String::from_utf8_lossy(&output.stdout).into_owned()
 }
 
-/// The sidecars: name and content.
+/// Returns the path and content of each expectation file.
 fn sheets() -> Vec<(String, Table)> {
     let entries = std::fs::read_dir(FOLDER).expect(FOLDER);
     let paths = entries.map(|entry| entry.expect("an entry").path());
@@ -53,10 +53,10 @@ fn published_results_are_reproduced() {
 #[test]
 fn every_reference_has_a_source_and_a_negative_case() {
     for (name, sheet) in sheets() {
-        assert!(sheet["source"].as_str().is_some_and(|source| source.len() > 10), "{name} has a source");
+        assert!(sheet["source"].as_str().is_some_and(|source| source.len() > 10), "{name} has no source");
         let cases = sheet["case"].as_array().expect("cases");
         let faulty = |case: &Value| case.get("faulty").and_then(Value::as_bool) == Some(true);
-        assert!(cases.iter().any(faulty), "{name} has a case that shows that it can fail");
+        assert!(cases.iter().any(faulty), "{name} has no negative case");
     }
 }
 
@@ -64,14 +64,14 @@ fn every_reference_has_a_source_and_a_negative_case() {
 fn the_page_shows_every_result() {
     let page =
         std::fs::read_to_string(concat!(env!("CARGO_MANIFEST_DIR"), "/docs/reports/validation.md")).expect("the page");
-    assert!(!page.contains("DIFFERS"), "everything on it agrees");
+    assert!(!page.contains("DIFFERS"), "the report lists a mismatch");
     for (name, sheet) in sheets() {
-        assert!(page.contains(sheet["title"].as_str().expect("a title")), "{name} is on the page");
+        assert!(page.contains(sheet["title"].as_str().expect("a title")), "{name} is missing from the report");
         for case in sheet["case"].as_array().expect("cases") {
             let case = case["name"].as_str().expect("a name");
             assert!(
                 page.contains(case),
-                "{name}: \"{case}\" is on the page; faultline validate --long --markdown writes it"
+                "{name}: \"{case}\" is missing from the report; regenerate it with faultline validate --long --markdown"
             );
         }
     }
@@ -184,7 +184,7 @@ fn tied_requests_execute_only_as_many_copies_as_needed() {
     let worked = |record: &&faultline::model::Record| matches!(record.what, What::Served { took, .. } if took.0 > 0);
     let answered = |record: &&faultline::model::Record| matches!(record.what, What::Measure { name: "sojourn", .. });
     let (worked, answered) = (records.iter().filter(worked).count(), records.iter().filter(answered).count());
-    // Two for each, and up to two for each that is not answered yet.
+    // Two executions per completed request, and up to two per request in progress.
     assert!(answered > 700 && (2 * answered..2 * answered + 8).contains(&worked), "{worked} for {answered}");
 }
 

@@ -1,5 +1,5 @@
 //! `faultline site` generates the posters, pages, gallery cards and search index that the build adds to the bundle.
-#![expect(clippy::disallowed_methods, reason = "it reads files")]
+#![expect(clippy::disallowed_methods, reason = "the tests read files")]
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::fs;
@@ -115,7 +115,7 @@ fn published_pages_have_cards_and_describe_their_embeds() {
         assert_eq!((&png[1..4], &png[16..24]), (&b"PNG"[..], &[0, 0, 4, 176, 0, 0, 2, 118][..]), "1200×630");
         let described: serde_json::Value = serde_json::from_str(&text(&page.join("oembed.json"))).expect("JSON");
         assert_eq!((&described["type"], &described["version"]), (&"rich".into(), &"1.0".into()));
-        let figure = described["html"].as_str().expect("a figure");
+        let figure = described["html"].as_str().expect("the embed's HTML");
         assert!(figure.contains(&format!("src=\"{site}?embed=1#1.{name}\"")), "{figure}");
         assert!(list.contains(&format!("<loc>{site}s/{name}/</loc>")));
     }

@@ -1,6 +1,6 @@
 //! Runs each protocol with many seeds under random faults: its properties hold, and every injected bug is detected.
 //! Each `tests/swarm/NAME.toml` is one suite. Adding a suite needs no Rust.
-#![expect(clippy::disallowed_methods, reason = "it reads files")]
+#![expect(clippy::disallowed_methods, reason = "the tests read files")]
 
 use std::process::{Command, Output};
 
@@ -55,8 +55,8 @@ fn every_suite_has_a_passing_and_a_violating_case() {
     for (name, sheet) in sheets() {
         let cases = sheet["cases"].as_array().expect("cases");
         let breaks = |case: &&Value| case.get("breaks").is_some();
-        assert!(cases.iter().any(|case| breaks(&case)), "{name} has a mistake that is found out");
-        assert!(cases.iter().any(|case| !breaks(&case)), "{name} has a case that holds");
+        assert!(cases.iter().any(|case| breaks(&case)), "{name} has no case with an injected bug");
+        assert!(cases.iter().any(|case| !breaks(&case)), "{name} has no passing case");
     }
 }
 
@@ -92,11 +92,11 @@ fn violation_link_opens_at_the_violation() {
     let folder = std::env::temp_dir().join(format!("faultline-swarm-link-{}", std::process::id()));
     std::fs::create_dir_all(&folder).expect("a folder");
     let file = folder.join("a.toml");
-    let sheet = std::fs::read_to_string(format!("{FOLDER}/chat.toml")).expect("the chat's sheet");
+    let sheet = std::fs::read_to_string(format!("{FOLDER}/chat.toml")).expect("the chat suite");
     std::fs::write(&file, sheet.replace("breaks = \"chat\"\n", "")).expect("it is written");
     let told = said(&swarm(&[&file.display().to_string(), "--only", "acknowledges"]));
     let link = told.lines().map(str::trim).find(|line| line.starts_with("1z")).unwrap_or_else(|| panic!("{told}"));
     let run = Command::new(env!("CARGO_BIN_EXE_faultline")).args(["run", link]).output().expect("the binary runs");
-    assert_eq!(run.status.code(), Some(1), "the promise is broken there: {}", said(&run));
+    assert_eq!(run.status.code(), Some(1), "the link reproduces the violation: {}", said(&run));
     std::fs::remove_dir_all(&folder).expect("it is removed");
 }

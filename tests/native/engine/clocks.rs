@@ -12,7 +12,7 @@ use faultline::trace::clocks::{Clocks, Stamp, is_event};
 use faultline::trace::course::Course;
 use faultline::trace::space_time::past;
 
-/// What the processes of the example do: sends are named by their messages, as are receipts.
+/// An event of the example. Sends and receives carry their message's number.
 #[derive(Clone, Copy)]
 enum Does {
     Send(u32),
@@ -54,7 +54,7 @@ fn example() -> Vec<Record> {
             Does::Send(number) => (RecordId(0), What::Sent { to: NodeId(0), message: message(number), due: at }),
             Does::Receive(number) => {
                 let (cause, from) = sent(number);
-                assert_ne!(cause, RecordId(0), "it was sent before");
+                assert_ne!(cause, RecordId(0), "a message is sent before it is received");
                 (cause, What::Arrived { from, message: message(number), waiting: 0 })
             }
             Does::Internal => (RecordId(0), What::Note("internal".into())),
@@ -79,7 +79,7 @@ fn clocks_match_the_babaoglu_marzullo_example() {
     assert_eq!(vector[2], ["001", "102", "103", "104", "105", "516"]);
 }
 
-/// Some seconds of a built-in scenario under faults drawn from the seed.
+/// Returns the records of 6 s of a built-in scenario under random faults.
 fn troubled(name: &str, seed: u64) -> Vec<Record> {
     let mut document = builtin(name).expect("it is there");
     let plan = r#"{"plan": {"faults": ["kill", "pause", "isolate"], "every": "1s", "repair": "500ms"}}"#;
@@ -116,7 +116,7 @@ fn vector_clocks_characterize_happens_before_in_every_scenario() {
                 before += usize::from(happened);
             }
         }
-        assert!(before > 100 || records.len() < 500, "{name}: something happened before something: {before}");
+        assert!(before > 100 || records.len() < 500, "{name}: only {before} ordered pairs");
     }
 }
 
@@ -131,7 +131,7 @@ fn unstamped_messages_are_detected() {
     assert_eq!(
         (stamps[receipt].of(NodeId(1)), stamps[receipt].of(NodeId(2))),
         (1, 0),
-        "they count from the first there"
+        "the receive does not include the sender's clock"
     );
 }
 
@@ -139,7 +139,7 @@ fn unstamped_messages_are_detected() {
 fn message_inspector_shows_logical_timestamps() {
     let mut player = Player::new(Rc::new(builtin("chat").expect("it is there"))).expect("it has no problems");
     player.dispatch(Action::Seek(Time(3_000_000)));
-    let flight = player.timeline().run().world.flights().last().expect("messages are under way").record;
+    let flight = player.timeline().run().world.flights().last().expect("a message in flight").record;
     let shown = faultline::player::inspector(&player, Target::Flight(flight)).expect("it is there");
     let line = |name: &str| shown.lines.iter().find(|(known, _)| known == name).map(|(_, value)| value.as_str());
     // Compute both independently: the send's causal history counted per node, and its longest chain.

@@ -52,10 +52,10 @@ fn every_message_has_one_span_parented_to_its_sender() {
     assert_eq!(messages.len(), sent.len());
     for (place, span) in spans.iter().enumerate() {
         let above = span.parent.map(|parent| &spans[parent as usize]);
-        assert!(span.parent.is_none_or(|parent| (parent as usize) < place), "a parent stands before its children");
+        assert!(span.parent.is_none_or(|parent| (parent as usize) < place), "a parent precedes its children");
         assert_eq!(span.root, above.map_or(place as u32, |above| above.root));
         let Some(above) = above else { continue };
-        assert_eq!(above.node, span.from, "whoever did the work above sent it");
+        assert_eq!(above.node, span.from, "the parent span's node sent the message");
         assert!(above.sent <= span.sent && span.sent <= span.end);
     }
     for (span, record) in messages.iter().zip(sent) {
@@ -68,7 +68,7 @@ fn every_message_has_one_span_parented_to_its_sender() {
         if let Some(What::Served { waited, took, .. }) = served.map(|served| &served.what) {
             assert_eq!((span.waited, span.served), (*waited, *took));
             let arrived = came.expect("it arrived").at;
-            assert_eq!(arrived + span.waited + span.served, served.expect("it was").at, "the parts are the whole");
+            assert_eq!(arrived + span.waited + span.served, served.expect("it was").at, "queueing and service time add up");
         }
         let lost = records.iter().find(|it| it.cause == record.id && matches!(it.what, What::Lost { .. }));
         if let Some(What::Lost { why, .. }) = lost.map(|lost| &lost.what) {
@@ -76,7 +76,7 @@ fn every_message_has_one_span_parented_to_its_sender() {
         }
     }
     let died = records.iter().filter(|it| matches!(it.what, What::Lost { why: Why::Died, .. })).count();
-    assert!(died > 0, "some died with their receiver");
+    assert!(died > 0, "some messages are lost in their receiver's crash");
     assert!(spans.iter().filter(|span| span.lost == Some(Why::Died)).count() == died);
     assert!(run.world.in_flight() > 0 && messages.iter().any(|span| span.arrived.is_none() && span.lost.is_none()));
 }
@@ -101,7 +101,7 @@ fn critical_path_segments_are_contiguous() {
             assert!(leg.until > leg.from);
             at = leg.until;
         }
-        assert_eq!(at, record.at, "the legs lead from the beginning to the record");
+        assert_eq!(at, record.at, "the segments end at the record");
     }
 }
 
@@ -112,7 +112,7 @@ fn message_is_traced_from_send_to_acknowledgment() {
     run.run_until(Time(4_000_000), &mut records);
     let course = course(&records);
     let told = records.iter().find(|it| it.at.0 > 2_000_000 && matches!(it.what, What::Fact(Fact::Accepted { .. })));
-    let told = told.expect("someone was told that a message is safe");
+    let told = told.expect("a client receives an acknowledgment");
     let mut text = String::new();
     for leg in critical_path(&course, told.id) {
         let (node, length) = (run.world.name(leg.node), leg.until.since(leg.from));
@@ -120,7 +120,7 @@ fn message_is_traced_from_send_to_acknowledgment() {
     }
     let spans = spans(&course);
     let root = spans.iter().rposition(|span| span.begins() && span.record < told.id && reaches(&course, span, told));
-    let root = root.expect("its chain begins somewhere") as u32;
+    let root = root.expect("a root span") as u32;
     text.push('\n');
     for place in request(&spans, root) {
         let span = &spans[place as usize];
@@ -149,7 +149,7 @@ fn message_is_traced_from_send_to_acknowledgment() {
     golden::compare("derived/request.txt", include_str!("../../golden/derived/request.txt"), &text);
 }
 
-/// Whether a record lies below the beginning of a chain.
+/// Returns whether the span's record is among the causes of `record`.
 fn reaches(course: &Course, span: &Span, record: &Record) -> bool {
     let mut here = Some(record);
     while let Some(record) = here {
@@ -175,19 +175,19 @@ fn request_cost_counts_the_messages_it_caused() {
         let bytes: u64 = request.iter().map(|place| u64::from(spans[*place as usize].bytes)).sum();
         assert_eq!((request[0], cost.bytes), (root, bytes));
     }
-    assert_eq!(messages as usize, spans.iter().filter(|span| !span.begins()).count(), "each belongs to one request");
+    assert_eq!(messages as usize, spans.iter().filter(|span| !span.begins()).count(), "each message belongs to one request");
     // The response is a child of the request and returns to its sender.
     let answered = spans.iter().filter(|span| span.answered.is_some()).count();
     assert!(answered > 100, "{answered}");
     for (place, span) in spans.iter().enumerate() {
         let Some(at) = span.answered else { continue };
         let back = |reply: &&Span| (reply.from, reply.node, reply.arrived) == (span.node, span.from, Some(at));
-        let below = spans[place..].iter().find(back).expect("the answer");
+        let below = spans[place..].iter().find(back).expect("the response");
         assert_eq!(below.root, span.root);
     }
 }
 
-// Space and time.
+// Happens-before and lifelines.
 
 /// Computes each record's vector clock, following Mattern (1989) and Fidge (1988).
 fn clocks(records: &[Record], nodes: usize) -> Vec<Vec<u32>> {
@@ -264,12 +264,12 @@ fn cut_is_consistent_iff_it_is_causally_closed() {
             .iter()
             .map(|(node, last)| if *node == sent.node { (*node, RecordId(sent.id.0 - 1)) } else { (*node, *last) })
             .collect();
-        let (after, within) = space_time::consistent(&course, &earlier).expect_err("it is not consistent");
+        let (after, within) = space_time::consistent(&course, &earlier).expect_err("the cut is inconsistent");
         let known =
             |id: RecordId| earlier.iter().any(|(node, last)| course.get(id).unwrap().node == *node && id <= *last);
         assert!(!known(after) && known(within));
     }
-    assert_eq!(space_time::consistent(&course, &Vec::new()), Ok(()), "nothing at all has happened");
+    assert_eq!(space_time::consistent(&course, &Vec::new()), Ok(()), "the empty cut is consistent");
 }
 
 #[test]
@@ -283,16 +283,16 @@ fn arrows_join_the_lifelines() {
     for arrow in &arrows {
         if let End::Arrived(record, at) = arrow.end {
             assert!(arrow.left <= at);
-            let line = lines.iter().find(|line| line.node == arrow.to).expect("it has a line");
+            let line = lines.iter().find(|line| line.node == arrow.to).expect("a lifeline");
             assert!(line.records.binary_search(&record).is_ok());
         }
     }
-    let sender = lines.iter().find(|line| run.world.name(line.node) == "sender-1").expect("it has a line");
+    let sender = lines.iter().find(|line| run.world.name(line.node) == "sender-1").expect("a lifeline");
     let end = records.last().expect("something happened").at;
-    assert_eq!(sender.down, [(Time(3_000_000), end)], "it stayed down: another took its place");
-    let other = lines.iter().find(|line| run.world.name(line.node) == "sender-3").expect("it has a line");
+    assert_eq!(sender.down, [(Time(3_000_000), end)], "a replaced node stays down");
+    let other = lines.iter().find(|line| run.world.name(line.node) == "sender-3").expect("a lifeline");
     let [(placed, booted)] = other.down[..] else { panic!("{:?}", other.down) };
-    assert!(placed > Time(3_000_000) && booted.since(placed) == Micros::ms(700), "as long as it takes to start");
+    assert!(placed > Time(3_000_000) && booted.since(placed) == Micros::ms(700), "the replacement is down for its startup time");
 }
 
 // Queues.
@@ -318,14 +318,14 @@ fn queue_lengths_from_spans_match_the_world() {
     let course = course(&records);
     let levels = levels(course.records(), &run.world, Time::ZERO);
     let most = seen.iter().flat_map(|(_, nodes)| nodes.iter().map(|(_, waiting)| *waiting)).max();
-    assert!(most.is_some_and(|most| most > 3), "something waits: {most:?}");
+    assert!(most.is_some_and(|most| most > 3), "requests queue up: {most:?}");
     for (at, nodes) in &seen {
         for (node, waiting) in nodes {
             let level = levels.iter().rfind(|level| level.node == *node && level.at <= *at);
             assert_eq!(level.map_or(0, |level| level.waiting), *waiting, "{} at {at}", run.world.name(*node));
         }
     }
-    // Busy time, and the area under the queue, are the same in windows as in all.
+    // Busy time and the integral of the queue length, summed over windows, equal those of the whole run.
     let width = Micros::ms(500);
     let loads = windows(course.records(), &run.world, Time::ZERO, width);
     for (id, node) in run.world.nodes() {

@@ -220,7 +220,7 @@ then = [{ rejoin = { node = \"sender\" } }]
 
 #[test]
 fn adding_cores_serves_requests_in_parallel() {
-    // A tenth of a second a message: four come at once, and one core takes them one after another.
+    // Each message takes 100 ms, so one core builds a backlog that four cores then share.
     let slow = CHAT.replace(
         "kind = \"sender\"\nservice = { constant = \"0s\" }",
         "kind = \"sender\"\ncores = 1\nservice = { constant = \"100ms\" }",
@@ -280,7 +280,7 @@ name = \"us\"
 zones = [\"rack-b\"]
 round_trip = [\"90ms\", \"0s\"]
 ";
-    // 10 ms of its link, and 45 ms each way between the regions; the primary is in the sender's, the backup is not.
+    // Links take 10 ms, plus 45 ms between regions. The primary is in the sender's region and the backup is not.
     let arguments = ["--from", "1300ms", "--until", "1600ms", "--node", "history"];
     compare!("regions", binary::traced(&format!("{}{regions}", racked()), &arguments));
 }

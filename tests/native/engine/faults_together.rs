@@ -25,7 +25,7 @@ struct Ran(Run, Vec<Record>);
 fn ran(machine: &str, askers: &[String], cues: &[(u64, &str)]) -> Ran {
     let (mut run, mut records) = (begin(&station(machine, askers, cues), 1), Vec::new());
     run.run_until(END, &mut records);
-    assert_eq!((run.broken(), run.world.in_flight()), (0, 0), "every message has come to an end");
+    assert_eq!((run.broken(), run.world.in_flight()), (0, 0), "no violations and no messages in flight");
     Ran(run, records)
 }
 
@@ -79,7 +79,7 @@ fn removing_a_link_ends_its_held_messages() {
 #[test]
 fn held_message_is_delayed_from_now_and_its_duplicate_follows() {
     let after = |acts: &str| ran("", &[asks(2, 300, 10)], &[(100, HOLD), (1_000, acts)]);
-    let first = after(RELEASE).1.iter().find(|record| record.what.leaving().is_some()).expect("one is sent").id.0;
+    let first = after(RELEASE).1.iter().find(|record| record.what.leaving().is_some()).expect("a sent message").id.0;
     let delayed = after(&format!("{RELEASE}, {{ delay = {{ message = {first}, by = '1s' }} }}"));
     assert_eq!(delayed.served(), [1_010, 2_010]);
     let number = |record: Record| if let What::Arrived { message, .. } = record.what { message.number() } else { None };
@@ -155,7 +155,7 @@ fn span_reports_work_dropped_by_a_gray_failure() {
 fn utilization_is_independent_of_queue_discipline() {
     for discipline in Discipline::WORDS {
         let askers = [asks(1, 400, 2_000) + ", class = 1", asks(2, 500, 500)];
-        // Cores that come later change nothing about the past.
+        // Adding cores later must not change past utilization.
         let cues = [(6_000, "{ cores = { node = 's', count = 3 } }")];
         let served = ran(&format!("discipline = '{discipline}'"), &askers, &cues);
         assert_eq!(served.busy(0), [50, 100, 100, 50, 0], "{discipline}");
@@ -235,7 +235,7 @@ fn fault_duration_matches_the_log_despite_other_repairs() {
                 assert!(pairs.iter().all(|(is, told)| is == told), "seed {seed}, {own}: {pairs:?} in {lasting:?}");
             }
         }
-        assert!(most > 1, "faults meet");
+        assert!(most > 1, "faults overlap");
     }
 }
 
@@ -288,9 +288,9 @@ fn always(measure: &str) -> String {
 fn absence_of_responses_does_not_satisfy_a_property() {
     let goodput = always("stat = 'rate', above = 0, over = '2s'");
     assert_eq!(broken(&goodput, &[]), None);
-    assert_eq!(broken(&goodput, &[(0, "{ kill.node = 's' }")]), Some(3_000), "never an answer");
+    assert_eq!(broken(&goodput, &[(0, "{ kill.node = 's' }")]), Some(3_000), "the server never responds");
     let quiet = [(3_900, "{ kill.node = 'a' }")];
-    assert_eq!(broken(&goodput, &quiet), Some(6_000), "no event any more");
+    assert_eq!(broken(&goodput, &quiet), Some(6_000), "the run has no more events");
     let back =
         "eventually = { name = 'p', after.after = '6s', within = '1s', holds.is = { node = 'a', state = 'up' } }";
     assert_eq!((broken(back, &[]), broken(back, &quiet)), (None, Some(7_000)));
@@ -351,7 +351,7 @@ fn fifo_link_does_not_wait_for_removed_messages() {
     let text = station("", &[asks(2, 1_000, 10)], &quick).replace("'100ms'", "'5s'\nfifo = true");
     let mut run = begin(&text, 1);
     run.run_until(Time(1_200_000), &mut ());
-    let message = run.world.flights().next().expect("the first is under way").record.0;
+    let message = run.world.flights().next().expect("the first request is in flight").record.0;
     for (act, second) in [(None, 6_020), (Some(Act::Drop { message }), 2_020), (Some(Act::Hurry { message }), 2_020)] {
         let mut ran = Ran(run.clone(), Vec::new());
         act.iter().for_each(|act| ran.0.act(act, &mut ()).expect("it can be done"));
@@ -363,6 +363,6 @@ fn fifo_link_does_not_wait_for_removed_messages() {
 #[test]
 fn new_node_name_is_valid_in_a_document() {
     let add = Act::Add { what: "s".to_owned(), name: Some("a b".to_owned()) };
-    let told = begin(&station("", &[], &[]), 1).act(&add, &mut ()).expect_err("logs part names by spaces");
+    let told = begin(&station("", &[], &[]), 1).act(&add, &mut ()).expect_err("names cannot contain spaces");
     assert!(told.contains("letters, digits"), "{told}");
 }

@@ -17,7 +17,7 @@ fn chat() -> Rc<Document> {
     Rc::new(builtin("chat").unwrap())
 }
 
-/// The chat service in two zones, on links that double and reorder, with a plan of faults.
+/// The chat service in two zones, with fault plans and links that duplicate and reorder.
 fn stormy() -> Rc<Document> {
     let mut document = builtin("chat").unwrap();
     for group in document.groups.iter_mut().filter(|group| ["senders", "history", "gateways"].contains(&&*group.name)) {
@@ -108,7 +108,7 @@ fn any_act(luck: &mut Stream) -> Act {
     }
 }
 
-/// A few actions at random times.
+/// Returns 12 random actions, sorted by time.
 fn acts(luck: &mut Stream) -> Vec<Stamped> {
     let mut acts: Vec<Stamped> =
         (0..12).map(|_| Stamped { at: Time(luck.below(UNTIL.0)), act: any_act(luck) }).collect();
@@ -165,7 +165,7 @@ fn step_size_does_not_affect_the_run() {
             paused.advance(Time(pause), u64::MAX);
         }
         paused.advance(UNTIL, u64::MAX);
-        assert_eq!(found(&paused), expected, "seed {seed}, in a thousand pauses");
+        assert_eq!(found(&paused), expected, "seed {seed}, with 1,000 pauses");
 
         let mut hurried = open(&moment);
         while !hurried.advance(UNTIL, 1 + luck.below(9)) {}
@@ -296,7 +296,7 @@ fn random_actions_mostly_apply_and_clones_stay_identical() {
             let fate = act.words().contains('#');
             let can = act.check(run.document(), &run.world).is_ok();
             let did = run.act(&act, &mut ()).is_ok();
-            // Something else of the same instant may come first.
+            // Another event in the same microsecond may invalidate the action.
             assert!(did || !can || run.next_at().is_some(), "{}", act.words());
             done += u32::from(did);
             fates += u32::from(did && fate);
@@ -307,7 +307,7 @@ fn random_actions_mostly_apply_and_clones_stay_identical() {
         clone.run_until(Time(9_000_000), &mut records.1);
         assert_eq!((records.0, run.digest()), (records.1, clone.digest()), "seed {seed}");
     }
-    assert!(done > 1_000 && fates > 200, "{done} acts, {fates} of them on messages");
+    assert!(done > 1_000 && fates > 200, "{done} actions applied, {fates} of them to messages");
 }
 
 /// Advances in steps. After each, one run continues untouched, one is snapshotted, and one is restored from that
@@ -324,10 +324,10 @@ fn leap(document: Rc<Document>, seed: u64, leaps: u64, mut act: impl FnMut() -> 
             run.run_until(Time(400_000 * leap), &mut records);
             (done, run.digest(), run.broken(), records)
         });
-        assert!(went[0] == went[1] && went[0] == went[2], "{name}, seed {seed}, leap {leap}, after {act:?}");
+        assert!(went[0] == went[1] && went[0] == went[2], "{name}, seed {seed}, round {leap}, after {act:?}");
         drop(runs[1].kept());
         runs[2] = runs[2].kept().taken_up();
-        assert_eq!(runs[2].digest(), runs[0].digest(), "{name}, seed {seed}, leap {leap}, after {act:?}");
+        assert_eq!(runs[2].digest(), runs[0].digest(), "{name}, seed {seed}, round {leap}, after {act:?}");
     }
 }
 
@@ -351,7 +351,7 @@ fn snapshot_resumes_identically_in_every_scenario() {
 
 #[test]
 fn test_duration_covers_enough_activity() {
-    // Guards the tests above against a scenario in which nothing goes on.
+    // Guards the tests above against a scenario that is idle.
     let mut run = Run::new(chat(), 1).unwrap();
     let mut records: Vec<Record> = Vec::new();
     run.run_until(Time(Micros::secs(6).0), &mut records);

@@ -35,14 +35,14 @@ fn troubled(seed: u64) -> (Vec<Record>, Run) {
     (records, run)
 }
 
-/// Returns the records of an interval including its lead-in, and the interval.
+/// Exports the interval that starts at `from` microseconds, including its lead-in.
 fn exported(records: &[Record], run: &Run, from: u64, export: fn(&Stretch) -> String) -> String {
     let first = records.partition_point(|record| record.at.0 < from.saturating_sub(LEAD.0));
     let stretch = Stretch::new(&records[first..], &run.world, &run.metrics, "Chat service", Time(from));
     export(&stretch)
 }
 
-/// Covers several runs and start times.
+/// Calls `check` for several seeds and start times.
 fn each(check: impl Fn(&[Record], &Run, u64)) {
     for seed in [1, 20260] {
         let (records, run) = troubled(seed);
@@ -79,17 +79,17 @@ fn chrome_slices_nest_and_flows_end_or_are_marked_unfinished() {
                 continue;
             }
             let thread = (process, number(event, "tid"));
-            assert!(named.contains(&thread), "its name stands before it: {event}");
+            assert!(named.contains(&thread), "a thread is named before it is used: {event}");
             let at = number(event, "ts");
             assert!(at >= from && at <= run.world.now().0 || ["B", "b"].contains(&phase), "{event}");
             let (last, open) = threads.entry(thread).or_default();
-            assert!(*last <= at, "a thread's time never goes back: {event}");
+            assert!(*last <= at, "a thread's timestamps never decrease: {event}");
             *last = at;
             match phase {
                 "B" => open.push(text(event, "name")),
-                "E" => drop(open.pop().expect("it was begun")),
+                "E" => drop(open.pop().expect("an open slice")),
                 "s" | "f" => {
-                    assert!(!open.is_empty(), "a flow hangs on a slice: {event}");
+                    assert!(!open.is_empty(), "a flow binds to an open slice: {event}");
                     let key = (number(event, "id"), text(event, "name"), text(event, "cat"));
                     let flows = if phase == "s" { &mut starts } else { &mut ends };
                     assert_eq!(flows.insert(key, at), None, "once: {event}");
@@ -108,10 +108,10 @@ fn chrome_slices_nest_and_flows_end_or_are_marked_unfinished() {
         for (flow, left) in &starts {
             match ends.get(flow) {
                 Some(came) => assert!(left <= came && !excused.contains(&flow.0), "{flow:?}"),
-                None => assert!(excused.contains(&flow.0), "a flow without an end is lost or under way: {flow:?}"),
+                None => assert!(excused.contains(&flow.0), "an unfinished flow is marked as lost or in flight: {flow:?}"),
             }
         }
-        assert!(ends.keys().all(|flow| starts.contains_key(flow)), "nothing comes that did not leave");
+        assert!(ends.keys().all(|flow| starts.contains_key(flow)), "every flow that ends has a start");
         for (request, pair) in &requests {
             let [("b", begun), ("e", ended)] = pair[..] else { panic!("{request:?}: {pair:?}") };
             assert!(begun <= ended);
@@ -143,13 +143,13 @@ fn otlp_spans_have_parents_that_began_before_them() {
             };
             assert!(
                 run.document().groups.iter().any(|group| group.name == value("service.name")),
-                "also if it is gone"
+                "removed nodes keep their service name"
             );
             let instance = value("service.instance.id");
             for span in resource["scopeSpans"].as_array().expect("scopes").iter().flat_map(|it| it["spans"].as_array())
             {
                 for span in span {
-                    assert!(spans.insert(text(span, "spanId"), (span, instance)).is_none(), "its number is its own");
+                    assert!(spans.insert(text(span, "spanId"), (span, instance)).is_none(), "span IDs are unique");
                 }
             }
         }
@@ -166,12 +166,12 @@ fn otlp_spans_have_parents_that_began_before_them() {
             assert!(end <= EPOCH * 1_000_000_000 + run.world.now().0 * 1_000, "{span}");
             assert!((1..=5).contains(&number(span, "kind")));
             let Some(parent) = span.get("parentSpanId") else { continue };
-            let (parent, _) = spans.get(parent.as_str().expect("a text")).expect("the parent is there");
+            let (parent, _) = spans.get(parent.as_str().expect("a string")).expect("the parent span is exported");
             assert_eq!(parent["traceId"], span["traceId"]);
             assert!(nanos(parent, "startTimeUnixNano") <= begun, "{parent}\n{span}");
         }
         let of_kind = |kind: u64| spans.values().filter(|(span, _)| number(span, "kind") == kind).count();
-        assert_eq!(of_kind(2), of_kind(3), "one was asked where one asked");
+        assert_eq!(of_kind(2), of_kind(3), "every client span has a server span");
         assert!(from > 0 || of_kind(3) > 100 && of_kind(5) > 100);
         let lost = spans.values().filter(|(span, _)| span["status"]["code"] == 2).count();
         assert!(from > 0 || lost > 10, "{lost}");
@@ -182,7 +182,7 @@ fn otlp_spans_have_parents_that_began_before_them() {
 fn shiviz_clocks_count_local_events_and_respect_causality() {
     each(|records, run, from| {
         let log = exported(&records[records.partition_point(|it| it.at.0 < from)..], run, from, shiviz);
-        let rest = log.strip_prefix("(?<host>\\S*) (?<clock>{.*})\\n(?<event>.*)\n\n").expect("the head");
+        let rest = log.strip_prefix("(?<host>\\S*) (?<clock>{.*})\\n(?<event>.*)\n\n").expect("the header");
         let lines: Vec<&str> = rest.lines().collect();
         assert_eq!(lines.len() % 2, 0);
         let mut known: BTreeMap<String, BTreeMap<String, u64>> = BTreeMap::new();
@@ -191,23 +191,23 @@ fn shiviz_clocks_count_local_events_and_respect_causality() {
             assert!(!host.contains(char::is_whitespace) && !event[1].is_empty());
             let clock: BTreeMap<String, u64> = serde_json::from_str(clock).expect("a clock");
             let before = known.get(host).cloned().unwrap_or_default();
-            assert_eq!(clock[host], before.get(host).unwrap_or(&0) + 1, "its own part goes up by one: {event:?}");
-            assert!(before.iter().all(|(node, count)| clock[node] >= *count), "nothing is forgotten: {event:?}");
+            assert_eq!(clock[host], before.get(host).unwrap_or(&0) + 1, "the host's own entry increases by 1: {event:?}");
+            assert!(before.iter().all(|(node, count)| clock[node] >= *count), "no entry decreases: {event:?}");
             for (node, count) in clock.iter().filter(|(node, _)| *node != host) {
                 let happened = known.get(node).map_or(0, |theirs| theirs[node]);
-                assert!((1..=happened).contains(count), "it knows what has not happened: {event:?}");
+                assert!((1..=happened).contains(count), "the clock refers to a future event: {event:?}");
             }
             known.insert(host.to_owned(), clock);
         }
         assert!(from > 0 || known.len() >= 14 && lines.len() > 2_000);
         // A receive includes the sender's clock, for a message that first arrived within the interval.
         if from == 0 {
-            assert!(known["client-1"].len() > 10, "everyone has heard of nearly everyone");
+            assert!(known["client-1"].len() > 10, "a client's clock covers nearly every node");
         }
     });
 }
 
-/// A reader of comma-separated values, as RFC 4180 has them.
+/// Parses CSV according to RFC 4180.
 fn parsed(text: &str) -> Vec<Vec<String>> {
     let (mut rows, mut row, mut field, mut quoted) = (Vec::new(), Vec::new(), String::new(), false);
     let mut chars = text.chars().peekable();
@@ -224,7 +224,7 @@ fn parsed(text: &str) -> Vec<Vec<String>> {
             (c, _) => field.push(c),
         }
     }
-    assert!(!quoted && row.is_empty() && field.is_empty(), "the last row ends as all do");
+    assert!(!quoted && row.is_empty() && field.is_empty(), "the last row is terminated");
     rows
 }
 
@@ -235,7 +235,7 @@ fn csv_rows_match_the_header_and_add_up() {
         let head = &rows[0];
         assert!(rows.iter().all(|row| row.len() == head.len()));
         let names: BTreeSet<&String> = head.iter().collect();
-        assert_eq!((names.len(), &*head[0]), (head.len(), "start_us"), "every column has a name of its own");
+        assert_eq!((names.len(), &*head[0]), (head.len(), "start_us"), "column names are unique");
         let number = |field: &str| -> u64 { field.parse().expect("a whole number") };
         let first = from.div_ceil(WINDOW.0) * WINDOW.0;
         let starts: Vec<u64> = rows[1..].iter().map(|row| number(&row[0])).collect();
@@ -303,7 +303,7 @@ fn each_format_matches_its_golden_file() {
     golden::compare("derived/chat.shiviz.log", include_str!("../../golden/derived/chat.shiviz.log"), &log);
 }
 
-/// A document from one millisecond to another, exported.
+/// Runs a document and exports an interval, given in milliseconds.
 fn export_of(text: &str, (from, until): (u64, u64), export: fn(&Stretch) -> String) -> String {
     let document = Document::from_toml(text).unwrap_or_else(|problems| panic!("{problems:?}"));
     let (mut run, mut records) = (Run::new(Rc::new(document), 1).expect("it runs"), Vec::new());
@@ -313,7 +313,7 @@ fn export_of(text: &str, (from, until): (u64, u64), export: fn(&Stretch) -> Stri
 
 #[test]
 fn chrome_has_one_thread_per_core_and_orders_ties_causally() {
-    // Many services round to nothing, many requests find no room and are refused.
+    // Many service times round to zero, and many requests are rejected by the full queue.
     let asker = "limit = 2000, gap.exponential.mean = '1us'".to_owned();
     let document = station("cores = 4\ninbox = 1\nservice.exponential.mean = '4us'", &[asker], &[]);
     let json = export_of(&document.replace("100ms", "0us"), (0, 1_000), chrome);
@@ -323,9 +323,9 @@ fn chrome_has_one_thread_per_core_and_orders_ties_causally() {
         let depth = open.entry((number(event, "pid"), number(event, "tid"))).or_default();
         match text(event, "ph") {
             "B" => *depth += 1,
-            "E" => *depth = depth.checked_sub(1).expect("it was begun"),
+            "E" => *depth = depth.checked_sub(1).expect("an open slice"),
             "s" => assert!(flows.insert(number(event, "id"))),
-            "f" => assert!(flows.contains(&number(event, "id")), "it comes before it has left: {event}"),
+            "f" => assert!(flows.contains(&number(event, "id")), "the flow ends before it starts: {event}"),
             _ => {}
         }
     }

@@ -11,7 +11,7 @@ use faultline::timeline::{Cursor, Moment, Stamped};
 
 use crate::shared::golden;
 
-/// What the command line prints.
+/// Returns the stdout of a command that must succeed.
 fn said(arguments: &[&str]) -> String {
     let output = Command::new(env!("CARGO_BIN_EXE_faultline")).args(arguments).output().expect("the binary runs");
     let told = String::from_utf8(output.stderr).expect("UTF-8");

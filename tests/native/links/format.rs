@@ -147,7 +147,7 @@ fn a_sloppily_pasted_link_still_opens() {
     ] {
         assert_eq!(read(&pasted).expect(&pasted).moment, moment, "{pasted}");
     }
-    assert_eq!(read("1.town.").expect("a full stop").moment, self::moment("town"));
+    assert_eq!(read("1.town.").expect("a trailing period is ignored").moment, self::moment("town"));
 }
 
 #[test]
@@ -286,7 +286,7 @@ fn the_links_in_the_manual_open_and_replay() {
         assert!(manual.contains(&written), "{written}");
     }
     let json = manual.split_once("```json").and_then(|(_, rest)| rest.split_once("```")).expect("an example").0;
-    let opened = link::read(&packed(json).replace("1z~town~", "1z~chat~")).expect("the example of what is packed");
+    let opened = link::read(&packed(json).replace("1z~town~", "1z~chat~")).expect("the manual's example payload opens");
     assert_eq!((opened.moment.acts.len(), opened.shown.digest), (1, Some(81_985_529_216_486_895)));
 }
 
@@ -302,7 +302,7 @@ fn every_built_in_scenario_has_its_link() {
         let mut timeline = Timeline::new(document.clone(), document.seed, Vec::new()).expect(name);
         timeline.advance(at, u64::MAX);
         let (steps, guess) = (timeline.run().steps(), link::steps_to(&document, at));
-        assert!(guess / 10 <= steps && steps <= guess.saturating_mul(10), "{name}: {steps} steps, guessed {guess}");
+        assert!(guess / 10 <= steps && steps <= guess.saturating_mul(10), "{name}: {steps} steps, estimated {guess}");
     }
 }
 
@@ -394,7 +394,7 @@ fn packed(json: &str) -> String {
 
 #[test]
 fn packed_links_are_validated_like_readable_ones() {
-    assert_eq!(read(&packed("{}")).expect("nothing said").moment, moment("town"));
+    assert_eq!(read(&packed("{}")).expect("an empty payload is valid").moment, moment("town"));
     // JSON that does not describe a link.
     told(&packed("[]"), Fault::Packing, &["content is not a Faultline link"]);
     told(&packed("{} {}"), Fault::Document, &["unexpected text after the JSON value"]);
@@ -442,7 +442,7 @@ fn decompression_bombs_and_deep_nesting_are_rejected_early() {
         let act = r#"{"at":"1s","act":{"kill":{"node":"a"}}}"#;
         packed(&format!(r#"{{"acts": [{}]}}"#, vec![act; count].join(",")))
     };
-    assert_eq!(read(&acts(MAX_ACTS)).expect("as many as may be").moment.acts.len(), MAX_ACTS);
+    assert_eq!(read(&acts(MAX_ACTS)).expect("the limit is inclusive").moment.acts.len(), MAX_ACTS);
     told(&acts(MAX_ACTS + 1), Fault::Limit, &["2001 actions", "2000 is the limit"]);
     told(&acts(1_000_000), Fault::Limit, &["1048576 bytes"]);
     let plain = format!("1~town{}.end", ".kill~a~1s".repeat(19_000));
@@ -508,7 +508,7 @@ fn mutated_links_open_or_give_a_short_error() {
             }
         }
     }
-    assert!(opened > 100, "only {opened} opened: the mutations are too wild to test much");
+    assert!(opened > 100, "only {opened} links opened: the mutations are too destructive");
 }
 
 /// Fixture links of every version are kept forever: a link that was once shared must still open the same run.
@@ -544,7 +544,7 @@ fn links_of_every_version_still_open() {
             from: said("from").map(|tree| schema::read(&tree).expect("a time")),
             camera: said("camera").map(|tree| schema::read(&tree).expect("a camera")),
             bookmarks: said("bookmarks").map_or_else(Vec::new, |tree| schema::read(&tree).expect("times")),
-            courses: said("courses").map_or_else(Vec::new, |tree| schema::read(&tree).expect("courses")),
+            courses: said("courses").map_or_else(Vec::new, |tree| schema::read(&tree).expect("branches")),
             ..Shown::default()
         };
         assert_eq!(shown, expected, "{link}");

@@ -1,5 +1,5 @@
 //! Malformed links and documents must open or fail quickly. `make fuzz` tries ten million of them.
-#![expect(clippy::disallowed_methods, reason = "there are many to try: on threads, and as many as one asks for")]
+#![expect(clippy::disallowed_methods, reason = "the fuzzer uses threads and reads its input count from the environment")]
 
 use std::panic::{AssertUnwindSafe, catch_unwind};
 use std::thread;
@@ -226,7 +226,7 @@ fn packed(json: &str) -> String {
 }
 
 fn sentence(told: &str) {
-    assert!(!told.is_empty() && told.len() < 2_000, "{} bytes are no sentence: {told}", told.len());
+    assert!(!told.is_empty() && told.len() < 2_000, "an error of {} bytes is empty or too long: {told}", told.len());
     assert!(!told.chars().any(hidden), "invisible characters in {told:?}");
 }
 
@@ -294,7 +294,7 @@ fn try_many(first: u64, count: u64) -> (u64, u128) {
             (took, opens)
         }));
         let (took, opens) = answer.unwrap_or_else(|_| panic!("number {number}: {text}"));
-        assert!(took < SOON, "number {number} took {took} ms: {text}");
+        assert!(took < SOON, "case {number} took {took} ms: {text}");
         opened += u64::from(opens);
         longest = longest.max(took);
     }
@@ -307,8 +307,8 @@ fn malformed_input_is_handled_quickly_without_panicking() {
     let threads = thread::available_parallelism().map_or(1, usize::from) as u64;
     let each = count.div_ceil(threads);
     let all: Vec<_> = (0..threads).map(|thread| thread::spawn(move || try_many(thread * each, each))).collect();
-    let all: Vec<(u64, u128)> = all.into_iter().map(|one| one.join().expect("an answer to each")).collect();
+    let all: Vec<(u64, u128)> = all.into_iter().map(|one| one.join().expect("no thread panics")).collect();
     let (opened, longest) = all.iter().fold((0, 0), |(sum, most), (opened, took)| (sum + opened, most.max(*took)));
-    println!("{} tried, {opened} opened, the longest answer took {longest} ms", each * threads);
-    assert!(opened > count / 1_000, "only {opened} opened: what is wrong is too wild to test much");
+    println!("{} inputs, {opened} opened, the slowest took {longest} ms", each * threads);
+    assert!(opened > count / 1_000, "only {opened} inputs opened: the mutations are too destructive");
 }

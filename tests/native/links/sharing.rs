@@ -61,7 +61,7 @@ fn the_recipient_sees_what_the_sender_shared() {
         while other.playing() {
             other.frame(FRAME);
             frames += 1;
-            assert!(other.timeline().now() <= Time(6_000_000) && frames < 2_000, "{} goes too far", sight.name);
+            assert!(other.timeline().now() <= Time(6_000_000) && frames < 2_000, "{} plays past the shared moment", sight.name);
         }
         assert_eq!(
             (other.timeline().now(), other.timeline().run().digest()),
@@ -73,10 +73,10 @@ fn the_recipient_sees_what_the_sender_shared() {
     }
     assert_eq!(fragment(&player, &all[3]), "1.chat");
     let mut player = chat();
-    assert_eq!(sights(&player).len(), 1, "an untouched beginning is the scenario");
+    assert_eq!(sights(&player).len(), 1, "an unmodified start can only be shared as the scenario");
     player.dispatch(kill("sender-1"));
     let all = sights(&player);
-    assert_eq!((all.len(), all[0].name), (2, "This moment"), "one where something was done is not");
+    assert_eq!((all.len(), all[0].name), (2, "This moment"), "an action adds the current moment");
     assert!(fragment(&player, &all[0]).contains(".kill~sender-1~0s."));
 }
 
@@ -91,7 +91,7 @@ fn a_user_action_cancels_playback_to_the_shared_moment() {
     for _ in 0..360 {
         other.frame(FRAME);
     }
-    assert!(other.playing() && other.timeline().now() > Time(6_000_000), "it is another run now");
+    assert!(other.playing() && other.timeline().now() > Time(6_000_000), "playback continues on the new branch");
     // Rewinding does not cancel playback to the shared moment.
     let mut other = open(&fragment(&player, &sights(&player)[1]));
     other.dispatch(Action::Seek(Time(4_000_000)));
@@ -104,7 +104,7 @@ fn a_user_action_cancels_playback_to_the_shared_moment() {
 #[test]
 fn the_camera_shows_the_same_area_on_any_screen() {
     let mut player = killed();
-    assert_eq!(player.shown().camera, None, "everything is seen");
+    assert_eq!(player.shown().camera, None, "the default camera shows everything");
     let node = player.timeline().run().world.find("gateway-2").expect("it is there");
     let at = player.place_of(node).expect("it has a place");
     player.dispatch(Action::Pan(450.0 - at.x, 320.0 - at.y));
@@ -117,7 +117,7 @@ fn the_camera_shows_the_same_area_on_any_screen() {
         let at = other.place_of(node).expect("it has a place");
         let off = at.distance(Point::new(width * 0.5, height * 0.5));
         assert!(off < 40.0, "{off} pixels from the middle of {width} × {height}");
-        assert_eq!(fragment(&other, &sights(&other)[0]), link, "and is shared on unchanged");
+        assert_eq!(fragment(&other, &sights(&other)[0]), link, "resharing gives the same link");
         other.dispatch(Action::Fit);
         assert_eq!(other.shown().camera, None);
     }
@@ -138,11 +138,11 @@ fn links_carry_bookmarks_and_other_branches() {
     assert_eq!(other.bookmarks(), [Time(6_000_000)]);
     let tree: Vec<_> = lanes(&other).into_iter().map(|lane| (lane.name, lane.until, lane.current)).collect();
     assert_eq!((tree.len(), tree[0].2, tree[1].1), (2, true, Time(6_000_000)), "{tree:?}");
-    assert_eq!(fragment(&other, &sights(&other)[0]), link, "and is shared on unchanged");
+    assert_eq!(fragment(&other, &sights(&other)[0]), link, "resharing gives the same link");
     let id = lanes(&other)[1].id;
     other.dispatch(Action::Visit(id));
     other.dispatch(Action::Seek(Time(6_000_000)));
-    assert_eq!(other.timeline().run().digest(), left, "it is the run that was left");
+    assert_eq!(other.timeline().run().digest(), left, "the branch reproduces the abandoned run");
     // A short link omits them.
     let alone = &sights(&player)[0];
     let short = player.link(&alone.moment, &alone.shown.clone().alone()).0;
@@ -173,7 +173,7 @@ fn scanned(code: &Code) -> String {
     let grey = |x: usize, y: usize| if dark[y / SCALE * side + x / SCALE] { 0 } else { 255 };
     let mut picture = rqrr::PreparedImage::prepare_from_greyscale(side * SCALE, side * SCALE, grey);
     let grids = picture.detect_grids();
-    assert_eq!(grids.len(), 1, "one code in the picture");
+    assert_eq!(grids.len(), 1, "one QR code in the image");
     grids[0].decode().expect("it can be read").1
 }
 

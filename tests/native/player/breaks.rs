@@ -69,7 +69,7 @@ fn a_breakpoint_detects_two_leaders() {
     player.dispatch(Action::Seek(Time(3_000_000)));
     let leader = {
         let world = &player.timeline().run().world;
-        world.nodes().find(|(_, node)| &*node.look().role == "leader").expect("one leads").1.name.to_string()
+        world.nodes().find(|(_, node)| &*node.look().role == "leader").expect("a leader").1.name.to_string()
     };
     player.dispatch(Action::Turn(4, faultline::sim::Value::Flag(false)));
     player.dispatch(Action::Act(Act::Isolate { node: leader }));
@@ -110,7 +110,7 @@ fn a_metric_breakpoint_stops_at_the_end_of_its_window() {
         .map(|(_, point)| point.count > 0 && point.p99 > 2_000_000)
         .collect();
     assert_eq!(over.iter().filter(|over| **over).count(), 1, "{over:?}");
-    assert!(over.last().is_some_and(|last| *last), "it is the last window before {now:?}");
+    assert!(over.last().is_some_and(|last| *last), "only the last window before {now:?} exceeds the threshold");
     // The next stop is when the condition becomes true again, not the next window.
     player.dispatch(Action::Play);
     player.frame(1.0 / 60.0);
@@ -139,7 +139,7 @@ fn jumps_move_between_breakpoint_hits_in_both_directions() {
     player.dispatch(Action::Seek(Time(1_500_000)));
     player.dispatch(Action::Break(Breaking::Switch(0)));
     jump(&mut player);
-    assert!(player.timeline().now() >= Time(2_500_000), "the first is passed now: {:?}", player.timeline().now());
+    assert!(player.timeline().now() >= Time(2_500_000), "the disabled breakpoint is skipped: {:?}", player.timeline().now());
     player.dispatch(Action::Break(Breaking::Remove(1)));
     assert_eq!(player.breakpoints().len(), 1);
 }
@@ -180,7 +180,7 @@ fn breakpoints_survive_a_seed_change() {
     watch(&mut player);
     assert!(player.hits().next().is_some());
     player.dispatch(Action::Reseed(9));
-    assert!(player.hits().next().is_none(), "another run has not stopped anywhere yet");
+    assert!(player.hits().next().is_none(), "a new run has no hits");
     watch(&mut player);
     let first = player.timeline().now();
     assert_eq!(player.hits().collect::<Vec<_>>(), [first]);

@@ -93,10 +93,10 @@ fn any_navigation_matches_a_direct_run() {
         assert_eq!(timeline.run().digest(), straight(&timeline), "seed {seed}");
         let moment = timeline.moment();
         let other = Timeline::at_moment(moment.document.clone(), &moment).unwrap();
-        assert_eq!(marks(&timeline), marks(&other), "seed {seed}: the tape shows what happened in this course");
+        assert_eq!(marks(&timeline), marks(&other), "seed {seed}: the marks belong to the current branch");
     }
     let all = [branched, undone, redone, visited];
-    assert!(all.iter().all(|count| *count > 50), "each was tried often: {all:?}");
+    assert!(all.iter().all(|count| *count > 50), "each operation is exercised often: {all:?}");
 }
 
 #[test]
@@ -115,9 +115,9 @@ fn acting_in_the_past_keeps_the_old_branch() {
     let first = timeline.courses()[0].id;
     let cursor = timeline.visit(first);
     go(&mut timeline, cursor);
-    assert_eq!((timeline.now(), timeline.run().digest()), (Time(4_000_000), left), "the course that was left");
+    assert_eq!((timeline.now(), timeline.run().digest()), (Time(4_000_000), left), "the original branch is restored");
     let marks = timeline.tape().marks();
-    assert!(marks.iter().all(|mark| mark.kind == MarkKind::News), "in which nobody did anything: {marks:?}");
+    assert!(marks.iter().all(|mark| mark.kind == MarkKind::News), "the original branch has no action marks: {marks:?}");
 }
 
 #[test]
@@ -130,9 +130,9 @@ fn future_events_name_nodes_that_are_added_later() {
     timeline.advance(Time(2_000_000), u64::MAX);
     timeline.seek(at(500_000));
     assert!(timeline.run().world.find("late").is_none());
-    assert_eq!(timeline.run().world.name(late), "late", "the story knows it");
+    assert_eq!(timeline.run().world.name(late), "late", "future events can still name the node");
     timeline.act(add("later")).unwrap();
-    assert_eq!(timeline.run().world.name(late), "later", "another comes in its place in another course");
+    assert_eq!(timeline.run().world.name(late), "later", "the ID names another node in the new branch");
     assert_eq!(timeline.run().digest(), straight(&timeline));
 }
 
@@ -195,18 +195,18 @@ fn undo_removes_an_action_without_rewinding() {
     assert_eq!(timeline.last_act().as_deref(), Some("kill gateway-1"));
     let cursor = timeline.undo();
     go(&mut timeline, cursor);
-    assert_eq!((timeline.now(), timeline.run().digest()), (Time(6_000_000), quiet), "as if it had not been done");
-    assert!(timeline.undo().is_none(), "there is nothing else to take back");
+    assert_eq!((timeline.now(), timeline.run().digest()), (Time(6_000_000), quiet), "undo gives the run without the action");
+    assert!(timeline.undo().is_none(), "there is nothing more to undo");
 
     let cursor = timeline.redo();
     go(&mut timeline, cursor);
-    assert_eq!((timeline.now(), timeline.run().digest()), (Time(6_000_000), with), "as it was done at first");
+    assert_eq!((timeline.now(), timeline.run().digest()), (Time(6_000_000), with), "redo gives the run with the action");
     assert!(timeline.redo().is_none());
 
     let cursor = timeline.undo();
     go(&mut timeline, cursor);
     timeline.act(kill("gateway-2")).unwrap();
-    assert!(timeline.next_redo().is_none(), "something else was done instead");
+    assert!(timeline.next_redo().is_none(), "a new action clears the redo stack");
     assert_eq!(timeline.run().digest(), straight(&timeline));
 }
 
@@ -214,7 +214,7 @@ fn undo_removes_an_action_without_rewinding() {
 fn an_action_on_a_message_is_labeled_with_that_message() {
     let mut timeline = timeline(5);
     let flight = loop {
-        assert!(timeline.step(), "somebody writes");
+        assert!(timeline.step(), "a message is sent eventually");
         if let Some(flight) = timeline.run().world.flights().find(|flight| flight.lost.is_none()) {
             break flight.clone();
         }
@@ -223,10 +223,10 @@ fn an_action_on_a_message_is_labeled_with_that_message() {
     let told = format!("drop {} to {}", flight.message.name(), timeline.run().world.name(flight.to));
     assert_eq!(timeline.last_act().as_deref(), Some(&*told));
     timeline.advance(Time(3_000_000), u64::MAX);
-    assert_eq!(timeline.last_act().as_deref(), Some(&*told), "long after it has gone");
+    assert_eq!(timeline.last_act().as_deref(), Some(&*told), "the label outlives the message");
 
     let again = Timeline::at_moment(chat(), &timeline.moment()).unwrap();
-    assert_eq!(again.last_act().as_deref(), Some(&*told), "and where a link is opened");
+    assert_eq!(again.last_act().as_deref(), Some(&*told), "the label survives a link round trip");
 }
 
 #[test]
@@ -244,7 +244,7 @@ fn the_oldest_branch_is_evicted_first_and_leaves_no_orphans() {
     assert!(courses.len() <= MAX_BRANCHES + 1, "{}", courses.len());
     for course in courses {
         let known = course.parent.is_none_or(|parent| courses.iter().any(|other| other.id == parent));
-        assert!(known, "{} left a course that is gone", course.name());
+        assert!(known, "the parent of {} was evicted", course.name());
     }
     assert_eq!(timeline.run().digest(), straight(&timeline));
 }

@@ -56,7 +56,7 @@ fn drawing_a_subset_of_nodes_does_not_change_the_run() {
     }
     part.asked("reveal", "", "").expect("all");
     assert_eq!(names(&mut part).len(), all.len());
-    let told = part.asked("reveal", "gatways", "").expect_err("a misspelt one");
+    let told = part.asked("reveal", "gatways", "").expect_err("a misspelled group");
     assert!(told.contains("did you mean \"gateways\"?"), "{told}");
 }
 
@@ -138,7 +138,7 @@ fn the_host_page_receives_each_mark_once_and_an_end_event() {
     player.asked("seek", &Micros(length.0).to_string(), "").expect("a time");
     assert!(player.is_over());
     player.asked("seek", "1s", "").expect("a time");
-    assert!(player.standing(Time(length.0)).marks.is_empty(), "on the way back nothing happens");
+    assert!(player.standing(Time(length.0)).marks.is_empty(), "seeking backward reports no marks");
 }
 
 #[test]

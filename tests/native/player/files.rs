@@ -1,5 +1,5 @@
 //! The page gives files and links the same verdicts as the command line.
-#![expect(clippy::disallowed_methods, reason = "it reads files")]
+#![expect(clippy::disallowed_methods, reason = "the tests read files")]
 
 use std::rc::Rc;
 
@@ -41,7 +41,7 @@ fn histories_get_their_verdicts() {
     for file in ["history-array.json", "silent-no-verdict.edn", "text-as-number.edn"] {
         assert_eq!(badge(open(file)).0, Judged::Broken, "{file}");
     }
-    let error = Player::from_file(bytes("called-twice.edn")).err().expect("it is malformed");
+    let error = Player::from_file(bytes("called-twice.edn")).err().expect("the history is malformed");
     assert!(error.contains("line 2"), "{error}");
 }
 

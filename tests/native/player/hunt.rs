@@ -35,13 +35,13 @@ fn a_found_failure_reproduces_and_needs_all_its_faults() {
         ("concurrency", [("guard", "lease")]),
     ];
     for (name, dials) in wrong {
-        let Some(found) = hunted(&scenario(name, &dials)) else { panic!("{name}: nothing was found") };
-        assert!(breaks(&found, found.moment.acts.clone()), "{name}: it does not break again");
+        let Some(found) = hunted(&scenario(name, &dials)) else { panic!("{name}: the search found no failure") };
+        assert!(breaks(&found, found.moment.acts.clone()), "{name}: the failure does not reproduce");
         assert!(found.moment.acts.iter().all(|stamped| stamped.at <= found.broken.at));
         for fault in &found.faults {
             let mut acts = found.moment.acts.clone();
             acts.retain(|stamped| stamped != fault);
-            assert!(!breaks(&found, acts), "{name}: it breaks without {fault:?}");
+            assert!(!breaks(&found, acts), "{name}: the failure does not need {fault:?}");
         }
     }
 }
@@ -52,10 +52,10 @@ fn a_changed_parameter_applies_from_the_start_of_a_fault_search() {
     let by_hand = Act::Kill { node: "sender-1".into(), disk: false };
     let acts = [turned, by_hand].map(|act| Stamped { at: Time(5_000_000), act }).to_vec();
     let moment = Moment { acts, ..scenario("chat", &[]) };
-    let found = hunted(&moment).expect("a sender that says «safe» too early is found out");
+    let found = hunted(&moment).expect("the early acknowledgment is detected");
     assert_eq!(found.moment.settings.len(), 1);
     let same = hunted(&scenario("chat", &[("acknowledge", "before-store")])).expect("as before");
-    assert_eq!(found.moment, same.moment, "what was killed by hand stays behind");
+    assert_eq!(found.moment, same.moment, "manual faults are not part of the search");
 }
 
 #[test]

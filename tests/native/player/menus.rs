@@ -12,7 +12,7 @@ use super::wandering::open;
 const OF_THE_PAGE: &str = "?LBm";
 
 fn node(player: &Player, name: &str) -> NodeId {
-    player.timeline().run().world.find(name).unwrap_or_else(|| panic!("{name} is there"))
+    player.timeline().run().world.find(name).unwrap_or_else(|| panic!("no node named {name}"))
 }
 
 fn entry(player: &Player, target: Target, group: &str, label: &str) -> Option<Entry> {
@@ -20,7 +20,7 @@ fn entry(player: &Player, target: Target, group: &str, label: &str) -> Option<En
 }
 
 fn choose(player: &mut Player, target: Target, group: &str, label: &str) {
-    let entry = entry(player, target, group, label).unwrap_or_else(|| panic!("{group}: {label} is offered"));
+    let entry = entry(player, target, group, label).unwrap_or_else(|| panic!("{group}: no entry {label}"));
     assert_eq!(entry.idle, None, "{label}");
     player.dispatch(entry.action);
     assert!(player.notices().iter().all(|notice| notice.tone != Tone::Warn), "{label}");
@@ -107,7 +107,7 @@ fn recovery_is_offered_when_only_some_selected_nodes_need_it() {
     }
     player.dispatch(Action::Undo);
     let paused = player.timeline().run().world.nodes().filter(|(_, node)| node.status == Status::Paused);
-    assert_eq!(paused.count(), 8, "what one choice did, one undo takes back");
+    assert_eq!(paused.count(), 8, "one undo reverts one menu choice");
 }
 
 #[test]

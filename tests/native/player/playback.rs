@@ -26,7 +26,7 @@ fn watch(player: &mut Player, frames: u32) {
 }
 
 fn node(player: &Player, name: &str) -> NodeId {
-    player.timeline().run().world.find(name).unwrap_or_else(|| panic!("{name} is there"))
+    player.timeline().run().world.find(name).unwrap_or_else(|| panic!("no node named {name}"))
 }
 
 fn kill(name: &str) -> Action {
@@ -39,9 +39,9 @@ fn frames_advance_time_at_the_requested_speed() {
     player.dispatch(Action::Speed(0.5));
     watch(&mut player, 120);
     let now = player.timeline().now().0;
-    assert!((990_000..=1_000_000).contains(&now), "two seconds at half speed are one: {now}");
+    assert!((990_000..=1_000_000).contains(&now), "2 s at half speed is 1 s: {now}");
     player.dispatch(Action::Pause);
-    assert!(!player.frame(1.0 / 60.0), "a paused page may sleep");
+    assert!(!player.frame(1.0 / 60.0), "a paused player requests no frames");
     assert_eq!(player.timeline().now().0, now);
     // A tab that was in the background for an hour does not catch up.
     player.dispatch(Action::Play);
@@ -95,7 +95,7 @@ fn shortcuts_and_menu_agree_and_disable_no_op_actions() {
     player.dispatch(action);
     assert!(idle(&player, 'k') && !idle(&player, 'r'));
     assert_eq!(player.timeline().run().world.node(node(&player, "sender-1")).unwrap().status, Status::Crashed);
-    assert!(matches!(key_action(&player, "k", false), Some(Action::Tell(..))), "a greyed-out key says why");
+    assert!(matches!(key_action(&player, "k", false), Some(Action::Tell(..))), "a disabled shortcut shows the reason");
 }
 
 #[test]
@@ -140,7 +140,7 @@ fn lesson_tasks_can_be_completed_and_stay_completed() {
     assert!(lesson[0].tasks.iter().all(|task| task.done), "{:?}", lesson[0].tasks);
     assert!(lesson[1].tasks.iter().all(|task| task.done), "{:?}", lesson[1].tasks);
     player.dispatch(Action::Seek(Time::ZERO));
-    assert_eq!(steps(&player)[1], lesson[1], "going back takes no tick away");
+    assert_eq!(steps(&player)[1], lesson[1], "rewinding keeps tasks completed");
     assert!(!steps(&player)[4].tasks.iter().any(|task| task.done));
 }
 
@@ -163,7 +163,7 @@ fn the_faulty_sender_causes_a_violation_that_names_the_message() {
             assert!(broken.told.contains('“') && broken.told.contains("client-"), "{}", broken.told);
             return;
         }
-        assert!(kill_at < 12, "a dozen dead senders lost nothing");
+        assert!(kill_at < 12, "12 sender crashes lost no message");
     }
 }
 
@@ -171,14 +171,14 @@ fn the_faulty_sender_causes_a_violation_that_names_the_message() {
 fn an_added_node_is_selected_and_awaits_links() {
     let mut player = chat();
     player.dispatch(Action::Act(Act::Add { what: "gateway".to_owned(), name: None }));
-    let Some(Target::Node(id)) = player.view().selected else { panic!("the newcomer is selected") };
+    let Some(Target::Node(id)) = player.view().selected else { panic!("the new node is not selected") };
     assert_eq!(player.view().wire.map(|wire| wire.from), Some(id));
     let name = player.timeline().run().world.name(id).to_owned();
     player.dispatch(Action::Act(Act::Wire { between: (name, "balancer-1".to_owned()) }));
     assert_eq!(player.timeline().run().world.node(id).map(|node| node.links.len()), Some(1));
     // A node added to a group gets the group's links.
     player.dispatch(Action::Act(Act::Add { what: "gateways".to_owned(), name: None }));
-    let Some(Target::Node(id)) = player.view().selected else { panic!("the newcomer is selected") };
+    let Some(Target::Node(id)) = player.view().selected else { panic!("the new node is not selected") };
     assert!(player.timeline().run().world.node(id).unwrap().links.len() > 5);
 }
 
@@ -234,14 +234,14 @@ fn a_long_seek_spans_frames_and_reaches_the_same_digest() {
     let link = faultline::link::write(&moment, &shown);
 
     let mut player = Player::from_link(&link.fragment, false).expect("it opens");
-    let (share, to) = player.journey().expect("a quarter of an hour is more than a frame");
+    let (share, to) = player.journey().expect("a 15-minute seek takes more than one frame");
     assert!(share < 0.9 && to == Time(900_000_000), "{share} of the way to {to:?}");
     player.dispatch(kill("sender-2"));
     assert!(player.notices().last().is_some_and(|notice| notice.told.contains("Still seeking")));
     let mut frames = 0;
     while player.frame(1.0 / 60.0) {
         frames += 1;
-        assert!(frames < 1_000, "it gets there");
+        assert!(frames < 1_000, "the seek finishes");
     }
     assert!(frames > 1 && player.journey().is_none());
     assert_eq!(player.timeline().run().digest(), digest);
@@ -286,7 +286,7 @@ fn undo_and_redo_keep_the_cursor_in_place() {
 #[test]
 fn the_tree_shows_each_branch_below_its_parent() {
     let mut player = chat();
-    assert!(lanes(&player).is_empty(), "there is nothing to choose from");
+    assert!(lanes(&player).is_empty(), "a single branch is not shown");
     player.dispatch(Action::Seek(Time(4_000_000)));
     for (at, name) in [(1_000_000, "sender-1"), (3_000_000, "gateway-1"), (2_000_000, "history-1")] {
         player.dispatch(Action::Seek(Time(at)));
@@ -320,7 +320,7 @@ fn jumps_move_between_notable_events() {
     player.dispatch(Action::LookFor(Stop::Mark(MarkKind::Notice)));
     player.dispatch(Action::Jump(true));
     let noticed = player.timeline().now();
-    assert!(Time(1_200_000) < noticed && noticed < Time(2_500_000), "run on until somebody suspects: {noticed}");
+    assert!(Time(1_200_000) < noticed && noticed < Time(2_500_000), "the jump stops at the first suspicion: {noticed}");
     let log = player.timeline().log();
     assert!(
         log.since(noticed)
@@ -364,11 +364,11 @@ fn links_can_be_selected_and_cut_by_keyboard() {
         seen.push(player.view().selected.expect("it is selected"));
     }
     seen.dedup();
-    assert_eq!(seen.len(), links, "each once");
+    assert_eq!(seen.len(), links, "each link is visited once");
     player.dispatch(key_action(&player, "ArrowDown", false).expect("there is a link"));
-    assert_eq!(player.view().selected, seen.first().copied(), "and round");
+    assert_eq!(player.view().selected, seen.first().copied(), "the selection wraps around");
     player.dispatch(key_action(&player, "c", false).expect("it can be cut"));
-    let Some(Target::Link(from, to)) = player.view().selected else { panic!("a link is selected") };
+    let Some(Target::Link(from, to)) = player.view().selected else { panic!("no link is selected") };
     assert!(player.timeline().run().world.node(from).and_then(|node| node.link(to)).expect("it is there").cut);
     let told = inspector(&player, Target::Node(gateway)).expect("it is there").wired;
     assert_eq!(told.iter().filter(|wired| wired.told.ends_with(", cut")).count(), 1);
@@ -384,7 +384,7 @@ fn switching_scenarios_keeps_the_previous_run() {
     for name in ["raft", "cache"] {
         player.dispatch(Action::Open(name.to_owned()));
     }
-    let (_, back) = player.notices().last().and_then(|notice| notice.leads.clone()).expect("a way back");
+    let (_, back) = player.notices().last().and_then(|notice| notice.leads.clone()).expect("the notice offers to go back");
     player.dispatch(back);
     assert_eq!(player.timeline().document().name, "chat");
     assert_eq!(player.timeline().run().digest(), digest);
@@ -432,7 +432,7 @@ fn rewinding_before_a_violation_clears_its_notice() {
     player.dispatch(Action::Seek(Time(1_500_000)));
     assert_eq!((player.timeline().run().broken(), told(&player)), (0, 0));
     player.dispatch(Action::Seek(after));
-    assert_eq!(told(&player), 1, "and it is said again where it breaks again");
+    assert_eq!(told(&player), 1, "the notice returns with the violation");
 }
 
 #[test]
@@ -503,7 +503,7 @@ fn lines_of_different_units_share_no_axis() {
     let small = vitals(&player);
     assert_eq!(small.iter().map(|chart| chart.unit).collect::<Vec<_>>(), [" ms", "/s"]);
     assert_eq!(small.iter().map(|chart| chart.lines.len()).collect::<Vec<_>>(), [2, 1]);
-    assert_eq!(small[1].lines[0].name, "delivery", "what is counted");
+    assert_eq!(small[1].lines[0].name, "delivery", "a rate is named after its metric");
     assert!(small[1].lines[0].now.ends_with("/s") && small[0].lines[0].now.ends_with(" ms"));
     // The chart view shows the same values and units.
     let large = player.charts();

@@ -43,7 +43,7 @@ fn lossy() -> Player {
 fn a_violation_leads_to_the_message_that_caused_it() {
     let mut player = lossy();
     let broken = player.timeline().run().violations().clone();
-    assert!(!broken.is_empty(), "what was accepted too early is lost");
+    assert!(!broken.is_empty(), "messages acknowledged too early are lost");
     let told = promises(&player);
     assert_eq!(told.iter().map(|promised| promised.broken.len() + promised.more).sum::<usize>(), broken.len());
     assert!(told.iter().all(|promised| !promised.promise.is_empty() && !promised.brief.is_empty()));
@@ -54,18 +54,18 @@ fn a_violation_leads_to_the_message_that_caused_it() {
     }
     assert_eq!(player.timeline().now(), broken[0].at);
     assert!(!player.playing() && player.timeline().run().violations().len() <= broken.len());
-    let seen = player.timeline().log().get(broken[0].record).expect("the log has what broke it");
+    let seen = player.timeline().log().get(broken[0].record).expect("the violating record is in the log");
     match player.view().selected {
         Some(Target::Flight(record)) => {
             let message = player.timeline().log().get(record).expect("the message is in the log");
             assert!(message.what.leaving().is_some() && record < broken[0].record, "{message:?}");
         }
         Some(Target::Node(node)) => assert_eq!(node, seen.node),
-        other => panic!("nothing is shown: {other:?}"),
+        other => panic!("neither a message nor a node is selected: {other:?}"),
     }
     let evidence = promises(&player);
-    let first = evidence.iter().flat_map(|promised| &promised.broken).find(|broken| broken.which == 0).expect("told");
-    assert!(!first.evidence.is_empty(), "what shows it can be read");
+    let first = evidence.iter().flat_map(|promised| &promised.broken).find(|broken| broken.which == 0).expect("the first violation is listed");
+    assert!(!first.evidence.is_empty(), "the violation has evidence");
 
     // A shared link opens at the same point.
     let (moment, shown) = player.moment_of_broken(0).expect("it is a moment");
@@ -100,7 +100,7 @@ fn notable_events_outlive_the_log_and_remain_after_rewinding() {
     go(&mut player, Time(240_000_000));
     assert!(player.timeline().log().len() == MAX_LOG || player.timeline().log().iter().next().is_some());
     assert!(player.timeline().log().since(Time(0)).next().is_some_and(|first| first.at > Time(2_000_000)));
-    let row = crash(&log_rows(&player, &LogFilter::default(), &all, 10_000)).expect("the story goes back to the crash");
+    let row = crash(&log_rows(&player, &LogFilter::default(), &all, 10_000)).expect("notable events include the crash");
     assert!(!row.ahead);
     assert!(log_lines(&player, false, 10_000).iter().any(|line| line.record == row.record && !line.ahead));
 
@@ -132,11 +132,11 @@ fn a_link_carries_the_open_views_and_the_selection() {
     player.dispatch(Action::Look(Looking::Open(Kind::SpaceTime)));
     player.dispatch(Action::Step(1));
     let sent =
-        player.timeline().log().iter().rev().find(|record| record.what.leaving().is_some()).expect("one left").id;
+        player.timeline().log().iter().rev().find(|record| record.what.leaving().is_some()).expect("a sent message").id;
     let (a, b) = {
         let world = &player.timeline().run().world;
-        let (id, node) = world.nodes().find(|(_, node)| !node.links.is_empty()).expect("somebody is linked");
-        let other = world.nodes().map(|(id, _)| id).find(|other| node.link(*other).is_some()).expect("to somebody");
+        let (id, node) = world.nodes().find(|(_, node)| !node.links.is_empty()).expect("a node with links");
+        let other = world.nodes().map(|(id, _)| id).find(|other| node.link(*other).is_some()).expect("a neighbor");
         (id.min(other), id.max(other))
     };
     for target in [Target::Flight(sent), Target::Link(a, b), Target::Node(a)] {
@@ -156,7 +156,7 @@ fn a_link_carries_the_open_views_and_the_selection() {
         assert_eq!(window.views(), [Kind::Trace, Kind::SpaceTime]);
     }
     let known: Vec<&str> = Kind::ALL.iter().map(|(.., name)| *name).collect();
-    assert_eq!(known, link::VIEWS, "links know every view by its name");
+    assert_eq!(known, link::VIEWS, "links can name every view");
     // An item that no longer exists is not selected.
     let mut shown = player.share().1;
     shown.selection = Some(Picked::Message(u64::MAX));

@@ -1,5 +1,5 @@
 //! Exported files describe the current moment, and exporting does not change the run.
-#![expect(clippy::disallowed_methods, reason = "it reads files")]
+#![expect(clippy::disallowed_methods, reason = "the tests read files")]
 
 use std::fs;
 use std::path::{Path, PathBuf};
@@ -46,7 +46,7 @@ fn every_export_matches_its_file_type_and_leaves_the_run_unchanged() {
             }
             "application/jsonl" => assert!(
                 saved.text.lines().all(|line| serde_json::from_str::<serde_json::Value>(line).is_ok()),
-                "{name} is JSON, line by line"
+                "{name} is valid JSON Lines"
             ),
             "image/svg+xml" => assert!(saved.text.starts_with("<svg") && saved.text.ends_with("</svg>\n"), "{name}"),
             "text/csv" => {
@@ -75,8 +75,8 @@ fn a_report_describes_the_violation_and_links_to_it() {
     );
     assert!(report.contains("```mermaid\nsequenceDiagram\n"), "{report}");
     let there =
-        report.split("[Replay the violation](").nth(1).and_then(|rest| rest.split(')').next()).expect("it leads there");
-    let fragment = there.strip_prefix(PAGE).and_then(|rest| rest.strip_prefix('#')).expect("it leads to the page");
+        report.split("[Replay the violation](").nth(1).and_then(|rest| rest.split(')').next()).expect("the report has a replay link");
+    let fragment = there.strip_prefix(PAGE).and_then(|rest| rest.strip_prefix('#')).expect("the link points to the page");
     let opened = link::read(fragment).expect("the link opens");
     assert_eq!(opened.moment.cursor.at, broken.at);
     let at = Player::at_moment(&opened.moment).expect("it runs");
@@ -128,13 +128,13 @@ fn an_animation_matches_the_run_and_leaves_it_unchanged() {
         }
     };
     let pictures: Vec<_> = (0..6).map(&mut drawn).collect();
-    assert!(pictures.windows(2).all(|pair| pair[0].dots != pair[1].dots), "something moves in each");
+    assert!(pictures.windows(2).all(|pair| pair[0].dots != pair[1].dots), "consecutive frames differ");
     // A sender crashes at 2 s. The animation shows it, although the run is long past that time.
     assert_ne!(pictures[2].live, pictures[3].live);
-    assert_eq!(drawn(1).dots, pictures[1].dots, "and one can go back");
+    assert_eq!(drawn(1).dots, pictures[1].dots, "earlier frames can be redrawn");
     assert_eq!(player.timeline().run().digest(), before);
 
-    let refused = |shot: Shot| player.film(shot).err().expect("it cannot be filmed");
+    let refused = |shot: Shot| player.film(shot).err().expect("the animation is invalid");
     assert!(refused(Shot { to: Time(0), ..shot(&player) }).contains("must end after its start"));
     let long = refused(Shot { to: Time(9_000_000_000), rate: 50, ..shot(&player) });
     assert!(long.contains(&MAX_FRAMES.to_string()), "{long}");
@@ -177,7 +177,7 @@ fn exporting_the_same_interval_gives_an_identical_file() {
     assert_eq!(frames.len(), 6);
     assert!(
         frames.iter().all(|(delay, area)| *delay == 10 && *area > 1),
-        "each differs from the one before: {frames:?}"
+        "each frame differs from the previous one: {frames:?}"
     );
 }
 

@@ -21,7 +21,7 @@ fn chat() -> Player {
 
 fn node(player: &Player, name: &str) -> NodeId {
     let world = &player.timeline().run().world;
-    world.nodes().find(|(_, node)| &*node.name == name).unwrap_or_else(|| panic!("{name} is there")).0
+    world.nodes().find(|(_, node)| &*node.name == name).unwrap_or_else(|| panic!("no node named {name}")).0
 }
 
 fn choose(player: &mut Player, names: &[&str]) {
@@ -32,7 +32,7 @@ fn choose(player: &mut Player, names: &[&str]) {
 }
 
 fn key(player: &mut Player, key: &str) {
-    let action = key_action(player, key, false).unwrap_or_else(|| panic!("{key} does something"));
+    let action = key_action(player, key, false).unwrap_or_else(|| panic!("{key} is not a shortcut"));
     player.dispatch(action);
 }
 
@@ -177,20 +177,20 @@ fn the_inspector_shows_a_components_state() {
         second += 1;
         player.dispatch(Action::Seek(Time(second * 500_000)));
     }
-    let id = busy(&player).expect("somewhere too much waits");
+    let id = busy(&player).expect("a node with a long queue");
     let model = inspector(&player, Target::Node(id)).expect("it is there");
     let node = player.timeline().run().world.node(id).expect("it is there");
     let served = node.serving().count();
     assert_eq!(model.kept.iter().filter(|kept| kept.served).count(), served);
     assert_eq!(model.kept.len() - served + model.more, node.waiting());
-    let first = model.kept.iter().find(|kept| !kept.served).expect("some wait");
+    let first = model.kept.iter().find(|kept| !kept.served).expect("a queued request");
     let sent = player.timeline().log().get(first.message.expect("the log has it")).expect("the log has it");
-    assert!(sent.what.leaving().is_some_and(|(to, ..)| to == id), "it leads to the message as it was sent");
+    assert!(sent.what.leaving().is_some_and(|(to, ..)| to == id), "the entry refers to the send record");
     // Arrivals and queueing match the records.
     let queue = model.charts.iter().find(|chart| chart.title == "queue").expect("it is drawn");
     let most = queue.lines[0].points.iter().filter_map(|(_, value)| *value).fold(0.0, f64::max);
     assert!(most >= 9.0, "{most}");
     let link = node.links.first().expect("it is linked").to;
     let model = inspector(&player, Target::Link(link, id)).expect("it is there");
-    assert_eq!(model.charts.len(), 2, "each way");
+    assert_eq!(model.charts.len(), 2, "one chart per direction");
 }

@@ -87,7 +87,7 @@ fn asked<'a>(world: &'a World) -> Book<'a> {
     book
 }
 
-/// The view spans 100 to 200 ms, so that each pixel is a known time.
+/// Fixes the view to 100–200 ms, so that each pixel is a known time.
 fn looking() -> TraceLook {
     TraceLook { window: Some((Time(100_000), Time(200_000))), ..TraceLook::default() }
 }
@@ -131,15 +131,15 @@ fn network_queueing_and_service_time_are_drawn_as_separate_spans() {
     let near = |a: f32, b: f32| (a - b).abs() < 0.1;
     let found = boxes(&list, row(1));
     assert_eq!(found.len(), 2, "{found:?}");
-    assert!(near(found[0].0, x(120.0)) && near(found[0].1, x(125.0)), "it waited: {found:?}");
-    assert_eq!((found[0].2, found[0].3), (None, Dash::Dashed), "waiting is hollow and dashed");
-    assert!(near(found[1].0, x(125.0)) && near(found[1].1, x(135.0)), "it was served: {found:?}");
-    assert!(matches!(found[1].2, Some(Ink::Family(_))), "service is full");
+    assert!(near(found[0].0, x(120.0)) && near(found[0].1, x(125.0)), "queueing: {found:?}");
+    assert_eq!((found[0].2, found[0].3), (None, Dash::Dashed), "queueing is hollow and dashed");
+    assert!(near(found[1].0, x(125.0)) && near(found[1].1, x(135.0)), "service: {found:?}");
+    assert!(matches!(found[1].2, Some(Ink::Family(_))), "service is filled");
     let way = |item: &&Item| {
         matches!(item, Item::Line { from, to, pen } if pen.width == 1.6 && pen.dash == Dash::Solid
         && near(from.y, row(1)) && near(to.y, row(1)) && near(from.x, x(100.0)) && near(to.x, x(120.0)))
     };
-    assert_eq!(list.live.items.iter().filter(way).count(), 1, "and before that it was on the network");
+    assert_eq!(list.live.items.iter().filter(way).count(), 1, "network time precedes queueing");
 }
 
 #[test]
@@ -214,8 +214,8 @@ fn rows_can_be_hovered_and_a_message_shows_its_request() {
     let home = book.send(310, there, (way.1, way.0), answer());
     book.arrive(320, home, (way.1, way.0), answer());
     let (traced, _) = drawn(&book, &TraceLook::default(), None);
-    assert_eq!(traced.rows, [RecordId(sent), RecordId(home)], "the last that is over");
-    assert_eq!(traced.requests, [RecordId(sent), RecordId(2)], "the latest on top");
+    assert_eq!(traced.rows, [RecordId(sent), RecordId(home)], "the last completed request is shown");
+    assert_eq!(traced.requests, [RecordId(sent), RecordId(2)], "the latest request is first");
     let slowest = TraceLook { slowest: true, ..TraceLook::default() };
     assert_eq!(drawn(&book, &slowest, None).0.requests, [RecordId(2), RecordId(sent)]);
 
@@ -231,7 +231,7 @@ fn rows_can_be_hovered_and_a_message_shows_its_request() {
             }
         }
     }
-    assert_eq!(list.hit(60.0, 24.0 + PITCH * 1.5, false), Some(Target::Flight(RecordId(2))), "the list too");
+    assert_eq!(list.hit(60.0, 24.0 + PITCH * 1.5, false), Some(Target::Flight(RecordId(2))), "the request list is clickable too");
     // Selecting something else keeps the displayed trace.
     let kept = TraceLook { kept: Some(RecordId(1)), ..TraceLook::default() };
     let other = Some(Target::Node(node(&world, "gateway-2")));
@@ -262,12 +262,12 @@ fn trace_size_and_count_are_bounded() {
         book.send(900, begun, ("client-1", "gateway-1"), ask());
     }
     let (traced, list) = drawn(&book, &TraceLook { scroll: 5_000, ..looking() }, Some(Target::Flight(RecordId(1_500))));
-    assert_eq!(traced.rows.len(), MAX_ROWS - 1, "and the beginning");
+    assert_eq!(traced.rows.len(), MAX_ROWS - 1, "the root takes one row");
     assert_eq!(traced.requests.len(), MAX_REQUESTS);
-    assert!(list.hits.len() <= 2 * (traced.fit + 30), "{} can be pointed at", list.hits.len());
+    assert!(list.hits.len() <= 2 * (traced.fit + 30), "{} hit areas", list.hits.len());
     assert!(
         list.hits.iter().any(|hit| hit.target == Target::Flight(traced.rows[MAX_ROWS - 2])),
-        "the last row is in sight"
+        "the last row is visible"
     );
 }
 
@@ -317,7 +317,7 @@ fn a_line_runs_through_its_values_and_has_gaps_where_there_are_none() {
     // The second line is evenly dashed, so it is distinguishable without color.
     let broken = strokes(&list, Ink::Warn);
     assert!(broken.len() > 40, "{} dashes", broken.len());
-    assert!(broken.iter().all(|(from, _, to, _)| to - from <= 5.01), "none is longer than a dash");
+    assert!(broken.iter().all(|(from, _, to, _)| to - from <= 5.01), "no segment is longer than a dash");
     let inked: f32 = broken.iter().map(|(from, _, to, _)| to - from).sum();
     assert!((inked / wide - 5.0 / 9.0).abs() < 0.02, "{inked} of {wide}");
 }
@@ -338,7 +338,7 @@ fn hovering_over_a_chart_shows_the_values_at_that_time() {
     // A window's values are plotted at its end and describe the time before it.
     assert!(said(3_000_000).contains(&"31.0 ms".to_owned()) && said(3_000_000).contains(&"3.000 s".to_owned()));
     assert!(said(2_000_000).contains(&"12.0 ms".to_owned()));
-    assert!(said(5_000_000).contains(&"–".to_owned()), "nothing to tell there");
+    assert!(said(5_000_000).contains(&"–".to_owned()), "a window without samples shows a dash");
     let (plot, list) = plotted(chart.clone(), Some(Time(3_000_000)));
     let axis = plot.axis.expect("it has one");
     let upright = |x: f32, items: &[Item], ink: Ink| {
@@ -354,7 +354,7 @@ fn histogram_heights_match_the_counts() {
     let bins = vec![(1.0, 10.0, 5), (10.0, 100.0, 20), (100.0, 1_000.0, 0), (1_000.0, 10_000.0, 10)];
     let spread = Spread { bins, marks: vec![("p50", 100.0)] };
     let (plot, list) = plotted(Chart { spread: Some(spread), ..Chart::default() }, None);
-    assert!(plot.axis.is_none(), "it has no instants");
+    assert!(plot.axis.is_none(), "a histogram has no time axis");
     let quarter = (plot.high.x - plot.low.x) / 4.0;
     let bars: Vec<(f32, f32)> = list
         .live
@@ -373,7 +373,7 @@ fn histogram_heights_match_the_counts() {
     }
     let mark =
         |item: &&Item| matches!(item, Item::Line { from, .. } if (from.x - plot.low.x - 2.0 * quarter).abs() < 0.1);
-    assert_eq!(list.over.items.iter().filter(mark).count(), 1, "the median stands between the second and the third");
+    assert_eq!(list.over.items.iter().filter(mark).count(), 1, "the median lies between the second and third bins");
 }
 
 #[test]
@@ -423,14 +423,14 @@ fn losses_by_reason_sum_to_the_total() {
     player.dispatch(Action::Act(Act::Cut { between: ("client-1".to_owned(), "gateway-2".to_owned()), one_way: false }));
     let charts = plotting(&mut player, 9, &[Plotted::Losses, Plotted::Wire]);
     let lost = charts[1].lines.iter().find(|line| line.name == "lost").expect("it is counted");
-    assert!(charts[0].lines.len() >= 2, "for several reasons: {:?}", charts[0].lines);
+    assert!(charts[0].lines.len() >= 2, "there are several drop reasons: {:?}", charts[0].lines);
     assert!(lost.points.iter().filter_map(|point| point.1).sum::<f64>() > 10.0);
     for (at, all) in &lost.points {
         let of = |line: &Line| line.points.iter().find(|point| point.0 == *at).and_then(|point| point.1).unwrap_or(0.0);
         let reasons: f64 = charts[0].lines.iter().map(of).sum();
         assert!((reasons - all.unwrap_or(0.0)).abs() < 1e-9, "{reasons} of {all:?} at {at}");
     }
-    assert!(charts.iter().all(|chart| !chart.faults.is_empty()), "what was done is marked");
+    assert!(charts.iter().all(|chart| !chart.faults.is_empty()), "faults are marked");
 }
 
 #[test]
@@ -467,7 +467,7 @@ fn a_histogram_counts_every_value_once() {
     let whole = player.timeline().run().metrics.whole("delivery").expect("it is measured");
     let spread = charts[0].spread.as_ref().expect("a distribution");
     assert_eq!(spread.bins.iter().map(|bin| bin.2).sum::<u64>(), whole.count);
-    assert!(spread.bins.windows(2).all(|two| (two[0].1 - two[1].0).abs() < 1e-9), "one begins where another ends");
+    assert!(spread.bins.windows(2).all(|two| (two[0].1 - two[1].0).abs() < 1e-9), "bins are contiguous");
     let (_, median) = spread.marks[0];
     let below: u64 = spread.bins.iter().filter(|bin| bin.1 <= median).map(|bin| bin.2).sum();
     let above: u64 = spread.bins.iter().filter(|bin| bin.0 >= median).map(|bin| bin.2).sum();
@@ -511,7 +511,7 @@ fn the_hovered_time_shows_in_every_view() {
     let kinds = [Kind::SpaceTime, Kind::Charts];
     assert_eq!(kinds.map(|kind| drawn(&mut player, kind) > 0), [false, false]);
     player.dispatch(Action::Look(Looking::Chart(Charting::Step(-1))));
-    assert_eq!(player.instant(), Some(Time(2_800_000)), "a hundredth of twenty seconds before");
+    assert_eq!(player.instant(), Some(Time(2_800_000)), "a step is 1% of the 20 s range");
     assert_eq!(kinds.map(|kind| drawn(&mut player, kind) > 0), [true, true]);
     // The trace shows it only if it is within the displayed interval.
     drawn(&mut player, Kind::Trace);
@@ -533,10 +533,10 @@ fn the_displayed_trace_stays_long_enough_to_read() {
         shown.extend(player.traced().shown);
         shown.dedup();
     }
-    assert!((5..=12).contains(&shown.len()), "{} requests in twenty seconds", shown.len());
+    assert!((5..=12).contains(&shown.len()), "{} requests shown in 20 s", shown.len());
     player.dispatch(Action::Pause);
     player.draw_view(Kind::Trace, VIEW, &mut list);
-    assert_eq!(player.traced().shown.as_ref(), shown.last(), "one stops to read");
+    assert_eq!(player.traced().shown.as_ref(), shown.last(), "pausing keeps the displayed trace");
     player.dispatch(Action::Look(Looking::Trace(Tracing::Request(1))));
     player.draw_view(Kind::Trace, VIEW, &mut list);
     assert_ne!(player.traced().shown.as_ref(), shown.last());
@@ -544,8 +544,8 @@ fn the_displayed_trace_stays_long_enough_to_read() {
     for _ in 0..rows.len() + 3 {
         player.dispatch(Action::Look(Looking::Trace(Tracing::Row(1))));
         player.draw_view(Kind::Trace, VIEW, &mut list);
-        let Some(selected @ Target::Flight(_)) = player.view().selected else { panic!("a row is selected") };
-        assert!(list.hits.iter().any(|hit| hit.target == selected), "and it is in sight");
+        let Some(selected @ Target::Flight(_)) = player.view().selected else { panic!("no row is selected") };
+        assert!(list.hits.iter().any(|hit| hit.target == selected), "the selected row is visible");
     }
     assert_eq!(player.view().selected, rows.last().map(|record| Target::Flight(*record)));
 }

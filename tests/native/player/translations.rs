@@ -1,5 +1,5 @@
 //! The catalogs in `static/lang`, and that a translation changes nothing but text.
-#![expect(clippy::disallowed_methods, reason = "it reads the catalogs and the sources")]
+#![expect(clippy::disallowed_methods, reason = "the tests read the catalogs and the sources")]
 
 use std::collections::BTreeMap;
 use std::fs;

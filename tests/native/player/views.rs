@@ -64,14 +64,14 @@ fn a_message_arrow_runs_from_its_send_to_its_delivery() {
     let mut arrived = 0;
     for (record, begin, end) in &drawn {
         let sent = log.get(*record).expect("it was sent");
-        let What::Sent { to, due, .. } = &sent.what else { panic!("{record:?} is no message") };
+        let What::Sent { to, due, .. } = &sent.what else { panic!("{record:?} is not a message") };
         assert!(near(begin.x, x(sent.at)) && Some(begin.y) == lifeline(&list, sent.node), "{sent:?}");
         let arrival = log.iter().find(|later| later.cause == *record && matches!(later.what, What::Arrived { .. }));
         arrived += u32::from(arrival.is_some());
         let until = arrival.map_or(*due, |arrival| arrival.at);
         assert!(near(end.x, x(until)) && Some(end.y) == lifeline(&list, *to), "{sent:?} until {until:?}");
     }
-    assert!(arrived > 30 && arrived < drawn.len() as u32, "some have arrived, some are under way");
+    assert!(arrived > 30 && arrived < drawn.len() as u32, "some messages have arrived and some are in flight");
 }
 
 #[test]
@@ -84,7 +84,7 @@ fn a_lost_message_ends_in_a_cross_before_its_receiver() {
     let lost = find(&player, |record| matches!(record.what, What::Lost { why: Why::Down, .. }));
     let list = draw(&mut player);
     let (.., end) = *messages(&list).iter().find(|(record, ..)| *record == lost.cause).expect("it is drawn");
-    assert_eq!(Some(end.y), lifeline(&list, leader), "it came as far as the receiver");
+    assert_eq!(Some(end.y), lifeline(&list, leader), "the arrow reaches the receiver");
     let crosses = list.live.items.iter().filter(|item| match item {
         Item::Line { from, to, pen } => pen.ink == Ink::Warn && from.mix(*to, 0.5).distance(end) < 0.01,
         _ => false,
@@ -143,13 +143,13 @@ fn dragging_a_delivered_message_delays_it_in_a_new_branch() {
     let goal = due + Micros::ms(200);
     let x = player.place_in_time(goal);
     player.dispatch(Action::Look(Looking::Drag(posted.id, x)));
-    let goal = player.look().dragged.expect("it is held").1;
+    let goal = player.look().dragged.expect("a drag in progress").1;
     player.dispatch(Action::Look(Looking::Drop));
     while player.journey().is_some() {
         player.frame(0.016);
     }
-    assert_eq!(player.timeline().now(), Time(3_000_000), "one stands where one stood");
-    assert_eq!(player.timeline().courses().len(), 2, "what was before is kept");
+    assert_eq!(player.timeline().now(), Time(3_000_000), "the cursor does not move");
+    assert_eq!(player.timeline().courses().len(), 2, "the original branch is kept");
     let arrived = find(&player, |record| record.cause == posted.id && matches!(record.what, What::Arrived { .. }));
     assert_eq!((arrived.at, arrived.node), (goal, to));
     // A direct run with the same action gives the same result.
@@ -165,7 +165,7 @@ fn dragging_a_delivered_message_delays_it_in_a_new_branch() {
         player.frame(0.016);
     }
     player.dispatch(Action::Seek(Time(3_000_000)));
-    assert_eq!(player.timeline().run().digest(), before, "taken back");
+    assert_eq!(player.timeline().run().digest(), before, "undo restores the original state");
 }
 
 #[test]
@@ -174,11 +174,11 @@ fn dragging_an_in_flight_message_sets_its_delivery_time() {
         let mut player = open("raft", Micros::secs(3));
         draw(&mut player);
         let flight = player.timeline().run().world.flights().max_by_key(|flight| flight.due).cloned();
-        let flight = flight.expect("something is under way");
+        let flight = flight.expect("a message in flight");
         let now = player.timeline().now();
         let goal = if later { flight.due + Micros::ms(30) } else { Time((now.0 + flight.due.0) / 2) };
         player.dispatch(Action::Look(Looking::Drag(flight.record, player.place_in_time(goal))));
-        let goal = player.look().dragged.expect("it is held").1;
+        let goal = player.look().dragged.expect("a drag in progress").1;
         player.dispatch(Action::Look(Looking::Drop));
         player.dispatch(Action::Seek(Time(4_000_000)));
         let arrived =
@@ -227,7 +227,7 @@ fn opening_a_third_view_replaces_the_first() {
     player.dispatch(Action::Look(Looking::Open(Kind::SpaceTime)));
     assert_eq!(player.views(), [Kind::Log]);
     player.dispatch(Action::Open("chat".to_owned()));
-    assert_eq!(player.views(), [Kind::Log], "they stay open over another scenario");
+    assert_eq!(player.views(), [Kind::Log], "views stay open when the scenario changes");
 }
 
 #[test]
@@ -247,7 +247,7 @@ fn the_log_shows_only_entries_that_match_the_filter() {
     assert_eq!(words.len(), 1);
     assert_eq!(words[0].rest(), words[0].text.split_once(": ").map_or("", |(_, rest)| rest));
     let until = LogFilter { sort: Sort::All, until: Some(words[0].record), ..LogFilter::default() };
-    assert_eq!(log_rows(&player, &until, &all, 1)[0].record, words[0].record, "it does not go on");
+    assert_eq!(log_rows(&player, &until, &all, 1)[0].record, words[0].record, "the log ends at the given record");
 }
 
 #[test]

@@ -216,7 +216,7 @@ fn logging_resumes_after_a_canceled_seek() {
 fn jumping_reaches_a_future_bookmark_without_skipping_events() {
     let mut player = open("1~chat.kill~sender-1~5s.at~5s.bookmark~200s.end");
     go(&mut player, [Action::Jump(true)]);
-    assert!(player.timeline().now() < Time(7_000_000), "somebody notices");
+    assert!(player.timeline().now() < Time(7_000_000), "the jump stops at the first suspicion");
     go(&mut player, [Action::LookFor(Stop::Bookmark), Action::Jump(true)]);
     assert_eq!(player.timeline().now(), Time(200_000_000));
 }

@@ -3,7 +3,7 @@
 //!
 //! Each runs unaided and has parameters, charts, properties, simplifications and a lesson that ends with takeaways.
 //! Its file in tests/catalogue says how its tasks are completed, and which part of the run its transcript shows.
-#![expect(clippy::disallowed_methods, reason = "it reads files")]
+#![expect(clippy::disallowed_methods, reason = "the tests read files")]
 
 use std::rc::Rc;
 
@@ -121,7 +121,7 @@ fn list<'a>(table: &'a Table, name: &str) -> &'a [Toml] {
 }
 
 fn text<'a>(table: &'a Table, name: &str) -> Option<&'a str> {
-    table.get(name).map(|value| value.as_str().unwrap_or_else(|| panic!("{name} is text")))
+    table.get(name).map(|value| value.as_str().unwrap_or_else(|| panic!("{name} is not a string")))
 }
 
 #[test]
@@ -145,12 +145,12 @@ fn every_catalog_entry_is_complete() {
         let takeaways = last.text.lines().filter(|line| line.starts_with("• ")).count();
         assert!((2..=3).contains(&takeaways), "{name} ends with {takeaways} takeaways");
         assert!(document.dials.len() >= 2 && !document.vitals.is_empty() && !document.checks.is_empty(), "{name}");
-        assert!(!document.summary.is_empty() && !document.hint.is_empty(), "{name} says what one is looking at");
+        assert!(!document.summary.is_empty() && !document.hint.is_empty(), "{name} has no summary or no hint");
         let sources = document.simplifications.iter().filter(|simpler| !simpler.source.is_empty());
-        assert!(sources.count() >= 2, "{name} says where one can read how it really is");
+        assert!(sources.count() >= 2, "{name} cites fewer than 2 sources");
         let swarm: Table = toml::from_str(&file(&format!("tests/swarm/{name}.toml"))).expect("a sheet");
         let breaks = |case: &Toml| case.get("breaks").is_some();
-        assert!(list(&swarm, "cases").iter().any(breaks), "{name} has a mistake that is found out");
+        assert!(list(&swarm, "cases").iter().any(breaks), "{name} has no case with an injected bug");
     }
 }
 
@@ -172,7 +172,7 @@ fn value(value: &Toml) -> Value {
         Toml::Boolean(flag) => Value::Flag(*flag),
         Toml::Integer(number) => Value::Number(*number as f64),
         Toml::Float(number) => Value::Number(*number),
-        other => Value::text(other.as_str().expect("a setting is a number, a text or a flag")),
+        other => Value::text(other.as_str().expect("a setting is a number, a string or a Boolean")),
     }
 }
 
@@ -198,7 +198,7 @@ fn walked(name: &str, walk: &Table) -> Run {
     let mut document = own.with_settings(&settings).unwrap_or_else(|problem| panic!("{name}: {problem}"));
     // A reader may change a parameter that was set before the start. Only the scenario's own events skip it.
     document.cues.extend(with_walk.cues.into_iter().skip(own.cues.len()));
-    let until = text(walk, "until").map_or(Micros::secs(60), |span| Micros::parse(span).expect("a length of time"));
+    let until = text(walk, "until").map_or(Micros::secs(60), |span| Micros::parse(span).expect("a duration"));
     let seed = walk.get("seed").and_then(Toml::as_integer).map_or(document.seed, |seed| seed as u64);
     let mut run = Run::new(Rc::new(document), seed).unwrap_or_else(|problem| panic!("{name}: {problem}"));
     run.run_until(Time(until.0), &mut Vec::<Record>::new());
@@ -226,7 +226,7 @@ fn lesson_tasks_can_be_completed_with_only_the_expected_violations() {
             let expected: Vec<&str> = list(walk, "breaks").iter().filter_map(Toml::as_str).collect();
             assert_eq!(broken, expected, "{name}, {title}: {:?}", run.violations().first().map(|broken| &broken.told));
         }
-        assert!(left.iter().all(Vec::is_empty), "{name}: nobody has done {left:?}");
+        assert!(left.iter().all(Vec::is_empty), "{name}: no walkthrough completes {left:?}");
     }
 }
 

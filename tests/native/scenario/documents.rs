@@ -1,5 +1,5 @@
 //! Built-in documents are valid, errors give their location and cause, and the reference is up to date.
-#![expect(clippy::disallowed_methods, reason = "these tests read the files that authors write")]
+#![expect(clippy::disallowed_methods, reason = "the tests read the scenario files")]
 
 use faultline::model::{CHECKS, KINDS};
 use faultline::scenario::schema::{self, Schema};
@@ -21,11 +21,11 @@ fn every_built_in_document_is_valid() {
         let text = std::fs::read_to_string(&path).expect("a file");
         let document = Document::from_toml(&text).unwrap_or_else(|found| panic!("{}: {found:#?}", path.display()));
         let name = path.file_stem().expect("a name").to_string_lossy().into_owned();
-        assert_eq!(document.name, name, "a document is called like its file");
+        assert_eq!(document.name, name, "a document is named after its file");
         // The page gets the same document from the JSON that the build generates.
         assert_eq!(builtin(&name).expect("built in"), document);
         assert_eq!(Document::from_json(&schema::json(&document)).expect("as a link has it"), document);
-        assert!(!document.summary.is_empty() && !document.hint.is_empty(), "{name}: summary and hint greet a newcomer");
+        assert!(!document.summary.is_empty() && !document.hint.is_empty(), "{name} has no summary or no hint");
         count += 1;
     }
     assert_eq!(builtins().count(), count);
@@ -34,7 +34,7 @@ fn every_built_in_document_is_valid() {
     let mut all: Vec<&str> = builtins().collect();
     shelved.sort_unstable();
     all.sort_unstable();
-    assert_eq!(shelved, all, "each stands on one shelf");
+    assert_eq!(shelved, all, "each scenario is in exactly one category");
 }
 
 #[test]
@@ -77,7 +77,7 @@ fn omitted_fields_have_their_defaults() {
     let usual = Dist::Lognormal { median: faultline::sim::Micros::ms(2), p99: faultline::sim::Micros::ms(6) };
     assert_eq!(faultline::sim::Profile::default().delay, usual);
     let Ok(Condition::Happened { count: 1, .. }) = read(&json!({"happened": {"what": "a"}})) else {
-        panic!("once when silent");
+        panic!("the count defaults to 1");
     };
     let measure = read(&json!({"measure": {"name": "a", "stat": "p99"}}));
     assert!(matches!(measure, Ok(Condition::Measure { over, .. }) if over == faultline::sim::Micros::secs(5)));
@@ -139,8 +139,8 @@ fn a_component_without_a_backend_is_reported() {
         Document::from_toml(&format!("name = \"a\"\ntitle = \"A\"\n{}{links}", groups.concat()))
     };
     assert!(station(["dispatcher", "server"], "").is_ok());
-    assert!(station(["server", "generator"], "").is_ok(), "nobody asks a generator, so the order does not matter");
-    let told = station(["server", "dispatcher"], "").expect_err("it has nobody behind it")[0].to_string();
+    assert!(station(["server", "generator"], "").is_ok(), "generators receive no requests, so the order does not matter");
+    let told = station(["server", "dispatcher"], "").expect_err("the load balancer has no backend")[0].to_string();
     assert!(told.starts_with("groups[1]: ") && told.contains("move the group \"servers\" after it"), "{told}");
 }
 
@@ -213,7 +213,7 @@ fn errors_give_their_location_and_suggest_the_right_name() {
         ("checks = [\"chat\"]", "checks = [\"chta\"]", "checks[0]", &["no property \"chta\"", "did you mean \"chat\""]),
         ("violated = \"chat\"", "violated = \"chaat\"", "cues[1].when.all[1].not.violated", &["did you mean \"chat\""]),
         ("field = \"rate\"\nmin", "field = \"rat\"\nmin", "dials[0].field", &["client", "did you mean \"rate\""]),
-        // Of the wrong type.
+        // Wrong type.
         ("count = 2", "count = \"two\"", "groups[1].count", &["expected a whole number", "\"two\""]),
         ("count = 2", "count = -2", "groups[1].count", &["expected a whole number", "-2"]),
         ("{ rate = 1,", "{ rate = [1],", "groups[0].config.rate", &["number", "true or false"]),
@@ -245,7 +245,7 @@ fn errors_give_their_location_and_suggest_the_right_name() {
         ("title = \"A pair\"", "title = \"A\\u0007pair\"", "title", &["U+0007"]),
         ("name = \"pair\"", "name = \"A pair\"", "name", &["lowercase", "A pair"]),
         ("count = 2", "count = 20001", "groups[1].count", &["up to 20000"]),
-        // Missing, twice, too many, both or neither.
+        // Missing, duplicate or conflicting fields.
         ("kind = \"database\"\n", "", "groups[1]", &["missing field `kind`"]),
         ("name = \"history\"\nkind = \"database\"", two, "groups[2].name", &["duplicate group name \"history\""]),
         ("[[load]]", "[[links]]\nbetween = [\"history\", \"clients\"]\n[[load]]", "links[1].between", &["links[0]"]),
@@ -297,7 +297,7 @@ fn errors_name_the_exceeded_limit() {
     found(&format!("{head}# {}", "a".repeat(262_144)), "", &["262144"]);
 
     let json = |text: &str, parts: &[&str]| {
-        let found = Document::from_json(text).expect_err("a wrong document");
+        let found = Document::from_json(text).expect_err("an invalid document");
         assert!(parts.iter().all(|part| found[0].to_string().contains(part)), "{found:#?}");
     };
     json(&" ".repeat(262_145), &["262144"]);
@@ -370,7 +370,7 @@ fn mutated_json_trees_never_panic() {
         match Document::from_json(&tree.to_string()) {
             Ok(document) => {
                 right_still += 1;
-                document.templates().expect("a document without problems can be built");
+                document.templates().expect("a valid document can be built");
                 assert_eq!(Document::from_json(&schema::json(&document)).as_ref(), Ok(&document));
             }
             Err(found) => {
@@ -380,7 +380,7 @@ fn mutated_json_trees_never_panic() {
             }
         }
     }
-    assert!(right_still > cases * 3 / 200 && wrong > cases * 3 / 20, "{right_still} right, {wrong} wrong");
+    assert!(right_still > cases * 3 / 200 && wrong > cases * 3 / 20, "{right_still} valid, {wrong} invalid");
 }
 
 proptest! {

@@ -50,7 +50,7 @@ fn templates_run_and_their_properties_hold_until_broken() {
         // The template's lesson demonstrates a failure or its consequences.
         let mut player = Player::new(document.clone()).expect("it has no problems");
         let tasks = document.lesson.as_ref().map_or(0, |lesson| lesson.steps[0].tasks.len());
-        assert!(tasks > 0, "{} has something to try", template.name);
+        assert!(tasks > 0, "{} has no tasks", template.name);
         player.dispatch(Action::Seek(Time(5_000_000)));
         player.dispatch(Action::Play);
         player.dispatch(Action::Speed(10.0));
@@ -59,7 +59,7 @@ fn templates_run_and_their_properties_hold_until_broken() {
             for _ in 0..400 {
                 player.frame(0.05);
             }
-            assert!(player.ticked(0, task), "{}: task {task} is done by what shows it", template.name);
+            assert!(player.ticked(0, task), "{}: the demonstration does not complete task {task}", template.name);
         }
     }
 }
@@ -111,18 +111,18 @@ fn every_form_input_is_valid_or_flagged_in_place_and_can_be_undone() {
                 assert!(told.contains("already") || told.contains("suitable setting left"), "{told}");
                 continue;
             }
-            assert_eq!(editor.problems(), [], "{}: a new one of {}", template.name, section.at);
+            assert_eq!(editor.problems(), [], "{}: a new item in {}", template.name, section.at);
             let items = editor.items(section, &known);
-            let open = items.iter().find_map(|item| item.open.as_ref()).expect("a new one is open");
+            let open = items.iter().find_map(|item| item.open.as_ref()).expect("a new item is expanded");
             let mut all = Vec::new();
             edits(std::slice::from_ref(open), &mut all);
-            assert!(!all.is_empty(), "{} can be written", section.at);
+            assert!(!all.is_empty(), "{} has editable fields", section.at);
             for (editing, right) in all {
                 one(&mut editor, &editing, right, &open.at, &known, template.name == "replicated");
                 tried += 1;
             }
             edit(&mut editor, Editing::Undo);
-            assert_eq!(*editor.tree(), before, "taken back");
+            assert_eq!(*editor.tree(), before, "undo restores the original state");
         }
     }
     assert!(tried > 500, "{tried}");
@@ -134,16 +134,16 @@ fn one(editor: &mut Editor, editing: &Editing, right: bool, item: &str, known: &
     edit(editor, editing.clone());
     let document = editor.document();
     let again = Document::from_json(&schema::json(&**document));
-    assert_eq!(again.as_ref(), Ok(&**document), "{editing:?} reads back the same");
+    assert_eq!(again.as_ref(), Ok(&**document), "{editing:?} survives a round trip");
     if editor.problems().is_empty() {
         assert_eq!(
             Document::from_json(&editor.tree().json()).as_ref(),
             Ok(&**document),
-            "what is written is what runs"
+            "the edited tree is the running document"
         );
     } else {
         assert!(!right, "{editing:?}: {:?}", editor.problems());
-        assert_eq!(*document, sound, "a mistake changes nothing that runs");
+        assert_eq!(*document, sound, "an invalid edit leaves the running document unchanged");
         // A removed item has no error. The items that refer to it do.
         let there = editor.form(item, known).filter(|row| row.said);
         let here = editor.problems().iter().any(|problem| problem.at.starts_with(item));
@@ -164,8 +164,8 @@ fn one(editor: &mut Editor, editing: &Editing, right: bool, item: &str, known: &
     if *editor.tree() != before {
         edit(editor, Editing::Undo);
     }
-    assert_eq!(*editor.tree(), before, "{editing:?} taken back");
-    assert_eq!(**editor.document(), *sound, "{editing:?} taken back");
+    assert_eq!(*editor.tree(), before, "{editing:?} is undone");
+    assert_eq!(**editor.document(), *sound, "{editing:?} is undone");
 }
 
 #[test]
@@ -173,7 +173,7 @@ fn components_added_one_by_one_work_together() {
     let built = |kinds: &[&str]| {
         let mut editor = Editor::new(nothing());
         edit(&mut editor, Editing::Start(Start::Empty));
-        assert_eq!(editor.page(), Page::Parts, "there is nothing yet but what one can place");
+        assert_eq!(editor.page(), Page::Parts, "an empty document opens on the components page");
         for kind in kinds {
             edit(&mut editor, Editing::Place((*kind).to_owned()));
             assert_eq!(editor.problems(), [], "{kind}");
@@ -184,14 +184,14 @@ fn components_added_one_by_one_work_together() {
     for kinds in [["generator", "dispatcher", "server"], ["server", "dispatcher", "generator"]] {
         let document = built(&kinds);
         let run = ran(&document, 10);
-        assert_eq!(document.links.len(), 2, "{kinds:?}: nobody goes past the dispatcher");
+        assert_eq!(document.links.len(), 2, "{kinds:?}: all traffic goes through the load balancer");
         assert!(run.metrics.whole("sojourn").is_some_and(|point| point.count > 20), "{kinds:?} answer");
     }
     let run = ran(&built(&["generator", "queue", "consumer", "ledger"]), 20);
-    assert!(run.metrics.whole("worked").is_some_and(|point| point.count > 3), "a queue is worked on");
+    assert!(run.metrics.whole("worked").is_some_and(|point| point.count > 3), "the queue is consumed");
     let run = ran(&built(&["kv-client", "raft-node"]), 20);
-    assert_eq!(run.world.nodes().count(), 4, "who talks to their like is none alone");
-    assert!(run.metrics.whole("operations").is_some_and(|point| point.count > 10), "a log that three keep");
+    assert_eq!(run.world.nodes().count(), 4, "a clustered component is added with 3 nodes");
+    assert!(run.metrics.whole("operations").is_some_and(|point| point.count > 10), "the Raft cluster serves operations");
 }
 
 #[test]
@@ -215,7 +215,7 @@ fn a_group_reports_its_missing_dependencies() {
 /// Returns the rows of an item that are visible initially.
 fn first(editor: &Editor, at: &str) -> Vec<String> {
     let row = editor.form(at, &Known::default()).expect("it is there");
-    let Holds::Rows(rows) = row.holds else { panic!("{at} has rows") };
+    let Holds::Rows(rows) = row.holds else { panic!("{at} has no rows") };
     rows.into_iter().filter(|row| row.first).map(|row| row.name).collect()
 }
 
@@ -297,7 +297,7 @@ fn player(template: &str) -> Player {
     let mut player = Player::new(nothing()).expect("it has no problems");
     player.dispatch(Action::Edit(Rc::new(Editing::Begin)));
     assert!(player.editor().is_some_and(|editor| editor.page() == Page::Start));
-    assert_eq!(player.timeline().document().name, "chat", "nothing was chosen yet");
+    assert_eq!(player.timeline().document().name, "chat", "no template is chosen yet");
     player.dispatch(Action::Edit(Rc::new(Editing::Start(Start::Template(template.to_owned())))));
     player
 }
@@ -336,7 +336,7 @@ fn manual_actions_can_be_saved_into_the_scenario() {
     let document = player.timeline().document().clone();
     assert_eq!((document.cues.len(), player.timeline().acts().len()), (1, 0));
     player.dispatch(Action::Seek(Time(9_000_000)));
-    assert_eq!(player.timeline().run().world.digest(), digest, "the same happens by itself");
+    assert_eq!(player.timeline().run().world.digest(), digest, "the saved actions reproduce the run");
 }
 
 #[test]
@@ -348,7 +348,7 @@ fn manual_actions_are_saved_only_once() {
     does(&mut player, write("title", "Another"));
     does(&mut player, write("groups[0].count", "4"));
     let keeps = |player: &Player| player.notices().iter().find_map(|notice| notice.leads.clone());
-    let (words, keep) = keeps(&player).expect("the run began anew");
+    let (words, keep) = keeps(&player).expect("a restart offers to keep the actions");
     assert_eq!(words, "Keep actions");
     player.dispatch(keep);
     assert_eq!((keeps(&player), player.timeline().document().cues.len()), (None, 1));
@@ -371,7 +371,7 @@ fn a_draft_survives_opening_another_scenario() {
     let mut player = player("ring");
     does(&mut player, write("title", "My ring"));
     player.dispatch(Action::Open("raft".to_owned()));
-    assert!(player.editor().is_none(), "the editor is not over what it does not write");
+    assert!(player.editor().is_none(), "opening another scenario closes the editor");
     does(&mut player, Editing::Begin);
     assert_eq!(player.timeline().document().name, "raft");
     does(&mut player, Editing::Start(Start::Again));
@@ -385,14 +385,14 @@ fn a_draft_survives_opening_another_scenario() {
     let mut again = Player::new(nothing()).expect("it has no problems");
     again.draft(&kept);
     does(&mut again, Editing::Begin);
-    let aside = again.editor().and_then(|editor| editor.aside().next().cloned()).expect("it was put aside");
+    let aside = again.editor().and_then(|editor| editor.aside().next().cloned()).expect("a saved draft");
     does(&mut again, Editing::Start(Start::Copy(aside)));
     assert_eq!(again.timeline().document().title, "My ring");
-    assert!(again.editor().is_some_and(|editor| editor.aside().all(|aside| aside.title != "My ring")), "it is here");
+    assert!(again.editor().is_some_and(|editor| editor.aside().all(|aside| aside.title != "My ring")), "the open draft is no longer listed");
 
     does(&mut player, Editing::Undo);
     assert_eq!(player.timeline().document().title, "My ring");
     does(&mut player, Editing::Leave);
     assert!(player.editor().is_none());
-    assert_eq!(player.timeline().document().title, "My ring", "it still runs");
+    assert_eq!(player.timeline().document().title, "My ring", "the scenario keeps running");
 }

@@ -1,5 +1,5 @@
 //! Small documents and actions that could be expensive: each is either rejected with an error or handled cheaply.
-#![expect(clippy::disallowed_types, reason = "these tests are about what things cost, natively")]
+#![expect(clippy::disallowed_types, reason = "the tests measure wall-clock time")]
 
 use std::rc::Rc;
 use std::time::{Duration, Instant};
@@ -21,7 +21,7 @@ fn document(fields: Json) -> Result<Document, String> {
 }
 
 fn right(fields: Json) -> Rc<Document> {
-    Rc::new(document(fields).expect("a document without problems"))
+    Rc::new(document(fields).expect("a valid document"))
 }
 
 fn moment(document: Rc<Document>, acts: Vec<Act>, at: Micros) -> Moment {
@@ -103,7 +103,7 @@ fn actions_on_large_groups_cost_only_what_they_change() {
 }
 
 fn timeline_check(timeline: &Timeline, act: &Act) -> String {
-    act.check(timeline.document(), &timeline.run().world).expect_err("it cannot be done")
+    act.check(timeline.document(), &timeline.run().world).expect_err("the action is rejected")
 }
 
 #[test]
@@ -126,7 +126,7 @@ fn the_total_number_of_conditions_is_limited() {
     let cues = vec![json!({"when": {"all": [{"not": {"any": leaves}}]}}); 5];
     let told = document(json!({"cues": cues})).expect_err("too many conditions");
     assert_eq!(told, "there are 1015 conditions in events, tasks and checks; 1000 is the limit");
-    document(json!({"cues": cues[..4]})).expect("fewer");
+    document(json!({"cues": cues[..4]})).expect("within the limit");
 }
 
 #[test]
@@ -151,7 +151,7 @@ fn large_states_keep_few_snapshots() {
 
 #[test]
 fn fault_lists_are_limited() {
-    let told = |fields: Json| document(fields).expect_err("too much");
+    let told = |fields: Json| document(fields).expect_err("over a limit");
     let groups = || json!([group("a", "client", 2), group("b", "balancer", 1)]);
     let plan = |change: Json| {
         let mut plan = json!({"faults": ["kill"], "every": "1s", "repair": "1s"});
@@ -239,7 +239,7 @@ fn editor_artifacts_and_line_endings_are_ignored() {
 #[test]
 fn duplicates_are_rejected() {
     let twice = r#"{"name":"a","title":"A","groups":[{"name":"a","kind":"client","config":{"rate":1,"rate":2}}]}"#;
-    let told = Document::from_json(twice).expect_err("twice")[0].to_string();
+    let told = Document::from_json(twice).expect_err("a duplicate field")[0].to_string();
     assert_eq!(told, "groups[0].config: duplicate field `rate`");
 }
 
@@ -277,11 +277,11 @@ fn errors_quote_strings_that_resemble_other_types() {
     let told = |config: Json| {
         let mut group = group("a", "supervisor", 1);
         group["config"] = config;
-        document(json!({"groups": [group]})).expect_err("a text")
+        document(json!({"groups": [group]})).expect_err("a string")
     };
     assert!(told(json!({"missed": "2"})).ends_with("from 1 to 20, found \"2\""));
     assert!(told(json!({"replace": "true"})).ends_with("true or false, found \"true\""));
-    let told = document(json!({"groups": [{"name": "a", "kind": "client", "disk": "5ms"}]})).expect_err("no law");
+    let told = document(json!({"groups": [{"name": "a", "kind": "client", "disk": "5ms"}]})).expect_err("not a distribution");
     assert!(told.contains("as in { constant = … }, found \"5ms\""), "{told}");
     let told = link::read("1~chat.kill~sender-1~5.end").expect_err("no unit").told;
     assert!(told.contains("TIME needs a unit, as in 5s"), "{told}");

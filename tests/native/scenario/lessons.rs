@@ -1,7 +1,7 @@
 //! Autoplay completes every task of every built-in lesson, whichever step it starts from. The scenarios are read
 //! from their files, so that a lesson's author does not have to rebuild.
 
-#![expect(clippy::disallowed_methods, reason = "these tests read the files that authors write")]
+#![expect(clippy::disallowed_methods, reason = "the tests read the scenario files")]
 
 use std::fs;
 use std::path::Path;
@@ -27,7 +27,7 @@ const STEADY: f64 = 1.0;
 
 /// Tasks that depend on an earlier step: scenario, step and task (both from 1), and the reason.
 const BUILT_ON: &[(&str, usize, usize, &str)] = &[
-    ("overload", 3, 1, "a storm that has not begun cannot end"),
+    ("overload", 3, 1, "the retry storm starts in step 2"),
     ("quorum", 2, 1, "the node was killed in step 1"),
     ("two-phase-commit", 3, 1, "the coordinator was killed in step 2"),
     ("chain-replication", 3, 1, "the servers were killed in step 2"),
@@ -38,11 +38,11 @@ const LATE: &[(&str, usize, usize, &str)] = &[("independent-failures", 3, 1, "th
 
 /// Tasks that also complete without user action, and the reason.
 const CUED: &[(&str, usize, usize, &str)] = &[
-    ("detectors", 3, 1, "a cue pauses swim-5"),
-    ("queue", 2, 1, "a cue kills consumer-1"),
-    ("consistent-hashing", 2, 1, "a cue adds a sixth cache"),
-    ("election", 1, 1, "a cue kills node-7, the coordinator"),
-    ("merkle-trees", 3, 1, "a cue cuts copy-3 off for a while"),
+    ("detectors", 3, 1, "a scheduled event pauses swim-5"),
+    ("queue", 2, 1, "a scheduled event kills consumer-1"),
+    ("consistent-hashing", 2, 1, "a scheduled event adds a sixth cache"),
+    ("election", 1, 1, "a scheduled event kills node-7, the coordinator"),
+    ("merkle-trees", 3, 1, "a scheduled event isolates copy-3"),
 ];
 /// How long a run is observed for tasks that complete without user action.
 const ALONE: Time = Time(120_000_000);
@@ -101,9 +101,9 @@ fn lecture(name: &str, document: &Document, faster: f64) -> Vec<String> {
         frames += 1;
     }
     if player.lectures() {
-        wrong.push(format!("the lecture does not end within {FRAMES} frames"));
+        wrong.push(format!("autoplay does not end within {FRAMES} frames"));
     }
-    wrong.extend(open_tasks(&player, None).into_iter().map(|task| format!("{task} is not ticked")));
+    wrong.extend(open_tasks(&player, None).into_iter().map(|task| format!("{task} is not completed")));
     wrong.into_iter().map(|told| format!("{name} at {speed}: {told}")).collect()
 }
 
@@ -144,7 +144,7 @@ fn each_step_can_be_demonstrated_from_a_fresh_run() {
                     frames += 1;
                 }
                 if !player.ticked(step, task) && !built_on {
-                    said.push(format!("“{}” is not ticked", of.text));
+                    said.push(format!("“{}” is not completed", of.text));
                 }
                 let place = format!("{name}, step {}, task {}", step + 1, task + 1);
                 wrong.extend(said.into_iter().map(|told| format!("{place}: {told}")));
@@ -173,7 +173,7 @@ fn a_slow_reader_can_complete_every_task_and_none_completes_early() {
             for (task, of) in of.tasks.iter().enumerate() {
                 let place = format!("{name}, step {}, task {}, “{}”", step + 1, task + 1, of.text);
                 if step > 0 && task == 0 && player.ticked(step, task) {
-                    wrong.push(format!("{place}: ticked before anybody has read it"));
+                    wrong.push(format!("{place}: completed before its step was opened"));
                 }
                 player.dispatch(Action::ShowTask(task));
                 let mut said = Vec::new();
@@ -184,7 +184,7 @@ fn a_slow_reader_can_complete_every_task_and_none_completes_early() {
                     frames += 1;
                 }
                 if !player.ticked(step, task) {
-                    said.push("is not ticked".to_owned());
+                    said.push("is not completed".to_owned());
                 }
                 wrong.extend(said.into_iter().map(|told| format!("{place}: {told}")));
             }
@@ -217,7 +217,7 @@ fn tasks_do_not_complete_without_their_actions() {
                 // This uses only the run's state, because no step has been opened.
                 let alone = player.timeline().run().tasks(step)[task].is_some();
                 if alone != cued {
-                    wrong.push(format!("{place:?}, “{}”: ticked by itself or not, other than is said", of.text));
+                    wrong.push(format!("{place:?}, “{}”: completion without user action does not match the list of scheduled tasks", of.text));
                 }
             }
         }
@@ -229,8 +229,8 @@ fn tasks_do_not_complete_without_their_actions() {
 fn a_lesson_without_its_actions_fails_the_check() {
     let wrong = lecture("swim", &without_deeds("swim"), FAST);
     let told = |what: &str| wrong.iter().any(|one| one.starts_with("swim") && one.contains(what));
-    assert!(told("step 2, task 1, “Kill a {member|member}” is not ticked"), "{wrong:#?}");
-    assert!(!told("step 1"), "what comes about by itself does: {wrong:#?}");
+    assert!(told("step 2, task 1, “Kill a {member|member}” is not completed"), "{wrong:#?}");
+    assert!(!told("step 1"), "tasks that need no action still complete: {wrong:#?}");
 }
 
 /// Returns a document with one task, which has the given demonstration.
@@ -253,13 +253,13 @@ fn a_lesson_action_without_a_target_is_reported_or_rejected() {
         player.frame(FRAME);
         refusals(&mut player, &mut said);
     }
-    assert_eq!(said.len(), 1, "once, when it was waited for long enough: {said:?}");
+    assert_eq!(said.len(), 1, "one warning after the wait times out: {said:?}");
     let refusal = "This task cannot be demonstrated now: No node matches “leader” right now.";
     assert!(said[0].ends_with(refusal), "{said:?}");
-    let problems = Document::from_toml(&shown_by("[{ act = { kill = { node = \"stoers\" } } }]")).expect_err("a slip");
+    let problems = Document::from_toml(&shown_by("[{ act = { kill = { node = \"stoers\" } } }]")).expect_err("a misspelled group");
     assert!(problems[0].to_string().contains("did you mean \"stores\""), "{}", problems[0]);
     let problems = Document::from_toml(&shown_by("[{ act = { kill = { node = \"@stoers:store\" } } }]"));
-    assert!(problems.is_err(), "the group of a state is a name");
+    assert!(problems.is_err(), "the group in a state selector is validated");
 }
 
 #[test]
@@ -269,13 +269,13 @@ fn a_lesson_skips_restarting_nodes_that_are_running() {
     player.dispatch(Action::Speed(FAST));
     player.dispatch(Action::ShowTask(0));
     player.frame(FRAME);
-    assert!(!player.ticked(0, 0), "two seconds are more than a frame");
+    assert!(!player.ticked(0, 0), "the 2 s wait spans several frames");
     (0..100).find(|_| {
         player.frame(FRAME);
         player.ticked(0, 0)
     });
     assert!(player.ticked(0, 0) && player.notices().is_empty(), "{:?}", player.notices());
-    assert_eq!(player.timeline().acts()[0].at, Time(2_000_000), "at its instant, also when one watches fast");
+    assert_eq!(player.timeline().acts()[0].at, Time(2_000_000), "the action is on time at high speed");
 }
 
 /// A lesson with two steps: an observation, then an action.
@@ -321,13 +321,13 @@ fn a_task_counts_from_when_its_step_is_opened() {
     assert!(player.ticked(0, 0));
     player.dispatch(Action::Step(1));
     player.frame(FRAME);
-    assert!((0..3).all(|task| !player.ticked(1, task)), "what was before nobody has read for");
+    assert!((0..3).all(|task| !player.ticked(1, task)), "events before the step was opened do not count");
     // The player rewinds to an event that happened without user action.
     player.dispatch(Action::ShowTask(0));
     let now = player.timeline().now();
-    assert!(now >= Time(4_000_000) && now < Time(8_000_000), "some four seconds before, at this speed: {now}");
+    assert!(now >= Time(4_000_000) && now < Time(8_000_000), "about 4 s before the event at this speed: {now}");
     until(&mut player, 9);
-    assert!(player.ticked(1, 0) && !player.ticked(1, 1), "it was killed before one looked");
+    assert!(player.ticked(1, 0) && !player.ticked(1, 1), "the crash preceded the step");
     player.dispatch(Action::ShowTask(1));
     player.frame(FRAME);
     assert!(player.ticked(1, 1));
@@ -335,10 +335,10 @@ fn a_task_counts_from_when_its_step_is_opened() {
     player.dispatch(Action::ShowTask(2));
     assert!(
         player.timeline().now() < Time(1_000_000) && player.ticked(1, 1),
-        "a run from its beginning, and nothing is unlearnt"
+        "a restart keeps completed tasks"
     );
     until(&mut player, 3);
-    assert!(player.ticked(1, 2), "the one that was shown, and the one of the cue");
+    assert!(player.ticked(1, 2), "the demonstrated and the scheduled crash both count");
 }
 
 #[test]
@@ -350,7 +350,7 @@ fn lesson_progress_survives_a_page_reload() {
     let ticks = player.ticks();
     let mut again = open(&document);
     again.tick_again(&format!("{ticks},1.0,9.9,x"));
-    assert!(again.ticked(0, 0) && again.ticked(1, 0) && again.learnt() == 2, "what is no task is passed over: {ticks}");
+    assert!(again.ticked(0, 0) && again.ticked(1, 0) && again.learnt() == 2, "unknown tasks are ignored: {ticks}");
 }
 
 #[test]
@@ -363,12 +363,12 @@ fn a_step_shows_the_parameters_that_it_mentions() {
     };
     assert_eq!(shown("chat", 1), Vec::<String>::new());
     assert_eq!(shown("chat", 6), ["acknowledge", "rate"]);
-    assert_eq!(shown("one-computer", 3), ["rate"], "its text names it, and no task needs it");
-    assert_eq!(shown("quorum", 3), ["r", "w", "rate"], "its text names the last");
+    assert_eq!(shown("one-computer", 3), ["rate"], "the text mentions it, although no task sets it");
+    assert_eq!(shown("quorum", 3), ["r", "w", "rate"], "the text mentions the rate");
     assert_eq!(
         shown("quorum", 5),
         ["versions", "sloppy"],
-        "what only puts back what the step before has left is not meant"
+        "parameters that only reset the previous step are omitted"
     );
     assert_eq!(shown("raft", 4), ["shortest", "longest", "pre-vote"]);
 }
@@ -406,7 +406,7 @@ fn a_slider_has_every_value_that_a_lesson_sets() {
             let model = dials.iter().find(|model| document.dials[model.place].name == dial).expect("a dial");
             let Some(slider) = Slider::of(model.field.kind, model.range) else { continue };
             let found = slider.value(slider.notch(&value));
-            assert!((number(&found) - number(&value)).abs() < 1e-9, "{name}: {dial} to {value} finds {found}");
+            assert!((number(&found) - number(&value)).abs() < 1e-9, "{name}: the slider for {dial} rounds {value} to {found}");
         }
     }
 }

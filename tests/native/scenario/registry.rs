@@ -14,15 +14,15 @@ fn every_built_in_document_validates_and_runs() {
         let document = builtin(name).unwrap_or_else(|problem| panic!("{name}: {problem}"));
         // The page loads them without validating them again.
         assert_eq!(document.problems(), [], "{name}");
-        assert_eq!(document.name, name, "a document has the name of its file");
-        assert!(document.lesson.as_ref().is_some_and(|lesson| lesson.steps.len() >= 3), "{name} has a lesson");
+        assert_eq!(document.name, name, "a document is named after its file");
+        assert!(document.lesson.as_ref().is_some_and(|lesson| lesson.steps.len() >= 3), "{name} has no lesson");
         assert!(
             !document.checks.is_empty() && !document.simplifications.is_empty(),
-            "{name} says what holds, and what is simpler"
+            "{name} has no checks or no simplifications"
         );
         assert!(
             !document.summary.is_empty() && !document.hint.is_empty(),
-            "{name} says what one sees, and what to try"
+            "{name} has no summary or no hint"
         );
         let seed = document.seed;
         let mut run = Run::new(Rc::new(document), seed).unwrap_or_else(|problem| panic!("{name}: {problem}"));
@@ -45,7 +45,7 @@ fn every_kind_can_be_added_to_any_scenario() {
             run.act(&act, &mut records).unwrap_or_else(|told| panic!("{}: {told}", kind.name));
             let placed = records.iter().find(|record| matches!(record.what, What::Placed)).expect("it was placed");
             let node = run.world.node(placed.node).expect("it is there");
-            assert_eq!((node.kind, node.links.len()), (kind.name, 0), "it stands alone");
+            assert_eq!((node.kind, node.links.len()), (kind.name, 0), "a lone node has no links");
             run.run_until(Time(20_000_000), &mut ());
             assert_eq!(run.broken(), 0, "{name} with {}: {:?}", kind.name, run.violations());
         }
@@ -55,11 +55,11 @@ fn every_kind_can_be_added_to_any_scenario() {
 #[test]
 fn kinds_and_checks_have_unique_names_and_descriptions() {
     for (place, known) in KINDS.iter().enumerate() {
-        assert!(KINDS[..place].iter().all(|other| other.name != known.name), "{} stands twice", known.name);
-        assert!(!known.title.is_empty() && known.about.ends_with('.'), "{} is described", known.name);
-        assert!(known.talks_to.iter().all(|name| kind(name).is_some()), "{} talks to kinds that are there", known.name);
+        assert!(KINDS[..place].iter().all(|other| other.name != known.name), "{} is registered twice", known.name);
+        assert!(!known.title.is_empty() && known.about.ends_with('.'), "{} has no description", known.name);
+        assert!(known.talks_to.iter().all(|name| kind(name).is_some()), "{} refers to an unknown kind", known.name);
         for field in known.fields() {
-            assert!(field.help.trim().ends_with('.'), "{}.{} is described", known.name, field.name);
+            assert!(field.help.trim().ends_with('.'), "{}.{} has no description", known.name, field.name);
         }
     }
     for (place, known) in CHECKS.iter().enumerate() {
@@ -71,7 +71,7 @@ fn kinds_and_checks_have_unique_names_and_descriptions() {
 
 #[test]
 fn an_empty_document_is_valid() {
-    let document = Document::from_json(r#"{"name": "empty", "title": "Nothing yet"}"#).expect("all else has a default");
+    let document = Document::from_json(r#"{"name": "empty", "title": "Nothing yet"}"#).expect("all other fields have defaults");
     let mut run = Run::new(Rc::new(document), 1).expect("it has no problems");
     run.run_until(Time(5_000_000), &mut ());
     assert_eq!(run.world.now(), Time(5_000_000));

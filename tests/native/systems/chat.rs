@@ -49,7 +49,7 @@ pub(super) fn chat_of(counts: &[u32; 6], seed: u64, profile: Profile, set: &[(&s
     world
 }
 
-/// A run under observation.
+/// A world that is stepped under the chat check, with the events and metrics that the tests inspect.
 pub(super) struct Run {
     pub world: World,
     check: Box<dyn Check>,
@@ -119,7 +119,7 @@ impl Run {
 }
 
 /// Returns the number of seeds. `FAULTLINE_SOAK=20` multiplies it by 20.
-#[expect(clippy::disallowed_methods, reason = "how many runs there are changes none of them")]
+#[expect(clippy::disallowed_methods, reason = "the variable selects how many seeds run, not how a run behaves")]
 pub(super) fn soak(seeds: u64) -> u64 {
     let times = std::env::var("FAULTLINE_SOAK").ok().and_then(|times| times.parse::<u64>().ok()).unwrap_or(1);
     seeds * times
@@ -186,7 +186,7 @@ pub(super) fn everyone_writes(run: &Run, since: Micros, what: &str) {
                 eprintln!("{} {:?} {} {:?}", node.name, node.status, look.role, look.lines);
             }
         }
-        assert!(accepted > 0, "{what}: nothing of {} was accepted after {since}", node.name);
+        assert!(accepted > 0, "{what}: no message from {} was accepted after {since}", node.name);
     }
 }
 
@@ -322,9 +322,9 @@ fn losing_both_databases_reports_the_lost_messages() {
         let databases: Vec<NodeId> =
             run.world.nodes().filter(|(_, node)| node.kind == "database").map(|(id, _)| id).collect();
         run.command(&Command::Remove { node: databases[(seed % 2) as usize] });
-        run.holds("one is left");
+        run.holds("one database is left");
         run.until(Micros::secs(10) + Micros(seed * 400_000));
-        run.holds("one is left");
+        run.holds("one database is left");
         let blow = run.world.now();
         run.command(&Command::Remove { node: databases[1 - (seed % 2) as usize] });
         let lost = run.found.len();
@@ -420,7 +420,7 @@ fn a_stale_database_never_serves_when_it_comes_back() {
     }
 }
 
-/// Builds the world of the built-in chat scenario.
+/// Builds the world of the built-in chat scenario with this seed.
 fn published(seed: u64) -> World {
     let document = faultline::scenario::builtin("chat").unwrap();
     faultline::scenario::Run::new(Rc::new(document), seed).unwrap().world
@@ -430,7 +430,7 @@ fn published(seed: u64) -> World {
 fn built_in_chat_tolerates_any_crash_or_pause() {
     let mut run = Run::new(published(7));
     run.until(Micros::secs(60));
-    run.holds("published");
+    run.holds("built-in");
     for name in ["accepted", "delivery"] {
         let values = run.measures.get_mut(name).unwrap();
         println!("{name}: p50 {:.1} ms, p99 {:.1} ms", percentile(values, 500), percentile(values, 990));
@@ -441,10 +441,10 @@ fn built_in_chat_tolerates_any_crash_or_pause() {
     for seed in 0..3 {
         for node in all_nodes(&published(0)) {
             let (kill, restart) = (Command::Kill { node, lose_disk: false }, Command::Restart { node });
-            disturb_in(published(seed), seed, "published crash", &kill, None);
-            disturb_in(published(seed), seed + 100, "published crash", &kill, Some(&restart));
+            disturb_in(published(seed), seed, "built-in, crash", &kill, None);
+            disturb_in(published(seed), seed + 100, "built-in, crash", &kill, Some(&restart));
             let (pause, resume) = (Command::Pause { node }, Command::Resume { node });
-            disturb_in(published(seed), seed + 200, "published pause", &pause, Some(&resume));
+            disturb_in(published(seed), seed + 200, "built-in, pause", &pause, Some(&resume));
         }
     }
 }

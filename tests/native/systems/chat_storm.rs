@@ -121,7 +121,7 @@ fn random_commands_never_panic_or_halt() {
         }
         assert!(run.world.in_flight() < 20_000 && run.world.nodes().count() < 120);
     }
-    println!("{done} commands carried out; promises broken in {broken} of 60 runs");
+    println!("{done} commands applied; violations in {broken} of 60 runs");
 }
 
 #[test]
@@ -165,11 +165,11 @@ fn properties_hold_under_random_commands_without_disk_loss() {
             let command = any_command(&mut luck, &run.world);
             if !destroys(&command) {
                 run.command(&command);
-                run.holds(&format!("short of losing disks, seed {seed}, at {then}: {command:?}"));
+                run.holds(&format!("no disk loss, seed {seed}, at {then}: {command:?}"));
             }
         }
         run.until(then + Micros::secs(5));
-        run.holds(&format!("short of losing disks, seed {seed}"));
+        run.holds(&format!("no disk loss, seed {seed}"));
     }
 }
 
@@ -219,15 +219,15 @@ fn properties_hold_under_random_crashes_and_link_cuts() {
                 6 => run.command(&Command::Pause { node: a }),
                 _ => mend(&mut run, &kept),
             };
-            run.holds(&format!("hail, seed {seed}, at {then}"));
+            run.holds(&format!("crashes and cuts, seed {seed}, at {then}"));
         }
         mend(&mut run, &kept);
         for node in &kept {
             run.command(&Command::Restart { node: *node });
         }
         run.until(then + Micros::secs(20));
-        run.holds(&format!("hail, seed {seed}"));
-        everyone_writes(&run, then + Micros::secs(14), &format!("hail, seed {seed}"));
+        run.holds(&format!("crashes and cuts, seed {seed}"));
+        everyone_writes(&run, then + Micros::secs(14), &format!("crashes and cuts, seed {seed}"));
         accepted += run.accepted.len();
     }
     println!("{accepted} messages accepted");

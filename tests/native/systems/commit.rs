@@ -209,9 +209,9 @@ fn presumed_abort_makes_aborts_cheaper() {
     for n in [2usize, 4] {
         let [committed, aborted, messages, forced] = cost(n as u32, "nothing", 0);
         assert!(committed == 0 && aborted > 30, "{committed} and {aborted}");
-        assert_eq!((messages, forced), ((4 * n - 2) * aborted, 2 * n * aborted), "each force a vote or an abort");
+        assert_eq!((messages, forced), ((4 * n - 2) * aborted, 2 * n * aborted), "every node forces a vote or an abort record");
         let [committed, aborted, messages, forced] = cost(n as u32, "abort", 0);
         assert!(committed == 0 && aborted > 30, "{committed} and {aborted}");
-        assert_eq!((messages, forced), ((3 * n - 1) * aborted, (n - 1) * aborted), "only the Yes is forced");
+        assert_eq!((messages, forced), ((3 * n - 1) * aborted, (n - 1) * aborted), "only Yes votes are forced");
     }
 }

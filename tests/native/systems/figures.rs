@@ -1,5 +1,5 @@
 //! Compares the numbers quoted in lessons with long runs that have only the faults that the formulas model.
-#![expect(clippy::disallowed_methods, reason = "it reads files")]
+#![expect(clippy::disallowed_methods, reason = "the tests read files")]
 
 use faultline::scenario::Run;
 use faultline::sim::{Time, Value as Setting};
@@ -28,9 +28,9 @@ fn erlang_c(servers: u32, busy: f64) -> f64 {
 
 #[test]
 fn erlang_c_matches_published_tables() {
-    near("M/M/1, 70 % busy", erlang_c(1, 0.7), 1.0 / 0.3, 1e-9);
+    near("M/M/1, 70% utilization", erlang_c(1, 0.7), 1.0 / 0.3, 1e-9);
     // Two servers: 1 / (1 − busy²).
-    near("M/M/2, 50 % busy", erlang_c(2, 0.5), 4.0 / 3.0, 1e-9);
+    near("M/M/2, 50% utilization", erlang_c(2, 0.5), 4.0 / 3.0, 1e-9);
 }
 
 /// Messages have zero delay, as the formulas assume.
@@ -42,12 +42,12 @@ fn no_way(whole: &mut Table) {
 fn load_balancing_latency_matches_queueing_theory() {
     let sojourn = |settings: &[(&str, Setting)]| run("task-delegation", 4_000, settings, no_way).mean("sojourn") / 0.5;
     let choice = |word: &str| ("choice", Setting::text(word));
-    near("at random", sojourn(&[choice("random")]), erlang_c(1, 0.7), 0.2);
+    near("random routing", sojourn(&[choice("random")]), erlang_c(1, 0.7), 0.2);
     // Mitzenmacher's fixed point for two choices among infinitely many servers: the sum of busy^(2^i − 2). With 8
     // servers the result is slightly higher.
     let two: f64 = (1..=6).map(|i| 0.7_f64.powi((1 << i) - 2)).sum();
     near("two choices", sojourn(&[choice("choices")]), two, 0.12);
-    near("one queue", sojourn(&[choice("least-connections"), ("window", number(1))]), erlang_c(8, 0.7), 0.04);
+    near("shared queue", sojourn(&[choice("least-connections"), ("window", number(1))]), erlang_c(8, 0.7), 0.04);
 }
 
 #[test]
@@ -62,9 +62,9 @@ fn fan_out_slow_fraction_matches_the_tail_formula() {
     let settings = [("fanout", number(40)), ("hedge", Setting::text("300ms"))];
     let measured = run("latency", 600, &settings, |_| ());
     let slow = measured.of("sojourn").iter().filter(|took| **took > 800_000).count() as f64;
-    near("forty, hedged", slow / measured.count("sojourn"), 40.0 * 1e-4, 0.004);
+    near("40 leaves, hedged", slow / measured.count("sojourn"), 40.0 * 1e-4, 0.004);
     let questions = 40.0 * measured.count("sojourn");
-    near("asked twice", measured.count("hedges") / questions, 0.01, 0.002);
+    near("hedged fraction", measured.count("hedges") / questions, 0.01, 0.002);
 }
 
 #[test]
@@ -93,9 +93,9 @@ fn availability_matches_formulas_for_independent_and_correlated_failures() {
 #[test]
 fn splitting_a_service_costs_a_hop_and_pooled_capacity() {
     let measured = run("specialised-parts", 4_000, &[], |_| ());
-    near("one program", measured.mean("sojourn of class 0"), 0.1 + 0.15 * erlang_c(3, 0.5), 0.01);
-    near("browse alone", measured.mean("sojourn of class 3"), 0.2 + 0.15 * erlang_c(1, 0.6), 0.03);
-    near("pay alone", measured.mean("sojourn of class 5"), 0.2 + 0.15 * erlang_c(1, 0.3), 0.02);
+    near("monolith", measured.mean("sojourn of class 0"), 0.1 + 0.15 * erlang_c(3, 0.5), 0.01);
+    near("browse service", measured.mean("sojourn of class 3"), 0.2 + 0.15 * erlang_c(1, 0.6), 0.03);
+    near("payment service", measured.mean("sojourn of class 5"), 0.2 + 0.15 * erlang_c(1, 0.3), 0.02);
 }
 
 /// Makes task durations and link delays uniform.
@@ -128,7 +128,7 @@ fn stragglers_dominate_job_time_without_backup_tasks() {
         slow / measured.count("sojourn")
     };
     near("jobs with a straggler", slow("0s"), 1.0 - (31.0 / 32.0_f64).powi(32), 0.05);
-    near("with second copies", slow("600ms"), 0.0, 0.05);
+    near("with backup tasks", slow("600ms"), 0.0, 0.05);
 }
 
 /// Sets a field of a group, or of its `config`.
@@ -153,9 +153,9 @@ fn updates_grow_quadratically_for_broadcast_and_linearly_for_nearest() {
         let alone = |whole: &mut Table| set(whole, "players", "count", Value::Integer(i64::from(n)));
         let crowd = [("stripes", number(1)), ("crowd", number(1))];
         let n = f64::from(n);
-        near("a crowd", last(&run("mmo", 60, &crowd, alone)), n * (n - 1.0), 0.0);
+        near("broadcast", last(&run("mmo", 60, &crowd, alone)), n * (n - 1.0), 0.0);
         let nearest = [crowd.as_slice(), &[("interest", word("nearest")), ("most", number(8))]].concat();
-        near("told of eight", last(&run("mmo", 60, &nearest, alone)), n * 8.0, 0.0);
+        near("8 nearest players", last(&run("mmo", 60, &nearest, alone)), n * 8.0, 0.0);
     }
     // The probability that two uniformly random points in a rectangle are within range (Ghosh 1951). Players move
     // almost instantly and pick new positions every 8 s, so 600 s yield about 75 independent samples.
@@ -164,7 +164,7 @@ fn updates_grow_quadratically_for_broadcast_and_linearly_for_nearest() {
     let measured = run("mmo", 600, &[("stripes", number(1))], |whole| {
         set(whole, "zones", "pace", Value::Integer(10_000));
     });
-    near("within reach", measured.mean("states") * 1e6, 36.0 * 35.0 * pairs / (a * b * a * b), 6.5);
+    near("players in range", measured.mean("states") * 1e6, 36.0 * 35.0 * pairs / (a * b * a * b), 6.5);
 }
 
 #[test]
@@ -181,7 +181,7 @@ fn handover_takes_two_writes_and_a_round_trip() {
     });
     let mut took = measured.of("handover").to_vec();
     took.sort_unstable();
-    near("a handover", took[took.len() / 2] as f64 / 1e6, 2.0 * (0.005 + 0.060), 0.002);
+    near("handover time", took[took.len() / 2] as f64 / 1e6, 2.0 * (0.005 + 0.060), 0.002);
     // Some writes queue behind another write at the disk.
     assert!(took[0] >= 129_999, "{}", took[0]);
 }
@@ -197,12 +197,12 @@ fn settled(measured: &Measured, name: &str) -> f64 {
 fn resting_body_matches_textbook_values() {
     let measured = run("the-body", 1_200, &[], |_| ());
     let of = |name: &str| settled(&measured, name);
-    near("blood a minute (table 17-1)", of("blood a minute"), 5_000.0, 100.0);
-    near("beats a minute", of("heart rate"), 72.0, 2.0);
-    near("oxygen a minute", of("oxygen taken up"), 250.0, 5.0);
+    near("cardiac output (table 17-1)", of("blood a minute"), 5_000.0, 100.0);
+    near("heart rate", of("heart rate"), 72.0, 2.0);
+    near("oxygen uptake", of("oxygen taken up"), 250.0, 5.0);
     // Consumed oxygen becomes carbon dioxide according to the respiratory quotient, 0.8 here.
-    near("carbon dioxide a minute", of("carbon dioxide given off"), 0.8 * 250.0, 5.0);
-    near("air a minute", of("air a minute"), 4_200.0, 250.0);
+    near("carbon dioxide output", of("carbon dioxide given off"), 0.8 * 250.0, 5.0);
+    near("ventilation", of("air a minute"), 4_200.0, 250.0);
     // The alveolar equation describes the end of a breath, whereas arteries carry the mean over the breath. Each
     // breath renews part of the 2400 ml, and breathing gets deeper and faster in equal measure.
     let air = of("air a minute");
@@ -211,7 +211,7 @@ fn resting_body_matches_textbook_values() {
     near("carbon dioxide, by the alveolar equation", of("carbon dioxide pressure"), alveolar, 1.0);
     // Fick's principle: consumption = flow × (arterial − venous concentration).
     let brain = of("oxygen in blood") - of("oxygen that leaves the brain");
-    near("oxygen that the brain takes from a litre", brain, 50.0 / 0.7, 1.5);
+    near("oxygen extracted by the brain per liter", brain, 50.0 / 0.7, 1.5);
     near("sugar", of("sugar in blood"), 900.0, 30.0);
 }
 
@@ -220,9 +220,9 @@ fn blood_flow_meets_muscle_demand_when_running() {
     let measured = run("the-body", 600, &[("work", number(2_500))], |_| ());
     // Muscles extract 150 ml per liter. Other organs' demand is fixed, and the heart needs 1/24 of the total.
     let flow = (4_800.0 - 750.0 + 2_500.0 / 0.150) * 25.0 / 24.0;
-    near("blood a minute", settled(&measured, "blood a minute"), flow, 0.07 * flow);
+    near("cardiac output", settled(&measured, "blood a minute"), flow, 0.07 * flow);
     let oxygen = 250.0 - 50.0 + 2_500.0 + 5.4 * (flow / 1e3 - 5.0);
-    near("oxygen a minute", settled(&measured, "oxygen taken up"), oxygen, 0.02 * oxygen);
+    near("oxygen uptake", settled(&measured, "oxygen taken up"), oxygen, 0.02 * oxygen);
 }
 
 #[test]
@@ -259,8 +259,8 @@ fn noisy_neighbor_slowdown_matches_processor_sharing() {
     // Each of the 4 hosts gets a quarter of 30 requests/s. Those in north-a also get half of 40 requests/s.
     let (home, away) = (time((7.5 + 20.0) * 0.030), time(7.5 * 0.030));
     // The round trip: 0.5 ms between machines, 0.5 ms more between zones, and the load balancer itself.
-    near("a shop with a neighbour", measured.mean("gathered"), (home + away) / 2.0 + 0.0021, 0.008);
-    near("the neighbour", measured.mean("sojourn of class 2"), home + 0.024, 0.012);
+    near("shop with a noisy neighbor", measured.mean("gathered"), (home + away) / 2.0 + 0.0021, 0.008);
+    near("noisy neighbor", measured.mean("sojourn of class 2"), home + 0.024, 0.012);
 }
 
 /// Zones fail independently and are up 80% of the time, in periods long enough to make timeouts negligible.
@@ -288,7 +288,7 @@ fn slow_availability_of_series_and_parallel_parts_matches_the_formulas() {
     };
     // With about 60 failures per zone, the measured uptime varies by about 1/30.
     near("spread over three zones", shop(4), 1.0 - (1.0 - a).powi(3), 0.03);
-    near("packed into one", shop(2), a, 0.07);
+    near("packed into one zone", shop(2), a, 0.07);
     let store = |w: u32| {
         let settings = [("w", number(w))];
         let count = |whole: fn(&mut Table)| {
@@ -317,6 +317,6 @@ fn duplicated_blood_is_detected() {
     });
     let mut run = Run::new(document, 1).expect("it has no problems");
     run.run_until(Time(60_000_000), &mut ());
-    let told = &run.violations().first().expect("a promise is broken").told;
+    let told = &run.violations().first().expect("a violation").told;
     assert!(told.contains("than were sent to it"), "{told}");
 }

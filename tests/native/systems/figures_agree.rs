@@ -63,8 +63,8 @@ fn run(whole: &Table, settings: &[(&str, Setting)], from: u64, until: u64) -> Co
 
 #[track_caller]
 fn near(what: &str, found: f64, expected: f64, tolerance: f64) {
-    println!("{what}: {found:.4}, by the formula {expected:.4}");
-    assert!((found - expected).abs() <= tolerance, "{what}: {found} and not {expected} ± {tolerance}");
+    println!("{what}: {found:.4}, expected {expected:.4}");
+    assert!((found - expected).abs() <= tolerance, "{what}: {found}, expected {expected} ± {tolerance}");
 }
 
 fn cue(at: &str, act: &str, fields: &[(&str, Value)]) -> Value {
@@ -121,8 +121,8 @@ fn bully_election_costs_between_n_minus_2_and_quadratic_messages() {
         // No node detects the failure on its own.
         nodes["config"].as_table_mut().expect("settings").insert("patience".to_owned(), "60s".into());
         let start = run(&bully, &[], 0, 1_000);
-        near(&format!("{n} begin at once: AreYouUp"), start.sent("AreYouUp"), of * (of - 1.0) / 2.0, 0.0);
-        near(&format!("{n} begin at once: NewCoordinator"), start.sent("NewCoordinator"), of - 1.0, 0.0);
+        near(&format!("{n} start at once: AreYouUp"), start.sent("AreYouUp"), of * (of - 1.0) / 2.0, 0.0);
+        near(&format!("{n} start at once: NewCoordinator"), start.sent("NewCoordinator"), of - 1.0, 0.0);
         for (first, asked, answered) in [(1, of * (of - 1.0) / 2.0, (of - 1.0) * (of - 2.0) / 2.0), (n - 1, 1.0, 0.0)] {
             // The coordinator crashes, and then one node starts an election.
             let kill = cue("2s", "kill", &[("node", format!("node-{n}").into())]);
@@ -173,7 +173,7 @@ fn pbft_request_latency_and_message_count_match_the_formulas() {
             // The last request may still be in flight.
             near(&format!("{n} replicas: {name}"), counted.sent(name), done * each, each);
         }
-        near(&format!("{n} replicas: in all"), all, 2.0 * of * of - of + 1.0, 0.0);
+        near(&format!("{n} replicas: total"), all, 2.0 * of * of - of + 1.0, 0.0);
         let checkpoints = (done / 8.0).floor() * of * (of - 1.0);
         near(&format!("{n} replicas: CHECKPOINT"), counted.sent("CHECKPOINT"), checkpoints, of * of);
         near(&format!("{n} replicas: VIEW-CHANGE"), counted.sent("VIEW-CHANGE"), 0.0, 0.0);

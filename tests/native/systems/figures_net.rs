@@ -55,8 +55,8 @@ fn tcp_throughput_follows_the_mathis_formula() {
     for loss in [0.001, 0.002, 0.005, 0.01] {
         let found = ran::<Measured>(line(loss), 1, 1_200.0).count("delivered") / 1_198.0 * 0.1;
         let expected = (1.5 / loss).sqrt();
-        println!("loss {loss}: {found:.2} pieces a round trip, by the formula {expected:.2}");
-        assert!((found / expected - 1.0).abs() < 0.15, "loss {loss}: {found} and not {expected} within 15 %");
+        println!("loss {loss}: {found:.2} segments per round trip, expected {expected:.2}");
+        assert!((found / expected - 1.0).abs() < 0.15, "loss {loss}: {found}, expected {expected} ± 15%");
     }
 }
 
@@ -78,7 +78,7 @@ fn settled(routers: &str, between: &str, seed: u64, seconds: f64) -> f64 {
             }
         }
     });
-    let last = ran::<Seen>(document, seed, seconds).routed.expect("ways were found");
+    let last = ran::<Seen>(document, seed, seconds).routed.expect("a route change");
     (last.0 as f64 - 30e6) / 1e6
 }
 
@@ -106,7 +106,7 @@ fn distance_vector_counts_to_infinity_without_split_horizon() {
     let lasts = |routers: &str| settled(routers, HOST, 1, 200.0);
     let kept = lasts("routing = 'distance-vector'");
     let counted = lasts("routing = 'distance-vector', horizon = 'none', triggered = false, infinity = 64");
-    println!("with poisoned reverse {kept:.1} s, without, to 64: {counted:.1} s");
+    println!("with poisoned reverse {kept:.1} s; without it, counting to 64: {counted:.1} s");
     // Two neighbors that advertise to each other once a second raise the distance by 2 per second.
     assert!(kept < 10.0 && (25.0..45.0).contains(&counted), "{kept} and {counted}");
 }
@@ -147,7 +147,7 @@ fn latency_includes_the_round_trips_needed_for_coordination() {
     ] {
         let found = median(name);
         println!("{name}: {found:.1} ms, without disks {expected:.1}");
-        assert!((expected..expected + 8.0).contains(&found), "{name}: {found} and not {expected} with its disks");
+        assert!((expected..expected + 8.0).contains(&found), "{name}: {found}, expected {expected} plus disk latency");
     }
 }
 
@@ -165,8 +165,8 @@ fn tied_request_latency_matches_the_lesson() {
     figures::near("one server", alone.mean("sojourn"), 0.143 + mean + rate * square / (2.0 - 2.0 * rate * mean), 0.08);
     assert!(p90(&alone) > 2.0);
     let (two, tied) = (("fanout", Setting::Number(2.0)), ("tied", Setting::Flag(true)));
-    figures::near("called off", p90(&with(&[two.clone(), ("cancel", Setting::Flag(true))])), 1.5, 0.1);
+    figures::near("canceled on completion", p90(&with(&[two.clone(), ("cancel", Setting::Flag(true))])), 1.5, 0.1);
     figures::near("tied", p90(&with(&[two, tied.clone()])), 1.2, 0.1);
     let later = with(&[tied, ("hedge", Setting::Text("100ms".into()))]);
-    figures::near("second questions saved", 1.0 - later.count("hedges") / later.count("arrivals"), 0.4, 0.05);
+    figures::near("second requests saved", 1.0 - later.count("hedges") / later.count("arrivals"), 0.4, 0.05);
 }

@@ -1,5 +1,5 @@
 //! Compares the numbers quoted in the operations lessons with their formulas.
-#![expect(clippy::disallowed_methods, reason = "it reads files")]
+#![expect(clippy::disallowed_methods, reason = "the tests read files")]
 
 use crate::shared::figures;
 use faultline::model::{Fact, Record, What};
@@ -41,11 +41,11 @@ fn detection_time_matches_probe_threshold_and_interval() {
                 );
                 let records = run("fault-tolerance", 1 + place, 16, &[("missed", &missed.to_string())], &cue);
                 let found = records.iter().find(|record| matches!(record.what, What::Fact(Fact::Suspected { .. })));
-                (found.expect("it is found").at.0 - at) as f64 / 1e6
+                (found.expect("the fault is detected").at.0 - at) as f64 / 1e6
             })
             .collect();
         // A probe in flight also fails when the link is cut, so about 0.1 s of the 1 s interval is detected earlier.
-        near(&format!("found after {missed} probes"), mean(&found), f64::from(missed) + 0.5 - 0.1, 0.1);
+        near(&format!("detected after {missed} probes"), mean(&found), f64::from(missed) + 0.5 - 0.1, 0.1);
     }
 }
 
@@ -76,7 +76,7 @@ fn requests_exposed_to_a_bad_release_match_the_formula() {
         for (strategy, share) in [("canary", 1.0 / 9.0), ("blue-green", 1.0)] {
             let expected = enough + share * rate * act;
             let found = met(strategy, &enough.to_string());
-            near(&format!("{strategy}, judged after {enough}"), found, expected, tolerance(share));
+            near(&format!("{strategy}, evaluated after {enough}"), found, expected, tolerance(share));
         }
     }
     // A rollback takes the server startup time plus, on average, one check interval. Old servers that are still
@@ -94,7 +94,7 @@ fn searches(tools: &str, seeds: u64, sampled: &str) -> (Vec<f64>, Vec<f64>) {
         times.extend(measured(&records, "time to find").take(1).map(|(_, took)| took as f64 / 1e6));
         looks.extend(measured(&records, "services looked into").take(1).map(|(_, count)| count as f64));
     }
-    assert_eq!(times.len(), seeds as usize, "it is found in every run");
+    assert_eq!(times.len(), seeds as usize, "every run finds the root cause");
     (times, looks)
 }
 
@@ -104,26 +104,26 @@ fn services_inspected_depends_on_available_telemetry() {
     // (n² − 1) / 12. An inspection takes 5 s, plus a 40 ms round trip.
     let (times, looks) = searches("nothing", 60, "0.2");
     let deviation = (143.0_f64 / 12.0 / 60.0).sqrt();
-    near("looks with nothing", mean(&looks), 6.5, 4.0 * deviation);
-    near("seconds with nothing", mean(&times), 6.5 * 5.04, 4.0 * 5.04 * deviation);
+    near("inspections without telemetry", mean(&looks), 6.5, 4.0 * deviation);
+    near("seconds without telemetry", mean(&times), 6.5 * 5.04, 4.0 * 5.04 * deviation);
     // The front end and the tax service's caller look as bad as the culprit: over 1 inspection, but fewer than blind.
     let (_, looks) = searches("logs", 40, "0.2");
-    assert!((1.2..4.0).contains(&mean(&looks)), "{} looks with logs", mean(&looks));
+    assert!((1.2..4.0).contains(&mean(&looks)), "{} inspections with logs", mean(&looks));
     let (_, looks) = searches("metrics", 40, "0.2");
-    near("looks with metrics", mean(&looks), 1.0, 0.15);
+    near("inspections with metrics", mean(&looks), 1.0, 0.15);
 }
 
 #[test]
 fn diagnosis_with_tracing_waits_for_the_first_sampled_failure() {
     let (dense, looks) = searches("traces", 60, "1");
-    near("looks with traces", mean(&looks), 1.0, 0.05);
+    near("inspections with traces", mean(&looks), 1.0, 0.05);
     // The alert fires after 3 failures, so a trace already exists and one inspection is enough.
-    near("seconds, if all are traced", mean(&dense), 5.04, 0.3);
+    near("seconds with full sampling", mean(&dense), 5.04, 0.3);
     let sampled = 0.02;
     let (sparse, _) = searches("traces", 60, &sampled.to_string());
     // Of 8 requests/s, 2/3 call the tax service, half of those fail, and 1 in 50 is traced. The wait is exponential,
     // minus the time elapsed before the alert, plus 0.5 s until the trace is evaluated.
     let rate = 8.0 * (2.0 / 3.0) * 0.5 * sampled;
     let expected = 1.0 / rate + 0.5 + 5.04 - 3.0 * sampled / rate;
-    near("seconds, if one in fifty is", mean(&sparse), expected, 4.0 / rate / 60.0_f64.sqrt());
+    near("seconds with 2% sampling", mean(&sparse), expected, 4.0 / rate / 60.0_f64.sqrt());
 }

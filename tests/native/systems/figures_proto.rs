@@ -150,14 +150,14 @@ fn consistent_hashing_moves_one_in_n_keys_and_modulo_moves_the_rest() {
                 // Parts per billion, recorded as microseconds and converted to milliseconds.
                 counted.mean("keys moved") * 1e3 / 1e9
             };
-            near(&format!("{choice}: one comes to {n}"), moved("add", "what", "caches", n), expected, tolerance);
+            near(&format!("{choice}: one node joins {n}"), moved("add", "what", "caches", n), expected, tolerance);
             let goes = moved("remove", "node", "cache-2", n + 1);
-            near(&format!("{choice}: one of {} goes", n + 1), goes, expected, tolerance);
+            near(&format!("{choice}: one of {} nodes leaves", n + 1), goes, expected, tolerance);
         }
     }
 }
 
-/// Returns a cache's peak in-flight requests as a fraction of its limit (bound × mean load, rounded up).
+/// Tracks the peak in-flight requests of any cache, as a fraction of its limit (bound × mean load, rounded up).
 #[derive(Default)]
 struct UnderWay {
     of: BTreeMap<u32, u64>,
@@ -203,10 +203,10 @@ fn bounded_load_hashing_caps_requests_in_flight() {
     };
     for bound in [100, 125, 200] {
         let found = most("bounded-hash", bound);
-        println!("bound {bound} %: at most {found:.3} of it");
-        assert!(found <= 1.0, "{found} of the bound of {bound} %");
+        println!("bound {bound}%: peak load is {found:.3} of the limit");
+        assert!(found <= 1.0, "peak load is {found} of the limit with a bound of {bound}%");
     }
-    assert!(most("consistent-hash", 125) > 2.0, "what is popular comes to one");
+    assert!(most("consistent-hash", 125) > 2.0, "without a bound, hot keys overload one cache");
 }
 
 #[test]
@@ -230,11 +230,11 @@ fn saga_completes_or_compensates_every_finished_step() {
         let sagas = done + undone;
         let whole = (1.0 - a) * (1.0 - b) * (1.0 - c);
         let deviation = (whole * (1.0 - whole) / sagas).sqrt();
-        near("whole", done / sagas, whole, 4.0 * deviation + 1e-3);
+        near("completed fraction", done / sagas, whole, 4.0 * deviation + 1e-3);
         // One step is compensated if the second declines, and two if the third does.
         let compensations = (1.0 - a) * (b + 2.0 * (1.0 - b) * c);
-        near("undone a saga", counted.count("steps undone") / sagas, compensations, 8.0 / sagas.sqrt());
+        near("compensations per saga", counted.count("steps undone") / sagas, compensations, 8.0 / sagas.sqrt());
         // 3 requests and 3 responses make 6 hops of 40 ms. There are also 7 disk writes of a few milliseconds each.
-        near("time of a whole one", counted.mean("time of a whole saga"), 240.0, 25.0);
+        near("duration of a completed saga", counted.mean("time of a whole saga"), 240.0, 25.0);
     }
 }

@@ -50,8 +50,8 @@ fn run(name: &str, seed: u64, seconds: u64, edit: impl Fn(&mut Table)) -> Measur
 
 #[track_caller]
 fn near(what: &str, found: f64, expected: f64, tolerance: f64) {
-    println!("{what}: {found:.4}, by the formula {expected:.4}");
-    assert!((found - expected).abs() <= tolerance, "{what}: {found} and not {expected} ± {tolerance}");
+    println!("{what}: {found:.4}, expected {expected:.4}");
+    assert!((found - expected).abs() <= tolerance, "{what}: {found}, expected {expected} ± {tolerance}");
 }
 
 fn named<'a>(whole: &'a mut Table, part: &str, name: &str) -> &'a mut Table {
@@ -114,8 +114,8 @@ fn capacity_and_its_peak_match_the_universal_scalability_law() {
     }
     let best = (28..=34).max_by(|a, b| capacity(*a).total_cmp(&capacity(*b))).expect("there are some");
     let published = ((1.0 - alpha) / beta).sqrt();
-    near("the summit", best as f64, published, 0.5);
-    near("as published", published, 30.82, 0.005);
+    near("peak capacity", best as f64, published, 0.5);
+    near("published peak", published, 30.82, 0.005);
 }
 
 /// Returns the probability of waiting (Erlang C) for the given servers and load in erlangs.
@@ -175,13 +175,13 @@ fn rebalance_follows_the_session_timeout_and_join_delay() {
                     set(whole, "brokers", &format!("session = '{}ms'\ngather = '{}ms'", session * 1e3, gather * 1e3));
                 });
                 let formed = measured.1["group-formed"].iter().find(|formed| formed.0 > at);
-                (formed.expect("they are dealt out").0 - at) as f64 / 1e6
+                (formed.expect("the group rebalances").0 - at) as f64 / 1e6
             })
             .collect();
         // The last heartbeat came up to 0.5 s before the crash, minus link delay. The coordinator checks every 0.25 s.
         let expected = session - 0.25 + 0.01 + 0.125 + gather;
         let deviation = ((0.5_f64.powi(2) + 0.25_f64.powi(2)) / 12.0 / 24.0).sqrt();
-        near(&format!("dealt out, session {session} s"), mean(&found), expected, 4.0 * deviation);
+        near(&format!("rebalance, session {session} s"), mean(&found), expected, 4.0 * deviation);
     }
 }
 
@@ -211,12 +211,12 @@ fn merkle_comparison_visits_only_nodes_under_differing_parents() {
             };
             expected.push(1.0 + 2.0 * (0..depth).map(above).sum::<f64>());
             let most = measured.of("a comparison, in hashes").iter().copied().max();
-            found.push(most.expect("they compare") as f64);
+            found.push(most.expect("the replicas compare trees") as f64);
         }
     }
     for of in 0..3 {
         let every = |values: &[f64]| mean(&values.iter().copied().skip(of).step_by(3).collect::<Vec<_>>());
         let (found, expected) = (every(&found), every(&expected));
-        near("hashes looked at", found, expected, expected * 0.05);
+        near("hashes compared", found, expected, expected * 0.05);
     }
 }

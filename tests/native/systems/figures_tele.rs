@@ -1,5 +1,5 @@
 //! Compares the numbers quoted in the aircraft, telephone and mobile lessons with formulas and published tables.
-#![expect(clippy::disallowed_methods, reason = "it reads files")]
+#![expect(clippy::disallowed_methods, reason = "the tests read files")]
 
 use std::collections::BTreeMap;
 use std::rc::Rc;
@@ -35,7 +35,7 @@ impl Seen {
     }
 }
 
-/// Runs a modified built-in scenario with no load, scheduled events, checks or link delay.
+/// Returns a modified built-in scenario with no load, scheduled events, checks or link delay.
 fn document(name: &str, settings: &[(&str, Value)], edit: impl Fn(&mut Table)) -> Rc<Document> {
     scenario(name, settings, |whole| {
         whole.remove("load");
@@ -106,14 +106,14 @@ fn per_stage_voting_beats_three_independent_lanes() {
     };
     let (voted, runs) = missions(length, &[], wear);
     let expected = (3.0 * r * r - 2.0 * r.powi(3)).powi(2);
-    near("a vote before each of two stages", voted, expected, three(expected, runs));
+    near("voting before each of two stages", voted, expected, three(expected, runs));
     let own = [("computers-hear", Value::text("own-lane")), ("actuators-hear", Value::text("own-lane"))];
     let (lanes, runs) = missions(length, &own, wear);
     let expected = 3.0 * r.powi(4) - 2.0 * r.powi(6);
     near("three lanes of two stages", lanes, expected, three(expected, runs));
 }
 
-/// The share of calls that find all of `circuits` in use (Erlang B), by its recurrence.
+/// Returns the fraction of calls that find all circuits busy (Erlang B).
 fn erlang_b(circuits: u32, load: f64) -> f64 {
     (1..=circuits).fold(1.0, |before, n| load * before / (f64::from(n) + load * before))
 }
@@ -177,7 +177,7 @@ fn alternate_routing_helps_at_low_load_and_needs_trunk_reservation_at_high_load(
         let (detours, _) = blocked(5, load, 3, 0, 4_000.0);
         let (reserved, _) = blocked(5, load, 3, 1, 4_000.0);
         println!("{load} erlangs: direct {direct:.4}, with detours {detours:.4}, with reservation {reserved:.4}");
-        assert_eq!(detours < direct, helps, "{load} erlangs: {detours}, and {direct} without detours");
+        assert_eq!(detours < direct, helps, "{load} erlangs: {detours} with detours, {direct} without");
         assert!(reserved < direct + 0.02, "{load} erlangs: {reserved} with reservation, {direct} without detours");
         // The approximation is loose: there are only 5 exchanges, and blocking in two groups is not independent.
         near(&format!("fixed point at {load}"), detours, fixed_point(5, load, 3, 0.0), 0.06);
@@ -235,7 +235,7 @@ fn guarded(channels: u32, guard: u32, new: f64, handovers: f64) -> (f64, f64) {
 
 #[test]
 fn guard_channel_blocking_matches_hong_and_rappaport() {
-    near("no guard is Erlang B", guarded(5, 0, 1.0, 2.0).0, erlang_b(5, 3.0), 1e-9);
+    near("no guard channels gives Erlang B", guarded(5, 0, 1.0, 2.0).0, erlang_b(5, 3.0), 1e-9);
     for guard in [0, 2] {
         let settings = [("guard", number(f64::from(guard))), ("rate", number(0.012)), ("speed", number(20.0))];
         let document = document("cellular", &settings, |whole| {
@@ -252,13 +252,13 @@ fn guard_channel_blocking_matches_hong_and_rappaport() {
         let asked = count("handovers") + count("handovers refused");
         let offered = |events: f64| events / seconds / towers * hold;
         let (blocked, refused) = guarded(10, guard, offered(count("calls")), offered(asked));
-        println!("{guard} guarded: {} calls, {asked} handovers, {hold:.2} s a channel", count("calls"));
+        println!("{guard} guard channels: {} calls, {asked} handovers, {hold:.2} s holding time", count("calls"));
         // The number of phones is finite.
         near("blocked", count("blocked") / count("calls"), blocked, 0.05);
         // A refused handover is retried 1 s later, when the cell is likely still full, so more are refused than with
         // independent arrivals.
         let found = count("handovers refused") / asked;
-        println!("refused: {found:.4}, by the formula {refused:.4}");
-        assert!(found < 3.0 * refused + 0.02, "{found} of the handovers are refused, and not about {refused}");
+        println!("refused: {found:.4}, expected {refused:.4}");
+        assert!(found < 3.0 * refused + 0.02, "{found} of the handovers are refused, expected about {refused}");
     }
 }

@@ -61,8 +61,8 @@ fn run(name: &str, seconds: u64, settings: &[(&str, Setting)], edit: impl Fn(&mu
 
 #[track_caller]
 fn near(what: &str, found: f64, expected: f64, tolerance: f64) {
-    println!("{what}: {found:.4}, by the formula {expected:.4}");
-    assert!((found - expected).abs() <= tolerance, "{what}: {found} and not {expected} ± {tolerance}");
+    println!("{what}: {found:.4}, expected {expected:.4}");
+    assert!((found - expected).abs() <= tolerance, "{what}: {found}, expected {expected} ± {tolerance}");
 }
 
 fn read(text: &str) -> Table {
@@ -92,10 +92,10 @@ fn snapshot_costs_one_marker_per_directed_channel_and_four_hops() {
         });
         let (audits, n) = (counted.count("audits"), branches as f64);
         near(&format!("{branches} branches: audits"), audits, 100.0, 0.5);
-        near("  that add up", counted.count("audits that add up"), audits, 0.0);
-        near("  markers of each", counted.sent("Marker") / audits, n * (n - 1.0), 0.0);
+        near("  balanced audits", counted.count("audits that add up"), audits, 0.0);
+        near("  markers per audit", counted.sent("Marker") / audits, n * (n - 1.0), 0.0);
         // Four hops: to the initiator, from it to the others, between the others, and to the auditor.
-        near("  time of each, ms", counted.sum("time of an audit") / audits / 1e3, 4.0 * 200.0, 0.0);
+        near("  time per audit, ms", counted.sum("time of an audit") / audits / 1e3, 4.0 * 200.0, 0.0);
     }
 }
 
@@ -115,11 +115,11 @@ fn naive_snapshot_misses_payments_in_flight() {
     assert!(audits > 2_900.0, "{audits} audits");
     let square = (1..=100).map(|amount| f64::from(amount * amount)).sum::<f64>() / 100.0;
     let tolerance = 4.0 * (number * square / audits).sqrt();
-    near("missing on average", counted.sum("money missing") / audits, number * 50.5, tolerance);
-    near("too much", counted.sum("money too much"), 0.0, 0.0);
+    near("mean missing amount", counted.sum("money missing") / audits, number * 50.5, tolerance);
+    near("over a limit", counted.sum("money too much"), 0.0, 0.0);
     // The amount in flight is zero exactly when no payment is in flight.
     let (share, none) = (counted.count("audits that add up") / audits, (-number).exp());
-    near("that add up by luck", share, none, 4.0 * (none * (1.0 - none) / audits).sqrt());
+    near("audits balanced by chance", share, none, 4.0 * (none * (1.0 - none) / audits).sqrt());
 }
 
 #[test]
@@ -140,7 +140,7 @@ fn clock_skew_above_link_delay_orders_effects_before_causes() {
         let pairs = counted.count("pairs of cause and effect");
         let tolerance = 4.0 * (share * (1.0 - share) / pairs).sqrt();
         near(&format!("{branches} branches"), counted.count("effects before causes") / pairs, share, tolerance);
-        near("  by Lamport's numbers", of("lamport").count("effects before causes"), 0.0, 0.0);
+        near("  with Lamport clocks", of("lamport").count("effects before causes"), 0.0, 0.0);
     }
 }
 
@@ -161,7 +161,7 @@ impl Sink for Errors {
         match record.what {
             What::Fact(Fact::TimeSync(Clock::Reads { reading, bound })) => {
                 let error = reading - record.at.0 as i64;
-                assert!(error.unsigned_abs() <= bound.0, "wrong by {error}, and not by {bound} at most");
+                assert!(error.unsigned_abs() <= bound.0, "clock error {error} exceeds the bound {bound}");
                 self.each.entry(record.node.0).or_default().push(error);
             }
             What::Fact(Fact::TimeSync(Clock::Synchronised { by, .. })) => self.found.push(by),
@@ -212,7 +212,7 @@ fn clock_skew_is_bounded_by_twice_the_drift_per_poll() {
             (least, most) = (least.min(*error), most.max(*error));
         }
         let (spread, bound) = ((most - least) as f64, 2.0 * drift * (poll + 0.01));
-        near(&format!("{drift} ppm, every {poll} s: apart, μs"), spread, bound, 6.0);
+        near(&format!("{drift} ppm, every {poll} s: skew, μs"), spread, bound, 6.0);
     }
 }
 

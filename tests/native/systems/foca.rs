@@ -188,5 +188,5 @@ fn swim_matches_foca_on_a_crash_and_a_pause() {
         assert!(known(0, DEAD) && !known(1, DEAD) && !known(2, DEAD) && known(2, STILL), "seed {seed}");
     }
     // Whether the paused member was probed depends on the seed. Usually it was, and it refuted the suspicion.
-    assert!(refuted.iter().all(|count| *count >= 5), "of ten: {refuted:?}");
+    assert!(refuted.iter().all(|count| *count >= 5), "refutations in 10 seeds: {refuted:?}");
 }

@@ -98,7 +98,7 @@ fn rechecking_the_lease_stops_a_paused_holder() {
         .replace("field = \"rate\", value = 0", "field = \"rate\", value = 1");
     assert_eq!(violations(&looks_again), [""; 0]);
     let once = looks_again.replace("before-buying", "before-thinking");
-    assert!(violations(&once)[0].starts_with("double sale: ticket "), "the same, without that");
+    assert!(violations(&once)[0].starts_with("double sale: ticket "), "without the recheck, the ticket is sold twice");
 }
 
 #[test]
@@ -132,7 +132,7 @@ fn slow_holder_clock_needs_a_drift_margin() {
     let told = apart(0, slow);
     assert!(told.iter().any(|told| told.starts_with("double sale")), "{told:?}");
     assert_eq!(apart(100_000, slow), [""; 0]);
-    assert_eq!(apart(0, "{ heal-all = {} }"), [""; 0], "and none where clocks are right");
+    assert_eq!(apart(0, "{ heal-all = {} }"), [""; 0], "accurate clocks need no margin");
 }
 
 #[test]

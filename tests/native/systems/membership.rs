@@ -128,7 +128,7 @@ fn group_merges_after_a_partition_heals() {
     let acts = cue("5s", &format!("{{ partition = {{ sides = {sides} }} }}")) + &cue("30s", "{ heal-all = {} }");
     for seed in 1..=10 {
         let (halves, _) = run(&group(8, SHORT, &acts), seed, 30);
-        assert_eq!(doubts(&halves).len(), 8, "seed {seed}: each takes four for faulty: {:?}", doubts(&halves));
+        assert_eq!(doubts(&halves).len(), 8, "seed {seed}: each member declares the other side failed: {:?}", doubts(&halves));
         let (whole, _) = run(&group(8, SHORT, &acts), seed, 90);
         assert_eq!((told(&whole), doubts(&whole)), (vec![], vec![]), "seed {seed}");
         // With the protocol as published, the halves would never merge.
@@ -145,7 +145,7 @@ fn members_can_join_and_leave() {
         let (run, records) = run(&group(9, &config, &acts), seed, 60);
         assert_eq!(told(&run), Vec::<String>::new(), "seed {seed}");
         let declared = found(&records, Standing::Faulty);
-        assert!(declared.is_empty(), "nobody has to be declared, seed {seed}: {declared:?}");
+        assert!(declared.is_empty(), "seed {seed}: a member that leaves is not declared failed: {declared:?}");
         let doubts = doubts(&run);
         assert!(doubts.len() == 8 && doubts.iter().all(|doubt| doubt.ends_with("left m-2")), "{doubts:?}");
     }
@@ -170,8 +170,8 @@ fn per_member_message_load_is_independent_of_group_size() {
     };
     for count in [4, 16, 64] {
         let (swim, beats) = (each(count, "detector = \"swim\""), each(count, "detector = \"heartbeats\""));
-        assert!((swim - 2.0).abs() < 0.05, "{count} members: {swim} messages each in a period");
-        assert!((beats - f64::from(count - 1)).abs() < 0.05, "{count} members: {beats} messages each in a period");
+        assert!((swim - 2.0).abs() < 0.05, "{count} members: {swim} messages per member per period");
+        assert!((beats - f64::from(count - 1)).abs() < 0.05, "{count} members: {beats} messages per member per period");
     }
 }
 
@@ -188,18 +188,18 @@ fn updates_disseminate_in_logarithmic_time() {
                 matches!(record.what, What::Fact(Fact::Believes { node: NodeId(0), standing: Standing::Faulty, .. }))
             };
             let at: Vec<u64> = records.iter().filter(heard).map(|record| record.at.0).collect();
-            assert_eq!(at.len() as u32, count - 1, "everyone of {count} heard, seed {seed}: {:?}", told(&run));
+            assert_eq!(at.len() as u32, count - 1, "seed {seed}: the update reaches all {count} members: {:?}", told(&run));
             all.push((at[at.len() - 1] - at[0]) as f64 / 1e6);
         }
         mean(&all).0
     };
     let all: Vec<f64> = [8, 16, 32, 64, 128].into_iter().map(periods).collect();
-    println!("periods until all of 8, 16, 32, 64, 128 know: {all:?}");
+    println!("periods to reach all of 8, 16, 32, 64, 128 members: {all:?}");
     // Updates travel on both the ping and the ack, so the informed members double every half period.
     for (count, pair) in [16, 32, 64, 128].into_iter().zip(all.windows(2)) {
-        assert!(pair[1] - pair[0] < 1.5, "from half of it to {count} members: {pair:?}");
+        assert!(pair[1] - pair[0] < 1.5, "doubling to {count} members: {pair:?}");
     }
-    assert!(all[4] < 7.0 && all[4] < 4.0 * all[0], "16 times as many take less than 4 times as long: {all:?}");
+    assert!(all[4] < 7.0 && all[4] < 4.0 * all[0], "16 times the members take less than 4 times as long: {all:?}");
 }
 
 /// One of n members crashes. In each period each of the others pings any of the n − 1 others, so the periods until
@@ -309,7 +309,7 @@ fn tombstone_prevents_resurrection_of_a_deleted_value() {
 
 /// Returns which tasks of a built-in lesson are complete, step by step, after running these scheduled events.
 fn ticked(text: &str, cues: &str) -> Vec<Vec<bool>> {
-    let place = text.find("# ------").expect("a place between tables");
+    let place = text.find("# ------").expect("a separator between tables");
     let text = format!("{}{cues}\n{}", &text[..place], &text[place..]);
     let document = Document::from_toml(&text).unwrap_or_else(|problems| panic!("{problems:?}"));
     let steps = document.lesson.as_ref().map_or(0, |lesson| lesson.steps.len());

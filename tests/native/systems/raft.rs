@@ -53,7 +53,7 @@ fn transcript(document: &str, arguments: &[&str]) -> String {
     let mut run =
         Run::new(Rc::new(Document::from_toml(document).expect("it is right")), 1).expect("it has no problems");
     run.run_until(Time(10_000_000), &mut ());
-    assert_eq!(run.violations()[..], [], "in this and in what comes of it nothing is broken");
+    assert_eq!(run.violations()[..], [], "the run has no violations");
     // The last line has the digest, which any new setting of a component changes.
     text.rsplit_once("\n\n").expect("a last line").0.to_owned() + "\n"
 }
@@ -94,7 +94,7 @@ then = [{ heal-all = {} }]
     compare!("cut-off", transcript(&document, &["--from", "500ms", "--until", "930ms"]));
 }
 
-/// A fourth server asks to be added. The leader crashes when it has just appended the configuration;
+/// A fourth server joins. The leader crashes just after appending the new configuration;
 /// the next leader has it too, and commits it.
 #[test]
 fn transcript_of_a_leader_crash_during_a_membership_change() {
@@ -218,7 +218,7 @@ fn elected_after(rules: &Rules, trial: u64) -> Time {
                 queue.insert((at, count), (to, next));
             }
         }
-        let ((now, _), (id, next)) = queue.pop_first().expect("somebody waits for a leader");
+        let ((now, _), (id, next)) = queue.pop_first().expect("an election timer is pending");
         if now > Time(60_000_000) {
             return now;
         }
@@ -233,7 +233,7 @@ fn elected_after(rules: &Rules, trial: u64) -> Time {
             }
         }
         if matches!(server.role(), Role::Leader(_)) {
-            assert!(id.0 >= 2, "a log that most others surpass");
+            assert!(id.0 >= 2, "a server with a stale log was elected");
             return now;
         }
     }

@@ -68,7 +68,7 @@ fn tmr_reliability_matches_lyons_and_vanderkulk() {
         let rounds = acted(&records).count() as f64;
         let share = acted(&records).filter(|(_, value, _)| *value == Some(10_000)).count() as f64 / rounds;
         let spread = 3.0 * (right * (1.0 - right) / rounds).sqrt();
-        assert!(rounds > 7_900.0 && (share - right).abs() < spread, "{count}: {share} of {rounds}, not {right}");
+        assert!(rounds > 7_900.0 && (share - right).abs() < spread, "{count} sensors: {share} of {rounds} rounds, expected {right}");
     }
 }
 
@@ -91,7 +91,7 @@ fn slow_triple_redundancy_has_five_sixths_of_the_mean_life_and_breaks_even_at_ln
     let sd = (lives.iter().map(|life| (life - mean) * (life - mean)).sum::<f64>() / (n - 1.0)).sqrt();
     assert!((mean - 5.0 / 6.0).abs() < 3.0 * sd / n.sqrt(), "{mean} ± {}", sd / n.sqrt());
     let share = f64::from(at_ln_2) / n;
-    assert!((share - 0.5).abs() < 3.0 * (0.25 / n).sqrt(), "{share} live at ln 2");
+    assert!((share - 0.5).abs() < 3.0 * (0.25 / n).sqrt(), "{share} survive until ln 2");
 }
 
 #[test]
@@ -105,7 +105,7 @@ fn transcript_of_one_faulty_sensor_in_three() {
     compare!("voter-mean", binary::traced(&mean, &["--until", "3s", "--from", "900ms"]));
 }
 
-/// Generals configured to tolerate a given number of traitors, with one battle every 4 s.
+/// Generals configured to tolerate a given number of traitors, with one battle per second.
 fn generals(count: u32, m: u32, more: &str) -> String {
     format!(
         r#"

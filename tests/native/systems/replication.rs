@@ -50,7 +50,7 @@ fn found(document: &Document, seeds: std::ops::Range<u64>, seconds: u64, allowed
     for seed in seeds {
         for name in broken(document, seed, seconds) {
             let place = allowed.iter().position(|known| *known == name);
-            counts[place.unwrap_or_else(|| panic!("seed {seed}: {name} was broken"))] += 1;
+            counts[place.unwrap_or_else(|| panic!("seed {seed}: {name} was violated"))] += 1;
         }
     }
     counts
@@ -193,7 +193,7 @@ mod quorum {
         run.run_until(Time(40_000_000), &mut records);
         let late =
             |record: &&Record| record.at > Time(15_000_000) && matches!(&record.what, What::Fact(Fact::Kept { .. }));
-        assert!(records.iter().filter(late).count() > 0, "it came to the disk at last");
+        assert!(records.iter().filter(late).count() > 0, "the stalled write completes");
         assert_eq!(run.broken(), 0, "{:?}", run.violations());
     }
 
@@ -207,7 +207,7 @@ mod quorum {
         run.run_until(Time(30_000_000), &mut records);
         let sides =
             |record: &&Record| matches!(&record.what, What::Fact(Fact::Kept { told, .. }) if told.contains("and"));
-        assert!(records.iter().filter(sides).count() > 3, "some writes did not see one another");
+        assert!(records.iter().filter(sides).count() > 3, "concurrent writes become siblings");
     }
 }
 
@@ -253,7 +253,7 @@ mod primary_backup {
         assert_eq!(run.broken(), 0, "{:?}", run.violations());
         let told = |record: &&Record| run.world.name(record.node) == "server-3";
         let kept = |record: &&Record| matches!(&record.what, What::Fact(Fact::Kept { .. }));
-        assert!(records.iter().filter(told).filter(kept).count() > 0, "it has everything again");
+        assert!(records.iter().filter(told).filter(kept).count() > 0, "the replica catches up");
     }
 
     #[test]

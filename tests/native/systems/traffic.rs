@@ -103,7 +103,7 @@ fn chat_survives_retries_at_fifty_times_the_load() {
         let mut safe = Safe { from: secs(5), count: 0 };
         run.run_until(secs(15), &mut safe);
         assert!(broken(&run).is_empty(), "{name}: {:?}", run.violations().first());
-        assert!(safe.count >= least * 10, "{name}: {} in ten seconds", safe.count);
+        assert!(safe.count >= least * 10, "{name}: {} acknowledged in 10 s", safe.count);
     }
 }
 
@@ -111,7 +111,7 @@ fn chat_survives_retries_at_fifty_times_the_load() {
 fn expired_requests_are_dropped_only_when_deadlines_are_enforced() {
     let dials = [("ratio", Value::Number(0.0)), ("deadline", Value::text("1s"))];
     let (_, records) = run("overload", &dials, 1, 45);
-    assert!(measured(&records, "too late") > 40, "those that were held for longer than a second");
+    assert!(measured(&records, "too late") > 40, "requests held for over 1 s expire");
     let mut document = builtin("overload").expect("it is there");
     let server = document.groups.iter_mut().find(|group| group.name == "server").expect("a server");
     server.config.insert("heed".to_owned(), Value::Flag(false));
@@ -168,7 +168,7 @@ fn messages_take_effect_exactly_once_under_crashes() {
         assert_eq!(broken(&run), [""; 0], "seed {seed}");
         // 180 messages would be sent in 70 s if the queue were always available.
         assert!(worked(&records) > 50, "seed {seed}: {}", worked(&records));
-        assert!(measured(&records, "delivered again") > 0, "seed {seed}: something died at its work");
+        assert!(measured(&records, "delivered again") > 0, "seed {seed}: a consumer crashes while processing");
     }
 }
 
@@ -187,7 +187,7 @@ fn lost_and_duplicated_messages_are_detected() {
             assert!(broken.iter().all(|name| name == check), "{dials:?}, seed {seed}: {broken:?}");
             !broken.is_empty()
         });
-        assert!(found.count() >= 3, "{dials:?}: a fault must fall into the right moment");
+        assert!(found.count() >= 3, "{dials:?}: too few seeds expose the bug");
     }
 }
 
@@ -196,7 +196,7 @@ fn poison_messages_go_to_the_dead_letter_queue() {
     let (run, records) = run("queue", &[("poison", Value::Number(10.0)), ("visibility", Value::text("2s"))], 1, 60);
     assert_eq!(broken(&run), [""; 0], "a dead letter is not lost");
     let (dead, done) = (measured(&records, "dead letters"), worked(&records));
-    assert!(dead >= 8 && done > 110, "{dead} dead, {done} done");
+    assert!(dead >= 8 && done > 110, "{dead} dead letters, {done} processed");
 }
 
 #[test]
@@ -230,7 +230,7 @@ fn autoscaler_misconfigurations_are_detected() {
             assert!(broken.iter().all(|name| name == check), "{dial}, seed {seed}: {broken:?}");
             !broken.is_empty()
         });
-        assert!(found.count() >= 2, "{dial}: a request must be in the wrong hands at the wrong moment");
+        assert!(found.count() >= 2, "{dial}: too few seeds expose the bug");
     }
 }
 
@@ -241,7 +241,7 @@ fn cache_expiry_causes_a_stampede_unless_mitigated() {
             let (run, records) = run("cache", &[("protection", Value::text(protection))], seed, 60);
             let expected: &[&str] = if protects { &[] } else { &["no-stampede"] };
             assert_eq!(broken(&run), expected, "{protection}, seed {seed}");
-            assert!(measured(&records, "hits") > 2_000, "{protection} is a cache");
+            assert!(measured(&records, "hits") > 2_000, "{protection}: the cache serves hits");
         }
     }
 }

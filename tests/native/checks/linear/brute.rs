@@ -43,7 +43,7 @@ pub fn step(model: Model, state: &[u32], did: &Did) -> Option<Vec<u32>> {
         Did::Write(value) => Some(vec![*value]),
         Did::Cas(from, to) => (state == [*from]).then(|| vec![*to]),
         Did::CasFailed(from) => (state != [*from]).then(|| state.to_vec()),
-        // Nothing yet, or a list, which begins with a mark; a plain value cannot be appended to.
+        // Only null and tagged lists can be appended to.
         Did::Append(value) if register => match state {
             [0] => Some(vec![LIST, *value]),
             [LIST, ..] => Some(with(*value)),
@@ -122,12 +122,11 @@ pub fn random_history(model: Model, luck: &mut Stream) -> Vec<Call> {
 /// Like [`random_history`], with given numbers of processes, calls and values (100 means unique values).
 pub fn random_history_of(model: Model, processes: u32, count: u32, values: u32, luck: &mut Stream) -> Vec<Call> {
     let keys = if model == Model::Kv { 2 } else { 1 };
-    // Some histories have no removing, no compare-and-set and so on, since these are decided in other ways.
+    // Half of the histories omit remove and compare-and-set, because the checker has fast paths for those.
     let plain = luck.below(2) == 0;
     let (mut calls, mut open): (Vec<Call>, Vec<usize>) = (Vec::new(), Vec::new());
     let mut states = vec![initial(model); keys as usize];
     let (mut now, mut next) = (0, 0);
-    // The calls that have taken effect.
     let mut took = Vec::new();
     while calls.len() < count as usize || !open.is_empty() {
         now += 1;

@@ -4,8 +4,8 @@ use faultline::check::linear::{Event, History, Kind, Model, Value, Verdict};
 
 use super::shrunk::is_broken;
 
-/// A history of lines `process type operation value`, the value as JSON without spaces; a `cas` has `from>to`, with `!`
-/// at its end if the comparison failed.
+/// Parses lines of the form `process type operation value`. The value is JSON without spaces. A `cas` has `from>to`,
+/// followed by `!` if the comparison failed.
 fn history(model: Model, lines: &[&str]) -> History {
     let mut history = History::new(model);
     for (line, text) in lines.iter().enumerate() {
@@ -31,7 +31,7 @@ fn history(model: Model, lines: &[&str]) -> History {
                 None => values.atom(word),
             }
         });
-        let kind = Kind::parse(kind).expect("a word of histories");
+        let kind = Kind::parse(kind).expect("a valid event type");
         let (op, line) = (Some(op), line as u32 + 1);
         history.push(&Event { process, kind, op, key: None, value, result, line }).expect("it is well formed");
     }
@@ -57,7 +57,7 @@ fn violated(model: Model, lines: &[&str]) -> u32 {
 
 #[test]
 fn overlapping_enqueues_may_dequeue_in_either_order() {
-    // Two enqueues overlap; the one that began later comes out first.
+    // The enqueue that started later is dequeued first.
     holds(
         Model::Queue,
         &[
@@ -113,7 +113,7 @@ fn duplicate_dequeue_is_a_violation() {
 
 #[test]
 fn read_may_observe_a_concurrent_write() {
-    // A write of 1 goes on while it is read as 0, then as 1, then as 1 again.
+    // Reads that overlap a write of 1 return 0, 1 and 1.
     holds(
         Model::Register,
         &[
@@ -151,7 +151,7 @@ fn read_of_the_old_value_after_the_new_is_a_violation() {
 
 #[test]
 fn linearizability_is_local_to_each_object() {
-    // Locality (theorem 1): what one process sees of another key proves nothing about this one.
+    // Locality (theorem 1): each key is checked on its own.
     let mut history = History::new(Model::Kv);
     let lines = [
         ("a", Kind::Invoke, "write", "x", Some("1")),
@@ -170,7 +170,7 @@ fn linearizability_is_local_to_each_object() {
         let (op, line) = (Some(op), line as u32 + 1);
         history.push(&Event { process, kind, op, key, value, result: None, line }).expect("it is well formed");
     }
-    let Ok(Verdict::Violated(violation)) = history.check(None, &mut |_| true) else { panic!("y was read too late") };
+    let Ok(Verdict::Violated(violation)) = history.check(None, &mut |_| true) else { panic!("the stale read of y is a violation") };
     assert_eq!(violation.key.as_deref(), Some("y"));
 }
 
@@ -222,7 +222,7 @@ fn indeterminate_operation_takes_effect_at_most_once() {
     holds(Model::Register, &[&first[..], &read("1")].concat());
     holds(Model::Register, &[&first[..], &read("2")].concat());
     holds(Model::Register, &[&first[..], &read("1"), &read("1"), &read("2"), &read("2")].concat());
-    // But not back again, and not twice.
+    // It cannot be undone, and it cannot take effect twice.
     violated(Model::Register, &[&first[..], &read("2"), &read("1")].concat());
     let again = ["a invoke write 3", "a ok write 3"];
     holds(Model::Register, &[&first[..], &again, &read("2")].concat());
@@ -248,7 +248,7 @@ fn list_and_set_reads_must_match_their_contents() {
         "b ok append 2",
     ];
     holds(Model::ListAppend, &appended);
-    // Another order than was seen before.
+    // The second read contradicts the order of the first.
     let lines = [
         "a invoke append 1",
         "b invoke append 2",

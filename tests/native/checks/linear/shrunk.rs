@@ -4,7 +4,7 @@ use faultline::check::linear::Violation;
 
 use super::brute::{Call, Did, LIST, Model, brute_force_from, initial};
 
-/// Numbers of `3`, `null`, `[1,2]`; a list of a register begins with a mark.
+/// Parses `3`, `null` or `[1,2]`. Also returns whether the text is a list.
 fn numbers(text: &str) -> (Vec<u32>, bool) {
     let one = |text: &str| if text == "null" { 0 } else { text.parse().unwrap_or_else(|_| panic!("{text}")) };
     match text.strip_prefix('[').and_then(|rest| rest.strip_suffix(']')) {
@@ -14,7 +14,7 @@ fn numbers(text: &str) -> (Vec<u32>, bool) {
     }
 }
 
-/// A state, or what was read of one.
+/// Parses a state or the result of a read.
 fn state(model: Model, text: &str) -> Vec<u32> {
     let (items, list) = numbers(text);
     let register = matches!(model, Model::Register | Model::CasRegister | Model::Kv);
@@ -22,7 +22,7 @@ fn state(model: Model, text: &str) -> Vec<u32> {
 }
 
 fn did(model: Model, words: &str) -> Did {
-    let (op, rest) = words.split_once(' ').expect("an operation and what it is done with");
+    let (op, rest) = words.split_once(' ').expect("an operation and its argument");
     let one = |text: &str| numbers(text).0[0];
     match (op, rest) {
         ("read", seen) => Did::Read(state(model, seen)),

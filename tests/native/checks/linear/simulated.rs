@@ -1,23 +1,22 @@
-//! Large histories of an object that is linearizable: every call takes effect at one instant, some while after it was
-//! made, and returns some while after that.
+//! Generates large linearizable histories: every call takes effect atomically, at a random time between its invocation
+//! and its return.
 
 use faultline::sim::Stream;
 
 use super::brute::{Call, Did, LIST, Model, initial, step};
 
-/// What to simulate.
+/// The shape of a generated history.
 #[derive(Clone, Copy, Debug)]
 pub struct Plan {
     pub model: Model,
     pub calls: usize,
     pub processes: u32,
     pub keys: u32,
-    /// Values are drawn from so many; 0: each is written once.
+    /// The number of distinct values, or 0 to write each value once.
     pub values: u32,
-    /// Calls per 1,000 that never return, and that fail.
+    /// Calls per 1,000 that never return.
     pub infos: u64,
     pub fails: u64,
-    /// The percentage of calls that are reads.
     pub reads: u64,
 }
 
@@ -37,7 +36,7 @@ fn choose(plan: &Plan, state: &[u32], fresh: u32, luck: &mut Stream) -> Did {
         Model::ListAppend => Did::Append(of(luck)),
         Model::Set if kind < 3 => Did::Remove(of(luck)),
         Model::Set => Did::Add(of(luck)),
-        Model::Counter => unreachable!("src/check/linear/counter.rs draws its own, beside the search"),
+        Model::Counter => unreachable!("counters have their own generator in the checker's unit tests"),
     }
 }
 
@@ -45,7 +44,7 @@ fn choose(plan: &Plan, state: &[u32], fresh: u32, luck: &mut Stream) -> Did {
 pub fn simulated(plan: &Plan, luck: &mut Stream) -> Vec<Call> {
     let mut states = vec![initial(plan.model); plan.keys as usize];
     let mut calls: Vec<Call> = Vec::with_capacity(plan.calls);
-    // What each process is about to do, and when: its call, its effect, its return.
+    // Per process: the time of its next step, its ID, its open call, and whether that call has taken effect.
     let mut next: Vec<(u32, u32, Option<usize>, bool)> =
         (0..plan.processes).map(|one| (one, one, None, false)).collect();
     let mut names = plan.processes;
