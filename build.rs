@@ -54,14 +54,14 @@ fn scenarios() -> String {
         let keywords: Vec<&str> =
             gallery["keywords"].as_array().into_iter().flatten().filter_map(Value::as_str).collect();
         let (title, json) = (document["title"].as_str().unwrap_or(&name), document.to_string());
-        let [cited, url] = ["title", "url"].map(|key| gallery["paper"][key].as_str().unwrap_or_default());
-        let paper = format!("Paper {{ title: {cited:?}, url: {url:?} }}");
+        let [paper_title, url] = ["title", "url"].map(|key| gallery["paper"][key].as_str().unwrap_or_default());
+        let paper = format!("Paper {{ title: {paper_title:?}, url: {url:?} }}");
         entries += &format!(
             "Entry {{ name: {name:?}, title: {title:?}, difficulty: Difficulty::{difficulty}, keywords: &{keywords:?}, paper: {paper}, json: {json:?} }},\n"
         );
         members.push((order, name));
     }
-    let shelves = categories.map(|(category, mut members)| {
+    let rows = categories.map(|(category, mut members)| {
         members.sort();
         let names: Vec<String> = members.into_iter().map(|(_, name)| name).collect();
         format!("({category:?}, &{names:?})")
@@ -70,8 +70,8 @@ fn scenarios() -> String {
         "static ENTRIES: &[Entry] = &[\n{entries}];\n\
          /// Each category with the names of its scenarios, in the order that their `gallery` tables give.\n\
          pub const SHELVES: [(&str, &[&str]); {}] = [{}];\n",
-        shelves.len(),
-        shelves.join(", ")
+        rows.len(),
+        rows.join(", ")
     )
 }
 
@@ -209,6 +209,6 @@ fn flatten(data: &str) -> Vec<Vec<(u8, u8)>> {
 
 /// Evaluates a Bézier curve of any degree.
 fn bezier(controls: &[(f64, f64)], t: f64) -> (f64, f64) {
-    let mix = |pair: &[(f64, f64)]| (pair[0].0 + (pair[1].0 - pair[0].0) * t, pair[0].1 + (pair[1].1 - pair[0].1) * t);
-    if let [point] = controls { *point } else { bezier(&controls.windows(2).map(mix).collect::<Vec<_>>(), t) }
+    let lerp = |pair: &[(f64, f64)]| (pair[0].0 + (pair[1].0 - pair[0].0) * t, pair[0].1 + (pair[1].1 - pair[0].1) * t);
+    if let [point] = controls { *point } else { bezier(&controls.windows(2).map(lerp).collect::<Vec<_>>(), t) }
 }

@@ -19,15 +19,15 @@ mod weighed {
     use faultline::sim::{Micros, Time};
     use faultline::timeline::Timeline;
 
-    use super::counting::held;
+    use super::counting::live_bytes;
     use super::phold;
 
     /// Returns the heap bytes retained by the value that `make` builds.
-    fn of<T>(make: impl FnOnce() -> T) -> f64 {
-        let before = held();
-        let made = make();
-        let after = held();
-        drop(black_box(made));
+    fn bytes_held<T>(make: impl FnOnce() -> T) -> f64 {
+        let before = live_bytes();
+        let value = make();
+        let after = live_bytes();
+        drop(black_box(value));
         (after - before) as f64
     }
 
@@ -37,17 +37,17 @@ mod weighed {
 
     pub fn table() -> String {
         let mut table = String::from("Bytes held, native\n");
-        let mut row = |what: &str, bytes: f64| {
-            let _ = writeln!(table, "  {what:<64}{bytes:>14.0}");
+        let mut row = |label: &str, bytes: f64| {
+            let _ = writeln!(table, "  {label:<64}{bytes:>14.0}");
         };
         // Subtracting two sizes cancels the fixed overhead.
-        let ring = |halls: u32| of(|| phold::ring(halls, 0, 1));
+        let ring = |nodes: u32| bytes_held(|| phold::ring(nodes, 0, 1));
         row("a node with eight links and no state, of 100 000", (ring(100_000) - ring(10_000)) / 90_000.0);
-        let balls = |balls: u32| of(|| phold::world(balls, 1));
-        row("a message in flight, of 262 144", (balls(262_144) - balls(16_384)) / 245_760.0);
+        let in_flight = |in_flight: u32| bytes_held(|| phold::world(in_flight, 1));
+        row("a message in flight, of 262 144", (in_flight(262_144) - in_flight(16_384)) / 245_760.0);
         let document = Rc::new(builtin("chat").expect("the chat service is built in"));
         let run = |until: Time| {
-            of(|| {
+            bytes_held(|| {
                 let mut run = Run::new(document.clone(), 1).expect("it has no problem");
                 run.run_until(until, &mut ());
                 run
@@ -56,7 +56,7 @@ mod weighed {
         row("a run of the chat service after an hour", run(hours(1)));
         row("each of two hours more", (run(hours(3)) - run(hours(1))) / 2.0);
         let timeline = |until: Time| {
-            of(|| {
+            bytes_held(|| {
                 let mut timeline = Timeline::new(document.clone(), 1, Vec::new()).expect("it has no problem");
                 timeline.advance(until, u64::MAX);
                 timeline

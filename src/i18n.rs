@@ -35,7 +35,7 @@ macro_rules! tr {
 }
 
 /// Splits a template into the literal text before each placeholder with the placeholder's name, and the rest.
-fn parse(template: &str) -> (Vec<(String, String)>, String) {
+fn parse_template(template: &str) -> (Vec<(String, String)>, String) {
     let (mut placeholders, mut literal, mut chars) = (Vec::new(), String::new(), template.chars().peekable());
     while let Some(c) = chars.next() {
         if c == '{' && chars.next_if_eq(&'{').is_none() {
@@ -56,18 +56,19 @@ pub(crate) fn translate(template: &str, english: String) -> String {
 
 fn translate_with(catalog: Catalog, template: &str, english: &str) -> Option<String> {
     // A macro cannot see the variables that a template captures, so the arguments are cut out of the formatted text.
-    let (placeholders, end) = parse(template);
+    let (placeholders, end) = parse_template(template);
     let mut rest = english.strip_suffix(&end)?.strip_prefix(placeholders.first().map_or("", |first| &first.0))?;
     let mut arguments = Vec::new();
     for (index, (before, _)) in placeholders.iter().enumerate() {
         let argument;
         (argument, rest) =
-            placeholders.get(index + 1).map_or(Some((rest, "")), |next| split(catalog, rest, &next.0))?;
+            placeholders.get(index + 1).map_or(Some((rest, "")), |next| split_argument(catalog, rest, &next.0))?;
         // Quoted text is the user's.
         let translated = if before.ends_with(['“', '"']) { None } else { catalog(argument) };
         arguments.push(translated.unwrap_or_else(|| argument.to_owned()));
     }
-    let (references, end) = catalog(template).map_or_else(|| parse(template), |translation| parse(&translation));
+    let (references, end) =
+        catalog(template).map_or_else(|| parse_template(template), |translation| parse_template(&translation));
     let mut text = String::new();
     for (position, (literal, name)) in references.iter().enumerate() {
         let named = || placeholders.iter().position(|placeholder| placeholder.1 == *name);
@@ -78,10 +79,11 @@ fn translate_with(catalog: Catalog, template: &str, english: &str) -> Option<Str
 }
 
 /// Splits off an argument at a separator. The argument may contain the separator if it is a phrase of the catalog.
-fn split<'a>(catalog: Catalog, text: &'a str, separator: &str) -> Option<(&'a str, &'a str)> {
-    const MAX_TRIED: usize = 4;
+fn split_argument<'a>(catalog: Catalog, text: &'a str, separator: &str) -> Option<(&'a str, &'a str)> {
+    const MAX_SPLITS_TRIED: usize = 4;
     let splits = text.match_indices(separator).map(|(at, _)| (&text[..at], &text[at + separator.len()..]));
-    let longer = splits.skip(1).take(MAX_TRIED).filter(|split| !separator.is_empty() && catalog(split.0).is_some());
+    let longer =
+        splits.skip(1).take(MAX_SPLITS_TRIED).filter(|split| !separator.is_empty() && catalog(split.0).is_some());
     longer.last().or_else(|| text.split_once(separator))
 }
 

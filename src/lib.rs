@@ -11,7 +11,7 @@
 //! use std::rc::Rc;
 //!
 //! use faultline::model::Verdict;
-//! use faultline::scenario::{Act, Run, builtin};
+//! use faultline::scenario::{SimAction, Run, builtin};
 //! use faultline::sim::Time;
 //!
 //! let document = Rc::new(builtin("raft").expect("a built-in scenario"));
@@ -19,7 +19,7 @@
 //!
 //! // Times are in microseconds. `()` discards the event log; a `Vec` would collect it.
 //! run.run_until(Time(5_000_000), &mut ());
-//! run.act(&Act::Kill { node: "server-1".to_owned(), disk: false }, &mut ()).expect("a running node");
+//! run.act(&SimAction::Kill { node: "server-1".to_owned(), disk: false }, &mut ()).expect("a running node");
 //! run.run_until(Time(20_000_000), &mut ());
 //! run.conclude();
 //!

@@ -8,8 +8,8 @@ static ALLOCATOR: rlsf::SmallGlobalTlsf = rlsf::SmallGlobalTlsf::new();
 /// Lets benchmarks and tests drive the player synchronously. See [`faultline::ui::figure`].
 #[cfg(target_arch = "wasm32")]
 #[wasm_bindgen::prelude::wasm_bindgen]
-pub fn figure(ask: &str, with: &str) -> String {
-    faultline::ui::figure(ask, with)
+pub fn figure(command: &str, argument: &str) -> String {
+    faultline::ui::figure(command, argument)
 }
 
 #[cfg(target_arch = "wasm32")]

@@ -15,174 +15,193 @@ use std::hash::{Hash, Hasher};
 use std::rc::Rc;
 
 use faultline::player::{Action, Player};
-use faultline::scenario::{Act, Document, FaultPlan, Region, Tree, builtin, schema};
+use faultline::scenario::{Document, FaultPlan, Region, SimAction, Tree, builtin, schema};
 use faultline::scene::DisplayList;
-use faultline::sim::{Digest, Dist, Micros, Purpose, Stream, Table, Time, Value};
-use faultline::timeline::{Cursor, Moment, Stamped, Timeline};
+use faultline::sim::{Digest, Dist, Micros, RngPurpose, RngStream, SortedMap, Time, Value};
+use faultline::timeline::{Cursor, Moment, TimedAction, Timeline};
 
-const TABLE: &str = include_str!("golden/digests.txt");
+const GOLDEN_DIGESTS: &str = include_str!("golden/digests.txt");
 
 /// A run of the chat service: its actions and the times at which it is sampled.
-struct Row {
+struct DigestCase {
     name: &'static str,
     seed: u64,
     settings: Vec<(&'static str, Value)>,
     /// Each action with its time in seconds.
-    acts: Vec<(u64, Act)>,
+    actions: Vec<(u64, SimAction)>,
     until: Micros,
 }
 
-fn row(name: &'static str, seed: u64, acts: Vec<(u64, Act)>, seconds: u64) -> Row {
-    Row { name, seed, settings: Vec::new(), acts, until: Micros::secs(seconds) }
+fn case(name: &'static str, seed: u64, actions: Vec<(u64, SimAction)>, seconds: u64) -> DigestCase {
+    DigestCase { name, seed, settings: Vec::new(), actions, until: Micros::secs(seconds) }
 }
 
 fn pair(a: &str, b: &str) -> (String, String) {
     (a.to_owned(), b.to_owned())
 }
 
-fn measured() -> Dist {
+fn empirical_dist() -> Dist {
     Dist::Empirical([1_000, 2_000, 4_000, 90_000].map(Micros).into())
 }
 
 /// The chat service in two regions, with a random fault plan.
-fn planned() -> Document {
+fn chat_with_fault_plan() -> Document {
     let mut chat = builtin("chat").unwrap();
-    let extra = r#"{"plan": {"faults": ["kill", "pause", "isolate", "skew", "lie", "full-disk"], "every": "1s",
+    let plan_json = r#"{"plan": {"faults": ["kill", "pause", "isolate", "skew", "lie", "full-disk"], "every": "1s",
         "repair": "700ms", "up": "2s", "most": 2}}"#;
-    let plans: Table<String, FaultPlan> = schema::read(&Tree::from_json(extra).unwrap()).unwrap();
+    let plans: SortedMap<String, FaultPlan> = schema::read(&Tree::from_json(plan_json).unwrap()).unwrap();
     chat.plans.extend(plans.get("plan").cloned());
     for group in chat.groups.iter_mut().filter(|group| group.name != "clients") {
         group.zones = vec!["east".to_owned(), "west".to_owned()];
     }
-    let far = r#"{"a": {"name": "east", "one_way": ["0s", "30ms"]}, "b": {"name": "west", "one_way": ["35ms", "0s"]}}"#;
-    let regions: Table<String, Region> = schema::read(&Tree::from_json(far).unwrap()).unwrap();
+    let regions_json =
+        r#"{"a": {"name": "east", "one_way": ["0s", "30ms"]}, "b": {"name": "west", "one_way": ["35ms", "0s"]}}"#;
+    let regions: SortedMap<String, Region> = schema::read(&Tree::from_json(regions_json).unwrap()).unwrap();
     chat.regions.extend(regions.values().cloned());
     assert_eq!(chat.problems(), []);
     chat
 }
 
-fn rows() -> Vec<Row> {
+fn cases() -> Vec<DigestCase> {
     let node = str::to_owned;
     vec![
-        row("as it is", 20260, vec![], 20),
-        row("another seed, a minute", 1, vec![], 60),
-        row("the last seed", u64::MAX, vec![], 10),
-        row("the beginning", 7, vec![], 0),
-        Row {
+        case("as it is", 20260, vec![], 20),
+        case("another seed, a minute", 1, vec![], 60),
+        case("the last seed", u64::MAX, vec![], 10),
+        case("the beginning", 7, vec![], 0),
+        DigestCase {
             settings: vec![("rate", Value::Number(8.0)), ("missed", Value::Number(1.0))],
-            ..row("much is written", 2, vec![], 15)
+            ..case("much is written", 2, vec![], 15)
         },
-        Row {
+        DigestCase {
             settings: vec![("acknowledge", Value::text("before-store")), ("replace", Value::Flag(false))],
-            ..row("safe is said too early", 3, vec![(5, Act::Kill { node: node("senders"), disk: false })], 20)
+            ..case("safe is said too early", 3, vec![(5, SimAction::Kill { node: node("senders"), disk: false })], 20)
         },
-        row(
+        case(
             "a sender dies and comes back",
             4,
-            vec![(5, Act::Kill { node: node("sender-1"), disk: false }), (9, Act::Restart { node: node("sender-1") })],
+            vec![
+                (5, SimAction::Kill { node: node("sender-1"), disk: false }),
+                (9, SimAction::Restart { node: node("sender-1") }),
+            ],
             20,
         ),
-        row(
+        case(
             "the primary loses its disk",
             5,
             vec![
-                (6, Act::Kill { node: node("history-1"), disk: true }),
-                (12, Act::Restart { node: node("history-1") }),
+                (6, SimAction::Kill { node: node("history-1"), disk: true }),
+                (12, SimAction::Restart { node: node("history-1") }),
             ],
             25,
         ),
-        row(
+        case(
             "gateways cut from senders",
             6,
             vec![
-                (4, Act::Cut { between: pair("gateways", "senders"), one_way: false }),
-                (8, Act::Heal { between: pair("gateways", "senders"), one_way: false }),
-                (10, Act::Cut { between: pair("history-1", "history-2"), one_way: true }),
+                (4, SimAction::Cut { between: pair("gateways", "senders"), one_way: false }),
+                (8, SimAction::Heal { between: pair("gateways", "senders"), one_way: false }),
+                (10, SimAction::Cut { between: pair("history-1", "history-2"), one_way: true }),
             ],
             20,
         ),
-        row(
+        case(
             "a gateway stands still",
             7,
-            vec![(3, Act::Pause { node: node("gateway-1") }), (7, Act::Resume { node: node("gateway-1") })],
+            vec![(3, SimAction::Pause { node: node("gateway-1") }), (7, SimAction::Resume { node: node("gateway-1") })],
             20,
         ),
-        row(
+        case(
             "a slow history, a held link",
             8,
             vec![
-                (2, Act::Slow { node: node("history"), factor: 12.5 }),
-                (4, Act::Hold { between: pair("balancer", "gateways"), one_way: true }),
-                (9, Act::Release { between: pair("balancer", "gateways"), one_way: true }),
+                (2, SimAction::Slow { node: node("history"), factor: 12.5 }),
+                (4, SimAction::Hold { between: pair("balancer", "gateways"), one_way: true }),
+                (9, SimAction::Release { between: pair("balancer", "gateways"), one_way: true }),
             ],
             20,
         ),
-        row(
+        case(
             "parts come and go",
             9,
             vec![
-                (3, Act::Add { what: node("senders"), name: None }),
-                (5, Act::Remove { node: node("gateway-2") }),
-                (6, Act::Unwire { between: pair("client-1", "balancer-1") }),
-                (8, Act::Wire { between: pair("client-1", "balancer-1") }),
+                (3, SimAction::Add { what: node("senders"), name: None }),
+                (5, SimAction::Remove { node: node("gateway-2") }),
+                (6, SimAction::Unwire { between: pair("client-1", "balancer-1") }),
+                (8, SimAction::Wire { between: pair("client-1", "balancer-1") }),
             ],
             20,
         ),
-        row(
+        case(
             "clocks, disks and lies",
             11,
             vec![
                 (
                     2,
-                    Act::Clock {
+                    SimAction::Clock {
                         node: node("senders"),
                         ahead: None,
                         behind: Some(Micros::ms(700)),
                         drift: Some(-30_000.0),
                     },
                 ),
-                (3, Act::Disk { node: node("history-1"), latency: Some(measured()), full: None, sync: Some(false) }),
-                (4, Act::Lie { node: node("gateways"), share: 0.1, spoil: true }),
-                (5, Act::Cores { node: node("sender-1"), count: 1 }),
-                (6, Act::Disk { node: node("history-2"), latency: None, full: Some(true), sync: None }),
-                (8, Act::Kill { node: node("history-1"), disk: false }),
-                (9, Act::Restart { node: node("history-1") }),
+                (
+                    3,
+                    SimAction::Disk {
+                        node: node("history-1"),
+                        latency: Some(empirical_dist()),
+                        full: None,
+                        sync: Some(false),
+                    },
+                ),
+                (4, SimAction::Lie { node: node("gateways"), share: 0.1, spoil: true }),
+                (5, SimAction::Cores { node: node("sender-1"), count: 1 }),
+                (6, SimAction::Disk { node: node("history-2"), latency: None, full: Some(true), sync: None }),
+                (8, SimAction::Kill { node: node("history-1"), disk: false }),
+                (9, SimAction::Restart { node: node("history-1") }),
             ],
             20,
         ),
-        row(
+        case(
             "links that double, detour and are narrow; a partition that is healed",
             12,
             vec![
                 (
                     1,
-                    Act::Link {
+                    SimAction::Link {
                         between: pair("gateways", "senders"),
                         delay: None,
                         loss: Some(0.05),
                         duplicate: Some(0.1),
                         reorder: Some(0.1),
-                        detour: Some(measured()),
+                        detour: Some(empirical_dist()),
                         bandwidth: Some(30_000),
                         queue: Some(4_000),
                         one_way: false,
                     },
                 ),
-                (5, Act::Partition { sides: vec![vec![node("gateway-1"), node("sender-1")], vec![node("history")]] }),
-                (9, Act::HealAll {}),
+                (
+                    5,
+                    SimAction::Partition {
+                        sides: vec![vec![node("gateway-1"), node("sender-1")], vec![node("history")]],
+                    },
+                ),
+                (9, SimAction::HealAll {}),
             ],
             20,
         ),
-        row(
+        case(
             "links that lose and dawdle, a dial that is turned",
             10,
             vec![
                 (
                     2,
-                    Act::link("clients", "gateways")
-                        .with(Some(Dist::Lognormal { median: Micros::ms(180), p99: Micros::secs(2) }), Some(0.2)),
+                    SimAction::link("clients", "gateways").with_delay_and_loss(
+                        Some(Dist::Lognormal { median: Micros::ms(180), p99: Micros::secs(2) }),
+                        Some(0.2),
+                    ),
                 ),
-                (4, Act::Dial { dial: node("rate"), value: Value::Number(5.5) }),
+                (4, SimAction::Dial { dial: node("rate"), value: Value::Number(5.5) }),
             ],
             20,
         ),
@@ -190,60 +209,64 @@ fn rows() -> Vec<Row> {
 }
 
 /// Returns one line per case: its digest and its name. The names are part of the golden file.
-fn table() -> String {
+fn digest_table() -> String {
     let mut table = String::new();
     let chat = Rc::new(builtin("chat").unwrap());
-    for row in rows() {
+    for case in cases() {
         let moment = Moment {
             document: chat.clone(),
-            seed: row.seed,
-            settings: row.settings.into_iter().map(|(dial, value)| (dial.to_owned(), value)).collect(),
-            acts: row.acts.into_iter().map(|(s, act)| Stamped { at: Time(Micros::secs(s).0), act }).collect(),
-            cursor: Cursor { at: Time(row.until.0), steps: None },
+            seed: case.seed,
+            settings: case.settings.into_iter().map(|(parameter, value)| (parameter.to_owned(), value)).collect(),
+            acts: case
+                .actions
+                .into_iter()
+                .map(|(s, action)| TimedAction { at: Time(Micros::secs(s).0), act: action })
+                .collect(),
+            cursor: Cursor { at: Time(case.until.0), steps: None },
         };
         let timeline = Timeline::at_moment(chat.clone(), &moment).unwrap();
-        let (run, until) = (timeline.run(), row.until);
-        writeln!(table, "{:016x}  chat, seed {}, {until}: {}", run.digest(), row.seed, row.name).unwrap();
+        let (run, until) = (timeline.run(), case.until);
+        writeln!(table, "{:016x}  chat, seed {}, {until}: {}", run.digest(), case.seed, case.name).unwrap();
     }
-    let storm = Rc::new(planned());
+    let faulty_chat = Rc::new(chat_with_fault_plan());
     for seed in [1, 2] {
-        let mut timeline = Timeline::new(storm.clone(), seed, Vec::new()).unwrap();
+        let mut timeline = Timeline::new(faulty_chat.clone(), seed, Vec::new()).unwrap();
         timeline.seek(Cursor { at: Time(20_000_000), steps: None });
         writeln!(table, "{:016x}  chat in two regions, seed {seed}, 20s: a fault a second", timeline.run().digest())
             .unwrap();
     }
-    for (balls, seed, events) in [(64, 1, 50_000), (1_024, 2, 100_000), (16_384, 3, 100_000)] {
-        let mut world = phold::world(balls, seed);
+    for (in_flight, seed, events) in [(64, 1, 50_000), (1_024, 2, 100_000), (16_384, 3, 100_000)] {
+        let mut world = phold::world(in_flight, seed);
         phold::run(&mut world, events, &mut ());
-        writeln!(table, "{:016x}  PHOLD, seed {seed}, {balls} balls, {events} events", world.digest()).unwrap();
+        writeln!(table, "{:016x}  PHOLD, seed {seed}, {in_flight} balls, {events} events", world.digest()).unwrap();
     }
-    let (picture, link) = drawn(&chat);
-    writeln!(table, "{:016x}  chat at 3 s, as a picture", digest_of(picture.bytes())).unwrap();
+    let (svg, link) = render_and_share(&chat);
+    writeln!(table, "{:016x}  chat at 3 s, as a picture", digest_of(svg.bytes())).unwrap();
     writeln!(table, "{:016x}  the link to it", digest_of(link.bytes())).unwrap();
-    for (name, digest) in vectors() {
+    for (name, digest) in primitive_digests() {
         writeln!(table, "{digest:016x}  {name}").unwrap();
     }
     table
 }
 
 /// Returns a moment after a crash, as an SVG image and as a packed link.
-fn drawn(chat: &Rc<Document>) -> (String, String) {
+fn render_and_share(chat: &Rc<Document>) -> (String, String) {
     let mut player = Player::new(chat.clone()).unwrap();
     for action in [Action::Resize(1_200.0, 800.0), Action::Pause, Action::Seek(Time(2_500_000))] {
         player.dispatch(action);
     }
-    player.dispatch(Action::Act(Act::Kill { node: "senders".to_owned(), disk: true }));
-    player.dispatch(Action::Act(Act::Slow { node: "gateway-1".to_owned(), factor: 2.5 }));
+    player.dispatch(Action::Act(SimAction::Kill { node: "senders".to_owned(), disk: true }));
+    player.dispatch(Action::Act(SimAction::Slow { node: "gateway-1".to_owned(), factor: 2.5 }));
     player.dispatch(Action::Seek(Time(3_000_000)));
     let mut list = DisplayList::default();
     player.draw(&mut list);
-    let picture = faultline::scene::svg::paint(&list, player.view(), "Chat", "at 3 s");
+    let svg = faultline::scene::svg::paint(&list, player.view(), "Chat", "at 3 s");
     // This many moved nodes force the packed link format.
-    let (moment, mut shown) = player.share();
-    for place in 0..40 {
-        shown.moved.insert(format!("node-{place}"), (place, -place));
+    let (moment, mut view_state) = player.share();
+    for index in 0..40 {
+        view_state.moved.insert(format!("node-{index}"), (index, -index));
     }
-    (picture, faultline::link::write(&moment, &shown).fragment)
+    (svg, faultline::link::write(&moment, &view_state).fragment)
 }
 
 fn digest_of<T: Hash>(values: impl IntoIterator<Item = T>) -> u64 {
@@ -253,14 +276,14 @@ fn digest_of<T: Hash>(values: impl IntoIterator<Item = T>) -> u64 {
 }
 
 /// Digests the primitives separately, so that a difference can be traced to its source.
-fn vectors() -> Vec<(String, u64)> {
-    let mut vectors = Vec::new();
+fn primitive_digests() -> Vec<(String, u64)> {
+    let mut digests = Vec::new();
     // Positive numbers of every magnitude, uniform in the exponent.
-    let mut luck = Stream::new(1, Purpose::Faults);
+    let mut rng = RngStream::new(1, RngPurpose::Faults);
     let numbers: Vec<f64> =
-        (0..20_000).map(|_| f64::from_bits(luck.bits() >> 1)).filter(|number| number.is_finite()).collect();
-    type Named = (&'static str, fn(f64) -> f64);
-    let functions: [Named; 6] = [
+        (0..20_000).map(|_| f64::from_bits(rng.bits() >> 1)).filter(|number| number.is_finite()).collect();
+    type NamedFn = (&'static str, fn(f64) -> f64);
+    let functions: [NamedFn; 6] = [
         ("log", libm::log),
         ("exp of −50 to 50", |x| libm::exp((x.to_bits() % 100_000) as f64 / 1e3 - 50.0)),
         ("cos", libm::cos),
@@ -270,64 +293,64 @@ fn vectors() -> Vec<(String, u64)> {
     ];
     for (name, function) in functions {
         let digest = digest_of(numbers.iter().map(|x| function(*x).to_bits()));
-        vectors.push((format!("libm, 20000 numbers: {name}"), digest));
+        digests.push((format!("libm, 20000 numbers: {name}"), digest));
     }
     let purposes = [
-        Purpose::Node(3),
-        Purpose::Load(3),
-        Purpose::Service(3),
-        Purpose::Link(1, 2),
-        Purpose::Link(2, 1),
-        Purpose::Faults,
-        Purpose::Twist(1, 2),
-        Purpose::Lies(3),
-        Purpose::Plan(0),
+        RngPurpose::Node(3),
+        RngPurpose::Load(3),
+        RngPurpose::Service(3),
+        RngPurpose::Link(1, 2),
+        RngPurpose::Link(2, 1),
+        RngPurpose::Faults,
+        RngPurpose::Twist(1, 2),
+        RngPurpose::Lies(3),
+        RngPurpose::Plan(0),
     ];
     for purpose in purposes {
-        let mut stream = Stream::new(42, purpose);
-        let digest = digest_of((0..1_000).map(|n| stream.bits() ^ stream.below(n + 1) ^ stream.unit().to_bits()));
-        vectors.push((format!("stream, seed 42, 1000 draws: {purpose:?}"), digest));
+        let mut rng = RngStream::new(42, purpose);
+        let digest = digest_of((0..1_000).map(|n| rng.bits() ^ rng.below(n + 1) ^ rng.unit().to_bits()));
+        digests.push((format!("stream, seed 42, 1000 draws: {purpose:?}"), digest));
     }
-    let laws = [
+    let dists = [
         Dist::Constant(Micros(5)),
         Dist::Uniform { min: Micros(1), max: Micros::secs(3) },
         Dist::Exponential { mean: Micros::ms(20) },
         Dist::Lognormal { median: Micros::ms(8), p99: Micros::ms(40) },
-        measured(),
+        empirical_dist(),
     ];
-    for law in laws {
-        let mut stream = Stream::new(42, Purpose::Faults);
-        let digest = digest_of((0..10_000).map(|_| law.sample(&mut stream).0));
-        vectors.push((format!("law, seed 42, 10000 samples: {law}"), digest));
+    for dist in dists {
+        let mut rng = RngStream::new(42, RngPurpose::Faults);
+        let digest = digest_of((0..10_000).map(|_| dist.sample(&mut rng).0));
+        digests.push((format!("law, seed 42, 10000 samples: {dist}"), digest));
     }
     let mixed = ("text", [1u8, 2, 3].as_slice(), u128::MAX, Some(-1i32), 'ß', (true, 7usize));
-    vectors.push(("digest of this and that".to_owned(), digest_of([mixed])));
-    vectors
+    digests.push(("digest of this and that".to_owned(), digest_of([mixed])));
+    digests
 }
 
 #[cfg_attr(target_arch = "wasm32", wasm_bindgen_test::wasm_bindgen_test)]
 #[cfg_attr(not(target_arch = "wasm32"), test)]
-fn runs_have_the_digests_of_the_table() {
-    golden::compare("digests.txt", TABLE, &table());
+fn digests_match_the_golden_table() {
+    golden::compare("digests.txt", GOLDEN_DIGESTS, &digest_table());
 }
 
 /// The table pins the compressor's output, which may change with its version. The decoded link must not.
 #[test]
 fn packed_link_decodes_to_the_same_as_the_released_link() {
-    let (_, link) = drawn(&Rc::new(builtin("chat").unwrap()));
+    let (_, link) = render_and_share(&Rc::new(builtin("chat").unwrap()));
     let released = include_str!("fixtures/links/packed-by-0.1.0.txt").trim();
-    let [now, released] = [&*link, released].map(|link| faultline::link::read(link).unwrap());
-    assert_eq!((now.moment, now.shown, now.steps), (released.moment, released.shown, released.steps));
+    let [current, released] = [&*link, released].map(|link| faultline::link::read(link).unwrap());
+    assert_eq!((current.moment, current.shown, current.steps), (released.moment, released.shown, released.steps));
 }
 
 /// Otherwise the benchmark would compare the engine with a loop that does less work.
 #[test]
 fn baseline_loop_produces_the_same_run_as_the_engine() {
-    let (mut ours, mut bare) = (Vec::new(), Vec::new());
-    phold::run(&mut phold::world(128, 5), 5_000, &mut ours);
+    let (mut engine, mut bare) = (Vec::new(), Vec::new());
+    phold::run(&mut phold::world(128, 5), 5_000, &mut engine);
     phold::Bare::new(128, 5).run(5_000, &mut bare);
-    assert_eq!((ours.len(), bare.len()), (10_000, 10_000));
-    for (ours, bare) in ours.iter().zip(&bare) {
-        assert_eq!((ours.at, ours.node, &ours.what), (bare.at, bare.node, &bare.what));
+    assert_eq!((engine.len(), bare.len()), (10_000, 10_000));
+    for (engine, bare) in engine.iter().zip(&bare) {
+        assert_eq!((engine.at, engine.node, &engine.what), (bare.at, bare.node, &bare.what));
     }
 }

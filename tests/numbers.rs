@@ -2,17 +2,17 @@
 //!
 //! `cargo test --test numbers` natively; `cargo test --target wasm32-unknown-unknown --test numbers` in Node.
 
-use faultline::sim::{Plain, Purpose, Scientific, Stream, digits, fixed, read_number};
+use faultline::sim::{PlainNumber, RngPurpose, RngStream, Scientific, digits, fixed, read_number};
 
 #[cfg_attr(target_arch = "wasm32", wasm_bindgen_test::wasm_bindgen_test)]
 #[cfg_attr(not(target_arch = "wasm32"), test)]
 fn formatted_numbers_round_trip() {
-    let mut stream = Stream::new(7, Purpose::Faults);
+    let mut rng = RngStream::new(7, RngPurpose::Faults);
     let mut numbers = vec![0.0, -0.0, 1.0, -1.5, 0.1, 1e15, 1e21, 1e-7, 123_456.789, f64::MAX, 5e-324];
-    numbers.extend((0..20_000).map(|_| f64::from_bits(stream.bits())).filter(|number| number.is_finite()));
-    numbers.extend((0..20_000).map(|_| stream.below(10_000_000) as f64 / 1_000.0));
+    numbers.extend((0..20_000).map(|_| f64::from_bits(rng.bits())).filter(|number| number.is_finite()));
+    numbers.extend((0..20_000).map(|_| rng.below(10_000_000) as f64 / 1_000.0));
     for number in numbers {
-        for text in [Plain(number).to_string(), Scientific(number).to_string()] {
+        for text in [PlainNumber(number).to_string(), Scientific(number).to_string()] {
             assert_eq!(read_number(&text).map(f64::to_bits), Some(number.to_bits()), "{text}");
         }
     }
@@ -20,7 +20,7 @@ fn formatted_numbers_round_trip() {
 
 #[cfg_attr(target_arch = "wasm32", wasm_bindgen_test::wasm_bindgen_test)]
 #[cfg_attr(not(target_arch = "wasm32"), test)]
-fn only_numbers_are_read() {
+fn parser_accepts_only_finite_decimal_numbers() {
     for text in ["", ".", "-", "1e", "e5", "1.2.3", "0x10", "inf", "NaN", "1_000", " 1", "1 ", "--1", "1e999", "१"] {
         assert_eq!(read_number(text), None, "{text:?}");
     }
@@ -30,7 +30,7 @@ fn only_numbers_are_read() {
 
 #[cfg_attr(target_arch = "wasm32", wasm_bindgen_test::wasm_bindgen_test)]
 #[cfg_attr(not(target_arch = "wasm32"), test)]
-fn places_are_kept() {
+fn fixed_rounds_to_the_given_decimal_places() {
     let cases = [
         (0.0, 1, "0.0"),
         (0.05, 1, "0.1"),
@@ -53,7 +53,7 @@ fn formats_use_the_shortest_digits() {
         (0.003, "0.003", "3e-3", "3", -2),
         (1e21, "1000000000000000000000", "1e21", "1", 22),
     ] {
-        assert_eq!(Plain(number).to_string(), plain);
+        assert_eq!(PlainNumber(number).to_string(), plain);
         assert_eq!(Scientific(number).to_string(), scientific);
         assert_eq!(digits(number), (significant.to_owned(), point));
     }

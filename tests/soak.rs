@@ -9,16 +9,16 @@ mod length;
 
 use std::rc::Rc;
 
-use counting::held;
-use faultline::model::What;
+use counting::live_bytes;
+use faultline::model::RecordKind;
 use faultline::scenario::Document;
 use faultline::sim::{Micros, Time};
-use faultline::timeline::{Cursor, MAX_BYTES, Timeline};
+use faultline::timeline::{Cursor, MAX_SNAPSHOT_BYTES, Timeline};
 
 const HOUR: u64 = Micros::secs(3_600).0;
 
 /// The chat service with about one fault per minute, one at a time, which it is designed to tolerate.
-const ROUGH_CHAT: &str = concat!(
+const CHAT_WITH_FAULTS: &str = concat!(
     include_str!("../static/scenarios/chat.toml"),
     r#"
 [[plans]]
@@ -34,25 +34,25 @@ up = "20s"
 #[test]
 fn properties_hold_and_memory_is_bounded_over_hours() {
     let hours = length::quick_or_long(3, 24);
-    let document = Rc::new(Document::from_toml(ROUGH_CHAT).expect("it has no problems"));
+    let document = Rc::new(Document::from_toml(CHAT_WITH_FAULTS).expect("it has no problems"));
     let mut timeline = Timeline::new(document, 20_261_123, Vec::new()).expect("it runs");
     timeline.advance(Time(HOUR), u64::MAX);
-    let after_an_hour = held();
-    let faults = |timeline: &Timeline| timeline.tape().marks().len();
-    assert!(faults(&timeline) > 60, "the plan injects faults: {}", faults(&timeline));
+    let bytes_after_an_hour = live_bytes();
+    let fault_count = |timeline: &Timeline| timeline.marks().marks().len();
+    assert!(fault_count(&timeline) > 60, "the plan injects faults: {}", fault_count(&timeline));
     for hour in 2..=hours {
         timeline.advance(Time(hour * HOUR), u64::MAX);
         let run = timeline.run();
-        assert!(run.broken() == 0 && run.world.halted().is_none(), "hour {hour}: {:?}", run.violations());
-        assert_eq!(run.doubts().next(), None, "hour {hour}");
+        assert!(run.violation_count() == 0 && run.world.halted().is_none(), "hour {hour}: {:?}", run.violations());
+        assert_eq!(run.inconclusive_checks().next(), None, "hour {hour}");
     }
-    let written = timeline.run().metrics.whole("written").expect("people wrote").count;
-    let shown = timeline.run().metrics.whole("accepted").expect("and were heard").count;
-    assert!(written > 29_200 * hours && written - shown < 200, "{written} written, {shown} accepted");
-    assert!(timeline.log().iter().any(|record| matches!(record.what, What::Arrived { .. })));
+    let written = timeline.run().metrics.total("written").expect("people wrote").count;
+    let accepted = timeline.run().metrics.total("accepted").expect("and were heard").count;
+    assert!(written > 29_200 * hours && written - accepted < 200, "{written} written, {accepted} accepted");
+    assert!(timeline.log().iter().any(|record| matches!(record.what, RecordKind::Arrived { .. })));
 
-    let bounded = after_an_hour + MAX_BYTES;
-    assert!(held() <= bounded, "{} bytes after an hour, {} at the end", after_an_hour, held());
+    let max_bytes = bytes_after_an_hour + MAX_SNAPSHOT_BYTES;
+    assert!(live_bytes() <= max_bytes, "{} bytes after an hour, {} at the end", bytes_after_an_hour, live_bytes());
     let (now, digest) = (timeline.now(), timeline.run().digest());
     timeline.seek(Cursor { at: Time((hours / 2) * HOUR + 7), steps: None });
     timeline.seek(Cursor { at: now, steps: None });
@@ -60,8 +60,8 @@ fn properties_hold_and_memory_is_bounded_over_hours() {
     println!(
         "{} steps, {} snapshots of {} bytes, {} bytes in total",
         timeline.run().steps(),
-        timeline.keyframes(),
-        timeline.held(),
-        held()
+        timeline.snapshot_count(),
+        timeline.snapshot_bytes(),
+        live_bytes()
     );
 }

@@ -7,71 +7,84 @@
 
 use std::rc::Rc;
 
-use crate::common::checking::disturbs;
-use crate::model::{Check, CheckKind, Doubt, Fact, Limit, Record, Violation, What, World};
-use crate::sim::{Micros, NodeId, RecordId, Scale, Status, Table, Time};
+use crate::common::check_support::is_disruption;
+use crate::model::{Check, CheckKind, Event, Inconclusive, LimitTracker, Record, RecordKind, Violation, World};
+use crate::sim::{MemoryUsage, Micros, NodeId, RecordId, SortedMap, Status, Time};
 
 const NAME: &str = "converged";
-const PROMISE: &str = "All replicas of a key hold the same value 5 s after its last update and the last fault.";
+const PROPERTY: &str = "All replicas of a key hold the same value 5 s after its last update and the last fault.";
 /// The time that replicas have to converge.
-pub const WITHIN: Micros = Micros::secs(5);
+pub const CONVERGENCE_DEADLINE: Micros = Micros::secs(5);
 /// The interval between checks.
-const EVERY: Micros = Micros::ms(500);
+const CHECK_INTERVAL: Micros = Micros::ms(500);
 /// The loss rate from which a link counts as faulty. Comparing replicas takes many consecutive messages.
-const LOSSY: f64 = 0.25;
+const FAULTY_LOSS_RATE: f64 = 0.25;
 /// The maximum number of tracked keys. With more keys, the verdict is inconclusive.
-pub const KEYS: usize = 4_096;
+pub const MAX_KEYS: usize = 4_096;
 
 /// One replica's value.
 #[derive(Clone, Debug)]
 struct ReplicaValue {
-    mark: u64,
-    told: Rc<str>,
+    hash: u64,
+    text: Rc<str>,
     record: RecordId,
 }
 
 /// The state of one key.
 #[derive(Clone, Debug)]
 struct KeyState {
-    has: Table<NodeId, ReplicaValue>,
-    homes: Rc<[NodeId]>,
+    values: SortedMap<NodeId, ReplicaValue>,
+    replicas: Rc<[NodeId]>,
     /// The intermediate nodes, which must be healthy too.
-    through: Rc<[NodeId]>,
-    changed: Time,
+    intermediaries: Rc<[NodeId]>,
+    changed_at: Time,
     /// Whether the replicas have been compared since the last change.
-    judged: bool,
+    checked: bool,
 }
 
 #[derive(Clone, Debug)]
-pub struct Converged {
-    keys: Table<u64, Rc<KeyState>>,
+pub struct ConvergenceCheck {
+    keys: SortedMap<u64, Rc<KeyState>>,
     /// The time of the last fault.
     last_fault: Time,
     /// The nodes whose disks had a write pending at the last check and have completed none since, in ascending order.
     writing: Vec<NodeId>,
     due: Time,
-    limit: Limit,
+    limit: LimitTracker,
 }
 
-impl Converged {
-    fn keep(&mut self, record: &Record, key: u64, has: ReplicaValue, (homes, through): (&Rc<[NodeId]>, &Rc<[NodeId]>)) {
-        if self.limit.reached(self.keys.len() >= KEYS && !self.keys.contains_key(&key), record.at) {
+impl ConvergenceCheck {
+    fn record_value(
+        &mut self,
+        record: &Record,
+        key: u64,
+        value: ReplicaValue,
+        (replicas, intermediaries): (&Rc<[NodeId]>, &Rc<[NodeId]>),
+    ) {
+        if self.limit.mark_if_full(self.keys.len() >= MAX_KEYS && !self.keys.contains_key(&key), record.at) {
             return;
         }
-        let (changed, judged) = (record.at, false);
-        let none =
-            || Rc::new(KeyState { has: Table::new(), homes: homes.clone(), through: through.clone(), changed, judged });
-        let of = Rc::make_mut(self.keys.or_insert_with(key, none));
-        of.through = through.clone();
+        let (changed_at, checked) = (record.at, false);
+        let new_state = || {
+            Rc::new(KeyState {
+                values: SortedMap::new(),
+                replicas: replicas.clone(),
+                intermediaries: intermediaries.clone(),
+                changed_at,
+                checked,
+            })
+        };
+        let state = Rc::make_mut(self.keys.or_insert_with(key, new_state));
+        state.intermediaries = intermediaries.clone();
         // A node that restarts may report an unchanged value, which is not an update.
-        if of.has.get(&record.node).is_none_or(|old| old.mark != has.mark) || of.homes != *homes {
-            (of.changed, of.judged, of.homes) = (record.at, false, homes.clone());
+        if state.values.get(&record.node).is_none_or(|old| old.hash != value.hash) || state.replicas != *replicas {
+            (state.changed_at, state.checked, state.replicas) = (record.at, false, replicas.clone());
         }
-        of.has.insert(record.node, has);
+        state.values.insert(record.node, value);
     }
 
     /// Counts a disk as faulty if it is still on the same write as at the previous check.
-    fn look_at_disks(&mut self, now: Time, world: &World) {
+    fn detect_stalled_disks(&mut self, now: Time, world: &World) {
         let writing: Vec<NodeId> = world.nodes().filter(|(_, node)| node.writing()).map(|(id, _)| id).collect();
         if writing.iter().any(|id| self.writing.binary_search(id).is_ok()) {
             self.last_fault = now;
@@ -80,38 +93,41 @@ impl Converged {
     }
 
     /// Forgets a node's values. The node reports those that survive when it restarts.
-    fn forget(&mut self, node: NodeId) {
-        for of in self.keys.values_mut().filter(|of| of.has.contains_key(&node)) {
-            let of = Rc::make_mut(of);
-            of.has.remove(&node);
-            of.judged = false;
+    fn forget_node(&mut self, node: NodeId) {
+        for state in self.keys.values_mut().filter(|state| state.values.contains_key(&node)) {
+            let state = Rc::make_mut(state);
+            state.values.remove(&node);
+            state.checked = false;
         }
     }
 }
 
 /// Returns whether the key's replicas, its intermediate nodes and the links among them are all healthy.
-fn is_healthy(world: &World, of: &KeyState) -> bool {
-    let (homes, through) = (&of.homes, &of.through);
-    let up = |id: &NodeId| {
+fn is_healthy(world: &World, state: &KeyState) -> bool {
+    let (replicas, intermediaries) = (&state.replicas, &state.intermediaries);
+    let is_up = |id: &NodeId| {
         world.node(*id).is_some_and(|node| node.status == Status::Up && !node.disk.full && !node.disk.stuck)
     };
-    let open = |id: &NodeId| {
+    let has_healthy_links = |id: &NodeId| {
         let links = world.node(*id).map_or(&[][..], |node| &node.links[..]);
-        let between = |to: &NodeId| homes.contains(to) || through.contains(to);
-        links.iter().filter(|link| between(&link.to)).all(|link| !link.cut && !link.held && link.profile.loss < LOSSY)
+        let is_involved = |to: &NodeId| replicas.contains(to) || intermediaries.contains(to);
+        links
+            .iter()
+            .filter(|link| is_involved(&link.to))
+            .all(|link| !link.cut && !link.held && link.profile.loss < FAULTY_LOSS_RATE)
     };
-    homes.iter().chain(through.iter()).all(|node| up(node) && open(node))
+    replicas.iter().chain(intermediaries.iter()).all(|node| is_up(node) && has_healthy_links(node))
 }
 
-fn find_divergence(of: &KeyState, key: u64, world: &World) -> Option<Violation> {
-    let mark = |node: &NodeId| of.has.get(node).map(|has| has.mark);
-    let first = of.homes.first()?;
-    let other = of.homes.iter().find(|node| mark(node) != mark(first))?;
-    let told = |node: &NodeId| {
-        let what = of.has.get(node).map_or("no value", |has| &has.told);
-        tr!("{} has {what}", world.name(*node))
+fn find_divergence(state: &KeyState, key: u64, world: &World) -> Option<Violation> {
+    let hash = |node: &NodeId| state.values.get(node).map(|value| value.hash);
+    let first = state.replicas.first()?;
+    let other = state.replicas.iter().find(|node| hash(node) != hash(first))?;
+    let describe = |node: &NodeId| {
+        let text = state.values.get(node).map_or("no value", |value| &value.text);
+        tr!("{} has {text}", world.name(*node))
     };
-    let evidence: Vec<RecordId> = of.has.values().map(|has| has.record).collect();
+    let evidence: Vec<RecordId> = state.values.values().map(|value| value.record).collect();
     let record = evidence.iter().copied().max()?;
     Some(Violation {
         check: Rc::from(NAME),
@@ -119,78 +135,81 @@ fn find_divergence(of: &KeyState, key: u64, world: &World) -> Option<Violation> 
         record,
         node: *other,
         told: Rc::from(tr!(
-            "convergence: {WITHIN} after the last update of key {key}, {} and {}",
-            told(first),
-            told(other)
+            "convergence: {CONVERGENCE_DEADLINE} after the last update of key {key}, {} and {}",
+            describe(first),
+            describe(other)
         )),
         evidence,
     })
 }
 
-impl Check for Converged {
+impl Check for ConvergenceCheck {
     fn name(&self) -> &str {
         NAME
     }
     fn promise(&self) -> &str {
-        PROMISE
+        PROPERTY
     }
     fn events(&self) -> &'static [&'static str] {
         &["kept"]
     }
     fn observe(&mut self, record: &Record, _: &World, _: &mut Vec<Violation>) {
         match &record.what {
-            What::Fact(Fact::Kept { key, mark, told, homes, through }) => {
-                let has = ReplicaValue { mark: *mark, told: told.clone(), record: record.id };
-                self.keep(record, *key, has, (homes, through));
+            RecordKind::Fact(Event::Kept { key, mark: hash, told: text, homes: replicas, through: intermediaries }) => {
+                let value = ReplicaValue { hash: *hash, text: text.clone(), record: record.id };
+                self.record_value(record, *key, value, (replicas, intermediaries));
             }
-            What::Written { .. } => self.writing.retain(|id| *id != record.node),
-            What::Crashed { .. } | What::Removed { .. } => {
-                self.forget(record.node);
+            RecordKind::Written { .. } => self.writing.retain(|id| *id != record.node),
+            RecordKind::Crashed { .. } | RecordKind::Removed { .. } => {
+                self.forget_node(record.node);
                 self.last_fault = record.at;
             }
-            What::Dialled { .. } => self.last_fault = record.at,
-            what if disturbs(what) => self.last_fault = record.at,
+            RecordKind::Dialled { .. } => self.last_fault = record.at,
+            kind if is_disruption(kind) => self.last_fault = record.at,
             _ => {}
         }
     }
     fn due(&self) -> Option<Time> {
         Some(self.due)
     }
-    fn on_due(&mut self, world: &World, found: &mut Vec<Violation>) {
+    fn on_due(&mut self, world: &World, violations: &mut Vec<Violation>) {
         let now = self.due;
-        self.due = now + EVERY;
-        self.look_at_disks(now, world);
+        self.due = now + CHECK_INTERVAL;
+        self.detect_stalled_disks(now, world);
         let last_fault = self.last_fault;
-        for (key, of) in self.keys.iter_mut() {
-            if of.judged || now.since(of.changed.max(last_fault)) < WITHIN || !is_healthy(world, of) {
+        for (key, state) in self.keys.iter_mut() {
+            if state.checked
+                || now.since(state.changed_at.max(last_fault)) < CONVERGENCE_DEADLINE
+                || !is_healthy(world, state)
+            {
                 continue;
             }
-            Rc::make_mut(of).judged = true;
-            found.extend(find_divergence(of, *key, world));
+            Rc::make_mut(state).checked = true;
+            violations.extend(find_divergence(state, *key, world));
         }
     }
-    fn doubt(&self) -> Option<Doubt> {
+    fn doubt(&self) -> Option<Inconclusive> {
         self.limit.0
     }
-    fn weigh(&self, scale: &mut Scale) {
-        for of in self.keys.values() {
-            scale.shared(Rc::as_ptr(of).addr(), 200 + of.has.len() * 120);
+    fn weigh(&self, usage: &mut MemoryUsage) {
+        for state in self.keys.values() {
+            usage.add_shared(Rc::as_ptr(state).addr(), 200 + state.values.len() * 120);
         }
-        scale.own(500 + self.keys.len() * 32);
+        usage.add_exclusive(500 + self.keys.len() * 32);
     }
     fn clone_box(&self) -> Box<dyn Check> {
         Box::new(self.clone())
     }
 }
 
-pub(super) const CHECK: CheckKind = CheckKind { name: NAME, brief: "replicas converge", promise: PROMISE, make };
+pub(super) const CHECK: CheckKind = CheckKind { name: NAME, brief: "replicas converge", promise: PROPERTY, make };
 
 fn make() -> Box<dyn Check> {
-    Box::new(Converged {
-        keys: Table::new(),
+    Box::new(ConvergenceCheck {
+        keys: SortedMap::new(),
         last_fault: Time::ZERO,
         writing: Vec::new(),
-        due: Time(EVERY.0),
-        limit: Limit::default(),
+        due: Time(CHECK_INTERVAL.0),
+        limit: LimitTracker::default(),
     })
 }

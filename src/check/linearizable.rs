@@ -7,21 +7,21 @@
 
 use std::rc::Rc;
 
-use crate::model::{Check, Datum, Doubt, Fact, Record, Step, Violation, What, World};
-use crate::sim::{Micros, NodeId, RecordId, Scale, Table, Time};
+use crate::model::{Check, Event, Inconclusive, OpPhase, OpValue, Record, RecordKind, Violation, World};
+use crate::sim::{MemoryUsage, Micros, NodeId, RecordId, SortedMap, Time};
 
-use super::linear::{Event, History, Kind, Model, Value, Values, Verdict};
+use super::linear::{EventType, History, HistoryEvent, Model, Value, Values, Verdict};
 
 /// The maximum number of operation events. Beyond it, the stored events are checked and a pass is inconclusive.
 pub const MAX_EVENTS: usize = 40_000;
 /// The step limit of one check, beyond which the verdict is inconclusive. A step takes tens to hundreds of nanoseconds.
 pub const MAX_STEPS: u64 = 1 << 21;
 /// The number of events per chunk. Snapshots share full chunks.
-const CHUNK: usize = 256;
+const CHUNK_LEN: usize = 256;
 
-const TOO_MANY: &str = "the history exceeded the checker's operation limit";
-const NOT_READ: &str = "the rest of the history is not part of this run";
-const TOO_HARD: &str = "there were too many orderings to search";
+const EVENT_LIMIT_REASON: &str = "the history exceeded the checker's operation limit";
+const TRUNCATED_REASON: &str = "the rest of the history is not part of this run";
+const STEP_LIMIT_REASON: &str = "there were too many orderings to search";
 
 /// One event of an operation.
 #[derive(Clone, Debug)]
@@ -30,183 +30,192 @@ struct OperationEvent {
     at: Time,
     node: NodeId,
     process: u64,
-    step: Step,
+    phase: OpPhase,
     op: &'static str,
     key: Option<u64>,
-    value: Option<Datum>,
+    value: Option<OpValue>,
     result: Option<bool>,
     /// Whether this event completes an operation that overlapped no other on its key.
-    alone: bool,
+    isolated: bool,
 }
 
 impl OperationEvent {
     /// Returns the key's value (a number or absent), if this event completes a read that overlapped no other operation.
-    fn pins(&self) -> Option<Option<u64>> {
-        let read = self.alone && self.step == Step::Ok && matches!(self.op, "read" | "get");
+    fn pinned_value(&self) -> Option<Option<u64>> {
+        let read = self.isolated && self.phase == OpPhase::Ok && matches!(self.op, "read" | "get");
         match self.value.as_ref().filter(|_| read)? {
-            Datum::Nothing => Some(None),
-            Datum::Number(value) => Some(Some(*value)),
-            Datum::Pair(..) | Datum::List(_) => None,
+            OpValue::Nothing => Some(None),
+            OpValue::Number(value) => Some(Some(*value)),
+            OpValue::Pair(..) | OpValue::List(_) => None,
         }
     }
 }
 
 #[derive(Clone, Debug)]
-struct Open {
+struct PendingOp {
     /// Node and process.
-    who: (NodeId, u64),
+    client: (NodeId, u64),
     op: &'static str,
     key: Option<u64>,
-    alone: bool,
+    isolated: bool,
 }
 
 #[derive(Clone, Debug)]
-pub struct Linearizable {
-    terms: Rc<Config>,
+pub struct LinearizabilityCheck {
+    config: Rc<CheckConfig>,
     events: Vec<Rc<Vec<OperationEvent>>>,
     count: usize,
     /// The number of events at the last check.
-    judged: usize,
+    checked: usize,
     /// The length of the prefix that is known to be linearizable.
     verified: usize,
     /// The pending operations. `None` once calls and returns fail to pair up, which disables incremental checking.
-    open: Option<Vec<Open>>,
+    pending: Option<Vec<PendingOp>>,
     due: Time,
     /// Whether checking has stopped, because of a violation or the event limit.
-    over: bool,
+    stopped: bool,
     /// Whether the last check ran out of steps.
     undecided: bool,
     /// The reason why events are missing, if any are.
-    lacks: Option<&'static str>,
+    incomplete_reason: Option<&'static str>,
 }
 
 #[derive(Debug)]
-struct Config {
+struct CheckConfig {
     name: String,
-    promise: String,
+    property: String,
     model: Model,
     initial: Option<u64>,
-    every: Micros,
-    at: Option<String>,
+    interval: Micros,
+    target: Option<String>,
 }
 
-impl Linearizable {
-    /// Creates a check against `model`, with an optional initial value. `at` restricts it to a node or group.
+impl LinearizabilityCheck {
+    /// Creates a check against `model`, with an optional initial value. `target` restricts it to a node or group.
     pub fn new(
         name: &str,
-        promise: &str,
+        property: &str,
         (model, initial): (Model, Option<u64>),
-        every: Micros,
-        at: Option<&str>,
-    ) -> Linearizable {
-        let promise = if promise.is_empty() {
+        interval: Micros,
+        target: Option<&str>,
+    ) -> LinearizabilityCheck {
+        let property = if property.is_empty() {
             tr!(
                 "Client operations are linearizable: the results match a single {} that executes them one at a time, in real-time order.",
                 model.name()
             )
         } else {
-            promise.to_owned()
+            property.to_owned()
         };
-        let (name, at) = (name.to_owned(), at.map(str::to_owned));
-        let (due, terms) = (Time(every.0), Config { name, promise, model, initial, every, at });
-        Linearizable {
-            terms: Rc::new(terms),
+        let (name, target) = (name.to_owned(), target.map(str::to_owned));
+        let (due, config) = (Time(interval.0), CheckConfig { name, property, model, initial, interval, target });
+        LinearizabilityCheck {
+            config: Rc::new(config),
             events: Vec::new(),
             count: 0,
-            judged: 0,
+            checked: 0,
             verified: 0,
-            open: Some(Vec::new()),
+            pending: Some(Vec::new()),
             due,
-            over: false,
+            stopped: false,
             undecided: false,
-            lacks: None,
+            incomplete_reason: None,
         }
     }
 
     /// Marks the history as a prefix of a longer one. The check can then find a violation, but can never pass.
-    pub fn of_a_beginning(self) -> Linearizable {
-        Linearizable { lacks: Some(NOT_READ), ..self }
+    pub fn truncated(self) -> LinearizabilityCheck {
+        LinearizabilityCheck { incomplete_reason: Some(TRUNCATED_REASON), ..self }
     }
 
-    fn note(&mut self, mut noted: OperationEvent) {
-        if self.over || self.count >= MAX_EVENTS {
-            self.lacks = (self.count >= MAX_EVENTS).then_some(TOO_MANY).or(self.lacks);
+    fn push_event(&mut self, mut event: OperationEvent) {
+        if self.stopped || self.count >= MAX_EVENTS {
+            self.incomplete_reason =
+                (self.count >= MAX_EVENTS).then_some(EVENT_LIMIT_REASON).or(self.incomplete_reason);
             return;
         }
         self.count += 1;
-        if self.pair(&mut noted).is_none() {
-            self.open = None;
+        if self.track_pending(&mut event).is_none() {
+            self.pending = None;
         }
-        match self.events.last_mut().filter(|last| last.len() < CHUNK) {
-            Some(last) => Rc::make_mut(last).push(noted),
-            None => self.events.push(Rc::new(vec![noted])),
+        match self.events.last_mut().filter(|last| last.len() < CHUNK_LEN) {
+            Some(last) => Rc::make_mut(last).push(event),
+            None => self.events.push(Rc::new(vec![event])),
         }
     }
 
-    /// Tracks the pending operations and sets `alone`. Returns `None` if the event is out of sequence for its process.
-    fn pair(&mut self, noted: &mut OperationEvent) -> Option<()> {
-        let (open, who, op, key) = (self.open.as_mut()?, (noted.node, noted.process), noted.op, noted.key);
-        let own = open.iter().position(|other| other.who == who);
-        if noted.step == Step::Invoke {
-            let mut alone = true;
-            open.iter_mut().filter(|other| other.key == key).for_each(|other| (other.alone, alone) = (false, false));
-            open.push(Open { who, op, key, alone });
-            return own.is_none().then_some(());
+    /// Tracks the pending operations and sets `isolated`. Returns `None` if the event is out of sequence for its process.
+    fn track_pending(&mut self, event: &mut OperationEvent) -> Option<()> {
+        let (pending, client, op, key) = (self.pending.as_mut()?, (event.node, event.process), event.op, event.key);
+        let position = pending.iter().position(|other| other.client == client);
+        if event.phase == OpPhase::Invoke {
+            let mut isolated = true;
+            pending
+                .iter_mut()
+                .filter(|other| other.key == key)
+                .for_each(|other| (other.isolated, isolated) = (false, false));
+            pending.push(PendingOp { client, op, key, isolated });
+            return position.is_none().then_some(());
         }
-        let call = open.swap_remove(own?);
-        noted.alone = call.alone;
+        let call = pending.swap_remove(position?);
+        event.isolated = call.isolated;
         ((call.op, call.key) == (op, key)).then_some(())
     }
 
-    fn all(&self) -> impl DoubleEndedIterator<Item = &OperationEvent> {
+    fn iter_events(&self) -> impl DoubleEndedIterator<Item = &OperationEvent> {
         self.events.iter().flat_map(|chunk| chunk.iter())
     }
 
     /// Returns the event on a line of the history, counted from 1.
-    fn line(&self, line: u32) -> Option<&OperationEvent> {
-        let place = (line as usize).checked_sub(1)?;
-        self.events.get(place / CHUNK)?.get(place % CHUNK)
+    fn event_at_line(&self, line: u32) -> Option<&OperationEvent> {
+        let index = (line as usize).checked_sub(1)?;
+        self.events.get(index / CHUNK_LEN)?.get(index % CHUNK_LEN)
     }
 
     /// Checks the operations so far.
     ///
     /// # Errors
     /// Returns a message if they do not form a valid history.
-    fn judge(&self, world: &World) -> Result<Verdict, String> {
-        if self.rest().is_some_and(|rest| matches!(self.check_events(rest.iter(), world), Ok(Verdict::Holds))) {
+    fn check_history(&self, world: &World) -> Result<Verdict, String> {
+        if self
+            .reduced_history()
+            .is_some_and(|reduced| matches!(self.check_events(reduced.iter(), world), Ok(Verdict::Holds)))
+        {
             return Ok(Verdict::Holds);
         }
-        self.check_events(self.all(), world)
+        self.check_events(self.iter_events(), world)
     }
 
     /// Returns a short history whose linearizability implies that of the whole. For each key with new events, it has
-    /// the suffix after the last read that [pins](OperationEvent::pins) the key, preceded by an update that produces that value.
-    fn rest(&self) -> Option<Vec<OperationEvent>> {
-        let Config { model, initial, .. } = *self.terms;
-        self.open.as_ref().filter(|_| self.verified > 0 && (model.holds_a_value() || model == Model::Counter))?;
-        let (mut rest, mut wanted) = (Vec::new(), Table::new());
+    /// the suffix after the last read that [pins](OperationEvent::pinned_value) the key, preceded by an update that produces that value.
+    fn reduced_history(&self) -> Option<Vec<OperationEvent>> {
+        let CheckConfig { model, initial, .. } = *self.config;
+        self.pending.as_ref().filter(|_| self.verified > 0 && (model.is_register_like() || model == Model::Counter))?;
+        let (mut reduced, mut open_keys) = (Vec::new(), SortedMap::new());
         // Walk the events backward.
-        for (place, noted) in (0..self.count).rev().zip(self.all().rev()) {
-            if place >= self.verified {
-                wanted.insert(noted.key, ());
-            } else if wanted.is_empty() {
+        for (index, event) in (0..self.count).rev().zip(self.iter_events().rev()) {
+            if index >= self.verified {
+                open_keys.insert(event.key, ());
+            } else if open_keys.is_empty() {
                 break;
-            } else if !wanted.contains_key(&noted.key) {
+            } else if !open_keys.contains_key(&event.key) {
                 continue;
-            } else if let Some(held) = noted.pins() {
-                wanted.remove(&noted.key);
+            } else if let Some(value_read) = event.pinned_value() {
+                open_keys.remove(&event.key);
                 let (op, value) = match model {
-                    Model::Counter => ("add", Datum::Number(held.unwrap_or(0).checked_sub(initial.unwrap_or(0))?)),
-                    _ => ("write", held.map_or(Datum::Nothing, Datum::Number)),
+                    Model::Counter => {
+                        ("add", OpValue::Number(value_read.unwrap_or(0).checked_sub(initial.unwrap_or(0))?))
+                    }
+                    _ => ("write", value_read.map_or(OpValue::Nothing, OpValue::Number)),
                 };
-                let made = |step| OperationEvent { step, op, value: Some(value.clone()), ..noted.clone() };
-                rest.extend([made(Step::Ok), made(Step::Invoke)]);
+                let synthetic = |phase| OperationEvent { phase, op, value: Some(value.clone()), ..event.clone() };
+                reduced.extend([synthetic(OpPhase::Ok), synthetic(OpPhase::Invoke)]);
                 continue;
             }
-            rest.push(noted.clone());
+            reduced.push(event.clone());
         }
-        rest.reverse();
-        Some(rest)
+        reduced.reverse();
+        Some(reduced)
     }
 
     fn check_events<'a>(
@@ -214,124 +223,130 @@ impl Linearizable {
         events: impl Iterator<Item = &'a OperationEvent>,
         world: &World,
     ) -> Result<Verdict, String> {
-        let mut history = History::new(self.terms.model);
-        for (place, noted) in events.enumerate() {
-            let process = format!("{}/{}", world.name(noted.node), noted.process);
+        let mut history = History::new(self.config.model);
+        for (index, event) in events.enumerate() {
+            let process = format!("{}/{}", world.name(event.node), event.process);
             let values = history.values();
-            let key = noted.key.map(|key| values.atom(&key.to_string()));
-            let value = noted.value.as_ref().map(|value| as_value(value, values));
-            let (kind, op, result) = (kind(noted.step), Some(noted.op), noted.result);
-            history.push(&Event { process: &process, kind, op, key, value, result, line: place as u32 + 1 })?;
+            let key = event.key.map(|key| values.atom(&key.to_string()));
+            let value = event.value.as_ref().map(|value| as_value(value, values));
+            let (kind, op, result) = (event_type(event.phase), Some(event.op), event.result);
+            history.push(&HistoryEvent { process: &process, kind, op, key, value, result, line: index as u32 + 1 })?;
         }
-        let initial = self.terms.initial.map(|initial| history.values().atom(&initial.to_string()));
+        let initial = self.config.initial.map(|initial| history.values().atom(&initial.to_string()));
         history.check(initial, &mut |steps| steps < MAX_STEPS)
     }
 
-    fn broken(&self, violation: &super::linear::Violation) -> Violation {
-        let lines = violation.operations.iter().flat_map(|one| [Some(one.called), one.returned]).flatten();
-        let mut evidence: Vec<RecordId> = lines.filter_map(|line| self.line(line)).map(|noted| noted.record).collect();
+    fn to_violation(&self, violation: &super::linear::Violation) -> Violation {
+        let lines = violation.operations.iter().flat_map(|op| [Some(op.called), op.returned]).flatten();
+        let mut evidence: Vec<RecordId> =
+            lines.filter_map(|line| self.event_at_line(line)).map(|event| event.record).collect();
         evidence.sort_unstable();
         evidence.dedup();
         let stuck = violation.operations.get(violation.stuck);
-        let noted = stuck.and_then(|stuck| self.line(stuck.returned.unwrap_or(stuck.called)));
+        let event = stuck.and_then(|stuck| self.event_at_line(stuck.returned.unwrap_or(stuck.called)));
         let key = violation.key.as_ref().map_or(String::new(), |key| tr!("key {key}: "));
         Violation {
-            check: Rc::from(&*self.terms.name),
-            at: noted.map_or(self.due, |noted| noted.at),
-            record: noted.map_or(RecordId(0), |noted| noted.record),
-            node: noted.map_or(NodeId(0), |noted| noted.node),
-            told: Rc::from(tr!("“{}” is not linearizable: {key}{}", self.terms.name, in_short(violation))),
+            check: Rc::from(&*self.config.name),
+            at: event.map_or(self.due, |event| event.at),
+            record: event.map_or(RecordId(0), |event| event.record),
+            node: event.map_or(NodeId(0), |event| event.node),
+            told: Rc::from(tr!("“{}” is not linearizable: {key}{}", self.config.name, summarize(violation))),
             evidence,
         }
     }
 }
 
 /// Describes a violation without referring to line numbers.
-fn in_short(violation: &super::linear::Violation) -> String {
+fn summarize(violation: &super::linear::Violation) -> String {
     let Some(stuck) = violation.operations.get(violation.stuck) else { return violation.told.clone() };
-    let who = stuck.process.split('/').next().unwrap_or_default();
-    let mut told = tr!("{who}’s “{}” fits no order consistent with real time", stuck.what);
-    told.extend(violation.possible().map(|possible| format!("; {possible}")));
-    told
+    let client = stuck.process.split('/').next().unwrap_or_default();
+    let mut message = tr!("{client}’s “{}” fits no order consistent with real time", stuck.what);
+    message.extend(violation.describe_possible_states().map(|possible| format!("; {possible}")));
+    message
 }
 
-fn kind(step: Step) -> Kind {
-    match step {
-        Step::Invoke => Kind::Invoke,
-        Step::Ok => Kind::Ok,
-        Step::Fail => Kind::Fail,
-        Step::Info => Kind::Info,
+fn event_type(phase: OpPhase) -> EventType {
+    match phase {
+        OpPhase::Invoke => EventType::Invoke,
+        OpPhase::Ok => EventType::Ok,
+        OpPhase::Fail => EventType::Fail,
+        OpPhase::Info => EventType::Info,
     }
 }
 
-fn as_value(datum: &Datum, values: &mut Values) -> Value {
+fn as_value(datum: &OpValue, values: &mut Values) -> Value {
     let mut number = |number: u64| values.atom(&number.to_string());
     match datum {
-        Datum::Nothing => Value::NULL,
-        Datum::Number(value) => number(*value),
-        Datum::Pair(from, to) => {
+        OpValue::Nothing => Value::NULL,
+        OpValue::Number(value) => number(*value),
+        OpValue::Pair(from, to) => {
             let pair = [number(*from), number(*to)];
             values.list(pair)
         }
-        Datum::List(items) => {
+        OpValue::List(items) => {
             let items: Vec<Value> = items.iter().map(|item| number(*item)).collect();
             values.list(items)
         }
     }
 }
 
-impl Check for Linearizable {
+impl Check for LinearizabilityCheck {
     fn name(&self) -> &str {
-        &self.terms.name
+        &self.config.name
     }
     fn promise(&self) -> &str {
-        &self.terms.promise
+        &self.config.property
     }
     fn events(&self) -> &'static [&'static str] {
         &["ok"]
     }
     fn is_evidence(&self, record: &Record, world: &World) -> bool {
-        matches!(record.what, What::Fact(Fact::Operation { step: Step::Ok, .. }))
-            && self.terms.at.as_ref().is_none_or(|at| world.is_called(record.node, at))
+        matches!(record.what, RecordKind::Fact(Event::Operation { step: OpPhase::Ok, .. }))
+            && self.config.target.as_ref().is_none_or(|target| world.matches_target(record.node, target))
     }
     fn observe(&mut self, record: &Record, world: &World, _: &mut Vec<Violation>) {
-        let What::Fact(Fact::Operation { process, step, op, key, value, result }) = &record.what else { return };
-        if self.terms.at.as_ref().is_none_or(|at| world.is_called(record.node, at)) {
+        let RecordKind::Fact(Event::Operation { process, step: phase, op, key, value, result }) = &record.what else {
+            return;
+        };
+        if self.config.target.as_ref().is_none_or(|at| world.matches_target(record.node, at)) {
             let (record, at, node) = (record.id, record.at, record.node);
-            let (process, step, op, key, result) = (*process, *step, *op, *key, *result);
-            self.note(OperationEvent {
+            let (process, phase, op, key, result) = (*process, *phase, *op, *key, *result);
+            self.push_event(OperationEvent {
                 record,
                 at,
                 node,
                 process,
-                step,
+                phase,
                 op,
                 key,
                 value: value.clone(),
                 result,
-                alone: false,
+                isolated: false,
             });
         }
     }
     fn due(&self) -> Option<Time> {
-        (!self.over).then_some(self.due)
+        (!self.stopped).then_some(self.due)
     }
-    fn on_due(&mut self, world: &World, found: &mut Vec<Violation>) {
-        self.conclude(world, found);
-        self.over |= self.count >= MAX_EVENTS;
-        self.due += self.terms.every;
+    fn on_due(&mut self, world: &World, violations: &mut Vec<Violation>) {
+        self.conclude(world, violations);
+        self.stopped |= self.count >= MAX_EVENTS;
+        self.due += self.config.interval;
     }
-    fn doubt(&self) -> Option<Doubt> {
-        let since = self.line(self.verified as u32).map_or(Time::ZERO, |last| last.at);
-        self.undecided.then_some(TOO_HARD).or(self.lacks).map(|why| Doubt { since, why })
+    fn doubt(&self) -> Option<Inconclusive> {
+        let since = self.event_at_line(self.verified as u32).map_or(Time::ZERO, |last| last.at);
+        self.undecided
+            .then_some(STEP_LIMIT_REASON)
+            .or(self.incomplete_reason)
+            .map(|reason| Inconclusive { since, why: reason })
     }
-    fn conclude(&mut self, world: &World, found: &mut Vec<Violation>) {
-        if self.count > self.judged {
-            self.judged = self.count;
-            match self.judge(world) {
+    fn conclude(&mut self, world: &World, violations: &mut Vec<Violation>) {
+        if self.count > self.checked {
+            self.checked = self.count;
+            match self.check_history(world) {
                 Ok(Verdict::Violated(violation)) => {
-                    self.over = true;
-                    found.push(self.broken(&violation));
+                    self.stopped = true;
+                    violations.push(self.to_violation(&violation));
                 }
                 Ok(Verdict::Holds) => {
                     self.verified = self.count;
@@ -339,25 +354,32 @@ impl Check for Linearizable {
                 }
                 // These events are checked again together with the next ones.
                 Ok(Verdict::Unknown(_)) => self.undecided = true,
-                Err(told) => {
-                    self.over = true;
-                    let told = Rc::from(tr!(
-                        "“{}”: the client operations do not form a valid history: {told}",
-                        self.terms.name
+                Err(message) => {
+                    self.stopped = true;
+                    let message = Rc::from(tr!(
+                        "“{}”: the client operations do not form a valid history: {message}",
+                        self.config.name
                     ));
-                    let last = self.all().last();
+                    let last = self.iter_events().last();
                     let (record, node) = last.map_or((RecordId(0), NodeId(0)), |last| (last.record, last.node));
-                    let check = Rc::from(&*self.terms.name);
-                    found.push(Violation { check, at: world.now(), record, node, told, evidence: vec![record] });
+                    let check = Rc::from(&*self.config.name);
+                    violations.push(Violation {
+                        check,
+                        at: world.now(),
+                        record,
+                        node,
+                        told: message,
+                        evidence: vec![record],
+                    });
                 }
             }
         }
     }
-    fn weigh(&self, scale: &mut Scale) {
+    fn weigh(&self, usage: &mut MemoryUsage) {
         for events in &self.events {
-            scale.shared(Rc::as_ptr(events).addr(), events.capacity() * size_of::<OperationEvent>());
+            usage.add_shared(Rc::as_ptr(events).addr(), events.capacity() * size_of::<OperationEvent>());
         }
-        scale.own(500 + self.events.capacity() * 8 + self.open.as_deref().map_or(0, size_of_val));
+        usage.add_exclusive(500 + self.events.capacity() * 8 + self.pending.as_deref().map_or(0, size_of_val));
     }
     fn clone_box(&self) -> Box<dyn Check> {
         Box::new(self.clone())

@@ -3,104 +3,128 @@
 
 use std::rc::Rc;
 
-use crate::model::{Check, CheckKind, Doubt, Limit, Record, Violation, What, World};
-use crate::sim::{Payload, RecordId, Scale, Why};
+use crate::model::{Check, CheckKind, Inconclusive, LimitTracker, Record, RecordKind, Violation, World};
+use crate::sim::{DropReason, MemoryUsage, Payload, RecordId};
 
 const NAME: &str = "messages";
-const PROMISE: &str = "Every sent message is delivered once, lost once, or still in flight.";
+const PROPERTY: &str = "Every sent message is delivered once, lost once, or still in flight.";
 /// The maximum number of tracked in-flight messages. With more, checking stops and the verdict is inconclusive.
-pub const WATCHED: usize = 65_536;
+pub const MAX_TRACKED: usize = 65_536;
 
 /// The message conservation check. A message is identified by its send record.
 #[derive(Clone, Debug, Default)]
-struct Messages {
+struct MessageConservationCheck {
     /// The messages in flight, in ascending order.
-    under_way: Vec<RecordId>,
+    in_flight: Vec<RecordId>,
     sent: u64,
     arrived: u64,
     lost: u64,
     /// The last record that sent, delivered or lost a message.
     last: Option<(RecordId, crate::sim::NodeId)>,
     /// Whether reporting has stopped, because the sum is permanently wrong or the limit was exceeded.
-    silent: bool,
-    limit: Limit,
+    stopped: bool,
+    limit: LimitTracker,
 }
 
-impl Messages {
+impl MessageConservationCheck {
     /// Removes a message from those in flight, and returns whether it was there.
-    fn take(&mut self, sent: RecordId) -> bool {
-        let place = self.under_way.binary_search(&sent);
-        place.is_ok_and(|place| {
-            self.under_way.remove(place);
+    fn untrack(&mut self, sent: RecordId) -> bool {
+        let index = self.in_flight.binary_search(&sent);
+        index.is_ok_and(|index| {
+            self.in_flight.remove(index);
             true
         })
     }
 
-    fn report_violation(record: &Record, told: String, evidence: Vec<RecordId>, found: &mut Vec<Violation>) {
+    fn report_violation(record: &Record, message: String, evidence: Vec<RecordId>, violations: &mut Vec<Violation>) {
         let (at, record, node) = (record.at, record.id, record.node);
-        found.push(Violation { check: Rc::from(NAME), at, record, node, told: Rc::from(told), evidence });
+        violations.push(Violation { check: Rc::from(NAME), at, record, node, told: Rc::from(message), evidence });
     }
 }
 
-impl Check for Messages {
+impl Check for MessageConservationCheck {
     fn name(&self) -> &str {
         NAME
     }
     fn promise(&self) -> &str {
-        PROMISE
+        PROPERTY
     }
-    fn observe(&mut self, record: &Record, world: &World, found: &mut Vec<Violation>) {
+    fn observe(&mut self, record: &Record, world: &World, violations: &mut Vec<Violation>) {
         match &record.what {
             // A duplicate counts as a separate message.
-            What::Sent { .. } | What::Duplicated { .. } => {
+            RecordKind::Sent { .. } | RecordKind::Duplicated { .. } => {
                 self.sent += 1;
-                self.under_way.push(record.id);
-                self.silent |= self.limit.reached(self.under_way.len() > WATCHED, record.at);
+                self.in_flight.push(record.id);
+                self.stopped |= self.limit.mark_if_full(self.in_flight.len() > MAX_TRACKED, record.at);
             }
-            What::Arrived { from, message, .. } => {
-                if self.take(record.cause) {
+            RecordKind::Arrived { from, message, .. } => {
+                if self.untrack(record.cause) {
                     self.arrived += 1;
-                } else if !self.silent {
+                } else if !self.stopped {
                     let (to, from, name) = (world.name(record.node), world.name(*from), message.name());
-                    let told = tr!("{to} received {name} from {from}, but that message was not in flight to it");
-                    Messages::report_violation(record, told, vec![record.cause, record.id], found);
+                    let message = tr!("{to} received {name} from {from}, but that message was not in flight to it");
+                    MessageConservationCheck::report_violation(
+                        record,
+                        message,
+                        vec![record.cause, record.id],
+                        violations,
+                    );
                 }
             }
-            What::Lost { to, message, why } => {
+            RecordKind::Lost { to, message, why: reason } => {
                 // A message without a link was never in flight, and one that dies with its receiver had arrived.
-                if self.take(record.cause) {
+                if self.untrack(record.cause) {
                     self.lost += 1;
-                } else if !self.silent
-                    && !matches!(why, Why::NoLink | Why::Died | Why::Swallowed | Why::Shed | Why::Recalled)
+                } else if !self.stopped
+                    && !matches!(
+                        reason,
+                        DropReason::NoLink
+                            | DropReason::Died
+                            | DropReason::Swallowed
+                            | DropReason::Shed
+                            | DropReason::Recalled
+                    )
                 {
                     let (to, from, name) = (world.name(*to), world.name(record.node), message.name());
-                    let told = tr!("{name} from {from} to {to} was lost, but it was not in flight");
-                    Messages::report_violation(record, told, vec![record.cause, record.id], found);
+                    let message = tr!("{name} from {from} to {to} was lost, but it was not in flight");
+                    MessageConservationCheck::report_violation(
+                        record,
+                        message,
+                        vec![record.cause, record.id],
+                        violations,
+                    );
                 }
             }
             _ => return,
         }
         self.last = Some((record.id, record.node));
     }
-    fn settle(&mut self, _: &[Record], world: &World, found: &mut Vec<Violation>) {
-        let under_way = world.in_flight() as u64;
-        let (kept, last) = (self.under_way.len() as u64, self.last.take());
-        let Some((record, node)) = last.filter(|_| kept != under_way && !self.silent) else { return };
-        self.silent = true;
-        let told = tr!(
-            "{} messages were sent or duplicated, {} arrived and {} were lost, but {under_way} are in flight instead of {kept}",
+    fn settle(&mut self, _: &[Record], world: &World, violations: &mut Vec<Violation>) {
+        let in_flight = world.in_flight() as u64;
+        let (tracked, last) = (self.in_flight.len() as u64, self.last.take());
+        let Some((record, node)) = last.filter(|_| tracked != in_flight && !self.stopped) else { return };
+        self.stopped = true;
+        let message = tr!(
+            "{} messages were sent or duplicated, {} arrived and {} were lost, but {in_flight} are in flight instead of {tracked}",
             self.sent,
             self.arrived,
             self.lost
         );
-        let evidence = self.under_way.first().copied().into_iter().chain([record]).collect();
-        found.push(Violation { check: Rc::from(NAME), at: world.now(), record, node, told: Rc::from(told), evidence });
+        let evidence = self.in_flight.first().copied().into_iter().chain([record]).collect();
+        violations.push(Violation {
+            check: Rc::from(NAME),
+            at: world.now(),
+            record,
+            node,
+            told: Rc::from(message),
+            evidence,
+        });
     }
-    fn doubt(&self) -> Option<Doubt> {
+    fn doubt(&self) -> Option<Inconclusive> {
         self.limit.0
     }
-    fn weigh(&self, scale: &mut Scale) {
-        scale.own(500 + self.under_way.len() * 8);
+    fn weigh(&self, usage: &mut MemoryUsage) {
+        usage.add_exclusive(500 + self.in_flight.len() * 8);
     }
     fn clone_box(&self) -> Box<dyn Check> {
         Box::new(self.clone())
@@ -108,8 +132,8 @@ impl Check for Messages {
 }
 
 pub(super) const CHECK: CheckKind =
-    CheckKind { name: NAME, brief: "every message is accounted for", promise: PROMISE, make };
+    CheckKind { name: NAME, brief: "every message is accounted for", promise: PROPERTY, make };
 
 fn make() -> Box<dyn Check> {
-    Box::new(Messages::default())
+    Box::new(MessageConservationCheck::default())
 }

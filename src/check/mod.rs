@@ -4,16 +4,17 @@
 
 mod conserved;
 mod converged;
-mod counted;
 pub mod linear;
 mod linearizable;
+mod lost_update;
 mod messages;
 mod regular;
 
-pub use conserved::{Conserved, MAX_NAMES};
-pub use linearizable::{Linearizable, MAX_EVENTS, MAX_STEPS};
+pub use conserved::{ConservationCheck, MAX_TERMS};
+pub use linearizable::{LinearizabilityCheck, MAX_EVENTS, MAX_STEPS};
 
+#[doc(hidden)]
 pub use crate::compat::check::*;
 
 pub(crate) const GENERIC_CHECKS: &[crate::model::CheckKind] =
-    &[messages::CHECK, regular::CHECK, converged::CHECK, counted::CHECK];
+    &[messages::CHECK, regular::CHECK, converged::CHECK, lost_update::CHECK];

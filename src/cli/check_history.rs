@@ -7,58 +7,58 @@ use serde_json::{Value as Json, json};
 
 use crate::check::linear::{Verdict, Violation};
 use crate::scenario::input::Format;
-use crate::scenario::{Checked, History, Problem, Syntax};
+use crate::scenario::{CheckOutcome, History, Problem, Syntax};
 use crate::sim::Micros;
 
-use super::out::{Failure, Out, complain};
-use super::{Assumptions, Exit, input};
+use super::output::{CliError, Output, print_errors};
+use super::{Exit, HistoryArgs, input};
 
 /// The number of undecided keys that are named.
 const MAX_KEYS_NAMED: usize = 10;
 
 #[derive(clap::Args)]
-pub struct Arguments {
+pub struct Args {
     /// A history file: EDN, JSON, history.txt or jepsen.log. Use - for standard input
     file: String,
     #[command(flatten)]
-    assumptions: Assumptions,
+    assumptions: HistoryArgs,
     /// Time limit for the search, after which the result is inconclusive
-    #[arg(long, value_name = "TIME", default_value = "60s", value_parser = input::span)]
+    #[arg(long, value_name = "TIME", default_value = "60s", value_parser = input::parse_duration)]
     budget: Micros,
     /// Print the result as JSON
     #[arg(long)]
     json: bool,
 }
 
-pub fn main(arguments: &Arguments, out: &mut Out) -> Result<Exit, Failure> {
-    let Arguments { file, assumptions, .. } = arguments;
-    let in_file = |problem: Problem| Failure::told(format!("{file}: {problem}"));
-    let history = read(file).map_err(in_file)?;
-    complain(&history.warnings.iter().map(|warning| format!("{file}: warning: {warning}")).collect::<Vec<_>>());
+pub fn main(args: &Args, out: &mut Output) -> Result<Exit, CliError> {
+    let Args { file, assumptions, .. } = args;
+    let to_error = |problem: Problem| CliError::new(format!("{file}: {problem}"));
+    let history = read_history(file).map_err(to_error)?;
+    print_errors(&history.warnings.iter().map(|warning| format!("{file}: warning: {warning}")).collect::<Vec<_>>());
 
-    let (start, budget) = (Instant::now(), Duration::from_micros(arguments.budget.0));
+    let (start, budget) = (Instant::now(), Duration::from_micros(args.budget.0));
     let mut in_time = true;
-    let mut go_on = |_| {
+    let mut should_continue = |_| {
         in_time = start.elapsed() < budget;
         in_time
     };
     let initial = assumptions.initial()?;
-    let checked = history.check(assumptions.model, initial.as_ref(), &mut go_on).map_err(in_file)?;
-    if arguments.json {
+    let checked = history.check(assumptions.model, initial.as_ref(), &mut should_continue).map_err(to_error)?;
+    if args.json {
         out.json(&as_json(&checked, &history))?;
     } else {
-        print(&checked, &history, in_time, out)?;
+        print_result(&checked, &history, in_time, out)?;
     }
     Ok(match checked {
-        Checked::Decided { verdict: Verdict::Holds, .. } => Exit::Success,
-        Checked::Decided { verdict: Verdict::Violated(_), .. } => Exit::Broken,
-        _ => Exit::Unknown,
+        CheckOutcome::Decided { verdict: Verdict::Holds, .. } => Exit::Success,
+        CheckOutcome::Decided { verdict: Verdict::Violated(_), .. } => Exit::Violated,
+        _ => Exit::Inconclusive,
     })
 }
 
-fn read(file: &str) -> Result<History, Problem> {
+fn read_history(file: &str) -> Result<History, Problem> {
     let text = input::read(file)?;
-    let found = match Format::of(&text) {
+    let description = match Format::detect(&text) {
         Some(Format::History(syntax)) => return History::parse(&text, syntax),
         // JSON that is not a scenario is a history whose first operation is wrong.
         Some(Format::Json) if !text.contains("\"groups\"") => return History::parse(&text, Syntax::Json),
@@ -67,30 +67,39 @@ fn read(file: &str) -> Result<History, Problem> {
         Some(Format::ShiViz) => "a ShiViz log, which has no operations to check",
         None => "an unknown format",
     };
-    Err(Problem::new("", format!("expected a history (EDN, JSON, history.txt or jepsen.log), found {found}")))
+    Err(Problem::new("", format!("expected a history (EDN, JSON, history.txt or jepsen.log), found {description}")))
 }
 
-fn print(checked: &Checked, history: &History, in_time: bool, out: &mut Out) -> Result<(), Failure> {
+fn print_result(checked: &CheckOutcome, history: &History, in_time: bool, out: &mut Output) -> Result<(), CliError> {
     let (model, assumption, operations, verdict) = match checked {
-        Checked::Decided { model, assumption, operations, verdict } => (model.name(), assumption, operations, verdict),
-        Checked::NotChecked(reason) => return out.line(format_args!("not checked: {reason}")),
+        CheckOutcome::Decided { model, assumption, operations, verdict } => {
+            (model.name(), assumption, operations, verdict)
+        }
+        CheckOutcome::NotChecked(reason) => return out.line(format_args!("not checked: {reason}")),
     };
     match verdict {
         Verdict::Holds => out.line(format_args!("holds: {operations} operations are linearizable as a {model}"))?,
         Verdict::Violated(violation) => {
             out.line(format_args!("violated: {}\n\n{}", violation.told, violation.draw()))?;
-            for (index, shown) in violation.operations.iter().enumerate() {
+            for (index, operation) in violation.operations.iter().enumerate() {
                 let mark = if index == violation.stuck { "✗" } else { " " };
-                out.line(format_args!("{mark} process {}: {} ({})", shown.process, shown.what, shown.lines()))?;
+                out.line(format_args!(
+                    "{mark} process {}: {} ({})",
+                    operation.process,
+                    operation.what,
+                    operation.lines()
+                ))?;
             }
             out.line("")?;
         }
         Verdict::Unknown(keys) => {
-            let named: Vec<&str> = keys.iter().flatten().take(MAX_KEYS_NAMED).map(String::as_str).collect();
-            let keys = match (named.len(), keys.len()) {
+            let names: Vec<&str> = keys.iter().flatten().take(MAX_KEYS_NAMED).map(String::as_str).collect();
+            let keys = match (names.len(), keys.len()) {
                 (0, _) => String::new(),
-                (few, all) if few < all => format!(", for keys {} and {} more", named.join(", "), all - few),
-                _ => format!(", for keys {}", named.join(", ")),
+                (named_count, total) if named_count < total => {
+                    format!(", for keys {} and {} more", names.join(", "), total - named_count)
+                }
+                _ => format!(", for keys {}", names.join(", ")),
             };
             out.line(match in_time {
                 true => {
@@ -101,50 +110,52 @@ fn print(checked: &Checked, history: &History, in_time: bool, out: &mut Out) -> 
         }
     }
     out.line(format_args!("{assumption} Use --initial to set it."))?;
-    history.disorder().map_or(Ok(()), |disorder| out.line(disorder))
+    history.describe_disorder().map_or(Ok(()), |disorder| out.line(disorder))
 }
 
-fn as_json(checked: &Checked, history: &History) -> Json {
+fn as_json(checked: &CheckOutcome, history: &History) -> Json {
     let (model, operations, verdict, reason) = match checked {
-        Checked::Decided { model, operations, verdict, assumption } => {
+        CheckOutcome::Decided { model, operations, verdict, assumption } => {
             (Some(model.name()), *operations, Some(verdict), assumption)
         }
-        Checked::NotChecked(reason) => (None, 0, None, reason),
+        CheckOutcome::NotChecked(reason) => (None, 0, None, reason),
     };
-    let (word, violation, undecided) = match verdict {
+    let (verdict_name, violation, undecided) = match verdict {
         Some(Verdict::Holds) => ("holds", Json::Null, Vec::new()),
         Some(Verdict::Violated(violation)) => ("violated", violation_as_json(violation), Vec::new()),
-        Some(Verdict::Unknown(keys)) => ("unknown", Json::Null, keys.iter().map(|key| parsed(key.as_ref())).collect()),
+        Some(Verdict::Unknown(keys)) => {
+            ("unknown", Json::Null, keys.iter().map(|key| parse_or_string(key.as_ref())).collect())
+        }
         None => ("not checked", Json::Null, Vec::new()),
     };
     json!({
-        "verdict": word,
+        "verdict": verdict_name,
         "model": model,
         "operations": operations,
         "assumption": verdict.map(|_| reason),
         "reason": verdict.is_none().then_some(reason),
         "violation": violation,
         "undecided": undecided,
-        "disorder": history.disorder(),
+        "disorder": history.describe_disorder(),
         "warnings": history.warnings.iter().map(ToString::to_string).collect::<Vec<_>>(),
     })
 }
 
-fn parsed(text: Option<&String>) -> Json {
+fn parse_or_string(text: Option<&String>) -> Json {
     text.map_or(Json::Null, |text| serde_json::from_str(text).unwrap_or_else(|_| json!(text)))
 }
 
 fn violation_as_json(violation: &Violation) -> Json {
     let operations = violation.operations.iter().map(
-        |one| json!({ "process": &*one.process, "what": one.what, "called": one.called, "returned": one.returned }),
+        |operation| json!({ "process": &*operation.process, "what": operation.what, "called": operation.called, "returned": operation.returned }),
     );
     json!({
         "told": violation.told,
-        "key": parsed(violation.key.as_ref()),
-        "initial": parsed(violation.initial.as_ref()),
+        "key": parse_or_string(violation.key.as_ref()),
+        "initial": parse_or_string(violation.initial.as_ref()),
         "operations": operations.collect::<Vec<_>>(),
         "stuck": violation.stuck,
-        "states": violation.states.iter().map(|state| parsed(Some(state))).collect::<Vec<_>>(),
+        "states": violation.states.iter().map(|state| parse_or_string(Some(state))).collect::<Vec<_>>(),
         "picture": violation.draw(),
     })
 }

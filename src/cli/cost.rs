@@ -2,20 +2,20 @@
 //! All numbers come from records, not from the protocols' own accounting. `docs/reports/protocols.md` has the results.
 
 mod meter;
-mod sheet;
+mod suite;
 mod table;
 
-use super::out::{Failure, Out};
-use super::sheets::Many;
+use super::output::{CliError, Output};
+use super::suites::SuiteArgs;
 use super::{Exit, pool};
 
-use sheet::{Case, Sheet};
+use suite::{Case, Suite};
 use table::Row;
 
 #[derive(clap::Args)]
-pub struct Arguments {
+pub struct Args {
     #[command(flatten)]
-    many: Many,
+    many: SuiteArgs,
     /// Print Markdown tables
     #[arg(long, conflicts_with = "json")]
     markdown: bool,
@@ -24,63 +24,68 @@ pub struct Arguments {
     json: bool,
 }
 
-pub fn main(arguments: &Arguments, out: &mut Out) -> Result<Exit, Failure> {
-    let sheets = arguments.many.sheets(sheet::read)?;
-    let mut wrong = Vec::new();
-    let mut told = Vec::new();
-    for sheet in &sheets {
-        let seeds = arguments.many.seeds(sheet.seeds);
-        let rows = measure(sheet, arguments.many.from, seeds)?;
-        if arguments.json {
-            told.push(table::to_json(sheet, &rows));
+pub fn main(args: &Args, out: &mut Output) -> Result<Exit, CliError> {
+    let suites = args.many.load(suite::read)?;
+    let mut failures = Vec::new();
+    let mut message = Vec::new();
+    for suite in &suites {
+        let seeds = args.many.seeds(suite.seeds);
+        let rows = measure(suite, args.many.from, seeds)?;
+        if args.json {
+            message.push(table::to_json(suite, &rows));
         } else {
-            table::tell(sheet, &rows, arguments.markdown, out)?;
+            table::print_tables(suite, &rows, args.markdown, out)?;
         }
-        for (case, row) in sheet.cases.iter().zip(&rows) {
-            wrong.extend(differs(case, row).into_iter().map(|told| format!("{}, {}: {told}", sheet.stem, case.name)));
+        for (case, row) in suite.cases.iter().zip(&rows) {
+            failures.extend(
+                unmet_expectations(case, row)
+                    .into_iter()
+                    .map(|message| format!("{}, {}: {message}", suite.stem, case.name)),
+            );
         }
     }
-    if arguments.json {
-        out.json(&serde_json::Value::Array(told))?;
+    if args.json {
+        out.json(&serde_json::Value::Array(message))?;
     }
     out.flush()?;
-    super::out::complain(&wrong);
-    Ok(if wrong.is_empty() { Exit::Success } else { Exit::Broken })
+    super::output::print_errors(&failures);
+    Ok(if failures.is_empty() { Exit::Success } else { Exit::Violated })
 }
 
 /// Runs every seed of every case. The result does not depend on thread scheduling.
-fn measure(sheet: &Sheet, from: u64, seeds: u32) -> Result<Vec<Row>, Failure> {
+fn measure(suite: &Suite, first_seed: u64, seeds: u32) -> Result<Vec<Row>, CliError> {
     let seeds = seeds as usize;
-    let samples = pool::each(sheet.cases.len() * seeds, |job| {
-        let (case, seed) = (&sheet.cases[job / seeds], from.wrapping_add((job % seeds) as u64));
-        meter::sample(sheet, case, seed).map_err(|told| format!("{}, {}, seed {seed}: {told}", sheet.stem, case.name))
+    let samples = pool::map_parallel(suite.cases.len() * seeds, |job| {
+        let (case, seed) = (&suite.cases[job / seeds], first_seed.wrapping_add((job % seeds) as u64));
+        meter::sample(suite, case, seed)
+            .map_err(|message| format!("{}, {}, seed {seed}: {message}", suite.stem, case.name))
     });
-    let samples: Vec<_> = samples.into_iter().collect::<Result<_, _>>().map_err(Failure::told)?;
-    Ok(sheet.cases.iter().zip(samples.chunks(seeds)).map(|(case, samples)| table::pool(case, samples)).collect())
+    let samples: Vec<_> = samples.into_iter().collect::<Result<_, _>>().map_err(CliError::new)?;
+    Ok(suite.cases.iter().zip(samples.chunks(seeds)).map(|(case, samples)| table::aggregate(case, samples)).collect())
 }
 
 /// Returns a message for each expectation that the case's results do not meet.
-fn differs(case: &Case, row: &Row) -> Vec<String> {
-    let mut told = Vec::new();
-    for (key, low, high) in &case.expect {
+fn unmet_expectations(case: &Case, row: &Row) -> Vec<String> {
+    let mut failures = Vec::new();
+    for (key, min, max) in &case.expectations {
         match row.get(key) {
-            Some(value) if (*low..=*high).contains(&value) => {}
-            Some(value) => told.push(format!("{key} is {value:.4}, expected {low} to {high}")),
-            None => told.push(format!("{key} was not measured")),
+            Some(value) if (*min..=*max).contains(&value) => {}
+            Some(value) => failures.push(format!("{key} is {value:.4}, expected {min} to {max}")),
+            None => failures.push(format!("{key} was not measured")),
         }
     }
-    for ((check, broken), unknown) in case.checks.iter().zip(&row.broken).zip(&row.unknown) {
-        match (case.breaks.contains(check), *broken) {
-            (false, 1..) => told.push(format!("{check} was violated in {broken} of {} seeds", row.seeds)),
-            (false, 0) if *unknown > 0 => {
-                told.push(format!(
-                    "{check} is inconclusive in {unknown} of {} seeds: the checker hit a limit",
+    for ((check, violated), inconclusive) in case.checks.iter().zip(&row.violated).zip(&row.inconclusive) {
+        match (case.expected_violations.contains(check), *violated) {
+            (false, 1..) => failures.push(format!("{check} was violated in {violated} of {} seeds", row.seeds)),
+            (false, 0) if *inconclusive > 0 => {
+                failures.push(format!(
+                    "{check} is inconclusive in {inconclusive} of {} seeds: the checker hit a limit",
                     row.seeds
                 ));
             }
-            (true, 0) => told.push(format!("{check} was expected to be violated, but no seed violated it")),
+            (true, 0) => failures.push(format!("{check} was expected to be violated, but no seed violated it")),
             _ => {}
         }
     }
-    told
+    failures
 }

@@ -7,7 +7,7 @@ use std::path::{Path, PathBuf};
 use same_file::Handle;
 use tempfile::{Builder, NamedTempFile, TempDir};
 
-use super::out::Failure;
+use super::output::CliError;
 
 /// A file that is being written. Dropping it without [`Destination::commit`] discards what was written.
 pub struct Destination {
@@ -21,18 +21,18 @@ enum Target {
     Stream(File),
 }
 
-fn cannot_write(path: &Path, cause: impl std::fmt::Display) -> Failure {
-    Failure::told(format!("{}: cannot be written: {cause}", path.display()))
+fn cannot_write(path: &Path, error: impl std::fmt::Display) -> CliError {
+    CliError::new(format!("{}: cannot be written: {error}", path.display()))
 }
 
 /// Refuses an output path that is one of the command's inputs, under any name. `-` is standard input.
-pub fn refuse_input(output: &str, inputs: &[String]) -> Result<(), Failure> {
-    let same = |input: &&String| match input.as_str() {
+pub fn refuse_input(output: &str, inputs: &[String]) -> Result<(), CliError> {
+    let is_same_file = |input: &&String| match input.as_str() {
         "-" => Handle::stdin().is_ok_and(|stdin| Handle::from_path(output).is_ok_and(|output| output == stdin)),
         input => Path::new(input).is_file() && same_file::is_same_file(input, output).unwrap_or(false),
     };
-    match inputs.iter().filter(|_| Path::new(output).is_file()).find(same) {
-        Some(_) => Err(Failure::told(format!("{output} is the input; give the output another name"))),
+    match inputs.iter().filter(|_| Path::new(output).is_file()).find(is_same_file) {
+        Some(_) => Err(CliError::new(format!("{output} is the input; give the output another name"))),
         None => Ok(()),
     }
 }
@@ -44,32 +44,38 @@ pub fn extension(path: &str) -> String {
 
 impl Destination {
     /// Opens the file, so that an unusable path is reported before any work is done.
-    pub fn create(path: impl AsRef<Path>) -> Result<Destination, Failure> {
-        let given = path.as_ref();
-        let existing = fs::metadata(given).ok();
+    pub fn create(path: impl AsRef<Path>) -> Result<Destination, CliError> {
+        let requested = path.as_ref();
+        let existing = fs::metadata(requested).ok();
         match &existing {
-            Some(existing) if existing.is_dir() => return Err(cannot_write(given, "it is a folder")),
-            Some(existing) if existing.permissions().readonly() => return Err(cannot_write(given, "it is read-only")),
+            Some(existing) if existing.is_dir() => return Err(cannot_write(requested, "it is a folder")),
+            Some(existing) if existing.permissions().readonly() => {
+                return Err(cannot_write(requested, "it is read-only"));
+            }
             // `/dev/stdout` can lead to a regular file that the shell has opened.
-            Some(existing) if !existing.is_file() || given.starts_with("/dev") && given.is_symlink() => {
-                let stream = File::options().append(true).open(given).map_err(|cause| cannot_write(given, cause))?;
-                return Ok(Destination { path: given.to_owned(), target: Target::Stream(stream) });
+            Some(existing) if !existing.is_file() || requested.starts_with("/dev") && requested.is_symlink() => {
+                let stream =
+                    File::options().append(true).open(requested).map_err(|error| cannot_write(requested, error))?;
+                return Ok(Destination { path: requested.to_owned(), target: Target::Stream(stream) });
             }
             _ => {}
         }
         // A symbolic link stays, and the file that it points to is replaced.
-        let path =
-            if given.is_symlink() { fs::canonicalize(given).unwrap_or(given.to_owned()) } else { given.to_owned() };
+        let path = if requested.is_symlink() {
+            fs::canonicalize(requested).unwrap_or(requested.to_owned())
+        } else {
+            requested.to_owned()
+        };
         let folder = path.parent().filter(|folder| !folder.as_os_str().is_empty()).unwrap_or(Path::new("."));
         if !folder.is_dir() {
-            return Err(cannot_write(given, format!("there is no folder {}", folder.display())));
+            return Err(cannot_write(requested, format!("there is no folder {}", folder.display())));
         }
         // The extension is kept because ffmpeg chooses its format by it.
         let suffix = format!(".{}", extension(&path.to_string_lossy()));
         let file = Builder::new().prefix(".faultline-").suffix(&suffix).make_in(folder, |name| File::create_new(name));
-        let file = file.map_err(|cause| cannot_write(given, cause))?;
+        let file = file.map_err(|error| cannot_write(requested, error))?;
         if let Some(existing) = existing {
-            file.as_file().set_permissions(existing.permissions()).map_err(|cause| cannot_write(given, cause))?;
+            file.as_file().set_permissions(existing.permissions()).map_err(|error| cannot_write(requested, error))?;
         }
         Ok(Destination { path, target: Target::Temporary(file) })
     }
@@ -83,13 +89,13 @@ impl Destination {
     }
 
     /// Writes the content and puts the file in place.
-    pub fn replace(mut self, content: &[u8]) -> Result<(), Failure> {
-        self.write_all(content).map_err(|cause| cannot_write(&self.path, cause))?;
+    pub fn replace(mut self, content: &[u8]) -> Result<(), CliError> {
+        self.write_all(content).map_err(|error| cannot_write(&self.path, error))?;
         self.commit()
     }
 
     /// Puts the file in place.
-    pub fn commit(self) -> Result<(), Failure> {
+    pub fn commit(self) -> Result<(), CliError> {
         let Target::Temporary(file) = self.target else { return Ok(()) };
         file.persist(&self.path).map(drop).map_err(|error| cannot_write(&self.path, error.error))
     }
@@ -101,7 +107,7 @@ impl Write for Destination {
             Target::Temporary(file) => file.as_file_mut().write(bytes),
             Target::Stream(stream) => stream.write(bytes),
         };
-        written.map_err(|cause| io::Error::new(cause.kind(), format!("{}: {cause}", self.path.display())))
+        written.map_err(|error| io::Error::new(error.kind(), format!("{}: {error}", self.path.display())))
     }
 
     fn flush(&mut self) -> io::Result<()> {
@@ -110,25 +116,25 @@ impl Write for Destination {
 }
 
 /// A folder of numbered frames. A new set replaces all frames of an earlier one, and other files stay.
-pub struct Frames {
+pub struct FrameFolder {
     folder: PathBuf,
     staging: TempDir,
 }
 
-impl Frames {
-    pub fn create(folder: impl AsRef<Path>) -> Result<Frames, Failure> {
+impl FrameFolder {
+    pub fn create(folder: impl AsRef<Path>) -> Result<FrameFolder, CliError> {
         let folder = folder.as_ref().to_owned();
         let staging =
             fs::create_dir_all(&folder).and_then(|()| Builder::new().prefix(".faultline-").tempdir_in(&folder));
-        Ok(Frames { staging: staging.map_err(|cause| cannot_write(&folder, cause))?, folder })
+        Ok(FrameFolder { staging: staging.map_err(|error| cannot_write(&folder, error))?, folder })
     }
 
-    pub fn write(&self, frame: u32, png: &[u8]) -> Result<(), Failure> {
+    pub fn write(&self, frame: u32, png: &[u8]) -> Result<(), CliError> {
         fs::write(self.staging.path().join(format!("{frame:05}.png")), png)
-            .map_err(|cause| cannot_write(&self.folder, cause))
+            .map_err(|error| cannot_write(&self.folder, error))
     }
 
-    pub fn commit(self) -> Result<(), Failure> {
+    pub fn commit(self) -> Result<(), CliError> {
         let is_frame = |name: &str| {
             name.strip_suffix(".png")
                 .is_some_and(|stem| stem.len() == 5 && stem.bytes().all(|byte| byte.is_ascii_digit()))
@@ -146,6 +152,6 @@ impl Frames {
             }
             Ok(())
         };
-        swap().map_err(|cause| cannot_write(&self.folder, cause))
+        swap().map_err(|error| cannot_write(&self.folder, error))
     }
 }

@@ -6,34 +6,34 @@ use std::time::UNIX_EPOCH;
 use crate::model::Record;
 use crate::scenario::Run;
 use crate::sim::{Micros, Time};
-use crate::trace::export::{EPOCH, LEAD, Stretch, chrome, csv, jsonl, mermaid, otlp_at, shiviz};
+use crate::trace::export::{EPOCH, ExportInput, LEAD_IN, chrome, csv, jsonl, mermaid, otlp_at, shiviz};
 use crate::trace::load;
 
-use super::out::{Failure, Out};
-use super::play::{Watcher, play, warn_of_skipped};
-use super::{Exit, Which, input};
+use super::output::{CliError, Output};
+use super::play::{Observer, play, warn_of_skipped};
+use super::{Exit, ScenarioArgs, input};
 
 /// The maximum number of records in an export, including its lead-in. Exceeding it is an error.
-const MAX_EXPORTED: usize = 200_000;
+const MAX_RECORDS: usize = 200_000;
 /// The same limit for CSV, whose size does not grow with the number of records.
-const MAX_TABLED: usize = 1_000_000;
+const MAX_CSV_RECORDS: usize = 1_000_000;
 
 #[derive(clap::Args)]
-pub struct Arguments {
+pub struct Args {
     #[command(flatten)]
-    which: Which,
+    which: ScenarioArgs,
     /// Output format
     #[arg(long, value_enum)]
     format: Format,
     /// Start time, such as 12s
-    #[arg(long, value_name = "TIME", value_parser = input::span, default_value = "0")]
+    #[arg(long, value_name = "TIME", value_parser = input::parse_duration, default_value = "0")]
     from: Micros,
     /// End time, such as 30s [default: the link's time, or the scenario's duration]
-    #[arg(long, visible_alias = "until", value_name = "TIME", value_parser = input::span)]
+    #[arg(long, visible_alias = "until", value_name = "TIME", value_parser = input::parse_duration)]
     to: Option<Micros>,
     /// For otlp: the run's start as Unix time in seconds. With `now` the run ends at the current time, so that searches
     /// for recent traces find it [default: January 1, 2000]
-    #[arg(long, value_name = "now|SECONDS", value_parser = epoch)]
+    #[arg(long, value_name = "now|SECONDS", value_parser = parse_epoch)]
     epoch: Option<Epoch>,
 }
 
@@ -43,7 +43,7 @@ enum Epoch {
     Seconds(u32),
 }
 
-fn epoch(text: &str) -> Result<Epoch, String> {
+fn parse_epoch(text: &str) -> Result<Epoch, String> {
     let seconds = || text.parse().map(Epoch::Seconds).map_err(|_| "expected now, or Unix time in seconds".to_owned());
     if text == "now" { Ok(Epoch::Now) } else { seconds() }
 }
@@ -65,45 +65,45 @@ enum Format {
 }
 
 /// Keeps the records of the exported interval and its lead-in.
-struct Keeper {
+struct RecordCollector {
     from: Time,
     records: VecDeque<Record>,
     /// Whether to keep only the load records, and only for windows that have not been summarized yet.
-    table: bool,
+    is_csv: bool,
 }
 
-impl Watcher for Keeper {
-    fn step(&mut self, fresh: &[Record], run: &Run) -> Result<(), Failure> {
-        let wanted = |record: &&Record| record.at >= self.from && (!self.table || load::reads(record));
-        self.records.extend(fresh.iter().filter(wanted).cloned());
-        while self.table && self.records.front().is_some_and(|record| record.at < run.metrics.kept_from()) {
+impl Observer for RecordCollector {
+    fn on_step(&mut self, records: &[Record], run: &Run) -> Result<(), CliError> {
+        let is_needed = |record: &&Record| record.at >= self.from && (!self.is_csv || load::is_load_record(record));
+        self.records.extend(records.iter().filter(is_needed).cloned());
+        while self.is_csv && self.records.front().is_some_and(|record| record.at < run.metrics.retained_from()) {
             self.records.pop_front();
         }
-        let most = if self.table { MAX_TABLED } else { MAX_EXPORTED };
-        if self.records.len() > most {
-            let told = format!("the interval has more than {most} records; shorten it with --from and --to");
-            return Err(Failure::told(told));
+        let limit = if self.is_csv { MAX_CSV_RECORDS } else { MAX_RECORDS };
+        if self.records.len() > limit {
+            let message = format!("the interval has more than {limit} records; shorten it with --from and --to");
+            return Err(CliError::new(message));
         }
         Ok(())
     }
 }
 
-pub fn main(arguments: &Arguments, out: &mut Out) -> Result<Exit, Failure> {
-    if let Some(to) = arguments.to.filter(|to| *to < arguments.from) {
-        return Err(Failure::told(format!("--from {} is later than --to {to}", arguments.from)));
+pub fn main(args: &Args, out: &mut Output) -> Result<Exit, CliError> {
+    if let Some(to) = args.to.filter(|to| *to < args.from) {
+        return Err(CliError::new(format!("--from {} is later than --to {to}", args.from)));
     }
-    if arguments.epoch.is_some() && arguments.format != Format::Otlp {
-        return Err(Failure::told("--epoch applies only to --format otlp"));
+    if args.epoch.is_some() && args.format != Format::Otlp {
+        return Err(CliError::new("--epoch applies only to --format otlp"));
     }
-    let given = arguments.which.find()?;
-    let from = Time(arguments.from.0);
-    let whole = matches!(arguments.format, Format::Shiviz | Format::Jsonl | Format::Mermaid);
-    let lead = if whole { Micros::ZERO } else { LEAD };
-    let begin = Time(from.0.saturating_sub(lead.0));
-    let mut keeper = Keeper { from: begin, records: VecDeque::new(), table: arguments.format == Format::Csv };
-    let run = play(&given.moment, given.until(arguments.to), &mut keeper)?;
+    let input = args.which.load()?;
+    let from = Time(args.from.0);
+    let is_self_contained = matches!(args.format, Format::Shiviz | Format::Jsonl | Format::Mermaid);
+    let lead_in = if is_self_contained { Micros::ZERO } else { LEAD_IN };
+    let start = Time(from.0.saturating_sub(lead_in.0));
+    let mut collector = RecordCollector { from: start, records: VecDeque::new(), is_csv: args.format == Format::Csv };
+    let run = play(&input.moment, input.until(args.to), &mut collector)?;
     warn_of_skipped(&run);
-    let epoch = match arguments.epoch {
+    let epoch = match args.epoch {
         None => EPOCH,
         Some(Epoch::Seconds(seconds)) => u64::from(seconds),
         Some(Epoch::Now) => {
@@ -111,15 +111,15 @@ pub fn main(arguments: &Arguments, out: &mut Out) -> Result<Exit, Failure> {
         }
     };
     let title = &run.document().title;
-    let stretch = Stretch::new(keeper.records.make_contiguous(), &run.world, &run.metrics, title, from);
-    let text = match arguments.format {
-        Format::Chrome => chrome(&stretch),
-        Format::Otlp => otlp_at(&stretch, epoch),
-        Format::Shiviz => shiviz(&stretch),
-        Format::Csv => csv(&stretch),
-        Format::Jsonl => jsonl(&stretch),
-        Format::Mermaid => mermaid(&stretch),
+    let export = ExportInput::new(collector.records.make_contiguous(), &run.world, &run.metrics, title, from);
+    let text = match args.format {
+        Format::Chrome => chrome(&export),
+        Format::Otlp => otlp_at(&export, epoch),
+        Format::Shiviz => shiviz(&export),
+        Format::Csv => csv(&export),
+        Format::Jsonl => jsonl(&export),
+        Format::Mermaid => mermaid(&export),
     };
     out.text(&text)?;
-    Ok(if run.world.halted().is_some() { Exit::Broken } else { Exit::Success })
+    Ok(if run.world.halted().is_some() { Exit::Violated } else { Exit::Success })
 }

@@ -1,4 +1,4 @@
-//! `faultline film`: renders an interval of a run as an animation of the canvas or another view.
+//! `faultline animation`: renders an interval of a run as an animation of the canvas or another view.
 
 use std::fs;
 use std::io::Write;
@@ -7,15 +7,15 @@ use std::process::{Child, Command, Stdio};
 
 use tiny_skia::Pixmap;
 
-use crate::player::{Action, Film, RATES, Shot};
-use crate::scene::gif::{Gif, Trial};
+use crate::player::{Action, Animation, AnimationSpec, FRAME_RATES};
+use crate::scene::gif::{FrameSamples, GifEncoder};
 use crate::sim::{Micros, Time};
 
-use super::destination::{Destination, Frames, extension};
-use super::out::{Failure, Out, complain, progress_bar};
-use super::raster::Raster;
-use super::svg::{Paper, Shows, looked_at};
-use super::{Exit, Which, input};
+use super::destination::{Destination, FrameFolder, extension};
+use super::output::{CliError, Output, print_errors, progress_bar};
+use super::raster::Rasterizer;
+use super::svg::{ThemeArg, ViewArg, player_at};
+use super::{Exit, ScenarioArgs, input};
 
 /// The length of the interval if `--to` is not given.
 const DEFAULT_LENGTH: Micros = Micros::ms(5_000);
@@ -23,17 +23,17 @@ const DEFAULT_LENGTH: Micros = Micros::ms(5_000);
 const WIDTHS: std::ops::RangeInclusive<i64> = 200..=3_840;
 
 #[derive(clap::Args)]
-pub struct Arguments {
+pub struct Args {
     #[command(flatten)]
-    which: Which,
+    which: ScenarioArgs,
     /// Start time, such as 12s [default: the link's time, or 0]
-    #[arg(long, value_name = "TIME", value_parser = input::span)]
+    #[arg(long, value_name = "TIME", value_parser = input::parse_duration)]
     from: Option<Micros>,
     /// End time [default: 5 s after the start]
-    #[arg(long, visible_alias = "until", value_name = "TIME", value_parser = input::span)]
+    #[arg(long, visible_alias = "until", value_name = "TIME", value_parser = input::parse_duration)]
     to: Option<Micros>,
     /// Frames per second
-    #[arg(long, default_value_t = 20, value_parser = clap::value_parser!(u32).range(i64::from(*RATES.start())..=i64::from(*RATES.end())))]
+    #[arg(long, default_value_t = 20, value_parser = clap::value_parser!(u32).range(i64::from(*FRAME_RATES.start())..=i64::from(*FRAME_RATES.end())))]
     fps: u32,
     /// Simulated seconds per second of playback [default: the link's or the scenario's speed]
     #[arg(long)]
@@ -43,10 +43,10 @@ pub struct Arguments {
     width: u32,
     /// Color theme
     #[arg(long, value_enum, default_value = "light")]
-    theme: Paper,
+    theme: ThemeArg,
     /// The view to draw
     #[arg(long, value_enum, default_value = "canvas")]
-    view: Shows,
+    view: ViewArg,
     /// A caption below the animation
     #[arg(long, value_name = "TEXT", default_value = "", hide_default_value = true)]
     caption: String,
@@ -54,44 +54,44 @@ pub struct Arguments {
 
 /// The encoder of the frames, with its output.
 enum Encoder {
-    Gif(Gif, Destination),
+    Gif(GifEncoder, Destination),
     /// An ffmpeg process.
     Video(Child, Destination),
-    Folder(Frames),
+    Folder(FrameFolder),
 }
 
-pub fn main(arguments: &Arguments, path: Option<&str>, out: &mut Out) -> Result<Exit, Failure> {
+pub fn main(args: &Args, path: Option<&str>, out: &mut Output) -> Result<Exit, CliError> {
     let path =
-        path.ok_or_else(|| Failure::told("film needs --out: a name ending in .gif, .webm or .mp4, or a folder"))?;
-    let given = arguments.which.find()?;
+        path.ok_or_else(|| CliError::new("film needs --out: a name ending in .gif, .webm or .mp4, or a folder"))?;
+    let input = args.which.load()?;
     // Video encoders require an even width and height.
-    let (width, height) = (arguments.width & !1, (arguments.width * 5 / 8) & !1);
+    let (width, height) = (args.width & !1, (args.width * 5 / 8) & !1);
     let size = (width as f32, height as f32);
-    let start = given.at(arguments.from);
-    let to = arguments.to.map_or(start.at + DEFAULT_LENGTH, |to| Time(to.0));
-    let mut player = looked_at(&given, start, size, arguments.theme)?;
-    if let Some(speed) = arguments.speed {
+    let start = input.at(args.from);
+    let to = args.to.map_or(start.at + DEFAULT_LENGTH, |to| Time(to.0));
+    let mut player = player_at(&input, start, size, args.theme)?;
+    if let Some(speed) = args.speed {
         player.dispatch(Action::Speed(speed));
     }
-    player.dispatch(Action::Caption(arguments.caption.clone()));
-    let shot = Shot { from: start.at, to, rate: arguments.fps, view: arguments.view.kind(), size };
-    let mut film = player.film(shot).map_err(Failure::told)?;
-    let mut raster = Raster::new(size, 1.0, player.view().theme)?;
+    player.dispatch(Action::Caption(args.caption.clone()));
+    let shot = AnimationSpec { from: start.at, to, rate: args.fps, view: args.view.kind(), size };
+    let mut film = player.animation(shot).map_err(CliError::new)?;
+    let mut raster = Rasterizer::new(size, 1.0, player.view().theme)?;
 
-    let (mut encoder, about) = begin(path, &mut film, &mut raster, (width, height))?;
+    let (mut encoder, size_note) = open_encoder(path, &mut film, &mut raster, (width, height))?;
     let frames = film.frames();
-    let seconds = f64::from(frames) / f64::from(arguments.fps);
-    complain([&format!("{frames} frames of {width}×{height}, {seconds:.1} s{about}")]);
+    let seconds = f64::from(frames) / f64::from(args.fps);
+    print_errors([&format!("{frames} frames of {width}×{height}, {seconds:.1} s{size_note}")]);
     for frame in progress_bar(u64::from(frames)).wrap_iter(0..frames) {
-        let picture = render_frame(&mut film, &mut raster, frame);
-        encoder.add(frame, &picture)?;
+        let pixmap = render_frame(&mut film, &mut raster, frame);
+        encoder.add(frame, &pixmap)?;
     }
-    let told = encoder.finish(path, arguments.fps)?;
-    out.line(told)?;
+    let summary = encoder.finish(path, args.fps)?;
+    out.line(summary)?;
     Ok(Exit::Success)
 }
 
-fn render_frame(film: &mut Film, raster: &mut Raster, frame: u32) -> Pixmap {
+fn render_frame(film: &mut Animation, raster: &mut Rasterizer, frame: u32) -> Pixmap {
     loop {
         if let Some(list) = film.draw(frame) {
             return raster.paint(list);
@@ -100,102 +100,103 @@ fn render_frame(film: &mut Film, raster: &mut Raster, frame: u32) -> Pixmap {
 }
 
 /// Opens the encoder, and returns it with a size estimate for the progress message.
-fn begin(
+fn open_encoder(
     out: &str,
-    film: &mut Film,
-    raster: &mut Raster,
+    film: &mut Animation,
+    raster: &mut Rasterizer,
     (width, height): (u32, u32),
-) -> Result<(Encoder, String), Failure> {
+) -> Result<(Encoder, String), CliError> {
     let path = Path::new(out);
-    let rate = film.shot().rate;
-    let about = |bytes: usize| format!(", about {:.1} MB", bytes as f64 / 1e6);
+    let fps = film.shot().rate;
+    let size_note = |bytes: usize| format!(", about {:.1} MB", bytes as f64 / 1e6);
     match &*extension(out) {
         "gif" => {
             let file = Destination::create(path)?;
-            let mut trial = Trial::new((width as u16, height as u16), rate);
-            film.samples().into_iter().for_each(|frame| trial.add(render_frame(film, raster, frame).take()));
-            let (gif, bytes) = trial.begin(film.frames()).map_err(|why| Failure::told(format!("{out}: {why}")))?;
-            Ok((Encoder::Gif(gif, file), about(bytes)))
+            let mut samples = FrameSamples::new((width as u16, height as u16), fps);
+            film.samples().into_iter().for_each(|frame| samples.add(render_frame(film, raster, frame).take()));
+            let (gif, bytes) =
+                samples.begin(film.frames()).map_err(|error| CliError::new(format!("{out}: {error}")))?;
+            Ok((Encoder::Gif(gif, file), size_note(bytes)))
         }
         "webm" | "mp4" => {
             let file = Destination::create(path)?;
-            Ok((Encoder::Video(ffmpeg(out, file.working_path(), rate, (width, height))?, file), String::new()))
+            Ok((Encoder::Video(spawn_ffmpeg(out, file.working_path(), fps, (width, height))?, file), String::new()))
         }
-        other if !other.is_empty() && !path.is_dir() => Err(Failure::told(format!(
+        other if !other.is_empty() && !path.is_dir() => Err(CliError::new(format!(
             "{out}: expected a name ending in .gif, .webm or .mp4, or a folder, found .{other}"
         ))),
         _ => {
-            let frames = Frames::create(path)?;
+            let frames = FrameFolder::create(path)?;
             let samples = film.samples();
-            let sizes = samples.iter().map(|frame| Ok(png(&render_frame(film, raster, *frame))?.len()));
-            let all = sizes.sum::<Result<usize, Failure>>()?;
-            Ok((Encoder::Folder(frames), about(all / samples.len() * film.frames() as usize)))
+            let sizes = samples.iter().map(|frame| Ok(encode_png(&render_frame(film, raster, *frame))?.len()));
+            let total = sizes.sum::<Result<usize, CliError>>()?;
+            Ok((Encoder::Folder(frames), size_note(total / samples.len() * film.frames() as usize)))
         }
     }
 }
 
-fn png(picture: &Pixmap) -> Result<Vec<u8>, Failure> {
-    picture.encode_png().map_err(|why| Failure::told(format!("cannot encode a frame: {why}")))
+fn encode_png(pixmap: &Pixmap) -> Result<Vec<u8>, CliError> {
+    pixmap.encode_png().map_err(|error| CliError::new(format!("cannot encode a frame: {error}")))
 }
 
 /// Starts ffmpeg to encode raw frames from its standard input. Its version and the date are left out of the file, so
 /// that the same frames give the same bytes.
-fn ffmpeg(out: &str, file: &Path, rate: u32, (width, height): (u32, u32)) -> Result<Child, Failure> {
+fn spawn_ffmpeg(out: &str, file: &Path, fps: u32, (width, height): (u32, u32)) -> Result<Child, CliError> {
     let mut command = Command::new("ffmpeg");
     command.args(["-loglevel", "error", "-y", "-f", "rawvideo", "-pix_fmt", "rgba"]);
-    command.args(["-s", &format!("{width}x{height}"), "-r", &rate.to_string(), "-i", "-"]);
+    command.args(["-s", &format!("{width}x{height}"), "-r", &fps.to_string(), "-i", "-"]);
     match extension(out) == "webm" {
         true => command.args(["-c:v", "libvpx-vp9", "-crf", "32", "-b:v", "0", "-pix_fmt", "yuv420p"]),
         false => command.args(["-c:v", "libx264", "-crf", "20", "-pix_fmt", "yuv420p", "-movflags", "+faststart"]),
     };
     command.args(["-threads", "1", "-map_metadata", "-1", "-fflags", "+bitexact", "-flags:v", "+bitexact"]);
     // The `file:` prefix keeps a name that starts with a dash from being read as an option.
-    command.arg(format!("file:{}", file.display())).stdin(Stdio::piped()).stdout(Stdio::null()).spawn().map_err(|why| {
-        Failure::told(format!(
-            "{out}: video output needs ffmpeg, which failed to start ({why}); install it, or write a .gif or a folder"
+    command.arg(format!("file:{}", file.display())).stdin(Stdio::piped()).stdout(Stdio::null()).spawn().map_err(|error| {
+        CliError::new(format!(
+            "{out}: video output needs ffmpeg, which failed to start ({error}); install it, or write a .gif or a folder"
         ))
     })
 }
 
 impl Encoder {
-    fn add(&mut self, frame: u32, picture: &Pixmap) -> Result<(), Failure> {
+    fn add(&mut self, frame: u32, pixmap: &Pixmap) -> Result<(), CliError> {
         match self {
             Encoder::Gif(gif, _) => {
-                gif.add(picture.data()).map_err(|why| Failure::told(format!("cannot encode a frame: {why}")))
+                gif.add(pixmap.data()).map_err(|error| CliError::new(format!("cannot encode a frame: {error}")))
             }
             Encoder::Video(ffmpeg, _) => {
-                let fed = ffmpeg.stdin.as_mut().map(|stdin| stdin.write_all(picture.data()));
-                match fed {
+                let written = ffmpeg.stdin.as_mut().map(|stdin| stdin.write_all(pixmap.data()));
+                match written {
                     Some(Ok(())) => Ok(()),
                     // ffmpeg has already printed the cause.
-                    _ => Err(Failure::told("ffmpeg stopped accepting frames")),
+                    _ => Err(CliError::new("ffmpeg stopped accepting frames")),
                 }
             }
-            Encoder::Folder(frames) => frames.write(frame, &png(picture)?),
+            Encoder::Folder(frames) => frames.write(frame, &encode_png(pixmap)?),
         }
     }
 
     /// Finishes the output and returns a one-line summary.
-    fn finish(self, out: &str, rate: u32) -> Result<String, Failure> {
-        let failed = |why: &dyn std::fmt::Display| Failure::told(format!("{out}: {why}"));
+    fn finish(self, out: &str, fps: u32) -> Result<String, CliError> {
+        let to_error = |error: &dyn std::fmt::Display| CliError::new(format!("{out}: {error}"));
         match self {
-            Encoder::Gif(gif, file) => file.replace(&gif.finish().map_err(|why| failed(&why))?)?,
+            Encoder::Gif(gif, file) => file.replace(&gif.finish().map_err(|error| to_error(&error))?)?,
             Encoder::Video(mut ffmpeg, file) => {
                 drop(ffmpeg.stdin.take());
-                let done = ffmpeg.wait().map_err(|why| failed(&why))?;
-                if !done.success() {
-                    return Err(failed(&"ffmpeg failed"));
+                let status = ffmpeg.wait().map_err(|error| to_error(&error))?;
+                if !status.success() {
+                    return Err(to_error(&"ffmpeg failed"));
                 }
                 file.commit()?;
             }
             Encoder::Folder(frames) => {
                 frames.commit()?;
                 return Ok(format!(
-                    "ffmpeg -framerate {rate} -i {out}/%05d.png -c:v libvpx-vp9 -crf 32 -b:v 0 -pix_fmt yuv420p film.webm"
+                    "ffmpeg -framerate {fps} -i {out}/%05d.png -c:v libvpx-vp9 -crf 32 -b:v 0 -pix_fmt yuv420p film.webm"
                 ));
             }
         }
-        let bytes = fs::metadata(out).map_err(|why| failed(&why))?.len();
+        let bytes = fs::metadata(out).map_err(|error| to_error(&error))?.len();
         Ok(format!("{out}: {bytes} bytes"))
     }
 }

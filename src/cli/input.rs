@@ -5,7 +5,7 @@ use std::io::Read;
 use std::path::Path;
 use std::rc::Rc;
 
-use crate::link::{self, Opened};
+use crate::link::{self, DecodedLink};
 use crate::model::names::Spelling;
 use crate::scenario::input::{Format, Input, decode};
 use crate::scenario::schema::Schema;
@@ -13,51 +13,51 @@ use crate::scenario::spelling::respell_keys;
 use crate::scenario::{
     Document, FaultPlan, Problem, RecordingOptions, Tree, builtin, builtins, schema, search_builtins,
 };
-use crate::sim::{Micros, Table, Time, Value, nearest_hint};
+use crate::sim::{Micros, SortedMap, Time, Value, nearest_hint};
 use crate::timeline::{Cursor, Moment};
 
 use super::destination::extension;
-use super::out::{Failure, complain};
-use super::validate::put;
+use super::output::{CliError, print_errors};
+use super::validate::override_fields;
 
 #[derive(Clone)]
-pub struct Given {
+pub struct ResolvedInput {
     /// The scenario with its seed, settings and actions. For a document, the cursor is at time 0.
     pub moment: Moment,
     /// The parsed link, if the input was one.
-    pub opened: Option<Opened>,
+    pub link: Option<DecodedLink>,
     /// What the reader skipped in a recording, and the names in a document that nothing reports.
     pub warnings: Vec<Problem>,
 }
 
-impl Given {
-    /// Returns the end of the run: `asked` if given, else the link's cursor, else the document's length.
-    pub fn until(&self, asked: Option<Micros>) -> Cursor {
+impl ResolvedInput {
+    /// Returns the end of the run: `requested` if given, else the link's cursor, else the document's length.
+    pub fn until(&self, requested: Option<Micros>) -> Cursor {
         let length = Cursor { at: Time(self.moment.document.length.0), steps: None };
         // A link that names no time, such as `1.raft`, would otherwise be checked at time 0.
-        if asked.is_none() && self.moment.cursor == Cursor::default() { length } else { self.at(asked) }
+        if requested.is_none() && self.moment.cursor == Cursor::default() { length } else { self.at(requested) }
     }
 
-    /// Returns the time to show: `asked` if given, else the link's cursor, else time 0.
-    pub fn at(&self, asked: Option<Micros>) -> Cursor {
-        asked.map_or(self.moment.cursor, |span| Cursor { at: Time(span.0), steps: None })
+    /// Returns the time to show: `requested` if given, else the link's cursor, else time 0.
+    pub fn at(&self, requested: Option<Micros>) -> Cursor {
+        requested.map_or(self.moment.cursor, |duration| Cursor { at: Time(duration.0), steps: None })
     }
 }
 
 /// Parses a seed, such as `42` or `0x2a`. A seed that contains letters is hexadecimal even without the prefix.
-pub fn seed(text: &str) -> Result<u64, String> {
-    let wrong = |_| format!("expected a whole number below 2^64, such as 42 or 0x2a, found \"{text}\"");
+pub fn parse_seed(text: &str) -> Result<u64, String> {
+    let invalid = |_| format!("expected a whole number below 2^64, such as 42 or 0x2a, found \"{text}\"");
     match text.strip_prefix("0x").or_else(|| text.strip_prefix("0X")) {
         // `from_str_radix` would accept a sign.
-        Some(hex) if !hex.starts_with('+') => u64::from_str_radix(hex, 16).map_err(wrong),
-        None if text.bytes().any(|b| b.is_ascii_alphabetic()) => u64::from_str_radix(text, 16).map_err(wrong),
-        _ => text.parse().map_err(wrong),
+        Some(hex) if !hex.starts_with('+') => u64::from_str_radix(hex, 16).map_err(invalid),
+        None if text.bytes().any(|b| b.is_ascii_alphabetic()) => u64::from_str_radix(text, 16).map_err(invalid),
+        _ => text.parse().map_err(invalid),
     }
 }
 
 /// Parses `parameter=value`. The value is `true`, `false`, a number, or otherwise a string such as `40ms`.
-pub fn setting(text: &str) -> Result<(String, Value), String> {
-    let Some((dial, value)) = text.split_once('=') else {
+pub fn parse_setting(text: &str) -> Result<(String, Value), String> {
+    let Some((parameter, value)) = text.split_once('=') else {
         return Err(format!("expected PARAMETER=VALUE, such as rate=20, found \"{text}\""));
     };
     let value = match value {
@@ -68,43 +68,43 @@ pub fn setting(text: &str) -> Result<(String, Value), String> {
             _ => Value::text(value),
         },
     };
-    Ok((dial.to_owned(), value))
+    Ok((parameter.to_owned(), value))
 }
 
-pub fn span(text: &str) -> Result<Micros, String> {
+pub fn parse_duration(text: &str) -> Result<Micros, String> {
     Micros::parse(text)
 }
 
 /// Reads a file, a link or a fragment, or the name of a built-in scenario.
-pub fn find(text: &str, options: &RecordingOptions) -> Result<Given, Failure> {
+pub fn resolve(text: &str, options: &RecordingOptions) -> Result<ResolvedInput, CliError> {
     let (moment, opened, warnings) = if is_file(text) {
-        let (document, warnings) = document(text, options)?;
-        (beginning(document), None, warnings)
+        let (document, warnings) = read_document(text, options)?;
+        (initial_moment(document), None, warnings)
     } else if is_link(text) {
-        let opened = link::read(text).map_err(|why| Failure::told(why.told))?;
+        let opened = link::read(text).map_err(|error| CliError::new(error.told))?;
         (opened.moment.clone(), Some(opened), Vec::new())
     } else {
-        (beginning(named(text)?), None, Vec::new())
+        (initial_moment(find_builtin(text)?), None, Vec::new())
     };
     let is_history = is_file(text) && moment.document.is_recording() && !moment.document.checks.is_empty();
     if !is_history && (options.model.is_some() || options.initial.is_some()) {
-        return Err(Failure::told("--model and --initial apply only to a history file"));
+        return Err(CliError::new("--model and --initial apply only to a history file"));
     }
-    Ok(Given { moment, opened, warnings })
+    Ok(ResolvedInput { moment, link: opened, warnings })
 }
 
-impl Given {
+impl ResolvedInput {
     /// Replaces the seed and the given settings, and adds the warnings of the resulting scenario.
-    pub fn set(&mut self, seed: Option<u64>, settings: &[(String, Value)]) -> Result<(), Failure> {
-        let Given { moment, warnings, .. } = self;
+    pub fn apply_settings(&mut self, seed: Option<u64>, settings: &[(String, Value)]) -> Result<(), CliError> {
+        let ResolvedInput { moment, warnings, .. } = self;
         moment.seed = seed.unwrap_or(moment.seed);
-        let (of_groups, dials): (Vec<_>, Vec<_>) = settings.iter().partition(|(name, _)| name.contains('.'));
-        if !of_groups.is_empty() {
-            moment.document = Rc::new(with(&moment.document, &of_groups)?);
+        let (group_fields, parameters): (Vec<_>, Vec<_>) = settings.iter().partition(|(name, _)| name.contains('.'));
+        if !group_fields.is_empty() {
+            moment.document = Rc::new(with_group_fields(&moment.document, &group_fields)?);
         }
-        for (dial, value) in dials {
-            moment.settings.retain(|(other, _)| other != dial);
-            moment.settings.push((dial.clone(), value.clone()));
+        for (parameter, value) in parameters {
+            moment.settings.retain(|(other, _)| other != parameter);
+            moment.settings.push((parameter.clone(), value.clone()));
         }
         // Report a setting that matches no parameter before anything runs.
         warnings.extend(moment.document.with_settings(&moment.settings)?.warnings());
@@ -113,52 +113,54 @@ impl Given {
 }
 
 /// Returns the document with group fields replaced. Each is named `group.field` or `group.setting`.
-fn with(document: &Document, settings: &[&(String, Value)]) -> Result<Document, Failure> {
-    let told = |why: String| Failure::told(format!("--set: {why}"));
-    let set = settings.iter().map(|(path, value)| {
+fn with_group_fields(document: &Document, settings: &[&(String, Value)]) -> Result<Document, CliError> {
+    let to_error = |error: String| CliError::new(format!("--set: {error}"));
+    let overrides = settings.iter().map(|(path, value)| {
         let value = match value {
             Value::Flag(flag) => toml::Value::Boolean(*flag),
             Value::Number(number) if *number == number.trunc() => toml::Value::Integer(*number as i64),
             Value::Number(number) => toml::Value::Float(*number),
             // A distribution or a list, in TOML syntax.
             Value::Text(text) if text.starts_with(['{', '[']) => {
-                let read: toml::Table =
-                    toml::from_str(&format!("value = {text}")).map_err(|why| told(why.to_string()))?;
-                read["value"].clone()
+                let parsed: toml::Table =
+                    toml::from_str(&format!("value = {text}")).map_err(|error| to_error(error.to_string()))?;
+                parsed["value"].clone()
             }
             Value::Text(text) => toml::Value::String(text.to_string()),
         };
         Ok((path.clone(), value))
     });
-    let set: toml::Table = set.collect::<Result<_, Failure>>()?;
-    let base: toml::Table = serde_json::from_str(&schema::json(document)).map_err(|why| told(why.to_string()))?;
-    let text = put(base, &set).map_err(|why| told(why.trim_start_matches("set: ").to_owned()))?;
-    Document::from_toml(&text).map_err(|problems| Failure::Told(problems.iter().map(Problem::to_string).collect()))
+    let overrides: toml::Table = overrides.collect::<Result<_, CliError>>()?;
+    let base: toml::Table =
+        serde_json::from_str(&schema::json(document)).map_err(|error| to_error(error.to_string()))?;
+    let text =
+        override_fields(base, &overrides).map_err(|error| to_error(error.trim_start_matches("set: ").to_owned()))?;
+    Document::from_toml(&text).map_err(|problems| CliError::Messages(problems.iter().map(Problem::to_string).collect()))
 }
 
 /// Adds fault plans, given in the syntax of a document, to the scenario.
-pub fn add_plans(moment: &mut Moment, plans: &[String]) -> Result<(), Failure> {
+pub fn add_plans(moment: &mut Moment, plans: &[String]) -> Result<(), CliError> {
     for text in plans {
-        let read = Tree::from_toml(&format!("plan = {{ {text} }}")).map_err(|problem| vec![problem]);
-        let read = read.and_then(|mut tree| {
-            respell_keys(&mut tree, Table::<String, FaultPlan>::shape(), Spelling::Released);
-            schema::read::<Table<String, FaultPlan>>(&tree)
+        let parsed = Tree::from_toml(&format!("plan = {{ {text} }}")).map_err(|problem| vec![problem]);
+        let parsed = parsed.and_then(|mut tree| {
+            respell_keys(&mut tree, SortedMap::<String, FaultPlan>::shape(), Spelling::Released);
+            schema::read::<SortedMap<String, FaultPlan>>(&tree)
         });
-        let told = |problem: &Problem| format!("--fault-plan: {problem}");
-        let read = read.map_err(|problems| Failure::Told(problems.iter().map(told).collect()))?;
+        let format_problem = |problem: &Problem| format!("--fault-plan: {problem}");
+        let parsed = parsed.map_err(|problems| CliError::Messages(problems.iter().map(format_problem).collect()))?;
         let document = Rc::make_mut(&mut moment.document);
-        document.plans.extend(read.get("plan").cloned());
+        document.plans.extend(parsed.get("plan").cloned());
     }
     if plans.is_empty() {
         return Ok(());
     }
     match &moment.document.problems()[..] {
         [] => Ok(()),
-        problems => Err(Failure::Told(problems.iter().map(Problem::to_string).collect())),
+        problems => Err(CliError::Messages(problems.iter().map(Problem::to_string).collect())),
     }
 }
 
-fn beginning(document: Document) -> Moment {
+fn initial_moment(document: Document) -> Moment {
     Moment {
         seed: document.seed,
         document: Rc::new(document),
@@ -188,7 +190,7 @@ fn is_file_name(text: &str) -> bool {
 }
 
 /// Returns the built-in scenario with this name, or the only one with this title or keyword.
-fn named(text: &str) -> Result<Document, Failure> {
+fn find_builtin(text: &str) -> Result<Document, CliError> {
     let problem = match builtin(text) {
         Ok(document) => return Ok(document),
         Err(problem) => problem,
@@ -196,52 +198,52 @@ fn named(text: &str) -> Result<Document, Failure> {
     let is_path = text.contains(['/', '\\', '.']);
     match &search_builtins(text)[..] {
         [(name, true)] if !is_path => {
-            complain([&format!("\"{text}\" is the scenario \"{name}\"")]);
+            print_errors([&format!("\"{text}\" is the scenario \"{name}\"")]);
             Ok(builtin(name)?)
         }
-        found @ [_, ..] if !is_path && !Path::new(text).is_dir() => {
-            let names: Vec<String> = found.iter().map(|(name, _)| format!("\"{name}\"")).collect();
-            Err(Failure::told(format!(
+        matches @ [_, ..] if !is_path && !Path::new(text).is_dir() => {
+            let names: Vec<String> = matches.iter().map(|(name, _)| format!("\"{name}\"")).collect();
+            Err(CliError::new(format!(
                 "there is no built-in scenario \"{text}\", did you mean {}?",
                 names.join(" or ")
             )))
         }
-        _ => Err(no_such(text, problem)),
+        _ => Err(not_found_error(text, problem)),
     }
 }
 
-fn no_such(text: &str, problem: Problem) -> Failure {
+fn not_found_error(text: &str, problem: Problem) -> CliError {
     let path = text.contains(['/', '\\']) || is_file_name(text);
     if Path::new(text).is_dir() {
-        return Failure::told(format!("{text} is a folder; expected a scenario file"));
+        return CliError::new(format!("{text} is a folder; expected a scenario file"));
     }
     if path {
         let stem = Path::new(text).file_stem().unwrap_or_default().to_string_lossy().into_owned();
-        return Failure::told(format!("there is no file \"{text}\"{}", nearest_hint(&stem, builtins())));
+        return CliError::new(format!("there is no file \"{text}\"{}", nearest_hint(&stem, builtins())));
     }
     if text.is_empty() {
-        return Failure::told("expected a file, a link or the name of a built-in scenario, found nothing");
+        return CliError::new("expected a file, a link or the name of a built-in scenario, found nothing");
     }
     problem.into()
 }
 
 /// The size of the largest file that is read, in bytes.
-const MAX_FILE: u64 = 1 << 30;
+const MAX_FILE_SIZE: u64 = 1 << 30;
 
 /// Reads a scenario or a recording from a file. The warnings say what a recording's scenario leaves out.
-pub fn document(path: &str, options: &RecordingOptions) -> Result<(Document, Vec<Problem>), Failure> {
-    let by_name = match &*extension(path) {
+pub fn read_document(path: &str, options: &RecordingOptions) -> Result<(Document, Vec<Problem>), CliError> {
+    let format_hint = match &*extension(path) {
         "json" => Some(Format::Json),
         "toml" => Some(Format::Toml),
         _ => None,
     };
-    let input = read(path).map_err(|problem| vec![problem]).and_then(|text| Input::parse(&text, by_name, options));
+    let input = read(path).map_err(|problem| vec![problem]).and_then(|text| Input::parse(&text, format_hint, options));
     match input {
         Ok(Input::Scenario(document)) => Ok((document, Vec::new())),
         Ok(Input::Recording(recording)) => Ok((recording.document, recording.warnings)),
         Err(problems) => {
             let total = (problems.len() > 1).then(|| format!("{path}: {} errors", problems.len()));
-            Err(Failure::Told(problems.iter().map(|problem| format!("{path}: {problem}")).chain(total).collect()))
+            Err(CliError::Messages(problems.iter().map(|problem| format!("{path}: {problem}")).chain(total).collect()))
         }
     }
 }
@@ -249,9 +251,9 @@ pub fn document(path: &str, options: &RecordingOptions) -> Result<(Document, Vec
 /// Reads and decodes a text file, or standard input for `-`.
 pub fn read(path: impl AsRef<Path>) -> Result<String, Problem> {
     /// The bytes that are read first, to recognize a binary file or an endless device.
-    const HEAD: u64 = 1 << 16;
+    const SNIFF_LEN: u64 = 1 << 16;
     let path = path.as_ref();
-    let unreadable = |why: std::io::Error| Problem::new("", format!("cannot be read: {why}"));
+    let unreadable = |error: std::io::Error| Problem::new("", format!("cannot be read: {error}"));
     let mut source: Box<dyn Read> = match path {
         _ if path == Path::new("-") => Box::new(std::io::stdin().lock()),
         _ if path.is_dir() => return Err(Problem::new("", "it is a folder, not a file")),
@@ -259,13 +261,13 @@ pub fn read(path: impl AsRef<Path>) -> Result<String, Problem> {
         _ => Box::new(File::open(path).map_err(unreadable)?),
     };
     let mut bytes = Vec::new();
-    source.by_ref().take(HEAD).read_to_end(&mut bytes).map_err(unreadable)?;
-    if bytes.windows(4).any(|four| four == [0; 4]) {
+    source.by_ref().take(SNIFF_LEN).read_to_end(&mut bytes).map_err(unreadable)?;
+    if bytes.windows(4).any(|window| window == [0; 4]) {
         return Err(decode(bytes).err().unwrap_or_else(|| Problem::new("", "this is not a text file")));
     }
-    source.take(MAX_FILE).read_to_end(&mut bytes).map_err(unreadable)?;
-    if bytes.len() as u64 > MAX_FILE {
-        return Err(Problem::new("", format!("the file exceeds the limit of {MAX_FILE} bytes")));
+    source.take(MAX_FILE_SIZE).read_to_end(&mut bytes).map_err(unreadable)?;
+    if bytes.len() as u64 > MAX_FILE_SIZE {
+        return Err(Problem::new("", format!("the file exceeds the limit of {MAX_FILE_SIZE} bytes")));
     }
     decode(bytes)
 }
@@ -276,22 +278,22 @@ mod tests {
 
     #[test]
     fn seeds_are_decimal_or_hexadecimal() {
-        assert_eq!(seed("42"), Ok(42));
-        assert_eq!(seed("0x2A"), Ok(42));
-        assert_eq!(seed("deadbeef"), Ok(0xdead_beef));
-        for wrong in ["", "-1", "+1x", "0x", "0x+1", "1.5", "18446744073709551616", "xyz"] {
-            assert!(seed(wrong).is_err_and(|told| told.contains("whole number")), "{wrong}");
+        assert_eq!(parse_seed("42"), Ok(42));
+        assert_eq!(parse_seed("0x2A"), Ok(42));
+        assert_eq!(parse_seed("deadbeef"), Ok(0xdead_beef));
+        for invalid in ["", "-1", "+1x", "0x", "0x+1", "1.5", "18446744073709551616", "xyz"] {
+            assert!(parse_seed(invalid).is_err_and(|message| message.contains("whole number")), "{invalid}");
         }
     }
 
     #[test]
     fn settings_are_flags_numbers_or_texts() {
-        let of = |text| setting(text).map(|(_, value)| value);
-        assert_eq!(of("a=true"), Ok(Value::Flag(true)));
-        assert_eq!(of("a=2.5"), Ok(Value::Number(2.5)));
-        assert_eq!(of("a=40ms"), Ok(Value::text("40ms")));
-        assert_eq!(of("a=inf"), Ok(Value::text("inf")));
-        assert_eq!(of("a=b=c"), Ok(Value::text("b=c")));
-        assert!(of("a").is_err());
+        let value_of = |text| parse_setting(text).map(|(_, value)| value);
+        assert_eq!(value_of("a=true"), Ok(Value::Flag(true)));
+        assert_eq!(value_of("a=2.5"), Ok(Value::Number(2.5)));
+        assert_eq!(value_of("a=40ms"), Ok(Value::text("40ms")));
+        assert_eq!(value_of("a=inf"), Ok(Value::text("inf")));
+        assert_eq!(value_of("a=b=c"), Ok(Value::text("b=c")));
+        assert!(value_of("a").is_err());
     }
 }

@@ -2,20 +2,20 @@
 
 use serde_json::{Map, Value as Json, json};
 
-use crate::link::{self, Opened, Picked, Shown};
+use crate::link::{self, DecodedLink, SelectedItem, ViewState};
 use crate::sim::{Micros, Value};
-use crate::timeline::{Cursor, Moment, Source};
+use crate::timeline::{Cursor, DocumentSource, Moment};
 
-use super::out::{Failure, Out, written};
-use super::play::{Accounts, play, warn_of_skipped};
-use super::{Exit, Which, convert, input};
+use super::output::{CliError, Output, to_json};
+use super::play::{MessageCounts, play, warn_of_skipped};
+use super::{Exit, ScenarioArgs, convert, input};
 
 #[derive(clap::Args)]
-pub struct Arguments {
+pub struct Args {
     #[command(flatten)]
-    which: Which,
+    which: ScenarioArgs,
     /// The time to link to, such as 12s [default: the link's time, or 0]
-    #[arg(long, value_name = "TIME", value_parser = input::span)]
+    #[arg(long, value_name = "TIME", value_parser = input::parse_duration)]
     at: Option<Micros>,
     /// Print the link's contents as JSON. This is the default if the input is a link and no option changes it
     #[arg(long)]
@@ -25,87 +25,88 @@ pub struct Arguments {
     document: bool,
 }
 
-pub fn main(arguments: &Arguments, out: &mut Out) -> Result<Exit, Failure> {
-    let given = arguments.which.find()?;
-    let cursor = given.at(arguments.at);
-    let (mut moment, opened) = (Moment { cursor, ..given.moment }, given.opened);
-    if arguments.document {
-        out.text(&convert::toml(&moment.document)?)?;
+pub fn main(args: &Args, out: &mut Output) -> Result<Exit, CliError> {
+    let input = args.which.load()?;
+    let cursor = input.at(args.at);
+    let (mut moment, opened) = (Moment { cursor, ..input.moment }, input.link);
+    if args.document {
+        out.text(&convert::to_toml(&moment.document)?)?;
         return Ok(Exit::Success);
     }
-    let changed = arguments.at.is_some() || arguments.which.changes();
+    let changed = args.at.is_some() || args.which.has_overrides();
     if let Some(opened) = opened.as_ref().filter(|_| !changed) {
         out.json(&as_json(opened))?;
         return Ok(Exit::Success);
     }
     // Actions after the cursor are not part of the link.
-    moment.acts.retain(|act| act.at <= moment.cursor.at);
-    let run = play(&moment, moment.cursor, &mut Accounts::default())?;
+    moment.acts.retain(|action| action.at <= moment.cursor.at);
+    let run = play(&moment, moment.cursor, &mut MessageCounts::default())?;
     warn_of_skipped(&run);
     // Other branches and the playback start applied only to the original link.
-    let mut shown = opened.map_or_else(Shown::default, |opened| Shown { from: None, ..opened.shown.alone() });
+    let mut shown =
+        opened.map_or_else(ViewState::default, |opened| ViewState { from: None, ..opened.shown.without_history() });
     shown.digest = Some(run.digest());
-    if arguments.at.is_some() {
+    if args.at.is_some() {
         // A link to a specific time opens paused. Only a link to the start plays automatically.
         shown.playing = moment.cursor == Cursor::default();
     }
     let link = link::write(&moment, &shown);
-    if link.length > link::MAX_LINK {
-        let (length, max) = (link.length, link::MAX_LINK);
-        return Err(Failure::told(format!(
+    if link.length > link::MAX_LINK_BYTES {
+        let (length, max) = (link.length, link::MAX_LINK_BYTES);
+        return Err(CliError::new(format!(
             "the link would be {length} characters long; {max} is the limit. Share the scenario as a file instead"
         )));
     }
-    if arguments.json {
+    if args.json {
         // Decode the link again, so that the output is what its recipient gets.
-        out.json(&as_json(&link::read(&link.fragment).map_err(|why| Failure::told(why.told))?))?;
+        out.json(&as_json(&link::read(&link.fragment).map_err(|error| CliError::new(error.told))?))?;
     } else {
         out.line(link.fragment)?;
     }
     Ok(Exit::Success)
 }
 
-fn as_json(opened: &Opened) -> Json {
+fn as_json(opened: &DecodedLink) -> Json {
     let (moment, shown) = (&opened.moment, &opened.shown);
     let by_name = |settings: &[(String, Value)]| -> Map<String, Json> {
-        settings.iter().map(|(dial, value)| (dial.clone(), written(value))).collect()
+        settings.iter().map(|(parameter, value)| (parameter.clone(), to_json(value))).collect()
     };
-    let whole = match moment.source() {
-        Source::Builtin { .. } => Json::Null,
-        Source::Whole(document) => written(&*document),
+    let document_json = match moment.source() {
+        DocumentSource::Builtin { .. } => Json::Null,
+        DocumentSource::Whole(document) => to_json(&*document),
     };
     json!({
         "name": moment.document.name,
         "revision": moment.document.revision,
-        "document": whole,
+        "document": document_json,
         "seed": moment.seed.to_string(),
         "settings": by_name(&moment.settings),
-        "acts": written(&moment.acts),
-        "cursor": written(&moment.cursor),
+        "acts": to_json(&moment.acts),
+        "cursor": to_json(&moment.cursor),
         "digest": shown.digest.map(|digest| format!("{digest:016x}")),
         "speed": shown.speed,
         "selection": match &shown.selection {
             None => json!(null),
-            Some(Picked::Node(name)) => json!(name),
-            Some(Picked::Between(from, to)) => json!([from, to]),
-            Some(Picked::Message(record)) => json!(record),
+            Some(SelectedItem::Node(name)) => json!(name),
+            Some(SelectedItem::Between(from, to)) => json!([from, to]),
+            Some(SelectedItem::Message(record)) => json!(record),
         },
         "views": shown.views,
         "step": shown.step,
         "playing": shown.playing,
-        "layout": written(&shown.layout),
-        "moved": written(&shown.moved),
-        "from": written(&shown.from),
-        "camera": written(&shown.camera),
-        "bookmarks": written(&shown.bookmarks),
-        "courses": written(&shown.courses),
+        "layout": to_json(&shown.layout),
+        "moved": to_json(&shown.moved),
+        "from": to_json(&shown.from),
+        "camera": to_json(&shown.camera),
+        "bookmarks": to_json(&shown.bookmarks),
+        "courses": to_json(&shown.courses),
         "range": shown.range,
         "charts": shown.charts,
         "pinned": shown.pinned.as_ref().map(|pinned| json!({
-            "document": (pinned.document != moment.document).then(|| written(&*pinned.document)),
+            "document": (pinned.document != moment.document).then(|| to_json(&*pinned.document)),
             "seed": pinned.seed.to_string(),
             "settings": by_name(&pinned.settings),
-            "acts": written(&pinned.acts),
+            "acts": to_json(&pinned.actions),
         })),
         "notes": opened.notes,
     })

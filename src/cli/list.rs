@@ -4,14 +4,14 @@ use serde_json::{Value as Json, json};
 
 use crate::model;
 use crate::model::names::{Spelling, choice_name, spell_value};
-use crate::scenario::{Dial, Document, SearchIndex, builtin, builtins, dial_range};
+use crate::scenario::{Document, Parameter, SearchIndex, builtin, builtins, parameter_range};
 use crate::sim::{Field, FieldKind, Value};
 
 use super::Exit;
-use super::out::{Failure, Out, written};
+use super::output::{CliError, Output, to_json};
 
 #[derive(clap::Args)]
-pub struct Arguments {
+pub struct Args {
     /// List only the scenarios about this topic, best match first
     topic: Vec<String>,
     /// Print the list as JSON
@@ -19,16 +19,16 @@ pub struct Arguments {
     json: bool,
 }
 
-pub fn main(arguments: &Arguments, out: &mut Out) -> Result<Exit, Failure> {
-    let topic = arguments.topic.join(" ");
+pub fn main(args: &Args, out: &mut Output) -> Result<Exit, CliError> {
+    let topic = args.topic.join(" ");
     let names = if topic.is_empty() { builtins().collect() } else { SearchIndex::default().search(&topic) };
     let documents: Vec<Document> = names.into_iter().map(builtin).collect::<Result<_, _>>()?;
-    if arguments.json {
+    if args.json {
         out.json(&Json::Array(documents.iter().map(as_json).collect()))?;
         return Ok(Exit::Success);
     }
-    for (place, document) in documents.iter().enumerate() {
-        if place > 0 {
+    for (index, document) in documents.iter().enumerate() {
+        if index > 0 {
             out.line("")?;
         }
         print_scenario(document, out)?;
@@ -39,38 +39,38 @@ pub fn main(arguments: &Arguments, out: &mut Out) -> Result<Exit, Failure> {
     Ok(Exit::Success)
 }
 
-fn print_scenario(document: &Document, out: &mut Out) -> Result<(), Failure> {
+fn print_scenario(document: &Document, out: &mut Output) -> Result<(), CliError> {
     out.line(format_args!("{}  {}, revision {}", document.name, document.title, document.revision))?;
     if !document.summary.is_empty() {
         out.line(format_args!("  {}", document.summary))?;
     }
-    for dial in &document.dials {
-        let set = setting_of(document, dial)
+    for parameter in &document.dials {
+        let value_text = setting_of(document, parameter)
             .map_or(String::new(), |(field, value)| spell_value(field, &value, Spelling::Standard).to_string());
         out.line(format_args!(
-            "  parameter   {}={set}  {}{}",
-            document.parameter_name(dial),
-            dial.title,
-            accepts(document, dial)
+            "  parameter   {}={value_text}  {}{}",
+            document.parameter_name(parameter),
+            parameter.title,
+            describe_range(document, parameter)
         ))?;
     }
     for check in &document.checks {
-        out.line(format_args!("  property    {}  {}", check.name(), check.promise()))?;
+        out.line(format_args!("  property    {}  {}", check.name(), check.description()))?;
     }
     out.line(format_args!("  components  {}", kinds(document).join(", ")))
 }
 
 /// Describes the values that a parameter accepts.
-fn accepts(document: &Document, dial: &Dial) -> String {
-    let Some((field, _)) = setting_of(document, dial) else { return String::new() };
+fn describe_range(document: &Document, parameter: &Parameter) -> String {
+    let Some((field, _)) = setting_of(document, parameter) else { return String::new() };
     let kind = (field.kind)();
     match kind {
         FieldKind::Flag => ", true or false".to_owned(),
-        FieldKind::Choice(words) => format!(
+        FieldKind::Choice(choices) => format!(
             ", one of {}",
-            words.iter().map(|word| choice_name(field.name, word)).collect::<Vec<_>>().join(", ")
+            choices.iter().map(|choice| choice_name(field.name, choice)).collect::<Vec<_>>().join(", ")
         ),
-        _ => dial_range(dial, &kind).map_or(String::new(), |(min, max)| {
+        _ => parameter_range(parameter, &kind).map_or(String::new(), |(min, max)| {
             let unit = if matches!(kind, FieldKind::Span { .. }) { "s" } else { field.unit };
             format!(", {min} to {max}{}{unit}", if unit.is_empty() { "" } else { " " })
         }),
@@ -89,31 +89,31 @@ fn kinds(document: &Document) -> Vec<&str> {
 }
 
 /// Returns the setting that a parameter controls, and its value in the document.
-pub(super) fn setting_of(document: &Document, dial: &Dial) -> Option<(&'static Field, Value)> {
-    let group = document.groups.iter().find(|group| group.name == dial.group)?;
-    model::kind(&group.kind)?.setting(&dial.field, &group.config)
+pub(super) fn setting_of(document: &Document, parameter: &Parameter) -> Option<(&'static Field, Value)> {
+    let group = document.groups.iter().find(|group| group.name == parameter.group)?;
+    model::kind(&group.kind)?.setting(&parameter.field, &group.config)
 }
 
 fn as_json(document: &Document) -> Json {
-    let dials = document.dials.iter().map(|dial| {
-        let (field, value) = setting_of(document, dial).unzip();
+    let parameters = document.dials.iter().map(|parameter| {
+        let (field, value) = setting_of(document, parameter).unzip();
         let kind = field.map(|field| (field.kind)());
-        let range = kind.as_ref().and_then(|kind| dial_range(dial, kind));
-        let words = match kind {
-            Some(FieldKind::Choice(words)) => json!(words),
+        let range = kind.as_ref().and_then(|kind| parameter_range(parameter, kind));
+        let choices = match kind {
+            Some(FieldKind::Choice(choices)) => json!(choices),
             _ => Json::Null,
         };
         json!({
-            "name": dial.name,
-            "title": dial.title,
-            "group": dial.group,
-            "field": dial.field,
+            "name": parameter.name,
+            "title": parameter.title,
+            "group": parameter.group,
+            "field": parameter.field,
             "help": field.map(|field| field.help.trim()),
             "unit": field.map(|field| if matches!(kind, Some(FieldKind::Span { .. })) { "s" } else { field.unit }),
-            "value": value.as_ref().map(|value| written(value)),
+            "value": value.as_ref().map(|value| to_json(value)),
             "min": range.map(|(min, _)| min),
             "max": range.map(|(_, max)| max),
-            "words": words,
+            "words": choices,
         })
     });
     json!({
@@ -122,8 +122,8 @@ fn as_json(document: &Document) -> Json {
         "summary": document.summary,
         "revision": document.revision,
         "seed": document.seed.to_string(),
-        "length": written(&document.length),
-        "dials": dials.collect::<Vec<_>>(),
+        "length": to_json(&document.length),
+        "dials": parameters.collect::<Vec<_>>(),
         "checks": document.check_names(),
         "kinds": kinds(document),
     })

@@ -2,13 +2,13 @@
 
 use rayon::prelude::*;
 
-use super::out::progress_bar;
+use super::output::progress_bar;
 
 /// Returns `work(0)`, …, `work(jobs - 1)`, and shows a progress bar meanwhile.
 ///
 /// Jobs start in ascending order, so a search for the first match wastes little work on later jobs. A plain parallel
 /// iterator would instead give each thread a distant part of the range.
-pub fn each<T: Send>(jobs: usize, work: impl Fn(usize) -> T + Sync) -> Vec<T> {
+pub fn map_parallel<T: Send>(jobs: usize, work: impl Fn(usize) -> T + Sync) -> Vec<T> {
     let progress = progress_bar(jobs as u64);
     let run = |job| {
         let result = work(job);

@@ -3,27 +3,27 @@
 use crate::player::Player;
 use crate::sim::Micros;
 
-use super::out::{Failure, Out};
-use super::{Exit, Which, input};
+use super::output::{CliError, Output};
+use super::{Exit, ScenarioArgs, input};
 
 #[derive(clap::Args)]
-pub struct Arguments {
+pub struct Args {
     #[command(flatten)]
-    which: Which,
+    which: ScenarioArgs,
     /// End time, such as 12s [default: the link's time, or the scenario's duration]
-    #[arg(long, visible_aliases = ["until", "to"], value_name = "TIME", value_parser = input::span)]
+    #[arg(long, visible_aliases = ["until", "to"], value_name = "TIME", value_parser = input::parse_duration)]
     at: Option<Micros>,
     /// The simulator's URL, used for the links in the report
     #[arg(long, value_name = "URL", default_value = "")]
     page: String,
 }
 
-pub fn main(arguments: &Arguments, out: &mut Out) -> Result<Exit, Failure> {
-    let given = arguments.which.find()?;
-    let mut moment = given.moment.clone();
-    moment.cursor = given.until(arguments.at);
+pub fn main(args: &Args, out: &mut Output) -> Result<Exit, CliError> {
+    let input = args.which.load()?;
+    let mut moment = input.moment.clone();
+    moment.cursor = input.until(args.at);
     let mut player = Player::at_moment(&moment)?;
-    player.conclude();
-    out.text(&player.report(&arguments.page))?;
-    Ok(super::run::exit(player.timeline().run()))
+    player.finish_checks();
+    out.text(&player.report(&args.page))?;
+    Ok(super::run::exit_status(player.timeline().run()))
 }

@@ -7,18 +7,18 @@ mod glossary;
 use std::fs;
 use std::path::Path;
 
-use crate::player::{Action, Player, TaskModel, Wordy, promises, steps};
+use crate::player::{Action, Player, TaskModel, TextSpan, property_results, steps};
 use crate::scenario::{Difficulty, SearchIndex, builtin, difficulty, in_order, paper, title};
 use crate::scene::svg::Escaped;
 use crate::scene::{self, DisplayList, Theme, family_name};
 use crate::sim::Time;
-use crate::views::Kind;
+use crate::views::ViewKind;
 
 use super::Exit;
-use super::out::{Failure, Out};
+use super::output::{CliError, Output};
 
 #[derive(clap::Args)]
-pub struct Arguments {
+pub struct Args {
     /// The folder to write to
     folder: String,
     /// Write only the files that need the site's public URL: social preview images, oEmbed metadata and the sitemap
@@ -31,40 +31,40 @@ const SIZE: (f32, f32) = (480.0, 300.0);
 /// The time that a poster shows. The state view has a full history by then.
 const POSTER_TIME: Time = Time(12_300_000);
 
-pub fn main(arguments: &Arguments, out: &mut Out) -> Result<Exit, Failure> {
-    let folder = Path::new(&arguments.folder);
-    if let Some(site) = &arguments.published {
+pub fn main(args: &Args, out: &mut Output) -> Result<Exit, CliError> {
+    let folder = Path::new(&args.folder);
+    if let Some(site) = &args.published {
         cards::write_all(folder, site)?;
         return Ok(Exit::Success);
     }
     let gallery = folder.join("gallery.html");
-    let shell = match fs::read_to_string(&gallery) {
+    let template = match fs::read_to_string(&gallery) {
         Err(error) if error.kind() == std::io::ErrorKind::NotFound => {
             include_str!("../../static/site/gallery.html").to_owned()
         }
-        read => read.map_err(|error| failed(&gallery, &error))?,
+        read => read.map_err(|error| io_error(&gallery, &error))?,
     };
     let order: Vec<_> = in_order().collect();
     let mut cards = String::new();
     let mut last = "";
-    for (place, (shelf, name)) in order.iter().enumerate() {
+    for (index, (category, name)) in order.iter().enumerate() {
         let mut player = Player::new(std::rc::Rc::new(builtin(name)?))?;
-        if *shelf != last {
+        if *category != last {
             let close = if last.is_empty() { "" } else { "      </ul>\n" };
-            cards.push_str(&format!("{close}      <h2>{}</h2>\n      <ul class=\"cards\">\n", Escaped(shelf)));
-            last = shelf;
+            cards.push_str(&format!("{close}      <h2>{}</h2>\n      <ul class=\"cards\">\n", Escaped(category)));
+            last = category;
         }
-        cards.push_str(&card(&player, name));
-        let around = [place.checked_sub(1), Some(place + 1)].map(|place| Some(order.get(place?)?.1));
-        write(&folder.join(format!("s/{name}/index.html")), page(&player, name, around))?;
-        for (paper, theme) in [("light", Theme::Light), ("dark", Theme::Dark)] {
-            write(&folder.join(format!("posters/{name}-{paper}.svg")), poster(&mut player, theme))?;
+        cards.push_str(&card_html(&player, name));
+        let neighbors = [index.checked_sub(1), Some(index + 1)].map(|index| Some(order.get(index?)?.1));
+        write(&folder.join(format!("s/{name}/index.html")), scenario_page(&player, name, neighbors))?;
+        for (theme_name, theme) in [("light", Theme::Light), ("dark", Theme::Dark)] {
+            write(&folder.join(format!("posters/{name}-{theme_name}.svg")), poster(&mut player, theme))?;
         }
     }
     cards.push_str("      </ul>\n");
-    let whole = filled(&shell, &cards)
-        .ok_or_else(|| Failure::told(format!("{}: the <!-- cards --> markers are missing", gallery.display())))?;
-    write(&gallery, &whole)?;
+    let html = insert_cards(&template, &cards)
+        .ok_or_else(|| CliError::new(format!("{}: the <!-- cards --> markers are missing", gallery.display())))?;
+    write(&gallery, &html)?;
     write(&folder.join("search.json"), format!("{}\n", serde_json::json!(SearchIndex::default())))?;
     let documents = order.iter().map(|(_, name)| builtin(name)).collect::<Result<Vec<_>, _>>()?;
     write(&folder.join("glossary.html"), glossary::page(&documents))?;
@@ -72,43 +72,43 @@ pub fn main(arguments: &Arguments, out: &mut Out) -> Result<Exit, Failure> {
     Ok(Exit::Success)
 }
 
-fn failed(path: &Path, error: &std::io::Error) -> Failure {
-    Failure::told(format!("{}: {error}", path.display()))
+fn io_error(path: &Path, error: &std::io::Error) -> CliError {
+    CliError::new(format!("{}: {error}", path.display()))
 }
 
 /// Writes a file, and creates its folder if necessary.
-fn write(path: &Path, content: impl AsRef<[u8]>) -> Result<(), Failure> {
-    let made = path.parent().map_or(Ok(()), fs::create_dir_all);
-    made.map_err(|error| failed(path, &error))?;
+fn write(path: &Path, content: impl AsRef<[u8]>) -> Result<(), CliError> {
+    let created = path.parent().map_or(Ok(()), fs::create_dir_all);
+    created.map_err(|error| io_error(path, &error))?;
     super::destination::Destination::create(path)?.replace(content.as_ref())
 }
 
 /// Replaces the text between the card markers. Returns `None` if a marker is missing.
-fn filled(shell: &str, cards: &str) -> Option<String> {
-    const MARKS: (&str, &str) = ("<!-- cards: `faultline site` writes them -->\n", "      <!-- end of cards -->");
-    let (before, rest) = shell.split_once(MARKS.0)?;
-    let (_, after) = rest.split_once(MARKS.1)?;
-    Some(format!("{before}{}{cards}{}{after}", MARKS.0, MARKS.1))
+fn insert_cards(template: &str, cards: &str) -> Option<String> {
+    const MARKERS: (&str, &str) = ("<!-- cards: `faultline site` writes them -->\n", "      <!-- end of cards -->");
+    let (before, rest) = template.split_once(MARKERS.0)?;
+    let (_, after) = rest.split_once(MARKERS.1)?;
+    Some(format!("{before}{}{cards}{}{after}", MARKERS.0, MARKERS.1))
 }
 
 /// Pauses a scenario at [`POSTER_TIME`].
-fn pose(player: &mut Player, (width, height): (f32, f32), theme: Theme) {
+fn seek_to_poster_time(player: &mut Player, (width, height): (f32, f32), theme: Theme) {
     player.dispatch(Action::Resize(width, height));
     player.dispatch(Action::Theme(theme));
     player.dispatch(Action::Seek(POSTER_TIME));
-    while player.hasten() {}
+    while player.advance_seek() {}
     player.dispatch(Action::Pause);
 }
 
 fn poster(player: &mut Player, theme: Theme) -> String {
-    pose(player, SIZE, theme);
+    seek_to_poster_time(player, SIZE, theme);
     let mut list = DisplayList::default();
-    player.draw_view(Kind::State, SIZE, &mut list);
+    player.draw_view(ViewKind::State, SIZE, &mut list);
     let document = player.timeline().document();
     scene::svg::paint(&list, player.view(), &document.title, &document.summary)
 }
 
-fn level(name: &str) -> (&'static str, &'static str) {
+fn difficulty_label(name: &str) -> (&'static str, &'static str) {
     match difficulty(name) {
         Some(Difficulty::Beginner) => ("1", "beginner"),
         Some(Difficulty::Advanced) => ("3", "advanced"),
@@ -116,17 +116,17 @@ fn level(name: &str) -> (&'static str, &'static str) {
     }
 }
 
-fn picture(name: &str, up: &str) -> String {
+fn poster_html(name: &str, root: &str) -> String {
     format!(
-        "<picture><source media=\"(prefers-color-scheme: dark)\" srcset=\"{up}posters/{name}-dark.svg\" />\
-         <img src=\"{up}posters/{name}-light.svg\" alt=\"\" width=\"480\" height=\"300\" loading=\"lazy\" /></picture>"
+        "<picture><source media=\"(prefers-color-scheme: dark)\" srcset=\"{root}posters/{name}-dark.svg\" />\
+         <img src=\"{root}posters/{name}-light.svg\" alt=\"\" width=\"480\" height=\"300\" loading=\"lazy\" /></picture>"
     )
 }
 
 /// Returns the HTML of a scenario's gallery card.
-fn card(player: &Player, name: &str) -> String {
+fn card_html(player: &Player, name: &str) -> String {
     let document = player.timeline().document();
-    let (number, level) = level(name);
+    let (number, level) = difficulty_label(name);
     let tasks: usize = steps(player).iter().map(|step| step.tasks.len()).sum();
     format!(
         "        <li class=\"card\" data-name=\"{name}\" data-level=\"{number}\" data-tasks=\"{tasks}\">\n          \
@@ -134,39 +134,39 @@ fn card(player: &Player, name: &str) -> String {
          <p>{}</p>\n          \
          <p class=\"meta\"><span class=\"level\">{level}</span> <a href=\"s/{name}/\">Read the lesson</a></p>\n        \
          </li>\n",
-        picture(name, ""),
+        poster_html(name, ""),
         Escaped(&document.title),
         Escaped(&document.summary),
     )
 }
 
-fn words(parts: &[Wordy]) -> String {
-    let word = |part: &Wordy| match part {
-        Wordy::Plain(text) => Escaped(text).to_string(),
-        Wordy::Term(text, term) => format!(
+fn prose_html(parts: &[TextSpan]) -> String {
+    let part_html = |part: &TextSpan| match part {
+        TextSpan::Plain(text) => Escaped(text).to_string(),
+        TextSpan::Term(text, term) => format!(
             "<a class=\"term\" href=\"../../glossary.html#{}\" aria-description=\"{}\">{}</a>",
             term.anchor(),
             Escaped(term.definition),
             Escaped(text)
         ),
-        Wordy::Kind(text, _, family) => format!("<b class=\"of-{}\">{}</b>", family_name(*family), Escaped(text)),
+        TextSpan::Kind(text, _, family) => format!("<b class=\"of-{}\">{}</b>", family_name(*family), Escaped(text)),
     };
-    parts.iter().map(word).collect()
+    parts.iter().map(part_html).collect()
 }
 
-fn task(task: &TaskModel) -> String {
-    format!("          <li>{}</li>\n", words(&task.text))
+fn task_html(task: &TaskModel) -> String {
+    format!("          <li>{}</li>\n", prose_html(&task.text))
 }
 
 /// Returns a scenario's static page, which serves link previews and can be read without running the simulation.
-fn page(player: &Player, name: &str, [before, after]: [Option<&str>; 2]) -> String {
+fn scenario_page(player: &Player, name: &str, [before, after]: [Option<&str>; 2]) -> String {
     let document = player.timeline().document();
     let lesson: String = steps(player)
         .iter()
         .map(|step| {
             let text = step.text_paragraphs();
-            let text: String = text.iter().map(|part| format!("      <p>{}</p>\n", words(part))).collect();
-            let tasks: String = step.tasks.iter().map(task).collect();
+            let text: String = text.iter().map(|part| format!("      <p>{}</p>\n", prose_html(part))).collect();
+            let tasks: String = step.tasks.iter().map(task_html).collect();
             let tasks =
                 if tasks.is_empty() { tasks } else { format!("      <ul class=\"try\">\n{tasks}      </ul>\n") };
             format!("      <h2>{}</h2>\n{text}{tasks}", Escaped(&step.title))
@@ -175,9 +175,9 @@ fn page(player: &Player, name: &str, [before, after]: [Option<&str>; 2]) -> Stri
     let paper = paper(name).map(|paper| {
         format!("      <p>Read next: <a href=\"{}\">{}</a></p>\n", Escaped(paper.url), Escaped(paper.title))
     });
-    let held = promises(player);
-    let held = held.iter().map(|promise| format!("        <li>{}</li>\n", Escaped(&promise.promise)));
-    let simpler = document.simplifications.iter().map(|point| {
+    let properties = property_results(player);
+    let properties = properties.iter().map(|property| format!("        <li>{}</li>\n", Escaped(&property.promise)));
+    let simplifications = document.simplifications.iter().map(|point| {
         let source =
             if point.source.is_empty() { String::new() } else { format!(" <cite>{}</cite>", Escaped(&point.source)) };
         format!("        <li>{}{source}</li>\n", Escaped(&point.what))
@@ -185,8 +185,8 @@ fn page(player: &Player, name: &str, [before, after]: [Option<&str>; 2]) -> Stri
     let list = |heading: &str, items: String| {
         if items.is_empty() { items } else { format!("      <h2>{heading}</h2>\n      <ul>\n{items}      </ul>\n") }
     };
-    let way = |name: Option<&str>, class: &str, word: &str| {
-        let link = |name| format!("<a class=\"{class}\" href=\"../{name}/\">{word}{}</a>", Escaped(title(name)));
+    let nav_link = |name: Option<&str>, class: &str, prefix: &str| {
+        let link = |name| format!("<a class=\"{class}\" href=\"../{name}/\">{prefix}{}</a>", Escaped(title(name)));
         name.map_or_else(|| "<span></span>".to_owned(), link)
     };
     include_str!("site/page.html")
@@ -194,8 +194,8 @@ fn page(player: &Player, name: &str, [before, after]: [Option<&str>; 2]) -> Stri
         .replace("{summary}", &Escaped(&document.summary).to_string())
         .replace("{name}", name)
         .replace("{lesson}", &(lesson + &paper.unwrap_or_default()))
-        .replace("{held}", &list("Properties", held.collect()))
-        .replace("{simpler}", &list("Simplifications", simpler.collect()))
-        .replace("{before}", &way(before, "before", "← "))
-        .replace("{after}", &way(after, "after", "Next: "))
+        .replace("{held}", &list("Properties", properties.collect()))
+        .replace("{simpler}", &list("Simplifications", simplifications.collect()))
+        .replace("{before}", &nav_link(before, "before", "← "))
+        .replace("{after}", &nav_link(after, "after", "Next: "))
 }

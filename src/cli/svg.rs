@@ -2,40 +2,40 @@
 
 use crate::player::{Action, Player};
 use crate::scene::{self, DisplayList, Theme};
-use crate::sim::{Micros, clock};
+use crate::sim::{Micros, format_time};
 use crate::timeline::Cursor;
-use crate::views::Kind;
+use crate::views::ViewKind;
 
 use super::destination::extension;
-use super::input::Given;
-use super::out::{Failure, Out};
+use super::input::ResolvedInput;
+use super::output::{CliError, Output};
 use super::play::warn_of_skipped;
-use super::raster::Raster;
-use super::{Exit, Which, input};
+use super::raster::Rasterizer;
+use super::{Exit, ScenarioArgs, input};
 
 /// The allowed width and height of an image, in pixels.
-const SIDES: std::ops::RangeInclusive<u32> = 100..=8_000;
+const SIDE_LENGTHS: std::ops::RangeInclusive<u32> = 100..=8_000;
 
 /// Extensions under which SVG text would be a broken file.
 const OTHER_FORMATS: [&str; 15] =
     ["apng", "avif", "bmp", "eps", "gif", "heic", "ico", "jpeg", "jpg", "mp4", "pdf", "tif", "tiff", "webm", "webp"];
 
 #[derive(clap::Args)]
-pub struct Arguments {
+pub struct Args {
     #[command(flatten)]
-    which: Which,
+    which: ScenarioArgs,
     /// The time to draw, such as 12s [default: the link's time, the end of a recording, or 0]
-    #[arg(long, value_name = "TIME", value_parser = input::span)]
+    #[arg(long, value_name = "TIME", value_parser = input::parse_duration)]
     at: Option<Micros>,
     /// Color theme
     #[arg(long, value_enum, default_value = "light")]
-    theme: Paper,
+    theme: ThemeArg,
     /// Image size in pixels
-    #[arg(long, value_name = "WIDTHxHEIGHT", value_parser = size, default_value = "1200x800")]
+    #[arg(long, value_name = "WIDTHxHEIGHT", value_parser = parse_size, default_value = "1200x800")]
     size: (u32, u32),
     /// The view to draw
     #[arg(long, value_enum, default_value = "canvas")]
-    view: Shows,
+    view: ViewArg,
     /// A caption below the image
     #[arg(long, value_name = "TEXT", default_value = "", hide_default_value = true)]
     caption: String,
@@ -43,7 +43,7 @@ pub struct Arguments {
 
 /// What can be pictured.
 #[derive(Clone, Copy, clap::ValueEnum)]
-pub enum Shows {
+pub enum ViewArg {
     #[value(name = "canvas", alias = "stage")]
     Stage,
     SpaceTime,
@@ -53,86 +53,91 @@ pub enum Shows {
     Both,
 }
 
-impl Shows {
+impl ViewArg {
     /// Returns the view, or `None` for the canvas.
-    pub fn kind(self) -> Option<Kind> {
+    pub fn kind(self) -> Option<ViewKind> {
         match self {
-            Shows::Stage => None,
-            Shows::SpaceTime => Some(Kind::SpaceTime),
-            Shows::Trace => Some(Kind::Trace),
-            Shows::Charts => Some(Kind::Charts),
-            Shows::State => Some(Kind::State),
-            Shows::Both => Some(Kind::Both),
+            ViewArg::Stage => None,
+            ViewArg::SpaceTime => Some(ViewKind::SpaceTime),
+            ViewArg::Trace => Some(ViewKind::Trace),
+            ViewArg::Charts => Some(ViewKind::Charts),
+            ViewArg::State => Some(ViewKind::State),
+            ViewArg::Both => Some(ViewKind::Both),
         }
     }
 }
 
 /// What it is pictured on.
 #[derive(Clone, Copy, clap::ValueEnum)]
-pub enum Paper {
+pub enum ThemeArg {
     Light,
     Dark,
 }
 
-fn size(text: &str) -> Result<(u32, u32), String> {
-    let side = |text: &str| text.parse().ok().filter(|side| SIDES.contains(side));
+fn parse_size(text: &str) -> Result<(u32, u32), String> {
+    let side = |text: &str| text.parse().ok().filter(|side| SIDE_LENGTHS.contains(side));
     let sides = text.split_once(['x', '×']).and_then(|(width, height)| Some((side(width)?, side(height)?)));
     sides.ok_or_else(|| {
         format!(
             "expected width and height from {} to {}, such as 1200x800, found \"{text}\"",
-            SIDES.start(),
-            SIDES.end()
+            SIDE_LENGTHS.start(),
+            SIDE_LENGTHS.end()
         )
     })
 }
 
 /// Returns a player at time `at`, set up to render an image of the given size and theme.
-pub fn looked_at(given: &Given, at: Cursor, (width, height): (f32, f32), paper: Paper) -> Result<Player, Failure> {
-    let mut moment = given.moment.clone();
+pub fn player_at(
+    input: &ResolvedInput,
+    at: Cursor,
+    (width, height): (f32, f32),
+    theme: ThemeArg,
+) -> Result<Player, CliError> {
+    let mut moment = input.moment.clone();
     moment.cursor = at;
     let mut player = Player::at_moment(&moment)?;
-    let theme = match paper {
-        Paper::Light => Theme::Light,
-        Paper::Dark => Theme::Dark,
+    let theme = match theme {
+        ThemeArg::Light => Theme::Light,
+        ThemeArg::Dark => Theme::Dark,
     };
     warn_of_skipped(player.timeline().run());
     player.dispatch(Action::Resize(width, height));
     player.dispatch(Action::Theme(theme));
     // A link also carries the selection and the positions of moved nodes.
-    if let Some(opened) = &given.opened {
-        player.show(&opened.shown);
+    if let Some(opened) = &input.link {
+        player.apply_display_state(&opened.shown);
     }
     Ok(player)
 }
 
 /// Writes SVG, or PNG if `path` has that extension.
-pub fn main(arguments: &Arguments, path: Option<&str>, out: &mut Out) -> Result<Exit, Failure> {
+pub fn main(args: &Args, path: Option<&str>, out: &mut Output) -> Result<Exit, CliError> {
     let extension = path.map(extension).unwrap_or_default();
     if OTHER_FORMATS.contains(&&*extension) {
         let path = path.unwrap_or_default();
-        return Err(Failure::told(format!(
+        return Err(CliError::new(format!(
             "{path}: expected a name ending in .svg or .png; `faultline film` makes animations"
         )));
     }
-    let given = arguments.which.find()?;
-    let size = (arguments.size.0 as f32, arguments.size.1 as f32);
-    let cursor = given.at(arguments.at);
+    let input = args.which.load()?;
+    let size = (args.size.0 as f32, args.size.1 as f32);
+    let cursor = input.at(args.at);
     let whole_recording =
-        given.moment.document.recorded_until().filter(|_| arguments.at.is_none() && cursor == Cursor::default());
+        input.moment.document.recorded_until().filter(|_| args.at.is_none() && cursor == Cursor::default());
     let cursor = whole_recording.map_or(cursor, |at| Cursor { at, steps: None });
-    let mut player = looked_at(&given, cursor, size, arguments.theme)?;
+    let mut player = player_at(&input, cursor, size, args.theme)?;
     if whole_recording.is_some() {
         player.fit_space_time();
     }
     // A paused player labels its messages, which suits a still image.
     player.dispatch(Action::Pause);
     let mut list = DisplayList::default();
-    player.dispatch(Action::Caption(arguments.caption.clone()));
-    player.picture_of_size(arguments.view.kind(), size, &mut list);
+    player.dispatch(Action::Caption(args.caption.clone()));
+    player.draw_image_sized(args.view.kind(), size, &mut list);
     let document = player.timeline().document();
-    let title = format!("{} at {} s", document.title, clock(player.timeline().now()));
+    let title = format!("{} at {} s", document.title, format_time(player.timeline().now()));
     if extension == "png" {
-        out.bytes(&Raster::new(size, 1.0, player.view().theme)?.png(&list)?)?;
+        out.bytes(&Rasterizer::new(size, 1.0, player.view().theme)?.png(&list)?)?;
     } else {
         out.text(&scene::svg::paint(&list, player.view(), &title, &document.summary))?;
     }

@@ -12,15 +12,15 @@
 use std::collections::VecDeque;
 
 use crate::model::names::Vocabulary;
-use crate::model::{Form, Message, Record, What, World};
+use crate::model::{Message, MessageRole, Record, RecordKind, World};
 use crate::scenario::{Problem, Run};
-use crate::sim::{Micros, NodeId, RecordId, Time, Why};
+use crate::sim::{DropReason, Micros, NodeId, RecordId, Time};
 use crate::trace::clocks::{Clocks, is_event};
-use crate::trace::{KIND_WORDS, kind_word, sentence};
+use crate::trace::{KIND_NAMES, describe_record, kind_name};
 
-use super::out::{Failure, Out, span};
-use super::play::{Accounts, Watcher, play};
-use super::{Exit, Which, input, run};
+use super::output::{CliError, Output, format_duration};
+use super::play::{MessageCounts, Observer, play};
+use super::{Exit, ScenarioArgs, input, run};
 
 /// The number of recent records whose origin is kept. An older cause is shown by its own ID.
 const MAX_ORIGINS: usize = 1 << 20;
@@ -30,14 +30,14 @@ const ON_DISK: &str = "on disk";
 const MAX_DEPTH: usize = 12;
 
 #[derive(clap::Args)]
-pub struct Arguments {
+pub struct Args {
     #[command(flatten)]
-    which: Which,
+    which: ScenarioArgs,
     /// Print events from this time on, such as 12s
-    #[arg(long, value_name = "TIME", value_parser = input::span, default_value = "0")]
+    #[arg(long, value_name = "TIME", value_parser = input::parse_duration, default_value = "0")]
     from: Micros,
     /// End time, such as 30s [default: the link's time, or the scenario's duration]
-    #[arg(long, visible_alias = "to", value_name = "TIME", value_parser = input::span)]
+    #[arg(long, visible_alias = "to", value_name = "TIME", value_parser = input::parse_duration)]
     until: Option<Micros>,
     /// Print only events at this node or group, and messages to or from it. May be repeated
     #[arg(long = "node", value_name = "NAME")]
@@ -53,36 +53,36 @@ pub struct Arguments {
     clocks: bool,
 }
 
-pub fn main(arguments: &Arguments, out: &mut Out) -> Result<Exit, Failure> {
-    let words = || KIND_WORDS.iter().chain(crate::model::Fact::NAMES).copied();
-    for kind in &arguments.kinds {
-        if !words().any(|word| word == Vocabulary::Event.released(kind)) {
-            let names: Vec<_> = words().map(|word| Vocabulary::Event.standard(word)).collect();
+pub fn main(args: &Args, out: &mut Output) -> Result<Exit, CliError> {
+    let kind_names = || KIND_NAMES.iter().chain(crate::model::Event::NAMES).copied();
+    for kind in &args.kinds {
+        if !kind_names().any(|name| name == Vocabulary::Event.released(kind)) {
+            let names: Vec<_> = kind_names().map(|name| Vocabulary::Event.standard(name)).collect();
             return Err(Problem::unknown("", "event kind", kind, names.iter().map(|name| &**name)).into());
         }
     }
-    if let Some(until) = arguments.until.filter(|until| *until < arguments.from) {
-        return Err(Failure::told(format!("--from {} is later than --until {until}", arguments.from)));
+    if let Some(until) = args.until.filter(|until| *until < args.from) {
+        return Err(CliError::new(format!("--from {} is later than --until {until}", args.from)));
     }
-    let given = arguments.which.find()?;
+    let input = args.which.load()?;
     let mut transcript = Transcript {
-        arguments,
+        args,
         out,
-        accounts: Accounts::default(),
+        counts: MessageCounts::default(),
         origins: VecDeque::new(),
-        last_silent: RecordId(0),
-        open: Vec::new(),
-        instant: Time::ZERO,
-        given: 0,
-        broken: 0,
-        shown: 0,
+        last_setup_record: RecordId(0),
+        ancestors: Vec::new(),
+        current_time: Time::ZERO,
+        printed_triggers: 0,
+        printed_violations: 0,
+        printed_records: 0,
         clocks: Clocks::default(),
     };
-    run::head(&given.moment, transcript.out)?;
-    let run = play(&given.moment, given.until(arguments.until), &mut transcript)?;
-    let (accounts, shown) = (transcript.accounts, transcript.shown);
-    for name in &arguments.nodes {
-        known(name, &run.world)?;
+    run::print_header(&input.moment, transcript.out)?;
+    let run = play(&input.moment, input.until(args.until), &mut transcript)?;
+    let (counts, printed) = (transcript.counts, transcript.printed_records);
+    for name in &args.nodes {
+        check_name_exists(name, &run.world)?;
     }
     let world = &run.world;
     out.line("")?;
@@ -91,18 +91,18 @@ pub fn main(arguments: &Arguments, out: &mut Out) -> Result<Exit, Failure> {
     }
     run.skipped().iter().try_for_each(|skipped| out.line(skipped))?;
     out.line(format_args!(
-        "ended at {}, {shown} of {} records shown, digest {:016x}",
+        "ended at {}, {printed} of {} records shown, digest {:016x}",
         Micros(world.now().0),
         world.last_record().0,
         run.digest()
     ))?;
-    Ok(run::verdict(&run, &accounts))
+    Ok(run::exit_status_with_counts(&run, &counts))
 }
 
 /// Fails unless a node or group with this name existed at some time in the run.
-fn known(name: &str, world: &World) -> Result<(), Failure> {
-    let ever = (0..).map(|place| world.name(NodeId(place))).take_while(|name| *name != "?");
-    let names = || ever.clone().chain(world.templates().iter().map(|template| &*template.name));
+fn check_name_exists(name: &str, world: &World) -> Result<(), CliError> {
+    let all_names = (0..).map(|index| world.name(NodeId(index))).take_while(|name| *name != "?");
+    let names = || all_names.clone().chain(world.templates().iter().map(|template| &*template.name));
     if names().any(|known| known == name) {
         return Ok(());
     }
@@ -114,35 +114,35 @@ fn known(name: &str, world: &World) -> Result<(), Failure> {
 struct Origin {
     id: RecordId,
     /// The record itself if it is visible, else its nearest visible ancestor, else 0.
-    shown: RecordId,
+    visible: RecordId,
     /// The time of `shown`.
     at: Time,
     /// The hidden start of the causal chain: a timer's name, or [`ON_DISK`].
-    began: &'static str,
+    root_label: &'static str,
 }
 
 struct Transcript<'a> {
-    arguments: &'a Arguments,
-    out: &'a mut Out,
-    accounts: Accounts,
+    args: &'a Args,
+    out: &'a mut Output,
+    counts: MessageCounts,
     /// Sorted by ID.
     origins: VecDeque<Origin>,
     /// The last record of the setup before the first step.
-    last_silent: RecordId,
+    last_setup_record: RecordId,
     /// The last visible record and its visible ancestors at the current time, outermost first.
-    open: Vec<RecordId>,
-    instant: Time,
+    ancestors: Vec<RecordId>,
+    current_time: Time,
     /// The number of scheduled events printed so far.
-    given: usize,
+    printed_triggers: usize,
     /// The number of violations printed so far.
-    broken: usize,
-    shown: u64,
+    printed_violations: usize,
+    printed_records: u64,
     clocks: Clocks,
 }
 
-impl Watcher for Transcript<'_> {
-    fn begin(&mut self, run: &Run) -> Result<(), Failure> {
-        self.last_silent = run.world.last_record();
+impl Observer for Transcript<'_> {
+    fn on_start(&mut self, run: &Run) -> Result<(), CliError> {
+        self.last_setup_record = run.world.last_record();
         let document = run.document();
         let members = document.groups.iter().map(|group| match group.count {
             1 => group.name.clone(),
@@ -152,166 +152,182 @@ impl Watcher for Transcript<'_> {
         self.out.line("")
     }
 
-    fn act(&mut self, words: &str, run: &Run) -> Result<(), Failure> {
-        self.headline(words, run)
+    fn on_action(&mut self, description: &str, run: &Run) -> Result<(), CliError> {
+        self.print_headline(description, run)
     }
 
-    fn step(&mut self, fresh: &[Record], run: &Run) -> Result<(), Failure> {
-        for record in fresh {
-            self.accounts.see(record);
+    fn on_step(&mut self, records: &[Record], run: &Run) -> Result<(), CliError> {
+        for record in records {
+            self.counts.observe(record);
             // The effects of a scheduled event have no cause record, so the event is printed before them.
-            let begins =
-                record.cause == RecordId(0) && !matches!(record.what, What::Timer { .. } | What::Written { .. });
+            let is_spontaneous = record.cause == RecordId(0)
+                && !matches!(record.what, RecordKind::Timer { .. } | RecordKind::Written { .. });
             // An action on a message has the message's send record as its cause.
-            let begins = begins || by_hand(&record.what);
-            if begins && self.given < run.given().len() {
-                self.cues(run)?;
+            let is_spontaneous = is_spontaneous || is_manual_action(&record.what);
+            if is_spontaneous && self.printed_triggers < run.fired_triggers().len() {
+                self.print_triggers(run)?;
             }
-            self.record(record, &run.world)?;
+            self.print_record(record, &run.world)?;
         }
-        self.cues(run)?;
-        for broken in run.violations().iter().skip(self.broken) {
-            self.out.line(format_args!("{:>11}  ✗ {}: {}", broken.at.to_string(), broken.check, broken.told))?;
+        self.print_triggers(run)?;
+        for violation in run.violations().iter().skip(self.printed_violations) {
+            self.out.line(format_args!(
+                "{:>11}  ✗ {}: {}",
+                violation.at.to_string(),
+                violation.check,
+                violation.told
+            ))?;
         }
-        self.broken = run.violations().len();
+        self.printed_violations = run.violations().len();
         Ok(())
     }
 }
 
 impl Transcript<'_> {
-    fn headline(&mut self, words: &str, run: &Run) -> Result<(), Failure> {
-        self.open.clear();
+    fn print_headline(&mut self, description: &str, run: &Run) -> Result<(), CliError> {
+        self.ancestors.clear();
         let now = run.world.now();
-        if now < Time(self.arguments.from.0) {
+        if now < Time(self.args.from.0) {
             return Ok(());
         }
-        self.out.line(format_args!("{:>11}  ── {words}", now.to_string()))
+        self.out.line(format_args!("{:>11}  ── {description}", now.to_string()))
     }
 
-    fn cues(&mut self, run: &Run) -> Result<(), Failure> {
+    fn print_triggers(&mut self, run: &Run) -> Result<(), CliError> {
         let document = run.document().clone();
-        for (place, _) in run.given().iter().skip(self.given) {
-            let Some(cue) = document.cues.get(*place) else { continue };
-            let mut words: Vec<String> =
-                cue.then.iter().map(|act| act.with_standard_names(&document).words()).collect();
-            if !cue.say.is_empty() {
+        for (index, _) in run.fired_triggers().iter().skip(self.printed_triggers) {
+            let Some(trigger) = document.cues.get(*index) else { continue };
+            let mut description: Vec<String> =
+                trigger.then.iter().map(|action| action.with_standard_names(&document).describe()).collect();
+            if !trigger.say.is_empty() {
                 // Keep the caption on one line.
-                words.push(format!("“{}”", cue.say.replace(['\n', '\t'], " ")));
+                description.push(format!("“{}”", trigger.say.replace(['\n', '\t'], " ")));
             }
-            self.headline(&words.join(", "), run)?;
+            self.print_headline(&description.join(", "), run)?;
         }
-        self.given = run.given().len();
+        self.printed_triggers = run.fired_triggers().len();
         Ok(())
     }
 
-    fn record(&mut self, record: &Record, world: &World) -> Result<(), Failure> {
-        let stamp = self.arguments.clocks.then(|| self.clocks.take(record));
+    fn print_record(&mut self, record: &Record, world: &World) -> Result<(), CliError> {
+        let stamp = self.args.clocks.then(|| self.clocks.observe(record));
         let cause = self.origin(record.cause);
-        let show = self.wants(record, world);
-        let began = match (&record.what, cause) {
-            (What::Timer { name }, _) => name,
-            (What::Written { .. }, _) => ON_DISK,
-            (_, Some(cause)) => cause.began,
+        let is_visible = self.matches_filters(record, world);
+        let root_label = match (&record.what, cause) {
+            (RecordKind::Timer { name }, _) => name,
+            (RecordKind::Written { .. }, _) => ON_DISK,
+            (_, Some(cause)) => cause.root_label,
             _ => "",
         };
-        let (shown, at) = match cause {
-            _ if show => (record.id, record.at),
-            Some(cause) => (cause.shown, cause.at),
+        let (visible, at) = match cause {
+            _ if is_visible => (record.id, record.at),
+            Some(cause) => (cause.visible, cause.at),
             None => (RecordId(0), Time::ZERO),
         };
         if self.origins.len() >= MAX_ORIGINS {
             self.origins.pop_front();
         }
-        self.origins.push_back(Origin { id: record.id, shown, at, began });
-        if !show {
+        self.origins.push_back(Origin { id: record.id, visible, at, root_label });
+        if !is_visible {
             return Ok(());
         }
-        if record.at != self.instant {
-            self.instant = record.at;
-            self.open.clear();
+        if record.at != self.current_time {
+            self.current_time = record.at;
+            self.ancestors.clear();
         }
-        let hangs = cause.and_then(|cause| self.open.iter().position(|open| *open == cause.shown));
-        self.open.truncate(hangs.map_or(0, |place| place + 1));
-        let depth = self.open.len().min(MAX_DEPTH);
-        self.open.push(record.id);
+        let parent_depth =
+            cause.and_then(|cause| self.ancestors.iter().position(|ancestor| *ancestor == cause.visible));
+        self.ancestors.truncate(parent_depth.map_or(0, |index| index + 1));
+        let depth = self.ancestors.len().min(MAX_DEPTH);
+        self.ancestors.push(record.id);
         let tail = match cause {
-            _ if hangs.is_some() => String::new(),
-            Some(cause) if cause.shown != RecordId(0) => {
-                format!("  ← #{}, {}", cause.shown.0, span(record.at.since(cause.at)))
+            _ if parent_depth.is_some() => String::new(),
+            Some(cause) if cause.visible != RecordId(0) => {
+                format!("  ← #{}, {}", cause.visible.0, format_duration(record.at.since(cause.at)))
             }
-            Some(cause) if cause.began == ON_DISK => format!("  ← {ON_DISK}"),
-            Some(cause) if !cause.began.is_empty() => format!("  ← timer: {}", cause.began),
-            None if record.cause > self.last_silent => format!("  ← #{}", record.cause.0),
+            Some(cause) if cause.root_label == ON_DISK => format!("  ← {ON_DISK}"),
+            Some(cause) if !cause.root_label.is_empty() => format!("  ← timer: {}", cause.root_label),
+            None if record.cause > self.last_setup_record => format!("  ← #{}", record.cause.0),
             _ => String::new(),
         };
         let times = stamp
             .filter(|_| is_event(&record.what))
-            .map_or(String::new(), |stamp| format!("  L {}, V {}", stamp.lamport, stamp.words(world)));
+            .map_or(String::new(), |stamp| format!("  L {}, V {}", stamp.lamport, stamp.format_vector(world)));
         // Records before `--from` are not printed, but can still be named as causes.
-        if record.at < Time(self.arguments.from.0) {
+        if record.at < Time(self.args.from.0) {
             return Ok(());
         }
-        self.shown += 1;
+        self.printed_records += 1;
         self.out.line(format_args!(
             "{:>11}  {:<7} {:indent$}{}{tail}{times}",
             record.at.to_string(),
             format!("#{}", record.id.0),
             "",
-            sentence(record, world),
+            describe_record(record, world),
             indent = depth * 2,
         ))
     }
 
     fn origin(&self, id: RecordId) -> Option<Origin> {
-        let place = self.origins.binary_search_by_key(&id, |origin| origin.id).ok()?;
-        self.origins.get(place).copied()
+        let index = self.origins.binary_search_by_key(&id, |origin| origin.id).ok()?;
+        self.origins.get(index).copied()
     }
 
-    fn wants(&self, record: &Record, world: &World) -> bool {
-        let asked = self.arguments;
-        let kind = kind_word(&record.what);
-        let kept = if asked.kinds.is_empty() {
-            asked.all || !is_routine(&record.what)
+    fn matches_filters(&self, record: &Record, world: &World) -> bool {
+        let requested = self.args;
+        let kind = kind_name(&record.what);
+        let matches_kind = if requested.kinds.is_empty() {
+            requested.all || !is_routine(&record.what)
         } else {
-            asked.kinds.iter().any(|asked| Vocabulary::Event.released(asked) == kind)
+            requested.kinds.iter().any(|requested| Vocabulary::Event.released(requested) == kind)
         };
-        kept && (asked.nodes.is_empty()
-            || asked.nodes.iter().any(|name| {
-                world.is_called(record.node, name) || other(&record.what).is_some_and(|id| world.is_called(id, name))
-            }))
+        matches_kind
+            && (requested.nodes.is_empty()
+                || requested.nodes.iter().any(|name| {
+                    world.matches_target(record.node, name)
+                        || peer(&record.what).is_some_and(|id| world.matches_target(id, name))
+                }))
     }
 }
 
 /// Returns whether a record is an action on an in-flight message by the user, a scheduled event or a fault plan.
-fn by_hand(what: &What) -> bool {
-    let dropped = matches!(what, What::Lost { why: Why::Dropped, .. });
-    dropped || matches!(what, What::Hurried { .. } | What::Delayed { .. } | What::Duplicated { by_hand: true, .. })
+fn is_manual_action(kind: &RecordKind) -> bool {
+    let dropped = matches!(kind, RecordKind::Lost { why: DropReason::Dropped, .. });
+    dropped
+        || matches!(
+            kind,
+            RecordKind::Hurried { .. } | RecordKind::Delayed { .. } | RecordKind::Duplicated { by_hand: true, .. }
+        )
 }
 
 /// Returns whether a record is so frequent that it is hidden by default.
-fn is_routine(what: &What) -> bool {
-    let beats = |message: &Message| message.form() == Form::Beat;
-    match what {
-        What::Timer { .. } | What::Served { .. } | What::Written { .. } | What::Measure { .. } | What::Wired { .. } => {
-            true
-        }
-        What::Sent { message, .. }
-        | What::Duplicated { message, .. }
-        | What::Arrived { message, .. }
-        | What::Lost { message, .. } => beats(message),
+fn is_routine(kind: &RecordKind) -> bool {
+    let is_heartbeat = |message: &Message| message.form() == MessageRole::Beat;
+    match kind {
+        RecordKind::Timer { .. }
+        | RecordKind::Served { .. }
+        | RecordKind::Written { .. }
+        | RecordKind::Measure { .. }
+        | RecordKind::Wired { .. } => true,
+        RecordKind::Sent { message, .. }
+        | RecordKind::Duplicated { message, .. }
+        | RecordKind::Arrived { message, .. }
+        | RecordKind::Lost { message, .. } => is_heartbeat(message),
         _ => false,
     }
 }
 
 /// Returns the other node that a record involves.
-fn other(what: &What) -> Option<NodeId> {
-    match what {
-        What::Sent { to, .. }
-        | What::Duplicated { to, .. }
-        | What::Hurried { to, .. }
-        | What::Delayed { to, .. }
-        | What::Lost { to, .. } => Some(*to),
-        What::Arrived { from, .. } | What::Served { from, .. } | What::Spoilt { from, .. } => Some(*from),
+fn peer(kind: &RecordKind) -> Option<NodeId> {
+    match kind {
+        RecordKind::Sent { to, .. }
+        | RecordKind::Duplicated { to, .. }
+        | RecordKind::Hurried { to, .. }
+        | RecordKind::Delayed { to, .. }
+        | RecordKind::Lost { to, .. } => Some(*to),
+        RecordKind::Arrived { from, .. } | RecordKind::Served { from, .. } | RecordKind::Spoilt { from, .. } => {
+            Some(*from)
+        }
         other => other.link_to(),
     }
 }

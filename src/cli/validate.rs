@@ -5,17 +5,17 @@
 //! `docs/reports/validation.md`.
 
 mod expect;
-mod measured;
+mod measure;
 
-use super::out::{Failure, Out, table};
-use super::{Exit, pool, sheets};
+use super::output::{CliError, Output, format_table};
+use super::{Exit, pool, suites};
 
-use expect::{Case, Expect, Sheet};
-pub use expect::{put, with};
-use measured::Comparison;
+use expect::{Case, Expectation, Suite};
+pub use expect::{override_fields, override_toml};
+use measure::Comparison;
 
 #[derive(clap::Args)]
-pub struct Arguments {
+pub struct Args {
     /// Expectation files (*.expect.toml), or folders of them
     #[arg(required = true)]
     inputs: Vec<String>,
@@ -33,93 +33,109 @@ pub struct Arguments {
     markdown: bool,
 }
 
-pub fn main(arguments: &Arguments, out: &mut Out) -> Result<Exit, Failure> {
-    let mut sheets = expect::read_all(&arguments.inputs)?;
-    for sheet in &mut sheets {
-        let runs = |case: &Case| arguments.runs.unwrap_or(if arguments.long { case.long } else { case.runs });
-        sheet.cases.iter_mut().for_each(|case| case.runs = runs(case).max(1));
+pub fn main(args: &Args, out: &mut Output) -> Result<Exit, CliError> {
+    let mut suites = expect::read_all(&args.inputs)?;
+    for suite in &mut suites {
+        let runs = |case: &Case| args.runs.unwrap_or(if args.long { case.long_runs } else { case.runs });
+        suite.cases.iter_mut().for_each(|case| case.runs = runs(case).max(1));
     }
-    sheets::keep(&mut sheets, arguments.only.as_deref());
-    let results = run_all(&sheets)?;
-    let mut well = true;
-    for (sheet, results) in sheets.iter().zip(&results) {
-        well &= sheet.cases.iter().zip(results).all(|(case, rows)| holds(case, rows));
+    suites::retain_matching(&mut suites, args.only.as_deref());
+    let results = run_all(&suites)?;
+    let mut passed = true;
+    for (suite, results) in suites.iter().zip(&results) {
+        passed &= suite.cases.iter().zip(results).all(|(case, rows)| passes(case, rows));
     }
-    if arguments.markdown {
-        page(&sheets, &results, out)?
+    if args.markdown {
+        print_markdown(&suites, &results, out)?
     } else {
-        print_results(&sheets, &results, out)?
+        print_results(&suites, &results, out)?
     }
-    Ok(if well { Exit::Success } else { Exit::Broken })
+    Ok(if passed { Exit::Success } else { Exit::Violated })
 }
 
 /// Returns whether a case passes: all values agree or, for a negative control, at least one differs.
-fn holds(case: &Case, rows: &[Comparison]) -> bool {
-    rows.iter().all(|row| row.agrees) != case.faulty
+fn passes(case: &Case, rows: &[Comparison]) -> bool {
+    rows.iter().all(|row| row.agrees) != case.is_negative_control
 }
 
 /// Runs all seeds in parallel, and returns the comparisons by suite and case.
-fn run_all(sheets: &[Sheet]) -> Result<Vec<Vec<Vec<Comparison>>>, Failure> {
-    let jobs: Vec<(usize, usize, u32)> = sheets
+fn run_all(suites: &[Suite]) -> Result<Vec<Vec<Vec<Comparison>>>, CliError> {
+    let jobs: Vec<(usize, usize, u32)> = suites
         .iter()
         .enumerate()
-        .flat_map(|(s, sheet)| {
-            let cases = sheet.cases.iter().enumerate();
+        .flat_map(|(s, suite)| {
+            let cases = suite.cases.iter().enumerate();
             cases.flat_map(move |(c, case)| (1..=case.runs).map(move |seed| (s, c, seed)))
         })
         .collect();
-    let found = pool::each(jobs.len(), |job| {
+    let values = pool::map_parallel(jobs.len(), |job| {
         let (s, c, seed) = jobs[job];
-        let case = &sheets[s].cases[c];
-        measured::run(case, case.seeds + u64::from(seed))
+        let case = &suites[s].cases[c];
+        measure::run(case, case.seed_offset + u64::from(seed))
     });
     // Collect in seed order, so that floating-point sums do not depend on thread scheduling.
-    let mut results: Vec<Vec<Vec<Vec<f64>>>> = sheets.iter().map(|sheet| vec![Vec::new(); sheet.cases.len()]).collect();
-    for ((s, c, seed), found) in jobs.iter().copied().zip(found) {
-        let told = |told: String| {
-            Failure::told(format!("{}, {}, seed {seed}: {told}", sheets[s].stem, sheets[s].cases[c].name))
+    let mut results: Vec<Vec<Vec<Vec<f64>>>> = suites.iter().map(|suite| vec![Vec::new(); suite.cases.len()]).collect();
+    for ((s, c, seed), values) in jobs.iter().copied().zip(values) {
+        let message = |message: String| {
+            CliError::new(format!("{}, {}, seed {seed}: {message}", suites[s].stem, suites[s].cases[c].name))
         };
-        results[s][c].push(found.map_err(told)?);
+        results[s][c].push(values.map_err(message)?);
     }
     let compare = |case: &Case, runs: &Vec<Vec<f64>>| -> Vec<Comparison> {
-        let of = |place: usize| runs.iter().map(|run| run[place]).collect::<Vec<f64>>();
-        case.expect.iter().enumerate().map(|(place, expect)| expect.compare(&of(place))).collect()
+        let samples_of = |index: usize| runs.iter().map(|run| run[index]).collect::<Vec<f64>>();
+        case.expectations
+            .iter()
+            .enumerate()
+            .map(|(index, expectation)| expectation.compare(&samples_of(index)))
+            .collect()
     };
-    let by_case = |(sheet, runs): (&Sheet, &Vec<Vec<Vec<f64>>>)| {
-        sheet.cases.iter().zip(runs).map(|(case, runs)| compare(case, runs)).collect()
+    let by_case = |(suite, runs): (&Suite, &Vec<Vec<Vec<f64>>>)| {
+        suite.cases.iter().zip(runs).map(|(case, runs)| compare(case, runs)).collect()
     };
-    Ok(sheets.iter().zip(&results).map(by_case).collect())
+    Ok(suites.iter().zip(&results).map(by_case).collect())
 }
 
-fn row(case: &Case, expect: &Expect, found: &Comparison) -> Vec<String> {
-    let verdict = match (found.agrees, case.faulty) {
+fn table_row(case: &Case, expectation: &Expectation, comparison: &Comparison) -> Vec<String> {
+    let verdict = match (comparison.agrees, case.is_negative_control) {
         (true, false) => "agrees",
         (false, false) => "DIFFERS",
         (false, true) => "differs as expected",
         (true, true) => "agrees",
     };
-    let what = if case.faulty { format!("negative control: {}", case.name) } else { case.name.clone() };
-    let cells = [what, expect.what.clone(), expect.published(), found.ours(), found.half(), case.runs.to_string()];
+    let label = if case.is_negative_control { format!("negative control: {}", case.name) } else { case.name.clone() };
+    let cells = [
+        label,
+        expectation.what.clone(),
+        expectation.format_published(),
+        comparison.format_mean(),
+        comparison.format_half_width(),
+        case.runs.to_string(),
+    ];
     cells.into_iter().chain([verdict.to_owned()]).collect()
 }
 
-const HEAD: [&str; 7] = ["case", "quantity", "published", "simulated", "±", "runs", "result"];
+const COLUMNS: [&str; 7] = ["case", "quantity", "published", "simulated", "±", "runs", "result"];
 
-fn rows(sheet: &Sheet, results: &[Vec<Comparison>]) -> Vec<Vec<String>> {
-    let cases = sheet.cases.iter().zip(results);
+fn table_rows(suite: &Suite, results: &[Vec<Comparison>]) -> Vec<Vec<String>> {
+    let cases = suite.cases.iter().zip(results);
     cases
-        .flat_map(|(case, found)| case.expect.iter().zip(found).map(|(expect, found)| row(case, expect, found)))
+        .flat_map(|(case, comparison)| {
+            case.expectations
+                .iter()
+                .zip(comparison)
+                .map(|(expectation, comparison)| table_row(case, expectation, comparison))
+        })
         .collect()
 }
 
-fn print_results(sheets: &[Sheet], results: &[Vec<Vec<Comparison>>], out: &mut Out) -> Result<(), Failure> {
-    for (sheet, results) in sheets.iter().zip(results) {
-        out.line(format_args!("{} ({})", sheet.title, sheet.stem))?;
-        let mut lines = vec![HEAD.map(str::to_owned).to_vec()];
-        lines.extend(rows(sheet, results));
-        out.text(&table(&lines))?;
-        for (case, found) in sheet.cases.iter().zip(results) {
-            if case.faulty && !holds(case, found) {
+fn print_results(suites: &[Suite], results: &[Vec<Vec<Comparison>>], out: &mut Output) -> Result<(), CliError> {
+    for (suite, results) in suites.iter().zip(results) {
+        out.line(format_args!("{} ({})", suite.title, suite.stem))?;
+        let mut lines = vec![COLUMNS.map(str::to_owned).to_vec()];
+        lines.extend(table_rows(suite, results));
+        out.text(&format_table(&lines))?;
+        for (case, comparison) in suite.cases.iter().zip(results) {
+            if case.is_negative_control && !passes(case, comparison) {
                 out.line(format_args!(
                     "  the negative control \"{}\" AGREES with every published value, so this comparison cannot fail",
                     case.name
@@ -131,26 +147,30 @@ fn print_results(sheets: &[Sheet], results: &[Vec<Vec<Comparison>>], out: &mut O
     Ok(())
 }
 
-fn page(sheets: &[Sheet], results: &[Vec<Vec<Comparison>>], out: &mut Out) -> Result<(), Failure> {
+fn print_markdown(suites: &[Suite], results: &[Vec<Vec<Comparison>>], out: &mut Output) -> Result<(), CliError> {
     out.text(include_str!("validate/head.md"))?;
-    for (sheet, results) in sheets.iter().zip(results) {
-        out.line(format_args!("\n## {}\n", sheet.title))?;
-        out.line(format_args!("{}\n", sheet.about.trim()))?;
-        let documents =
-            format_args!("Source: {} Scenario: `tests/references/{}.toml`.\n", sheet.source.trim(), sheet.document)
+    for (suite, results) in suites.iter().zip(results) {
+        out.line(format_args!("\n## {}\n", suite.title))?;
+        out.line(format_args!("{}\n", suite.description.trim()))?;
+        let source =
+            format_args!("Source: {} Scenario: `tests/references/{}.toml`.\n", suite.source.trim(), suite.document)
                 .to_string();
-        out.line(documents)?;
+        out.line(source)?;
         let line = |cells: &[String]| format!("| {} |", cells.join(" | "));
-        out.line(line(&HEAD.map(str::to_owned)))?;
+        out.line(line(&COLUMNS.map(str::to_owned)))?;
         out.line("| --- | --- | ---: | ---: | ---: | ---: | --- |")?;
-        for cells in rows(sheet, results) {
+        for cells in table_rows(suite, results) {
             out.line(line(&cells))?;
         }
-        let notes = sheet.cases.iter().flat_map(|case| &case.expect).filter_map(|expect| expect.because.as_ref());
-        let mut told: Vec<&String> = Vec::new();
+        let notes = suite
+            .cases
+            .iter()
+            .flat_map(|case| &case.expectations)
+            .filter_map(|expectation| expectation.because.as_ref());
+        let mut printed: Vec<&String> = Vec::new();
         for note in notes {
-            if !told.contains(&note) {
-                told.push(note);
+            if !printed.contains(&note) {
+                printed.push(note);
                 out.line(format_args!("\n{}", note.trim()))?;
             }
         }

@@ -5,28 +5,28 @@ use std::path::PathBuf;
 
 use crate::model::{Record, World};
 use crate::scenario::Run;
-use crate::sim::{Micros, Purpose, Stream, Time, clock};
+use crate::sim::{Micros, RngPurpose, RngStream, Time, format_time};
 use crate::timeline::{Cursor, Moment, Timeline};
-use crate::trace::export::{Stretch, jsonl};
-use crate::trace::{Log, sentence};
+use crate::trace::export::{ExportInput, jsonl};
+use crate::trace::{Log, describe_record};
 
-use super::out::{Failure, Out};
-use super::play::{Watcher, play};
-use super::{Exit, Which, input};
+use super::output::{CliError, Output};
+use super::play::{Observer, play};
+use super::{Exit, ScenarioArgs, input};
 
 /// The number of steps between rewinds. The interval starts at 1 and doubles, so that short runs rewind too.
-const STRIDE: u64 = 1_000;
+const MAX_REWIND_INTERVAL: u64 = 1_000;
 /// The maximum number of characters shown of a line.
-const MAX_LINE: usize = 300;
+const MAX_LINE_LEN: usize = 300;
 /// The maximum number of records that are compared with a file. Exceeding it is an error.
 const MAX_COMPARED: usize = 500_000;
 
 #[derive(clap::Args)]
-pub struct Arguments {
+pub struct Args {
     #[command(flatten)]
-    which: Which,
+    which: ScenarioArgs,
     /// End time, such as 30s [default: the link's time, or the scenario's duration]
-    #[arg(long, visible_alias = "to", value_name = "TIME", value_parser = input::span)]
+    #[arg(long, visible_alias = "to", value_name = "TIME", value_parser = input::parse_duration)]
     until: Option<Micros>,
     /// Compare with a file that `export --format jsonl` wrote, for example with another build or on another machine
     #[arg(long, value_name = "FILE")]
@@ -36,28 +36,28 @@ pub struct Arguments {
 /// A timeline that follows the straight run step by step, and periodically rewinds.
 struct Replayer {
     timeline: Timeline,
-    rng: Stream,
+    rng: RngStream,
     /// The most recent records of the straight run.
-    straight: Log,
-    next: u64,
+    reference_log: Log,
+    next_rewind: u64,
     compared: u64,
-    returned: u64,
-    differs: Option<String>,
+    rewinds: u64,
+    difference: Option<String>,
 }
 
-impl Watcher for Replayer {
-    fn step(&mut self, fresh: &[Record], run: &Run) -> Result<(), Failure> {
-        if self.differs.is_some() {
+impl Observer for Replayer {
+    fn on_step(&mut self, records: &[Record], run: &Run) -> Result<(), CliError> {
+        if self.difference.is_some() {
             return Ok(());
         }
         while self.timeline.run().steps() < run.steps() && self.timeline.step() {}
-        self.compared += fresh.len() as u64;
+        self.compared += records.len() as u64;
         let log = self.timeline.log();
         let replayed = |record: &Record| log.get(record.id).cloned();
-        self.differs = first_difference(fresh, replayed, &run.world);
-        fresh.iter().for_each(|record| self.straight.push(record.clone()));
-        if self.differs.is_none() && run.steps() >= self.next {
-            self.next += self.next.min(STRIDE);
+        self.difference = first_difference(records, replayed, &run.world);
+        records.iter().for_each(|record| self.reference_log.push(record.clone()));
+        if self.difference.is_none() && run.steps() >= self.next_rewind {
+            self.next_rewind += self.next_rewind.min(MAX_REWIND_INTERVAL);
             self.rewind_and_replay();
             self.compare_replayed(&run.world);
             self.compare_states(run);
@@ -67,33 +67,41 @@ impl Watcher for Replayer {
 }
 
 impl Replayer {
-    fn new(moment: &Moment) -> Result<Replayer, Failure> {
-        let timeline = Timeline::with_acts(moment.document.clone(), moment)?;
-        let rng = Stream::new(moment.seed, Purpose::Faults);
-        Ok(Replayer { timeline, rng, straight: Log::default(), next: 1, compared: 0, returned: 0, differs: None })
+    fn new(moment: &Moment) -> Result<Replayer, CliError> {
+        let timeline = Timeline::from_moment(moment.document.clone(), moment)?;
+        let rng = RngStream::new(moment.seed, RngPurpose::Faults);
+        Ok(Replayer {
+            timeline,
+            rng,
+            reference_log: Log::default(),
+            next_rewind: 1,
+            compared: 0,
+            rewinds: 0,
+            difference: None,
+        })
     }
 
     fn rewind_and_replay(&mut self) {
-        let here = Cursor { at: self.timeline.now(), steps: Some(self.timeline.run().steps()) };
-        let back = Time(self.rng.below(here.at.0 + 1));
-        self.timeline.seek(Cursor { at: back, steps: None });
+        let current = Cursor { at: self.timeline.now(), steps: Some(self.timeline.run().steps()) };
+        let earlier = Time(self.rng.below(current.at.0 + 1));
+        self.timeline.seek(Cursor { at: earlier, steps: None });
         self.timeline.step_back();
-        self.timeline.seek(here);
-        self.returned += 1;
+        self.timeline.seek(current);
+        self.rewinds += 1;
     }
 
     /// Compares the replayed records with the straight run's, as far back as both logs reach.
     fn compare_replayed(&mut self, world: &World) {
         let log = self.timeline.log();
         let Some(first) = log.iter().next() else { return };
-        let straight = self.straight.iter().skip_while(|record| record.id < first.id);
-        self.differs = first_difference(straight, |record| log.get(record.id).cloned(), world);
+        let reference = self.reference_log.iter().skip_while(|record| record.id < first.id);
+        self.difference = first_difference(reference, |record| log.get(record.id).cloned(), world);
     }
 
     fn compare_states(&mut self, run: &Run) {
-        if self.differs.is_none() && self.timeline.run().digest() != run.digest() {
-            let at = clock(run.world.now());
-            self.differs = Some(format!("all records so far are identical, but the states at {at} s differ"));
+        if self.difference.is_none() && self.timeline.run().digest() != run.digest() {
+            let at = format_time(run.world.now());
+            self.difference = Some(format!("all records so far are identical, but the states at {at} s differ"));
         }
     }
 }
@@ -108,83 +116,88 @@ fn first_difference<'a>(
         .into_iter()
         .map(|record| (record, replayed(record)))
         .find(|(record, other)| other.as_ref() != Some(record))?;
-    let told = |record: &Record| format!("{} s {}", clock(record.at), sentence(record, world));
-    let other = other.map_or_else(|| "nothing".to_owned(), |other| told(&other));
-    Some(format!("record {} differs: original run {}; replay {other}", record.id.0, told(record)))
+    let describe_at = |record: &Record| format!("{} s {}", format_time(record.at), describe_record(record, world));
+    let other = other.map_or_else(|| "nothing".to_owned(), |other| describe_at(&other));
+    Some(format!("record {} differs: original run {}; replay {other}", record.id.0, describe_at(record)))
 }
 
-pub fn main(arguments: &Arguments, out: &mut Out) -> Result<Exit, Failure> {
-    let given = arguments.which.find()?;
-    let until = given.until(arguments.until);
-    let differs = match &arguments.against {
+pub fn main(args: &Args, out: &mut Output) -> Result<Exit, CliError> {
+    let input = args.which.load()?;
+    let until = input.until(args.until);
+    let difference = match &args.against {
         Some(path) => {
-            let theirs = std::fs::read_to_string(path)
-                .map_err(|why| Failure::told(format!("{}: cannot be read: {why}", path.display())))?;
-            against(&given.moment, until, &theirs, out)?
+            let expected = std::fs::read_to_string(path)
+                .map_err(|error| CliError::new(format!("{}: cannot be read: {error}", path.display())))?;
+            verify_against_file(&input.moment, until, &expected, out)?
         }
-        None => beside(&given.moment, until, out)?,
+        None => verify_replay(&input.moment, until, out)?,
     };
-    match differs {
+    match difference {
         None => Ok(Exit::Success),
-        Some(told) => {
-            out.text(&format!("{told}\n"))?;
-            Ok(Exit::Broken)
+        Some(message) => {
+            out.text(&format!("{message}\n"))?;
+            Ok(Exit::Violated)
         }
     }
 }
 
-fn beside(moment: &Moment, until: Cursor, out: &mut Out) -> Result<Option<String>, Failure> {
-    let mut beside = Replayer::new(moment)?;
-    let run = play(moment, until, &mut beside)?;
-    beside.timeline.seek(until);
-    beside.compare_states(&run);
-    if beside.differs.is_none() {
-        let (records, steps, times, digest) = (beside.compared, run.steps(), beside.returned, run.digest());
+fn verify_replay(moment: &Moment, until: Cursor, out: &mut Output) -> Result<Option<String>, CliError> {
+    let mut replayer = Replayer::new(moment)?;
+    let run = play(moment, until, &mut replayer)?;
+    replayer.timeline.seek(until);
+    replayer.compare_states(&run);
+    if replayer.difference.is_none() {
+        let (records, steps, rewinds, digest) = (replayer.compared, run.steps(), replayer.rewinds, run.digest());
         out.text(&format!(
-            "identical: {records} records in {steps} steps, with and without {times} rewinds; digest {digest:016x}\n"
+            "identical: {records} records in {steps} steps, with and without {rewinds} rewinds; digest {digest:016x}\n"
         ))?;
     }
-    Ok(beside.differs)
+    Ok(replayer.difference)
 }
 
 /// Keeps every record.
 #[derive(Default)]
-struct All(Vec<Record>);
+struct RecordCollector(Vec<Record>);
 
-impl Watcher for All {
-    fn step(&mut self, fresh: &[Record], _: &Run) -> Result<(), Failure> {
-        if self.0.len() + fresh.len() > MAX_COMPARED {
-            return Err(Failure::told(format!(
+impl Observer for RecordCollector {
+    fn on_step(&mut self, records: &[Record], _: &Run) -> Result<(), CliError> {
+        if self.0.len() + records.len() > MAX_COMPARED {
+            return Err(CliError::new(format!(
                 "the run has more than {MAX_COMPARED} records; shorten it with --until"
             )));
         }
-        self.0.extend_from_slice(fresh);
+        self.0.extend_from_slice(records);
         Ok(())
     }
 }
 
 /// Strips a line's last field, the human-readable text, which another build may word differently.
-fn unworded(line: &str) -> &str {
+fn strip_text(line: &str) -> &str {
     line.rsplit_once(",\"text\":").map_or(line, |(fields, _)| fields)
 }
 
-fn against(moment: &Moment, until: Cursor, theirs: &str, out: &mut Out) -> Result<Option<String>, Failure> {
-    let mut all = All::default();
-    let run = play(moment, until, &mut all)?;
+fn verify_against_file(
+    moment: &Moment,
+    until: Cursor,
+    expected: &str,
+    out: &mut Output,
+) -> Result<Option<String>, CliError> {
+    let mut collector = RecordCollector::default();
+    let run = play(moment, until, &mut collector)?;
     let title = &run.document().title;
-    let ours = jsonl(&Stretch::new(&all.0, &run.world, &run.metrics, title, Time::ZERO));
-    let (mut mine, mut other) = (ours.lines(), theirs.lines());
+    let exported = jsonl(&ExportInput::new(&collector.0, &run.world, &run.metrics, title, Time::ZERO));
+    let (mut ours, mut other) = (exported.lines(), expected.lines());
     for line in 1u64.. {
-        match (mine.next(), other.next()) {
+        match (ours.next(), other.next()) {
             (None, None) => {
                 out.text(&format!("identical: {} lines; digest {:016x}\n", line - 1, run.digest()))?;
                 break;
             }
-            (mine, other) if mine.map(unworded) != other.map(unworded) => {
-                let shown = |line: Option<&str>| {
-                    line.map_or_else(|| "nothing".to_owned(), |line| line.chars().take(MAX_LINE).collect())
+            (ours, other) if ours.map(strip_text) != other.map(strip_text) => {
+                let excerpt = |line: Option<&str>| {
+                    line.map_or_else(|| "nothing".to_owned(), |line| line.chars().take(MAX_LINE_LEN).collect())
                 };
-                return Ok(Some(format!("line {line} differs:\n  run  {}\n  file {}", shown(mine), shown(other))));
+                return Ok(Some(format!("line {line} differs:\n  run  {}\n  file {}", excerpt(ours), excerpt(other))));
             }
             _ => {}
         }
@@ -198,19 +211,21 @@ mod tests {
     use crate::scenario::builtin;
 
     #[test]
-    fn the_first_record_that_differs_is_named() {
+    fn reports_the_first_differing_record() {
         let document = builtin("chat").expect("the scenario exists");
         let mut run = Run::new(std::rc::Rc::new(document), 1).expect("the scenario is valid");
         let mut records: Vec<Record> = Vec::new();
         run.run_until(Time(200_000), &mut records);
-        let place = records.len() / 2;
+        let index = records.len() / 2;
         let mut other = records.clone();
-        other[place].at = Time(other[place].at.0 + 1);
-        let found = |record: &Record| other.iter().find(|other| other.id == record.id).cloned();
-        let told = first_difference(&records, found, &run.world).expect("a record differs");
-        assert!(told.starts_with(&format!("record {} differs: original run", records[place].id.0)), "{told}");
-        assert_eq!(first_difference(&records[..place], found, &run.world), None);
-        let gone = |record: &Record| (record.id != records[3].id).then(|| record.clone());
-        assert!(first_difference(&records, gone, &run.world).is_some_and(|told| told.ends_with("nothing")));
+        other[index].at = Time(other[index].at.0 + 1);
+        let lookup = |record: &Record| other.iter().find(|other| other.id == record.id).cloned();
+        let message = first_difference(&records, lookup, &run.world).expect("a record differs");
+        assert!(message.starts_with(&format!("record {} differs: original run", records[index].id.0)), "{message}");
+        assert_eq!(first_difference(&records[..index], lookup, &run.world), None);
+        let lookup_with_gap = |record: &Record| (record.id != records[3].id).then(|| record.clone());
+        assert!(
+            first_difference(&records, lookup_with_gap, &run.world).is_some_and(|message| message.ends_with("nothing"))
+        );
     }
 }

@@ -1,6 +1,6 @@
 //! Health checks: ping and pong messages, and a timeout-based failure detector.
 
-use crate::model::{Family, Form, Wire};
+use crate::model::{Family, MessageRole, WireMessage};
 use crate::sim::{Micros, Time};
 
 /// A health probe or its response.
@@ -16,7 +16,7 @@ pub enum Message {
     },
 }
 
-impl Wire for Message {
+impl WireMessage for Message {
     const FAMILY: Family = Family::Control;
     fn name(&self) -> &'static str {
         match self {
@@ -24,8 +24,8 @@ impl Wire for Message {
             Message::Pong { .. } => "Pong",
         }
     }
-    fn form(&self) -> Form {
-        Form::Beat
+    fn form(&self) -> MessageRole {
+        MessageRole::Beat
     }
     fn bytes(&self) -> u32 {
         16
@@ -38,22 +38,22 @@ impl Wire for Message {
 
 /// A timeout-based failure detector for one peer.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
-pub struct Detector {
+pub struct FailureDetector {
     /// When the last message from the peer arrived.
     pub heard: Time,
 }
 
-impl Detector {
+impl FailureDetector {
     /// Creates a detector whose timeout starts at `now`.
-    pub fn new(now: Time) -> Detector {
-        Detector { heard: now }
+    pub fn new(now: Time) -> FailureDetector {
+        FailureDetector { heard: now }
     }
     /// Records a message from the peer.
-    pub fn hear(&mut self, now: Time) {
+    pub fn on_heartbeat(&mut self, now: Time) {
         self.heard = now;
     }
-    /// Returns whether the peer has been silent for longer than the timeout `patience`.
-    pub fn suspects(&self, now: Time, patience: Micros) -> bool {
-        now.since(self.heard) > patience
+    /// Returns whether the peer has been silent for longer than the timeout `timeout`.
+    pub fn suspects(&self, now: Time, timeout: Micros) -> bool {
+        now.since(self.heard) > timeout
     }
 }

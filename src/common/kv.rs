@@ -6,7 +6,7 @@
 //! lets a history record the operation as failed. A retry reuses the number, so that a store that has already applied
 //! the request can return its result.
 
-use crate::model::{Family, Form, Wire};
+use crate::model::{Family, MessageRole, WireMessage};
 use crate::sim::NodeId;
 
 /// An operation on one key.
@@ -59,7 +59,7 @@ pub enum Message {
     },
 }
 
-impl Wire for Message {
+impl WireMessage for Message {
     const FAMILY: Family = Family::Storage;
     fn name(&self) -> &'static str {
         match self {
@@ -74,12 +74,12 @@ impl Wire for Message {
             Message::Copy { .. } => "Copy",
         }
     }
-    fn form(&self) -> Form {
+    fn form(&self) -> MessageRole {
         match self {
-            Message::Ask { .. } => Form::Request,
-            Message::Done { .. } => Form::Accept,
-            Message::Differs { .. } | Message::Elsewhere { .. } | Message::Unable { .. } => Form::Refuse,
-            Message::Copy { .. } => Form::Beat,
+            Message::Ask { .. } => MessageRole::Request,
+            Message::Done { .. } => MessageRole::Accept,
+            Message::Differs { .. } | Message::Elsewhere { .. } | Message::Unable { .. } => MessageRole::Refuse,
+            Message::Copy { .. } => MessageRole::Beat,
         }
     }
     fn bytes(&self) -> u32 {
@@ -93,7 +93,7 @@ impl Wire for Message {
                 match op {
                     Op::Read => {}
                     Op::Write(value) => fields.push(("value", value.to_string())),
-                    Op::Add(by) => fields.push(("by", by.to_string())),
+                    Op::Add(amount) => fields.push(("by", amount.to_string())),
                     Op::Cas(from, to) => fields.extend([("from", from.to_string()), ("to", to.to_string())]),
                 }
                 fields
@@ -102,7 +102,7 @@ impl Wire for Message {
             | Message::Differs { .. }
             | Message::Elsewhere { ask: None, .. }
             | Message::Unable { perhaps: false, .. } => Vec::new(),
-            Message::Elsewhere { ask: Some(ask), .. } => vec![("ask", ask.to_string())],
+            Message::Elsewhere { ask: Some(server), .. } => vec![("ask", server.to_string())],
             Message::Unable { .. } => vec![("perhaps", "done".to_owned())],
             Message::Done { value, .. } => vec![("value", text(value))],
             Message::Copy { key, value, version } => {

@@ -4,22 +4,22 @@
 //! Nothing here names a particular system.
 
 pub mod backoff;
-pub mod board;
-pub mod bucket;
-pub mod calls;
-pub(crate) mod checking;
-pub mod choosing;
+pub mod balancing;
+pub mod chat_log;
+pub mod chat_store;
+pub(crate) mod check_support;
+mod component;
 pub mod health;
-pub mod history;
-mod hosting;
 pub mod kv;
 pub(crate) mod panels;
 pub mod post;
 pub mod rendezvous;
 pub mod request;
 pub mod ring;
+pub mod rpc;
 pub mod state_machine;
 #[cfg(test)]
 pub(crate) mod testing;
+pub mod token_bucket;
 
-pub(crate) use hosting::{FOUNDING, not_understood, store_machine};
+pub(crate) use component::{BOOTSTRAP_DEADLINE, log_unexpected_message, store_machine};

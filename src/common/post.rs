@@ -5,53 +5,53 @@ use std::hash::{Hash, Hasher};
 use std::ops::Deref;
 use std::rc::Rc;
 
-use crate::sim::{Item, NodeId, Time};
+use crate::sim::{ItemId, NodeId, Time};
 
 /// The maximum number of posts in one response to a fetch.
-pub const PAGE: usize = 32;
+pub const MAX_PAGE_LEN: usize = 32;
 /// The number of recent messages shown to a user who has just joined.
-pub const WELCOME: u64 = 8;
+pub const JOIN_BACKLOG: u64 = 8;
 
 /// A message's text: a reference to a static string, or a corrupted copy of one.
 #[derive(Clone)]
-pub enum Text {
+pub enum PostText {
     /// The original text.
     Written(&'static &'static str),
     /// Text corrupted by a faulty node.
     Spoilt(Rc<String>),
 }
 
-impl Deref for Text {
+impl Deref for PostText {
     type Target = str;
     fn deref(&self) -> &str {
         match self {
-            Text::Written(text) => text,
-            Text::Spoilt(text) => text,
+            PostText::Written(text) => text,
+            PostText::Spoilt(text) => text,
         }
     }
 }
 
-impl PartialEq for Text {
-    fn eq(&self, other: &Text) -> bool {
+impl PartialEq for PostText {
+    fn eq(&self, other: &PostText) -> bool {
         **self == **other
     }
 }
 
-impl Eq for Text {}
+impl Eq for PostText {}
 
-impl Hash for Text {
+impl Hash for PostText {
     fn hash<H: Hasher>(&self, state: &mut H) {
         (**self).hash(state);
     }
 }
 
-impl fmt::Display for Text {
+impl fmt::Display for PostText {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         f.write_str(self)
     }
 }
 
-impl fmt::Debug for Text {
+impl fmt::Debug for PostText {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         fmt::Debug::fmt(&**self, f)
     }
@@ -61,8 +61,8 @@ impl fmt::Debug for Text {
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub struct Post {
     /// The ID, which is the same in every retry; see [`item`].
-    pub item: Item,
-    pub text: Text,
+    pub item: ItemId,
+    pub text: PostText,
     /// When it was written, by its author's clock.
     pub written: Time,
 }
@@ -72,43 +72,44 @@ impl Post {
         author(self.item)
     }
     /// Corrupts one letter of the text. Returns `false` if the text is empty.
-    pub(crate) fn spoil(&mut self, luck: u64) -> bool {
+    pub(crate) fn corrupt(&mut self, entropy: u64) -> bool {
         let count = self.text.chars().count() as u64;
-        let place = luck.checked_rem(count);
+        let target = entropy.checked_rem(count);
         // Pick a letter that differs from the current one.
-        let other = |letter: char| match char::from(b'a' + (luck >> 32) as u8 % 25) {
+        let other = |letter: char| match char::from(b'a' + (entropy >> 32) as u8 % 25) {
             same if same == letter => 'z',
             other => other,
         };
         let letters = self.text.chars().enumerate();
-        let spoilt = letters.map(|(at, letter)| if Some(at as u64) == place { other(letter) } else { letter });
-        self.text = Text::Spoilt(Rc::new(spoilt.collect()));
-        place.is_some()
+        let corrupted =
+            letters.map(|(index, letter)| if Some(index as u64) == target { other(letter) } else { letter });
+        self.text = PostText::Spoilt(Rc::new(corrupted.collect()));
+        target.is_some()
     }
-    /// Formats the post for display: `#7.14 “see you at 8”`.
+    /// Formats the post for display: `#7.14 “see you sent_at 8”`.
     pub fn quoted(&self) -> String {
         format!("{} “{}”", label(self.item), self.text)
     }
 }
 
-/// Returns the ID of `author`'s message number `count`.
-pub fn item(author: NodeId, count: u64) -> Item {
-    u64::from(author.0) << 32 | count & 0xffff_ffff
+/// Returns the ID of `author`'s message number `seq`.
+pub fn item(author: NodeId, seq: u64) -> ItemId {
+    u64::from(author.0) << 32 | seq & 0xffff_ffff
 }
 
 /// Returns the author encoded in a message ID.
-pub fn author(item: Item) -> NodeId {
+pub fn author(item: ItemId) -> NodeId {
     NodeId((item >> 32) as u32)
 }
 
 /// Returns the per-author number encoded in a message ID, from 1.
-pub fn count(item: Item) -> u64 {
+pub fn author_seq(item: ItemId) -> u64 {
     item & 0xffff_ffff
 }
 
 /// Formats a message ID as `#author.number`.
-pub fn label(item: Item) -> String {
-    format!("#{}.{}", author(item).0, count(item))
+pub fn label(item: ItemId) -> String {
+    format!("#{}.{}", author(item).0, author_seq(item))
 }
 
 /// Part of a conversation, in order.
@@ -126,11 +127,11 @@ pub struct Page {
 
 impl Page {
     pub(crate) fn fields(&self) -> Vec<(&'static str, String)> {
-        let places = match self.posts.len() as u64 {
+        let range = match self.posts.len() as u64 {
             0 => "none".to_owned(),
             count => format!("{}–{}", self.after + 1, self.after + count),
         };
-        vec![("places", places), ("last", self.last.to_string())]
+        vec![("places", range), ("last", self.last.to_string())]
     }
     pub(crate) fn bytes(&self) -> u32 {
         40 + self.posts.iter().map(|post| 24 + post.text.len() as u32).sum::<u32>()

@@ -27,7 +27,7 @@ mod tests {
     }
 
     #[test]
-    fn when_a_node_goes_only_its_keys_move() {
+    fn only_the_keys_of_a_changed_node_move() {
         for key in 0..2000 {
             let before = owner(key, nodes(&[1, 2, 3, 4])).unwrap();
             let after = owner(key, nodes(&[1, 2, 4])).unwrap();

@@ -3,24 +3,24 @@
 //! Each attempt has its own number, so a caller can recognize a response that arrives after a timeout or a retry. A
 //! server still processes an abandoned request, unless the request has a deadline or the caller cancels it.
 
-use crate::model::{Family, Form, Wire};
-use crate::sim::{Later, Micros, Time};
+use crate::model::{Family, MessageRole, WireMessage};
+use crate::sim::{Micros, SkipIfDefault, Time};
 
 /// A request's metadata, which servers propagate to downstream calls.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Hash)]
-pub struct About {
+pub struct RequestMeta {
     /// The key for hash-based routing.
     pub key: u64,
     /// The priority class; 0 is served first.
     pub class: u32,
     /// The deadline, on the clock of the caller that set it.
-    pub deadline: Later<Option<Time>>,
+    pub deadline: SkipIfDefault<Option<Time>>,
     /// A service time that overrides the server's own.
-    pub work: Later<Option<Micros>>,
+    pub work: SkipIfDefault<Option<Micros>>,
     /// Whether this is a tied request, so that the server sends [`Message::Begun`] when it starts.
-    pub tied: Later<bool>,
+    pub tied: SkipIfDefault<bool>,
     /// Whether it changes data, so that neither a cache nor a read replica can serve it.
-    pub write: Later<bool>,
+    pub write: SkipIfDefault<bool>,
 }
 
 /// A message between a caller and a server.
@@ -29,7 +29,7 @@ pub enum Message {
     Request {
         /// The attempt's ID, unique per caller.
         attempt: u64,
-        about: About,
+        about: RequestMeta,
     },
     /// The request succeeded.
     Response { attempt: u64 },
@@ -56,7 +56,7 @@ pub enum Message {
     },
 }
 
-impl Wire for Message {
+impl WireMessage for Message {
     const FAMILY: Family = Family::Work;
     fn name(&self) -> &'static str {
         match self {
@@ -70,26 +70,26 @@ impl Wire for Message {
             Message::Store { .. } => "Store",
         }
     }
-    fn form(&self) -> Form {
+    fn form(&self) -> MessageRole {
         match self {
-            Message::Request { .. } | Message::Cancel { .. } => Form::Request,
-            Message::Response { .. } | Message::Miss { .. } => Form::Accept,
-            Message::Refused { .. } => Form::Refuse,
-            Message::Begun { .. } | Message::Weight { .. } | Message::Store { .. } => Form::Beat,
+            Message::Request { .. } | Message::Cancel { .. } => MessageRole::Request,
+            Message::Response { .. } | Message::Miss { .. } => MessageRole::Accept,
+            Message::Refused { .. } => MessageRole::Refuse,
+            Message::Begun { .. } | Message::Weight { .. } | Message::Store { .. } => MessageRole::Beat,
         }
     }
     fn class(&self) -> u32 {
-        if let Message::Request { about, .. } = self { about.class } else { 0 }
+        if let Message::Request { about: meta, .. } = self { meta.class } else { 0 }
     }
     fn number(&self) -> Option<u64> {
         if let Message::Request { attempt, .. } = self { Some(*attempt) } else { None }
     }
     fn heralded(&self) -> bool {
-        matches!(self, Message::Request { about, .. } if about.tied.0)
+        matches!(self, Message::Request { about: meta, .. } if meta.tied.0)
     }
     fn fields(&self) -> Vec<(&'static str, String)> {
         match self {
-            Message::Request { attempt, about: About { key, class, deadline, work, tied, write } } => {
+            Message::Request { attempt, about: RequestMeta { key, class, deadline, work, tied, write } } => {
                 let mut fields = vec![("number", attempt.to_string()), ("key", key.to_string())];
                 if *class > 0 {
                     fields.push(("class", class.to_string()));

@@ -1,14 +1,14 @@
 //! The state machine that Raft, Paxos, PBFT and chain replication replicate, and its commands.
 //!
-//! A protocol needs only to compare and hash commands and to call [`Machine::apply`]. To add a state machine, add a
+//! A protocol needs only to compare and hash commands and to call [`StateMachine::apply`]. To add a state machine, add a
 //! variant to [`Command`] and a match arm to that method.
 
 use std::hash::{Hash, Hasher};
 use std::rc::Rc;
 
-use crate::common::board::{Asked, Board, Placed};
+use crate::common::chat_store::{AppendRequest, AppendResult, ChatStore};
 use crate::common::kv::{self, Op};
-use crate::sim::{COUNTS, Item, NodeId, Scale, Table, apart};
+use crate::sim::{ItemId, MemoryUsage, NodeId, RC_HEADER_BYTES, SortedMap, hash_shared};
 
 /// The maximum number of keys. Writes to further keys are discarded.
 pub const MAX_KEYS: usize = 65_536;
@@ -39,7 +39,7 @@ pub enum Command {
         op: Op,
     },
     /// A chat message to append to a conversation.
-    Post(Asked),
+    Post(AppendRequest),
 }
 
 impl Command {
@@ -51,17 +51,17 @@ impl Command {
             Command::Ask { key, op: Op::Read, .. } => format!("{key}?"),
             Command::Ask { key, op: Op::Write(value), .. } => format!("{key}:={value}"),
             Command::Ask { key, op: Op::Cas(from, to), .. } => tr!("{key}: {from}→{to}"),
-            Command::Ask { key, op: Op::Add(by), .. } => format!("{key}+={by}"),
-            Command::Post(Asked { post, .. }) => format!("“{}”", post.text),
+            Command::Ask { key, op: Op::Add(amount), .. } => format!("{key}+={amount}"),
+            Command::Post(AppendRequest { post, .. }) => format!("“{}”", post.text),
         }
     }
     /// Returns the size on the wire in bytes, excluding the fixed size of an entry.
     pub fn bytes(&self) -> u32 {
-        if let Command::Post(Asked { post, .. }) = self { post.text.len() as u32 } else { 0 }
+        if let Command::Post(AppendRequest { post, .. }) = self { post.text.len() as u32 } else { 0 }
     }
     /// Whether it has a copy of a message.
-    pub fn carries(&self, item: Item) -> bool {
-        matches!(self, Command::Post(Asked { post, .. }) if post.item == item)
+    pub fn carries(&self, item: ItemId) -> bool {
+        matches!(self, Command::Post(AppendRequest { post, .. }) if post.item == item)
     }
 }
 
@@ -71,24 +71,24 @@ pub enum Effect {
     /// A response to a client.
     Answer(NodeId, kv::Message),
     /// A chat message was appended.
-    Placed(Placed),
+    Placed(AppendResult),
 }
 
 /// The result of a key-value operation.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
-pub enum Came {
+pub enum OpResult {
     /// Success, with the value read, if any.
     Done(Option<u64>),
     /// The compare-and-set did not match.
     Differs,
 }
 
-impl Came {
+impl OpResult {
     /// Converts the result to a response to request `number`.
-    pub fn answer(self, number: u64) -> kv::Message {
+    pub fn to_response(self, number: u64) -> kv::Message {
         match self {
-            Came::Done(value) => kv::Message::Done { number, value },
-            Came::Differs => kv::Message::Differs { number },
+            OpResult::Done(value) => kv::Message::Done { number, value },
+            OpResult::Differs => kv::Message::Differs { number },
         }
     }
 }
@@ -96,73 +96,73 @@ impl Came {
 /// The state machine: a key-value map, each client's last result (thesis §6.3), and the chat history, which does its
 /// own deduplication.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
-pub struct Machine {
-    values: Table<u32, u64>,
-    sessions: Table<NodeId, (u64, Came)>,
-    board: Board,
+pub struct StateMachine {
+    values: SortedMap<u32, u64>,
+    sessions: SortedMap<NodeId, (u64, OpResult)>,
+    chat: ChatStore,
 }
 
-impl Hash for Machine {
+impl Hash for StateMachine {
     fn hash<H: Hasher>(&self, state: &mut H) {
-        apart(state, |state| (&self.values, &self.sessions, &self.board).hash(state));
+        hash_shared(state, |state| (&self.values, &self.sessions, &self.chat).hash(state));
     }
 }
 
-impl Machine {
-    /// Adds the memory use of a shared machine to `scale`.
-    pub fn weigh(self: &Rc<Machine>, scale: &mut Scale) {
-        let bytes = COUNTS + size_of::<Machine>() + self.values.bytes() + self.sessions.bytes();
-        scale.shared(Rc::as_ptr(self).addr(), bytes);
-        self.board.weigh(scale);
+impl StateMachine {
+    /// Adds the memory use of a shared machine to `usage`.
+    pub fn add_memory_usage(self: &Rc<StateMachine>, usage: &mut MemoryUsage) {
+        let bytes = RC_HEADER_BYTES + size_of::<StateMachine>() + self.values.bytes() + self.sessions.bytes();
+        usage.add_shared(Rc::as_ptr(self).addr(), bytes);
+        self.chat.add_memory_usage(usage);
     }
     /// Applies a command at most once, even if it is retried, and returns the responses to send.
     pub fn apply(&mut self, command: &Command) -> Vec<Effect> {
         match command {
             Command::Noop | Command::Configuration(_) => Vec::new(),
             Command::Ask { client, number, key, op } => {
-                let answer = self.operate(*client, *number, *key, *op);
-                answer.map(|(client, message)| Effect::Answer(client, message)).into_iter().collect()
+                let response = self.apply_op(*client, *number, *key, *op);
+                response.map(|(client, message)| Effect::Answer(client, message)).into_iter().collect()
             }
-            Command::Post(asked) => self.board.append(asked.clone()).into_iter().map(Effect::Placed).collect(),
+            Command::Post(request) => self.chat.append(request.clone()).into_iter().map(Effect::Placed).collect(),
         }
     }
 
     #[cold]
-    fn operate(&mut self, client: NodeId, number: u64, key: u32, op: Op) -> Option<(NodeId, kv::Message)> {
+    fn apply_op(&mut self, client: NodeId, number: u64, key: u32, op: Op) -> Option<(NodeId, kv::Message)> {
         match self.sessions.get(&client) {
-            Some((last, came)) if *last == number => return Some((client, came.answer(number))),
+            Some((last, result)) if *last == number => return Some((client, result.to_response(number))),
             // The client has moved on to a later request and needs no response.
             Some((last, _)) if *last > number => return None,
             _ => {}
         }
         let old = self.read(key);
-        let (put, came) = match op {
-            Op::Read => (None, Came::Done(old)),
-            Op::Write(value) => (Some(value), Came::Done(None)),
-            Op::Cas(from, to) if old == Some(from) => (Some(to), Came::Done(None)),
-            Op::Cas(..) => (None, Came::Differs),
-            Op::Add(by) => (Some(old.unwrap_or(0).saturating_add(by)), Came::Done(None)),
+        let (new_value, result) = match op {
+            Op::Read => (None, OpResult::Done(old)),
+            Op::Write(value) => (Some(value), OpResult::Done(None)),
+            Op::Cas(from, to) if old == Some(from) => (Some(to), OpResult::Done(None)),
+            Op::Cas(..) => (None, OpResult::Differs),
+            Op::Add(amount) => (Some(old.unwrap_or(0).saturating_add(amount)), OpResult::Done(None)),
         };
-        if let Some(value) = put
+        if let Some(value) = new_value
             && (self.values.len() < MAX_KEYS || self.values.contains_key(&key))
         {
             self.values.insert(key, value);
         }
         if self.sessions.len() < MAX_SESSIONS || self.sessions.contains_key(&client) {
-            self.sessions.insert(client, (number, came));
+            self.sessions.insert(client, (number, result));
         }
-        Some((client, came.answer(number)))
+        Some((client, result.to_response(number)))
     }
     pub fn read(&self, key: u32) -> Option<u64> {
         self.values.get(&key).copied()
     }
     /// Returns the number and result of a client's last command.
-    pub fn session(&self, client: NodeId) -> Option<(u64, Came)> {
+    pub fn session(&self, client: NodeId) -> Option<(u64, OpResult)> {
         self.sessions.get(&client).copied()
     }
     /// Returns the chat history.
-    pub fn board(&self) -> &Board {
-        &self.board
+    pub fn board(&self) -> &ChatStore {
+        &self.chat
     }
     /// Returns the number of keys.
     pub fn keys(&self) -> usize {
@@ -170,6 +170,6 @@ impl Machine {
     }
     /// Returns the approximate size of a snapshot on the wire, in bytes.
     pub fn bytes(&self) -> u32 {
-        ((12 * self.values.len() + 24 * self.sessions.len()) as u32).saturating_add(self.board.bytes())
+        ((12 * self.values.len() + 24 * self.sessions.len()) as u32).saturating_add(self.chat.bytes())
     }
 }

@@ -1,9 +1,9 @@
 //! A mock port that records what a protocol does, for unit tests.
 
-use crate::sim::{Micros, NodeId, Port, Purpose, Stream, Time};
+use crate::sim::{Micros, NodeId, Port, RngPurpose, RngStream, Time};
 
 /// A mock [`Port`].
-pub struct Desk<M, T, W> {
+pub struct MockPort<M, T, W> {
     pub id: NodeId,
     /// The host's clock.
     pub now: Time,
@@ -15,32 +15,32 @@ pub struct Desk<M, T, W> {
     pub writes: Vec<(W, Option<T>)>,
     /// The logged lines.
     pub notes: Vec<String>,
-    luck: Stream,
+    rng: RngStream,
 }
 
-impl<M, T, W> Desk<M, T, W> {
-    pub fn new(id: u32) -> Desk<M, T, W> {
-        Desk::with_luck(id, Stream::new(1, Purpose::Node(id)))
+impl<M, T, W> MockPort<M, T, W> {
+    pub fn new(id: u32) -> MockPort<M, T, W> {
+        MockPort::with_rng(id, RngStream::new(1, RngPurpose::Node(id)))
     }
     /// Creates a mock port with the given random stream.
-    pub fn with_luck(id: u32, luck: Stream) -> Desk<M, T, W> {
-        Desk {
+    pub fn with_rng(id: u32, rng: RngStream) -> MockPort<M, T, W> {
+        MockPort {
             id: NodeId(id),
             now: Time::ZERO,
             sent: Vec::new(),
             timers: Vec::new(),
             writes: Vec::new(),
             notes: Vec::new(),
-            luck,
+            rng,
         }
     }
     /// Returns and clears the sent messages.
-    pub fn sent(&mut self) -> Vec<(NodeId, M)> {
+    pub fn take_sent(&mut self) -> Vec<(NodeId, M)> {
         std::mem::take(&mut self.sent)
     }
 }
 
-impl<M, T: PartialEq, W> Port for Desk<M, T, W> {
+impl<M, T: PartialEq, W> Port for MockPort<M, T, W> {
     type Message = M;
     type Timer = T;
     type Write = W;
@@ -50,18 +50,18 @@ impl<M, T: PartialEq, W> Port for Desk<M, T, W> {
     fn now(&self) -> Time {
         self.now
     }
-    fn rng(&mut self) -> &mut Stream {
-        &mut self.luck
+    fn rng(&mut self) -> &mut RngStream {
+        &mut self.rng
     }
     fn send(&mut self, to: NodeId, message: M) {
         self.sent.push((to, message));
     }
-    fn set(&mut self, timer: T, span: Micros) {
+    fn set(&mut self, timer: T, duration: Micros) {
         self.cancel(&timer);
-        self.timers.push((timer, self.now + span));
+        self.timers.push((timer, self.now + duration));
     }
     fn cancel(&mut self, timer: &T) {
-        self.timers.retain(|(set, _)| set != timer);
+        self.timers.retain(|(pending, _)| pending != timer);
     }
     fn persist(&mut self, write: W, done: Option<T>) {
         self.writes.push((write, done));

@@ -1,13 +1,13 @@
 //! The edits that the canvas makes to an architecture, and the short forms for a selected component or arrow.
 
-use crate::model::{Kind, kind};
+use crate::model::{KindInfo, kind};
 use crate::scenario::schema::Schema;
-use crate::scenario::{Tree, wrong_name};
+use crate::scenario::{Tree, name_error};
 use crate::systems::traffic::{has_call_settings, why_cannot_call};
 
-use super::names::{Known, groups};
 use super::palette::Preset;
-use super::{Editor, Holds, Page, Row, place, together};
+use super::references::{RunNames, draft_groups};
+use super::{Control, Editor, FormRow, Page, are_compatible, path};
 
 /// A group's center on the canvas, as [`Group::position`](crate::scenario::Group::position).
 pub type Position = (f64, f64);
@@ -51,7 +51,7 @@ pub const OBJECTIVES: &[Objective] = &[
 ];
 
 /// The charts of a scenario that has none when its first clients are added.
-const CHARTS: &str = r#"[
+const DEFAULT_CHARTS: &str = r#"[
     {"title":"Requests","lines":[{"measure":"arrivals","stat":"rate","name":"offered"},
         {"measure":"retries","stat":"rate"},{"measure":"throughput","stat":"rate"},
         {"measure":"sojourn","stat":"rate","name":"goodput"}]},
@@ -61,8 +61,8 @@ const CHARTS: &str = r#"[
         {"measure":"inbox full","stat":"rate","name":"queue full"},{"measure":"receiver down","stat":"rate"}]}]"#;
 
 /// The distances between groups that are placed next to each other.
-const COLUMN: f64 = 190.0;
-const ROW: f64 = 130.0;
+const COLUMN_SPACING: f64 = 190.0;
+const ROW_SPACING: f64 = 130.0;
 
 /// The settings of an arrow that are shown first, with their labels.
 const ARROW_SETTINGS: [(&str, &str); 7] = [
@@ -83,20 +83,20 @@ fn text(text: &str) -> Tree {
     Tree::Text(text.to_owned())
 }
 
-fn items<'t>(tree: &'t Tree, at: &str) -> &'t [Tree] {
-    if let Some(Tree::List(items)) = place::get(tree, at) { items } else { &[] }
+fn items<'t>(tree: &'t Tree, path: &str) -> &'t [Tree] {
+    if let Some(Tree::List(items)) = path::get(tree, path) { items } else { &[] }
 }
 
 fn group_index(tree: &Tree, name: &str) -> Option<usize> {
-    items(tree, "groups").iter().position(|group| place::text(group, "name") == name)
+    items(tree, "groups").iter().position(|group| path::text(group, "name") == name)
 }
 
-fn kind_of(tree: &Tree, name: &str) -> Option<&'static Kind> {
-    kind(place::text(&items(tree, "groups")[group_index(tree, name)?], "kind"))
+fn kind_of(tree: &Tree, name: &str) -> Option<&'static KindInfo> {
+    kind(path::text(&items(tree, "groups")[group_index(tree, name)?], "kind"))
 }
 
 fn ends(link: &Tree) -> (&str, &str) {
-    (place::text(link, "between[0]"), place::text(link, "between[1]"))
+    (path::text(link, "between[0]"), path::text(link, "between[1]"))
 }
 
 fn link_index(tree: &Tree, a: &str, b: &str) -> Option<usize> {
@@ -104,17 +104,17 @@ fn link_index(tree: &Tree, a: &str, b: &str) -> Option<usize> {
 }
 
 fn is_call(link: &Tree) -> bool {
-    place::get(link, "call").is_some()
+    path::get(link, "call").is_some()
 }
 
 fn position_of(group: &Tree) -> Option<Position> {
-    crate::scenario::schema::read(place::get(group, "position")?).ok()
+    crate::scenario::schema::read(path::get(group, "position")?).ok()
 }
 
 fn set_positions(tree: &mut Tree, positions: &[(String, Position)]) {
     for (name, (x, y)) in positions {
         if let Some(index) = group_index(tree, name) {
-            place::put(tree, &format!("groups[{index}].position"), (x.round(), y.round()).to_tree());
+            path::set(tree, &format!("groups[{index}].position"), (x.round(), y.round()).to_tree());
         }
     }
 }
@@ -123,67 +123,71 @@ fn set_positions(tree: &mut Tree, positions: &[(String, Position)]) {
 fn free_position(tree: &Tree, neighbor: Option<&str>, step: f64) -> Option<Position> {
     let taken: Vec<Position> = items(tree, "groups").iter().filter_map(position_of).collect();
     let last = taken.iter().copied().max_by(|a, b| (a.0 * step).total_cmp(&(b.0 * step)))?;
-    let beside = neighbor.and_then(|name| position_of(&items(tree, "groups")[group_index(tree, name)?]));
-    let (x, y) = beside.unwrap_or(last);
+    let neighbor_position = neighbor.and_then(|name| position_of(&items(tree, "groups")[group_index(tree, name)?]));
+    let (x, y) = neighbor_position.unwrap_or(last);
     let rows = (0..).flat_map(|row| [f64::from(row), -f64::from(row + 1)]);
-    let is_free = |at: &Position| taken.iter().all(|(x, y)| (x - at.0).abs() > COLUMN / 2.0 || (y - at.1).abs() >= ROW);
-    rows.map(|row| (x + step, y + row * ROW)).find(is_free)
+    let is_free = |candidate: &Position| {
+        taken
+            .iter()
+            .all(|(x, y)| (x - candidate.0).abs() > COLUMN_SPACING / 2.0 || (y - candidate.1).abs() >= ROW_SPACING)
+    };
+    rows.map(|row| (x + step, y + row * ROW_SPACING)).find(is_free)
 }
 
 /// Adds an arrow, or turns the link between two groups into one.
 fn add_call(tree: &mut Tree, from: &str, to: &str) {
     let (Some(caller), Some(callee)) = (kind_of(tree, from), kind_of(tree, to)) else { return };
-    let has_writes = items(tree, "groups").iter().any(|group| place::get(group, "config.write_fraction").is_some());
+    let has_writes = items(tree, "groups").iter().any(|group| path::get(group, "config.write_fraction").is_some());
     let mut call = parse(r#"{"timeout":"500ms","retries":0,"backoff":"full"}"#);
     match callee.name {
         _ if !has_call_settings(caller) => call = parse("{}"),
-        "cache" => place::put(&mut call, "timeout", text("1s")),
-        "sql-database" => place::put(&mut call, "requests", text("cache-misses")),
-        "queue" if has_writes => place::put(&mut call, "requests", text("writes")),
-        _ => place::put(&mut call, "timeout", text("1s")),
+        "cache" => path::set(&mut call, "timeout", text("1s")),
+        "sql-database" => path::set(&mut call, "requests", text("cache-misses")),
+        "queue" if has_writes => path::set(&mut call, "requests", text("writes")),
+        _ => path::set(&mut call, "timeout", text("1s")),
     }
     let index = link_index(tree, from, to).unwrap_or_else(|| {
-        place::push(tree, "links", parse(r#"{"between":[],"delay":{"constant":"5ms"}}"#));
+        path::push(tree, "links", parse(r#"{"between":[],"delay":{"constant":"5ms"}}"#));
         items(tree, "links").len() - 1
     });
-    place::put(tree, &format!("links[{index}].between"), Tree::List(vec![text(from), text(to)]));
-    place::put(tree, &format!("links[{index}].call"), call);
+    path::set(tree, &format!("links[{index}].between"), Tree::List(vec![text(from), text(to)]));
+    path::set(tree, &format!("links[{index}].call"), call);
 }
 
 /// Removes the row at a path from a form.
-fn take_row(rows: &mut Vec<Row>, at: &str) -> Option<Row> {
-    if let Some(index) = rows.iter().position(|row| row.at == at) {
+fn take_row(rows: &mut Vec<FormRow>, path: &str) -> Option<FormRow> {
+    if let Some(index) = rows.iter().position(|row| row.at == path) {
         return Some(rows.remove(index));
     }
     rows.iter_mut().find_map(|row| match &mut row.holds {
-        Holds::Rows(rows) | Holds::Word(_, _, rows) => take_row(rows, at),
+        Control::Rows(rows) | Control::Word(_, _, rows) => take_row(rows, path),
         _ => None,
     })
 }
 
 /// Removes a row from a form to show it first. A distribution with a single parameter is reduced to that parameter.
-fn feature(rows: &mut Vec<Row>, at: &str, label: &str) -> Option<Row> {
-    let mut row = take_row(rows, at)?;
-    if let Holds::Word(_, _, parameters) = &mut row.holds
+fn feature_row(rows: &mut Vec<FormRow>, path: &str, label: &str) -> Option<FormRow> {
+    let mut row = take_row(rows, path)?;
+    if let Control::Word(_, _, parameters) = &mut row.holds
         && let [only] = &parameters[..]
-        && matches!(only.holds, Holds::Line { .. })
+        && matches!(only.holds, Control::Line { .. })
     {
         let mut only = parameters.remove(0);
         only.wrong.append(&mut row.wrong);
-        row = Row { help: row.help, ..only };
+        row = FormRow { help: row.help, ..only };
     }
-    Some(Row { name: label.to_owned(), first: true, ..row })
+    Some(FormRow { name: label.to_owned(), first: true, ..row })
 }
 
 /// Returns one form with the featured rows first and all others under "More".
-fn short_form(at: String, featured: Vec<Row>, others: Vec<Row>) -> Row {
-    let flatten = |row: Row| match row.holds {
-        Holds::Rows(rows) if row.at.ends_with(".config") || row.at.ends_with(".call") => rows,
+fn short_form(path: String, featured: Vec<FormRow>, others: Vec<FormRow>) -> FormRow {
+    let flatten = |row: FormRow| match row.holds {
+        Control::Rows(rows) if row.at.ends_with(".config") || row.at.ends_with(".call") => rows,
         _ => vec![row],
     };
-    let others = others.into_iter().flat_map(flatten).map(|row| Row { first: !row.wrong.is_empty(), ..row });
-    let holds = Holds::Rows(featured.into_iter().chain(others).collect());
-    Row { at, name: String::new(), help: String::new(), said: true, first: true, holds, wrong: Vec::new() }
+    let others = others.into_iter().flat_map(flatten).map(|row| FormRow { first: !row.wrong.is_empty(), ..row });
+    let holds = Control::Rows(featured.into_iter().chain(others).collect());
+    FormRow { at: path, name: String::new(), help: String::new(), said: true, first: true, holds, wrong: Vec::new() }
 }
 
 /// The selected arrow or link.
@@ -197,110 +201,117 @@ pub struct LinkForm {
     /// Whether the caller makes another call before this one.
     pub can_move_up: bool,
     /// The settings. Its path is the link's.
-    pub form: Row,
+    pub form: FormRow,
 }
 
 impl Editor {
     /// Returns the page on which the document is usually edited.
     pub fn home_page(&self) -> Page {
         let links = items(self.tree(), "links");
-        let is_everyday = |group: &Tree| Preset::of(place::text(group, "kind")).is_some();
+        let has_preset = |group: &Tree| Preset::for_kind(path::text(group, "kind")).is_some();
         let groups = items(self.tree(), "groups");
-        let is_unconnected = links.is_empty() && !groups.is_empty() && groups.iter().all(is_everyday);
+        let is_unconnected = links.is_empty() && !groups.is_empty() && groups.iter().all(has_preset);
         if is_unconnected || links.iter().any(is_call) { Page::Design } else { Page::Forms }
     }
 
     /// Returns the objectives that the document lacks, by their index in [`OBJECTIVES`].
     pub fn objectives(&self) -> impl Iterator<Item = (usize, &'static Objective)> {
-        let names: Vec<_> = items(self.tree(), "checks").iter().map(super::names::promise_name).collect();
+        let existing: Vec<_> = items(self.tree(), "checks").iter().map(super::references::property_name).collect();
         let has_clients =
-            groups(self.tree()).iter().any(|group| group.kind.is_some_and(|kind| kind.name == "generator"));
-        OBJECTIVES.iter().enumerate().filter(move |(_, objective)| has_clients && !names.contains(&objective.name))
+            draft_groups(self.tree()).iter().any(|group| group.kind.is_some_and(|kind| kind.name == "generator"));
+        OBJECTIVES.iter().enumerate().filter(move |(_, objective)| has_clients && !existing.contains(&objective.name))
     }
 
     /// Returns the form of a group, with the most useful settings of its kind first.
-    pub fn component_form(&self, name: &str, known: &Known) -> Option<Row> {
-        let at = format!("groups[{}]", group_index(self.tree(), name)?);
-        let Some(preset) = kind_of(self.tree(), name).and_then(|kind| Preset::of(kind.name)) else {
-            return self.form(&at, known);
+    pub fn component_form(&self, name: &str, names: &RunNames) -> Option<FormRow> {
+        let path = format!("groups[{}]", group_index(self.tree(), name)?);
+        let Some(preset) = kind_of(self.tree(), name).and_then(|kind| Preset::for_kind(kind.name)) else {
+            return self.form(&path, names);
         };
-        let mut rows = self.rows_at(&at, known);
-        let featured =
-            preset.settings.iter().filter_map(|(path, label)| feature(&mut rows, &format!("{at}.{path}"), label));
-        let mut featured: Vec<Row> = featured.collect();
-        featured.extend(feature(&mut rows, &format!("{at}.count"), "Replicas"));
-        rows.retain(|row| !row.wrong.is_empty() || !["name", "kind"].iter().any(|key| row.at == format!("{at}.{key}")));
-        Some(short_form(at, featured, rows))
+        let mut rows = self.rows_at(&path, names);
+        let featured = preset
+            .settings
+            .iter()
+            .filter_map(|(setting, label)| feature_row(&mut rows, &format!("{path}.{setting}"), label));
+        let mut featured: Vec<FormRow> = featured.collect();
+        featured.extend(feature_row(&mut rows, &format!("{path}.count"), "Replicas"));
+        rows.retain(|row| {
+            !row.wrong.is_empty() || !["name", "kind"].iter().any(|key| row.at == format!("{path}.{key}"))
+        });
+        Some(short_form(path, featured, rows))
     }
 
     /// Returns the form of the link between two groups.
-    pub fn link_form(&self, a: &str, b: &str, known: &Known) -> Option<LinkForm> {
+    pub fn link_form(&self, a: &str, b: &str, names: &RunNames) -> Option<LinkForm> {
         let (links, index) = (items(self.tree(), "links"), link_index(self.tree(), a, b)?);
-        let (at, (from, to), is_call) = (format!("links[{index}]"), ends(&links[index]), is_call(&links[index]));
-        let has_own = is_call && kind_of(self.tree(), from).is_some_and(has_call_settings);
-        let mut rows = self.rows_at(&at, known);
+        let (path, (from, to), is_call) = (format!("links[{index}]"), ends(&links[index]), is_call(&links[index]));
+        let has_own_settings = is_call && kind_of(self.tree(), from).is_some_and(has_call_settings);
+        let mut rows = self.rows_at(&path, names);
         let mut featured = Vec::new();
         if is_call {
             let group = format!("groups[{}]", group_index(self.tree(), from)?);
-            let (table, mut shared) = match has_own {
-                true => (format!("{at}.call"), None),
-                false => (format!("{group}.config"), Some(self.rows_at(&group, known))),
+            let (table, mut shared) = match has_own_settings {
+                true => (format!("{path}.call"), None),
+                false => (format!("{group}.config"), Some(self.rows_at(&group, names))),
             };
             let source = shared.as_mut().unwrap_or(&mut rows);
             featured.extend(
-                ARROW_SETTINGS.iter().filter_map(|(name, label)| feature(source, &format!("{table}.{name}"), label)),
+                ARROW_SETTINGS
+                    .iter()
+                    .filter_map(|(name, label)| feature_row(source, &format!("{table}.{name}"), label)),
             );
         }
         let siblings = |links: &[Tree]| links.iter().filter(|link| is_call && ends(link).0 == from).count();
-        let is_shared = !has_own && !featured.is_empty() && siblings(links) > 1;
-        featured.extend(feature(&mut rows, &format!("{at}.delay"), "Network delay"));
-        rows.retain(|row| !row.at.ends_with(".between") && (has_own || !row.at.ends_with(".call")));
+        let is_shared = !has_own_settings && !featured.is_empty() && siblings(links) > 1;
+        featured.extend(feature_row(&mut rows, &format!("{path}.delay"), "Network delay"));
+        rows.retain(|row| !row.at.ends_with(".between") && (has_own_settings || !row.at.ends_with(".call")));
         Some(LinkForm {
             ends: (from.to_owned(), to.to_owned()),
             is_call,
             is_shared,
-            can_move_up: has_own && siblings(&links[..index]) > 0,
-            form: short_form(at, featured, rows),
+            can_move_up: has_own_settings && siblings(&links[..index]) > 0,
+            form: short_form(path, featured, rows),
         })
     }
 
-    fn rows_at(&self, at: &str, known: &Known) -> Vec<Row> {
-        if let Some(Row { holds: Holds::Rows(rows), .. }) = self.form(at, known) { rows } else { Vec::new() }
+    fn rows_at(&self, path: &str, names: &RunNames) -> Vec<FormRow> {
+        if let Some(FormRow { holds: Control::Rows(rows), .. }) = self.form(path, names) { rows } else { Vec::new() }
     }
 
     pub(super) fn insert(&mut self, insertion: &Insertion) -> Result<(), String> {
         let unknown = || tr!("Unknown component kind “{}”.", insertion.kind);
-        let (preset, new_kind) = Preset::of(&insertion.kind).zip(kind(&insertion.kind)).ok_or_else(unknown)?;
+        let (preset, new_kind) = Preset::for_kind(&insertion.kind).zip(kind(&insertion.kind)).ok_or_else(unknown)?;
         // A hyphen and a number would be the name of a node of the first group.
-        let names =
+        let candidates =
             std::iter::once(preset.name.to_owned()).chain((2..).map(|number| format!("{}{number}", preset.name)));
-        let name = names.into_iter().find(|name| group_index(self.tree(), name).is_none()).unwrap_or_default();
+        let name = candidates.into_iter().find(|name| group_index(self.tree(), name).is_none()).unwrap_or_default();
         let is_clients = preset.kind == "generator";
         let neighbor = insertion.neighbor.as_deref().and_then(|name| Some((name, kind_of(self.tree(), name)?)));
         let new = (&*name, new_kind);
         let call = neighbor.map(|neighbor| if is_clients { (new, neighbor) } else { (neighbor, new) });
-        let refusal = call.and_then(|(from, to)| Some(refusal(from.0, to.0, why_cannot_call(from.1, to.1)?)));
+        let refusal =
+            call.and_then(|(from, to)| Some(cannot_call_message(from.0, to.0, why_cannot_call(from.1, to.1)?)));
         self.restructure(|tree| {
             set_positions(tree, &insertion.others);
-            let step = if is_clients { -COLUMN } else { COLUMN };
+            let step = if is_clients { -COLUMN_SPACING } else { COLUMN_SPACING };
             let position = insertion.position.or_else(|| free_position(tree, insertion.neighbor.as_deref(), step));
             let mut group = Tree::Fields(vec![("name".into(), text(&name)), ("kind".into(), text(preset.kind))]);
             if let (Tree::Fields(fields), Tree::Fields(preset)) = (&mut group, parse(preset.fields)) {
                 fields.extend(preset);
             }
             // A node's arrivals depend on its ID. Clients come first, so that no other edit changes them.
-            let is_client = |group: &&Tree| place::text(group, "kind") == "generator";
+            let is_client = |group: &&Tree| path::text(group, "kind") == "generator";
             let index = items(tree, "groups").iter().take_while(|group| !is_clients || is_client(group)).count();
-            match place::list(tree, "groups") {
+            match path::list_mut(tree, "groups") {
                 Some(groups) => groups.insert(index, group),
-                None => place::push(tree, "groups", group),
+                None => path::push(tree, "groups", group),
             }
             set_positions(tree, position.map(|position| (name.clone(), position)).as_slice());
             if let (Some((from, to)), None) = (call, &refusal) {
                 add_call(tree, from.0, to.0);
             }
             if is_clients && items(tree, "vitals").is_empty() {
-                place::put(tree, "vitals", parse(CHARTS));
+                path::set(tree, "vitals", parse(DEFAULT_CHARTS));
             }
         });
         self.page = Page::Design;
@@ -310,10 +321,10 @@ impl Editor {
     pub(super) fn connect(&mut self, from: &str, to: &str) -> Result<(), String> {
         let kinds = kind_of(self.tree(), from).zip(kind_of(self.tree(), to));
         let (caller, callee) = kinds.ok_or("Fix the errors in the scenario first.")?;
-        let is_fed = self.last_valid.calls().any(|(_, callee)| callee == from);
+        let has_caller = self.last_valid.calls().any(|(_, callee)| callee == from);
         // An arrow from an idle worker to a queue means that it should consume from it.
         let (from, to) =
-            if (caller.name, callee.name) == ("consumer", "queue") && !is_fed { (to, from) } else { (from, to) };
+            if (caller.name, callee.name) == ("consumer", "queue") && !has_caller { (to, from) } else { (from, to) };
         let is_linked = link_index(self.tree(), from, to).is_some();
         match self.last_valid.why_cannot_call(from, to) {
             None if self.last_valid.calls().any(|call| call == (from, to)) => {
@@ -322,13 +333,13 @@ impl Editor {
             None => self.restructure(|tree| add_call(tree, from, to)),
             Some(_)
                 if !is_linked
-                    && together(caller, callee)
-                    && [caller, callee].iter().any(|kind| Preset::of(kind.name).is_none()) =>
+                    && are_compatible(caller, callee)
+                    && [caller, callee].iter().any(|kind| Preset::for_kind(kind.name).is_none()) =>
             {
                 let link = Tree::Fields(vec![("between".into(), Tree::List(vec![text(from), text(to)]))]);
-                self.restructure(|tree| place::push(tree, "links", link));
+                self.restructure(|tree| path::push(tree, "links", link));
             }
-            Some(reason) => return Err(refusal(from, to, &reason)),
+            Some(reason) => return Err(cannot_call_message(from, to, &reason)),
         }
         Ok(())
     }
@@ -338,52 +349,52 @@ impl Editor {
         let Some(index) = link_index(self.tree(), from, to) else { return };
         let previous =
             items(self.tree(), "links")[..index].iter().rposition(|link| is_call(link) && ends(link).0 == from);
-        self.change(|tree| {
-            place::list(tree, "links").zip(previous).into_iter().for_each(|(links, other)| links.swap(index, other))
+        self.modify(|tree| {
+            path::list_mut(tree, "links").zip(previous).into_iter().for_each(|(links, other)| links.swap(index, other))
         });
     }
 
-    pub(super) fn rename_group(&mut self, name: &str, typed: &str) -> Result<(), String> {
-        let new = typed.split_whitespace().collect::<Vec<_>>().join("-");
+    pub(super) fn rename_group(&mut self, name: &str, input: &str) -> Result<(), String> {
+        let new = input.split_whitespace().collect::<Vec<_>>().join("-");
         let Some(index) = group_index(self.tree(), name).filter(|_| new != name) else { return Ok(()) };
-        if let Some(reason) = wrong_name(&new) {
+        if let Some(reason) = name_error(&new) {
             return Err(tr!("“{name}” was not renamed: {reason}."));
         }
         if group_index(self.tree(), &new).is_some() {
             return Err(tr!("Another component is already named “{new}”."));
         }
-        self.write(&format!("groups[{index}].name"), &new);
+        self.write_text(&format!("groups[{index}].name"), &new);
         Ok(())
     }
 
     /// Fixes the groups at these positions, or returns all of them to the automatic layout if there are none.
-    pub(super) fn position(&mut self, positions: &[(String, Position)]) {
-        self.change(|tree| {
-            place::list(tree, "groups").into_iter().flatten().for_each(|group| place::take(group, "position"));
+    pub(super) fn fix_positions(&mut self, positions: &[(String, Position)]) {
+        self.modify(|tree| {
+            path::list_mut(tree, "groups").into_iter().flatten().for_each(|group| path::remove(group, "position"));
             set_positions(tree, positions);
         });
     }
 
     pub(super) fn add_objective(&mut self, index: usize) {
-        self.change(|tree| {
-            OBJECTIVES.get(index).into_iter().for_each(|found| place::push(tree, "checks", parse(found.json)))
+        self.modify(|tree| {
+            OBJECTIVES.get(index).into_iter().for_each(|objective| path::push(tree, "checks", parse(objective.json)))
         });
     }
 
     /// Changes the components or their links, and removes the template's lesson, hint and summary if they are unedited.
     pub(super) fn restructure(&mut self, edit: impl FnOnce(&mut Tree)) {
-        let inherited = self.inherited.clone();
-        self.change(|tree| {
+        let template = self.template_tree.clone();
+        self.modify(|tree| {
             edit(tree);
             for key in ["lesson", "hint", "summary"] {
-                if inherited.as_ref().is_some_and(|inherited| place::get(inherited, key) == place::get(tree, key)) {
-                    place::take(tree, key);
+                if template.as_ref().is_some_and(|template| path::get(template, key) == path::get(tree, key)) {
+                    path::remove(tree, key);
                 }
             }
         });
     }
 }
 
-fn refusal(from: &str, to: &str, reason: &str) -> String {
+fn cannot_call_message(from: &str, to: &str, reason: &str) -> String {
     tr!("“{from}” cannot call “{to}”: {reason}.")
 }

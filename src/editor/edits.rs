@@ -1,295 +1,301 @@
 //! Applies form edits to the document tree, along with the changes that keep the rest of it consistent.
 
 use crate::model::KINDS;
-use crate::scenario::schema::{Need, Part, Schema, Shape};
-use crate::scenario::{Act, Document, Tree};
+use crate::scenario::schema::{FieldSpec, Presence, Schema, Shape};
+use crate::scenario::{Document, SimAction, Tree};
 use crate::sim::{Dist, FieldKind, Micros, Time};
 
-use super::names::{self, Known, Names, Renamed};
-use super::{Editor, SECTIONS, fresh, parts, place};
+use super::references::{self, Reference, Rename, RunNames};
+use super::{Editor, SECTIONS, catalog, defaults, path};
 
 /// Returns the type of the value at a path, and whether it may be omitted.
-pub(super) fn shape_at(at: &str) -> Option<(Shape, Need)> {
-    let mut found = (Document::shape(), Need::Required);
-    for (step, item) in place::walk(at) {
-        found = match (found.0, step) {
-            (Shape::Fields(parts) | Shape::Choice(parts), Some(name)) => {
-                let part = parts.iter().find(|part| part.name == name)?;
-                ((part.shape)(), part.need)
+pub(super) fn shape_at(path: &str) -> Option<(Shape, Presence)> {
+    let mut current = (Document::shape(), Presence::Required);
+    for (step, item) in path::split(path) {
+        current = match (current.0, step) {
+            (Shape::Fields(specs) | Shape::Choice(specs), Some(name)) => {
+                let spec = specs.iter().find(|spec| spec.name == name)?;
+                ((spec.shape)(), spec.need)
             }
             // A table of shares is keyed by arbitrary group names.
-            (Shape::Table(inner), Some(_)) if matches!(inner(), Shape::Number) => (inner(), Need::Silent),
-            (Shape::Table(_), Some(name)) if is_a(FieldKind::Law, name) => (Dist::shape(), Need::Silent),
-            (Shape::Table(_), Some(name)) if is_a(FieldKind::Shares, name) => {
-                (Shape::Table(|| Shape::Number), Need::Silent)
+            (Shape::Table(inner), Some(_)) if matches!(inner(), Shape::Number) => (inner(), Presence::Silent),
+            (Shape::Table(_), Some(name)) if has_setting_of_kind(FieldKind::Law, name) => {
+                (Dist::shape(), Presence::Silent)
             }
-            (Shape::Table(inner), Some(_)) => (inner(), Need::Silent),
-            (Shape::List(inner), None) => (inner(), Need::Required),
-            (Shape::Pair(one, other), None) => (if item == 0 { one() } else { other() }, Need::Required),
+            (Shape::Table(_), Some(name)) if has_setting_of_kind(FieldKind::Shares, name) => {
+                (Shape::Table(|| Shape::Number), Presence::Silent)
+            }
+            (Shape::Table(inner), Some(_)) => (inner(), Presence::Silent),
+            (Shape::List(inner), None) => (inner(), Presence::Required),
+            (Shape::Pair(first, second), None) => (if item == 0 { first() } else { second() }, Presence::Required),
             _ => return None,
         };
     }
-    Some(found)
+    Some(current)
 }
 
 /// Returns whether any component has a setting with this name and type.
-fn is_a(kind: FieldKind, name: &str) -> bool {
+fn has_setting_of_kind(kind: FieldKind, name: &str) -> bool {
     let mut fields = KINDS.iter().flat_map(|kind| kind.fields());
     fields.any(|field| field.name == name && (field.kind)() == kind)
 }
 
 impl Editor {
-    pub(super) fn write(&mut self, at: &str, text: &str) {
-        let Some((shape, need)) = shape_at(at) else { return };
+    pub(super) fn write_text(&mut self, path: &str, text: &str) {
+        let Some((shape, presence)) = shape_at(path) else { return };
         let text = text.trim();
-        if text.is_empty() && need != Need::Required {
-            return self.change(|tree| {
-                place::take(tree, at);
-                either(tree, at);
+        if text.is_empty() && presence != Presence::Required {
+            return self.modify(|tree| {
+                path::remove(tree, path);
+                keep_at_or_when(tree, path);
             });
         }
-        if let Shape::Choice(words) = shape {
-            let Some(word) = words.iter().find(|word| word.name == text) else { return };
-            return self.change(|tree| {
-                choose(tree, at, word);
-                either(tree, at);
+        if let Shape::Choice(variants) = shape {
+            let Some(variant) = variants.iter().find(|variant| variant.name == text) else { return };
+            return self.modify(|tree| {
+                switch_variant(tree, path, variant);
+                keep_at_or_when(tree, path);
             });
         }
-        let trail = place::trail(at);
-        self.change(|tree| {
-            let before = place::text(tree, at).to_owned();
-            if !before.is_empty() && before != text {
-                rename(tree, at, &trail, &before, text);
+        let key_path = path::without_indices(path);
+        self.modify(|tree| {
+            let old = path::text(tree, path).to_owned();
+            if !old.is_empty() && old != text {
+                rename_references(tree, path, &key_path, &old, text);
             }
-            place::put(tree, at, released(Names::at(&trail), fresh::typed(shape, text)));
-            either(tree, at);
-            match Names::at(&trail) {
-                Names::Kind => forget_settings(tree, at),
-                Names::Group | Names::Node | Names::Setting | Names::Dial => fit_setting(tree, at),
+            path::set(tree, path, to_released(Reference::at_path(&key_path), defaults::parse_input(shape, text)));
+            keep_at_or_when(tree, path);
+            match Reference::at_path(&key_path) {
+                Reference::Kind => remove_unknown_settings(tree, path),
+                Reference::Group | Reference::Node | Reference::Setting | Reference::Parameter => {
+                    reconcile_setting(tree, path)
+                }
                 _ => {}
             }
         });
     }
 
-    pub(super) fn tick(&mut self, at: &str, word: &str) {
-        self.change(|tree| {
-            let there = |item: &Tree| matches!(item, Tree::Text(text) if text == word);
-            match place::list(tree, at) {
-                Some(items) if items.iter().any(there) => items.retain(|item| !there(item)),
-                _ => place::push(tree, at, Tree::Text(word.to_owned())),
+    pub(super) fn toggle_word(&mut self, path: &str, keyword: &str) {
+        self.modify(|tree| {
+            let is_word = |item: &Tree| matches!(item, Tree::Text(text) if text == keyword);
+            match path::list_mut(tree, path) {
+                Some(items) if items.iter().any(is_word) => items.retain(|item| !is_word(item)),
+                _ => path::push(tree, path, Tree::Text(keyword.to_owned())),
             }
         });
     }
 
-    pub(super) fn add(&mut self, at: &str) -> Result<(), String> {
-        let Some((Shape::List(inner), _)) = shape_at(at) else { return Ok(()) };
-        let groups = names::groups(self.tree());
-        if groups.is_empty() && ["links", "load", "cues", "plans", "dials"].contains(&at) {
+    pub(super) fn add_item(&mut self, path: &str) -> Result<(), String> {
+        let Some((Shape::List(inner), _)) = shape_at(path) else { return Ok(()) };
+        let groups = references::draft_groups(self.tree());
+        if groups.is_empty() && ["links", "load", "cues", "plans", "dials"].contains(&path) {
             return Err("Add a component first. This item must refer to one.".to_owned());
         }
-        let count = if let Some(Tree::List(items)) = place::get(self.tree(), at) { items.len() } else { 0 };
-        let item = format!("{at}[{count}]");
-        let mut value = fresh::fresh(inner(), &item, self.tree(), &Known::default());
-        if at == "links" {
-            let (one, other) = parts::unwired(self.tree()).ok_or("All groups are already connected to each other.")?;
-            let between = Tree::List(vec![Tree::Text(one), Tree::Text(other)]);
+        let count = if let Some(Tree::List(items)) = path::get(self.tree(), path) { items.len() } else { 0 };
+        let item = format!("{path}[{count}]");
+        let mut value = defaults::initial_value(inner(), &item, self.tree(), &RunNames::default());
+        if path == "links" {
+            let (first, second) =
+                catalog::find_unlinked_pair(self.tree()).ok_or("All groups are already connected to each other.")?;
+            let between = Tree::List(vec![Tree::Text(first), Tree::Text(second)]);
             value = Tree::Fields(vec![("between".to_owned(), between)]);
         }
-        if matches!(at, "load" | "dials") && place::text(&value, "field").is_empty() {
+        if matches!(path, "load" | "dials") && path::text(&value, "field").is_empty() {
             return Err("No component has a suitable setting left. Add another component first.".to_owned());
         }
         // Make the new item's name unique.
-        let name = place::text(&value, "name").to_owned();
+        let name = path::text(&value, "name").to_owned();
         if !name.is_empty()
-            && let Some(Tree::List(items)) = place::get(self.tree(), at)
+            && let Some(Tree::List(items)) = path::get(self.tree(), path)
         {
-            let free = fresh::unused(&name, items.iter().map(|item| place::text(item, "name")));
-            place::put(&mut value, "name", Tree::Text(free));
+            let unique = defaults::unique_name(&name, items.iter().map(|item| path::text(item, "name")));
+            path::set(&mut value, "name", Tree::Text(unique));
         }
-        self.change(|tree| place::push(tree, at, value));
-        self.show(&item);
+        self.modify(|tree| path::push(tree, path, value));
+        self.reveal(&item);
         Ok(())
     }
 
     /// Opens the section and the item that contain a path.
-    pub(super) fn show(&mut self, at: &str) {
-        let section = SECTIONS.iter().find(|section| section.holds(at)).map_or("", |section| section.at);
+    pub(super) fn reveal(&mut self, path: &str) {
+        let section = SECTIONS.iter().find(|section| section.contains(path)).map_or("", |section| section.at);
         self.page = super::Page::Forms;
-        self.opened = self.now.tree.clone();
-        self.open = (section.to_owned(), place::item_of(at, section).unwrap_or_default().to_owned());
+        self.tree_at_expand = self.draft.tree.clone();
+        self.expanded = (section.to_owned(), path::item_of(path, section).unwrap_or_default().to_owned());
     }
 
-    pub(super) fn remove(&mut self, at: &str) {
-        let group = (place::around(at) == "groups").then(|| place::text(self.tree(), &format!("{at}.name")).to_owned());
+    pub(super) fn remove(&mut self, path: &str) {
+        let group =
+            (path::parent(path) == "groups").then(|| path::text(self.tree(), &format!("{path}.name")).to_owned());
         let edit = |tree: &mut Tree| {
-            place::take(tree, at);
+            path::remove(tree, path);
             // Remove the group's links, load schedules and parameters. Other references are left for the author to fix.
-            for (list, fields) in [("links", "between"), ("load", "group"), ("dials", "group")] {
-                let Some((name, items)) = group.as_ref().zip(place::list(tree, list)) else { continue };
-                items.retain(|item| match place::get(item, fields) {
+            for (list, key) in [("links", "between"), ("load", "group"), ("dials", "group")] {
+                let Some((name, items)) = group.as_ref().zip(path::list_mut(tree, list)) else { continue };
+                items.retain(|item| match path::get(item, key) {
                     Some(Tree::List(ends)) => !ends.iter().any(|end| matches!(end, Tree::Text(end) if end == name)),
                     Some(Tree::Text(end)) => end != name,
                     _ => true,
                 });
             }
-            if place::list(tree, "lesson.steps").is_some_and(|steps| steps.is_empty()) {
-                place::take(tree, "lesson");
+            if path::list_mut(tree, "lesson.steps").is_some_and(|steps| steps.is_empty()) {
+                path::remove(tree, "lesson");
             }
         };
         if group.is_some() {
             self.restructure(edit)
         } else {
-            self.change(edit)
+            self.modify(edit)
         }
-        if place::within(&self.open.1, at) {
-            self.open.1.clear();
+        if path::is_within(&self.expanded.1, path) {
+            self.expanded.1.clear();
         }
     }
 
-    pub(super) fn shift(&mut self, at: &str, up: bool) {
-        let Some((_, Some(from))) = place::walk(at).last().map(|(name, item)| (name, name.is_none().then_some(item)))
+    pub(super) fn move_item(&mut self, path: &str, up: bool) {
+        let Some((_, Some(from))) = path::split(path).last().map(|(name, item)| (name, name.is_none().then_some(item)))
         else {
             return;
         };
-        let list = place::around(at).to_owned();
+        let list = path::parent(path).to_owned();
         let Some(to) = (if up { from.checked_sub(1) } else { Some(from + 1) }) else { return };
-        self.change(|tree| {
-            if let Some(items) = place::list(tree, &list).filter(|items| to < items.len()) {
+        self.modify(|tree| {
+            if let Some(items) = path::list_mut(tree, &list).filter(|items| to < items.len()) {
                 items.swap(from, to);
             }
         });
-        if self.open.1 == at && place::get(self.tree(), &format!("{list}[{to}]")).is_some() {
-            self.open.1 = format!("{list}[{to}]");
+        if self.expanded.1 == path && path::get(self.tree(), &format!("{list}[{to}]")).is_some() {
+            self.expanded.1 = format!("{list}[{to}]");
         }
     }
 
     /// Saves the user's actions as scheduled events.
-    pub(super) fn keep(&mut self, acts: &[(Time, Act)]) -> Result<(), String> {
+    pub(super) fn save_actions(&mut self, actions: &[(Time, SimAction)]) -> Result<(), String> {
         // Skip actions on messages, because any change to the scenario changes the message IDs.
-        let kept: Vec<&(Time, Act)> = acts.iter().filter(|(_, act)| act.message().is_none()).collect();
-        if kept.is_empty() {
+        let saved: Vec<&(Time, SimAction)> = actions.iter().filter(|(_, action)| action.message().is_none()).collect();
+        if saved.is_empty() {
             return Err("There are no actions to save. Kill a node, cut a link or change a parameter first.".to_owned());
         }
-        self.change(|tree| {
-            for (at, act) in kept {
-                let act = act.to_tree();
-                let at = Tree::Text(Micros(at.0).to_string());
-                place::push(
+        self.modify(|tree| {
+            for (time, action) in saved {
+                let action = action.to_tree();
+                let time = Tree::Text(Micros(time.0).to_string());
+                path::push(
                     tree,
                     "cues",
-                    Tree::Fields(vec![("at".into(), at), ("then".into(), Tree::List(vec![act]))]),
+                    Tree::Fields(vec![("at".into(), time), ("then".into(), Tree::List(vec![action]))]),
                 );
             }
         });
-        self.show("cues");
+        self.reveal("cues");
         Ok(())
     }
 }
 
 /// Converts typed names, which may be in either spelling, to the released spelling that the tree stores.
-fn released(names: Names, typed: Tree) -> Tree {
-    match typed {
-        Tree::Text(name) => Tree::Text(names.released(&name).into_owned()),
-        Tree::List(items) => Tree::List(items.into_iter().map(|item| released(names, item)).collect()),
+fn to_released(reference: Reference, input: Tree) -> Tree {
+    match input {
+        Tree::Text(name) => Tree::Text(reference.released(&name).into_owned()),
+        Tree::List(items) => Tree::List(items.into_iter().map(|item| to_released(reference, item)).collect()),
         other => other,
     }
 }
 
-/// Ensures that an event has exactly one of `at` and `when`: setting one removes the other.
-fn either(tree: &mut Tree, at: &str) {
-    let (cue, field) = (place::around(at), at.rsplit('.').next().unwrap_or_default());
-    if place::around(cue) != "cues" || !matches!(field, "at" | "when") {
+/// Ensures that an event has exactly one of `path` and `when`: setting one removes the other.
+fn keep_at_or_when(tree: &mut Tree, path: &str) {
+    let (trigger, field) = (path::parent(path), path.rsplit('.').next().unwrap_or_default());
+    if path::parent(trigger) != "cues" || !matches!(field, "at" | "when") {
         return;
     }
     let other = if field == "at" { "when" } else { "at" };
-    if place::get(tree, at).is_some() {
-        place::take(tree, &format!("{cue}.{other}"));
+    if path::get(tree, path).is_some() {
+        path::remove(tree, &format!("{trigger}.{other}"));
     } else if other == "at" {
-        place::put(tree, &format!("{cue}.at"), Tree::Text("10s".to_owned()));
+        path::set(tree, &format!("{trigger}.at"), Tree::Text("10s".to_owned()));
     }
 }
 
 /// Switches an enum to another variant, keeping the fields that both variants have.
-fn choose(tree: &mut Tree, at: &str, word: &Part) {
-    let before = match place::get(tree, at) {
+fn switch_variant(tree: &mut Tree, path: &str, variant: &FieldSpec) {
+    let old = match path::get(tree, path) {
         Some(Tree::Fields(fields)) => fields.first().cloned(),
         _ => None,
     };
-    if before.as_ref().is_some_and(|(name, _)| name == word.name) {
+    if old.as_ref().is_some_and(|(name, _)| name == variant.name) {
         return;
     }
-    let mut next = fresh::chosen(word, at, tree, &Known::default());
-    let inside = place::list(&mut next, word.name).is_some();
-    match ((word.shape)(), before.map(|(_, inside)| inside)) {
-        (Shape::Fields(parts), Some(Tree::Fields(fields))) => {
-            for (name, value) in fields.into_iter().filter(|(name, _)| parts.iter().any(|part| part.name == name)) {
+    let mut next = defaults::initial_variant(variant, path, tree, &RunNames::default());
+    let content = path::list_mut(&mut next, variant.name).is_some();
+    match ((variant.shape)(), old.map(|(_, content)| content)) {
+        (Shape::Fields(specs), Some(Tree::Fields(fields))) => {
+            for (name, value) in fields.into_iter().filter(|(name, _)| specs.iter().any(|spec| spec.name == name)) {
                 // Keep a value only if it has the same type in the new variant.
-                let like = place::get(&next, &format!("{}.{name}", word.name));
-                if like.is_none_or(|like| std::mem::discriminant(like) == std::mem::discriminant(&value)) {
-                    place::put(&mut next, &format!("{}.{name}", word.name), value);
+                let initial = path::get(&next, &format!("{}.{name}", variant.name));
+                if initial.is_none_or(|initial| std::mem::discriminant(initial) == std::mem::discriminant(&value)) {
+                    path::set(&mut next, &format!("{}.{name}", variant.name), value);
                 }
             }
         }
-        (Shape::List(_), Some(list @ Tree::List(_))) if inside => place::put(&mut next, word.name, list),
+        (Shape::List(_), Some(list @ Tree::List(_))) if content => path::set(&mut next, variant.name, list),
         _ => {}
     }
-    place::put(tree, at, next);
+    path::set(tree, path, next);
 }
 
 /// Updates all references when the name of a group, a parameter or a property changes.
-fn rename(tree: &mut Tree, at: &str, trail: &str, from: &str, to: &str) {
-    let prefix = |tree: &Tree| place::text(tree, &format!("{}.prefix", place::around(at))).to_owned();
-    let (of, members) = match place::ends(trail) {
-        ("groups", "name") if prefix(tree).is_empty() => (Names::Group, Some((from, to))),
-        ("groups", "name") => (Names::Group, None),
+fn rename_references(tree: &mut Tree, path: &str, key_path: &str, from: &str, to: &str) {
+    let prefix = |tree: &Tree| path::text(tree, &format!("{}.prefix", path::parent(path))).to_owned();
+    let (target, members) = match path::last_two_keys(key_path) {
+        ("groups", "name") if prefix(tree).is_empty() => (Reference::Group, Some((from, to))),
+        ("groups", "name") => (Reference::Group, None),
         // A new prefix renames only the members.
         ("groups", "prefix") => {
-            return Renamed { of: Names::Group, from: "", to: "", members: Some((from, to)) }.follow(tree);
+            return Rename { target: Reference::Group, from: "", to: "", members: Some((from, to)) }.apply(tree);
         }
-        ("dials", "name") => (Names::Dial, None),
-        (_, "name") if trail.starts_with("checks.") => (Names::Promise, None),
+        ("dials", "name") => (Reference::Parameter, None),
+        (_, "name") if key_path.starts_with("checks.") => (Reference::Property, None),
         _ => return,
     };
-    Renamed { of, from, to, members }.follow(tree);
+    Rename { target, from, to, members }.apply(tree);
 }
 
 /// Removes the settings that a group's new kind does not have.
-fn forget_settings(tree: &mut Tree, at: &str) {
-    let group = place::around(at).to_owned();
-    let Some(kind) = crate::model::kind(place::text(tree, at)) else { return };
-    if let Some(Tree::Fields(settings)) = place::get(tree, &format!("{group}.config")) {
+fn remove_unknown_settings(tree: &mut Tree, path: &str) {
+    let group = path::parent(path).to_owned();
+    let Some(kind) = crate::model::kind(path::text(tree, path)) else { return };
+    if let Some(Tree::Fields(settings)) = path::get(tree, &format!("{group}.config")) {
         let unknown = |name: &String| kind.fields().iter().all(|field| field.name != name);
         let unknown: Vec<String> = settings.iter().map(|(name, _)| name.clone()).filter(unknown).collect();
-        unknown.iter().for_each(|name| place::take(tree, &format!("{group}.config.{name}")));
+        unknown.iter().for_each(|name| path::remove(tree, &format!("{group}.config.{name}")));
     }
 }
 
 /// After a reference to a group or setting changes, selects a setting that the group has and resets mistyped values.
-fn fit_setting(tree: &mut Tree, at: &str) {
-    let beside = place::around(at).to_owned();
-    let dial = !place::text(tree, &format!("{beside}.dial")).is_empty();
-    let field = format!("{beside}.field");
-    if place::get(tree, &field).is_none() && !dial {
+fn reconcile_setting(tree: &mut Tree, path: &str) {
+    let parent = path::parent(path).to_owned();
+    let has_parameter = !path::text(tree, &format!("{parent}.dial")).is_empty();
+    let field = format!("{parent}.field");
+    if path::get(tree, &field).is_none() && !has_parameter {
         return;
     }
-    if names::setting_beside(tree, &field).is_none() && !dial {
-        let offered = names::offered(Names::Setting, &field, tree, &Known::default());
-        let Some((first, _)) = offered.into_iter().next() else { return };
-        place::put(tree, &field, Tree::Text(first));
+    if references::referenced_setting(tree, &field).is_none() && !has_parameter {
+        let suggestions = references::suggestions(Reference::Setting, &field, tree, &RunNames::default());
+        let Some((first, _)) = suggestions.into_iter().next() else { return };
+        path::set(tree, &field, Tree::Text(first));
     }
-    let Some((_, setting)) = names::setting_beside(tree, &format!("{beside}.value")) else { return };
-    let usual = fresh::written(&(setting.default)());
-    let unlike = |value: &Tree| std::mem::discriminant(value) != std::mem::discriminant(&usual);
-    let value = format!("{beside}.value");
-    if place::get(tree, &value).is_some_and(unlike) {
-        place::put(tree, &value, usual.clone());
+    let Some((_, setting)) = references::referenced_setting(tree, &format!("{parent}.value")) else { return };
+    let default = defaults::value_to_tree(&(setting.default)());
+    let is_mistyped = |value: &Tree| std::mem::discriminant(value) != std::mem::discriminant(&default);
+    let value = format!("{parent}.value");
+    if path::get(tree, &value).is_some_and(is_mistyped) {
+        path::set(tree, &value, default.clone());
     }
-    for step in place::list(tree, &format!("{beside}.steps")).into_iter().flatten() {
-        if place::get(step, "value").is_some_and(unlike) {
-            place::put(step, "value", usual.clone());
+    for step in path::list_mut(tree, &format!("{parent}.steps")).into_iter().flatten() {
+        if path::get(step, "value").is_some_and(is_mistyped) {
+            path::set(step, "value", default.clone());
         }
     }
-    for end in ["min", "max"] {
-        place::take(tree, &format!("{beside}.{end}"));
+    for bound in ["min", "max"] {
+        path::remove(tree, &format!("{parent}.{bound}"));
     }
 }

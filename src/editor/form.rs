@@ -1,18 +1,18 @@
 //! Converts a part of the document to form rows, each with its control, value, suggestions and errors. The rows are
 //! derived from the schema and the component descriptions.
 
-use crate::scenario::schema::{Need, Part, Schema, Shape};
+use crate::scenario::schema::{FieldSpec, Presence, Schema, Shape};
 use crate::scenario::spelling::standard_key;
 use crate::scenario::{Problem, Tree};
 use crate::sim::{Config, Dist, Field, FieldKind, Value};
-use crate::systems::traffic::{CallConfig, call_names};
+use crate::systems::traffic::{CallConfig, call_settings_kind};
 
 use super::edits::shape_at;
-use super::names::{self, Known, Names};
-use super::{Editor, parts, place};
+use super::references::{self, Reference, RunNames};
+use super::{Editor, catalog, path};
 
 /// A form row for one value in the document.
-pub struct Row {
+pub struct FormRow {
     /// The path of the value.
     pub at: String,
     /// The label. Empty if the enclosing row's label is enough.
@@ -24,13 +24,13 @@ pub struct Row {
     /// Whether the row is shown initially instead of under "More".
     pub first: bool,
     /// The control and its value.
-    pub holds: Holds,
+    pub holds: Control,
     /// The error messages.
     pub wrong: Vec<String>,
 }
 
 /// A row's control and its current value. Options are pairs of the stored value and its label.
-pub enum Holds {
+pub enum Control {
     /// A text input.
     Line {
         text: String,
@@ -50,27 +50,27 @@ pub enum Holds {
     /// A component's setting, with its value.
     Setting(&'static Field, Value),
     /// Nested rows.
-    Rows(Vec<Row>),
+    Rows(Vec<FormRow>),
     /// An enum: the current variant, the options, and the rows of the variant's content.
-    Word(String, Vec<(String, String)>, Vec<Row>),
+    Word(String, Vec<(String, String)>, Vec<FormRow>),
     /// A list to which items can be added.
-    List(Vec<Row>),
+    List(Vec<FormRow>),
 }
 
 /// Optional fields that are shown initially.
-const FIRST: &[&str] = &["config", "service", "tasks", "then", "delay", "loss", "promise", "above", "below"];
+const PROMINENT_FIELDS: &[&str] = &["config", "service", "tasks", "then", "delay", "loss", "promise", "above", "below"];
 /// Fields that are shown under "More" although they always have a value.
-const LATER: &[&str] = &["revision", "most", "over"];
+const HIDDEN_FIELDS: &[&str] = &["revision", "most", "over"];
 
 /// The number of a component's settings that are shown initially.
-const SETTINGS: usize = 4;
+const PROMINENT_SETTING_COUNT: usize = 4;
 
 impl Editor {
     /// Returns the form for the value at a path.
-    pub fn form(&self, at: &str, known: &Known) -> Option<Row> {
-        let (shape, _) = shape_at(at)?;
-        let part = Part { name: "", help: "", need: Need::Required, shape: || Shape::Flag, usual: None };
-        let mut row = self.row(at, &part, shape, known);
+    pub fn form(&self, path: &str, run_names: &RunNames) -> Option<FormRow> {
+        let (shape, _) = shape_at(path)?;
+        let spec = FieldSpec { name: "", help: "", need: Presence::Required, shape: || Shape::Flag, usual: None };
+        let mut row = self.row(path, &spec, shape, run_names);
         attach_problems(
             &mut row,
             &mut self.problems().iter().chain(self.warnings().iter().filter(|_| self.problems().is_empty())).collect(),
@@ -78,226 +78,263 @@ impl Editor {
         Some(row)
     }
 
-    /// Converts a path such as `groups[0].config.patience` to standard keys. The path need not exist in the document.
-    pub fn standard_path(&self, at: &str) -> String {
+    /// Converts a path such as `draft_groups[0].config.patience` to standard keys. The path need not exist in the document.
+    pub fn standard_path(&self, path: &str) -> String {
         let mut start = 0_usize;
         let convert = |segment: &str| {
-            let table = &at[..start.saturating_sub(1)];
+            let table = &path[..start.saturating_sub(1)];
             start += segment.len() + 1;
             let (key, indexes) = segment.split_at(segment.find('[').unwrap_or(segment.len()));
             [self.standard_key_in(table, key), indexes].concat()
         };
-        at.split('.').map(convert).collect::<Vec<_>>().join(".")
+        path.split('.').map(convert).collect::<Vec<_>>().join(".")
     }
 
     fn standard_key_in<'a>(&self, table: &str, key: &'a str) -> &'a str {
         if table.ends_with(".call") {
-            return call_names().setting_name(key);
+            return call_settings_kind().setting_name(key);
         }
         if let Some(group) = table.strip_suffix(".config") {
-            let kind = crate::model::kind(place::text(self.tree(), &format!("{group}.kind")));
+            let kind = crate::model::kind(path::text(self.tree(), &format!("{group}.kind")));
             return kind.map_or(key, |kind| kind.setting_name(key));
         }
-        let Some((Shape::Fields(parts) | Shape::Choice(parts), _)) = shape_at(table) else { return key };
-        standard_key(key, &parts.iter().map(|part| part.name).collect::<Vec<_>>())
+        let Some((Shape::Fields(specs) | Shape::Choice(specs), _)) = shape_at(table) else { return key };
+        standard_key(key, &specs.iter().map(|spec| spec.name).collect::<Vec<_>>())
     }
 
     /// Returns the label of the field at a path: its standard key, or a clearer word where the key is ambiguous.
-    pub(super) fn label(&self, at: &str) -> String {
-        let trail = place::trail(&self.standard_path(at));
-        match place::ends(&trail) {
+    pub(super) fn label(&self, path: &str) -> String {
+        let key_path = path::without_indices(&self.standard_path(path));
+        match path::last_two_keys(&key_path) {
             (_, "config") => "settings".to_owned(),
             ("metric", "name") => "metric".to_owned(),
-            (_, "name") if trail.starts_with("checks.") => "short name".to_owned(),
+            (_, "name") if key_path.starts_with("checks.") => "short name".to_owned(),
             (_, key) => key.replace('_', " "),
         }
     }
 
-    fn row(&self, at: &str, part: &Part, shape: Shape, known: &Known) -> Row {
-        let tree = place::get(self.tree(), at);
-        Row {
-            at: at.to_owned(),
-            name: if part.name.is_empty() { String::new() } else { self.label(at) },
-            help: part.help.trim().replace('`', ""),
+    fn row(&self, path: &str, spec: &FieldSpec, shape: Shape, run_names: &RunNames) -> FormRow {
+        let tree = path::get(self.tree(), path);
+        FormRow {
+            at: path.to_owned(),
+            name: if spec.name.is_empty() { String::new() } else { self.label(path) },
+            help: spec.help.trim().replace('`', ""),
             said: tree.is_some(),
-            first: (part.need != Need::Silent || self.was_specified(at) || FIRST.contains(&part.name))
-                && !LATER.contains(&part.name),
-            holds: self.holds(at, part, shape, tree, known),
+            first: (spec.need != Presence::Silent || self.was_specified(path) || PROMINENT_FIELDS.contains(&spec.name))
+                && !HIDDEN_FIELDS.contains(&spec.name),
+            holds: self.control(path, spec, shape, tree, run_names),
             wrong: Vec::new(),
         }
     }
 
     /// Returns whether the value was specified when the item was opened. This keeps a row from moving as it is edited.
-    fn was_specified(&self, at: &str) -> bool {
-        place::get(&self.opened, at).is_some()
+    fn was_specified(&self, path: &str) -> bool {
+        path::get(&self.tree_at_expand, path).is_some()
     }
 
     /// Returns a row without a label.
-    fn bare(&self, at: &str, shape: Shape, known: &Known) -> Row {
-        let part = Part { name: "", help: "", need: Need::Required, shape: || Shape::Flag, usual: None };
-        self.row(at, &part, shape, known)
+    fn unlabeled_row(&self, path: &str, shape: Shape, run_names: &RunNames) -> FormRow {
+        let spec = FieldSpec { name: "", help: "", need: Presence::Required, shape: || Shape::Flag, usual: None };
+        self.row(path, &spec, shape, run_names)
     }
 
-    fn holds(&self, at: &str, part: &Part, shape: Shape, tree: Option<&Tree>, known: &Known) -> Holds {
-        let trail = place::trail(at);
-        let usual = || part.usual.map_or(String::new(), |usual| plain(&usual()));
-        let now = tree.map(written).unwrap_or_default();
-        let silent = |mut all: Vec<(String, String)>| {
-            if !all.iter().any(|(name, _)| *name == now) && !now.is_empty() {
-                all.push((now.clone(), Names::at(&trail).standard(&now).into_owned()));
+    fn control(
+        &self,
+        path: &str,
+        spec: &FieldSpec,
+        shape: Shape,
+        tree: Option<&Tree>,
+        run_names: &RunNames,
+    ) -> Control {
+        let key_path = path::without_indices(path);
+        let default = || spec.usual.map_or(String::new(), |default| format_default(&default()));
+        let current = tree.map(to_input_text).unwrap_or_default();
+        let with_default = |mut options: Vec<(String, String)>| {
+            if !options.iter().any(|(name, _)| *name == current) && !current.is_empty() {
+                options.push((current.clone(), Reference::at_path(&key_path).standard(&current).into_owned()));
             }
-            if part.need == Need::Silent || now.is_empty() {
-                all.insert(0, (String::new(), "default".to_owned()));
+            if spec.need == Presence::Silent || current.is_empty() {
+                options.insert(0, (String::new(), "default".to_owned()));
             }
-            all
+            options
         };
         match shape {
-            Shape::Flag => Holds::Flag(matches!(tree, Some(Tree::Flag(true)))),
-            Shape::Words(words) => {
-                let now = if now.is_empty() { usual() } else { now.clone() };
-                Holds::One(now, silent(word_options(words)))
+            Shape::Flag => Control::Flag(matches!(tree, Some(Tree::Flag(true)))),
+            Shape::Words(keywords) => {
+                let current = if current.is_empty() { default() } else { current.clone() };
+                Control::One(current, with_default(word_options(keywords)))
             }
-            Shape::Text => match Names::at(&trail) {
-                names if names.open() => {
-                    let offered = names::offered(names, at, self.tree(), known).into_iter().map(|(_, label)| label);
-                    let long = matches!(place::ends(&trail), ("steps", "text") | (_, "summary" | "promise" | "say"))
-                        || trail == "simplifications.what";
-                    Holds::Line {
-                        offered: offered.collect(),
-                        usual: usual(),
-                        long,
-                        text: names.standard(&now).into_owned(),
+            Shape::Text => match Reference::at_path(&key_path) {
+                reference if reference.is_open_ended() => {
+                    let options = references::suggestions(reference, path, self.tree(), run_names)
+                        .into_iter()
+                        .map(|(_, label)| label);
+                    let multiline = matches!(
+                        path::last_two_keys(&key_path),
+                        ("steps", "text") | (_, "summary" | "promise" | "say")
+                    ) || key_path == "simplifications.what";
+                    Control::Line {
+                        offered: options.collect(),
+                        usual: default(),
+                        long: multiline,
+                        text: reference.standard(&current).into_owned(),
                     }
                 }
-                names => Holds::One(now.clone(), silent(names::offered(names, at, self.tree(), known))),
+                reference => Control::One(
+                    current.clone(),
+                    with_default(references::suggestions(reference, path, self.tree(), run_names)),
+                ),
             },
-            Shape::Value => match names::setting_beside(self.tree(), at) {
-                Some((_, field)) => setting(field, tree),
-                None => Holds::Line { text: now, usual: usual(), offered: Vec::new(), long: false },
+            Shape::Value => match references::referenced_setting(self.tree(), path) {
+                Some((_, field)) => setting_control(field, tree),
+                None => Control::Line { text: current, usual: default(), offered: Vec::new(), long: false },
             },
             Shape::Whole | Shape::Number | Shape::Span => {
-                Holds::Line { text: now, usual: usual(), offered: Vec::new(), long: false }
+                Control::Line { text: current, usual: default(), offered: Vec::new(), long: false }
             }
-            Shape::List(inner) => self.list(at, &trail, inner(), tree, known),
-            Shape::Pair(one, other) => match one() {
-                Shape::Text => Holds::Rows(vec![
-                    self.bare(&format!("{at}[0]"), one(), known),
-                    self.bare(&format!("{at}[1]"), other(), known),
+            Shape::List(inner) => self.list_control(path, &key_path, inner(), tree, run_names),
+            Shape::Pair(first, second) => match first() {
+                Shape::Text => Control::Rows(vec![
+                    self.unlabeled_row(&format!("{path}[0]"), first(), run_names),
+                    self.unlabeled_row(&format!("{path}[1]"), second(), run_names),
                 ]),
-                _ => Holds::Line { text: now, usual: String::new(), offered: Vec::new(), long: false },
+                _ => Control::Line { text: current, usual: String::new(), offered: Vec::new(), long: false },
             },
-            Shape::Table(inner) if matches!(inner(), Shape::Number) => Holds::Rows(self.shares(at, known)),
-            Shape::Table(_) => Holds::Rows(self.settings(at, known)),
-            Shape::Fields(parts) => Holds::Rows(self.fields(at, parts, known)),
-            Shape::Choice(words) => self.choice(at, words, part.need, tree, known),
+            Shape::Table(inner) if matches!(inner(), Shape::Number) => Control::Rows(self.share_rows(path, run_names)),
+            Shape::Table(_) => Control::Rows(self.setting_rows(path, run_names)),
+            Shape::Fields(specs) => Control::Rows(self.field_rows(path, specs, run_names)),
+            Shape::Choice(keywords) => self.choice_control(path, keywords, spec.need, tree, run_names),
         }
     }
 
-    fn fields(&self, at: &str, parts: &[Part], known: &Known) -> Vec<Row> {
-        let place = |name: &str| if at.is_empty() { name.to_owned() } else { format!("{at}.{name}") };
-        parts.iter().map(|part| self.row(&place(part.name), part, (part.shape)(), known)).collect()
+    fn field_rows(&self, path: &str, specs: &[FieldSpec], run_names: &RunNames) -> Vec<FormRow> {
+        let path_of = |name: &str| if path.is_empty() { name.to_owned() } else { format!("{path}.{name}") };
+        specs.iter().map(|spec| self.row(&path_of(spec.name), spec, (spec.shape)(), run_names)).collect()
     }
 
     /// Returns a row for each setting of a group or a call.
-    fn settings(&self, at: &str, known: &Known) -> Vec<Row> {
-        let law = Part { name: "", help: "", need: Need::Silent, shape: Dist::shape, usual: None };
-        let kind = crate::model::kind(place::text(self.tree(), &format!("{}.kind", place::around(at))));
-        let row = |(place, field): (usize, &'static Field)| {
-            let at = format!("{at}.{}", field.name);
-            let said = place::get(self.tree(), &at);
-            Row {
-                name: with_unit(self.label(&at), field),
+    fn setting_rows(&self, path: &str, run_names: &RunNames) -> Vec<FormRow> {
+        let dist_spec = FieldSpec { name: "", help: "", need: Presence::Silent, shape: Dist::shape, usual: None };
+        let kind = crate::model::kind(path::text(self.tree(), &format!("{}.kind", path::parent(path))));
+        let row = |(index, field): (usize, &'static Field)| {
+            let path = format!("{path}.{}", field.name);
+            let stored = path::get(self.tree(), &path);
+            FormRow {
+                name: with_unit(self.label(&path), field),
                 help: field.help.trim().to_owned(),
-                said: said.is_some(),
-                first: self.was_specified(&at) || place < SETTINGS,
+                said: stored.is_some(),
+                first: self.was_specified(&path) || index < PROMINENT_SETTING_COUNT,
                 holds: match (field.kind)() {
-                    FieldKind::Law => self.holds(&at, &law, Dist::shape(), said, known),
-                    FieldKind::Shares => Holds::Rows(self.shares(&at, known)),
-                    _ => setting(field, said),
+                    FieldKind::Law => self.control(&path, &dist_spec, Dist::shape(), stored, run_names),
+                    FieldKind::Shares => Control::Rows(self.share_rows(&path, run_names)),
+                    _ => setting_control(field, stored),
                 },
                 wrong: Vec::new(),
-                at,
+                at: path,
             }
         };
-        let is_call = at.ends_with(".call") && place::get(self.tree(), at).is_some();
+        let is_call = path.ends_with(".call") && path::get(self.tree(), path).is_some();
         let fields = if is_call { CallConfig::FIELDS } else { kind.map_or(&[][..], |kind| kind.fields()) };
         fields.iter().enumerate().map(row).collect()
     }
 
     /// Returns a row for each group that can receive a share of the requests or is already listed.
-    fn shares(&self, at: &str, known: &Known) -> Vec<Row> {
-        let group = place::around(place::around(at));
-        let mut names = parts::onward(self.tree(), place::text(self.tree(), &format!("{group}.name")));
-        if let Some(Tree::Fields(said)) = place::get(self.tree(), at) {
-            names.extend(said.iter().map(|(name, _)| &**name).filter(|name| !names.contains(name)).collect::<Vec<_>>());
+    fn share_rows(&self, path: &str, run_names: &RunNames) -> Vec<FormRow> {
+        let group = path::parent(path::parent(path));
+        let mut names = catalog::possible_backends(self.tree(), path::text(self.tree(), &format!("{group}.name")));
+        if let Some(Tree::Fields(stored)) = path::get(self.tree(), path) {
+            names.extend(
+                stored.iter().map(|(name, _)| &**name).filter(|name| !names.contains(name)).collect::<Vec<_>>(),
+            );
         }
         let row = |name: &str| {
-            let at = format!("{at}.{name}");
-            Row { name: name.to_owned(), first: true, ..self.bare(&at, Shape::Number, known) }
+            let path = format!("{path}.{name}");
+            FormRow { name: name.to_owned(), first: true, ..self.unlabeled_row(&path, Shape::Number, run_names) }
         };
         names.into_iter().map(row).collect()
     }
 
-    fn list(&self, at: &str, trail: &str, inner: Shape, tree: Option<&Tree>, known: &Known) -> Holds {
+    fn list_control(
+        &self,
+        path: &str,
+        key_path: &str,
+        inner: Shape,
+        tree: Option<&Tree>,
+        run_names: &RunNames,
+    ) -> Control {
         let items = if let Some(Tree::List(items)) = tree { &items[..] } else { &[] };
-        let names = || items.iter().map(written).collect::<Vec<_>>();
-        let any = |mut all: Vec<(String, String)>| {
-            let now = names();
-            all.extend(
-                now.iter()
-                    .filter(|name| all.iter().all(|(other, _)| other != *name))
-                    .map(|name| same(name))
+        let names = || items.iter().map(to_input_text).collect::<Vec<_>>();
+        let multi_select = |mut options: Vec<(String, String)>| {
+            let current = names();
+            options.extend(
+                current
+                    .iter()
+                    .filter(|name| options.iter().all(|(other, _)| other != *name))
+                    .map(|name| self_labeled(name))
                     .collect::<Vec<_>>(),
             );
-            Holds::Some(now, all)
+            Control::Some(current, options)
         };
         match inner {
-            Shape::Words(words) => any(word_options(words)),
-            Shape::Text if !Names::at(trail).open() => {
+            Shape::Words(keywords) => multi_select(word_options(keywords)),
+            Shape::Text if !Reference::at_path(key_path).is_open_ended() => {
                 // Offer groups and zones, but not the individual members of a large group.
-                let groups = names::groups(self.tree());
-                let member = |name: &str| {
+                let groups = references::draft_groups(self.tree());
+                let is_large_group_member = |name: &str| {
                     groups.iter().any(|group| {
                         group.name != name && group.count > 3 && {
                             name.strip_prefix(group.prefix).is_some_and(|rest| rest.starts_with('-'))
                         }
                     })
                 };
-                let offered = names::offered(Names::at(trail), at, self.tree(), known);
-                any(offered.into_iter().filter(|(name, _)| !member(name)).collect())
+                let options = references::suggestions(Reference::at_path(key_path), path, self.tree(), run_names);
+                multi_select(options.into_iter().filter(|(name, _)| !is_large_group_member(name)).collect())
             }
-            Shape::Fields(_) | Shape::Choice(_) | Shape::List(_) => {
-                Holds::List((0..items.len()).map(|place| self.bare(&format!("{at}[{place}]"), inner, known)).collect())
-            }
+            Shape::Fields(_) | Shape::Choice(_) | Shape::List(_) => Control::List(
+                (0..items.len())
+                    .map(|index| self.unlabeled_row(&format!("{path}[{index}]"), inner, run_names))
+                    .collect(),
+            ),
             _ => {
-                let shown: Vec<_> = names().iter().map(|name| Names::at(trail).standard(name).into_owned()).collect();
-                Holds::Line { text: shown.join(", "), usual: String::new(), offered: Vec::new(), long: false }
+                let labels: Vec<_> =
+                    names().iter().map(|name| Reference::at_path(key_path).standard(name).into_owned()).collect();
+                Control::Line { text: labels.join(", "), usual: String::new(), offered: Vec::new(), long: false }
             }
         }
     }
 
-    fn choice(&self, at: &str, words: &[Part], need: Need, tree: Option<&Tree>, known: &Known) -> Holds {
-        let now = match tree {
-            Some(Tree::Fields(fields)) => fields.first().map_or("", |(word, _)| word),
+    fn choice_control(
+        &self,
+        path: &str,
+        variants: &[FieldSpec],
+        presence: Presence,
+        tree: Option<&Tree>,
+        run_names: &RunNames,
+    ) -> Control {
+        let current = match tree {
+            Some(Tree::Fields(fields)) => fields.first().map_or("", |(variant, _)| variant),
             // A built-in check may be written as just its name.
-            Some(Tree::Text(_)) => words.first().map_or("", |word| word.name),
+            Some(Tree::Text(_)) => variants.first().map_or("", |variant| variant.name),
             _ => "",
         };
         // Actions that target a message by ID are only for links, because IDs are not known in advance.
-        let numbered = ["drop", "hurry", "delay", "duplicate"];
-        let offered = words.iter().filter(|word| word.name == now || !numbered.contains(&word.name) || !acts(words));
-        let mut offered: Vec<_> = offered.map(|word| (word.name.to_owned(), brief(word.help).to_owned())).collect();
-        if need != Need::Required || now.is_empty() {
-            offered.insert(0, (String::new(), "default".to_owned()));
+        let message_actions = ["drop", "hurry", "delay", "duplicate"];
+        let options = variants.iter().filter(|variant| {
+            variant.name == current || !message_actions.contains(&variant.name) || !is_action_enum(variants)
+        });
+        let mut options: Vec<_> =
+            options.map(|variant| (variant.name.to_owned(), first_clause(variant.help).to_owned())).collect();
+        if presence != Presence::Required || current.is_empty() {
+            options.insert(0, (String::new(), "default".to_owned()));
         }
-        let inside = words.iter().find(|word| word.name == now).map_or(Vec::new(), |word| {
-            let at = format!("{at}.{now}");
-            match (word.shape)() {
-                Shape::Fields(parts) => self.fields(&at, parts, known),
-                shape => vec![self.bare(&at, shape, known)],
+        let content = variants.iter().find(|variant| variant.name == current).map_or(Vec::new(), |variant| {
+            let path = format!("{path}.{current}");
+            match (variant.shape)() {
+                Shape::Fields(specs) => self.field_rows(&path, specs, run_names),
+                shape => vec![self.unlabeled_row(&path, shape, run_names)],
             }
         });
-        Holds::Word(now.to_owned(), offered, inside)
+        Control::Word(current.to_owned(), options, content)
     }
 }
 
@@ -306,11 +343,11 @@ fn with_unit(label: String, field: &Field) -> String {
 }
 
 /// Returns a setting's control: a selection for flags and choices, and otherwise a text input that allows any value.
-fn setting(field: &'static Field, said: Option<&Tree>) -> Holds {
+fn setting_control(field: &'static Field, stored: Option<&Tree>) -> Control {
     match (field.kind)() {
-        FieldKind::Flag | FieldKind::Choice(_) => Holds::Setting(field, said.map_or_else(field.default, value)),
-        kind => Holds::Line {
-            text: said.map(written).unwrap_or_default(),
+        FieldKind::Flag | FieldKind::Choice(_) => Control::Setting(field, stored.map_or_else(field.default, to_value)),
+        kind => Control::Line {
+            text: stored.map(to_input_text).unwrap_or_default(),
             usual: (field.default)().to_string(),
             offered: Vec::new(),
             long: kind == FieldKind::Script,
@@ -318,61 +355,61 @@ fn setting(field: &'static Field, said: Option<&Tree>) -> Holds {
     }
 }
 
-fn acts(words: &[Part]) -> bool {
-    words.iter().any(|word| word.name == "kill")
+fn is_action_enum(variants: &[FieldSpec]) -> bool {
+    variants.iter().any(|variant| variant.name == "kill")
 }
 
 /// Returns the first clause of a help text.
-fn brief(help: &str) -> &str {
+fn first_clause(help: &str) -> &str {
     help.trim().split([':', '.', ';']).next().unwrap_or_default()
 }
 
 /// Pairs each stored word with its standard spelling.
-fn word_options(words: &[&str]) -> Vec<(String, String)> {
-    words.iter().map(|word| ((*word).to_owned(), standard_key(word, words).to_owned())).collect()
+fn word_options(keywords: &[&str]) -> Vec<(String, String)> {
+    keywords.iter().map(|keyword| ((*keyword).to_owned(), standard_key(keyword, keywords).to_owned())).collect()
 }
 
-fn same(word: &str) -> (String, String) {
-    (word.to_owned(), word.to_owned())
+fn self_labeled(name: &str) -> (String, String) {
+    (name.to_owned(), name.to_owned())
 }
 
 /// Formats a value for a text input.
-fn written(tree: &Tree) -> String {
+fn to_input_text(tree: &Tree) -> String {
     match tree {
         Tree::Nothing => String::new(),
         Tree::Text(text) | Tree::Number(text) => text.clone(),
-        Tree::List(items) => items.iter().map(written).collect::<Vec<_>>().join(", "),
+        Tree::List(items) => items.iter().map(to_input_text).collect::<Vec<_>>().join(", "),
         other => other.json(),
     }
 }
 
 /// Formats a default value, given as JSON, without quotation marks.
-fn plain(json: &str) -> String {
-    Tree::from_json(json).map_or(String::new(), |tree| written(&tree))
+fn format_default(json: &str) -> String {
+    Tree::from_json(json).map_or(String::new(), |tree| to_input_text(&tree))
 }
 
 /// Converts a tree to a setting's value without validating it.
-fn value(tree: &Tree) -> Value {
+fn to_value(tree: &Tree) -> Value {
     match tree {
         Tree::Flag(flag) => Value::Flag(*flag),
         Tree::Number(number) => Value::Number(crate::sim::read_number(number).unwrap_or_default()),
-        other => Value::text(written(other)),
+        other => Value::text(to_input_text(other)),
     }
 }
 
 /// Attaches each problem to the innermost row that contains its path.
-fn attach_problems(row: &mut Row, problems: &mut Vec<&Problem>) {
-    let inside = match &mut row.holds {
-        Holds::Rows(rows) | Holds::List(rows) | Holds::Word(_, _, rows) => &mut rows[..],
+fn attach_problems(row: &mut FormRow, problems: &mut Vec<&Problem>) {
+    let children = match &mut row.holds {
+        Control::Rows(rows) | Control::List(rows) | Control::Word(_, _, rows) => &mut rows[..],
         _ => &mut [],
     };
-    inside.iter_mut().for_each(|row| attach_problems(row, problems));
+    children.iter_mut().for_each(|row| attach_problems(row, problems));
     problems.retain(|problem| {
-        let here = place::within(&problem.at, &row.at);
-        if here {
+        let is_inside = path::is_within(&problem.at, &row.at);
+        if is_inside {
             row.wrong.push(problem.told.clone());
         }
-        !here
+        !is_inside
     });
 }
 
@@ -382,7 +419,7 @@ mod tests {
     use std::rc::Rc;
 
     use super::*;
-    use crate::editor::Editing;
+    use crate::editor::EditCommand;
     use crate::scenario::builtin;
 
     fn editor() -> Editor {
@@ -399,10 +436,10 @@ mod tests {
 
     #[test]
     fn a_typed_metric_is_stored_released_and_shown_standard() {
-        let (mut editor, at) = (editor(), "vitals[0].lines[0].measure");
-        editor.edit(&Editing::Write(at.to_owned(), "response time".to_owned())).expect("writing cannot fail");
-        assert_eq!(place::text(editor.tree(), at), "sojourn");
-        let row = editor.form(at, &Known::default()).expect("the path is in the schema");
-        assert!(matches!(row.holds, Holds::Line { text, .. } if text == "response time"));
+        let (mut editor, path) = (editor(), "vitals[0].lines[0].measure");
+        editor.edit(&EditCommand::Write(path.to_owned(), "response time".to_owned())).expect("writing cannot fail");
+        assert_eq!(path::text(editor.tree(), path), "sojourn");
+        let row = editor.form(path, &RunNames::default()).expect("the path is in the schema");
+        assert!(matches!(row.holds, Control::Line { text, .. } if text == "response time"));
     }
 }

@@ -3,45 +3,48 @@
 //!
 //! The editor derives its forms from the schema and the component descriptions.
 
+mod catalog;
+mod defaults;
 mod design;
 mod edits;
 mod form;
-mod fresh;
-mod names;
 mod palette;
-mod parts;
-mod place;
+mod path;
+mod references;
+mod sections;
 mod start;
 mod text;
-mod words;
 
 use std::rc::Rc;
 
 use crate::model::names::Spelling;
 use crate::scenario::schema::Schema;
 use crate::scenario::spelling::respell;
-use crate::scenario::{Act, Document, Problem, Tree, schema};
+use crate::scenario::{Document, Problem, SimAction, Tree, schema};
 use crate::sim::{Time, Value};
 
+pub use catalog::{Category, CheckEntry, are_compatible, compatible_kinds};
 pub use design::{Insertion, LinkForm, OBJECTIVES, Objective, Position};
-pub use form::{Holds, Row};
-pub use names::Known;
+pub use form::{Control, FormRow};
 pub use palette::{PALETTE, Preset};
-pub use parts::{Shelf, Vow, partners, together};
+pub use references::RunNames;
+pub use sections::{SECTIONS, Section, SectionItem};
 pub use start::{Start, Template, templates};
-pub use text::Mistake;
-pub use words::{Item, SECTIONS, Section};
+pub use text::LineError;
+
+#[doc(hidden)]
+pub use crate::compat::editor::*;
 
 /// The maximum number of undo steps. Beyond it, the oldest is dropped.
-pub const MAX_UNDO: usize = 200;
+pub const MAX_UNDO_STEPS: usize = 200;
 /// The maximum number of earlier drafts that are kept.
 const MAX_EARLIER_DRAFTS: usize = 12;
 /// Separates the documents in saved state. It is the record separator, as in RFC 7464, which valid JSON never contains.
-const APART: char = '\u{1e}';
+const DRAFT_SEPARATOR: char = '\u{1e}';
 
-/// An editor command. Paths have the same syntax as in problems: `groups[1].count`.
+/// An editor command. Paths have the same syntax as in problems: `draft_groups[1].count`.
 #[derive(Clone, Debug, PartialEq)]
-pub enum Editing {
+pub enum EditCommand {
     /// Opens the editor on its start page.
     Begin,
     /// Closes the editor and keeps the draft.
@@ -71,7 +74,7 @@ pub enum Editing {
     /// Moves a list item up (`true`) or down by one.
     Move(String, bool),
     /// Saves the user's actions, which the player supplies, as scheduled events.
-    Keep(Vec<(Time, Act)>),
+    Keep(Vec<(Time, SimAction)>),
     Undo,
     Redo,
     /// Adds a component from the palette.
@@ -108,16 +111,16 @@ pub enum Page {
 
 /// A draft: the last tree that parsed, and the text that replaces it, if that is not yet valid JSON.
 #[derive(Clone, Debug, PartialEq)]
-struct Written {
+struct Draft {
     tree: Rc<Tree>,
     text: Option<Rc<str>>,
 }
 
 /// A document being edited, with its undo history.
 pub struct Editor {
-    now: Written,
-    done: Vec<Written>,
-    undone: Vec<Written>,
+    draft: Draft,
+    undo_stack: Vec<Draft>,
+    redo_stack: Vec<Draft>,
     /// The last valid document.
     last_valid: Rc<Document>,
     problems: Vec<Problem>,
@@ -125,20 +128,20 @@ pub struct Editor {
     warnings: Vec<Problem>,
     page: Page,
     /// The paths of the expanded section and item.
-    open: (String, String),
+    expanded: (String, String),
     /// The tree at the time the item was expanded.
-    opened: Rc<Tree>,
+    tree_at_expand: Rc<Tree>,
     /// The path and the text of an uncommitted input.
-    typed: Option<(String, String)>,
+    pending_input: Option<(String, String)>,
     /// Whether a draft has been started.
-    begun: bool,
+    has_draft: bool,
     /// The tree that the draft started from.
-    began: Rc<Tree>,
+    initial_tree: Rc<Tree>,
     /// Earlier drafts that a new one replaced, oldest first.
-    aside: Vec<Rc<Document>>,
-    vows: Option<Rc<parts::BuiltinChecks>>,
+    earlier_drafts: Vec<Rc<Document>>,
+    builtin_checks: Option<Rc<catalog::BuiltinChecks>>,
     /// The template or built-in scenario that the document started as.
-    inherited: Option<Rc<Tree>>,
+    template_tree: Option<Rc<Tree>>,
 }
 
 impl Editor {
@@ -147,38 +150,39 @@ impl Editor {
         let tree = document.to_tree();
         let tree = Rc::new(tree);
         Editor {
-            opened: tree.clone(),
-            began: tree.clone(),
-            aside: Vec::new(),
-            now: Written { tree, text: None },
-            done: Vec::new(),
-            undone: Vec::new(),
+            tree_at_expand: tree.clone(),
+            initial_tree: tree.clone(),
+            earlier_drafts: Vec::new(),
+            draft: Draft { tree, text: None },
+            undo_stack: Vec::new(),
+            redo_stack: Vec::new(),
             warnings: document.warnings(),
             last_valid: document,
             problems: Vec::new(),
             page: Page::Start,
-            open: (String::new(), String::new()),
-            typed: None,
-            begun: false,
-            vows: None,
-            inherited: None,
+            expanded: (String::new(), String::new()),
+            pending_input: None,
+            has_draft: false,
+            builtin_checks: None,
+            template_tree: None,
         }
     }
 
-    /// Restores an editor from the result of [`Editor::kept`].
-    pub fn again(document: Rc<Document>, kept: &str) -> Editor {
-        let mut kept = kept.split(APART);
-        let mut editor = Editor { begun: true, ..Editor::new(document) };
-        editor.write_all(kept.next().unwrap_or_default());
-        editor.done.clear();
-        editor.aside = kept.filter_map(|text| Document::from_json(text).ok()).map(Rc::new).collect();
+    /// Restores an editor from the result of [`Editor::save`].
+    pub fn restore(document: Rc<Document>, saved: &str) -> Editor {
+        let mut saved = saved.split(DRAFT_SEPARATOR);
+        let mut editor = Editor { has_draft: true, ..Editor::new(document) };
+        editor.replace_text(saved.next().unwrap_or_default());
+        editor.undo_stack.clear();
+        editor.earlier_drafts = saved.filter_map(|text| Document::from_json(text).ok()).map(Rc::new).collect();
         editor
     }
 
     /// Serializes the current draft, valid or not, and the earlier drafts.
-    pub fn kept(&self) -> String {
-        let aside = self.aside.iter().map(|document| format!("{APART}{}", schema::json(&**document)));
-        std::iter::once(self.text()).chain(aside).collect()
+    pub fn save(&self) -> String {
+        let earlier =
+            self.earlier_drafts.iter().map(|document| format!("{DRAFT_SEPARATOR}{}", schema::json(&**document)));
+        std::iter::once(self.text()).chain(earlier).collect()
     }
 
     /// Returns the last valid document, which is the one that runs.
@@ -187,7 +191,7 @@ impl Editor {
     }
     /// Returns the draft, which may be invalid.
     pub fn tree(&self) -> &Tree {
-        &self.now.tree
+        &self.draft.tree
     }
     /// Returns the draft's validation errors.
     pub fn problems(&self) -> &[Problem] {
@@ -201,20 +205,20 @@ impl Editor {
         self.page
     }
     /// Returns whether there is a draft to resume.
-    pub fn begun(&self) -> bool {
-        self.begun
+    pub fn has_draft(&self) -> bool {
+        self.has_draft
     }
     /// Returns the earlier drafts, newest first.
-    pub fn aside(&self) -> impl Iterator<Item = &Rc<Document>> {
-        self.aside.iter().rev()
+    pub fn earlier_drafts(&self) -> impl Iterator<Item = &Rc<Document>> {
+        self.earlier_drafts.iter().rev()
     }
     /// Returns whether undo and redo are available, in that order.
-    pub fn ways(&self) -> (bool, bool) {
-        (!self.done.is_empty(), !self.undone.is_empty())
+    pub fn can_undo_redo(&self) -> (bool, bool) {
+        (!self.undo_stack.is_empty(), !self.redo_stack.is_empty())
     }
-    /// Returns the text to show in an input: its uncommitted text, or else `written`.
-    pub fn typed<'a>(&'a self, at: &str, written: &'a str) -> &'a str {
-        self.typed.as_ref().filter(|(place, _)| place == at).map_or(written, |(_, text)| text)
+    /// Returns the text to show in an input: its uncommitted text, or else `stored`.
+    pub fn input_text<'a>(&'a self, path: &str, stored: &'a str) -> &'a str {
+        self.pending_input.as_ref().filter(|(pending_path, _)| pending_path == path).map_or(stored, |(_, text)| text)
     }
 
     /// Applies a command.
@@ -222,76 +226,80 @@ impl Editor {
     /// # Errors
     /// Returns the reason if the command cannot be applied. An invalid draft is not an error; see
     /// [`Editor::problems`].
-    pub fn edit(&mut self, editing: &Editing) -> Result<(), String> {
-        if !matches!(editing, Editing::Type(..) | Editing::Unfold(_)) {
-            self.typed = None;
+    pub fn edit(&mut self, command: &EditCommand) -> Result<(), String> {
+        if !matches!(command, EditCommand::Type(..) | EditCommand::Unfold(_)) {
+            self.pending_input = None;
         }
-        match editing {
-            Editing::Begin => self.page = Page::Start,
-            Editing::Leave => {}
-            Editing::Start(start) => self.start(start)?,
-            Editing::Turn(page) => self.turn(*page),
-            Editing::Unfold(at) => self.unfold(at),
-            Editing::Type(at, text) => self.typed = Some((at.clone(), text.clone())),
-            Editing::Write(at, text) if at.is_empty() => self.write_all(text),
-            Editing::Write(at, text) => self.write(at, text),
-            Editing::Set(at, value) => self.change(|tree| place::put(tree, at, fresh::written(value))),
-            Editing::Tick(at, word) => self.tick(at, word),
-            Editing::Add(at) => self.add(at)?,
-            Editing::Place(kind) => self.place(kind)?,
-            Editing::Promise(check) => {
-                self.change(|tree| place::push(tree, "checks", Tree::Text(check.clone())));
-                self.show("checks");
+        match command {
+            EditCommand::Begin => self.page = Page::Start,
+            EditCommand::Leave => {}
+            EditCommand::Start(start) => self.start(start)?,
+            EditCommand::Turn(page) => self.switch_page(*page),
+            EditCommand::Unfold(path) => self.toggle_expanded(path),
+            EditCommand::Type(path, text) => self.pending_input = Some((path.clone(), text.clone())),
+            EditCommand::Write(path, text) if path.is_empty() => self.replace_text(text),
+            EditCommand::Write(path, text) => self.write_text(path, text),
+            EditCommand::Set(path, value) => self.modify(|tree| path::set(tree, path, defaults::value_to_tree(value))),
+            EditCommand::Tick(path, word) => self.toggle_word(path, word),
+            EditCommand::Add(path) => self.add_item(path)?,
+            EditCommand::Place(kind) => self.add_group(kind)?,
+            EditCommand::Promise(check) => {
+                self.modify(|tree| path::push(tree, "checks", Tree::Text(check.clone())));
+                self.reveal("checks");
             }
-            Editing::Remove(at) => self.remove(at),
-            Editing::Move(at, up) => self.shift(at, *up),
-            Editing::Keep(acts) => self.keep(acts)?,
-            Editing::Undo => self.undo_or_redo(true),
-            Editing::Redo => self.undo_or_redo(false),
-            Editing::Insert(insertion) => self.insert(insertion)?,
-            Editing::Connect(from, to) => self.connect(from, to)?,
-            Editing::CallEarlier(from, to) => self.call_earlier(from, to),
-            Editing::Rename(name, typed) => self.rename_group(name, typed)?,
-            Editing::Position(positions) => self.position(positions),
-            Editing::Objective(index) => self.add_objective(*index),
+            EditCommand::Remove(path) => self.remove(path),
+            EditCommand::Move(path, up) => self.move_item(path, *up),
+            EditCommand::Keep(actions) => self.save_actions(actions)?,
+            EditCommand::Undo => self.undo_or_redo(true),
+            EditCommand::Redo => self.undo_or_redo(false),
+            EditCommand::Insert(insertion) => self.insert(insertion)?,
+            EditCommand::Connect(from, to) => self.connect(from, to)?,
+            EditCommand::CallEarlier(from, to) => self.call_earlier(from, to),
+            EditCommand::Rename(name, new_name) => self.rename_group(name, new_name)?,
+            EditCommand::Position(positions) => self.fix_positions(positions),
+            EditCommand::Objective(index) => self.add_objective(*index),
         }
         Ok(())
     }
 
     /// Edits the draft and records an undo step, unless nothing changed.
-    fn change(&mut self, edit: impl FnOnce(&mut Tree)) {
-        let mut tree = (*self.now.tree).clone();
+    fn modify(&mut self, edit: impl FnOnce(&mut Tree)) {
+        let mut tree = (*self.draft.tree).clone();
         edit(&mut tree);
-        self.put(Written { tree: Rc::new(tree), text: None });
+        self.commit(Draft { tree: Rc::new(tree), text: None });
     }
 
-    fn put(&mut self, next: Written) {
-        if next == self.now {
+    fn commit(&mut self, next: Draft) {
+        if next == self.draft {
             return;
         }
-        self.done.push(std::mem::replace(&mut self.now, next));
-        if self.done.len() > MAX_UNDO {
-            self.done.remove(0);
+        self.undo_stack.push(std::mem::replace(&mut self.draft, next));
+        if self.undo_stack.len() > MAX_UNDO_STEPS {
+            self.undo_stack.remove(0);
         }
-        self.undone.clear();
+        self.redo_stack.clear();
         self.validate();
     }
 
-    fn undo_or_redo(&mut self, back: bool) {
-        let (from, to) = if back { (&mut self.done, &mut self.undone) } else { (&mut self.undone, &mut self.done) };
+    fn undo_or_redo(&mut self, is_undo: bool) {
+        let (from, to) = if is_undo {
+            (&mut self.undo_stack, &mut self.redo_stack)
+        } else {
+            (&mut self.redo_stack, &mut self.undo_stack)
+        };
         let Some(next) = from.pop() else { return };
-        to.push(std::mem::replace(&mut self.now, next));
+        to.push(std::mem::replace(&mut self.draft, next));
         self.validate();
     }
 
     /// Validates the draft and, if it is valid, makes it the running document.
     fn validate(&mut self) {
-        let read = match &self.now.text {
+        let parsed = match &self.draft.text {
             Some(text) => Tree::from_json(text).map(drop).map_err(|problem| vec![problem]).map(|()| None),
-            None => Document::from_json(&self.now.tree.json()).map(Some),
+            None => Document::from_json(&self.draft.tree.json()).map(Some),
         };
         self.problems = Vec::new();
-        match read {
+        match parsed {
             Ok(Some(document)) if document != *self.last_valid => self.last_valid = Rc::new(document),
             Ok(_) => {}
             Err(problems) => self.problems = problems,
@@ -299,33 +307,33 @@ impl Editor {
         self.warnings = self.last_valid.warnings();
     }
 
-    fn turn(&mut self, page: Page) {
+    fn switch_page(&mut self, page: Page) {
         self.page = page;
-        if page == Page::Checks && self.vows.is_none() {
-            self.vows = Some(Rc::new(parts::vows()));
+        if page == Page::Checks && self.builtin_checks.is_none() {
+            self.builtin_checks = Some(Rc::new(catalog::builtin_checks()));
         }
     }
 
-    fn write_all(&mut self, text: &str) {
+    fn replace_text(&mut self, text: &str) {
         if text == self.text() {
             return;
         }
-        self.put(match Tree::from_json(text) {
-            Ok(tree) => Written { tree: Rc::new(respell(&tree, Spelling::Released)), text: None },
-            Err(_) => Written { tree: self.now.tree.clone(), text: Some(Rc::from(text)) },
+        self.commit(match Tree::from_json(text) {
+            Ok(tree) => Draft { tree: Rc::new(respell(&tree, Spelling::Released)), text: None },
+            Err(_) => Draft { tree: self.draft.tree.clone(), text: Some(Rc::from(text)) },
         });
     }
 
     /// Toggles a section or an item and collapses the others. A deeper path expands everything that contains it.
-    fn unfold(&mut self, at: &str) {
-        let section = SECTIONS.iter().find(|section| section.holds(at)).map_or("", |section| section.at);
-        let item = place::item_of(at, section);
+    fn toggle_expanded(&mut self, path: &str) {
+        let section = SECTIONS.iter().find(|section| section.contains(path)).map_or("", |section| section.at);
+        let item = path::item_of(path, section);
         self.page = Page::Forms;
-        self.opened = self.now.tree.clone();
-        self.open = match item {
-            None if self.open.0 == section && at == section => (String::from("-"), String::new()),
+        self.tree_at_expand = self.draft.tree.clone();
+        self.expanded = match item {
+            None if self.expanded.0 == section && path == section => (String::from("-"), String::new()),
             None => (section.to_owned(), String::new()),
-            Some(item) if self.open.1 == item && at == item => (section.to_owned(), String::new()),
+            Some(item) if self.expanded.1 == item && path == item => (section.to_owned(), String::new()),
             Some(item) => (section.to_owned(), item.to_owned()),
         };
     }

@@ -143,7 +143,7 @@ pub const PALETTE: &[Preset] = &[
 
 impl Preset {
     /// Returns the preset of a component kind.
-    pub fn of(kind: &str) -> Option<&'static Preset> {
+    pub fn for_kind(kind: &str) -> Option<&'static Preset> {
         PALETTE.iter().find(|preset| preset.kind == kind)
     }
 
@@ -151,15 +151,16 @@ impl Preset {
     pub fn search(query: &str) -> Vec<&'static Preset> {
         let query = query.to_lowercase();
         let is_match = |preset: &&Preset| query.split_whitespace().all(|word| preset.matches(word));
-        let mut found: Vec<_> = PALETTE.iter().filter(is_match).collect();
-        found.sort_by_key(|preset| preset.name != query.trim() && !preset.title.to_lowercase().contains(query.trim()));
-        found
+        let mut presets: Vec<_> = PALETTE.iter().filter(is_match).collect();
+        presets
+            .sort_by_key(|preset| preset.name != query.trim() && !preset.title.to_lowercase().contains(query.trim()));
+        presets
     }
 
     /// Returns whether a lowercase word, or its singular, begins one of the preset's words.
     pub(super) fn matches(&self, word: &str) -> bool {
         let words = format!("{} {}", self.title.to_lowercase(), self.keywords);
         let singular = word.strip_suffix('s').filter(|stem| stem.len() > 2).unwrap_or(word);
-        words.split(' ').any(|known| known.starts_with(word) || known == singular)
+        words.split(' ').any(|keyword| keyword.starts_with(word) || keyword == singular)
     }
 }

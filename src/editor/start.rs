@@ -5,7 +5,7 @@ use std::rc::Rc;
 use crate::scenario::schema::Schema;
 use crate::scenario::{Document, Tree, builtins};
 
-use super::{Editor, Insertion, MAX_EARLIER_DRAFTS, Page, Written, place};
+use super::{Draft, Editor, Insertion, MAX_EARLIER_DRAFTS, Page, path};
 
 include!(concat!(env!("OUT_DIR"), "/templates.rs"));
 
@@ -49,13 +49,13 @@ impl Editor {
             }
             Start::Design => {
                 let mut empty = Editor::new(self.last_valid.clone());
-                empty.write_all(r#"{"name":"my-design","title":"My architecture"}"#);
+                empty.replace_text(r#"{"name":"my-design","title":"My architecture"}"#);
                 empty.insert(&Insertion { kind: "generator".to_owned(), ..Insertion::default() })?;
                 Some(empty.tree().clone())
             }
             Start::Template(name) => {
-                let found = templates().iter().find(|template| template.name == name);
-                let json = found.ok_or_else(|| tr!("There is no template “{name}”."))?.json;
+                let template = templates().iter().find(|template| template.name == name);
+                let json = template.ok_or_else(|| tr!("There is no template “{name}”."))?.json;
                 // The round trip through `Document` puts the fields in the order of the manual.
                 let document = Document::from_json(json).map_err(|problems| format!("{:?}", problems.first()))?;
                 Some(document.to_tree())
@@ -64,39 +64,39 @@ impl Editor {
                 let mut tree = document.to_tree();
                 // Rename the copy, so that it is not mistaken for the built-in scenario.
                 if builtins().any(|name| name == document.name) {
-                    place::put(&mut tree, "name", Tree::Text(format!("my-{}", document.name)));
+                    path::set(&mut tree, "name", Tree::Text(format!("my-{}", document.name)));
                 }
                 Some(tree)
             }
         };
         if let Some(tree) = tree {
-            let first = !std::mem::replace(&mut self.begun, true);
-            let left = (!first && self.now.tree != self.began).then(|| self.last_valid.clone());
-            self.put(Written { tree: Rc::new(tree), text: None });
-            self.began = self.now.tree.clone();
-            let is_ours = match start {
+            let is_first = !std::mem::replace(&mut self.has_draft, true);
+            let replaced = (!is_first && self.draft.tree != self.initial_tree).then(|| self.last_valid.clone());
+            self.commit(Draft { tree: Rc::new(tree), text: None });
+            self.initial_tree = self.draft.tree.clone();
+            let is_builtin = match start {
                 Start::Copy(document) => builtins().any(|name| name == document.name),
                 other => matches!(other, Start::Template(_)),
             };
-            self.inherited = is_ours.then(|| self.began.clone());
-            if first {
-                self.done.clear();
+            self.template_tree = is_builtin.then(|| self.initial_tree.clone());
+            if is_first {
+                self.undo_stack.clear();
             }
-            self.put_aside(left);
+            self.archive_draft(replaced);
         }
         self.page = if *start == Start::Empty { Page::Parts } else { self.home_page() };
-        self.opened = self.now.tree.clone();
-        self.open = ("groups".to_owned(), String::new());
+        self.tree_at_expand = self.draft.tree.clone();
+        self.expanded = ("groups".to_owned(), String::new());
         Ok(())
     }
 
     /// Adds the replaced draft to the earlier drafts, and removes the current one from them.
-    fn put_aside(&mut self, left: Option<Rc<Document>>) {
-        self.aside.extend(left);
-        let here = &self.last_valid;
-        self.aside.retain(|document| document != here);
-        if self.aside.len() > MAX_EARLIER_DRAFTS {
-            self.aside.remove(0);
+    fn archive_draft(&mut self, replaced: Option<Rc<Document>>) {
+        self.earlier_drafts.extend(replaced);
+        let current = &self.last_valid;
+        self.earlier_drafts.retain(|document| document != current);
+        if self.earlier_drafts.len() > MAX_EARLIER_DRAFTS {
+            self.earlier_drafts.remove(0);
         }
     }
 }

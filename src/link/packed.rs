@@ -8,7 +8,7 @@ use miniz_oxide::inflate::{TINFLStatus, decompress_to_vec_with_limit};
 
 use crate::scenario::{Tree, schema};
 
-use super::{Fault, LinkError, MAX_UNPACKED, Parsed, Parts, VERSION};
+use super::{LinkError, LinkErrorKind, MAX_UNPACKED_BYTES, Parsed, Payload, VERSION};
 
 /// Base64url without padding. The link format ignores the unused bits of the last character.
 const BASE64: GeneralPurpose = GeneralPurpose::new(&URL_SAFE, NO_PAD.with_decode_allow_trailing_bits(true));
@@ -17,8 +17,8 @@ const BASE64: GeneralPurpose = GeneralPurpose::new(&URL_SAFE, NO_PAD.with_decode
 const COMPRESSION_LEVEL: u8 = 9;
 
 /// Encodes a link, without its checksum.
-pub(super) fn write(name: &str, parts: &Parts) -> String {
-    let json = schema::json(parts);
+pub(super) fn write(name: &str, payload: &Payload) -> String {
+    let json = schema::json(payload);
     // A document that is being edited may have an invalid name. That problem is reported when the link is opened.
     let name: String = name.chars().filter(|c| c.is_ascii_alphanumeric() || *c == '-').take(40).collect();
     format!("{VERSION}z~{name}~{}", BASE64.encode(compress_to_vec(json.as_bytes(), COMPRESSION_LEVEL)))
@@ -26,37 +26,41 @@ pub(super) fn write(name: &str, parts: &Parts) -> String {
 
 /// Parses `NAME~DATA`.
 pub(super) fn read(content: &str) -> Result<Parsed, LinkError> {
-    let broken = |what: &str| {
-        LinkError::new(Fault::Packing, format!("This link cannot be unpacked: {what}. Copy the original link again."))
+    let corrupt = |reason: &str| {
+        LinkError::new(
+            LinkErrorKind::Packing,
+            format!("This link cannot be unpacked: {reason}. Copy the original link again."),
+        )
     };
-    let (name, data) = content.split_once('~').ok_or_else(|| broken("it contains no data"))?;
-    let bytes = BASE64.decode(data).map_err(|_| broken("it is not base64url"))?;
-    let json = decompress_to_vec_with_limit(&bytes, MAX_UNPACKED).map_err(|error| match error.status {
+    let (name, data) = content.split_once('~').ok_or_else(|| corrupt("it contains no data"))?;
+    let bytes = BASE64.decode(data).map_err(|_| corrupt("it is not base64url"))?;
+    let json = decompress_to_vec_with_limit(&bytes, MAX_UNPACKED_BYTES).map_err(|error| match error.status {
         TINFLStatus::HasMoreOutput => {
-            let told =
-                format!("The unpacked content of this link is larger than {MAX_UNPACKED} bytes, which is the limit.");
-            LinkError::new(Fault::Limit, told)
+            let message = format!(
+                "The unpacked content of this link is larger than {MAX_UNPACKED_BYTES} bytes, which is the limit."
+            );
+            LinkError::new(LinkErrorKind::Limit, message)
         }
-        _ => broken("it is not valid DEFLATE data"),
+        _ => corrupt("it is not valid DEFLATE data"),
     })?;
-    let json = std::str::from_utf8(&json).map_err(|_| broken("it is not UTF-8 text"))?;
+    let json = std::str::from_utf8(&json).map_err(|_| corrupt("it is not UTF-8 text"))?;
     // Check this before parsing, so that a deeply nested list is reported as not being a link.
     if !json.trim_ascii_start().starts_with('{') {
-        return Err(broken("its content is not a Faultline link"));
+        return Err(corrupt("its content is not a Faultline link"));
     }
-    let parts = Tree::from_json(json).map_err(|problem| vec![problem]).and_then(|tree| schema::read(&tree));
-    let parts = parts.map_err(|problems| {
-        LinkError::new(Fault::Document, format!("The content of this link is invalid: {}.", problems[0]))
+    let payload = Tree::from_json(json).map_err(|problem| vec![problem]).and_then(|tree| schema::read(&tree));
+    let payload = payload.map_err(|problems| {
+        LinkError::new(LinkErrorKind::Document, format!("The content of this link is invalid: {}.", problems[0]))
     })?;
-    Ok((name.to_owned(), parts))
+    Ok((name.to_owned(), payload))
 }
 
 #[cfg(test)]
 mod tests {
     use super::*;
 
-    fn read_bytes(deflated: &[u8]) -> Result<Option<u64>, Fault> {
-        read(&format!("name~{}", BASE64.encode(deflated))).map(|(_, parts)| parts.seed).map_err(|error| error.kind)
+    fn read_bytes(deflated: &[u8]) -> Result<Option<u64>, LinkErrorKind> {
+        read(&format!("name~{}", BASE64.encode(deflated))).map(|(_, payload)| payload.seed).map_err(|error| error.kind)
     }
 
     #[test]
@@ -66,8 +70,8 @@ mod tests {
             json.resize(length, b' ');
             compress_to_vec(&json, COMPRESSION_LEVEL)
         };
-        assert_eq!(read_bytes(&padded(MAX_UNPACKED)), Ok(Some(7)));
-        assert_eq!(read_bytes(&padded(MAX_UNPACKED + 1)), Err(Fault::Limit));
+        assert_eq!(read_bytes(&padded(MAX_UNPACKED_BYTES)), Ok(Some(7)));
+        assert_eq!(read_bytes(&padded(MAX_UNPACKED_BYTES + 1)), Err(LinkErrorKind::Limit));
     }
 
     #[test]
@@ -75,7 +79,11 @@ mod tests {
         for level in [0, 1, COMPRESSION_LEVEL] {
             let deflated = compress_to_vec(br#"{"seed":7}"#, level);
             for length in 0..deflated.len() {
-                assert_eq!(read_bytes(&deflated[..length]), Err(Fault::Packing), "{length} bytes at level {level}");
+                assert_eq!(
+                    read_bytes(&deflated[..length]),
+                    Err(LinkErrorKind::Packing),
+                    "{length} bytes at level {level}"
+                );
             }
             assert_eq!(read_bytes(&[&deflated[..], b"extra"].concat()), Ok(Some(7)));
         }

@@ -2,9 +2,9 @@
 
 use std::rc::Rc;
 
-use crate::sim::{NodeId, RecordId, Scale, Time};
+use crate::sim::{MemoryUsage, NodeId, RecordId, Time};
 
-use super::{Doubt, Record, What, World};
+use super::{Inconclusive, Record, RecordKind, World};
 
 /// A violation of a property.
 #[derive(Clone, Debug, PartialEq)]
@@ -35,13 +35,13 @@ pub trait Check {
     /// Returns whether a record is such an event. Until one occurs, the verdict is "not checked".
     fn is_evidence(&self, record: &Record, world: &World) -> bool {
         let _ = world;
-        matches!(&record.what, What::Fact(fact) if self.events().contains(&fact.name()))
+        matches!(&record.what, RecordKind::Fact(event) if self.events().contains(&event.name()))
     }
-    /// Observes one record and appends violations to `found`. `world` is the state after the record's event.
-    fn observe(&mut self, record: &Record, world: &World, found: &mut Vec<Violation>);
-    /// Inspects the world after an event. `fresh` holds the event's records, which have all been observed.
-    fn settle(&mut self, fresh: &[Record], world: &World, found: &mut Vec<Violation>) {
-        let _ = (fresh, world, found);
+    /// Observes one record and appends violations to `violations`. `world` is the state after the record's event.
+    fn observe(&mut self, record: &Record, world: &World, violations: &mut Vec<Violation>);
+    /// Inspects the world after an event. `records` holds the event's records, which have all been observed.
+    fn settle(&mut self, records: &[Record], world: &World, violations: &mut Vec<Violation>) {
+        let _ = (records, world, violations);
     }
     /// Returns the time at which [`Check::on_due`] must run even if nothing else happens.
     fn due(&self) -> Option<Time> {
@@ -49,29 +49,29 @@ pub trait Check {
     }
     /// Observes one event's records, calls `settle` and returns `due`. Do not override it: it exists so that an event
     /// costs one dynamic call instead of one per record.
-    fn follow(&mut self, fresh: &[Record], world: &World, found: &mut Vec<Violation>) -> Option<Time> {
-        for record in fresh {
-            self.observe(record, world, found);
+    fn follow(&mut self, records: &[Record], world: &World, violations: &mut Vec<Violation>) -> Option<Time> {
+        for record in records {
+            self.observe(record, world, violations);
         }
-        if !fresh.is_empty() {
-            self.settle(fresh, world, found);
+        if !records.is_empty() {
+            self.settle(records, world, violations);
         }
         self.due()
     }
     /// Called at the due time, after all events at that time. It must move [`Check::due`] forward.
-    fn on_due(&mut self, world: &World, found: &mut Vec<Violation>) {
-        let _ = (world, found);
+    fn on_due(&mut self, world: &World, violations: &mut Vec<Violation>) {
+        let _ = (world, violations);
     }
     /// Called at the end of the run, so that a periodic check can examine what remains.
-    fn conclude(&mut self, world: &World, found: &mut Vec<Violation>) {
-        let _ = (world, found);
+    fn conclude(&mut self, world: &World, violations: &mut Vec<Violation>) {
+        let _ = (world, violations);
     }
     /// Returns the reason if the check is inconclusive.
-    fn doubt(&self) -> Option<Doubt> {
+    fn doubt(&self) -> Option<Inconclusive> {
         None
     }
-    /// Adds the check's memory use to `scale`, marking shared data. Prefer to overestimate.
-    fn weigh(&self, scale: &mut Scale);
+    /// Adds the check's memory use to `usage`, marking shared data. Prefer to overestimate.
+    fn weigh(&self, usage: &mut MemoryUsage);
     /// Clones the check for a snapshot.
     fn clone_box(&self) -> Box<dyn Check>;
 }

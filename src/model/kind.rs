@@ -1,7 +1,7 @@
 //! Component kinds: what documents, the palette and the editor know about a component before it is placed.
 
-use crate::sim::{Component, Config, Field, Machine, Table, Template, Usual, Value};
-use crate::systems::recorded::process::Recorded;
+use crate::sim::{Component, ComponentFactory, Config, Field, Machine, SortedMap, Template, Value};
+use crate::systems::recorded::process::RecordedProcess;
 
 use super::names::Spelling;
 use super::{Family, Message, Metric};
@@ -19,7 +19,7 @@ pub enum Glyph {
 }
 
 /// A component's static metadata, implemented alongside [`Component`].
-pub trait Placeable: Component<Message = Message> {
+pub trait ComponentKind: Component<Message = Message> {
     /// Its name in documents: lower case.
     const KIND: &'static str;
     /// The display name.
@@ -32,7 +32,7 @@ pub trait Placeable: Component<Message = Message> {
     const TALKS_TO: &'static [&'static str];
     /// Every metric that it reports. Development builds panic on an undeclared one.
     const METRICS: &'static [Metric] = &[];
-    /// The name of every [`Fact`](super::Fact) that it reports. Development builds panic on an undeclared one.
+    /// The name of every [`Event`](super::Event) that it reports. Development builds panic on an undeclared one.
     const EVENTS: &'static [&'static str] = &[];
     /// Every [`Look::role`](crate::sim::Look::role) that it shows, or `None` if the role is free text.
     const ROLES: Option<&'static [&'static str]> = None;
@@ -42,11 +42,11 @@ pub trait Placeable: Component<Message = Message> {
     }
 }
 
-type Build = fn(&str, &str, &'static str, Machine, &Settings) -> Result<Template<Message>, Unfit>;
+type BuildFn = fn(&str, &str, &'static str, Machine, &Settings) -> Result<Template<Message>, SettingError>;
 
-/// A component kind's metadata and constructor: [`Placeable`] as a value.
+/// A component kind's metadata and constructor: [`ComponentKind`] as a value.
 #[derive(Clone, Copy)]
-pub struct Kind {
+pub struct KindInfo {
     /// Its name in documents.
     pub name: &'static str,
     /// The display name.
@@ -57,36 +57,36 @@ pub struct Kind {
     pub family: Family,
     /// The kinds that it exchanges messages with.
     pub talks_to: &'static [&'static str],
-    /// See [`Placeable::METRICS`].
+    /// See [`ComponentKind::METRICS`].
     pub metrics: &'static [Metric],
-    /// See [`Placeable::EVENTS`].
+    /// See [`ComponentKind::EVENTS`].
     pub events: &'static [&'static str],
-    /// See [`Placeable::ROLES`].
+    /// See [`ComponentKind::ROLES`].
     pub roles: Option<&'static [&'static str]>,
     /// Returns the default machine.
     pub machine: fn() -> Machine,
-    /// The name of the kind that implements it, which differs from its own for a [variant](Kind::variant).
+    /// The name of the kind that implements it, which differs from its own for a [variant](KindInfo::variant).
     pub(crate) component: &'static str,
     fields: &'static [Field],
-    build: Build,
-    usual: fn() -> Usual<Message>,
+    build: BuildFn,
+    factory: fn() -> ComponentFactory<Message>,
 }
 
 /// Settings by name, as a document gives them.
-pub type Settings = Table<String, Value>;
+pub type Settings = SortedMap<String, Value>;
 
 /// An invalid setting.
 #[derive(Clone, Debug, PartialEq)]
-pub struct Unfit {
+pub struct SettingError {
     pub field: String,
     /// The error message.
     pub told: String,
 }
 
-impl Kind {
+impl KindInfo {
     /// Returns the metadata of component `C`.
-    pub const fn of<C: Placeable>() -> Kind {
-        Kind {
+    pub const fn of<C: ComponentKind>() -> KindInfo {
+        KindInfo {
             name: C::KIND,
             title: C::TITLE,
             about: C::ABOUT,
@@ -100,18 +100,18 @@ impl Kind {
             component: C::KIND,
             fields: C::Config::FIELDS,
             build: build::<C>,
-            usual: Usual::of::<C>,
+            factory: ComponentFactory::of::<C>,
         }
     }
 
     /// Returns the same component under another name, which gives it its own icon and palette entry.
-    pub(crate) const fn variant(self, name: &'static str, title: &'static str, about: &'static str) -> Kind {
-        Kind { name, title, about, ..self }
+    pub(crate) const fn variant(self, name: &'static str, title: &'static str, about: &'static str) -> KindInfo {
+        KindInfo { name, title, about, ..self }
     }
 
     /// Returns whether users can place this kind. A trace replayer would do nothing without its trace.
-    pub fn by_hand(&self) -> bool {
-        self.name != Recorded::KIND
+    pub fn is_placeable(&self) -> bool {
+        self.name != RecordedProcess::KIND
     }
 
     /// Returns the declaration of a metric that this kind reports.
@@ -124,15 +124,15 @@ impl Kind {
         self.fields
     }
 
-    /// Returns the named field and its initial value: the one in `given`, or else the default.
-    pub fn setting(&self, name: &str, given: &Settings) -> Option<(&'static Field, Value)> {
+    /// Returns the named field and its initial value: the one in `settings`, or else the default.
+    pub fn setting(&self, name: &str, settings: &Settings) -> Option<(&'static Field, Value)> {
         let field = self.fields().iter().find(|field| field.name == name)?;
-        Some((field, given.get(name).cloned().unwrap_or_else(field.default)))
+        Some((field, settings.get(name).cloned().unwrap_or_else(field.default)))
     }
 
     /// Returns a template with the default machine and configuration.
-    pub fn usual(&self, name: &str) -> Template<Message> {
-        Template::usual(name, self.name, self.name, (self.machine)(), &(self.usual)())
+    pub fn default_template(&self, name: &str) -> Template<Message> {
+        Template::with_defaults(name, self.name, self.name, (self.machine)(), &(self.factory)())
     }
 
     /// Builds a template for nodes of this kind.
@@ -145,10 +145,10 @@ impl Kind {
         prefix: &str,
         machine: Machine,
         settings: &Settings,
-    ) -> Result<Template<Message>, Unfit> {
+    ) -> Result<Template<Message>, SettingError> {
         let mut released = Settings::new();
         for (field, value) in settings.iter() {
-            self.check_setting(field, value).map_err(|told| Unfit { field: field.clone(), told })?;
+            self.check_setting(field, value).map_err(|message| SettingError { field: field.clone(), told: message })?;
             let (field, value) = self.spell_setting(field, value, Spelling::Released);
             released.insert(field, value);
         }
@@ -156,16 +156,16 @@ impl Kind {
     }
 }
 
-fn build<C: Placeable>(
+fn build<C: ComponentKind>(
     name: &str,
     prefix: &str,
     kind: &'static str,
     machine: Machine,
     settings: &Settings,
-) -> Result<Template<Message>, Unfit> {
+) -> Result<Template<Message>, SettingError> {
     let mut config = C::Config::default();
     for (field, value) in settings.iter() {
-        config.set(field, value).map_err(|told| Unfit { field: field.clone(), told })?;
+        config.set(field, value).map_err(|message| SettingError { field: field.clone(), told: message })?;
     }
     Ok(Template::new::<C>(name, prefix, kind, machine, config))
 }

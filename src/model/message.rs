@@ -2,10 +2,10 @@
 
 use std::hash::{Hash, Hasher};
 
-use crate::sim::{Item, Micros, Payload};
+use crate::sim::{ItemId, Micros, Payload};
 use crate::{common, systems};
 
-use super::{Fact, Family, Form, Wire};
+use super::{Event, Family, MessageRole, WireMessage};
 
 /// Flattens the registry into a list of variants, after the protocols that several systems share.
 macro_rules! collect_messages {
@@ -22,7 +22,7 @@ macro_rules! collect_messages {
     };
 }
 
-/// Defines [`Message`], which forwards every method to the protocol's [`Wire`] implementation.
+/// Defines [`Message`], which forwards every method to the protocol's [`WireMessage`] implementation.
 macro_rules! define_message {
     ($($variant:ident($type:ty) = $tag:literal,)*) => {
         /// A message of any protocol.
@@ -40,7 +40,7 @@ macro_rules! define_message {
         }
 
         impl Payload for Message {
-            type Fact = Fact;
+            type Fact = Event;
             fn name(&self) -> &'static str {
                 match self { $(Message::$variant(message) => message.name(),)* }
             }
@@ -62,7 +62,7 @@ macro_rules! define_message {
             fn heralded(&self) -> bool {
                 match self { $(Message::$variant(message) => message.heralded(),)* }
             }
-            fn carries(&self, item: Item) -> bool {
+            fn carries(&self, item: ItemId) -> bool {
                 match self { $(Message::$variant(message) => message.carries(item),)* }
             }
         }
@@ -70,10 +70,10 @@ macro_rules! define_message {
         impl Message {
             /// Returns the family of the message's protocol.
             pub fn family(&self) -> Family {
-                match self { $(Message::$variant(_) => <$type as Wire>::FAMILY,)* }
+                match self { $(Message::$variant(_) => <$type as WireMessage>::FAMILY,)* }
             }
             /// Returns the message's role in an exchange.
-            pub fn form(&self) -> Form {
+            pub fn form(&self) -> MessageRole {
                 match self { $(Message::$variant(message) => message.form(),)* }
             }
             /// Returns the message's fields with their display labels.

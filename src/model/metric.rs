@@ -1,6 +1,6 @@
 //! The metrics that components declare, with their units.
 
-use crate::sim::Why;
+use crate::sim::DropReason;
 
 use super::KINDS;
 
@@ -59,7 +59,7 @@ pub(crate) const MESSAGE_COUNTERS: [&str; 4] =
 
 /// Returns the names of the engine's own counters: the message totals, and the losses by reason.
 pub(crate) fn engine_metrics() -> impl Iterator<Item = &'static str> + Clone {
-    MESSAGE_COUNTERS.into_iter().chain(Why::ALL.map(Why::word))
+    MESSAGE_COUNTERS.into_iter().chain(DropReason::ALL.map(DropReason::label))
 }
 
 /// Returns the unit of a metric's values, or `None` if nothing reports it.
@@ -74,7 +74,7 @@ pub fn metric_unit(name: &str) -> Option<Unit> {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::model::Fact;
+    use crate::model::Event;
 
     #[test]
     fn a_metric_name_has_one_measured_unit() {
@@ -87,13 +87,13 @@ mod tests {
     fn declarations_name_existing_events_and_settings() {
         for kind in KINDS {
             for event in kind.events {
-                assert!(Fact::NAMES.contains(event), "{}: {event}", kind.name);
+                assert!(Event::NAMES.contains(event), "{}: {event}", kind.name);
             }
             for (setting, _) in kind.metrics.iter().flat_map(|metric| metric.requires) {
                 assert!(kind.fields().iter().any(|field| field.name == *setting), "{}: {setting}", kind.name);
             }
         }
-        for event in Fact::NAMES {
+        for event in Event::NAMES {
             assert!(KINDS.iter().any(|kind| kind.events.contains(event)), "no component declares {event}");
         }
     }

@@ -1,12 +1,12 @@
 //! The vocabulary that all systems share: messages, events, component kinds, checks, and the registry of each.
 //!
-//! [`Message`] and [`Fact`] are closed enums over all [`systems`](crate::systems), and the systems use them in turn. This
+//! [`Message`] and [`Event`] are closed enums over all [`systems`](crate::systems), and the systems use them in turn. This
 //! dependency cycle is deliberate: with one payload type the engine is compiled once, and any component can be connected
 //! to any other.
 
 mod check;
-mod doubt;
-mod fact;
+mod event;
+mod inconclusive;
 mod kind;
 mod message;
 mod metric;
@@ -17,10 +17,10 @@ mod verdict;
 mod wire;
 
 pub use check::{Check, CheckKind, Violation};
-pub use doubt::{Doubt, Judged};
-pub(crate) use doubt::{FORGOTTEN, Limit};
-pub use fact::{Datum, Fact, Step, writes};
-pub use kind::{Glyph, Kind, Placeable, Settings, Unfit};
+pub use event::{Event, OpPhase, OpValue, writes};
+pub(crate) use inconclusive::{DISK_LOSS_REASON, LimitTracker};
+pub use inconclusive::{Inconclusive, OverallVerdict};
+pub use kind::{ComponentKind, Glyph, KindInfo, SettingError, Settings};
 pub use message::Message;
 pub(crate) use metric::{MESSAGE_COUNTERS, engine_metrics};
 pub use metric::{Metric, Unit, metric_unit};
@@ -28,13 +28,13 @@ pub(crate) use registry::System;
 pub use registry::{CHECKS, KINDS, kind};
 pub use verdict::Verdict;
 pub(crate) use wire::summarize;
-pub use wire::{Family, Form, Wire};
+pub use wire::{Family, MessageRole, WireMessage};
 
 /// The engine's world, carrying [`Message`].
 pub type World = crate::sim::World<Message>;
 /// One entry in the log of a run.
 pub type Record = crate::sim::Record<Message>;
 /// The content of a [`Record`].
-pub type What = crate::sim::What<Message>;
+pub type RecordKind = crate::sim::RecordKind<Message>;
 /// A node of a [`World`].
 pub type Node = crate::sim::Node<Message>;

@@ -9,7 +9,7 @@ use std::borrow::Cow;
 
 use crate::sim::{Field, FieldKind, Value};
 
-use super::Kind;
+use super::KindInfo;
 
 /// One of the two spellings of a name.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -58,10 +58,10 @@ impl Vocabulary {
 }
 
 /// Returns whether a component that shows `role` is in the role that a condition names, perhaps by an earlier wording.
-pub(crate) fn is_role(role: &str, named: &str) -> bool {
+pub(crate) fn matches_role(role: &str, query: &str) -> bool {
     let renamed = |(before, now): &(&str, &str)| {
         let mut pieces = before.split("{}");
-        let mut rest = named.strip_prefix(pieces.next()?)?;
+        let mut rest = query.strip_prefix(pieces.next()?)?;
         let mut reworded = (*now).to_owned();
         for piece in pieces {
             let value;
@@ -70,7 +70,7 @@ pub(crate) fn is_role(role: &str, named: &str) -> bool {
         }
         rest.is_empty().then_some(reworded)
     };
-    role == named || tables::RENAMED_ROLES.iter().filter_map(renamed).any(|reworded| reworded == role)
+    role == query || tables::RENAMED_ROLES.iter().filter_map(renamed).any(|reworded| reworded == role)
 }
 
 /// Returns the standard name of a choice, given the released names of the setting and the choice.
@@ -81,15 +81,15 @@ pub fn choice_name<'a>(setting: &str, choice: &'a str) -> &'a str {
 /// Converts a setting's value from either spelling. Only choices have two.
 pub fn spell_value(field: &Field, value: &Value, spelling: Spelling) -> Value {
     let (FieldKind::Choice(choices), Value::Text(text)) = ((field.kind)(), value) else { return value.clone() };
-    let found = choices.iter().find(|choice| **choice == &**text || choice_name(field.name, choice) == &**text);
-    match (found, spelling) {
+    let choice = choices.iter().find(|choice| **choice == &**text || choice_name(field.name, choice) == &**text);
+    match (choice, spelling) {
         (None, _) => value.clone(),
         (Some(choice), Spelling::Released) => Value::text(choice),
         (Some(choice), Spelling::Standard) => Value::text(choice_name(field.name, choice)),
     }
 }
 
-impl Kind {
+impl KindInfo {
     /// Returns the standard name of a setting, given its released name.
     pub fn setting_name<'a>(&self, released: &'a str) -> &'a str {
         let find = |kind: &str| tables::SETTINGS.iter().find(|entry| (entry.0, entry.1) == (kind, released));
@@ -116,9 +116,9 @@ impl Kind {
     /// # Errors
     /// Says what is accepted, in standard names.
     pub fn check_setting(&self, name: &str, value: &Value) -> Result<&'static Field, String> {
-        let list = |found: &str, names: Vec<&str>| {
+        let list = |input: &str, names: Vec<&str>| {
             (
-                crate::sim::nearest_hint(found, names.iter().copied()),
+                crate::sim::nearest_hint(input, names.iter().copied()),
                 if names.is_empty() { "none".to_owned() } else { names.join(", ") },
             )
         };
@@ -127,12 +127,12 @@ impl Kind {
             let name: String = name.chars().take(60).collect();
             return Err(tr!("there is no setting \"{name}\"{hint}; it has {names}"));
         };
-        let found = spell_value(field, value, Spelling::Released).to_string();
+        let input = spell_value(field, value, Spelling::Released).to_string();
         match (field.kind)() {
-            FieldKind::Choice(choices) if !choices.contains(&&*found) => {
+            FieldKind::Choice(choices) if !choices.contains(&&*input) => {
                 let (hint, names) =
-                    list(&found, choices.iter().map(|choice| choice_name(field.name, choice)).collect());
-                Err(tr!("expected one of {names}, found {found}{hint}"))
+                    list(&input, choices.iter().map(|choice| choice_name(field.name, choice)).collect());
+                Err(tr!("expected one of {names}, found {input}{hint}"))
             }
             _ => Ok(field),
         }
@@ -142,7 +142,7 @@ impl Kind {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::model::{Fact, KINDS, engine_metrics};
+    use crate::model::{Event, KINDS, engine_metrics};
 
     #[test]
     fn every_setting_and_choice_converts_both_ways() {
@@ -163,18 +163,19 @@ mod tests {
 
     #[test]
     fn a_condition_may_name_a_role_by_its_released_wording() {
-        assert!(is_role("idle", "rests") && is_role("11 alive, 1 suspected", "sees 11, suspects 1"));
-        assert!(!is_role("10 alive", "sees 11") && !is_role("idle", "rests now"));
+        assert!(matches_role("idle", "rests") && matches_role("11 alive, 1 suspected", "sees 11, suspects 1"));
+        assert!(!matches_role("10 alive", "sees 11") && !matches_role("idle", "rests now"));
     }
 
     #[test]
     fn every_table_entry_names_something() {
         let fields = || KINDS.iter().flat_map(|kind| kind.fields().iter().map(|field| (kind.name, field)));
         for (kind, name, _) in tables::SETTINGS {
-            assert!(fields().any(|(of, field)| [of, "*"].contains(kind) && field.name == *name), "{kind}.{name}");
+            assert!(fields().any(|(owner, field)| [owner, "*"].contains(kind) && field.name == *name), "{kind}.{name}");
         }
         for (name, choice, _) in tables::CHOICES {
-            let offers = |field: &Field| matches!((field.kind)(), FieldKind::Choice(all) if all.contains(choice));
+            let offers =
+                |field: &Field| matches!((field.kind)(), FieldKind::Choice(choices) if choices.contains(choice));
             assert!(fields().any(|(_, field)| field.name == *name && offers(field)), "{name} = {choice}");
         }
     }
@@ -185,7 +186,7 @@ mod tests {
         let roles = KINDS.iter().flat_map(|kind| kind.roles.unwrap_or_default()).copied();
         let released: [(Vocabulary, Vec<&str>); 3] = [
             (Vocabulary::Metric, metrics.collect()),
-            (Vocabulary::Event, Fact::NAMES.to_vec()),
+            (Vocabulary::Event, Event::NAMES.to_vec()),
             (Vocabulary::Role, roles.collect()),
         ];
         for (vocabulary, names) in released {

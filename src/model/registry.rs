@@ -4,13 +4,13 @@ use crate::check::GENERIC_CHECKS;
 use crate::systems::SYSTEMS;
 
 use super::state::StateView;
-use super::{CheckKind, Kind};
+use super::{CheckKind, KindInfo};
 
 /// The components and checks that one system contributes.
 pub(crate) struct System {
     /// Each component with its ID, which fixes its position in [`KINDS`]. A link that adds a component replays by that
     /// position, so an ID never changes and a new component takes the next free one.
-    pub components: &'static [(u16, Kind)],
+    pub components: &'static [(u16, KindInfo)],
     /// The checks that documents can name.
     pub checks: &'static [CheckKind],
     /// What the state view and the canvas show of its components.
@@ -18,14 +18,14 @@ pub(crate) struct System {
 }
 
 /// Every component kind, ordered by ID. The palette uses the same order.
-pub static KINDS: &[Kind] = &{
-    let mut kinds = [SYSTEMS[0].components[0].1; COUNTS.0];
+pub static KINDS: &[KindInfo] = &{
+    let mut kinds = [SYSTEMS[0].components[0].1; TOTALS.0];
     let mut system = 0;
     while system < SYSTEMS.len() {
         let mut components = SYSTEMS[system].components;
         while let [(id, kind), rest @ ..] = components {
-            let position = ids_below(*id);
-            assert!(ids_below(*id + 1) == position + 1, "two components have the same ID");
+            let position = count_ids_below(*id);
+            assert!(count_ids_below(*id + 1) == position + 1, "two components have the same ID");
             kinds[position] = *kind;
             components = rest;
         }
@@ -36,8 +36,8 @@ pub static KINDS: &[Kind] = &{
 
 /// Every check that a document can enable by name alone: each system's, then the generic ones.
 pub static CHECKS: &[CheckKind] = &{
-    let mut all = [GENERIC_CHECKS[0]; COUNTS.1 + GENERIC_CHECKS.len()];
-    let mut unfilled = all.as_mut_slice();
+    let mut kinds = [GENERIC_CHECKS[0]; TOTALS.1 + GENERIC_CHECKS.len()];
+    let mut unfilled = kinds.as_mut_slice();
     let mut system = 0;
     while system < SYSTEMS.len() {
         let checks = SYSTEMS[system].checks;
@@ -47,16 +47,16 @@ pub static CHECKS: &[CheckKind] = &{
         system += 1;
     }
     unfilled.copy_from_slice(GENERIC_CHECKS);
-    all
+    kinds
 };
 
 /// Looks up a component kind by its name in documents.
-pub fn kind(name: &str) -> Option<&'static Kind> {
+pub fn kind(name: &str) -> Option<&'static KindInfo> {
     KINDS.iter().find(|kind| kind.name == name)
 }
 
 /// The number of components and of checks over all systems.
-const COUNTS: (usize, usize) = {
+const TOTALS: (usize, usize) = {
     let (mut components, mut checks, mut systems) = (0, 0, SYSTEMS);
     while let [system, rest @ ..] = systems {
         components += system.components.len();
@@ -67,7 +67,7 @@ const COUNTS: (usize, usize) = {
 };
 
 /// Counts the components whose ID is less than `limit`.
-const fn ids_below(limit: u16) -> usize {
+const fn count_ids_below(limit: u16) -> usize {
     let (mut count, mut systems) = (0, SYSTEMS);
     while let [system, rest @ ..] = systems {
         let mut components = system.components;
@@ -90,7 +90,7 @@ pub(super) const fn total_len(mut lists: &[&[&str]]) -> usize {
 }
 
 /// Concatenates `lists` without repeats. Returns a buffer of [`total_len`] entries and the number in use.
-pub(super) const fn unique<const N: usize>(mut lists: &[&[&'static str]]) -> ([&'static str; N], usize) {
+pub(super) const fn concat_unique<const N: usize>(mut lists: &[&[&'static str]]) -> ([&'static str; N], usize) {
     let (mut names, mut len) = ([""; N], 0);
     while let [list, rest @ ..] = lists {
         let mut list = *list;
@@ -119,14 +119,14 @@ mod tests {
     fn component_ids_have_no_gaps() {
         let components = SYSTEMS.iter().flat_map(|system| system.components);
         for (id, kind) in components.filter(|(_, kind)| kind.name != "echo") {
-            let position = ids_below(*id);
+            let position = count_ids_below(*id);
             assert_eq!(usize::from(*id), position, "give the component {:?} the next free ID, {position}", kind.name);
         }
     }
 
     #[test]
     fn unique_keeps_the_first_occurrence_of_each_name() {
-        let (names, len) = unique::<5>(&[&["a", "b"], &[], &["b", "c", "a"]]);
+        let (names, len) = concat_unique::<5>(&[&["a", "b"], &[], &["b", "c", "a"]]);
         assert_eq!(names[..len], ["a", "b", "c"]);
     }
 }

@@ -1,7 +1,7 @@
 //! The data of the state view: what a system's nodes hold, as panels that a few generic widgets draw.
 //!
 //! Each system builds its panels in its own `state.rs`, from a read-only [`Scope`]. Panels are a pure function of the world
-//! and the last [`HISTORY`] of the log, so they follow time travel and cannot change a run.
+//! and the last [`LOG_WINDOW_DURATION`] of the log, so they follow time travel and cannot change a run.
 
 mod partition;
 mod scope;
@@ -21,7 +21,7 @@ use crate::systems::SYSTEMS;
 use super::Node;
 
 /// How far back a panel looks in the log.
-pub const HISTORY: Micros = Micros::secs(10);
+pub const LOG_WINDOW_DURATION: Micros = Micros::secs(10);
 
 /// The tokens of a ring are drawn one by one if there are at most this many.
 pub(crate) const MAX_NAMED_TOKENS: usize = 16;
@@ -125,9 +125,9 @@ impl StateView {
 
 /// Returns the panels of every system in the world, most important first.
 pub(crate) fn panels(scope: &Scope) -> Vec<Panel> {
-    let used = SYSTEMS.iter().filter(|system| system.components.iter().any(|(_, kind)| scope.has(kind.name)));
-    let mut panels: Vec<Panel> = used.flat_map(|system| (system.view.panels)(scope)).collect();
-    panels.extend(crate::common::panels::latency(scope));
+    let systems = SYSTEMS.iter().filter(|system| system.components.iter().any(|(_, kind)| scope.has_kind(kind.name)));
+    let mut panels: Vec<Panel> = systems.flat_map(|system| (system.view.panels)(scope)).collect();
+    panels.extend(crate::common::panels::latency_panel(scope));
     panels.retain(|panel| !panel.widget.is_empty());
     let ranks = [Rank::Overview, Rank::Main, Rank::Detail, Rank::General];
     ranks.iter().flat_map(|rank| panels.extract_if(.., |panel| panel.rank == *rank).collect::<Vec<_>>()).collect()
@@ -135,7 +135,7 @@ pub(crate) fn panels(scope: &Scope) -> Vec<Panel> {
 
 /// Returns the badge function for a component kind.
 pub(crate) fn badge_of(kind: &str) -> BadgeFn {
-    let system = SYSTEMS.iter().find(|system| system.components.iter().any(|(_, known)| known.name == kind));
+    let system = SYSTEMS.iter().find(|system| system.components.iter().any(|(_, other)| other.name == kind));
     system.map_or(StateView::NONE.badge, |system| system.view.badge)
 }
 
@@ -145,28 +145,28 @@ pub(crate) fn ordinal(name: &str) -> &str {
 }
 
 /// Formats a duration with two or three digits: `800 µs`, `118 ms`, `1.4 s`.
-pub(crate) fn duration(span: Micros) -> String {
-    let short = |value: f64| fixed(value, u32::from(value < 9.95)).trim_end_matches(".0").to_owned();
-    match span.0 {
+pub(crate) fn format_duration(duration: Micros) -> String {
+    let format_short = |value: f64| fixed(value, u32::from(value < 9.95)).trim_end_matches(".0").to_owned();
+    match duration.0 {
         0 => "0 ms".to_owned(),
         micros @ 1..1_000 => format!("{micros} µs"),
-        micros @ 1_000..999_500 => tr!("{} ms", short(micros as f64 / 1e3)),
-        micros => format!("{} s", short(micros as f64 / 1e6)),
+        micros @ 1_000..999_500 => tr!("{} ms", format_short(micros as f64 / 1e3)),
+        micros => format!("{} s", format_short(micros as f64 / 1e6)),
     }
 }
 
-/// Returns `part / whole`, or 0 if `whole` is 0.
-pub(crate) fn ratio(part: u64, whole: u64) -> f32 {
-    if whole == 0 { 0.0 } else { part as f32 / whole as f32 }
+/// Returns `part / total`, or 0 if `total` is 0.
+pub(crate) fn ratio(part: u64, total: u64) -> f32 {
+    if total == 0 { 0.0 } else { part as f32 / total as f32 }
 }
 
 /// Formats a share from 0 to 1 as a whole percentage.
-pub(crate) fn percent(share: f32) -> String {
+pub(crate) fn format_percent(share: f32) -> String {
     format!("{}%", (share * 100.0 + 0.5) as u32)
 }
 
 /// Returns the point at a fraction of a turn around the unit circle, clockwise from the top. The y axis points down.
-pub(crate) fn on_circle(turn: f32) -> (f32, f32) {
+pub(crate) fn point_on_circle(turn: f32) -> (f32, f32) {
     let angle = turn * std::f32::consts::TAU;
     (libm::sinf(angle), -libm::cosf(angle))
 }

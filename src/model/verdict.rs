@@ -1,6 +1,6 @@
 //! The result of one check.
 
-use super::Judged;
+use super::OverallVerdict;
 
 /// The result of one check up to the current time.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -20,7 +20,7 @@ pub enum Verdict {
 
 impl Verdict {
     /// Returns `holds`, `violated`, `inconclusive` or `not checked`.
-    pub fn word(&self) -> &'static str {
+    pub fn label(&self) -> &'static str {
         match self {
             Verdict::Holds => "holds",
             Verdict::Violated => "violated",
@@ -43,11 +43,11 @@ impl Verdict {
     }
 
     /// Returns this check's contribution to the result of the whole run. A pending check does not count against it.
-    pub fn judged(&self) -> Judged {
+    pub fn overall(&self) -> OverallVerdict {
         match self {
-            Verdict::Violated => Judged::Broken,
-            Verdict::Holds | Verdict::NotChecked { pending: true, .. } => Judged::Holds,
-            Verdict::Inconclusive(_) | Verdict::NotChecked { .. } => Judged::Unknown,
+            Verdict::Violated => OverallVerdict::Broken,
+            Verdict::Holds | Verdict::NotChecked { pending: true, .. } => OverallVerdict::Holds,
+            Verdict::Inconclusive(_) | Verdict::NotChecked { .. } => OverallVerdict::Unknown,
         }
     }
 }

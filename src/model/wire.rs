@@ -3,11 +3,11 @@
 use std::fmt::Debug;
 use std::hash::Hash;
 
-use crate::sim::{Item, Micros};
+use crate::sim::{ItemId, Micros};
 
 /// A message's role in an exchange. The scene decides how to draw it.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
-pub enum Form {
+pub enum MessageRole {
     Request,
     /// A neutral response.
     Reply,
@@ -35,12 +35,12 @@ pub enum Family {
 }
 
 /// The message type of one protocol.
-pub trait Wire: Clone + Hash + Debug + 'static {
+pub trait WireMessage: Clone + Hash + Debug + 'static {
     const FAMILY: Family;
     /// The message's name, as in its paper.
     fn name(&self) -> &'static str;
     /// Returns the message's role in an exchange.
-    fn form(&self) -> Form;
+    fn form(&self) -> MessageRole;
     /// Its size on the wire in bytes.
     fn bytes(&self) -> u32 {
         64
@@ -63,18 +63,18 @@ pub trait Wire: Clone + Hash + Debug + 'static {
     }
     /// Returns the field names and values for display.
     fn fields(&self) -> Vec<(&'static str, String)>;
-    /// One line for tooltips and logs: `#218 “see you at 8”`.
+    /// One line for tooltips and logs: `#218 “observe you at 8”`.
     fn summary(&self) -> String {
         summarize(&self.fields())
     }
     /// Whether it holds a copy of `item`.
-    fn carries(&self, item: Item) -> bool {
+    fn carries(&self, item: ItemId) -> bool {
         let _ = item;
         false
     }
-    /// Corrupts the message using the random bits in `luck`. Returns `false` if it cannot be corrupted.
-    fn spoil(&mut self, luck: u64) -> bool {
-        let _ = luck;
+    /// Corrupts the message using the random bits in `entropy`. Returns `false` if it cannot be corrupted.
+    fn spoil(&mut self, entropy: u64) -> bool {
+        let _ = entropy;
         false
     }
 }

@@ -25,31 +25,36 @@ mod queries;
 mod text;
 
 pub use action::{
-    Action, Back, BreakSort, Breaking, Charting, Choosing, Comparing, Draft, Looking, Plotted, StateMode, Stop, Tone,
-    Tracing,
+    Action, BreakpointAction, BreakpointDraft, BreakpointKind, ChartAction, ChartRange, ChartSeries, CompareAction,
+    SelectionAction, Severity, StateMode, StopKind, TraceAction, ViewAction,
 };
 pub use coordinator::Player;
-pub use embedding::status::{Marked, Standing};
-pub use export::files::{Save, Saved};
-pub use export::film::{Film, MAX_FRAMES, RATES, Shot};
+pub use embedding::status::{EmbedMark, EmbedStatus};
+pub use export::animation::{Animation, AnimationSpec, FRAME_RATES, MAX_FRAMES};
+pub use export::files::{ExportFormat, ExportedFile};
 #[cfg(target_arch = "wasm32")]
-pub(crate) use import::Fetched;
-pub use panels::branches::{Lane, lanes};
-pub use panels::breakpoints::offered;
+pub(crate) use import::FetchResult;
+pub use panels::branches::{BranchRow, branch_rows};
+pub use panels::breakpoints::breakpoint_choices;
+pub use panels::charts::{CHART_CAPTION, ChartLine, ChartModel, scenario_charts};
 pub use panels::comparison::{ComparisonModel, ComparisonRow, comparison, format_change};
-pub use panels::inspector::{Card, Inspector, KeptModel, WiredModel, inspector};
-pub use panels::keys::{charts_key, key_action, trace_key, view_key};
-pub use panels::lesson::{StepModel, TaskModel, Wordy, prose, step_comparison, step_dials, steps};
-pub use panels::log::{LogFilter, LogLine, LogRow, Sort, latest_events, log_lines, log_rows};
-pub use panels::menu::{Entry, arrangements, menu, palette};
-pub use panels::parameters::{DialModel, FieldModel, dials, field_model};
-pub use panels::share::{Sight, sights};
+pub use panels::inspector::{InboxItem, InspectorModel, NodeLogEntry, RelatedItem, inspector};
+pub use panels::keys::{charts_key, key_action, space_time_key, trace_key};
+pub use panels::lesson::{StepModel, TaskModel, TextSpan, parse_markup, step_comparison, step_parameters, steps};
+pub use panels::log::{LogCategory, LogFilter, LogLine, LogRow, latest_events, log_lines, log_rows};
+pub use panels::menu::{MenuEntry, layout_menu, menu, palette};
+pub use panels::parameters::{FieldModel, ParameterModel, field_model, parameters};
+pub use panels::share::{ShareOption, share_options};
 pub use panels::slider::Slider;
-pub use panels::status::{heard, news, promises, state_in_words, verdict};
-pub use panels::vitals::{ChartLine, VitalModel, WHAT_POINTS_TELL, vitals};
-pub use parts::{Breakpoint, MAX_CHARTS, MAX_CHOSEN, MAX_OPEN, Notice, SPEED_STEPS, SPEEDS, STEPS_A_FRAME};
-pub use queries::breakpoints::Offered;
-pub use queries::comparison::{Difference, differences, verdicts};
-pub use queries::properties::{Broken, MAX_BROKEN, Promised};
+pub use panels::status::{property_results, recent_event_announcement, state_announcements, state_summary, verdict};
+pub use parts::{
+    Breakpoint, MAX_CHARTS, MAX_OPEN_VIEWS, MAX_SELECTED, MAX_STEPS_PER_FRAME, Notice, SPEED_RANGE, SPEED_STEPS,
+};
+pub use queries::breakpoints::BreakpointChoices;
+pub use queries::comparison::{MetricComparison, compare_metrics, compare_verdicts};
+pub use queries::properties::{MAX_LISTED_VIOLATIONS, PropertyResult, ViolationModel};
 
 pub use crate::link::MAX_BOOKMARKS;
+
+#[doc(hidden)]
+pub use crate::compat::player::*;

@@ -4,12 +4,12 @@
 use std::rc::Rc;
 
 use crate::model::names::Vocabulary;
-use crate::model::{Fact, Record, What, World};
-use crate::sim::{Micros, NodeId, Plain, Status, Time, Value};
-use crate::trace::{KIND_WORDS, MAX_SPREAD, Metrics, Stat, kind_word};
+use crate::model::{Event, Record, RecordKind, World};
+use crate::sim::{Micros, NodeId, PlainNumber, Status, Time, Value};
+use crate::trace::{KIND_NAMES, MAX_PERCENTILE_WINDOW, Metrics, Stat, kind_name};
 
 use super::schema::{Reader, schema};
-use super::validate::MAX_LIST;
+use super::validate::MAX_LIST_LEN;
 
 schema! {
     /// A condition on the state or history of a run.
@@ -63,66 +63,75 @@ schema! {
 }
 
 /// The maximum nesting depth of conditions. A document that exceeds it is rejected.
-pub const MAX_DEPTH: usize = 8;
+pub const MAX_CONDITION_DEPTH: usize = 8;
 
 impl Condition {
     /// Reports unknown names, non-numeric bounds and excessive nesting.
-    pub(super) fn check(&self, names: &dyn Fn(&str) -> bool, checks: &[&str], depth: usize, found: &mut Reader) {
-        if found.full() {
+    pub(super) fn validate(
+        &self,
+        is_known_name: &dyn Fn(&str) -> bool,
+        checks: &[&str],
+        depth: usize,
+        reader: &mut Reader,
+    ) {
+        if reader.is_full() {
             return;
         }
-        if depth > MAX_DEPTH {
-            return found.wrong(&tr!("conditions are nested more than {MAX_DEPTH} levels deep"));
+        if depth > MAX_CONDITION_DEPTH {
+            return reader.report(&tr!("conditions are nested more than {MAX_CONDITION_DEPTH} levels deep"));
         }
-        let known = |name: &str, field: &str, found: &mut Reader| {
-            if !names(name) {
-                found.wrong_in(field, &tr!("there is no node or group \"{}\"", super::problem::short(name)));
+        let check_target = |name: &str, field: &str, reader: &mut Reader| {
+            if !is_known_name(name) {
+                reader.report_in(field, &tr!("there is no node or group \"{}\"", super::problem::excerpt(name)));
             }
         };
         match self {
             Condition::After(_) => {}
-            Condition::Happened { what, at: place, .. } => {
-                if let Some(place) = place {
-                    known(place, "happened.at", found);
+            Condition::Happened { what: event, at: target, .. } => {
+                if let Some(target) = target {
+                    check_target(target, "happened.at", reader);
                 }
-                let words = KIND_WORDS.iter().chain(Fact::NAMES).copied();
-                if !words.clone().any(|word| word == what) {
-                    let events: Vec<_> = words.map(|word| Vocabulary::Event.standard(word)).collect();
-                    found.unknown_in("happened.what", "event", what, &mut events.iter().map(|event| &**event));
+                let event_names = KIND_NAMES.iter().chain(Event::NAMES).copied();
+                if !event_names.clone().any(|name| name == event) {
+                    let events: Vec<_> = event_names.map(|name| Vocabulary::Event.standard(name)).collect();
+                    reader.report_unknown_in("happened.what", "event", event, &mut events.iter().map(|event| &**event));
                 }
             }
-            Condition::Is { node, .. } => known(node, "is.node", found),
+            Condition::Is { node, .. } => check_target(node, "is.node", reader),
             Condition::Measure { stat, above, below, over, .. } => {
-                if *over > MAX_SPREAD && stat.share().is_some() {
-                    found.wrong_in("measure.over", &tr!("the window of a percentile can be at most {MAX_SPREAD}"));
+                if *over > MAX_PERCENTILE_WINDOW && stat.quantile().is_some() {
+                    reader.report_in(
+                        "measure.over",
+                        &tr!("the window of a percentile can be at most {MAX_PERCENTILE_WINDOW}"),
+                    );
                 }
                 if above.is_none() && below.is_none() {
-                    found.wrong_in("measure", "expected above or below, or both");
+                    reader.report_in("measure", "expected above or below, or both");
                 }
                 for value in [above, below].into_iter().flatten() {
-                    if let Err(told) = number(value) {
-                        found.wrong_in("measure", &told);
+                    if let Err(message) = to_number(value) {
+                        reader.report_in("measure", &message);
                     }
                 }
             }
             Condition::Violated(check) => {
                 if !checks.contains(&&**check) {
-                    let names = &mut checks.iter().copied();
-                    found.unknown_in("violated", "property", check, names);
+                    let is_known_name = &mut checks.iter().copied();
+                    reader.report_unknown_in("violated", "property", check, is_known_name);
                 }
             }
             Condition::All(parts) | Condition::Any(parts) | Condition::Then(parts) => {
-                if parts.is_empty() || parts.len() > MAX_LIST {
-                    found.wrong(&tr!("expected 1 to {MAX_LIST} conditions"));
+                if parts.is_empty() || parts.len() > MAX_LIST_LEN {
+                    reader.report(&tr!("expected 1 to {MAX_LIST_LEN} conditions"));
                 }
-                found.each(self.word(), parts.len(), &mut |found, place| {
-                    parts[place].check(names, checks, depth + 1, found);
+                reader.for_each_item(self.word(), parts.len(), &mut |reader, target| {
+                    parts[target].validate(is_known_name, checks, depth + 1, reader);
                 });
             }
             Condition::Not(part) => {
-                let before = found.path.enter("not");
-                part.check(names, checks, depth + 1, found);
-                found.path.leave(before);
+                let parent = reader.path.enter("not");
+                part.validate(is_known_name, checks, depth + 1, reader);
+                reader.path.leave(parent);
             }
         }
     }
@@ -130,60 +139,60 @@ impl Condition {
 
 impl Condition {
     /// Counts this condition and all conditions nested in it.
-    pub(super) fn count(&self) -> usize {
+    pub(super) fn node_count(&self) -> usize {
         let parts = match self {
             Condition::All(parts) | Condition::Any(parts) | Condition::Then(parts) => &parts[..],
             Condition::Not(part) => std::slice::from_ref(&**part),
             _ => &[],
         };
-        1 + parts.iter().map(Condition::count).sum::<usize>()
+        1 + parts.iter().map(Condition::node_count).sum::<usize>()
     }
 
-    /// Calls `call` for each leaf condition.
-    pub(super) fn leaves(&self, call: &mut dyn FnMut(&Condition)) {
+    /// Calls `visit` for each leaf condition.
+    pub(super) fn for_each_leaf(&self, visit: &mut dyn FnMut(&Condition)) {
         match self {
             Condition::All(parts) | Condition::Any(parts) | Condition::Then(parts) => {
-                parts.iter().for_each(|part| part.leaves(call));
+                parts.iter().for_each(|part| part.for_each_leaf(visit));
             }
-            Condition::Not(part) => part.leaves(call),
-            leaf => call(leaf),
+            Condition::Not(part) => part.for_each_leaf(visit),
+            leaf => visit(leaf),
         }
     }
 }
 
 /// Converts a value to a number. A duration is converted to microseconds.
-fn number(value: &Value) -> Result<f64, String> {
+fn to_number(value: &Value) -> Result<f64, String> {
     match value {
         Value::Number(number) if number.is_finite() => Ok(*number),
-        Value::Number(number) => Err(tr!("expected a number or a duration, found {}", Plain(*number))),
-        Value::Text(text) => Micros::parse(text).map(|span| span.0 as f64),
+        Value::Number(number) => Err(tr!("expected a number or a duration, found {}", PlainNumber(*number))),
+        Value::Text(text) => Micros::parse(text).map(|duration| duration.0 as f64),
         Value::Flag(_) => Err("expected a number or a duration, found true or false".to_owned()),
     }
 }
 
 /// The context in which a condition is evaluated.
-pub struct Surroundings<'a> {
+pub struct EvalContext<'a> {
     /// The world after the event.
     pub world: &'a World,
     pub metrics: &'a Metrics,
     /// The violated properties, each with the position of its latest violation.
-    pub broken: &'a [(Rc<str>, Place)],
+    pub broken: &'a [(Rc<str>, RunPosition)],
     /// Violations before this position are ignored.
-    pub since: Place,
+    pub since: RunPosition,
 }
 
 /// A position in a run: the simulated time and the number of steps taken.
-pub type Place = (Time, u64);
+pub type RunPosition = (Time, u64);
 
-impl Surroundings<'_> {
+impl EvalContext<'_> {
     /// Returns whether a check has reported a violation at or after `since`.
     pub fn violated(&self, check: &str) -> bool {
-        self.broken.iter().any(|(broken, at)| **broken == *check && *at >= self.since)
+        self.broken.iter().any(|(name, position)| **name == *check && *position >= self.since)
     }
 }
 
 /// The polling interval, in simulated time, for conditions that can change without a matching record.
-pub const GLANCE: Micros = Micros::ms(10);
+pub const POLL_INTERVAL: Micros = Micros::ms(10);
 
 /// A set of record kinds, as a 64-bit Bloom filter with one hash function. It has false positives but no false
 /// negatives, so a condition can skip records whose kinds are not in its set.
@@ -193,61 +202,61 @@ pub(super) struct KindSet(u64);
 impl KindSet {
     /// Hashes a kind's name by its length and its first and last letters. Collisions are possible, but a test checks
     /// that the kinds that lessons wait for do not collide with the most frequent kinds.
-    const fn of_word(word: &str) -> KindSet {
-        let letters = word.as_bytes();
-        let (Some(first), Some(last)) = (letters.first(), letters.last()) else { return KindSet(1) };
-        KindSet(1 << ((letters.len() * 7 + *first as usize * 11 + *last as usize * 9) % 64))
+    const fn from_name(name: &str) -> KindSet {
+        let bytes = name.as_bytes();
+        let (Some(first), Some(last)) = (bytes.first(), bytes.last()) else { return KindSet(1) };
+        KindSet(1 << ((bytes.len() * 7 + *first as usize * 11 + *last as usize * 9) % 64))
     }
     /// Returns the set of the kinds of `records`.
-    pub fn of(records: &[Record]) -> KindSet {
+    pub fn from_records(records: &[Record]) -> KindSet {
         let mut kind_set = 0;
         for record in records {
             // The most frequent kinds are hashed at compile time.
             kind_set |= match &record.what {
-                What::Sent { .. } => const { KindSet::of_word("sent").0 },
-                What::Arrived { .. } => const { KindSet::of_word("arrived").0 },
-                What::Served { .. } => const { KindSet::of_word("served").0 },
-                What::Timer { .. } => const { KindSet::of_word("timer").0 },
-                What::Written { .. } => const { KindSet::of_word("written").0 },
-                What::Measure { .. } => const { KindSet::of_word("measured").0 },
-                what => KindSet::of_word(kind_word(what)).0,
+                RecordKind::Sent { .. } => const { KindSet::from_name("sent").0 },
+                RecordKind::Arrived { .. } => const { KindSet::from_name("arrived").0 },
+                RecordKind::Served { .. } => const { KindSet::from_name("served").0 },
+                RecordKind::Timer { .. } => const { KindSet::from_name("timer").0 },
+                RecordKind::Written { .. } => const { KindSet::from_name("written").0 },
+                RecordKind::Measure { .. } => const { KindSet::from_name("measured").0 },
+                kind => KindSet::from_name(kind_name(kind)).0,
             };
         }
         KindSet(kind_set)
     }
-    pub fn and(self, other: KindSet) -> KindSet {
+    pub fn union(self, other: KindSet) -> KindSet {
         KindSet(self.0 | other.0)
     }
-    pub fn meets(self, other: KindSet) -> bool {
+    pub fn intersects(self, other: KindSet) -> bool {
         self.0 & other.0 != 0
     }
 }
 
 /// The state of the incremental evaluation of a condition.
 #[derive(Clone, Debug)]
-pub struct Watch {
+pub struct ConditionWatcher {
     /// The condition without its subconditions, which are in `parts`. Snapshots share it.
     condition: Rc<Condition>,
     count: u32,
     /// For `then`: the number of parts satisfied so far.
-    reached: usize,
+    next_part: usize,
     /// The cached value of the metric, with the number of completed windows at which it was computed.
-    measured: Option<(u64, Option<f64>)>,
+    cached_metric: Option<(u64, Option<f64>)>,
     /// The record kinds that can affect the condition next.
     kind_set: KindSet,
     /// Whether the condition needs polling, because it can hold initially or become true without a matching record.
-    timed: bool,
-    parts: Vec<Watch>,
+    needs_polling: bool,
+    parts: Vec<ConditionWatcher>,
 }
 
-impl Watch {
+impl ConditionWatcher {
     /// Starts evaluating a condition. Earlier events do not count.
-    pub fn new(condition: &Condition) -> Watch {
-        let parts: Vec<Watch> = match condition {
+    pub fn new(condition: &Condition) -> ConditionWatcher {
+        let parts: Vec<ConditionWatcher> = match condition {
             Condition::All(parts) | Condition::Any(parts) | Condition::Then(parts) => {
-                parts.iter().map(Watch::new).collect()
+                parts.iter().map(ConditionWatcher::new).collect()
             }
-            Condition::Not(part) => vec![Watch::new(part)],
+            Condition::Not(part) => vec![ConditionWatcher::new(part)],
             _ => Vec::new(),
         };
         let condition = match condition {
@@ -255,15 +264,16 @@ impl Watch {
             Condition::Any(_) => Condition::Any(Vec::new()),
             Condition::Then(_) => Condition::Then(Vec::new()),
             Condition::Not(_) => Condition::Not(Box::new(Condition::After(Time::ZERO))),
-            alone => alone.clone(),
+            leaf => leaf.clone(),
         };
-        let timed = match condition {
+        let needs_polling = match condition {
             Condition::Happened { count, .. } => count == 0,
-            Condition::All(_) | Condition::Any(_) | Condition::Then(_) => parts.iter().any(|part| part.timed),
+            Condition::All(_) | Condition::Any(_) | Condition::Then(_) => parts.iter().any(|part| part.needs_polling),
             _ => true,
         };
         let (condition, kind_set) = (Rc::new(condition), KindSet::default());
-        let mut watch = Watch { condition, count: 0, reached: 0, measured: None, kind_set, timed, parts };
+        let mut watch =
+            ConditionWatcher { condition, count: 0, next_part: 0, cached_metric: None, kind_set, needs_polling, parts };
         watch.kind_set = watch.relevant_kinds();
         watch
     }
@@ -276,129 +286,133 @@ impl Watch {
     /// Recomputes `kind_set`. A `then` sequence depends only on its next part.
     fn relevant_kinds(&self) -> KindSet {
         match &*self.condition {
-            Condition::Happened { what, .. } => KindSet::of_word(what),
-            Condition::Then(_) => self.parts.get(self.reached).map_or(KindSet::default(), Watch::relevant_kinds),
-            _ => self.parts.iter().fold(KindSet::default(), |kind_set, part| kind_set.and(part.relevant_kinds())),
+            Condition::Happened { what: event, .. } => KindSet::from_name(event),
+            Condition::Then(_) => {
+                self.parts.get(self.next_part).map_or(KindSet::default(), ConditionWatcher::relevant_kinds)
+            }
+            _ => self.parts.iter().fold(KindSet::default(), |kind_set, part| kind_set.union(part.relevant_kinds())),
         }
     }
 
     /// Processes one record and returns whether it may have made the condition true.
-    pub fn observe(&mut self, record: &Record, around: &Surroundings) -> bool {
+    pub fn observe(&mut self, record: &Record, cx: &EvalContext) -> bool {
         match &*self.condition {
-            Condition::Happened { what, at, .. } => {
-                let here = |place: &String| around.world.is_called(record.node, place);
-                let counts = kind_word(&record.what) == what && at.as_ref().is_none_or(here);
-                self.count = self.count.saturating_add(u32::from(counts));
-                counts
+            Condition::Happened { what: event, at, .. } => {
+                let is_at = |target: &String| cx.world.matches_target(record.node, target);
+                let matches = kind_name(&record.what) == event && at.as_ref().is_none_or(is_at);
+                self.count = self.count.saturating_add(u32::from(matches));
+                matches
             }
             Condition::Then(_) => {
-                let Some(part) = self.parts.get_mut(self.reached) else { return false };
-                let touched = part.observe(record, around) && part.holds(around);
-                self.reached += usize::from(touched);
-                touched
+                let Some(part) = self.parts.get_mut(self.next_part) else { return false };
+                let matched = part.observe(record, cx) && part.holds(cx);
+                self.next_part += usize::from(matched);
+                matched
             }
             // Do not short-circuit: every part must see the record.
-            _ => self.parts.iter_mut().map(|part| part.observe(record, around)).filter(|touched| *touched).count() > 0,
+            _ => self.parts.iter_mut().map(|part| part.observe(record, cx)).filter(|matched| *matched).count() > 0,
         }
     }
 
     /// Updates the parts that can become true through the passage of time alone.
-    pub(super) fn pass(&mut self, around: &Surroundings) {
+    pub(super) fn poll(&mut self, cx: &EvalContext) {
         match &*self.condition {
             Condition::Then(_) => {
-                if let Some(part) = self.parts.get_mut(self.reached) {
-                    part.pass(around);
-                    self.reached += usize::from(part.holds(around));
+                if let Some(part) = self.parts.get_mut(self.next_part) {
+                    part.poll(cx);
+                    self.next_part += usize::from(part.holds(cx));
                 }
             }
             // The value changes only when a metrics window ends.
             Condition::Measure { name, stat, over, .. } => {
-                let ended = around.metrics.ended();
-                if self.measured.is_none_or(|(then, _)| then != ended) {
-                    self.measured = Some((ended, around.metrics.recent(name, *stat, *over)));
+                let windows = cx.metrics.finished_windows();
+                if self.cached_metric.is_none_or(|(cached_windows, _)| cached_windows != windows) {
+                    self.cached_metric = Some((windows, cx.metrics.recent(name, *stat, *over)));
                 }
             }
-            _ => self.parts.iter_mut().for_each(|part| part.pass(around)),
+            _ => self.parts.iter_mut().for_each(|part| part.poll(cx)),
         }
     }
 
     /// Processes the records of one event, whose kinds are `kind_set`, and returns whether the condition was found true.
     /// Evaluating states and metrics costs more than an event, so it happens only when a record matches the condition
-    /// or once per [`GLANCE`].
-    pub(super) fn follow(&mut self, fresh: &[Record], kind_set: KindSet, glance: bool, around: &Surroundings) -> bool {
-        let (concerned, glance) = (self.kind_set.meets(kind_set), glance && self.timed);
-        if !concerned && !glance {
+    /// or once per [`POLL_INTERVAL`].
+    pub(super) fn process(&mut self, records: &[Record], kind_set: KindSet, poll: bool, cx: &EvalContext) -> bool {
+        let (relevant, poll) = (self.kind_set.intersects(kind_set), poll && self.needs_polling);
+        if !relevant && !poll {
             return false;
         }
-        let touched =
-            concerned && fresh.iter().map(|record| self.observe(record, around)).filter(|touched| *touched).count() > 0;
-        if glance {
-            self.pass(around);
+        let matched =
+            relevant && records.iter().map(|record| self.observe(record, cx)).filter(|matched| *matched).count() > 0;
+        if poll {
+            self.poll(cx);
         }
-        if !touched && !glance {
+        if !matched && !poll {
             return false;
         }
         self.kind_set = self.relevant_kinds();
-        self.holds(around)
+        self.holds(cx)
     }
 
     /// Appends the count of each `happened` leaf, in document order.
-    pub(super) fn counts(&self, counts: &mut Vec<u32>) {
+    pub(super) fn collect_counts(&self, counts: &mut Vec<u32>) {
         if matches!(*self.condition, Condition::Happened { .. }) {
             counts.push(self.count);
         }
-        self.parts.iter().for_each(|part| part.counts(counts));
+        self.parts.iter().for_each(|part| part.collect_counts(counts));
     }
 
     /// Returns whether any event has been counted or any part of a sequence has been satisfied.
-    pub(super) fn has_begun(&self) -> bool {
-        self.count > 0 || self.reached > 0 || self.parts.iter().any(Watch::has_begun)
+    pub(super) fn has_progress(&self) -> bool {
+        self.count > 0 || self.next_part > 0 || self.parts.iter().any(ConditionWatcher::has_progress)
     }
 
     /// Returns whether the condition is known to be false. A bound on a metric without samples is unknown, not false.
-    pub(super) fn fails(&self, around: &Surroundings) -> bool {
+    pub(super) fn is_false(&self, cx: &EvalContext) -> bool {
         match &*self.condition {
-            Condition::Measure { .. } => self.value(around).is_some() && !self.holds(around),
-            Condition::All(_) => self.parts.iter().any(|part| part.fails(around)),
-            Condition::Any(_) => self.parts.iter().all(|part| part.fails(around)),
-            _ => !self.holds(around),
+            Condition::Measure { .. } => self.metric_value(cx).is_some() && !self.holds(cx),
+            Condition::All(_) => self.parts.iter().any(|part| part.is_false(cx)),
+            Condition::Any(_) => self.parts.iter().all(|part| part.is_false(cx)),
+            _ => !self.holds(cx),
         }
     }
 
     /// Returns the current value of a metric condition's statistic.
-    fn value(&self, around: &Surroundings) -> Option<f64> {
+    fn metric_value(&self, cx: &EvalContext) -> Option<f64> {
         let Condition::Measure { name, stat, over, .. } = &*self.condition else { return None };
-        let known = self.measured.filter(|(ended, _)| *ended == around.metrics.ended());
-        known.map_or_else(|| around.metrics.recent(name, *stat, *over), |(_, value)| value)
+        let cached = self.cached_metric.filter(|(windows, _)| *windows == cx.metrics.finished_windows());
+        cached.map_or_else(|| cx.metrics.recent(name, *stat, *over), |(_, value)| value)
     }
 
     /// Returns whether the condition is true now.
-    pub fn holds(&self, around: &Surroundings) -> bool {
+    pub fn holds(&self, cx: &EvalContext) -> bool {
         match &*self.condition {
-            Condition::After(at) => around.world.now() >= *at,
+            Condition::After(at) => cx.world.now() >= *at,
             Condition::Happened { count, .. } => self.count >= *count,
             Condition::Is { node, state, count } => {
                 // Look up the named node and the members of the named group instead of scanning every node.
-                let groups = around.world.templates().iter().enumerate().filter(|(_, group)| *group.name == **node);
-                let members = groups.flat_map(|(place, _)| around.world.members(place)).copied();
+                let groups = cx.world.templates().iter().enumerate().filter(|(_, group)| *group.name == **node);
+                let members = groups.flat_map(|(index, _)| cx.world.members(index)).copied();
                 // A node that has the name of its own group is already among the members.
-                let group = |id: NodeId| around.world.templates().get(around.world.node(id)?.template as usize);
-                let alone = |id: &NodeId| group(*id).is_some_and(|group| *group.name != **node);
-                let named = members.chain(around.world.find(node).filter(alone)).chain(around.world.in_zone(node));
-                let mut there = named.filter(|id| around.world.node(*id).is_some_and(|node| is_in(node, state)));
+                let group = |id: NodeId| cx.world.templates().get(cx.world.node(id)?.template as usize);
+                let is_outside_group = |id: &NodeId| group(*id).is_some_and(|group| *group.name != **node);
+                let candidates =
+                    members.chain(cx.world.find(node).filter(is_outside_group)).chain(cx.world.in_zone(node));
+                let mut matching =
+                    candidates.filter(|id| cx.world.node(*id).is_some_and(|node| is_in_state(node, state)));
                 // Stop as soon as enough nodes match.
-                there.nth((*count).unwrap_or(1).saturating_sub(1) as usize).is_some()
+                matching.nth((*count).unwrap_or(1).saturating_sub(1) as usize).is_some()
             }
             Condition::Measure { above, below, .. } => {
-                let Some(value) = self.value(around) else { return false };
-                let bound = |bound: &Option<Value>| bound.as_ref().and_then(|bound| number(bound).ok());
+                let Some(value) = self.metric_value(cx) else { return false };
+                let bound = |bound: &Option<Value>| bound.as_ref().and_then(|bound| to_number(bound).ok());
                 bound(above).is_none_or(|above| value > above) && bound(below).is_none_or(|below| value < below)
             }
-            Condition::Violated(check) => around.violated(check),
-            Condition::All(_) => self.parts.iter().all(|part| part.holds(around)),
-            Condition::Any(_) => self.parts.iter().any(|part| part.holds(around)),
-            Condition::Not(_) => !self.parts.iter().any(|part| part.holds(around)),
-            Condition::Then(_) => self.reached >= self.parts.len(),
+            Condition::Violated(check) => cx.violated(check),
+            Condition::All(_) => self.parts.iter().all(|part| part.holds(cx)),
+            Condition::Any(_) => self.parts.iter().any(|part| part.holds(cx)),
+            Condition::Not(_) => !self.parts.iter().any(|part| part.holds(cx)),
+            Condition::Then(_) => self.next_part >= self.parts.len(),
         }
     }
 }
@@ -407,7 +421,7 @@ impl Watch {
 pub const STATES: [&str; 9] =
     ["up", "crashed", "paused", "starting", "slow", "disk-full", "unsynced", "lying", "skewed"];
 
-pub(super) fn is_in(node: &crate::model::Node, state: &str) -> bool {
+pub(super) fn is_in_state(node: &crate::model::Node, state: &str) -> bool {
     match state {
         "up" => node.status == Status::Up,
         "crashed" => node.status == Status::Crashed,
@@ -418,7 +432,7 @@ pub(super) fn is_in(node: &crate::model::Node, state: &str) -> bool {
         "unsynced" => node.disk.forgets,
         "lying" => node.lies.is_some(),
         "skewed" => node.clock != crate::sim::Clock::default(),
-        role => crate::model::names::is_role(&crate::i18n::in_english(|| node.look().role), role),
+        role => crate::model::names::matches_role(&crate::i18n::in_english(|| node.look().role), role),
     }
 }
 
@@ -428,19 +442,22 @@ mod tests {
 
     #[test]
     fn lesson_events_do_not_collide_with_frequent_record_kinds() {
-        let always = ["sent", "arrived", "served", "timer", "written", "measured", "accepted", "stored", "shown"];
-        let always = always.map(KindSet::of_word).into_iter().fold(KindSet::default(), KindSet::and);
-        for word in ["crashed", "booted", "removed", "cut", "healed", "lost", "elected", "suspected", "dialled"] {
-            assert!(!always.meets(KindSet::of_word(word)), "{word} collides with a frequent record kind");
+        let frequent = ["sent", "arrived", "served", "timer", "written", "measured", "accepted", "stored", "shown"];
+        let frequent = frequent.map(KindSet::from_name).into_iter().fold(KindSet::default(), KindSet::union);
+        for name in ["crashed", "booted", "removed", "cut", "healed", "lost", "elected", "suspected", "dialled"] {
+            assert!(!frequent.intersects(KindSet::from_name(name)), "{name} collides with a frequent record kind");
         }
     }
 
     #[test]
     fn sequence_watches_only_its_next_part() {
-        let happened = |what: &str| Condition::Happened { what: what.to_owned(), at: None, count: 1 };
-        let watch = Watch::new(&Condition::Then(vec![happened("crashed"), happened("elected")]));
-        assert_eq!((watch.kind_set(), watch.timed), (KindSet::of_word("crashed"), false));
-        let late = Condition::All(vec![happened("lost"), Condition::Violated("chat".to_owned())]);
-        assert!(Watch::new(&late).timed && Watch::new(&Condition::Not(Box::new(happened("lost")))).timed);
+        let happened = |event: &str| Condition::Happened { what: event.to_owned(), at: None, count: 1 };
+        let watch = ConditionWatcher::new(&Condition::Then(vec![happened("crashed"), happened("elected")]));
+        assert_eq!((watch.kind_set(), watch.needs_polling), (KindSet::from_name("crashed"), false));
+        let polled = Condition::All(vec![happened("lost"), Condition::Violated("chat".to_owned())]);
+        assert!(
+            ConditionWatcher::new(&polled).needs_polling
+                && ConditionWatcher::new(&Condition::Not(Box::new(happened("lost")))).needs_polling
+        );
     }
 }

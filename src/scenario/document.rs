@@ -6,7 +6,7 @@ use crate::sim::{Discipline, Dist, Micros, Time};
 use crate::trace::Stat;
 
 use super::schema::schema;
-use super::{Act, CheckRule, Condition, FaultPlan, Meant};
+use super::{CheckRule, Condition, FaultPlan, SimAction, UnresolvedAction};
 
 schema! {
     /// A scenario.
@@ -39,15 +39,15 @@ schema! {
         /// Changes in load over time.
         pub load: Vec<Load> [silent],
         /// Scheduled events: actions that run at a given time or when a condition is met.
-        pub cues: Vec<Cue> [silent],
+        pub cues: Vec<Trigger> [silent],
         /// Plans that inject random faults, determined by the seed.
         pub plans: Vec<FaultPlan> [silent],
         /// The parameters that a reader can change.
-        pub dials: Vec<Dial> [silent],
+        pub dials: Vec<Parameter> [silent],
         /// The properties to check: built-in checks by name, and custom properties.
         pub checks: Vec<CheckRule> [silent],
         /// The charts shown beside the canvas.
-        pub vitals: Vec<Vital> [silent],
+        pub vitals: Vec<ChartSpec> [silent],
         /// The guided lesson.
         pub lesson: Option<Lesson> [silent],
         /// The ways in which this model is simpler than real systems.
@@ -116,13 +116,13 @@ schema! {
 
 impl Group {
     /// Returns whether `name` is the name of this group or of a current or future member.
-    pub(super) fn may_hold(&self, name: &str) -> bool {
-        self.name == name || is_member(name, self.prefix.as_ref().unwrap_or(&self.name))
+    pub(super) fn matches_name(&self, name: &str) -> bool {
+        self.name == name || is_member_name(name, self.prefix.as_ref().unwrap_or(&self.name))
     }
 }
 
 /// Returns whether `name` has the form `prefix-…` of a generated member name.
-pub(super) fn is_member(name: &str, prefix: &str) -> bool {
+pub(super) fn is_member_name(name: &str, prefix: &str) -> bool {
     name.strip_prefix(prefix).is_some_and(|rest| rest.starts_with('-'))
 }
 
@@ -201,13 +201,13 @@ schema! {
 schema! {
     /// A scheduled event. It fires once, at a given time or when a condition is first met.
     #[derive(Clone, Debug, PartialEq)]
-    pub struct Cue {
+    pub struct Trigger {
         /// The time at which the event fires. Specify either `at` or `when`.
         pub at: Option<Time> [silent],
         /// The condition that triggers the event.
         pub when: Option<Condition> [silent],
         /// The actions to perform.
-        pub then: Vec<Act> [silent],
+        pub then: Vec<SimAction> [silent],
         /// A notice shown to the reader when the event fires.
         pub say: String [silent],
     }
@@ -216,7 +216,7 @@ schema! {
 schema! {
     /// A parameter that readers can change. It controls one setting on every node of a group.
     #[derive(Clone, Debug, PartialEq)]
-    pub struct Dial {
+    pub struct Parameter {
         /// The parameter's identifier in links and on the command line.
         pub name: String,
         /// The label shown to readers.
@@ -235,18 +235,18 @@ schema! {
 schema! {
     /// A chart of metrics over time.
     #[derive(Clone, Debug, PartialEq)]
-    pub struct Vital {
+    pub struct ChartSpec {
         /// The title of the chart.
         pub title: String,
         /// The lines to plot, from 1 to 4.
-        pub lines: Vec<VitalLine>,
+        pub lines: Vec<ChartLineSpec>,
     }
 }
 
 schema! {
     /// One line of a chart.
     #[derive(Clone, Debug, PartialEq)]
-    pub struct VitalLine {
+    pub struct ChartLineSpec {
         /// The name of the metric to plot.
         pub measure: String,
         /// The statistic to plot.
@@ -265,14 +265,14 @@ schema! {
     #[derive(Clone, Debug, Default, PartialEq)]
     pub struct Lesson {
         /// The steps of the lesson, in order.
-        pub steps: Vec<Step>,
+        pub steps: Vec<LessonStep>,
     }
 }
 
 schema! {
     /// One step of a lesson.
     #[derive(Clone, Debug, PartialEq)]
-    pub struct Step {
+    pub struct LessonStep {
         /// The title of the step.
         pub title: String,
         /// The text of the step. `{sender|message sender}` shows a label with the color and shape of a component kind.
@@ -293,7 +293,7 @@ schema! {
         /// The condition that completes the task.
         pub done: Condition,
         /// The actions that demonstrate the task, in order. "Show me" and Autoplay perform them.
-        pub show: Vec<Deed> [silent],
+        pub show: Vec<DemoAction> [silent],
         /// Whether the demonstration restarts the run, because earlier events would affect the result.
         pub anew: bool [silent],
     }
@@ -302,11 +302,11 @@ schema! {
 schema! {
     /// One action in the demonstration of a task.
     #[derive(Clone, Debug, PartialEq)]
-    pub struct Deed {
+    pub struct DemoAction {
         /// The delay after the previous action.
         pub wait: Micros = Micros::ZERO,
         /// The action. `@leader`, `@servers:follower` and `@star` select the first node that matches at that time.
-        pub act: Meant,
+        pub act: UnresolvedAction,
     }
 }
 

@@ -25,10 +25,10 @@ impl Term {
     }
 
     /// Returns the entry of a metric, given either spelling of its name.
-    pub fn of_metric(name: &str) -> Option<&'static Term> {
+    pub fn for_metric(name: &str) -> Option<&'static Term> {
         let name = Vocabulary::Metric.standard(name);
         // Metrics by request class or by kind of store share the entry of their common beginning.
-        let is_variant = |term: &&Term| term.name.strip_suffix('*').is_some_and(|start| name.starts_with(start));
+        let is_variant = |term: &&Term| term.name.strip_suffix('*').is_some_and(|prefix| name.starts_with(prefix));
         METRICS.iter().find(|term| term.name == name).or_else(|| METRICS.iter().find(is_variant))
     }
 

@@ -37,29 +37,29 @@ pub(crate) enum Input {
 
 /// Decodes UTF-8, UTF-16 or Windows-1252, drops a byte order mark, and turns every line ending into `\n`.
 pub(crate) fn decode(bytes: Vec<u8>) -> Result<String, Problem> {
-    if let Some((_, what)) = SIGNATURES.iter().find(|(signature, _)| bytes.starts_with(signature)) {
-        return Err(Problem::new("", tr!("this is not a text file but {what}")));
+    if let Some((_, description)) = SIGNATURES.iter().find(|(signature, _)| bytes.starts_with(signature)) {
+        return Err(Problem::new("", tr!("this is not a text file but {description}")));
     }
     let text = match bytes[..] {
         // Without a byte order mark, UTF-16 shows in the zero bytes of its first two ASCII characters.
-        [0xff, 0xfe, ..] | [1..=255, 0, 1..=255, 0, ..] => utf16(&bytes, u16::from_le_bytes)?,
-        [0xfe, 0xff, ..] | [0, 1..=255, 0, 1..=255, ..] => utf16(&bytes, u16::from_be_bytes)?,
-        _ => String::from_utf8(bytes).or_else(|error| windows_1252(error.as_bytes()))?,
+        [0xff, 0xfe, ..] | [1..=255, 0, 1..=255, 0, ..] => decode_utf16(&bytes, u16::from_le_bytes)?,
+        [0xfe, 0xff, ..] | [0, 1..=255, 0, 1..=255, ..] => decode_utf16(&bytes, u16::from_be_bytes)?,
+        _ => String::from_utf8(bytes).or_else(|error| decode_windows_1252(error.as_bytes()))?,
     };
-    Ok(match normalized(&text) {
+    Ok(match normalize(&text) {
         Cow::Borrowed(same) if same.len() == text.len() => text,
         changed => changed.into_owned(),
     })
 }
 
-fn utf16(bytes: &[u8], unit: fn([u8; 2]) -> u16) -> Result<String, Problem> {
+fn decode_utf16(bytes: &[u8], convert: fn([u8; 2]) -> u16) -> Result<String, Problem> {
     let (pairs, rest) = bytes.as_chunks();
-    let text = char::decode_utf16(pairs.iter().map(|pair| unit(*pair))).collect::<Result<String, _>>();
+    let text = char::decode_utf16(pairs.iter().map(|pair| convert(*pair))).collect::<Result<String, _>>();
     text.ok().filter(|_| rest.is_empty()).ok_or_else(|| Problem::new("", "this UTF-16 file is damaged or cut short"))
 }
 
 /// Decodes text that is not UTF-8. A file that is partly UTF-8, or binary, is refused rather than guessed at.
-fn windows_1252(bytes: &[u8]) -> Result<String, Problem> {
+fn decode_windows_1252(bytes: &[u8]) -> Result<String, Problem> {
     if bytes.contains(&0) || bytes.utf8_chunks().any(|chunk| !chunk.valid().is_ascii()) {
         let valid = bytes.utf8_chunks().next().map_or("", |chunk| chunk.valid());
         return Err(Problem::new(tr!("line {}", 1 + valid.matches('\n').count()), "this is not text in UTF-8"));
@@ -70,10 +70,10 @@ fn windows_1252(bytes: &[u8]) -> Result<String, Problem> {
 
 /// Drops byte order marks, which concatenated files have in the middle too, and turns `\r\n` and `\r` into `\n`. A Markdown
 /// code fence around the whole text is dropped without changing the line numbers.
-pub(super) fn normalized(text: &str) -> Cow<'_, str> {
+pub(super) fn normalize(text: &str) -> Cow<'_, str> {
     let text = text.trim_start_matches('\u{feff}');
     let fenced = text.trim().strip_prefix("```").and_then(|rest| rest.strip_suffix("```"));
-    let text = fenced.map_or(text, |inside| inside.trim_start_matches(char::is_alphanumeric));
+    let text = fenced.map_or(text, |body| body.trim_start_matches(char::is_alphanumeric));
     if text.contains('\r') || text.contains("\n\u{feff}") {
         return text.replace("\r\n", "\n").replace('\r', "\n").replace("\n\u{feff}", "\n").into();
     }
@@ -82,14 +82,14 @@ pub(super) fn normalized(text: &str) -> Cow<'_, str> {
 
 impl Format {
     /// Detects the format of normalized text.
-    pub(crate) fn of(text: &str) -> Option<Format> {
+    pub(crate) fn detect(text: &str) -> Option<Format> {
         let is_comment = |line: &str| line.starts_with("//") || line.starts_with('#') && !line.contains("{:");
         let significant = || text.lines().map(str::trim).filter(|line| !line.is_empty() && !is_comment(line));
         // The description of a ShiViz event can look like anything, so a clock near the top decides first.
         if significant().take(3).any(recording::is_shiviz_line) {
             return Some(Format::ShiViz);
         }
-        if let Some(syntax) = Syntax::of_structured(text) {
+        if let Some(syntax) = Syntax::detect_structured(text) {
             return Some(Format::History(syntax));
         }
         let first = significant().next()?;
@@ -123,20 +123,20 @@ impl Input {
         fallback: Option<Format>,
         options: &RecordingOptions,
     ) -> Result<Input, Vec<Problem>> {
-        let text = &*normalized(text);
-        let refuse = |told: &str| Err(vec![Problem::new("", told)]);
+        let text = &*normalize(text);
+        let fail = |message: &str| Err(vec![Problem::new("", message)]);
         if text.trim().is_empty() {
-            return refuse(&tr!("the file is empty; {EXPECTED}"));
+            return fail(&tr!("the file is empty; {EXPECTED}"));
         }
-        match Format::of(text).or(fallback) {
+        match Format::detect(text).or(fallback) {
             Some(Format::Json) => Document::from_json(text).map(Input::Scenario),
             #[cfg(not(target_arch = "wasm32"))]
             Some(Format::Toml) => Document::from_toml(text).map(Input::Scenario),
             #[cfg(target_arch = "wasm32")]
-            Some(Format::Toml) => refuse("this is TOML, and the page reads JSON; convert it with `faultline convert`"),
-            Some(Format::History(syntax)) => recording::of_history(text, syntax, options).map(Input::Recording),
-            Some(Format::ShiViz) => recording::of_log(text, options).map(Input::Recording),
-            None => refuse(&tr!("unknown format; {EXPECTED}")),
+            Some(Format::Toml) => fail("this is TOML, and the page reads JSON; convert it with `faultline convert`"),
+            Some(Format::History(syntax)) => recording::read_history(text, syntax, options).map(Input::Recording),
+            Some(Format::ShiViz) => recording::read_shiviz_log(text, options).map(Input::Recording),
+            None => fail(&tr!("unknown format; {EXPECTED}")),
         }
     }
 }
@@ -148,13 +148,14 @@ mod tests {
     #[test]
     fn every_encoding_and_line_ending_decodes_to_the_same_text() {
         let text = "a = \"é – ü\"\nb = 2\n";
-        let utf16 = |text: &str, unit: fn(u16) -> [u8; 2]| text.encode_utf16().flat_map(unit).collect::<Vec<u8>>();
-        let marked = format!("\u{feff}{}", text.replace('\n', "\r\n"));
+        let utf16 =
+            |text: &str, convert: fn(u16) -> [u8; 2]| text.encode_utf16().flat_map(convert).collect::<Vec<u8>>();
+        let with_bom = format!("\u{feff}{}", text.replace('\n', "\r\n"));
         for bytes in [
-            marked.clone().into_bytes(),
+            with_bom.clone().into_bytes(),
             text.replace('\n', "\r").into_bytes(),
-            utf16(&marked, u16::to_le_bytes),
-            utf16(&marked, u16::to_be_bytes),
+            utf16(&with_bom, u16::to_le_bytes),
+            utf16(&with_bom, u16::to_be_bytes),
             utf16(text, u16::to_le_bytes),
             b"a = \"\xe9 \x96 \xfc\"\r\nb = 2\r\n".to_vec(),
         ] {
@@ -164,12 +165,12 @@ mod tests {
 
     #[test]
     fn binary_and_damaged_files_are_named() {
-        for (bytes, part) in [
+        for (bytes, expected) in [
             (&b"\x1f\x8b\x08\0"[..], "gzip"),
             (b"\xff\xfea\0b", "UTF-16"),
             (b"\xc3\xa9\nx\n\xff", "line 3: this is not text in UTF-8"),
         ] {
-            assert!(decode(bytes.to_vec()).expect_err(part).to_string().contains(part), "{part}");
+            assert!(decode(bytes.to_vec()).expect_err(expected).to_string().contains(expected), "{expected}");
         }
     }
 
@@ -193,7 +194,7 @@ mod tests {
             ("name: a\ntitle: A", None),
             ("time,process\n1,2", None),
         ] {
-            assert_eq!(Format::of(text), format, "{text}");
+            assert_eq!(Format::detect(text), format, "{text}");
         }
     }
 }

@@ -32,8 +32,8 @@ pub(super) fn parse(text: &str) -> Result<Tree, Problem> {
 pub(super) fn parse_located(text: &str) -> Result<Tree, SyntaxError> {
     let mut deserializer = serde_json::Deserializer::from_str(text);
     let mut builder = TreeBuilder { path: Path::default(), numbers: NumberLiterals { rest: text } };
-    let located = |path: &str, cause: String, error: &serde_json::Error| {
-        let (line, column) = position(text, error);
+    let locate = |path: &str, cause: String, error: &serde_json::Error| {
+        let (line, column) = error_position(text, error);
         let rest = text.split('\n').nth(line.saturating_sub(1)).and_then(|text| text.get(column.checked_sub(1)?..));
         let cause = match rest.unwrap_or_default() {
             rest if rest.starts_with("//") || rest.starts_with("/*") || rest.starts_with('#') => {
@@ -44,14 +44,15 @@ pub(super) fn parse_located(text: &str) -> Result<Tree, SyntaxError> {
         };
         SyntaxError { path: path.to_owned(), cause, line, column }
     };
-    let tree =
-        builder.deserialize(&mut deserializer).map_err(|error| located(builder.path.text(), cause(&error), &error))?;
-    deserializer.end().map_err(|error| located("", "unexpected text after the JSON value".to_owned(), &error))?;
+    let tree = builder
+        .deserialize(&mut deserializer)
+        .map_err(|error| locate(builder.path.text(), describe_error(&error), &error))?;
+    deserializer.end().map_err(|error| locate("", "unexpected text after the JSON value".to_owned(), &error))?;
     Ok(tree)
 }
 
 /// Returns the error's message without its position, reworded where `serde_json` is too terse for an author.
-fn cause(error: &serde_json::Error) -> String {
+fn describe_error(error: &serde_json::Error) -> String {
     let message = error.to_string();
     match message.rsplit_once(" at line ").map_or(&*message, |(cause, _)| cause) {
         _ if error.is_eof() => "unexpected end of input (EOF)",
@@ -64,7 +65,7 @@ fn cause(error: &serde_json::Error) -> String {
 }
 
 /// Returns the line and column of the offending byte, both from 1.
-fn position(text: &str, error: &serde_json::Error) -> (usize, usize) {
+fn error_position(text: &str, error: &serde_json::Error) -> (usize, usize) {
     match (error.line(), error.column()) {
         (line, column) if error.is_eof() => (line, column + 1),
         // The offending byte is a line break, as after a missing quotation mark. Point at the line that it ends.
@@ -126,7 +127,7 @@ impl<'de> Visitor<'de> for &mut TreeBuilder<'_> {
 
     fn visit_seq<A: SeqAccess<'de>>(self, mut seq: A) -> Result<Tree, A::Error> {
         let mut items = Vec::new();
-        while let Some(item) = seq.next_element_seed(Item { builder: self, index: items.len() })? {
+        while let Some(item) = seq.next_element_seed(ItemSeed { builder: self, index: items.len() })? {
             items.push(item);
         }
         Ok(Tree::List(items))
@@ -144,12 +145,12 @@ impl<'de> Visitor<'de> for &mut TreeBuilder<'_> {
 }
 
 /// A list item. Its index joins the path only once the item begins, so a missing comma is blamed on the list.
-struct Item<'b, 'a> {
+struct ItemSeed<'b, 'a> {
     builder: &'b mut TreeBuilder<'a>,
     index: usize,
 }
 
-impl<'de> DeserializeSeed<'de> for Item<'_, '_> {
+impl<'de> DeserializeSeed<'de> for ItemSeed<'_, '_> {
     type Value = Tree;
 
     fn deserialize<D: Deserializer<'de>>(self, deserializer: D) -> Result<Tree, D::Error> {
@@ -219,7 +220,7 @@ impl serde_json::ser::Formatter for RawBytes {
 mod tests {
     use super::*;
     use crate::scenario::{MAX_NESTING, schema};
-    use crate::sim::{Purpose, Stream};
+    use crate::sim::{RngPurpose, RngStream};
 
     #[test]
     fn key_order_duplicate_keys_and_number_spelling_survive() {
@@ -248,7 +249,7 @@ mod tests {
 
     #[test]
     fn floats_round_trip_exactly() {
-        let mut stream = Stream::new(1, Purpose::Faults);
+        let mut stream = RngStream::new(1, RngPurpose::Faults);
         for number in (0..50_000).map(|_| f64::from_bits(stream.bits())).filter(|number| number.is_finite()) {
             let tree = parse(&schema::json(&number)).expect("valid JSON");
             assert_eq!(schema::read(&tree).map(f64::to_bits), Ok(number.to_bits()));

@@ -1,13 +1,16 @@
 //! Generates the pages in `docs/reference` from the schema and the registries.
 
 use crate::model::names::{Spelling, Vocabulary, choice_name, spell_value};
-use crate::model::{CHECKS, Fact, KINDS, Kind, engine_metrics};
+use crate::model::{CHECKS, Event, KINDS, KindInfo, engine_metrics};
 use crate::sim::{Field, FieldKind, Value};
-use crate::trace::KIND_WORDS;
+use crate::trace::KIND_NAMES;
 
-use super::schema::{Need, Part, Schema, Shape};
+use super::schema::{FieldSpec, Presence, Schema, Shape};
 use super::spelling::{respell_keys, standard_key};
 use super::{Document, Term, Tree};
+
+#[doc(hidden)]
+pub use crate::compat::scenario_manual::*;
 
 const NOTICE: &str = "This page is generated: `cargo test --test native documents -- --ignored`.";
 const SPELLINGS: &str = "A name in parentheses is the spelling of version 0.1. It is still accepted, gives the same run, and is the one in JSON output.";
@@ -16,36 +19,36 @@ const SPELLINGS: &str = "A name in parentheses is the spelling of version 0.1. I
 pub fn pages() -> [(&'static str, String); 3] {
     let page = |title: &str, body: String| format!("# {title}\n\n{NOTICE} {SPELLINGS}\n\n{body}");
     [
-        ("document.md", page("Scenario document reference", document())),
+        ("document.md", page("Scenario document reference", document_page())),
         ("components.md", page("Components", kinds())),
         (
             "checks.md",
             page(
                 "Checks, events and metrics",
-                format!("## Checks\n\n{}\n## Events\n\n{}\n## Metrics\n\n{}", checks(), words(), metrics()),
+                format!("## Checks\n\n{}\n## Events\n\n{}\n## Metrics\n\n{}", checks(), events(), metrics_table()),
             ),
         ),
     ]
 }
 
-/// Puts [`kinds`] between the markers `<!-- kinds -->` and `<!-- /kinds -->`, and likewise [`checks`] and [`words`].
+/// Puts [`kinds`] between the markers `<!-- kinds -->` and `<!-- /kinds -->`, and likewise [`checks`] and [`events`].
 ///
 /// # Errors
 /// Names the marker that is missing.
-pub fn filled(manual: &str) -> Result<String, String> {
-    let mut filled = manual.to_owned();
-    for (part, text) in [("kinds", kinds()), ("checks", checks()), ("words", words())] {
-        let (start, end) = (format!("<!-- {part} -->\n"), format!("<!-- /{part} -->"));
+pub fn fill_markers(manual: &str) -> Result<String, String> {
+    let mut output = manual.to_owned();
+    for (marker, text) in [("kinds", kinds()), ("checks", checks()), ("words", events())] {
+        let (start, end) = (format!("<!-- {marker} -->\n"), format!("<!-- /{marker} -->"));
         let missing = || format!("the manual has no {} … {end}", start.trim());
-        let (before, rest) = filled.split_once(&start).ok_or_else(missing)?;
+        let (before, rest) = output.split_once(&start).ok_or_else(missing)?;
         let (_, after) = rest.split_once(&end).ok_or_else(missing)?;
-        filled = format!("{before}{start}\n{text}\n{end}{after}");
+        output = format!("{before}{start}\n{text}\n{end}{after}");
     }
-    Ok(filled)
+    Ok(output)
 }
 
 /// Formats a standard name, followed by the released one if that differs.
-fn named(standard: &str, released: &str) -> String {
+fn format_name(standard: &str, released: &str) -> String {
     if standard == released { format!("`{standard}`") } else { format!("`{standard}` (`{released}`)") }
 }
 
@@ -72,14 +75,16 @@ impl Sections {
             Shape::Text => "string".to_owned(),
             Shape::Span => "duration".to_owned(),
             Shape::Value => "value".to_owned(),
-            Shape::Words(words) => {
-                words.iter().map(|word| named(standard_key(word, words), word)).collect::<Vec<_>>().join(", ")
-            }
+            Shape::Words(keywords) => keywords
+                .iter()
+                .map(|keyword| format_name(standard_key(keyword, keywords), keyword))
+                .collect::<Vec<_>>()
+                .join(", "),
             Shape::List(item) => format!("list of {}", self.describe(item(), key)),
             Shape::Pair(first, _) => format!("pair of {}", self.describe(first(), key)),
             Shape::Table(item) => format!("table of {}", self.describe(item(), key)),
-            Shape::Fields(parts) | Shape::Choice(parts) => {
-                let keys: Vec<&str> = parts.iter().map(|part| part.name).collect();
+            Shape::Fields(fields) | Shape::Choice(fields) => {
+                let keys: Vec<&str> = fields.iter().map(|field| field.name).collect();
                 let title = match (shape, keys[0]) {
                     (Shape::Choice(_), "constant") => "distribution",
                     (Shape::Choice(_), "add") => "action",
@@ -88,7 +93,7 @@ impl Sections {
                     (_, "at") if key == "steps" => "load steps",
                     _ => key,
                 };
-                let index = self.0.iter().position(|(.., known)| *known == keys).unwrap_or_else(|| {
+                let index = self.0.iter().position(|(.., other_keys)| *other_keys == keys).unwrap_or_else(|| {
                     self.0.push((title.to_owned(), shape, keys));
                     self.0.len() - 1
                 });
@@ -99,44 +104,46 @@ impl Sections {
     }
 
     /// Returns a field's name, type, default and description.
-    fn field(&mut self, part: &Part, siblings: &[Part]) -> [String; 4] {
-        let key = standard_key(part.name, &siblings.iter().map(|part| part.name).collect::<Vec<_>>());
-        let default = match (part.need, part.usual) {
+    fn field_row(&mut self, field: &FieldSpec, siblings: &[FieldSpec]) -> [String; 4] {
+        let key = standard_key(field.name, &siblings.iter().map(|field| field.name).collect::<Vec<_>>());
+        let default = match (field.need, field.usual) {
             (_, Some(json)) => format!("`{}`", json()),
-            (Need::Required, _) => "required".to_owned(),
+            (Presence::Required, _) => "required".to_owned(),
             _ => "optional".to_owned(),
         };
-        [named(key, part.name), self.describe((part.shape)(), key), default, one_line(part.help)]
+        [format_name(key, field.name), self.describe((field.shape)(), key), default, one_line(field.help)]
     }
 
-    fn variant(&mut self, part: &Part, siblings: &[Part]) -> String {
-        let key = standard_key(part.name, &siblings.iter().map(|part| part.name).collect::<Vec<_>>());
-        let content = match (part.shape)() {
-            Shape::Fields(parts) => {
+    fn variant_row(&mut self, field: &FieldSpec, siblings: &[FieldSpec]) -> String {
+        let key = standard_key(field.name, &siblings.iter().map(|field| field.name).collect::<Vec<_>>());
+        let content = match (field.shape)() {
+            Shape::Fields(fields) => {
                 let line =
-                    |[name, of_type, default, help]: [String; 4]| format!("{name}: {of_type}, {default}. {help}");
-                parts.iter().map(|part| line(self.field(part, parts))).collect::<Vec<_>>().join("<br>")
+                    |[name, type_name, default, help]: [String; 4]| format!("{name}: {type_name}, {default}. {help}");
+                fields.iter().map(|field| line(self.field_row(field, fields))).collect::<Vec<_>>().join("<br>")
             }
             shape => self.describe(shape, key),
         };
-        [named(key, part.name), one_line(part.help), content].join(" | ")
+        [format_name(key, field.name), one_line(field.help), content].join(" | ")
     }
 }
 
 /// Describes every table of a scenario document.
-fn document() -> String {
+fn document_page() -> String {
     let mut sections = Sections::default();
     sections.describe(Document::shape(), "document");
     let mut texts = Vec::new();
     while let Some((title, shape, _)) = sections.0.get(texts.len()).cloned() {
         let body = match shape {
-            Shape::Fields(parts) => table(
+            Shape::Fields(fields) => table(
                 &["Key", "Type", "Default", "Description"],
-                parts.iter().map(|part| sections.field(part, parts).join(" | ")),
+                fields.iter().map(|field| sections.field_row(field, fields).join(" | ")),
             ),
-            Shape::Choice(parts) => {
-                let rows =
-                    table(&["Key", "Description", "Content"], parts.iter().map(|part| sections.variant(part, parts)));
+            Shape::Choice(fields) => {
+                let rows = table(
+                    &["Key", "Description", "Content"],
+                    fields.iter().map(|field| sections.variant_row(field, fields)),
+                );
                 format!("A table with exactly one of these keys.\n\n{rows}")
             }
             _ => String::new(),
@@ -148,10 +155,10 @@ fn document() -> String {
 
 /// Describes every kind of component, with its default machine, settings and metrics.
 pub fn kinds() -> String {
-    KINDS.iter().map(component).collect::<Vec<_>>().join("\n")
+    KINDS.iter().map(component_section).collect::<Vec<_>>().join("\n")
 }
 
-fn component(kind: &Kind) -> String {
+fn component_section(kind: &KindInfo) -> String {
     let machine = (kind.machine)();
     let [service, disk] = [machine.service, machine.disk].map(|distribution| {
         let mut tree = distribution.to_tree();
@@ -176,20 +183,20 @@ fn component(kind: &Kind) -> String {
     if let Some(roles) = kind.roles {
         text += &format!(
             "- Roles: {}\n",
-            list(roles.iter().map(|role| named(&Vocabulary::Role.standard(role), role)).collect())
+            list(roles.iter().map(|role| format_name(&Vocabulary::Role.standard(role), role)).collect())
         );
     }
     if !kind.fields().is_empty() {
         text += "\n";
         text += &table(
             &["Setting", "Description", "Values", "Default"],
-            kind.fields().iter().map(|field| setting(kind, field)),
+            kind.fields().iter().map(|field| setting_row(kind, field)),
         );
     }
     text
 }
 
-fn setting(kind: &Kind, field: &Field) -> String {
+fn setting_row(kind: &KindInfo, field: &Field) -> String {
     let unit = if field.unit.is_empty() { String::new() } else { format!(" {}", field.unit) };
     let values = match (field.kind)() {
         FieldKind::Number { min, max } => format!("number, {min} to {max}{unit}"),
@@ -199,18 +206,18 @@ fn setting(kind: &Kind, field: &Field) -> String {
         FieldKind::Script => "multiline string".to_owned(),
         FieldKind::Law => "[distribution](document.md#distribution)".to_owned(),
         FieldKind::Shares => "`{ group = fraction }`, at most 1 in total".to_owned(),
-        FieldKind::Choice(words) => {
-            let explain = |(word, help): (&&str, &&str)| {
-                format!("{}: {}", named(choice_name(field.name, word), word), one_line(help))
+        FieldKind::Choice(keywords) => {
+            let explain = |(keyword, help): (&&str, &&str)| {
+                format!("{}: {}", format_name(choice_name(field.name, keyword), keyword), one_line(help))
             };
-            words.iter().zip(field.choices).map(explain).collect::<Vec<_>>().join("<br>")
+            keywords.iter().zip(field.choices).map(explain).collect::<Vec<_>>().join("<br>")
         }
     };
     let default = match spell_value(field, &(field.default)(), Spelling::Standard) {
         Value::Text(text) => format!("`\"{text}\"`"),
         other => format!("`{other}`"),
     };
-    [named(kind.setting_name(field.name), field.name), one_line(field.help), values, default].join(" | ")
+    [format_name(kind.setting_name(field.name), field.name), one_line(field.help), values, default].join(" | ")
 }
 
 /// Lists every named check with its property.
@@ -219,22 +226,23 @@ pub fn checks() -> String {
 }
 
 /// Lists the events that a `happened` condition can name.
-pub fn words() -> String {
+pub fn events() -> String {
     let list = |names: &[&str]| {
-        names.iter().map(|name| named(&Vocabulary::Event.standard(name), name)).collect::<Vec<_>>().join(", ")
+        names.iter().map(|name| format_name(&Vocabulary::Event.standard(name), name)).collect::<Vec<_>>().join(", ")
     };
-    format!("At any node: {}.\n\nReported by [components](components.md): {}.\n", list(KIND_WORDS), list(Fact::NAMES))
+    format!("At any node: {}.\n\nReported by [components](components.md): {}.\n", list(KIND_NAMES), list(Event::NAMES))
 }
 
-fn metrics() -> String {
+fn metrics_table() -> String {
     let mut names: Vec<&str> =
         KINDS.iter().flat_map(|kind| kind.metrics).map(|metric| metric.name).chain(engine_metrics()).collect();
     names.sort_by_key(|name| Vocabulary::Metric.standard(name).to_lowercase());
     names.dedup();
     let row = |name: &&str| {
         let (unit, definition) =
-            (crate::model::metric_unit(name), Term::of_metric(name).map_or("", |term| term.definition));
-        [&*named(&Vocabulary::Metric.standard(name), name), unit.map_or("", |unit| unit.name()), definition].join(" | ")
+            (crate::model::metric_unit(name), Term::for_metric(name).map_or("", |term| term.definition));
+        [&*format_name(&Vocabulary::Metric.standard(name), name), unit.map_or("", |unit| unit.name()), definition]
+            .join(" | ")
     };
     table(&["Metric", "Unit", "Meaning"], names.iter().map(row))
 }

@@ -3,49 +3,54 @@
 //! Documents are untrusted input: parsing enforces size limits and reports each problem with its path. A [`Run`] is
 //! deterministic: the same document, seed and actions produce the same records, however often it is paused or cloned.
 
-mod act;
+mod action;
 mod builtin;
 mod condition;
 mod document;
+mod fault_plan;
 mod glossary;
-mod held;
 pub(crate) mod input;
 mod json;
 pub mod manual;
-mod plan;
+mod monitor;
+mod overrides;
 mod problem;
-mod promise;
+mod property;
 mod recording;
+mod reporters;
 mod run;
 pub mod schema;
 mod search;
-mod signals;
 pub(crate) mod spelling;
 mod tree;
 mod validate;
-mod watched;
 
-pub use act::{Act, Meant, profile_between};
+pub use action::{SimAction, UnresolvedAction, profile_between};
 pub use builtin::{
-    Difficulty, OPENING, Paper, SHELVES, builtin, builtins, difficulty, in_order, keywords, paper, search_builtins,
-    title, titles,
+    DEFAULT_SCENARIO, Difficulty, Paper, SHELVES, builtin, builtins, difficulty, in_order, keywords, paper,
+    search_builtins, title, titles,
 };
-pub use condition::{Condition, GLANCE, MAX_DEPTH, Place, STATES, Surroundings, Watch};
-use document::is_member;
+pub use condition::{
+    Condition, ConditionWatcher, EvalContext, MAX_CONDITION_DEPTH, POLL_INTERVAL, RunPosition, STATES,
+};
+use document::is_member_name;
 pub use document::{
-    Cue, Deed, Dial, Document, Group, Layout, Lesson, LinkRule, Load, LoadStep, Region, Simplification, Step, Task,
-    Vital, VitalLine,
+    ChartLineSpec, ChartSpec, DemoAction, Document, Group, Layout, Lesson, LessonStep, LinkRule, Load, LoadStep,
+    Parameter, Region, Simplification, Task, Trigger,
 };
+pub use fault_plan::{FaultKind, FaultPlan, MAX_CONCURRENT_FAULTS, MAX_PLANS, MIN_FAULT_INTERVAL};
 pub use glossary::Term;
-pub use plan::{FaultKind, FaultPlan, MAX_AT_ONCE, MAX_PLANS, MIN_EVERY};
-pub use problem::{Problem, hidden};
-pub use promise::{CheckRule, LEAST_EVERY, Promise};
+pub use monitor::MAX_PENDING_DEADLINES;
+pub use problem::{Problem, is_invisible};
+pub use property::{CheckRule, MIN_CHECK_INTERVAL, Property};
 #[cfg(not(target_arch = "wasm32"))]
-pub(crate) use recording::{Checked, History, Syntax};
+pub(crate) use recording::{CheckOutcome, History, Syntax};
 pub use recording::{Recording, RecordingOptions, StoredVerdict, recording, recording_with};
-pub use run::{MAX_VIOLATIONS, Run, Sink, Skipped};
+pub use run::{MAX_VIOLATIONS, Run, Sink, SkippedAction};
 pub use search::SearchIndex;
 pub use tree::{MAX_NESTING, Tree};
-pub(crate) use validate::wrong_name;
-pub use validate::{MAX_DOCUMENT, dial_range};
-pub use watched::MAX_WAITING;
+pub(crate) use validate::name_error;
+pub use validate::{MAX_DOCUMENT_BYTES, parameter_range};
+
+#[doc(hidden)]
+pub use crate::compat::scenario::*;

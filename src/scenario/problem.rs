@@ -2,7 +2,7 @@
 
 use std::fmt;
 
-pub use crate::sim::hidden;
+pub use crate::sim::is_invisible;
 use crate::sim::nearest_hint;
 
 /// One error in a document.
@@ -17,61 +17,61 @@ pub struct Problem {
 impl Problem {
     /// Creates a problem. Both arguments may quote untrusted input, so they are truncated and invisible characters
     /// are replaced.
-    pub fn new(at: impl AsRef<str>, told: impl AsRef<str>) -> Problem {
-        Problem { at: clipped(at.as_ref(), 160), told: clipped(told.as_ref(), 700) }
+    pub fn new(path: impl AsRef<str>, message: impl AsRef<str>) -> Problem {
+        Problem { at: sanitize(path.as_ref(), 160), told: sanitize(message.as_ref(), 700) }
     }
 
     /// Creates a problem for an unknown name, which lists the valid names and suggests the nearest one.
     pub fn unknown<'a>(
-        at: impl AsRef<str>,
-        what: &str,
-        found: &str,
+        path: impl AsRef<str>,
+        category: &str,
+        name: &str,
         mut names: impl Iterator<Item = &'a str>,
     ) -> Problem {
-        Problem::no_such(at.as_ref(), what, found, &mut names)
+        Problem::unknown_dyn(path.as_ref(), category, name, &mut names)
     }
 
-    fn no_such(at: &str, what: &str, found: &str, names: &mut dyn Iterator<Item = &str>) -> Problem {
+    fn unknown_dyn(path: &str, category: &str, name: &str, names: &mut dyn Iterator<Item = &str>) -> Problem {
         let mut names: Vec<&str> = names.collect();
         names.dedup();
-        let hint = nearest_hint(found, names.iter().copied());
-        let mut told = tr!("there is no {what} \"{}\"{hint}", short(found));
-        told.push_str(match (names.is_empty(), hint.is_empty()) {
+        let hint = nearest_hint(name, names.iter().copied());
+        let mut message = tr!("there is no {category} \"{}\"{hint}", excerpt(name));
+        message.push_str(match (names.is_empty(), hint.is_empty()) {
             (true, _) => "; none are defined",
             (_, true) => "; available: ",
             _ => " Available: ",
         });
         // Enough room for all event names, but not for every node of a large group.
-        let mut room = 480usize;
-        for (index, name) in names.iter().enumerate() {
-            room = room.saturating_sub(name.len() + 2);
-            told.push_str(if index > 0 { ", " } else { "" });
-            told.push_str(if room > 0 { name } else { "…" });
-            if room == 0 {
+        let mut remaining = 480usize;
+        for (index, valid) in names.iter().enumerate() {
+            remaining = remaining.saturating_sub(valid.len() + 2);
+            message.push_str(if index > 0 { ", " } else { "" });
+            message.push_str(if remaining > 0 { valid } else { "…" });
+            if remaining == 0 {
                 break;
             }
         }
-        Problem::new(at, told)
+        Problem::new(path, message)
     }
 }
 
 /// Shortens untrusted text for quoting in a message.
-pub(super) fn short(text: &str) -> String {
-    clipped(text, 60)
+pub(super) fn excerpt(text: &str) -> String {
+    sanitize(text, 60)
 }
 
 /// Truncates text to a number of characters and replaces invisible ones.
-fn clipped(text: &str, max_chars: usize) -> String {
-    let mut seen = text.chars().map(|c| match c {
+fn sanitize(text: &str, max_chars: usize) -> String {
+    let mut chars = text.chars().map(|c| match c {
         '\n' | '\t' => ' ',
-        c if hidden(c) => '\u{fffd}',
+        c if is_invisible(c) => '\u{fffd}',
         c => c,
     });
-    let mut clipped: String = seen.by_ref().take(max_chars).collect();
-    if seen.next().is_some() {
-        clipped.push('…');
+    let mut text: String = chars.by_ref().take(max_chars).collect();
+    if chars.next().is_some() {
+        text.push('…');
     }
-    clipped
+    text
 }
 
 impl fmt::Display for Problem {

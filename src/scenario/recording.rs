@@ -15,22 +15,22 @@ use std::rc::Rc;
 use crate::check::linear::Model;
 use crate::model::Violation;
 use crate::sim::{Time, Value};
-use crate::systems::recorded::process::{Deed, Script};
+use crate::systems::recorded::process::{Script, ScriptEvent};
 
-use super::input::{Format, normalized};
+use super::input::{Format, normalize};
 use super::{Document, Problem, Run, Tree};
 
 pub(crate) use history::Syntax;
 #[cfg(not(target_arch = "wasm32"))]
-pub(crate) use history::{Checked, History};
+pub(crate) use history::{CheckOutcome, History};
 pub(super) use shiviz::{has_clocks, is_shiviz_line};
 pub use verdict::StoredVerdict;
 pub(super) use verdict::StoredViolation;
 
 /// The component kind of every node in a recording.
-pub(super) const KIND: &str = "recorded";
+pub(super) const RECORDED_KIND: &str = "recorded";
 /// The maximum length of a process name, in characters.
-pub(super) const MAX_NAME: usize = 160;
+pub(super) const MAX_PROCESS_NAME_CHARS: usize = 160;
 /// The number of warnings listed for one recording. The rest are counted.
 const MAX_WARNINGS: usize = 10;
 
@@ -73,7 +73,7 @@ impl RecordingOptions {
     /// # Errors
     /// Returns a message if the text is not exactly one value.
     pub fn parse_initial(text: &str) -> Result<Tree, String> {
-        let mut edn = edn::Edn::new(text);
+        let mut edn = edn::EdnParser::new(text);
         let from_edn = edn.next().ok().flatten().filter(|_| edn.rest().trim().is_empty());
         let value = Tree::from_json(text).ok().or(from_edn);
         value.ok_or_else(|| tr!("expected one value, such as 0, null, \"a\" or [1, 2], found {text}"))
@@ -87,28 +87,30 @@ pub fn recording(text: &str) -> Option<Result<Recording, Vec<Problem>>> {
 
 /// Like [`recording`], with options.
 pub fn recording_with(text: &str, options: &RecordingOptions) -> Option<Result<Recording, Vec<Problem>>> {
-    let text = &*normalized(text);
-    match Format::of(text)? {
-        Format::History(syntax) => Some(of_history(text, syntax, options)),
-        Format::ShiViz => Some(of_log(text, options)),
+    let text = &*normalize(text);
+    match Format::detect(text)? {
+        Format::History(syntax) => Some(read_history(text, syntax, options)),
+        Format::ShiViz => Some(read_shiviz_log(text, options)),
         Format::Toml | Format::Json => None,
     }
 }
 
-pub(super) fn of_history(text: &str, syntax: Syntax, options: &RecordingOptions) -> Result<Recording, Vec<Problem>> {
+pub(super) fn read_history(text: &str, syntax: Syntax, options: &RecordingOptions) -> Result<Recording, Vec<Problem>> {
     let history = history::History::parse(text, syntax).map_err(|problem| vec![problem])?;
-    let checked = history.check(options.model, options.initial.as_ref(), &mut |steps| steps < options.max_steps);
-    finish(history.replay(&checked.map_err(|problem| vec![problem])?))
+    let result = history.check(options.model, options.initial.as_ref(), &mut |steps| steps < options.max_steps);
+    build_recording(history.replay(&result.map_err(|problem| vec![problem])?))
 }
 
-pub(super) fn of_log(text: &str, options: &RecordingOptions) -> Result<Recording, Vec<Problem>> {
-    finish(shiviz::read(text, options.execution).map_err(|problem| vec![problem])?)
+pub(super) fn read_shiviz_log(text: &str, options: &RecordingOptions) -> Result<Recording, Vec<Problem>> {
+    build_recording(shiviz::read(text, options.execution).map_err(|problem| vec![problem])?)
 }
 
-fn finish(mut replay: replay::Replay) -> Result<Recording, Vec<Problem>> {
+fn build_recording(mut replay: replay::Replay) -> Result<Recording, Vec<Problem>> {
     let unlisted = replay.warnings.len().saturating_sub(MAX_WARNINGS);
     replay.warnings.truncate(MAX_WARNINGS);
-    replay.warnings.extend((unlisted > 0).then(|| Problem::new("", tr!("and {}", count(unlisted, "more warning")))));
+    replay
+        .warnings
+        .extend((unlisted > 0).then(|| Problem::new("", tr!("and {}", pluralize(unlisted, "more warning")))));
     let document = replay.document()?;
     let is_history = !document.checks.is_empty();
     let mut run = Run::new(Rc::new(document.clone()), document.seed).map_err(|problem| vec![problem])?;
@@ -121,31 +123,31 @@ fn finish(mut replay: replay::Replay) -> Result<Recording, Vec<Problem>> {
 impl Document {
     /// Returns whether this replays a recording, which actions cannot change.
     pub fn is_recording(&self) -> bool {
-        !self.groups.is_empty() && self.groups.iter().all(|group| group.kind == KIND)
+        !self.groups.is_empty() && self.groups.iter().all(|group| group.kind == RECORDED_KIND)
     }
 
     /// Returns the time of a recording's last event, or `None` for any other scenario.
     pub fn recorded_until(&self) -> Option<Time> {
-        let end = |(at, deed): &(Time, Deed)| match deed {
-            Deed::Note(_) => *at,
-            Deed::Tell { takes: delay, .. } | Deed::Call { took: delay, .. } => *at + *delay,
+        let end_of = |(at, step): &(Time, ScriptEvent)| match step {
+            ScriptEvent::Note(_) => *at,
+            ScriptEvent::Tell { takes: delay, .. } | ScriptEvent::Call { took: delay, .. } => *at + *delay,
         };
         let scripts = self.groups.iter().filter_map(|group| match group.config.get("script") {
             Some(Value::Text(script)) => Script::parse(script).ok(),
             _ => None,
         });
-        scripts.filter_map(|script| script.deeds().iter().map(end).max()).max().filter(|_| self.is_recording())
+        scripts.filter_map(|script| script.events().iter().map(end_of).max()).max().filter(|_| self.is_recording())
     }
 }
 
 /// Formats a number with its noun, such as `1 event` or `2 processes`.
-fn count(number: usize, noun: &str) -> String {
+fn pluralize(number: usize, noun: &str) -> String {
     let plural = if noun.ends_with('s') { "es" } else { "s" };
     tr!("{number} {noun}{}", if number == 1 { "" } else { plural })
 }
 
-fn at_line(line: u32, told: impl AsRef<str>) -> Problem {
-    Problem::new(tr!("line {line}"), told)
+fn problem_at_line(line: u32, message: impl AsRef<str>) -> Problem {
+    Problem::new(tr!("line {line}"), message)
 }
 
 /// Finds the line numbers of ascending offsets in linear time.

@@ -1,21 +1,21 @@
 //! A run: the world built from a document, with its triggers, checks and metrics.
 
-mod copies;
+mod snapshot;
 mod verdicts;
 
 use std::rc::Rc;
 
-use crate::model::{Doubt, Record, Violation, What, World, kind};
+use crate::model::{Inconclusive, Record, RecordKind, Violation, World, kind};
 use crate::sim::{Digest, RecordId, Time};
 use crate::trace::Metrics;
 
-use super::condition::{Condition, GLANCE, KindSet, Place, Surroundings};
-use super::held::Overrides;
-use super::plan::{self, PlanState};
-use super::promise::Checker;
-use super::{Act, Document, Problem, Step, Watch};
+use super::condition::{Condition, EvalContext, KindSet, POLL_INTERVAL, RunPosition};
+use super::fault_plan::{self, PlanState};
+use super::overrides::Overrides;
+use super::property::Checker;
+use super::{ConditionWatcher, Document, LessonStep, Problem, SimAction};
 
-pub use verdicts::Skipped;
+pub use verdicts::SkippedAction;
 
 /// The number of violations that a run stores. Later ones are only counted, except for the first of each check.
 pub const MAX_VIOLATIONS: usize = 100;
@@ -25,70 +25,71 @@ pub struct Run {
     pub world: World,
     pub metrics: Metrics,
     document: Rc<Document>,
-    /// Timed triggers and load steps, sorted by time. Those before `next_timed` are done.
-    timed: Rc<Vec<(Time, Timed)>>,
-    next_timed: usize,
+    /// Timed triggers and load steps, sorted by time. Those before `next_schedule_index` are done.
+    schedule: Rc<Vec<(Time, ScheduledEvent)>>,
+    next_schedule_index: usize,
     /// The state of each fault plan, in document order.
     plans: Vec<PlanState>,
     /// Conditional triggers that have not fired yet, with their indices in the document.
-    waiting: Vec<(usize, Watch)>,
+    pending_triggers: Vec<(usize, ConditionWatcher)>,
     /// Conditional triggers that are ready to fire. Always empty between events.
-    due: Vec<usize>,
-    /// The time at which conditions are next polled: the end of the current [`GLANCE`] interval.
-    glance_at: Time,
+    ready_triggers: Vec<usize>,
+    /// The time at which conditions are next polled: the end of the current [`POLL_INTERVAL`] interval.
+    next_poll_at: Time,
     /// The index and time of each trigger that has fired.
-    given: Rc<Vec<(usize, Time)>>,
+    fired_triggers: Rc<Vec<(usize, Time)>>,
     /// The user's overrides, which scheduled actions must not change.
-    held: Overrides,
-    tasks: Vec<Tasks>,
-    reading: Option<Reading>,
+    overrides: Overrides,
+    tasks: Vec<TaskProgress>,
+    open_step: Option<OpenStep>,
     /// The record kinds that can affect a trigger or a task.
-    watched: KindSet,
+    watched_kinds: KindSet,
     checks: Vec<Checker>,
     /// The indices of the checks that still wait for their first event.
     unobserved: Rc<[usize]>,
-    skipped: Rc<Vec<Skipped>>,
+    skipped: Rc<Vec<SkippedAction>>,
     /// The earliest time at which a check must run even if no event occurs.
-    due_check: Option<Time>,
+    next_check_at: Option<Time>,
     /// The time of the next step that is not an engine event: a timed trigger, a planned fault or a due check.
     /// `u64::MAX` if there is none.
     next_scheduled_at: Time,
     violations: Rc<Vec<Violation>>,
     /// The total number of violations, including those not stored.
-    broken: u64,
+    violation_count: u64,
     /// The position of the latest violation of each violated property.
-    last_broken: Rc<Vec<(Rc<str>, Place)>>,
+    last_violations: Rc<Vec<(Rc<str>, RunPosition)>>,
     /// The number of steps taken: events, timed triggers and actions.
     steps: u64,
     /// The records of the current event. Always empty between events.
-    fresh: Vec<Record>,
-    /// The violations found in `fresh`. Always empty between events.
-    found: Vec<Violation>,
+    new_records: Vec<Record>,
+    /// The violations found in `new_records`. Always empty between events.
+    new_violations: Vec<Violation>,
 }
 
 /// The progress of the tasks of one lesson step.
 #[derive(Clone)]
-struct Tasks {
-    watches: Vec<Watch>,
-    done: Vec<Option<Time>>,
+struct TaskProgress {
+    watchers: Vec<ConditionWatcher>,
+    completed_at: Vec<Option<Time>>,
 }
 
-impl Tasks {
-    fn of(step: &Step) -> Tasks {
-        let watches = step.tasks.iter().map(|task| Watch::new(&task.done)).collect();
-        Tasks { watches, done: vec![None; step.tasks.len()] }
+impl TaskProgress {
+    fn new(step: &LessonStep) -> TaskProgress {
+        let watchers = step.tasks.iter().map(|task| ConditionWatcher::new(&task.done)).collect();
+        TaskProgress { watchers, completed_at: vec![None; step.tasks.len()] }
     }
 
     /// Returns the record kinds that can affect an unfinished task.
     fn kind_set(&self) -> KindSet {
-        let open = self.watches.iter().zip(&self.done).filter(|(_, done)| done.is_none());
-        open.fold(KindSet::default(), |kind_set, (watch, _)| kind_set.and(watch.kind_set()))
+        let unfinished =
+            self.watchers.iter().zip(&self.completed_at).filter(|(_, completed_at)| completed_at.is_none());
+        unfinished.fold(KindSet::default(), |kind_set, (watcher, _)| kind_set.union(watcher.kind_set()))
     }
 
-    fn follow(&mut self, fresh: &[Record], kind_set: KindSet, glance: bool, around: &Surroundings) {
-        for (watch, done) in self.watches.iter_mut().zip(&mut self.done) {
-            if done.is_none() {
-                *done = watch.follow(fresh, kind_set, glance, around).then_some(around.world.now());
+    fn process(&mut self, records: &[Record], kind_set: KindSet, poll: bool, cx: &EvalContext) {
+        for (watcher, completed_at) in self.watchers.iter_mut().zip(&mut self.completed_at) {
+            if completed_at.is_none() {
+                *completed_at = watcher.process(records, kind_set, poll, cx).then_some(cx.world.now());
             }
         }
     }
@@ -96,16 +97,16 @@ impl Tasks {
 
 /// A second evaluation of the tasks of the open lesson step, which counts only events since the user opened it.
 #[derive(Clone)]
-struct Reading {
+struct OpenStep {
     step: usize,
-    from: Place,
-    tasks: Tasks,
+    from: RunPosition,
+    tasks: TaskProgress,
 }
 
 #[derive(Clone, Debug)]
-enum Timed {
-    Cue(usize),
-    Act(Act),
+enum ScheduledEvent {
+    Trigger(usize),
+    Action(SimAction),
 }
 
 /// Receives the records of a run as they are produced.
@@ -145,78 +146,80 @@ impl Run {
     pub fn new(document: Rc<Document>, seed: u64) -> Result<Run, Problem> {
         let mut world = World::new(seed, document.templates()?).with_zones(document.zones());
         // The initial records have time zero, and every check sees them.
-        let mut fresh = Vec::new();
-        let recording = document.is_recording();
+        let mut records = Vec::new();
+        let is_recording = document.is_recording();
         for (template, group) in document.groups.iter().enumerate() {
             for _ in 0..group.count {
                 // A recorded process keeps its original name.
-                let own = recording.then(|| Rc::from(&*group.name));
-                world.place(template as u32, own, false, RecordId(0), &mut fresh);
+                let name = is_recording.then(|| Rc::from(&*group.name));
+                world.place(template as u32, name, false, RecordId(0), &mut records);
             }
         }
-        let mut timed: Vec<(Time, Timed)> = Vec::new();
-        for (place, cue) in document.cues.iter().enumerate() {
-            if let Some(at) = cue.at {
-                timed.push((at, Timed::Cue(place)));
+        let mut schedule: Vec<(Time, ScheduledEvent)> = Vec::new();
+        for (index, trigger) in document.cues.iter().enumerate() {
+            if let Some(at) = trigger.at {
+                schedule.push((at, ScheduledEvent::Trigger(index)));
             }
         }
         for load in &document.load {
             for step in &load.steps {
-                let act = Act::Set { node: load.group.clone(), field: load.field.clone(), value: step.value.clone() };
-                timed.push((step.at, Timed::Act(act)));
+                let action =
+                    SimAction::Set { node: load.group.clone(), field: load.field.clone(), value: step.value.clone() };
+                schedule.push((step.at, ScheduledEvent::Action(action)));
             }
         }
         // The sort is stable: at equal times, triggers come before load steps, each in document order.
-        timed.sort_by_key(|(at, _)| *at);
+        schedule.sort_by_key(|(at, _)| *at);
         let mut metrics = Metrics::default();
         for condition in document.conditions() {
-            condition.leaves(&mut |leaf| match leaf {
-                Condition::Measure { name, stat, .. } if stat.share().is_some() => metrics.spread(name),
+            condition.for_each_leaf(&mut |leaf| match leaf {
+                Condition::Measure { name, stat, .. } if stat.quantile().is_some() => metrics.track_percentiles(name),
                 _ => {}
             });
         }
-        for line in document.vitals.iter().flat_map(|vital| &vital.lines).filter(|line| line.stat.share().is_some()) {
-            metrics.spread(&line.measure);
+        for line in document.vitals.iter().flat_map(|chart| &chart.lines).filter(|line| line.stat.quantile().is_some())
+        {
+            metrics.track_percentiles(&line.measure);
         }
-        let waiting: Vec<(usize, Watch)> = document
+        let pending_triggers: Vec<(usize, ConditionWatcher)> = document
             .cues
             .iter()
             .enumerate()
-            .filter_map(|(place, cue)| Some((place, Watch::new(cue.when.as_ref()?))))
+            .filter_map(|(index, trigger)| Some((index, ConditionWatcher::new(trigger.when.as_ref()?))))
             .collect();
         let steps = document.lesson.iter().flat_map(|lesson| &lesson.steps);
-        let tasks = steps.map(Tasks::of).collect();
+        let tasks = steps.map(TaskProgress::new).collect();
         let checks: Vec<Checker> = document.checks.iter().filter_map(Checker::new).collect();
         let mut run = Run {
             world,
             metrics,
-            timed: Rc::new(timed),
-            next_timed: 0,
-            plans: document.plans.iter().enumerate().map(|(place, plan)| PlanState::new(plan, place, seed)).collect(),
-            waiting,
-            due: Vec::new(),
-            glance_at: Time::ZERO,
-            given: Rc::default(),
-            held: Overrides::default(),
+            schedule: Rc::new(schedule),
+            next_schedule_index: 0,
+            plans: document.plans.iter().enumerate().map(|(index, plan)| PlanState::new(plan, index, seed)).collect(),
+            pending_triggers,
+            ready_triggers: Vec::new(),
+            next_poll_at: Time::ZERO,
+            fired_triggers: Rc::default(),
+            overrides: Overrides::default(),
             tasks,
-            reading: None,
-            watched: KindSet::default(),
+            open_step: None,
+            watched_kinds: KindSet::default(),
             unobserved: (0..checks.len()).filter(|index| !checks[*index].events().is_empty()).collect(),
             checks,
             skipped: Rc::default(),
-            due_check: None,
+            next_check_at: None,
             next_scheduled_at: Time(u64::MAX),
             violations: Rc::default(),
-            broken: 0,
-            last_broken: Rc::default(),
+            violation_count: 0,
+            last_violations: Rc::default(),
             steps: 0,
-            fresh,
-            found: Vec::new(),
+            new_records: records,
+            new_violations: Vec::new(),
             document: document.clone(),
         };
         run.update_watched_kinds();
         run.update_next_scheduled();
-        run.settle(&mut ());
+        run.process_records(&mut ());
         Ok(run)
     }
 
@@ -228,12 +231,12 @@ impl Run {
         &self.violations
     }
     /// Returns the total number of violations.
-    pub fn broken(&self) -> u64 {
-        self.broken
+    pub fn violation_count(&self) -> u64 {
+        self.violation_count
     }
     /// Returns the number of distinct properties that have been violated.
-    pub fn broken_checks(&self) -> usize {
-        self.last_broken.len()
+    pub fn violated_check_count(&self) -> usize {
+        self.last_violations.len()
     }
     /// Returns the number of steps taken (events, triggers and actions), which orders positions within a microsecond.
     pub fn steps(&self) -> u64 {
@@ -241,69 +244,73 @@ impl Run {
     }
     /// Returns the name and the property of each check.
     pub fn checks(&self) -> impl Iterator<Item = (&str, &str)> {
-        self.checks.iter().map(|check| (check.name(), check.promise()))
+        self.checks.iter().map(|check| (check.name(), check.description()))
     }
     /// Returns the inconclusive checks by name: those that found no violation but cannot rule one out.
-    pub fn doubts(&self) -> impl Iterator<Item = (&str, Doubt)> {
-        let doubts = self.checks.iter().filter_map(|check| check.doubt().map(|doubt| (check.name(), doubt)));
-        doubts.filter(|(name, _)| self.last_broken.iter().all(|(broken, _)| **broken != **name))
+    pub fn inconclusive_checks(&self) -> impl Iterator<Item = (&str, Inconclusive)> {
+        let inconclusive =
+            self.checks.iter().filter_map(|check| check.inconclusive().map(|reason| (check.name(), reason)));
+        inconclusive.filter(|(name, _)| self.last_violations.iter().all(|(violated, _)| **violated != **name))
     }
     /// Returns why the named check is inconclusive, if it is.
-    pub fn doubt(&self, check: &str) -> Option<Doubt> {
-        self.doubts().find_map(|(name, doubt)| (name == check).then_some(doubt))
+    pub fn inconclusive_reason(&self, check: &str) -> Option<Inconclusive> {
+        self.inconclusive_checks().find_map(|(name, reason)| (name == check).then_some(reason))
     }
     /// Makes periodic checks examine everything since they last ran. Call it at the end of a run.
     pub fn conclude(&mut self) {
-        for judge in &mut self.checks {
-            if let Checker::Check(check) = judge {
-                check.conclude(&self.world, &mut self.found);
+        for checker in &mut self.checks {
+            if let Checker::Check(check) = checker {
+                check.conclude(&self.world, &mut self.new_violations);
             }
         }
         self.store_violations();
     }
     /// Returns the completion time of each task of a lesson step, whether or not the user has opened the step.
     pub fn tasks(&self, step: usize) -> &[Option<Time>] {
-        self.tasks.get(step).map_or(&[], |tasks| &tasks.done)
+        self.tasks.get(step).map_or(&[], |tasks| &tasks.completed_at)
     }
     /// Records that the user has had a lesson step open since `from`. Repeating the call keeps the progress.
-    pub fn read(&mut self, step: usize, from: Place) {
-        if self.reading.as_ref().is_some_and(|reading| (reading.step, reading.from) == (step, from)) {
+    pub fn open_lesson_step(&mut self, step: usize, from: RunPosition) {
+        if self.open_step.as_ref().is_some_and(|open_step| (open_step.step, open_step.from) == (step, from)) {
             return;
         }
         // A step that has been open from the start needs no second evaluation.
-        let of = self.lesson_step(step).filter(|_| from > Place::default());
-        self.reading = of.map(|of| Reading { step, from, tasks: Tasks::of(of) });
+        let lesson_step = self.lesson_step(step).filter(|_| from > RunPosition::default());
+        self.open_step = lesson_step.map(|lesson_step| OpenStep { step, from, tasks: TaskProgress::new(lesson_step) });
         self.update_watched_kinds();
     }
     /// Returns whether a task was completed while its step was open. A task that needs a user action counts only events
     /// since then. A task that completes by itself may have started earlier, but must finish while the step is open.
-    pub fn learnt(&self, step: usize, task: usize) -> bool {
+    pub fn is_task_complete(&self, step: usize, task: usize) -> bool {
         let at = self.tasks(step).get(task).copied().flatten();
-        let Some(reading) = self.reading.as_ref().filter(|reading| reading.step == step) else { return at.is_some() };
-        let alone =
+        let Some(open_step) = self.open_step.as_ref().filter(|open_step| open_step.step == step) else {
+            return at.is_some();
+        };
+        let is_automatic =
             self.lesson_step(step).and_then(|step| step.tasks.get(task)).is_some_and(|task| task.show.is_empty());
-        reading.tasks.done.get(task).is_some_and(Option::is_some) || alone && at.is_some_and(|at| at >= reading.from.0)
+        open_step.tasks.completed_at.get(task).is_some_and(Option::is_some)
+            || is_automatic && at.is_some_and(|at| at >= open_step.from.0)
     }
-    fn lesson_step(&self, step: usize) -> Option<&Step> {
+    fn lesson_step(&self, step: usize) -> Option<&LessonStep> {
         self.document.lesson.as_ref()?.steps.get(step)
     }
     /// Returns the index in the document and the time of each trigger that has fired.
-    pub fn given(&self) -> &[(usize, Time)] {
-        &self.given
+    pub fn fired_triggers(&self) -> &[(usize, Time)] {
+        &self.fired_triggers
     }
     /// Returns a hash of the run's state, which is the same natively and in every browser.
     pub fn digest(&self) -> u64 {
         let mut digest = Digest::default();
         digest.word(self.world.digest());
-        digest.word(self.next_timed as u64);
-        for (place, at) in self.given.iter() {
-            digest.word(*place as u64);
+        digest.word(self.next_schedule_index as u64);
+        for (index, at) in self.fired_triggers.iter() {
+            digest.word(*index as u64);
             digest.word(at.0);
         }
         for plan in &self.plans {
             plan.digest(&mut digest);
         }
-        self.held.digest(&mut digest);
+        self.overrides.digest(&mut digest);
         std::hash::Hasher::finish(&digest)
     }
 
@@ -321,15 +328,15 @@ impl Run {
     /// checks. Returns `false` if nothing is left to do.
     pub fn step(&mut self, sink: &mut dyn Sink) -> bool {
         if self.world.next_at().is_some_and(|event| event <= self.next_scheduled_at) {
-            if !self.world.step(&mut self.fresh) {
+            if !self.world.step(&mut self.new_records) {
                 return false;
             }
-            self.metrics.pass(self.world.now());
+            self.metrics.advance_to(self.world.now());
         } else if self.world.halted().is_some() || !self.step_scheduled() {
             return false;
         }
         self.steps += 1;
-        self.settle(sink);
+        self.process_records(sink);
         true
     }
 
@@ -337,23 +344,27 @@ impl Run {
     #[cold]
     fn step_scheduled(&mut self) -> bool {
         let at = self.next_scheduled_at;
-        let timed = self.timed.get(self.next_timed).filter(|(due, _)| *due == at).map(|(_, timed)| timed.clone());
+        let scheduled = self
+            .schedule
+            .get(self.next_schedule_index)
+            .filter(|(due, _)| *due == at)
+            .map(|(_, scheduled)| scheduled.clone());
         let plan = self.next_plan().filter(|(due, _)| *due == at);
-        if timed.is_none() && plan.is_none() && self.due_check != Some(at) {
+        if scheduled.is_none() && plan.is_none() && self.next_check_at != Some(at) {
             return false;
         }
-        self.world.rest_at(at);
-        self.metrics.pass(at);
-        match (timed, plan) {
-            (Some(timed), _) => {
-                self.next_timed += 1;
-                match timed {
-                    Timed::Cue(place) => self.fire_cue(place),
-                    Timed::Act(act) => self.perform_scheduled(&act),
+        self.world.advance_clock(at);
+        self.metrics.advance_to(at);
+        match (scheduled, plan) {
+            (Some(scheduled), _) => {
+                self.next_schedule_index += 1;
+                match scheduled {
+                    ScheduledEvent::Trigger(index) => self.fire_trigger(index),
+                    ScheduledEvent::Action(action) => self.perform_scheduled(&action),
                 }
             }
-            (None, Some((_, place))) => {
-                plan::act(&mut self.plans, place, &self.document, &mut self.world, &mut self.fresh);
+            (None, Some((_, index))) => {
+                fault_plan::step_plan(&mut self.plans, index, &self.document, &mut self.world, &mut self.new_records);
             }
             (None, None) => self.run_due_checks(at),
         }
@@ -364,114 +375,120 @@ impl Run {
     /// Recomputes `next_scheduled_at`.
     #[cold]
     fn update_next_scheduled(&mut self) {
-        let timed = self.timed.get(self.next_timed).map(|(at, _)| *at);
-        let next = [timed, self.next_plan().map(|(at, _)| at), self.due_check].into_iter().flatten().min();
+        let scheduled = self.schedule.get(self.next_schedule_index).map(|(at, _)| *at);
+        let next = [scheduled, self.next_plan().map(|(at, _)| at), self.next_check_at].into_iter().flatten().min();
         self.next_scheduled_at = next.unwrap_or(Time(u64::MAX));
     }
 
     /// Returns the time and the index of the fault plan that acts next.
     fn next_plan(&self) -> Option<(Time, usize)> {
-        let next = |(place, plan): (usize, &PlanState)| Some((plan.next_at()?, place));
+        let next = |(index, plan): (usize, &PlanState)| Some((plan.next_at()?, index));
         self.plans.iter().enumerate().filter_map(next).min()
     }
 
     /// Takes every step up to and including the time `until`.
     pub fn run_until(&mut self, until: Time, sink: &mut dyn Sink) {
         while self.next_at().is_some_and(|at| at <= until) && self.step(sink) {}
-        self.rest_at(until);
+        self.advance_clock(until);
     }
 
     /// Advances the clock to `until`. All steps up to that time must already have been taken.
-    pub fn rest_at(&mut self, until: Time) {
-        self.world.rest_at(until);
-        self.metrics.pass(until);
+    pub fn advance_clock(&mut self, until: Time) {
+        self.world.advance_clock(until);
+        self.metrics.advance_to(until);
     }
 
     /// Performs a user's action, after all other steps in the current microsecond.
     ///
     /// # Errors
     /// Returns the reason if the action had no effect.
-    pub fn act(&mut self, act: &Act, sink: &mut dyn Sink) -> Result<(), String> {
+    pub fn act(&mut self, action: &SimAction, sink: &mut dyn Sink) -> Result<(), String> {
         let now = self.world.now();
         while self.next_at().is_some_and(|at| at <= now) && self.step(sink) {}
-        let result = act.carry_out(&self.document, &mut self.world, &mut self.fresh);
-        result.inspect_err(|reason| self.skip(act, reason.clone()))?;
-        self.held.remember(act, &self.document, &self.world);
+        let result = action.apply(&self.document, &mut self.world, &mut self.new_records);
+        result.inspect_err(|reason| self.record_skipped(action, reason.clone()))?;
+        self.overrides.record(action, &self.document, &self.world);
         self.steps += 1;
-        self.settle(sink);
+        self.process_records(sink);
         Ok(())
     }
 
     /// Counts a skipped action as a step, so that the positions before and after it differ.
-    pub fn pass_over(&mut self) {
+    pub fn count_skipped_step(&mut self) {
         self.steps += 1;
     }
 
     /// Fires a trigger, unless it would change only overridden settings, in which case its notice would be false.
-    fn fire_cue(&mut self, place: usize) {
+    fn fire_trigger(&mut self, index: usize) {
         let document = self.document.clone();
-        let acts = document.cues.get(place).map_or(&[][..], |cue| &cue.then);
-        if !acts.is_empty() && acts.iter().all(|act| self.held.covers(act, &document, &self.world)) {
+        let actions = document.cues.get(index).map_or(&[][..], |trigger| &trigger.then);
+        if !actions.is_empty() && actions.iter().all(|action| self.overrides.covers(action, &document, &self.world)) {
             return;
         }
-        Rc::make_mut(&mut self.given).push((place, self.world.now()));
-        acts.iter().for_each(|act| self.perform_scheduled(act));
+        Rc::make_mut(&mut self.fired_triggers).push((index, self.world.now()));
+        actions.iter().for_each(|action| self.perform_scheduled(action));
     }
 
-    fn perform_scheduled(&mut self, act: &Act) {
-        if let Err(problem) = self.held.carry_out(act, &self.document, &mut self.world, &mut self.fresh) {
-            self.skip(act, problem.to_string());
+    fn perform_scheduled(&mut self, action: &SimAction) {
+        if let Err(problem) =
+            self.overrides.apply_scheduled(action, &self.document, &mut self.world, &mut self.new_records)
+        {
+            self.record_skipped(action, problem.to_string());
         }
     }
 
     /// Passes the new records to metrics, checks, tasks and triggers, and fires the ready triggers. This runs only
     /// after a step and never on a pause, because the time at which the user pauses must not change the run.
-    fn settle(&mut self, sink: &mut dyn Sink) {
+    fn process_records(&mut self, sink: &mut dyn Sink) {
         loop {
-            self.watch();
-            sink.take_all(&mut self.fresh);
+            self.observe_records();
+            sink.take_all(&mut self.new_records);
             // One trigger can set off another. Each fires only once, so the loop terminates.
-            if self.due.is_empty() {
+            if self.ready_triggers.is_empty() {
                 return;
             }
-            let place = self.due.remove(0);
-            self.waiting.retain(|(other, _)| *other != place);
-            self.fire_cue(place);
+            let index = self.ready_triggers.remove(0);
+            self.pending_triggers.retain(|(other, _)| *other != index);
+            self.fire_trigger(index);
         }
     }
 
     /// Builds the context in which triggers, tasks and checks are evaluated.
-    fn around<'a>(world: &'a World, metrics: &'a Metrics, broken: &'a [(Rc<str>, Place)]) -> Surroundings<'a> {
-        Surroundings { world, metrics, broken, since: Place::default() }
+    fn build_context<'a>(
+        world: &'a World,
+        metrics: &'a Metrics,
+        violations: &'a [(Rc<str>, RunPosition)],
+    ) -> EvalContext<'a> {
+        EvalContext { world, metrics, broken: violations, since: RunPosition::default() }
     }
 
     /// Returns the context for evaluating a condition outside the run.
-    pub fn surroundings(&self) -> Surroundings<'_> {
-        Run::around(&self.world, &self.metrics, &self.last_broken)
+    pub fn eval_context(&self) -> EvalContext<'_> {
+        Run::build_context(&self.world, &self.metrics, &self.last_violations)
     }
 
     /// Runs the checks that are due.
     fn run_due_checks(&mut self, now: Time) {
-        let around = Run::around(&self.world, &self.metrics, &self.last_broken);
-        for check in self.checks.iter_mut().filter(|check| check.due().is_some_and(|due| due <= now)) {
-            check.on_due(&around, &mut self.found);
+        let cx = Run::build_context(&self.world, &self.metrics, &self.last_violations);
+        for check in self.checks.iter_mut().filter(|check| check.next_due().is_some_and(|due| due <= now)) {
+            check.on_due(&cx, &mut self.new_violations);
         }
         self.store_violations();
-        self.schedule_check(self.checks.iter().filter_map(Checker::due).min());
+        self.schedule_check(self.checks.iter().filter_map(Checker::next_due).min());
     }
 
-    /// Stores and counts the violations in `found`.
+    /// Stores and counts the violations in `violations`.
     fn store_violations(&mut self) {
-        let mut found = std::mem::take(&mut self.found);
-        found.retain(|violation| !self.is_blind(&violation.check));
-        self.broken += found.len() as u64;
-        let here = (self.world.now(), self.steps);
-        for violation in found {
-            let last = Rc::make_mut(&mut self.last_broken);
-            let first = last.iter().all(|(check, _)| *check != violation.check);
-            last.retain(|(check, _)| *check != violation.check);
-            last.push((violation.check.clone(), here));
-            if first || self.violations.len() < MAX_VIOLATIONS {
+        let mut violations = std::mem::take(&mut self.new_violations);
+        violations.retain(|violation| !self.reads_unreported_name(&violation.check));
+        self.violation_count += violations.len() as u64;
+        let position = (self.world.now(), self.steps);
+        for violation in violations {
+            let last_violations = Rc::make_mut(&mut self.last_violations);
+            let is_first = last_violations.iter().all(|(check, _)| *check != violation.check);
+            last_violations.retain(|(check, _)| *check != violation.check);
+            last_violations.push((violation.check.clone(), position));
+            if is_first || self.violations.len() < MAX_VIOLATIONS {
                 Rc::make_mut(&mut self.violations).push(violation);
             }
         }
@@ -479,15 +496,15 @@ impl Run {
 
     /// Schedules the next time at which a check must run even if no event occurs.
     fn schedule_check(&mut self, due: Option<Time>) {
-        if due != self.due_check {
-            self.due_check = due;
+        if due != self.next_check_at {
+            self.next_check_at = due;
             self.update_next_scheduled();
         }
     }
 
     /// Feeds the current step's records to metrics and checks, and to the triggers and tasks that they can affect.
-    fn watch(&mut self) {
-        for record in &self.fresh {
+    fn observe_records(&mut self) {
+        for record in &self.new_records {
             debug_assert!(
                 is_declared(record, &self.world),
                 "missing from the component's METRICS or EVENTS: {record:?}"
@@ -495,49 +512,53 @@ impl Run {
             self.metrics.observe(record);
         }
         if !self.unobserved.is_empty() {
-            self.note_evidence();
+            self.update_unobserved();
         }
         let now = self.world.now();
-        let glance = now >= self.glance_at;
-        if glance {
-            self.glance_at = now.window_end(GLANCE);
+        let poll = now >= self.next_poll_at;
+        if poll {
+            self.next_poll_at = now.window_end(POLL_INTERVAL);
         }
-        let around = Run::around(&self.world, &self.metrics, &self.last_broken);
+        let cx = Run::build_context(&self.world, &self.metrics, &self.last_violations);
         let mut due = None;
         for check in &mut self.checks {
-            due = Time::first(due, check.see(&self.fresh, glance, &around, &mut self.found));
+            due = Time::earliest(due, check.observe(&self.new_records, poll, &cx, &mut self.new_violations));
         }
-        if !self.found.is_empty() {
+        if !self.new_violations.is_empty() {
             self.store_violations();
         }
         self.schedule_check(due);
-        let kind_set = KindSet::of(&self.fresh);
-        if glance || self.watched.meets(kind_set) {
-            self.follow(kind_set, glance);
+        let kind_set = KindSet::from_records(&self.new_records);
+        if poll || self.watched_kinds.intersects(kind_set) {
+            self.update_triggers_and_tasks(kind_set, poll);
         }
     }
 
     /// Passes the new records to triggers and tasks.
-    fn follow(&mut self, kind_set: KindSet, glance: bool) {
-        let (around, fresh) = (Run::around(&self.world, &self.metrics, &self.last_broken), &self.fresh);
-        for (place, watch) in &mut self.waiting {
-            if watch.follow(fresh, kind_set, glance, &around) && !self.due.contains(place) {
-                self.due.push(*place);
+    fn update_triggers_and_tasks(&mut self, kind_set: KindSet, poll: bool) {
+        let (cx, records) = (Run::build_context(&self.world, &self.metrics, &self.last_violations), &self.new_records);
+        for (index, watcher) in &mut self.pending_triggers {
+            if watcher.process(records, kind_set, poll, &cx) && !self.ready_triggers.contains(index) {
+                self.ready_triggers.push(*index);
             }
         }
-        self.tasks.iter_mut().for_each(|tasks| tasks.follow(fresh, kind_set, glance, &around));
-        let here = (self.world.now(), self.steps);
-        if let Some(reading) = self.reading.as_mut().filter(|reading| here >= reading.from) {
-            reading.tasks.follow(fresh, kind_set, glance, &Surroundings { since: reading.from, ..around });
+        self.tasks.iter_mut().for_each(|tasks| tasks.process(records, kind_set, poll, &cx));
+        let position = (self.world.now(), self.steps);
+        if let Some(open_step) = self.open_step.as_mut().filter(|open_step| position >= open_step.from) {
+            open_step.tasks.process(records, kind_set, poll, &EvalContext { since: open_step.from, ..cx });
         }
         self.update_watched_kinds();
     }
 
     /// Recomputes the record kinds that can affect a trigger or a task.
     fn update_watched_kinds(&mut self) {
-        let tasks = self.tasks.iter().chain(self.reading.as_ref().map(|reading| &reading.tasks)).map(Tasks::kind_set);
-        let kind_set = self.waiting.iter().map(|(_, watch)| watch.kind_set()).chain(tasks);
-        self.watched = kind_set.fold(KindSet::default(), KindSet::and);
+        let tasks = self
+            .tasks
+            .iter()
+            .chain(self.open_step.as_ref().map(|open_step| &open_step.tasks))
+            .map(TaskProgress::kind_set);
+        let kind_set = self.pending_triggers.iter().map(|(_, watcher)| watcher.kind_set()).chain(tasks);
+        self.watched_kinds = kind_set.fold(KindSet::default(), KindSet::union);
     }
 }
 
@@ -545,8 +566,8 @@ impl Run {
 fn is_declared(record: &Record, world: &World) -> bool {
     let reporter = || kind(world.node(record.node)?.kind);
     match &record.what {
-        What::Measure { name, .. } => reporter().is_none_or(|kind| kind.metric(name).is_some()),
-        What::Fact(fact) => reporter().is_none_or(|kind| kind.events.contains(&fact.name())),
+        RecordKind::Measure { name, .. } => reporter().is_none_or(|kind| kind.metric(name).is_some()),
+        RecordKind::Fact(event) => reporter().is_none_or(|kind| kind.events.contains(&event.name())),
         _ => true,
     }
 }

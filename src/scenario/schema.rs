@@ -7,7 +7,7 @@
 mod shape;
 mod values;
 
-pub use shape::{Part, Shape};
+pub use shape::{FieldSpec, Shape};
 
 use crate::sim::{Micros, read_number};
 
@@ -47,7 +47,7 @@ pub trait Schema {
     fn write(&self, json: &mut String) {
         json.push_str(&self.to_tree().json());
     }
-    /// Returns whether this is the default value, which a [`Need::Silent`] field omits.
+    /// Returns whether this is the default value, which a [`Presence::Silent`] field omits.
     fn silent(&self) -> bool {
         false
     }
@@ -55,7 +55,7 @@ pub trait Schema {
 
 /// Whether a field may be omitted.
 #[derive(Clone, Copy, PartialEq, Eq)]
-pub enum Need {
+pub enum Presence {
     /// The field must be present.
     Required,
     /// The field has a default value but is always written.
@@ -65,7 +65,7 @@ pub enum Need {
 }
 
 /// A field to read: its name, whether it is required, and its destination.
-pub type Slot<'a> = (&'static str, Need, &'a mut dyn Schema);
+pub type Slot<'a> = (&'static str, Presence, &'a mut dyn Schema);
 
 /// Reads one value from a tree.
 ///
@@ -75,7 +75,7 @@ pub fn read<T: Schema>(tree: &Tree) -> Result<T, Vec<Problem>> {
     let mut value = T::blank();
     let mut reader = Reader::default();
     value.read(tree, &mut reader);
-    if reader.found.is_empty() { Ok(value) } else { Err(reader.found) }
+    if reader.problems.is_empty() { Ok(value) } else { Err(reader.problems) }
 }
 
 /// Serializes a value as compact JSON, the form used in links.
@@ -89,62 +89,68 @@ pub fn json(value: &dyn Schema) -> String {
 #[derive(Default)]
 pub struct Reader {
     pub(super) path: Path,
-    pub(super) found: Vec<Problem>,
+    pub(super) problems: Vec<Problem>,
 }
 
 impl Reader {
     /// Returns whether the limit on problems has been reached, so that validation can stop.
-    pub(super) fn full(&self) -> bool {
-        self.found.len() >= MAX_PROBLEMS
+    pub(super) fn is_full(&self) -> bool {
+        self.problems.len() >= MAX_PROBLEMS
     }
 
     /// Reports a problem in a field.
-    pub(super) fn wrong_in(&mut self, field: &str, told: &str) {
-        let before = self.path.enter(field);
-        self.wrong(told);
-        self.path.leave(before);
+    pub(super) fn report_in(&mut self, field: &str, message: &str) {
+        let parent = self.path.enter(field);
+        self.report(message);
+        self.path.leave(parent);
     }
 
     /// Reports an unknown name in a field.
-    pub(super) fn unknown_in(&mut self, field: &str, what: &str, name: &str, names: &mut dyn Iterator<Item = &str>) {
-        if !self.full() {
-            let before = self.path.enter(field);
-            self.found.push(Problem::unknown(self.path.text(), what, name, names));
-            self.path.leave(before);
+    pub(super) fn report_unknown_in(
+        &mut self,
+        field: &str,
+        category: &str,
+        name: &str,
+        names: &mut dyn Iterator<Item = &str>,
+    ) {
+        if !self.is_full() {
+            let parent = self.path.enter(field);
+            self.problems.push(Problem::unknown(self.path.text(), category, name, names));
+            self.path.leave(parent);
         }
     }
 
     /// Visits `count` items of a list field, stopping at the limit on problems.
-    pub(super) fn each(&mut self, field: &str, count: usize, look: &mut dyn FnMut(&mut Reader, usize)) {
-        let before = self.path.enter(field);
+    pub(super) fn for_each_item(&mut self, field: &str, count: usize, visit: &mut dyn FnMut(&mut Reader, usize)) {
+        let parent = self.path.enter(field);
         for index in 0..count {
-            if self.full() {
+            if self.is_full() {
                 break;
             }
-            let before = self.path.enter_item(index);
-            look(self, index);
-            self.path.leave(before);
+            let parent = self.path.enter_item(index);
+            visit(self, index);
+            self.path.leave(parent);
         }
-        self.path.leave(before);
+        self.path.leave(parent);
     }
 
     /// Reports a problem at the current path.
-    pub fn wrong(&mut self, told: &str) {
-        if !self.full() {
-            self.found.push(Problem::new(self.path.text(), told));
+    pub fn report(&mut self, message: &str) {
+        if !self.is_full() {
+            self.problems.push(Problem::new(self.path.text(), message));
         }
     }
 
-    /// Reports that `what` was expected instead of `tree`.
-    pub fn expected(&mut self, what: &str, tree: &Tree) {
-        self.wrong(&tr!("expected {what}, found {}", tree.words()));
+    /// Reports that `expected` was expected instead of `tree`.
+    pub fn expected(&mut self, expected: &str, tree: &Tree) {
+        self.report(&tr!("expected {expected}, found {}", tree.describe()));
     }
 
-    fn unknown(&mut self, what: &str, name: &str, names: &[&str]) {
-        if !self.full() {
-            self.found.push(Problem::unknown(
+    fn report_unknown(&mut self, category: &str, name: &str, names: &[&str]) {
+        if !self.is_full() {
+            self.problems.push(Problem::unknown(
                 self.path.text(),
-                what,
+                category,
                 name,
                 names.iter().map(|key| standard_key(key, names)),
             ));
@@ -152,15 +158,15 @@ impl Reader {
     }
 
     /// Reads the value of a field.
-    pub fn field(&mut self, name: &str, tree: &Tree, into: &mut dyn Schema) {
-        let before = self.path.enter(name);
-        into.read(tree, self);
-        self.path.leave(before);
+    pub fn field(&mut self, name: &str, tree: &Tree, target: &mut dyn Schema) {
+        let parent = self.path.enter(name);
+        target.read(tree, self);
+        self.path.leave(parent);
     }
 
     /// Reports a duplicate field.
-    fn twice(&mut self, name: &str) {
-        self.wrong(&tr!("duplicate field `{name}`"));
+    fn report_duplicate(&mut self, name: &str) {
+        self.report(&tr!("duplicate field `{name}`"));
     }
 
     fn fields<'t>(&mut self, tree: &'t Tree) -> &'t [(String, Tree)] {
@@ -184,87 +190,87 @@ impl Reader {
         let mut seen = 0u64;
         let mut complete = matches!(tree, Tree::Fields(_));
         for (name, tree) in self.fields(tree) {
-            let Some(index) = slots.iter().position(|(known, ..)| known == name) else {
-                if !self.full() {
-                    let names: Vec<&str> = slots.iter().map(|(known, ..)| *known).collect();
-                    self.unknown("field", name, &names);
+            let Some(index) = slots.iter().position(|(key, ..)| key == name) else {
+                if !self.is_full() {
+                    let names: Vec<&str> = slots.iter().map(|(key, ..)| *key).collect();
+                    self.report_unknown("field", name, &names);
                 }
                 // Do not report missing fields too: the missing one is probably the misspelled one.
                 complete = false;
                 continue;
             };
             if seen & 1 << index != 0 {
-                self.twice(name);
+                self.report_duplicate(name);
             }
             seen |= 1 << index;
             self.field(name, tree, slots[index].2);
         }
-        for (index, (name, need, _)) in slots.iter().enumerate() {
-            if complete && *need == Need::Required && seen & 1 << index == 0 {
+        for (index, (name, presence, _)) in slots.iter().enumerate() {
+            if complete && *presence == Presence::Required && seen & 1 << index == 0 {
                 let keys: Vec<&str> = slots.iter().map(|(key, ..)| *key).collect();
-                self.wrong(&tr!("missing field `{}`", standard_key(name, &keys)));
+                self.report(&tr!("missing field `{}`", standard_key(name, &keys)));
             }
         }
     }
 
     /// Enters an enum variant. Returns its tag, its content, and the value to pass to [`Reader::leave`].
-    pub fn choice<'t>(&mut self, tree: &'t Tree, words: &[&'static str]) -> Option<(&'static str, &'t Tree, usize)> {
-        let listed = || words.iter().map(|word| standard_key(word, words)).collect::<Vec<_>>().join(", ");
+    pub fn choice<'t>(&mut self, tree: &'t Tree, keywords: &[&'static str]) -> Option<(&'static str, &'t Tree, usize)> {
+        let options = || keywords.iter().map(|keyword| standard_key(keyword, keywords)).collect::<Vec<_>>().join(", ");
         let Tree::Fields(fields) = tree else {
-            let first = words.first().map_or("", |word| standard_key(word, words));
-            let words = listed();
-            self.expected(&tr!("a table with one of the keys {words}, as in {{ {first} = … }}"), tree);
+            let first = keywords.first().map_or("", |keyword| standard_key(keyword, keywords));
+            let keywords = options();
+            self.expected(&tr!("a table with one of the keys {keywords}, as in {{ {first} = … }}"), tree);
             return None;
         };
-        let [(word, inner)] = &**fields else {
-            self.wrong(&tr!("expected exactly one of the keys {}, found {} keys", listed(), fields.len()));
+        let [(keyword, content)] = &**fields else {
+            self.report(&tr!("expected exactly one of the keys {}, found {} keys", options(), fields.len()));
             return None;
         };
-        let index = self.index_of(word, words)?;
-        Some((words[index], inner, self.path.enter(word)))
+        let index = self.index_of(keyword, keywords)?;
+        Some((keywords[index], content, self.path.enter(keyword)))
     }
 
-    /// Reads a keyword and returns its index in `words`.
-    fn word_alone(&mut self, tree: &Tree, words: &[&str]) -> usize {
-        let Tree::Text(word) = tree else {
-            let listed: Vec<&str> = words.iter().map(|word| standard_key(word, words)).collect();
-            self.expected(&tr!("one of {}", listed.join(", ")), tree);
+    /// Reads a keyword and returns its index in `keywords`.
+    fn keyword(&mut self, tree: &Tree, keywords: &[&str]) -> usize {
+        let Tree::Text(keyword) = tree else {
+            let options: Vec<&str> = keywords.iter().map(|keyword| standard_key(keyword, keywords)).collect();
+            self.expected(&tr!("one of {}", options.join(", ")), tree);
             return 0;
         };
-        self.index_of(word, words).unwrap_or(0)
+        self.index_of(keyword, keywords).unwrap_or(0)
     }
 
-    fn index_of(&mut self, word: &str, words: &[&str]) -> Option<usize> {
-        let index = words.iter().position(|known| *known == word);
+    fn index_of(&mut self, keyword: &str, keywords: &[&str]) -> Option<usize> {
+        let index = keywords.iter().position(|key| *key == keyword);
         if index.is_none() {
-            self.unknown("keyword", word, words);
+            self.report_unknown("keyword", keyword, keywords);
         }
         index
     }
 
     /// Restores the path after [`Reader::choice`].
-    pub fn leave(&mut self, before: usize) {
-        self.path.leave(before);
+    pub fn leave(&mut self, parent: usize) {
+        self.path.leave(parent);
     }
 
     /// Reads a list of fixed length.
-    fn tuple(&mut self, tree: &Tree, parts: &mut [&mut dyn Schema]) {
+    fn tuple(&mut self, tree: &Tree, slots: &mut [&mut dyn Schema]) {
         let items = self.items(tree);
-        if items.len() != parts.len() && matches!(tree, Tree::List(_)) {
-            return self.expected(&tr!("a list of {}", parts.len()), tree);
+        if items.len() != slots.len() && matches!(tree, Tree::List(_)) {
+            return self.expected(&tr!("a list of {}", slots.len()), tree);
         }
-        for (index, (item, part)) in items.iter().zip(parts).enumerate() {
-            let before = self.path.enter_item(index);
-            part.read(item, self);
-            self.path.leave(before);
+        for (index, (item, slot)) in items.iter().zip(slots).enumerate() {
+            let parent = self.path.enter_item(index);
+            slot.read(item, self);
+            self.path.leave(parent);
         }
     }
 
-    fn whole(&mut self, tree: &Tree, most: u64) -> u64 {
+    fn integer(&mut self, tree: &Tree, max: u64) -> u64 {
         let number = if let Tree::Number(number) = tree { number.parse().ok() } else { None };
-        let number = number.filter(|number| *number <= most);
+        let number = number.filter(|number| *number <= max);
         if number.is_none() {
-            self.expected(&tr!("a whole number from 0 to {most}"), tree);
+            self.expected(&tr!("a whole number from 0 to {max}"), tree);
         }
         number.unwrap_or(0)
     }
@@ -285,22 +291,22 @@ impl Reader {
         ""
     }
 
-    fn span(&mut self, tree: &Tree) -> Micros {
+    fn duration(&mut self, tree: &Tree) -> Micros {
         let Tree::Text(text) = tree else {
             self.expected("a duration such as \"40ms\"", tree);
             return Micros::ZERO;
         };
-        Micros::parse(text).unwrap_or_else(|told| {
-            self.wrong(&told);
+        Micros::parse(text).unwrap_or_else(|message| {
+            self.report(&message);
             Micros::ZERO
         })
     }
 }
 
-/// Builds the tree of a struct, omitting [`Need::Silent`] fields that have their default value.
-pub(crate) fn struct_tree(fields: &[(&'static str, Need, &dyn Schema)]) -> Tree {
-    let written = fields.iter().filter(|(_, need, value)| *need != Need::Silent || !value.silent());
-    Tree::Fields(written.map(|(name, _, value)| ((*name).to_owned(), value.to_tree())).collect())
+/// Builds the tree of a struct, omitting [`Presence::Silent`] fields that have their default value.
+pub(crate) fn struct_tree(fields: &[(&'static str, Presence, &dyn Schema)]) -> Tree {
+    let present = fields.iter().filter(|(_, presence, value)| *presence != Presence::Silent || !value.silent());
+    Tree::Fields(present.map(|(name, _, value)| ((*name).to_owned(), value.to_tree())).collect())
 }
 
 /// Builds the tree of an enum variant: `{ tag: content }`.
@@ -308,16 +314,16 @@ pub(crate) fn variant_tree(tag: &str, content: Tree) -> Tree {
     Tree::Fields(vec![(tag.to_owned(), content)])
 }
 
-/// Appends a struct as JSON, omitting [`Need::Silent`] fields that have their default value.
+/// Appends a struct as JSON, omitting [`Presence::Silent`] fields that have their default value.
 #[deprecated(note = "implement `Schema::to_tree` instead of `Schema::write`")]
-pub fn write_structure(json: &mut String, fields: &[(&'static str, Need, &dyn Schema)]) {
+pub fn write_structure(json: &mut String, fields: &[(&'static str, Presence, &dyn Schema)]) {
     json.push_str(&struct_tree(fields).json());
 }
 
 /// Appends `{"word":`. The caller appends the variant's content and the closing `}`.
 #[deprecated(note = "implement `Schema::to_tree` instead of `Schema::write`")]
-pub fn write_word(json: &mut String, word: &str) {
-    json.push_str(&format!("{{{}:", Tree::Text(word.to_owned()).json()));
+pub fn write_word(json: &mut String, keyword: &str) {
+    json.push_str(&format!("{{{}:", Tree::Text(keyword.to_owned()).json()));
 }
 
 /// Declares a struct or a tagged enum that can appear in documents and links. A field is required, or has a default
@@ -390,10 +396,10 @@ macro_rules! schema {
                 &[$($word),*]
             }
             fn shape() -> $crate::scenario::schema::Shape {
-                const WORDS: &[$crate::scenario::schema::Part] = &[$($crate::scenario::schema::Part {
+                const WORDS: &[$crate::scenario::schema::FieldSpec] = &[$($crate::scenario::schema::FieldSpec {
                     name: $word,
                     help: concat!($($about),*),
-                    need: $crate::scenario::schema::Need::Required,
+                    need: $crate::scenario::schema::Presence::Required,
                     shape: $crate::scenario::schema::schema!(@inside
                         $([$($field [$($help),*] $type [$($silent)?] [$($usual)?],)*])? $(($itype))?),
                     usual: None,
@@ -449,7 +455,7 @@ macro_rules! schema {
         }
     };
     (@parts $($field:ident [$($help:literal),*] $type:ty [$($silent:ident)?] [$($usual:expr)?],)*) => {{
-        const PARTS: &[$crate::scenario::schema::Part] = &[$($crate::scenario::schema::Part {
+        const PARTS: &[$crate::scenario::schema::FieldSpec] = &[$($crate::scenario::schema::FieldSpec {
             name: stringify!($field),
             help: concat!($($help),*),
             need: $crate::scenario::schema::schema!(@need $(= $usual)? $($silent)?),
@@ -469,9 +475,9 @@ macro_rules! schema {
     };
     (@blank $type:ty) => { <$type as $crate::scenario::schema::Schema>::blank() };
     (@blank $type:ty, $usual:expr) => { $usual };
-    (@need) => { $crate::scenario::schema::Need::Required };
-    (@need = $usual:expr) => { $crate::scenario::schema::Need::Usual };
-    (@need silent) => { $crate::scenario::schema::Need::Silent };
+    (@need) => { $crate::scenario::schema::Presence::Required };
+    (@need = $usual:expr) => { $crate::scenario::schema::Presence::Usual };
+    (@need silent) => { $crate::scenario::schema::Presence::Silent };
     (@first $name:ident $variant:ident { $($field:ident: $type:ty),* }, $($rest:tt)*) => {
         $name::$variant { $($field: <$type as $crate::scenario::schema::Schema>::blank()),* }
     };
@@ -480,3 +486,6 @@ macro_rules! schema {
     };
 }
 pub(crate) use schema;
+
+#[doc(hidden)]
+pub use crate::compat::scenario_schema::*;

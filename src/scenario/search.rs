@@ -36,11 +36,13 @@ fn normalize(text: &str) -> String {
 }
 
 impl Entry {
-    fn of(name: &'static str, document: &Document) -> Entry {
+    fn new(name: &'static str, document: &Document) -> Entry {
         let steps = document.lesson.iter().flat_map(|lesson| &lesson.steps);
         let mut texts: Vec<&str> = steps.flat_map(|step| [&*step.title, &step.text]).collect();
         texts.extend(document.dials.iter().map(|parameter| &*parameter.title));
-        texts.extend(document.simplifications.iter().flat_map(|point| [&*point.what, &point.source]));
+        texts.extend(
+            document.simplifications.iter().flat_map(|simplification| [&*simplification.what, &simplification.source]),
+        );
         Entry {
             name,
             titles: [name, &document.title].map(normalize),
@@ -66,7 +68,7 @@ impl Entry {
 
 impl Default for SearchIndex {
     fn default() -> SearchIndex {
-        SearchIndex(builtins().filter_map(|name| Some(Entry::of(name, &builtin(name).ok()?))).collect())
+        SearchIndex(builtins().filter_map(|name| Some(Entry::new(name, &builtin(name).ok()?))).collect())
     }
 }
 
@@ -84,11 +86,11 @@ impl SearchIndex {
             &|entry| scores(entry).iter().filter(|score| **score >= 100).sum(),
         ];
         let ranked = |score: &dyn Fn(&Entry) -> usize| {
-            let mut found: Vec<_> =
-                self.0.iter().map(|entry| (score(entry), entry.name)).filter(|found| found.0 > 0).collect();
-            found.sort_by_key(|(score, _)| std::cmp::Reverse(*score));
-            found.into_iter().map(|(_, name)| name).collect::<Vec<_>>()
+            let mut matches: Vec<_> =
+                self.0.iter().map(|entry| (score(entry), entry.name)).filter(|matches| matches.0 > 0).collect();
+            matches.sort_by_key(|(score, _)| std::cmp::Reverse(*score));
+            matches.into_iter().map(|(_, name)| name).collect::<Vec<_>>()
         };
-        attempts.into_iter().map(ranked).find(|found| !found.is_empty()).unwrap_or_default()
+        attempts.into_iter().map(ranked).find(|matches| !matches.is_empty()).unwrap_or_default()
     }
 }

@@ -4,11 +4,11 @@
 //! in the other.
 
 use crate::model::names::{Spelling, Vocabulary, spell_value};
-use crate::model::{Kind, kind};
+use crate::model::{KindInfo, kind};
 use crate::sim::Value;
 
 use super::schema::{Schema, Shape};
-use super::{Document, Tree, is_member};
+use super::{Document, Tree, is_member_name};
 
 /// Each entry has a required sibling key (empty for none), the released key, and the standard key.
 const KEYS: &[(&str, &str, &str)] = &[
@@ -65,7 +65,7 @@ impl Document {
 pub(crate) fn respell(tree: &Tree, spelling: Spelling) -> Tree {
     let mut tree = tree.clone();
     respell_keys(&mut tree, Document::shape(), Spelling::Released);
-    Names::of(&tree, spelling).convert("", &mut tree);
+    NameConverter::new(&tree, spelling).convert("", &mut tree);
     if spelling == Spelling::Standard {
         respell_keys(&mut tree, Document::shape(), spelling);
     }
@@ -81,11 +81,11 @@ pub(crate) fn respell_keys(tree: &mut Tree, shape: Shape, spelling: Spelling) {
         Some(index)
     };
     match (shape, tree) {
-        (Shape::Fields(parts) | Shape::Choice(parts), Tree::Fields(fields)) => {
-            let names: Vec<&str> = parts.iter().map(|part| part.name).collect();
+        (Shape::Fields(specs) | Shape::Choice(specs), Tree::Fields(fields)) => {
+            let names: Vec<&str> = specs.iter().map(|spec| spec.name).collect();
             for (key, inner) in fields {
                 if let Some(index) = convert(key, &names) {
-                    respell_keys(inner, (parts[index].shape)(), spelling);
+                    respell_keys(inner, (specs[index].shape)(), spelling);
                 }
             }
         }
@@ -95,7 +95,7 @@ pub(crate) fn respell_keys(tree: &mut Tree, shape: Shape, spelling: Spelling) {
         (Shape::Table(item), Tree::Fields(fields)) => {
             fields.iter_mut().for_each(|(_, inner)| respell_keys(inner, item(), spelling));
         }
-        (Shape::Words(names), Tree::Text(word)) => _ = convert(word, names),
+        (Shape::Words(names), Tree::Text(keyword)) => _ = convert(keyword, names),
         _ => {}
     }
 }
@@ -105,32 +105,32 @@ pub(crate) fn respell_path(path: &str, from: &Tree, to: &Tree) -> String {
     let mut trees = Some((from, to));
     let segment = |segment: &str| {
         let (key, indexes) = segment.split_at(segment.find('[').unwrap_or(segment.len()));
-        let found = match trees {
+        let field = match trees {
             Some((Tree::Fields(from), Tree::Fields(to))) => from.iter().zip(to).find(|(field, _)| field.0 == key),
             _ => None,
         };
-        trees = found.map(|(from, to)| (&from.1, &to.1));
+        trees = field.map(|(from, to)| (&from.1, &to.1));
         for index in indexes.split(['[', ']']).filter_map(|index| index.parse::<usize>().ok()) {
             trees = match trees {
                 Some((Tree::List(from), Tree::List(to))) => from.get(index).zip(to.get(index)),
                 _ => None,
             };
         }
-        [found.map_or(key, |(_, to)| &to.0), indexes].concat()
+        [field.map_or(key, |(_, to)| &to.0), indexes].concat()
     };
     path.split('.').map(segment).collect::<Vec<_>>().join(".")
 }
 
 /// Converts the names of settings, choices, metrics, events and roles in a tree whose keys are the released ones.
-struct Names {
+struct NameConverter {
     spelling: Spelling,
     /// The name, the prefix of its nodes and the kind of each group.
-    groups: Vec<(String, String, &'static Kind)>,
+    groups: Vec<(String, String, &'static KindInfo)>,
     /// The name, group and setting of each parameter.
     parameters: Vec<[String; 3]>,
 }
 
-fn text<'a>(tree: &'a Tree, key: &str) -> &'a str {
+fn text_field<'a>(tree: &'a Tree, key: &str) -> &'a str {
     if let Some(Tree::Text(text)) = tree.field(key) { text } else { "" }
 }
 
@@ -143,19 +143,19 @@ fn texts_mut<'a>(tree: &'a mut Tree, key: &'a str) -> impl Iterator<Item = &'a m
     values.filter_map(|value| if let Tree::Text(text) = value { Some(text) } else { None })
 }
 
-impl Names {
-    fn of(document: &Tree, spelling: Spelling) -> Names {
+impl NameConverter {
+    fn new(document: &Tree, spelling: Spelling) -> NameConverter {
         let items = |key| if let Some(Tree::List(items)) = document.field(key) { &items[..] } else { &[] };
         let group = |group: &Tree| {
-            let (name, prefix) = (text(group, "name"), text(group, "prefix"));
+            let (name, prefix) = (text_field(group, "name"), text_field(group, "prefix"));
             Some((
                 name.to_owned(),
                 if prefix.is_empty() { name } else { prefix }.to_owned(),
-                kind(text(group, "kind"))?,
+                kind(text_field(group, "kind"))?,
             ))
         };
-        let parameter = |parameter: &Tree| ["name", "group", "field"].map(|key| text(parameter, key).to_owned());
-        Names {
+        let parameter = |parameter: &Tree| ["name", "group", "field"].map(|key| text_field(parameter, key).to_owned());
+        NameConverter {
             spelling,
             groups: items("groups").iter().filter_map(group).collect(),
             parameters: items("dials").iter().map(parameter).collect(),
@@ -163,10 +163,10 @@ impl Names {
     }
 
     /// Returns the kind of a group, of a node, or of a selector such as `@servers:leader`.
-    fn kind_of(&self, node: &str) -> Option<&'static Kind> {
-        let node = super::act::named_in(node)?;
+    fn kind_of(&self, node: &str) -> Option<&'static KindInfo> {
+        let node = super::action::selector_scope(node)?;
         let group = self.groups.iter().find(|(name, ..)| name == node);
-        group.or_else(|| self.groups.iter().find(|(_, prefix, _)| is_member(node, prefix))).map(|group| group.2)
+        group.or_else(|| self.groups.iter().find(|(_, prefix, _)| is_member_name(node, prefix))).map(|group| group.2)
     }
 
     /// Recursively converts the value of `key`.
@@ -180,14 +180,20 @@ impl Names {
             return items.iter_mut().for_each(|item| self.convert(key, item));
         }
         match key {
-            "groups" => return self.convert_config(kind(text(tree, "kind")), "config", tree),
-            "links" => return self.convert_config(Some(crate::systems::traffic::call_names()), "call", tree),
-            "dials" | "load" => {
-                self.convert_setting(self.kind_of(text(tree, "group")), text(tree, "field").to_owned(), tree)
+            "groups" => return self.convert_config(kind(text_field(tree, "kind")), "config", tree),
+            "links" => return self.convert_config(Some(crate::systems::traffic::call_settings_kind()), "call", tree),
+            "dials" | "load" => self.convert_setting(
+                self.kind_of(text_field(tree, "group")),
+                text_field(tree, "field").to_owned(),
+                tree,
+            ),
+            "set" => {
+                self.convert_setting(self.kind_of(text_field(tree, "node")), text_field(tree, "field").to_owned(), tree)
             }
-            "set" => self.convert_setting(self.kind_of(text(tree, "node")), text(tree, "field").to_owned(), tree),
             "dial" => {
-                if let Some([_, group, field]) = self.parameters.iter().find(|[name, ..]| name == text(tree, "dial")) {
+                if let Some([_, group, field]) =
+                    self.parameters.iter().find(|[name, ..]| name == text_field(tree, "dial"))
+                {
                     self.convert_setting(self.kind_of(group), field.clone(), tree);
                 }
             }
@@ -203,7 +209,7 @@ impl Names {
         }
     }
 
-    fn convert_config(&self, kind: Option<&Kind>, table: &str, owner: &mut Tree) {
+    fn convert_config(&self, kind: Option<&KindInfo>, table: &str, owner: &mut Tree) {
         let (Some(kind), Tree::Fields(fields)) = (kind, owner) else { return };
         let Some((_, Tree::Fields(settings))) = fields.iter_mut().find(|(key, _)| key == table) else { return };
         for (name, value) in settings {
@@ -215,7 +221,7 @@ impl Names {
     }
 
     /// Converts the `field` and the `value` of a table that refers to a setting.
-    fn convert_setting(&self, kind: Option<&Kind>, setting: String, tree: &mut Tree) {
+    fn convert_setting(&self, kind: Option<&KindInfo>, setting: String, tree: &mut Tree) {
         let Some(kind) = kind else { return };
         let convert = |value: &str| kind.spell_setting(&setting, &Value::text(value), self.spelling);
         texts_mut(tree, "field").for_each(|name| *name = convert("").0);

@@ -24,8 +24,8 @@ pub enum Tree {
 impl Tree {
     /// Returns the value of an object's field.
     pub(crate) fn field(&self, name: &str) -> Option<&Tree> {
-        let Tree::Fields(all) = self else { return None };
-        all.iter().find(|(field, _)| field == name).map(|(_, tree)| tree)
+        let Tree::Fields(fields) = self else { return None };
+        fields.iter().find(|(field, _)| field == name).map(|(_, tree)| tree)
     }
 
     /// Parses JSON.
@@ -47,7 +47,7 @@ impl Tree {
     /// Returns the line and the cause of a syntax error.
     #[cfg(not(target_arch = "wasm32"))]
     pub fn from_toml(text: &str) -> Result<Tree, Problem> {
-        fn tree(value: toml::Value) -> Tree {
+        fn convert(value: toml::Value) -> Tree {
             match value {
                 toml::Value::Boolean(flag) => Tree::Flag(flag),
                 toml::Value::Integer(number) => Tree::Number(number.to_string()),
@@ -58,26 +58,27 @@ impl Tree {
                 toml::Value::Float(number) => Tree::Number(number.to_string()),
                 toml::Value::String(text) => Tree::Text(text),
                 toml::Value::Datetime(date) => Tree::Text(date.to_string()),
-                toml::Value::Array(items) => Tree::List(items.into_iter().map(tree).collect()),
-                toml::Value::Table(table) => fields(table),
+                toml::Value::Array(items) => Tree::List(items.into_iter().map(convert).collect()),
+                toml::Value::Table(table) => convert_table(table),
             }
         }
-        fn fields(table: toml::Table) -> Tree {
-            Tree::Fields(table.into_iter().map(|(name, value)| (name, tree(value))).collect())
+        fn convert_table(table: toml::Table) -> Tree {
+            Tree::Fields(table.into_iter().map(|(name, value)| (name, convert(value))).collect())
         }
-        text.parse::<toml::Table>().map(fields).map_err(|why| {
-            let line = why.span().map_or(1, |span| 1 + text.bytes().take(span.start).filter(|b| *b == b'\n').count());
-            Problem::new(format!("line {line}"), why.message())
+        text.parse::<toml::Table>().map(convert_table).map_err(|error| {
+            let line =
+                error.span().map_or(1, |range| 1 + text.bytes().take(range.start).filter(|b| *b == b'\n').count());
+            Problem::new(format!("line {line}"), error.message())
         })
     }
 
     /// Briefly describes the value for an "expected …, found …" message.
-    pub(super) fn words(&self) -> String {
+    pub(super) fn describe(&self) -> String {
         match self {
             Tree::Nothing => "nothing".to_owned(),
             Tree::Flag(flag) => if *flag { "true" } else { "false" }.to_owned(),
-            Tree::Number(number) => super::problem::short(number),
-            Tree::Text(text) => format!("\"{}\"", super::problem::short(text)),
+            Tree::Number(number) => super::problem::excerpt(number),
+            Tree::Text(text) => format!("\"{}\"", super::problem::excerpt(text)),
             Tree::List(items) => format!("a list of {}", items.len()),
             Tree::Fields(_) => "a table of fields".to_owned(),
         }
@@ -91,9 +92,9 @@ impl serde::Serialize for Tree {
             Tree::Nothing => serializer.serialize_none(),
             Tree::Flag(flag) => serializer.serialize_bool(*flag),
             Tree::Number(number) => match (number.parse(), number.parse()) {
-                (Ok(whole), _) => serializer.serialize_u64(whole),
+                (Ok(unsigned), _) => serializer.serialize_u64(unsigned),
                 // Negative zero is serialized as a float.
-                (_, Ok(below)) if below != 0 => serializer.serialize_i64(below),
+                (_, Ok(negative)) if negative != 0 => serializer.serialize_i64(negative),
                 _ => serializer.serialize_f64(number.parse().unwrap_or(f64::NAN)),
             },
             Tree::Text(text) => serializer.serialize_str(text),
@@ -110,26 +111,26 @@ pub(super) struct Path(String);
 impl Path {
     /// Appends a field and returns the previous length, for `leave`.
     pub(super) fn enter(&mut self, field: &str) -> usize {
-        let before = self.0.len();
-        if before > 0 {
+        let parent_len = self.0.len();
+        if parent_len > 0 {
             self.0.push('.');
         }
         self.0.push_str(field);
-        before
+        parent_len
     }
 
     /// Appends a list index and returns the previous length, for `leave`.
     pub(super) fn enter_item(&mut self, index: usize) -> usize {
-        let before = self.0.len();
+        let parent_len = self.0.len();
         self.0.push('[');
         self.0.push_str(&index.to_string());
         self.0.push(']');
-        before
+        parent_len
     }
 
     /// Restores the path to an earlier length.
-    pub(super) fn leave(&mut self, before: usize) {
-        self.0.truncate(before);
+    pub(super) fn leave(&mut self, parent_len: usize) {
+        self.0.truncate(parent_len);
     }
 
     pub(super) fn text(&self) -> &str {

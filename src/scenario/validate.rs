@@ -1,44 +1,46 @@
 //! Parses and validates documents, and builds the node templates of a run.
 
-mod acts;
+mod actions;
 mod calls;
 mod zones;
 
 use std::rc::Rc;
 
 use crate::model::names::Spelling;
-use crate::model::{KINDS, Kind, Message, Settings, kind};
+use crate::model::{KINDS, KindInfo, Message, Settings, kind};
 use crate::sim::{
-    Dist, FieldKind, FieldType, LONGEST, MAX_BANDWIDTH, MAX_LINKS_A_NODE, MAX_ZONES, Machine, Micros, Plain, Profile,
-    Shares, Table, Template, Value,
+    Dist, FieldKind, FieldType, LinkProfile, MAX_BANDWIDTH, MAX_DURATION, MAX_LINKS_PER_NODE, MAX_ZONES, Machine,
+    Micros, PlainNumber, Shares, SortedMap, Template, Value,
 };
-use crate::systems::traffic::{MAX_REPLICAS, SERVES, call_names, is_replicated};
+use crate::systems::traffic::{MAX_REPLICAS, SERVING_KINDS, call_settings_kind, is_replicated};
 
-use super::problem::{Problem, hidden, short};
-use super::recording::MAX_NAME;
+use super::problem::{Problem, excerpt, is_invisible};
+use super::recording::MAX_PROCESS_NAME_CHARS;
 use super::schema::{self, Reader};
 use super::spelling::{respell, respell_path};
 use super::tree::Tree;
-use super::{Act, CheckRule, Condition, Dial, Document, Group, LinkRule, Load, MAX_PLANS, held, is_member};
+use super::{
+    CheckRule, Condition, Document, Group, LinkRule, Load, MAX_PLANS, Parameter, SimAction, is_member_name, overrides,
+};
 
 /// The maximum size of a document, in bytes. A document that exceeds it is rejected.
-pub const MAX_DOCUMENT: usize = 262_144;
+pub const MAX_DOCUMENT_BYTES: usize = 262_144;
 /// The maximum number of groups. A document that exceeds it is rejected.
 pub const MAX_GROUPS: usize = 64;
 /// The maximum number of members of a group. A document that exceeds it is rejected.
 pub const MAX_MEMBERS: u32 = 20_000;
 /// The maximum number of initial nodes. A document that exceeds it is rejected.
-pub const MAX_NODES_AT_START: u32 = 50_000;
+pub const MAX_INITIAL_NODES: u32 = 50_000;
 /// The maximum number of initial links. A document that exceeds it is rejected.
-pub const MAX_LINKS_AT_START: u64 = 400_000;
+pub const MAX_INITIAL_LINKS: u64 = 400_000;
 /// The maximum length of any other list, such as link rules, events, parameters, steps or tasks.
-pub const MAX_LIST: usize = 256;
+pub const MAX_LIST_LEN: usize = 256;
 /// The maximum total number of conditions, including nested ones. Each is evaluated throughout the run.
 pub const MAX_CONDITIONS: usize = 1_000;
 /// The number of problems after which validation stops, since an untrusted document can have very many.
 pub const MAX_PROBLEMS: usize = 20;
 /// The maximum length of a text, in characters. A document that exceeds it is rejected.
-pub const MAX_TEXT: usize = 4_000;
+pub const MAX_TEXT_CHARS: usize = 4_000;
 
 impl Document {
     /// Parses and validates a JSON document.
@@ -73,43 +75,53 @@ impl Document {
     }
 
     /// Parses a built-in document without validating it. `tests/native/scenario/registry.rs` validates them all.
-    pub(super) fn from_own(json: &str) -> Result<Document, Problem> {
+    pub(super) fn from_builtin_json(json: &str) -> Result<Document, Problem> {
         schema::read::<Document>(&respell(&Tree::from_json(json)?, Spelling::Released))
             .map_err(|mut problems| problems.remove(0))
     }
 
     fn from_tree(tree: Result<Tree, Problem>) -> Result<Document, Vec<Problem>> {
-        let written = tree.map_err(|problem| vec![problem])?;
-        let released = respell(&written, Spelling::Released);
-        let as_written = |problem: Problem| Problem { at: respell_path(&problem.at, &released, &written), ..problem };
-        let document = schema::read::<Document>(&released).and_then(Document::checked);
-        document.map_err(|problems| problems.into_iter().map(as_written).collect())
+        let original = tree.map_err(|problem| vec![problem])?;
+        let released = respell(&original, Spelling::Released);
+        let with_original_path =
+            |problem: Problem| Problem { at: respell_path(&problem.at, &released, &original), ..problem };
+        let document = schema::read::<Document>(&released).and_then(Document::validated);
+        document.map_err(|problems| problems.into_iter().map(with_original_path).collect())
     }
 
     /// Returns the documented name of a parameter. One that is named after its setting has the setting's standard name.
-    pub fn parameter_name(&self, dial: &Dial) -> String {
-        let kind = self.kind_of(&dial.group).filter(|_| dial.name.replace('-', "_") == dial.field);
-        let standard = kind.map(|kind| kind.setting_name(&dial.field)).filter(|name| *name != dial.field);
+    pub fn parameter_name(&self, parameter: &Parameter) -> String {
+        let kind = self.kind_of(&parameter.group).filter(|_| parameter.name.replace('-', "_") == parameter.field);
+        let standard = kind.map(|kind| kind.setting_name(&parameter.field)).filter(|name| *name != parameter.field);
         let standard = standard.map(|name| name.replace('_', "-"));
-        standard.filter(|name| self.dials.iter().all(|other| other.name != *name)).unwrap_or_else(|| dial.name.clone())
+        standard
+            .filter(|name| self.dials.iter().all(|other| other.name != *name))
+            .unwrap_or_else(|| parameter.name.clone())
     }
 
     /// Finds a parameter by either of its names, and converts a value for it to the released spelling.
     ///
     /// # Errors
     /// There is no such parameter, or it does not accept the value.
-    pub fn parameter(&self, name: &str, value: &Value) -> Result<(&Dial, Value), Problem> {
-        let own = self.dials.iter().find(|dial| dial.name == name);
-        let Some(dial) = own.or_else(|| self.dials.iter().find(|dial| self.parameter_name(dial) == name)) else {
-            let names: Vec<String> = self.dials.iter().map(|dial| self.parameter_name(dial)).collect();
+    pub fn parameter(&self, name: &str, value: &Value) -> Result<(&Parameter, Value), Problem> {
+        let exact = self.dials.iter().find(|parameter| parameter.name == name);
+        let Some(parameter) =
+            exact.or_else(|| self.dials.iter().find(|parameter| self.parameter_name(parameter) == name))
+        else {
+            let names: Vec<String> = self.dials.iter().map(|parameter| self.parameter_name(parameter)).collect();
             return Err(Problem::unknown("", "parameter", name, names.iter().map(String::as_str)));
         };
-        let kind = self.kind_of(&dial.group);
-        let checked = dial.check_value(value).and_then(|()| kind.map_or(Ok(()), |kind| fits(kind, &dial.field, value)));
-        checked.map_err(|told| Problem::new(tr!("parameter {name}"), told))?;
+        let kind = self.kind_of(&parameter.group);
+        let checked = parameter
+            .check_value(value)
+            .and_then(|()| kind.map_or(Ok(()), |kind| check_setting(kind, &parameter.field, value)));
+        checked.map_err(|message| Problem::new(tr!("parameter {name}"), message))?;
         Ok((
-            dial,
-            kind.map_or_else(|| value.clone(), |kind| kind.spell_setting(&dial.field, value, Spelling::Released).1),
+            parameter,
+            kind.map_or_else(
+                || value.clone(),
+                |kind| kind.spell_setting(&parameter.field, value, Spelling::Released).1,
+            ),
         ))
     }
 
@@ -121,11 +133,11 @@ impl Document {
     pub fn with_settings(&self, settings: &[(String, Value)]) -> Result<Document, Problem> {
         let mut document = self.clone();
         for (name, value) in settings {
-            let (dial, value) = self.parameter(name, value)?;
-            for group in document.groups.iter_mut().filter(|group| group.name == dial.group) {
-                group.config.insert(dial.field.clone(), value.clone());
+            let (parameter, value) = self.parameter(name, value)?;
+            for group in document.groups.iter_mut().filter(|group| group.name == parameter.group) {
+                group.config.insert(parameter.field.clone(), value.clone());
             }
-            held::hold(&mut document, dial);
+            overrides::remove_scheduled_changes(&mut document, parameter);
         }
         if !settings.is_empty() {
             document.templates()?;
@@ -133,240 +145,248 @@ impl Document {
         Ok(document)
     }
 
-    fn checked(self) -> Result<Document, Vec<Problem>> {
+    fn validated(self) -> Result<Document, Vec<Problem>> {
         let problems = self.problems();
         if problems.is_empty() { Ok(self) } else { Err(problems) }
     }
 
     /// Validates the document and returns its problems, up to a limit.
     pub fn problems(&self) -> Vec<Problem> {
-        let mut found = Reader::default();
-        self.check_head(&mut found);
-        self.check_sizes(&mut found);
-        if !found.found.is_empty() {
-            return found.found;
+        let mut reader = Reader::default();
+        self.check_header(&mut reader);
+        self.check_sizes(&mut reader);
+        if !reader.problems.is_empty() {
+            return reader.problems;
         }
-        found.each("groups", self.groups.len(), &mut |found, place| self.check_group(place, found));
-        found.each("links", self.links.len(), &mut |found, place| self.check_link(place, found));
-        found.each("regions", self.regions.len(), &mut |found, place| self.check_region(place, found));
-        self.check_zones(&mut found);
-        found.each("groups", self.groups.len(), &mut |found, place| {
-            self.check_backend_order(place, found);
-            self.check_shares(place, found);
+        reader.for_each_item("groups", self.groups.len(), &mut |reader, index| self.check_group(index, reader));
+        reader.for_each_item("links", self.links.len(), &mut |reader, index| self.check_link(index, reader));
+        reader.for_each_item("regions", self.regions.len(), &mut |reader, index| self.check_region(index, reader));
+        self.check_zones(&mut reader);
+        reader.for_each_item("groups", self.groups.len(), &mut |reader, index| {
+            self.check_backend_order(index, reader);
+            self.check_shares(index, reader);
         });
-        self.check_start(&mut found);
-        if !found.found.is_empty() {
-            return found.found;
+        self.check_initial_size(&mut reader);
+        if !reader.problems.is_empty() {
+            return reader.problems;
         }
-        found.each("load", self.load.len(), &mut |found, place| self.check_load(&self.load[place], found));
-        let added = self.added();
-        let names = |name: &str| self.may_be_named(name, &added);
-        self.check_checks(&names, &mut found);
-        found.each("cues", self.cues.len(), &mut |found, place| self.check_cue(&self.cues[place], &names, found));
-        found.each("plans", self.plans.len(), &mut |found, place| self.plans[place].check(&names, found));
-        found.each("dials", self.dials.len(), &mut |found, place| self.check_dial(place, found));
+        reader.for_each_item("load", self.load.len(), &mut |reader, index| self.check_load(&self.load[index], reader));
+        let added = self.added_node_names();
+        let is_known_name = |name: &str| self.is_possible_name(name, &added);
+        self.validate_checks(&is_known_name, &mut reader);
+        reader.for_each_item("cues", self.cues.len(), &mut |reader, index| {
+            self.check_trigger(&self.cues[index], &is_known_name, reader)
+        });
+        reader.for_each_item("plans", self.plans.len(), &mut |reader, index| {
+            self.plans[index].validate(&is_known_name, reader)
+        });
+        reader.for_each_item("dials", self.dials.len(), &mut |reader, index| self.check_parameter(index, reader));
         let steps = self.lesson.as_ref().map_or(&[][..], |lesson| &lesson.steps);
-        found.each("lesson.steps", steps.len(), &mut |found, place| {
-            let step = &steps[place];
-            check_text("title", &step.title, found);
-            check_text("text", &step.text, found);
+        reader.for_each_item("lesson.steps", steps.len(), &mut |reader, index| {
+            let step = &steps[index];
+            check_text("title", &step.title, reader);
+            check_text("text", &step.text, reader);
             for problem in step.compare.iter().filter_map(|(name, value)| self.parameter(name, value).err()) {
-                found.wrong_in("compare", &problem.to_string());
+                reader.report_in("compare", &problem.to_string());
             }
-            if step.tasks.len() > MAX_LIST {
-                found.wrong_in("tasks", &tr!("{MAX_LIST} is the limit"));
+            if step.tasks.len() > MAX_LIST_LEN {
+                reader.report_in("tasks", &tr!("{MAX_LIST_LEN} is the limit"));
             }
-            found.each("tasks", step.tasks.len(), &mut |found, place| {
-                let task = &step.tasks[place];
-                check_text("text", &task.text, found);
-                self.check_condition("done", &task.done, &names, found);
-                self.check_deeds(task, &names, found);
+            reader.for_each_item("tasks", step.tasks.len(), &mut |reader, index| {
+                let task = &step.tasks[index];
+                check_text("text", &task.text, reader);
+                self.check_condition("done", &task.done, &is_known_name, reader);
+                self.check_demo_actions(task, &is_known_name, reader);
             });
         });
-        found.each("simplifications", self.simplifications.len(), &mut |found, place| {
-            check_text("what", &self.simplifications[place].what, found);
-            check_text("source", &self.simplifications[place].source, found);
+        reader.for_each_item("simplifications", self.simplifications.len(), &mut |reader, index| {
+            check_text("what", &self.simplifications[index].what, reader);
+            check_text("source", &self.simplifications[index].source, reader);
         });
-        found.each("vitals", self.vitals.len(), &mut |found, place| {
-            let vital = &self.vitals[place];
-            check_text("title", &vital.title, found);
-            if vital.lines.is_empty() || vital.lines.len() > 4 {
-                found.wrong_in("lines", "expected 1 to 4 lines");
+        reader.for_each_item("vitals", self.vitals.len(), &mut |reader, index| {
+            let chart = &self.vitals[index];
+            check_text("title", &chart.title, reader);
+            if chart.lines.is_empty() || chart.lines.len() > 4 {
+                reader.report_in("lines", "expected 1 to 4 lines");
             }
-            found.each("lines", vital.lines.len().min(4), &mut |found, place| {
-                check_text("measure", &vital.lines[place].measure, found);
-                check_text("of", vital.lines[place].of.as_deref().unwrap_or_default(), found);
+            reader.for_each_item("lines", chart.lines.len().min(4), &mut |reader, index| {
+                check_text("measure", &chart.lines[index].measure, reader);
+                check_text("of", chart.lines[index].of.as_deref().unwrap_or_default(), reader);
             });
         });
-        found.found
+        reader.problems
     }
 
-    fn check_head(&self, found: &mut Reader) {
-        let plain = |c: char| c.is_ascii_lowercase() || c.is_ascii_digit() || c == '-';
+    fn check_header(&self, reader: &mut Reader) {
+        let is_allowed = |c: char| c.is_ascii_lowercase() || c.is_ascii_digit() || c == '-';
         if self.name.is_empty()
             || self.name.len() > 40
-            || !self.name.chars().all(plain)
+            || !self.name.chars().all(is_allowed)
             || self.name.starts_with('-')
             || self.name.ends_with('-')
         {
-            let told = tr!("expected up to 40 lowercase letters, digits and hyphens, found \"{}\"", short(&self.name));
-            found.wrong_in("name", &told);
+            let message =
+                tr!("expected up to 40 lowercase letters, digits and hyphens, found \"{}\"", excerpt(&self.name));
+            reader.report_in("name", &message);
         }
         if self.revision == 0 {
-            found.wrong_in("revision", "expected a whole number from 1, found 0");
+            reader.report_in("revision", "expected a whole number from 1, found 0");
         }
         if self.title.trim().is_empty() {
-            found.wrong_in("title", "a document needs a title");
+            reader.report_in("title", "a document needs a title");
         }
-        if self.length.0 < 1_000_000 || self.length > LONGEST {
-            found.wrong_in("length", &tr!("expected 1s to 744h, found {}", self.length));
+        if self.length.0 < 1_000_000 || self.length > MAX_DURATION {
+            reader.report_in("length", &tr!("expected 1s to 744h, found {}", self.length));
         }
-        check_number("speed", Some(self.speed), 0.001, 100.0, found);
-        check_text("title", &self.title, found);
-        check_text("summary", &self.summary, found);
-        check_text("hint", &self.hint, found);
+        check_number("speed", Some(self.speed), 0.001, 100.0, reader);
+        check_text("title", &self.title, reader);
+        check_text("summary", &self.summary, reader);
+        check_text("hint", &self.hint, reader);
     }
 
     /// Returns the top-level conditions of all events, tasks and properties.
     pub(super) fn conditions(&self) -> impl Iterator<Item = &Condition> {
         let tasks = self.lesson.iter().flat_map(|lesson| &lesson.steps).flat_map(|step| &step.tasks);
-        let cues = self.cues.iter().flat_map(|cue| &cue.when);
-        cues.chain(tasks.map(|task| &task.done)).chain(self.checks.iter().flat_map(CheckRule::conditions))
+        let triggers = self.cues.iter().flat_map(|trigger| &trigger.when);
+        triggers.chain(tasks.map(|task| &task.done)).chain(self.checks.iter().flat_map(CheckRule::conditions))
     }
 
-    fn check_sizes(&self, found: &mut Reader) {
+    fn check_sizes(&self, reader: &mut Reader) {
         let lesson = self.lesson.as_ref().map_or(&[][..], |lesson| &lesson.steps);
         let steps = lesson.len();
-        let conditions: usize = self.conditions().map(Condition::count).sum();
+        let conditions: usize = self.conditions().map(Condition::node_count).sum();
         if conditions > MAX_CONDITIONS {
-            let told =
+            let message =
                 tr!("there are {conditions} conditions in events, tasks and checks; {MAX_CONDITIONS} is the limit");
-            found.wrong(&told);
+            reader.report(&message);
         }
         let lists = [
             ("groups", self.groups.len(), MAX_GROUPS),
             ("regions", self.regions.len(), MAX_ZONES),
-            ("links", self.links.len(), MAX_LIST),
-            ("load", self.load.len(), MAX_LIST),
-            ("cues", self.cues.len(), MAX_LIST),
+            ("links", self.links.len(), MAX_LIST_LEN),
+            ("load", self.load.len(), MAX_LIST_LEN),
+            ("cues", self.cues.len(), MAX_LIST_LEN),
             ("plans", self.plans.len(), MAX_PLANS),
-            ("dials", self.dials.len(), MAX_LIST),
-            ("checks", self.checks.len(), MAX_LIST),
-            ("vitals", self.vitals.len(), MAX_LIST),
-            ("simplifications", self.simplifications.len(), MAX_LIST),
-            ("lesson.steps", steps, MAX_LIST),
+            ("dials", self.dials.len(), MAX_LIST_LEN),
+            ("checks", self.checks.len(), MAX_LIST_LEN),
+            ("vitals", self.vitals.len(), MAX_LIST_LEN),
+            ("simplifications", self.simplifications.len(), MAX_LIST_LEN),
+            ("lesson.steps", steps, MAX_LIST_LEN),
         ];
-        for (at, len, limit) in lists {
+        for (field, len, limit) in lists {
             if len > limit {
-                found.wrong_in(at, &tr!("there are {len}; {limit} is the limit"));
+                reader.report_in(field, &tr!("there are {len}; {limit} is the limit"));
             }
         }
     }
 
-    fn check_group(&self, place: usize, found: &mut Reader) {
-        let group = &self.groups[place];
-        if group.kind != super::recording::KIND {
-            check_name("name", &group.name, found);
-        } else if !(1..=MAX_NAME).contains(&group.name.chars().count()) || group.name.contains(hidden) {
+    fn check_group(&self, index: usize, reader: &mut Reader) {
+        let group = &self.groups[index];
+        if group.kind != super::recording::RECORDED_KIND {
+            check_name("name", &group.name, reader);
+        } else if !(1..=MAX_PROCESS_NAME_CHARS).contains(&group.name.chars().count())
+            || group.name.contains(is_invisible)
+        {
             // A recorded process keeps the name that its file gives it.
-            found.wrong_in("name", &tr!("expected 1 to {MAX_NAME} visible characters"));
+            reader.report_in("name", &tr!("expected 1 to {MAX_PROCESS_NAME_CHARS} visible characters"));
         }
         if let Some(prefix) = &group.prefix {
-            check_name("prefix", prefix, found);
+            check_name("prefix", prefix, reader);
         }
-        check_text("title", group.title.as_deref().unwrap_or_default(), found);
-        if self.groups[..place].iter().any(|other| other.name == group.name) {
-            found.wrong_in("name", &tr!("duplicate group name \"{}\"", short(&group.name)));
+        check_text("title", group.title.as_deref().unwrap_or_default(), reader);
+        if self.groups[..index].iter().any(|other| other.name == group.name) {
+            reader.report_in("name", &tr!("duplicate group name \"{}\"", excerpt(&group.name)));
         }
         let max = if is_replicated(&group.kind) { MAX_REPLICAS } else { MAX_MEMBERS };
         if group.count > max {
-            found.wrong_in("count", &tr!("expected up to {max}, found {}", group.count));
+            reader.report_in("count", &tr!("expected up to {max}, found {}", group.count));
         }
         for coordinate in group.position.into_iter().flat_map(|(x, y)| [x, y]) {
-            check_number("position", Some(coordinate), -1e5, 1e5, found);
+            check_number("position", Some(coordinate), -1e5, 1e5, reader);
         }
-        for (field, number, least, most) in
+        for (field, number, min, max) in
             [("tier", group.tier, 0, 63), ("cores", group.cores, 1, 1024), ("inbox", group.inbox, 0, 1_000_000)]
         {
-            if number.is_some_and(|number| number < least || number > most) {
-                found.wrong_in(field, &tr!("expected {least} to {most}"));
+            if number.is_some_and(|number| number < min || number > max) {
+                reader.report_in(field, &tr!("expected {min} to {max}"));
             }
         }
-        check_distribution("service", group.service.as_ref(), found);
-        check_distribution("disk", group.disk.as_ref(), found);
+        check_distribution("service", group.service.as_ref(), reader);
+        check_distribution("disk", group.disk.as_ref(), reader);
         let Some(kind) = kind(&group.kind) else {
             let names = &mut KINDS.iter().map(|kind| kind.name);
-            return found.unknown_in("kind", "component kind", &group.kind, names);
+            return reader.report_unknown_in("kind", "component kind", &group.kind, names);
         };
-        if let Err(unfit) = template(group, kind) {
-            let told = tr!("a {}: {}", kind.name, unfit.told);
-            found.wrong_in(&format!("config.{}", short(&unfit.field)), &told);
+        if let Err(error) = build_template(group, kind) {
+            let message = tr!("a {}: {}", kind.name, error.told);
+            reader.report_in(&format!("config.{}", excerpt(&error.field)), &message);
         }
     }
 
-    fn check_link(&self, place: usize, found: &mut Reader) {
-        let rule = &self.links[place];
+    fn check_link(&self, index: usize, reader: &mut Reader) {
+        let rule = &self.links[index];
         let ends = (&rule.between.0, &rule.between.1);
         for (field, name) in [("between[0]", ends.0), ("between[1]", ends.1)] {
             if !self.groups.iter().any(|group| group.name == *name) {
-                found.unknown_in(field, "group", name, &mut self.group_names());
+                reader.report_unknown_in(field, "group", name, &mut self.group_names());
             }
         }
-        if let Some(other) = self.links[..place].iter().position(|other| other.joins(ends.0, ends.1)) {
-            found.wrong_in("between", &tr!("links[{other}] already connects these two groups"));
+        if let Some(other) = self.links[..index].iter().position(|other| other.connects(ends.0, ends.1)) {
+            reader.report_in("between", &tr!("links[{other}] already connects these two groups"));
         }
         for (field, share) in [("loss", rule.loss), ("duplicate", rule.duplicate), ("reorder", rule.reorder)] {
-            check_number(field, Some(share), 0.0, 1.0, found);
+            check_number(field, Some(share), 0.0, 1.0, reader);
         }
-        self.check_call(rule, found);
-        check_distribution("delay", rule.delay.as_ref(), found);
-        check_distribution("back", rule.back.as_ref(), found);
-        check_distribution("detour", rule.detour.as_ref(), found);
-        check_number("bandwidth", rule.bandwidth.map(|bytes| bytes as f64), 0.0, MAX_BANDWIDTH as f64, found);
+        self.check_call(rule, reader);
+        check_distribution("delay", rule.delay.as_ref(), reader);
+        check_distribution("back", rule.back.as_ref(), reader);
+        check_distribution("detour", rule.detour.as_ref(), reader);
+        check_number("bandwidth", rule.bandwidth.map(|bytes| bytes as f64), 0.0, MAX_BANDWIDTH as f64, reader);
     }
 
     /// Reports a group whose possible backends are all listed before it. Without explicit calls, a group sends
     /// requests only to groups listed after it.
-    fn check_backend_order(&self, place: usize, found: &mut Reader) {
-        let group = &self.groups[place];
+    fn check_backend_order(&self, index: usize, reader: &mut Reader) {
+        let group = &self.groups[index];
         let has_call = self.calls().any(|(from, to)| from == group.name || to == group.name);
-        if has_call || !crate::systems::traffic::delegates(&group.kind, &group.config) {
+        if has_call || !crate::systems::traffic::needs_backend(&group.kind, &group.config) {
             return;
         }
         let serves = |other: &&Group| {
-            SERVES.contains(&&*other.kind) && self.links.iter().any(|rule| rule.joins(&group.name, &other.name))
+            SERVING_KINDS.contains(&&*other.kind)
+                && self.links.iter().any(|rule| rule.connects(&group.name, &other.name))
         };
         // The group itself counts as neither before nor after.
-        let after = self.groups[place + 1..].iter().any(|other| serves(&other));
-        if let Some(before) = self.groups[..place].iter().find(serves).filter(|_| !after) {
-            let told = tr!(
+        let has_later_backend = self.groups[index + 1..].iter().any(|other| serves(&other));
+        if let Some(earlier) = self.groups[..index].iter().find(serves).filter(|_| !has_later_backend) {
+            let message = tr!(
                 "this group has no backend, because it sends requests only to connected groups listed after it; move the group \"{}\" after it",
-                short(&before.name)
+                excerpt(&earlier.name)
             );
-            found.wrong(&told);
+            reader.report(&message);
         }
     }
 
     /// Checks that every group that receives a share of this group's requests can serve them and is linked to it. A
     /// group needs no link to itself.
-    fn check_shares(&self, place: usize, found: &mut Reader) {
-        let group = &self.groups[place];
+    fn check_shares(&self, index: usize, reader: &mut Reader) {
+        let group = &self.groups[index];
         let fields = kind(&group.kind).map_or(&[][..], |kind| kind.fields());
         for field in fields.iter().filter(|field| (field.kind)() == FieldKind::Shares) {
             let Some(value) = group.config.get(field.name) else { continue };
-            let at = format!("config.{}", field.name);
+            let path = format!("config.{}", field.name);
             for name in Shares::from_value(value, FieldKind::Shares).unwrap_or_default().0.keys() {
-                let linked = *name == group.name || self.links.iter().any(|rule| rule.joins(&group.name, name));
+                let linked = *name == group.name || self.links.iter().any(|rule| rule.connects(&group.name, name));
                 match self.groups.iter().find(|other| other.name == *name) {
-                    None => found.unknown_in(&at, "group", name, &mut self.group_names()),
-                    Some(other) if !SERVES.contains(&&*other.kind) => {
-                        found.wrong_in(
-                            &at,
+                    None => reader.report_unknown_in(&path, "group", name, &mut self.group_names()),
+                    Some(other) if !SERVING_KINDS.contains(&&*other.kind) => {
+                        reader.report_in(
+                            &path,
                             &tr!("the group \"{name}\" cannot be a backend: a {} does not serve requests", other.kind),
                         );
                     }
                     Some(_) if !linked => {
-                        found.wrong_in(&at, &tr!("this group is not connected to the group \"{name}\"; add a link"))
+                        reader.report_in(&path, &tr!("this group is not connected to the group \"{name}\"; add a link"))
                     }
                     Some(_) => {}
                 }
@@ -375,44 +395,47 @@ impl Document {
     }
 
     /// Checks the initial numbers of nodes and links before anything is built.
-    fn check_start(&self, found: &mut Reader) {
+    fn check_initial_size(&self, reader: &mut Reader) {
         let nodes: u64 = self.groups.iter().map(|group| u64::from(group.count)).sum();
-        if nodes > u64::from(MAX_NODES_AT_START) {
-            found.wrong_in("groups", &tr!("the groups have {nodes} nodes in total; {MAX_NODES_AT_START} is the limit"));
+        if nodes > u64::from(MAX_INITIAL_NODES) {
+            reader
+                .report_in("groups", &tr!("the groups have {nodes} nodes in total; {MAX_INITIAL_NODES} is the limit"));
         }
-        let wired = |rule: &LinkRule| self.count_of(&rule.between.0).saturating_mul(self.count_of(&rule.between.1));
-        let links: u64 = self.links.iter().map(wired).sum();
-        if links > MAX_LINKS_AT_START {
-            found
-                .wrong_in("links", &tr!("the links connect {links} pairs of nodes; {MAX_LINKS_AT_START} is the limit"));
+        let pair_count =
+            |rule: &LinkRule| self.group_size(&rule.between.0).saturating_mul(self.group_size(&rule.between.1));
+        let links: u64 = self.links.iter().map(pair_count).sum();
+        if links > MAX_INITIAL_LINKS {
+            reader
+                .report_in("links", &tr!("the links connect {links} pairs of nodes; {MAX_INITIAL_LINKS} is the limit"));
         }
         for group in self.groups.iter().filter(|group| group.count > 0) {
-            let linked = |other: &&Group| self.links.iter().any(|rule| rule.joins(&group.name, &other.name));
+            let linked = |other: &&Group| self.links.iter().any(|rule| rule.connects(&group.name, &other.name));
             let peers = |other: &Group| (other.count - u32::from(other.name == group.name && other.count > 0)) as usize;
             let degree: usize = self.groups.iter().filter(linked).map(peers).sum();
-            if degree > MAX_LINKS_A_NODE {
-                let name = short(&group.name);
-                let told = tr!("each member of \"{name}\" would have {degree} links; {MAX_LINKS_A_NODE} is the limit");
-                found.wrong_in("links", &told);
+            if degree > MAX_LINKS_PER_NODE {
+                let name = excerpt(&group.name);
+                let message =
+                    tr!("each member of \"{name}\" would have {degree} links; {MAX_LINKS_PER_NODE} is the limit");
+                reader.report_in("links", &message);
             }
         }
     }
 
     /// Returns the initial size of a group, or 1 if the name is not a group.
-    fn count_of(&self, name: &str) -> u64 {
+    fn group_size(&self, name: &str) -> u64 {
         self.groups.iter().find(|group| group.name == name).map_or(1, |group| u64::from(group.count))
     }
 
-    fn check_load(&self, load: &Load, found: &mut Reader) {
-        if load.steps.len() > MAX_LIST {
-            found.wrong_in("steps", &tr!("{MAX_LIST} is the limit"));
+    fn check_load(&self, load: &Load, reader: &mut Reader) {
+        if load.steps.len() > MAX_LIST_LEN {
+            reader.report_in("steps", &tr!("{MAX_LIST_LEN} is the limit"));
         }
         let Some(kind) = self.kind_of(&load.group) else {
-            return found.unknown_in("group", "group", &load.group, &mut self.group_names());
+            return reader.report_unknown_in("group", "group", &load.group, &mut self.group_names());
         };
-        found.each("steps", load.steps.len(), &mut |found, step| {
-            if let Err(told) = fits(kind, &load.field, &load.steps[step].value) {
-                found.wrong(&told);
+        reader.for_each_item("steps", load.steps.len(), &mut |reader, step| {
+            if let Err(message) = check_setting(kind, &load.field, &load.steps[step].value) {
+                reader.report(&message);
             }
         });
     }
@@ -421,62 +444,62 @@ impl Document {
         &self,
         field: &str,
         condition: &Condition,
-        names: &dyn Fn(&str) -> bool,
-        found: &mut Reader,
+        is_known_name: &dyn Fn(&str) -> bool,
+        reader: &mut Reader,
     ) {
-        let before = found.path.enter(field);
-        condition.check(names, &self.check_names(), 0, found);
-        found.path.leave(before);
+        let parent = reader.path.enter(field);
+        condition.validate(is_known_name, &self.check_names(), 0, reader);
+        reader.path.leave(parent);
     }
 
-    fn check_dial(&self, place: usize, found: &mut Reader) {
-        let dial = &self.dials[place];
-        check_name("name", &dial.name, found);
-        check_text("title", &dial.title, found);
-        if self.dials[..place].iter().any(|other| other.name == dial.name) {
-            found.wrong_in("name", &tr!("duplicate parameter name \"{}\"", short(&dial.name)));
+    fn check_parameter(&self, index: usize, reader: &mut Reader) {
+        let parameter = &self.dials[index];
+        check_name("name", &parameter.name, reader);
+        check_text("title", &parameter.title, reader);
+        if self.dials[..index].iter().any(|other| other.name == parameter.name) {
+            reader.report_in("name", &tr!("duplicate parameter name \"{}\"", excerpt(&parameter.name)));
         }
-        for (field, end) in [("min", dial.min), ("max", dial.max)] {
-            if end.is_some_and(|end| !end.is_finite()) {
-                found.wrong_in(field, "expected a number");
+        for (field, bound) in [("min", parameter.min), ("max", parameter.max)] {
+            if bound.is_some_and(|bound| !bound.is_finite()) {
+                reader.report_in(field, "expected a number");
             }
         }
-        if let (Some(min), Some(max)) = (dial.min, dial.max)
+        if let (Some(min), Some(max)) = (parameter.min, parameter.max)
             && min > max
         {
-            found.wrong_in("max", &tr!("{} is below min, {}", Plain(max), Plain(min)));
+            reader.report_in("max", &tr!("{} is below min, {}", PlainNumber(max), PlainNumber(min)));
         }
-        let Some(kind) = self.kind_of(&dial.group) else {
-            return found.unknown_in("group", "group", &dial.group, &mut self.group_names());
+        let Some(kind) = self.kind_of(&parameter.group) else {
+            return reader.report_unknown_in("group", "group", &parameter.group, &mut self.group_names());
         };
-        let field = kind.fields().iter().find(|field| field.name == dial.field);
-        let range = field.and_then(|field| dial_range(dial, &(field.kind)()));
+        let field = kind.fields().iter().find(|field| field.name == parameter.field);
+        let range = field.and_then(|field| parameter_range(parameter, &(field.kind)()));
         if let Some((min, max)) = range
             && min > max
-            && !dial.min.zip(dial.max).is_some_and(|(min, max)| min > max)
+            && !parameter.min.zip(parameter.max).is_some_and(|(min, max)| min > max)
         {
-            let told = tr!(
+            let message = tr!(
                 "the parameter's range contains no valid value of the setting: min {}, max {}",
-                Plain(min),
-                Plain(max)
+                PlainNumber(min),
+                PlainNumber(max)
             );
-            found.wrong(&told);
+            reader.report(&message);
         }
         if field.is_none() {
             let names = &mut kind.fields().iter().map(|field| kind.setting_name(field.name));
-            found.unknown_in("field", &tr!("{} setting", kind.name), &dial.field, names);
+            reader.report_unknown_in("field", &tr!("{} setting", kind.name), &parameter.field, names);
         }
     }
 
     /// Returns the name that actions use for a standalone component of this kind: the kind's name, prefixed with
     /// `lone-` if a group already has that name.
-    pub fn lone_name(&self, kind: &str) -> String {
+    pub fn standalone_name(&self, kind: &str) -> String {
         let taken = self.groups.iter().any(|group| group.name == kind);
         if taken { format!("lone-{kind}") } else { kind.to_owned() }
     }
 
-    pub(crate) fn kind_of(&self, group: &str) -> Option<&'static Kind> {
-        kind(&self.groups.iter().find(|known| known.name == group)?.kind)
+    pub(crate) fn kind_of(&self, group: &str) -> Option<&'static KindInfo> {
+        kind(&self.groups.iter().find(|candidate| candidate.name == group)?.kind)
     }
 
     fn group_names(&self) -> impl Iterator<Item = &str> {
@@ -484,16 +507,17 @@ impl Document {
     }
 
     /// Returns the names of the nodes that scheduled events add.
-    fn added(&self) -> Table<&str, ()> {
-        let acts = self.cues.iter().flat_map(|cue| &cue.then);
-        let names = acts.map(|act| if let Act::Add { name: Some(name), .. } = act { &**name } else { "" });
+    fn added_node_names(&self) -> SortedMap<&str, ()> {
+        let actions = self.cues.iter().flat_map(|trigger| &trigger.then);
+        let names =
+            actions.map(|action| if let SimAction::Add { name: Some(name), .. } = action { &**name } else { "" });
         names.map(|name| (name, ())).collect()
     }
 
     /// Returns whether a node, group or zone can have this name at some time during the run.
-    fn may_be_named(&self, name: &str, added: &Table<&str, ()>) -> bool {
-        self.groups.iter().any(|group| group.may_hold(name))
-            || KINDS.iter().any(|kind| kind.name == name || is_member(name, kind.name))
+    fn is_possible_name(&self, name: &str, added: &SortedMap<&str, ()>) -> bool {
+        self.groups.iter().any(|group| group.matches_name(name))
+            || KINDS.iter().any(|kind| kind.name == name || is_member_name(name, kind.name))
             || !name.is_empty() && added.contains_key(name)
             || self.zone_names().any(|zone| zone == name)
     }
@@ -504,26 +528,29 @@ impl Document {
     /// Returns the first invalid kind or setting. A validated document never fails.
     pub fn templates(&self) -> Result<Vec<Template<Message>>, Problem> {
         let mut templates = Vec::new();
-        for (place, group) in self.groups.iter().enumerate() {
-            let at = |field: &str| format!("groups[{place}].{field}");
-            let known = kind(&group.kind);
-            let kind = known.ok_or_else(|| {
-                Problem::unknown(at("kind"), "component kind", &group.kind, KINDS.iter().map(|kind| kind.name))
+        for (index, group) in self.groups.iter().enumerate() {
+            let path = |field: &str| format!("groups[{index}].{field}");
+            let maybe_kind = kind(&group.kind);
+            let kind = maybe_kind.ok_or_else(|| {
+                Problem::unknown(path("kind"), "component kind", &group.kind, KINDS.iter().map(|kind| kind.name))
             })?;
-            let made = template(group, kind);
-            let mut made = made.map_err(|unfit| Problem::new(at(&format!("config.{}", unfit.field)), unfit.told))?;
-            made.zones = self.zones_of(group);
-            templates.push(made);
+            let template = build_template(group, kind);
+            let mut template =
+                template.map_err(|error| Problem::new(path(&format!("config.{}", error.field)), error.told))?;
+            template.zones = self.zones_of(group);
+            templates.push(template);
         }
         for rule in &self.links {
-            let place = |name: &str| self.groups.iter().position(|group| group.name == name);
-            let (Some(a), Some(b)) = (place(&rule.between.0), place(&rule.between.1)) else { continue };
-            let profile = Rc::new(profile(rule));
-            templates[a].calls.extend(rule.call.iter().map(|call| (b as u32, calls::released(call, call_names()))));
+            let index = |name: &str| self.groups.iter().position(|group| group.name == name);
+            let (Some(a), Some(b)) = (index(&rule.between.0), index(&rule.between.1)) else { continue };
+            let profile = Rc::new(build_profile(rule));
+            templates[a]
+                .calls
+                .extend(rule.call.iter().map(|call| (b as u32, calls::to_released(call, call_settings_kind()))));
             templates[a].links.push((b as u32, profile.clone()));
             if a != b {
-                let back = rule.back.clone().map(|delay| Rc::new(Profile { delay, ..(*profile).clone() }));
-                templates[b].links.push((a as u32, back.unwrap_or(profile)));
+                let reverse = rule.back.clone().map(|delay| Rc::new(LinkProfile { delay, ..(*profile).clone() }));
+                templates[b].links.push((a as u32, reverse.unwrap_or(profile)));
             }
         }
         for (index, template) in (0..).zip(&mut templates) {
@@ -532,7 +559,7 @@ impl Document {
             }
         }
         for kind in KINDS {
-            templates.push(kind.usual(&self.lone_name(kind.name)));
+            templates.push(kind.default_template(&self.standalone_name(kind.name)));
         }
         Ok(templates)
     }
@@ -540,26 +567,29 @@ impl Document {
 
 impl LinkRule {
     /// Returns whether the rule connects these two groups, in either order.
-    fn joins(&self, one: &str, other: &str) -> bool {
+    fn connects(&self, first: &str, second: &str) -> bool {
         let (a, b) = (&*self.between.0, &*self.between.1);
-        (a, b) == (one, other) || (a, b) == (other, one)
+        (a, b) == (first, second) || (a, b) == (second, first)
     }
 }
 
-impl Dial {
+impl Parameter {
     /// Checks a value against the parameter's own `min` and `max`. The setting validates everything else.
     pub(super) fn check_value(&self, value: &Value) -> Result<(), String> {
         let (min, max) = (self.min.unwrap_or(f64::MIN), self.max.unwrap_or(f64::MAX));
-        let inside = |number: f64| number >= min && number <= max;
+        let in_range = |number: f64| number >= min && number <= max;
         match value {
-            Value::Number(number) if !inside(*number) => {
-                Err(tr!("expected a number from {} to {}, found {}", Plain(min), Plain(max), Plain(*number)))
-            }
+            Value::Number(number) if !in_range(*number) => Err(tr!(
+                "expected a number from {} to {}, found {}",
+                PlainNumber(min),
+                PlainNumber(max),
+                PlainNumber(*number)
+            )),
             // Text that is not a duration is left for the setting to validate.
             Value::Text(text) => match Micros::parse(text) {
-                Ok(span) if !inside(span.0 as f64 / 1e6) => {
-                    let end = |end: f64| Micros::from_f64(end * 1e6);
-                    Err(tr!("expected {} to {}, found {span}", end(min), end(max)))
+                Ok(duration) if !in_range(duration.0 as f64 / 1e6) => {
+                    let to_duration = |to_duration: f64| Micros::from_f64(to_duration * 1e6);
+                    Err(tr!("expected {} to {}, found {duration}", to_duration(min), to_duration(max)))
                 }
                 _ => Ok(()),
             },
@@ -569,88 +599,88 @@ impl Dial {
 }
 
 fn check_length(text: &str) -> Result<(), Vec<Problem>> {
-    if text.len() <= MAX_DOCUMENT {
+    if text.len() <= MAX_DOCUMENT_BYTES {
         return Ok(());
     }
-    let told = tr!("the document is {} bytes long; {MAX_DOCUMENT} is the limit", text.len());
-    Err(vec![Problem::new("", told)])
+    let message = tr!("the document is {} bytes long; {MAX_DOCUMENT_BYTES} is the limit", text.len());
+    Err(vec![Problem::new("", message)])
 }
 
-fn template(group: &Group, kind: &Kind) -> Result<Template<Message>, crate::model::Unfit> {
-    let usual = (kind.machine)();
+fn build_template(group: &Group, kind: &KindInfo) -> Result<Template<Message>, crate::model::SettingError> {
+    let default = (kind.machine)();
     let machine = Machine {
-        cores: group.cores.unwrap_or(usual.cores),
-        service: group.service.clone().unwrap_or(usual.service),
-        inbox: group.inbox.unwrap_or(usual.inbox),
-        disk: group.disk.clone().unwrap_or(usual.disk),
-        startup: group.startup.unwrap_or(usual.startup),
-        discipline: group.discipline.unwrap_or(usual.discipline),
+        cores: group.cores.unwrap_or(default.cores),
+        service: group.service.clone().unwrap_or(default.service),
+        inbox: group.inbox.unwrap_or(default.inbox),
+        disk: group.disk.clone().unwrap_or(default.disk),
+        startup: group.startup.unwrap_or(default.startup),
+        discipline: group.discipline.unwrap_or(default.discipline),
     };
     kind.template(&group.name, group.prefix.as_ref().unwrap_or(&group.name), machine, &group.config)
 }
 
 /// Returns the profile of the links that a rule creates.
-fn profile(rule: &LinkRule) -> Profile {
-    let usual = Profile::default();
-    Profile {
-        delay: rule.delay.clone().unwrap_or(usual.delay),
+fn build_profile(rule: &LinkRule) -> LinkProfile {
+    let default = LinkProfile::default();
+    LinkProfile {
+        delay: rule.delay.clone().unwrap_or(default.delay),
         loss: rule.loss,
         fifo: rule.fifo,
         duplicate: rule.duplicate,
         reorder: rule.reorder,
-        detour: rule.detour.clone().unwrap_or(usual.detour),
-        bandwidth: rule.bandwidth.unwrap_or(usual.bandwidth),
-        queue: rule.queue.unwrap_or(usual.queue),
+        detour: rule.detour.clone().unwrap_or(default.detour),
+        bandwidth: rule.bandwidth.unwrap_or(default.bandwidth),
+        queue: rule.queue.unwrap_or(default.queue),
     }
 }
 
-fn fits(kind: &Kind, field: &str, value: &Value) -> Result<(), String> {
+fn check_setting(kind: &KindInfo, field: &str, value: &Value) -> Result<(), String> {
     let mut settings = Settings::new();
     settings.insert(field.to_owned(), value.clone());
     kind.template("", "", Machine::default(), &settings)
         .map(drop)
-        .map_err(|unfit| tr!("a {}: {}", kind.name, unfit.told))
+        .map_err(|error| tr!("a {}: {}", kind.name, error.told))
 }
 
 /// Returns an error message if a name is invalid.
-pub(crate) fn wrong_name(name: &str) -> Option<String> {
-    let plain = |c: char| c.is_ascii_alphanumeric() || c == '-' || c == '_';
-    let wrong = name.is_empty() || name.len() > 40 || !name.chars().all(plain);
-    wrong.then(|| tr!("expected up to 40 letters, digits, hyphens and underscores, found \"{}\"", short(name)))
+pub(crate) fn name_error(name: &str) -> Option<String> {
+    let is_allowed = |c: char| c.is_ascii_alphanumeric() || c == '-' || c == '_';
+    let is_invalid = name.is_empty() || name.len() > 40 || !name.chars().all(is_allowed);
+    is_invalid.then(|| tr!("expected up to 40 letters, digits, hyphens and underscores, found \"{}\"", excerpt(name)))
 }
 
-pub(super) fn check_name(field: &str, name: &str, found: &mut Reader) {
-    if let Some(told) = wrong_name(name) {
-        found.wrong_in(field, &told);
+pub(super) fn check_name(field: &str, name: &str, reader: &mut Reader) {
+    if let Some(message) = name_error(name) {
+        reader.report_in(field, &message);
     }
 }
 
-pub(super) fn check_text(field: &str, text: &str, found: &mut Reader) {
-    if text.chars().count() > MAX_TEXT {
-        found.wrong_in(field, &tr!("the text is longer than {MAX_TEXT} characters"));
+pub(super) fn check_text(field: &str, text: &str, reader: &mut Reader) {
+    if text.chars().count() > MAX_TEXT_CHARS {
+        reader.report_in(field, &tr!("the text is longer than {MAX_TEXT_CHARS} characters"));
     }
-    if let Some(c) = text.chars().find(|c| hidden(*c) && !matches!(c, '\n' | '\t')) {
-        found.wrong_in(field, &tr!("the text contains an invisible character, U+{:04X}", c as u32));
+    if let Some(c) = text.chars().find(|c| is_invisible(*c) && !matches!(c, '\n' | '\t')) {
+        reader.report_in(field, &tr!("the text contains an invisible character, U+{:04X}", c as u32));
     }
 }
 
-fn check_number(field: &str, number: Option<f64>, least: f64, most: f64, found: &mut Reader) {
-    if let Some(number) = number.filter(|number| !(least..=most).contains(number)) {
-        found.wrong_in(
+fn check_number(field: &str, number: Option<f64>, min: f64, max: f64, reader: &mut Reader) {
+    if let Some(number) = number.filter(|number| !(min..=max).contains(number)) {
+        reader.report_in(
             field,
-            &tr!("expected a number from {} to {}, found {}", Plain(least), Plain(most), Plain(number)),
+            &tr!("expected a number from {} to {}, found {}", PlainNumber(min), PlainNumber(max), PlainNumber(number)),
         );
     }
 }
 
-fn check_distribution(field: &str, law: Option<&Dist>, found: &mut Reader) {
-    if let Some(Err(told)) = law.map(Dist::check) {
-        found.wrong_in(field, &told);
+fn check_distribution(field: &str, dist: Option<&Dist>, reader: &mut Reader) {
+    if let Some(Err(message)) = dist.map(Dist::check) {
+        reader.report_in(field, &message);
     }
 }
 
 /// Returns the range of a parameter's slider, in the setting's unit. Durations are in seconds.
-pub fn dial_range(dial: &Dial, kind: &FieldKind) -> Option<(f64, f64)> {
+pub fn parameter_range(parameter: &Parameter, kind: &FieldKind) -> Option<(f64, f64)> {
     let (min, max) = kind.range()?;
-    Some((dial.min.unwrap_or(min).max(min), dial.max.unwrap_or(max).min(max)))
+    Some((parameter.min.unwrap_or(min).max(min), parameter.max.unwrap_or(max).min(max)))
 }

@@ -10,73 +10,83 @@ use std::cmp::Reverse;
 
 use gif::{DisposalMethod, Encoder, EncodingError, Frame, Repeat};
 
+#[doc(hidden)]
+pub use crate::compat::scene_gif::*;
+
 /// The number of palette colors. The remaining index is for transparency.
-const COLOURS: usize = 255;
+const MAX_COLORS: usize = 255;
 /// The base-2 logarithm of the size of the palette's lookup cache.
 const CACHE_BITS: u32 = 12;
 
 /// Sample frames of an animation, which determine its palette and an estimate of its file size.
-pub struct Trial {
+pub struct FrameSamples {
     size: (u16, u16),
-    rate: u32,
+    fps: u32,
     /// The first frame, followed by pairs of consecutive frames.
-    pictures: Vec<Vec<u8>>,
+    frames: Vec<Vec<u8>>,
 }
 
-impl Trial {
-    /// Creates an empty sample for an animation of `size` pixels at `rate` frames per second.
-    pub fn new(size: (u16, u16), rate: u32) -> Trial {
-        Trial { size, rate, pictures: Vec::new() }
+impl FrameSamples {
+    /// Creates an empty sample for an animation of `size` pixels at `fps` frames per second.
+    pub fn new(size: (u16, u16), fps: u32) -> FrameSamples {
+        FrameSamples { size, fps, frames: Vec::new() }
     }
 
     /// Adds a sample frame. Add the animation's first frame first, and then pairs of consecutive frames.
-    pub fn add(&mut self, picture: Vec<u8>) {
-        self.pictures.push(picture);
+    pub fn add(&mut self, pixels: Vec<u8>) {
+        self.frames.push(pixels);
     }
 
     /// Returns an encoder and the estimated size in bytes of an animation with this many frames.
     ///
     /// # Errors
     /// Propagates encoder errors, which do not occur when writing to memory.
-    pub fn begin(self, frames: u32) -> Result<(Gif, usize), EncodingError> {
-        let palette = Palette::of(&self.pictures);
-        let mut trial = Gif::new(self.size, self.rate, palette.clone())?;
+    pub fn begin(self, frame_count: u32) -> Result<(GifEncoder, usize), EncodingError> {
+        let palette = Palette::from_frames(&self.frames);
+        let mut probe = GifEncoder::new(self.size, self.fps, palette.clone())?;
         // The header and the palette.
-        let head = trial.len();
-        let mut grown = Vec::new();
-        for picture in &self.pictures {
-            let before = trial.len();
-            trial.add(picture)?;
-            grown.push(trial.len() - before);
+        let header_len = probe.len();
+        let mut frame_sizes = Vec::new();
+        for pixels in &self.frames {
+            let before = probe.len();
+            probe.add(pixels)?;
+            frame_sizes.push(probe.len() - before);
         }
-        let first = grown.first().copied().unwrap_or_default();
+        let first = frame_sizes.first().copied().unwrap_or_default();
         // The second frame of each pair shows the cost of an incremental frame.
-        let later: Vec<usize> = grown.iter().skip(2).step_by(2).copied().collect();
-        let each = later.iter().sum::<usize>() / later.len().max(1);
-        let about = head + first + each * frames.saturating_sub(1) as usize;
-        Ok((Gif::new(self.size, self.rate, palette)?, about))
+        let delta_sizes: Vec<usize> = frame_sizes.iter().skip(2).step_by(2).copied().collect();
+        let mean_delta = delta_sizes.iter().sum::<usize>() / delta_sizes.len().max(1);
+        let estimate = header_len + first + mean_delta * frame_count.saturating_sub(1) as usize;
+        Ok((GifEncoder::new(self.size, self.fps, palette)?, estimate))
     }
 }
 
 /// An animated GIF that is being encoded.
-pub struct Gif {
+pub struct GifEncoder {
     encoder: Encoder<Vec<u8>>,
     palette: Palette,
     size: (u16, u16),
-    rate: u32,
-    frames: u32,
+    fps: u32,
+    frame_count: u32,
     /// The previous frame as palette indices. Empty before the first frame.
-    before: Vec<u8>,
+    previous: Vec<u8>,
 }
 
-impl Gif {
-    fn new((width, height): (u16, u16), rate: u32, palette: Palette) -> Result<Gif, EncodingError> {
+impl GifEncoder {
+    fn new((width, height): (u16, u16), fps: u32, palette: Palette) -> Result<GifEncoder, EncodingError> {
         // The rest of the table is black.
-        let mut table = palette.colours.concat();
-        table.resize((COLOURS + 1) * 3, 0);
+        let mut table = palette.colors.concat();
+        table.resize((MAX_COLORS + 1) * 3, 0);
         let mut encoder = Encoder::new(Vec::new(), width, height, &table)?;
         encoder.set_repeat(Repeat::Infinite)?;
-        Ok(Gif { encoder, palette, size: (width, height), rate: rate.max(1), frames: 0, before: Vec::new() })
+        Ok(GifEncoder {
+            encoder,
+            palette,
+            size: (width, height),
+            fps: fps.max(1),
+            frame_count: 0,
+            previous: Vec::new(),
+        })
     }
 
     /// Returns the number of bytes written so far.
@@ -93,29 +103,29 @@ impl Gif {
     ///
     /// # Errors
     /// Propagates encoder errors, which do not occur when writing to memory.
-    pub fn add(&mut self, picture: &[u8]) -> Result<(), EncodingError> {
-        let now = self.palette.places(picture);
+    pub fn add(&mut self, pixels: &[u8]) -> Result<(), EncodingError> {
+        let current = self.palette.quantize(pixels);
         let width = usize::from(self.size.0);
-        let (left, top, right, foot) = changed(&self.before, &now, width);
-        let buffer: Vec<u8> = (top..foot)
+        let (left, top, right, bottom) = changed_bounds(&self.previous, &current, width);
+        let buffer: Vec<u8> = (top..bottom)
             .flat_map(|row| row * width + left..row * width + right)
-            .map(|at| if self.before.get(at) == Some(&now[at]) { COLOURS as u8 } else { now[at] })
+            .map(|at| if self.previous.get(at) == Some(&current[at]) { MAX_COLORS as u8 } else { current[at] })
             .collect();
         // Delays are in hundredths of a second. Rounding the cumulative time avoids drift.
-        let until = |frame: u32| (frame * 100 + self.rate / 2) / self.rate;
+        let end_time = |frame: u32| (frame * 100 + self.fps / 2) / self.fps;
         // The casts are lossless, because the animation's dimensions fit in 16 bits.
         self.encoder.write_frame(&Frame {
-            delay: (until(self.frames + 1) - until(self.frames)) as u16,
+            delay: (end_time(self.frame_count + 1) - end_time(self.frame_count)) as u16,
             dispose: DisposalMethod::Keep,
-            transparent: Some(COLOURS as u8),
+            transparent: Some(MAX_COLORS as u8),
             left: left as u16,
             top: top as u16,
             width: (right - left) as u16,
-            height: (foot - top) as u16,
+            height: (bottom - top) as u16,
             buffer: Cow::Owned(buffer),
             ..Frame::default()
         })?;
-        (self.frames, self.before) = (self.frames + 1, now);
+        (self.frame_count, self.previous) = (self.frame_count + 1, current);
         Ok(())
     }
 
@@ -129,108 +139,109 @@ impl Gif {
 }
 
 /// Returns the bounding box (left, top, right, bottom) of the changed pixels, or one pixel if none changed.
-fn changed(before: &[u8], now: &[u8], width: usize) -> (usize, usize, usize, usize) {
-    if before.is_empty() {
-        return (0, 0, width, now.len() / width.max(1));
+fn changed_bounds(previous: &[u8], current: &[u8], width: usize) -> (usize, usize, usize, usize) {
+    if previous.is_empty() {
+        return (0, 0, width, current.len() / width.max(1));
     }
-    let (mut left, mut top, mut right, mut foot) = (width, usize::MAX, 0, 0);
-    for (row, (old, new)) in before.chunks_exact(width).zip(now.chunks_exact(width)).enumerate() {
-        let other = |(old, new): (&u8, &u8)| old != new;
-        let Some(first) = old.iter().zip(new).position(other) else { continue };
-        let last = old.iter().zip(new).rposition(other).unwrap_or(first);
+    let (mut left, mut top, mut right, mut bottom) = (width, usize::MAX, 0, 0);
+    for (row, (old, new)) in previous.chunks_exact(width).zip(current.chunks_exact(width)).enumerate() {
+        let differs = |(old, new): (&u8, &u8)| old != new;
+        let Some(first) = old.iter().zip(new).position(differs) else { continue };
+        let last = old.iter().zip(new).rposition(differs).unwrap_or(first);
         (left, right) = (left.min(first), right.max(last + 1));
-        (top, foot) = (top.min(row), row + 1);
+        (top, bottom) = (top.min(row), row + 1);
     }
-    if foot == 0 { (0, 0, 1, 1) } else { (left, top, right, foot) }
+    if bottom == 0 { (0, 0, 1, 1) } else { (left, top, right, bottom) }
 }
 
 /// The colors that all frames share.
 #[derive(Clone)]
 struct Palette {
-    colours: Vec<[u8; 3]>,
+    colors: Vec<[u8; 3]>,
     /// A direct-mapped cache from color to palette index.
-    found: Vec<(u32, u8)>,
+    cache: Vec<(u32, u8)>,
 }
 
 impl Palette {
     /// Picks colors by descending frequency, raising the minimum distance between them until they fit the palette. Flat
     /// areas keep their exact color, and antialiased edges stay visually close.
-    fn of(pictures: &[Vec<u8>]) -> Palette {
-        let mut counted: Vec<(u32, u32)> = Vec::new();
-        for picture in pictures {
-            for colour in picture.chunks_exact(4).map(colour) {
-                match counted.last_mut() {
-                    Some((last, count)) if *last == colour => *count += 1,
-                    _ => counted.push((colour, 1)),
+    fn from_frames(frames: &[Vec<u8>]) -> Palette {
+        let mut counts: Vec<(u32, u32)> = Vec::new();
+        for pixels in frames {
+            for color in pixels.chunks_exact(4).map(pack_rgb) {
+                match counts.last_mut() {
+                    Some((last, count)) if *last == color => *count += 1,
+                    _ => counts.push((color, 1)),
                 }
             }
-            counted.sort_unstable();
-            counted.dedup_by(|next, kept| {
-                let same = next.0 == kept.0;
-                kept.1 += if same { next.1 } else { 0 };
+            counts.sort_unstable();
+            counts.dedup_by(|next, previous| {
+                let same = next.0 == previous.0;
+                previous.1 += if same { next.1 } else { 0 };
                 same
             });
         }
-        counted.sort_unstable_by_key(|(colour, count)| (Reverse(*count), *colour));
-        let mut apart = 0;
-        let colours = loop {
-            match chosen(&counted, apart * apart * 3) {
-                Some(colours) => break colours,
-                None => apart += 1 + apart / 4,
+        counts.sort_unstable_by_key(|(color, count)| (Reverse(*count), *color));
+        let mut min_distance = 0;
+        let colors = loop {
+            match pick_colors(&counts, min_distance * min_distance * 3) {
+                Some(colors) => break colors,
+                None => min_distance += 1 + min_distance / 4,
             }
         };
-        Palette { colours, found: vec![(u32::MAX, 0); 1 << CACHE_BITS] }
+        Palette { colors, cache: vec![(u32::MAX, 0); 1 << CACHE_BITS] }
     }
 
-    fn places(&mut self, picture: &[u8]) -> Vec<u8> {
+    fn quantize(&mut self, pixels: &[u8]) -> Vec<u8> {
         let mut last = (u32::MAX, 0);
-        let place = |pixel: &[u8]| {
-            let colour = colour(pixel);
-            if colour != last.0 {
-                last = (colour, self.place(colour));
+        let lookup = |pixel: &[u8]| {
+            let color = pack_rgb(pixel);
+            if color != last.0 {
+                last = (color, self.nearest_index(color));
             }
             last.1
         };
-        picture.chunks_exact(4).map(place).collect()
+        pixels.chunks_exact(4).map(lookup).collect()
     }
 
     /// Returns the index of the nearest palette color.
-    fn place(&mut self, colour: u32) -> u8 {
-        let slot = (colour.wrapping_mul(0x9e37_79b1) >> (32 - CACHE_BITS)) as usize;
-        if self.found[slot].0 != colour {
-            let near = self.colours.iter().enumerate().min_by_key(|(_, other)| distance(**other, parts(colour)));
-            self.found[slot] = (colour, near.map_or(0, |(place, _)| place as u8));
+    fn nearest_index(&mut self, color: u32) -> u8 {
+        let slot = (color.wrapping_mul(0x9e37_79b1) >> (32 - CACHE_BITS)) as usize;
+        if self.cache[slot].0 != color {
+            let nearest =
+                self.colors.iter().enumerate().min_by_key(|(_, other)| squared_distance(**other, unpack_rgb(color)));
+            self.cache[slot] = (color, nearest.map_or(0, |(index, _)| index as u8));
         }
-        self.found[slot].1
+        self.cache[slot].1
     }
 }
 
-/// Greedily picks colors whose squared distance from all earlier picks exceeds `apart`. Returns `None` if too many.
-fn chosen(counted: &[(u32, u32)], apart: u32) -> Option<Vec<[u8; 3]>> {
-    let mut chosen: Vec<[u8; 3]> = Vec::new();
-    for (colour, _) in counted {
-        let colour = parts(*colour);
-        if chosen.iter().all(|other| distance(*other, colour) > apart) {
-            if chosen.len() == COLOURS {
+/// Greedily picks colors whose squared distance from all earlier picks exceeds `min_distance`. Returns `None` if too many.
+fn pick_colors(counts: &[(u32, u32)], min_distance: u32) -> Option<Vec<[u8; 3]>> {
+    let mut colors: Vec<[u8; 3]> = Vec::new();
+    for (color, _) in counts {
+        let color = unpack_rgb(*color);
+        if colors.iter().all(|other| squared_distance(*other, color) > min_distance) {
+            if colors.len() == MAX_COLORS {
                 return None;
             }
-            chosen.push(colour);
+            colors.push(color);
         }
     }
-    Some(chosen)
+    Some(colors)
 }
 
-fn colour(pixel: &[u8]) -> u32 {
+fn pack_rgb(pixel: &[u8]) -> u32 {
     u32::from_be_bytes([0, pixel[0], pixel[1], pixel[2]])
 }
 
-fn parts(colour: u32) -> [u8; 3] {
-    let [_, red, green, blue] = colour.to_be_bytes();
+fn unpack_rgb(color: u32) -> [u8; 3] {
+    let [_, red, green, blue] = color.to_be_bytes();
     [red, green, blue]
 }
 
-fn distance(a: [u8; 3], b: [u8; 3]) -> u32 {
-    (0..3).map(|part| u32::from(a[part].abs_diff(b[part])).pow(2)).sum()
+fn squared_distance(a: [u8; 3], b: [u8; 3]) -> u32 {
+    (0..3).map(|channel| u32::from(a[channel].abs_diff(b[channel])).pow(2)).sum()
 }
 
 #[cfg(test)]
@@ -238,55 +249,56 @@ mod tests {
     use super::*;
 
     /// Returns frames of a square that moves right over a multicolored background.
-    fn pictures(count: usize) -> Vec<Vec<u8>> {
+    fn test_frames(count: usize) -> Vec<Vec<u8>> {
         let pixel = |x: usize, y: usize, at: usize| match (x / 4, y / 4) {
-            (across, 2) if across == at => [200, 30, 30, 255],
+            (column, 2) if column == at => [200, 30, 30, 255],
             _ => [(x * 8) as u8, (y * 8) as u8, 90, 255],
         };
-        (0..count).map(|at| (0..24 * 32).flat_map(|place| pixel(place % 32, place / 32, at)).collect()).collect()
+        (0..count).map(|at| (0..24 * 32).flat_map(|index| pixel(index % 32, index / 32, at)).collect()).collect()
     }
 
     #[test]
     fn animation_round_trips_frame_by_frame() {
-        let pictures = pictures(7);
-        let mut trial = Trial::new((32, 24), 30);
-        [0, 2, 3, 5, 6].iter().for_each(|at| trial.add(pictures[*at].clone()));
-        let (mut gif, about) = trial.begin(7).expect("writing to memory cannot fail");
-        pictures.iter().for_each(|picture| gif.add(picture).expect("writing to memory cannot fail"));
+        let frames = test_frames(7);
+        let mut samples = FrameSamples::new((32, 24), 30);
+        [0, 2, 3, 5, 6].iter().for_each(|at| samples.add(frames[*at].clone()));
+        let (mut gif, estimate) = samples.begin(7).expect("writing to memory cannot fail");
+        frames.iter().for_each(|pixels| gif.add(pixels).expect("writing to memory cannot fail"));
         let bytes = gif.finish().expect("writing to memory cannot fail");
-        assert!(about.abs_diff(bytes.len()) < bytes.len() / 10, "estimated {about}, actual {}", bytes.len());
+        assert!(estimate.abs_diff(bytes.len()) < bytes.len() / 10, "estimated {estimate}, actual {}", bytes.len());
 
         let mut options = gif::DecodeOptions::new();
         options.set_color_output(gif::ColorOutput::RGBA);
         let mut decoder = options.read_info(&bytes[..]).expect("the header is valid");
         assert_eq!((decoder.width(), decoder.height()), (32, 24));
-        let mut shown = vec![0; 32 * 24 * 4];
-        let (mut seen, mut lasted) = (0, 0);
+        let mut screen = vec![0; 32 * 24 * 4];
+        let (mut frame_count, mut duration) = (0, 0);
         while let Some(frame) = decoder.read_next_frame().expect("the frame is complete") {
-            for (place, pixel) in frame.buffer.chunks_exact(4).enumerate().filter(|(_, pixel)| pixel[3] > 0) {
-                let (x, y) = (place % usize::from(frame.width), place / usize::from(frame.width));
+            for (index, pixel) in frame.buffer.chunks_exact(4).enumerate().filter(|(_, pixel)| pixel[3] > 0) {
+                let (x, y) = (index % usize::from(frame.width), index / usize::from(frame.width));
                 let at = ((y + usize::from(frame.top)) * 32 + x + usize::from(frame.left)) * 4;
-                shown[at..at + 4].copy_from_slice(pixel);
+                screen[at..at + 4].copy_from_slice(pixel);
             }
-            let off = shown.iter().zip(&pictures[seen]).map(|(shown, drawn)| shown.abs_diff(*drawn)).max();
-            assert!(off <= Some(12), "frame {seen} is off by {off:?}");
-            (seen, lasted) = (seen + 1, lasted + u32::from(frame.delay));
+            let error =
+                screen.iter().zip(&frames[frame_count]).map(|(screen, expected)| screen.abs_diff(*expected)).max();
+            assert!(error <= Some(12), "frame {frame_count} is off by {error:?}");
+            (frame_count, duration) = (frame_count + 1, duration + u32::from(frame.delay));
         }
-        assert_eq!((seen, lasted), (7, 23), "seven thirtieths of a second, in hundredths");
+        assert_eq!((frame_count, duration), (7, 23), "seven thirtieths of a second, in hundredths");
     }
 
     #[test]
     fn unchanged_frame_is_encoded_as_one_pixel() {
-        let one = pictures(1);
-        assert_eq!(changed(&[], &[0; 12], 4), (0, 0, 4, 3));
-        assert_eq!(changed(&[1, 1, 1, 1], &[1, 1, 1, 1], 2), (0, 0, 1, 1));
-        assert_eq!(changed(&[1, 1, 1, 1], &[1, 1, 1, 2], 2), (1, 1, 2, 2));
-        let mut trial = Trial::new((32, 24), 10);
-        trial.add(one[0].clone());
-        let (mut gif, _) = trial.begin(2).expect("writing to memory cannot fail");
-        gif.add(&one[0]).expect("writing to memory cannot fail");
+        let frames = test_frames(1);
+        assert_eq!(changed_bounds(&[], &[0; 12], 4), (0, 0, 4, 3));
+        assert_eq!(changed_bounds(&[1, 1, 1, 1], &[1, 1, 1, 1], 2), (0, 0, 1, 1));
+        assert_eq!(changed_bounds(&[1, 1, 1, 1], &[1, 1, 1, 2], 2), (1, 1, 2, 2));
+        let mut samples = FrameSamples::new((32, 24), 10);
+        samples.add(frames[0].clone());
+        let (mut gif, _) = samples.begin(2).expect("writing to memory cannot fail");
+        gif.add(&frames[0]).expect("writing to memory cannot fail");
         let before = gif.len();
-        gif.add(&one[0]).expect("writing to memory cannot fail");
+        gif.add(&frames[0]).expect("writing to memory cannot fail");
         assert!(gif.len() - before < 40);
     }
 }

@@ -2,16 +2,16 @@
 
 use crate::model::{Family, Glyph, kind};
 
-use super::list::{Layer, Pen, Point, length};
-use super::theme::Ink;
+use super::display_list::{Layer, Pen, Point, length};
+use super::theme::ColorRole;
 
 /// Returns the glyph and color family of a component kind. An unknown kind is drawn as a worker.
-pub fn sign(name: &str) -> (Glyph, Family) {
+pub fn glyph_for_kind(name: &str) -> (Glyph, Family) {
     kind(name).map_or((Glyph::Worker, Family::Work), |kind| (kind.glyph, kind.family))
 }
 
 /// Half the width and half the height of a glyph, in world units.
-pub const fn extent(glyph: Glyph) -> (f32, f32) {
+pub const fn half_size(glyph: Glyph) -> (f32, f32) {
     if matches!(glyph, Glyph::Client) { (16.0, 16.0) } else { (26.0, 26.0) }
 }
 
@@ -21,29 +21,37 @@ pub const fn radius(glyph: Glyph) -> f32 {
 }
 
 /// Returns the glyph scale for a zoom level. Over the full range, glyphs scale less than the distances between them.
-pub fn scale(zoom: f32) -> f32 {
+pub fn scale_for_zoom(zoom: f32) -> f32 {
     if zoom < 0.5 { (zoom * 1.2).max(0.07) } else { (0.2 + 0.8 * zoom).min(1.7) }
 }
 
 /// Returns the distance from a glyph's center to its outline along the unit vector `(dx, dy)`.
-pub fn edge(glyph: Glyph, dx: f32, dy: f32) -> f32 {
-    let (w, h) = extent(glyph);
+pub fn edge_distance(glyph: Glyph, dx: f32, dy: f32) -> f32 {
+    let (w, h) = half_size(glyph);
     // Rounded corners are nearer than square ones.
     if glyph == Glyph::Client { (w / dx.abs().max(dy.abs()).max(1e-6)).min(length(w, h) - 2.5) } else { w }
 }
 
-/// Draws a glyph's body, grown by `grow` pixels on every side.
-pub fn draw(layer: &mut Layer, glyph: Glyph, at: Point, scale: f32, grow: f32, fill: Option<Ink>, pen: Option<Pen>) {
-    let half = extent(glyph).0 * scale + grow;
+/// Draws a glyph's body, grown by `outset` pixels on every side.
+pub fn draw(
+    layer: &mut Layer,
+    glyph: Glyph,
+    at: Point,
+    scale: f32,
+    outset: f32,
+    fill: Option<ColorRole>,
+    pen: Option<Pen>,
+) {
+    let half = half_size(glyph).0 * scale + outset;
     if glyph == Glyph::Client {
-        layer.rect(at.towards(-1.0, -1.0, half), (half * 2.0, half * 2.0), 7.0 * scale + grow, fill, pen);
+        layer.rect(at.offset(-1.0, -1.0, half), (half * 2.0, half * 2.0), 7.0 * scale + outset, fill, pen);
     } else {
         layer.circle(at, half, fill, pen);
     }
 }
 
 /// Draws a five-pointed star.
-pub fn star(layer: &mut Layer, at: Point, radius: f32) {
+pub fn draw_star(layer: &mut Layer, at: Point, radius: f32) {
     // Corners of a pentagon and of the one inside it, from twelve o'clock, clockwise.
     const CORNERS: [(f32, f32); 10] = [
         (0.0, -1.0),
@@ -58,5 +66,5 @@ pub fn star(layer: &mut Layer, at: Point, radius: f32) {
         (-0.224_514, -0.309_017),
     ];
     let points = CORNERS.iter().map(|(x, y)| Point::new(at.x + x * radius, at.y + y * radius));
-    layer.polygon(points, Some(Ink::Star), Some(Pen::new(Ink::StarEdge, 1.25)));
+    layer.polygon(points, Some(ColorRole::Star), Some(Pen::new(ColorRole::StarEdge, 1.25)));
 }

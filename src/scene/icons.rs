@@ -2,7 +2,7 @@
 
 use crate::model::Glyph;
 
-use super::list::{Layer, Pen, Point};
+use super::display_list::{Layer, Pen, Point};
 
 /// Open lines on a grid of 240 × 240.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -12,7 +12,7 @@ include!(concat!(env!("OUT_DIR"), "/icons.rs"));
 
 impl Icon {
     /// Returns the icon of a component kind, or else a generic one for its glyph.
-    pub fn of(kind: &str, glyph: Glyph) -> Icon {
+    pub fn for_kind(kind: &str, glyph: Glyph) -> Icon {
         match (kind, glyph) {
             ("general", _) => Icon::Swords,
             ("buyer" | "player" | "investigator" | "operator", _) => Icon::User,
@@ -57,13 +57,13 @@ impl Icon {
     pub fn draw(self, layer: &mut Layer, center: Point, side: f32, pen: Pen) {
         let offset = |coordinate: u8| (f32::from(coordinate) - 120.0) / 240.0;
         for line in self.0 {
-            layer.polyline(line.iter().map(|(x, y)| center.towards(offset(*x), offset(*y), side)), pen);
+            layer.polyline(line.iter().map(|(x, y)| center.offset(offset(*x), offset(*y), side)), pen);
         }
     }
 
     /// Returns the data of an SVG path.
     #[cfg(target_arch = "wasm32")]
-    pub fn path(self) -> String {
+    pub fn svg_path(self) -> String {
         let point = |(index, (x, y)): (usize, &(u8, u8))| tr!("{}{x} {y}", if index == 0 { 'M' } else { 'L' });
         self.0.iter().flat_map(|line| line.iter().enumerate().map(point)).collect()
     }

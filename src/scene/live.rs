@@ -2,23 +2,23 @@
 
 use crate::model::Node;
 use crate::model::names::Vocabulary;
-use crate::model::state::{Badge, duration};
+use crate::model::state::{Badge, format_duration};
 use crate::scenario::profile_between;
-use crate::sim::{Micros, NodeId, RecordId, Status, clock};
+use crate::sim::{Micros, NodeId, RecordId, Status, format_time};
 
-use super::flights::{again, blame, label_messages, lost, progress};
-use super::flows::Traffic;
+use super::display_list::{Anchor, Dash, DisplayList, Item, Layer, Pen, Point, StatusLine, Target, Text};
+use super::flows::TrafficMatrix;
 use super::glyph;
-use super::ground::{SLOW, stroke, value};
-use super::labels::{LEADING, SECOND, shorten, text_width};
-use super::list::{Anchor, Caption, Dash, DisplayList, Item, Layer, Pen, Point, Target, Text};
-use super::note::{NOTE_ABOVE, note};
-use super::path::{Spot, Stage};
-use super::placer::Placer;
-use super::theme::Ink;
+use super::ground::{MIN_SLOWDOWN, stroke_path, visible_badge};
+use super::labels::{LINE_HEIGHT, STATUS_SIZE, shorten, text_width};
+use super::messages::{draw_losses, draw_retransmissions, label_messages, progress, receiver_drop_label};
+use super::path::{Scene, Sprite};
+use super::placer::TextPlacer;
+use super::theme::ColorRole;
+use super::tooltip::{TOOLTIP_GAP, note};
 
 /// The distance from a name's baseline to that of its status line.
-pub(super) const SECOND_BELOW: f32 = LEADING;
+pub(super) const STATUS_OFFSET: f32 = LINE_HEIGHT;
 /// Shorter timers would only flicker.
 const MIN_TIMER: Micros = Micros::ms(50);
 /// The height of a column of queue squares.
@@ -28,100 +28,107 @@ const MAX_SQUARES: usize = 40;
 const NOTICEABLE_WAIT: Micros = Micros::ms(500);
 const MAX_BADGES: usize = 24;
 /// How much a status line may exceed its available width, over both ends together.
-const SPILL: f32 = 22.0;
+const STATUS_OVERFLOW: f32 = 22.0;
 
-pub(super) fn build(stage: &Stage, traffic: Option<&Traffic>, list: &mut DisplayList) {
-    if let Some(crowds) = &stage.crowds {
-        super::crowds::signs(stage, crowds, traffic, &mut list.live);
+pub(super) fn build(scene: &Scene, traffic: Option<&TrafficMatrix>, list: &mut DisplayList) {
+    if let Some(groups) = &scene.collapsed {
+        super::collapsed::draw_status(scene, groups, traffic, &mut list.live);
         return;
     }
-    let mut free = list.free.clone();
-    if stage.detailed {
-        for (id, node) in stage.world.nodes() {
-            let Some(spot) = stage.spot(id) else { continue };
-            if stage.in_sight(spot.at, 60.0) {
-                node_state(stage, &mut list.live, spot, node, stage.badges.get(&id));
+    let mut placer = list.placer.clone();
+    if scene.detailed {
+        for (id, node) in scene.world.nodes() {
+            let Some(sprite) = scene.sprite(id) else { continue };
+            if scene.is_visible(sprite.at, 60.0) {
+                draw_node_state(scene, &mut list.live, sprite, node, scene.badges.get(&id));
                 if matches!(node.status, Status::Up | Status::Paused) && node.waiting() > 0 {
-                    let named_left =
-                        list.captions.iter().any(|caption| caption.node == id && caption.anchor == Anchor::End);
-                    queue(stage, &mut list.live, spot, node, if named_left { 1.0 } else { -1.0 });
+                    let is_name_on_left = list
+                        .status_lines
+                        .iter()
+                        .any(|status_line| status_line.node == id && status_line.anchor == Anchor::End);
+                    draw_queue(scene, &mut list.live, sprite, node, if is_name_on_left { 1.0 } else { -1.0 });
                 }
             }
         }
     }
-    let captions = std::mem::take(&mut list.captions);
-    for caption in captions.iter().filter(|caption| caption.width > 0.0) {
-        if let Some(node) = stage.world.node(caption.node) {
-            second_line(stage, &mut free, &mut list.live, caption, node);
+    let status_lines = std::mem::take(&mut list.status_lines);
+    for status_line in status_lines.iter().filter(|status_line| status_line.width > 0.0) {
+        if let Some(node) = scene.world.node(status_line.node) {
+            draw_status_line(scene, &mut placer, &mut list.live, status_line, node);
         }
     }
-    list.captions = captions;
-    super::design::selected_arrow(stage, &mut list.live);
-    super::design::bottleneck(stage, &mut free, &mut list.live);
-    for (id, badge) in stage.badges.iter().filter(|_| stage.detailed) {
-        if let Some((spot, waited)) = stage.spot(*id).zip(badge.waiting.filter(|waited| *waited >= NOTICEABLE_WAIT)) {
-            let label =
-                Text::label(spot.at, tr!("waiting {}", duration(Micros(waited.0 / 100_000 * 100_000))), Ink::WarnText);
-            free.place_near(&mut list.live, stage.around(spot) + 1.0, &label);
+    list.status_lines = status_lines;
+    super::architecture::draw_selected_arrow(scene, &mut list.live);
+    super::architecture::draw_bottleneck(scene, &mut placer, &mut list.live);
+    for (id, badge) in scene.badges.iter().filter(|_| scene.detailed) {
+        if let Some((sprite, waited)) = scene.sprite(*id).zip(badge.waiting.filter(|waited| *waited >= NOTICEABLE_WAIT))
+        {
+            let label = Text::label(
+                sprite.at,
+                tr!("waiting {}", format_duration(Micros(waited.0 / 100_000 * 100_000))),
+                ColorRole::WarnText,
+            );
+            placer.place_near(&mut list.live, scene.radius(sprite) + 1.0, &label);
         }
     }
-    if !stage.view.led.is_empty() {
-        led(stage, &mut list.live);
+    if !scene.view.led.is_empty() {
+        draw_causal_chain(scene, &mut list.live);
     }
-    if !stage.view.recent.is_empty() {
-        badges(stage, &mut free, &mut list.live);
-        lost(stage, &mut free, list);
+    if !scene.view.recent.is_empty() {
+        draw_drop_badges(scene, &mut placer, &mut list.live);
+        draw_losses(scene, &mut placer, list);
     }
-    label_messages(stage, &mut free, list);
-    if let Some((from, to)) = stage.view.divider {
-        list.over.line(from, to, Pen::new(Ink::Warn, 2.5).dash(Dash::Dashed));
+    label_messages(scene, &mut placer, list);
+    if let Some((from, to)) = scene.view.divider {
+        list.over.line(from, to, Pen::new(ColorRole::Warn, 2.5).dash(Dash::Dashed));
     }
-    if !stage.view.again.is_empty() {
-        again(stage, list);
+    if !scene.view.again.is_empty() {
+        draw_retransmissions(scene, list);
     }
-    if !stage.view.also.is_empty() || stage.view.lasso.is_some() {
-        chosen(stage, list);
+    if !scene.view.also.is_empty() || scene.view.lasso.is_some() {
+        draw_multi_selection(scene, list);
     }
-    for lit in &stage.view.lit {
-        ring(stage, list, Target::Node(*lit), Pen::new(Ink::Focus, 3.0));
+    for id in &scene.view.lit {
+        draw_highlight(scene, list, Target::Node(*id), Pen::new(ColorRole::Focus, 3.0));
     }
-    for (target, pen) in
-        [(stage.view.hovered, Pen::new(Ink::Focus, 1.5).alpha(170)), (stage.view.selected, Pen::new(Ink::Focus, 2.0))]
-    {
+    for (target, pen) in [
+        (scene.view.hovered, Pen::new(ColorRole::Focus, 1.5).alpha(170)),
+        (scene.view.selected, Pen::new(ColorRole::Focus, 2.0)),
+    ] {
         if let Some(target) = target {
-            ring(stage, list, target, pen);
+            draw_highlight(scene, list, target, pen);
         }
     }
-    if stage.view.wire.is_some() {
-        wire(stage, &mut list.live);
+    if scene.view.wire.is_some() {
+        draw_dragged_link(scene, &mut list.live);
     }
-    if let Some(target) = stage.view.hovered.or(stage.view.selected).filter(|_| !stage.view.designing) {
-        tooltip(stage, list, target);
+    if let Some(target) = scene.view.hovered.or(scene.view.selected).filter(|_| !scene.view.designing) {
+        draw_target_tooltip(scene, list, target);
     }
 }
 
-fn node_state(stage: &Stage, layer: &mut Layer, spot: &Spot, node: &Node, badge: Option<&Badge>) {
-    if let Some(badge) = value(stage, spot, badge) {
-        let half = stage.half(spot).0;
-        let fitting = 1.62 * half / text_width(&badge.value, 1.08).max(1.0);
-        let size = (half * 0.46).min(fitting).max(8.0);
-        let ink = if badge.solid { Ink::Paper } else { Ink::Text };
+fn draw_node_state(scene: &Scene, layer: &mut Layer, sprite: &Sprite, node: &Node, badge: Option<&Badge>) {
+    if let Some(badge) = visible_badge(scene, sprite, badge) {
+        let half = scene.half_size(sprite).0;
+        let fitted_size = 1.62 * half / text_width(&badge.value, 1.08).max(1.0);
+        let size = (half * 0.46).min(fitted_size).max(8.0);
+        let color = if badge.solid { ColorRole::Paper } else { ColorRole::Text };
         let text = Text::label(
-            spot.at.towards(0.0, 0.27, half).towards(0.0, 0.36, size),
+            sprite.at.offset(0.0, 0.27, half).offset(0.0, 0.36, size),
             shorten(&badge.value, size, 1.8 * half),
-            ink,
+            color,
         );
         layer.texts.push(Text { size: (size * 2.0).floor() / 2.0, weight: 600, halo: false, ..text });
     }
-    let now = stage.world.now();
-    let around = stage.around(spot) + 5.0 * stage.scale;
-    let arc = |layer: &mut Layer, turn: f32, ink: Ink| {
-        layer.items.push(Item::Arc { at: spot.at, radius: around, turn, pen: Pen::new(ink, 2.0) });
+    let now = scene.world.now();
+    let arc_radius = scene.radius(sprite) + 5.0 * scene.scale;
+    let arc = |layer: &mut Layer, turn: f32, color: ColorRole| {
+        layer.items.push(Item::Arc { at: sprite.at, radius: arc_radius, turn, pen: Pen::new(color, 2.0) });
     };
     match node.status {
         Status::Starting if node.machine.startup > Micros::ZERO => {
             let turn = progress(now, node.since, node.since + node.machine.startup);
-            arc(layer, turn, Ink::Muted);
+            arc(layer, turn, ColorRole::Muted);
         }
         Status::Up | Status::Paused => {
             let name = badge.map_or("", |badge| badge.timer);
@@ -134,37 +141,37 @@ fn node_state(stage: &Stage, layer: &mut Layer, spot: &Spot, node: &Node, badge:
                 arc(
                     layer,
                     1.0 - progress(now, timer.set, timer.due),
-                    badge.and_then(|badge| badge.hue).map_or(Ink::Family(spot.family), Ink::of),
+                    badge.and_then(|badge| badge.hue).map_or(ColorRole::Family(sprite.family), ColorRole::from_hue),
                 );
             }
         }
         Status::Starting | Status::Crashed => {}
     }
-    if !node.clock.is_right(now) || node.disk != Default::default() {
-        fault_icons(stage, layer, spot, node);
+    if !node.clock.is_accurate(now) || node.disk != Default::default() {
+        draw_fault_icons(scene, layer, sprite, node);
     }
     if node.status == Status::Up && !badge.is_some_and(|badge| badge.no_star) && node.look().star {
-        let (_, h) = stage.half(spot);
-        glyph::star(layer, Point::new(spot.at.x, spot.at.y - h - 3.0 * stage.scale), 10.0 * stage.scale);
+        let (_, h) = scene.half_size(sprite);
+        glyph::draw_star(layer, Point::new(sprite.at.x, sprite.at.y - h - 3.0 * scene.scale), 10.0 * scene.scale);
     }
 }
 
 /// Draws icons at a node's top left for faults that the system cannot observe: a wrong clock, and a disk that is full
 /// or stuck (filled) or otherwise faulty (hollow).
-fn fault_icons(stage: &Stage, layer: &mut Layer, spot: &Spot, node: &Node) {
-    let scale = stage.scale;
-    let out = stage.around(spot) * 0.72 + 4.0 * scale;
-    let mut at = Point::new(spot.at.x - out, spot.at.y - out);
-    let pen = Pen::new(Ink::Warn, 1.5);
+fn draw_fault_icons(scene: &Scene, layer: &mut Layer, sprite: &Sprite, node: &Node) {
+    let scale = scene.scale;
+    let offset = scene.radius(sprite) * 0.72 + 4.0 * scale;
+    let mut at = Point::new(sprite.at.x - offset, sprite.at.y - offset);
+    let pen = Pen::new(ColorRole::Warn, 1.5);
     let radius = 5.5 * scale.max(0.7);
-    if !node.clock.is_right(stage.world.now()) {
-        layer.circle(at, radius, Some(Ink::Paper), Some(pen));
+    if !node.clock.is_accurate(scene.world.now()) {
+        layer.circle(at, radius, Some(ColorRole::Paper), Some(pen));
         layer.line(at, Point::new(at.x, at.y - radius * 0.7), pen);
         layer.line(at, Point::new(at.x + radius * 0.55, at.y + radius * 0.2), pen);
         at = Point::new(at.x - radius * 2.6, at.y);
     }
     if node.disk != Default::default() {
-        let fill = if node.disk.full || node.disk.stuck { Ink::Warn } else { Ink::Paper };
+        let fill = if node.disk.full || node.disk.stuck { ColorRole::Warn } else { ColorRole::Paper };
         let corner = Point::new(at.x - radius * 0.8, at.y - radius);
         layer.rect(corner, (radius * 1.6, radius * 2.0), radius * 0.6, Some(fill), Some(pen));
     }
@@ -172,93 +179,100 @@ fn fault_icons(stage: &Stage, layer: &mut Layer, spot: &Spot, node: &Node) {
 
 /// Draws a square per waiting message to the left (`side` −1) or right (1) of a node, in the warning color if the queue
 /// is full.
-fn queue(stage: &Stage, layer: &mut Layer, spot: &Spot, node: &Node, side: f32) {
+fn draw_queue(scene: &Scene, layer: &mut Layer, sprite: &Sprite, node: &Node, side: f32) {
     let waiting = node.waiting();
-    let ink = if waiting >= node.machine.inbox as usize { Ink::Warn } else { Ink::Family(spot.family) };
-    let (pitch, rows) = (7.0 * stage.scale.min(1.1), waiting.min(QUEUE_ROWS));
-    let near = spot.at.x + side * (stage.around(spot) + 1.0) - pitch * 0.4;
+    let color = if waiting >= node.machine.inbox as usize { ColorRole::Warn } else { ColorRole::Family(sprite.family) };
+    let (pitch, rows) = (7.0 * scene.scale.min(1.1), waiting.min(QUEUE_ROWS));
+    let start_x = sprite.at.x + side * (scene.radius(sprite) + 1.0) - pitch * 0.4;
     for index in 0..waiting.min(MAX_SQUARES) {
         let (column, row) = ((index / QUEUE_ROWS + 1) as f32, (index % QUEUE_ROWS) as f32 - rows as f32 * 0.5);
-        let at = Point::new(near + side * column * pitch, spot.at.y + row * pitch);
-        layer.rect(at, (pitch * 0.8, pitch * 0.8), 1.0, Some(ink), None);
+        let at = Point::new(start_x + side * column * pitch, sprite.at.y + row * pitch);
+        layer.rect(at, (pitch * 0.8, pitch * 0.8), 1.0, Some(color), None);
     }
 }
 
-fn second_line(stage: &Stage, free: &mut Placer, layer: &mut Layer, caption: &Caption, node: &Node) {
-    let now = stage.world.now();
-    let (long, short, ink) = match node.status {
-        Status::Crashed => (tr!("crashed {} ago", ago(now.since(node.since))), "crashed".to_owned(), Ink::WarnText),
-        Status::Paused => ("paused".to_owned(), String::new(), Ink::WarnText),
-        Status::Starting => ("starting".to_owned(), String::new(), Ink::Muted),
-        Status::Up if node.links.is_empty() => ("not connected".to_owned(), String::new(), Ink::Muted),
-        Status::Up => running(stage, node, stage.badges.get(&caption.node)),
+fn draw_status_line(scene: &Scene, placer: &mut TextPlacer, layer: &mut Layer, status_line: &StatusLine, node: &Node) {
+    let now = scene.world.now();
+    let (long, short, color) = match node.status {
+        Status::Crashed => (
+            tr!("crashed {} ago", format_coarse_duration(now.since(node.since))),
+            "crashed".to_owned(),
+            ColorRole::WarnText,
+        ),
+        Status::Paused => ("paused".to_owned(), String::new(), ColorRole::WarnText),
+        Status::Starting => ("starting".to_owned(), String::new(), ColorRole::Muted),
+        Status::Up if node.links.is_empty() => ("not connected".to_owned(), String::new(), ColorRole::Muted),
+        Status::Up => running_status(scene, node, scene.badges.get(&status_line.node)),
     };
     if long.is_empty() {
         return;
     }
-    for room in [caption.width + SPILL, caption.width] {
-        let fits = short.is_empty() || text_width(&long, SECOND) <= room;
-        let text = shorten(if fits { &long } else { &short }, SECOND, room);
-        if free.place(layer, Text { size: SECOND, anchor: caption.anchor, ..Text::label(caption.at, text, ink) }) {
+    for max_width in [status_line.width + STATUS_OVERFLOW, status_line.width] {
+        let fits = short.is_empty() || text_width(&long, STATUS_SIZE) <= max_width;
+        let text = shorten(if fits { &long } else { &short }, STATUS_SIZE, max_width);
+        if placer.place(
+            layer,
+            Text { size: STATUS_SIZE, anchor: status_line.anchor, ..Text::label(status_line.at, text, color) },
+        ) {
             return;
         }
     }
 }
 
 /// Returns the long form, short form and color of a running node's status line: its role, queue length and slowdown.
-fn running(stage: &Stage, node: &Node, badge: Option<&Badge>) -> (String, String, Ink) {
-    let look = node.look();
+fn running_status(scene: &Scene, node: &Node, badge: Option<&Badge>) -> (String, String, ColorRole) {
+    let appearance = node.look();
     let waiting = node.waiting();
-    let full = waiting >= node.machine.inbox as usize && waiting > 0;
-    let said = match waiting {
+    let is_full = waiting >= node.machine.inbox as usize && waiting > 0;
+    let status = match waiting {
         0 => match badge.and_then(|badge| badge.caption.clone()) {
             Some(caption) => caption,
-            None if node.name.contains(&*look.role) || *look.role == *node.kind => String::new(),
-            None => Vocabulary::Role.standard(&look.role).into_owned(),
+            None if node.name.contains(&*appearance.role) || *appearance.role == *node.kind => String::new(),
+            None => Vocabulary::Role.standard(&appearance.role).into_owned(),
         },
-        _ if full => tr!("queue {waiting} · full"),
+        _ if is_full => tr!("queue {waiting} · full"),
         _ => tr!("queue {waiting}"),
     };
-    if node.slow >= SLOW {
-        let times = tenths(u64::from(node.slow) / 100);
-        let alone = tr!("slow ×{times}");
+    if node.slow >= MIN_SLOWDOWN {
+        let factor = format_tenths(u64::from(node.slow) / 100);
+        let slowdown = tr!("slow ×{factor}");
         return match waiting {
-            0 if said.is_empty() => (alone, String::new(), Ink::WarnText),
-            0 => (tr!("{said} · {alone}"), alone, Ink::WarnText),
+            0 if status.is_empty() => (slowdown, String::new(), ColorRole::WarnText),
+            0 => (tr!("{status} · {slowdown}"), slowdown, ColorRole::WarnText),
             // The short form keeps the queue length, because the outline already shows the slowdown.
-            _ => (tr!("{said} · {alone}"), tr!("queue {waiting} · ×{times}"), Ink::WarnText),
+            _ => (tr!("{status} · {slowdown}"), tr!("queue {waiting} · ×{factor}"), ColorRole::WarnText),
         };
     }
-    if let Some(ails) = ails(stage, node) {
-        let long = if said.is_empty() { ails.to_owned() } else { tr!("{said} · {ails}") };
-        return (long, if full { said } else { ails.to_owned() }, Ink::WarnText);
+    if let Some(fault) = fault_label(scene, node) {
+        let long = if status.is_empty() { fault.to_owned() } else { tr!("{status} · {fault}") };
+        return (long, if is_full { status } else { fault.to_owned() }, ColorRole::WarnText);
     }
-    let unable = !look.ready && !look.role.is_empty();
-    (said, String::new(), if full || unable { Ink::WarnText } else { Ink::Muted })
+    let is_unready = !appearance.ready && !appearance.role.is_empty();
+    (status, String::new(), if is_full || is_unready { ColorRole::WarnText } else { ColorRole::Muted })
 }
 
 /// Returns a short description of a running node's fault, if it has one.
-fn ails(stage: &Stage, node: &Node) -> Option<&'static str> {
+fn fault_label(scene: &Scene, node: &Node) -> Option<&'static str> {
     match () {
-        () if node.lies.as_ref().is_some_and(|lies| lies.spoils) => Some("corrupts data"),
+        () if node.lies.as_ref().is_some_and(|fault| fault.spoils) => Some("corrupts data"),
         () if node.lies.is_some() => Some("gray failure"),
         () if node.disk.full => Some("disk full"),
         () if node.disk.stuck => Some("disk failed"),
         () if node.disk.forgets => Some("fsync ignored"),
-        () if stage.world.has_slow_disk(node) => Some("disk slow"),
+        () if scene.world.has_slow_disk(node) => Some("disk slow"),
         () if node.clock != Default::default() => Some("clock skew"),
         () => None,
     }
 }
 
 /// Formats a number of tenths: `19` is `1.9` and `20` is `2`.
-fn tenths(tenths: u64) -> String {
+fn format_tenths(tenths: u64) -> String {
     if tenths.is_multiple_of(10) { format!("{}", tenths / 10) } else { format!("{}.{}", tenths / 10, tenths % 10) }
 }
 
 /// Formats a duration at low precision.
-fn ago(span: Micros) -> String {
-    let tenth = span.0 / 100_000;
+fn format_coarse_duration(duration: Micros) -> String {
+    let tenth = duration.0 / 100_000;
     match tenth {
         0..600 => format!("{}.{} s", tenth / 10, tenth % 10),
         600..36_000 => tr!("{} min", tenth / 600),
@@ -266,37 +280,37 @@ fn ago(span: Micros) -> String {
     }
 }
 
-fn badges(stage: &Stage, free: &mut Placer, layer: &mut Layer) {
-    let mut shown: Vec<NodeId> = Vec::new();
-    for loss in stage.view.recent.iter().rev().filter(|loss| loss.age < 1.0) {
-        let Some(reason) = blame(loss) else { continue };
+fn draw_drop_badges(scene: &Scene, placer: &mut TextPlacer, layer: &mut Layer) {
+    let mut badged: Vec<NodeId> = Vec::new();
+    for loss in scene.view.recent.iter().rev().filter(|loss| loss.age < 1.0) {
+        let Some(reason) = receiver_drop_label(loss) else { continue };
         let reason = &*reason;
-        let Some(spot) = stage.spot(loss.to) else { continue };
-        if shown.len() >= MAX_BADGES || shown.contains(&loss.to) || !stage.in_sight(spot.at, 0.0) {
+        let Some(sprite) = scene.sprite(loss.to) else { continue };
+        if badged.len() >= MAX_BADGES || badged.contains(&loss.to) || !scene.is_visible(sprite.at, 0.0) {
             continue;
         }
-        shown.push(loss.to);
-        let (w, h) = stage.half(spot);
+        badged.push(loss.to);
+        let (w, h) = scene.half_size(sprite);
         // The width table is for regular weight, and bold text is wider.
         let width = text_width(reason, 10.5) * 1.1 + 12.0;
-        let at = Point::new(spot.at.x + w * 0.5, spot.at.y - h - 15.0);
+        let at = Point::new(sprite.at.x + w * 0.5, sprite.at.y - h - 15.0);
         let corner = Point::new(at.x + width, at.y + 17.0);
-        if !free.is_free(at, corner) {
-            free.place_near(
+        if !placer.is_free(at, corner) {
+            placer.place_near(
                 layer,
-                stage.around(spot),
-                &Text { weight: 600, ..Text::label(spot.at, reason, Ink::WarnText) },
+                scene.radius(sprite),
+                &Text { weight: 600, ..Text::label(sprite.at, reason, ColorRole::WarnText) },
             );
             continue;
         }
-        free.reserve(at, corner);
-        layer.rect(at, (width, 17.0), 8.5, Some(Ink::WarnFill), Some(Pen::new(Ink::Warn, 1.25)));
+        placer.reserve(at, corner);
+        layer.rect(at, (width, 17.0), 8.5, Some(ColorRole::WarnFill), Some(Pen::new(ColorRole::Warn, 1.25)));
         layer.texts.push(Text {
             at: Point::new(at.x + 6.0, at.y + 12.25),
             text: reason.to_owned(),
             size: 10.5,
             weight: 600,
-            ink: Ink::WarnText,
+            ink: ColorRole::WarnText,
             alpha: 255,
             anchor: Anchor::Start,
             halo: false,
@@ -304,20 +318,20 @@ fn badges(stage: &Stage, free: &mut Placer, layer: &mut Layer) {
     }
 }
 
-fn ring(stage: &Stage, list: &mut DisplayList, target: Target, pen: Pen) {
+fn draw_highlight(scene: &Scene, list: &mut DisplayList, target: Target, pen: Pen) {
     match target {
         Target::Node(id) => {
-            if let Some(spot) = stage.spot(id).filter(|_| stage.world.node(id).is_some()) {
-                list.live.circle(spot.at, stage.around(spot) + 9.0 * stage.scale.max(0.4), None, Some(pen));
+            if let Some(sprite) = scene.sprite(id).filter(|_| scene.world.node(id).is_some()) {
+                list.live.circle(sprite.at, scene.radius(sprite) + 9.0 * scene.scale.max(0.4), None, Some(pen));
             }
         }
         Target::Link(a, b) => {
-            if let Some(path) = stage.path(a, b) {
-                stroke(&mut list.live, &path, Pen { width: pen.width + 1.5, ..pen });
+            if let Some(path) = scene.path(a, b) {
+                stroke_path(&mut list.live, &path, Pen { width: pen.width + 1.5, ..pen });
             }
         }
         Target::Flight(record) => {
-            if let Some((at, radius)) = dot(list, record) {
+            if let Some((at, radius)) = find_dot(list, record) {
                 list.live.circle(at, radius + 4.5, None, Some(pen));
             }
         }
@@ -325,80 +339,80 @@ fn ring(stage: &Stage, list: &mut DisplayList, target: Target, pen: Pen) {
 }
 
 /// Draws a ring around each node of a multiple selection, and the selection rectangle.
-fn chosen(stage: &Stage, list: &mut DisplayList) {
-    for id in &stage.view.also {
-        ring(stage, list, Target::Node(*id), Pen::new(Ink::Focus, 2.0));
+fn draw_multi_selection(scene: &Scene, list: &mut DisplayList) {
+    for id in &scene.view.also {
+        draw_highlight(scene, list, Target::Node(*id), Pen::new(ColorRole::Focus, 2.0));
     }
-    if let Some((a, b)) = stage.view.lasso {
+    if let Some((a, b)) = scene.view.lasso {
         let corner = Point::new(a.x.min(b.x), a.y.min(b.y));
         let size = ((a.x - b.x).abs(), (a.y - b.y).abs());
-        list.live.rect(corner, size, 3.0, None, Some(Pen::new(Ink::Focus, 1.25)));
+        list.live.rect(corner, size, 3.0, None, Some(Pen::new(ColorRole::Focus, 1.25)));
     }
 }
 
 /// Highlights the routes of a message's causal chain. Earlier messages are fainter.
-fn led(stage: &Stage, layer: &mut Layer) {
-    for (place, (from, to)) in stage.view.led.iter().enumerate() {
-        if let Some(path) = stage.path(*from, *to) {
-            let alpha = 190u8.saturating_sub(place as u8 * 14);
-            stroke(layer, &path, Pen::new(Ink::Focus, if place == 0 { 3.5 } else { 2.0 }).alpha(alpha));
+fn draw_causal_chain(scene: &Scene, layer: &mut Layer) {
+    for (index, (from, to)) in scene.view.led.iter().enumerate() {
+        if let Some(path) = scene.path(*from, *to) {
+            let alpha = 190u8.saturating_sub(index as u8 * 14);
+            stroke_path(layer, &path, Pen::new(ColorRole::Focus, if index == 0 { 3.5 } else { 2.0 }).alpha(alpha));
         }
     }
 }
 
-fn dot(list: &DisplayList, record: RecordId) -> Option<(Point, f32)> {
+fn find_dot(list: &DisplayList, record: RecordId) -> Option<(Point, f32)> {
     list.dots.iter().find(|dot| dot.record == record).map(|dot| (Point::new(dot.x, dot.y), dot.radius))
 }
 
 /// Draws the link that the user is dragging, up to the pointer.
-fn wire(stage: &Stage, layer: &mut Layer) {
-    let Some(wire) = stage.view.wire else { return };
-    let Some(spot) = stage.spot(wire.from) else { return };
-    let to = Point::new(wire.x, wire.y);
-    let long = spot.at.distance(to);
-    if long < 1.0 {
+fn draw_dragged_link(scene: &Scene, layer: &mut Layer) {
+    let Some(link) = scene.view.wire else { return };
+    let Some(sprite) = scene.sprite(link.from) else { return };
+    let to = Point::new(link.x, link.y);
+    let length = sprite.at.distance(to);
+    if length < 1.0 {
         return;
     }
-    let (dx, dy) = ((to.x - spot.at.x) / long, (to.y - spot.at.y) / long);
-    let out = (glyph::edge(spot.glyph, dx, dy) * stage.scale).min(long);
-    layer.line(spot.at.towards(dx, dy, out), to, Pen::new(Ink::Focus, 2.0).dash(Dash::Dashed));
-    layer.circle(to, 4.0, Some(Ink::Focus), None);
+    let (dx, dy) = ((to.x - sprite.at.x) / length, (to.y - sprite.at.y) / length);
+    let offset = (glyph::edge_distance(sprite.glyph, dx, dy) * scene.scale).min(length);
+    layer.line(sprite.at.offset(dx, dy, offset), to, Pen::new(ColorRole::Focus, 2.0).dash(Dash::Dashed));
+    layer.circle(to, 4.0, Some(ColorRole::Focus), None);
 }
 
 /// On a canvas narrower than this, tooltips move to the bottom edge so that they do not cover their subject.
-const ROOMY: f32 = 480.0;
+const NARROW_WIDTH: f32 = 480.0;
 
 /// Returns the anchor for a tooltip about the point `at`.
-fn aside(stage: &Stage, at: Point) -> Point {
-    if stage.view.width < ROOMY { Point::new(at.x, stage.view.height + NOTE_ABOVE - 2.0) } else { at }
+fn tooltip_anchor(scene: &Scene, at: Point) -> Point {
+    if scene.view.width < NARROW_WIDTH { Point::new(at.x, scene.view.height + TOOLTIP_GAP - 2.0) } else { at }
 }
 
-fn tooltip(stage: &Stage, list: &mut DisplayList, target: Target) {
-    let (world, canvas) = (stage.world, (stage.view.width, stage.view.insets.top));
+fn draw_target_tooltip(scene: &Scene, list: &mut DisplayList, target: Target) {
+    let (world, canvas) = (scene.world, (scene.view.width, scene.view.insets.top));
     match target {
         Target::Flight(record) => {
-            let Some((at, _)) = dot(list, record) else { return };
+            let Some((at, _)) = find_dot(list, record) else { return };
             let Some(flight) = world.flight(record) else { return };
-            let summary = world.named(&flight.message.summary());
+            let summary = world.expand_names(&flight.message.summary());
             let mut title = crate::sim::Payload::name(&flight.message).to_owned();
             if !summary.is_empty() {
                 title = tr!("{title} {summary}");
             }
-            let way = format!("{} → {}", world.name(flight.from), world.name(flight.to));
+            let route = format!("{} → {}", world.name(flight.from), world.name(flight.to));
             let times = if flight.held {
-                tr!("sent {} · held", clock(flight.sent))
+                tr!("sent {} · held", format_time(flight.sent))
             } else {
-                tr!("sent {} · due {} s", clock(flight.sent), clock(flight.due))
+                tr!("sent {} · due {} s", format_time(flight.sent), format_time(flight.due))
             };
-            let at = aside(stage, at);
-            note(&mut list.over, canvas, at, &[&title, &way, &times], Ink::Family(flight.message.family()));
+            let at = tooltip_anchor(scene, at);
+            note(&mut list.over, canvas, at, &[&title, &route, &times], ColorRole::Family(flight.message.family()));
         }
         Target::Link(a, b) => {
-            let Some(path) = stage.path(a, b) else { return };
+            let Some(path) = scene.path(a, b) else { return };
             let direction = |from: NodeId, to: NodeId| world.node(from).and_then(|node| node.link(to));
-            let (there, back) = (direction(a, b), direction(b, a));
-            let Some(link) = there.or(back) else { return };
-            let arrow = match (there.is_some(), back.is_some()) {
+            let (forward, reverse) = (direction(a, b), direction(b, a));
+            let Some(link) = forward.or(reverse) else { return };
+            let arrow = match (forward.is_some(), reverse.is_some()) {
                 (true, true) => "↔",
                 (true, false) => "→",
                 _ => "←",
@@ -409,7 +423,7 @@ fn tooltip(stage: &Stage, list: &mut DisplayList, target: Target) {
                 Some(link) if link.held => 1,
                 _ => 0,
             };
-            let said = match (state(there), state(back)) {
+            let status = match (state(forward), state(reverse)) {
                 (2, 2) => "cut in both directions".to_owned(),
                 (2, _) => tr!("cut toward {}", world.name(b)),
                 (_, 2) => tr!("cut toward {}", world.name(a)),
@@ -417,30 +431,31 @@ fn tooltip(stage: &Stage, list: &mut DisplayList, target: Target) {
                 (1, _) => tr!("held toward {}", world.name(b)),
                 (_, 1) => tr!("held toward {}", world.name(a)),
                 _ if link.profile.loss > 0.0 => {
-                    tr!("loses {}% of messages", tenths((link.profile.loss * 1000.0 + 0.5) as u64))
+                    tr!("loses {}% of messages", format_tenths((link.profile.loss * 1000.0 + 0.5) as u64))
                 }
                 _ if link.profile.duplicate > 0.0 => {
-                    tr!("duplicates {}% of messages", tenths((link.profile.duplicate * 1000.0 + 0.5) as u64))
+                    tr!("duplicates {}% of messages", format_tenths((link.profile.duplicate * 1000.0 + 0.5) as u64))
                 }
                 _ if link.profile.reorder > 0.0 => {
-                    tr!("reorders {}% of messages", tenths((link.profile.reorder * 1000.0 + 0.5) as u64))
+                    tr!("reorders {}% of messages", format_tenths((link.profile.reorder * 1000.0 + 0.5) as u64))
                 }
                 _ if link.profile.bandwidth > 0 => tr!("{} bytes/s", link.profile.bandwidth),
-                _ if profile_between(world, a, b).is_some_and(|usual| usual.delay != link.profile.delay) => {
+                _ if profile_between(world, a, b).is_some_and(|default| default.delay != link.profile.delay) => {
                     tr!("median delay {}", link.profile.delay.median())
                 }
                 _ if link.profile.fifo => "in order (FIFO)".to_owned(),
                 _ => "may reorder messages".to_owned(),
             };
-            note(&mut list.over, canvas, aside(stage, path.at(0.5).0), &[&title, &said], Ink::Line);
+            note(&mut list.over, canvas, tooltip_anchor(scene, path.at(0.5).0), &[&title, &status], ColorRole::Line);
         }
         Target::Node(id) => {
             // A node needs a tooltip only if its name is hidden or truncated.
-            let named = list.captions.iter().any(|caption| caption.node == id && caption.whole);
-            let (Some(node), Some(spot), false) = (world.node(id), stage.spot(id), named) else { return };
-            let look = node.look();
-            let role = Vocabulary::Role.standard(&look.role);
-            note(&mut list.over, canvas, spot.at, &[&node.name, &role], Ink::Family(spot.family));
+            let is_name_visible =
+                list.status_lines.iter().any(|status_line| status_line.node == id && status_line.is_name_complete);
+            let (Some(node), Some(sprite), false) = (world.node(id), scene.sprite(id), is_name_visible) else { return };
+            let appearance = node.look();
+            let role = Vocabulary::Role.standard(&appearance.role);
+            note(&mut list.over, canvas, sprite.at, &[&node.name, &role], ColorRole::Family(sprite.family));
         }
     }
 }
@@ -452,10 +467,10 @@ mod tests {
 
     #[test]
     fn times_are_formatted_coarsely() {
-        assert_eq!(ago(Micros::ms(1_940)), "1.9 s");
-        assert_eq!(ago(Micros::secs(125)), "2 min");
-        assert_eq!(clock(Time(12_402_700)), "12.402");
-        assert_eq!(tenths(50), "5");
-        assert_eq!(tenths(15), "1.5");
+        assert_eq!(format_coarse_duration(Micros::ms(1_940)), "1.9 s");
+        assert_eq!(format_coarse_duration(Micros::secs(125)), "2 min");
+        assert_eq!(format_time(Time(12_402_700)), "12.402");
+        assert_eq!(format_tenths(50), "5");
+        assert_eq!(format_tenths(15), "1.5");
     }
 }

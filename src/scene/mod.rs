@@ -11,10 +11,10 @@
 //! svg::paint(&list, &view, "title", "description")
 //! ```
 
+mod architecture;
 mod boundary;
-mod crowds;
-mod design;
-mod flights;
+mod collapsed;
+mod display_list;
 mod flows;
 pub mod gif;
 mod glyph;
@@ -22,48 +22,51 @@ mod ground;
 mod icons;
 mod labels;
 mod layout;
-mod list;
 mod live;
-mod note;
+mod messages;
 mod path;
 mod placer;
 pub mod svg;
 mod theme;
+mod tooltip;
 mod view;
 
 #[cfg(test)]
 mod tests;
 
-pub(crate) use glyph::star as draw_star;
-pub use glyph::{draw as draw_glyph, sign};
+pub use display_list::{
+    Anchor, Dash, DisplayList, Dot, Hit, HitArea, Item, Layer, Mark, Outline, Pen, Point, Target, Text, bezier, clamp,
+};
+pub(crate) use glyph::draw_star;
+pub use glyph::{draw as draw_glyph, glyph_for_kind};
 #[cfg(target_arch = "wasm32")]
 pub(crate) use icons::Icon;
 pub(crate) use labels::{abbreviate, node_label};
 pub use labels::{shorten, text_width};
-pub use layout::{Form, Heading, Layout, LayoutKind, Patch, Plan, PlanGroup};
-pub use list::{
-    Anchor, Area, Dash, DisplayList, Dot, Hit, Item, Layer, Mark, Outline, Pen, Point, Target, Text, between, bezier,
-};
-pub use note::note;
-pub(crate) use placer::{Placer, bold_factor};
-pub use theme::{FAMILIES, Ink, Rgba, Theme, family_name};
-pub use view::{Camera, FIT_ZOOM, Insets, Loss, MAX_ZOOM, MIN_ZOOM, View, Wire};
+pub use layout::{Aspect, Heading, Layout, LayoutKind, MapArea, Plan, PlanGroup};
+pub(crate) use placer::{TextPlacer, bold_factor};
+pub use theme::{ColorRole, FAMILIES, Rgba, Theme, family_name};
+pub use tooltip::note;
+pub use view::{Camera, DraggedLink, FIT_ZOOM, Insets, LostMessage, MAX_ZOOM, MIN_ZOOM, View};
 
 use crate::model::World;
 
+#[doc(hidden)]
+pub use crate::compat::scene::*;
+
 /// Draws the world into `list`. `layout` must be up to date; see [`Layout::update`].
 pub fn build(world: &World, view: &View, layout: &Layout, list: &mut DisplayList) {
-    path::spot(world, view, layout, &mut list.spots);
-    let spots = std::mem::take(&mut list.spots);
-    let stage = path::Stage::new(world, view, layout, &spots);
-    ground::build(&stage, list);
+    path::place_sprites(world, view, layout, &mut list.sprites);
+    let sprites = std::mem::take(&mut list.sprites);
+    let scene = path::Scene::new(world, view, layout, &sprites);
+    ground::build(&scene, list);
     list.live.clear();
     list.over.clear();
     // Flows go first so that the rest of the live layer, and the messages, are painted over them.
-    let traffic = flows::gather(&stage);
-    flows::build(&stage, traffic.as_ref(), list);
-    flights::build(&stage, traffic.as_ref(), list);
-    live::build(&stage, traffic.as_ref(), list);
-    design::handles(&stage, list);
-    list.spots = spots;
+    let traffic = flows::measure_traffic(&scene);
+    flows::build(&scene, traffic.as_ref(), list);
+    messages::draw(&scene, traffic.as_ref(), list);
+    live::build(&scene, traffic.as_ref(), list);
+    architecture::draw_handles(&scene, list);
+    list.sprites = sprites;
 }

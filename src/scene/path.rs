@@ -2,12 +2,12 @@
 
 use crate::model::state::{Badge, badge_of, ordinal};
 use crate::model::{Family, Glyph, World};
-use crate::sim::{NodeId, Status, Table};
+use crate::sim::{NodeId, SortedMap, Status};
 
-use super::crowds::Crowds;
-use super::glyph::{edge, extent, radius, scale, sign};
+use super::collapsed::CollapsedGroups;
+use super::display_list::{Point, bezier, length};
+use super::glyph::{edge_distance, glyph_for_kind, half_size, radius, scale_for_zoom};
 use super::layout::Layout;
-use super::list::{Point, bezier, length};
 use super::view::View;
 
 /// Names, timers and queues are drawn for up to this many visible nodes.
@@ -17,35 +17,35 @@ const MIN_DETAILED_SCALE: f32 = 0.42;
 
 /// A node's screen position and appearance.
 #[derive(Clone, Copy, Debug)]
-pub(super) struct Spot {
+pub(super) struct Sprite {
     pub at: Point,
     pub glyph: Glyph,
     pub family: Family,
 }
 
-/// Fills `spots`, indexed by node ID, for all current and removed nodes.
-pub(super) fn spot(world: &World, view: &View, layout: &Layout, spots: &mut Vec<Option<Spot>>) {
-    spots.clear();
-    let signs: Vec<(Glyph, Family)> = world.templates().iter().map(|template| sign(template.kind)).collect();
+/// Fills `sprites`, indexed by node ID, for all current and removed nodes.
+pub(super) fn place_sprites(world: &World, view: &View, layout: &Layout, sprites: &mut Vec<Option<Sprite>>) {
+    sprites.clear();
+    let glyphs: Vec<(Glyph, Family)> = world.templates().iter().map(|template| glyph_for_kind(template.kind)).collect();
     let mut id = NodeId(0);
     // Messages may still refer to a removed node. Its glyph and group are no longer known.
-    let gone = |id: NodeId| {
-        let at = layout.place(id).filter(|_| view.only.is_empty())?;
-        Some(Spot { at: view.to_screen(at), glyph: Glyph::Worker, family: Family::Work })
+    let removed_sprite = |id: NodeId| {
+        let at = layout.position(id).filter(|_| view.only.is_empty())?;
+        Some(Sprite { at: view.to_screen(at), glyph: Glyph::Worker, family: Family::Work })
     };
     for (next, node) in world.nodes() {
         while id < next {
-            spots.push(gone(id));
+            sprites.push(removed_sprite(id));
             id.0 += 1;
         }
-        let (glyph, family) = signs.get(node.template as usize).copied().unwrap_or((Glyph::Worker, Family::Work));
-        let at = layout.place(next).filter(|_| view.draws(node.template));
-        spots.push(at.map(|at| Spot { at: view.to_screen(at), glyph, family }));
+        let (glyph, family) = glyphs.get(node.template as usize).copied().unwrap_or((Glyph::Worker, Family::Work));
+        let at = layout.position(next).filter(|_| view.draws(node.template));
+        sprites.push(at.map(|at| Sprite { at: view.to_screen(at), glyph, family }));
         id.0 += 1;
     }
     // Removed nodes with IDs above the last existing node appear only in the layout.
-    while let Some(spot) = gone(id) {
-        spots.push(Some(spot));
+    while let Some(sprite) = removed_sprite(id) {
+        sprites.push(Some(sprite));
         id.0 += 1;
     }
 }
@@ -54,7 +54,7 @@ pub(super) fn spot(world: &World, view: &View, layout: &Layout, spots: &mut Vec<
 #[derive(Clone, Copy, Debug)]
 pub(super) struct Path {
     pub from: Point,
-    pub via: Point,
+    pub control: Point,
     pub to: Point,
     pub straight: bool,
 }
@@ -62,65 +62,65 @@ pub(super) struct Path {
 impl Path {
     /// Returns the point at `t` and the unit tangent there.
     pub fn at(&self, t: f32) -> (Point, f32, f32) {
-        let (place, dx, dy) = if self.straight {
+        let (point, dx, dy) = if self.straight {
             (self.from.mix(self.to, t), self.to.x - self.from.x, self.to.y - self.from.y)
         } else {
-            let (early, late) = (self.from.mix(self.via, t), self.via.mix(self.to, t));
-            (bezier(self.from, self.via, self.to, t), late.x - early.x, late.y - early.y)
+            let (early, late) = (self.from.mix(self.control, t), self.control.mix(self.to, t));
+            (bezier(self.from, self.control, self.to, t), late.x - early.x, late.y - early.y)
         };
-        let long = length(dx, dy);
-        if long < 1e-6 { (place, 1.0, 0.0) } else { (place, dx / long, dy / long) }
+        let distance = length(dx, dy);
+        if distance < 1e-6 { (point, 1.0, 0.0) } else { (point, dx / distance, dy / distance) }
     }
     /// Returns the approximate length.
-    pub fn long(&self) -> f32 {
+    pub fn length(&self) -> f32 {
         if self.straight {
             self.from.distance(self.to)
         } else {
-            let middle = bezier(self.from, self.via, self.to, 0.5);
+            let middle = bezier(self.from, self.control, self.to, 0.5);
             self.from.distance(middle) + middle.distance(self.to)
         }
     }
     /// Splits the path into the parts before and after `t`.
     pub fn split(&self, t: f32) -> (Path, Path) {
-        let (left, right) = (self.from.mix(self.via, t), self.via.mix(self.to, t));
+        let (left, right) = (self.from.mix(self.control, t), self.control.mix(self.to, t));
         let middle = left.mix(right, t);
         (
-            Path { from: self.from, via: left, to: middle, straight: self.straight },
-            Path { from: middle, via: right, to: self.to, straight: self.straight },
+            Path { from: self.from, control: left, to: middle, straight: self.straight },
+            Path { from: middle, control: right, to: self.to, straight: self.straight },
         )
     }
 }
 
 /// The inputs for drawing one frame.
-pub(super) struct Stage<'a> {
+pub(super) struct Scene<'a> {
     pub world: &'a World,
     pub view: &'a View,
     pub layout: &'a Layout,
-    pub spots: &'a [Option<Spot>],
+    pub sprites: &'a [Option<Sprite>],
     /// The scale factor of glyphs.
     pub scale: f32,
     /// Whether names, timers, queues and stars are drawn.
     pub detailed: bool,
     /// Set when zoomed out so far that each group is drawn as one shape.
-    pub crowds: Option<Crowds>,
+    pub collapsed: Option<CollapsedGroups>,
     /// The state to show on each running node. Empty if there are too many nodes.
-    pub badges: Table<NodeId, Badge>,
+    pub badges: SortedMap<NodeId, Badge>,
 }
 
-impl<'a> Stage<'a> {
-    pub fn new(world: &'a World, view: &'a View, layout: &'a Layout, spots: &'a [Option<Spot>]) -> Stage<'a> {
-        let scale = scale((view.camera.zoom * layout.roominess()).min(view.camera.zoom.max(0.8)));
-        let mut stage =
-            Stage { world, view, layout, spots, scale, detailed: false, crowds: None, badges: Table::new() };
-        let seen = spots.iter().flatten().filter(|spot| stage.in_sight(spot.at, 0.0)).count();
-        stage.crowds = Crowds::from_afar(&stage);
-        stage.detailed = scale >= MIN_DETAILED_SCALE && seen <= MAX_DETAILED && stage.crowds.is_none();
-        if spots.len() <= MAX_DETAILED || stage.detailed {
+impl<'a> Scene<'a> {
+    pub fn new(world: &'a World, view: &'a View, layout: &'a Layout, sprites: &'a [Option<Sprite>]) -> Scene<'a> {
+        let scale = scale_for_zoom((view.camera.zoom * layout.glyph_scale()).min(view.camera.zoom.max(0.8)));
+        let mut scene =
+            Scene { world, view, layout, sprites, scale, detailed: false, collapsed: None, badges: SortedMap::new() };
+        let visible_count = sprites.iter().flatten().filter(|sprite| scene.is_visible(sprite.at, 0.0)).count();
+        scene.collapsed = CollapsedGroups::if_zoomed_out(&scene);
+        scene.detailed = scale >= MIN_DETAILED_SCALE && visible_count <= MAX_DETAILED && scene.collapsed.is_none();
+        if sprites.len() <= MAX_DETAILED || scene.detailed {
             let badges: Vec<_> = world.templates().iter().map(|template| badge_of(template.kind)).collect();
-            let visible = |id| stage.spot(id).is_some_and(|spot| stage.in_sight(spot.at, 60.0));
+            let visible = |id| scene.sprite(id).is_some_and(|sprite| scene.is_visible(sprite.at, 60.0));
             let running =
                 world.nodes().filter(|(id, node)| matches!(node.status, Status::Up | Status::Paused) && visible(*id));
-            stage.badges = running
+            scene.badges = running
                 .filter_map(|(id, node)| {
                     let badge = badges.get(node.template as usize)?(node, node.clock.read(world.now()));
                     if !layout.is_packed(id) {
@@ -130,54 +130,63 @@ impl<'a> Stage<'a> {
                 })
                 .collect();
         }
-        stage
+        scene
     }
 
-    pub fn spot(&self, id: NodeId) -> Option<&'a Spot> {
-        self.spots.get(id.0 as usize)?.as_ref()
+    pub fn sprite(&self, id: NodeId) -> Option<&'a Sprite> {
+        self.sprites.get(id.0 as usize)?.as_ref()
     }
 
     /// Returns whether a point is on the canvas or at most `margin` pixels outside it.
-    pub fn in_sight(&self, at: Point, margin: f32) -> bool {
+    pub fn is_visible(&self, at: Point, margin: f32) -> bool {
         let (w, h) = (self.view.width, self.view.height);
         at.x >= -margin && at.y >= -margin && at.x <= w + margin && at.y <= h + margin
     }
 
     /// Half the width and height of a glyph, in pixels.
-    pub fn half(&self, spot: &Spot) -> (f32, f32) {
-        let (w, h) = extent(spot.glyph);
+    pub fn half_size(&self, sprite: &Sprite) -> (f32, f32) {
+        let (w, h) = half_size(sprite.glyph);
         (w * self.scale, h * self.scale)
     }
 
     /// The radius of the circle around a glyph, in pixels.
-    pub fn around(&self, spot: &Spot) -> f32 {
-        radius(spot.glyph) * self.scale
+    pub fn radius(&self, sprite: &Sprite) -> f32 {
+        radius(sprite.glyph) * self.scale
     }
 
     /// Returns the path from one node to another, or `None` if either has no position or their positions coincide.
     pub fn path(&self, from: NodeId, to: NodeId) -> Option<Path> {
-        let (a, b) = (self.spot(from)?, self.spot(to)?);
+        let (a, b) = (self.sprite(from)?, self.sprite(to)?);
         let (dx, dy) = (b.at.x - a.at.x, b.at.y - a.at.y);
-        let long = length(dx, dy);
-        if long < 1e-3 {
+        let distance = length(dx, dy);
+        if distance < 1e-3 {
             return None;
         }
         let bend = self.layout.bend(from, to) * self.view.camera.zoom;
-        let (ux, uy) = (dx / long, dy / long);
+        let (ux, uy) = (dx / distance, dy / distance);
         let middle = a.at.mix(b.at, 0.5);
         if bend == 0.0 {
-            let (out, back) = (edge(a.glyph, ux, uy) * self.scale, edge(b.glyph, -ux, -uy) * self.scale);
+            let (start_inset, end_inset) =
+                (edge_distance(a.glyph, ux, uy) * self.scale, edge_distance(b.glyph, -ux, -uy) * self.scale);
             // If the nodes overlap, keep a very short path so that it still has a direction.
-            let (out, back) = if out + back < long { (out, back) } else { (long * 0.49, long * 0.49) };
-            let (from, to) = (a.at.towards(ux, uy, out), b.at.towards(-ux, -uy, back));
-            return Some(Path { from, via: from.mix(to, 0.5), to, straight: true });
+            let (start_inset, end_inset) = if start_inset + end_inset < distance {
+                (start_inset, end_inset)
+            } else {
+                (distance * 0.49, distance * 0.49)
+            };
+            let (from, to) = (a.at.offset(ux, uy, start_inset), b.at.offset(-ux, -uy, end_inset));
+            return Some(Path { from, control: from.mix(to, 0.5), to, straight: true });
         }
-        let via = middle.towards(-uy, ux, bend * 2.0);
-        let leave = |spot: &Spot| {
-            let (dx, dy) = (via.x - spot.at.x, via.y - spot.at.y);
-            let long = length(dx, dy).max(1e-3);
-            spot.at.towards(dx / long, dy / long, (edge(spot.glyph, dx / long, dy / long) * self.scale).min(long))
+        let via = middle.offset(-uy, ux, bend * 2.0);
+        let exit_point = |sprite: &Sprite| {
+            let (dx, dy) = (via.x - sprite.at.x, via.y - sprite.at.y);
+            let distance = length(dx, dy).max(1e-3);
+            sprite.at.offset(
+                dx / distance,
+                dy / distance,
+                (edge_distance(sprite.glyph, dx / distance, dy / distance) * self.scale).min(distance),
+            )
         };
-        Some(Path { from: leave(a), via, to: leave(b), straight: false })
+        Some(Path { from: exit_point(a), control: via, to: exit_point(b), straight: false })
     }
 }

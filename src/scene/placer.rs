@@ -1,7 +1,7 @@
 //! Keeps texts from overlapping each other or leaving the canvas.
 
-use super::labels::{Room, text_width};
-use super::list::{Anchor, Layer, Point, Text};
+use super::display_list::{Anchor, Layer, Point, Text};
+use super::labels::{BoundingBox, text_width};
 
 /// Returns how much wider than regular text a font weight is.
 pub(crate) fn bold_factor(weight: u16) -> f32 {
@@ -26,32 +26,32 @@ impl Text {
 
 /// Hands out the free space of a rectangle, first come, first served.
 #[derive(Clone, Debug, Default)]
-pub(crate) struct Placer {
-    bounds: Room,
-    taken: Vec<Room>,
+pub(crate) struct TextPlacer {
+    bounds: BoundingBox,
+    occupied: Vec<BoundingBox>,
 }
 
-impl Placer {
-    pub fn new(low: Point, high: Point) -> Placer {
-        Placer { bounds: Room { low, high }, taken: Vec::new() }
+impl TextPlacer {
+    pub fn new(min: Point, max: Point) -> TextPlacer {
+        TextPlacer { bounds: BoundingBox { min, max }, occupied: Vec::new() }
     }
 
-    pub fn reserve(&mut self, low: Point, high: Point) {
-        self.taken.push(Room { low, high });
+    pub fn reserve(&mut self, min: Point, max: Point) {
+        self.occupied.push(BoundingBox { min, max });
     }
 
-    pub fn is_free(&self, low: Point, high: Point) -> bool {
-        let Room { low: min, high: max } = self.bounds;
-        let inside = low.x >= min.x && low.y >= min.y && high.x <= max.x && high.y <= max.y;
-        inside && !self.taken.iter().any(|taken| taken.overlaps(&Room { low, high }))
+    pub fn is_free(&self, min: Point, max: Point) -> bool {
+        let BoundingBox { min: bounds_min, max: bounds_max } = self.bounds;
+        let inside = min.x >= bounds_min.x && min.y >= bounds_min.y && max.x <= bounds_max.x && max.y <= bounds_max.y;
+        inside && !self.occupied.iter().any(|occupied| occupied.overlaps(&BoundingBox { min, max }))
     }
 
     /// Adds the text to the layer if there is room for it. Returns whether there was.
     pub fn place(&mut self, layer: &mut Layer, text: Text) -> bool {
-        let (low, high) = text.extent();
-        let fits = !text.text.is_empty() && self.is_free(low, high);
+        let (min, max) = text.extent();
+        let fits = !text.text.is_empty() && self.is_free(min, max);
         if fits {
-            self.reserve(low, high);
+            self.reserve(min, max);
             layer.texts.push(text);
         }
         fits
@@ -66,7 +66,7 @@ impl Placer {
             (-gap, label.size * 0.3, Anchor::End),
             (0.0, down, Anchor::Middle),
         ];
-        let moved = |(dx, dy, anchor)| Text { at: label.at.towards(dx, dy, 1.0), anchor, ..label.clone() };
-        sides.into_iter().any(|side| self.place(layer, moved(side)))
+        let candidate = |(dx, dy, anchor)| Text { at: label.at.offset(dx, dy, 1.0), anchor, ..label.clone() };
+        sides.into_iter().any(|side| self.place(layer, candidate(side)))
     }
 }

@@ -4,8 +4,8 @@
 
 use std::fmt::Write;
 
-use super::list::{Anchor, DisplayList, Dot, Item, Layer, Mark, Outline, Pen, Point, Text};
-use super::theme::{Ink, Theme};
+use super::display_list::{Anchor, DisplayList, Dot, Item, Layer, Mark, Outline, Pen, Point, Text};
+use super::theme::{ColorRole, Theme};
 use super::view::View;
 
 /// The CSS font stack of the canvas.
@@ -13,7 +13,7 @@ pub const FONTS: &str = "system-ui, -apple-system, 'Segoe UI', Roboto, 'Noto San
 
 /// Renders a display list as an SVG document, with a title and a description for screen readers.
 pub fn paint(list: &DisplayList, view: &View, title: &str, desc: &str) -> String {
-    let mut svg = Svg { out: String::with_capacity(16 * 1024), theme: view.theme };
+    let mut svg = SvgWriter { out: String::with_capacity(16 * 1024), theme: view.theme };
     let (w, h) = (Number(view.width), Number(view.height));
     let _ = writeln!(
         svg.out,
@@ -21,15 +21,15 @@ pub fn paint(list: &DisplayList, view: &View, title: &str, desc: &str) -> String
          font-family=\"{FONTS}\" stroke-linecap=\"round\" stroke-linejoin=\"round\">"
     );
     let _ = writeln!(svg.out, "<title>{}</title>\n<desc>{}</desc>", Escaped(title), Escaped(desc));
-    let _ = writeln!(svg.out, "<rect width=\"{w}\" height=\"{h}\" fill=\"{}\"/>", svg.colour(Ink::Paper));
-    svg.layer("ground", &list.ground);
-    svg.layer("live", &list.live);
+    let _ = writeln!(svg.out, "<rect width=\"{w}\" height=\"{h}\" fill=\"{}\"/>", svg.color(ColorRole::Paper));
+    svg.write_layer("ground", &list.ground);
+    svg.write_layer("live", &list.live);
     svg.out.push_str("<g id=\"dots\">\n");
     for dot in &list.dots {
-        svg.dot(dot);
+        svg.write_dot(dot);
     }
     svg.out.push_str("</g>\n");
-    svg.layer("over", &list.over);
+    svg.write_layer("over", &list.over);
     svg.out.push_str("</svg>\n");
     svg.out
 }
@@ -59,43 +59,43 @@ pub struct Escaped<'a>(pub &'a str);
 
 impl std::fmt::Display for Escaped<'_> {
     fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
-        for letter in self.0.chars() {
-            match letter {
+        for ch in self.0.chars() {
+            match ch {
                 '<' => f.write_str("&lt;")?,
                 '>' => f.write_str("&gt;")?,
                 '&' => f.write_str("&amp;")?,
                 '"' => f.write_str("&quot;")?,
                 '\u{0}'..='\u{8}' | '\u{b}' | '\u{c}' | '\u{e}'..='\u{1f}' | '\u{fffe}' | '\u{ffff}' => {}
-                letter => f.write_char(letter)?,
+                ch => f.write_char(ch)?,
             }
         }
         Ok(())
     }
 }
 
-struct Svg {
+struct SvgWriter {
     out: String,
     theme: Theme,
 }
 
-impl Svg {
-    fn colour(&self, ink: Ink) -> String {
-        self.theme.rgba(ink).css()
+impl SvgWriter {
+    fn color(&self, color: ColorRole) -> String {
+        self.theme.rgba(color).css()
     }
 
-    fn layer(&mut self, id: &str, layer: &Layer) {
+    fn write_layer(&mut self, id: &str, layer: &Layer) {
         let _ = writeln!(self.out, "<g id=\"{id}\">");
         for item in &layer.items {
-            self.item(layer, item);
+            self.write_item(layer, item);
         }
         for text in &layer.texts {
-            self.text(text);
+            self.write_text(text);
         }
         self.out.push_str("</g>\n");
     }
 
-    fn pen(&mut self, pen: Pen) {
-        let _ = write!(self.out, " stroke=\"{}\" stroke-width=\"{}\"", self.colour(pen.ink), Number(pen.width));
+    fn write_stroke(&mut self, pen: Pen) {
+        let _ = write!(self.out, " stroke=\"{}\" stroke-width=\"{}\"", self.color(pen.ink), Number(pen.width));
         if let [on, off] = pen.dash.lengths() {
             let _ = write!(self.out, " stroke-dasharray=\"{} {}\"", Number(*on), Number(*off));
         }
@@ -107,59 +107,60 @@ impl Svg {
         }
     }
 
-    fn paint(&mut self, fill: Option<Ink>, pen: Option<Pen>) {
+    fn finish_element(&mut self, fill: Option<ColorRole>, pen: Option<Pen>) {
         let _ = match fill {
-            Some(ink) => write!(self.out, " fill=\"{}\"", self.colour(ink)),
+            Some(color) => write!(self.out, " fill=\"{}\"", self.color(color)),
             None => write!(self.out, " fill=\"none\""),
         };
         if let Some(pen) = pen {
-            self.pen(pen);
+            self.write_stroke(pen);
         }
         self.out.push_str("/>\n");
     }
 
-    fn item(&mut self, layer: &Layer, item: &Item) {
+    fn write_item(&mut self, layer: &Layer, item: &Item) {
         match *item {
             Item::Line { from, to, pen } => {
-                let _ = write!(self.out, "<path d=\"M{} L{}\"", Pair(from), Pair(to));
-                self.paint(None, Some(pen));
+                let _ = write!(self.out, "<path d=\"M{} L{}\"", Coordinates(from), Coordinates(to));
+                self.finish_element(None, Some(pen));
             }
             Item::Curve { from, via, to, pen } => {
-                let _ = write!(self.out, "<path d=\"M{} Q{} {}\"", Pair(from), Pair(via), Pair(to));
-                self.paint(None, Some(pen));
+                let _ =
+                    write!(self.out, "<path d=\"M{} Q{} {}\"", Coordinates(from), Coordinates(via), Coordinates(to));
+                self.finish_element(None, Some(pen));
             }
             Item::Arc { at, radius, turn, pen } => {
-                self.arc(at, radius, turn);
-                self.paint(None, Some(pen));
+                self.write_arc(at, radius, turn);
+                self.finish_element(None, Some(pen));
             }
             Item::Polyline { start, len, pen } => {
-                self.points("polyline", layer.points_of(start, len));
-                self.paint(None, Some(pen));
+                self.write_points("polyline", layer.points_of(start, len));
+                self.finish_element(None, Some(pen));
             }
-            Item::Shape { outline, fill, pen } => self.shape(layer, outline, fill, pen),
+            Item::Shape { outline, fill, pen } => self.write_shape(layer, outline, fill, pen),
         }
     }
 
-    fn points(&mut self, element: &str, points: &[Point]) {
+    fn write_points(&mut self, element: &str, points: &[Point]) {
         let _ = write!(self.out, "<{element} points=\"");
         for (index, point) in points.iter().enumerate() {
-            let _ = write!(self.out, "{}{}", if index > 0 { " " } else { "" }, Pair(*point));
+            let _ = write!(self.out, "{}{}", if index > 0 { " " } else { "" }, Coordinates(*point));
         }
         self.out.push('"');
     }
 
     /// Writes an arc, clockwise from twelve o'clock. It stops short of a full turn, which SVG would draw as nothing.
-    fn arc(&mut self, at: Point, radius: f32, turn: f32) {
+    fn write_arc(&mut self, at: Point, radius: f32, turn: f32) {
         let turn = turn.clamp(0.0, 0.9995);
         let angle = turn * 2.0 * std::f32::consts::PI;
-        let begin = Point::new(at.x, at.y - radius);
+        let start = Point::new(at.x, at.y - radius);
         let end = Point::new(at.x + libm::sinf(angle) * radius, at.y - libm::cosf(angle) * radius);
         let large = u8::from(turn > 0.5);
         let r = Number(radius);
-        let _ = write!(self.out, "<path d=\"M{} A{r} {r} 0 {large} 1 {}\"", Pair(begin), Pair(end));
+        let _ = write!(self.out, "<path d=\"M{} A{r} {r} 0 {large} 1 {}\"", Coordinates(start), Coordinates(end));
     }
 
-    fn shape(&mut self, layer: &Layer, outline: Outline, fill: Option<Ink>, pen: Option<Pen>) {
+    fn write_shape(&mut self, layer: &Layer, outline: Outline, fill: Option<ColorRole>, pen: Option<Pen>) {
         match outline {
             Outline::Circle { at, radius } => {
                 let _ = write!(
@@ -181,28 +182,28 @@ impl Svg {
                     Number(radius)
                 );
             }
-            Outline::Polygon { start, len } => self.points("polygon", layer.points_of(start, len)),
+            Outline::Polygon { start, len } => self.write_points("polygon", layer.points_of(start, len)),
             Outline::Cylinder { at, half_width, half_height, lid } => {
                 let (left, right) = (at.x - half_width, at.x + half_width);
-                let (top, foot) = (at.y - half_height, at.y + half_height);
+                let (top, bottom) = (at.y - half_height, at.y + half_height);
                 let (rx, ry) = (Number(half_width), Number(lid));
                 // The lid's front rim also runs clockwise, so that the nonzero fill rule fills it.
                 let _ = write!(
                     self.out,
                     "<path d=\"M{} A{rx} {ry} 0 0 1 {} L{} A{rx} {ry} 0 0 1 {} Z M{} A{rx} {ry} 0 0 1 {}\"",
-                    Pair(Point::new(left, top)),
-                    Pair(Point::new(right, top)),
-                    Pair(Point::new(right, foot)),
-                    Pair(Point::new(left, foot)),
-                    Pair(Point::new(right, top)),
-                    Pair(Point::new(left, top)),
+                    Coordinates(Point::new(left, top)),
+                    Coordinates(Point::new(right, top)),
+                    Coordinates(Point::new(right, bottom)),
+                    Coordinates(Point::new(left, bottom)),
+                    Coordinates(Point::new(right, top)),
+                    Coordinates(Point::new(left, top)),
                 );
             }
         }
-        self.paint(fill, pen);
+        self.finish_element(fill, pen);
     }
 
-    fn text(&mut self, text: &Text) {
+    fn write_text(&mut self, text: &Text) {
         let anchor = match text.anchor {
             Anchor::Start => "start",
             Anchor::Middle => "middle",
@@ -214,7 +215,7 @@ impl Svg {
             Number(text.at.x),
             Number(text.at.y),
             Number(text.size),
-            self.colour(text.ink)
+            self.color(text.ink)
         );
         if text.weight != 400 {
             let _ = write!(self.out, " font-weight=\"{}\"", text.weight);
@@ -223,53 +224,62 @@ impl Svg {
             let _ = write!(self.out, " opacity=\"{}\"", Number(f32::from(text.alpha) / 255.0));
         }
         if text.halo {
-            let _ =
-                write!(self.out, " stroke=\"{}\" stroke-width=\"3.5\" paint-order=\"stroke\"", self.colour(Ink::Paper));
+            let _ = write!(
+                self.out,
+                " stroke=\"{}\" stroke-width=\"3.5\" paint-order=\"stroke\"",
+                self.color(ColorRole::Paper)
+            );
         }
         let _ = writeln!(self.out, ">{}</text>", Escaped(&text.text));
     }
 
-    fn dot(&mut self, dot: &Dot) {
+    fn write_dot(&mut self, dot: &Dot) {
         let at = Point::new(dot.x, dot.y);
         if dot.tail > 1.0 {
             // Three translucent strokes approximate a gradient without a definition for each dot.
-            for (part, alpha) in [(1.0, 45), (0.66, 60), (0.33, 75)] {
-                let end = at.towards(-dot.dx, -dot.dy, dot.radius + dot.tail * part);
+            for (fraction, alpha) in [(1.0, 45), (0.66, 60), (0.33, 75)] {
+                let end = at.offset(-dot.dx, -dot.dy, dot.radius + dot.tail * fraction);
                 let pen = Pen::new(dot.ink, dot.radius * 0.7).alpha(alpha);
-                let _ = write!(self.out, "<path d=\"M{} L{}\"", Pair(at), Pair(end));
-                self.paint(None, Some(pen));
+                let _ = write!(self.out, "<path d=\"M{} L{}\"", Coordinates(at), Coordinates(end));
+                self.finish_element(None, Some(pen));
             }
         }
         if dot.arrow {
             let [tip, left, right] = dot.arrowhead();
-            let _ = write!(self.out, "<polygon points=\"{} {} {}\"", Pair(tip), Pair(left), Pair(right));
-            self.paint(Some(dot.ink), None);
+            let _ = write!(
+                self.out,
+                "<polygon points=\"{} {} {}\"",
+                Coordinates(tip),
+                Coordinates(left),
+                Coordinates(right)
+            );
+            self.finish_element(Some(dot.ink), None);
         }
         let (fill, pen, radius) = if dot.hollow {
-            (Ink::Paper, Some(Pen::new(dot.ink, 1.75)), dot.radius - 0.4)
+            (ColorRole::Paper, Some(Pen::new(dot.ink, 1.75)), dot.radius - 0.4)
         } else {
             (dot.ink, None, dot.radius)
         };
         let _ = write!(self.out, "<circle cx=\"{}\" cy=\"{}\" r=\"{}\"", Number(at.x), Number(at.y), Number(radius));
-        self.paint(Some(fill), pen);
+        self.finish_element(Some(fill), pen);
         let half = dot.radius * 0.5;
-        let sign = Pen::new(dot.ink, 1.25);
+        let mark_pen = Pen::new(dot.ink, 1.25);
         if dot.mark != Mark::None {
             let (left, right) = (Point::new(at.x - half, at.y), Point::new(at.x + half, at.y));
-            let _ = write!(self.out, "<path d=\"M{} L{}\"", Pair(left), Pair(right));
-            self.paint(None, Some(sign));
+            let _ = write!(self.out, "<path d=\"M{} L{}\"", Coordinates(left), Coordinates(right));
+            self.finish_element(None, Some(mark_pen));
         }
         if dot.mark == Mark::Plus {
-            let (top, foot) = (Point::new(at.x, at.y - half), Point::new(at.x, at.y + half));
-            let _ = write!(self.out, "<path d=\"M{} L{}\"", Pair(top), Pair(foot));
-            self.paint(None, Some(sign));
+            let (top, bottom) = (Point::new(at.x, at.y - half), Point::new(at.x, at.y + half));
+            let _ = write!(self.out, "<path d=\"M{} L{}\"", Coordinates(top), Coordinates(bottom));
+            self.finish_element(None, Some(mark_pen));
         }
     }
 }
 
-struct Pair(Point);
+struct Coordinates(Point);
 
-impl std::fmt::Display for Pair {
+impl std::fmt::Display for Coordinates {
     fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
         write!(f, "{} {}", Number(self.0.x), Number(self.0.y))
     }

@@ -1,14 +1,15 @@
 //! Drawing tests on a small cluster of dummy components.
 #![expect(clippy::disallowed_methods, reason = "an ignored test writes images for inspection")]
 
-mod arranged;
+mod layouts;
 
 use std::rc::Rc;
 
 use crate::common::health;
 use crate::model::{Family, Message, World};
 use crate::sim::{
-    Command, Component, Context, Dist, Look, Machine, Micros, NodeId, Profile, RecordId, Template, Time, Why, Work,
+    Appearance, Command, Component, Context, Dist, DropReason, LinkProfile, Machine, Micros, NodeId, RecordId,
+    Template, Time, Work,
 };
 
 use super::*;
@@ -24,7 +25,7 @@ crate::config! {
 /// Periodically pings a random neighbor, and replies to pings.
 #[derive(Clone, Hash)]
 struct Dummy {
-    lead: bool,
+    is_leader: bool,
 }
 
 impl Component for Dummy {
@@ -34,7 +35,7 @@ impl Component for Dummy {
     type Timer = u8;
     fn boot(cx: &mut Context<Self>, (): &()) -> Dummy {
         cx.set(0, Micros::ms(100 + 37 * u64::from(cx.id().0)));
-        Dummy { lead: cx.id().0 == 0 && cx.template() == 4 }
+        Dummy { is_leader: cx.id().0 == 0 && cx.template() == 4 }
     }
     fn on_message(&mut self, cx: &mut Context<Self>, from: NodeId, message: Message) {
         let Message::Health(health::Message::Ping { round }) = message else { return };
@@ -48,9 +49,9 @@ impl Component for Dummy {
         }
         cx.set(0, Micros::ms(180));
     }
-    fn look(&self, _: &DummyConfig) -> Look {
-        let role = if self.lead { "leader" } else { "" };
-        Look { star: self.lead, role: Rc::from(role), ready: true, ..Look::default() }
+    fn look(&self, _: &DummyConfig) -> Appearance {
+        let role = if self.is_leader { "leader" } else { "" };
+        Appearance { star: self.is_leader, role: Rc::from(role), ready: true, ..Appearance::default() }
     }
     fn timer_name(_: &u8) -> &'static str {
         "tick"
@@ -62,13 +63,13 @@ impl Component for Dummy {
 
 fn template(name: &str, kind: &'static str, links: &[u32], machine: Machine) -> Template<Message> {
     let mut template = Template::new::<Dummy>(name, name, kind, machine, DummyConfig::default());
-    let profile = Rc::new(Profile { delay: Dist::Constant(Micros::ms(120)), ..Profile::default() });
+    let profile = Rc::new(LinkProfile { delay: Dist::Constant(Micros::ms(120)), ..LinkProfile::default() });
     template.links = links.iter().map(|to| (*to, profile.clone())).collect();
     template
 }
 
 /// Clients, a balancer, gateways, senders, databases, a supervisor.
-fn chat() -> (World, Plan) {
+fn chat_cluster() -> (World, Plan) {
     let slow = Machine { service: Dist::Constant(Micros::ms(260)), inbox: 12, ..Machine::default() };
     let quick = Machine { service: Dist::Constant(Micros::ms(5)), ..Machine::default() };
     let templates = vec![
@@ -99,7 +100,7 @@ fn chat() -> (World, Plan) {
 fn draw(world: &World, plan: &Plan, width: f32, height: f32) -> (View, Layout, DisplayList) {
     let mut view = View { width, height, ..View::default() };
     let mut layout = Layout::default();
-    layout.update(plan, world, view.form());
+    layout.update(plan, world, view.aspect());
     view.fit(&layout);
     let mut list = DisplayList::default();
     build(world, &view, &layout, &mut list);
@@ -111,19 +112,19 @@ fn node(world: &World, name: &str) -> NodeId {
 }
 
 #[test]
-fn a_message_is_between_its_ends_on_the_right_of_its_link() {
-    let (mut world, plan) = chat();
-    let mut seen = 0;
+fn messages_travel_on_the_right_of_their_link() {
+    let (mut world, plan) = chat_cluster();
+    let mut checked = 0;
     for step in 0..60 {
         world.run_until(Time(400_000 + step * 13_000), &mut ());
         let (view, layout, list) = draw(&world, &plan, 900.0, 650.0);
         assert_eq!(list.dots.len(), world.flights().count());
         for dot in &list.dots {
             let flight = world.flight(dot.record).expect("the message is in flight");
-            let (from, to) = (layout.place(flight.from).expect("from"), layout.place(flight.to).expect("to"));
+            let (from, to) = (layout.position(flight.from).expect("from"), layout.position(flight.to).expect("to"));
             let (from, to) = (view.to_screen(from), view.to_screen(to));
             let at = Point::new(dot.x, dot.y);
-            let t = flights::progress(world.now(), flight.sent, flight.due);
+            let t = messages::progress(world.now(), flight.sent, flight.due);
             assert!(at.distance(from) + at.distance(to) < from.distance(to) * 1.3 + 8.0, "not near its link");
             if layout.bend(flight.from, flight.to) == 0.0 {
                 let side = (to.x - from.x) * (at.y - from.y) - (to.y - from.y) * (at.x - from.x);
@@ -131,97 +132,105 @@ fn a_message_is_between_its_ends_on_the_right_of_its_link() {
                 let nearer = at.distance(from) < at.distance(to);
                 assert!(nearer == (t < 0.5) || (t - 0.5).abs() < 0.15, "wrong position at progress {t}");
             }
-            seen += 1;
+            checked += 1;
         }
     }
-    assert!(seen > 200, "only {seen} messages were checked");
+    assert!(checked > 200, "only {checked} messages were checked");
 }
 
 /// The layouts under test.
-const KINDS: [LayoutKind; 5] =
+const LAYOUTS: [LayoutKind; 5] =
     [LayoutKind::Tiers, LayoutKind::Ring, LayoutKind::Grid, LayoutKind::Force, LayoutKind::Map];
 
 #[test]
 fn existing_nodes_keep_their_positions() {
-    let (mut world, plan) = chat();
+    let (mut world, plan) = chat_cluster();
     let mut layout = Layout::default();
-    for kind in KINDS {
+    for kind in LAYOUTS {
         let plan = Plan { layout: kind, ..plan.clone() };
-        layout.update(&plan, &world, Form::Wide);
-        let places: Vec<_> = world.nodes().map(|(id, _)| (id, layout.place(id))).collect();
-        let stay = |world: &World, layout: &Layout| {
-            for (id, place) in &places {
+        layout.update(&plan, &world, Aspect::Wide);
+        let positions: Vec<_> = world.nodes().map(|(id, _)| (id, layout.position(id))).collect();
+        let assert_unmoved = |world: &World, layout: &Layout| {
+            for (id, position) in &positions {
                 if world.node(*id).is_some() {
-                    assert_eq!(layout.place(*id), *place, "{kind:?}: {} jumped", world.name(*id));
+                    assert_eq!(layout.position(*id), *position, "{kind:?}: {} jumped", world.name(*id));
                 }
             }
         };
         let before = layout.clone();
         let mut later = world.clone();
         let newcomer = later.place(3, None, false, RecordId(0), &mut ()).expect("below the node limit");
-        layout.update(&plan, &later, Form::Wide);
-        stay(&later, &layout);
-        assert!(places.iter().all(|(_, place)| *place != layout.place(newcomer)), "{kind:?}: the new node overlaps another");
+        layout.update(&plan, &later, Aspect::Wide);
+        assert_unmoved(&later, &layout);
+        assert!(
+            positions.iter().all(|(_, position)| *position != layout.position(newcomer)),
+            "{kind:?}: the new node overlaps another"
+        );
         // A replacement takes the slot of the removed node.
         let mut layout = before;
         let mut replaced = world.clone();
-        let gone = node(&replaced, "sender-1");
-        replaced.command(&Command::Remove { node: gone }, &mut ()).expect("removed");
-        layout.update(&plan, &replaced, Form::Wide);
-        let place = layout.place(gone);
+        let removed = node(&replaced, "sender-1");
+        replaced.command(&Command::Remove { node: removed }, &mut ()).expect("removed");
+        layout.update(&plan, &replaced, Aspect::Wide);
+        let position = layout.position(removed);
         let replacement = replaced.place(3, None, false, RecordId(0), &mut ()).expect("below the node limit");
-        layout.update(&plan, &replaced, Form::Wide);
-        stay(&replaced, &layout);
-        assert_eq!(layout.place(replacement), place, "{kind:?}");
+        layout.update(&plan, &replaced, Aspect::Wide);
+        assert_unmoved(&replaced, &layout);
+        assert_eq!(layout.position(replacement), position, "{kind:?}");
         // Rewinding shows the original node in that slot again.
-        layout.update(&plan, &world, Form::Wide);
-        stay(&world, &layout);
+        layout.update(&plan, &world, Aspect::Wide);
+        assert_unmoved(&world, &layout);
     }
     // A dragged position overrides the layout.
     let mut moved = plan.clone();
     moved.at.insert(Rc::from("db-1"), (12.0, -40.0));
-    layout.update(&moved, &world, Form::Wide);
-    assert_eq!(layout.place(node(&world, "db-1")), Some(Point::new(12.0, -40.0)));
+    layout.update(&moved, &world, Aspect::Wide);
+    assert_eq!(layout.position(node(&world, "db-1")), Some(Point::new(12.0, -40.0)));
     world.run_until(Time(1), &mut ());
 }
 
 #[test]
 fn positions_do_not_depend_on_update_frequency() {
-    let (mut world, plan) = chat();
-    let (mut always, mut seldom) = (Layout::default(), Layout::default());
-    always.update(&plan, &world, Form::Wide);
-    seldom.update(&plan, &world, Form::Wide);
+    let (mut world, plan) = chat_cluster();
+    let (mut frequent, mut infrequent) = (Layout::default(), Layout::default());
+    frequent.update(&plan, &world, Aspect::Wide);
+    infrequent.update(&plan, &world, Aspect::Wide);
     // The second one is replaced before the first.
-    for gone in ["sender-2", "sender-1"] {
-        let node = node(&world, gone);
+    for removed in ["sender-2", "sender-1"] {
+        let node = node(&world, removed);
         world.command(&Command::Remove { node }, &mut ()).expect("removed");
-        always.update(&plan, &world, Form::Wide);
+        frequent.update(&plan, &world, Aspect::Wide);
         world.place(3, None, false, RecordId(0), &mut ()).expect("below the node limit");
-        always.update(&plan, &world, Form::Wide);
+        frequent.update(&plan, &world, Aspect::Wide);
     }
-    seldom.update(&plan, &world, Form::Wide);
+    infrequent.update(&plan, &world, Aspect::Wide);
     for (id, node) in world.nodes() {
-        assert_eq!(always.place(id), seldom.place(id), "{}", node.name);
+        assert_eq!(frequent.position(id), infrequent.position(id), "{}", node.name);
     }
 }
 
 #[test]
 fn fitted_low_canvas_shows_individual_nodes() {
-    let (world, plan) = chat();
+    let (world, plan) = chat_cluster();
     // The canvas on a phone with browser toolbars, and on a small screen with a view open.
     for (width, height, insets) in [
         (390.0, 262.0, Insets { top: 54.0, bottom: 6.0, ..Insets::default() }),
         (748.0, 240.0, Insets { top: 50.0, bottom: 58.0, ..Insets::default() }),
     ] {
         let mut view = View { width, height, insets, ..View::default() };
-        assert_eq!(view.form(), Form::Low);
+        assert_eq!(view.aspect(), Aspect::Low);
         let (mut layout, mut list) = (Layout::default(), DisplayList::default());
-        layout.update(&plan, &world, view.form());
+        layout.update(&plan, &world, view.aspect());
         view.fit(&layout);
         build(&world, &view, &layout, &mut list);
         for (id, node) in world.nodes() {
-            let at = view.to_screen(layout.place(id).expect("the node has a position"));
-            assert_eq!(list.standing(at.x, at.y, true), Some(Target::Node(id)), "{} at {width} × {height}", node.name);
+            let at = view.to_screen(layout.position(id).expect("the node has a position"));
+            assert_eq!(
+                list.hit_node_or_link(at.x, at.y, true),
+                Some(Target::Node(id)),
+                "{} at {width} × {height}",
+                node.name
+            );
             assert!(at.y >= insets.top && at.y <= height - insets.bottom, "{} is covered", node.name);
         }
     }
@@ -229,22 +238,22 @@ fn fitted_low_canvas_shows_individual_nodes() {
 
 #[test]
 fn nodes_do_not_overlap() {
-    let (mut world, plan) = chat();
+    let (mut world, plan) = chat_cluster();
     for _ in 0..70 {
         for template in 0..5 {
             world.place(template, None, false, RecordId(0), &mut ());
         }
     }
-    for form in [Form::Wide, Form::Low, Form::Tall] {
-        for kind in KINDS {
+    for aspect in [Aspect::Wide, Aspect::Low, Aspect::Tall] {
+        for kind in LAYOUTS {
             let plan = Plan { layout: kind, ..plan.clone() };
             let mut layout = Layout::default();
-            layout.update(&plan, &world, form);
-            let places: Vec<Point> = world.nodes().filter_map(|(id, _)| layout.place(id)).collect();
-            assert_eq!(places.len(), world.nodes().count());
-            for (index, one) in places.iter().enumerate() {
-                for other in &places[index + 1..] {
-                    assert!(one.distance(*other) > 30.0, "{kind:?} {form:?}: {one:?} {other:?}");
+            layout.update(&plan, &world, aspect);
+            let positions: Vec<Point> = world.nodes().filter_map(|(id, _)| layout.position(id)).collect();
+            assert_eq!(positions.len(), world.nodes().count());
+            for (index, point) in positions.iter().enumerate() {
+                for other in &positions[index + 1..] {
+                    assert!(point.distance(*other) > 30.0, "{kind:?} {aspect:?}: {point:?} {other:?}");
                 }
             }
         }
@@ -253,12 +262,13 @@ fn nodes_do_not_overlap() {
 
 #[test]
 fn hit_testing_finds_nodes_messages_and_links() {
-    let (mut world, plan) = chat();
+    let (mut world, plan) = chat_cluster();
     world.run_until(Time(900_000), &mut ());
     let (view, layout, list) = draw(&world, &plan, 900.0, 650.0);
     for (id, _) in world.nodes() {
-        let at = view.to_screen(layout.place(id).expect("the node has a position"));
-        let near_dot = list.dots.iter().any(|dot| at.distance(Point::new(dot.x, dot.y)) <= list::DOT_SURE);
+        let at = view.to_screen(layout.position(id).expect("the node has a position"));
+        let near_dot =
+            list.dots.iter().any(|dot| at.distance(Point::new(dot.x, dot.y)) <= display_list::DOT_PRIORITY_RADIUS);
         if !near_dot {
             assert_eq!(list.hit(at.x, at.y, false), Some(Target::Node(id)));
         }
@@ -266,20 +276,22 @@ fn hit_testing_finds_nodes_messages_and_links() {
     for dot in &list.dots {
         assert!(matches!(list.hit(dot.x, dot.y, false), Some(Target::Flight(_))));
         // Hit testing for tools ignores messages.
-        assert!(!matches!(list.standing(dot.x, dot.y, false), Some(Target::Flight(_))));
+        assert!(!matches!(list.hit_node_or_link(dot.x, dot.y, false), Some(Target::Flight(_))));
     }
     let (a, b) = (node(&world, "gateway-1"), node(&world, "balancer-1"));
-    let (from, to) =
-        (view.to_screen(layout.place(a).expect("the node has a position")), view.to_screen(layout.place(b).expect("the node has a position")));
-    let bare = DisplayList { dots: Vec::new(), ..list.clone() };
+    let (from, to) = (
+        view.to_screen(layout.position(a).expect("the node has a position")),
+        view.to_screen(layout.position(b).expect("the node has a position")),
+    );
+    let without_dots = DisplayList { dots: Vec::new(), ..list.clone() };
     let middle = from.mix(to, 0.5);
-    assert_eq!(bare.hit(middle.x, middle.y + 2.0, false), Some(Target::Link(a.min(b), a.max(b))));
-    assert_eq!(bare.hit(-500.0, -500.0, true), None);
+    assert_eq!(without_dots.hit(middle.x, middle.y + 2.0, false), Some(Target::Link(a.min(b), a.max(b))));
+    assert_eq!(without_dots.hit(-500.0, -500.0, true), None);
 }
 
 #[test]
-fn the_ground_is_kept_while_it_does_not_change() {
-    let (mut world, plan) = chat();
+fn ground_layer_is_cached_until_it_changes() {
+    let (mut world, plan) = chat_cluster();
     world.run_until(Time(300_000), &mut ());
     let (mut view, mut layout, mut list) = draw(&world, &plan, 900.0, 650.0);
     let key = list.ground_key;
@@ -288,7 +300,7 @@ fn the_ground_is_kept_while_it_does_not_change() {
     assert_eq!(list.ground_key, key);
     let kill = Command::Kill { node: node(&world, "sender-1"), lose_disk: false };
     world.command(&kill, &mut ()).expect("killed");
-    layout.update(&plan, &world, view.form());
+    layout.update(&plan, &world, view.aspect());
     build(&world, &view, &layout, &mut list);
     assert_ne!(list.ground_key, key);
     let key = list.ground_key;
@@ -313,12 +325,12 @@ fn links_bend_around_nodes() {
 }
 
 /// Asserts that opening and closing tags match and that quotes are balanced.
-fn well_formed(svg: &str) {
+fn assert_well_formed(svg: &str) {
     let mut open: Vec<&str> = Vec::new();
     let mut rest = svg;
-    while let Some(begin) = rest.find('<') {
-        let end = begin + rest[begin..].find('>').expect("a tag ends");
-        let tag = &rest[begin + 1..end];
+    while let Some(start) = rest.find('<') {
+        let end = start + rest[start..].find('>').expect("a tag ends");
+        let tag = &rest[start + 1..end];
         assert!(!tag.contains('<') && tag.matches('"').count().is_multiple_of(2), "{tag}");
         if let Some(name) = tag.strip_prefix('/') {
             assert_eq!(open.pop(), Some(name));
@@ -331,8 +343,8 @@ fn well_formed(svg: &str) {
 }
 
 /// Returns the cluster with faults that each have their own indicator.
-fn trouble() -> (World, Plan) {
-    let (mut world, plan) = chat();
+fn faulty_cluster() -> (World, Plan) {
+    let (mut world, plan) = chat_cluster();
     world.run_until(Time(1_200_000), &mut ());
     let at = |world: &World, name: &str| node(world, name);
     let commands = [
@@ -350,40 +362,40 @@ fn trouble() -> (World, Plan) {
     (world, plan)
 }
 
-fn losses(world: &World) -> Vec<Loss> {
-    let loss = |from: &str, to: &str, progress: f32, age: f32, why: Why| Loss {
+fn losses(world: &World) -> Vec<LostMessage> {
+    let loss = |from: &str, to: &str, progress: f32, age: f32, reason: DropReason| LostMessage {
         from: node(world, from),
         to: node(world, to),
         progress,
         age,
         family: Family::Work,
-        why,
+        why: reason,
     };
     vec![
-        loss("gateway-2", "sender-2", 0.5, 0.1, Why::Loss),
-        loss("gateway-1", "sender-2", 1.0, 0.5, Why::Down),
-        loss("gateway-1", "sender-1", 1.0, 0.3, Why::Full),
+        loss("gateway-2", "sender-2", 0.5, 0.1, DropReason::Loss),
+        loss("gateway-1", "sender-2", 1.0, 0.5, DropReason::Down),
+        loss("gateway-1", "sender-1", 1.0, 0.3, DropReason::Full),
     ]
 }
 
 #[test]
-fn pictures_are_well_formed_and_stable() {
-    let (world, plan) = trouble();
-    let picture = || {
+fn svg_is_well_formed_and_deterministic() {
+    let (world, plan) = faulty_cluster();
+    let render = || {
         let (mut view, layout, mut list) = draw(&world, &plan, 900.0, 650.0);
         view.recent = losses(&world);
         view.hovered = Some(Target::Flight(list.dots[0].record));
         build(&world, &view, &layout, &mut list);
         svg::paint(&list, &view, "Chat <& more>", "A \"cluster\"")
     };
-    let svg = picture();
-    well_formed(&svg);
-    assert_eq!(svg, picture());
+    let svg = render();
+    assert_well_formed(&svg);
+    assert_eq!(svg, render());
     assert!(svg.contains("crashed 1.9 s ago") && svg.contains("inbox full") && svg.contains("Chat &lt;&amp; more&gt;"));
 }
 
 /// Returns a world with 3 gateways and 1,500 clients.
-fn crowd() -> (World, Plan) {
+fn large_cluster() -> (World, Plan) {
     let templates = vec![
         template("client", "client", &[1], Machine::default()),
         template("gateway", "gateway", &[], Machine::default()),
@@ -402,19 +414,19 @@ fn crowd() -> (World, Plan) {
 }
 
 #[test]
-fn thousands_of_nodes_lose_their_names_not_their_places() {
-    let (world, plan) = crowd();
+fn large_world_hides_names_but_draws_every_node() {
+    let (world, plan) = large_cluster();
     let (view, layout, list) = draw(&world, &plan, 900.0, 650.0);
     assert_eq!(list.hits.iter().filter(|hit| matches!(hit.target, Target::Node(_))).count(), 1503);
     assert!(list.ground.texts.len() < 10);
-    assert!(list.captions.is_empty());
+    assert!(list.status_lines.is_empty());
     // Names reappear after zooming in.
-    let mut near = view.clone();
-    near.camera.zoom = 1.2;
-    let place = layout.place(NodeId(0)).expect("the node has a position");
-    (near.camera.x, near.camera.y) = (place.x, place.y);
+    let mut zoomed_in = view.clone();
+    zoomed_in.camera.zoom = 1.2;
+    let position = layout.position(NodeId(0)).expect("the node has a position");
+    (zoomed_in.camera.x, zoomed_in.camera.y) = (position.x, position.y);
     let mut list = DisplayList::default();
-    build(&world, &near, &layout, &mut list);
+    build(&world, &zoomed_in, &layout, &mut list);
     assert!(list.ground.texts.iter().any(|text| text.text == "gateway-1"));
 }
 
@@ -423,10 +435,10 @@ fn thousands_of_nodes_lose_their_names_not_their_places() {
 #[ignore = "writes files"]
 fn pictures() {
     let folder = std::env::var("PICTURES").expect("PICTURES names a folder");
-    let (world, plan) = crowd();
+    let (world, plan) = large_cluster();
     let (view, _, list) = draw(&world, &plan, 900.0, 650.0);
     std::fs::write(format!("{folder}/many.svg"), svg::paint(&list, &view, "many", "")).expect("written");
-    let (world, plan) = trouble();
+    let (world, plan) = faulty_cluster();
     for (name, width, height, theme) in [
         ("dark", 900.0, 650.0, Theme::Dark),
         ("light", 900.0, 650.0, Theme::Light),
@@ -453,7 +465,7 @@ fn pictures() {
             if kinds.contains(&"supervisor") {
                 continue;
             }
-            dot.ink = Ink::Family(match () {
+            dot.ink = ColorRole::Family(match () {
                 () if kinds.contains(&"database") => Family::Storage,
                 () if kinds.contains(&"sender") => Family::Work,
                 () => Family::Edge,

@@ -1,10 +1,10 @@
 //! View state: the camera, the selection and recently lost messages.
 
 use crate::model::Family;
-use crate::sim::{NodeId, RecordId, Why};
+use crate::sim::{DropReason, NodeId, RecordId};
 
-use super::layout::{Form, Layout};
-use super::list::{Point, Target, between};
+use super::display_list::{Point, Target, clamp};
+use super::layout::{Aspect, Layout};
 use super::theme::Theme;
 
 pub const MIN_ZOOM: f32 = 0.02;
@@ -12,7 +12,7 @@ pub const MAX_ZOOM: f32 = 6.0;
 /// The maximum zoom that [`View::fit`] chooses.
 pub const FIT_ZOOM: f32 = 1.35;
 /// How far the canvas center can be panned beyond the layout's bounding box, in world units.
-pub const LEASH: f32 = 200.0;
+pub const PAN_MARGIN: f32 = 200.0;
 
 /// The pan and zoom of the canvas.
 #[derive(Clone, Copy, Debug, PartialEq)]
@@ -33,7 +33,7 @@ impl Default for Camera {
 
 /// A recently lost message.
 #[derive(Clone, Copy, Debug, PartialEq)]
-pub struct Loss {
+pub struct LostMessage {
     pub from: NodeId,
     pub to: NodeId,
     /// How far the message had traveled, from 0 to 1.
@@ -43,12 +43,12 @@ pub struct Loss {
     /// The message's color family.
     pub family: Family,
     /// The drop reason.
-    pub why: Why,
+    pub why: DropReason,
 }
 
 /// A link that the user is dragging.
 #[derive(Clone, Copy, Debug, PartialEq)]
-pub struct Wire {
+pub struct DraggedLink {
     pub from: NodeId,
     /// The pointer's x coordinate, in pixels.
     pub x: f32,
@@ -91,9 +91,9 @@ pub struct View {
     /// Whether the user prefers reduced motion.
     pub reduced_motion: bool,
     /// The link that the user is dragging.
-    pub wire: Option<Wire>,
+    pub wire: Option<DraggedLink>,
     /// Recently lost messages.
-    pub recent: Vec<Loss>,
+    pub recent: Vec<LostMessage>,
     /// The messages in flight that are retransmissions.
     pub again: Vec<RecordId>,
     /// The sender and receiver of the hovered or selected message and of the messages that caused it, newest first.
@@ -111,20 +111,20 @@ pub struct View {
 impl View {
     /// Whether tiers run from top to bottom, because the canvas is narrow.
     pub fn tall(&self) -> bool {
-        self.width < self.free() * if self.width < SMALL { TALL_SMALL } else { TALL }
+        self.width < self.visible_height() * if self.width < PHONE_WIDTH { PHONE_TALL_ASPECT } else { TALL_ASPECT }
     }
 
     /// Returns the aspect class of the uncovered part of the canvas.
-    pub fn form(&self) -> Form {
-        match self.free() {
-            _ if self.tall() => Form::Tall,
-            free if free < if self.width < SMALL { LOW_SMALL } else { LOW } => Form::Low,
-            _ => Form::Wide,
+    pub fn aspect(&self) -> Aspect {
+        match self.visible_height() {
+            _ if self.tall() => Aspect::Tall,
+            height if height < if self.width < PHONE_WIDTH { PHONE_LOW_HEIGHT } else { LOW_HEIGHT } => Aspect::Low,
+            _ => Aspect::Wide,
         }
     }
 
     /// Returns the height that overlays do not cover.
-    fn free(&self) -> f32 {
+    fn visible_height(&self) -> f32 {
         self.height - self.insets.top - self.insets.bottom
     }
 
@@ -150,11 +150,11 @@ impl View {
         Point::new(self.camera.zoom * (1.0 + self.stretch.x), self.camera.zoom * (1.0 + self.stretch.y))
     }
 
-    /// Pans by this many pixels, but no farther than `LEASH` beyond the layout.
+    /// Pans by this many pixels, but no farther than `PAN_MARGIN` beyond the layout.
     pub fn pan(&mut self, dx: f32, dy: f32, layout: &Layout) {
         self.camera.x -= dx / self.scale().x;
         self.camera.y -= dy / self.scale().y;
-        self.leash(layout);
+        self.clamp_camera(layout);
     }
 
     /// Zooms by a factor, keeping the canvas point `at` fixed.
@@ -162,75 +162,82 @@ impl View {
         if !factor.is_finite() || factor <= 0.0 {
             return;
         }
-        let held = self.to_world(at);
+        let before = self.to_world(at);
         self.camera.zoom = (self.camera.zoom * factor).clamp(MIN_ZOOM, MAX_ZOOM);
-        let now = self.to_world(at);
-        self.camera.x += held.x - now.x;
-        self.camera.y += held.y - now.y;
-        self.leash(layout);
+        let after = self.to_world(at);
+        self.camera.x += before.x - after.x;
+        self.camera.y += before.y - after.y;
+        self.clamp_camera(layout);
     }
 
     /// Fits the whole layout into the uncovered part of the canvas.
     pub fn fit(&mut self, layout: &Layout) {
-        (self.camera, self.stretch) = self.fitting(layout);
+        (self.camera, self.stretch) = self.compute_fit(layout);
     }
 
     /// Returns the world point at the center of the uncovered area, and the zoom relative to the fitted view. Returns
     /// `None` if the view is approximately the fitted one.
     pub fn framing(&self, layout: &Layout) -> Option<(Point, f32)> {
-        let (fitted, camera, middle) = (self.fitted(layout), self.camera, self.middle());
-        let off = Point::new(camera.x, camera.y).distance(Point::new(fitted.x, fitted.y)) * camera.zoom;
-        let closer = camera.zoom / fitted.zoom;
-        (off > SAME_PLACE || !(1.0 / SAME_ZOOM..SAME_ZOOM).contains(&closer)).then(|| (self.to_world(middle), closer))
+        let (fitted, camera, center) = (self.fitted_camera(layout), self.camera, self.visible_center());
+        let offset = Point::new(camera.x, camera.y).distance(Point::new(fitted.x, fitted.y)) * camera.zoom;
+        let relative_zoom = camera.zoom / fitted.zoom;
+        (offset > OFFSET_TOLERANCE || !(1.0 / ZOOM_TOLERANCE..ZOOM_TOLERANCE).contains(&relative_zoom))
+            .then(|| (self.to_world(center), relative_zoom))
     }
 
     /// Restores a view that [`View::framing`] returned.
-    pub fn frame(&mut self, at: Point, closer: f32, layout: &Layout) {
-        let middle = self.middle();
+    pub fn frame(&mut self, at: Point, relative_zoom: f32, layout: &Layout) {
+        let center = self.visible_center();
         self.fit(layout);
-        self.camera.zoom = (self.camera.zoom * closer).clamp(MIN_ZOOM, MAX_ZOOM);
-        self.camera.x = at.x - (middle.x - self.width * 0.5) / self.scale().x;
-        self.camera.y = at.y - (middle.y - self.height * 0.5) / self.scale().y;
-        self.leash(layout);
+        self.camera.zoom = (self.camera.zoom * relative_zoom).clamp(MIN_ZOOM, MAX_ZOOM);
+        self.camera.x = at.x - (center.x - self.width * 0.5) / self.scale().x;
+        self.camera.y = at.y - (center.y - self.height * 0.5) / self.scale().y;
+        self.clamp_camera(layout);
     }
 
-    fn middle(&self) -> Point {
+    fn visible_center(&self) -> Point {
         let Insets { top, right, bottom, left } = self.insets;
         Point::new((left + self.width - right) * 0.5, (top + self.height - bottom) * 0.5)
     }
 
     /// Returns the camera that shows everything.
-    pub(super) fn fitted(&self, layout: &Layout) -> Camera {
-        self.fitting(layout).0
+    pub(super) fn fitted_camera(&self, layout: &Layout) -> Camera {
+        self.compute_fit(layout).0
     }
 
     /// Returns the camera that shows everything, and the stretch that then fills the other axis.
-    fn fitting(&self, layout: &Layout) -> (Camera, Point) {
+    fn compute_fit(&self, layout: &Layout) -> (Camera, Point) {
         let insets = self.insets;
-        let Some((low, high)) = layout.bounds() else { return Default::default() };
+        let Some((min, max)) = layout.bounds() else { return Default::default() };
         // The distance from headings to nodes scales with the zoom, but the size of text does not.
-        let (above, caption) = layout.headings().first().map_or((BODY, 0.0), |over| (low.y - over.at.y, CAPTION));
-        let side = match self.tall() {
+        let (top_margin, heading_height) =
+            layout.headings().first().map_or((NODE_RADIUS, 0.0), |heading| (min.y - heading.at.y, HEADING_HEIGHT));
+        let side_margin = match self.tall() {
             true => 4.0,
-            false if self.width < SMALL => 12.0,
+            false if self.width < PHONE_WIDTH => 12.0,
             false => 28.0,
         };
-        let (top, bottom) = (caption + 4.0, NAMES);
-        let room = |size: f32, a: f32, b: f32| (size - a - b).max(40.0);
-        let width = room(self.width, insets.left + side, insets.right + side);
-        let height = room(self.height, insets.top + top, insets.bottom + bottom);
-        let zoom = (width / (high.x - low.x + 2.0 * BODY)).min(height / (high.y - low.y + above + BODY));
+        let (top, bottom) = (heading_height + 4.0, LABEL_HEIGHT);
+        let available = |size: f32, a: f32, b: f32| (size - a - b).max(40.0);
+        let width = available(self.width, insets.left + side_margin, insets.right + side_margin);
+        let height = available(self.height, insets.top + top, insets.bottom + bottom);
+        let zoom =
+            (width / (max.x - min.x + 2.0 * NODE_RADIUS)).min(height / (max.y - min.y + top_margin + NODE_RADIUS));
         let zoom = zoom.clamp(MIN_ZOOM, FIT_ZOOM);
         // Names are wider than nodes, so a stretched layout keeps more room at the sides.
-        let slack = |room: f32, span: f32| if span < 1.0 { 0.0 } else { between(room / span - 1.0, 0.0, MAX_STRETCH) };
+        let slack = |available: f32, extent: f32| {
+            if extent < 1.0 { 0.0 } else { clamp(available / extent - 1.0, 0.0, MAX_STRETCH) }
+        };
         let stretch = Point::new(
-            slack((width - 60.0) / zoom - 2.0 * BODY, high.x - low.x),
-            if high.y > low.y { slack(height / zoom, high.y - low.y + above + BODY) } else { 0.0 },
+            slack((width - 60.0) / zoom - 2.0 * NODE_RADIUS, max.x - min.x),
+            if max.y > min.y { slack(height / zoom, max.y - min.y + top_margin + NODE_RADIUS) } else { 0.0 },
         );
-        let off = |less: f32, more: f32, stretch: f32| (less - more) * 0.5 / (zoom * (1.0 + stretch));
+        let offset =
+            |start_inset: f32, end_inset: f32, stretch: f32| (start_inset - end_inset) * 0.5 / (zoom * (1.0 + stretch));
         let camera = Camera {
-            x: (low.x + high.x) * 0.5 - off(insets.left, insets.right, stretch.x),
-            y: (low.y + high.y - above + BODY) * 0.5 - off(insets.top + top, insets.bottom + bottom, stretch.y),
+            x: (min.x + max.x) * 0.5 - offset(insets.left, insets.right, stretch.x),
+            y: (min.y + max.y - top_margin + NODE_RADIUS) * 0.5
+                - offset(insets.top + top, insets.bottom + bottom, stretch.y),
             zoom,
         };
         (camera, stretch)
@@ -238,51 +245,51 @@ impl View {
 
     /// Returns the canvas height, in pixels, at which only the width limits the fitted zoom.
     pub fn height_wanted(&self, layout: &Layout) -> f32 {
-        let Some((low, high)) = layout.bounds() else { return self.height };
-        let boundless = View { width: self.width, height: 1e6, ..View::default() };
-        let above = layout.headings().first().map_or(BODY, |over| low.y - over.at.y);
-        let world = high.y - low.y + above + BODY;
-        world * boundless.fitted(layout).zoom + CAPTION + 4.0 + NAMES
+        let Some((min, max)) = layout.bounds() else { return self.height };
+        let unbounded = View { width: self.width, height: 1e6, ..View::default() };
+        let top_margin = layout.headings().first().map_or(NODE_RADIUS, |heading| min.y - heading.at.y);
+        let world_height = max.y - min.y + top_margin + NODE_RADIUS;
+        world_height * unbounded.fitted_camera(layout).zoom + HEADING_HEIGHT + 4.0 + LABEL_HEIGHT
     }
 
-    fn leash(&mut self, layout: &Layout) {
-        if let Some((low, high)) = layout.bounds() {
-            self.camera.x = between(self.camera.x, low.x - LEASH, high.x + LEASH);
-            self.camera.y = between(self.camera.y, low.y - LEASH, high.y + LEASH);
+    fn clamp_camera(&mut self, layout: &Layout) {
+        if let Some((min, max)) = layout.bounds() {
+            self.camera.x = clamp(self.camera.x, min.x - PAN_MARGIN, max.x + PAN_MARGIN);
+            self.camera.y = clamp(self.camera.y, min.y - PAN_MARGIN, max.y + PAN_MARGIN);
         }
     }
 }
 
 /// The radius of a node with its arcs and rings, in world units. See [`super::glyph::radius`].
-const BODY: f32 = 40.0;
+const NODE_RADIUS: f32 = 40.0;
 /// The maximum fraction by which [`View::fit`] stretches an axis.
 const MAX_STRETCH: f32 = 0.6;
 /// The height of a heading, in pixels.
-const CAPTION: f32 = 12.0;
+const HEADING_HEIGHT: f32 = 12.0;
 /// The height of a node's name and status line, in pixels.
-const NAMES: f32 = 36.0;
+const LABEL_HEIGHT: f32 = 36.0;
 
 /// The tolerances within which two views count as equal: an offset in pixels, and a zoom factor.
-const SAME_PLACE: f32 = 12.0;
-const SAME_ZOOM: f32 = 1.03;
+const OFFSET_TOLERANCE: f32 = 12.0;
+const ZOOM_TOLERANCE: f32 = 1.03;
 
 /// A canvas is narrow if its aspect ratio is below this.
-const TALL: f32 = 0.95;
-/// The same for a canvas narrower than [`SMALL`], on which columns leave names no room.
-const TALL_SMALL: f32 = 1.2;
+const TALL_ASPECT: f32 = 0.95;
+/// The same for a canvas narrower than [`PHONE_WIDTH`], on which columns leave names no room.
+const PHONE_TALL_ASPECT: f32 = 1.2;
 /// A canvas is low if its uncovered height is below this, in pixels.
-const LOW: f32 = 220.0;
-/// The same for a canvas narrower than [`SMALL`].
-const LOW_SMALL: f32 = 300.0;
+const LOW_HEIGHT: f32 = 220.0;
+/// The same for a canvas narrower than [`PHONE_WIDTH`].
+const PHONE_LOW_HEIGHT: f32 = 300.0;
 /// The width below which a canvas is treated as a phone's.
-const SMALL: f32 = 480.0;
+const PHONE_WIDTH: f32 = 480.0;
 
 #[cfg(test)]
 mod tests {
     use super::*;
 
     #[test]
-    fn zooming_holds_what_is_under_the_pointer() {
+    fn zoom_keeps_the_pointer_position_fixed() {
         let mut view = View { width: 900.0, height: 600.0, ..View::default() };
         let layout = Layout::default();
         let at = Point::new(200.0, 500.0);

@@ -6,13 +6,13 @@ use std::fmt::Debug;
 use std::hash::Hash;
 use std::rc::Rc;
 
-use super::config::{Config, Hashed, Value};
-use super::scale::BYTES_PER_WORD;
-use super::slots::{Armed, Pending, PendingWrite};
-use super::{Clock, Digest, Discipline, Micros, NodeId, Peer, Scale, Stream, Template, Time, Turn};
+use super::config::{Config, HashedConfig, Value};
+use super::memory::BYTES_PER_WORD;
+use super::slots::{ArmedTimer, PendingOps, PendingWrite};
+use super::{Clock, Digest, Discipline, MemoryUsage, Micros, NodeId, Peer, QueueState, RngStream, Template, Time};
 
 /// The ID of something that must be neither lost nor duplicated, such as a chat message or a ticket.
-pub type Item = u64;
+pub type ItemId = u64;
 
 /// A message between components. The whole app uses one type, so that any component can be linked to any other.
 pub trait Payload: Clone + PartialEq + Hash + Debug + 'static {
@@ -41,13 +41,13 @@ pub trait Payload: Clone + PartialEq + Hash + Debug + 'static {
         false
     }
     /// Whether it holds a copy of `item`.
-    fn carries(&self, item: Item) -> bool {
+    fn carries(&self, item: ItemId) -> bool {
         let _ = item;
         false
     }
-    /// Corrupts the message using the random bits in `luck`. Returns `false` if it cannot be corrupted.
-    fn spoil(&mut self, luck: u64) -> bool {
-        let _ = luck;
+    /// Corrupts the message using the random bits in `entropy`. Returns `false` if it cannot be corrupted.
+    fn spoil(&mut self, entropy: u64) -> bool {
+        let _ = entropy;
         false
     }
 }
@@ -58,7 +58,7 @@ pub trait Disk: Clone + Default + Hash + 'static {
     type Write: Clone + Hash + Debug + 'static;
     fn apply(&mut self, write: Self::Write);
     /// Whether it holds a copy of `item`.
-    fn carries(&self, item: Item) -> bool {
+    fn carries(&self, item: ItemId) -> bool {
         let _ = item;
         false
     }
@@ -104,7 +104,7 @@ impl Work {
 
 /// A component's visible state. The UI decides how to draw it.
 #[derive(Clone, Debug, Default, PartialEq)]
-pub struct Look {
+pub struct Appearance {
     /// Its role in the protocol's terms: `primary`, `follower`, `serving`.
     pub role: Rc<str>,
     /// Whether it is marked as the leader, or as the holder of the lease or token.
@@ -114,12 +114,12 @@ pub struct Look {
     /// Names and values for the inspector.
     pub lines: Vec<(&'static str, String)>,
     /// The end of its log, oldest first.
-    pub log: Vec<Cell>,
+    pub log: Vec<LogCell>,
 }
 
 /// A log entry, for display.
 #[derive(Clone, Debug, PartialEq)]
-pub struct Cell {
+pub struct LogCell {
     pub text: String,
     /// Whether the entry is final: stored, committed or displayed.
     pub settled: bool,
@@ -141,7 +141,7 @@ pub trait Component: Clone + Hash + 'static {
     /// Handles an expired timer or a completed disk write.
     fn on_timer(&mut self, cx: &mut Context<Self>, timer: Self::Timer);
     /// Returns the state to display.
-    fn look(&self, config: &Self::Config) -> Look;
+    fn look(&self, config: &Self::Config) -> Appearance;
     fn timer_name(timer: &Self::Timer) -> &'static str;
     /// Returns the service time that `message` needs.
     fn work(&self, message: &Self::Message) -> Work {
@@ -150,13 +150,13 @@ pub trait Component: Clone + Hash + 'static {
     }
     /// Admission control: like [`Component::work`], but may shed. Called on arrival and again when the message is dequeued,
     /// but not while the node is paused.
-    fn turn(&mut self, config: &Self::Config, turn: &Turn, message: &Self::Message) -> Work {
-        let _ = (config, turn);
+    fn turn(&mut self, config: &Self::Config, queue: &QueueState, message: &Self::Message) -> Work {
+        let _ = (config, queue);
         self.work(message)
     }
-    /// Returns the queue discipline for a queue of length `waiting`, or `None` to use the machine's.
-    fn order(&self, config: &Self::Config, waiting: u32) -> Option<Discipline> {
-        let _ = (config, waiting);
+    /// Returns the queue discipline for a queue of length `queue_len`, or `None` to use the machine's.
+    fn order(&self, config: &Self::Config, queue_len: u32) -> Option<Discipline> {
+        let _ = (config, queue_len);
         None
     }
     /// Called when [`Component::turn`] sheds a message, so that the component can notify the sender.
@@ -176,13 +176,13 @@ pub trait Component: Clone + Hash + 'static {
         let _ = cx;
     }
     /// Whether its memory holds a copy of `item`.
-    fn carries(&self, item: Item) -> bool {
+    fn carries(&self, item: ItemId) -> bool {
         let _ = item;
         false
     }
-    /// Memory accounting: adds the [`Blocks`](super::Blocks) in memory and on disk. Other state is measured automatically.
-    fn weigh(&self, disk: &Self::Disk, scale: &mut Scale) {
-        let _ = (disk, scale);
+    /// Memory accounting: adds the [`BlockList`](super::BlockList) in memory and on disk. Other state is measured automatically.
+    fn weigh(&self, disk: &Self::Disk, usage: &mut MemoryUsage) {
+        let _ = (disk, usage);
     }
 }
 
@@ -194,9 +194,9 @@ pub(super) enum Effect<P: Payload> {
     Write { slot: u32, generation: u32 },
     Spawn { template: u32 },
     Terminate { node: NodeId },
-    Abandon { from: NodeId, number: u64 },
+    CancelRequest { from: NodeId, request_id: u64 },
     Block { cores: u32 },
-    Fact(P::Fact),
+    Emit(P::Fact),
     Note(Rc<str>),
     Measure { name: &'static str, value: u64 },
 }
@@ -207,8 +207,8 @@ pub(super) struct HandlerEnv<'a, P: Payload> {
     pub template: u32,
     pub now: Time,
     pub clock: &'a Clock,
-    pub own: &'a mut Stream,
-    pub load: &'a mut Stream,
+    pub rng: &'a mut RngStream,
+    pub load_rng: &'a mut RngStream,
     pub peers: &'a [Peer],
     pub templates: &'a [Template<P>],
     pub effects: &'a mut VecDeque<Effect<P>>,
@@ -223,7 +223,7 @@ pub(super) type EnvRef<'a, P> = &'a mut HandlerEnv<'a, P>;
 pub struct Context<'a, C: Component> {
     env: EnvRef<'a, C::Message>,
     config: &'a C::Config,
-    pending: &'a mut Pending<C>,
+    pending: &'a mut PendingOps<C>,
 }
 
 impl<'a, C: Component> Context<'a, C> {
@@ -243,12 +243,12 @@ impl<'a, C: Component> Context<'a, C> {
         self.config
     }
     /// Returns the random stream for this node's own decisions, such as jitter.
-    pub fn rng(&mut self) -> &mut Stream {
-        self.env.own
+    pub fn rng(&mut self) -> &mut RngStream {
+        self.env.rng
     }
     /// Returns the random stream for generated load. It is separate so that neither stream shifts the other.
-    pub fn load_rng(&mut self) -> &mut Stream {
-        self.env.load
+    pub fn load_rng(&mut self) -> &mut RngStream {
+        self.env.load_rng
     }
     /// Returns all linked nodes in ascending ID order, including those that are down.
     pub fn peers(&self) -> &'a [Peer] {
@@ -264,7 +264,7 @@ impl<'a, C: Component> Context<'a, C> {
     }
     /// Returns the template index of the group called `name`.
     pub fn group(&self, name: &str) -> Option<u32> {
-        self.env.templates.iter().position(|template| *template.name == *name).map(|place| place as u32)
+        self.env.templates.iter().position(|template| *template.name == *name).map(|index| index as u32)
     }
     /// Sends a message. Without a link to `to`, the message is lost and the loss is logged. A message to this node
     /// itself needs no link: it arrives immediately and is queued like any other.
@@ -272,9 +272,9 @@ impl<'a, C: Component> Context<'a, C> {
     pub fn send(&mut self, to: NodeId, message: C::Message) {
         self.env.effects.push_back(Effect::Send { to, message });
     }
-    /// Fires `timer` after `span` on this node's clock, at its current drift. Reschedules an equal pending timer.
-    pub fn set(&mut self, timer: C::Timer, span: Micros) {
-        let due = self.env.now + self.env.clock.lasts(span);
+    /// Fires `timer` after `duration` on this node's clock, at its current drift. Reschedules an equal pending timer.
+    pub fn set(&mut self, timer: C::Timer, duration: Micros) {
+        let due = self.env.now + self.env.clock.to_true_duration(duration);
         *self.env.generation += 1;
         let generation = *self.env.generation;
         let slot = self.pending.arm(timer, self.env.now, due, generation);
@@ -286,7 +286,7 @@ impl<'a, C: Component> Context<'a, C> {
     }
     /// Returns whether `timer` is pending.
     pub fn is_set(&self, timer: &C::Timer) -> bool {
-        self.pending.timers.filled.iter().flatten().any(|set| set.timer == *timer)
+        self.pending.timers.entries.iter().flatten().any(|armed| armed.timer == *timer)
     }
     /// Writes to disk after all earlier writes and the disk latency, then fires `done` as a timer. A crash before
     /// that loses both. If a write fails because the disk is full, all later writes fail until the node restarts, so
@@ -294,7 +294,7 @@ impl<'a, C: Component> Context<'a, C> {
     pub fn persist(&mut self, write: <C::Disk as Disk>::Write, done: Option<C::Timer>) {
         *self.env.generation += 1;
         let generation = *self.env.generation;
-        let slot = self.pending.writes.put(PendingWrite { write, done, generation });
+        let slot = self.pending.writes.insert(PendingWrite { write, done, generation });
         self.env.effects.push_back(Effect::Write { slot, generation });
     }
     /// Starts a new node with the links of its group. It boots after the template's startup time.
@@ -307,16 +307,16 @@ impl<'a, C: Component> Context<'a, C> {
     }
     /// Cancels the queued or in-service message from `from` with this [`Payload::number`]. A message that was
     /// already delivered to the component is not affected.
-    pub fn abandon(&mut self, from: NodeId, number: u64) {
-        self.env.effects.push_back(Effect::Abandon { from, number });
+    pub fn abandon(&mut self, from: NodeId, request_id: u64) {
+        self.env.effects.push_back(Effect::CancelRequest { from, request_id });
     }
     /// Sets how many cores are blocked, as a thread is while it waits for a response. They take no messages.
     pub fn block(&mut self, cores: u32) {
         self.env.effects.push_back(Effect::Block { cores });
     }
     /// Reports an event to checks and metrics.
-    pub fn fact(&mut self, fact: <C::Message as Payload>::Fact) {
-        self.env.effects.push_back(Effect::Fact(fact));
+    pub fn emit(&mut self, event: <C::Message as Payload>::Fact) {
+        self.env.effects.push_back(Effect::Emit(event));
     }
     /// Writes a human-readable line to the log.
     pub fn note(&mut self, line: impl Into<Rc<str>>) {
@@ -339,9 +339,9 @@ pub trait Port {
     /// Returns the time on the host's clock.
     fn now(&self) -> Time;
     /// Returns the host's random stream.
-    fn rng(&mut self) -> &mut Stream;
+    fn rng(&mut self) -> &mut RngStream;
     fn send(&mut self, to: NodeId, message: Self::Message);
-    fn set(&mut self, timer: Self::Timer, span: Micros);
+    fn set(&mut self, timer: Self::Timer, duration: Micros);
     fn cancel(&mut self, timer: &Self::Timer);
     /// Writes to disk and fires `done` once the write is durable.
     fn persist(&mut self, write: Self::Write, done: Option<Self::Timer>);
@@ -351,14 +351,14 @@ pub trait Port {
 
 /// Adapts a host's [`Context`] to a protocol's [`Port`]. The three functions wrap the protocol's messages, timers and
 /// writes in the host's types.
-pub struct Lift<'c, 'a, C: Component, M, T, W> {
+pub struct PortAdapter<'c, 'a, C: Component, M, T, W> {
     pub cx: &'c mut Context<'a, C>,
     pub message: fn(M) -> C::Message,
     pub timer: fn(T) -> C::Timer,
     pub write: fn(W) -> <C::Disk as Disk>::Write,
 }
 
-impl<C: Component, M, T: Clone, W> Port for Lift<'_, '_, C, M, T, W> {
+impl<C: Component, M, T: Clone, W> Port for PortAdapter<'_, '_, C, M, T, W> {
     type Message = M;
     type Timer = T;
     type Write = W;
@@ -368,14 +368,14 @@ impl<C: Component, M, T: Clone, W> Port for Lift<'_, '_, C, M, T, W> {
     fn now(&self) -> Time {
         self.cx.now()
     }
-    fn rng(&mut self) -> &mut Stream {
+    fn rng(&mut self) -> &mut RngStream {
         self.cx.rng()
     }
     fn send(&mut self, to: NodeId, message: M) {
         self.cx.send(to, (self.message)(message));
     }
-    fn set(&mut self, timer: T, span: Micros) {
-        self.cx.set((self.timer)(timer), span);
+    fn set(&mut self, timer: T, duration: Micros) {
+        self.cx.set((self.timer)(timer), duration);
     }
     fn cancel(&mut self, timer: &T) {
         self.cx.cancel(&(self.timer)(timer.clone()));
@@ -402,7 +402,7 @@ pub(super) trait Actor<P: Payload> {
     /// Discards volatile state, and the disk too if `lose_disk`. Returns the number of acknowledged writes lost.
     fn crash(&mut self, lose_disk: bool) -> u64;
     /// Sets whether acknowledged writes are durable from now on.
-    fn sync(&mut self, keeps: bool);
+    fn set_durable(&mut self, durable: bool);
     fn boot<'a>(&'a mut self, env: EnvRef<'a, P>);
     fn on_message<'a>(&'a mut self, env: EnvRef<'a, P>, from: NodeId, message: P);
     /// Fires the timer and returns its name, or `None` if it is no longer set.
@@ -411,49 +411,57 @@ pub(super) trait Actor<P: Payload> {
     /// Completes a write. Returns whether it was still pending.
     fn on_written<'a>(&'a mut self, env: EnvRef<'a, P>, slot: u32, generation: u32) -> bool;
     /// Fails a write. Returns whether it was still pending.
-    fn on_unwritten(&mut self, slot: u32, generation: u32) -> bool;
+    fn on_write_failed(&mut self, slot: u32, generation: u32) -> bool;
     fn work(&self, message: &P) -> Work;
-    fn turn(&mut self, turn: &Turn, message: &P) -> Work;
-    fn order(&self, waiting: u32) -> Option<Discipline>;
-    fn look(&self) -> Look;
+    fn admit(&mut self, queue: &QueueState, message: &P) -> Work;
+    fn discipline(&self, queue_len: u32) -> Option<Discipline>;
+    fn appearance(&self) -> Appearance;
     fn as_any(&self) -> &dyn Any;
     fn timers(&self) -> Vec<TimerView>;
-    fn get(&self, field: &str) -> Option<Value>;
+    fn get_setting(&self, field: &str) -> Option<Value>;
     /// Sets a configuration field without notifying the component.
-    fn set(&mut self, field: &str, value: &Value) -> Result<(), String>;
+    fn set_setting(&mut self, field: &str, value: &Value) -> Result<(), String>;
     fn on_full<'a>(&'a mut self, env: EnvRef<'a, P>, from: NodeId, message: &P);
     fn on_shed<'a>(&'a mut self, env: EnvRef<'a, P>, from: NodeId, message: &P);
-    fn on_begun<'a>(&'a mut self, env: EnvRef<'a, P>, from: NodeId, message: &P);
-    fn on_dial<'a>(&'a mut self, env: EnvRef<'a, P>);
-    fn memory_carries(&self, item: Item) -> bool;
-    fn disk_carries(&self, item: Item) -> bool;
+    fn on_service_start<'a>(&'a mut self, env: EnvRef<'a, P>, from: NodeId, message: &P);
+    fn on_config_change<'a>(&'a mut self, env: EnvRef<'a, P>);
+    fn memory_carries(&self, item: ItemId) -> bool;
+    fn disk_carries(&self, item: ItemId) -> bool;
     fn digest(&self, digest: &mut Digest);
-    /// Returns its size in bytes, excluding the shared blocks that it adds to `scale`.
-    fn weigh(&self, scale: &mut Scale) -> usize;
+    /// Returns its size in bytes, excluding the shared blocks that it adds to `usage`.
+    fn size_bytes(&self, usage: &mut MemoryUsage) -> usize;
 }
 
 /// Implements [`Actor`] for a component, and owns its configuration, disk, memory and pending operations.
-struct Hosted<C: Component> {
+struct ComponentActor<C: Component> {
     config: Rc<C::Config>,
     disk: C::Disk,
     /// While writes are not synced: the contents that would survive a crash, and the number of writes lost.
-    kept: Option<Box<(C::Disk, u64)>>,
+    unsynced: Option<Box<(C::Disk, u64)>>,
     state: Option<C>,
-    pending: Pending<C>,
+    pending: PendingOps<C>,
 }
 
 /// Returns an actor's memory, configuration and disk if it hosts a `C`.
-pub(super) fn parts<C: Component>(actor: &dyn Actor<C::Message>) -> Option<(Option<&C>, &C::Config, &C::Disk)> {
-    let hosted = actor.as_any().downcast_ref::<Hosted<C>>()?;
-    Some((hosted.state.as_ref(), &hosted.config, &hosted.disk))
+pub(super) fn downcast_parts<C: Component>(
+    actor: &dyn Actor<C::Message>,
+) -> Option<(Option<&C>, &C::Config, &C::Disk)> {
+    let actor = actor.as_any().downcast_ref::<ComponentActor<C>>()?;
+    Some((actor.state.as_ref(), &actor.config, &actor.disk))
 }
 
 /// Creates an actor that has not booted and has an empty disk.
-pub(super) fn host<C: Component>(config: Rc<C::Config>) -> Box<dyn Actor<C::Message>> {
-    Box::new(Hosted::<C> { config, disk: C::Disk::default(), kept: None, state: None, pending: Pending::new() })
+pub(super) fn new_actor<C: Component>(config: Rc<C::Config>) -> Box<dyn Actor<C::Message>> {
+    Box::new(ComponentActor::<C> {
+        config,
+        disk: C::Disk::default(),
+        unsynced: None,
+        state: None,
+        pending: PendingOps::new(),
+    })
 }
 
-impl<C: Component> Hosted<C> {
+impl<C: Component> ComponentActor<C> {
     /// Runs a handler, unless the component is down.
     fn handle<'a>(&'a mut self, env: EnvRef<'a, C::Message>, handler: impl FnOnce(&mut C, &mut Context<C>)) {
         if let Some(state) = &mut self.state {
@@ -462,33 +470,33 @@ impl<C: Component> Hosted<C> {
     }
 }
 
-impl<C: Component> Actor<C::Message> for Hosted<C> {
+impl<C: Component> Actor<C::Message> for ComponentActor<C> {
     fn clone_box(&self) -> Box<dyn Actor<C::Message>> {
-        Box::new(Hosted::<C> {
+        Box::new(ComponentActor::<C> {
             config: self.config.clone(),
             disk: self.disk.clone(),
-            kept: self.kept.clone(),
+            unsynced: self.unsynced.clone(),
             state: self.state.clone(),
             pending: self.pending.clone(),
         })
     }
     fn crash(&mut self, lose_disk: bool) -> u64 {
         self.state = None;
-        self.pending = Pending::new();
-        let mut gone = 0;
-        if let Some(kept) = &mut self.kept {
-            self.disk = kept.0.clone();
-            gone = std::mem::take(&mut kept.1);
+        self.pending = PendingOps::new();
+        let mut lost_writes = 0;
+        if let Some(unsynced) = &mut self.unsynced {
+            self.disk = unsynced.0.clone();
+            lost_writes = std::mem::take(&mut unsynced.1);
         }
         if lose_disk {
             self.disk = C::Disk::default();
-            self.sync(self.kept.is_none());
-            gone = 0;
+            self.set_durable(self.unsynced.is_none());
+            lost_writes = 0;
         }
-        gone
+        lost_writes
     }
-    fn sync(&mut self, keeps: bool) {
-        self.kept = (!keeps).then(|| Box::new((self.disk.clone(), 0)));
+    fn set_durable(&mut self, durable: bool) {
+        self.unsynced = (!durable).then(|| Box::new((self.disk.clone(), 0)));
     }
     fn boot<'a>(&'a mut self, env: EnvRef<'a, C::Message>) {
         let mut cx = Context { env, config: &*self.config, pending: &mut self.pending };
@@ -501,52 +509,55 @@ impl<C: Component> Actor<C::Message> for Hosted<C> {
         if !self.timer_is_set(slot, generation) {
             return None;
         }
-        let timer = self.pending.timers.filled[slot as usize].take()?.timer;
+        let timer = self.pending.timers.entries[slot as usize].take()?.timer;
         let name = C::timer_name(&timer);
         self.handle(env, |state, cx| state.on_timer(cx, timer));
         Some(name)
     }
     fn timer_is_set(&self, slot: u32, generation: u32) -> bool {
-        matches!(self.pending.timers.filled.get(slot as usize), Some(Some(set)) if set.generation == generation)
+        matches!(self.pending.timers.entries.get(slot as usize), Some(Some(armed)) if armed.generation == generation)
     }
     fn on_written<'a>(&'a mut self, env: EnvRef<'a, C::Message>, slot: u32, generation: u32) -> bool {
-        let Some(pended) = self.pending.written(slot, generation) else { return false };
-        self.disk.apply(pended.write);
-        if let Some(kept) = &mut self.kept {
-            kept.1 += 1;
+        let Some(completed) = self.pending.take_write(slot, generation) else { return false };
+        self.disk.apply(completed.write);
+        if let Some(unsynced) = &mut self.unsynced {
+            unsynced.1 += 1;
         }
-        if let Some(done) = pended.done {
+        if let Some(done) = completed.done {
             self.handle(env, |state, cx| state.on_timer(cx, done));
         }
         true
     }
-    fn on_unwritten(&mut self, slot: u32, generation: u32) -> bool {
-        self.pending.written(slot, generation).is_some()
+    fn on_write_failed(&mut self, slot: u32, generation: u32) -> bool {
+        self.pending.take_write(slot, generation).is_some()
     }
     fn work(&self, message: &C::Message) -> Work {
         self.state.as_ref().map_or(Work::None, |state| state.work(message))
     }
-    fn turn(&mut self, turn: &Turn, message: &C::Message) -> Work {
-        self.state.as_mut().map_or(Work::None, |state| state.turn(&self.config, turn, message))
+    fn admit(&mut self, queue: &QueueState, message: &C::Message) -> Work {
+        self.state.as_mut().map_or(Work::None, |state| state.turn(&self.config, queue, message))
     }
-    fn order(&self, waiting: u32) -> Option<Discipline> {
-        self.state.as_ref().and_then(|state| state.order(&self.config, waiting))
+    fn discipline(&self, queue_len: u32) -> Option<Discipline> {
+        self.state.as_ref().and_then(|state| state.order(&self.config, queue_len))
     }
     fn as_any(&self) -> &dyn Any {
         self
     }
-    fn look(&self) -> Look {
-        self.state.as_ref().map_or_else(Look::default, |state| state.look(&self.config))
+    fn appearance(&self) -> Appearance {
+        self.state.as_ref().map_or_else(Appearance::default, |state| state.look(&self.config))
     }
     fn timers(&self) -> Vec<TimerView> {
-        let view =
-            |armed: &Armed<C::Timer>| TimerView { name: C::timer_name(&armed.timer), set: armed.set, due: armed.due };
-        self.pending.timers.filled.iter().flatten().map(view).collect()
+        let view = |armed: &ArmedTimer<C::Timer>| TimerView {
+            name: C::timer_name(&armed.timer),
+            set: armed.set_at,
+            due: armed.due,
+        };
+        self.pending.timers.entries.iter().flatten().map(view).collect()
     }
-    fn get(&self, field: &str) -> Option<Value> {
+    fn get_setting(&self, field: &str) -> Option<Value> {
         self.config.get(field)
     }
-    fn set(&mut self, field: &str, value: &Value) -> Result<(), String> {
+    fn set_setting(&mut self, field: &str, value: &Value) -> Result<(), String> {
         Rc::make_mut(&mut self.config).set(field, value)
     }
     fn on_full<'a>(&'a mut self, env: EnvRef<'a, C::Message>, from: NodeId, message: &C::Message) {
@@ -555,35 +566,36 @@ impl<C: Component> Actor<C::Message> for Hosted<C> {
     fn on_shed<'a>(&'a mut self, env: EnvRef<'a, C::Message>, from: NodeId, message: &C::Message) {
         self.handle(env, |state, cx| state.on_shed(cx, from, message));
     }
-    fn on_begun<'a>(&'a mut self, env: EnvRef<'a, C::Message>, from: NodeId, message: &C::Message) {
+    fn on_service_start<'a>(&'a mut self, env: EnvRef<'a, C::Message>, from: NodeId, message: &C::Message) {
         self.handle(env, |state, cx| state.on_begun(cx, from, message));
     }
-    fn on_dial<'a>(&'a mut self, env: EnvRef<'a, C::Message>) {
+    fn on_config_change<'a>(&'a mut self, env: EnvRef<'a, C::Message>) {
         self.handle(env, |state, cx| state.on_dial(cx));
     }
-    fn memory_carries(&self, item: Item) -> bool {
+    fn memory_carries(&self, item: ItemId) -> bool {
         self.state.as_ref().is_some_and(|state| state.carries(item))
     }
-    fn disk_carries(&self, item: Item) -> bool {
+    fn disk_carries(&self, item: ItemId) -> bool {
         self.disk.carries(item)
     }
     fn digest(&self, digest: &mut Digest) {
-        Hashed(&*self.config).hash(digest);
+        HashedConfig(&*self.config).hash(digest);
         self.disk.hash(digest);
-        if let Some(kept) = &self.kept {
-            kept.hash(digest);
+        if let Some(unsynced) = &self.unsynced {
+            unsynced.hash(digest);
         }
         self.state.hash(digest);
         self.pending.timers.hash(digest);
         self.pending.writes.hash(digest);
     }
-    fn weigh(&self, scale: &mut Scale) -> usize {
-        let words = Digest::words_of(&(&self.disk, &self.state)) + self.kept.as_ref().map_or(0, Digest::words_of);
+    fn size_bytes(&self, usage: &mut MemoryUsage) -> usize {
+        let words =
+            Digest::count_words(&(&self.disk, &self.state)) + self.unsynced.as_ref().map_or(0, Digest::count_words);
         if let Some(state) = &self.state {
-            state.weigh(&self.disk, scale);
+            state.weigh(&self.disk, usage);
         }
         // The hashed words include the inline fields, which `size_of::<Self>()` already counts.
-        let lists = (words * BYTES_PER_WORD).saturating_sub(size_of::<C>() + size_of::<C::Disk>());
-        size_of::<Self>() + self.pending.bytes() + lists
+        let heap_bytes = (words * BYTES_PER_WORD).saturating_sub(size_of::<C>() + size_of::<C::Disk>());
+        size_of::<Self>() + self.pending.bytes() + heap_bytes
     }
 }

@@ -2,10 +2,10 @@
 
 use std::rc::Rc;
 
-use super::{Change, Micros, NodeId, Profile, RecordId, Value};
+use super::{LinkProfile, Micros, NodeChange, NodeId, RecordId, Value};
 
 /// The sides of a partition, as names of nodes, groups and zones. With only one side, all other nodes form the second.
-pub type Sides = Rc<[Vec<String>]>;
+pub type PartitionSides = Rc<[Vec<String>]>;
 
 /// A change to the run. The scenario layer resolves names to IDs and produces these.
 #[derive(Clone, Debug, PartialEq)]
@@ -46,13 +46,13 @@ pub enum Command {
     /// Changes a node's clock, disk, failure mode or core count.
     Change {
         node: NodeId,
-        change: Change,
+        change: NodeChange,
     },
     /// Links two nodes, both ways.
     Wire {
         a: NodeId,
         b: NodeId,
-        profile: Rc<Profile>,
+        profile: Rc<LinkProfile>,
     },
     /// Removes the links between two nodes.
     Unwire {
@@ -73,7 +73,7 @@ pub enum Command {
     },
     /// Starts or stops applying a partition to nodes added later. Existing links are not affected.
     Partition {
-        sides: Sides,
+        sides: PartitionSides,
         /// `true` starts the partition, `false` ends it.
         stands: bool,
     },
@@ -93,7 +93,7 @@ pub enum Command {
     Relink {
         a: NodeId,
         b: NodeId,
-        profile: Rc<Profile>,
+        profile: Rc<LinkProfile>,
     },
     /// Drops an in-flight message, identified by its send record.
     Drop {
@@ -128,7 +128,7 @@ pub enum Command {
 
 /// The reason why a command was rejected.
 #[derive(Clone, Debug, PartialEq, thiserror::Error)]
-pub enum Refusal {
+pub enum CommandError {
     /// The command would have no effect. Menus disable it.
     #[error("{0}")]
     Nothing(String),

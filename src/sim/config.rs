@@ -4,7 +4,7 @@
 use std::hash::{Hash, Hasher};
 use std::rc::Rc;
 
-use super::{Digest, Micros, Plain, Table};
+use super::{Digest, Micros, PlainNumber, SortedMap};
 
 /// The value of a setting, as it appears in documents and links.
 #[derive(Clone, Debug, PartialEq)]
@@ -18,8 +18,8 @@ pub enum Value {
 }
 
 impl Value {
-    pub fn text(shown: impl ToString) -> Value {
-        Value::Text(Rc::from(shown.to_string()))
+    pub fn text(value: impl ToString) -> Value {
+        Value::Text(Rc::from(value.to_string()))
     }
 }
 
@@ -37,7 +37,7 @@ impl std::fmt::Display for Value {
     fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
         match self {
             Value::Flag(flag) => write!(f, "{flag}"),
-            Value::Number(number) => write!(f, "{}", super::Plain(*number)),
+            Value::Number(number) => write!(f, "{}", super::PlainNumber(*number)),
             Value::Text(text) => f.write_str(text),
         }
     }
@@ -78,16 +78,16 @@ impl FieldKind {
 
 /// The fraction that goes to each group. If they sum to less than 1, the rest goes to no group.
 #[derive(Clone, Debug, Default, PartialEq)]
-pub struct Shares(pub Table<String, f64>);
+pub struct Shares(pub SortedMap<String, f64>);
 
 impl Shares {
     /// Returns the group whose interval contains `unit`, a number from 0 to 1.
-    pub fn at(&self, mut unit: f64) -> Option<&str> {
-        let mut is_in = |share: f64| {
+    pub fn group_at(&self, mut unit: f64) -> Option<&str> {
+        let mut contains_unit = |share: f64| {
             unit -= share;
             unit < 0.0
         };
-        self.0.iter().find(|(_, share)| is_in(**share)).map(|(group, _)| &**group)
+        self.0.iter().find(|(_, share)| contains_unit(**share)).map(|(group, _)| &**group)
     }
 }
 
@@ -129,10 +129,10 @@ fn quoted(value: &Value) -> String {
 
 /// Returns whether a character is invisible or changes the text direction, so that untrusted documents and links must
 /// not display it. Joiners are allowed, because emoji sequences and some scripts need them.
-pub fn hidden(c: char) -> bool {
-    let marks = matches!(c, '\u{61c}' | '\u{180e}' | '\u{200b}' | '\u{200e}' | '\u{200f}' | '\u{feff}');
-    let ranges = matches!(c, '\u{2028}'..='\u{202e}' | '\u{2060}'..='\u{206f}' | '\u{fff9}'..='\u{fffb}');
-    c.is_control() || marks || ranges || matches!(c, '\u{e0000}'..='\u{e007f}')
+pub fn is_invisible(c: char) -> bool {
+    let is_mark = matches!(c, '\u{61c}' | '\u{180e}' | '\u{200b}' | '\u{200e}' | '\u{200f}' | '\u{feff}');
+    let is_format_char = matches!(c, '\u{2028}'..='\u{202e}' | '\u{2060}'..='\u{206f}' | '\u{fff9}'..='\u{fffb}');
+    c.is_control() || is_mark || is_format_char || matches!(c, '\u{e0000}'..='\u{e007f}')
 }
 
 /// A type that a field may have.
@@ -163,7 +163,9 @@ impl FieldType for f64 {
         let FieldKind::Number { min, max } = kind else { return Err("this field is not a number".to_owned()) };
         match *value {
             Value::Number(n) if n >= min && n <= max => Ok(n),
-            _ => Err(tr!("expected a number from {} to {}, found {}", Plain(min), Plain(max), quoted(value))),
+            _ => {
+                Err(tr!("expected a number from {} to {}, found {}", PlainNumber(min), PlainNumber(max), quoted(value)))
+            }
         }
     }
     fn digest(&self, digest: &mut Digest) {
@@ -220,8 +222,12 @@ impl FieldType for Micros {
         let Value::Text(text) = value else {
             return Err(tr!("expected a duration such as \"40ms\", found {value}"));
         };
-        let span = Micros::parse(text)?;
-        if span < min || span > max { Err(tr!("expected {min} to {max}, found {span}")) } else { Ok(span) }
+        let duration = Micros::parse(text)?;
+        if duration < min || duration > max {
+            Err(tr!("expected {min} to {max}, found {duration}"))
+        } else {
+            Ok(duration)
+        }
     }
     fn digest(&self, digest: &mut Digest) {
         digest.word(self.0);
@@ -249,13 +255,13 @@ impl<T: Choice> FieldType for T {
         Value::text(T::WORDS[self.index()])
     }
     fn from_value(value: &Value, _: FieldKind) -> Result<T, String> {
-        let found = value.to_string();
-        match T::WORDS.iter().position(|word| **word == *found) {
-            Some(place) => Ok(T::ALL[place]),
+        let text = value.to_string();
+        match T::WORDS.iter().position(|word| **word == *text) {
+            Some(index) => Ok(T::ALL[index]),
             None => Err(tr!(
-                "expected one of {}, found {found}{}",
+                "expected one of {}, found {text}{}",
                 T::WORDS.join(", "),
-                nearest_hint(&found, T::WORDS.iter().copied())
+                nearest_hint(&text, T::WORDS.iter().copied())
             )),
         }
     }
@@ -264,44 +270,44 @@ impl<T: Choice> FieldType for T {
     }
 }
 
-const BLANK: Field =
+const BLANK_FIELD: Field =
     Field { name: "", help: "", unit: "", kind: || FieldKind::Flag, default: || Value::Flag(false), choices: &[] };
 
 /// Returns the total number of fields.
 #[doc(hidden)]
 pub const fn count(parts: &[&[Field]]) -> usize {
-    let (mut all, mut part) = (0, 0);
+    let (mut total, mut part) = (0, 0);
     while part < parts.len() {
-        all += parts[part].len();
+        total += parts[part].len();
         part += 1;
     }
-    all
+    total
 }
 
 /// Concatenates lists of fields.
 #[doc(hidden)]
 pub const fn joined<const N: usize>(parts: &[&[Field]]) -> [Field; N] {
-    let (mut all, mut end, mut part) = ([BLANK; N], 0, 0);
+    let (mut fields, mut end, mut part) = ([BLANK_FIELD; N], 0, 0);
     while part < parts.len() {
-        let mut place = 0;
-        while place < parts[part].len() {
-            all[end] = parts[part][place];
-            (end, place) = (end + 1, place + 1);
+        let mut index = 0;
+        while index < parts[part].len() {
+            fields[end] = parts[part][index];
+            (end, index) = (end + 1, index + 1);
         }
         part += 1;
     }
-    all
+    fields
 }
 
 /// Hashes a setting unless it has its default value, so that released digests stay the same.
 #[doc(hidden)]
-pub fn digest_later<T: FieldType>(name: &str, value: &T, usual: &T, digest: &mut Digest) {
-    let alone = |value: &T| {
+pub fn digest_later<T: FieldType>(name: &str, value: &T, default: &T, digest: &mut Digest) {
+    let hash_of = |value: &T| {
         let mut digest = Digest::default();
         value.digest(&mut digest);
         digest.finish()
     };
-    if alone(value) != alone(usual) {
+    if hash_of(value) != hash_of(default) {
         name.hash(digest);
         value.digest(digest);
     }
@@ -314,29 +320,30 @@ pub fn digest_later<T: FieldType>(name: &str, value: &T, usual: &T, digest: &mut
 pub fn unknown_field<T>(name: &str, fields: &[Field]) -> Result<T, String> {
     let names = fields.iter().map(|field| field.name);
     let hint = nearest_hint(name, names.clone());
-    let all: Vec<&str> = names.collect();
-    let known = if all.is_empty() { "it has none".to_owned() } else { tr!("it has {}", all.join(", ")) };
-    Err(tr!("there is no setting \"{}\"{hint}; {known}", name.chars().take(60).collect::<String>()))
+    let valid_names: Vec<&str> = names.collect();
+    let listing =
+        if valid_names.is_empty() { "it has none".to_owned() } else { tr!("it has {}", valid_names.join(", ")) };
+    Err(tr!("there is no setting \"{}\"{hint}; {listing}", name.chars().take(60).collect::<String>()))
 }
 
 /// Returns `, did you mean "x"?`, or an empty string if no name is similar.
-pub fn nearest_hint<'a>(found: &str, names: impl Iterator<Item = &'a str>) -> String {
-    nearest(found, names).map_or(String::new(), |name| tr!(", did you mean \"{name}\"?"))
+pub fn nearest_hint<'a>(input: &str, names: impl Iterator<Item = &'a str>) -> String {
+    nearest(input, names).map_or(String::new(), |name| tr!(", did you mean \"{name}\"?"))
 }
 
-/// Returns the name nearest to `found` by edit distance, if it is close enough to be a typo.
-pub fn nearest<'a>(found: &str, names: impl Iterator<Item = &'a str>) -> Option<&'a str> {
+/// Returns the name nearest to `input` by edit distance, if it is close enough to be a typo.
+pub fn nearest<'a>(input: &str, names: impl Iterator<Item = &'a str>) -> Option<&'a str> {
     // Truncation bounds the quadratic cost on untrusted input.
     let normalize = |name: &str| name.chars().take(64).collect::<String>().to_ascii_lowercase();
-    let found = normalize(found);
-    let (distance, name) = names.map(|name| (strsim::osa_distance(&found, &normalize(name)), name)).min()?;
-    (distance <= 1 + found.chars().count() / 4).then_some(name)
+    let input = normalize(input);
+    let (distance, name) = names.map(|name| (strsim::osa_distance(&input, &normalize(name)), name)).min()?;
+    (distance <= 1 + input.chars().count() / 4).then_some(name)
 }
 
 /// Hashes a configuration: floats by their bits.
-pub struct Hashed<'a, C>(pub &'a C);
+pub struct HashedConfig<'a, C>(pub &'a C);
 
-impl<C: Config> Hash for Hashed<'_, C> {
+impl<C: Config> Hash for HashedConfig<'_, C> {
     fn hash<H: Hasher>(&self, state: &mut H) {
         let mut digest = Digest::default();
         self.0.digest(&mut digest);

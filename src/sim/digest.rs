@@ -3,13 +3,13 @@
 use std::fmt;
 use std::hash::{Hash, Hasher};
 
-use super::number::product;
+use super::number::mul_wide;
 
 /// A value that is omitted from digests at its default, so that adding it does not change released digests.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
-pub struct Later<T>(pub T);
+pub struct SkipIfDefault<T>(pub T);
 
-impl<T: Default + PartialEq + Hash> Hash for Later<T> {
+impl<T: Default + PartialEq + Hash> Hash for SkipIfDefault<T> {
     fn hash<H: Hasher>(&self, state: &mut H) {
         if self.0 != T::default() {
             self.0.hash(state);
@@ -25,22 +25,22 @@ pub struct Digest {
     /// The number of words hashed, excluding strings.
     words: u64,
     /// Whether only the word count is needed.
-    counting: bool,
+    count_only: bool,
 }
 
 /// The result of a counting digest. `finish` is the only way for a `Hash` implementation to query its hasher.
-const NO_FINGERPRINT: u64 = 0;
+const COUNT_ONLY_HASH: u64 = 0;
 
 /// Hashes shared data whose memory use is accounted for separately. A counting digest skips it.
-pub fn apart<H: Hasher>(state: &mut H, write: impl FnOnce(&mut H)) {
-    if state.finish() != NO_FINGERPRINT {
+pub fn hash_shared<H: Hasher>(state: &mut H, write: impl FnOnce(&mut H)) {
+    if state.finish() != COUNT_ONLY_HASH {
         write(state);
     }
 }
 
 impl Default for Digest {
     fn default() -> Digest {
-        Digest { state: 0x243f_6a88_85a3_08d3, words: 0, counting: false }
+        Digest { state: 0x243f_6a88_85a3_08d3, words: 0, count_only: false }
     }
 }
 
@@ -49,13 +49,13 @@ impl Digest {
     #[inline]
     pub fn word(&mut self, word: u64) {
         self.words += 1;
-        let (low, high) = product(self.state ^ word.rotate_left(32), 0xd6e8_feb8_6659_fd93);
+        let (low, high) = mul_wide(self.state ^ word.rotate_left(32), 0xd6e8_feb8_6659_fd93);
         self.state = (low ^ high).wrapping_add(0xa076_1d64_78bd_642f).rotate_left(17) ^ word;
     }
 
-    /// Estimates a value's size as its number of hashed words, excluding strings and data hashed with [`apart`].
-    pub(super) fn words_of(value: &impl Hash) -> usize {
-        let mut digest = Digest { counting: true, ..Digest::default() };
+    /// Estimates a value's size as its number of hashed words, excluding strings and data hashed with [`hash_shared`].
+    pub(super) fn count_words(value: &impl Hash) -> usize {
+        let mut digest = Digest { count_only: true, ..Digest::default() };
         value.hash(&mut digest);
         digest.words as usize
     }
@@ -65,7 +65,7 @@ impl Hasher for Digest {
     fn finish(&self) -> u64 {
         let mut last = *self;
         last.word(0x5851_f42d_4c95_7f2d);
-        if self.counting { NO_FINGERPRINT } else { last.state }
+        if self.count_only { COUNT_ONLY_HASH } else { last.state }
     }
     fn write(&mut self, bytes: &[u8]) {
         // Strings are shared, so they are not counted.
@@ -125,30 +125,33 @@ mod tests {
     use super::*;
     use std::hash::Hash;
 
-    fn of(value: &impl Hash) -> u64 {
+    fn digest_of(value: &impl Hash) -> u64 {
         let mut digest = Digest::default();
         value.hash(&mut digest);
         digest.finish()
     }
 
     #[test]
-    fn what_stands_apart_is_mixed_in_and_not_counted() {
+    fn shared_data_is_hashed_but_not_counted() {
         struct Shared(u64);
         impl Hash for Shared {
             fn hash<H: Hasher>(&self, state: &mut H) {
-                apart(state, |state| state.write_u64(self.0));
+                hash_shared(state, |state| state.write_u64(self.0));
             }
         }
-        let (plain, within) = ((1u64, 2u64, 3u64), (1u64, Shared(2), 3u64));
-        assert_eq!((of(&within), Digest::words_of(&within), Digest::words_of(&plain)), (of(&plain), 2, 3));
+        let (plain, with_shared) = ((1u64, 2u64, 3u64), (1u64, Shared(2), 3u64));
+        assert_eq!(
+            (digest_of(&with_shared), Digest::count_words(&with_shared), Digest::count_words(&plain)),
+            (digest_of(&plain), 2, 3)
+        );
     }
 
     #[test]
-    fn close_values_have_far_digests() {
-        let far = |a: u64, b: u64| (a ^ b).count_ones() > 12;
-        assert!(far(of(&0u64), of(&1u64)));
-        assert!(far(of(&[1u64, 2]), of(&[2u64, 1])));
-        assert!(far(of(&("a", "bc")), of(&("ab", "c"))));
-        assert!(far(of(&vec![0u8; 3]), of(&vec![0u8; 4])));
+    fn similar_values_have_dissimilar_digests() {
+        let differ_widely = |a: u64, b: u64| (a ^ b).count_ones() > 12;
+        assert!(differ_widely(digest_of(&0u64), digest_of(&1u64)));
+        assert!(differ_widely(digest_of(&[1u64, 2]), digest_of(&[2u64, 1])));
+        assert!(differ_widely(digest_of(&("a", "bc")), digest_of(&("ab", "c"))));
+        assert!(differ_widely(digest_of(&vec![0u8; 3]), digest_of(&vec![0u8; 4])));
     }
 }

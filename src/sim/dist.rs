@@ -3,7 +3,7 @@
 
 use std::rc::Rc;
 
-use super::{Micros, Plain, Stream};
+use super::{Micros, PlainNumber, RngStream};
 
 /// The maximum number of quantiles in an empirical distribution. Exceeding it is an error.
 pub const MAX_QUANTILES: usize = 256;
@@ -32,7 +32,7 @@ pub enum Dist {
     Empirical(Rc<[Micros]>),
     /// A sum of exponential phases: 1 phase is exponential, and many are nearly constant.
     Erlang {
-        /// How many phases; 1 to [`MAX_SHAPE`].
+        /// How many phases; 1 to [`MAX_ERLANG_SHAPE`].
         shape: u32,
         /// The mean of the sum.
         mean: Micros,
@@ -73,9 +73,9 @@ pub enum Dist {
 }
 
 /// The maximum number of Erlang phases. Exceeding it is an error.
-pub const MAX_SHAPE: u32 = 1_000;
+pub const MAX_ERLANG_SHAPE: u32 = 1_000;
 /// The maximum number of distributions in a mixture. Exceeding it is an error.
-pub const MAX_PARTS: usize = 32;
+pub const MAX_MIXTURE_PARTS: usize = 32;
 /// The maximum nesting depth of distributions. Exceeding it is an error.
 const MAX_NESTING: u32 = 4;
 
@@ -91,25 +91,25 @@ impl Default for Dist {
 impl Dist {
     /// Returns a sample, consuming two random numbers.
     #[inline]
-    pub fn sample(&self, stream: &mut Stream) -> Micros {
+    pub fn sample(&self, rng: &mut RngStream) -> Micros {
         match *self {
             Dist::Exponential { mean } => {
-                let (u, _) = (stream.unit(), stream.bits());
+                let (u, _) = (rng.unit(), rng.bits());
                 Micros::from_f64(-libm::log(1.0 - u) * mean.0 as f64)
             }
-            _ => self.other(stream),
+            _ => self.sample_slow(rng),
         }
     }
 
     /// Samples every distribution except the exponential, whose code is short enough to inline.
     #[inline(never)]
-    fn other(&self, stream: &mut Stream) -> Micros {
+    fn sample_slow(&self, rng: &mut RngStream) -> Micros {
         if let Dist::Erlang { .. } | Dist::Hyperexponential { .. } | Dist::Mixture(_) | Dist::Shifted { .. } = self {
-            return self.compound(stream);
+            return self.sample_compound(rng);
         }
-        let (u, v) = (stream.unit(), stream.unit());
+        let (u, v) = (rng.unit(), rng.unit());
         match *self {
-            Dist::Constant(span) => span,
+            Dist::Constant(duration) => duration,
             Dist::Uniform { min, max } => Micros::from_f64(min.0 as f64 + u * (max.0 as f64 - min.0 as f64)),
             Dist::Lognormal { median, p99 } => {
                 if median.0 == 0 {
@@ -120,11 +120,11 @@ impl Dist {
             }
             Dist::Empirical(ref quantiles) => quantile(quantiles, u),
             Dist::Pareto { min, shape, max } => {
-                let beyond = max.map_or(0.0, |max| libm::pow(min.0 as f64 / max.0.max(1) as f64, shape));
-                Micros::from_f64(min.0 as f64 * libm::pow(1.0 - u * (1.0 - beyond), -1.0 / shape))
+                let tail_mass = max.map_or(0.0, |max| libm::pow(min.0 as f64 / max.0.max(1) as f64, shape));
+                Micros::from_f64(min.0 as f64 * libm::pow(1.0 - u * (1.0 - tail_mass), -1.0 / shape))
             }
-            Dist::Weibull { scale, shape } => {
-                Micros::from_f64(scale.0 as f64 * libm::pow(-libm::log(1.0 - u), 1.0 / shape))
+            Dist::Weibull { scale: usage, shape } => {
+                Micros::from_f64(usage.0 as f64 * libm::pow(-libm::log(1.0 - u), 1.0 / shape))
             }
             Dist::Normal { mean, sd } => Micros::from_f64(libm::fabs(mean.0 as f64 + sd.0 as f64 * normal(u, v))),
             _ => Micros::ZERO,
@@ -132,32 +132,32 @@ impl Dist {
     }
 
     /// Samples a compound distribution, using one random number directly and the other to fork a stream.
-    fn compound(&self, stream: &mut Stream) -> Micros {
-        let (u, mut rest) = (stream.unit(), stream.fork());
+    fn sample_compound(&self, rng: &mut RngStream) -> Micros {
+        let (u, mut forked) = (rng.unit(), rng.fork());
         let exponential = |u: f64| -libm::log(1.0 - u);
         match self {
             Dist::Erlang { shape, mean } => {
-                let phases: f64 = (0..*shape).map(|_| exponential(rest.unit())).sum();
+                let phases: f64 = (0..*shape).map(|_| exponential(forked.unit())).sum();
                 Micros::from_f64(phases * mean.0 as f64 / f64::from(*shape))
             }
             Dist::Hyperexponential { mean, cv2 } => {
-                let often = often(*cv2);
-                let share = if rest.unit() < often { often } else { 1.0 - often };
+                let p_short = short_branch_probability(*cv2);
+                let share = if forked.unit() < p_short { p_short } else { 1.0 - p_short };
                 Micros::from_f64(exponential(u) * mean.0 as f64 / (2.0 * share))
             }
             Dist::Mixture(parts) => {
-                let whole: f64 = parts.iter().map(|(share, _)| share).sum();
-                let mut left = u * whole;
-                for (share, law) in parts.iter() {
-                    left -= share;
-                    if left < 0.0 {
-                        return law.sample(&mut rest);
+                let total_weight: f64 = parts.iter().map(|(share, _)| share).sum();
+                let mut remaining = u * total_weight;
+                for (share, dist) in parts.iter() {
+                    remaining -= share;
+                    if remaining < 0.0 {
+                        return dist.sample(&mut forked);
                     }
                 }
                 // Reached only through rounding error.
-                parts.last().map_or(Micros::ZERO, |(_, law)| law.sample(&mut rest))
+                parts.last().map_or(Micros::ZERO, |(_, dist)| dist.sample(&mut forked))
             }
-            Dist::Shifted { by, law } => *by + law.sample(&mut rest),
+            Dist::Shifted { by, law: dist } => *by + dist.sample(&mut forked),
             _ => Micros::ZERO,
         }
     }
@@ -165,35 +165,35 @@ impl Dist {
     /// Returns the median, for layout and labels. It is approximate for some distributions.
     pub fn median(&self) -> Micros {
         match *self {
-            Dist::Constant(span) => span,
+            Dist::Constant(duration) => duration,
             Dist::Uniform { min, max } => Micros((min.0 + max.0) / 2),
             Dist::Exponential { mean } => Micros::from_f64(mean.0 as f64 * std::f64::consts::LN_2),
             Dist::Lognormal { median, .. } => median,
             Dist::Empirical(ref quantiles) => quantile(quantiles, 0.5),
             // The Wilson-Hilferty approximation.
             Dist::Erlang { shape, mean } => {
-                let third = 1.0 - 1.0 / (9.0 * f64::from(shape));
-                Micros::from_f64(mean.0 as f64 * third * third * third)
+                let cube_root = 1.0 - 1.0 / (9.0 * f64::from(shape));
+                Micros::from_f64(mean.0 as f64 * cube_root * cube_root * cube_root)
             }
             // The median of the frequent branch.
             Dist::Hyperexponential { mean, cv2 } => {
-                let often = often(cv2);
-                Micros::from_f64(mean.0 as f64 / (2.0 * often) * std::f64::consts::LN_2)
+                let p_short = short_branch_probability(cv2);
+                Micros::from_f64(mean.0 as f64 / (2.0 * p_short) * std::f64::consts::LN_2)
             }
             Dist::Pareto { min, shape, max } => {
                 let median = Micros::from_f64(min.0 as f64 * libm::pow(2.0, 1.0 / shape));
                 max.map_or(median, |max| median.min(max))
             }
-            Dist::Weibull { scale, shape } => {
-                Micros::from_f64(scale.0 as f64 * libm::pow(std::f64::consts::LN_2, 1.0 / shape))
+            Dist::Weibull { scale: usage, shape } => {
+                Micros::from_f64(usage.0 as f64 * libm::pow(std::f64::consts::LN_2, 1.0 / shape))
             }
             Dist::Normal { mean, .. } => mean,
             // The median of the part with the largest weight.
             Dist::Mixture(ref parts) => {
-                let most = parts.iter().reduce(|most, part| if part.0 > most.0 { part } else { most });
-                most.map_or(Micros::ZERO, |(_, law)| law.median())
+                let heaviest = parts.iter().reduce(|heaviest, part| if part.0 > heaviest.0 { part } else { heaviest });
+                heaviest.map_or(Micros::ZERO, |(_, dist)| dist.median())
             }
-            Dist::Shifted { by, ref law } => by + law.median(),
+            Dist::Shifted { by, law: ref dist } => by + dist.median(),
         }
     }
 
@@ -215,60 +215,66 @@ impl Dist {
                 Some(pair) => Err(tr!("quantiles must not decrease, but {} follows {}", pair[1], pair[0])),
                 None => Ok(()),
             },
-            _ => self.check_inside(MAX_NESTING),
+            _ => self.check_nested(MAX_NESTING),
         }
     }
 
-    fn check_inside(&self, deep: u32) -> Result<(), String> {
+    fn check_nested(&self, depth_left: u32) -> Result<(), String> {
         // NaN is outside every range.
-        let within = |name: &str, number: f64, least: f64, most: f64| {
-            let told =
-                || tr!("{name}: expected a number from {} to {}, found {}", Plain(least), Plain(most), Plain(number));
-            if (least..=most).contains(&number) { Ok(()) } else { Err(told()) }
+        let check_range = |name: &str, number: f64, min: f64, max: f64| {
+            let message = || {
+                tr!(
+                    "{name}: expected a number from {} to {}, found {}",
+                    PlainNumber(min),
+                    PlainNumber(max),
+                    PlainNumber(number)
+                )
+            };
+            if (min..=max).contains(&number) { Ok(()) } else { Err(message()) }
         };
-        let inside = |law: &Dist| {
-            if deep == 0 {
+        let check_part = |dist: &Dist| {
+            if depth_left == 0 {
                 Err("distributions are nested too deeply".to_owned())
             } else {
-                match law {
-                    Dist::Mixture(_) | Dist::Shifted { .. } => law.check_inside(deep - 1),
+                match dist {
+                    Dist::Mixture(_) | Dist::Shifted { .. } => dist.check_nested(depth_left - 1),
                     simple => simple.check(),
                 }
             }
         };
         match self {
-            Dist::Erlang { shape, .. } => within("shape", f64::from(*shape), 1.0, f64::from(MAX_SHAPE)),
-            Dist::Hyperexponential { cv2, .. } => within("cv2", *cv2, 1.0, 1e6),
+            Dist::Erlang { shape, .. } => check_range("shape", f64::from(*shape), 1.0, f64::from(MAX_ERLANG_SHAPE)),
+            Dist::Hyperexponential { cv2, .. } => check_range("cv2", *cv2, 1.0, 1e6),
             Dist::Pareto { min, max: Some(max), .. } if max < min => Err(tr!("max ({max}) is below min ({min})")),
-            Dist::Pareto { shape, .. } | Dist::Weibull { shape, .. } => within("shape", *shape, 0.05, 100.0),
-            Dist::Mixture(parts) if parts.is_empty() || parts.len() > MAX_PARTS => {
-                Err(tr!("expected 1 to {MAX_PARTS} distributions, found {}", parts.len()))
+            Dist::Pareto { shape, .. } | Dist::Weibull { shape, .. } => check_range("shape", *shape, 0.05, 100.0),
+            Dist::Mixture(parts) if parts.is_empty() || parts.len() > MAX_MIXTURE_PARTS => {
+                Err(tr!("expected 1 to {MAX_MIXTURE_PARTS} distributions, found {}", parts.len()))
             }
             Dist::Mixture(parts) => {
-                parts
-                    .iter()
-                    .try_for_each(|(share, law)| within("share", *share, 0.0, 1e9).and_then(|()| inside(law)))?;
-                within("the sum of the shares", parts.iter().map(|(share, _)| share).sum(), 1e-9, 1e12)
+                parts.iter().try_for_each(|(share, dist)| {
+                    check_range("share", *share, 0.0, 1e9).and_then(|()| check_part(dist))
+                })?;
+                check_range("the sum of the shares", parts.iter().map(|(share, _)| share).sum(), 1e-9, 1e12)
             }
-            Dist::Shifted { law, .. } => inside(law),
+            Dist::Shifted { law: dist, .. } => check_part(dist),
             _ => Ok(()),
         }
     }
 }
 
 /// Returns the probability of the short branch of a hyperexponential distribution with balanced means.
-pub(crate) fn often(cv2: f64) -> f64 {
+pub(crate) fn short_branch_probability(cv2: f64) -> f64 {
     (1.0 + ((cv2 - 1.0) / (cv2 + 1.0)).sqrt()) / 2.0
 }
 
 /// An optional distribution, as the value of a setting.
 #[derive(Clone, Debug, Default, PartialEq, Hash)]
-pub struct Law(pub Option<Rc<Dist>>);
+pub struct OptionalDist(pub Option<Rc<Dist>>);
 
-impl Law {
+impl OptionalDist {
     /// Samples the distribution if there is one. Otherwise consumes no random numbers.
-    pub fn sample(&self, rng: &mut Stream) -> Option<Micros> {
-        self.0.as_ref().map(|law| law.sample(rng))
+    pub fn sample(&self, rng: &mut RngStream) -> Option<Micros> {
+        self.0.as_ref().map(|dist| dist.sample(rng))
     }
 }
 
@@ -281,41 +287,43 @@ fn normal(u: f64, v: f64) -> f64 {
 /// Returns the `u` quantile by linear interpolation.
 fn quantile(quantiles: &[Micros], u: f64) -> Micros {
     let steps = quantiles.len().saturating_sub(1);
-    let place = u * steps as f64;
+    let position = u * steps as f64;
     // `as` rounds down.
-    let below = (place as usize).min(steps);
-    let at = |place: usize| quantiles.get(place).map_or(0.0, |span| span.0 as f64);
-    let (low, high) = (at(below), at((below + 1).min(steps)));
-    Micros::from_f64(low + (place - below as f64) * (high - low))
+    let floor = (position as usize).min(steps);
+    let value_at = |position: usize| quantiles.get(position).map_or(0.0, |duration| duration.0 as f64);
+    let (low, high) = (value_at(floor), value_at((floor + 1).min(steps)));
+    Micros::from_f64(low + (position - floor as f64) * (high - low))
 }
 
 impl std::fmt::Display for Dist {
     fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
         match self {
-            Dist::Constant(span) => write!(f, "{span}"),
+            Dist::Constant(duration) => write!(f, "{duration}"),
             Dist::Uniform { min, max } => write!(f, "{min} to {max}"),
             Dist::Exponential { mean } => write!(f, "exponential, mean {mean}"),
             Dist::Lognormal { median, p99 } => write!(f, "median {median}, p99 {p99}"),
             Dist::Empirical(quantiles) => {
                 let (first, last) = (quantiles.first(), quantiles.last());
-                let [shortest, longest] = [first, last].map(|span| span.copied().unwrap_or_default());
+                let [shortest, longest] = [first, last].map(|duration| duration.copied().unwrap_or_default());
                 write!(f, "empirical, {shortest} to {longest}, median {}", self.median())
             }
             Dist::Erlang { shape, mean } => write!(f, "Erlang-{shape}, mean {mean}"),
-            Dist::Hyperexponential { mean, cv2 } => write!(f, "hyperexponential, mean {mean}, c² {}", Plain(*cv2)),
+            Dist::Hyperexponential { mean, cv2 } => {
+                write!(f, "hyperexponential, mean {mean}, c² {}", PlainNumber(*cv2))
+            }
             Dist::Pareto { min, shape, max } => {
-                write!(f, "Pareto, from {min}, shape {}", Plain(*shape))?;
+                write!(f, "Pareto, from {min}, shape {}", PlainNumber(*shape))?;
                 max.map_or(Ok(()), |max| write!(f, ", up to {max}"))
             }
-            Dist::Weibull { scale, shape } => write!(f, "Weibull, scale {scale}, shape {}", Plain(*shape)),
+            Dist::Weibull { scale: usage, shape } => write!(f, "Weibull, scale {usage}, shape {}", PlainNumber(*shape)),
             Dist::Normal { mean, sd } => write!(f, "normal, mean {mean}, standard deviation {sd}"),
             Dist::Mixture(parts) => {
-                for (place, (share, law)) in parts.iter().enumerate() {
-                    write!(f, "{}{} of ({law})", if place == 0 { "" } else { ", " }, Plain(*share))?;
+                for (index, (share, dist)) in parts.iter().enumerate() {
+                    write!(f, "{}{} of ({dist})", if index == 0 { "" } else { ", " }, PlainNumber(*share))?;
                 }
                 Ok(())
             }
-            Dist::Shifted { by, law } => write!(f, "{by} plus {law}"),
+            Dist::Shifted { by, law: dist } => write!(f, "{by} plus {dist}"),
         }
     }
 }
@@ -323,7 +331,7 @@ impl std::fmt::Display for Dist {
 impl std::hash::Hash for Dist {
     fn hash<H: std::hash::Hasher>(&self, state: &mut H) {
         let (tag, a, b) = match *self {
-            Dist::Constant(span) => (0u8, span.0, 0),
+            Dist::Constant(duration) => (0u8, duration.0, 0),
             Dist::Uniform { min, max } => (1, min.0, max.0),
             Dist::Exponential { mean } => (2, mean.0, 0),
             Dist::Lognormal { median, p99 } => (3, median.0, p99.0),
@@ -331,13 +339,13 @@ impl std::hash::Hash for Dist {
             Dist::Erlang { shape, mean } => (5, u64::from(shape), mean.0),
             Dist::Hyperexponential { mean, cv2 } => (6, mean.0, cv2.to_bits()),
             Dist::Pareto { min, shape, max } => return (7u8, min, shape.to_bits(), max).hash(state),
-            Dist::Weibull { scale, shape } => (8, scale.0, shape.to_bits()),
+            Dist::Weibull { scale: usage, shape } => (8, usage.0, shape.to_bits()),
             Dist::Normal { mean, sd } => (9, mean.0, sd.0),
             Dist::Mixture(ref parts) => {
                 (10u8, parts.len()).hash(state);
-                return parts.iter().for_each(|(share, law)| (share.to_bits(), law).hash(state));
+                return parts.iter().for_each(|(share, dist)| (share.to_bits(), dist).hash(state));
             }
-            Dist::Shifted { by, ref law } => return (11u8, by, law).hash(state),
+            Dist::Shifted { by, law: ref dist } => return (11u8, by, dist).hash(state),
         };
         (tag, a, b).hash(state);
     }
@@ -346,26 +354,26 @@ impl std::hash::Hash for Dist {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::sim::Purpose;
+    use crate::sim::RngPurpose;
 
     fn samples(dist: Dist) -> Vec<u64> {
-        let mut stream = Stream::new(1, Purpose::Faults);
-        let mut all: Vec<u64> = (0..100_000).map(|_| dist.sample(&mut stream).0).collect();
-        all.sort_unstable();
-        all
+        let mut rng = RngStream::new(1, RngPurpose::Faults);
+        let mut sorted: Vec<u64> = (0..100_000).map(|_| dist.sample(&mut rng).0).collect();
+        sorted.sort_unstable();
+        sorted
     }
 
     #[test]
-    fn lognormal_has_the_median_and_p99_it_was_given() {
-        let all = samples(Dist::Lognormal { median: Micros::ms(8), p99: Micros::ms(40) });
+    fn lognormal_has_its_median_and_p99() {
+        let sorted = samples(Dist::Lognormal { median: Micros::ms(8), p99: Micros::ms(40) });
         // The standard error of a quantile q is √(q(1−q)/N)/f; three of them are 0.7 % at the median, 5 % at p99.
-        assert!((all[50_000] as f64 / 8_000.0 - 1.0).abs() < 0.01);
-        assert!((all[99_000] as f64 / 40_000.0 - 1.0).abs() < 0.05);
+        assert!((sorted[50_000] as f64 / 8_000.0 - 1.0).abs() < 0.01);
+        assert!((sorted[99_000] as f64 / 40_000.0 - 1.0).abs() < 0.05);
     }
 
     #[test]
     fn exponential_and_uniform_have_their_means() {
-        let mean = |all: &[u64]| all.iter().sum::<u64>() as f64 / all.len() as f64;
+        let mean = |sorted: &[u64]| sorted.iter().sum::<u64>() as f64 / sorted.len() as f64;
         assert!((mean(&samples(Dist::Exponential { mean: Micros::ms(10) })) / 10_000.0 - 1.0).abs() < 0.01);
         let uniform = samples(Dist::Uniform { min: Micros::ms(2), max: Micros::ms(4) });
         assert!((mean(&uniform) / 3_000.0 - 1.0).abs() < 0.005);
@@ -373,62 +381,63 @@ mod tests {
     }
 
     #[test]
-    fn measured_quantiles_come_out_again() {
+    fn empirical_reproduces_its_quantiles() {
         let measured = [1_000, 2_000, 3_000, 4_000, 104_000].map(Micros);
-        let all = samples(Dist::Empirical(measured.into()));
-        assert!(all[0] >= 1_000 && *all.last().unwrap() <= 104_000);
+        let sorted = samples(Dist::Empirical(measured.into()));
+        assert!(sorted[0] >= 1_000 && *sorted.last().unwrap() <= 104_000);
         // Three standard errors of a quantile, √(q(1−q)/N)/f: 0.6 % of the quarter's width.
-        for (place, quantile) in [(25_000, 2_000), (50_000, 3_000), (75_000, 4_000)] {
-            assert!(all[place].abs_diff(quantile) < 30, "{} at {place}", all[place]);
+        for (index, quantile) in [(25_000, 2_000), (50_000, 3_000), (75_000, 4_000)] {
+            assert!(sorted[index].abs_diff(quantile) < 30, "{} at {index}", sorted[index]);
         }
         // The last quarter is uniform up to the maximum.
-        assert!(all[87_500].abs_diff(54_000) < 2_000, "{}", all[87_500]);
+        assert!(sorted[87_500].abs_diff(54_000) < 2_000, "{}", sorted[87_500]);
         assert_eq!(Dist::Empirical(measured.into()).median(), Micros(3_000));
-        let wrong = |quantiles: &[u64]| Dist::Empirical(quantiles.iter().copied().map(Micros).collect()).check();
-        assert_eq!(wrong(&[1, 1]), Ok(()));
-        assert_eq!(wrong(&[7]).unwrap_err(), "expected 2 to 256 quantiles, found 1");
-        assert!(wrong(&[0; 257]).is_err());
-        assert_eq!(wrong(&[1, 9, 3]).unwrap_err(), "quantiles must not decrease, but 3us follows 9us");
+        let check = |quantiles: &[u64]| Dist::Empirical(quantiles.iter().copied().map(Micros).collect()).check();
+        assert_eq!(check(&[1, 1]), Ok(()));
+        assert_eq!(check(&[7]).unwrap_err(), "expected 2 to 256 quantiles, found 1");
+        assert!(check(&[0; 257]).is_err());
+        assert_eq!(check(&[1, 9, 3]).unwrap_err(), "quantiles must not decrease, but 3us follows 9us");
     }
 
     #[test]
     fn distributions_have_their_theoretical_moments() {
-        let second = |n: u64| Micros::secs(n);
-        let rare = [(0.99, Dist::Constant(Micros::ms(10))), (0.01, Dist::Constant(second(1)))];
-        let exponential = || Dist::Exponential { mean: second(1) }.into();
+        let secs = |n: u64| Micros::secs(n);
+        let rare = [(0.99, Dist::Constant(Micros::ms(10))), (0.01, Dist::Constant(secs(1)))];
+        let exponential = || Dist::Exponential { mean: secs(1) }.into();
         // Distribution, mean in seconds, variance in seconds squared.
         let expected = [
-            (Dist::Erlang { shape: 2, mean: second(1) }, 1.0, 0.5),
-            (Dist::Erlang { shape: 100, mean: second(2) }, 2.0, 0.04),
-            (Dist::Hyperexponential { mean: second(1), cv2: 4.0 }, 1.0, 4.0),
-            (Dist::Hyperexponential { mean: second(1), cv2: 1.0 }, 1.0, 1.0),
+            (Dist::Erlang { shape: 2, mean: secs(1) }, 1.0, 0.5),
+            (Dist::Erlang { shape: 100, mean: secs(2) }, 2.0, 0.04),
+            (Dist::Hyperexponential { mean: secs(1), cv2: 4.0 }, 1.0, 4.0),
+            (Dist::Hyperexponential { mean: secs(1), cv2: 1.0 }, 1.0, 1.0),
             // αm/(α−1), and αm²/((α−1)²(α−2)).
-            (Dist::Pareto { min: second(1), shape: 6.0, max: None }, 1.2, 0.06),
+            (Dist::Pareto { min: secs(1), shape: 6.0, max: None }, 1.2, 0.06),
             // Truncated at 10 with shape 1: the mean is ln 10 / 0.9, and the variance is 10 − mean².
-            (Dist::Pareto { min: second(1), shape: 1.0, max: Some(second(10)) }, 2.558_428, 3.454_446),
+            (Dist::Pareto { min: secs(1), shape: 1.0, max: Some(secs(10)) }, 2.558_428, 3.454_446),
             // Shape 1/2: 2·scale, and 20·scale².
-            (Dist::Weibull { scale: second(1), shape: 0.5 }, 2.0, 20.0),
-            (Dist::Normal { mean: second(10), sd: second(2) }, 10.0, 4.0),
+            (Dist::Weibull { scale: secs(1), shape: 0.5 }, 2.0, 20.0),
+            (Dist::Normal { mean: secs(10), sd: secs(2) }, 10.0, 4.0),
             (Dist::Mixture(rare.into()), 0.0199, 0.009_703),
-            (Dist::Shifted { by: second(3), law: exponential() }, 4.0, 1.0),
+            (Dist::Shifted { by: secs(3), law: exponential() }, 4.0, 1.0),
         ];
-        for (law, mean, variance) in expected {
-            let all = samples(law.clone());
-            let count = all.len() as f64;
-            let ours = all.iter().sum::<u64>() as f64 / count / 1e6;
+        for (dist, mean, variance) in expected {
+            let sorted = samples(dist.clone());
+            let count = sorted.len() as f64;
+            let sample_mean = sorted.iter().sum::<u64>() as f64 / count / 1e6;
             // Three standard errors of a mean.
-            assert!((ours - mean).abs() < 3.0 * (variance / count).sqrt(), "{law}: mean {ours}");
-            let squares: f64 = all.iter().map(|us| (*us as f64 / 1e6 - ours) * (*us as f64 / 1e6 - ours)).sum();
+            assert!((sample_mean - mean).abs() < 3.0 * (variance / count).sqrt(), "{dist}: mean {sample_mean}");
+            let squares: f64 =
+                sorted.iter().map(|us| (*us as f64 / 1e6 - sample_mean) * (*us as f64 / 1e6 - sample_mean)).sum();
             // The heaviest tail here has a kurtosis of 87: three standard errors of its variance are 9 %.
-            assert!((squares / count / variance - 1.0).abs() < 0.09, "{law}: variance {}", squares / count);
-            assert_eq!(law.check(), Ok(()));
+            assert!((squares / count / variance - 1.0).abs() < 0.09, "{dist}: variance {}", squares / count);
+            assert_eq!(dist.check(), Ok(()));
         }
     }
 
     #[test]
     fn invalid_distributions_are_rejected() {
-        let deep = (0..9).fold(Dist::default(), |law, _| Dist::Shifted { by: Micros(1), law: law.into() });
-        for (law, told) in [
+        let nested = (0..9).fold(Dist::default(), |dist, _| Dist::Shifted { by: Micros(1), law: dist.into() });
+        for (dist, message) in [
             (Dist::Erlang { shape: 0, mean: Micros(1) }, "shape: expected a number from 1 to 1000, found 0"),
             (
                 Dist::Hyperexponential { mean: Micros(1), cv2: 0.5 },
@@ -445,15 +454,15 @@ mod tests {
                 "the sum of the shares: expected a number from 0.000000001 to 1000000000000, found 0",
             ),
             (Dist::Mixture([(1.0, Dist::Empirical([].into()))].into()), "expected 2 to 256 quantiles, found 0"),
-            (deep, "distributions are nested too deeply"),
+            (nested, "distributions are nested too deeply"),
         ] {
-            assert_eq!(law.check(), Err(told.to_owned()));
+            assert_eq!(dist.check(), Err(message.to_owned()));
         }
     }
 
     #[test]
     fn every_sample_consumes_two_random_numbers() {
-        let laws = [
+        let dists = [
             Dist::Constant(Micros(5)),
             Dist::Uniform { min: Micros(1), max: Micros(2) },
             Dist::Exponential { mean: Micros(9) },
@@ -468,13 +477,13 @@ mod tests {
             Dist::Mixture([(0.9, Dist::Constant(Micros(1))), (0.1, Dist::Constant(Micros(9)))].into()),
             Dist::Shifted { by: Micros(1), law: Dist::Exponential { mean: Micros(9) }.into() },
         ];
-        for law in laws {
-            let mut sampled = Stream::new(3, Purpose::Faults);
-            let mut drawn = sampled.clone();
-            law.sample(&mut sampled);
-            drawn.bits();
-            drawn.bits();
-            assert_eq!(sampled, drawn, "{law}");
+        for dist in dists {
+            let mut sampled = RngStream::new(3, RngPurpose::Faults);
+            let mut expected = sampled.clone();
+            dist.sample(&mut sampled);
+            expected.bits();
+            expected.bits();
+            assert_eq!(sampled, expected, "{dist}");
         }
     }
 }

@@ -4,14 +4,14 @@ use std::hash::{Hash, Hasher};
 use std::rc::Rc;
 
 use super::change::percent;
-use super::{Dist, Micros, NodeId, Plain, Purpose, Stream, Time, Why};
+use super::{Dist, DropReason, Micros, NodeId, PlainNumber, RngPurpose, RngStream, Time};
 
 /// The maximum bandwidth in bytes per second. Anything higher is effectively unlimited.
 pub const MAX_BANDWIDTH: u64 = 1_000_000_000_000;
 
 /// How one direction of a link behaves.
 #[derive(Clone, Debug, PartialEq)]
-pub struct Profile {
+pub struct LinkProfile {
     /// The one-way latency.
     pub delay: Dist,
     /// The probability of losing a message, 0 to 1.
@@ -31,9 +31,9 @@ pub struct Profile {
     pub queue: u32,
 }
 
-impl Default for Profile {
-    fn default() -> Profile {
-        Profile {
+impl Default for LinkProfile {
+    fn default() -> LinkProfile {
+        LinkProfile {
             delay: Dist::Lognormal { median: Micros::ms(2), p99: Micros::ms(6) },
             loss: 0.0,
             fifo: false,
@@ -46,15 +46,15 @@ impl Default for Profile {
     }
 }
 
-impl Profile {
+impl LinkProfile {
     /// Returns whether the link duplicates or reorders, which needs a separate random stream.
-    fn twists(&self) -> bool {
+    fn duplicates_or_reorders(&self) -> bool {
         self.duplicate > 0.0 || self.reorder > 0.0
     }
 
     /// Lists the values that differ from `old`, for the log: `delay 300ms, loss 20%`.
-    pub(super) fn beside(&self, old: &Profile) -> String {
-        let carries = match self.bandwidth {
+    pub(super) fn describe_changes(&self, old: &LinkProfile) -> String {
+        let bandwidth = match self.bandwidth {
             0 => "unlimited bandwidth".to_owned(),
             bytes => tr!("bandwidth {bytes} bytes/s"),
         };
@@ -65,10 +65,10 @@ impl Profile {
             (self.duplicate != old.duplicate, tr!("duplication {}", percent(self.duplicate))),
             (self.reorder != old.reorder, tr!("reordering {}", percent(self.reorder))),
             (self.detour != old.detour, tr!("reorder delay {}", self.detour)),
-            (self.bandwidth != old.bandwidth, carries),
+            (self.bandwidth != old.bandwidth, bandwidth),
             (self.queue != old.queue, tr!("queue size {} bytes", self.queue)),
         ];
-        parts.into_iter().filter_map(|(differs, told)| differs.then_some(told)).collect::<Vec<_>>().join(", ")
+        parts.into_iter().filter_map(|(differs, text)| differs.then_some(text)).collect::<Vec<_>>().join(", ")
     }
 
     /// Validates the profile.
@@ -78,9 +78,9 @@ impl Profile {
     pub fn check(&self) -> Result<(), String> {
         self.delay.check()?;
         self.detour.check()?;
-        for (what, share) in [("loss", self.loss), ("duplicate", self.duplicate), ("reorder", self.reorder)] {
-            if !(0.0..=1.0).contains(&share) {
-                return Err(tr!("{what}: expected a number from 0 to 1, found {}", Plain(share)));
+        for (name, probability) in [("loss", self.loss), ("duplicate", self.duplicate), ("reorder", self.reorder)] {
+            if !(0.0..=1.0).contains(&probability) {
+                return Err(tr!("{name}: expected a number from 0 to 1, found {}", PlainNumber(probability)));
             }
         }
         if self.bandwidth > MAX_BANDWIDTH {
@@ -90,12 +90,16 @@ impl Profile {
     }
 }
 
-impl Hash for Profile {
+impl Hash for LinkProfile {
     fn hash<H: Hasher>(&self, state: &mut H) {
         (&self.delay, self.loss.to_bits(), self.fifo).hash(state);
         // Omitted at their defaults so that released digests stay the same.
-        let defaults = Profile::default();
-        if self.twists() || self.detour != defaults.detour || self.bandwidth != 0 || self.queue != defaults.queue {
+        let defaults = LinkProfile::default();
+        if self.duplicates_or_reorders()
+            || self.detour != defaults.detour
+            || self.bandwidth != 0
+            || self.queue != defaults.queue
+        {
             (self.duplicate.to_bits(), self.reorder.to_bits(), &self.detour, self.bandwidth, self.queue).hash(state);
         }
     }
@@ -107,118 +111,120 @@ impl Hash for Profile {
 #[repr(align(64))]
 pub struct Link {
     pub to: NodeId,
-    pub profile: Rc<Profile>,
+    pub profile: Rc<LinkProfile>,
     /// Whether all messages are lost.
     pub cut: bool,
     /// Whether messages wait at the receiving end until released.
     pub held: bool,
-    luck: Stream,
+    rng: RngStream,
     last_due: Time,
-    more: Option<Box<LinkExtras>>,
+    extras: Option<Box<LinkExtras>>,
 }
 
 /// Rarely used link state, boxed to keep [`Link`] small.
 #[derive(Clone, Default, PartialEq)]
 struct LinkExtras {
     /// The latency between the endpoints' zones, added to every delay.
-    away: Micros,
+    zone_delay: Micros,
     /// The slots of the messages that wait at the end of a held link, in arrival order.
-    waiting: Vec<u32>,
-    twist: Option<Twist>,
+    held_slots: Vec<u32>,
+    shaping: Option<Shaping>,
 }
 
 /// State for limited bandwidth, duplication and reordering.
 #[derive(Clone, PartialEq, Hash)]
-struct Twist {
+struct Shaping {
     /// Separate from the link's main stream, so that enabling these features changes no delay or loss.
-    luck: Stream,
+    rng: RngStream,
     /// When the send queue will be empty.
     free_at: Time,
 }
 
 impl Hash for Link {
     fn hash<H: Hasher>(&self, state: &mut H) {
-        let more = self.more.as_deref();
-        let waiting = more.map_or(&[][..], |more| &more.waiting);
-        (self.to, &self.profile, self.cut, self.held, &self.luck, self.last_due, waiting).hash(state);
-        let Some(LinkExtras { away, twist, .. }) = more else { return };
-        if let Some(twist) = twist {
-            twist.hash(state);
+        let extras = self.extras.as_deref();
+        let held_slots = extras.map_or(&[][..], |extras| &extras.held_slots);
+        (self.to, &self.profile, self.cut, self.held, &self.rng, self.last_due, held_slots).hash(state);
+        let Some(LinkExtras { zone_delay, shaping, .. }) = extras else { return };
+        if let Some(shaping) = shaping {
+            shaping.hash(state);
         }
-        if *away != Micros::ZERO {
-            away.hash(state);
+        if *zone_delay != Micros::ZERO {
+            zone_delay.hash(state);
         }
     }
 }
 
 /// The outcome of sending a message over a link.
-pub(super) struct Passage {
+pub(super) struct Transmission {
     /// When it should arrive.
     pub due: Time,
     /// Why it will be lost, if it will.
-    pub lost: Option<Why>,
+    pub lost: Option<DropReason>,
     /// The arrival time and loss reason of a duplicate, if there is one.
-    pub copy: Option<(Time, Option<Why>)>,
+    pub duplicate: Option<(Time, Option<DropReason>)>,
 }
 
 impl Link {
-    pub(super) fn new(to: NodeId, profile: Rc<Profile>, away: Micros, luck: Stream) -> Link {
-        let more = (away != Micros::ZERO).then(|| Box::new(LinkExtras { away, ..LinkExtras::default() }));
-        Link { to, profile, cut: false, held: false, luck, last_due: Time::ZERO, more }
+    pub(super) fn new(to: NodeId, profile: Rc<LinkProfile>, zone_delay: Micros, rng: RngStream) -> Link {
+        let extras = (zone_delay != Micros::ZERO).then(|| Box::new(LinkExtras { zone_delay, ..LinkExtras::default() }));
+        Link { to, profile, cut: false, held: false, rng, last_due: Time::ZERO, extras }
     }
 
     /// Returns the latency between the endpoints' zones, which is added to every message.
-    pub fn away(&self) -> Micros {
-        self.more.as_ref().map_or(Micros::ZERO, |more| more.away)
+    pub fn zone_delay(&self) -> Micros {
+        self.extras.as_ref().map_or(Micros::ZERO, |extras| extras.zone_delay)
     }
 
     /// Returns the slots of the held messages in arrival order.
     #[cold]
-    pub(super) fn waiting(&mut self) -> &mut Vec<u32> {
-        &mut self.more.get_or_insert_default().waiting
+    pub(super) fn held_slots_mut(&mut self) -> &mut Vec<u32> {
+        &mut self.extras.get_or_insert_default().held_slots
     }
 
     /// Records that all messages on the link arrive by `at`.
-    pub(super) fn empties_by(&mut self, at: Time) {
+    pub(super) fn cap_last_due(&mut self, at: Time) {
         self.last_due = self.last_due.min(at);
     }
 
     /// Returns the state that every send changes: the random stream and the last arrival time.
-    pub(super) fn wear(&self) -> (&Stream, Time) {
-        (&self.luck, self.last_due)
+    pub(super) fn dynamic_state(&self) -> (&RngStream, Time) {
+        (&self.rng, self.last_due)
     }
 
-    /// Restores the state returned by [`Link::wear`].
-    pub(super) fn wear_as(&mut self, luck: &Stream, last_due: Time) {
-        (self.luck, self.last_due) = (luck.clone(), last_due);
+    /// Restores the state returned by [`Link::dynamic_state`].
+    pub(super) fn set_dynamic_state(&mut self, rng: &RngStream, last_due: Time) {
+        (self.rng, self.last_due) = (rng.clone(), last_due);
     }
 
-    /// Returns whether the links are equal apart from [`Link::wear`].
+    /// Returns whether the links are equal apart from [`Link::dynamic_state`].
     pub(super) fn same_static_state(&self, other: &Link) -> bool {
-        let Link { to, profile, cut, held, more, luck: _, last_due: _ } = self;
-        (*to, *cut, *held, more) == (other.to, other.cut, other.held, &other.more)
+        let Link { to, profile, cut, held, extras, rng: _, last_due: _ } = self;
+        (*to, *cut, *held, extras) == (other.to, other.cut, other.held, &other.extras)
             && Rc::ptr_eq(profile, &other.profile)
     }
 
     /// Returns the heap size in bytes.
-    pub(super) fn weight(&self) -> usize {
-        self.more.as_ref().map_or(0, |more| size_of::<LinkExtras>() + more.waiting.capacity() * size_of::<u32>())
+    pub(super) fn heap_bytes(&self) -> usize {
+        self.extras
+            .as_ref()
+            .map_or(0, |extras| size_of::<LinkExtras>() + extras.held_slots.capacity() * size_of::<u32>())
     }
 
     /// Returns the number of bytes not yet transmitted.
     pub fn backlog(&self, now: Time) -> u64 {
-        let twist = self.more.as_ref().and_then(|more| more.twist.as_ref());
-        let left = twist.map_or(Micros::ZERO, |twist| twist.free_at.since(now));
-        left.0.saturating_mul(self.profile.bandwidth) / 1_000_000
+        let shaping = self.extras.as_ref().and_then(|extras| extras.shaping.as_ref());
+        let remaining = shaping.map_or(Micros::ZERO, |shaping| shaping.free_at.since(now));
+        remaining.0.saturating_mul(self.profile.bandwidth) / 1_000_000
     }
 
     /// Replaces the profile and returns whether it changed. The backlog drains at the new rate, but messages already
     /// sent keep their arrival times.
-    pub(super) fn change(&mut self, now: Time, profile: &Rc<Profile>) -> bool {
+    pub(super) fn set_profile(&mut self, now: Time, profile: &Rc<LinkProfile>) -> bool {
         let backlog = self.backlog(now);
-        let twist = self.more.as_mut().and_then(|more| more.twist.as_mut());
-        if let Some(twist) = twist.filter(|_| profile.bandwidth != self.profile.bandwidth) {
-            twist.free_at = now + Micros((backlog * 1_000_000).checked_div(profile.bandwidth).unwrap_or(0));
+        let shaping = self.extras.as_mut().and_then(|extras| extras.shaping.as_mut());
+        if let Some(shaping) = shaping.filter(|_| profile.bandwidth != self.profile.bandwidth) {
+            shaping.free_at = now + Micros((backlog * 1_000_000).checked_div(profile.bandwidth).unwrap_or(0));
         }
         std::mem::replace(&mut self.profile, profile.clone()) != *profile
     }
@@ -226,51 +232,61 @@ impl Link {
     /// Samples a message's delay and loss. Consumes 3 random numbers from the main stream, and 7 from the second
     /// stream if the link duplicates or reorders.
     #[inline]
-    pub(super) fn carry(&mut self, now: Time, from: NodeId, seed: u64, bytes: impl FnOnce() -> u32) -> Passage {
+    pub(super) fn transmit(&mut self, now: Time, from: NodeId, seed: u64, bytes: impl FnOnce() -> u32) -> Transmission {
         let profile = &*self.profile;
         // Always sample, so that a cut does not shift the stream.
-        let delay = self.away() + profile.delay.sample(&mut self.luck);
-        let dropped = self.luck.unit() < profile.loss;
-        let lost = if self.cut { Some(Why::Cut) } else { dropped.then_some(Why::Loss) };
-        let mut passage = Passage { due: now + delay, lost, copy: None };
-        if profile.bandwidth > 0 || profile.twists() {
-            self.carry_more(now, delay, from, seed, bytes(), &mut passage);
+        let delay = self.zone_delay() + profile.delay.sample(&mut self.rng);
+        let dropped = self.rng.unit() < profile.loss;
+        let lost = if self.cut { Some(DropReason::Cut) } else { dropped.then_some(DropReason::Loss) };
+        let mut transmission = Transmission { due: now + delay, lost, duplicate: None };
+        if profile.bandwidth > 0 || profile.duplicates_or_reorders() {
+            self.apply_shaping(now, delay, from, seed, bytes(), &mut transmission);
         }
-        if self.profile.fifo && passage.lost != Some(Why::Congested) {
-            passage.due = passage.due.max(self.last_due);
-            self.last_due = passage.due;
+        if self.profile.fifo && transmission.lost != Some(DropReason::Congested) {
+            transmission.due = transmission.due.max(self.last_due);
+            self.last_due = transmission.due;
         }
-        passage
+        transmission
     }
 
     #[cold]
     #[inline(never)]
-    fn carry_more(&mut self, now: Time, delay: Micros, from: NodeId, seed: u64, bytes: u32, passage: &mut Passage) {
-        let (backlog, away, profile, to) = (self.backlog(now), self.away(), &*self.profile, self.to);
-        let fresh = || Twist { luck: Stream::new(seed, Purpose::Twist(from.0, to.0)), free_at: Time::ZERO };
-        let more = self.more.get_or_insert_default().twist.get_or_insert_with(fresh);
-        let mut left = now;
+    fn apply_shaping(
+        &mut self,
+        now: Time,
+        delay: Micros,
+        from: NodeId,
+        seed: u64,
+        bytes: u32,
+        transmission: &mut Transmission,
+    ) {
+        let (backlog, zone_delay, profile, to) = (self.backlog(now), self.zone_delay(), &*self.profile, self.to);
+        let new_shaping =
+            || Shaping { rng: RngStream::new(seed, RngPurpose::Twist(from.0, to.0)), free_at: Time::ZERO };
+        let shaping = self.extras.get_or_insert_default().shaping.get_or_insert_with(new_shaping);
+        let mut departure = now;
         if profile.bandwidth > 0 {
             if backlog > 0 && backlog + u64::from(bytes) > u64::from(profile.queue) {
-                passage.lost = Some(Why::Congested);
+                transmission.lost = Some(DropReason::Congested);
             } else {
-                let takes = (u64::from(bytes) * 1_000_000).div_ceil(profile.bandwidth);
-                left = more.free_at.max(now) + Micros(takes);
-                more.free_at = left;
+                let transmit_micros = (u64::from(bytes) * 1_000_000).div_ceil(profile.bandwidth);
+                departure = shaping.free_at.max(now) + Micros(transmit_micros);
+                shaping.free_at = departure;
             }
         }
-        passage.due = left + delay;
-        if profile.twists() {
-            let (twice, late) = (more.luck.unit() < profile.duplicate, more.luck.unit() < profile.reorder);
-            let detour = profile.detour.sample(&mut more.luck);
-            let second = away + profile.delay.sample(&mut more.luck);
-            let dropped = more.luck.unit() < profile.loss;
-            if late {
-                passage.due += detour;
+        transmission.due = departure + delay;
+        if profile.duplicates_or_reorders() {
+            let (duplicated, reordered) =
+                (shaping.rng.unit() < profile.duplicate, shaping.rng.unit() < profile.reorder);
+            let reorder_delay = profile.detour.sample(&mut shaping.rng);
+            let duplicate_delay = zone_delay + profile.delay.sample(&mut shaping.rng);
+            let dropped = shaping.rng.unit() < profile.loss;
+            if reordered {
+                transmission.due += reorder_delay;
             }
-            if twice && !profile.fifo && passage.lost != Some(Why::Congested) {
-                let lost = if self.cut { Some(Why::Cut) } else { dropped.then_some(Why::Loss) };
-                passage.copy = Some((left + second, lost));
+            if duplicated && !profile.fifo && transmission.lost != Some(DropReason::Congested) {
+                let lost = if self.cut { Some(DropReason::Cut) } else { dropped.then_some(DropReason::Loss) };
+                transmission.duplicate = Some((departure + duplicate_delay, lost));
             }
         }
     }
@@ -281,37 +297,41 @@ mod tests {
     use super::*;
     use crate::sim::Digest;
 
-    fn link(profile: Profile) -> Link {
-        Link::new(NodeId(1), Rc::new(profile), Micros::ZERO, Stream::new(7, Purpose::Link(0, 1)))
+    fn link(profile: LinkProfile) -> Link {
+        Link::new(NodeId(1), Rc::new(profile), Micros::ZERO, RngStream::new(7, RngPurpose::Link(0, 1)))
     }
 
-    fn send(link: &mut Link, now: Time, bytes: u32) -> Passage {
-        link.carry(now, NodeId(0), 7, || bytes)
+    fn send(link: &mut Link, now: Time, bytes: u32) -> Transmission {
+        link.transmit(now, NodeId(0), 7, || bytes)
     }
 
     #[test]
     fn duplication_and_reordering_do_not_shift_delay_or_loss() {
-        let plain = Profile { loss: 0.3, ..Profile::default() };
-        let (mut one, mut other) = (link(plain.clone()), link(Profile { duplicate: 0.5, reorder: 0.5, ..plain }));
-        let (mut late, mut twice) = (0, 0);
+        let plain = LinkProfile { loss: 0.3, ..LinkProfile::default() };
+        let (mut plain_link, mut shaped_link) =
+            (link(plain.clone()), link(LinkProfile { duplicate: 0.5, reorder: 0.5, ..plain }));
+        let (mut reordered, mut duplicated) = (0, 0);
         for _ in 0..1_000 {
-            let (a, b) = (send(&mut one, Time(5), 64), send(&mut other, Time(5), 64));
+            let (a, b) = (send(&mut plain_link, Time(5), 64), send(&mut shaped_link, Time(5), 64));
             assert_eq!(a.lost, b.lost);
-            assert!(a.due <= b.due && a.copy.is_none());
-            late += u32::from(a.due != b.due);
-            twice += u32::from(b.copy.is_some());
+            assert!(a.due <= b.due && a.duplicate.is_none());
+            reordered += u32::from(a.due != b.due);
+            duplicated += u32::from(b.duplicate.is_some());
         }
         // Four standard deviations are 63.
-        assert!((437..563).contains(&late) && (437..563).contains(&twice), "{late} late, {twice} twice");
+        assert!(
+            (437..563).contains(&reordered) && (437..563).contains(&duplicated),
+            "{reordered} late, {duplicated} twice"
+        );
     }
 
     #[test]
     fn bandwidth_and_queue_size_are_enforced() {
         let delay = Dist::Constant(Micros(100));
-        let mut link = link(Profile { delay, bandwidth: 1_000_000, queue: 3_000, ..Profile::default() });
+        let mut link = link(LinkProfile { delay, bandwidth: 1_000_000, queue: 3_000, ..LinkProfile::default() });
         let mut due = |bytes, now| {
-            let passage = send(&mut link, Time(now), bytes);
-            (passage.lost.is_none()).then_some(passage.due.0)
+            let transmission = send(&mut link, Time(now), bytes);
+            (transmission.lost.is_none()).then_some(transmission.due.0)
         };
         // One byte per microsecond. The first message never queues, whatever its size.
         assert_eq!(due(4_000, 0), Some(4_100));
@@ -326,36 +346,36 @@ mod tests {
     #[test]
     fn a_delayed_message_blocks_a_fifo_link() {
         let delay = Dist::Constant(Micros(100));
-        let profile = Profile { delay, reorder: 0.2, duplicate: 1.0, fifo: true, ..Profile::default() };
+        let profile = LinkProfile { delay, reorder: 0.2, duplicate: 1.0, fifo: true, ..LinkProfile::default() };
         let mut link = link(profile);
         let mut last = Time::ZERO;
         for n in 0..200 {
-            let passage = send(&mut link, Time(n * 10), 64);
-            assert!(passage.due >= last && passage.copy.is_none());
-            last = passage.due;
+            let transmission = send(&mut link, Time(n * 10), 64);
+            assert!(transmission.due >= last && transmission.duplicate.is_none());
+            last = transmission.due;
         }
         assert!(last.0 > 2_100);
     }
 
     #[test]
     fn defaults_are_omitted_from_the_digest() {
-        let digest = |profile: &Profile| {
+        let digest = |profile: &LinkProfile| {
             let mut digest = Digest::default();
             profile.hash(&mut digest);
             digest.finish()
         };
-        let defaults = Profile::default();
-        let mut as_before = Digest::default();
-        (&defaults.delay, defaults.loss.to_bits(), defaults.fifo).hash(&mut as_before);
-        assert_eq!(digest(&defaults), as_before.finish());
-        let others = [
-            Profile { duplicate: 0.1, ..defaults.clone() },
-            Profile { reorder: 0.1, ..defaults.clone() },
-            Profile { detour: Dist::default(), ..defaults.clone() },
-            Profile { bandwidth: 1, ..defaults.clone() },
-            Profile { queue: 1, ..defaults.clone() },
+        let defaults = LinkProfile::default();
+        let mut released = Digest::default();
+        (&defaults.delay, defaults.loss.to_bits(), defaults.fifo).hash(&mut released);
+        assert_eq!(digest(&defaults), released.finish());
+        let variants = [
+            LinkProfile { duplicate: 0.1, ..defaults.clone() },
+            LinkProfile { reorder: 0.1, ..defaults.clone() },
+            LinkProfile { detour: Dist::default(), ..defaults.clone() },
+            LinkProfile { bandwidth: 1, ..defaults.clone() },
+            LinkProfile { queue: 1, ..defaults.clone() },
         ];
-        let mut digests: Vec<u64> = others.iter().chain([&defaults]).map(digest).collect();
+        let mut digests: Vec<u64> = variants.iter().chain([&defaults]).map(digest).collect();
         digests.sort_unstable();
         digests.dedup();
         assert_eq!(digests.len(), 6);

@@ -7,48 +7,56 @@
 //! [`Component`], which acts only through its [`Context`]. Everything that happens is reported as a [`Record`].
 
 mod actor;
-mod blocks;
+mod block_list;
 mod change;
 mod command;
 mod config;
+mod delta;
 mod digest;
 mod dist;
-pub(crate) mod leb;
 mod link;
-mod moved;
+mod memory;
 mod node;
 mod number;
 mod peers;
 mod queue;
 mod record;
 mod rng;
-mod scale;
 mod slots;
-mod table;
+mod sorted_map;
 mod time;
+pub(crate) mod varint;
 mod world;
 mod zones;
 
-pub use actor::{Cell, Component, Context, Disk, Item, Lift, Look, Payload, Port, TimerView, Work};
-pub use blocks::Blocks;
-pub use change::{Change, Clock, DRIFT, Lies, MAX_CORES};
-pub use command::{Command, Refusal, Sides};
+pub use actor::{Appearance, Component, Context, Disk, ItemId, LogCell, Payload, Port, PortAdapter, TimerView, Work};
+pub use block_list::BlockList;
+pub use change::{Clock, DRIFT_RANGE, GrayFailure, MAX_CORES, NodeChange};
+pub use command::{Command, CommandError, PartitionSides};
 pub use config::{
-    Choice, Config, Field, FieldKind, FieldType, Hashed, Shares, Value, count, digest_later, hidden, joined, nearest,
-    nearest_hint, unknown_field,
+    Choice, Config, Field, FieldKind, FieldType, HashedConfig, Shares, Value, count, digest_later, is_invisible,
+    joined, nearest, nearest_hint, unknown_field,
 };
-pub use digest::{Digest, Later, apart};
-pub(crate) use dist::often;
-pub use dist::{Dist, Law, MAX_QUANTILES};
-pub use link::{Link, MAX_BANDWIDTH, Profile};
-pub use node::{Discipline, DiskState, Kept, Machine, Node, NodeId, Status, Template, Turn, Usual};
-pub use number::{Plain, Scientific, digits, fixed, read as read_number};
+pub use digest::{Digest, SkipIfDefault, hash_shared};
+pub(crate) use dist::short_branch_probability;
+pub use dist::{Dist, MAX_QUANTILES, OptionalDist};
+pub use link::{Link, LinkProfile, MAX_BANDWIDTH};
+pub use memory::{MemoryUsage, RC_HEADER_BYTES};
+pub use node::{
+    ComponentFactory, Discipline, DiskState, Machine, MessageView, Node, NodeId, QueueState, Status, Template,
+};
+pub use number::{PlainNumber, Scientific, digits, fixed, read as read_number};
 pub use peers::Peer;
-pub use queue::{Numbers, Queue};
-pub use record::{Occupancy, Record, RecordId, Recorder, What, Why};
-pub use rng::{Purpose, Stream};
-pub use scale::{COUNTS, Scale};
-pub use table::Table;
-pub use time::{LONGEST, Micros, Time, clock};
-pub use world::{Flight, Halt, MAX_EVENTS_AN_INSTANT, MAX_IN_FLIGHT, MAX_LINKS_A_NODE, MAX_NODES, Names, World};
+pub use queue::{EventQueue, PackedEvent};
+pub use record::{DropReason, Occupancy, Record, RecordId, RecordKind, Recorder};
+pub use rng::{RngPurpose, RngStream};
+pub use sorted_map::SortedMap;
+pub use time::{MAX_DURATION, Micros, Time, format_time};
+pub use world::{
+    HaltReason, InFlightMessage, MAX_EVENTS_PER_MICROSECOND, MAX_IN_FLIGHT, MAX_LINKS_PER_NODE, MAX_NODES, NodeNames,
+    World,
+};
 pub use zones::{MAX_ZONES, Zone, Zones};
+
+#[doc(hidden)]
+pub use crate::compat::sim::*;

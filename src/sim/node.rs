@@ -5,12 +5,12 @@ use std::fmt::Debug;
 use std::hash::{Hash, Hasher};
 use std::rc::Rc;
 
-use super::actor::{Actor, host};
+use super::actor::{Actor, new_actor};
+use super::memory::BYTES_PER_WORD;
 use super::peers::Peers;
-use super::scale::BYTES_PER_WORD;
 use super::{
-    Clock, Component, Digest, Dist, Lies, Link, Look, Micros, Occupancy, Payload, Profile, RecordId, Scale, Stream,
-    Table, Time, TimerView, Value,
+    Appearance, Clock, Component, Digest, Dist, GrayFailure, Link, LinkProfile, MemoryUsage, Micros, Occupancy,
+    Payload, RecordId, RngStream, SortedMap, Time, TimerView, Value,
 };
 
 /// A node's ID, never reused within a run.
@@ -18,7 +18,7 @@ use super::{
 pub struct NodeId(pub u32);
 
 impl std::fmt::Display for NodeId {
-    /// Writes `@7`. Components do not know node names; [`World::named`](super::World::named) substitutes them.
+    /// Writes `@7`. Components do not know node names; [`World::expand_names`](super::World::expand_names) substitutes them.
     fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
         write!(f, "@{}", self.0)
     }
@@ -112,41 +112,47 @@ pub struct Template<P: Payload> {
     pub kind: &'static str,
     pub machine: Rc<Machine>,
     /// Identifies the template in digests. A hash of its name, so that inserting another template changes no run.
-    pub(super) mark: u64,
+    pub(super) name_hash: u64,
     /// The zones to which its nodes are assigned round-robin.
     pub zones: Vec<u16>,
     /// The templates whose nodes a new node is linked to, each with the link profile.
-    pub links: Vec<(u32, Rc<Profile>)>,
+    pub links: Vec<(u32, Rc<LinkProfile>)>,
     /// The templates that its nodes call, each with the settings of those calls. Only components read it.
-    pub calls: Vec<(u32, Table<String, Value>)>,
-    make: Box<dyn Fn() -> Box<dyn Actor<P>>>,
+    pub calls: Vec<(u32, SortedMap<String, Value>)>,
+    factory: Box<dyn Fn() -> Box<dyn Actor<P>>>,
 }
 
 /// A constructor for a component with its default configuration. It is a value so that the page does not need a
 /// component's code until a node of that kind is placed.
-pub struct Usual<P: Payload>(fn() -> Box<dyn Actor<P>>);
+pub struct ComponentFactory<P: Payload>(fn() -> Box<dyn Actor<P>>);
 
-impl<P: Payload> Usual<P> {
+impl<P: Payload> ComponentFactory<P> {
     /// Returns the constructor for `C`.
-    pub const fn of<C: Component<Message = P>>() -> Usual<P> {
-        Usual(|| host::<C>(Rc::default()))
+    pub const fn of<C: Component<Message = P>>() -> ComponentFactory<P> {
+        ComponentFactory(|| new_actor::<C>(Rc::default()))
     }
 }
 
 impl<P: Payload> Template<P> {
     /// Creates a template with the default configuration and no links.
-    pub fn usual(name: &str, prefix: &str, kind: &'static str, machine: Machine, usual: &Usual<P>) -> Template<P> {
-        let make = usual.0;
+    pub fn with_defaults(
+        name: &str,
+        prefix: &str,
+        kind: &'static str,
+        machine: Machine,
+        factory: &ComponentFactory<P>,
+    ) -> Template<P> {
+        let make = factory.0;
         Template {
             name: Rc::from(name),
             prefix: Rc::from(prefix),
             kind,
             machine: Rc::new(machine),
-            mark: digest_of(name),
+            name_hash: digest_of(name),
             zones: Vec::new(),
             links: Vec::new(),
             calls: Vec::new(),
-            make: Box::new(make),
+            factory: Box::new(make),
         }
     }
 
@@ -164,21 +170,21 @@ impl<P: Payload> Template<P> {
             prefix: Rc::from(prefix),
             kind,
             machine: Rc::new(machine),
-            mark: digest_of(name),
+            name_hash: digest_of(name),
             zones: Vec::new(),
             links: Vec::new(),
             calls: Vec::new(),
-            make: Box::new(move || host::<C>(config.clone())),
+            factory: Box::new(move || new_actor::<C>(config.clone())),
         }
     }
 
     /// Returns the profile of links to the nodes of `template`, if there is a rule for them.
-    pub fn link_to(&self, template: u32) -> Option<&Rc<Profile>> {
+    pub fn link_to(&self, template: u32) -> Option<&Rc<LinkProfile>> {
         self.links.iter().find(|(to, _)| *to == template).map(|(_, profile)| profile)
     }
 
-    pub(super) fn make(&self) -> Box<dyn Actor<P>> {
-        (self.make)()
+    pub(super) fn new_actor(&self) -> Box<dyn Actor<P>> {
+        (self.factory)()
     }
 }
 
@@ -196,7 +202,7 @@ impl<P: Payload> Debug for Template<P> {
 
 /// The queue state passed to admission control, when a message arrives and again when it is dequeued.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub struct Turn {
+pub struct QueueState {
     /// The time on the node's clock.
     pub now: Time,
     /// The queueing time so far, or `None` on arrival.
@@ -216,7 +222,7 @@ pub(super) struct Envelope<P> {
 
 /// A view of a message that is queued or in service.
 #[derive(Clone, Copy, Debug)]
-pub struct Kept<'a, P> {
+pub struct MessageView<'a, P> {
     pub from: NodeId,
     pub message: &'a P,
     pub arrived: Time,
@@ -227,8 +233,8 @@ pub struct Kept<'a, P> {
 }
 
 impl<P> Envelope<P> {
-    fn kept(&self, started: Option<Time>) -> Kept<'_, P> {
-        Kept { from: self.from, message: &self.message, arrived: self.arrived, record: self.cause, started }
+    fn view(&self, started: Option<Time>) -> MessageView<'_, P> {
+        MessageView { from: self.from, message: &self.message, arrived: self.arrived, record: self.cause, started }
     }
 }
 
@@ -239,7 +245,7 @@ pub(super) struct Job<P> {
     pub started: Time,
     pub due: Time,
     /// The remaining service time while the node is paused.
-    pub left: Option<Micros>,
+    pub remaining: Option<Micros>,
     pub generation: u32,
 }
 
@@ -247,9 +253,9 @@ pub(super) struct Job<P> {
 #[derive(Clone, PartialEq, Hash)]
 pub(super) struct ServiceTime {
     /// The record of its arrival.
-    pub of: RecordId,
-    pub whole: Micros,
-    pub left: Micros,
+    pub arrival: RecordId,
+    pub total: Micros,
+    pub remaining: Micros,
 }
 
 /// A node. For cache locality, fields that every message needs come first, then those needed to serve one.
@@ -262,21 +268,21 @@ pub struct Node<P: Payload> {
     pub template: u32,
     pub(super) generation: u32,
     /// The number of handler calls since the last snapshot. Not part of the digest.
-    pub(super) handled: u32,
+    pub(super) handler_calls: u32,
     pub(super) actor: Box<dyn Actor<P>>,
     pub(super) peers: Peers,
     /// Outgoing links, sorted by destination.
     pub links: Vec<Link>,
     pub clock: Clock,
-    pub(super) own: Stream,
+    pub(super) rng: RngStream,
     pub(super) inbox: VecDeque<Envelope<P>>,
     pub machine: Rc<Machine>,
     pub(super) cores: Vec<Option<Job<P>>>,
     /// The number of cores that the component has [blocked](super::Context::block).
     pub blocked: u32,
-    pub(super) service: Stream,
+    pub(super) service_rng: RngStream,
     /// The gray or Byzantine failure, if any.
-    pub lies: Option<Box<Lies>>,
+    pub lies: Option<Box<GrayFailure>>,
     /// The service time factor in thousandths; 1000 is normal speed.
     pub slow: u32,
     /// The display position within its group. A new node takes the first free one. It affects only the layout.
@@ -292,22 +298,22 @@ pub struct Node<P: Payload> {
     /// The record of the last status change.
     pub since_record: RecordId,
     /// For processor sharing: each job's remaining work in 2⁻²⁰ µs, as of `shares_updated_at`.
-    pub(super) shares: Vec<u64>,
-    pub(super) shared: Time,
+    pub(super) remaining_work: Vec<u64>,
+    pub(super) shares_updated_at: Time,
     /// The service times that size-based and preemptive disciplines track, sorted by arrival record.
-    pub(super) known: Vec<ServiceTime>,
-    pub(super) load: Stream,
-    pub(super) disk_free: Time,
+    pub(super) service_times: Vec<ServiceTime>,
+    pub(super) load_rng: RngStream,
+    pub(super) disk_free_at: Time,
     /// Timers and writes that came due while it was paused.
-    pub(super) overdue: Vec<Overdue>,
+    pub(super) overdue: Vec<OverdueEvent>,
     /// The generation and issuing record of each pending write. Used only for the log, so not part of the digest.
     pub(super) writes: Vec<(u32, RecordId)>,
-    /// The base state that snapshots of a busy node share ([`Node::fold`]). Not part of the digest.
+    /// The base state that snapshots of a busy node share ([`Node::split_delta`]). Not part of the digest.
     pub(super) base: Option<Rc<Node<P>>>,
 }
 
 /// Returns the size in bytes of a node's queued messages, running jobs and pending writes.
-pub(super) fn weigh_work<P: Payload>(
+pub(super) fn work_bytes<P: Payload>(
     inbox: &VecDeque<Envelope<P>>,
     cores: &Vec<Option<Job<P>>>,
     writes: &Vec<(u32, RecordId)>,
@@ -315,7 +321,7 @@ pub(super) fn weigh_work<P: Payload>(
     cores.capacity() * size_of::<Option<Job<P>>>()
         + inbox.capacity() * size_of::<Envelope<P>>()
         + writes.capacity() * size_of::<(u32, RecordId)>()
-        + Digest::words_of(&(cores, inbox)) * BYTES_PER_WORD
+        + Digest::count_words(&(cores, inbox)) * BYTES_PER_WORD
 }
 
 /// A disk's injected faults.
@@ -331,10 +337,10 @@ pub struct DiskState {
 
 /// An event that came due while its node was paused, and is handled on resume.
 #[derive(Clone, Copy, PartialEq, Hash)]
-pub(super) enum Overdue {
+pub(super) enum OverdueEvent {
     Timer { slot: u32, generation: u32 },
     Write { slot: u32, generation: u32 },
-    Dial,
+    ConfigChange,
 }
 
 impl<P: Payload> Clone for Node<P> {
@@ -361,17 +367,17 @@ impl<P: Payload> Clone for Node<P> {
             cores: self.cores.clone(),
             blocked: self.blocked,
             inbox: self.inbox.clone(),
-            shares: self.shares.clone(),
-            shared: self.shared,
-            known: self.known.clone(),
-            own: self.own.clone(),
-            load: self.load.clone(),
-            service: self.service.clone(),
+            remaining_work: self.remaining_work.clone(),
+            shares_updated_at: self.shares_updated_at,
+            service_times: self.service_times.clone(),
+            rng: self.rng.clone(),
+            load_rng: self.load_rng.clone(),
+            service_rng: self.service_rng.clone(),
             generation: self.generation,
-            disk_free: self.disk_free,
+            disk_free_at: self.disk_free_at,
             overdue: self.overdue.clone(),
             writes: self.writes.clone(),
-            handled: self.handled,
+            handler_calls: self.handler_calls,
             base: self.base.clone(),
         }
     }
@@ -383,12 +389,12 @@ impl<P: Payload> Node<P> {
         !self.writes.is_empty()
     }
     /// Returns the component's visible state, which is empty while the node is down.
-    pub fn look(&self) -> Look {
-        self.actor.look()
+    pub fn look(&self) -> Appearance {
+        self.actor.appearance()
     }
     /// Returns the component's memory, configuration and disk if it is a `C`. A node that is down has no memory.
     pub(crate) fn component<C: super::Component<Message = P>>(&self) -> Option<(Option<&C>, &C::Config, &C::Disk)> {
-        super::actor::parts(&*self.actor)
+        super::actor::downcast_parts(&*self.actor)
     }
     /// Returns the pending timers.
     pub fn timers(&self) -> Vec<TimerView> {
@@ -396,7 +402,7 @@ impl<P: Payload> Node<P> {
     }
     /// Returns a configuration field.
     pub fn get(&self, field: &str) -> Option<Value> {
-        self.actor.get(field)
+        self.actor.get_setting(field)
     }
     /// Returns the queue length.
     pub fn waiting(&self) -> usize {
@@ -404,33 +410,33 @@ impl<P: Payload> Node<P> {
     }
     /// Returns the queue length and the number of busy cores.
     pub fn occupancy(&self) -> Occupancy {
-        let most = match (self.status, self.machine.discipline) {
+        let max_busy = match (self.status, self.machine.discipline) {
             (Status::Up, Discipline::Sharing) => self.machine.cores as usize,
             (Status::Up, _) => usize::MAX,
             _ => 0,
         };
-        Occupancy::new(self.inbox.len() as u32, self.cores.iter().flatten().take(most).count() as u32)
+        Occupancy::new(self.inbox.len() as u32, self.cores.iter().flatten().take(max_busy).count() as u32)
     }
     /// Returns the queued messages, front first.
-    pub fn inbox(&self) -> impl Iterator<Item = Kept<'_, P>> {
-        self.inbox.iter().map(|envelope| envelope.kept(None))
+    pub fn inbox(&self) -> impl Iterator<Item = MessageView<'_, P>> {
+        self.inbox.iter().map(|envelope| envelope.view(None))
     }
     /// Returns the messages in service.
-    pub fn serving(&self) -> impl Iterator<Item = Kept<'_, P>> {
-        self.cores.iter().flatten().map(|job| job.envelope.kept(Some(job.started)))
+    pub fn serving(&self) -> impl Iterator<Item = MessageView<'_, P>> {
+        self.cores.iter().flatten().map(|job| job.envelope.view(Some(job.started)))
     }
     pub fn link(&self, to: NodeId) -> Option<&Link> {
         self.link_index(to).map(|index| &self.links[index])
     }
     /// Whether memory, inbox, cores or disk hold a copy of `item`. A crashed node holds what is on its disk.
-    pub fn carries(&self, item: super::Item) -> bool {
+    pub fn carries(&self, item: super::ItemId) -> bool {
         self.actor.disk_carries(item)
             || self.actor.memory_carries(item)
             || self.inbox.iter().any(|envelope| envelope.message.carries(item))
             || self.cores.iter().flatten().any(|job| job.envelope.message.carries(item))
     }
     /// Whether its disk holds a copy of `item`.
-    pub fn disk_carries(&self, item: super::Item) -> bool {
+    pub fn disk_carries(&self, item: super::ItemId) -> bool {
         self.actor.disk_carries(item)
     }
 
@@ -453,25 +459,28 @@ impl<P: Payload> Node<P> {
     }
 
     /// Returns the queue capacity.
-    pub(super) fn room(&self) -> u32 {
+    pub(super) fn queue_capacity(&self) -> u32 {
         // With processor sharing, messages queue only while the node is paused.
-        let shared = self.machine.discipline == Discipline::Sharing && self.status == Status::Up;
-        if shared { 0 } else { self.machine.inbox }
+        let is_sharing = self.machine.discipline == Discipline::Sharing && self.status == Status::Up;
+        if is_sharing { 0 } else { self.machine.inbox }
     }
 
     /// Dequeues the next message according to the queue discipline.
-    pub(super) fn take_next(&mut self) -> Option<Envelope<P>> {
-        let waiting = self.inbox.len();
-        match self.actor.order(waiting as u32).unwrap_or(self.machine.discipline) {
+    pub(super) fn dequeue(&mut self) -> Option<Envelope<P>> {
+        let queue_len = self.inbox.len();
+        match self.actor.discipline(queue_len as u32).unwrap_or(self.machine.discipline) {
             Discipline::Fifo | Discipline::Sharing => self.inbox.pop_front(),
             Discipline::Lifo | Discipline::LifoPreemptive => self.inbox.pop_back(),
             Discipline::Shortest | Discipline::ShortestRemaining => {
-                let left = self.inbox.iter().map(|envelope| self.known(envelope.cause).map(|known| known.left));
-                let (index, _) = left.enumerate().min_by_key(|(index, left)| (*left, *index))?;
+                let remaining = self
+                    .inbox
+                    .iter()
+                    .map(|envelope| self.service_time(envelope.cause).map(|service_time| service_time.remaining));
+                let (index, _) = remaining.enumerate().min_by_key(|(index, remaining)| (*remaining, *index))?;
                 self.inbox.remove(index)
             }
             Discipline::Random => {
-                let index = self.service.below(waiting as u64) as usize;
+                let index = self.service_rng.below(queue_len as u64) as usize;
                 self.inbox.remove(index)
             }
             Discipline::Priority | Discipline::PriorityPreemptive => {
@@ -489,40 +498,40 @@ impl<P: Payload> Node<P> {
     /// Returns the index of the link to `to`.
     #[inline]
     fn link_index(&self, to: NodeId) -> Option<usize> {
-        let guess = self.peers.guess(self.id, to);
+        let guess = self.peers.guess_index(self.id, to);
         if self.links.get(guess).is_some_and(|link| link.to == to) {
             return Some(guess);
         }
         self.peers.find(to).ok()
     }
 
-    /// Returns its size in bytes, excluding the shared blocks that it adds to `scale`.
-    pub(super) fn weigh(&self, scale: &mut Scale) -> usize {
+    /// Returns its size in bytes, excluding the shared blocks that it adds to `usage`.
+    pub(super) fn size_bytes(&self, usage: &mut MemoryUsage) -> usize {
         size_of::<Self>()
             + size_of_val(&*self.links)
-            + self.links.iter().map(Link::weight).sum::<usize>()
-            + self.overdue.capacity() * size_of::<Overdue>()
-            + self.known.capacity() * size_of::<ServiceTime>()
-            + weigh_work(&self.inbox, &self.cores, &self.writes)
-            + self.actor.weigh(scale)
+            + self.links.iter().map(Link::heap_bytes).sum::<usize>()
+            + self.overdue.capacity() * size_of::<OverdueEvent>()
+            + self.service_times.capacity() * size_of::<ServiceTime>()
+            + work_bytes(&self.inbox, &self.cores, &self.writes)
+            + self.actor.size_bytes(usage)
     }
 
-    /// Hashes the node. `mark` identifies its template.
-    pub(super) fn digest(&self, mark: u64, digest: &mut Digest) {
+    /// Hashes the node. `template_hash` identifies its template.
+    pub(super) fn digest(&self, template_hash: u64, digest: &mut Digest) {
         self.name.hash(digest);
-        (mark, self.status, self.since, self.slow, &self.machine, &self.links).hash(digest);
+        (template_hash, self.status, self.since, self.slow, &self.machine, &self.links).hash(digest);
         // Hash as if all cores were allocated.
         (self.machine.cores as usize).hash(digest);
         for core in 0..(self.machine.cores as usize).max(self.cores.len()) {
             self.cores.get(core).unwrap_or(&None).hash(digest);
         }
-        (&self.inbox, &self.own, &self.load, &self.service).hash(digest);
-        (self.generation, self.disk_free, &self.overdue, self.busy).hash(digest);
+        (&self.inbox, &self.rng, &self.load_rng, &self.service_rng).hash(digest);
+        (self.generation, self.disk_free_at, &self.overdue, self.busy).hash(digest);
         if self.machine.discipline == Discipline::Sharing {
-            (&self.cores, &self.shares, self.shared).hash(digest);
+            (&self.cores, &self.remaining_work, self.shares_updated_at).hash(digest);
         }
-        if !self.known.is_empty() {
-            self.known.hash(digest);
+        if !self.service_times.is_empty() {
+            self.service_times.hash(digest);
         }
         if self.blocked > 0 {
             self.blocked.hash(digest);

@@ -4,9 +4,9 @@ use std::fmt;
 
 /// Returns the 128-bit product as (low, high).
 #[inline(always)]
-pub(super) fn product(a: u64, b: u64) -> (u64, u64) {
+pub(super) fn mul_wide(a: u64, b: u64) -> (u64, u64) {
     if cfg!(target_arch = "wasm32") {
-        return product_of_halves(a, b);
+        return mul_wide_by_halves(a, b);
     }
     let product = u128::from(a) * u128::from(b);
     (product as u64, (product >> 64) as u64)
@@ -15,13 +15,13 @@ pub(super) fn product(a: u64, b: u64) -> (u64, u64) {
 /// Computes the product from 32-bit halves. Wasm has no widening multiply, and the compiler's fallback does a full
 /// 128-bit multiplication.
 #[inline(always)]
-fn product_of_halves(a: u64, b: u64) -> (u64, u64) {
+fn mul_wide_by_halves(a: u64, b: u64) -> (u64, u64) {
     let halves = |word: u64| (word & 0xffff_ffff, word >> 32);
-    let ((a, above), (b, over)) = (halves(a), halves(b));
+    let ((a, a_high), (b, b_high)) = (halves(a), halves(b));
     let (low, carry) = halves(a * b);
-    let (middle, first) = halves(above * b + carry);
-    let (middle, second) = halves(a * over + middle);
-    (middle << 32 | low, above * over + first + second)
+    let (middle, carry_1) = halves(a_high * b + carry);
+    let (middle, carry_2) = halves(a * b_high + middle);
+    (middle << 32 | low, a_high * b_high + carry_1 + carry_2)
 }
 
 /// Parses a finite decimal number with an optional sign and exponent. Rejects `inf`, `NaN` and overflow.
@@ -38,9 +38,9 @@ pub fn digits(number: f64) -> (String, i32) {
 }
 
 /// Displays a number like `{}`: the shortest digits that round-trip, without an exponent.
-pub struct Plain(pub f64);
+pub struct PlainNumber(pub f64);
 
-impl fmt::Display for Plain {
+impl fmt::Display for PlainNumber {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         write!(f, "{}", self.0)
     }
@@ -61,27 +61,27 @@ pub fn fixed(number: f64, places: u32) -> String {
     let power = 10_u64.pow(places.min(9));
     let scaled = libm::round(libm::fabs(number) * power as f64) as u64;
     let sign = if number < 0.0 && scaled > 0 { "-" } else { "" };
-    let (whole, fraction) = (scaled / power, scaled % power);
+    let (integer, fraction) = (scaled / power, scaled % power);
     match places {
-        0 => format!("{sign}{whole}"),
-        _ => format!("{sign}{whole}.{fraction:0width$}", width = places as usize),
+        0 => format!("{sign}{integer}"),
+        _ => format!("{sign}{integer}.{fraction:0width$}", width = places as usize),
     }
 }
 
 #[cfg(test)]
 mod tests {
-    use super::super::{Purpose, Stream};
+    use super::super::{RngPurpose, RngStream};
     use super::*;
 
     #[test]
-    fn a_product_of_halves_is_the_product() {
-        let mut rng = Stream::new(9, Purpose::Faults);
-        let ends = [0, 1, 0xffff_ffff, 1 << 32, u64::MAX];
-        let pairs = ends.into_iter().flat_map(|a| ends.map(|b| (a, b)));
-        let drawn: Vec<(u64, u64)> = (0..1_000).map(|n| (rng.bits() >> (n % 64), rng.bits())).collect();
-        for (a, b) in pairs.chain(drawn) {
-            let whole = u128::from(a) * u128::from(b);
-            assert_eq!(product_of_halves(a, b), (whole as u64, (whole >> 64) as u64), "{a} times {b}");
+    fn mul_wide_by_halves_matches_u128() {
+        let mut rng = RngStream::new(9, RngPurpose::Faults);
+        let edges = [0, 1, 0xffff_ffff, 1 << 32, u64::MAX];
+        let pairs = edges.into_iter().flat_map(|a| edges.map(|b| (a, b)));
+        let random_pairs: Vec<(u64, u64)> = (0..1_000).map(|n| (rng.bits() >> (n % 64), rng.bits())).collect();
+        for (a, b) in pairs.chain(random_pairs) {
+            let expected = u128::from(a) * u128::from(b);
+            assert_eq!(mul_wide_by_halves(a, b), (expected as u64, (expected >> 64) as u64), "{a} times {b}");
         }
     }
 }

@@ -26,29 +26,29 @@ pub(super) struct Peers {
 
 impl Peers {
     #[inline]
-    pub fn all(&self) -> &[Peer] {
+    pub fn as_slice(&self) -> &[Peer] {
         &self.buffer[..self.len as usize]
     }
 
-    /// Guesses the index of `to` among the peers of `own`. A group's IDs are consecutive, so the index is usually the
-    /// offset from the first peer, minus 1 if `own` lies between them, because a node is not its own peer.
+    /// Guesses the index of `to` among the peers of `owner`. A group's IDs are consecutive, so the index is usually the
+    /// offset from the first peer, minus 1 if `owner` lies between them, because a node is not its own peer.
     #[inline]
-    pub fn guess(&self, own: NodeId, to: NodeId) -> usize {
-        let between = (self.first < own) & (own < to);
+    pub fn guess_index(&self, owner: NodeId, to: NodeId) -> usize {
+        let between = (self.first < owner) & (owner < to);
         to.0.wrapping_sub(self.first.0).wrapping_sub(u32::from(between)) as usize
     }
 
     /// Returns the index of `to`, or else its insertion point.
     pub fn find(&self, to: NodeId) -> Result<usize, usize> {
-        self.all().binary_search_by_key(&to, |peer| peer.id)
+        self.as_slice().binary_search_by_key(&to, |peer| peer.id)
     }
 
     pub fn insert(&mut self, index: usize, peer: Peer) {
         let len = self.len as usize;
         if len == self.buffer.len() {
-            let mut more = self.buffer.to_vec();
-            more.resize((2 * len).max(4), peer);
-            self.buffer = more.into();
+            let mut grown = self.buffer.to_vec();
+            grown.resize((2 * len).max(4), peer);
+            self.buffer = grown.into();
         }
         let buffer = Rc::make_mut(&mut self.buffer);
         buffer.copy_within(index..len, index + 1);
@@ -66,7 +66,7 @@ impl Peers {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::sim::{Purpose, Stream};
+    use crate::sim::{RngPurpose, RngStream};
     use std::collections::BTreeSet;
 
     fn peer(id: NodeId) -> Peer {
@@ -75,7 +75,7 @@ mod tests {
 
     #[test]
     fn agrees_with_a_set_and_clones_are_independent() {
-        let mut rng = Stream::new(1, Purpose::Faults);
+        let mut rng = RngStream::new(1, RngPurpose::Faults);
         let (mut peers, mut model, mut copies) = (Peers::default(), BTreeSet::new(), Vec::new());
         for _ in 0..500 {
             let id = NodeId(rng.below(24) as u32);
@@ -89,7 +89,7 @@ mod tests {
             copies.push((peers.clone(), model.clone()));
         }
         for (peers, model) in copies {
-            assert!(peers.all().iter().map(|peer| peer.id).eq(model));
+            assert!(peers.as_slice().iter().map(|peer| peer.id).eq(model));
         }
     }
 
@@ -98,6 +98,6 @@ mod tests {
         let mut peers = Peers::default();
         [9, 8, 6, 5, 1].into_iter().for_each(|id| peers.insert(0, peer(NodeId(id))));
         peers.remove(0);
-        assert_eq!([5, 6, 8, 9].map(|to| peers.guess(NodeId(7), NodeId(to))), [0, 1, 2, 3]);
+        assert_eq!([5, 6, 8, 9].map(|to| peers.guess_index(NodeId(7), NodeId(to))), [0, 1, 2, 3]);
     }
 }

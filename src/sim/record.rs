@@ -3,7 +3,7 @@
 use std::num::NonZeroU32;
 use std::rc::Rc;
 
-use super::{Change, Micros, NodeId, Payload, Time, Value};
+use super::{Micros, NodeChange, NodeId, Payload, Time, Value};
 
 /// A record's ID. IDs count up from 1 within a run; 0 means none.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord, Hash)]
@@ -17,7 +17,7 @@ pub struct Record<P: Payload> {
     /// The record that caused this one.
     pub cause: RecordId,
     pub node: NodeId,
-    pub what: What<P>,
+    pub what: RecordKind<P>,
     /// The node's previous occupancy, if this event may change it. For a lost message, the receiver's.
     pub before: Option<Occupancy>,
 }
@@ -29,24 +29,24 @@ pub struct Occupancy(NonZeroU32);
 
 impl Occupancy {
     /// Enough bits for [`MAX_CORES`](super::MAX_CORES). The rest count to 2 million, twice the largest inbox.
-    const BITS: u32 = 11;
+    const BUSY_BITS: u32 = 11;
 
     pub(super) fn new(waiting: u32, busy: u32) -> Occupancy {
-        Occupancy(NonZeroU32::MIN.saturating_add(waiting.min(u32::MAX >> Self::BITS) << Self::BITS | busy))
+        Occupancy(NonZeroU32::MIN.saturating_add(waiting.min(u32::MAX >> Self::BUSY_BITS) << Self::BUSY_BITS | busy))
     }
     /// Returns the queue length.
     pub fn waiting(self) -> u32 {
-        (self.0.get() - 1) >> Self::BITS
+        (self.0.get() - 1) >> Self::BUSY_BITS
     }
     /// Returns the number of busy cores.
     pub fn busy(self) -> u32 {
-        (self.0.get() - 1) % (1 << Self::BITS)
+        (self.0.get() - 1) % (1 << Self::BUSY_BITS)
     }
 }
 
 /// Why a message did not arrive.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, PartialOrd, Ord)]
-pub enum Why {
+pub enum DropReason {
     /// Random packet loss on the link.
     Loss,
     /// The link is cut.
@@ -73,62 +73,62 @@ pub enum Why {
     Recalled,
 }
 
-impl Why {
-    pub const ALL: [Why; 12] = [
-        Why::Loss,
-        Why::Cut,
-        Why::Down,
-        Why::Full,
-        Why::NoLink,
-        Why::Gone,
-        Why::Died,
-        Why::Congested,
-        Why::Dropped,
-        Why::Swallowed,
-        Why::Shed,
-        Why::Recalled,
+impl DropReason {
+    pub const ALL: [DropReason; 12] = [
+        DropReason::Loss,
+        DropReason::Cut,
+        DropReason::Down,
+        DropReason::Full,
+        DropReason::NoLink,
+        DropReason::Gone,
+        DropReason::Died,
+        DropReason::Congested,
+        DropReason::Dropped,
+        DropReason::Swallowed,
+        DropReason::Shed,
+        DropReason::Recalled,
     ];
 
     /// Returns the reason as a clause for the log, such as `server-1 is down`.
     pub fn sentence(self, receiver: &str) -> String {
         match self {
-            Why::Loss => "the network dropped it".to_owned(),
-            Why::Cut => tr!("the link to {receiver} is cut"),
-            Why::Down => tr!("{receiver} is down"),
-            Why::Full => tr!("the queue of {receiver} is full"),
-            Why::NoLink => tr!("there is no link to {receiver}"),
-            Why::Gone => tr!("{receiver} was removed"),
-            Why::Died => tr!("{receiver} crashed before it finished processing the message"),
-            Why::Congested => tr!("the queue of the link to {receiver} is full"),
-            Why::Dropped => "it was dropped manually".to_owned(),
-            Why::Swallowed => tr!("{receiver} silently dropped it (gray failure)"),
-            Why::Shed => tr!("{receiver} shed it because of overload or an expired deadline"),
-            Why::Recalled => "the sender canceled it".to_owned(),
+            DropReason::Loss => "the network dropped it".to_owned(),
+            DropReason::Cut => tr!("the link to {receiver} is cut"),
+            DropReason::Down => tr!("{receiver} is down"),
+            DropReason::Full => tr!("the queue of {receiver} is full"),
+            DropReason::NoLink => tr!("there is no link to {receiver}"),
+            DropReason::Gone => tr!("{receiver} was removed"),
+            DropReason::Died => tr!("{receiver} crashed before it finished processing the message"),
+            DropReason::Congested => tr!("the queue of the link to {receiver} is full"),
+            DropReason::Dropped => "it was dropped manually".to_owned(),
+            DropReason::Swallowed => tr!("{receiver} silently dropped it (gray failure)"),
+            DropReason::Shed => tr!("{receiver} shed it because of overload or an expired deadline"),
+            DropReason::Recalled => "the sender canceled it".to_owned(),
         }
     }
 
     /// Returns a short label, which is also the released name of the reason's metric.
-    pub fn word(self) -> &'static str {
+    pub fn label(self) -> &'static str {
         match self {
-            Why::Loss => "network loss",
-            Why::Cut => "link cut",
-            Why::Down => "receiver down",
-            Why::Full => "inbox full",
-            Why::NoLink => "no link",
-            Why::Gone => "receiver gone",
-            Why::Died => "died with it",
-            Why::Congested => "link queue full",
-            Why::Dropped => "dropped",
-            Why::Swallowed => "swallowed",
-            Why::Shed => "shed",
-            Why::Recalled => "recalled",
+            DropReason::Loss => "network loss",
+            DropReason::Cut => "link cut",
+            DropReason::Down => "receiver down",
+            DropReason::Full => "inbox full",
+            DropReason::NoLink => "no link",
+            DropReason::Gone => "receiver gone",
+            DropReason::Died => "died with it",
+            DropReason::Congested => "link queue full",
+            DropReason::Dropped => "dropped",
+            DropReason::Swallowed => "swallowed",
+            DropReason::Shed => "shed",
+            DropReason::Recalled => "recalled",
         }
     }
 }
 
 /// The content of a [`Record`].
 #[derive(Clone, Debug, PartialEq)]
-pub enum What<P: Payload> {
+pub enum RecordKind<P: Payload> {
     /// The node was added and is starting.
     Placed,
     Booted,
@@ -147,7 +147,7 @@ pub enum What<P: Payload> {
     },
     /// The node's clock, disk, failure mode or core count changed.
     Changed {
-        change: Change,
+        change: NodeChange,
         /// The previous core count.
         cores: u32,
     },
@@ -241,7 +241,7 @@ pub enum What<P: Payload> {
     Lost {
         to: NodeId,
         message: P,
-        why: Why,
+        why: DropReason,
     },
     /// A timer fired.
     Timer {
@@ -287,11 +287,13 @@ pub trait Recorder<P: Payload> {
     fn record(&mut self, record: Record<P>);
 }
 
-impl<P: Payload> What<P> {
+impl<P: Payload> RecordKind<P> {
     /// Returns the receiver, message and arrival time if a message was sent or duplicated.
-    pub fn leaving(&self) -> Option<(NodeId, &P, Time)> {
+    pub fn as_send(&self) -> Option<(NodeId, &P, Time)> {
         match self {
-            What::Sent { to, message, due } | What::Duplicated { to, message, due, .. } => Some((*to, message, *due)),
+            RecordKind::Sent { to, message, due } | RecordKind::Duplicated { to, message, due, .. } => {
+                Some((*to, message, *due))
+            }
             _ => None,
         }
     }
@@ -299,13 +301,13 @@ impl<P: Payload> What<P> {
     /// Returns the other endpoint if this record is about a link itself, not a message on it.
     pub fn link_to(&self) -> Option<NodeId> {
         match self {
-            What::Wired { to }
-            | What::Unwired { to }
-            | What::Cut { to }
-            | What::Healed { to }
-            | What::Held { to }
-            | What::Released { to }
-            | What::Relinked { to, .. } => Some(*to),
+            RecordKind::Wired { to }
+            | RecordKind::Unwired { to }
+            | RecordKind::Cut { to }
+            | RecordKind::Healed { to }
+            | RecordKind::Held { to }
+            | RecordKind::Released { to }
+            | RecordKind::Relinked { to, .. } => Some(*to),
             _ => None,
         }
     }

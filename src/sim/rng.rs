@@ -3,12 +3,12 @@
 //! The generator is implemented here because a shared link must always replay the same run, and the `rand` crates
 //! guarantee their output only across patch releases.
 
-use super::number::product;
+use super::number::mul_wide;
 
 /// Selects an independent random stream. Killing a node or changing a parameter does not shift the other streams, so
 /// two runs that differ by one action are comparable.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Purpose {
+pub enum RngPurpose {
     /// A node's own decisions, such as election timeouts and jitter.
     Node(u32),
     /// The load that a node generates: arrival times and request contents.
@@ -29,22 +29,22 @@ pub enum Purpose {
 
 /// A stream of random numbers: the same seed and purpose give the same numbers natively and in every browser.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
-pub struct Stream {
+pub struct RngStream {
     state: [u64; 4],
 }
 
-impl Stream {
+impl RngStream {
     /// Derives the stream for `purpose` from the run's seed.
-    pub fn new(seed: u64, purpose: Purpose) -> Stream {
+    pub fn new(seed: u64, purpose: RngPurpose) -> RngStream {
         let (tag, a, b) = match purpose {
-            Purpose::Node(node) => (1, node, 0),
-            Purpose::Load(node) => (2, node, 0),
-            Purpose::Service(node) => (3, node, 0),
-            Purpose::Link(from, to) => (4, from, to),
-            Purpose::Faults => (5, 0, 0),
-            Purpose::Twist(from, to) => (6, from, to),
-            Purpose::Lies(node) => (7, node, 0),
-            Purpose::Plan(place) => (8, place, 0),
+            RngPurpose::Node(node) => (1, node, 0),
+            RngPurpose::Load(node) => (2, node, 0),
+            RngPurpose::Service(node) => (3, node, 0),
+            RngPurpose::Link(from, to) => (4, from, to),
+            RngPurpose::Faults => (5, 0, 0),
+            RngPurpose::Twist(from, to) => (6, from, to),
+            RngPurpose::Lies(node) => (7, node, 0),
+            RngPurpose::Plan(index) => (8, index, 0),
         };
         // Each part is mixed before the next comes in, so that (1, 2) and (2, 1) are unrelated.
         let mut mix = SplitMix64(seed);
@@ -53,13 +53,13 @@ impl Stream {
             mix = SplitMix64(key ^ part);
             key = mix.next();
         }
-        Stream { state: [mix.next(), mix.next(), mix.next(), mix.next()] }
+        RngStream { state: [mix.next(), mix.next(), mix.next(), mix.next()] }
     }
 
     /// Derives a new stream from one random number, so that a decision of unknown length advances this one only once.
-    pub fn fork(&mut self) -> Stream {
+    pub fn fork(&mut self) -> RngStream {
         let mut mix = SplitMix64(self.bits());
-        Stream { state: [mix.next(), mix.next(), mix.next(), mix.next()] }
+        RngStream { state: [mix.next(), mix.next(), mix.next(), mix.next()] }
     }
 
     /// Returns the next 64 random bits.
@@ -87,7 +87,7 @@ impl Stream {
     /// number, with a bias below `bound`/2⁶⁴.
     #[inline]
     pub fn below(&mut self, bound: u64) -> u64 {
-        product(self.bits(), bound).1
+        mul_wide(self.bits(), bound).1
     }
 }
 
@@ -108,7 +108,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn the_published_vectors_of_splitmix64_and_xoshiro() {
+    fn matches_published_test_vectors() {
         // Vigna's splitmix64.c with seed 1234567.
         let mut mix = SplitMix64(1_234_567);
         assert_eq!(
@@ -116,28 +116,28 @@ mod tests {
             [6_457_827_717_110_365_317, 3_203_168_211_198_807_973, 9_817_491_932_198_370_423]
         );
         // xoshiro256plusplus.c from the state 1, 2, 3, 4.
-        let mut stream = Stream { state: [1, 2, 3, 4] };
-        assert_eq!([stream.bits(), stream.bits(), stream.bits()], [41_943_041, 58_720_359, 3_588_806_011_781_223]);
+        let mut rng = RngStream { state: [1, 2, 3, 4] };
+        assert_eq!([rng.bits(), rng.bits(), rng.bits()], [41_943_041, 58_720_359, 3_588_806_011_781_223]);
     }
 
     #[test]
     fn purposes_do_not_share_a_stream() {
-        let firsts: Vec<u64> = [
-            Purpose::Node(1),
-            Purpose::Load(1),
-            Purpose::Service(1),
-            Purpose::Link(1, 2),
-            Purpose::Link(2, 1),
-            Purpose::Faults,
-            Purpose::Twist(1, 2),
-            Purpose::Lies(1),
-            Purpose::Plan(1),
+        let first_outputs: Vec<u64> = [
+            RngPurpose::Node(1),
+            RngPurpose::Load(1),
+            RngPurpose::Service(1),
+            RngPurpose::Link(1, 2),
+            RngPurpose::Link(2, 1),
+            RngPurpose::Faults,
+            RngPurpose::Twist(1, 2),
+            RngPurpose::Lies(1),
+            RngPurpose::Plan(1),
         ]
         .into_iter()
-        .map(|purpose| Stream::new(7, purpose).bits())
+        .map(|purpose| RngStream::new(7, purpose).bits())
         .collect();
-        for (i, a) in firsts.iter().enumerate() {
-            assert!(!firsts[i + 1..].contains(a));
+        for (i, a) in first_outputs.iter().enumerate() {
+            assert!(!first_outputs[i + 1..].contains(a));
         }
     }
 }

@@ -12,7 +12,7 @@ pub struct Time(pub u64);
 pub struct Micros(pub u64);
 
 /// The longest time a document, a link or a command may name: a simulated month.
-pub const LONGEST: Micros = Micros(31 * 24 * 3600 * 1_000_000);
+pub const MAX_DURATION: Micros = Micros(31 * 24 * 3600 * 1_000_000);
 
 impl Time {
     /// The beginning of every run.
@@ -25,10 +25,10 @@ impl Time {
 
     /// Returns the earlier of two optional times.
     #[inline]
-    pub fn first(one: Option<Time>, other: Option<Time>) -> Option<Time> {
-        match (one, other) {
-            (Some(one), Some(other)) => Some(one.min(other)),
-            (one, other) => one.or(other),
+    pub fn earliest(a: Option<Time>, b: Option<Time>) -> Option<Time> {
+        match (a, b) {
+            (Some(a), Some(b)) => Some(a.min(b)),
+            (a, b) => a.or(b),
         }
     }
 
@@ -56,11 +56,11 @@ impl Micros {
         Micros(n * 1_000_000)
     }
 
-    /// Rounds to whole microseconds and clamps between zero and [`LONGEST`]. NaN gives zero.
+    /// Rounds to whole microseconds and clamps between zero and [`MAX_DURATION`]. NaN gives zero.
     pub fn from_f64(us: f64) -> Micros {
         // `as` saturates and maps NaN to zero, both natively and in wasm; the addition rounds half up. The cast is
         // signed because CPUs have an instruction for that.
-        Micros(((us + 0.5) as i64).clamp(0, LONGEST.0 as i64) as u64)
+        Micros(((us + 0.5) as i64).clamp(0, MAX_DURATION.0 as i64) as u64)
     }
 
     /// Multiplies by `permille` / 1000, rounding down and saturating.
@@ -76,31 +76,31 @@ impl Micros {
     /// Parses a duration such as `250us`, `40ms`, `.5s`, `5 sec`, `1m30s` or `0`. Units may have any letter case.
     ///
     /// # Errors
-    /// Fails if the text is not a duration or exceeds [`LONGEST`].
+    /// Fails if the text is not a duration or exceeds [`MAX_DURATION`].
     pub fn parse(text: &str) -> Result<Micros, String> {
         let text = text.trim();
-        let wrong =
-            || format!("expected a duration such as \"40ms\", \"1.5s\" or \"250us\", found \"{}\"", shorten(text));
+        let syntax_error =
+            || format!("expected a duration such as \"40ms\", \"1.5s\" or \"250us\", found \"{}\"", truncate(text));
         if text == "0" {
             return Ok(Micros::ZERO);
         }
         let (mut rest, mut us, mut previous_unit) = (text, 0_u64, u64::MAX);
         while !rest.is_empty() || previous_unit == u64::MAX {
-            let (number, after) = rest.split_at(rest.find(char::is_alphabetic).ok_or_else(wrong)?);
-            let (name, after) = after.split_at(after.find(|c: char| !c.is_alphabetic()).unwrap_or(after.len()));
-            let unit = unit_micros(name).filter(|unit| *unit < previous_unit).ok_or_else(wrong)?;
+            let (number, tail) = rest.split_at(rest.find(char::is_alphabetic).ok_or_else(syntax_error)?);
+            let (name, tail) = tail.split_at(tail.find(|c: char| !c.is_alphabetic()).unwrap_or(tail.len()));
+            let unit = unit_micros(name).filter(|unit| *unit < previous_unit).ok_or_else(syntax_error)?;
             let (whole, fraction) = number.trim().split_once('.').unwrap_or((number.trim(), ""));
-            let digits = |part: &str| part.bytes().all(|b| b.is_ascii_digit()) && part.len() <= 18;
-            if whole.len() + fraction.len() == 0 || !digits(whole) || !digits(fraction) {
-                return Err(wrong());
+            let is_digits = |part: &str| part.bytes().all(|b| b.is_ascii_digit()) && part.len() <= 18;
+            if whole.len() + fraction.len() == 0 || !is_digits(whole) || !is_digits(fraction) {
+                return Err(syntax_error());
             }
             // Work from the last digit to the first, to avoid precision loss and overflow.
             let part = fraction.bytes().rev().fold(0, |part, digit| (u64::from(digit - b'0') * unit + part) / 10);
             us = us.saturating_add(whole.parse().unwrap_or(0_u64).saturating_mul(unit)).saturating_add(part);
-            (rest, previous_unit) = (after, unit);
+            (rest, previous_unit) = (tail, unit);
         }
-        if us > LONGEST.0 {
-            return Err(format!("\"{}\" exceeds the maximum time of 744h", shorten(text)));
+        if us > MAX_DURATION.0 {
+            return Err(format!("\"{}\" exceeds the maximum time of 744h", truncate(text)));
         }
         Ok(Micros(us))
     }
@@ -118,7 +118,7 @@ fn unit_micros(name: &str) -> Option<u64> {
     })
 }
 
-fn shorten(text: &str) -> String {
+fn truncate(text: &str) -> String {
     text.chars().take(40).collect()
 }
 
@@ -142,20 +142,20 @@ impl fmt::Display for Time {
 }
 
 /// Formats a time as seconds with milliseconds: `12.405`.
-pub fn clock(at: Time) -> String {
+pub fn format_time(at: Time) -> String {
     format!("{}.{:03}", at.0 / 1_000_000, at.0 / 1_000 % 1_000)
 }
 
 impl Add<Micros> for Time {
     type Output = Time;
-    fn add(self, span: Micros) -> Time {
-        Time(self.0.saturating_add(span.0))
+    fn add(self, duration: Micros) -> Time {
+        Time(self.0.saturating_add(duration.0))
     }
 }
 
 impl AddAssign<Micros> for Time {
-    fn add_assign(&mut self, span: Micros) {
-        *self = *self + span;
+    fn add_assign(&mut self, duration: Micros) {
+        *self = *self + duration;
     }
 }
 
@@ -178,8 +178,8 @@ mod tests {
     use super::*;
 
     #[test]
-    fn spans_read_back_what_they_write() {
-        for us in [0, 1, 999, 1_000, 1_500, 1_000_000, 12_405_021, 60_000_000, LONGEST.0] {
+    fn durations_round_trip() {
+        for us in [0, 1, 999, 1_000, 1_500, 1_000_000, 12_405_021, 60_000_000, MAX_DURATION.0] {
             assert_eq!(Micros::parse(&Micros(us).to_string()), Ok(Micros(us)));
         }
         assert_eq!(Micros::parse("1.5s"), Ok(Micros(1_500_000)));
@@ -197,8 +197,8 @@ mod tests {
     #[test]
     fn invalid_durations_are_rejected() {
         for text in ["", "5", "ms", "-3ms", "1e9s", "99999999999999999999s", "900h", "1.2.3s", "five s", "é"] {
-            let told = Micros::parse(text).expect_err(text);
-            assert!(told.contains("duration") || told.contains("maximum time"), "{told}");
+            let error = Micros::parse(text).expect_err(text);
+            assert!(error.contains("duration") || error.contains("maximum time"), "{error}");
         }
     }
 }

@@ -5,13 +5,13 @@ use std::hash::{Hash, Hasher};
 use std::rc::Rc;
 
 use super::actor::{Actor, Effect, EnvRef, HandlerEnv};
-use super::node::Overdue;
+use super::node::OverdueEvent;
 use super::{
-    Digest, Item, Node, NodeId, Occupancy, Payload, Queue, Record, RecordId, Recorder, Sides, Status, Template, Time,
-    Value, What, Why, Zones,
+    Digest, DropReason, EventQueue, ItemId, Node, NodeId, Occupancy, PartitionSides, Payload, Record, RecordId,
+    RecordKind, Recorder, Status, Template, Time, Value, Zones,
 };
-use event::Event;
-pub use place::Names;
+use event::ScheduledEvent;
+pub use topology::NodeNames;
 
 /// How many nodes a run may ever place. Beyond it the run halts and reports the limit.
 pub const MAX_NODES: usize = 100_000;
@@ -19,15 +19,15 @@ pub const MAX_NODES: usize = 100_000;
 pub const MAX_IN_FLIGHT: usize = 1_000_000;
 /// The maximum number of outgoing links per node. A command that would exceed it is rejected. If a new node's
 /// template would exceed it, the run halts.
-pub const MAX_LINKS_A_NODE: usize = 10_000;
+pub const MAX_LINKS_PER_NODE: usize = 10_000;
 /// The maximum number of directed links. Beyond it the run halts and reports the limit.
 pub const MAX_LINKS: usize = 1_000_000;
 /// The maximum number of events in one microsecond. Beyond it the run is assumed to be looping and halts.
-pub const MAX_EVENTS_AN_INSTANT: u32 = 1_000_000;
+pub const MAX_EVENTS_PER_MICROSECOND: u32 = 1_000_000;
 
 /// A message that was sent and has neither arrived nor been lost.
 #[derive(Clone, Debug, Hash)]
-pub struct Flight<P> {
+pub struct InFlightMessage<P> {
     pub from: NodeId,
     pub to: NodeId,
     pub message: P,
@@ -35,19 +35,19 @@ pub struct Flight<P> {
     /// When it should arrive.
     pub due: Time,
     /// Why the message will be lost in transit, if it will.
-    pub lost: Option<Why>,
+    pub lost: Option<DropReason>,
     /// Whether it waits at the end of a held link.
     pub held: bool,
     /// The send record, which identifies the message.
     pub record: RecordId,
 }
 
-impl<P> Flight<P> {
+impl<P> InFlightMessage<P> {
     /// Returns when the message arrives or is lost. A message dropped by a full link queue is lost when sent.
-    pub(super) fn ends(&self) -> Time {
+    pub(super) fn end_time(&self) -> Time {
         match self.lost {
             None => self.due,
-            Some(Why::Congested) => self.sent,
+            Some(DropReason::Congested) => self.sent,
             Some(_) => self.sent + super::Micros(self.due.since(self.sent).0 / 2),
         }
     }
@@ -55,23 +55,23 @@ impl<P> Flight<P> {
 
 /// The limit that halted a run.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, thiserror::Error)]
-pub enum Halt {
+pub enum HaltReason {
     /// More nodes than [`MAX_NODES`].
     #[error("the run has created {MAX_NODES} nodes, which is the limit")]
     Nodes,
     /// More messages in flight than [`MAX_IN_FLIGHT`].
     #[error("{MAX_IN_FLIGHT} messages are in flight, which is the limit")]
     Flights,
-    /// More events in one microsecond than [`MAX_EVENTS_AN_INSTANT`].
+    /// More events in one microsecond than [`MAX_EVENTS_PER_MICROSECOND`].
     #[error(
-        "{MAX_EVENTS_AN_INSTANT} events occurred in one microsecond: two nodes are replying to each other with zero delay"
+        "{MAX_EVENTS_PER_MICROSECOND} events occurred in one microsecond: two nodes are replying to each other with zero delay"
     )]
     Instant,
     /// More links than [`MAX_LINKS`].
     #[error("the run has {MAX_LINKS} links, counting each direction, which is the limit")]
     Links,
-    /// More links at one node than [`MAX_LINKS_A_NODE`].
-    #[error("a node has {MAX_LINKS_A_NODE} links, which is the limit")]
+    /// More links at one node than [`MAX_LINKS_PER_NODE`].
+    #[error("a node has {MAX_LINKS_PER_NODE} links, which is the limit")]
     NodeLinks,
 }
 
@@ -83,39 +83,39 @@ pub struct World<P: Payload> {
     templates: Rc<Vec<Template<P>>>,
     nodes: Vec<Option<Rc<Node<P>>>>,
     /// The names of all nodes ever placed and, after a rewind, of those that this run will place later.
-    names: Rc<Vec<place::NodeLabel>>,
+    names: Rc<Vec<topology::NodeLabel>>,
     /// The explicit names, as opposed to those generated from a prefix and an ordinal.
-    given: Rc<Vec<Rc<str>>>,
+    explicit_names: Rc<Vec<Rc<str>>>,
     /// The last ordinal used for each template's prefix. Templates that share a prefix use the first one's entry.
-    made: Vec<u32>,
+    last_ordinals: Vec<u32>,
     /// The nodes of each template, ascending.
     members: Vec<Rc<Vec<NodeId>>>,
     /// How many nodes of each template were ever placed.
-    spread: Vec<u32>,
+    placed_counts: Vec<u32>,
     zones: Rc<Zones>,
-    partitions: Rc<Vec<Sides>>,
+    partitions: Rc<Vec<PartitionSides>>,
     /// The number of directed links.
-    links: usize,
+    link_count: usize,
     /// Configuration overrides for future nodes: template, field, value.
     presets: Rc<Vec<(u32, Rc<str>, Value)>>,
-    flights: Vec<Option<Flight<P>>>,
-    free: Vec<u32>,
+    flights: Vec<Option<InFlightMessage<P>>>,
+    free_slots: Vec<u32>,
     /// Compressed state, present only in a snapshot.
-    folded: Option<Rc<kept::Folded<P>>>,
-    queue: Queue<Event>,
+    compressed: Option<Rc<snapshot::CompressedState<P>>>,
+    queue: EventQueue<ScheduledEvent>,
     last_record: u64,
     events: u64,
     /// The event count up to which a large world has prefetched.
-    read_until: u64,
-    this_instant: u32,
+    prefetched_until: u64,
+    events_this_microsecond: u32,
     history: Digest,
-    halted: Option<Halt>,
+    halted: Option<HaltReason>,
     /// Whether any link was ever cut, held or removed. Until then, arrivals skip the link lookup.
     links_changed: bool,
     /// The last handler's unapplied effects. Always empty between events.
     effects: VecDeque<Effect<P>>,
     /// The occupancy to attach to the next record. Always `None` between events.
-    gauged: Option<Occupancy>,
+    saved_occupancy: Option<Occupancy>,
 }
 
 // Queries.
@@ -140,7 +140,7 @@ impl<P: Payload> World<P> {
         if self.halted.is_some() { None } else { self.queue.next_at() }
     }
     /// Returns the reason if the run has halted.
-    pub fn halted(&self) -> Option<Halt> {
+    pub fn halted(&self) -> Option<HaltReason> {
         self.halted
     }
     pub fn templates(&self) -> &[Template<P>] {
@@ -151,7 +151,7 @@ impl<P: Payload> World<P> {
     }
     /// Returns the existing nodes in ascending ID order.
     pub fn nodes(&self) -> impl Iterator<Item = (NodeId, &Node<P>)> {
-        self.nodes.iter().enumerate().filter_map(|(place, node)| Some((NodeId(place as u32), &**node.as_ref()?)))
+        self.nodes.iter().enumerate().filter_map(|(index, node)| Some((NodeId(index as u32), &**node.as_ref()?)))
     }
     /// Returns the number of nodes ever placed, which is also the next ID.
     pub fn placed(&self) -> usize {
@@ -163,10 +163,10 @@ impl<P: Payload> World<P> {
     }
     /// Returns the name of a node, even a removed one, or `?` for an unknown ID.
     pub fn name(&self, id: NodeId) -> &str {
-        self.names.get(id.0 as usize).map_or("?", |called| &called.name)
+        self.names.get(id.0 as usize).map_or("?", |label| &label.name)
     }
     /// Expands node references in `text`: `@7` becomes the name of node 7.
-    pub fn named(&self, text: &str) -> String {
+    pub fn expand_names(&self, text: &str) -> String {
         let mut out = String::with_capacity(text.len() + 16);
         let mut parts = text.split('@').peekable();
         out.push_str(parts.next().unwrap_or_default());
@@ -181,7 +181,7 @@ impl<P: Payload> World<P> {
             }
             let end = part.find(|c: char| !c.is_ascii_digit()).unwrap_or(part.len());
             match part[..end].parse().ok().and_then(|id: u32| self.names.get(id as usize)) {
-                Some(called) => out.push_str(&called.name),
+                Some(label) => out.push_str(&label.name),
                 None => {
                     out.push('@');
                     out.push_str(&part[..end]);
@@ -195,46 +195,46 @@ impl<P: Payload> World<P> {
         self.nodes().find(|(_, node)| *node.name == *name).map(|(id, _)| id)
     }
     /// Returns the messages in flight.
-    pub fn flights(&self) -> impl Iterator<Item = &Flight<P>> {
+    pub fn flights(&self) -> impl Iterator<Item = &InFlightMessage<P>> {
         self.flights.iter().flatten()
     }
     /// Returns the number of messages in flight.
     pub fn in_flight(&self) -> usize {
-        self.flights.len() - self.free.len()
+        self.flights.len() - self.free_slots.len()
     }
     /// Returns the in-flight message with the send record `record`.
-    pub fn flight(&self, record: RecordId) -> Option<&Flight<P>> {
+    pub fn flight(&self, record: RecordId) -> Option<&InFlightMessage<P>> {
         self.flights().find(|flight| flight.record == record)
     }
     /// Returns whether any copy of `item` remains on a disk, in memory or in flight.
-    pub fn carries(&self, item: Item) -> bool {
+    pub fn carries(&self, item: ItemId) -> bool {
         self.nodes().any(|(_, node)| node.carries(item))
             || self.flights().any(|flight| flight.lost.is_none() && flight.message.carries(item))
     }
 
     /// Returns a hash of the state, the pending events and the history.
     pub fn digest(&self) -> u64 {
-        self.digested().finish()
+        self.state_digest().finish()
     }
 
-    fn digested(&self) -> Digest {
+    fn state_digest(&self) -> Digest {
         let mut digest = self.history;
         (self.now, self.seed, self.events, self.last_record, self.halted).hash(&mut digest);
         for (id, node) in self.nodes() {
             id.hash(&mut digest);
-            node.digest(self.templates[node.template as usize].mark, &mut digest);
+            node.digest(self.templates[node.template as usize].name_hash, &mut digest);
         }
         self.flights.hash(&mut digest);
         // Sum the hashes so that the digest does not depend on the queue's internal order.
         let sum = self.queue.iter().fold(0u64, |sum, entry| {
-            let mut one = Digest::default();
-            entry.hash(&mut one);
-            sum.wrapping_add(one.finish())
+            let mut hasher = Digest::default();
+            entry.hash(&mut hasher);
+            sum.wrapping_add(hasher.finish())
         });
         digest.word(sum);
         self.partitions.iter().for_each(|sides| sides.hash(&mut digest));
         for (template, field, value) in &*self.presets {
-            (self.templates[*template as usize].mark, field, value).hash(&mut digest);
+            (self.templates[*template as usize].name_hash, field, value).hash(&mut digest);
         }
         digest
     }
@@ -247,30 +247,30 @@ impl<P: Payload> World<P> {
         World {
             now: Time::ZERO,
             seed,
-            made: vec![0; templates.len()],
-            spread: vec![0; templates.len()],
+            last_ordinals: vec![0; templates.len()],
+            placed_counts: vec![0; templates.len()],
             zones: Rc::default(),
             partitions: Rc::default(),
             members: vec![Rc::default(); templates.len()],
-            links: 0,
-            given: Rc::default(),
+            link_count: 0,
+            explicit_names: Rc::default(),
             templates: Rc::new(templates),
             presets: Rc::default(),
             nodes: Vec::new(),
             names: Rc::default(),
             flights: Vec::new(),
-            folded: None,
-            free: Vec::new(),
-            queue: Queue::default(),
+            compressed: None,
+            free_slots: Vec::new(),
+            queue: EventQueue::default(),
             last_record: 0,
             events: 0,
-            read_until: 0,
-            this_instant: 0,
+            prefetched_until: 0,
+            events_this_microsecond: 0,
             history: Digest::default(),
             halted: None,
             links_changed: false,
             effects: VecDeque::new(),
-            gauged: None,
+            saved_occupancy: None,
         }
     }
 
@@ -281,104 +281,108 @@ impl<P: Payload> World<P> {
     }
 
     /// Writes a human-readable line to the log, such as the reason for an action.
-    pub fn tell<R: Recorder<P>>(&mut self, node: NodeId, line: &str, records: &mut R) {
-        self.emit(records, RecordId(0), node, 0, || What::Note(Rc::from(line)));
+    pub fn log_note<R: Recorder<P>>(&mut self, node: NodeId, line: &str, recorder: &mut R) {
+        self.emit(recorder, RecordId(0), node, 0, || RecordKind::Note(Rc::from(line)));
     }
 
     /// Advances the clock to `until` without running events; see [`World::run_until`].
-    pub fn rest_at(&mut self, until: Time) {
+    pub fn advance_clock(&mut self, until: Time) {
         if until > self.now {
             self.now = until;
-            self.this_instant = 0;
+            self.events_this_microsecond = 0;
         }
     }
 
     /// Runs every event up to and including `until`, then advances the clock to it.
-    pub fn run_until<R: Recorder<P>>(&mut self, until: Time, records: &mut R) {
+    pub fn run_until<R: Recorder<P>>(&mut self, until: Time, recorder: &mut R) {
         while self.next_at().is_some_and(|at| at <= until) {
-            self.step(records);
+            self.step(recorder);
         }
-        self.rest_at(until);
+        self.advance_clock(until);
     }
 
     /// Runs the next event. Returns `false` if there is none or the run has halted.
-    pub fn step<R: Recorder<P>>(&mut self, records: &mut R) -> bool {
+    pub fn step<R: Recorder<P>>(&mut self, recorder: &mut R) -> bool {
         if self.halted.is_some() {
             return false;
         }
-        if self.events >= self.read_until && self.is_large() {
-            self.read_ahead();
+        if self.events >= self.prefetched_until && self.is_large() {
+            self.prefetch();
         }
         let Some((at, event)) = self.queue.pop() else { return false };
         if at > self.now {
             self.now = at;
-            self.this_instant = 0;
+            self.events_this_microsecond = 0;
         }
         self.events += 1;
-        self.this_instant += 1;
-        if self.this_instant > MAX_EVENTS_AN_INSTANT {
-            self.halted = Some(Halt::Instant);
+        self.events_this_microsecond += 1;
+        if self.events_this_microsecond > MAX_EVENTS_PER_MICROSECOND {
+            self.halted = Some(HaltReason::Instant);
             return false;
         }
         match event {
-            Event::Arrive { flight } => self.arrive(flight, false, records),
-            Event::Done { node, core, generation } => self.done(node, core, generation, records),
-            Event::Timer { node, slot, generation } => self.timer(node, slot, generation, records),
-            Event::Written { node, slot, generation } => self.written(node, slot, generation, records),
-            Event::Boot { node, generation } => self.boot(node, generation, records),
+            ScheduledEvent::Arrive { slot: flight } => self.on_arrival(flight, false, recorder),
+            ScheduledEvent::ServiceDone { node, core, generation } => {
+                self.on_service_done(node, core, generation, recorder)
+            }
+            ScheduledEvent::Timer { node, slot, generation } => self.on_timer(node, slot, generation, recorder),
+            ScheduledEvent::WriteDone { node, slot, generation } => {
+                self.on_write_done(node, slot, generation, recorder)
+            }
+            ScheduledEvent::Boot { node, generation } => self.on_boot(node, generation, recorder),
         }
         true
     }
 
-    fn timer<R: Recorder<P>>(&mut self, id: NodeId, slot: u32, generation: u32, records: &mut R) {
+    fn on_timer<R: Recorder<P>>(&mut self, id: NodeId, slot: u32, generation: u32, recorder: &mut R) {
         let Some(node) = self.node_mut(id) else { return };
         if !node.actor.timer_is_set(slot, generation) {
             return;
         }
         if node.status == Status::Paused {
-            return node.overdue.push(Overdue::Timer { slot, generation });
+            return node.overdue.push(OverdueEvent::Timer { slot, generation });
         }
         let mut name = "";
         // Allocate the record ID first, so that the handler's effects can name it as their cause.
-        let cause = self.number(RecordId(0), id, u64::from(slot));
+        let cause = self.next_record_id(RecordId(0), id, u64::from(slot));
         self.run_handler(id, |actor, env| name = actor.on_timer(env, slot, generation).unwrap_or(""));
         if R::ON {
-            records.record(Record {
+            recorder.record(Record {
                 id: cause,
                 at: self.now,
                 cause: RecordId(0),
                 node: id,
-                what: What::Timer { name },
+                what: RecordKind::Timer { name },
                 before: None,
             });
         }
-        self.apply_effects(id, cause, records);
+        self.apply_effects(id, cause, recorder);
     }
 
-    fn written<R: Recorder<P>>(&mut self, id: NodeId, slot: u32, generation: u32, records: &mut R) {
+    fn on_write_done<R: Recorder<P>>(&mut self, id: NodeId, slot: u32, generation: u32, recorder: &mut R) {
         let Some(node) = self.node_mut(id) else { return };
         if node.status == Status::Paused {
-            return node.overdue.push(Overdue::Write { slot, generation });
+            return node.overdue.push(OverdueEvent::Write { slot, generation });
         }
-        let asked = node.writes.iter().position(|(number, _)| *number == generation);
-        let of = asked.map_or(RecordId(0), |place| node.writes.swap_remove(place).1);
+        let position = node.writes.iter().position(|(write_generation, _)| *write_generation == generation);
+        let issuer = position.map_or(RecordId(0), |index| node.writes.swap_remove(index).1);
         if node.disk.full || node.disk.stuck {
             let full = node.disk.full;
-            if node.actor.on_unwritten(slot, generation) {
+            if node.actor.on_write_failed(slot, generation) {
                 node.disk.stuck = true;
-                self.emit(records, RecordId(0), id, u64::from(slot), || What::Unwritten { full });
+                self.emit(recorder, RecordId(0), id, u64::from(slot), || RecordKind::Unwritten { full });
             }
             return;
         }
         let mut pending = false;
         self.run_handler(id, |actor, env| pending = actor.on_written(env, slot, generation));
         if pending {
-            let cause = self.emit(records, RecordId(0), id, u64::from(slot), || What::Written { of });
-            self.apply_effects(id, cause, records);
+            let cause = self.emit(recorder, RecordId(0), id, u64::from(slot), || RecordKind::Written { of: issuer });
+            self.apply_effects(id, cause, recorder);
         }
     }
 
-    fn boot<R: Recorder<P>>(&mut self, id: NodeId, generation: u32, records: &mut R) {
+    fn on_boot<R: Recorder<P>>(&mut self, id: NodeId, generation: u32, recorder: &mut R) {
         let now = self.now;
         let Some(node) = self.node_mut(id) else { return };
         if node.status != Status::Starting || node.generation != generation {
@@ -386,15 +390,15 @@ impl<P: Payload> World<P> {
         }
         (node.status, node.since) = (Status::Up, now);
         let cause = node.since_record;
-        let cause = self.emit(records, cause, id, 0, || What::Booted);
+        let cause = self.emit(recorder, cause, id, 0, || RecordKind::Booted);
         if let Some(node) = self.node_mut(id) {
             node.since_record = cause;
         }
-        self.handle(id, cause, records, |actor, env| actor.boot(env));
+        self.handle(id, cause, recorder, |actor, env| actor.boot(env));
     }
 
-    pub(super) fn boot_at(&mut self, id: NodeId, at: Time, generation: u32) {
-        self.queue.push(at, Event::Boot { node: id, generation });
+    pub(super) fn schedule_boot(&mut self, id: NodeId, at: Time, generation: u32) {
+        self.queue.push(at, ScheduledEvent::Boot { node: id, generation });
     }
 
     /// Returns whether any template calls another.
@@ -407,26 +411,26 @@ impl<P: Payload> World<P> {
         &mut self,
         id: NodeId,
         cause: RecordId,
-        records: &mut R,
+        recorder: &mut R,
         handler: impl for<'a> FnOnce(&'a mut dyn Actor<P>, EnvRef<'a, P>),
     ) {
         self.run_handler(id, handler);
-        self.apply_effects(id, cause, records);
+        self.apply_effects(id, cause, recorder);
     }
 
     #[inline]
     fn run_handler(&mut self, id: NodeId, handler: impl for<'a> FnOnce(&'a mut dyn Actor<P>, EnvRef<'a, P>)) {
         let now = self.now;
-        if let Some(node) = own(&mut self.nodes, id) {
-            node.handled = node.handled.wrapping_add(1);
+        if let Some(node) = make_mut(&mut self.nodes, id) {
+            node.handler_calls = node.handler_calls.wrapping_add(1);
             let mut env = HandlerEnv {
                 id,
                 template: node.template,
                 now,
                 clock: &node.clock,
-                own: &mut node.own,
-                load: &mut node.load,
-                peers: node.peers.all(),
+                rng: &mut node.rng,
+                load_rng: &mut node.load_rng,
+                peers: node.peers.as_slice(),
                 templates: &self.templates,
                 effects: &mut self.effects,
                 generation: &mut node.generation,
@@ -435,60 +439,62 @@ impl<P: Payload> World<P> {
         }
     }
 
-    fn apply_effects<R: Recorder<P>>(&mut self, id: NodeId, cause: RecordId, records: &mut R) {
+    fn apply_effects<R: Recorder<P>>(&mut self, id: NodeId, cause: RecordId, recorder: &mut R) {
         let mut freed_core = false;
         // No effect runs a handler, so the queue does not grow during this loop.
         while let Some(effect) = self.effects.pop_front() {
             match effect {
-                Effect::Send { to, message } => self.send(id, to, message, cause, records),
+                Effect::Send { to, message } => self.send(id, to, message, cause, recorder),
                 Effect::Timer { slot, generation, due } => {
-                    self.queue.push(due, Event::Timer { node: id, slot, generation })
+                    self.queue.push(due, ScheduledEvent::Timer { node: id, slot, generation })
                 }
                 Effect::Write { slot, generation } => {
                     let now = self.now;
                     let Some(node) = self.node_mut(id) else { continue };
-                    let took = node.machine.disk.sample(&mut node.service).scaled(u64::from(node.slow));
-                    node.disk_free = node.disk_free.max(now) + took;
-                    let due = node.disk_free;
+                    let latency = node.machine.disk.sample(&mut node.service_rng).scaled(u64::from(node.slow));
+                    node.disk_free_at = node.disk_free_at.max(now) + latency;
+                    let due = node.disk_free_at;
                     node.writes.push((generation, cause));
-                    self.queue.push(due, Event::Written { node: id, slot, generation });
+                    self.queue.push(due, ScheduledEvent::WriteDone { node: id, slot, generation });
                 }
                 Effect::Spawn { template } => {
-                    self.place(template, None, true, cause, records);
+                    self.place(template, None, true, cause, recorder);
                 }
                 Effect::Terminate { node } => {
-                    self.remove(node, cause, records);
+                    self.remove(node, cause, recorder);
                 }
-                Effect::Abandon { from, number } => freed_core |= self.abandon(id, from, number, records),
+                Effect::CancelRequest { from, request_id } => {
+                    freed_core |= self.cancel_request(id, from, request_id, recorder)
+                }
                 Effect::Block { cores } => {
                     freed_core |=
                         self.node_mut(id).is_some_and(|node| std::mem::replace(&mut node.blocked, cores) > cores);
                 }
-                Effect::Fact(fact) => {
-                    self.emit(records, cause, id, 0, || What::Fact(fact));
+                Effect::Emit(event) => {
+                    self.emit(recorder, cause, id, 0, || RecordKind::Fact(event));
                 }
                 Effect::Note(line) => {
-                    self.emit(records, cause, id, 0, || What::Note(line));
+                    self.emit(recorder, cause, id, 0, || RecordKind::Note(line));
                 }
                 Effect::Measure { name, value } => {
-                    self.emit(records, cause, id, value, || What::Measure { name, value });
+                    self.emit(recorder, cause, id, value, || RecordKind::Measure { name, value });
                 }
             }
         }
         if freed_core {
-            self.next_job(id, records);
+            self.start_queued_jobs(id, recorder);
         }
     }
 
     #[inline]
     pub(super) fn node_mut(&mut self, id: NodeId) -> Option<&mut Node<P>> {
-        own(&mut self.nodes, id)
+        make_mut(&mut self.nodes, id)
     }
 
     /// Saves a node's occupancy before it changes, for the next record.
-    pub(super) fn gauge<R: Recorder<P>>(&mut self, id: NodeId) {
+    pub(super) fn save_occupancy<R: Recorder<P>>(&mut self, id: NodeId) {
         if R::ON {
-            self.gauged = self.node(id).map(Node::occupancy);
+            self.saved_occupancy = self.node(id).map(Node::occupancy);
         }
     }
 
@@ -496,22 +502,22 @@ impl<P: Payload> World<P> {
     #[cfg_attr(not(target_arch = "wasm32"), inline(always))] // wasm is optimized for size
     pub(super) fn emit<R: Recorder<P>>(
         &mut self,
-        records: &mut R,
+        recorder: &mut R,
         cause: RecordId,
         node: NodeId,
         detail: u64,
-        what: impl FnOnce() -> What<P>,
+        kind: impl FnOnce() -> RecordKind<P>,
     ) -> RecordId {
-        let id = self.number(cause, node, detail);
+        let id = self.next_record_id(cause, node, detail);
         if R::ON {
-            let what = what();
-            records.record(Record { id, at: self.now, cause, node, what, before: self.gauged.take() });
+            let kind = kind();
+            recorder.record(Record { id, at: self.now, cause, node, what: kind, before: self.saved_occupancy.take() });
         }
         id
     }
 
     #[inline]
-    fn number(&mut self, cause: RecordId, node: NodeId, detail: u64) -> RecordId {
+    fn next_record_id(&mut self, cause: RecordId, node: NodeId, detail: u64) -> RecordId {
         self.last_record += 1;
         self.history.word(self.now.0 ^ u64::from(node.0) << 40 ^ detail.rotate_left(20) ^ cause.0.rotate_left(50));
         RecordId(self.last_record)
@@ -520,7 +526,7 @@ impl<P: Payload> World<P> {
 
 /// Returns a node for writing (copy-on-write), unless it was removed.
 #[inline]
-fn own<P: Payload>(nodes: &mut [Option<Rc<Node<P>>>], id: NodeId) -> Option<&mut Node<P>> {
+fn make_mut<P: Payload>(nodes: &mut [Option<Rc<Node<P>>>], id: NodeId) -> Option<&mut Node<P>> {
     let node = nodes.get_mut(id.0 as usize)?.as_mut()?;
     if Rc::get_mut(node).is_none() {
         return Some(unshare(node));
@@ -535,15 +541,15 @@ fn unshare<P: Payload>(node: &mut Rc<Node<P>>) -> &mut Node<P> {
     Rc::make_mut(node)
 }
 
-mod ahead;
-mod apply;
-mod change;
+mod commands;
 mod event;
-mod fate;
-mod kept;
+mod message_commands;
 mod messages;
+mod node_change;
 mod partition;
 mod pause;
-mod place;
-mod preempting;
-mod sharing;
+mod preemption;
+mod prefetch;
+mod processor_sharing;
+mod snapshot;
+mod topology;

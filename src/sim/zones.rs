@@ -20,15 +20,15 @@ pub struct Zone {
 pub struct Zones {
     zones: Vec<Zone>,
     /// The delay matrix in row-major order: from, to.
-    away: Vec<Micros>,
+    delays: Vec<Micros>,
 }
 
 impl Zones {
-    /// Creates zones, with `away(from, to)` giving the one-way delay.
-    pub fn new(zones: Vec<Zone>, away: impl Fn(usize, usize) -> Micros) -> Zones {
+    /// Creates zones, with `delay(from, to)` giving the one-way delay.
+    pub fn new(zones: Vec<Zone>, delay: impl Fn(usize, usize) -> Micros) -> Zones {
         let count = zones.len();
-        let away = (0..count * count).map(|index| away(index / count, index % count)).collect();
-        Zones { zones, away }
+        let delay = (0..count * count).map(|index| delay(index / count, index % count)).collect();
+        Zones { zones, delays: delay }
     }
 
     pub fn get(&self, zone: u16) -> Option<&Zone> {
@@ -37,8 +37,9 @@ impl Zones {
 
     /// Returns whether `name` is the name of the zone or of its region.
     pub fn is_in(&self, zone: u16, name: &str) -> bool {
-        let called = |zone: &Zone| *zone.name == *name || zone.region.as_ref().is_some_and(|region| **region == *name);
-        self.get(zone).is_some_and(called)
+        let is_named =
+            |zone: &Zone| *zone.name == *name || zone.region.as_ref().is_some_and(|region| **region == *name);
+        self.get(zone).is_some_and(is_named)
     }
 
     /// Whether there is a zone or region of this name.
@@ -52,8 +53,8 @@ impl Zones {
     }
 
     /// Returns the delay added to a link between two zones.
-    pub fn away(&self, from: u16, to: u16) -> Micros {
+    pub fn delay(&self, from: u16, to: u16) -> Micros {
         let index = usize::from(from) * self.zones.len() + usize::from(to);
-        self.away.get(index).copied().unwrap_or_default()
+        self.delays.get(index).copied().unwrap_or_default()
     }
 }

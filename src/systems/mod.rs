@@ -38,65 +38,65 @@ pub mod two_phase;
 pub mod voting;
 
 /// The registry: one entry per system. It passes the entries to the macro `$define`, which is how
-/// [`model`](crate::model) builds `Message`, `Fact`, `KINDS` and `CHECKS`.
+/// [`model`](crate::model) builds `Message`, `Event`, `KINDS` and `CHECKS`.
 ///
 /// - `messages` lists variants of [`Message`](crate::model::Message). Each type implements [`Wire`](crate::model::Wire).
 ///   The number is the variant's tag, which enters digests: it must be unique and must never change.
-/// - `events` lists variants of [`Fact`](crate::model::Fact). Each type has `NAMES`, `name()` and `sentence()`.
+/// - `events` lists variants of [`Event`](crate::model::Event). Each type has `NAMES`, `name()` and `sentence()`.
 ///
 /// The `mod` lines above stay outside the macro, because rustfmt skips modules that a macro declares.
 macro_rules! entries {
     ($define:ident $($example:tt)*) => {
         $define! {
-            aircraft { events: Flight(protocol::Told); }
+            aircraft { events: Flight(protocol::FlightEvent); }
             body { messages: Body(protocol::Message) = 30; }
-            cellular { messages: Cellular(protocol::Message) = 33; events: Cellular(protocol::Told); }
-            chain { messages: Chain(protocol::Message) = 26; events: Chain(protocol::Told); }
+            cellular { messages: Cellular(protocol::Message) = 33; events: Cellular(protocol::CellularEvent); }
+            chain { messages: Chain(protocol::Message) = 26; events: Chain(protocol::ChainEvent); }
             chat {
                 messages: Chat(protocol::Message) = 0, Delivery(delivery::Message) = 1,
                     History(primary_backup::Message) = 2, Views(view_service::Message) = 3,
                     Routing(routing::Message) = 4;
             }
-            clock_sync { messages: TimeSync(protocol::Message) = 40; events: TimeSync(protocol::Told); }
+            clock_sync { messages: TimeSync(protocol::Message) = 40; events: TimeSync(protocol::ClockSyncEvent); }
             crdt { messages: Crdt(protocol::Message) = 22; }
-            election { messages: Election(protocol::Message) = 37; events: Election(protocol::Told); }
-            generals { messages: General(protocol::Message) = 19; events: General(protocol::Told); }
-            gossip { messages: Rumour(protocol::Message) = 9; events: Rumour(protocol::Told); }
+            election { messages: Election(protocol::Message) = 37; events: Election(protocol::ElectionEvent); }
+            generals { messages: General(protocol::Message) = 19; events: General(protocol::GeneralsEvent); }
+            gossip { messages: Rumour(protocol::Message) = 9; events: Rumour(protocol::GossipEvent); }
             internet {
                 messages: Internet(protocol::Message) = 34, DistanceVector(distance_vector::Message) = 35,
                     LinkState(link_state::Message) = 36;
-                events: Network(protocol::Told);
+                events: Network(protocol::NetworkEvent);
             }
             kv { messages: Versioned(versioned::Message) = 8; }
-            lease { messages: Lease(protocol::Message) = 16, Sale(protocol::Sale) = 17; events: Lease(protocol::Told); }
-            log { messages: Log(protocol::Message) = 42; events: Log(protocol::Told); }
-            logical_clocks { messages: Branch(protocol::Message) = 39; events: Branch(protocol::Told); }
+            lease { messages: Lease(protocol::Message) = 16, Sale(protocol::SaleMessage) = 17; events: Lease(protocol::LeaseEvent); }
+            log { messages: Log(protocol::Message) = 42; events: Log(protocol::LogEvent); }
+            logical_clocks { messages: Branch(protocol::Message) = 39; events: Branch(protocol::BankEvent); }
             membership { messages: Swim(swim::Message) = 14, Heartbeats(heartbeats::Message) = 15; }
             merkle { messages: AntiEntropy(protocol::Message) = 43; }
             mmo {
                 messages: Handover(handover::Message) = 28, Game(game::Message) = 29;
-                events: Player(handover::Told);
+                events: Player(handover::PlayerEvent);
             }
             operations {
                 messages: Operations(protocol::Message) = 23, Telemetry(telemetry::Message) = 24;
-                events: Operations(protocol::Told);
+                events: Operations(protocol::OperationsEvent);
             }
-            paxos { messages: Paxos(protocol::Message) = 25; events: Paxos(protocol::Told); }
-            pbft { messages: Pbft(protocol::Message) = 38; events: Pbft(protocol::Told); }
+            paxos { messages: Paxos(protocol::Message) = 25; events: Paxos(protocol::PaxosEvent); }
+            pbft { messages: Pbft(protocol::Message) = 38; events: Pbft(protocol::PbftEvent); }
             primary_backup { messages: PrimaryCopy(protocol::Message) = 21; }
             queue { messages: Queue(protocol::Message) = 12; }
             quorum { messages: Quorum(protocol::Message) = 20; }
             raft { messages: Raft(protocol::Message) = 11; }
             recorded { messages: Recorded(protocol::Message) = 44; }
-            saga { messages: Saga(protocol::Message) = 27; events: Saga(protocol::Told); }
+            saga { messages: Saga(protocol::Message) = 27; events: Saga(protocol::SagaEvent); }
             scaling { messages: Scaling(protocol::Message) = 13, Coherence(coherence::Message) = 41; }
             telephone {
-                messages: Trunk(protocol::Trunk) = 31, Line(protocol::Line) = 32;
-                events: Telephone(protocol::Told);
+                messages: Trunk(protocol::IsupMessage) = 31, Line(protocol::Q931Message) = 32;
+                events: Telephone(protocol::CallEvent);
             }
             traffic {}
-            two_phase { messages: Commit(protocol::Message) = 10; events: Transaction(protocol::Told); }
-            voting { messages: Sample(protocol::Sample) = 18; events: Vote(protocol::Told); }
+            two_phase { messages: Commit(protocol::Message) = 10; events: Transaction(protocol::TwoPhaseEvent); }
+            voting { messages: Sample(protocol::Sample) = 18; events: Vote(protocol::VoteEvent); }
             $($example)*
         }
     };

@@ -3,20 +3,20 @@
 use std::rc::Rc;
 
 use crate::scenario::schema::schema;
-use crate::scenario::{Act, Document};
+use crate::scenario::{Document, SimAction};
 use crate::sim::{Time, Value};
 
 /// The maximum number of actions in a history. Further actions are rejected.
-pub const MAX_ACTS: usize = 2_000;
+pub const MAX_ACTIONS: usize = 2_000;
 
 schema! {
     /// An action and the time at which it is performed.
     #[derive(Clone, Debug, PartialEq)]
-    pub struct Stamped {
+    pub struct TimedAction {
         /// The time of the action. It follows all other events in the same microsecond.
         pub at: Time,
         /// The action to perform.
-        pub act: Act,
+        pub act: SimAction,
     }
 }
 
@@ -35,19 +35,19 @@ schema! {
 schema! {
     /// Another branch of the run, stored relative to the current branch.
     #[derive(Clone, Debug, PartialEq)]
-    pub struct OtherCourse {
+    pub struct SavedBranch {
         /// The number of initial actions that both branches share.
         pub shared: u32,
         /// The latest time to which the branch has been simulated.
         pub reached: Time,
         /// The branch's actions after the shared ones, in order.
-        pub acts: Vec<Stamped>,
+        pub acts: Vec<TimedAction>,
     }
 }
 
 /// Where a document comes from.
 #[derive(Clone, Debug, PartialEq)]
-pub enum Source {
+pub enum DocumentSource {
     /// A built-in document.
     Builtin { name: String, revision: u32 },
     /// A document included in full.
@@ -62,17 +62,19 @@ pub struct Moment {
     /// Parameter values set before the start.
     pub settings: Vec<(String, Value)>,
     /// The actions, in order.
-    pub acts: Vec<Stamped>,
+    pub acts: Vec<TimedAction>,
     pub cursor: Cursor,
 }
 
 impl Moment {
     /// Returns the document's source. An unmodified built-in document is referenced by name.
-    pub fn source(&self) -> Source {
+    pub fn source(&self) -> DocumentSource {
         let document = &self.document;
         match crate::scenario::builtin(&document.name) {
-            Ok(known) if known == **document => Source::Builtin { name: known.name, revision: known.revision },
-            _ => Source::Whole(document.clone()),
+            Ok(builtin) if builtin == **document => {
+                DocumentSource::Builtin { name: builtin.name, revision: builtin.revision }
+            }
+            _ => DocumentSource::Whole(document.clone()),
         }
     }
 }

@@ -3,15 +3,18 @@
 //! Nothing is estimated. A record that changes a machine's occupancy carries the previous value, and the world has the
 //! current one. The results are exact under every queue discipline and fault, wherever the records start.
 
-use crate::model::{Record, What, World};
+use crate::model::{Record, RecordKind, World};
 use crate::sim::{Micros, NodeId, Occupancy, Time};
+
+#[doc(hidden)]
+pub use crate::compat::trace_load::*;
 
 /// The maximum number of windows per node. Later windows are omitted.
 pub const MAX_LOAD_WINDOWS: u64 = 20_000;
 
 /// A node's queue length from a given time on.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub struct Level {
+pub struct QueueLength {
     pub at: Time,
     pub node: NodeId,
     /// The number of messages that are waiting for a core.
@@ -38,9 +41,9 @@ pub struct Load {
     pub most: u32,
 }
 
-/// Returns whether [`levels`] or [`windows`] uses this record.
-pub fn reads(record: &Record) -> bool {
-    record.before.is_some() || matches!(record.what, What::Placed | What::Served { .. })
+/// Returns whether [`queue_lengths`] or [`windows`] uses this record.
+pub fn is_load_record(record: &Record) -> bool {
+    record.before.is_some() || matches!(record.what, RecordKind::Placed | RecordKind::Served { .. })
 }
 
 /// An interval in which a machine's occupancy was constant.
@@ -49,27 +52,27 @@ struct Interval {
     from: Time,
     until: Time,
     /// `None` while the node does not exist.
-    was: Option<Occupancy>,
+    occupancy: Option<Occupancy>,
     cores: Option<u32>,
 }
 
 /// Splits each node's time since `from` into intervals. A node's last interval ends now and may be empty.
 fn intervals(records: &[&Record], world: &World, from: Time) -> Vec<Interval> {
     let (mut intervals, mut since) = (Vec::new(), vec![from; world.placed()]);
-    for record in records.iter().filter(|record| record.before.is_some() || matches!(record.what, What::Placed)) {
-        let node = if let What::Lost { to, .. } = record.what { to } else { record.node };
+    for record in records.iter().filter(|record| record.before.is_some() || matches!(record.what, RecordKind::Placed)) {
+        let node = if let RecordKind::Lost { to, .. } = record.what { to } else { record.node };
         let cores = match record.what {
-            What::Changed { cores, .. } | What::Removed { cores } => Some(cores),
+            RecordKind::Changed { cores, .. } | RecordKind::Removed { cores } => Some(cores),
             _ => None,
         };
         if let Some(since) = since.get_mut(node.0 as usize).filter(|since| **since <= record.at) {
-            intervals.push(Interval { node, from: *since, until: record.at, was: record.before, cores });
+            intervals.push(Interval { node, from: *since, until: record.at, occupancy: record.before, cores });
             *since = record.at;
         }
     }
     for (node, from) in (0..).map(NodeId).zip(since).filter(|(_, from)| *from <= world.now()) {
-        let (was, cores) = world.node(node).map(|node| (node.occupancy(), node.machine.cores)).unzip();
-        intervals.push(Interval { node, from, until: world.now(), was, cores });
+        let (occupancy, cores) = world.node(node).map(|node| (node.occupancy(), node.machine.cores)).unzip();
+        intervals.push(Interval { node, from, until: world.now(), occupancy, cores });
     }
     intervals.sort_by_key(|interval| interval.node);
     // Core counts propagate backward from the present and from each change. Among equal starts, the last one wins.
@@ -86,52 +89,58 @@ fn intervals(records: &[&Record], world: &World, from: Time) -> Vec<Interval> {
 
 /// Returns the changes in queue length, sorted by node and time. `records` must include all records since `from`, and
 /// `world` must be the state after them.
-pub fn levels(records: &[&Record], world: &World, from: Time) -> Vec<Level> {
-    let mut levels: Vec<Level> = Vec::new();
-    for Interval { node, from: at, was, .. } in intervals(records, world, from) {
-        let waiting = was.map_or(0, Occupancy::waiting);
-        if levels.last().filter(|last| last.node == node).map_or(0, |last| last.waiting) != waiting {
-            levels.push(Level { at, node, waiting });
+pub fn queue_lengths(records: &[&Record], world: &World, from: Time) -> Vec<QueueLength> {
+    let mut lengths: Vec<QueueLength> = Vec::new();
+    for Interval { node, from: at, occupancy, .. } in intervals(records, world, from) {
+        let waiting = occupancy.map_or(0, Occupancy::waiting);
+        if lengths.last().filter(|last| last.node == node).map_or(0, |last| last.waiting) != waiting {
+            lengths.push(QueueLength { at, node, waiting });
         }
     }
-    levels
+    lengths
 }
 
 /// Returns the load of every node that had work, in the windows that start between `from` and now, sorted by node and
-/// start. `records` and `world` are as for [`levels`].
+/// start. `records` and `world` are as for [`queue_lengths`].
 pub fn windows(records: &[&Record], world: &World, from: Time, width: Micros) -> Vec<Load> {
     let width = width.0.max(1);
     let first = from.0.div_ceil(width);
-    let all = first..world.now().0.div_ceil(width).min(first + MAX_LOAD_WINDOWS);
+    let window_range = first..world.now().0.div_ceil(width).min(first + MAX_LOAD_WINDOWS);
     let mut loads = Vec::new();
-    for intervals in intervals(records, world, Time(first * width)).chunk_by(|one, other| one.node == other.node) {
-        if intervals.iter().filter_map(|interval| interval.was).all(|was| was.busy() == 0 && was.waiting() == 0) {
+    for intervals in
+        intervals(records, world, Time(first * width)).chunk_by(|interval, other| interval.node == other.node)
+    {
+        if intervals
+            .iter()
+            .filter_map(|interval| interval.occupancy)
+            .all(|occupancy| occupancy.busy() == 0 && occupancy.waiting() == 0)
+        {
             continue;
         }
-        let (node, row) = (intervals[0].node, loads.len());
-        loads.extend(all.clone().map(|window| Load { node, start: Time(window * width), ..Load::default() }));
+        let (node, first_index) = (intervals[0].node, loads.len());
+        loads.extend(window_range.clone().map(|window| Load { node, start: Time(window * width), ..Load::default() }));
         for interval in intervals {
-            let Some(was) = interval.was else { continue };
-            let later = loads[row..].iter_mut().skip((interval.from.0 / width - first) as usize);
+            let Some(occupancy) = interval.occupancy else { continue };
+            let later = loads[first_index..].iter_mut().skip((interval.from.0 / width - first) as usize);
             for load in later.take_while(|load| load.start < interval.until) {
-                let part = interval.until.min(load.start + Micros(width)).since(interval.from.max(load.start)).0;
-                load.busy.0 += part * u64::from(was.busy());
+                let overlap = interval.until.min(load.start + Micros(width)).since(interval.from.max(load.start)).0;
+                load.busy.0 += overlap * u64::from(occupancy.busy());
                 // A removed core counts until it finishes its work.
-                load.capacity.0 += part * u64::from(interval.cores.unwrap_or(0).max(was.busy()));
-                load.waited.0 += part * u64::from(was.waiting());
-                load.most = load.most.max(was.waiting());
+                load.capacity.0 += overlap * u64::from(interval.cores.unwrap_or(0).max(occupancy.busy()));
+                load.waited.0 += overlap * u64::from(occupancy.waiting());
+                load.most = load.most.max(occupancy.waiting());
             }
         }
     }
     for record in records {
         let count: fn(&mut Load) = match record.what {
-            What::Arrived { .. } if record.before.is_some() => |load| load.arrived += 1,
-            What::Served { .. } => |load| load.served += 1,
+            RecordKind::Arrived { .. } if record.before.is_some() => |load| load.arrived += 1,
+            RecordKind::Served { .. } => |load| load.served += 1,
             _ => continue,
         };
         let key = (record.node, Time(record.at.0 / width * width));
-        if let Ok(place) = loads.binary_search_by_key(&key, |load| (load.node, load.start)) {
-            count(&mut loads[place]);
+        if let Ok(index) = loads.binary_search_by_key(&key, |load| (load.node, load.start)) {
+            count(&mut loads[index]);
         }
     }
     loads

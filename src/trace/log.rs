@@ -4,7 +4,7 @@ use crate::model::Record;
 use crate::sim::{RecordId, Time};
 
 /// The maximum number of records in the log. Beyond it, the oldest record is dropped.
-pub const MAX_LOG: usize = 20_000;
+pub const LOG_CAPACITY: usize = 20_000;
 
 /// A ring buffer of the most recent records.
 ///
@@ -23,23 +23,23 @@ impl Log {
     /// Appends a record, and drops the oldest if the log is full.
     #[inline(always)]
     pub fn push(&mut self, record: Record) {
-        if self.next == MAX_LOG {
+        if self.next == LOG_CAPACITY {
             (self.next, self.cut_short) = (0, true);
         }
         match self.records.get_mut(self.next) {
-            Some(place) => *place = record,
+            Some(slot) => *slot = record,
             None => self.records.push(record),
         }
         self.next += 1;
     }
     /// Returns the records as two slices, the older first.
-    fn rows(&self) -> [&[Record]; 2] {
+    fn as_slices(&self) -> [&[Record]; 2] {
         let (newer, older) = self.records.split_at(self.next);
         [if self.cut_short { older } else { &[] }, newer]
     }
     /// Returns all records, oldest first.
     pub fn iter(&self) -> impl DoubleEndedIterator<Item = &Record> {
-        let [older, newer] = self.rows();
+        let [older, newer] = self.as_slices();
         older.iter().chain(newer)
     }
     /// Returns the records at or after `from`, oldest first.
@@ -49,15 +49,17 @@ impl Log {
     }
     /// Returns the records from a time on as two slices, the older first.
     pub(crate) fn slices_since(&self, from: Time) -> [&[Record]; 2] {
-        self.rows().map(|row| &row[row.partition_point(|record| record.at < from)..])
+        self.as_slices().map(|slice| &slice[slice.partition_point(|record| record.at < from)..])
     }
     /// Returns the record with this ID, if it is still in the log.
     pub fn get(&self, id: RecordId) -> Option<&Record> {
-        self.rows().into_iter().find_map(|row| row.get(row.binary_search_by_key(&id, |record| record.id).ok()?))
+        self.as_slices()
+            .into_iter()
+            .find_map(|slice| slice.get(slice.binary_search_by_key(&id, |record| record.id).ok()?))
     }
     /// Returns the number of records.
     pub fn len(&self) -> usize {
-        if self.cut_short { MAX_LOG } else { self.next }
+        if self.cut_short { LOG_CAPACITY } else { self.next }
     }
     /// Returns whether the log has no records.
     pub fn is_empty(&self) -> bool {
@@ -72,32 +74,32 @@ impl Log {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::model::What;
+    use crate::model::RecordKind;
     use crate::sim::NodeId;
 
     fn record(id: u64) -> Record {
-        let (at, what) = (Time(id / 3), What::Booted);
-        Record { id: RecordId(id), at, cause: RecordId(0), node: NodeId(0), what, before: None }
+        let (at, kind) = (Time(id / 3), RecordKind::Booted);
+        Record { id: RecordId(id), at, cause: RecordId(0), node: NodeId(0), what: kind, before: None }
     }
 
     #[test]
     fn keeps_only_the_latest_records_since_it_was_cleared() {
-        let (mut log, max_len) = (Log::default(), MAX_LOG as u64);
+        let (mut log, max_len) = (Log::default(), LOG_CAPACITY as u64);
         let rounds =
             [(50, 7), (40, max_len), (9, max_len + 1), (30, 5), (3, 2 * max_len), (5, 2 * max_len + 77), (1, 0)];
         for (first, count) in rounds {
             log.clear();
             let end = first + count;
             (first..end).for_each(|id| log.push(record(id)));
-            let kept = end - count.min(max_len)..end;
-            assert!(log.iter().map(|record| record.id.0).eq(kept.clone()), "{count}");
+            let retained = end - count.min(max_len)..end;
+            assert!(log.iter().map(|record| record.id.0).eq(retained.clone()), "{count}");
             assert_eq!(
                 (log.len() as u64, log.is_empty(), log.cut_short),
                 (count.min(max_len), count == 0, count > max_len)
             );
-            for id in (0..kept.start + 100).chain(end.saturating_sub(100)..end + 100) {
-                assert_eq!(log.get(RecordId(id)).map(|record| record.id.0), kept.contains(&id).then_some(id));
-                let since = (id / 3 * 3).max(kept.start);
+            for id in (0..retained.start + 100).chain(end.saturating_sub(100)..end + 100) {
+                assert_eq!(log.get(RecordId(id)).map(|record| record.id.0), retained.contains(&id).then_some(id));
+                let since = (id / 3 * 3).max(retained.start);
                 assert_eq!(log.since(Time(id / 3)).next().map(|record| record.id.0), (since < end).then_some(since));
             }
         }

@@ -4,11 +4,11 @@ use std::rc::Rc;
 
 use hdrhistogram::Histogram;
 
-use crate::model::{Fact, Record, What};
-use crate::sim::{Blocks, Micros, Scale, Time};
+use crate::model::{Event, Record, RecordKind};
+use crate::sim::{BlockList, MemoryUsage, Micros, Time};
 
-use super::Reads;
-use super::folded::{Folded, histogram};
+use super::StalenessTracker;
+use super::histogram::{CompressedHistogram, new_histogram};
 
 /// The width of a window.
 pub const WINDOW: Micros = Micros::ms(500);
@@ -16,12 +16,12 @@ pub const WINDOW: Micros = Micros::ms(500);
 pub const MAX_WINDOWS: usize = 2_400;
 
 /// The number of recent windows (two minutes) that keep their full distribution, not just a few percentiles.
-const SPREADS: usize = 240;
+const MAX_DISTRIBUTIONS: usize = 240;
 /// The longest sliding window for percentiles.
-pub const MAX_SPREAD: Micros = Micros(WINDOW.0 * SPREADS as u64);
+pub const MAX_PERCENTILE_WINDOW: Micros = Micros(WINDOW.0 * MAX_DISTRIBUTIONS as u64);
 
 /// The size of the cache from a name's address to its series. It is a prime.
-const HINTS: usize = 31;
+const INDEX_CACHE_SIZE: usize = 31;
 
 /// The resolution levels: how many windows of the previous level form one window, and how many are kept.
 ///
@@ -51,7 +51,7 @@ crate::choice! {
 
 impl Stat {
     /// Returns the quantile, such as 0.99, if this statistic is a percentile.
-    pub fn share(self) -> Option<f64> {
+    pub fn quantile(self) -> Option<f64> {
         match self {
             Stat::P50 => Some(0.5),
             Stat::P90 => Some(0.9),
@@ -63,7 +63,7 @@ impl Stat {
 
 /// A metric's statistics in one window or over the whole run. Values are counts or microseconds.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
-pub struct Point {
+pub struct Summary {
     /// The number of values.
     pub count: u64,
     /// Their sum.
@@ -78,65 +78,65 @@ pub struct Point {
     pub max: u64,
 }
 
-impl Point {
+impl Summary {
     /// Returns one statistic, or `None` if it is undefined. `width` is the length of the measured interval.
     pub fn stat(&self, stat: Stat, width: Micros) -> Option<f64> {
-        let of = |value: u64| (self.count > 0).then_some(value as f64);
+        let if_nonempty = |value: u64| (self.count > 0).then_some(value as f64);
         match stat {
             Stat::Rate => (width.0 > 0).then(|| self.count as f64 * 1e6 / width.0 as f64),
             Stat::Count => Some(self.count as f64),
             Stat::Mean => (self.count > 0).then(|| self.sum as f64 / self.count as f64),
-            Stat::P50 => of(self.p50),
-            Stat::P90 => of(self.p90),
-            Stat::P99 => of(self.p99),
-            Stat::Max => of(self.max),
+            Stat::P50 => if_nonempty(self.p50),
+            Stat::P90 => if_nonempty(self.p90),
+            Stat::P99 => if_nonempty(self.p99),
+            Stat::Max => if_nonempty(self.max),
         }
     }
 }
 
 /// The values of one metric, with their distribution to two significant digits.
 #[derive(Clone)]
-struct Tally {
+struct Accumulator {
     count: u64,
     sum: u64,
     /// The exact maximum.
     max: u64,
     histogram: Option<Rc<Histogram<u32>>>,
     /// The compressed histogram of a snapshot. Most of a histogram's 8 kB of buckets are empty.
-    folded: Folded,
+    compressed: CompressedHistogram,
 }
 
-impl Tally {
-    fn empty() -> Tally {
-        Tally { count: 0, sum: 0, max: 0, histogram: None, folded: Folded::default() }
+impl Accumulator {
+    fn empty() -> Accumulator {
+        Accumulator { count: 0, sum: 0, max: 0, histogram: None, compressed: CompressedHistogram::default() }
     }
 
-    fn fold(&mut self) {
+    fn compress(&mut self) {
         if let Some(histogram) = self.histogram.take() {
-            self.folded = Folded::new(&histogram);
+            self.compressed = CompressedHistogram::new(&histogram);
         }
     }
 
-    fn unfold(&mut self) {
-        if let Some(histogram) = std::mem::take(&mut self.folded).unfolded() {
+    fn decompress(&mut self) {
+        if let Some(histogram) = std::mem::take(&mut self.compressed).decompress() {
             self.histogram = Some(Rc::new(histogram));
         }
     }
 
-    fn add(&mut self, value: u64, counter: bool) {
+    fn add(&mut self, value: u64, is_counter: bool) {
         self.count += 1;
         self.sum = self.sum.saturating_add(value);
-        if counter {
+        if is_counter {
             return;
         }
         self.max = self.max.max(value);
-        let histogram = self.histogram.get_or_insert_with(|| Rc::new(histogram()));
+        let histogram = self.histogram.get_or_insert_with(|| Rc::new(new_histogram()));
         // Only a value beyond 2⁶³ can fail here; it still counts.
         let _ = Rc::make_mut(histogram).record(value);
     }
 
     /// Adds the values of `other`. Both use the same buckets, so merging loses no precision.
-    fn merge(&mut self, other: &Tally) {
+    fn merge(&mut self, other: &Accumulator) {
         self.count += other.count;
         self.sum = self.sum.saturating_add(other.sum);
         self.max = self.max.max(other.max);
@@ -148,36 +148,36 @@ impl Tally {
         }
     }
 
-    fn spread(&self) -> Spread {
-        let spread = |histogram: &Rc<Histogram<u32>>| {
+    fn distribution(&self) -> Distribution {
+        let distribution = |histogram: &Rc<Histogram<u32>>| {
             histogram
                 .iter_recorded()
-                .map(|step| (step.value_iterated_to().min(self.max), step.count_at_value()))
+                .map(|bucket| (bucket.value_iterated_to().min(self.max), bucket.count_at_value()))
                 .collect()
         };
-        self.histogram.as_ref().map(spread)
+        self.histogram.as_ref().map(distribution)
     }
 
-    fn point(&self) -> Point {
+    fn summary(&self) -> Summary {
         // A bucket reports its upper bound, which may exceed every recorded value.
         let at = |q: f64| self.histogram.as_ref().map_or(0, |histogram| histogram.value_at_quantile(q).min(self.max));
-        Point { count: self.count, sum: self.sum, p50: at(0.5), p90: at(0.9), p99: at(0.99), max: self.max }
+        Summary { count: self.count, sum: self.sum, p50: at(0.5), p90: at(0.9), p99: at(0.99), max: self.max }
     }
 }
 
 /// A window's distribution: the value and count of each nonempty bucket, in ascending order.
-type Spread = Option<Rc<[(u64, u32)]>>;
+type Distribution = Option<Rc<[(u64, u32)]>>;
 
 /// Returns the nearest-rank quantile of the combined distributions, or 0 if they are empty.
-fn quantile(spreads: &[&[(u64, u32)]], share: f64) -> u64 {
-    let mut all = spreads.concat();
-    all.sort_unstable();
-    let count: u64 = all.iter().map(|(_, count)| u64::from(*count)).sum();
-    let mut rank = ((share * count as f64).ceil() as u64).max(1);
-    for (value, count) in all {
+fn quantile(distributions: &[&[(u64, u32)]], q: f64) -> u64 {
+    let mut buckets = distributions.concat();
+    buckets.sort_unstable();
+    let count: u64 = buckets.iter().map(|(_, count)| u64::from(*count)).sum();
+    let mut rank = ((q * count as f64).ceil() as u64).max(1);
+    for (value, count) in buckets {
         match rank.checked_sub(u64::from(count)) {
             None | Some(0) => return value,
-            Some(left) => rank = left,
+            Some(remaining) => rank = remaining,
         }
     }
     0
@@ -185,26 +185,26 @@ fn quantile(spreads: &[&[(u64, u32)]], share: f64) -> u64 {
 
 /// One metric at one resolution level.
 #[derive(Clone)]
-struct Row {
+struct Resolution {
     /// The current window, without the values that are still in an open window of a finer level.
-    filling: Tally,
-    /// Finished windows, from `Level::first` on.
-    done: Blocks<Point>,
+    open: Accumulator,
+    /// Finished windows, from `WindowRange::first` on.
+    closed: BlockList<Summary>,
 }
 
 #[derive(Clone)]
 struct Series {
     name: &'static str,
-    rows: [Row; LEVELS.len()],
+    resolutions: [Resolution; LEVELS.len()],
     /// The distributions of the most recent windows of the finest level.
-    spreads: Blocks<Spread>,
+    distributions: BlockList<Distribution>,
     /// The values of all closed windows of the coarsest level.
-    whole: Tally,
+    total: Accumulator,
 }
 
 /// The range of windows at one resolution level.
 #[derive(Clone, Copy, Default)]
-struct Level {
+struct WindowRange {
     /// The number of the window that is being filled.
     current: u64,
     /// The number of the first window that is kept; a multiple of the next level's group size.
@@ -216,176 +216,179 @@ struct Level {
 pub struct Metrics {
     series: Vec<Series>,
     /// A cache from a name's address to its index in `series`. It affects only speed.
-    hints: [u8; HINTS],
-    levels: [Level; LEVELS.len()],
+    index_cache: [u8; INDEX_CACHE_SIZE],
+    levels: [WindowRange; LEVELS.len()],
     /// The end of the current window of the finest level.
-    until: Time,
+    window_end: Time,
     /// The metrics whose recent distributions are kept.
-    spread: Rc<Vec<String>>,
+    tracked: Rc<Vec<String>>,
     /// Tracks client operations to measure the staleness of reads.
-    reads: Reads,
+    reads: StalenessTracker,
     /// Whether recording is disabled.
-    silent: bool,
+    is_disabled: bool,
 }
 
 /// Returns the width of a level's windows.
-fn width(level: usize) -> Micros {
-    Micros(LEVELS[..=level].iter().fold(WINDOW.0, |width, (together, _)| width * together))
+fn window_width(level: usize) -> Micros {
+    Micros(LEVELS[..=level].iter().fold(WINDOW.0, |width, (group_size, _)| width * group_size))
 }
 
 impl Metrics {
     /// Creates metrics that record nothing, for batch runs that collect their own statistics.
-    pub fn silent() -> Metrics {
-        Metrics { silent: true, ..Metrics::default() }
+    pub fn disabled() -> Metrics {
+        Metrics { is_disabled: true, ..Metrics::default() }
     }
 
     /// Keeps a metric's recent distributions, so that [`Metrics::recent`] can report its percentiles.
-    pub fn spread(&mut self, name: &str) {
-        if !self.spread.iter().any(|other| other == name) {
-            Rc::make_mut(&mut self.spread).push(name.to_owned());
+    pub fn track_percentiles(&mut self, name: &str) {
+        if !self.tracked.iter().any(|other| other == name) {
+            Rc::make_mut(&mut self.tracked).push(name.to_owned());
         }
     }
 
     /// Updates the metrics from one record.
     pub fn observe(&mut self, record: &Record) {
-        if self.silent {
+        if self.is_disabled {
             return;
         }
-        let (name, value, counter) = match &record.what {
-            What::Measure { name, value } => (*name, *value, false),
-            What::Sent { .. } => ("messages sent", 1, true),
-            What::Duplicated { .. } => ("messages doubled", 1, true),
-            What::Arrived { .. } => ("messages arrived", 1, true),
-            What::Lost { why, .. } => {
+        let (name, value, is_counter) = match &record.what {
+            RecordKind::Measure { name, value } => (*name, *value, false),
+            RecordKind::Sent { .. } => ("messages sent", 1, true),
+            RecordKind::Duplicated { .. } => ("messages doubled", 1, true),
+            RecordKind::Arrived { .. } => ("messages arrived", 1, true),
+            RecordKind::Lost { why: reason, .. } => {
                 self.add("messages lost", 1, true);
-                (why.word(), 1, true)
+                (reason.label(), 1, true)
             }
-            What::Fact(Fact::Operation { .. }) => {
-                return self.reads.measured(record).for_each(|(name, value, counter)| self.add(name, value, counter));
+            RecordKind::Fact(Event::Operation { .. }) => {
+                return self
+                    .reads
+                    .observe_metrics(record)
+                    .for_each(|(name, value, is_counter)| self.add(name, value, is_counter));
             }
             _ => return,
         };
-        self.add(name, value, counter);
+        self.add(name, value, is_counter);
     }
 
-    fn add(&mut self, name: &'static str, value: u64, counter: bool) {
+    fn add(&mut self, name: &'static str, value: u64, is_counter: bool) {
         // A name is usually the same static string each time, so comparing addresses is enough.
-        let hint = name.as_ptr().addr() % HINTS;
-        let mut place = self.hints[hint] as usize;
-        if !self.series.get(place).is_some_and(|series| std::ptr::eq(series.name, name)) {
-            place = self.place(name);
-            self.hints[hint] = place as u8;
+        let slot = name.as_ptr().addr() % INDEX_CACHE_SIZE;
+        let mut index = self.index_cache[slot] as usize;
+        if !self.series.get(index).is_some_and(|series| std::ptr::eq(series.name, name)) {
+            index = self.find_or_insert(name);
+            self.index_cache[slot] = index as u8;
         }
-        self.series[place].rows[0].filling.add(value, counter);
+        self.series[index].resolutions[0].open.add(value, is_counter);
     }
 
     /// Returns the index of a metric's series, and appends the series if it is new.
     #[inline(never)]
-    fn place(&mut self, name: &'static str) -> usize {
+    fn find_or_insert(&mut self, name: &'static str) -> usize {
         self.series.iter().position(|series| series.name == name).unwrap_or_else(|| {
-            let row = |level: Level| {
-                let mut done = Blocks::default();
-                (level.first..level.current).for_each(|_| done.push(Point::default()));
-                Row { filling: Tally::empty(), done }
+            let resolution = |level: WindowRange| {
+                let mut closed = BlockList::default();
+                (level.first..level.current).for_each(|_| closed.push(Summary::default()));
+                Resolution { open: Accumulator::empty(), closed }
             };
-            let (spreads, whole) = (Blocks::default(), Tally::empty());
-            self.series.push(Series { name, rows: self.levels.map(row), spreads, whole });
+            let (distributions, total) = (BlockList::default(), Accumulator::empty());
+            self.series.push(Series { name, resolutions: self.levels.map(resolution), distributions, total });
             self.series.len() - 1
         })
     }
 
     /// Advances time. Closes the finished windows and merges them into their summaries.
-    pub fn pass(&mut self, now: Time) {
-        if now >= self.until && !self.silent {
-            self.turn(now);
+    pub fn advance_to(&mut self, now: Time) {
+        if now >= self.window_end && !self.is_disabled {
+            self.close_windows(now);
         }
     }
 
     #[inline(never)]
-    fn turn(&mut self, now: Time) {
-        self.until = now.window_end(WINDOW);
+    fn close_windows(&mut self, now: Time) {
+        self.window_end = now.window_end(WINDOW);
         for level in 0..LEVELS.len() {
-            let current = now.0 / width(level).0;
+            let current = now.0 / window_width(level).0;
             if current == self.levels[level].current {
                 return;
             }
-            self.close(level, current);
+            self.close_level(level, current);
         }
     }
 
-    fn close(&mut self, level: usize, current: u64) {
-        let Level { current: before, first } = self.levels[level];
-        let most = LEVELS[level].1 as u64;
+    fn close_level(&mut self, level: usize, current: u64) {
+        let WindowRange { current: previous, first } = self.levels[level];
+        let max_windows = LEVELS[level].1 as u64;
         // Drop windows only in groups that form a whole summary.
-        let together = LEVELS.get(level + 1).map_or(1, |(together, _)| *together);
-        let keep_from = first.max(current.saturating_sub(most).next_multiple_of(together));
+        let group_size = LEVELS.get(level + 1).map_or(1, |(group_size, _)| *group_size);
+        let keep_from = first.max(current.saturating_sub(max_windows).next_multiple_of(group_size));
         for series in &mut self.series {
-            let Row { filling, done } = &mut series.rows[level];
-            let over = std::mem::replace(filling, Tally::empty());
-            done.push(over.point());
+            let Resolution { open, closed } = &mut series.resolutions[level];
+            let finished = std::mem::replace(open, Accumulator::empty());
+            closed.push(finished.summary());
             // A long gap closes many windows at once, but never more than are kept.
-            let missing = (current - before - 1).min(most);
-            (0..missing).for_each(|_| done.push(Point::default()));
-            done.keep((current - keep_from) as usize);
-            if level == 0 && self.spread.iter().any(|name| name == series.name) {
-                series.spreads.push(over.spread());
-                (0..missing.min(SPREADS as u64)).for_each(|_| series.spreads.push(None));
-                series.spreads.keep(SPREADS);
+            let missing = (current - previous - 1).min(max_windows);
+            (0..missing).for_each(|_| closed.push(Summary::default()));
+            closed.keep_last((current - keep_from) as usize);
+            if level == 0 && self.tracked.iter().any(|name| name == series.name) {
+                series.distributions.push(finished.distribution());
+                (0..missing.min(MAX_DISTRIBUTIONS as u64)).for_each(|_| series.distributions.push(None));
+                series.distributions.keep_last(MAX_DISTRIBUTIONS);
             }
-            match series.rows.get_mut(level + 1) {
-                Some(row) => row.filling.merge(&over),
-                None => series.whole.merge(&over),
+            match series.resolutions.get_mut(level + 1) {
+                Some(resolution) => resolution.open.merge(&finished),
+                None => series.total.merge(&finished),
             }
         }
-        self.levels[level] = Level { current, first: keep_from };
+        self.levels[level] = WindowRange { current, first: keep_from };
     }
 
     /// Returns the open windows that change too often for snapshots to share them.
-    fn changing(&mut self) -> impl Iterator<Item = &mut Tally> {
-        self.series.iter_mut().flat_map(|series| &mut series.rows[..3]).map(|row| &mut row.filling)
+    fn volatile_accumulators(&mut self) -> impl Iterator<Item = &mut Accumulator> {
+        self.series.iter_mut().flat_map(|series| &mut series.resolutions[..3]).map(|resolution| &mut resolution.open)
     }
 
-    /// Compresses a snapshot. It must be decompressed with [`Metrics::unfold`] before it records again.
-    pub fn fold(&mut self) {
-        self.changing().for_each(Tally::fold);
+    /// Compresses a snapshot. It must be decompressed with [`Metrics::decompress`] before it records again.
+    pub fn compress(&mut self) {
+        self.volatile_accumulators().for_each(Accumulator::compress);
     }
 
     /// Decompresses a snapshot.
-    pub fn unfold(&mut self) {
-        self.changing().for_each(Tally::unfold);
+    pub fn decompress(&mut self) {
+        self.volatile_accumulators().for_each(Accumulator::decompress);
     }
 
-    /// Adds the memory that a snapshot uses to `scale`.
-    pub fn weigh(&self, scale: &mut Scale) {
-        scale.own(self.series.capacity() * size_of::<Series>());
-        let tally = |tally: &Tally, scale: &mut Scale| {
-            scale.own(tally.folded.bytes());
-            if let Some(histogram) = &tally.histogram {
+    /// Adds the memory that a snapshot uses to `usage`.
+    pub fn add_memory_usage(&self, usage: &mut MemoryUsage) {
+        usage.add_exclusive(self.series.capacity() * size_of::<Series>());
+        let add_accumulator = |add_accumulator: &Accumulator, usage: &mut MemoryUsage| {
+            usage.add_exclusive(add_accumulator.compressed.size_in_bytes());
+            if let Some(histogram) = &add_accumulator.histogram {
                 let bytes = size_of::<Histogram<u32>>() + histogram.distinct_values() * size_of::<u32>();
-                scale.shared(Rc::as_ptr(histogram).addr(), bytes);
+                usage.add_shared(Rc::as_ptr(histogram).addr(), bytes);
             }
         };
-        self.reads.weigh(scale);
+        self.reads.add_memory_usage(usage);
         for series in &self.series {
-            for row in &series.rows {
-                row.done.weigh(scale);
-                tally(&row.filling, scale);
+            for resolution in &series.resolutions {
+                resolution.closed.add_memory_usage(usage);
+                add_accumulator(&resolution.open, usage);
             }
-            tally(&series.whole, scale);
-            series.spreads.weigh(scale);
-            for spread in series.spreads.held().flatten() {
-                scale.shared(spread.as_ptr().addr(), size_of_val(&**spread));
+            add_accumulator(&series.total, usage);
+            series.distributions.add_memory_usage(usage);
+            for distribution in series.distributions.iter_stored().flatten() {
+                usage.add_shared(distribution.as_ptr().addr(), size_of_val(&**distribution));
             }
         }
     }
 
     /// Returns the number of finished windows.
-    pub fn ended(&self) -> u64 {
+    pub fn finished_windows(&self) -> u64 {
         self.levels[0].current
     }
 
     /// Returns the start of the oldest retained window. Earlier data is in summaries.
-    pub fn kept_from(&self) -> Time {
+    pub fn retained_from(&self) -> Time {
         Time(self.levels[0].first * WINDOW.0)
     }
 
@@ -395,40 +398,47 @@ impl Metrics {
     }
 
     /// Returns the start and statistics of each finished window that starts at or after `from`, oldest first.
-    pub fn windows(&self, name: &str, from: Time) -> impl Iterator<Item = (Time, &Point)> {
-        self.row(name, 0, from, Time(u64::MAX))
+    pub fn windows(&self, name: &str, from: Time) -> impl Iterator<Item = (Time, &Summary)> {
+        self.level_windows(name, 0, from, Time(u64::MAX))
     }
 
     /// Returns the windows of one level that start at or after `from` and before `until`.
-    fn row(&self, name: &str, level: usize, from: Time, until: Time) -> impl Iterator<Item = (Time, &Point)> {
+    fn level_windows(
+        &self,
+        name: &str,
+        level: usize,
+        from: Time,
+        until: Time,
+    ) -> impl Iterator<Item = (Time, &Summary)> {
         let series = self.series.iter().find(|series| series.name == name);
-        let width = width(level);
+        let width = window_width(level);
         // Find the first retained window that starts at or after `from`.
         let first = self.levels[level].first;
         let start = from.0.div_ceil(width.0).max(first);
-        let done = series.into_iter().flat_map(move |series| series.rows[level].done.iter((start - first) as usize));
-        let windows = done.enumerate().map(move |(place, point)| (Time((start + place as u64) * width.0), point));
+        let closed =
+            series.into_iter().flat_map(move |series| series.resolutions[level].closed.iter((start - first) as usize));
+        let windows = closed.enumerate().map(move |(index, summary)| (Time((start + index as u64) * width.0), summary));
         windows.take_while(move |(start, _)| *start < until)
     }
 
     /// Returns the start, width and statistics of the summaries that precede the retained windows and start at or after
     /// `from`. They are sorted oldest first and do not overlap.
-    pub fn summaries(&self, name: &str, from: Time) -> Vec<(Time, Micros, Point)> {
-        let mut found = Vec::new();
+    pub fn summaries(&self, name: &str, from: Time) -> Vec<(Time, Micros, Summary)> {
+        let mut summaries = Vec::new();
         for level in (1..LEVELS.len()).rev() {
-            let until = Time(self.levels[level - 1].first * width(level - 1).0);
-            let windows = self.row(name, level, from, until);
-            found.extend(windows.map(|(start, point)| (start, width(level), *point)));
+            let until = Time(self.levels[level - 1].first * window_width(level - 1).0);
+            let windows = self.level_windows(name, level, from, until);
+            summaries.extend(windows.map(|(start, summary)| (start, window_width(level), *summary)));
         }
-        found
+        summaries
     }
 
     /// Returns a metric's statistics over the whole run.
-    pub fn whole(&self, name: &str) -> Option<Point> {
+    pub fn total(&self, name: &str) -> Option<Summary> {
         let series = self.series.iter().find(|series| series.name == name)?;
-        let mut whole = series.whole.clone();
-        series.rows.iter().for_each(|row| whole.merge(&row.filling));
-        Some(whole.point())
+        let mut total = series.total.clone();
+        series.resolutions.iter().for_each(|resolution| total.merge(&resolution.open));
+        Some(total.summary())
     }
 
     /// Returns a metric's distribution over the whole run, as ascending values (to two significant digits) with their
@@ -436,43 +446,43 @@ impl Metrics {
     #[inline(never)]
     pub fn values(&self, name: &str) -> Vec<(u64, u32)> {
         let Some(series) = self.series.iter().find(|series| series.name == name) else { return Vec::new() };
-        let mut whole = series.whole.clone();
-        series.rows.iter().for_each(|row| whole.merge(&row.filling));
-        whole.spread().map_or_else(Vec::new, |spread| spread.to_vec())
+        let mut total = series.total.clone();
+        series.resolutions.iter().for_each(|resolution| total.merge(&resolution.open));
+        total.distribution().map_or_else(Vec::new, |distribution| distribution.to_vec())
     }
 
-    /// Returns a moving percentile over `together` windows, with the start of each last window. Covers the windows that
+    /// Returns a moving percentile over `group_size` windows, with the start of each last window. Covers the windows that
     /// start at or after `from` and whose distributions are kept ([`Metrics::spread`]).
-    pub fn quantiles(&self, name: &str, share: f64, together: usize, from: Time) -> Vec<(Time, Option<u64>)> {
+    pub fn quantiles(&self, name: &str, q: f64, group_size: usize, from: Time) -> Vec<(Time, Option<u64>)> {
         let series = self.series.iter().find(|series| series.name == name);
-        let spreads: Vec<_> = series.into_iter().flat_map(|series| series.spreads.iter(0)).collect();
-        let first = self.levels[0].current - spreads.len() as u64;
-        let start = |place: usize| Time((first + place as u64) * WINDOW.0);
-        let told = (0..spreads.len()).filter(|place| start(*place) >= from).map(|place| {
-            let near = spreads[(place + 1).saturating_sub(together)..=place].iter();
-            let near: Vec<&[(u64, u32)]> = near.filter_map(|spread| spread.as_deref()).collect();
-            (start(place), (!near.is_empty()).then(|| quantile(&near, share)))
+        let distributions: Vec<_> = series.into_iter().flat_map(|series| series.distributions.iter(0)).collect();
+        let first = self.levels[0].current - distributions.len() as u64;
+        let start = |index: usize| Time((first + index as u64) * WINDOW.0);
+        let quantiles = (0..distributions.len()).filter(|index| start(*index) >= from).map(|index| {
+            let window = distributions[(index + 1).saturating_sub(group_size)..=index].iter();
+            let window: Vec<&[(u64, u32)]> = window.filter_map(|distribution| distribution.as_deref()).collect();
+            (start(index), (!window.is_empty()).then(|| quantile(&window, q)))
         });
-        told.collect()
+        quantiles.collect()
     }
 
-    /// Returns a statistic over the last finished windows that fit into `span`, but at least one. A percentile covers
-    /// at most [`MAX_SPREAD`], and requires a call of [`Metrics::spread`] at the start of the run.
-    pub fn recent(&self, name: &str, stat: Stat, span: Micros) -> Option<f64> {
-        let Level { current, first } = self.levels[0];
+    /// Returns a statistic over the last finished windows that fit into `duration`, but at least one. A percentile covers
+    /// at most [`MAX_PERCENTILE_WINDOW`], and requires a call of [`Metrics::spread`] at the start of the run.
+    pub fn recent(&self, name: &str, stat: Stat, duration: Micros) -> Option<f64> {
+        let WindowRange { current, first } = self.levels[0];
         // A metric that was never recorded has a rate of zero.
-        let windows = (span.0 / WINDOW.0).max(1).min(current - first);
-        let mut sum = Point::default();
-        for (_, point) in self.windows(name, Time((current - windows) * WINDOW.0)) {
-            sum.count += point.count;
-            sum.sum += point.sum;
-            sum.max = sum.max.max(point.max);
+        let windows = (duration.0 / WINDOW.0).max(1).min(current - first);
+        let mut sum = Summary::default();
+        for (_, summary) in self.windows(name, Time((current - windows) * WINDOW.0)) {
+            sum.count += summary.count;
+            sum.sum += summary.sum;
+            sum.max = sum.max.max(summary.max);
         }
-        let Some(share) = stat.share() else { return sum.stat(stat, Micros(WINDOW.0 * windows)) };
-        let spreads = &self.series.iter().find(|series| series.name == name)?.spreads;
-        let last = spreads.iter(spreads.len().saturating_sub(windows as usize));
-        let spreads: Vec<&[(u64, u32)]> = last.flatten().map(|spread| &**spread).collect();
-        (!spreads.is_empty()).then(|| quantile(&spreads, share) as f64)
+        let Some(q) = stat.quantile() else { return sum.stat(stat, Micros(WINDOW.0 * windows)) };
+        let distributions = &self.series.iter().find(|series| series.name == name)?.distributions;
+        let last = distributions.iter(distributions.len().saturating_sub(windows as usize));
+        let distributions: Vec<&[(u64, u32)]> = last.flatten().map(|distribution| &**distribution).collect();
+        (!distributions.is_empty()).then(|| quantile(&distributions, q) as f64)
     }
 }
 

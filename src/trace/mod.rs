@@ -2,20 +2,23 @@
 //!
 //! This module only reads records and the world, so observing a run cannot change it.
 
+pub mod causal_graph;
 pub mod clocks;
-pub mod course;
+mod describe;
 pub mod export;
-mod folded;
+mod histogram;
 pub mod load;
 mod log;
 mod metrics;
 mod reads;
 pub mod space_time;
 pub mod spans;
-mod words;
 
-pub use log::{Log, MAX_LOG};
-pub use metrics::{LEVELS, MAX_SPREAD, MAX_WINDOWS, Metrics, Point, Stat, WINDOW};
+pub use describe::{KIND_NAMES, describe_record, is_notable, is_retry_timer, is_routine, kind_name};
+pub use log::{LOG_CAPACITY, Log};
+pub use metrics::{LEVELS, MAX_PERCENTILE_WINDOW, MAX_WINDOWS, Metrics, Stat, Summary, WINDOW};
 pub(crate) use reads::READ_METRICS;
-pub use reads::{Read, Reads};
-pub use words::{KIND_WORDS, is_routine, is_telling, kind_word, says_again, sentence};
+pub use reads::{Freshness, StalenessTracker};
+
+#[doc(hidden)]
+pub use crate::compat::trace::*;

@@ -1,15 +1,15 @@
 //! Measures the staleness of client reads.
 
 use crate::model::Record;
-use crate::model::writes::Writes;
-use crate::sim::{Micros, Scale};
+use crate::model::writes::WriteTracker;
+use crate::sim::{MemoryUsage, Micros};
 
-/// The metrics that [`Reads`] derives from operations.
+/// The metrics that [`StalenessTracker`] derives from operations.
 pub(crate) const READ_METRICS: [&str; 2] = ["reads", "stale reads"];
 
 /// The freshness of a read.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Read {
+pub enum Freshness {
     /// Nothing newer had been acknowledged when it began.
     Fresh,
     /// The returned value had been out of date for this long when the read began.
@@ -18,96 +18,107 @@ pub enum Read {
 
 /// Tracks writes and reads to detect stale reads.
 #[derive(Clone, Debug, Default)]
-pub struct Reads {
-    writes: Writes,
+pub struct StalenessTracker {
+    writes: WriteTracker,
 }
 
-impl Reads {
+impl StalenessTracker {
     /// Processes one record. Returns the read's freshness if the record completes a read.
     #[inline]
-    pub fn see(&mut self, record: &Record) -> Option<Read> {
-        let read = self.writes.see(record)?;
-        Some(read.old().map_or(Read::Fresh, |(_, since)| Read::Stale(read.began.1.since(since))))
+    pub fn observe(&mut self, record: &Record) -> Option<Freshness> {
+        let read = self.writes.observe(record)?;
+        Some(read.stale_since().map_or(Freshness::Fresh, |(_, since)| Freshness::Stale(read.began.1.since(since))))
     }
 
     /// Processes one record and returns its metrics, each as a name, a value and whether it is a counter.
-    pub fn measured(&mut self, record: &Record) -> impl Iterator<Item = (&'static str, u64, bool)> + use<> {
-        let read = self.see(record);
-        let stale = if let Some(Read::Stale(age)) = read { Some(("stale reads", age.0, false)) } else { None };
+    pub fn observe_metrics(&mut self, record: &Record) -> impl Iterator<Item = (&'static str, u64, bool)> + use<> {
+        let read = self.observe(record);
+        let stale = if let Some(Freshness::Stale(age)) = read { Some(("stale reads", age.0, false)) } else { None };
         read.map(|_| ("reads", 1, true)).into_iter().chain(stale)
     }
 
-    /// Adds the memory that a snapshot uses to `scale`.
-    pub fn weigh(&self, scale: &mut Scale) {
-        self.writes.weigh(scale);
+    /// Adds the memory that a snapshot uses to `usage`.
+    pub fn add_memory_usage(&self, usage: &mut MemoryUsage) {
+        self.writes.add_memory_usage(usage);
     }
 }
 
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::model::writes::WRITES;
-    use crate::model::{Datum, Fact, Step, What};
+    use crate::model::writes::MAX_WRITES_PER_KEY;
+    use crate::model::{Event, OpPhase, OpValue, RecordKind};
     use crate::sim::{NodeId, RecordId, Time};
 
     /// Replays a history with 1 ms between records, and returns the freshness of its last read.
-    fn last(history: &[(u64, Step, &'static str, Option<u64>)]) -> Option<Read> {
-        let mut reads = Reads::default();
-        let mut found = None;
-        for (place, (process, step, op, value)) in history.iter().enumerate() {
+    fn last_read(history: &[(u64, OpPhase, &'static str, Option<u64>)]) -> Option<Freshness> {
+        let mut reads = StalenessTracker::default();
+        let mut freshness = None;
+        for (index, (process, step, op, value)) in history.iter().enumerate() {
             let value = match (*op, *step) {
-                ("read", Step::Invoke) => None,
-                _ => Some(value.map_or(Datum::Nothing, Datum::Number)),
+                ("read", OpPhase::Invoke) => None,
+                _ => Some(value.map_or(OpValue::Nothing, OpValue::Number)),
             };
-            let fact = Fact::Operation { process: *process, step: *step, op, key: Some(1), value, result: None };
-            let (id, at) = (RecordId(place as u64 + 1), Time(place as u64 * 1_000));
-            let record = Record { id, at, node: NodeId(1), cause: RecordId(0), before: None, what: What::Fact(fact) };
-            found = reads.see(&record).or(found);
+            let event = Event::Operation { process: *process, step: *step, op, key: Some(1), value, result: None };
+            let (id, at) = (RecordId(index as u64 + 1), Time(index as u64 * 1_000));
+            let record =
+                Record { id, at, node: NodeId(1), cause: RecordId(0), before: None, what: RecordKind::Fact(event) };
+            freshness = reads.observe(&record).or(freshness);
         }
-        found
+        freshness
     }
 
-    fn write(value: u64) -> [(u64, Step, &'static str, Option<u64>); 2] {
-        [Step::Invoke, Step::Ok].map(|step| (1, step, "write", Some(value)))
+    fn write(value: u64) -> [(u64, OpPhase, &'static str, Option<u64>); 2] {
+        [OpPhase::Invoke, OpPhase::Ok].map(|step| (1, step, "write", Some(value)))
     }
 
-    fn read(value: Option<u64>) -> [(u64, Step, &'static str, Option<u64>); 2] {
-        [Step::Invoke, Step::Ok].map(|step| (2, step, "read", value))
+    fn read(value: Option<u64>) -> [(u64, OpPhase, &'static str, Option<u64>); 2] {
+        [OpPhase::Invoke, OpPhase::Ok].map(|step| (2, step, "read", value))
     }
 
     #[test]
-    fn a_read_is_stale_if_something_newer_was_acknowledged_before_it_began() {
+    fn read_is_stale_after_a_newer_acknowledged_write() {
         let history = [write(1), write(2), write(3)].concat();
-        let of = |value| last(&[&history[..], &read(value)].concat());
-        assert_eq!(of(Some(3)), Some(Read::Fresh));
+        let freshness_of = |value| last_read(&[&history[..], &read(value)].concat());
+        assert_eq!(freshness_of(Some(3)), Some(Freshness::Fresh));
         // The second was acknowledged at 3 ms, the third at 5, and the read began at 6.
-        assert_eq!(of(Some(2)), Some(Read::Stale(Micros::ms(1))));
-        assert_eq!(of(Some(1)), Some(Read::Stale(Micros::ms(3))));
-        assert_eq!(of(None), Some(Read::Stale(Micros::ms(5))));
-        assert_eq!(last(&read(None)), Some(Read::Fresh));
+        assert_eq!(freshness_of(Some(2)), Some(Freshness::Stale(Micros::ms(1))));
+        assert_eq!(freshness_of(Some(1)), Some(Freshness::Stale(Micros::ms(3))));
+        assert_eq!(freshness_of(None), Some(Freshness::Stale(Micros::ms(5))));
+        assert_eq!(last_read(&read(None)), Some(Freshness::Fresh));
     }
 
     #[test]
     fn concurrent_operations_may_be_ordered_either_way() {
-        let [called, over] = write(2);
-        let [began, answered] = read(Some(1));
+        let [write_invoke, write_ok] = write(2);
+        let [read_invoke, read_ok] = read(Some(1));
         // A write that is acknowledged during the read, then a write with an unknown outcome.
         let first = write(1);
-        assert_eq!(last(&[&first[..], &[called, began, over, answered]].concat()), Some(Read::Fresh));
-        let lost = (1, Step::Info, "write", Some(2));
-        assert_eq!(last(&[&first[..], &[called, lost, began, answered]].concat()), Some(Read::Fresh));
+        assert_eq!(
+            last_read(&[&first[..], &[write_invoke, read_invoke, write_ok, read_ok]].concat()),
+            Some(Freshness::Fresh)
+        );
+        let lost = (1, OpPhase::Info, "write", Some(2));
+        assert_eq!(
+            last_read(&[&first[..], &[write_invoke, lost, read_invoke, read_ok]].concat()),
+            Some(Freshness::Fresh)
+        );
         // Neither of two concurrent writes overwrites the other.
-        let other = (3, Step::Invoke, "write", Some(1));
-        let both = [other, called, (3, Step::Ok, "write", Some(1)), over];
-        assert_eq!(last(&[&both[..], &read(Some(1))].concat()), Some(Read::Fresh));
-        assert_eq!(last(&[&both[..], &read(Some(2))].concat()), Some(Read::Fresh));
+        let other = (3, OpPhase::Invoke, "write", Some(1));
+        let both = [other, write_invoke, (3, OpPhase::Ok, "write", Some(1)), write_ok];
+        assert_eq!(last_read(&[&both[..], &read(Some(1))].concat()), Some(Freshness::Fresh));
+        assert_eq!(last_read(&[&both[..], &read(Some(2))].concat()), Some(Freshness::Fresh));
     }
 
     #[test]
     fn reading_a_pruned_value_is_stale() {
-        let history: Vec<_> = (1..=3 * WRITES as u64 / 2).flat_map(write).collect();
-        let of = |value| last(&[&history[..], &read(Some(value))].concat());
-        assert!(matches!(of(1), Some(Read::Stale(age)) if age > Micros::ms(WRITES as u64 / 2)), "{:?}", of(1));
-        assert_eq!(of(3 * WRITES as u64 / 2), Some(Read::Fresh));
+        let history: Vec<_> = (1..=3 * MAX_WRITES_PER_KEY as u64 / 2).flat_map(write).collect();
+        let freshness_of = |value| last_read(&[&history[..], &read(Some(value))].concat());
+        assert!(
+            matches!(freshness_of(1), Some(Freshness::Stale(age)) if age > Micros::ms(MAX_WRITES_PER_KEY as u64 / 2)),
+            "{:?}",
+            freshness_of(1)
+        );
+        assert_eq!(freshness_of(3 * MAX_WRITES_PER_KEY as u64 / 2), Some(Freshness::Fresh));
     }
 }

@@ -3,10 +3,13 @@
 //! A record happens before another if it precedes it at the same node, causes it, or is linked to it by a chain of such
 //! steps. Both kinds of predecessor have smaller IDs, so one pass over the records answers every query.
 
-use crate::model::What;
-use crate::sim::{NodeId, Payload, RecordId, Time, Why};
+use crate::model::RecordKind;
+use crate::sim::{DropReason, NodeId, Payload, RecordId, Time};
 
-use super::course::{Course, lived, nodes};
+use super::causal_graph::{CausalGraph, is_on_timeline, nodes};
+
+#[doc(hidden)]
+pub use crate::compat::trace_space_time::*;
 
 /// A message between two lifelines.
 #[derive(Clone, Debug, PartialEq)]
@@ -19,16 +22,16 @@ pub struct Arrow {
     pub to: NodeId,
     /// The send time.
     pub left: Time,
-    pub end: End,
+    pub end: Delivery,
 }
 
 /// The fate of a message.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum End {
+pub enum Delivery {
     /// It arrived: the record, and when.
     Arrived(RecordId, Time),
     /// It was lost.
-    Lost(Why, Time),
+    Lost(DropReason, Time),
     /// It is still in flight at the end of the records, and is due at this time.
     UnderWay(Time),
 }
@@ -48,7 +51,7 @@ pub type Cut = Vec<(NodeId, RecordId)>;
 
 /// The causal relation between two records.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Order {
+pub enum CausalOrder {
     /// The records are identical.
     Same,
     /// The first happens before the second.
@@ -60,57 +63,61 @@ pub enum Order {
 }
 
 /// Returns the lifelines of all nodes in the records, sorted by node ID.
-pub fn lifelines(course: &Course) -> Vec<Lifeline> {
-    let nodes = nodes(course);
+pub fn lifelines(graph: &CausalGraph) -> Vec<Lifeline> {
+    let nodes = nodes(graph);
     let mut lines: Vec<Lifeline> =
         nodes.iter().map(|node| Lifeline { node: *node, records: Vec::new(), down: Vec::new() }).collect();
-    let mut since: Vec<Option<Time>> = vec![None; lines.len()];
-    let ends = (course.records().first(), course.records().last());
-    let (Some(begin), Some(end)) = (ends.0.map(|record| record.at), ends.1.map(|record| record.at)) else {
+    let mut down_since: Vec<Option<Time>> = vec![None; lines.len()];
+    let ends = (graph.records().first(), graph.records().last());
+    let (Some(start), Some(end)) = (ends.0.map(|record| record.at), ends.1.map(|record| record.at)) else {
         return lines;
     };
-    for record in course.records() {
-        let Ok(place) = nodes.binary_search(&record.node) else { continue };
-        if lived(&record.what) {
-            lines[place].records.push(record.id);
+    for record in graph.records() {
+        let Ok(index) = nodes.binary_search(&record.node) else { continue };
+        if is_on_timeline(&record.what) {
+            lines[index].records.push(record.id);
         }
         match record.what {
-            What::Placed | What::Crashed { .. } | What::Removed { .. } => drop(since[place].get_or_insert(record.at)),
-            What::Booted => {
-                let from = since[place].take().unwrap_or(begin);
-                lines[place].down.extend((from < record.at).then_some((from, record.at)));
+            RecordKind::Placed | RecordKind::Crashed { .. } | RecordKind::Removed { .. } => {
+                down_since[index].get_or_insert(record.at);
+            }
+            RecordKind::Booted => {
+                let from = down_since[index].take().unwrap_or(start);
+                lines[index].down.extend((from < record.at).then_some((from, record.at)));
             }
             _ => {}
         }
     }
-    for (line, since) in lines.iter_mut().zip(since) {
-        line.down.extend(since.map(|from| (from, end)));
+    for (line, down_since) in lines.iter_mut().zip(down_since) {
+        line.down.extend(down_since.map(|from| (from, end)));
     }
     lines
 }
 
 /// Returns the messages that were sent within the records, in send order.
-pub fn arrows(course: &Course) -> Vec<Arrow> {
+pub fn arrows(graph: &CausalGraph) -> Vec<Arrow> {
     let mut arrows: Vec<Arrow> = Vec::new();
-    for record in course.records() {
-        let sent = |arrows: &[Arrow]| arrows.binary_search_by_key(&record.cause, |arrow| arrow.record).ok();
+    for record in graph.records() {
+        let find_arrow = |arrows: &[Arrow]| arrows.binary_search_by_key(&record.cause, |arrow| arrow.record).ok();
         match &record.what {
-            What::Sent { to, message, due } | What::Duplicated { to, message, due, .. } => arrows.push(Arrow {
-                record: record.id,
-                name: message.name(),
-                from: record.node,
-                to: *to,
-                left: record.at,
-                end: End::UnderWay(*due),
-            }),
-            What::Arrived { .. } => {
-                if let Some(place) = sent(&arrows) {
-                    arrows[place].end = End::Arrived(record.id, record.at);
+            RecordKind::Sent { to, message, due } | RecordKind::Duplicated { to, message, due, .. } => {
+                arrows.push(Arrow {
+                    record: record.id,
+                    name: message.name(),
+                    from: record.node,
+                    to: *to,
+                    left: record.at,
+                    end: Delivery::UnderWay(*due),
+                })
+            }
+            RecordKind::Arrived { .. } => {
+                if let Some(index) = find_arrow(&arrows) {
+                    arrows[index].end = Delivery::Arrived(record.id, record.at);
                 }
             }
-            What::Lost { why, .. } => {
-                if let Some(place) = sent(&arrows) {
-                    arrows[place].end = End::Lost(*why, record.at);
+            RecordKind::Lost { why: reason, .. } => {
+                if let Some(index) = find_arrow(&arrows) {
+                    arrows[index].end = Delivery::Lost(*reason, record.at);
                 }
             }
             _ => {}
@@ -120,46 +127,46 @@ pub fn arrows(course: &Course) -> Vec<Arrow> {
 }
 
 /// Returns a record's causal past within the records, including itself, oldest first.
-pub fn past(course: &Course, id: RecordId) -> Vec<RecordId> {
-    let Some(start) = course.place(id) else { return Vec::new() };
-    chosen(course, &reaches(course, start))
+pub fn past(graph: &CausalGraph, id: RecordId) -> Vec<RecordId> {
+    let Some(start) = graph.index_of(id) else { return Vec::new() };
+    marked_ids(graph, &mark_past(graph, start))
 }
 
 /// Returns a record's causal future, including itself, oldest first.
-pub fn future(course: &Course, id: RecordId) -> Vec<RecordId> {
-    let Some(start) = course.place(id) else { return Vec::new() };
-    let mut reached = vec![false; course.records().len()];
+pub fn future(graph: &CausalGraph, id: RecordId) -> Vec<RecordId> {
+    let Some(start) = graph.index_of(id) else { return Vec::new() };
+    let mut reached = vec![false; graph.records().len()];
     reached[start] = true;
-    for place in start + 1..reached.len() {
-        let from = |before: Option<usize>| before.is_some_and(|before| reached[before]);
-        reached[place] = from(course.before(place)) || from(course.cause(place));
+    for index in start + 1..reached.len() {
+        let is_reached = |predecessor: Option<usize>| predecessor.is_some_and(|predecessor| reached[predecessor]);
+        reached[index] = is_reached(graph.predecessor(index)) || is_reached(graph.cause(index));
     }
-    chosen(course, &reached)
+    marked_ids(graph, &reached)
 }
 
 /// Returns the causal relation between two records, or `None` if either is no longer available.
-pub fn order(course: &Course, one: RecordId, other: RecordId) -> Option<Order> {
-    let (first, second) = (course.place(one)?, course.place(other)?);
+pub fn order(graph: &CausalGraph, id: RecordId, other: RecordId) -> Option<CausalOrder> {
+    let (first, second) = (graph.index_of(id)?, graph.index_of(other)?);
     Some(match first.cmp(&second) {
-        std::cmp::Ordering::Equal => Order::Same,
-        std::cmp::Ordering::Less if reaches(course, second)[first] => Order::Before,
-        std::cmp::Ordering::Greater if reaches(course, first)[second] => Order::After,
-        _ => Order::Concurrent,
+        std::cmp::Ordering::Equal => CausalOrder::Same,
+        std::cmp::Ordering::Less if mark_past(graph, second)[first] => CausalOrder::Before,
+        std::cmp::Ordering::Greater if mark_past(graph, first)[second] => CausalOrder::After,
+        _ => CausalOrder::Concurrent,
     })
 }
 
 /// Returns the smallest consistent cut that contains a record: each node's last record in its causal past.
-pub fn frontier(course: &Course, id: RecordId) -> Cut {
-    let Some(start) = course.place(id) else { return Vec::new() };
-    let reached = reaches(course, start);
+pub fn frontier(graph: &CausalGraph, id: RecordId) -> Cut {
+    let Some(start) = graph.index_of(id) else { return Vec::new() };
+    let reached = mark_past(graph, start);
     let mut cut: Cut = Vec::new();
-    for (place, record) in course.records().iter().enumerate().filter(|(place, _)| reached[*place]) {
-        if !lived(&record.what) && place != start {
+    for (index, record) in graph.records().iter().enumerate().filter(|(index, _)| reached[*index]) {
+        if !is_on_timeline(&record.what) && index != start {
             continue;
         }
         match cut.binary_search_by_key(&record.node, |(node, _)| *node) {
-            Ok(there) => cut[there].1 = record.id,
-            Err(there) => cut.insert(there, (record.node, record.id)),
+            Ok(position) => cut[position].1 = record.id,
+            Err(position) => cut.insert(position, (record.node, record.id)),
         }
     }
     cut
@@ -169,13 +176,13 @@ pub fn frontier(course: &Course, id: RecordId) -> Cut {
 ///
 /// # Errors
 /// Returns a cause outside the cut and its effect inside the cut.
-pub fn consistent(course: &Course, cut: &Cut) -> Result<(), (RecordId, RecordId)> {
-    let last = |node: NodeId| cut.iter().find(|(of, _)| *of == node).map_or(RecordId(0), |(_, last)| *last);
-    for (place, record) in course.records().iter().enumerate() {
-        if !lived(&record.what) || record.id > last(record.node) {
+pub fn consistent(graph: &CausalGraph, cut: &Cut) -> Result<(), (RecordId, RecordId)> {
+    let last = |node: NodeId| cut.iter().find(|(id, _)| *id == node).map_or(RecordId(0), |(_, last)| *last);
+    for (index, record) in graph.records().iter().enumerate() {
+        if !is_on_timeline(&record.what) || record.id > last(record.node) {
             continue;
         }
-        let cause = course.cause(place).map(|cause| course.records()[cause]);
+        let cause = graph.cause(index).map(|cause| graph.records()[cause]);
         if let Some(cause) = cause.filter(|cause| cause.id > last(cause.node)) {
             return Err((cause.id, record.id));
         }
@@ -184,19 +191,19 @@ pub fn consistent(course: &Course, cut: &Cut) -> Result<(), (RecordId, RecordId)
 }
 
 /// Marks the causal past of the record at `start`, including itself.
-fn reaches(course: &Course, start: usize) -> Vec<bool> {
-    let mut reached = vec![false; course.records().len()];
+fn mark_past(graph: &CausalGraph, start: usize) -> Vec<bool> {
+    let mut reached = vec![false; graph.records().len()];
     reached[start] = true;
-    for place in (0..=start).rev() {
-        if reached[place] {
-            for before in [course.before(place), course.cause(place)].into_iter().flatten() {
-                reached[before] = true;
+    for index in (0..=start).rev() {
+        if reached[index] {
+            for predecessor in [graph.predecessor(index), graph.cause(index)].into_iter().flatten() {
+                reached[predecessor] = true;
             }
         }
     }
     reached
 }
 
-fn chosen(course: &Course, reached: &[bool]) -> Vec<RecordId> {
-    course.records().iter().zip(reached).filter(|(_, reached)| **reached).map(|(record, _)| record.id).collect()
+fn marked_ids(graph: &CausalGraph, reached: &[bool]) -> Vec<RecordId> {
+    graph.records().iter().zip(reached).filter(|(_, reached)| **reached).map(|(record, _)| record.id).collect()
 }

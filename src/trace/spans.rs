@@ -3,10 +3,13 @@
 //!
 //! A trace starts when a timer fires, a node boots or the user acts. A disk write continues its requester's trace.
 
-use crate::model::{Form, Message, What};
-use crate::sim::{Micros, NodeId, Payload, Record, RecordId, Time, Why};
+use crate::model::{Message, MessageRole, RecordKind};
+use crate::sim::{DropReason, Micros, NodeId, Payload, Record, RecordId, Time};
 
-use super::course::Course;
+use super::causal_graph::CausalGraph;
+
+#[doc(hidden)]
+pub use crate::compat::trace_spans::*;
 
 /// The maximum number of spans. Later messages get none.
 pub const MAX_SPANS: usize = 200_000;
@@ -25,7 +28,7 @@ pub struct Span {
     /// The message's name, or that of the timer.
     pub name: &'static str,
     /// The message's role, or `None` for a root event.
-    pub form: Option<Form>,
+    pub form: Option<MessageRole>,
     /// The message's size in bytes.
     pub bytes: u32,
     /// The sender, or the node itself for a root event.
@@ -45,7 +48,7 @@ pub struct Span {
     /// The time of the last known work for this span.
     pub end: Time,
     /// Why the message was lost, if it was.
-    pub lost: Option<Why>,
+    pub lost: Option<DropReason>,
     /// Whether the records show that the receiver handled the message.
     pub handled: bool,
     /// When the first reply reached the sender.
@@ -60,11 +63,11 @@ impl Span {
         self.arrived.map_or(Micros::ZERO, |arrived| arrived.since(self.sent))
     }
     /// Returns the total duration.
-    pub fn length(&self) -> Micros {
+    pub fn duration(&self) -> Micros {
         self.end.since(self.sent)
     }
     /// Returns whether this span is a root event rather than a message.
-    pub fn begins(&self) -> bool {
+    pub fn is_root(&self) -> bool {
         self.form.is_none()
     }
 }
@@ -88,7 +91,7 @@ pub struct Cost {
 
 /// What a leg of a critical path was spent on.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Spent {
+pub enum TimeCategory {
     /// In flight between two nodes.
     Network,
     /// In an inbox.
@@ -101,15 +104,15 @@ pub enum Spent {
     Other,
 }
 
-impl Spent {
+impl TimeCategory {
     /// Returns the category's name.
-    pub fn word(self) -> &'static str {
+    pub fn name(self) -> &'static str {
         match self {
-            Spent::Network => "network",
-            Spent::Queue => "queue",
-            Spent::Service => "service",
-            Spent::Disk => "disk",
-            Spent::Other => "other",
+            TimeCategory::Network => "network",
+            TimeCategory::Queue => "queue",
+            TimeCategory::Service => "service",
+            TimeCategory::Disk => "disk",
+            TimeCategory::Other => "other",
         }
     }
 }
@@ -118,7 +121,7 @@ impl Spent {
 #[derive(Clone, Debug, PartialEq)]
 pub struct Leg {
     /// What the time was spent on.
-    pub spent: Spent,
+    pub spent: TimeCategory,
     /// The node, which is the destination for a message in flight.
     pub node: NodeId,
     pub from: Time,
@@ -128,81 +131,88 @@ pub struct Leg {
 }
 
 /// Builds the spans, sorted by record ID, so a parent precedes its children.
-pub fn spans(course: &Course) -> Vec<Span> {
-    let mut builder = SpanBuilder { course, spans: Vec::new(), owner: vec![NO_SPAN; course.records().len()] };
-    for (place, record) in course.records().iter().enumerate() {
-        builder.take(place, record);
+pub fn spans(graph: &CausalGraph) -> Vec<Span> {
+    let mut builder = SpanBuilder { graph, spans: Vec::new(), span_by_record: vec![NO_SPAN; graph.records().len()] };
+    for (index, record) in graph.records().iter().enumerate() {
+        builder.observe(index, record);
     }
-    builder.in_order()
+    builder.into_sorted()
 }
 
 const NO_SPAN: u32 = u32::MAX;
 
 struct SpanBuilder<'a> {
-    course: &'a Course<'a>,
+    graph: &'a CausalGraph<'a>,
     spans: Vec<Span>,
     /// The span of each record.
-    owner: Vec<u32>,
+    span_by_record: Vec<u32>,
 }
 
 impl SpanBuilder<'_> {
-    fn take(&mut self, place: usize, record: &Record<Message>) {
+    fn observe(&mut self, index: usize, record: &Record<Message>) {
         match &record.what {
-            What::Sent { to, message, .. } => {
-                let parent = self.belongs(self.course.cause(place));
-                self.send(place, record, *to, message, parent);
+            RecordKind::Sent { to, message, .. } => {
+                let parent = self.span_or_new_root(self.graph.cause(index));
+                self.start_span(index, record, *to, message, parent);
             }
             // A duplicate is a sibling of its original.
-            What::Duplicated { to, message, .. } => {
-                let original = self.owned(self.course.cause(place));
+            RecordKind::Duplicated { to, message, .. } => {
+                let original = self.span_of(self.graph.cause(index));
                 let parent = original.and_then(|original| self.spans[original as usize].parent);
-                self.send(place, record, *to, message, parent);
+                self.start_span(index, record, *to, message, parent);
             }
-            What::Arrived { from, .. } => {
-                let Some(span) = self.owned(self.course.cause(place)) else { return };
+            RecordKind::Arrived { from, .. } => {
+                let Some(span) = self.span_of(self.graph.cause(index)) else { return };
                 // A message that was sent before the first record has no span.
-                let known = &mut self.spans[span as usize];
-                if known.record == record.cause && known.arrived.is_none() && known.from == *from {
-                    (known.arrived, known.end) = (Some(record.at), record.at);
-                    self.owner[place] = span;
-                    self.answer(span, record.at);
+                let entry = &mut self.spans[span as usize];
+                if entry.record == record.cause && entry.arrived.is_none() && entry.from == *from {
+                    (entry.arrived, entry.end) = (Some(record.at), record.at);
+                    self.span_by_record[index] = span;
+                    self.mark_answered(span, record.at);
                 }
             }
-            What::Served { waited, took, .. } => {
-                let Some(span) = self.owned(self.course.cause(place)) else { return };
-                let known = &mut self.spans[span as usize];
-                (known.waited, known.served) = (*waited, *took);
-                (known.end, known.handled) = (record.at, true);
-                self.owner[place] = span;
+            RecordKind::Served { waited, took, .. } => {
+                let Some(span) = self.span_of(self.graph.cause(index)) else { return };
+                let entry = &mut self.spans[span as usize];
+                (entry.waited, entry.served) = (*waited, *took);
+                (entry.end, entry.handled) = (record.at, true);
+                self.span_by_record[index] = span;
             }
-            What::Lost { to, message, why } => self.lose(place, record, *to, message, *why),
-            What::Written { .. } => {
-                let Some(span) = self.belongs(self.course.cause(place)) else { return };
-                let asked = self.course.cause(place).map_or(record.at, |cause| self.course.records()[cause].at);
-                let known = &mut self.spans[span as usize];
+            RecordKind::Lost { to, message, why: reason } => self.mark_lost(index, record, *to, message, *reason),
+            RecordKind::Written { .. } => {
+                let Some(span) = self.span_or_new_root(self.graph.cause(index)) else { return };
+                let requested_at = self.graph.cause(index).map_or(record.at, |cause| self.graph.records()[cause].at);
+                let entry = &mut self.spans[span as usize];
                 // Overlapping writes count only once toward the disk time.
-                known.stored = known.stored + record.at.since(asked.max(known.end));
-                (known.end, known.handled) = (record.at.max(known.end), true);
-                self.owner[place] = span;
+                entry.stored = entry.stored + record.at.since(requested_at.max(entry.end));
+                (entry.end, entry.handled) = (record.at.max(entry.end), true);
+                self.span_by_record[index] = span;
             }
             _ => {
-                let Some(span) = self.owned(self.course.cause(place)) else { return };
+                let Some(span) = self.span_of(self.graph.cause(index)) else { return };
                 if record.node == self.spans[span as usize].node {
-                    self.handle(span, record.at);
-                    self.owner[place] = span;
+                    self.mark_handled(span, record.at);
+                    self.span_by_record[index] = span;
                 }
             }
         }
     }
 
-    fn send(&mut self, place: usize, record: &Record<Message>, to: NodeId, message: &Message, parent: Option<u32>) {
+    fn start_span(
+        &mut self,
+        index: usize,
+        record: &Record<Message>,
+        to: NodeId,
+        message: &Message,
+        parent: Option<u32>,
+    ) {
         if self.spans.len() >= MAX_SPANS {
             return;
         }
-        let number = self.spans.len() as u32;
-        let root = parent.map_or(number, |parent| self.spans[parent as usize].root);
-        if let Some(parent) = parent.filter(|_| matches!(record.what, What::Sent { .. })) {
-            self.handle(parent, record.at);
+        let span_index = self.spans.len() as u32;
+        let root = parent.map_or(span_index, |parent| self.spans[parent as usize].root);
+        if let Some(parent) = parent.filter(|_| matches!(record.what, RecordKind::Sent { .. })) {
+            self.mark_handled(parent, record.at);
         }
         self.spans.push(Span {
             record: record.id,
@@ -215,109 +225,110 @@ impl SpanBuilder<'_> {
             node: to,
             sent: record.at,
             handled: false,
-            ..begun(record)
+            ..root_span(record)
         });
-        self.owner[place] = number;
+        self.span_by_record[index] = span_index;
     }
 
     /// Marks a span as handled. A message without service time may still have waited, for example at a paused node.
-    fn handle(&mut self, span: u32, at: Time) {
-        let known = &mut self.spans[span as usize];
-        if let Some(arrived) = known.arrived.filter(|_| !known.handled) {
-            (known.waited, known.end) = (at.since(arrived), at.max(known.end));
+    fn mark_handled(&mut self, span: u32, at: Time) {
+        let entry = &mut self.spans[span as usize];
+        if let Some(arrived) = entry.arrived.filter(|_| !entry.handled) {
+            (entry.waited, entry.end) = (at.since(arrived), at.max(entry.end));
         }
-        known.handled = true;
+        entry.handled = true;
     }
 
     /// Marks a span as lost. If the message died with its receiver, the record's cause is the crash, so the span is
     /// found among the unhandled arrivals at that node. If several match, all of them died.
-    fn lose(&mut self, place: usize, record: &Record<Message>, to: NodeId, message: &Message, why: Why) {
+    fn mark_lost(&mut self, index: usize, record: &Record<Message>, to: NodeId, message: &Message, reason: DropReason) {
         // These losses happen after the message has arrived.
-        let given_up = matches!(why, Why::Shed | Why::Recalled);
-        let span = if why == Why::Died {
-            let waits = |span: &Span| {
-                let here = span.node == to && span.from == record.node && span.name == message.name();
-                here && span.arrived.is_some() && !span.handled && span.lost.is_none()
+        let is_after_arrival = matches!(reason, DropReason::Shed | DropReason::Recalled);
+        let span = if reason == DropReason::Died {
+            let is_waiting = |span: &Span| {
+                let is_same_message = span.node == to && span.from == record.node && span.name == message.name();
+                is_same_message && span.arrived.is_some() && !span.handled && span.lost.is_none()
             };
-            self.spans.iter().rposition(waits).map(|place| place as u32)
+            self.spans.iter().rposition(is_waiting).map(|index| index as u32)
         } else {
-            let sent =
-                |span: &u32| given_up || why == Why::Swallowed || self.spans[*span as usize].record == record.cause;
-            self.owned(self.course.cause(place)).filter(sent)
+            let is_lost_span = |span: &u32| {
+                is_after_arrival || reason == DropReason::Swallowed || self.spans[*span as usize].record == record.cause
+            };
+            self.span_of(self.graph.cause(index)).filter(is_lost_span)
         };
         if let Some(span) = span {
-            let known = &mut self.spans[span as usize];
-            (known.lost, known.end) = (Some(why), record.at);
-            if let Some(arrived) = known.arrived.filter(|_| given_up) {
-                (known.waited, known.handled) = (record.at.since(arrived), true);
+            let entry = &mut self.spans[span as usize];
+            (entry.lost, entry.end) = (Some(reason), record.at);
+            if let Some(arrived) = entry.arrived.filter(|_| is_after_arrival) {
+                (entry.waited, entry.handled) = (record.at.since(arrived), true);
             }
-            self.owner[place] = span;
+            self.span_by_record[index] = span;
         }
     }
 
     /// If an arrived message is a reply, marks the nearest ancestor that went the opposite way as answered.
-    fn answer(&mut self, span: u32, at: Time) {
+    fn mark_answered(&mut self, span: u32, at: Time) {
         let reply = self.spans[span as usize].clone();
-        if !matches!(reply.form, Some(Form::Reply | Form::Accept | Form::Refuse)) {
+        if !matches!(reply.form, Some(MessageRole::Reply | MessageRole::Accept | MessageRole::Refuse)) {
             return;
         }
-        let mut above = reply.parent;
-        while let Some(place) = above {
-            let asked = &mut self.spans[place as usize];
-            if asked.form.is_some() && asked.from == reply.node && asked.node == reply.from {
-                if asked.answered.is_none() {
-                    (asked.answered, asked.refused) = (Some(at), reply.form == Some(Form::Refuse));
+        let mut ancestor = reply.parent;
+        while let Some(index) = ancestor {
+            let request = &mut self.spans[index as usize];
+            if request.form.is_some() && request.from == reply.node && request.node == reply.from {
+                if request.answered.is_none() {
+                    (request.answered, request.refused) = (Some(at), reply.form == Some(MessageRole::Refuse));
                 }
                 return;
             }
-            above = asked.parent;
+            ancestor = request.parent;
         }
     }
 
-    fn owned(&self, place: Option<usize>) -> Option<u32> {
-        place.map(|place| self.owner[place]).filter(|owner| *owner != NO_SPAN)
+    fn span_of(&self, index: Option<usize>) -> Option<u32> {
+        index.map(|index| self.span_by_record[index]).filter(|owner| *owner != NO_SPAN)
     }
 
     /// Returns a record's span, and starts a new trace if it has none.
-    fn belongs(&mut self, place: Option<usize>) -> Option<u32> {
-        let place = place?;
-        if self.owner[place] != NO_SPAN {
-            return Some(self.owner[place]);
+    fn span_or_new_root(&mut self, index: Option<usize>) -> Option<u32> {
+        let index = index?;
+        if self.span_by_record[index] != NO_SPAN {
+            return Some(self.span_by_record[index]);
         }
         if self.spans.len() >= MAX_SPANS {
             return None;
         }
-        let number = self.spans.len() as u32;
-        self.spans.push(Span { root: number, ..begun(self.course.records()[place]) });
-        self.owner[place] = number;
-        Some(number)
+        let span_index = self.spans.len() as u32;
+        self.spans.push(Span { root: span_index, ..root_span(self.graph.records()[index]) });
+        self.span_by_record[index] = span_index;
+        Some(span_index)
     }
 
     /// Sorts the spans by record ID. A root span is created only when its first effect appears, so it may be late.
-    fn in_order(self) -> Vec<Span> {
+    fn into_sorted(self) -> Vec<Span> {
         let mut order: Vec<(RecordId, u32)> =
-            self.spans.iter().enumerate().map(|(place, span)| (span.record, place as u32)).collect();
+            self.spans.iter().enumerate().map(|(index, span)| (span.record, index as u32)).collect();
         order.sort_unstable();
-        let mut new = vec![0u32; order.len()];
-        for (place, (_, old)) in order.iter().enumerate() {
-            new[*old as usize] = place as u32;
+        let mut new_index = vec![0u32; order.len()];
+        for (index, (_, old_index)) in order.iter().enumerate() {
+            new_index[*old_index as usize] = index as u32;
         }
-        let renamed = |span: &Span| Span {
-            parent: span.parent.map(|parent| new[parent as usize]),
-            root: new[span.root as usize],
+        let reindex = |span: &Span| Span {
+            parent: span.parent.map(|parent| new_index[parent as usize]),
+            root: new_index[span.root as usize],
             ..span.clone()
         };
-        order.iter().map(|(_, old)| renamed(&self.spans[*old as usize])).collect()
+        order.iter().map(|(_, old_index)| reindex(&self.spans[*old_index as usize])).collect()
     }
 }
 
 /// Creates a root span.
-fn begun(record: &Record<Message>) -> Span {
+fn root_span(record: &Record<Message>) -> Span {
     Span {
         record: record.id,
         parent: None,
         root: 0,
-        name: beginning(&record.what),
+        name: root_name(&record.what),
         form: None,
         bytes: 0,
         from: record.node,
@@ -336,18 +347,18 @@ fn begun(record: &Record<Message>) -> Span {
 }
 
 /// Returns the name of a root span.
-fn beginning(what: &What) -> &'static str {
-    match what {
-        What::Timer { name } => name,
-        What::Arrived { message, .. } => message.name(),
-        What::Served { name, .. } => name,
-        other => super::kind_word(other),
+fn root_name(kind: &RecordKind) -> &'static str {
+    match kind {
+        RecordKind::Timer { name } => name,
+        RecordKind::Arrived { message, .. } => message.name(),
+        RecordKind::Served { name, .. } => name,
+        other => super::kind_name(other),
     }
 }
 
 /// Returns the indices of one trace's spans, the root first.
-pub fn request(spans: &[Span], root: u32) -> Vec<u32> {
-    (0..spans.len() as u32).filter(|place| spans[*place as usize].root == root).collect()
+pub fn trace_spans(spans: &[Span], root: u32) -> Vec<u32> {
+    (0..spans.len() as u32).filter(|index| spans[*index as usize].root == root).collect()
 }
 
 /// Returns the cost of the trace with this root.
@@ -355,13 +366,13 @@ pub fn cost(spans: &[Span], root: u32) -> Cost {
     let mut cost = Cost::default();
     let Some(start) = spans.get(root as usize) else { return cost };
     let mut depths: Vec<(u32, u32)> = Vec::new();
-    for place in request(spans, root) {
-        let span = &spans[place as usize];
-        let above = span.parent.and_then(|parent| depths.binary_search_by_key(&parent, |(place, _)| *place).ok());
-        let depth = above.map_or(0, |above| depths[above].1) + u32::from(!span.begins());
-        depths.push((place, depth));
+    for index in trace_spans(spans, root) {
+        let span = &spans[index as usize];
+        let ancestor = span.parent.and_then(|parent| depths.binary_search_by_key(&parent, |(index, _)| *index).ok());
+        let depth = ancestor.map_or(0, |ancestor| depths[ancestor].1) + u32::from(!span.is_root());
+        depths.push((index, depth));
         cost.time = cost.time.max(span.end.since(start.sent));
-        if span.begins() {
+        if span.is_root() {
             continue;
         }
         cost.messages += 1;
@@ -375,34 +386,40 @@ pub fn cost(spans: &[Span], root: u32) -> Cost {
 
 /// Returns the critical path from the start of a trace to `end`, as contiguous legs. A record's cause is the last thing
 /// that it waited for, so the chain of causes is the critical path.
-pub fn critical_path(course: &Course, end: RecordId) -> Vec<Leg> {
+pub fn critical_path(graph: &CausalGraph, end: RecordId) -> Vec<Leg> {
     let mut legs: Vec<Leg> = Vec::new();
-    let mut here = course.place(end);
-    while let Some(place) = here {
+    let mut current = graph.index_of(end);
+    while let Some(index) = current {
         if legs.len() >= MAX_LEGS {
             break;
         }
-        let record = course.records()[place];
-        here = course.cause(place);
-        let Some(before) = here.map(|cause| course.records()[cause]) else { break };
-        let (node, from, until, id) = (record.node, before.at, record.at, record.id);
-        let leg = |spent, from, until| Leg { spent, node, from, until, record: id };
+        let record = graph.records()[index];
+        current = graph.cause(index);
+        let Some(cause_record) = current.map(|cause| graph.records()[cause]) else { break };
+        let (node, from, until, id) = (record.node, cause_record.at, record.at, record.id);
+        let leg = |category, from, until| Leg { spent: category, node, from, until, record: id };
         match &record.what {
-            What::Arrived { .. } => legs.push(leg(Spent::Network, from, until)),
-            What::Written { .. } => legs.push(leg(Spent::Disk, from, until)),
-            What::Served { waited, .. } => {
+            RecordKind::Arrived { .. } => legs.push(leg(TimeCategory::Network, from, until)),
+            RecordKind::Written { .. } => legs.push(leg(TimeCategory::Disk, from, until)),
+            RecordKind::Served { waited, .. } => {
                 // The record gives the waiting time, and the remainder is service time.
-                let begun = (from + *waited).min(until);
-                legs.push(leg(Spent::Service, begun, until));
-                legs.push(leg(Spent::Queue, from, begun));
+                let start = (from + *waited).min(until);
+                legs.push(leg(TimeCategory::Service, start, until));
+                legs.push(leg(TimeCategory::Queue, from, start));
             }
-            What::Lost { to, .. } => {
-                let spent = if matches!(before.what, What::Arrived { .. }) { Spent::Queue } else { Spent::Network };
-                legs.push(Leg { node: *to, ..leg(spent, from, until) });
+            RecordKind::Lost { to, .. } => {
+                let category = if matches!(cause_record.what, RecordKind::Arrived { .. }) {
+                    TimeCategory::Queue
+                } else {
+                    TimeCategory::Network
+                };
+                legs.push(Leg { node: *to, ..leg(category, from, until) });
             }
             // A message without service time is handled on arrival, unless it waits, for example at a paused node.
-            _ if matches!(before.what, What::Arrived { .. }) => legs.push(leg(Spent::Queue, from, until)),
-            _ => legs.push(leg(Spent::Other, from, until)),
+            _ if matches!(cause_record.what, RecordKind::Arrived { .. }) => {
+                legs.push(leg(TimeCategory::Queue, from, until))
+            }
+            _ => legs.push(leg(TimeCategory::Other, from, until)),
         }
     }
     legs.retain(|leg| leg.from < leg.until);

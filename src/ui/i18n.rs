@@ -11,7 +11,7 @@ use wasm_bindgen::prelude::*;
 use wasm_bindgen_futures::JsFuture;
 use yew::prelude::*;
 
-use crate::player::{self, Wordy};
+use crate::player::{self, TextSpan};
 
 use super::browser::storage::OptionalStorage;
 use super::browser::url;
@@ -109,12 +109,12 @@ impl Language {
     /// Translates a lesson paragraph and returns it with its `lang` attribute.
     ///
     /// The paragraph is looked up whole and without markup, because word order differs by language.
-    pub fn paragraph(self, parts: &[Wordy]) -> (Cow<'_, [Wordy]>, Option<&'static str>) {
+    pub fn paragraph(self, parts: &[TextSpan]) -> (Cow<'_, [TextSpan]>, Option<&'static str>) {
         if self == Self::English {
             return (Cow::Borrowed(parts), None);
         }
-        match self.find(&parts.iter().map(Wordy::text).collect::<String>()) {
-            Some(translated) => (Cow::Owned(player::prose(&translated)), Some(self.tag())),
+        match self.find(&parts.iter().map(TextSpan::text).collect::<String>()) {
+            Some(translated) => (Cow::Owned(player::parse_markup(&translated)), Some(self.tag())),
             None => (Cow::Borrowed(parts), Some("en")),
         }
     }

@@ -9,9 +9,9 @@ use std::rc::{Rc, Weak};
 use yew::Callback;
 use yew::html::ImplicitClone;
 
-use crate::editor::Editing;
-use crate::link::{self, Shown};
-use crate::player::{Action, Player, Tone};
+use crate::editor::EditCommand;
+use crate::link::{self, ViewState};
+use crate::player::{Action, Player, Severity};
 use crate::scene::Target;
 use crate::sim::Time;
 use crate::timeline::{Cursor, Moment};
@@ -114,8 +114,8 @@ impl Session {
     }
 
     /// Shows a notice.
-    pub fn notify(&self, tone: Tone, message: impl Into<String>) {
-        self.dispatch(Action::Tell(tone, message.into()));
+    pub fn notify(&self, severity: Severity, message: impl Into<String>) {
+        self.dispatch(Action::Tell(severity, message.into()));
     }
 
     /// Pauses at `time` and selects `target`, if there is one.
@@ -130,7 +130,7 @@ impl Session {
     /// Switches to another run, keeping the canvas size, the theme and the editor's draft.
     pub fn switch_to(&self, other: Player) {
         self.emit(Event::BeforeSwitch);
-        self.update(|player| player.become_player(other));
+        self.update(|player| player.replace_with(other));
     }
 
     /// Mutates the player, then updates the canvases and the panels.
@@ -170,8 +170,8 @@ impl Session {
 
     /// Returns the URL fragment that reproduces the current moment and view.
     pub fn fragment(&self) -> String {
-        let (moment, shown) = self.player().share();
-        link::write(&moment, &shown).fragment
+        let (moment, display) = self.player().share();
+        link::write(&moment, &display).fragment
     }
 
     /// Returns the URL fragment of the last consistent state. Safe to call from the panic hook.
@@ -184,14 +184,14 @@ impl Session {
                 Moment { cursor, ..moment }
             }
         };
-        Some(link::write(&moment, &Shown::default()).fragment)
+        Some(link::write(&moment, &ViewState::default()).fragment)
     }
 }
 
 fn switches_scenario(action: &Action) -> bool {
     match action {
         Action::Open(_) | Action::Return => true,
-        Action::Edit(editing) => matches!(**editing, Editing::Start(_)),
+        Action::Edit(editing) => matches!(**editing, EditCommand::Start(_)),
         _ => false,
     }
 }

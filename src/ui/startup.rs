@@ -18,15 +18,15 @@ use super::settings::{Controls, Settings};
 
 thread_local! {
     /// Keeps the services alive, and lets the panic hook and the exported functions reach the session.
-    static RUNNING: RefCell<Option<Rc<Running>>> = const { RefCell::new(None) };
+    static RUNNING: RefCell<Option<Rc<RunningApp>>> = const { RefCell::new(None) };
 }
 
-struct Running {
+struct RunningApp {
     session: Session,
     services: Services,
 }
 
-fn running() -> Option<Rc<Running>> {
+fn running() -> Option<Rc<RunningApp>> {
     RUNNING.with_borrow(Clone::clone)
 }
 
@@ -66,7 +66,7 @@ fn mount(player: Player, settings: Settings, language: Language) {
     }
     let session = Session::new(player);
     let services = Services::start(&session, &settings);
-    RUNNING.set(Some(Rc::new(Running { session: session.clone(), services })));
+    RUNNING.set(Some(Rc::new(RunningApp { session: session.clone(), services })));
     yew::Renderer::<App>::with_root_and_props(root, AppProps { session, settings, language }).render();
 }
 
@@ -74,25 +74,25 @@ fn mount(player: Player, settings: Settings, language: Language) {
 /// error message.
 ///
 /// The extra command `hasten` advances a long seek by one slice and returns `true` if more remains, otherwise `false`.
-pub fn figure(ask: &str, with: &str) -> String {
+pub fn figure(command: &str, argument: &str) -> String {
     let Some(app) = running() else { return "the embed has not started yet".to_owned() };
     let embed = &app.services.embed;
-    match ask {
+    match command {
         "hasten" => embed.advance_seek().to_string(),
-        _ => embed.execute(ask, with).map_or_else(|message| message, |state| schema::json(&state)),
+        _ => embed.execute(command, argument).map_or_else(|message| message, |state| schema::json(&state)),
     }
 }
 
-/// Starts the app at `kept`, a link fragment optionally followed by a space and the completed tasks, or else at the
+/// Starts the app at `saved`, a link fragment optionally followed by a space and the completed tasks, or else at the
 /// URL's fragment. If `translated`, the root element's `lang` attribute selects the language.
 #[deprecated(note = "use `run`, which finds the saved state and the language itself")]
-pub fn start(kept: Option<String>, translated: bool) {
+pub fn start(saved: Option<String>, translated: bool) {
     install_panic_hook();
     let settings = Settings::from_url();
-    let player = match kept {
+    let player = match saved {
         // A fetched scenario contains spaces, and no tasks follow it.
         Some(fetched) if fetched.starts_with("src") => services::open_link(&fetched, true),
-        Some(kept) => Snapshot::from(kept).restore(),
+        Some(saved) => Snapshot::from(saved).restore(),
         None => services::open_link(&url::fragment(), settings.embed),
     };
     mount(player, settings, if translated { Language::active() } else { Language::English });
@@ -109,14 +109,19 @@ pub fn here() -> String {
 pub fn learnt() -> String {
     with_idle_session(|session| {
         let player = session.player();
-        format!("{} {} {}", player.timeline().document().name, player.learnt(), player.ticks())
+        format!(
+            "{} {} {}",
+            player.timeline().document().name,
+            player.completed_task_count(),
+            player.serialize_progress()
+        )
     })
 }
 
-/// Returns the editor's draft, after restoring it from `given` if that is not empty and the editor has none.
+/// Returns the editor's draft, after restoring it from `stored` if that is not empty and the editor has none.
 #[deprecated(note = "the app saves the draft itself")]
-pub fn draft(given: &str) -> String {
-    with_idle_session(|session| session.update(|player| player.draft(given)))
+pub fn draft(stored: &str) -> String {
+    with_idle_session(|session| session.update(|player| player.draft(stored)))
 }
 
 fn with_idle_session(read: impl FnOnce(&Session) -> String) -> String {

@@ -1,6 +1,6 @@
 //! Conversion between times and x coordinates.
 
-use crate::scene::between;
+use crate::scene::clamp;
 use crate::sim::{Micros, Time};
 
 /// A horizontal time axis, scaled either by simulated time or by event order.
@@ -26,38 +26,38 @@ impl Axis {
             let step = width / (ranks.len() + 1) as f32;
             let after = ranks.partition_point(|rank| *rank < at);
             let exact = ranks.get(after) == Some(&at);
-            let place = if exact { after as f32 + 1.0 } else { after as f32 + 0.5 };
-            return self.left + place * step;
+            let position = if exact { after as f32 + 1.0 } else { after as f32 + 0.5 };
+            return self.left + position * step;
         }
-        let span = self.until.since(self.from).0.max(1) as f32;
-        let off = if at >= self.from { at.since(self.from).0 as f32 } else { -(self.from.since(at).0 as f32) };
-        self.left + off / span * width
+        let duration = self.until.since(self.from).0.max(1) as f32;
+        let offset = if at >= self.from { at.since(self.from).0 as f32 } else { -(self.from.since(at).0 as f32) };
+        self.left + offset / duration * width
     }
 
     /// Returns the time at an x coordinate, which is clamped to the edges.
     pub fn at(&self, x: f32) -> Time {
-        let share = between((x - self.left) / (self.right - self.left).max(1.0), 0.0, 1.0);
+        let fraction = clamp((x - self.left) / (self.right - self.left).max(1.0), 0.0, 1.0);
         match &self.ranks {
             Some(ranks) => {
-                let place = (share * (ranks.len() + 1) as f32 + 0.5) as usize;
-                ranks.get(place.max(1) - 1).or(ranks.last()).copied().unwrap_or(self.from)
+                let index = (fraction * (ranks.len() + 1) as f32 + 0.5) as usize;
+                ranks.get(index.max(1) - 1).or(ranks.last()).copied().unwrap_or(self.from)
             }
-            None => self.from + Micros((f64::from(share) * self.until.since(self.from).0 as f64) as u64),
+            None => self.from + Micros((f64::from(fraction) * self.until.since(self.from).0 as f64) as u64),
         }
     }
 
     /// Returns tick times that are far enough apart for their labels. On a linear scale, they are round numbers.
     pub fn ticks(&self) -> Vec<Time> {
         if let Some(ranks) = &self.ranks {
-            let every = (ranks.len() as f32 * LABEL / (self.right - self.left).max(LABEL)) as usize + 1;
-            return ranks.iter().step_by(every).copied().collect();
+            let stride = (ranks.len() as f32 * LABEL_WIDTH / (self.right - self.left).max(LABEL_WIDTH)) as usize + 1;
+            return ranks.iter().step_by(stride).copied().collect();
         }
-        let span = self.until.since(self.from).0.max(1);
-        let max_ticks = ((self.right - self.left) / LABEL).max(1.0) as u64;
+        let duration = self.until.since(self.from).0.max(1);
+        let max_ticks = ((self.right - self.left) / LABEL_WIDTH).max(1.0) as u64;
         let mut step = 1_000;
         let mut factors = [2, 5, 10].iter().cycle();
         let mut unit = 1_000;
-        while span / step > max_ticks {
+        while duration / step > max_ticks {
             let factor = *factors.next().unwrap_or(&10);
             step = unit * factor;
             if factor == 10 {
@@ -65,12 +65,12 @@ impl Axis {
             }
         }
         let first = self.from.0.div_ceil(step) * step;
-        (0..=max_ticks).map(|place| Time(first + place * step)).take_while(|at| *at <= self.until).collect()
+        (0..=max_ticks).map(|index| Time(first + index * step)).take_while(|at| *at <= self.until).collect()
     }
 }
 
 /// The width reserved for a tick label, in pixels.
-const LABEL: f32 = 84.0;
+const LABEL_WIDTH: f32 = 84.0;
 
 #[cfg(test)]
 mod tests {
@@ -81,7 +81,7 @@ mod tests {
     }
 
     #[test]
-    fn true_time_runs_evenly_from_edge_to_edge() {
+    fn linear_scale_maps_times_to_pixels() {
         let axis = axis();
         assert_eq!(axis.x(Time(2_000_000)), 100.0);
         assert_eq!(axis.x(Time(3_000_000)), 600.0);
@@ -91,11 +91,11 @@ mod tests {
     }
 
     #[test]
-    fn ticks_are_round_and_have_room() {
+    fn ticks_are_round_and_spaced_apart() {
         let ticks: Vec<u64> = axis().ticks().iter().map(|at| at.0).collect();
-        assert_eq!(ticks, (0..=10).map(|place| 2_000_000 + place * 200_000).collect::<Vec<_>>());
-        let tight = Axis { right: 190.0, ..axis() };
-        assert!(tight.ticks().len() <= 2, "{:?}", tight.ticks());
+        assert_eq!(ticks, (0..=10).map(|index| 2_000_000 + index * 200_000).collect::<Vec<_>>());
+        let narrow = Axis { right: 190.0, ..axis() };
+        assert!(narrow.ticks().len() <= 2, "{:?}", narrow.ticks());
     }
 
     #[test]

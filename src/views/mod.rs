@@ -5,36 +5,41 @@
 //! hovered [`Target`](crate::scene::Target).
 
 mod axis;
+mod causality;
 mod charts;
-mod kin;
 pub mod requests;
 mod space_time;
 mod state;
 mod waterfall;
 
 pub use axis::Axis;
-pub use charts::{Chart, ChartSight, Line, MAX_POINTS, Plot, Spread, build as charts, in_words};
-pub use kin::led;
+pub use causality::causal_chain;
+pub use charts::{Chart, ChartInput, Histogram, Line, MAX_POINTS, Plot, build as charts, to_display_unit};
 pub(crate) use space_time::{Annotations, build_annotated as annotated_space_time};
-pub use space_time::{Look, MAX_RECORDS, Sight, build as space_time};
+pub use space_time::{MAX_RECORDS, SpaceTimeInput, SpaceTimeOptions, build as space_time};
 pub(crate) use state::{Rect, draw as state};
-pub use waterfall::{MAX_TRACED, PITCH, TraceLook, TraceSight, Traced, build as waterfall, length};
+pub use waterfall::{
+    MAX_TRACED_RECORDS, ROW_HEIGHT, TraceGeometry, TraceInput, TraceOptions, build as waterfall, format_duration,
+};
 
-use crate::scene::{Anchor, Ink, Point, Text};
+use crate::scene::{Anchor, ColorRole, Point, Text};
+
+#[doc(hidden)]
+pub use crate::compat::views::*;
 
 /// Creates a left-aligned text.
-fn text(at: Point, text: String, size: f32, ink: Ink) -> Text {
-    Text { at, text, size, weight: 400, ink, alpha: 255, anchor: Anchor::Start, halo: false }
+fn plain_text(at: Point, text: String, size: f32, color: ColorRole) -> Text {
+    Text { at, text, size, weight: 400, ink: color, alpha: 255, anchor: Anchor::Start, halo: false }
 }
 
 /// Creates a 10 px text.
-fn small(at: Point, text: String, ink: Ink, anchor: Anchor) -> Text {
-    Text { anchor, ..self::text(at, text, 10.0, ink) }
+fn small_text(at: Point, text: String, color: ColorRole, anchor: Anchor) -> Text {
+    Text { anchor, ..self::plain_text(at, text, 10.0, color) }
 }
 
 /// A view next to the main canvas.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Kind {
+pub enum ViewKind {
     /// The space–time diagram: one lifeline per node and one line per message.
     SpaceTime,
     /// The event log.
@@ -43,7 +48,7 @@ pub enum Kind {
     Trace,
     /// Time series and histograms of metrics.
     Charts,
-    /// The state of the nodes. It has its own place on the page, so it is not in [`Kind::ALL`].
+    /// The state of the nodes. It has its own place on the page, so it is not in [`ViewKind::ALL`].
     State,
     /// The main canvas beside the state view, for exports.
     Both,
@@ -51,13 +56,13 @@ pub enum Kind {
     Pinned,
 }
 
-impl Kind {
+impl ViewKind {
     /// The selectable views, each with its title and its identifier in the DOM.
-    pub const ALL: [(Kind, &'static str, &'static str); 4] = [
-        (Kind::SpaceTime, "Space–time", "space-time"),
-        (Kind::Log, "Log", "log"),
-        (Kind::Trace, "Trace", "trace"),
-        (Kind::Charts, "Charts", "charts"),
+    pub const ALL: [(ViewKind, &'static str, &'static str); 4] = [
+        (ViewKind::SpaceTime, "Space–time", "space-time"),
+        (ViewKind::Log, "Log", "log"),
+        (ViewKind::Trace, "Trace", "trace"),
+        (ViewKind::Charts, "Charts", "charts"),
     ];
 
     /// Returns the title shown on the page.
@@ -71,10 +76,10 @@ impl Kind {
     }
 
     fn names(self) -> (&'static str, &'static str) {
-        match Kind::ALL.iter().find(|(kind, ..)| *kind == self) {
+        match ViewKind::ALL.iter().find(|(kind, ..)| *kind == self) {
             Some((_, title, name)) => (title, name),
-            None if self == Kind::State => ("State", "state"),
-            None if self == Kind::Pinned => ("Pinned run", "pinned"),
+            None if self == ViewKind::State => ("State", "state"),
+            None if self == ViewKind::Pinned => ("Pinned run", "pinned"),
             None => ("Canvas and state", "both"),
         }
     }

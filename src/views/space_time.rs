@@ -3,18 +3,18 @@
 
 mod annotations;
 
-use crate::model::{Family, Form, Record, What, World};
+use crate::model::{Family, MessageRole, Record, RecordKind, World};
 use crate::scene::{
-    Anchor, Area, Dash, DisplayList, Hit, Ink, Layer, Pen, Point, Target, abbreviate, between, draw_glyph, node_label,
-    note, sign,
+    Anchor, ColorRole, Dash, DisplayList, Hit, HitArea, Layer, Pen, Point, Target, abbreviate, clamp, draw_glyph,
+    glyph_for_kind, node_label, note,
 };
-use crate::sim::{Micros, NodeId, Payload, RecordId, Time, clock};
-use crate::trace::course::Course;
-use crate::trace::space_time::{Arrow, End, arrows, lifelines};
-use crate::trace::{Log, is_routine, sentence};
+use crate::sim::{Micros, NodeId, Payload, RecordId, Time, format_time};
+use crate::trace::causal_graph::CausalGraph;
+use crate::trace::space_time::{Arrow, Delivery, arrows, lifelines};
+use crate::trace::{Log, describe_record, is_routine};
 
-use super::kin::{Kin, related};
-use super::{Axis, small};
+use super::causality::{CausalRelation, causal_relations};
+use super::{Axis, small_text};
 
 pub(crate) use annotations::Annotations;
 
@@ -23,41 +23,41 @@ pub const MAX_RECORDS: usize = 6_000;
 /// The default time span, in seconds of playback.
 const DEFAULT_PLAYBACK_SECONDS: f64 = 8.0;
 /// The minimum span and the maximum default span, in microseconds.
-const SPANS: (f64, f64) = (5_000.0, 120e6);
+const SPAN_LIMITS: (f64, f64) = (5_000.0, 120e6);
 /// The cursor's position as a fraction of the width, which leaves room for the arrivals of messages in flight.
-const NOW: f64 = 0.9;
+const CURSOR_POSITION: f64 = 0.9;
 /// The width of the name column, in pixels: by default, and on a narrow canvas.
-const NAMES: (f32, f32) = (118.0, 84.0);
+const NAME_COLUMN_WIDTHS: (f32, f32) = (118.0, 84.0);
 /// The width below which a canvas is narrow, in pixels.
-const NARROW: f32 = 480.0;
+const NARROW_WIDTH: f32 = 480.0;
 /// The space that a cursor's time label needs on each side, in pixels.
 const CURSOR_LABEL_WIDTH: f32 = 52.0;
 /// The top margin for time labels, in pixels.
-const ABOVE: f32 = 20.0;
+const MARGIN_TOP: f32 = 20.0;
 /// The bottom margin, in pixels.
-const BELOW: f32 = 10.0;
+const MARGIN_BOTTOM: f32 = 10.0;
 /// The minimum and maximum distance between lifelines, in pixels.
-const ROWS: (f32, f32) = (11.5, 34.0);
+const PITCH_LIMITS: (f32, f32) = (11.5, 34.0);
 /// The greatest distance between lifelines that carry descriptions, in pixels.
-const DESCRIBED_ROW: f32 = 140.0;
+const MAX_DESCRIBED_PITCH: f32 = 140.0;
 /// Events closer than this many pixels share one tick.
-const APART: f32 = 4.0;
+const MIN_TICK_SPACING: f32 = 4.0;
 /// The hit distance of a tick, in pixels.
-const REACH: f32 = 5.0;
+const TICK_HIT_DISTANCE: f32 = 5.0;
 /// The length of an arrowhead, in pixels.
-const HEAD: f32 = 7.0;
+const ARROWHEAD_LENGTH: f32 = 7.0;
 /// The maximum number of causes that are followed through hidden lifelines.
-const MAX_BACK: usize = 64;
+const MAX_CAUSE_DEPTH: usize = 64;
 /// The density at which messages start to obscure each other, in messages per pixel for 8 lifelines.
-const CROWDED: f32 = 0.6;
+const MAX_OPAQUE_DENSITY: f32 = 0.6;
 /// The minimum opacity of dense messages.
-const THINNEST: f32 = 0.28;
+const MIN_OPACITY: f32 = 0.28;
 /// The opacity of events that are concurrent with the selected message.
-const FADED: u8 = 46;
+const CONCURRENT_ALPHA: u8 = 46;
 
 /// The view settings of the diagram.
 #[derive(Clone, Debug, Default, PartialEq)]
-pub struct Look {
+pub struct SpaceTimeOptions {
     /// The visible time span, or `None` to derive it from the playback speed.
     pub span: Option<Micros>,
     /// How far the diagram is scrolled into the past, without rewinding the run.
@@ -79,12 +79,12 @@ pub struct Look {
 }
 
 /// The inputs for drawing the diagram.
-pub struct Sight<'a> {
+pub struct SpaceTimeInput<'a> {
     pub world: &'a World,
     /// The records up to the cursor.
     pub log: &'a Log,
     /// The view settings.
-    pub look: &'a Look,
+    pub look: &'a SpaceTimeOptions,
     /// The canvas size in CSS pixels.
     pub size: (f32, f32),
     /// Simulated seconds per second of playback.
@@ -97,218 +97,233 @@ pub struct Sight<'a> {
     pub instant: Option<Time>,
 }
 
-impl Sight<'_> {
+impl SpaceTimeInput<'_> {
     /// Returns the visible time span.
     pub fn span(&self) -> Micros {
-        let watched = self.speed * DEFAULT_PLAYBACK_SECONDS * 1e6;
-        let asked = self.look.span.map_or(watched.min(SPANS.1), |span| span.0 as f64);
-        Micros(asked.max(SPANS.0) as u64)
+        let default = self.speed * DEFAULT_PLAYBACK_SECONDS * 1e6;
+        let requested = self.look.span.map_or(default.min(SPAN_LIMITS.1), |span| span.0 as f64);
+        Micros(requested.max(SPAN_LIMITS.0) as u64)
     }
 }
 
 /// A diagram that is being drawn.
 struct Diagram<'a> {
-    sight: &'a Sight<'a>,
-    course: &'a Course<'a>,
+    input: &'a SpaceTimeInput<'a>,
+    graph: &'a CausalGraph<'a>,
     axis: Axis,
     /// The visible lifelines, from top to bottom.
     rows: Vec<NodeId>,
     /// The numbers of lifelines scrolled off the top and the bottom.
-    unseen: (usize, usize),
+    offscreen_rows: (usize, usize),
     /// The distance between lifelines, in pixels.
     pitch: f32,
     /// Each record's causal relation to the selected message, by index. `None` if no message is selected.
-    related: Option<Vec<Kin>>,
+    relations: Option<Vec<CausalRelation>>,
     /// The width of the name column, in pixels.
-    names: f32,
+    name_width: f32,
     /// The opacity of messages. It drops with density, so that overlapping arrows do not merge into a block.
-    thin: f32,
+    message_opacity: f32,
 }
 
 /// Draws the diagram and returns its time axis.
-pub fn build(sight: &Sight, list: &mut DisplayList) -> Axis {
-    build_annotated(sight, Annotations::default(), list)
+pub fn build(input: &SpaceTimeInput, list: &mut DisplayList) -> Axis {
+    build_annotated(input, Annotations::default(), list)
 }
 
 /// Like [`build`], with descriptions and violations.
-pub(crate) fn build_annotated(sight: &Sight, annotations: Annotations, list: &mut DisplayList) -> Axis {
+pub(crate) fn build_annotated(input: &SpaceTimeInput, annotations: Annotations, list: &mut DisplayList) -> Axis {
     list.clear();
-    let names = if sight.size.0 < NARROW { NAMES.1 } else { NAMES.0 };
-    let axis = axis(sight, names);
+    let name_width = if input.size.0 < NARROW_WIDTH { NAME_COLUMN_WIDTHS.1 } else { NAME_COLUMN_WIDTHS.0 };
+    let axis = time_axis(input, name_width);
     // Include messages that were sent before the left edge and arrive after it.
-    let from = Time(axis.from.0.saturating_sub(sight.span().0 / 2));
+    let from = Time(axis.from.0.saturating_sub(input.span().0 / 2));
     // A recording is small enough to be drawn whole.
     let limit = if annotations.descriptions { usize::MAX } else { MAX_RECORDS };
-    let mut records: Vec<&Record> = sight.log.since(from).rev().take(limit).collect();
+    let mut records: Vec<&Record> = input.log.since(from).rev().take(limit).collect();
     records.reverse();
-    let course = Course::new(records.into_iter());
-    let messages = arrows(&course);
-    let related = related(sight.selected, &course);
+    let graph = CausalGraph::new(records.into_iter());
+    let messages = arrows(&graph);
+    let relations = causal_relations(input.selected, &graph);
     let mut diagram = Diagram {
-        sight,
-        course: &course,
+        input,
+        graph: &graph,
         axis,
         rows: Vec::new(),
-        unseen: (0, 0),
-        pitch: ROWS.0,
-        related,
-        names,
-        thin: 1.0,
+        offscreen_rows: (0, 0),
+        pitch: PITCH_LIMITS.0,
+        relations,
+        name_width,
+        message_opacity: 1.0,
     };
-    if sight.look.events {
-        diagram.axis.ranks = Some(diagram.instants());
+    if input.look.events {
+        diagram.axis.ranks = Some(diagram.event_times());
     }
-    diagram.arrange(&messages, if annotations.descriptions { DESCRIBED_ROW } else { ROWS.1 });
-    let wide = (diagram.axis.right - diagram.axis.left).max(1.0);
-    let seen = messages.iter().filter(|arrow| arrow.left >= diagram.axis.from).count() as f32;
+    diagram.arrange_rows(&messages, if annotations.descriptions { MAX_DESCRIBED_PITCH } else { PITCH_LIMITS.1 });
+    let width = (diagram.axis.right - diagram.axis.left).max(1.0);
+    let visible_count = messages.iter().filter(|arrow| arrow.left >= diagram.axis.from).count() as f32;
     // More lifelines give the messages more room.
-    diagram.thin = between(CROWDED * wide * diagram.rows.len() as f32 / 8.0 / seen.max(1.0), THINNEST, 1.0);
-    diagram.ground(&mut list.live);
-    diagram.lines(&mut list.live);
+    diagram.message_opacity =
+        clamp(MAX_OPAQUE_DENSITY * width * diagram.rows.len() as f32 / 8.0 / visible_count.max(1.0), MIN_OPACITY, 1.0);
+    diagram.draw_grid(&mut list.live);
+    diagram.draw_lifelines(&mut list.live);
     for arrow in &messages {
-        diagram.arrow(arrow, list);
+        diagram.draw_arrow(arrow, list);
     }
-    diagram.ways_through_hidden(&messages, &mut list.live);
-    let pointed = diagram.events(&mut list.live);
+    diagram.draw_hidden_chains(&messages, &mut list.live);
+    let hovered = diagram.draw_events(&mut list.live);
     if annotations.descriptions {
-        diagram.descriptions(&mut list.live);
+        diagram.draw_descriptions(&mut list.live);
     }
-    diagram.violations(annotations.violations, &mut list.live);
-    diagram.names(list);
-    diagram.cursors(&mut list.over);
-    diagram.draw_tooltip(&messages, pointed, &mut list.over);
+    diagram.draw_violations(annotations.violations, &mut list.live);
+    diagram.draw_names(list);
+    diagram.draw_cursors(&mut list.over);
+    diagram.draw_tooltip(&messages, hovered, &mut list.over);
     diagram.axis
 }
 
 /// Returns the axis of the visible time range.
-fn axis(sight: &Sight, names: f32) -> Axis {
-    let span = sight.span().0;
-    let before = (span as f64 * NOW) as u64;
-    let end = Time(sight.world.now().0.saturating_sub(sight.look.back.0));
+fn time_axis(input: &SpaceTimeInput, name_width: f32) -> Axis {
+    let span = input.span().0;
+    let before = (span as f64 * CURSOR_POSITION) as u64;
+    let end = Time(input.world.now().0.saturating_sub(input.look.back.0));
     // Time 0 stays at the left edge until the cursor reaches its fixed position.
     let from = Time(end.0.saturating_sub(before));
-    Axis { left: names, right: (sight.size.0 - 10.0).max(names + 1.0), from, until: from + Micros(span), ranks: None }
+    Axis {
+        left: name_width,
+        right: (input.size.0 - 10.0).max(name_width + 1.0),
+        from,
+        until: from + Micros(span),
+        ranks: None,
+    }
 }
 
 /// Returns whether a record is drawn as a tick on its lifeline.
-fn has_tick(what: &What) -> bool {
-    !is_routine(what)
-        && what.leaving().is_none()
-        && !matches!(what, What::Arrived { .. } | What::Lost { .. } | What::Relinked { .. })
+fn has_tick(kind: &RecordKind) -> bool {
+    !is_routine(kind)
+        && kind.as_send().is_none()
+        && !matches!(kind, RecordKind::Arrived { .. } | RecordKind::Lost { .. } | RecordKind::Relinked { .. })
 }
 
 impl Diagram<'_> {
     /// Returns the times of the visible sends, arrivals and events.
-    fn instants(&self) -> Vec<Time> {
-        let within = |at: Time| at >= self.axis.from && at <= self.sight.world.now();
-        let seen = |what: &What| has_tick(what) || what.leaving().is_some() || matches!(what, What::Arrived { .. });
-        let records = self.course.records().iter().filter(|record| within(record.at) && seen(&record.what));
-        let mut instants: Vec<Time> = records.map(|record| record.at).collect();
-        instants.dedup();
-        instants
+    fn event_times(&self) -> Vec<Time> {
+        let is_in_range = |at: Time| at >= self.axis.from && at <= self.input.world.now();
+        let is_drawn = |kind: &RecordKind| {
+            has_tick(kind) || kind.as_send().is_some() || matches!(kind, RecordKind::Arrived { .. })
+        };
+        let records = self.graph.records().iter().filter(|record| is_in_range(record.at) && is_drawn(&record.what));
+        let mut times: Vec<Time> = records.map(|record| record.at).collect();
+        times.dedup();
+        times
     }
 
     /// Chooses the visible lifelines and their spacing.
-    fn arrange(&mut self, messages: &[Arrow], max_pitch: f32) {
-        let (sight, look) = (self.sight, self.sight.look);
-        let mut all: Vec<NodeId> = sight.world.nodes().map(|(id, _)| id).collect();
-        all.extend(
-            self.course.records().iter().filter(|record| record.what.leaving().is_some()).map(|record| record.node),
+    fn arrange_rows(&mut self, messages: &[Arrow], max_pitch: f32) {
+        let (input, options) = (self.input, self.input.look);
+        let mut nodes: Vec<NodeId> = input.world.nodes().map(|(id, _)| id).collect();
+        nodes.extend(
+            self.graph.records().iter().filter(|record| record.what.as_send().is_some()).map(|record| record.node),
         );
-        all.sort_unstable();
-        all.dedup();
-        if let Some(related) = self.related.as_ref().filter(|_| look.related) {
-            let records = self.course.records().iter().zip(related);
-            let mut met: Vec<NodeId> =
-                records.filter(|(_, kin)| **kin == Kin::Chain).map(|(record, _)| record.node).collect();
-            met.extend(
+        nodes.sort_unstable();
+        nodes.dedup();
+        if let Some(relations) = self.relations.as_ref().filter(|_| options.related) {
+            let records = self.graph.records().iter().zip(relations);
+            let mut chain_nodes: Vec<NodeId> = records
+                .filter(|(_, relation)| **relation == CausalRelation::Chain)
+                .map(|(record, _)| record.node)
+                .collect();
+            chain_nodes.extend(
                 messages
                     .iter()
-                    .filter(|arrow| sight.selected == Some(Target::Flight(arrow.record)))
+                    .filter(|arrow| input.selected == Some(Target::Flight(arrow.record)))
                     .map(|arrow| arrow.to),
             );
-            all.retain(|id| met.contains(id));
+            nodes.retain(|id| chain_nodes.contains(id));
         }
-        all.retain(|id| !look.hidden.contains(id));
-        let first = look.order.iter().copied().filter(|id| all.contains(id));
-        let rest = all.iter().copied().filter(|id| !look.order.contains(id));
+        nodes.retain(|id| !options.hidden.contains(id));
+        let first = options.order.iter().copied().filter(|id| nodes.contains(id));
+        let rest = nodes.iter().copied().filter(|id| !options.order.contains(id));
         let ordered: Vec<NodeId> = first.chain(rest).collect();
-        let room = (sight.size.1 - ABOVE - BELOW).max(ROWS.0);
-        let fit = ((room / ROWS.0) as usize).max(1);
-        let start = look.scroll.min(ordered.len().saturating_sub(fit));
-        self.unseen = (start, ordered.len().saturating_sub(start + fit));
-        self.rows = ordered.into_iter().skip(start).take(fit).collect();
-        self.pitch = between(room / self.rows.len().max(1) as f32, ROWS.0, max_pitch);
+        let height = (input.size.1 - MARGIN_TOP - MARGIN_BOTTOM).max(PITCH_LIMITS.0);
+        let capacity = ((height / PITCH_LIMITS.0) as usize).max(1);
+        let start = options.scroll.min(ordered.len().saturating_sub(capacity));
+        self.offscreen_rows = (start, ordered.len().saturating_sub(start + capacity));
+        self.rows = ordered.into_iter().skip(start).take(capacity).collect();
+        self.pitch = clamp(height / self.rows.len().max(1) as f32, PITCH_LIMITS.0, max_pitch);
     }
 
     /// Returns the y coordinate of a lifeline, if it is visible.
     fn y(&self, node: NodeId) -> Option<f32> {
         let row = self.rows.iter().position(|row| *row == node)?;
-        Some(ABOVE + (row as f32 + 0.5) * self.pitch)
+        Some(MARGIN_TOP + (row as f32 + 0.5) * self.pitch)
     }
 
     /// Returns the pointer position if it is over the time axis.
     fn pointer(&self) -> Option<Point> {
-        self.sight.look.pointer.filter(|pointer| pointer.x > self.axis.left)
+        self.input.look.pointer.filter(|pointer| pointer.x > self.axis.left)
     }
 
     fn bottom(&self) -> f32 {
-        ABOVE + self.rows.len() as f32 * self.pitch
+        MARGIN_TOP + self.rows.len() as f32 * self.pitch
     }
 
     /// Returns the opacity of a record's marks.
     fn alpha(&self, record: RecordId) -> u8 {
-        if self.related.is_some() && self.kin(record) == Kin::Concurrent { FADED } else { 255 }
+        if self.relations.is_some() && self.relation(record) == CausalRelation::Concurrent {
+            CONCURRENT_ALPHA
+        } else {
+            255
+        }
     }
 
-    fn kin(&self, record: RecordId) -> Kin {
-        let place = self.course.place(record);
-        self.related.as_ref().and_then(|related| Some(related[place?])).unwrap_or(Kin::Concurrent)
+    fn relation(&self, record: RecordId) -> CausalRelation {
+        let index = self.graph.index_of(record);
+        self.relations.as_ref().and_then(|relations| Some(relations[index?])).unwrap_or(CausalRelation::Concurrent)
     }
 
-    fn ground(&self, layer: &mut Layer) {
+    fn draw_grid(&self, layer: &mut Layer) {
         for at in self.axis.ticks() {
             let x = self.axis.x(at);
-            layer.line(Point::new(x, ABOVE - 4.0), Point::new(x, self.bottom()), Pen::new(Ink::Faint, 1.0));
+            layer.line(Point::new(x, MARGIN_TOP - 4.0), Point::new(x, self.bottom()), Pen::new(ColorRole::Faint, 1.0));
             // Skip labels that would overlap those of the cursor and the pointer.
-            let said = [Some(self.axis.x(self.sight.world.now())), self.pointer().map(|pointer| pointer.x)];
-            let room = x + CURSOR_LABEL_WIDTH * 0.5 < self.sight.size.0;
-            if room && said.iter().flatten().all(|other| (other - x).abs() > CURSOR_LABEL_WIDTH) {
-                layer.texts.push(small(Point::new(x, 12.0), clock(at), Ink::Muted, Anchor::Middle));
+            let cursor_xs = [Some(self.axis.x(self.input.world.now())), self.pointer().map(|pointer| pointer.x)];
+            let fits = x + CURSOR_LABEL_WIDTH * 0.5 < self.input.size.0;
+            if fits && cursor_xs.iter().flatten().all(|other| (other - x).abs() > CURSOR_LABEL_WIDTH) {
+                layer.texts.push(small_text(Point::new(x, 12.0), format_time(at), ColorRole::Muted, Anchor::Middle));
             }
         }
     }
 
     fn family(&self, node: NodeId) -> Option<Family> {
-        let known = self.sight.world.node(node)?;
-        Some(sign(known.kind).1)
+        let state = self.input.world.node(node)?;
+        Some(glyph_for_kind(state.kind).1)
     }
 
     /// Draws the lifelines, dotted while a node is down.
-    fn lines(&self, layer: &mut Layer) {
-        let lived = lifelines(self.course);
-        let now = self.sight.world.now();
+    fn draw_lifelines(&self, layer: &mut Layer) {
+        let lifelines = lifelines(self.graph);
+        let now = self.input.world.now();
         for node in &self.rows {
             let Some(y) = self.y(*node) else { continue };
-            let chosen = [self.sight.selected, self.sight.hovered].contains(&Some(Target::Node(*node)));
-            let pen = if chosen { Pen::new(Ink::Focus, 2.0) } else { Pen::new(Ink::Line, 1.0).alpha(140) };
-            let down = lived.iter().find(|line| line.node == *node).map_or(&[][..], |line| &line.down);
+            let is_selected = [self.input.selected, self.input.hovered].contains(&Some(Target::Node(*node)));
+            let pen =
+                if is_selected { Pen::new(ColorRole::Focus, 2.0) } else { Pen::new(ColorRole::Line, 1.0).alpha(140) };
+            let down = lifelines.iter().find(|line| line.node == *node).map_or(&[][..], |line| &line.down);
             let mut at = self.axis.from;
             for (from, until) in down.iter().filter(|(_, until)| *until >= self.axis.from) {
-                self.stretch(layer, y, at, *from, pen);
-                self.stretch(layer, y, *from, *until, Pen::new(Ink::Warn, 1.25).dash(Dash::Dotted));
+                self.draw_segment(layer, y, at, *from, pen);
+                self.draw_segment(layer, y, *from, *until, Pen::new(ColorRole::Warn, 1.25).dash(Dash::Dotted));
                 at = *until;
             }
             // A node that is down at the last record is still down.
-            let gone = down
-                .last()
-                .is_some_and(|(_, until)| self.course.records().last().is_some_and(|last| last.at == *until));
-            let pen = if gone { Pen::new(Ink::Warn, 1.25).dash(Dash::Dotted) } else { pen };
-            self.stretch(layer, y, at, now, pen);
+            let is_still_down =
+                down.last().is_some_and(|(_, until)| self.graph.records().last().is_some_and(|last| last.at == *until));
+            let pen = if is_still_down { Pen::new(ColorRole::Warn, 1.25).dash(Dash::Dotted) } else { pen };
+            self.draw_segment(layer, y, at, now, pen);
         }
     }
 
-    fn stretch(&self, layer: &mut Layer, y: f32, from: Time, until: Time, pen: Pen) {
+    fn draw_segment(&self, layer: &mut Layer, y: f32, from: Time, until: Time, pen: Pen) {
         let (from, until) = (self.axis.x(from).max(self.axis.left), self.axis.x(until).min(self.axis.right));
         if from < until {
             layer.line(Point::new(from, y), Point::new(until, y), pen);
@@ -316,260 +331,273 @@ impl Diagram<'_> {
     }
 
     /// Draws a message up to its arrival, its loss or its scheduled arrival.
-    fn arrow(&self, arrow: &Arrow, list: &mut DisplayList) {
+    fn draw_arrow(&self, arrow: &Arrow, list: &mut DisplayList) {
         let (Some(from), Some(to)) = (self.y(arrow.from), self.y(arrow.to)) else { return };
-        let Some((_, message, _)) = self.course.get(arrow.record).and_then(|record| record.what.leaving()) else {
+        let Some((_, message, _)) = self.graph.get(arrow.record).and_then(|record| record.what.as_send()) else {
             return;
         };
-        let now = self.sight.world.now();
+        let now = self.input.world.now();
         let (end, due) = match arrow.end {
-            End::Arrived(_, at) => (at, at),
-            End::Lost(_, at) => (at, self.due(arrow).max(at)),
+            Delivery::Arrived(_, at) => (at, at),
+            Delivery::Lost(_, at) => (at, self.due_time(arrow).max(at)),
             // The user may have changed its delivery time since it was sent.
-            End::UnderWay(due) => (now, self.sight.world.flight(arrow.record).map_or(due, |flight| flight.due)),
+            Delivery::UnderWay(due) => (now, self.input.world.flight(arrow.record).map_or(due, |flight| flight.due)),
         };
-        let begin = Point::new(self.axis.x(arrow.left), from);
-        let goal = Point::new(self.axis.x(due), to);
-        let whole = (goal.x - begin.x).max(0.001);
-        let tip = begin.mix(goal, between((self.axis.x(end) - begin.x) / whole, 0.0, 1.0));
-        if goal.x < self.axis.left || begin.x > self.axis.right {
+        let start = Point::new(self.axis.x(arrow.left), from);
+        let target = Point::new(self.axis.x(due), to);
+        let width = (target.x - start.x).max(0.001);
+        let tip = start.mix(target, clamp((self.axis.x(end) - start.x) / width, 0.0, 1.0));
+        if target.x < self.axis.left || start.x > self.axis.right {
             return;
         }
-        let chosen = [self.sight.selected, self.sight.hovered].contains(&Some(Target::Flight(arrow.record)));
-        let beat = message.form() == Form::Beat;
-        let ink = Ink::Family(message.family());
+        let is_selected = [self.input.selected, self.input.hovered].contains(&Some(Target::Flight(arrow.record)));
+        let is_heartbeat = message.form() == MessageRole::Beat;
+        let color = ColorRole::Family(message.family());
         let alpha = self.alpha(arrow.record);
-        let alpha = if beat && !chosen { alpha / 2 } else { alpha };
-        let alpha = if alpha == 255 { (255.0 * self.thin) as u8 } else { alpha };
-        let pen = match chosen {
-            true => Pen::new(Ink::Focus, 3.0),
-            false if self.kin(arrow.record) == Kin::Chain => Pen::new(ink, 2.6),
-            false => Pen::new(ink, if beat { 1.0 } else { 1.4 }).alpha(alpha),
+        let alpha = if is_heartbeat && !is_selected { alpha / 2 } else { alpha };
+        let alpha = if alpha == 255 { (255.0 * self.message_opacity) as u8 } else { alpha };
+        let pen = match is_selected {
+            true => Pen::new(ColorRole::Focus, 3.0),
+            false if self.relation(arrow.record) == CausalRelation::Chain => Pen::new(color, 2.6),
+            false => Pen::new(color, if is_heartbeat { 1.0 } else { 1.4 }).alpha(alpha),
         };
-        if let Some((_, goal)) = self.sight.look.dragged.filter(|(record, _)| *record == arrow.record) {
-            let pen = Pen::new(Ink::Warn, 2.0).dash(Dash::Dashed);
-            self.clipped(&mut list.over, begin, Point::new(self.axis.x(goal), to), pen);
+        if let Some((_, target)) = self.input.look.dragged.filter(|(record, _)| *record == arrow.record) {
+            let pen = Pen::new(ColorRole::Warn, 2.0).dash(Dash::Dashed);
+            self.draw_clipped_line(&mut list.over, start, Point::new(self.axis.x(target), to), pen);
         }
-        let lost = matches!(arrow.end, End::Lost(..));
-        self.clipped(&mut list.live, begin, tip, if lost { pen.dash(Dash::Dashed) } else { pen });
+        let is_lost = matches!(arrow.end, Delivery::Lost(..));
+        self.draw_clipped_line(&mut list.live, start, tip, if is_lost { pen.dash(Dash::Dashed) } else { pen });
         match arrow.end {
-            End::Lost(..) => {
+            Delivery::Lost(..) => {
                 if tip.x >= self.axis.left {
-                    list.live.cross(tip, 4.0, Pen::new(Ink::Warn, 1.8).alpha(alpha.max(FADED)));
+                    list.live.cross(tip, 4.0, Pen::new(ColorRole::Warn, 1.8).alpha(alpha.max(CONCURRENT_ALPHA)));
                 }
             }
-            End::UnderWay(_) => {
-                self.clipped(&mut list.live, tip, goal, pen.dash(Dash::Dotted));
-                if goal.x <= self.axis.right {
-                    list.live.circle(goal, 3.0, Some(Ink::Paper), Some(pen.dash(Dash::Solid)));
+            Delivery::UnderWay(_) => {
+                self.draw_clipped_line(&mut list.live, tip, target, pen.dash(Dash::Dotted));
+                if target.x <= self.axis.right {
+                    list.live.circle(target, 3.0, Some(ColorRole::Paper), Some(pen.dash(Dash::Solid)));
                 }
             }
-            End::Arrived(..) => self.head(&mut list.live, begin, tip, message.form(), pen),
+            Delivery::Arrived(..) => self.draw_arrowhead(&mut list.live, start, tip, message.form(), pen),
         }
-        let area = Area::Path { from: begin, via: begin.mix(tip, 0.5), to: if lost { tip } else { goal } };
+        let area = HitArea::Path { from: start, via: start.mix(tip, 0.5), to: if is_lost { tip } else { target } };
         list.hits.push(Hit { target: Target::Flight(arrow.record), area });
     }
 
     /// Returns when a lost message would have arrived.
-    fn due(&self, arrow: &Arrow) -> Time {
-        let sent = self.course.get(arrow.record).and_then(|record| record.what.leaving());
+    fn due_time(&self, arrow: &Arrow) -> Time {
+        let sent = self.graph.get(arrow.record).and_then(|record| record.what.as_send());
         sent.map_or(arrow.left, |(.., due)| due)
     }
 
     /// Draws an arrowhead: filled for a request and hollow for a reply, like the dots on the canvas.
-    fn head(&self, layer: &mut Layer, from: Point, tip: Point, form: Form, pen: Pen) {
-        if tip.x < self.axis.left + HEAD || tip.x > self.axis.right || form == Form::Beat {
+    fn draw_arrowhead(&self, layer: &mut Layer, from: Point, tip: Point, form: MessageRole, pen: Pen) {
+        if tip.x < self.axis.left + ARROWHEAD_LENGTH || tip.x > self.axis.right || form == MessageRole::Beat {
             return;
         }
-        let fill = if form == Form::Request { pen.ink } else { Ink::Paper };
+        let fill = if form == MessageRole::Request { pen.ink } else { ColorRole::Paper };
         // Fills cannot be translucent, so faded arrows have no head.
         if pen.alpha < 255 {
             return;
         }
-        let long = from.distance(tip).max(0.001);
-        let (dx, dy) = ((tip.x - from.x) / long, (tip.y - from.y) / long);
-        let back = tip.towards(dx, dy, -HEAD);
-        let wings = [tip, back.towards(-dy, dx, 2.8), back.towards(-dy, dx, -2.8)];
+        let length = from.distance(tip).max(0.001);
+        let (dx, dy) = ((tip.x - from.x) / length, (tip.y - from.y) / length);
+        let back = tip.offset(dx, dy, -ARROWHEAD_LENGTH);
+        let wings = [tip, back.offset(-dy, dx, 2.8), back.offset(-dy, dx, -2.8)];
         layer.polygon(wings, Some(fill), Some(Pen::new(pen.ink, 1.0)));
     }
 
     /// Draws a line, clipped to the time axis.
-    fn clipped(&self, layer: &mut Layer, from: Point, to: Point, pen: Pen) {
+    fn draw_clipped_line(&self, layer: &mut Layer, from: Point, to: Point, pen: Pen) {
         let (left, right) = (self.axis.left, self.axis.right);
         if to.x < left || from.x > right {
             return;
         }
-        let long = (to.x - from.x).max(0.001);
-        let at = |x: f32| from.mix(to, between((x - from.x) / long, 0.0, 1.0));
+        let length = (to.x - from.x).max(0.001);
+        let at = |x: f32| from.mix(to, clamp((x - from.x) / length, 0.0, 1.0));
         layer.line(at(left.max(from.x)), at(right.min(to.x)), pen);
     }
 
     /// Draws a dashed line for each causal chain that leads from one visible lifeline to another through hidden ones.
-    fn ways_through_hidden(&self, messages: &[Arrow], layer: &mut Layer) {
-        let of = |record: RecordId| {
-            let place = messages.binary_search_by_key(&record, |arrow| arrow.record).ok()?;
-            Some(&messages[place])
+    fn draw_hidden_chains(&self, messages: &[Arrow], layer: &mut Layer) {
+        let arrow_of = |record: RecordId| {
+            let index = messages.binary_search_by_key(&record, |arrow| arrow.record).ok()?;
+            Some(&messages[index])
         };
         for arrow in messages.iter().filter(|arrow| self.y(arrow.from).is_none()) {
-            let (Some(to), End::Arrived(_, until)) = (self.y(arrow.to), arrow.end) else { continue };
-            let mut at = self.course.place(arrow.record).and_then(|place| self.course.cause(place));
-            for _ in 0..MAX_BACK {
-                let Some(place) = at else { break };
-                let record = self.course.records()[place];
-                let sent = record.what.leaving().and_then(|_| of(record.id));
+            let (Some(to), Delivery::Arrived(_, until)) = (self.y(arrow.to), arrow.end) else { continue };
+            let mut at = self.graph.index_of(arrow.record).and_then(|index| self.graph.cause(index));
+            for _ in 0..MAX_CAUSE_DEPTH {
+                let Some(index) = at else { break };
+                let record = self.graph.records()[index];
+                let sent = record.what.as_send().and_then(|_| arrow_of(record.id));
                 if let Some((first, from)) = sent.and_then(|first| Some((first, self.y(first.from)?))) {
                     // A chain that returns to its origin would coincide with the lifeline.
                     if first.from == arrow.to {
                         break;
                     }
-                    let pen = Pen::new(Ink::Muted, 1.0).dash(Dash::Dashed).alpha(self.alpha(arrow.record));
+                    let pen = Pen::new(ColorRole::Muted, 1.0).dash(Dash::Dashed).alpha(self.alpha(arrow.record));
                     let (from, to) = (Point::new(self.axis.x(first.left), from), Point::new(self.axis.x(until), to));
-                    self.clipped(layer, from, to, pen);
+                    self.draw_clipped_line(layer, from, to, pen);
                     break;
                 }
-                at = self.course.cause(place);
+                at = self.graph.cause(index);
             }
         }
     }
 
     /// Draws a tick for each event, merging those that would touch. Returns the events under the pointer.
-    fn events(&self, layer: &mut Layer) -> Vec<&Record> {
-        let mut last: Vec<f32> = vec![f32::MIN; self.rows.len()];
-        let mut pointed: Vec<&Record> = Vec::new();
-        for record in self.course.records().iter().filter(|record| has_tick(&record.what)) {
+    fn draw_events(&self, layer: &mut Layer) -> Vec<&Record> {
+        let mut last_tick_x: Vec<f32> = vec![f32::MIN; self.rows.len()];
+        let mut hovered: Vec<&Record> = Vec::new();
+        for record in self.graph.records().iter().filter(|record| has_tick(&record.what)) {
             let Some(row) = self.rows.iter().position(|row| *row == record.node) else { continue };
-            let at = Point::new(self.axis.x(record.at), ABOVE + (row as f32 + 0.5) * self.pitch);
+            let at = Point::new(self.axis.x(record.at), MARGIN_TOP + (row as f32 + 0.5) * self.pitch);
             if at.x < self.axis.left || at.x > self.axis.right {
                 continue;
             }
-            let near =
-                |pointer: Point| (pointer.x - at.x).abs() <= REACH && (pointer.y - at.y).abs() <= self.pitch * 0.5;
-            if self.sight.look.pointer.is_some_and(near) {
-                pointed.push(record);
+            let is_near = |pointer: Point| {
+                (pointer.x - at.x).abs() <= TICK_HIT_DISTANCE && (pointer.y - at.y).abs() <= self.pitch * 0.5
+            };
+            if self.input.look.pointer.is_some_and(is_near) {
+                hovered.push(record);
             }
             let alpha = self.alpha(record.id);
             match &record.what {
-                What::Crashed { .. } => layer.cross(at, 5.0, Pen::new(Ink::Warn, 2.2)),
-                _ if at.x - last[row] < APART => {}
-                what => {
-                    let ink =
-                        if bad(what) { Ink::Warn } else { self.family(record.node).map_or(Ink::Muted, Ink::Family) };
+                RecordKind::Crashed { .. } => layer.cross(at, 5.0, Pen::new(ColorRole::Warn, 2.2)),
+                _ if at.x - last_tick_x[row] < MIN_TICK_SPACING => {}
+                kind => {
+                    let color = if is_fault(kind) {
+                        ColorRole::Warn
+                    } else {
+                        self.family(record.node).map_or(ColorRole::Muted, ColorRole::Family)
+                    };
                     let half = (self.pitch * 0.3).min(6.0);
                     let (above, below) = (Point::new(at.x, at.y - half), Point::new(at.x, at.y + half));
-                    layer.line(above, below, Pen::new(ink, 2.0).alpha(alpha));
-                    last[row] = at.x;
+                    layer.line(above, below, Pen::new(color, 2.0).alpha(alpha));
+                    last_tick_x[row] = at.x;
                 }
             }
         }
-        pointed
+        hovered
     }
 
     /// Draws the name and glyph of each lifeline.
-    fn names(&self, list: &mut DisplayList) {
-        let height = self.bottom().max(self.sight.size.1);
-        list.live.rect(Point::new(0.0, 0.0), (self.names - 2.0, height), 0.0, Some(Ink::Paper), None);
-        for (many, y) in [(self.unseen.0, ABOVE - 4.0), (self.unseen.1, self.bottom() + 8.0)] {
-            if many > 0 {
-                let told = tr!("{many} more: drag");
-                list.live.texts.push(small(Point::new(4.0, y), told, Ink::Muted, Anchor::Start));
+    fn draw_names(&self, list: &mut DisplayList) {
+        let height = self.bottom().max(self.input.size.1);
+        list.live.rect(Point::new(0.0, 0.0), (self.name_width - 2.0, height), 0.0, Some(ColorRole::Paper), None);
+        for (count, y) in [(self.offscreen_rows.0, MARGIN_TOP - 4.0), (self.offscreen_rows.1, self.bottom() + 8.0)] {
+            if count > 0 {
+                let label = tr!("{count} more: drag");
+                list.live.texts.push(small_text(Point::new(4.0, y), label, ColorRole::Muted, Anchor::Start));
             }
         }
         for node in &self.rows {
             let Some(y) = self.y(*node) else { continue };
-            let known = self.sight.world.node(*node);
-            let (glyph, family) = sign(known.map_or("", |node| node.kind));
-            let ink = if known.is_some() { Ink::Family(family) } else { Ink::Muted };
+            let state = self.input.world.node(*node);
+            let (glyph, family) = glyph_for_kind(state.map_or("", |node| node.kind));
+            let color = if state.is_some() { ColorRole::Family(family) } else { ColorRole::Muted };
             draw_glyph(
                 &mut list.live,
                 glyph,
                 Point::new(10.0, y),
                 0.2,
                 0.0,
-                Some(Ink::FamilyFill(family)),
-                Some(Pen::new(ink, 1.25)),
+                Some(ColorRole::FamilyFill(family)),
+                Some(Pen::new(color, 1.25)),
             );
-            let chosen = self.sight.selected == Some(Target::Node(*node));
-            let name = abbreviate(&node_label(self.sight.world, *node), 11.0, self.names - 26.0);
-            let mut text = small(
+            let is_selected = self.input.selected == Some(Target::Node(*node));
+            let name = abbreviate(&node_label(self.input.world, *node), 11.0, self.name_width - 26.0);
+            let mut text = small_text(
                 Point::new(20.0, y + 4.0),
                 name,
-                if known.is_some() { Ink::Text } else { Ink::Muted },
+                if state.is_some() { ColorRole::Text } else { ColorRole::Muted },
                 Anchor::Start,
             );
             text.size = 11.0;
-            text.weight = if chosen { 600 } else { 400 };
+            text.weight = if is_selected { 600 } else { 400 };
             list.live.texts.push(text);
-            let area =
-                Area::Path { from: Point::new(4.0, y), via: Point::new(50.0, y), to: Point::new(self.names - 8.0, y) };
+            let area = HitArea::Path {
+                from: Point::new(4.0, y),
+                via: Point::new(50.0, y),
+                to: Point::new(self.name_width - 8.0, y),
+            };
             list.hits.push(Hit { target: Target::Node(*node), area });
         }
     }
 
     /// Draws cursors at the current time, the hovered time and a dragged message's new arrival time.
-    fn cursors(&self, layer: &mut Layer) {
-        let mut upright = |at: Time, ink: Ink, width: f32, said: bool| {
+    fn draw_cursors(&self, layer: &mut Layer) {
+        let mut draw_cursor = |at: Time, color: ColorRole, width: f32, is_labeled: bool| {
             let x = self.axis.x(at);
             if x < self.axis.left || x > self.axis.right {
                 return;
             }
-            layer.line(Point::new(x, ABOVE - 6.0), Point::new(x, self.bottom()), Pen::new(ink, width));
-            if said {
-                let mut text = small(Point::new(x, 12.0), format!("{} s", clock(at)), ink, Anchor::Middle);
+            layer.line(Point::new(x, MARGIN_TOP - 6.0), Point::new(x, self.bottom()), Pen::new(color, width));
+            if is_labeled {
+                let mut text = small_text(Point::new(x, 12.0), format!("{} s", format_time(at)), color, Anchor::Middle);
                 (text.weight, text.halo) = (600, true);
                 layer.texts.push(text);
             }
         };
-        let pointed = self.pointer().map(|pointer| self.axis.at(pointer.x)).or(self.sight.instant);
-        upright(self.sight.world.now(), Ink::Text, 1.5, pointed.is_none());
-        if let Some(at) = pointed {
-            upright(at, Ink::Focus, 1.0, true);
+        let hovered = self.pointer().map(|pointer| self.axis.at(pointer.x)).or(self.input.instant);
+        draw_cursor(self.input.world.now(), ColorRole::Text, 1.5, hovered.is_none());
+        if let Some(at) = hovered {
+            draw_cursor(at, ColorRole::Focus, 1.0, true);
         }
-        if let Some((_, to)) = self.sight.look.dragged {
-            upright(to, Ink::Warn, 2.0, true);
+        if let Some((_, to)) = self.input.look.dragged {
+            draw_cursor(to, ColorRole::Warn, 2.0, true);
         }
     }
 
     /// Draws the tooltip of the hovered events or message.
-    fn draw_tooltip(&self, messages: &[Arrow], pointed: Vec<&Record>, layer: &mut Layer) {
-        let world = self.sight.world;
-        if let (Some(first), Some(at)) = (pointed.first(), self.sight.look.pointer) {
-            let mut lines: Vec<String> = pointed.iter().take(5).map(|record| sentence(record, world)).collect();
-            if pointed.len() > lines.len() {
-                lines.push(tr!("and {} more", pointed.len() - lines.len()));
+    fn draw_tooltip(&self, messages: &[Arrow], hovered: Vec<&Record>, layer: &mut Layer) {
+        let world = self.input.world;
+        if let (Some(first), Some(at)) = (hovered.first(), self.input.look.pointer) {
+            let mut lines: Vec<String> = hovered.iter().take(5).map(|record| describe_record(record, world)).collect();
+            if hovered.len() > lines.len() {
+                lines.push(tr!("and {} more", hovered.len() - lines.len()));
             }
             let lines: Vec<&str> = lines.iter().map(|line| &**line).collect();
-            let ink = self.family(first.node).map_or(Ink::Muted, Ink::Family);
-            return note(layer, (self.sight.size.0, 0.0), at, &lines, ink);
+            let color = self.family(first.node).map_or(ColorRole::Muted, ColorRole::Family);
+            return note(layer, (self.input.size.0, 0.0), at, &lines, color);
         }
         // A selected message gets no tooltip: the inspector describes it, and a tooltip would cover its neighbors.
-        let Some(Target::Flight(record)) = self.sight.hovered else { return };
+        let Some(Target::Flight(record)) = self.input.hovered else { return };
         let Some(arrow) = messages.iter().find(|arrow| arrow.record == record) else { return };
         let (Some(from), Some(to)) = (self.y(arrow.from), self.y(arrow.to)) else { return };
-        let Some((_, message, _)) = self.course.get(record).and_then(|record| record.what.leaving()) else { return };
-        let (until, fate) = match arrow.end {
-            End::Arrived(_, at) => (at, tr!("arrived {} s", clock(at))),
-            End::Lost(why, at) => (at, tr!("lost: {}", why.sentence(world.name(arrow.to)))),
-            End::UnderWay(due) => (due, tr!("due {} s", clock(due))),
+        let Some((_, message, _)) = self.graph.get(record).and_then(|record| record.what.as_send()) else { return };
+        let (until, outcome) = match arrow.end {
+            Delivery::Arrived(_, at) => (at, tr!("arrived {} s", format_time(at))),
+            Delivery::Lost(reason, at) => (at, tr!("lost: {}", reason.sentence(world.name(arrow.to)))),
+            Delivery::UnderWay(due) => (due, tr!("due {} s", format_time(due))),
         };
         let middle = Point::new(self.axis.x(arrow.left), from).mix(Point::new(self.axis.x(until), to), 0.5);
-        let at = Point::new(between(middle.x, self.axis.left, self.axis.right), middle.y);
-        let title = tr!("{} {}", message.name(), world.named(&message.summary()));
-        let way = format!("{} → {}", world.name(arrow.from), world.name(arrow.to));
-        let times = tr!("sent {} · {fate}", clock(arrow.left));
-        note(layer, (self.sight.size.0, 0.0), at, &[title.trim_end(), &way, &times], Ink::Family(message.family()));
+        let at = Point::new(clamp(middle.x, self.axis.left, self.axis.right), middle.y);
+        let title = tr!("{} {}", message.name(), world.expand_names(&message.summary()));
+        let route = format!("{} → {}", world.name(arrow.from), world.name(arrow.to));
+        let times = tr!("sent {} · {outcome}", format_time(arrow.left));
+        note(
+            layer,
+            (self.input.size.0, 0.0),
+            at,
+            &[title.trim_end(), &route, &times],
+            ColorRole::Family(message.family()),
+        );
     }
 }
 
 /// Returns whether an event is a fault.
-fn bad(what: &What) -> bool {
-    match what {
-        What::Crashed { .. }
-        | What::Cut { .. }
-        | What::Unwritten { .. }
-        | What::Unsynced { .. }
-        | What::Spoilt { .. } => true,
-        What::Paused | What::Slowed { .. } => true,
-        What::Changed { change, .. } => change.is_fault(),
+fn is_fault(kind: &RecordKind) -> bool {
+    match kind {
+        RecordKind::Crashed { .. }
+        | RecordKind::Cut { .. }
+        | RecordKind::Unwritten { .. }
+        | RecordKind::Unsynced { .. }
+        | RecordKind::Spoilt { .. } => true,
+        RecordKind::Paused | RecordKind::Slowed { .. } => true,
+        RecordKind::Changed { change, .. } => change.is_fault(),
         _ => false,
     }
 }

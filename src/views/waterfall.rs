@@ -5,43 +5,43 @@ mod bars;
 
 use crate::model::{Family, Record, World};
 use crate::scene::{
-    Anchor, Area, Dash, DisplayList, Hit, Ink, Layer, Pen, Point, Target, Text, between, draw_glyph, note, shorten,
-    sign, text_width,
+    Anchor, ColorRole, Dash, DisplayList, Hit, HitArea, Layer, Pen, Point, Target, Text, clamp, draw_glyph,
+    glyph_for_kind, note, shorten, text_width,
 };
-use crate::sim::{Micros, NodeId, RecordId, Time, clock, fixed};
+use crate::sim::{Micros, NodeId, RecordId, Time, fixed, format_time};
 use crate::trace::Log;
-use crate::trace::course::Course;
+use crate::trace::causal_graph::CausalGraph;
 use crate::trace::spans::{Span, spans};
 
-use super::requests::{Request, Row, Stretch, listed, path, requests, rows, spent};
-use super::{Axis, text};
+use super::requests::{PathSegment, Request, Row, path, requests, rows, sort_for_list, time_by_category};
+use super::{Axis, plain_text};
 
-use bars::{boxed, hatched};
+use bars::{draw_box, draw_hatched_box};
 
 /// The maximum number of records that are traced: the latest, or those around the selection.
-pub const MAX_TRACED: usize = 6_000;
+pub const MAX_TRACED_RECORDS: usize = 6_000;
 /// The number of traced records that precede a selection that is not among the latest.
-const BEFORE: u64 = 2_000;
+const CONTEXT_RECORDS: u64 = 2_000;
 /// The row height, in pixels.
-pub const PITCH: f32 = 16.0;
+pub const ROW_HEIGHT: f32 = 16.0;
 /// The height of the header: the summary line and the time labels.
-const ABOVE: f32 = 37.0;
-/// The height of the legend in pixels. It is omitted on a canvas lower than [`LOW`].
-const BELOW: f32 = 18.0;
-const LOW: f32 = 120.0;
+const HEADER_HEIGHT: f32 = 37.0;
+/// The height of the legend in pixels. It is omitted on a canvas lower than [`MIN_HEIGHT_FOR_LEGEND`].
+const LEGEND_HEIGHT: f32 = 18.0;
+const MIN_HEIGHT_FOR_LEGEND: f32 = 120.0;
 /// The widths of the request list and the name column: a fraction of the canvas, then a minimum and maximum in pixels.
-const LIST: (f32, f32, f32) = (0.19, 138.0, 250.0);
-const NAMES: (f32, f32, f32) = (0.24, 150.0, 230.0);
+const LIST_WIDTH: (f32, f32, f32) = (0.19, 138.0, 250.0);
+const NAME_COLUMN_WIDTH: (f32, f32, f32) = (0.24, 150.0, 230.0);
 /// The request list is hidden below this canvas width.
-const NARROW: f32 = 430.0;
+const NARROW_WIDTH: f32 = 430.0;
 /// The margin at each end of the time axis, as a fraction of the request's duration.
-const MARGIN: f64 = 0.03;
+const AXIS_MARGIN: f64 = 0.03;
 /// The minimum visible time span, in microseconds.
 const MIN_SPAN: u64 = 200;
 
 /// The view settings of the trace.
 #[derive(Clone, Debug, Default, PartialEq)]
-pub struct TraceLook {
+pub struct TraceOptions {
     /// Whether the list is sorted by latency instead of recency.
     pub slowest: bool,
     /// Whether to also list causal chains that no client started.
@@ -59,12 +59,12 @@ pub struct TraceLook {
 }
 
 /// The inputs for drawing a trace.
-pub struct TraceSight<'a> {
+pub struct TraceInput<'a> {
     pub world: &'a World,
     /// The records up to the cursor.
     pub log: &'a Log,
     /// The view settings.
-    pub look: &'a TraceLook,
+    pub look: &'a TraceOptions,
     /// The canvas size in CSS pixels.
     pub size: (f32, f32),
     /// Requests after this time are not shown automatically, which keeps the view readable during playback.
@@ -79,7 +79,7 @@ pub struct TraceSight<'a> {
 
 /// A description of the drawn trace, for input handling.
 #[derive(Clone, Debug, Default, PartialEq)]
-pub struct Traced {
+pub struct TraceGeometry {
     pub axis: Axis,
     /// The root record of the request that is shown.
     pub shown: Option<RecordId>,
@@ -96,46 +96,47 @@ pub struct Traced {
 }
 
 /// Draws the trace.
-pub fn build(sight: &TraceSight, list: &mut DisplayList) -> Traced {
+pub fn build(input: &TraceInput, list: &mut DisplayList) -> TraceGeometry {
     list.clear();
-    let course = Course::new(window(sight).into_iter());
-    let spans = spans(&course);
-    let requests = requests(&course, &spans, sight.world, sight.look.everyone);
-    let shown = chosen(sight, &spans, &requests);
-    let path = shown.as_ref().map_or_else(Vec::new, |request| path(&course, &spans, request));
-    let drawing = Drawing::new(sight, &spans, shown, &path);
-    let begun = drawing.shown.as_ref().map_or(sight.until, |shown| shown.begun);
-    let listed = listed(&requests, sight.look.slowest, sight.until.max(begun), sight.world.now());
-    drawing.requests(&listed, list);
-    if let Some(request) = drawing.shown.clone() {
-        drawing.ground(&mut list.live);
-        drawing.head(&request, &path, &mut list.live);
-        drawing.rows(list);
-        drawing.critical(&path, &mut list.live);
-        drawing.legend(&mut list.live);
-        drawing.cursors(&mut list.over);
-        drawing.draw_tooltip(&mut list.over);
+    let graph = CausalGraph::new(traced_records(input).into_iter());
+    let spans = spans(&graph);
+    let requests = requests(&graph, &spans, input.world, input.look.everyone);
+    let shown_request = request_to_show(input, &spans, &requests);
+    let path = shown_request.as_ref().map_or_else(Vec::new, |request| path(&graph, &spans, request));
+    let waterfall = Waterfall::new(input, &spans, shown_request, &path);
+    let start = waterfall.request.as_ref().map_or(input.until, |shown_request| shown_request.begun);
+    let listed = sort_for_list(&requests, input.look.slowest, input.until.max(start), input.world.now());
+    waterfall.draw_request_list(&listed, list);
+    if let Some(request) = waterfall.request.clone() {
+        waterfall.draw_grid(&mut list.live);
+        waterfall.draw_summary(&request, &path, &mut list.live);
+        waterfall.draw_rows(list);
+        waterfall.draw_critical_path(&path, &mut list.live);
+        waterfall.draw_legend(&mut list.live);
+        waterfall.draw_cursors(&mut list.over);
+        waterfall.draw_tooltip(&mut list.over);
     } else {
-        let words = "No requests yet.";
-        let at = Point::new(drawing.left + 14.0, ABOVE + 14.0);
-        list.live.texts.push(text(at, words.to_owned(), 12.0, Ink::Muted));
+        let label = "No requests yet.";
+        let at = Point::new(waterfall.list_width + 14.0, HEADER_HEIGHT + 14.0);
+        list.live.texts.push(plain_text(at, label.to_owned(), 12.0, ColorRole::Muted));
     }
-    drawing.traced(&listed)
+    waterfall.into_geometry(&listed)
 }
 
 /// Returns the records to trace.
-fn window<'a>(sight: &TraceSight<'a>) -> Vec<&'a Record> {
-    let mut records: Vec<&Record> = sight.log.iter().rev().take(MAX_TRACED).collect();
-    let wanted = match sight.selected {
+fn traced_records<'a>(input: &TraceInput<'a>) -> Vec<&'a Record> {
+    let mut records: Vec<&Record> = input.log.iter().rev().take(MAX_TRACED_RECORDS).collect();
+    let selected = match input.selected {
         Some(Target::Flight(record)) => Some(record),
-        Some(_) => sight.look.kept,
+        Some(_) => input.look.kept,
         None => None,
     };
     let first = records.last().map(|record| record.id);
-    match wanted.filter(|wanted| first.is_some_and(|first| *wanted < first) && sight.log.get(*wanted).is_some()) {
-        Some(wanted) => {
-            let from = RecordId(wanted.0.saturating_sub(BEFORE));
-            sight.log.iter().skip_while(|record| record.id < from).take(MAX_TRACED).collect()
+    match selected.filter(|selected| first.is_some_and(|first| *selected < first) && input.log.get(*selected).is_some())
+    {
+        Some(selected) => {
+            let from = RecordId(selected.0.saturating_sub(CONTEXT_RECORDS));
+            input.log.iter().skip_while(|record| record.id < from).take(MAX_TRACED_RECORDS).collect()
         }
         None => {
             records.reverse();
@@ -145,288 +146,333 @@ fn window<'a>(sight: &TraceSight<'a>) -> Vec<&'a Record> {
 }
 
 /// Returns the request to show: that of the selected message, the one shown before, or else the latest finished one.
-fn chosen(sight: &TraceSight, spans: &[Span], requests: &[Request]) -> Option<Request> {
+fn request_to_show(input: &TraceInput, spans: &[Span], requests: &[Request]) -> Option<Request> {
     let root = |record: RecordId| {
-        let place = spans.binary_search_by_key(&record, |span| span.record).ok()?;
-        Some(spans[place].root)
+        let index = spans.binary_search_by_key(&record, |span| span.record).ok()?;
+        Some(spans[index].root)
     };
-    let wanted = match sight.selected {
+    let selected = match input.selected {
         Some(Target::Flight(record)) => root(record),
-        Some(_) => sight.look.kept.and_then(root),
+        Some(_) => input.look.kept.and_then(root),
         None => None,
     };
-    if let Some(root) = wanted {
-        let known = requests.iter().find(|request| request.root == root);
-        return Some(known.cloned().unwrap_or_else(|| alone(spans, root)));
+    if let Some(root) = selected {
+        let listed = requests.iter().find(|request| request.root == root);
+        return Some(listed.cloned().unwrap_or_else(|| unlisted_request(spans, root)));
     }
-    let until = sight.until;
+    let until = input.until;
     // Prefer a request that was answered or lost a message over a chain that merely ended.
-    let told = |request: &Request| request.answered.or((request.lost > 0).then_some(request.end));
-    let last = |when: &dyn Fn(&Request) -> Option<Time>| {
-        let seen = requests.iter().filter(|request| when(request).is_some_and(|at| at <= until));
-        seen.max_by_key(|request| (when(request), request.root))
+    let outcome_time = |request: &Request| request.answered.or((request.lost > 0).then_some(request.end));
+    let latest_by = |time_of: &dyn Fn(&Request) -> Option<Time>| {
+        let candidates = requests.iter().filter(|request| time_of(request).is_some_and(|at| at <= until));
+        candidates.max_by_key(|request| (time_of(request), request.root))
     };
-    last(&told).or_else(|| last(&Request::over)).or(requests.first()).cloned()
+    latest_by(&outcome_time).or_else(|| latest_by(&Request::finished_at)).or(requests.first()).cloned()
 }
 
 /// Builds a request for an unlisted chain: one that no client started, or whose root record has been discarded.
-fn alone(spans: &[Span], root: u32) -> Request {
-    let of = || spans.iter().filter(|span| span.root == root);
-    let begun = &spans[root as usize];
-    let messages = of().filter(|span| !span.begins());
+fn unlisted_request(spans: &[Span], root: u32) -> Request {
+    let trace_spans = || spans.iter().filter(|span| span.root == root);
+    let root_span = &spans[root as usize];
+    let messages = trace_spans().filter(|span| !span.is_root());
     Request {
         root,
-        first: messages.clone().next().map_or(begun.record, |span| span.record),
-        begun: begun.sent,
-        answered: of()
-            .filter(|span| span.parent == Some(root) || span.record == begun.record)
+        first: messages.clone().next().map_or(root_span.record, |span| span.record),
+        begun: root_span.sent,
+        answered: trace_spans()
+            .filter(|span| span.parent == Some(root) || span.record == root_span.record)
             .find_map(|span| span.answered),
-        end: of().map(|span| span.end).max().unwrap_or(begun.end),
-        open: of().any(|span| !span.begins() && span.arrived.is_none() && span.lost.is_none()),
+        end: trace_spans().map(|span| span.end).max().unwrap_or(root_span.end),
+        open: trace_spans().any(|span| !span.is_root() && span.arrived.is_none() && span.lost.is_none()),
         messages: messages.clone().count() as u32,
         lost: messages.filter(|span| span.lost.is_some()).count() as u32,
     }
 }
 
-struct Drawing<'a> {
-    sight: &'a TraceSight<'a>,
+struct Waterfall<'a> {
+    input: &'a TraceInput<'a>,
     spans: &'a [Span],
-    shown: Option<Request>,
+    request: Option<Request>,
     axis: Axis,
     /// The right edge of the request list.
-    left: f32,
+    list_width: f32,
     /// All rows of the request, of which `fit` are visible from `first` on.
     rows: Vec<Row>,
-    first: usize,
-    fit: usize,
+    first_row: usize,
+    row_capacity: usize,
 }
 
-fn share((part, least, most): (f32, f32, f32), of: f32) -> f32 {
-    between(of * part, least, most)
+fn column_width((fraction, min, max): (f32, f32, f32), total: f32) -> f32 {
+    clamp(total * fraction, min, max)
 }
 
-impl<'a> Drawing<'a> {
-    fn new(sight: &'a TraceSight<'a>, spans: &'a [Span], shown: Option<Request>, path: &[Stretch]) -> Drawing<'a> {
-        let (width, height) = sight.size;
-        let left = if width < NARROW { 0.0 } else { share(LIST, width) };
-        let names = share(NAMES, width);
-        let (from, until) = shown.as_ref().map_or((Time::ZERO, Time(1)), |request| seen(sight, request));
-        let right = (width - 12.0).max(left + names + 1.0);
-        let axis = Axis { left: left + names, right, from, until, ranks: None };
-        let rows = shown.as_ref().map_or_else(Vec::new, |request| rows(spans, request.root, path));
-        let room = height - ABOVE - if height >= LOW { BELOW } else { 0.0 };
-        let fit = ((room / PITCH) as usize).max(1);
-        let first = sight.look.scroll.min(rows.len().saturating_sub(fit));
-        Drawing { sight, spans, shown, axis, left, rows, first, fit }
+impl<'a> Waterfall<'a> {
+    fn new(
+        input: &'a TraceInput<'a>,
+        spans: &'a [Span],
+        shown_request: Option<Request>,
+        path: &[PathSegment],
+    ) -> Waterfall<'a> {
+        let (width, height) = input.size;
+        let left = if width < NARROW_WIDTH { 0.0 } else { column_width(LIST_WIDTH, width) };
+        let name_width = column_width(NAME_COLUMN_WIDTH, width);
+        let (from, until) =
+            shown_request.as_ref().map_or((Time::ZERO, Time(1)), |request| visible_range(input, request));
+        let right = (width - 12.0).max(left + name_width + 1.0);
+        let axis = Axis { left: left + name_width, right, from, until, ranks: None };
+        let rows = shown_request.as_ref().map_or_else(Vec::new, |request| rows(spans, request.root, path));
+        let rows_height = height - HEADER_HEIGHT - if height >= MIN_HEIGHT_FOR_LEGEND { LEGEND_HEIGHT } else { 0.0 };
+        let capacity = ((rows_height / ROW_HEIGHT) as usize).max(1);
+        let first = input.look.scroll.min(rows.len().saturating_sub(capacity));
+        Waterfall {
+            input,
+            spans,
+            request: shown_request,
+            axis,
+            list_width: left,
+            rows,
+            first_row: first,
+            row_capacity: capacity,
+        }
     }
 
-    fn traced(self, listed: &[&Request]) -> Traced {
-        let messages = self.rows.iter().map(|row| &self.spans[row.span as usize]).filter(|span| !span.begins());
-        Traced {
-            shown: self.shown.as_ref().map(|request| self.spans[request.root as usize].record),
-            first: self.shown.as_ref().map(|request| request.first),
+    fn into_geometry(self, listed: &[&Request]) -> TraceGeometry {
+        let messages = self.rows.iter().map(|row| &self.spans[row.span as usize]).filter(|span| !span.is_root());
+        TraceGeometry {
+            shown: self.request.as_ref().map(|request| self.spans[request.root as usize].record),
+            first: self.request.as_ref().map(|request| request.first),
             rows: messages.map(|span| span.record).collect(),
             requests: listed.iter().map(|request| request.first).collect(),
-            fit: self.fit,
-            list: self.left,
+            fit: self.row_capacity,
+            list: self.list_width,
             axis: self.axis,
         }
     }
 
-    fn in_sight(&self) -> impl Iterator<Item = (usize, Row)> + '_ {
-        self.rows.iter().copied().enumerate().skip(self.first).take(self.fit)
+    fn visible_rows(&self) -> impl Iterator<Item = (usize, Row)> + '_ {
+        self.rows.iter().copied().enumerate().skip(self.first_row).take(self.row_capacity)
     }
 
     /// Returns the y coordinate of the center of a visible row.
-    fn y(&self, place: usize) -> f32 {
-        ABOVE + ((place - self.first) as f32 + 0.5) * PITCH
+    fn y(&self, index: usize) -> f32 {
+        HEADER_HEIGHT + ((index - self.first_row) as f32 + 0.5) * ROW_HEIGHT
     }
 
     fn bottom(&self) -> f32 {
-        ABOVE + self.rows.len().saturating_sub(self.first).min(self.fit) as f32 * PITCH
+        HEADER_HEIGHT + self.rows.len().saturating_sub(self.first_row).min(self.row_capacity) as f32 * ROW_HEIGHT
     }
 
-    fn look(&self, node: NodeId) -> (crate::model::Glyph, Family) {
-        sign(self.sight.world.node(node).map_or("", |node| node.kind))
+    fn node_glyph(&self, node: NodeId) -> (crate::model::Glyph, Family) {
+        glyph_for_kind(self.input.world.node(node).map_or("", |node| node.kind))
     }
 
     /// Returns the x coordinate of a time, clamped to the axis.
     fn x(&self, at: Time) -> f32 {
-        between(self.axis.x(at), self.axis.left, self.axis.right)
+        clamp(self.axis.x(at), self.axis.left, self.axis.right)
     }
 
     /// Draws the request list.
-    fn requests(&self, listed: &[&Request], list: &mut DisplayList) {
-        if self.left <= 0.0 {
+    fn draw_request_list(&self, listed: &[&Request], list: &mut DisplayList) {
+        if self.list_width <= 0.0 {
             return;
         }
-        let (height, now) = (self.sight.size.1, self.sight.world.now());
+        let (height, now) = (self.input.size.1, self.input.world.now());
         let layer = &mut list.live;
-        layer.line(Point::new(self.left, 0.0), Point::new(self.left, height), Pen::new(Ink::Faint, 1.0));
-        let title = if self.sight.look.slowest { "slowest" } else { "latest" };
-        let title = if self.left >= 200.0 { tr!("requests, {title} first") } else { tr!("{title} first") };
-        layer.texts.push(text(Point::new(12.0, 15.0), title, 11.0, Ink::Muted));
-        let right = self.left - 10.0;
-        let fit = ((height - 26.0) / PITCH).max(1.0) as usize;
-        let skip = self.sight.look.list_scroll.min(listed.len().saturating_sub(fit));
-        let longest = listed.iter().map(|request| request.took(now).0).max().unwrap_or(1).max(1);
-        for (row, request) in listed.iter().skip(skip).take(fit).enumerate() {
-            let y = 24.0 + (row as f32 + 0.5) * PITCH;
+        layer.line(
+            Point::new(self.list_width, 0.0),
+            Point::new(self.list_width, height),
+            Pen::new(ColorRole::Faint, 1.0),
+        );
+        let title = if self.input.look.slowest { "slowest" } else { "latest" };
+        let title = if self.list_width >= 200.0 { tr!("requests, {title} first") } else { tr!("{title} first") };
+        layer.texts.push(plain_text(Point::new(12.0, 15.0), title, 11.0, ColorRole::Muted));
+        let right = self.list_width - 10.0;
+        let capacity = ((height - 26.0) / ROW_HEIGHT).max(1.0) as usize;
+        let skip = self.input.look.list_scroll.min(listed.len().saturating_sub(capacity));
+        let longest = listed.iter().map(|request| request.latency(now).0).max().unwrap_or(1).max(1);
+        for (row, request) in listed.iter().skip(skip).take(capacity).enumerate() {
+            let y = 24.0 + (row as f32 + 0.5) * ROW_HEIGHT;
             let root = &self.spans[request.root as usize];
-            let chosen = self.shown.as_ref().is_some_and(|shown| shown.root == request.root);
-            let pointed = self.sight.hovered == Some(Target::Flight(request.first));
-            if chosen || pointed {
-                let pen = pointed.then(|| Pen::new(Ink::Focus, 1.0));
-                layer.rect(Point::new(5.0, y - PITCH * 0.5), (self.left - 10.0, PITCH), 4.0, Some(Ink::Faint), pen);
+            let is_selected = self.request.as_ref().is_some_and(|shown_request| shown_request.root == request.root);
+            let is_hovered = self.input.hovered == Some(Target::Flight(request.first));
+            if is_selected || is_hovered {
+                let pen = is_hovered.then(|| Pen::new(ColorRole::Focus, 1.0));
+                layer.rect(
+                    Point::new(5.0, y - ROW_HEIGHT * 0.5),
+                    (self.list_width - 10.0, ROW_HEIGHT),
+                    4.0,
+                    Some(ColorRole::Faint),
+                    pen,
+                );
             }
-            let took = length(request.took(now));
-            let said = if request.over().is_some() { took } else { format!("{took}…") };
-            let ink = match (request.lost > 0, request.answered) {
-                (true, _) => Ink::WarnText,
-                (false, Some(_)) => Ink::Text,
-                (false, None) => Ink::Muted,
+            let latency = format_duration(request.latency(now));
+            let label = if request.finished_at().is_some() { latency } else { format!("{latency}…") };
+            let color = match (request.lost > 0, request.answered) {
+                (true, _) => ColorRole::WarnText,
+                (false, Some(_)) => ColorRole::Text,
+                (false, None) => ColorRole::Muted,
             };
-            let mut said = Text { anchor: Anchor::End, ..text(Point::new(right, y + 3.5), said, 11.0, ink) };
-            said.weight = if chosen { 600 } else { 400 };
-            layer.texts.push(said);
+            let mut label = Text { anchor: Anchor::End, ..plain_text(Point::new(right, y + 3.5), label, 11.0, color) };
+            label.weight = if is_selected { 600 } else { 400 };
+            layer.texts.push(label);
             if request.lost > 0 {
-                layer.cross(Point::new(right - 58.0, y), 3.0, Pen::new(Ink::Warn, 1.6));
+                layer.cross(Point::new(right - 58.0, y), 3.0, Pen::new(ColorRole::Warn, 1.6));
             }
             // A bar shows the latency relative to the slowest listed request.
-            let part = request.took(now).0 as f32 / longest as f32;
-            let (from, long) = (Point::new(right - 50.0, y + 7.0), 50.0 * part);
-            layer.line(from, Point::new(from.x + long.max(0.5), from.y), Pen::new(Ink::Line, 1.25));
-            let wide = self.left >= 200.0;
-            if wide {
-                layer.texts.push(text(Point::new(12.0, y + 3.5), clock(request.begun), 10.0, Ink::Muted));
+            let fraction = request.latency(now).0 as f32 / longest as f32;
+            let (from, length) = (Point::new(right - 50.0, y + 7.0), 50.0 * fraction);
+            layer.line(from, Point::new(from.x + length.max(0.5), from.y), Pen::new(ColorRole::Line, 1.25));
+            let is_wide = self.list_width >= 200.0;
+            if is_wide {
+                layer.texts.push(plain_text(
+                    Point::new(12.0, y + 3.5),
+                    format_time(request.begun),
+                    10.0,
+                    ColorRole::Muted,
+                ));
             }
-            let (glyph, family) = self.look(root.node);
-            let at = Point::new(if wide { 60.0 } else { 14.0 }, y);
-            let pen = Pen::new(Ink::Family(family), 1.2);
-            draw_glyph(layer, glyph, at, 0.17, 0.0, Some(Ink::FamilyFill(family)), Some(pen));
-            let name = self.sight.world.name(root.node);
-            let name = if wide { tr!("{} {name}", root.name) } else { name.to_owned() };
-            let room = right - if request.lost > 0 { 64.0 } else { 54.0 } - at.x - 8.0;
-            layer.texts.push(text(Point::new(at.x + 8.0, y + 3.5), shorten(&name, 11.0, room), 11.0, Ink::Text));
-            along(&mut list.hits, request.first, y, (6.0, self.left - 6.0));
+            let (glyph, family) = self.node_glyph(root.node);
+            let at = Point::new(if is_wide { 60.0 } else { 14.0 }, y);
+            let pen = Pen::new(ColorRole::Family(family), 1.2);
+            draw_glyph(layer, glyph, at, 0.17, 0.0, Some(ColorRole::FamilyFill(family)), Some(pen));
+            let name = self.input.world.name(root.node);
+            let name = if is_wide { tr!("{} {name}", root.name) } else { name.to_owned() };
+            let max_width = right - if request.lost > 0 { 64.0 } else { 54.0 } - at.x - 8.0;
+            layer.texts.push(plain_text(
+                Point::new(at.x + 8.0, y + 3.5),
+                shorten(&name, 11.0, max_width),
+                11.0,
+                ColorRole::Text,
+            ));
+            add_row_hit_area(&mut list.hits, request.first, y, (6.0, self.list_width - 6.0));
         }
     }
 
     /// Draws the grid lines and time labels.
-    fn ground(&self, layer: &mut Layer) {
+    fn draw_grid(&self, layer: &mut Layer) {
         for at in self.axis.ticks() {
             let x = self.axis.x(at);
-            layer.line(Point::new(x, ABOVE - 5.0), Point::new(x, self.bottom()), Pen::new(Ink::Faint, 1.0));
-            let label =
-                Text { anchor: Anchor::Middle, ..text(Point::new(x, ABOVE - 9.0), clock(at), 10.0, Ink::Muted) };
+            layer.line(
+                Point::new(x, HEADER_HEIGHT - 5.0),
+                Point::new(x, self.bottom()),
+                Pen::new(ColorRole::Faint, 1.0),
+            );
+            let label = Text {
+                anchor: Anchor::Middle,
+                ..plain_text(Point::new(x, HEADER_HEIGHT - 9.0), format_time(at), 10.0, ColorRole::Muted)
+            };
             layer.texts.push(label);
         }
     }
 
     /// Draws the summary line: the request's name, its latency and the breakdown of its critical path.
-    fn head(&self, request: &Request, path: &[Stretch], layer: &mut Layer) {
-        let world = self.sight.world;
+    fn draw_summary(&self, request: &Request, path: &[PathSegment], layer: &mut Layer) {
+        let world = self.input.world;
         let root = &self.spans[request.root as usize];
         let title = tr!("{} at {}", root.name, world.name(root.node));
-        let took = length(request.took(world.now()));
-        let fate = match (request.answered, request.open) {
-            (Some(_), _) => tr!("response after {took}"),
-            (None, true) => tr!("in flight for {took}"),
-            (None, false) => tr!("no response in this trace, last event after {took}"),
+        let latency = format_duration(request.latency(world.now()));
+        let outcome = match (request.answered, request.open) {
+            (Some(_), _) => tr!("response after {latency}"),
+            (None, true) => tr!("in flight for {latency}"),
+            (None, false) => tr!("no response in this trace, last event after {latency}"),
         };
-        let on = spent(path).into_iter().filter(|(_, time)| *time > Micros::ZERO);
-        let on: Vec<String> = on.map(|(spent, time)| tr!("{} {}", spent.word(), length(time))).collect();
-        let on = if on.is_empty() { String::new() } else { tr!(" · critical path: {}", on.join(", ")) };
+        let breakdown = time_by_category(path).into_iter().filter(|(_, time)| *time > Micros::ZERO);
+        let breakdown: Vec<String> =
+            breakdown.map(|(category, time)| tr!("{} {}", category.name(), format_duration(time))).collect();
+        let breakdown =
+            if breakdown.is_empty() { String::new() } else { tr!(" · critical path: {}", breakdown.join(", ")) };
         let lost = if request.lost > 0 { tr!(", {} lost", request.lost) } else { String::new() };
         let messages =
             if request.messages == 1 { "1 message".to_owned() } else { tr!("{} messages", request.messages) };
-        let rest = format!("{fate} · {messages}{lost}{on}");
-        let at = Point::new(self.left + 12.0, 15.0);
-        let room = self.sight.size.0 - at.x - 12.0;
-        let title = shorten(&title, 12.5, room * 0.5);
+        let rest = format!("{outcome} · {messages}{lost}{breakdown}");
+        let at = Point::new(self.list_width + 12.0, 15.0);
+        let max_width = self.input.size.0 - at.x - 12.0;
+        let title = shorten(&title, 12.5, max_width * 0.5);
         // The width table is for regular weight, and bold text is wider.
-        let wide = text_width(&title, 12.5) * 1.08 + 12.0;
-        layer.texts.push(Text { weight: 600, ..text(at, title, 12.5, Ink::Text) });
-        let after = Point::new(at.x + wide, at.y);
-        layer.texts.push(text(after, shorten(&rest, 11.5, room - wide), 11.5, Ink::Muted));
+        let title_width = text_width(&title, 12.5) * 1.08 + 12.0;
+        layer.texts.push(Text { weight: 600, ..plain_text(at, title, 12.5, ColorRole::Text) });
+        let fits_right = Point::new(at.x + title_width, at.y);
+        layer.texts.push(plain_text(fits_right, shorten(&rest, 11.5, max_width - title_width), 11.5, ColorRole::Muted));
     }
 
     /// Draws as much of the legend as fits.
-    fn legend(&self, layer: &mut Layer) {
-        let (width, height) = self.sight.size;
-        if height < LOW {
+    fn draw_legend(&self, layer: &mut Layer) {
+        let (width, height) = self.input.size;
+        if height < MIN_HEIGHT_FOR_LEGEND {
             return;
         }
         let y = height - 9.0;
-        let ink = Ink::Muted;
-        let mut x = self.left + 14.0;
-        let scrolled = self.hidden().map_or(0.0, |told| text_width(&told, 10.0) + 20.0);
-        for (place, name) in LEGEND.into_iter().enumerate() {
-            let wide = 22.0 + 6.0 + text_width(name, 10.0) + 12.0;
-            if x + wide > width - scrolled {
+        let color = ColorRole::Muted;
+        let mut x = self.list_width + 14.0;
+        let hint_width = self.scroll_hint().map_or(0.0, |hint| text_width(&hint, 10.0) + 20.0);
+        for (index, name) in LEGEND.into_iter().enumerate() {
+            let entry_width = 22.0 + 6.0 + text_width(name, 10.0) + 12.0;
+            if x + entry_width > width - hint_width {
                 return;
             }
             let ends = (x, x + 20.0);
-            match place {
-                0 => layer.line(Point::new(x, y + 2.0), Point::new(x + 20.0, y + 2.0), Pen::new(Ink::Text, 2.0)),
+            match index {
+                0 => layer.line(Point::new(x, y + 2.0), Point::new(x + 20.0, y + 2.0), Pen::new(ColorRole::Text, 2.0)),
                 1 => {
-                    layer.line(Point::new(x, y), Point::new(x + 20.0, y), Pen::new(ink, 1.6));
-                    layer.circle(Point::new(x + 20.0, y), 2.4, Some(ink), None);
+                    layer.line(Point::new(x, y), Point::new(x + 20.0, y), Pen::new(color, 1.6));
+                    layer.circle(Point::new(x + 20.0, y), 2.4, Some(color), None);
                 }
-                2 => boxed(layer, ends, y, None, Pen::new(ink, 1.1).dash(Dash::Dashed)),
-                3 => boxed(layer, ends, y, Some(ink), Pen::new(ink, 1.0)),
-                4 => hatched(layer, ink, ends, y),
-                _ => layer.cross(Point::new(x + 14.0, y), 3.5, Pen::new(Ink::Warn, 1.8)),
+                2 => draw_box(layer, ends, y, None, Pen::new(color, 1.1).dash(Dash::Dashed)),
+                3 => draw_box(layer, ends, y, Some(color), Pen::new(color, 1.0)),
+                4 => draw_hatched_box(layer, color, ends, y),
+                _ => layer.cross(Point::new(x + 14.0, y), 3.5, Pen::new(ColorRole::Warn, 1.8)),
             }
-            layer.texts.push(text(Point::new(x + 27.0, y + 3.5), name.to_owned(), 10.0, Ink::Muted));
-            x += wide;
+            layer.texts.push(plain_text(Point::new(x + 27.0, y + 3.5), name.to_owned(), 10.0, ColorRole::Muted));
+            x += entry_width;
         }
     }
 
     /// Draws cursors at the current time and the hovered time.
-    fn cursors(&self, layer: &mut Layer) {
-        let mut upright = |at: Time, ink: Ink, width: f32, said: bool| {
+    fn draw_cursors(&self, layer: &mut Layer) {
+        let mut draw_cursor = |at: Time, color: ColorRole, width: f32, is_labeled: bool| {
             let x = self.axis.x(at);
             if x < self.axis.left || x > self.axis.right {
                 return;
             }
-            layer.line(Point::new(x, ABOVE - 5.0), Point::new(x, self.bottom()), Pen::new(ink, width));
-            if said {
-                let words = format!("{} s", clock(at));
-                let words = text(Point::new(x, ABOVE - 9.0), words, 10.0, ink);
-                layer.texts.push(Text { anchor: Anchor::Middle, weight: 600, halo: true, ..words });
+            layer.line(Point::new(x, HEADER_HEIGHT - 5.0), Point::new(x, self.bottom()), Pen::new(color, width));
+            if is_labeled {
+                let label = format!("{} s", format_time(at));
+                let label = plain_text(Point::new(x, HEADER_HEIGHT - 9.0), label, 10.0, color);
+                layer.texts.push(Text { anchor: Anchor::Middle, weight: 600, halo: true, ..label });
             }
         };
-        upright(self.sight.world.now(), Ink::Text, 1.5, false);
-        if let Some(at) = self.sight.instant {
-            upright(at, Ink::Focus, 1.0, true);
+        draw_cursor(self.input.world.now(), ColorRole::Text, 1.5, false);
+        if let Some(at) = self.input.instant {
+            draw_cursor(at, ColorRole::Focus, 1.0, true);
         }
     }
 
     /// Draws the tooltip of the hovered row.
     fn draw_tooltip(&self, layer: &mut Layer) {
-        let (Some(Target::Flight(record)), Some(at)) = (self.sight.hovered, self.sight.look.pointer) else { return };
-        if at.x < self.left {
+        let (Some(Target::Flight(record)), Some(at)) = (self.input.hovered, self.input.look.pointer) else { return };
+        if at.x < self.list_width {
             return;
         }
-        let Ok(place) = self.spans.binary_search_by_key(&record, |span| span.record) else { return };
-        let (span, world) = (&self.spans[place], self.sight.world);
+        let Ok(index) = self.spans.binary_search_by_key(&record, |span| span.record) else { return };
+        let (span, world) = (&self.spans[index], self.input.world);
         let title = tr!("{}: {} → {}", span.name, world.name(span.from), world.name(span.node));
         let parts =
             [("network", span.network()), ("queue", span.waited), ("service", span.served), ("disk", span.stored)];
         let parts = parts.iter().filter(|(_, time)| *time > Micros::ZERO);
-        let parts: Vec<String> = parts.map(|(name, time)| tr!("{name} {}", length(*time))).collect();
-        let spent = match span.arrived {
+        let parts: Vec<String> = parts.map(|(name, time)| tr!("{name} {}", format_duration(*time))).collect();
+        let breakdown = match span.arrived {
             Some(_) => parts.join(" · "),
-            None => tr!("in flight since {} s", clock(span.sent)),
+            None => tr!("in flight since {} s", format_time(span.sent)),
         };
-        let fate = match (span.lost, span.answered) {
-            (Some(why), _) => tr!("lost: {}", why.sentence(world.name(span.node))),
-            (None, Some(at)) => tr!("response at {} s, after {}", clock(at), length(at.since(span.sent))),
+        let outcome = match (span.lost, span.answered) {
+            (Some(reason), _) => tr!("lost: {}", reason.sentence(world.name(span.node))),
+            (None, Some(at)) => {
+                tr!("response at {} s, after {}", format_time(at), format_duration(at.since(span.sent)))
+            }
             (None, None) => String::new(),
         };
-        let ink = Ink::Family(self.look(span.node).1);
-        note(layer, (self.sight.size.0, 0.0), at, &[&title, &spent, &fate], ink);
+        let color = ColorRole::Family(self.node_glyph(span.node).1);
+        note(layer, (self.input.size.0, 0.0), at, &[&title, &breakdown, &outcome], color);
     }
 }
 
@@ -434,28 +480,28 @@ impl<'a> Drawing<'a> {
 const LEGEND: [&str; 6] = ["critical path", "network", "queue", "service", "disk", "lost"];
 
 /// Returns the visible time range of a request.
-fn seen(sight: &TraceSight, request: &Request) -> (Time, Time) {
-    if let Some((from, until)) = sight.look.window {
+fn visible_range(input: &TraceInput, request: &Request) -> (Time, Time) {
+    if let Some((from, until)) = input.look.window {
         return (from, until.max(from + Micros(MIN_SPAN)));
     }
     let end = request.end.max(request.answered.unwrap_or(Time::ZERO));
-    let end = if request.open { end.max(sight.world.now()) } else { end };
+    let end = if request.open { end.max(input.world.now()) } else { end };
     let span = end.since(request.begun).0.max(MIN_SPAN);
-    let margin = Micros((span as f64 * MARGIN) as u64);
+    let margin = Micros((span as f64 * AXIS_MARGIN) as u64);
     (Time(request.begun.0.saturating_sub(margin.0)), request.begun + Micros(span) + margin + margin)
 }
 
 /// Adds a row's hit area. It consists of two lines, so that there is no dead zone between rows.
-fn along(hits: &mut Vec<Hit>, record: RecordId, y: f32, (from, to): (f32, f32)) {
+fn add_row_hit_area(hits: &mut Vec<Hit>, record: RecordId, y: f32, (from, to): (f32, f32)) {
     for y in [y - 3.0, y + 3.0] {
         let via = Point::new((from + to) * 0.5, y);
-        let area = Area::Path { from: Point::new(from, y), via, to: Point::new(to, y) };
+        let area = HitArea::Path { from: Point::new(from, y), via, to: Point::new(to, y) };
         hits.push(Hit { target: Target::Flight(record), area });
     }
 }
 
 /// Formats a duration with about three significant digits and a unit.
-pub fn length(time: Micros) -> String {
+pub fn format_duration(time: Micros) -> String {
     match time.0 {
         0 => "0 ms".to_owned(),
         us @ 1..1_000 => format!("{us} µs"),

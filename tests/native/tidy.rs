@@ -14,7 +14,7 @@ const LAYERS: &[(&str, &[&[&str]])] = &[
     ("model", &[MODEL]),
     ("common", &[&["sim", "model"]]),
     ("systems", &[&["sim", "model", "common"]]),
-    ("check", &[&["sim", "model", "common", "compat"]]),
+    ("check", &[&["sim", "model", "common"]]),
     ("trace", &[MODEL]),
     ("scenario", &[MODEL, &["trace"]]),
     ("editor", &[MODEL, &["trace", "scenario"]]),
@@ -35,10 +35,10 @@ const MODEL: &[&str] = &["i18n", "sim", "model", "common", "systems", "check"];
 const BELOW_PLAYER: &[&str] = &["trace", "scenario", "editor", "timeline", "scene", "views", "link"];
 
 /// The modules that may do I/O: the browser in `ui`, files and the terminal in `cli`.
-const OUTER: &[&str] = &["ui", "cli"];
+const IO_MODULES: &[&str] = &["ui", "cli"];
 
 /// Identifiers that refer to browser APIs.
-const WEB: &[&str] = &["yew", "web_sys", "js_sys", "wasm_bindgen", "wasm_bindgen_futures", "gloo"];
+const BROWSER_CRATES: &[&str] = &["yew", "web_sys", "js_sys", "wasm_bindgen", "wasm_bindgen_futures", "gloo"];
 
 /// Names that the core must not use, with the reason. `clippy.toml` bans most of them too, but this list also catches
 /// uses in macros and under `#[allow]`.
@@ -63,7 +63,7 @@ const FORBIDDEN: &[(&str, &str)] = &[
 ];
 
 /// Methods of `f32` and `f64` whose last bits differ between native code and wasm.
-const INEXACT: &[&str] = &[
+const NONPORTABLE_FLOAT_METHODS: &[&str] = &[
     "acos", "acosh", "asin", "asinh", "atan", "atan2", "atanh", "cbrt", "cos", "cosh", "exp", "exp2", "exp_m1",
     "hypot", "ln", "ln_1p", "log", "log10", "log2", "powf", "powi", "sin", "sin_cos", "sinh", "tan", "tanh",
 ];
@@ -74,8 +74,8 @@ type Finding = (usize, String);
 // Reading the sources.
 
 /// Returns the path and content of each text file, except for build output and the hidden folders of tools.
-fn files() -> Vec<(String, String)> {
-    fn walk(root: &Path, folder: &Path, found: &mut Vec<(String, String)>) {
+fn repository_files() -> Vec<(String, String)> {
+    fn walk(root: &Path, folder: &Path, files: &mut Vec<(String, String)>) {
         let mut entries: Vec<_> = fs::read_dir(folder)
             .expect("the folder can be read")
             .map(|entry| entry.expect("an entry").path())
@@ -83,130 +83,130 @@ fn files() -> Vec<(String, String)> {
         entries.sort();
         for path in entries {
             let name = path.file_name().expect("an entry has a name").to_string_lossy().into_owned();
-            let built = ["target", "dist", "dist.stage", "node_modules", "out"].contains(&&*name);
-            let hidden = name.starts_with('.')
+            let is_build_output = ["target", "dist", "dist.stage", "node_modules", "out"].contains(&&*name);
+            let is_hidden = name.starts_with('.')
                 && ![".cargo", ".ci", ".config", ".github", ".gitignore", ".npmrc"].contains(&&*name);
-            if built || hidden {
+            if is_build_output || is_hidden {
                 continue;
             }
             if path.is_dir() {
-                walk(root, &path, found);
+                walk(root, &path, files);
             } else if let Ok(text) = fs::read_to_string(&path) {
                 let path = path.strip_prefix(root).expect("it is inside").to_string_lossy().replace('\\', "/");
-                found.push((path, text));
+                files.push((path, text));
             }
         }
     }
     let root = Path::new(env!("CARGO_MANIFEST_DIR"));
-    let mut found = Vec::new();
-    walk(root, root, &mut found);
-    found
+    let mut files = Vec::new();
+    walk(root, root, &mut files);
+    files
 }
 
 /// Replaces the comments and literals of Rust source with spaces, keeping line numbers.
-fn code(text: &str) -> String {
+fn strip_comments_and_strings(text: &str) -> String {
     let chars: Vec<char> = text.chars().collect();
     let mut out = String::with_capacity(text.len());
-    let mut at = 0;
+    let mut offset = 0;
     let blank = |c: char| if c == '\n' { '\n' } else { ' ' };
-    while at < chars.len() {
-        let rest = &chars[at..];
-        let starts = |what: &str| what.chars().enumerate().all(|(place, c)| rest.get(place) == Some(&c));
-        let after_word = at > 0 && (chars[at - 1].is_alphanumeric() || chars[at - 1] == '_');
-        let raw = rest.iter().skip(1).take_while(|c| **c == '#').count();
-        let length = if starts("//") {
+    while offset < chars.len() {
+        let rest = &chars[offset..];
+        let starts_with = |text: &str| text.chars().enumerate().all(|(end, c)| rest.get(end) == Some(&c));
+        let after_word = offset > 0 && (chars[offset - 1].is_alphanumeric() || chars[offset - 1] == '_');
+        let hashes = rest.iter().skip(1).take_while(|c| **c == '#').count();
+        let length = if starts_with("//") {
             rest.iter().position(|c| *c == '\n').unwrap_or(rest.len())
-        } else if starts("/*") {
-            let (mut depth, mut place) = (0usize, 0);
+        } else if starts_with("/*") {
+            let (mut depth, mut end) = (0usize, 0);
             loop {
-                match (rest.get(place), rest.get(place + 1)) {
-                    (Some('/'), Some('*')) => (depth, place) = (depth + 1, place + 2),
-                    (Some('*'), Some('/')) => (depth, place) = (depth - 1, place + 2),
-                    (Some(_), _) => place += 1,
-                    (None, _) => break place,
+                match (rest.get(end), rest.get(end + 1)) {
+                    (Some('/'), Some('*')) => (depth, end) = (depth + 1, end + 2),
+                    (Some('*'), Some('/')) => (depth, end) = (depth - 1, end + 2),
+                    (Some(_), _) => end += 1,
+                    (None, _) => break end,
                 }
                 if depth == 0 {
-                    break place;
+                    break end;
                 }
             }
-        } else if rest[0] == 'r' && rest.get(1 + raw) == Some(&'"') && (!after_word || chars[at - 1] == 'b') {
-            let end: String = format!("\"{}", "#".repeat(raw));
-            let body: String = rest[2 + raw..].iter().collect();
-            2 + raw + body.find(&end).map_or(body.chars().count(), |end| body[..end].chars().count()) + end.len()
+        } else if rest[0] == 'r' && rest.get(1 + hashes) == Some(&'"') && (!after_word || chars[offset - 1] == 'b') {
+            let end: String = format!("\"{}", "#".repeat(hashes));
+            let body: String = rest[2 + hashes..].iter().collect();
+            2 + hashes + body.find(&end).map_or(body.chars().count(), |end| body[..end].chars().count()) + end.len()
         } else if rest[0] == '"' {
-            let mut place = 1;
-            while let Some(c) = rest.get(place).filter(|c| **c != '"') {
-                place += if *c == '\\' { 2 } else { 1 };
+            let mut end = 1;
+            while let Some(c) = rest.get(end).filter(|c| **c != '"') {
+                end += if *c == '\\' { 2 } else { 1 };
             }
-            place + 1
+            end + 1
         } else if rest[0] == '\'' && rest.get(1) == Some(&'\\') {
-            rest.iter().skip(3).position(|c| *c == '\'').map_or(rest.len(), |place| place + 4)
+            rest.iter().skip(3).position(|c| *c == '\'').map_or(rest.len(), |end| end + 4)
         } else if rest[0] == '\'' && rest.get(2) == Some(&'\'') {
             3
         } else {
             out.push(rest[0]);
-            at += 1;
+            offset += 1;
             continue;
         };
         let length = length.min(rest.len());
         out.extend(rest[..length].iter().copied().map(blank));
-        at += length;
+        offset += length;
     }
     out
 }
 
-fn line_of(text: &str, at: usize) -> usize {
-    text[..at].matches('\n').count() + 1
+fn line_of(text: &str, offset: usize) -> usize {
+    text[..offset].matches('\n').count() + 1
 }
 
-fn is_word(c: char) -> bool {
+fn is_identifier_char(c: char) -> bool {
     c.is_alphanumeric() || c == '_'
 }
 
 /// Finds whole-word occurrences of `word` in `text`.
-fn places<'a>(text: &'a str, word: &'a str) -> impl Iterator<Item = usize> + 'a {
-    text.match_indices(word).map(|(at, _)| at).filter(move |at| {
-        let before = text[..*at].chars().next_back().is_some_and(is_word);
-        let after = text[at + word.len()..].chars().next().is_some_and(is_word);
-        !before && (!after || !word.ends_with(is_word))
+fn find_word<'a>(text: &'a str, word: &'a str) -> impl Iterator<Item = usize> + 'a {
+    text.match_indices(word).map(|(offset, _)| offset).filter(move |offset| {
+        let before = text[..*offset].chars().next_back().is_some_and(is_identifier_char);
+        let after = text[offset + word.len()..].chars().next().is_some_and(is_identifier_char);
+        !before && (!after || !word.ends_with(is_identifier_char))
     })
 }
 
 /// Returns the next segment of a path, or several if it continues with braces.
-fn heads(rest: &str) -> Vec<String> {
-    let word = |text: &str| text.trim_start().chars().take_while(|c| is_word(*c)).collect::<String>();
+fn first_segments(rest: &str) -> Vec<String> {
+    let word = |text: &str| text.trim_start().chars().take_while(|c| is_identifier_char(*c)).collect::<String>();
     let Some(inside) = rest.strip_prefix('{') else { return vec![word(rest)] };
-    let (mut depth, mut part, mut found) = (0, String::new(), Vec::new());
+    let (mut depth, mut part, mut segments) = (0, String::new(), Vec::new());
     for c in inside.chars() {
         match c {
             '}' if depth == 0 => break,
-            ',' if depth == 0 => found.push(word(&std::mem::take(&mut part))),
+            ',' if depth == 0 => segments.push(word(&std::mem::take(&mut part))),
             _ => {
                 depth += i32::from(c == '{') - i32::from(c == '}');
                 part.push(c);
             }
         }
     }
-    found.push(word(&part));
-    found
+    segments.push(word(&part));
+    segments
 }
 
 /// Returns the top-level module of a file in `src`; `lib.rs` and `main.rs` have none.
-fn room(path: &str) -> Option<&str> {
+fn top_level_module(path: &str) -> Option<&str> {
     let inside = path.strip_prefix("src/").filter(|_| path.ends_with(".rs"))?;
-    let room = inside.split('/').next()?;
-    let room = room.strip_suffix(".rs").unwrap_or(room);
-    (!["lib", "main"].contains(&room)).then_some(room)
+    let module = inside.split('/').next()?;
+    let module = module.strip_suffix(".rs").unwrap_or(module);
+    (!["lib", "main"].contains(&module)).then_some(module)
 }
 
 // The rules. Each takes a path and its text, and returns the violations.
 
-fn layering(path: &str, text: &str) -> Vec<Finding> {
-    let Some(room) = room(path) else { return Vec::new() };
-    let Some((_, allowed)) = LAYERS.iter().find(|(name, _)| *name == room) else {
+fn check_layering(path: &str, text: &str) -> Vec<Finding> {
+    let Some(module) = top_level_module(path) else { return Vec::new() };
+    let Some((_, allowed)) = LAYERS.iter().find(|(name, _)| *name == module) else {
         return vec![(
             1,
-            format!("src/{room} is a new module: add it to LAYERS in tests/native/tidy.rs and to ARCHITECTURE.md"),
+            format!("src/{module} is a new module: add it to LAYERS in tests/native/tidy.rs and to ARCHITECTURE.md"),
         )];
     };
     // A system's tests may run whole scenarios.
@@ -214,97 +214,106 @@ fn layering(path: &str, text: &str) -> Vec<Finding> {
         return Vec::new();
     }
     let allowed = allowed.concat();
-    let code = code(text);
+    let code = strip_comments_and_strings(text);
     let depth = path.trim_end_matches("/mod.rs").matches('/').count();
-    let mut found = Vec::new();
-    let mut see = |at: usize, names: Vec<String>| {
+    let mut findings = Vec::new();
+    let mut check_imports = |offset: usize, names: Vec<String>| {
         for name in names {
-            if LAYERS.iter().any(|(known, _)| *known == name) && name != room && !allowed.contains(&&*name) {
-                let knows = if allowed.is_empty() { "nothing".to_owned() } else { allowed.join(", ") };
-                let told = format!("{room} imports {name}, but may import {knows}: move the item down or pass it in");
-                found.push((line_of(&code, at), told));
+            if LAYERS.iter().any(|(layer, _)| *layer == name) && name != module && !allowed.contains(&&*name) {
+                let allowed_list = if allowed.is_empty() { "nothing".to_owned() } else { allowed.join(", ") };
+                let message =
+                    format!("{module} imports {name}, but may import {allowed_list}: move the item down or pass it in");
+                findings.push((line_of(&code, offset), message));
             }
         }
     };
-    for at in places(&code, "crate::") {
-        see(at, heads(&code[at + "crate::".len()..]));
+    for offset in find_word(&code, "crate::") {
+        // A module re-exports its released names, but does not use them.
+        if code[..offset].ends_with("pub use ") && code[offset..].starts_with("crate::compat::") {
+            continue;
+        }
+        check_imports(offset, first_segments(&code[offset + "crate::".len()..]));
     }
     // Enough `super` segments to leave the top-level module also reach the other modules.
-    let out = "super::".repeat(depth);
-    for at in places(&code, "super::").filter(|at| code[*at..].starts_with(&out)) {
-        see(at, heads(code[at..].trim_start_matches("super::")));
+    let escape = "super::".repeat(depth);
+    for offset in find_word(&code, "super::").filter(|offset| code[*offset..].starts_with(&escape)) {
+        check_imports(offset, first_segments(code[offset..].trim_start_matches("super::")));
     }
-    found
+    findings
 }
 
-fn browser_only_in_ui(path: &str, text: &str) -> Vec<Finding> {
-    if !path.starts_with("src/") || path == "src/main.rs" || room(path) == Some("ui") {
+fn check_browser_apis(path: &str, text: &str) -> Vec<Finding> {
+    if !path.starts_with("src/") || path == "src/main.rs" || top_level_module(path) == Some("ui") {
         return Vec::new();
     }
-    let code = code(text);
-    let told = |name: &str| format!("{name} is used outside src/ui: convert it to a plain value there and pass that in");
-    let uses = |name: &'static str| places(&code, name).filter(|at| code[at + name.len()..].starts_with("::"));
-    WEB.iter().flat_map(|name| uses(name).map(|at| (line_of(&code, at), told(name)))).collect()
+    let code = strip_comments_and_strings(text);
+    let message =
+        |name: &str| format!("{name} is used outside src/ui: convert it to a plain value there and pass that in");
+    let uses =
+        |name: &'static str| find_word(&code, name).filter(|offset| code[offset + name.len()..].starts_with("::"));
+    BROWSER_CRATES.iter().flat_map(|name| uses(name).map(|offset| (line_of(&code, offset), message(name)))).collect()
 }
 
-fn nothing_ambient(path: &str, text: &str) -> Vec<Finding> {
+fn check_determinism(path: &str, text: &str) -> Vec<Finding> {
     // What a test reads or prints changes no run.
-    let test = path.ends_with("/tests.rs");
+    let is_test = path.ends_with("/tests.rs");
     // The catalog of translations is global, and `translations.rs` checks that no run depends on it.
-    if room(path).is_none_or(|room| OUTER.contains(&room) || room == "i18n") || test {
+    if top_level_module(path).is_none_or(|module| IO_MODULES.contains(&module) || module == "i18n") || is_test {
         return Vec::new();
     }
-    let code = code(text);
-    let told = |name: &str, why: &str| format!("{name} is used in the core: {why}");
+    let code = strip_comments_and_strings(text);
+    let message = |name: &str, reason: &str| format!("{name} is used in the core: {reason}");
     FORBIDDEN
         .iter()
-        .flat_map(|(name, why)| places(&code, name).map(|at| (line_of(&code, at), told(name, why))).collect::<Vec<_>>())
+        .flat_map(|(name, reason)| {
+            find_word(&code, name).map(|offset| (line_of(&code, offset), message(name, reason))).collect::<Vec<_>>()
+        })
         .collect()
 }
 
-fn exact_floats(path: &str, text: &str) -> Vec<Finding> {
-    if room(path).is_none_or(|room| room == "ui") {
+fn check_floats(path: &str, text: &str) -> Vec<Finding> {
+    if top_level_module(path).is_none_or(|module| module == "ui") {
         return Vec::new();
     }
-    let code = code(text);
-    let mut found = Vec::new();
-    for name in INEXACT {
-        let told = format!("the standard library's {name} differs between native and wasm: use libm");
-        for at in places(&code, name) {
-            let (before, after) = (&code[..at], &code[at + name.len()..]);
-            let method = before.ends_with('.') && after.starts_with('(');
+    let code = strip_comments_and_strings(text);
+    let mut findings = Vec::new();
+    for name in NONPORTABLE_FLOAT_METHODS {
+        let message = format!("the standard library's {name} differs between native and wasm: use libm");
+        for offset in find_word(&code, name) {
+            let (before, after) = (&code[..offset], &code[offset + name.len()..]);
+            let is_method = before.ends_with('.') && after.starts_with('(');
             // `log()` without arguments is a getter: the logarithm takes a base.
-            let logbook = *name == "log" && after.starts_with("()");
+            let is_log_getter = *name == "log" && after.starts_with("()");
             let path = before.ends_with("f64::") || before.ends_with("f32::");
-            if method && !logbook || path {
-                found.push((line_of(&code, at), told.clone()));
+            if is_method && !is_log_getter || path {
+                findings.push((line_of(&code, offset), message.clone()));
             }
         }
     }
-    found
+    findings
 }
 
-fn finished(path: &str, text: &str) -> Vec<Finding> {
+fn check_unfinished_work(path: &str, text: &str) -> Vec<Finding> {
     if !path.ends_with(".rs") {
         return Vec::new();
     }
-    let code = code(text);
-    let mut found = Vec::new();
+    let code = strip_comments_and_strings(text);
+    let mut findings = Vec::new();
     for name in ["todo!", "unimplemented!", "dbg!"] {
-        let told = format!("{name}: finish the code or remove it");
-        found.extend(places(&code, name).map(|at| (line_of(&code, at), told.clone())));
+        let message = format!("{name}: finish the code or remove it");
+        findings.extend(find_word(&code, name).map(|offset| (line_of(&code, offset), message.clone())));
     }
-    for at in code.match_indices("#[ignore").map(|(at, _)| at) {
-        let reason = code[at..].split(']').next().is_some_and(|attribute| attribute.contains('='));
+    for offset in code.match_indices("#[ignore").map(|(offset, _)| offset) {
+        let reason = code[offset..].split(']').next().is_some_and(|attribute| attribute.contains('='));
         if !reason {
-            found.push((line_of(&code, at), "an ignored test needs a reason: #[ignore = \"…\"]".to_owned()));
+            findings.push((line_of(&code, offset), "an ignored test needs a reason: #[ignore = \"…\"]".to_owned()));
         }
     }
-    found
+    findings
 }
 
 /// A Rust file that no `mod` line declares is never compiled, so its tests would be skipped silently.
-fn declared(path: &str, files: &[(String, String)]) -> Vec<Finding> {
+fn check_declared(path: &str, files: &[(String, String)]) -> Vec<Finding> {
     let Some(stem) = path.strip_suffix(".rs").filter(|_| path.starts_with("src/") || path.starts_with("tests/")) else {
         return Vec::new();
     };
@@ -315,15 +324,16 @@ fn declared(path: &str, files: &[(String, String)]) -> Vec<Finding> {
     }
     let parents = ["", "/mod", "/main", "/lib"].map(|file| format!("{folder}{file}.rs"));
     let by_path = format!("{}/{name}.rs\"]", folder.rsplit('/').next().unwrap_or_default());
-    let declares =
-        |(file, text): &(String, String)| parents.contains(file) && code(text).contains(&format!("mod {name};"));
+    let declares = |(file, text): &(String, String)| {
+        parents.contains(file) && strip_comments_and_strings(text).contains(&format!("mod {name};"))
+    };
     if files.iter().any(declares) || files.iter().any(|(_, text)| text.contains(&by_path)) {
         return Vec::new();
     }
     vec![(1, format!("this file is never compiled: add `mod {name};` to the module of {folder}"))]
 }
 
-fn no_machine(path: &str, text: &str) -> Vec<Finding> {
+fn check_machine_paths(path: &str, text: &str) -> Vec<Finding> {
     // The strings are split so that this file passes its own check.
     let folders = [concat!("/wo", "rk/"), concat!("/ro", "ot/"), concat!("/ho", "me/"), concat!("/Use", "rs/")];
     let hosts = [
@@ -334,60 +344,66 @@ fn no_machine(path: &str, text: &str) -> Vec<Finding> {
         concat!("yarn", "pkg.com"),
         concat!("deb.debian", ".org"),
     ];
-    let mut found = Vec::new();
-    for (place, line) in text.lines().enumerate() {
+    let mut findings = Vec::new();
+    for (index, line) in text.lines().enumerate() {
         for folder in folders {
-            let starts = |at: usize| !line[..at].ends_with(|c: char| is_word(c) || "./-~}*>".contains(c));
-            if line.match_indices(folder).any(|(at, _)| starts(at)) {
-                let told = format!("machine-specific path {folder}…: make it relative to the repository");
-                found.push((place + 1, told));
+            let is_path_start =
+                |offset: usize| !line[..offset].ends_with(|c: char| is_identifier_char(c) || "./-~}*>".contains(c));
+            if line.match_indices(folder).any(|(offset, _)| is_path_start(offset)) {
+                let message = format!("machine-specific path {folder}…: make it relative to the repository");
+                findings.push((index + 1, message));
             }
         }
         for host in hosts {
             if line.contains(host) {
-                found.push((
-                    place + 1,
+                findings.push((
+                    index + 1,
                     format!("hard-coded registry host {host}: leave the registry to the user's configuration"),
                 ));
             }
         }
         let source = "source = \"registry+https://github.com/rust-lang/crates.io-index\"";
         if path == "Cargo.lock" && line.starts_with("source = ") && line != source {
-            found.push((place + 1, "a package does not come from crates.io".to_owned()));
+            findings.push((index + 1, "a package does not come from crates.io".to_owned()));
         }
     }
-    found
+    findings
 }
 
 /// Links to files and paths in backticks in the documentation must exist.
-fn documents(path: &str, text: &str, exists: &dyn Fn(&str) -> bool) -> Vec<Finding> {
+fn check_doc_references(path: &str, text: &str, exists: &dyn Fn(&str) -> bool) -> Vec<Finding> {
     if !path.ends_with(".md") {
         return Vec::new();
     }
     let folder = path.rsplit_once('/').map_or("", |(folder, _)| folder);
-    let mut found = Vec::new();
-    for (place, line) in text.lines().enumerate() {
-        let linked = line.match_indices("](").map(|(at, _)| line[at + 2..].split(')').next().unwrap_or_default());
+    let mut findings = Vec::new();
+    for (index, line) in text.lines().enumerate() {
+        let linked =
+            line.match_indices("](").map(|(offset, _)| line[offset + 2..].split(')').next().unwrap_or_default());
         for target in linked.filter(|target| !target.contains("://") && !target.starts_with(['#', '<'])) {
             let file = target.split('#').next().unwrap_or_default();
-            if !exists(&joined(folder, file)) {
-                found.push((place + 1, format!("broken link to {file}: the file does not exist")));
+            if !exists(&join_path(folder, file)) {
+                findings.push((index + 1, format!("broken link to {file}: the file does not exist")));
             }
         }
-        let rooted = ["src/", "tests/", "tools/", "docs/", "static/", "benches/", ".ci/", ".cargo/"];
+        let roots = ["src/", "tests/", "tools/", "docs/", "static/", "benches/", ".ci/", ".cargo/"];
         for quoted in line.split('`').skip(1).step_by(2) {
-            let named = quoted.split(['#', ':']).next().unwrap_or_default();
-            let whole = !named.contains(|c: char| c.is_whitespace() || "*…<{$".contains(c));
-            let shouted = named.contains(|c: char| c.is_ascii_uppercase());
-            if whole && !shouted && rooted.iter().any(|root| named.starts_with(root)) && !exists(named) {
-                found.push((place + 1, format!("{named} does not exist: update the path")));
+            let referenced = quoted.split(['#', ':']).next().unwrap_or_default();
+            let is_literal = !referenced.contains(|c: char| c.is_whitespace() || "*…<{$".contains(c));
+            let is_placeholder = referenced.contains(|c: char| c.is_ascii_uppercase());
+            if is_literal
+                && !is_placeholder
+                && roots.iter().any(|root| referenced.starts_with(root))
+                && !exists(referenced)
+            {
+                findings.push((index + 1, format!("{referenced} does not exist: update the path")));
             }
         }
     }
-    found
+    findings
 }
 
-fn joined(folder: &str, file: &str) -> String {
+fn join_path(folder: &str, file: &str) -> String {
     let mut parts: Vec<&str> = folder.split('/').filter(|part| !part.is_empty()).collect();
     for part in file.split('/') {
         match part {
@@ -401,52 +417,52 @@ fn joined(folder: &str, file: &str) -> String {
 
 // The repository follows the rules.
 
-fn hold(rule: impl Fn(&str, &str) -> Vec<Finding>) {
-    let files = files();
+fn assert_rule_holds(rule: impl Fn(&str, &str) -> Vec<Finding>) {
+    let files = repository_files();
     assert!(files.iter().any(|(path, _)| path == "src/lib.rs"), "the repository root has src/lib.rs");
-    let mut told = String::new();
+    let mut report = String::new();
     for (path, text) in &files {
-        for (line, what) in rule(path, text) {
-            writeln!(told, "{path}:{line}: {what}").expect("a String takes every line");
+        for (line, message) in rule(path, text) {
+            writeln!(report, "{path}:{line}: {message}").expect("a String takes every line");
         }
     }
-    assert!(told.is_empty(), "\n{told}");
+    assert!(report.is_empty(), "\n{report}");
 }
 
 #[test]
 fn modules_import_only_lower_layers() {
-    hold(layering);
+    assert_rule_holds(check_layering);
 }
 
 #[test]
 fn browser_apis_are_used_only_in_ui() {
-    hold(browser_only_in_ui);
+    assert_rule_holds(check_browser_apis);
 }
 
 #[test]
 fn core_uses_no_nondeterministic_apis() {
-    hold(nothing_ambient);
+    assert_rule_holds(check_determinism);
 }
 
 #[test]
 fn float_operations_are_portable() {
-    hold(exact_floats);
+    assert_rule_holds(check_floats);
 }
 
 #[test]
 fn sources_have_no_unfinished_work_markers() {
-    hold(finished);
+    assert_rule_holds(check_unfinished_work);
 }
 
 #[test]
 fn every_rust_file_is_compiled() {
-    let files = files();
-    hold(|path, _| declared(path, &files));
+    let files = repository_files();
+    assert_rule_holds(|path, _| check_declared(path, &files));
 }
 
 #[test]
 fn contributing_quotes_the_example_system() {
-    let files = files();
+    let files = repository_files();
     let read = |path: &str| &files.iter().find(|(file, _)| file == path).expect(path).1;
     let guide = read("CONTRIBUTING.md");
     let example: Vec<_> = files.iter().filter(|(path, _)| path.starts_with("src/systems/echo/")).collect();
@@ -460,101 +476,156 @@ fn contributing_quotes_the_example_system() {
 
 #[test]
 fn files_have_no_machine_specific_paths() {
-    hold(no_machine);
+    assert_rule_holds(check_machine_paths);
 }
 
 #[test]
 fn documentation_references_exist() {
     let root = Path::new(env!("CARGO_MANIFEST_DIR"));
-    hold(|path, text| documents(path, text, &|file| root.join(file).exists()));
+    assert_rule_holds(|path, text| check_doc_references(path, text, &|file| root.join(file).exists()));
 }
 
 // Each rule detects its violations.
 
-fn finds(rule: impl Fn(&str, &str) -> Vec<Finding>, path: &str, bad: &str, good: &str) {
-    let found = rule(path, bad);
-    assert!(!found.is_empty() && found.iter().all(|(line, told)| *line == 1 && told.len() > 20), "{bad}: {found:?}");
+fn assert_detects(rule: impl Fn(&str, &str) -> Vec<Finding>, path: &str, bad: &str, good: &str) {
+    let findings = rule(path, bad);
+    assert!(
+        !findings.is_empty() && findings.iter().all(|(line, message)| *line == 1 && message.len() > 20),
+        "{bad}: {findings:?}"
+    );
     assert_eq!(rule(path, good), [], "{good}");
 }
 
 #[test]
 fn detects_layering_violations() {
-    finds(layering, "src/sim/queue.rs", "use crate::model::World;", "use crate::sim::Time; // crate::ui::App");
-    finds(
-        layering,
+    assert_detects(
+        check_layering,
+        "src/sim/queue.rs",
+        "use crate::model::World;",
+        "use crate::sim::Time; // crate::ui::App",
+    );
+    assert_detects(
+        check_layering,
         "src/systems/raft/node.rs",
         "use crate::{sim::Time, scene::Ink};",
         "use crate::{sim::Time, config};",
     );
-    finds(layering, "src/scenario/act.rs", "fn f() -> crate::timeline::Tape {}", "let text = \"crate::timeline\";");
-    finds(layering, "src/scene/svg.rs", "use crate::player::Action;", "use crate::scenario::{Act, player};");
-    finds(layering, "src/check/chat.rs", "use super::super::trace::Log;", "use super::super::model::World;");
-    finds(layering, "src/check/mod.rs", "use super::trace::Log;", "use super::sim::Time;");
-    finds(layering, "src/ui/app.rs", "use crate::cli::main;", "use crate::player::{self, Action};");
-    finds(layering, "src/common/kv.rs", "use crate::systems::raft;", "use crate::model::Wire;");
-    finds(layering, "src/trace/log.rs", "use crate::components::World;", "use crate::model::World;");
-    let told = layering("src/games/mod.rs", "");
-    assert!(told.len() == 1 && told[0].1.contains("new module"), "{told:?}");
-    assert_eq!(layering("src/main.rs", "faultline::ui::start(); crate::cli::main();"), []);
+    assert_detects(
+        check_layering,
+        "src/scenario/act.rs",
+        "fn f() -> crate::timeline::Tape {}",
+        "let text = \"crate::timeline\";",
+    );
+    assert_detects(
+        check_layering,
+        "src/scene/svg.rs",
+        "use crate::player::Action;",
+        "use crate::scenario::{Act, player};",
+    );
+    assert_detects(
+        check_layering,
+        "src/check/chat.rs",
+        "use super::super::trace::Log;",
+        "use super::super::model::World;",
+    );
+    assert_detects(check_layering, "src/check/mod.rs", "use super::trace::Log;", "use super::sim::Time;");
+    assert_detects(check_layering, "src/ui/app.rs", "use crate::cli::main;", "use crate::player::{self, Action};");
+    assert_detects(check_layering, "src/common/kv.rs", "use crate::systems::raft;", "use crate::model::Wire;");
+    assert_detects(check_layering, "src/trace/log.rs", "use crate::components::World;", "use crate::model::World;");
+    let findings = check_layering("src/games/mod.rs", "");
+    assert!(findings.len() == 1 && findings[0].1.contains("new module"), "{findings:?}");
+    assert_eq!(check_layering("src/main.rs", "faultline::ui::start(); crate::cli::main();"), []);
 }
 
 #[test]
 fn detects_browser_apis_outside_ui() {
-    finds(browser_only_in_ui, "src/player/mod.rs", "use yew::Callback;", "let yew = \"yew::Callback\";");
-    finds(browser_only_in_ui, "src/link/mod.rs", "fn f(e: web_sys::Event) {}", "// web_sys::Event");
-    assert_eq!(browser_only_in_ui("src/ui/app.rs", "use yew::prelude::*;"), []);
+    assert_detects(check_browser_apis, "src/player/mod.rs", "use yew::Callback;", "let yew = \"yew::Callback\";");
+    assert_detects(check_browser_apis, "src/link/mod.rs", "fn f(e: web_sys::Event) {}", "// web_sys::Event");
+    assert_eq!(check_browser_apis("src/ui/app.rs", "use yew::prelude::*;"), []);
 }
 
 #[test]
 fn detects_nondeterministic_apis() {
-    finds(nothing_ambient, "src/sim/world.rs", "use std::collections::HashMap;", "use std::collections::BTreeMap;");
-    finds(nothing_ambient, "src/trace/log.rs", "println!(\"{at}\");", "/* println!() */ writeln!(out, \"println!\");");
-    finds(nothing_ambient, "src/scene/svg.rs", "let now = std::time::Instant::now();", "Halt::Instant => false,");
-    finds(nothing_ambient, "src/link/mod.rs", "static mut LAST: u64 = 0;", "static LAST: u64 = 0;");
-    assert_eq!(nothing_ambient("src/cli/out.rs", "println!(\"{line}\");"), []);
-    assert_eq!(nothing_ambient("src/scene/tests.rs", "std::fs::write(path, picture)"), []);
+    assert_detects(
+        check_determinism,
+        "src/sim/world.rs",
+        "use std::collections::HashMap;",
+        "use std::collections::BTreeMap;",
+    );
+    assert_detects(
+        check_determinism,
+        "src/trace/log.rs",
+        "println!(\"{at}\");",
+        "/* println!() */ writeln!(out, \"println!\");",
+    );
+    assert_detects(
+        check_determinism,
+        "src/scene/svg.rs",
+        "let now = std::time::Instant::now();",
+        "Halt::Instant => false,",
+    );
+    assert_detects(check_determinism, "src/link/mod.rs", "static mut LAST: u64 = 0;", "static LAST: u64 = 0;");
+    assert_eq!(check_determinism("src/cli/out.rs", "println!(\"{line}\");"), []);
+    assert_eq!(check_determinism("src/scene/tests.rs", "std::fs::write(path, picture)"), []);
 }
 
 #[test]
 fn detects_nonportable_float_operations() {
-    finds(exact_floats, "src/sim/dist.rs", "let x = mean.ln();", "let x = libm::log(mean);");
-    finds(exact_floats, "src/scene/path.rs", "let y = f32::sin(angle);", "let y = angle.sqrt().sinus();");
-    finds(exact_floats, "src/timeline/mod.rs", "let x = y.log(2.0);", "let x = self.log().last();");
-    assert_eq!(exact_floats("src/ui/chart.rs", "x.powf(2.0)"), []);
+    assert_detects(check_floats, "src/sim/dist.rs", "let x = mean.ln();", "let x = libm::log(mean);");
+    assert_detects(check_floats, "src/scene/path.rs", "let y = f32::sin(angle);", "let y = angle.sqrt().sinus();");
+    assert_detects(check_floats, "src/timeline/mod.rs", "let x = y.log(2.0);", "let x = self.log().last();");
+    assert_eq!(check_floats("src/ui/chart.rs", "x.powf(2.0)"), []);
 }
 
 #[test]
 fn detects_unfinished_work_markers() {
-    finds(finished, "src/sim/node.rs", "todo!()", "// todo!()");
-    finds(finished, "tests/chat.rs", "dbg!(x);", "let dbg = 'd'; let s = r#\"dbg!(\"x\")\"#; f::<'_>(b\"dbg!\");");
-    finds(finished, "tests/chat.rs", "#[ignore]", "#[ignore = \"takes a minute\"]");
+    assert_detects(check_unfinished_work, "src/sim/node.rs", "todo!()", "// todo!()");
+    assert_detects(
+        check_unfinished_work,
+        "tests/chat.rs",
+        "dbg!(x);",
+        "let dbg = 'd'; let s = r#\"dbg!(\"x\")\"#; f::<'_>(b\"dbg!\");",
+    );
+    assert_detects(check_unfinished_work, "tests/chat.rs", "#[ignore]", "#[ignore = \"takes a minute\"]");
 }
 
 #[test]
 fn detects_undeclared_files() {
     let files = [("tests/native/links/mod.rs".to_owned(), "mod fuzz;\n// mod sharing;".to_owned())];
-    assert_eq!(declared("tests/native/links/fuzz.rs", &files), []);
-    assert_eq!(declared("tests/soak.rs", &files), []);
-    assert_eq!(declared("tests/native/links/sharing.rs", &files).len(), 1);
-    assert_eq!(declared("tests/native/links/mod.rs", &files).len(), 1);
+    assert_eq!(check_declared("tests/native/links/fuzz.rs", &files), []);
+    assert_eq!(check_declared("tests/soak.rs", &files), []);
+    assert_eq!(check_declared("tests/native/links/sharing.rs", &files).len(), 1);
+    assert_eq!(check_declared("tests/native/links/mod.rs", &files).len(), 1);
 }
 
 #[test]
 fn detects_machine_specific_paths() {
-    finds(no_machine, "tools/x.sh", concat!("cd /wo", "rk/faultline"), concat!("cd \"$dir/wo", "rk/\""));
-    finds(no_machine, "README.md", concat!("`/ro", "ot/.cache`"), concat!("~/ro", "ot/.cache"));
-    finds(no_machine, "a.json", concat!("\"https://registry.npm", "js.org/x\""), "\"npm ci\"");
-    finds(no_machine, "Cargo.lock", "source = \"git+https://example.org/x\"", "name = \"serde\"");
+    assert_detects(
+        check_machine_paths,
+        "tools/x.sh",
+        concat!("cd /wo", "rk/faultline"),
+        concat!("cd \"$dir/wo", "rk/\""),
+    );
+    assert_detects(check_machine_paths, "README.md", concat!("`/ro", "ot/.cache`"), concat!("~/ro", "ot/.cache"));
+    assert_detects(check_machine_paths, "a.json", concat!("\"https://registry.npm", "js.org/x\""), "\"npm ci\"");
+    assert_detects(check_machine_paths, "Cargo.lock", "source = \"git+https://example.org/x\"", "name = \"serde\"");
 }
 
 #[test]
 fn detects_dead_references() {
     let rule = |path: &str, text: &str| {
-        documents(path, text, &|file| ["docs/link.md", "src/link/mod.rs", "README.md", "docs"].contains(&file))
+        check_doc_references(path, text, &|file| {
+            ["docs/link.md", "src/link/mod.rs", "README.md", "docs"].contains(&file)
+        })
     };
-    finds(rule, "README.md", "[links](docs/links.md)", "[links](docs/link.md#words), [us](https://example.org)");
-    finds(rule, "docs/link.md", "[up](../READ.md)", "[up](../README.md), [here](#words)");
-    finds(
+    assert_detects(
+        rule,
+        "README.md",
+        "[links](docs/links.md)",
+        "[links](docs/link.md#words), [us](https://example.org)",
+    );
+    assert_detects(rule, "docs/link.md", "[up](../READ.md)", "[up](../README.md), [here](#words)");
+    assert_detects(
         rule,
         "README.md",
         "in `src/link.rs`",

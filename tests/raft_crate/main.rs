@@ -11,333 +11,340 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use faultline::sim::{self, Purpose, Stream};
-use faultline::systems::raft::protocol::Mistake;
+use faultline::sim::{self, RngPurpose, RngStream};
+use faultline::systems::raft::protocol::InjectedBug;
 
-mod ours;
-mod theirs;
+mod faultline_raft;
+mod raft_rs;
 
 const SERVERS: usize = 5;
 /// Proposal `n` writes `n` to key `n % KEYS`.
 const PROPOSALS: u64 = 200;
 const KEYS: u64 = 8;
 /// The number of applied entries that triggers a snapshot.
-const COMPACTION: u64 = 25;
+const COMPACTION_THRESHOLD: u64 = 25;
 /// The most snapshots that a run may send: one per lagging server, plus retransmissions.
-const MOST_SNAPSHOTS: usize = 5;
+const MAX_SNAPSHOTS: usize = 5;
 /// All times and durations are in microseconds.
 const MS: u64 = 1_000;
-const FIRST: u64 = 1_000 * MS;
-const EVERY: u64 = 60 * MS;
+const FIRST_PROPOSAL: u64 = 1_000 * MS;
+const PROPOSAL_INTERVAL: u64 = 60 * MS;
 const END: u64 = 16_000 * MS;
 /// The one-way delay between the client and a server. Between servers it is 4 to 6 ms.
-const WAY: u64 = MS;
+const CLIENT_DELAY: u64 = MS;
 /// The client retries at another server after this long.
-const PATIENCE: u64 = 200 * MS;
+const CLIENT_TIMEOUT: u64 = 200 * MS;
 /// After any step of the script, a proposal must succeed within this time. It allows for two elections with timeouts of
 /// 150 to 300 ms, and a client timeout.
-const AGAIN: u64 = 1_500 * MS;
+const MAX_RECOVERY_TIME: u64 = 1_500 * MS;
 // The times of the script's steps.
 const CUT: u64 = 3_000 * MS;
 const HEAL: u64 = 5_500 * MS;
 const CRASH: u64 = 7_000 * MS;
 const RESTART: u64 = 9_500 * MS;
-const HAND_OVER: u64 = 11_000 * MS;
-const STEPS: [u64; 5] = [CUT, HEAL, CRASH, RESTART, HAND_OVER];
+const TRANSFER: u64 = 11_000 * MS;
+const SCRIPT: [u64; 5] = [CUT, HEAL, CRASH, RESTART, TRANSFER];
 
 /// A server's response to a proposal.
 #[derive(Clone, Copy, Debug, PartialEq)]
-enum Heard {
-    Done,
-    Elsewhere(Option<usize>),
-    Unable,
+enum Reply {
+    Committed,
+    Redirect(Option<usize>),
+    Unavailable,
 }
 
 /// The classes of messages that the test counts.
 #[derive(Clone, Copy, PartialEq)]
-enum Kind {
+enum MessageKind {
     /// An append with at least one entry.
-    Replicates,
+    Append,
     Snapshot,
     /// Responses, heartbeats and votes.
     Other,
 }
 
 /// The messages to peers and the replies to the client that one call produced.
-struct Did<M> {
-    sent: Vec<(usize, M)>,
-    told: Vec<(u64, Heard)>,
+struct Outputs<M> {
+    messages: Vec<(usize, M)>,
+    replies: Vec<(u64, Reply)>,
 }
 
 /// A server of either implementation. Disk writes complete immediately.
 trait Server {
     type Message;
     /// Returns the time of the next timer or tick.
-    fn due(&self) -> u64;
-    fn run(&mut self, now: u64) -> Did<Self::Message>;
-    fn hear(&mut self, now: u64, from: usize, message: Self::Message) -> Did<Self::Message>;
-    fn ask(&mut self, now: u64, number: u64) -> Did<Self::Message>;
-    fn hand_over(&mut self, now: u64, to: usize) -> Did<Self::Message>;
+    fn next_wakeup(&self) -> u64;
+    fn tick(&mut self, now: u64) -> Outputs<Self::Message>;
+    fn step(&mut self, now: u64, from: usize, message: Self::Message) -> Outputs<Self::Message>;
+    fn propose(&mut self, now: u64, proposal: u64) -> Outputs<Self::Message>;
+    fn transfer_leadership(&mut self, now: u64, to: usize) -> Outputs<Self::Message>;
     /// Restarts from persisted state.
-    fn restart(&mut self, now: u64) -> Did<Self::Message>;
-    fn leads(&self) -> bool;
+    fn restart(&mut self, now: u64) -> Outputs<Self::Message>;
+    fn is_leader(&self) -> bool;
     /// Returns the applied (index, proposal) pairs in order. Those installed from a snapshot may be missing.
     fn applied(&self) -> &[(u64, u64)];
     fn read(&self, key: u64) -> Option<u64>;
-    fn kind(message: &Self::Message) -> Kind;
+    fn kind(message: &Self::Message) -> MessageKind;
 }
 
 enum Event<M> {
-    Comes {
+    Deliver {
         from: usize,
         to: usize,
         message: M,
     },
-    Asked {
+    Request {
         to: usize,
-        number: u64,
+        proposal: u64,
     },
-    Told {
+    Response {
         from: usize,
-        number: u64,
-        heard: Heard,
-        said: u64,
+        proposal: u64,
+        reply: Reply,
+        sent_at: u64,
     },
     Propose(u64),
     /// Ignored if a later attempt has superseded this one.
-    Impatient {
-        number: u64,
+    ClientTimeout {
+        proposal: u64,
         attempt: u32,
     },
     Step(u64),
 }
 
 /// The observable results of a run.
-struct Seen {
+struct Outcome {
     /// When each proposal was first sent.
-    asked: BTreeMap<u64, u64>,
-    done: BTreeMap<u64, u64>,
+    proposed_at: BTreeMap<u64, u64>,
+    acked_at: BTreeMap<u64, u64>,
     /// The (server, proposal) pairs that were first acknowledged from the minority side of the partition.
-    in_the_minority: Vec<(usize, u64)>,
+    minority_acks: Vec<(usize, u64)>,
     /// The proposals in the order that they were applied.
     order: Vec<u64>,
     /// The final value of each key.
     values: Vec<Option<u64>>,
     /// Whether the transferee was the leader 500 ms after the transfer.
-    handed_over: bool,
+    transferred: bool,
     /// The number of snapshots sent.
     snapshots: usize,
     /// Measured in the steady state before the first fault.
-    messages: f64,
+    appends_per_proposal: f64,
     /// Disagreements between the servers' state machines.
-    broken: Vec<String>,
+    violations: Vec<String>,
 }
 
-struct Net<S: Server> {
+struct Network<S: Server> {
     servers: Vec<S>,
     up: [bool; SERVERS],
     /// Whether each server is on the minority side of the partition.
-    cut: [bool; SERVERS],
+    partitioned: [bool; SERVERS],
     now: u64,
     queue: BTreeMap<(u64, u64), Event<S::Message>>,
-    count: u64,
-    luck: Stream,
+    next_seq: u64,
+    rng: RngStream,
     /// The latest delivery time on each link, which keeps links FIFO.
-    last: BTreeMap<(usize, usize), u64>,
-    guess: usize,
+    last_delivery: BTreeMap<(usize, usize), u64>,
+    leader_hint: usize,
     attempts: BTreeMap<u64, (u32, usize)>,
-    heir: Option<usize>,
-    replicating: u64,
-    seen: Seen,
+    transferee: Option<usize>,
+    append_count: u64,
+    outcome: Outcome,
 }
 
 /// Returns the proposals before the first fault, for which messages are counted.
-fn counted() -> impl Iterator<Item = u64> {
-    (1..=PROPOSALS).filter(|number| (FIRST + 500 * MS..CUT - 500 * MS).contains(&proposed(*number)))
+fn steady_proposals() -> impl Iterator<Item = u64> {
+    (1..=PROPOSALS).filter(|proposal| (FIRST_PROPOSAL + 500 * MS..CUT - 500 * MS).contains(&proposal_time(*proposal)))
 }
 
-fn proposed(number: u64) -> u64 {
-    FIRST + (number - 1) * EVERY
+fn proposal_time(proposal: u64) -> u64 {
+    FIRST_PROPOSAL + (proposal - 1) * PROPOSAL_INTERVAL
 }
 
-impl<S: Server> Net<S> {
-    fn new(seed: u64, servers: Vec<S>) -> Net<S> {
-        let seen = Seen {
-            asked: BTreeMap::new(),
-            done: BTreeMap::new(),
-            in_the_minority: Vec::new(),
+impl<S: Server> Network<S> {
+    fn new(seed: u64, servers: Vec<S>) -> Network<S> {
+        let outcome = Outcome {
+            proposed_at: BTreeMap::new(),
+            acked_at: BTreeMap::new(),
+            minority_acks: Vec::new(),
             order: Vec::new(),
             values: Vec::new(),
-            handed_over: false,
+            transferred: false,
             snapshots: 0,
-            messages: 0.0,
-            broken: Vec::new(),
+            appends_per_proposal: 0.0,
+            violations: Vec::new(),
         };
-        let mut net = Net {
+        let mut net = Network {
             servers,
             up: [true; SERVERS],
-            cut: [false; SERVERS],
+            partitioned: [false; SERVERS],
             now: 0,
             queue: BTreeMap::new(),
-            count: 0,
-            luck: Stream::new(seed, Purpose::Faults),
-            last: BTreeMap::new(),
-            guess: 0,
+            next_seq: 0,
+            rng: RngStream::new(seed, RngPurpose::Faults),
+            last_delivery: BTreeMap::new(),
+            leader_hint: 0,
             attempts: BTreeMap::new(),
-            heir: None,
-            replicating: 0,
-            seen,
+            transferee: None,
+            append_count: 0,
+            outcome,
         };
-        for number in 1..=PROPOSALS {
-            net.at(proposed(number), Event::Propose(number));
+        for proposal in 1..=PROPOSALS {
+            net.schedule(proposal_time(proposal), Event::Propose(proposal));
         }
-        for step in STEPS.into_iter().chain([HAND_OVER + 500 * MS]) {
-            net.at(step, Event::Step(step));
+        for step in SCRIPT.into_iter().chain([TRANSFER + 500 * MS]) {
+            net.schedule(step, Event::Step(step));
         }
         net
     }
 
-    fn at(&mut self, at: u64, event: Event<S::Message>) {
-        self.count += 1;
-        self.queue.insert((at, self.count), event);
+    fn schedule(&mut self, at: u64, event: Event<S::Message>) {
+        self.next_seq += 1;
+        self.queue.insert((at, self.next_seq), event);
     }
 
     /// Schedules the delivery of a server's messages and replies.
-    fn carry(&mut self, from: usize, did: Did<S::Message>) {
-        let window = counted().next().map(proposed).zip(counted().last().map(|last| proposed(last) + EVERY));
-        for (to, message) in did.sent {
-            self.seen.snapshots += usize::from(S::kind(&message) == Kind::Snapshot);
-            if S::kind(&message) == Kind::Replicates && window.is_some_and(|(a, b)| (a..b).contains(&self.now)) {
-                self.replicating += 1;
+    fn route(&mut self, from: usize, outputs: Outputs<S::Message>) {
+        let window = steady_proposals()
+            .next()
+            .map(proposal_time)
+            .zip(steady_proposals().last().map(|last| proposal_time(last) + PROPOSAL_INTERVAL));
+        for (to, message) in outputs.messages {
+            self.outcome.snapshots += usize::from(S::kind(&message) == MessageKind::Snapshot);
+            if S::kind(&message) == MessageKind::Append && window.is_some_and(|(a, b)| (a..b).contains(&self.now)) {
+                self.append_count += 1;
             }
             // Links are FIFO, like TCP connections.
-            let last = self.last.entry((from, to)).or_default();
-            *last = (*last).max(self.now + 4 * MS + self.luck.below(2 * MS));
+            let last = self.last_delivery.entry((from, to)).or_default();
+            *last = (*last).max(self.now + 4 * MS + self.rng.below(2 * MS));
             let at = *last;
-            self.at(at, Event::Comes { from, to, message });
+            self.schedule(at, Event::Deliver { from, to, message });
         }
-        for (number, heard) in did.told {
-            self.at(self.now + WAY, Event::Told { from, number, heard, said: self.now });
+        for (proposal, reply) in outputs.replies {
+            self.schedule(self.now + CLIENT_DELAY, Event::Response { from, proposal, reply, sent_at: self.now });
         }
     }
 
-    fn ask(&mut self, number: u64, to: usize, after: u64) {
-        let attempt = self.attempts.get(&number).map_or(0, |(attempt, _)| *attempt) + 1;
-        self.attempts.insert(number, (attempt, to));
-        self.at(self.now + after + WAY, Event::Asked { to, number });
-        self.at(self.now + after + PATIENCE, Event::Impatient { number, attempt });
+    fn send_request(&mut self, proposal: u64, to: usize, after: u64) {
+        let attempt = self.attempts.get(&proposal).map_or(0, |(attempt, _)| *attempt) + 1;
+        self.attempts.insert(proposal, (attempt, to));
+        self.schedule(self.now + after + CLIENT_DELAY, Event::Request { to, proposal });
+        self.schedule(self.now + after + CLIENT_TIMEOUT, Event::ClientTimeout { proposal, attempt });
     }
 
     fn leader(&self) -> Option<usize> {
-        (0..SERVERS).find(|id| self.up[*id] && !self.cut[*id] && self.servers[*id].leads())
+        (0..SERVERS).find(|id| self.up[*id] && !self.partitioned[*id] && self.servers[*id].is_leader())
     }
 
-    fn step(&mut self, step: u64) {
+    fn apply_script_step(&mut self, step: u64) {
         let leader = self.leader().unwrap_or_else(|| panic!("no leader at {step}"));
         let follower = (0..SERVERS).find(|id| *id != leader).expect("five");
         match step {
-            CUT => (self.cut[leader], self.cut[follower]) = (true, true),
-            HEAL => self.cut = [false; SERVERS],
+            CUT => (self.partitioned[leader], self.partitioned[follower]) = (true, true),
+            HEAL => self.partitioned = [false; SERVERS],
             CRASH => self.up[follower] = false,
             RESTART => {
-                let dead = self.up.iter().position(|up| !up).expect("a crashed server");
-                self.up[dead] = true;
-                let did = self.servers[dead].restart(self.now);
-                self.carry(dead, did);
+                let crashed = self.up.iter().position(|up| !up).expect("a crashed server");
+                self.up[crashed] = true;
+                let outputs = self.servers[crashed].restart(self.now);
+                self.route(crashed, outputs);
             }
-            HAND_OVER => {
-                let heir = (0..SERVERS).rev().find(|id| *id != leader).expect("five");
-                self.heir = Some(heir);
-                let did = self.servers[leader].hand_over(self.now, heir);
-                self.carry(leader, did);
+            TRANSFER => {
+                let transferee = (0..SERVERS).rev().find(|id| *id != leader).expect("five");
+                self.transferee = Some(transferee);
+                let outputs = self.servers[leader].transfer_leadership(self.now, transferee);
+                self.route(leader, outputs);
             }
-            _ => self.seen.handed_over = self.heir == Some(leader),
+            _ => self.outcome.transferred = self.transferee == Some(leader),
         }
     }
 
-    fn told(&mut self, from: usize, number: u64, heard: Heard, said: u64) {
-        let waits = !self.seen.done.contains_key(&number);
-        match heard {
-            Heard::Done => {
-                self.guess = from;
-                if waits {
-                    self.seen.done.insert(number, self.now);
-                    if self.cut[from] && said > CUT {
-                        self.seen.in_the_minority.push((from, number));
+    fn on_reply(&mut self, from: usize, proposal: u64, reply: Reply, sent_at: u64) {
+        let is_pending = !self.outcome.acked_at.contains_key(&proposal);
+        match reply {
+            Reply::Committed => {
+                self.leader_hint = from;
+                if is_pending {
+                    self.outcome.acked_at.insert(proposal, self.now);
+                    if self.partitioned[from] && sent_at > CUT {
+                        self.outcome.minority_acks.push((from, proposal));
                     }
                 }
             }
-            Heard::Elsewhere(hint) if waits && self.attempts[&number].1 == from => {
+            Reply::Redirect(hint) if is_pending && self.attempts[&proposal].1 == from => {
                 let hint = hint.filter(|hint| *hint != from);
-                self.guess = hint.unwrap_or((from + 1) % SERVERS);
-                self.ask(number, self.guess, if hint.is_some() { 0 } else { 20 * MS });
+                self.leader_hint = hint.unwrap_or((from + 1) % SERVERS);
+                self.send_request(proposal, self.leader_hint, if hint.is_some() { 0 } else { 20 * MS });
             }
-            Heard::Elsewhere(_) | Heard::Unable => {}
+            Reply::Redirect(_) | Reply::Unavailable => {}
         }
     }
 
-    fn run(mut self) -> Seen {
+    fn run(mut self) -> Outcome {
         loop {
             let next = self.queue.keys().next().map_or(END, |(at, _)| *at);
-            let ready = (0..SERVERS).filter(|id| self.up[*id]).min_by_key(|id| self.servers[*id].due());
-            if let Some(id) = ready.filter(|id| self.servers[*id].due() <= next.min(END)) {
-                self.now = self.now.max(self.servers[id].due());
-                let did = self.servers[id].run(self.now);
-                self.carry(id, did);
+            let ready = (0..SERVERS).filter(|id| self.up[*id]).min_by_key(|id| self.servers[*id].next_wakeup());
+            if let Some(id) = ready.filter(|id| self.servers[*id].next_wakeup() <= next.min(END)) {
+                self.now = self.now.max(self.servers[id].next_wakeup());
+                let outputs = self.servers[id].tick(self.now);
+                self.route(id, outputs);
                 continue;
             }
             let Some(((at, _), event)) = self.queue.pop_first().filter(|((at, _), _)| *at <= END) else { break };
             self.now = at;
             match event {
-                Event::Comes { from, to, message } if self.up[to] && self.cut[from] == self.cut[to] => {
-                    let did = self.servers[to].hear(self.now, from, message);
-                    self.carry(to, did);
+                Event::Deliver { from, to, message }
+                    if self.up[to] && self.partitioned[from] == self.partitioned[to] =>
+                {
+                    let outputs = self.servers[to].step(self.now, from, message);
+                    self.route(to, outputs);
                 }
-                Event::Asked { to, number } if self.up[to] => {
-                    let did = self.servers[to].ask(self.now, number);
-                    self.carry(to, did);
+                Event::Request { to, proposal } if self.up[to] => {
+                    let outputs = self.servers[to].propose(self.now, proposal);
+                    self.route(to, outputs);
                 }
-                Event::Comes { .. } | Event::Asked { .. } => {}
-                Event::Told { from, number, heard, said } => self.told(from, number, heard, said),
-                Event::Propose(number) => {
-                    self.seen.asked.insert(number, self.now);
-                    self.ask(number, self.guess, 0);
+                Event::Deliver { .. } | Event::Request { .. } => {}
+                Event::Response { from, proposal, reply, sent_at } => self.on_reply(from, proposal, reply, sent_at),
+                Event::Propose(proposal) => {
+                    self.outcome.proposed_at.insert(proposal, self.now);
+                    self.send_request(proposal, self.leader_hint, 0);
                 }
-                Event::Impatient { number, attempt } => {
-                    let (last, to) = self.attempts[&number];
-                    if last == attempt && !self.seen.done.contains_key(&number) {
-                        self.guess = (to + 1) % SERVERS;
-                        self.ask(number, self.guess, 0);
+                Event::ClientTimeout { proposal, attempt } => {
+                    let (last, to) = self.attempts[&proposal];
+                    if last == attempt && !self.outcome.acked_at.contains_key(&proposal) {
+                        self.leader_hint = (to + 1) % SERVERS;
+                        self.send_request(proposal, self.leader_hint, 0);
                     }
                 }
-                Event::Step(step) => self.step(step),
+                Event::Step(step) => self.apply_script_step(step),
             }
         }
-        self.seen.messages = self.replicating as f64 / counted().count() as f64;
-        self.look();
-        self.seen
+        self.outcome.appends_per_proposal = self.append_count as f64 / steady_proposals().count() as f64;
+        self.check_state_machines();
+        self.outcome
     }
 
     /// Checks that all servers applied the same proposal at each index and ended with the same values.
-    fn look(&mut self) {
-        let mut at: BTreeMap<u64, u64> = BTreeMap::new();
+    fn check_state_machines(&mut self) {
+        let mut by_index: BTreeMap<u64, u64> = BTreeMap::new();
         for server in &self.servers {
-            for (index, number) in server.applied() {
-                let other = at.entry(*index).or_insert(*number);
-                if other != number {
-                    self.seen.broken.push(format!("servers applied both {number} and {other} at index {index}"));
+            for (index, proposal) in server.applied() {
+                let other = by_index.entry(*index).or_insert(*proposal);
+                if other != proposal {
+                    self.outcome
+                        .violations
+                        .push(format!("servers applied both {proposal} and {other} at index {index}"));
                 }
             }
         }
         // A retried proposal may be in the log twice, but takes effect once.
-        let mut once = BTreeSet::new();
-        self.seen.order = at.into_values().filter(|number| once.insert(*number)).collect();
-        self.seen.values = (0..KEYS).map(|key| self.servers[0].read(key)).collect();
+        let mut unique = BTreeSet::new();
+        self.outcome.order = by_index.into_values().filter(|proposal| unique.insert(*proposal)).collect();
+        self.outcome.values = (0..KEYS).map(|key| self.servers[0].read(key)).collect();
         for key in 0..KEYS {
-            let last = self.seen.order.iter().rev().find(|number| **number % KEYS == key);
+            let last = self.outcome.order.iter().rev().find(|proposal| **proposal % KEYS == key);
             for (id, server) in self.servers.iter().enumerate() {
                 if server.read(key).as_ref() != last {
-                    self.seen.broken.push(format!("server {id} does not have the last write to key {key}"));
+                    self.outcome.violations.push(format!("server {id} does not have the last write to key {key}"));
                 }
             }
         }
@@ -345,67 +352,76 @@ impl<S: Server> Net<S> {
 }
 
 /// Returns the safety and liveness violations of a run.
-fn complaints(seen: &Seen) -> Vec<String> {
-    let mut told = seen.broken.clone();
-    if let Some((from, number)) = seen.in_the_minority.first() {
-        told.push(format!("server {from} acknowledged {number} while it was cut off from a majority"));
+fn violations(outcome: &Outcome) -> Vec<String> {
+    let mut violations = outcome.violations.clone();
+    if let Some((from, proposal)) = outcome.minority_acks.first() {
+        violations.push(format!("server {from} acknowledged {proposal} while it was cut off from a majority"));
     }
-    let place: BTreeMap<u64, usize> = seen.order.iter().enumerate().map(|(place, number)| (*number, place)).collect();
-    for (number, done) in &seen.done {
-        let Some(mine) = place.get(number) else {
-            told.push(format!("{number} was acknowledged and is lost"));
+    let positions: BTreeMap<u64, usize> =
+        outcome.order.iter().enumerate().map(|(positions, proposal)| (*proposal, positions)).collect();
+    for (proposal, acked_at) in &outcome.acked_at {
+        let Some(position) = positions.get(proposal) else {
+            violations.push(format!("{proposal} was acknowledged and is lost"));
             continue;
         };
-        let later = seen.asked.iter().filter(|(_, asked)| *asked > done);
-        for (other, _) in later.filter(|(other, _)| place.get(other).is_some_and(|theirs| theirs < mine)) {
-            told.push(format!("{other} was proposed after {number} was acknowledged, but applied before it"));
+        let later = outcome.proposed_at.iter().filter(|(_, proposed_at)| *proposed_at > acked_at);
+        for (other, _) in later.filter(|(other, _)| positions.get(other).is_some_and(|theirs| theirs < position)) {
+            violations.push(format!("{other} was proposed after {proposal} was acknowledged, but applied before it"));
         }
     }
-    for step in STEPS {
-        let first = seen.done.iter().filter(|(number, _)| seen.asked[number] >= step).map(|(_, done)| *done).min();
-        if first.is_none_or(|first| first > step + AGAIN) {
-            told.push(format!("after the step at {} ms, no proposal succeeded until {first:?}", step / MS));
+    for step in SCRIPT {
+        let first = outcome
+            .acked_at
+            .iter()
+            .filter(|(proposal, _)| outcome.proposed_at[proposal] >= step)
+            .map(|(_, acked_at)| *acked_at)
+            .min();
+        if first.is_none_or(|first| first > step + MAX_RECOVERY_TIME) {
+            violations.push(format!("after the step at {} ms, no proposal succeeded until {first:?}", step / MS));
         }
     }
-    told
+    violations
 }
 
 /// Returns whether a proposal was made away from any leader change. Follower faults do not affect clients.
-fn calm(number: &u64) -> bool {
-    let at = proposed(*number);
-    !(CUT - 100 * MS..HEAL + AGAIN).contains(&at) && !(HAND_OVER - 100 * MS..HAND_OVER + AGAIN).contains(&at)
+fn is_during_stable_leadership(proposal: &u64) -> bool {
+    let at = proposal_time(*proposal);
+    !(CUT - 100 * MS..HEAL + MAX_RECOVERY_TIME).contains(&at)
+        && !(TRANSFER - 100 * MS..TRANSFER + MAX_RECOVERY_TIME).contains(&at)
 }
 
 #[test]
-fn clients_of_ours_and_of_theirs_see_the_same() {
+fn clients_observe_the_same_results_as_with_raft_rs() {
     for seed in 1..=20 {
-        let ours = ours::run(seed, Mistake::None);
-        let theirs = theirs::run(seed);
-        for (name, seen) in [("faultline", &ours), ("raft-rs", &theirs)] {
-            assert_eq!(complaints(seen), Vec::<String>::new(), "seed {seed}, {name}");
-            assert_eq!(seen.done.len() as u64, PROPOSALS, "seed {seed}, {name}: every proposal is eventually acknowledged");
-            assert!(seen.handed_over, "seed {seed}, {name}: the transferee becomes leader");
-            assert!(seen.snapshots > 0, "seed {seed}, {name}: the lagging follower needs a snapshot");
-            assert!(
-                seen.snapshots <= MOST_SNAPSHOTS,
-                "seed {seed}, {name}: {} snapshots were sent",
-                seen.snapshots
-            );
+        let ours = faultline_raft::run(seed, InjectedBug::None);
+        let theirs = raft_rs::run(seed);
+        for (name, outcome) in [("faultline", &ours), ("raft-rs", &theirs)] {
+            assert_eq!(violations(outcome), Vec::<String>::new(), "seed {seed}, {name}");
             assert_eq!(
-                seen.messages,
-                (SERVERS - 1) as f64,
-                "seed {seed}, {name}: appends per proposal"
+                outcome.acked_at.len() as u64,
+                PROPOSALS,
+                "seed {seed}, {name}: every proposal is eventually acknowledged"
             );
+            assert!(outcome.transferred, "seed {seed}, {name}: the transferee becomes leader");
+            assert!(outcome.snapshots > 0, "seed {seed}, {name}: the lagging follower needs a snapshot");
+            assert!(
+                outcome.snapshots <= MAX_SNAPSHOTS,
+                "seed {seed}, {name}: {} snapshots were sent",
+                outcome.snapshots
+            );
+            assert_eq!(outcome.appends_per_proposal, (SERVERS - 1) as f64, "seed {seed}, {name}: appends per proposal");
         }
-        let quiet = |seen: &Seen| seen.order.iter().copied().filter(calm).collect::<Vec<_>>();
-        assert!(quiet(&ours).len() > 100);
-        assert_eq!(quiet(&ours), quiet(&theirs), "seed {seed}: the order of sequential proposals");
+        let stable_order =
+            |outcome: &Outcome| outcome.order.iter().copied().filter(is_during_stable_leadership).collect::<Vec<_>>();
+        assert!(stable_order(&ours).len() > 100);
+        assert_eq!(stable_order(&ours), stable_order(&theirs), "seed {seed}: the order of sequential proposals");
         assert_eq!(ours.values, theirs.values, "seed {seed}: the final values");
     }
 }
 
 #[test]
-fn a_mistake_of_ours_is_a_difference() {
-    let told: Vec<String> = (1..=3).flat_map(|seed| complaints(&ours::run(seed, Mistake::Half))).collect();
-    assert!(told.iter().any(|line| line.contains("while it was cut off from a majority")), "{told:?}");
+fn injected_quorum_bug_is_detected() {
+    let violations: Vec<String> =
+        (1..=3).flat_map(|seed| violations(&faultline_raft::run(seed, InjectedBug::Half))).collect();
+    assert!(violations.iter().any(|line| line.contains("while it was cut off from a majority")), "{violations:?}");
 }

@@ -5,13 +5,13 @@ use std::rc::Rc;
 
 use crate::sim::nearest_hint;
 
-use super::model::{Action, Model, Store};
+use super::model::{Action, Model, StateStore};
 use super::state::{EMPTY_SET, SET_BITS};
 use super::value::{Value, Values};
 
 /// The type of an event, as in Jepsen.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Kind {
+pub enum EventType {
     /// The operation was invoked.
     Invoke,
     /// The operation completed.
@@ -22,33 +22,33 @@ pub enum Kind {
     Info,
 }
 
-impl Kind {
+impl EventType {
     /// The names of the types in a history file.
-    pub const WORDS: &'static [(&'static str, Kind)] =
-        &[("invoke", Kind::Invoke), ("ok", Kind::Ok), ("fail", Kind::Fail), ("info", Kind::Info)];
+    pub const NAMES: &'static [(&'static str, EventType)] =
+        &[("invoke", EventType::Invoke), ("ok", EventType::Ok), ("fail", EventType::Fail), ("info", EventType::Info)];
 
-    fn word(self) -> &'static str {
-        Kind::WORDS.iter().find(|(_, kind)| *kind == self).map_or("end", |(word, _)| word)
+    fn name(self) -> &'static str {
+        EventType::NAMES.iter().find(|(_, kind)| *kind == self).map_or("end", |(text, _)| text)
     }
 
     /// Parses the name of a type.
     ///
     /// # Errors
     /// Returns a message that lists the valid names and suggests the nearest.
-    pub fn parse(word: &str) -> Result<Kind, String> {
-        Kind::WORDS.iter().find(|(name, _)| *name == word).map(|(_, kind)| *kind).ok_or_else(|| {
-            let hint = nearest_hint(word, Kind::WORDS.iter().map(|(name, _)| *name));
-            tr!("expected a type of invoke, ok, fail or info, found \"{word}\"{hint}")
+    pub fn parse(text: &str) -> Result<EventType, String> {
+        EventType::NAMES.iter().find(|(name, _)| *name == text).map(|(_, kind)| *kind).ok_or_else(|| {
+            let hint = nearest_hint(text, EventType::NAMES.iter().map(|(name, _)| *name));
+            tr!("expected a type of invoke, ok, fail or info, found \"{text}\"{hint}")
         })
     }
 }
 
 /// One line of a history.
 #[derive(Clone, Copy, Debug)]
-pub struct Event<'a> {
+pub struct HistoryEvent<'a> {
     /// The process, which runs one operation at a time.
     pub process: &'a str,
-    pub kind: Kind,
+    pub kind: EventType,
     /// The operation's name. A completion may omit it.
     pub op: Option<&'a str>,
     /// The key, or `None` if there is only one object.
@@ -87,7 +87,7 @@ pub(super) struct Partition {
 }
 
 #[derive(Clone, Debug)]
-struct Call {
+struct PendingCall {
     op: &'static str,
     key: Option<Value>,
     value: Option<Value>,
@@ -96,23 +96,23 @@ struct Call {
 }
 
 #[derive(Clone, Copy, Debug)]
-struct Completed {
+struct CompletedCall {
     op: &'static str,
     line: u32,
-    end: Kind,
-    ended: u32,
+    end_type: EventType,
+    end_line: u32,
 }
 
 /// A history that is recorded event by event.
 #[derive(Clone, Debug)]
 pub struct History {
     pub(super) model: Model,
-    pub(super) store: Store,
+    pub(super) store: StateStore,
     pub(super) processes: Vec<Rc<str>>,
-    numbers: BTreeMap<Rc<str>, u32>,
-    open: Vec<Option<Call>>,
+    process_ids: BTreeMap<Rc<str>, u32>,
+    pending: Vec<Option<PendingCall>>,
     /// Each process's last completed call.
-    over: Vec<Option<Completed>>,
+    last_completed: Vec<Option<CompletedCall>>,
     /// The operations, each with its key.
     operations: Vec<(Option<Value>, Operation)>,
     /// The line of each event.
@@ -124,11 +124,11 @@ impl History {
     pub fn new(model: Model) -> History {
         History {
             model,
-            store: Store::default(),
+            store: StateStore::default(),
             processes: Vec::new(),
-            numbers: BTreeMap::new(),
-            open: Vec::new(),
-            over: Vec::new(),
+            process_ids: BTreeMap::new(),
+            pending: Vec::new(),
+            last_completed: Vec::new(),
             operations: Vec::new(),
             lines: vec![0],
         }
@@ -141,7 +141,7 @@ impl History {
 
     /// Returns the number of operations that took effect or may have.
     pub fn len(&self) -> usize {
-        self.operations.len() + self.open.iter().flatten().count()
+        self.operations.len() + self.pending.iter().flatten().count()
     }
 
     /// Returns whether the history has no operations.
@@ -153,78 +153,85 @@ impl History {
     ///
     /// # Errors
     /// Returns a message if the event does not fit the earlier events or the model. The caller adds the line number.
-    pub fn push(&mut self, event: &Event) -> Result<(), String> {
-        let process = match self.numbers.get(event.process) {
-            Some(number) => *number,
+    pub fn push(&mut self, event: &HistoryEvent) -> Result<(), String> {
+        let process = match self.process_ids.get(event.process) {
+            Some(id) => *id,
             None => {
                 let name: Rc<str> = event.process.into();
                 self.processes.push(name.clone());
-                self.open.push(None);
-                self.over.push(None);
-                self.numbers.insert(name, self.open.len() as u32 - 1);
-                self.open.len() as u32 - 1
+                self.pending.push(None);
+                self.last_completed.push(None);
+                self.process_ids.insert(name, self.pending.len() as u32 - 1);
+                self.pending.len() as u32 - 1
             }
         };
         let now = self.lines.len() as u32;
         self.lines.push(event.line);
         let name = event.process;
-        let open = &mut self.open[process as usize];
-        if event.kind == Kind::Invoke {
-            if let Some(Call { op, line, .. }) = open {
+        let pending = &mut self.pending[process as usize];
+        if event.kind == EventType::Invoke {
+            if let Some(PendingCall { op, line, .. }) = pending {
                 return Err(tr!(
                     "process {name} invokes again before its {op} of line {line} has completed; expected its ok, fail or info"
                 ));
             }
-            let word = event.op.ok_or("an invoke without \"op\" (or \"f\"); expected the name of the operation")?;
-            let op = self.model.operations().iter().find(|known| **known == word).ok_or_else(|| {
-                let known = self.model.operations();
-                let hint = nearest_hint(word, known.iter().copied());
+            let text = event.op.ok_or("an invoke without \"op\" (or \"f\"); expected the name of the operation")?;
+            let op = self.model.operations().iter().find(|known_op| **known_op == text).ok_or_else(|| {
+                let known_op = self.model.operations();
+                let hint = nearest_hint(text, known_op.iter().copied());
                 let model = self.model.name();
-                tr!("the model {model} has no operation \"{word}\"{hint}; it has {}", known.join(", "))
+                tr!("the model {model} has no operation \"{text}\"{hint}; it has {}", known_op.join(", "))
             })?;
             if self.model == Model::Kv && event.key.is_none() {
                 return Err(tr!("a {op} without \"key\"; the model kv expects one"));
             }
-            *open = Some(Call { op, key: event.key, value: event.value, invoked: now, line: event.line });
+            *pending = Some(PendingCall { op, key: event.key, value: event.value, invoked: now, line: event.line });
             return Ok(());
         }
-        let over = &mut self.over[process as usize];
-        let Some(call) = open.take() else {
-            return Err(match over {
-                Some(Completed { op, line, end, ended }) => tr!(
-                    "process {name} has no operation in progress: its {op} of line {line} completed with the {} of line {ended}; \
+        let last_completed = &mut self.last_completed[process as usize];
+        let Some(call) = pending.take() else {
+            return Err(match last_completed {
+                Some(CompletedCall { op, line, end_type: end, end_line }) => tr!(
+                    "process {name} has no operation in progress: its {op} of line {line} completed with the {} of line {end_line}; \
                      expected one completion for each invoke",
-                    end.word()
+                    end.name()
                 ),
                 None => {
                     tr!("process {name} completes an operation that it never invoked; expected an earlier invoke")
                 }
             });
         };
-        *over = Some(Completed { op: call.op, line: call.line, end: event.kind, ended: event.line });
+        *last_completed =
+            Some(CompletedCall { op: call.op, line: call.line, end_type: event.kind, end_line: event.line });
         if event.op.is_some_and(|op| op != call.op) || event.key.is_some_and(|key| Some(key) != call.key) {
             let (op, line) = (call.op, call.line);
             return Err(tr!("process {name} completes an operation other than its {op} of line {line}"));
         }
         let returned = match event.kind {
-            Kind::Fail => return Ok(()),
-            Kind::Info => NEVER,
+            EventType::Fail => return Ok(()),
+            EventType::Info => NEVER,
             _ => now,
         };
         self.complete(process, &call, event, returned)
     }
 
-    fn complete(&mut self, process: u32, call: &Call, event: &Event, returned: u32) -> Result<(), String> {
-        let known = returned != NEVER;
+    fn complete(
+        &mut self,
+        process: u32,
+        call: &PendingCall,
+        event: &HistoryEvent,
+        returned: u32,
+    ) -> Result<(), String> {
+        let has_result = returned != NEVER;
         let missing = || {
             let (op, line) = (call.op, call.line);
             tr!("the {op} of line {line} has no \"value\"; expected one in its invoke or in its completion")
         };
         // If the invocation has no value, the completion supplies it.
-        let given = call.value.filter(|value| *value != Value::NULL).or(event.value).or(call.value);
+        let argument = call.value.filter(|value| *value != Value::NULL).or(event.value).or(call.value);
         let action = match call.op {
             // A read with an unknown result constrains nothing.
-            "read" | "get" | "contains" if !known => return Ok(()),
+            "read" | "get" | "contains" if !has_result => return Ok(()),
             "read" | "get" => {
                 let value = event.value.ok_or_else(|| {
                     tr!("an ok {} without \"value\"; expected the value read, or null if there was none", call.op)
@@ -235,41 +242,41 @@ impl History {
                         return Err(tr!("a read of {}; expected a list", self.store.values.text(value)));
                     }
                     Model::ListAppend if !list => Action::Read(Value::EMPTY_LIST.0),
-                    Model::Counter => Action::Counted(self.count_of(value, 0)?),
+                    Model::Counter => Action::ReadCount(self.parse_count(value, 0)?),
                     Model::Set => {
                         let items = self.store.values.items(value);
-                        Action::Read(self.store.sets.of(&items))
+                        Action::Read(self.store.sets.intern_all(&items))
                     }
                     _ => Action::Read(value.0),
                 }
             }
-            "write" | "put" => Action::Write(given.ok_or_else(missing)?),
-            "append" => Action::Append(given.ok_or_else(missing)?),
-            "enqueue" => Action::Enqueue(given.filter(|value| *value != Value::NULL).ok_or_else(|| {
+            "write" | "put" => Action::Write(argument.ok_or_else(missing)?),
+            "append" => Action::Append(argument.ok_or_else(missing)?),
+            "enqueue" => Action::Enqueue(argument.filter(|value| *value != Value::NULL).ok_or_else(|| {
                 tr!("the enqueue of line {} has no \"value\"; expected one that is not null", call.line)
             })?),
             "increment" | "decrement" | "add" if self.model == Model::Counter => {
-                let by = self.count_of(given.unwrap_or(Value::NULL), 1)?;
-                Action::Increment(if call.op == "decrement" { by.saturating_neg() } else { by })
+                let amount = self.parse_count(argument.unwrap_or(Value::NULL), 1)?;
+                Action::Increment(if call.op == "decrement" { amount.saturating_neg() } else { amount })
             }
-            "add" => Action::Add(given.ok_or_else(missing)?),
-            "remove" => Action::Remove(given.ok_or_else(missing)?),
+            "add" => Action::Add(argument.ok_or_else(missing)?),
+            "remove" => Action::Remove(argument.ok_or_else(missing)?),
             "contains" => Action::Contains(
-                given.ok_or_else(missing)?,
+                argument.ok_or_else(missing)?,
                 event.result.ok_or("an ok contains without \"result\"; expected true or false")?,
             ),
-            "dequeue" if !known => Action::DequeueSome,
+            "dequeue" if !has_result => Action::DequeueUnknown,
             "dequeue" => Action::Dequeue(event.value.ok_or(
                 "an ok dequeue without \"value\"; expected the dequeued value, or null if the queue was empty",
             )?),
             _ => {
-                let value = given.ok_or_else(missing)?;
+                let value = argument.ok_or_else(missing)?;
                 let Some((from, to)) = self.store.values.pair(value) else {
-                    let told = self.store.values.text(value);
-                    return Err(tr!("a cas of {told}; expected [from, to]"));
+                    let text = self.store.values.text(value);
+                    return Err(tr!("a cas of {text}; expected [from, to]"));
                 };
                 match event.result {
-                    Some(false) if known => Action::CasFailed(from),
+                    Some(false) if has_result => Action::CasFailed(from),
                     _ => Action::Cas(from, to),
                 }
             }
@@ -280,94 +287,95 @@ impl History {
     }
 
     /// Treats the remaining pending calls as having unknown outcomes, then partitions the history.
-    pub(super) fn parts(&mut self, initial: Option<Value>) -> Result<Vec<Partition>, String> {
-        for process in 0..self.open.len() {
-            if let Some(call) = self.open[process].take() {
-                let kind = Kind::Info;
+    pub(super) fn into_partitions(&mut self, initial: Option<Value>) -> Result<Vec<Partition>, String> {
+        for process in 0..self.pending.len() {
+            if let Some(call) = self.pending[process].take() {
+                let kind = EventType::Info;
                 let event =
-                    Event { process: "", kind, op: None, key: None, value: None, result: None, line: call.line };
+                    HistoryEvent { process: "", kind, op: None, key: None, value: None, result: None, line: call.line };
                 self.complete(process as u32, &call, &event, NEVER)
-                    .map_err(|told| tr!("line {}: {told}", call.line))?;
+                    .map_err(|message| tr!("line {}: {message}", call.line))?;
             }
         }
         if self.store.values.count() > 1 << SET_BITS && self.model == Model::Set {
             return Err(tr!("more than {} different values", 1 << SET_BITS));
         }
-        let alone = self.model == Model::Set
+        let split_by_element = self.model == Model::Set
             && !self.operations.iter().any(|(_, operation)| matches!(operation.action, Action::Read(_)));
-        let first = self.initial(initial)?;
-        let mut parts: BTreeMap<Option<Value>, Vec<Operation>> = BTreeMap::new();
-        let mut all = std::mem::take(&mut self.operations);
-        all.sort_unstable_by_key(|(_, operation)| operation.invoked);
-        if alone {
+        let initial_state = self.initial_state(initial)?;
+        let mut partitions: BTreeMap<Option<Value>, Vec<Operation>> = BTreeMap::new();
+        let mut operations_by_call = std::mem::take(&mut self.operations);
+        operations_by_call.sort_unstable_by_key(|(_, operation)| operation.invoked);
+        if split_by_element {
             // No operation reads the whole set, so each element is its own partition.
-            for (key, operation) in &mut all {
+            for (key, operation) in &mut operations_by_call {
                 if let Action::Add(value) | Action::Remove(value) | Action::Contains(value, _) = operation.action {
                     *key = Some(self.store.values.list(key.iter().copied().chain([value])));
                 }
             }
         }
-        for (key, operation) in &all {
-            parts.entry(*key).or_default().push(*operation);
+        for (key, operation) in &operations_by_call {
+            partitions.entry(*key).or_default().push(*operation);
         }
-        self.operations = all;
-        let mut found = Vec::new();
-        for (key, operations) in parts {
-            let mut part = Partition { key, model: self.model, initial: first, operations };
+        self.operations = operations_by_call;
+        let mut result = Vec::new();
+        for (key, operations) in partitions {
+            let mut partition = Partition { key, model: self.model, initial: initial_state, operations };
             if self.model == Model::Kv {
-                self.in_bytes(&mut part);
+                self.convert_strings_to_bytes(&mut partition);
             }
-            found.push(part);
+            result.push(partition);
         }
-        Ok(found)
+        Ok(result)
     }
 
-    /// Parses a count or an increment. `null` yields `nothing`.
-    fn count_of(&self, value: Value, nothing: i64) -> Result<i64, String> {
-        let told = self.store.values.text(value);
-        let count = if value == Value::NULL { Some(nothing) } else { told.parse().ok() };
-        count.ok_or_else(|| tr!("invalid counter value {told}; expected a whole number between -2⁶³ and 2⁶³"))
+    /// Parses a count or an increment. `null` yields `default`.
+    fn parse_count(&self, value: Value, default: i64) -> Result<i64, String> {
+        let text = self.store.values.text(value);
+        let count = if value == Value::NULL { Some(default) } else { text.parse().ok() };
+        count.ok_or_else(|| tr!("invalid counter value {text}; expected a whole number between -2⁶³ and 2⁶³"))
     }
 
-    fn initial(&mut self, initial: Option<Value>) -> Result<u32, String> {
+    fn initial_state(&mut self, initial: Option<Value>) -> Result<u32, String> {
         if self.model == Model::Counter {
-            let count = self.count_of(initial.unwrap_or(Value::NULL), 0)?;
-            return Ok(self.store.counts.of(count));
+            let count = self.parse_count(initial.unwrap_or(Value::NULL), 0)?;
+            return Ok(self.store.counts.intern(count));
         }
-        if self.model.holds_a_value() {
+        if self.model.is_register_like() {
             return Ok(initial.unwrap_or(Value::NULL).0);
         }
         let list = match initial {
             Some(value) if !self.store.values.is_list(value) && value != Value::NULL => {
-                let told = self.store.values.text(value);
-                return Err(tr!("the initial value of {} is a list, such as [1, 2], not {told}", self.model.name()));
+                let text = self.store.values.text(value);
+                return Err(tr!("the initial value of {} is a list, such as [1, 2], not {text}", self.model.name()));
             }
             Some(value) if value != Value::NULL => value,
             _ => Value::EMPTY_LIST,
         };
         let items = self.store.values.items(list);
         Ok(match self.model {
-            Model::Queue => self.store.queues.of(&mut self.store.values, &items),
+            Model::Queue => self.store.queues.intern_all(&mut self.store.values, &items),
             Model::Set if items.is_empty() => EMPTY_SET,
-            Model::Set => self.store.sets.of(&items),
+            Model::Set => self.store.sets.intern_all(&items),
             _ => list.0,
         })
     }
 
     /// Converts strings to byte lists if the partition appends strings. `null` becomes a string or a list, depending on
     /// what the reads return. If they return both, the first read decides.
-    fn in_bytes(&mut self, part: &mut Partition) {
+    fn convert_strings_to_bytes(&mut self, partition: &mut Partition) {
         let values = &mut self.store.values;
-        let (mut appends, mut texts, mut lists) = (false, values.is_text(Value(part.initial)), false);
-        for one in &part.operations {
-            let (seen, written) = match one.action {
+        let (mut has_text_appends, mut has_texts, mut has_lists) =
+            (false, values.is_text(Value(partition.initial)), false);
+        for op in &partition.operations {
+            let (observed, written) = match op.action {
                 Action::Append(value) if values.is_text(value) => {
-                    appends = true;
+                    has_text_appends = true;
                     continue;
                 }
                 // A non-string can be appended only to a list.
                 Action::Append(_) => {
-                    lists = true;
+                    has_lists = true;
                     continue;
                 }
                 Action::Read(value) => (Some(Value(value)), None),
@@ -376,26 +384,26 @@ impl History {
                 Action::CasFailed(from) => (Some(from), None),
                 _ => continue,
             };
-            lists |= seen.is_some_and(|value| values.is_list(value) && values.len(value) > 0);
-            texts |= seen.into_iter().chain(written).any(|value| values.is_text(value));
+            has_lists |= observed.is_some_and(|value| values.is_list(value) && values.len(value) > 0);
+            has_texts |= observed.into_iter().chain(written).any(|value| values.is_text(value));
         }
-        if !appends || lists && !texts {
+        if !has_text_appends || has_lists && !has_texts {
             return;
         }
-        self.store.open |= lists;
-        let mut plain = |value: Value| match value {
-            Value::NULL if lists => Value::OPEN,
-            _ => values.bytes(value),
+        self.store.has_ambiguous |= has_lists;
+        let mut convert = |value: Value| match value {
+            Value::NULL if has_lists => Value::AMBIGUOUS,
+            _ => values.to_bytes(value),
         };
-        part.initial = plain(Value(part.initial)).0;
-        for operation in &mut part.operations {
+        partition.initial = convert(Value(partition.initial)).0;
+        for operation in &mut partition.operations {
             operation.action = match operation.action {
-                Action::Read(value) => Action::Read(plain(Value(value)).0),
-                Action::Write(value) => Action::Write(plain(value)),
+                Action::Read(value) => Action::Read(convert(Value(value)).0),
+                Action::Write(value) => Action::Write(convert(value)),
                 // An appended `null` is a list item, not an empty state.
-                Action::Append(value) if value != Value::NULL => Action::Append(plain(value)),
-                Action::Cas(from, to) => Action::Cas(plain(from), plain(to)),
-                Action::CasFailed(from) => Action::CasFailed(plain(from)),
+                Action::Append(value) if value != Value::NULL => Action::Append(convert(value)),
+                Action::Cas(from, to) => Action::Cas(convert(from), convert(to)),
+                Action::CasFailed(from) => Action::CasFailed(convert(from)),
                 other => other,
             };
         }

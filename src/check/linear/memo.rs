@@ -1,12 +1,12 @@
 //! Memoizes the configurations that the search has visited.
 
-use super::value::{Index, hash};
+use super::value::{IdTable, hash};
 
 /// Interned vectors that count how often each class of optional operations has been used.
 #[derive(Debug, Default)]
 pub(super) struct Usages {
     counts: Vec<Box<[u16]>>,
-    index: Index,
+    index: IdTable,
 }
 
 fn hash_counts(counts: &[u16]) -> u64 {
@@ -16,44 +16,44 @@ fn hash_counts(counts: &[u16]) -> u64 {
 impl Usages {
     /// Returns the ID of `counts`.
     pub(super) fn intern(&mut self, counts: &[u16]) -> u32 {
-        if let Some(number) = self.index.find(hash_counts(counts), |number| *self.counts[number as usize] == *counts) {
-            return number;
+        if let Some(id) = self.index.find(hash_counts(counts), |id| *self.counts[id as usize] == *counts) {
+            return id;
         }
-        let number = self.counts.len() as u32;
+        let id = self.counts.len() as u32;
         self.counts.push(counts.into());
         let all = &self.counts;
-        self.index.insert(number, |number| hash_counts(&all[number as usize]));
-        number
+        self.index.insert(id, |id| hash_counts(&all[id as usize]));
+        id
     }
 
-    pub(super) fn get(&self, number: u32) -> &[u16] {
-        &self.counts[number as usize]
+    pub(super) fn get(&self, id: u32) -> &[u16] {
+        &self.counts[id as usize]
     }
 
     /// Returns whether `first` uses no class more often than `second`.
-    fn spares(&self, first: u32, second: u32) -> bool {
+    fn uses_no_more(&self, first: u32, second: u32) -> bool {
         first == second || self.get(first).iter().zip(self.get(second)).all(|(first, second)| first <= second)
     }
 }
 
 /// A configuration to look up in the memo.
 #[derive(Clone, Copy)]
-pub(super) struct Entry<'a> {
+pub(super) struct Configuration<'a> {
     /// The position in the history.
-    pub(super) at: u32,
+    pub(super) position: u32,
     pub(super) state: u32,
     /// The use counts of optional operations, as an ID in [`Usages`].
     pub(super) usage: u32,
     /// The time of the last visible write to a register.
-    pub(super) since: u32,
+    pub(super) last_write: u32,
     /// The pending operations that have taken effect.
     pub(super) bits: &'a [u64],
     /// The mask of read-only operations.
-    pub(super) lookers: &'a [u64],
+    pub(super) read_mask: &'a [u64],
     /// The mask of writes that may be overwritten unobserved.
-    pub(super) writers: &'a [u64],
+    pub(super) write_mask: &'a [u64],
     /// The writes that have not taken effect and cannot have been overwritten unobserved either.
-    pub(super) due: &'a [u64],
+    pub(super) due_writes: &'a [u64],
 }
 
 /// The visited configurations: position, state, linearized pending operations and used optional operations.
@@ -68,23 +68,23 @@ pub(super) struct Memo {
     /// bits of due writes, and the previous row that differs in which writes were used.
     rows: Vec<u32>,
     usages: Vec<u32>,
-    looked: Vec<u64>,
-    since: Vec<u32>,
-    due: Vec<u64>,
-    beside: Vec<u32>,
+    read_bits: Vec<u64>,
+    last_write: Vec<u32>,
+    due_writes: Vec<u64>,
+    prev_in_group: Vec<u32>,
     /// Finds the newest row with a given position, state and mutating bits, through `heads`.
-    index: Index,
+    index: IdTable,
     width: usize,
     heads: Vec<u32>,
-    /// Finds the newest of the rows that differ only in writes, through `alike_heads`, which also stores their hashes.
-    alike: Index,
-    alike_heads: Vec<(u32, u64)>,
+    /// Finds the newest of the rows that differ only in writes, through `group_heads`, which also stores their hashes.
+    group_index: IdTable,
+    group_heads: Vec<(u32, u64)>,
 }
 
 const NONE: u32 = u32::MAX;
 
 /// The maximum number of rows that differ in writes and are compared with a new configuration.
-const COMPARED: usize = 256;
+const MAX_COMPARED_ROWS: usize = 256;
 
 fn halves(word: u64) -> [u32; 2] {
     [word as u32, (word >> 32) as u32]
@@ -96,15 +96,15 @@ impl Memo {
         Memo {
             rows: Vec::new(),
             usages: Vec::new(),
-            looked: Vec::new(),
-            since: Vec::new(),
-            due: Vec::new(),
-            beside: Vec::new(),
-            index: Index::default(),
+            read_bits: Vec::new(),
+            last_write: Vec::new(),
+            due_writes: Vec::new(),
+            prev_in_group: Vec::new(),
+            index: IdTable::default(),
             width,
             heads: Vec::new(),
-            alike: Index::default(),
-            alike_heads: Vec::new(),
+            group_index: IdTable::default(),
+            group_heads: Vec::new(),
         }
     }
 
@@ -127,93 +127,93 @@ impl Memo {
         u64::from(bits[0]) | u64::from(bits[1]) << 32
     }
 
-    /// Returns whether `row` has linearized all reads of `entry`, uses no more optional operations and hides no less.
-    fn covers(&self, row: u32, entry: &Entry, usages: &Usages) -> bool {
-        let looked = &self.looked[row as usize * self.width..][..self.width];
-        self.since[row as usize] >= entry.since
-            && (0..self.width).all(|word| entry.bits[word] & entry.lookers[word] & !looked[word] == 0)
-            && usages.spares(self.usages[row as usize], entry.usage)
+    /// Returns whether `row` has linearized all reads of `config`, uses no more optional operations and hides no less.
+    fn dominates(&self, row: u32, config: &Configuration, usages: &Usages) -> bool {
+        let read_bits = &self.read_bits[row as usize * self.width..][..self.width];
+        self.last_write[row as usize] >= config.last_write
+            && (0..self.width).all(|word| config.bits[word] & config.read_mask[word] & !read_bits[word] == 0)
+            && usages.uses_no_more(self.usages[row as usize], config.usage)
     }
 
-    /// Returns whether `row` can still apply or hide each write that only `entry` has used.
-    fn keeps_writes(&self, row: u32, entry: &Entry) -> bool {
-        let due = &self.due[row as usize * self.width..][..self.width];
+    /// Returns whether `row` can still apply or hide each write that only `config` has used.
+    fn keeps_writes(&self, row: u32, config: &Configuration) -> bool {
+        let due_writes = &self.due_writes[row as usize * self.width..][..self.width];
         (0..self.width).all(|word| {
-            let used = entry.bits[word] & !entry.lookers[word];
-            self.word(row, word) & !used == 0 && used & due[word] == 0
+            let used = config.bits[word] & !config.read_mask[word];
+            self.word(row, word) & !used == 0 && used & due_writes[word] == 0
         })
     }
 
     /// Records a configuration unless a visited one dominates it. Returns whether it is worth exploring.
-    pub(super) fn is_new(&mut self, entry: &Entry, usages: &Usages) -> bool {
-        let Entry { at, state, bits, lookers, writers, .. } = *entry;
-        let changed = || bits.iter().zip(lookers).map(|(bits, lookers)| bits & !lookers);
-        let fixed = |word: usize, bits: u64| bits & !lookers[word] & !writers[word];
-        let begin = u64::from(at) << 32 | u64::from(state);
-        let key = |bits: &mut dyn Iterator<Item = u32>| hash([begin].into_iter().chain(bits.map(u64::from)));
+    pub(super) fn insert_if_new(&mut self, config: &Configuration, usages: &Usages) -> bool {
+        let Configuration { position, state, bits, read_mask, write_mask, .. } = *config;
+        let mutation_bits = || bits.iter().zip(read_mask).map(|(bits, read_mask)| bits & !read_mask);
+        let fixed = |word: usize, bits: u64| bits & !read_mask[word] & !write_mask[word];
+        let prefix = u64::from(position) << 32 | u64::from(state);
+        let key = |bits: &mut dyn Iterator<Item = u32>| hash([prefix].into_iter().chain(bits.map(u64::from)));
         let same = |head: u32| {
             let row = self.row(self.heads[head as usize]);
-            row[0] == at && row[1] == state && changed().flat_map(halves).eq(row[3..].iter().copied())
+            row[0] == position && row[1] == state && mutation_bits().flat_map(halves).eq(row[3..].iter().copied())
         };
-        let new = self.usages.len() as u32;
-        let known = self.index.find(key(&mut changed().flat_map(halves)), same);
-        let before = known.map_or(NONE, |head| self.heads[head as usize]);
-        let mut row = before;
+        let new_row = self.usages.len() as u32;
+        let head_id = self.index.find(key(&mut mutation_bits().flat_map(halves)), same);
+        let prev_row = head_id.map_or(NONE, |head| self.heads[head as usize]);
+        let mut row = prev_row;
         while row != NONE {
-            if self.covers(row, entry, usages) {
+            if self.dominates(row, config, usages) {
                 return false;
             }
             row = self.row(row)[2];
         }
-        let writes = writers.iter().any(|word| *word != 0);
-        let group = hash([begin].into_iter().chain((0..self.width).map(|word| fixed(word, bits[word]))));
-        let alike = |head: u32| {
-            let row = self.alike_heads[head as usize].0;
-            self.row(row)[..2] == [at, state]
+        let has_writes = write_mask.iter().any(|word| *word != 0);
+        let group = hash([prefix].into_iter().chain((0..self.width).map(|word| fixed(word, bits[word]))));
+        let same_group = |head: u32| {
+            let row = self.group_heads[head as usize].0;
+            self.row(row)[..2] == [position, state]
                 && (0..self.width).all(|word| fixed(word, self.word(row, word)) == fixed(word, bits[word]))
         };
-        let group_known = if writes { self.alike.find(group, alike) } else { None };
-        let beside = group_known.map_or(NONE, |head| self.alike_heads[head as usize].0);
-        let mut row = beside;
-        for _ in 0..COMPARED {
+        let group_id = if has_writes { self.group_index.find(group, same_group) } else { None };
+        let prev_in_group = group_id.map_or(NONE, |head| self.group_heads[head as usize].0);
+        let mut row = prev_in_group;
+        for _ in 0..MAX_COMPARED_ROWS {
             if row == NONE {
                 break;
             }
-            if self.keeps_writes(row, entry) && self.covers(row, entry, usages) {
+            if self.keeps_writes(row, config) && self.dominates(row, config, usages) {
                 return false;
             }
-            row = self.beside[row as usize];
+            row = self.prev_in_group[row as usize];
         }
-        self.rows.extend([at, state, before]);
-        self.rows.extend(changed().flat_map(halves));
-        self.usages.push(entry.usage);
-        self.since.push(entry.since);
-        self.looked.extend(bits.iter().zip(lookers).map(|(bits, lookers)| bits & lookers));
-        self.due.extend(entry.due);
-        self.beside.push(beside);
-        self.remember(new, known, writes.then_some((group, group_known)));
+        self.rows.extend([position, state, prev_row]);
+        self.rows.extend(mutation_bits().flat_map(halves));
+        self.usages.push(config.usage);
+        self.last_write.push(config.last_write);
+        self.read_bits.extend(bits.iter().zip(read_mask).map(|(bits, read_mask)| bits & read_mask));
+        self.due_writes.extend(config.due_writes);
+        self.prev_in_group.push(prev_in_group);
+        self.index_row(new_row, head_id, has_writes.then_some((group, group_id)));
         true
     }
 
-    fn remember(&mut self, new: u32, known: Option<u32>, group: Option<(u64, Option<u32>)>) {
-        match known {
-            Some(head) => self.heads[head as usize] = new,
+    fn index_row(&mut self, new_row: u32, head_id: Option<u32>, group: Option<(u64, Option<u32>)>) {
+        match head_id {
+            Some(head) => self.heads[head as usize] = new_row,
             None => {
-                self.heads.push(new);
+                self.heads.push(new_row);
                 let (rows, heads, stride) = (&self.rows, &self.heads, self.stride());
                 self.index.insert(heads.len() as u32 - 1, |head| {
                     let row = &rows[heads[head as usize] as usize * stride..][..stride];
-                    let begin = u64::from(row[0]) << 32 | u64::from(row[1]);
-                    hash([begin].into_iter().chain(row[3..].iter().map(|word| u64::from(*word))))
+                    let prefix = u64::from(row[0]) << 32 | u64::from(row[1]);
+                    hash([prefix].into_iter().chain(row[3..].iter().map(|word| u64::from(*word))))
                 });
             }
         }
         match group {
-            Some((_, Some(head))) => self.alike_heads[head as usize].0 = new,
+            Some((_, Some(head))) => self.group_heads[head as usize].0 = new_row,
             Some((group, None)) => {
-                self.alike_heads.push((new, group));
-                let heads = &self.alike_heads;
-                self.alike.insert(heads.len() as u32 - 1, |head| heads[head as usize].1);
+                self.group_heads.push((new_row, group));
+                let heads = &self.group_heads;
+                self.group_index.insert(heads.len() as u32 - 1, |head| heads[head as usize].1);
             }
             None => {}
         }

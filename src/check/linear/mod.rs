@@ -5,33 +5,36 @@
 //! observed values determine the order (`direct`), and otherwise by a memoized search (`search`). A violation is shrunk
 //! to a small counterexample that can be drawn. `docs/import.md` describes the format, the models and the verdicts.
 //!
-//! The checker reads no clock. Instead, a callback decides after every [`SLICE`] steps whether to continue.
+//! The checker reads no clock. Instead, a callback decides after every [`STEPS_PER_POLL`] steps whether to continue.
 
-mod blocks;
+mod appends;
 mod counter;
+mod direct;
 mod draw;
-mod fifo;
 mod history;
 mod memo;
 mod model;
-mod quick;
+mod queue;
 mod search;
+mod set;
 mod shrink;
 mod state;
 mod value;
-mod whole;
 mod witness;
 
 use std::rc::Rc;
 
 pub use draw::MAX_DRAWN;
-pub use history::{Event, History, Kind};
+pub use history::{EventType, History, HistoryEvent};
 pub use model::Model;
-pub use search::{MAX_CONFIGURATIONS, SLICE};
+pub use search::{MAX_CONFIGURATIONS, STEPS_PER_POLL};
 pub use value::{Value, Values};
 
 use history::{NEVER, Partition};
 use search::Budget;
+
+#[doc(hidden)]
+pub use crate::compat::check_linear::*;
 
 /// The result of a check.
 #[derive(Clone, Debug, PartialEq)]
@@ -52,7 +55,7 @@ pub struct Violation {
     /// The initial state, as JSON, or `None` if the violation occurs from every state.
     pub initial: Option<String>,
     /// The operations, sorted by call time.
-    pub operations: Vec<Shown>,
+    pub operations: Vec<DisplayedOp>,
     /// The index of the operation that cannot be linearized.
     pub stuck: usize,
     /// The states that this operation could have found, as JSON. Empty if they are unknown.
@@ -63,9 +66,9 @@ pub struct Violation {
 
 /// An operation, formatted for display.
 #[derive(Clone, Debug, PartialEq)]
-pub struct Shown {
+pub struct DisplayedOp {
     pub process: Rc<str>,
-    /// The action and its result: `read 3`, `cas 1 → 2`.
+    /// The action and its result: `check_read 3`, `cas 1 → 2`.
     pub what: String,
     /// The line of its call, from 1.
     pub called: u32,
@@ -74,66 +77,70 @@ pub struct Shown {
 }
 
 /// The number of steps that each partition gets before any partition gets more.
-const FAIR_STEPS: u64 = 1 << 20;
+const FIRST_PASS_STEPS: u64 = 1 << 20;
 
 impl History {
     /// Decides whether the history is linearizable from the state `initial`, which defaults to `null` or empty.
     ///
-    /// `go_on` is called after every [`SLICE`] steps with the number of steps so far. A step takes tens to hundreds of
-    /// nanoseconds. If `go_on` depends only on its argument, the verdict is deterministic.
+    /// `should_continue` is called after every [`STEPS_PER_POLL`] steps with the number of steps so far. A step takes tens to hundreds of
+    /// nanoseconds. If `should_continue` depends only on its argument, the verdict is deterministic.
     ///
     /// # Errors
     /// Returns a message if a call that never returned lacks its value, or if `initial` does not fit the model.
-    pub fn check(mut self, initial: Option<Value>, go_on: &mut dyn FnMut(u64) -> bool) -> Result<Verdict, String> {
-        let parts = self.parts(initial)?;
-        let mut budget = Budget { steps: 0, go_on, over: false };
+    pub fn check(
+        mut self,
+        initial: Option<Value>,
+        should_continue: &mut dyn FnMut(u64) -> bool,
+    ) -> Result<Verdict, String> {
+        let partitions = self.into_partitions(initial)?;
+        let mut budget = Budget { steps: 0, should_continue, exhausted: false };
         // Try the direct algorithms, then a bounded search of each partition, then an unbounded one.
-        let mut open = Vec::new();
-        for part in parts {
-            budget.spend(part.operations.len() as u64 / 4);
-            match quick::decide(&mut self.store, &part) {
+        let mut undecided = Vec::new();
+        for partition in partitions {
+            budget.spend(partition.operations.len() as u64 / 4);
+            match direct::decide(&mut self.store, &partition) {
                 Some(true) => {}
-                Some(false) => return Ok(self.violated(part, &mut budget)),
-                None => open.push(part),
+                Some(false) => return Ok(self.report_violation(partition, &mut budget)),
+                None => undecided.push(partition),
             }
         }
-        for limit in [FAIR_STEPS, u64::MAX] {
-            let mut still = Vec::new();
-            for part in open {
-                match search::decide(&mut self.store, &part, &mut budget, limit) {
+        for limit in [FIRST_PASS_STEPS, u64::MAX] {
+            let mut still_undecided = Vec::new();
+            for partition in undecided {
+                match search::decide(&mut self.store, &partition, &mut budget, limit) {
                     Some(true) => {}
-                    Some(false) => return Ok(self.violated(part, &mut budget)),
-                    None => still.push(part),
+                    Some(false) => return Ok(self.report_violation(partition, &mut budget)),
+                    None => still_undecided.push(partition),
                 }
             }
-            open = still;
+            undecided = still_undecided;
         }
-        let key = |part: Partition| part.key.map(|key| self.store.values.text(key));
-        let unknown: Vec<_> = open.into_iter().map(key).collect();
+        let key = |partition: Partition| partition.key.map(|key| self.store.values.text(key));
+        let unknown: Vec<_> = undecided.into_iter().map(key).collect();
         Ok(if unknown.is_empty() { Verdict::Holds } else { Verdict::Unknown(unknown) })
     }
 
-    fn violated(&mut self, part: Partition, budget: &mut Budget) -> Verdict {
-        let (part, stuck, states) = shrink::shrink(&mut self.store, part, budget);
-        let line = |instant: u32| self.lines[instant as usize];
-        let operations: Vec<Shown> = part
+    fn report_violation(&mut self, partition: Partition, budget: &mut Budget) -> Verdict {
+        let (partition, stuck, states) = shrink::shrink(&mut self.store, partition, budget);
+        let line = |time: u32| self.lines[time as usize];
+        let operations: Vec<DisplayedOp> = partition
             .operations
             .iter()
-            .map(|one| Shown {
-                process: self.processes[one.process as usize].clone(),
-                what: self.words(part.model, one.action),
-                called: line(one.invoked),
-                returned: (one.returned != NEVER).then(|| line(one.returned)),
+            .map(|op| DisplayedOp {
+                process: self.processes[op.process as usize].clone(),
+                what: self.action_label(partition.model, op.action),
+                called: line(op.invoked),
+                returned: (op.returned != NEVER).then(|| line(op.returned)),
             })
             .collect();
-        let known = !part.model.holds_a_value() || part.initial != Value::ANYTHING.0;
-        let states = states.iter().filter(|state| known || **state != Value::ANYTHING.0);
+        let initial_is_known = !partition.model.is_register_like() || partition.initial != Value::UNKNOWN.0;
+        let states = states.iter().filter(|state| initial_is_known || **state != Value::UNKNOWN.0);
         let mut violation = Violation {
-            key: part.key.map(|key| self.store.values.text(key)),
-            initial: known.then(|| self.store.state_text(part.model, part.initial)),
+            key: partition.key.map(|key| self.store.values.text(key)),
+            initial: initial_is_known.then(|| self.store.state_text(partition.model, partition.initial)),
             operations,
             stuck,
-            states: states.map(|state| self.store.state_text(part.model, *state)).collect(),
+            states: states.map(|state| self.store.state_text(partition.model, *state)).collect(),
             told: String::new(),
         };
         violation.told = violation.sentence();

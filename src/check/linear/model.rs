@@ -54,7 +54,7 @@ impl Model {
     }
 
     /// Returns whether states are plain values, any of which may be the initial state.
-    pub(crate) fn holds_a_value(self) -> bool {
+    pub(crate) fn is_register_like(self) -> bool {
         matches!(self, Model::Register | Model::CasRegister | Model::Kv)
     }
 }
@@ -74,7 +74,7 @@ pub(super) enum Action {
     /// A dequeue that returned this value, or `null` if the queue was empty.
     Dequeue(Value),
     /// A dequeue with an unknown outcome.
-    DequeueSome,
+    DequeueUnknown,
     Add(Value),
     Remove(Value),
     /// A membership test and its result.
@@ -82,24 +82,24 @@ pub(super) enum Action {
     /// An increment by this amount, which may be negative.
     Increment(i64),
     /// A read of a counter.
-    Counted(i64),
+    ReadCount(i64),
 }
 
 impl Action {
     /// Returns whether the action is read-only.
-    pub(super) fn observes(self) -> bool {
+    pub(super) fn is_read_only(self) -> bool {
         matches!(
             self,
             Action::Read(_)
                 | Action::CasFailed(_)
                 | Action::Contains(..)
-                | Action::Counted(_)
+                | Action::ReadCount(_)
                 | Action::Dequeue(Value::NULL)
         )
     }
 
     /// Returns the value that the action stores.
-    pub(super) fn puts(self) -> Option<Value> {
+    pub(super) fn written_value(self) -> Option<Value> {
         match self {
             Action::Write(value) | Action::Cas(_, value) | Action::Append(value) => Some(value),
             Action::Enqueue(value) | Action::Add(value) => Some(value),
@@ -108,7 +108,7 @@ impl Action {
     }
 
     /// Returns the value that the action observed in a register or queue, which some operation must have stored.
-    pub(super) fn saw(self) -> Option<Value> {
+    pub(super) fn observed_value(self) -> Option<Value> {
         match self {
             Action::Read(value) => Some(Value(value)),
             Action::Cas(value, _) => Some(value),
@@ -120,71 +120,73 @@ impl Action {
 
 /// The interned states. An ID is meaningful only in the store that issued it.
 #[derive(Clone, Debug, Default)]
-pub(super) struct Store {
+pub(super) struct StateStore {
     pub(super) values: Values,
     pub(super) sets: Sets,
     pub(super) queues: Queues,
     pub(super) counts: Counts,
     /// Whether some values could still be either strings or lists.
-    pub(super) open: bool,
+    pub(super) has_ambiguous: bool,
 }
 
-impl Store {
+impl StateStore {
     /// Returns the state after an action, or `None` if the action's result is impossible in `state`. A state is the ID
     /// of a value, queue, set or count, depending on the action.
     pub(super) fn apply(&mut self, state: u32, action: Action) -> Option<u32> {
         match action {
-            Action::Read(value) => self.shows(state, Value(value)).then_some(value),
+            Action::Read(value) => self.is_consistent(state, Value(value)).then_some(value),
             Action::Write(value) => Some(value.0),
-            Action::Cas(from, to) => self.shows(state, from).then_some(to.0),
+            Action::Cas(from, to) => self.is_consistent(state, from).then_some(to.0),
             Action::CasFailed(from) if state == from.0 => None,
-            Action::CasFailed(from) => match self.readings(state) {
+            Action::CasFailed(from) => match self.interpretations(state) {
                 // The state must have been the other interpretation.
-                Some([one, other]) if one == from => Some(other.0),
-                Some([other, one]) if one == from => Some(other.0),
+                Some([expected, other]) if expected == from => Some(other.0),
+                Some([other, expected]) if expected == from => Some(other.0),
                 _ => Some(state),
             },
-            Action::Append(_) if state == Value::ANYTHING.0 => Some(state),
+            Action::Append(_) if state == Value::UNKNOWN.0 => Some(state),
             Action::Append(value) => self.append(Value(state), value).map(|list| list.0),
             Action::Enqueue(value) => Some(self.queues.push(&mut self.values, state, value)),
             Action::Dequeue(value) => match self.queues.pop(&self.values, state) {
                 Some((first, rest)) => (first == value).then_some(rest),
                 None => (value == Value::NULL).then_some(state),
             },
-            Action::DequeueSome => self.queues.pop(&self.values, state).map(|(_, rest)| rest),
+            Action::DequeueUnknown => self.queues.pop(&self.values, state).map(|(_, rest)| rest),
             Action::Add(value) => Some(self.sets.with(state, value, true)),
             Action::Remove(value) => Some(self.sets.with(state, value, false)),
-            Action::Increment(by) => self.counts.get(state).checked_add(by).map(|count| self.counts.of(count)),
-            Action::Counted(count) => (self.counts.get(state) == count).then_some(state),
-            Action::Contains(value, there) => (self.sets.contains(state, value) == there).then_some(state),
+            Action::Increment(amount) => {
+                self.counts.get(state).checked_add(amount).map(|count| self.counts.intern(count))
+            }
+            Action::ReadCount(count) => (self.counts.get(state) == count).then_some(state),
+            Action::Contains(value, present) => (self.sets.contains(state, value) == present).then_some(state),
         }
     }
 
     /// Returns whether `state` is consistent with an observed value. The first observation fixes an unknown state.
-    fn shows(&mut self, state: u32, seen: Value) -> bool {
-        state == seen.0
-            || state == Value::ANYTHING.0
-            || self.readings(state).is_some_and(|readings| readings.contains(&seen))
+    fn is_consistent(&mut self, state: u32, observed: Value) -> bool {
+        state == observed.0
+            || state == Value::UNKNOWN.0
+            || self.interpretations(state).is_some_and(|candidates| candidates.contains(&observed))
     }
 
     /// Returns the string and the list that `state` may be, if it is ambiguous.
-    fn readings(&mut self, state: u32) -> Option<[Value; 2]> {
+    fn interpretations(&mut self, state: u32) -> Option<[Value; 2]> {
         // In other models, a state is not a value ID.
-        if self.open { self.values.readings(Value(state)) } else { None }
+        if self.has_ambiguous { self.values.interpretations(Value(state)) } else { None }
     }
 
     /// Appends a string to a string, or any item to a list. `null` starts whichever fits.
     fn append(&mut self, state: Value, value: Value) -> Option<Value> {
-        let text = self.values.is_bytes(value);
+        let is_text = self.values.is_bytes(value);
         match state {
-            Value::NULL if text => Some(value),
+            Value::NULL if is_text => Some(value),
             Value::NULL => Some(self.values.push(Value::EMPTY_LIST, value)),
-            _ if self.values.is_open(state) && text => Some(self.values.push(state, value)),
-            _ if self.values.is_open(state) => {
+            _ if self.values.is_ambiguous(state) && is_text => Some(self.values.push(state, value)),
+            _ if self.values.is_ambiguous(state) => {
                 let items = self.values.items(state);
                 Some(self.values.list(items.into_iter().chain([value])))
             }
-            _ if self.values.is_bytes(state) && text => {
+            _ if self.values.is_bytes(state) && is_text => {
                 let bytes = self.values.items(value);
                 Some(bytes.into_iter().fold(state, |list, byte| self.values.push(list, byte)))
             }
@@ -196,7 +198,7 @@ impl Store {
     pub(super) fn state_text(&self, model: Model, state: u32) -> String {
         match model {
             Model::Queue => self.list_text(&self.queues.items(&self.values, state)),
-            Model::Set => self.list_text(&self.sets.without(state, EMPTY_SET)),
+            Model::Set => self.list_text(&self.sets.difference(state, EMPTY_SET)),
             Model::Counter => self.counts.get(state).to_string(),
             _ => self.values.text(Value(state)),
         }

@@ -1,6 +1,6 @@
 //! Interned sets, counts and queues. Equal states have equal IDs.
 
-use super::value::{Index, Value, Values, hash};
+use super::value::{IdTable, Value, Values, hash};
 
 /// Sets of values, as hash-consed binary tries over the bits of the values' IDs. A trie's shape depends only on its
 /// contents, so equal sets have the same ID however they were built.
@@ -8,7 +8,7 @@ use super::value::{Index, Value, Values, hash};
 pub(super) struct Sets {
     /// Each node's two children and the number of values below it.
     nodes: Vec<(u32, u32, u32)>,
-    index: Index,
+    index: IdTable,
 }
 
 /// The number of ID bits that a set distinguishes. [`History`](super::History) rejects a history that needs more.
@@ -20,7 +20,7 @@ const LEAF: u32 = 1;
 
 impl Default for Sets {
     fn default() -> Sets {
-        Sets { nodes: vec![(0, 0, 0), (0, 0, 1)], index: Index::default() }
+        Sets { nodes: vec![(0, 0, 0), (0, 0, 1)], index: IdTable::default() }
     }
 }
 
@@ -47,24 +47,24 @@ impl Sets {
     }
 
     pub(super) fn contains(&self, set: u32, value: Value) -> bool {
-        let mut at = set;
+        let mut node = set;
         for bit in (0..SET_BITS).rev() {
-            let (left, right, _) = self.nodes[at as usize];
-            at = if value.0 >> bit & 1 == 0 { left } else { right };
+            let (left, right, _) = self.nodes[node as usize];
+            node = if value.0 >> bit & 1 == 0 { left } else { right };
         }
-        at == LEAF
+        node == LEAF
     }
 
-    /// Returns `set` with `value` added if `there` is true, and removed otherwise.
-    pub(super) fn with(&mut self, set: u32, value: Value, there: bool) -> u32 {
+    /// Returns `set` with `value` added if `present` is true, and removed otherwise.
+    pub(super) fn with(&mut self, set: u32, value: Value, present: bool) -> u32 {
         let mut path = [0; SET_BITS as usize];
-        let mut at = set;
+        let mut node = set;
         for bit in (0..SET_BITS).rev() {
-            path[bit as usize] = at;
-            let (left, right, _) = self.nodes[at as usize];
-            at = if value.0 >> bit & 1 == 0 { left } else { right };
+            path[bit as usize] = node;
+            let (left, right, _) = self.nodes[node as usize];
+            node = if value.0 >> bit & 1 == 0 { left } else { right };
         }
-        let mut new = if there { LEAF } else { EMPTY_SET };
+        let mut new = if present { LEAF } else { EMPTY_SET };
         for (bit, node) in path.into_iter().enumerate() {
             let (left, right, _) = self.nodes[node as usize];
             new = if value.0 >> bit & 1 == 0 { self.join(new, right) } else { self.join(left, new) };
@@ -73,7 +73,7 @@ impl Sets {
     }
 
     /// Interns the set of `values`.
-    pub(super) fn of(&mut self, values: &[Value]) -> u32 {
+    pub(super) fn intern_all(&mut self, values: &[Value]) -> u32 {
         let mut sorted: Vec<u32> = values.iter().map(|value| value.0).collect();
         sorted.sort_unstable();
         sorted.dedup();
@@ -86,7 +86,7 @@ impl Sets {
             ([], _) => EMPTY_SET,
             (_, 0) => LEAF,
             _ => {
-                let (left, right) = sorted.split_at(sorted.partition_point(|number| number >> (bits - 1) & 1 == 0));
+                let (left, right) = sorted.split_at(sorted.partition_point(|id| id >> (bits - 1) & 1 == 0));
                 let (left, right) = (self.build(left, bits - 1), self.build(right, bits - 1));
                 self.join(left, right)
             }
@@ -94,21 +94,21 @@ impl Sets {
     }
 
     /// Returns the values of `set` that are not in `other`, in ascending order. Shared subtrees are skipped.
-    pub(super) fn without(&self, set: u32, other: u32) -> Vec<Value> {
-        let (mut found, mut open) = (Vec::new(), vec![(set, other, SET_BITS, 0)]);
-        while let Some((set, other, bits, prefix)) = open.pop() {
+    pub(super) fn difference(&self, set: u32, other: u32) -> Vec<Value> {
+        let (mut values, mut stack) = (Vec::new(), vec![(set, other, SET_BITS, 0)]);
+        while let Some((set, other, bits, prefix)) = stack.pop() {
             if set == EMPTY_SET || set == other {
                 continue;
             }
             if bits == 0 {
-                found.push(Value(prefix));
+                values.push(Value(prefix));
                 continue;
             }
             let ((left, right, _), (old_left, old_right, _)) = (self.nodes[set as usize], self.nodes[other as usize]);
-            open.push((right, old_right, bits - 1, prefix << 1 | 1));
-            open.push((left, old_left, bits - 1, prefix << 1));
+            stack.push((right, old_right, bits - 1, prefix << 1 | 1));
+            stack.push((left, old_left, bits - 1, prefix << 1));
         }
-        found
+        values
     }
 }
 
@@ -116,12 +116,12 @@ impl Sets {
 #[derive(Clone, Debug, Default)]
 pub(super) struct Counts {
     counts: Vec<i64>,
-    index: Index,
+    index: IdTable,
 }
 
 impl Counts {
     /// Returns the state ID of `count`.
-    pub(super) fn of(&mut self, count: i64) -> u32 {
+    pub(super) fn intern(&mut self, count: i64) -> u32 {
         let (counts, key) = (&self.counts, |count: i64| hash([count as u64]));
         if let Some(state) = self.index.find(key(count), |state| counts[state as usize] == count) {
             return state;
@@ -152,20 +152,20 @@ struct Queue {
 #[derive(Clone, Debug, Default)]
 pub(super) struct Queues {
     queues: Vec<Queue>,
-    index: Index,
+    index: IdTable,
 }
 
-const BASE: u64 = 0xD6E8_FEB8_6659_FD93;
+const HASH_BASE: u64 = 0xD6E8_FEB8_6659_FD93;
 
-fn weight(value: Value) -> u64 {
+fn hash_value(value: Value) -> u64 {
     hash([u64::from(value.0)])
 }
 
 impl Queues {
     fn intern(&mut self, values: &Values, queue: Queue) -> u32 {
         let queues = &self.queues;
-        let same = |number: u32| {
-            let other = queues[number as usize];
+        let same = |id: u32| {
+            let other = queues[id as usize];
             if (other.len, other.hash) != (queue.len, queue.hash) {
                 return false;
             }
@@ -174,7 +174,7 @@ impl Queues {
                 if a == b {
                     return true;
                 }
-                let ((last_a, rest_a), (last_b, rest_b)) = (values.last(a), values.last(b));
+                let ((last_a, rest_a), (last_b, rest_b)) = (values.split_last(a), values.split_last(b));
                 if last_a != last_b {
                     return false;
                 }
@@ -182,18 +182,18 @@ impl Queues {
             }
             true
         };
-        if let Some(number) = self.index.find(hash([queue.hash]), same) {
-            return number;
+        if let Some(id) = self.index.find(hash([queue.hash]), same) {
+            return id;
         }
-        let number = self.queues.len() as u32;
+        let id = self.queues.len() as u32;
         self.queues.push(queue);
         let queues = &self.queues;
-        self.index.insert(number, |number| hash([queues[number as usize].hash]));
-        number
+        self.index.insert(id, |id| hash([queues[id as usize].hash]));
+        id
     }
 
     /// Interns the queue of `items`.
-    pub(super) fn of(&mut self, values: &mut Values, items: &[Value]) -> u32 {
+    pub(super) fn intern_all(&mut self, values: &mut Values, items: &[Value]) -> u32 {
         let empty = self.intern(values, Queue { list: Value::EMPTY_LIST, len: 0, hash: 0 });
         items.iter().fold(empty, |queue, item| self.push(values, queue, *item))
     }
@@ -201,7 +201,7 @@ impl Queues {
     /// Returns `queue` with `value` enqueued.
     pub(super) fn push(&mut self, values: &mut Values, queue: u32, value: Value) -> u32 {
         let Queue { list, len, hash } = self.queues[queue as usize];
-        let hash = hash.wrapping_mul(BASE).wrapping_add(weight(value));
+        let hash = hash.wrapping_mul(HASH_BASE).wrapping_add(hash_value(value));
         let list = values.push(list, value);
         self.intern(values, Queue { list, len: len + 1, hash })
     }
@@ -210,8 +210,8 @@ impl Queues {
     pub(super) fn pop(&mut self, values: &Values, queue: u32) -> Option<(Value, u32)> {
         let Queue { list, len, hash } = self.queues[queue as usize];
         let rest = len.checked_sub(1)?;
-        let (first, _) = values.last(values.prefix(list, values.len(list) - rest));
-        let hash = hash.wrapping_sub(weight(first).wrapping_mul(BASE.wrapping_pow(rest)));
+        let (first, _) = values.split_last(values.prefix(list, values.len(list) - rest));
+        let hash = hash.wrapping_sub(hash_value(first).wrapping_mul(HASH_BASE.wrapping_pow(rest)));
         Some((first, self.intern(values, Queue { list, len: rest, hash })))
     }
 

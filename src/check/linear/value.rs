@@ -15,53 +15,53 @@ impl Value {
     /// The empty string, as a list of bytes.
     pub(super) const EMPTY_TEXT: Value = Value(2);
     /// The unknown initial state of a suffix of a history. The first observation fixes it.
-    pub(super) const ANYTHING: Value = Value(3);
+    pub(super) const UNKNOWN: Value = Value(3);
     /// A `null` that becomes either a string or a list when strings are appended to it.
-    pub(super) const OPEN: Value = Value(4);
+    pub(super) const AMBIGUOUS: Value = Value(4);
 }
 
 /// An open-addressing hash table of IDs. The owner stores, hashes and compares the entries that they refer to.
 #[derive(Clone, Debug, Default)]
-pub(super) struct Index {
+pub(super) struct IdTable {
     /// The ID plus 1, or 0 for a free slot.
     slots: Vec<u32>,
-    used: usize,
+    len: usize,
 }
 
-impl Index {
+impl IdTable {
     /// Returns the ID with this hash for which `same` is true.
     pub(super) fn find(&self, hash: u64, same: impl Fn(u32) -> bool) -> Option<u32> {
         let mask = self.slots.len().checked_sub(1)?;
-        let mut at = hash as usize & mask;
-        while let Some(number) = self.slots[at].checked_sub(1) {
-            if same(number) {
-                return Some(number);
+        let mut index = hash as usize & mask;
+        while let Some(id) = self.slots[index].checked_sub(1) {
+            if same(id) {
+                return Some(id);
             }
-            at = (at + 1) & mask;
+            index = (index + 1) & mask;
         }
         None
     }
 
     /// Inserts a new ID. `hash` must be able to hash every ID in the table.
-    pub(super) fn insert(&mut self, number: u32, hash: impl Fn(u32) -> u64) {
+    pub(super) fn insert(&mut self, id: u32, hash: impl Fn(u32) -> u64) {
         // Keep the table at most half full, so that probe sequences stay short.
-        if self.slots.len() < 2 * (self.used + 1) {
-            let old = std::mem::replace(&mut self.slots, vec![0; (4 * (self.used + 1)).next_power_of_two().max(16)]);
+        if self.slots.len() < 2 * (self.len + 1) {
+            let old = std::mem::replace(&mut self.slots, vec![0; (4 * (self.len + 1)).next_power_of_two().max(16)]);
             for slot in old.into_iter().filter(|slot| *slot != 0) {
-                self.place(slot - 1, hash(slot - 1));
+                self.insert_slot(slot - 1, hash(slot - 1));
             }
         }
-        self.place(number, hash(number));
-        self.used += 1;
+        self.insert_slot(id, hash(id));
+        self.len += 1;
     }
 
-    fn place(&mut self, number: u32, hash: u64) {
+    fn insert_slot(&mut self, id: u32, hash: u64) {
         let mask = self.slots.len() - 1;
-        let mut at = hash as usize & mask;
-        while self.slots[at] != 0 {
-            at = (at + 1) & mask;
+        let mut index = hash as usize & mask;
+        while self.slots[index] != 0 {
+            index = (index + 1) & mask;
         }
-        self.slots[at] = number + 1;
+        self.slots[index] = id + 1;
     }
 }
 
@@ -96,19 +96,19 @@ struct Node {
 pub struct Values {
     nodes: Vec<Node>,
     texts: Vec<Box<str>>,
-    atoms: Index,
-    lists: Index,
+    atoms: IdTable,
+    lists: IdTable,
 }
 
 impl Default for Values {
     fn default() -> Values {
         let mut values =
-            Values { nodes: Vec::new(), texts: Vec::new(), atoms: Index::default(), lists: Index::default() };
+            Values { nodes: Vec::new(), texts: Vec::new(), atoms: IdTable::default(), lists: IdTable::default() };
         for text in ["null", "[]", "\"\"", "(anything)", "null"] {
             values.add_atom(text);
         }
         // Only `null` can be looked up from JSON. The other built-in values are internal.
-        values.atoms = Index::default();
+        values.atoms = IdTable::default();
         values.index_atom(Value::NULL.0);
         values
     }
@@ -121,13 +121,13 @@ fn hash_text(text: &str) -> u64 {
 impl Values {
     /// Interns a JSON value that is not a list, in canonical form: `null`, `3`, `"a"`, `{"a":1}`.
     pub fn atom(&mut self, json: &str) -> Value {
-        let same = |number: u32| &*self.texts[self.nodes[number as usize].item as usize] == json;
-        if let Some(number) = self.atoms.find(hash_text(json), same) {
-            return Value(number);
+        let same = |id: u32| &*self.texts[self.nodes[id as usize].item as usize] == json;
+        if let Some(id) = self.atoms.find(hash_text(json), same) {
+            return Value(id);
         }
-        let number = self.add_atom(json);
-        self.index_atom(number);
-        Value(number)
+        let id = self.add_atom(json);
+        self.index_atom(id);
+        Value(id)
     }
 
     /// Interns the list of `items`.
@@ -136,41 +136,42 @@ impl Values {
     }
 
     fn add_atom(&mut self, text: &str) -> u32 {
-        let (number, place) = (self.nodes.len() as u32, self.texts.len() as u32);
+        let (id, index) = (self.nodes.len() as u32, self.texts.len() as u32);
         self.texts.push(text.into());
-        self.nodes.push(Node { parent: number, item: place, jump: number, depth: 0, root: number });
-        number
+        self.nodes.push(Node { parent: id, item: index, jump: id, depth: 0, root: id });
+        id
     }
 
-    fn index_atom(&mut self, number: u32) {
+    fn index_atom(&mut self, id: u32) {
         let (nodes, texts) = (&self.nodes, &self.texts);
-        self.atoms.insert(number, |number| hash_text(&texts[nodes[number as usize].item as usize]));
+        self.atoms.insert(id, |id| hash_text(&texts[nodes[id as usize].item as usize]));
     }
 
     /// Returns `list` with `item` appended.
     pub fn push(&mut self, list: Value, item: Value) -> Value {
         let nodes = &self.nodes;
         let key = hash([u64::from(list.0), u64::from(item.0)]);
-        let same = |number: u32| {
-            let node = nodes[number as usize];
+        let same = |id: u32| {
+            let node = nodes[id as usize];
             (node.parent, node.item) == (list.0, item.0)
         };
-        if let Some(number) = self.lists.find(key, same) {
-            return Value(number);
+        if let Some(id) = self.lists.find(key, same) {
+            return Value(id);
         }
         let parent = self.nodes[list.0 as usize];
-        let over = self.nodes[parent.jump as usize];
+        let ancestor = self.nodes[parent.jump as usize];
         // Two jumps of equal length n combine into one of length 2n + 1.
-        let even = parent.depth - over.depth == over.depth - self.nodes[over.jump as usize].depth && parent.depth > 0;
-        let jump = if even { over.jump } else { list.0 };
-        let number = self.nodes.len() as u32;
+        let equal_jumps = parent.depth - ancestor.depth == ancestor.depth - self.nodes[ancestor.jump as usize].depth
+            && parent.depth > 0;
+        let jump = if equal_jumps { ancestor.jump } else { list.0 };
+        let id = self.nodes.len() as u32;
         self.nodes.push(Node { parent: list.0, item: item.0, jump, depth: parent.depth + 1, root: parent.root });
         let nodes = &self.nodes;
-        self.lists.insert(number, |number| {
-            let node = nodes[number as usize];
+        self.lists.insert(id, |id| {
+            let node = nodes[id as usize];
             hash([u64::from(node.parent), u64::from(node.item)])
         });
-        Value(number)
+        Value(id)
     }
 
     /// Returns the number of items in a list, or 0 for an atom.
@@ -187,14 +188,14 @@ impl Values {
         self.nodes[value.0 as usize].root == Value::EMPTY_TEXT.0
     }
 
-    /// Returns whether `value` is [`Value::OPEN`] with any strings appended, and so could be a string or a list.
-    pub(super) fn is_open(&self, value: Value) -> bool {
-        self.nodes[value.0 as usize].root == Value::OPEN.0
+    /// Returns whether `value` is [`Value::AMBIGUOUS`] with any strings appended, and so could be a string or a list.
+    pub(super) fn is_ambiguous(&self, value: Value) -> bool {
+        self.nodes[value.0 as usize].root == Value::AMBIGUOUS.0
     }
 
     /// Returns the string and the list that an open value may be.
-    pub(super) fn readings(&mut self, value: Value) -> Option<[Value; 2]> {
-        if !self.is_open(value) || value == Value::OPEN {
+    pub(super) fn interpretations(&mut self, value: Value) -> Option<[Value; 2]> {
+        if !self.is_ambiguous(value) || value == Value::AMBIGUOUS {
             return None;
         }
         let pieces = self.items(value);
@@ -208,39 +209,39 @@ impl Values {
         if !self.is_list(value) || self.len(value) != 2 {
             return None;
         }
-        let (second, rest) = self.last(value);
-        Some((self.last(rest).0, second))
+        let (second, rest) = self.split_last(value);
+        Some((self.split_last(rest).0, second))
     }
 
     /// Splits a nonempty list into its last item and the rest.
-    pub(super) fn last(&self, list: Value) -> (Value, Value) {
+    pub(super) fn split_last(&self, list: Value) -> (Value, Value) {
         let node = self.nodes[list.0 as usize];
         (Value(node.item), Value(node.parent))
     }
 
     /// Returns the first `len` items of a list.
     pub(super) fn prefix(&self, list: Value, len: u32) -> Value {
-        let mut at = list.0;
-        while self.nodes[at as usize].depth > len {
-            let node = self.nodes[at as usize];
-            at = if self.nodes[node.jump as usize].depth >= len { node.jump } else { node.parent };
+        let mut current = list.0;
+        while self.nodes[current as usize].depth > len {
+            let node = self.nodes[current as usize];
+            current = if self.nodes[node.jump as usize].depth >= len { node.jump } else { node.parent };
         }
-        Value(at)
+        Value(current)
     }
 
-    /// Returns whether `with` is a prefix of `list`.
-    pub(super) fn begins(&self, list: Value, with: Value) -> bool {
-        self.len(with) <= self.len(list) && self.prefix(list, self.len(with)) == with
+    /// Returns whether `prefix` is a prefix of `list`.
+    pub(super) fn starts_with(&self, list: Value, prefix: Value) -> bool {
+        self.len(prefix) <= self.len(list) && self.prefix(list, self.len(prefix)) == prefix
     }
 
     /// Returns the items of a list, from first to last.
     pub(super) fn items(&self, list: Value) -> Vec<Value> {
         let mut items = Vec::with_capacity(self.len(list) as usize);
-        let mut at = list;
-        while self.len(at) > 0 {
-            let (item, rest) = self.last(at);
+        let mut current = list;
+        while self.len(current) > 0 {
+            let (item, rest) = self.split_last(current);
             items.push(item);
-            at = rest;
+            current = rest;
         }
         items.reverse();
         items
@@ -254,11 +255,11 @@ impl Values {
     /// Returns whether `value` is a JSON string atom.
     pub(super) fn is_text(&self, value: Value) -> bool {
         let node = self.nodes[value.0 as usize];
-        node.depth == 0 && node.root > Value::OPEN.0 && self.texts[node.item as usize].starts_with('"')
+        node.depth == 0 && node.root > Value::AMBIGUOUS.0 && self.texts[node.item as usize].starts_with('"')
     }
 
     /// Returns the unquoted and unescaped contents of a string atom.
-    pub(super) fn inside(&self, value: Value) -> Option<String> {
+    pub(super) fn unescape(&self, value: Value) -> Option<String> {
         if !self.is_text(value) {
             return None;
         }
@@ -286,21 +287,21 @@ impl Values {
     }
 
     /// Converts a string to a list of bytes, also inside lists. Other values are unchanged.
-    pub(super) fn bytes(&mut self, value: Value) -> Value {
+    pub(super) fn to_bytes(&mut self, value: Value) -> Value {
         if self.is_list(value) {
             let items = self.items(value);
             return items.into_iter().fold(Value::EMPTY_LIST, |list, item| {
-                let item = self.bytes(item);
+                let item = self.to_bytes(item);
                 self.push(list, item)
             });
         }
-        let Some(text) = self.inside(value) else { return value };
+        let Some(text) = self.unescape(value) else { return value };
         text.bytes().fold(Value::EMPTY_TEXT, |list, byte| self.push(list, Value(u32::from(byte))))
     }
 
     /// Formats a value as JSON.
     pub fn text(&self, value: Value) -> String {
-        if self.is_list(value) || self.is_open(value) && self.len(value) > 0 {
+        if self.is_list(value) || self.is_ambiguous(value) && self.len(value) > 0 {
             let items: Vec<String> = self.items(value).into_iter().map(|item| self.text(item)).collect();
             return format!("[{}]", items.join(","));
         }

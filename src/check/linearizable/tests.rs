@@ -1,7 +1,7 @@
 //! Tests that incremental checking gives the same results as checking the whole history.
 
 use super::*;
-use crate::sim::{Purpose, Stream};
+use crate::sim::{RngPurpose, RngStream};
 
 const KEYS: usize = 3;
 
@@ -9,95 +9,111 @@ const KEYS: usize = 3;
 type Call = (usize, Option<u64>, Option<Option<u64>>);
 
 /// Generates a history of four clients on a linearizable store. Some operations are abandoned and may take effect much
-/// later. One read in `lies` returns the key's previous value.
-fn history(model: Model, initial: Option<u64>, lies: u64, rng: &mut Stream) -> Vec<Fact> {
-    let (mut now, mut before) = ([initial; KEYS], [initial; KEYS]);
-    let (mut calls, mut late, mut facts) = ([None::<Call>; 4], Vec::new(), Vec::new());
-    let counts = model == Model::Counter;
-    let change = |key: usize, value: u64, now: &mut [Option<u64>; KEYS], before: &mut [Option<u64>; KEYS]| {
-        before[key] = now[key].replace(if counts { now[key].unwrap_or(0) + value } else { value });
+/// later. One read in `stale_odds` returns the key's previous value.
+fn random_history(model: Model, initial: Option<u64>, stale_odds: u64, rng: &mut RngStream) -> Vec<Event> {
+    let (mut current, mut previous) = ([initial; KEYS], [initial; KEYS]);
+    let (mut calls, mut abandoned, mut events) = ([None::<Call>; 4], Vec::new(), Vec::new());
+    let is_counter = model == Model::Counter;
+    let apply = |key: usize, value: u64, current: &mut [Option<u64>; KEYS], previous: &mut [Option<u64>; KEYS]| {
+        previous[key] = current[key].replace(if is_counter { current[key].unwrap_or(0) + value } else { value });
     };
-    for turn in 1..=900 {
-        if let Some((key, value)) = late.pop_if(|_| rng.below(40) == 0) {
-            change(key, value, &mut now, &mut before);
+    for tick in 1..=900 {
+        if let Some((key, value)) = abandoned.pop_if(|_| rng.below(40) == 0) {
+            apply(key, value, &mut current, &mut previous);
         }
         let process = rng.below(4);
         let call = &mut calls[process as usize];
-        let (step, key, written, read) = match call.take() {
+        let (phase, key, written, read) = match call.take() {
             None if rng.below(3) > 0 => continue,
             None => {
-                let (key, written) = (rng.below(KEYS as u64) as usize, (rng.below(2) == 0).then_some(turn));
+                let (key, written) = (rng.below(KEYS as u64) as usize, (rng.below(2) == 0).then_some(tick));
                 *call = Some((key, written, None));
-                (Step::Invoke, key, written, None)
+                (OpPhase::Invoke, key, written, None)
             }
             Some((key, written, None)) if rng.below(25) == 0 => {
-                let step = if rng.below(2) == 0 { Step::Fail } else { Step::Info };
-                late.extend(written.filter(|_| step == Step::Info).map(|value| (key, value)));
-                (step, key, written, None)
+                let phase = if rng.below(2) == 0 { OpPhase::Fail } else { OpPhase::Info };
+                abandoned.extend(written.filter(|_| phase == OpPhase::Info).map(|value| (key, value)));
+                (phase, key, written, None)
             }
             Some((key, written, None)) => {
-                written.into_iter().for_each(|value| change(key, value, &mut now, &mut before));
-                *call = Some((key, written, Some(if rng.below(lies) == 0 { before[key] } else { now[key] })));
+                written.into_iter().for_each(|value| apply(key, value, &mut current, &mut previous));
+                *call =
+                    Some((key, written, Some(if rng.below(stale_odds) == 0 { previous[key] } else { current[key] })));
                 continue;
             }
-            Some((key, written, read)) => (Step::Ok, key, written, read),
+            Some((key, written, read)) => (OpPhase::Ok, key, written, read),
         };
         let (op, value) = match written {
-            Some(value) => (if counts { "add" } else { "write" }, Some(Datum::Number(value))),
-            None => ("read", read.map(|held| held.map_or(Datum::Nothing, Datum::Number))),
+            Some(value) => (if is_counter { "add" } else { "write" }, Some(OpValue::Number(value))),
+            None => ("read", read.map(|value_read| value_read.map_or(OpValue::Nothing, OpValue::Number))),
         };
-        facts.push(Fact::Operation { process, step, op, key: Some(key as u64), value, result: None });
+        events.push(Event::Operation { process, step: phase, op, key: Some(key as u64), value, result: None });
     }
-    facts
+    events
 }
 
-fn told(number: u64, fact: Fact) -> Record {
-    let (id, at, what) = (RecordId(number), Time(number), What::Fact(fact));
-    Record { id, at, cause: RecordId(0), node: NodeId(0), before: None, what }
+fn record_of(number: u64, event: Event) -> Record {
+    let (id, at, kind) = (RecordId(number), Time(number), RecordKind::Fact(event));
+    Record { id, at, cause: RecordId(0), node: NodeId(0), before: None, what: kind }
 }
 
 #[test]
 fn incremental_check_matches_full_check_at_every_step() {
     let world = World::new(1, Vec::new());
-    let (mut broken, mut judged, mut spared) = (0, 0, 0);
+    let (mut violated, mut total, mut skipped) = (0, 0, 0);
     for seed in 0..400 {
-        let mut rng = Stream::new(seed, Purpose::Faults);
+        let mut rng = RngStream::new(seed, RngPurpose::Faults);
         let (model, initial) = ([Model::Kv, Model::Counter][seed as usize % 2], (seed % 4 < 2).then_some(7));
-        let mut quick = Linearizable::new("one-copy", "", (model, initial), Micros::secs(1), None);
-        let mut thorough = Linearizable { open: None, ..quick.clone() };
-        let mut found = (Vec::new(), Vec::new());
-        for (id, fact) in (1..).zip(history(model, initial, 60, &mut rng)) {
-            let record = told(id, fact);
-            quick.observe(&record, &world, &mut found.0);
-            thorough.observe(&record, &world, &mut found.1);
-            if rng.below(8) == 0 && !thorough.over {
-                judged += quick.count;
-                spared += quick.rest().map_or(0, |rest| quick.count - rest.len().min(quick.count));
-                quick.conclude(&world, &mut found.0);
-                thorough.conclude(&world, &mut found.1);
-                assert_eq!((&found.0, quick.doubt()), (&found.1, thorough.doubt()), "seed {seed}, event {id}");
+        let mut incremental = LinearizabilityCheck::new("one-copy", "", (model, initial), Micros::secs(1), None);
+        let mut full = LinearizabilityCheck { pending: None, ..incremental.clone() };
+        let mut violations = (Vec::new(), Vec::new());
+        for (id, event) in (1..).zip(random_history(model, initial, 60, &mut rng)) {
+            let record = record_of(id, event);
+            incremental.observe(&record, &world, &mut violations.0);
+            full.observe(&record, &world, &mut violations.1);
+            if rng.below(8) == 0 && !full.stopped {
+                total += incremental.count;
+                skipped += incremental
+                    .reduced_history()
+                    .map_or(0, |reduced| incremental.count - reduced.len().min(incremental.count));
+                incremental.conclude(&world, &mut violations.0);
+                full.conclude(&world, &mut violations.1);
+                assert_eq!(
+                    (&violations.0, incremental.doubt()),
+                    (&violations.1, full.doubt()),
+                    "seed {seed}, event {id}"
+                );
             }
         }
-        broken += found.0.len();
+        violated += violations.0.len();
     }
-    assert!((100..300).contains(&broken), "both verdicts are common: {broken} of 400 are violated");
-    assert!(spared > judged * 3 / 4, "{spared} of {judged} events were not rechecked");
+    assert!((100..300).contains(&violated), "both verdicts are common: {violated} of 400 are violated");
+    assert!(skipped > total * 3 / 4, "{skipped} of {total} events were not rechecked");
 }
 
 #[test]
 fn read_that_overlaps_a_write_does_not_pin_the_value() {
-    let (world, mut found) = (World::new(1, Vec::new()), Vec::new());
-    let mut check = Linearizable::new("one-copy", "", (Model::Kv, Some(1)), Micros::secs(1), None);
-    let mut tell = |events: &[(u64, Step, &'static str, Option<u64>)]| {
-        for &(process, step, op, value) in events {
-            let fact =
-                Fact::Operation { process, step, op, key: Some(0), value: value.map(Datum::Number), result: None };
-            check.observe(&told(check.count as u64 + 1, fact), &world, &mut found);
+    let (world, mut violations) = (World::new(1, Vec::new()), Vec::new());
+    let mut check = LinearizabilityCheck::new("one-copy", "", (Model::Kv, Some(1)), Micros::secs(1), None);
+    let mut feed = |events: &[(u64, OpPhase, &'static str, Option<u64>)]| {
+        for &(process, phase, op, value) in events {
+            let event = Event::Operation {
+                process,
+                step: phase,
+                op,
+                key: Some(0),
+                value: value.map(OpValue::Number),
+                result: None,
+            };
+            check.observe(&record_of(check.count as u64 + 1, event), &world, &mut violations);
         }
-        check.conclude(&world, &mut found);
-        found.len()
+        check.conclude(&world, &mut violations);
+        violations.len()
     };
-    let (reads, read) = ((0, Step::Invoke, "read", None), (0, Step::Ok, "read", Some(1)));
-    assert_eq!(tell(&[reads, (1, Step::Invoke, "write", Some(2)), (1, Step::Ok, "write", Some(2)), read]), 0);
-    assert_eq!(tell(&[reads, read]), 1, "the 1 is stale by now");
+    let (read_invoke, read_ok) = ((0, OpPhase::Invoke, "read", None), (0, OpPhase::Ok, "read", Some(1)));
+    assert_eq!(
+        feed(&[read_invoke, (1, OpPhase::Invoke, "write", Some(2)), (1, OpPhase::Ok, "write", Some(2)), read_ok]),
+        0
+    );
+    assert_eq!(feed(&[read_invoke, read_ok]), 1, "the 1 is stale by now");
 }

@@ -2,10 +2,10 @@
 
 use serde_json::{Map, Value, json};
 
-use crate::cli::out::{Failure, Out, table};
+use crate::cli::output::{CliError, Output, format_table};
 
-use super::meter::{Quiet, SPAN, Sample, Struck, delays};
-use super::sheet::{Case, Sheet, document};
+use super::meter::{CrashResult, FaultFreeResult, MEASURE_DURATION, Sample, message_delays};
+use super::suite::{Case, Suite, parse_document};
 
 /// The names of the measurements, as used in expectations.
 pub const KEYS: &[&str] = &[
@@ -36,120 +36,127 @@ pub const KEYS: &[&str] = &[
 /// The aggregated results of a case.
 pub struct Row {
     /// The measurements. Times are in milliseconds, and infinite if the event never happened. Fractions are 0 to 1.
-    pub figures: Vec<(&'static str, f64)>,
+    pub measurements: Vec<(&'static str, f64)>,
     /// The number of seeds that violated each of the case's checks.
-    pub broken: Vec<usize>,
+    pub violated: Vec<usize>,
     /// The number of seeds for which each check was inconclusive.
-    pub unknown: Vec<usize>,
+    pub inconclusive: Vec<usize>,
     pub seeds: usize,
 }
 
 impl Row {
     /// Returns a measurement by name.
     pub fn get(&self, key: &str) -> Option<f64> {
-        self.figures.iter().find(|(name, _)| *name == key).map(|(_, value)| *value)
+        self.measurements.iter().find(|(name, _)| *name == key).map(|(_, value)| *value)
     }
 }
 
 /// Aggregates the samples of a case.
-pub fn pool(case: &Case, samples: &[Sample]) -> Row {
-    let mut figures = Vec::new();
-    let idle: Vec<&Quiet> = samples.iter().map(|sample| &sample.idle).collect();
-    let (writes, even): (Vec<_>, Vec<_>) = samples.iter().map(|sample| (&sample.writes, &sample.even_writes)).unzip();
-    costs(&KEYS[..7], &writes, &idle, &even, &mut figures);
+pub fn aggregate(case: &Case, samples: &[Sample]) -> Row {
+    let mut measurements = Vec::new();
+    let idle: Vec<&FaultFreeResult> = samples.iter().map(|sample| &sample.idle).collect();
+    let (writes, constant_delay): (Vec<_>, Vec<_>) =
+        samples.iter().map(|sample| (&sample.writes, &sample.constant_delay_writes)).unzip();
+    add_operation_costs(&KEYS[..7], &writes, &idle, &constant_delay, &mut measurements);
     let reads: Vec<_> = samples.iter().filter_map(|sample| sample.reads.as_ref()).collect();
-    let even: Vec<_> = samples.iter().filter_map(|sample| sample.even_reads.as_ref()).collect();
+    let constant_delay: Vec<_> = samples.iter().filter_map(|sample| sample.constant_delay_reads.as_ref()).collect();
     if !reads.is_empty() {
-        costs(&KEYS[7..14], &reads, &idle, &even, &mut figures);
+        add_operation_costs(&KEYS[7..14], &reads, &idle, &constant_delay, &mut measurements);
     }
-    let seconds = SPAN.0 as f64 / 1e6 * samples.len() as f64;
-    let sum = |of: &dyn Fn(&Quiet) -> u64| idle.iter().map(|quiet| of(quiet)).sum::<u64>() as f64 / seconds;
-    figures.extend([
-        (KEYS[14], sum(&|quiet| quiet.count.messages)),
-        (KEYS[15], sum(&|quiet| quiet.count.bytes)),
-        (KEYS[16], sum(&|quiet| quiet.count.writes)),
+    let seconds = MEASURE_DURATION.0 as f64 / 1e6 * samples.len() as f64;
+    let sum = |metric: &dyn Fn(&FaultFreeResult) -> u64| {
+        idle.iter().map(|result| metric(result)).sum::<u64>() as f64 / seconds
+    };
+    measurements.extend([
+        (KEYS[14], sum(&|result| result.counts.messages)),
+        (KEYS[15], sum(&|result| result.counts.bytes)),
+        (KEYS[16], sum(&|result| result.counts.writes)),
     ]);
-    let struck: Vec<&Struck> = samples.iter().filter_map(|sample| sample.struck.as_ref()).collect();
-    if !struck.is_empty() {
+    let result: Vec<&CrashResult> = samples.iter().filter_map(|sample| sample.crashes.as_ref()).collect();
+    if !result.is_empty() {
         // A recovery that never happened sorts last.
-        let all = struck.iter().flat_map(|struck| &struck.recovered);
-        let times: Vec<u64> = all.map(|time| time.unwrap_or(u64::MAX)).collect();
-        let sum = |of: &dyn Fn(&Struck) -> u64| struck.iter().map(|struck| of(struck)).sum::<u64>() as f64;
-        figures.extend([
-            (KEYS[17], rank(times.clone(), 0.5)),
-            (KEYS[18], rank(times, 1.0)),
-            (KEYS[19], 1.0 - sum(&|struck| struck.late) / sum(&|struck| struck.of).max(1.0)),
-            (KEYS[20], sum(&|struck| struck.in_time) / sum(&|struck| struck.asked).max(1.0)),
+        let recoveries = result.iter().flat_map(|result| &result.recovery_times);
+        let times: Vec<u64> = recoveries.map(|time| time.unwrap_or(u64::MAX)).collect();
+        let sum = |metric: &dyn Fn(&CrashResult) -> u64| result.iter().map(|result| metric(result)).sum::<u64>() as f64;
+        measurements.extend([
+            (KEYS[17], quantile_ms(times.clone(), 0.5)),
+            (KEYS[18], quantile_ms(times, 1.0)),
+            (KEYS[19], 1.0 - sum(&|result| result.unavailable_time) / sum(&|result| result.observed_time).max(1.0)),
+            (KEYS[20], sum(&|result| result.in_time) / sum(&|result| result.invoked).max(1.0)),
         ]);
     }
-    let (forced, done) =
-        writes.iter().fold((0, 0), |(forced, done), quiet| (forced + quiet.count.forced, done + quiet.took.len()));
+    let (forced, completed) = writes.iter().fold((0, 0), |(forced, completed), result| {
+        (forced + result.counts.forced_writes, completed + result.latencies.len())
+    });
     if forced > 0 {
-        figures.push((KEYS[21], forced as f64 / done.max(1) as f64));
+        measurements.push((KEYS[21], forced as f64 / completed.max(1) as f64));
     }
-    let seeds = |named: fn(&Struck) -> &Vec<String>| {
-        case.checks.iter().map(|check| struck.iter().filter(|struck| named(struck).contains(check)).count()).collect()
+    let count_seeds = |checks_of: fn(&CrashResult) -> &Vec<String>| {
+        case.checks
+            .iter()
+            .map(|check| result.iter().filter(|result| checks_of(result).contains(check)).count())
+            .collect()
     };
     Row {
-        figures,
-        broken: seeds(|struck| &struck.broken),
-        unknown: seeds(|struck| &struck.unknown),
+        measurements,
+        violated: count_seeds(|result| &result.violated),
+        inconclusive: count_seeds(|result| &result.inconclusive),
         seeds: samples.len(),
     }
 }
 
 /// Computes the cost per operation: the totals under load minus the idle totals, divided by the operations.
-fn costs(
+fn add_operation_costs(
     keys: &[&'static str],
-    asked: &[&Quiet],
-    idle: &[&Quiet],
-    even: &[&Quiet],
-    figures: &mut Vec<(&'static str, f64)>,
+    loaded: &[&FaultFreeResult],
+    idle: &[&FaultFreeResult],
+    constant_delay: &[&FaultFreeResult],
+    measurements: &mut Vec<(&'static str, f64)>,
 ) {
-    let done: usize = asked.iter().map(|quiet| quiet.took.len()).sum();
-    let unanswered: u64 = asked.iter().map(|quiet| quiet.unanswered).sum();
-    let each = |of: &dyn Fn(&Quiet) -> u64| {
-        let sum = |runs: &[&Quiet]| runs.iter().map(|quiet| of(quiet)).sum::<u64>() as f64;
-        (sum(asked) - sum(idle)) / done.max(1) as f64
+    let completed: usize = loaded.iter().map(|result| result.latencies.len()).sum();
+    let failed: u64 = loaded.iter().map(|result| result.failed).sum();
+    let per_operation = |metric: &dyn Fn(&FaultFreeResult) -> u64| {
+        let sum = |runs: &[&FaultFreeResult]| runs.iter().map(|result| metric(result)).sum::<u64>() as f64;
+        (sum(loaded) - sum(idle)) / completed.max(1) as f64
     };
-    let took: Vec<u64> = asked.iter().flat_map(|quiet| quiet.took.iter().copied()).collect();
-    let hops: f64 = even.iter().map(|quiet| delays(quiet)).sum();
-    let evenly: usize = even.iter().map(|quiet| quiet.took.len()).sum();
+    let latencies: Vec<u64> = loaded.iter().flat_map(|result| result.latencies.iter().copied()).collect();
+    let hops: f64 = constant_delay.iter().map(|result| message_delays(result)).sum();
+    let constant_delay_ops: usize = constant_delay.iter().map(|result| result.latencies.len()).sum();
     let values = [
-        each(&|quiet| quiet.count.messages),
-        each(&|quiet| quiet.count.bytes),
-        hops / 2.0 / evenly.max(1) as f64,
-        each(&|quiet| quiet.count.writes),
-        rank(took.clone(), 0.5),
-        rank(took, 0.99),
-        unanswered as f64,
+        per_operation(&|result| result.counts.messages),
+        per_operation(&|result| result.counts.bytes),
+        hops / 2.0 / constant_delay_ops.max(1) as f64,
+        per_operation(&|result| result.counts.writes),
+        quantile_ms(latencies.clone(), 0.5),
+        quantile_ms(latencies, 0.99),
+        failed as f64,
     ];
-    figures.extend(keys.iter().copied().zip(values));
+    measurements.extend(keys.iter().copied().zip(values));
 }
 
 /// Returns the nearest-rank quantile in milliseconds. It is infinite if that value is `u64::MAX` or `times` is empty.
-fn rank(mut times: Vec<u64>, share: f64) -> f64 {
+fn quantile_ms(mut times: Vec<u64>, q: f64) -> f64 {
     times.sort_unstable();
-    let place = ((times.len() as f64 * share).ceil() as usize).clamp(1, times.len().max(1)) - 1;
-    times.get(place).filter(|time| **time < u64::MAX).map_or(f64::INFINITY, |time| *time as f64 / 1e3)
+    let index = ((times.len() as f64 * q).ceil() as usize).clamp(1, times.len().max(1)) - 1;
+    times.get(index).filter(|time| **time < u64::MAX).map_or(f64::INFINITY, |time| *time as f64 / 1e3)
 }
 
-fn number(value: Option<f64>, places: usize) -> String {
+fn format_number(value: Option<f64>, decimals: usize) -> String {
     match value {
         None => "".to_owned(),
         Some(value) if value.is_infinite() => "never".to_owned(),
         Some(value) => {
-            let text = format!("{value:.places$}");
+            let text = format!("{value:.decimals$}");
             // Print a negative zero without its sign.
-            let nothing = text.strip_prefix('-').filter(|rest| rest.chars().all(|c| matches!(c, '0' | '.')));
-            nothing.map_or_else(|| text.clone(), str::to_owned)
+            let unsigned_zero = text.strip_prefix('-').filter(|rest| rest.chars().all(|c| matches!(c, '0' | '.')));
+            unsigned_zero.map_or_else(|| text.clone(), str::to_owned)
         }
     }
 }
 
 type Table = (String, Vec<String>, Vec<Vec<String>>);
 
-fn cost_table(sheet: &Sheet, rows: &[Row], of: &str, title: String) -> Table {
+fn cost_table(suite: &Suite, rows: &[Row], operation: &str, title: String) -> Table {
     let mut columns = vec![
         ("messages", "messages", 2),
         ("bytes", "bytes", 0),
@@ -158,76 +165,77 @@ fn cost_table(sheet: &Sheet, rows: &[Row], of: &str, title: String) -> Table {
         ("p50 (ms)", "p50", 1),
         ("p99 (ms)", "p99", 1),
     ];
-    let forced = format!("{of}.forced");
+    let forced = format!("{operation}.forced");
     if rows.iter().any(|row| row.get(&forced).is_some()) {
         columns.insert(4, ("forced writes", "forced", 2));
     }
     let line = |(case, row): (&Case, &Row)| {
-        let cells = columns.iter().map(|(_, key, places)| number(row.get(&format!("{of}.{key}")), *places));
+        let cells =
+            columns.iter().map(|(_, key, decimals)| format_number(row.get(&format!("{operation}.{key}")), *decimals));
         std::iter::once(case.name.clone()).chain(cells).collect()
     };
-    let head = std::iter::once("").chain(columns.iter().map(|(head, ..)| *head)).map(str::to_owned).collect();
-    (title, head, sheet.cases.iter().zip(rows).map(line).collect())
+    let header = std::iter::once("").chain(columns.iter().map(|(header, ..)| *header)).map(str::to_owned).collect();
+    (title, header, suite.cases.iter().zip(rows).map(line).collect())
 }
 
-fn idle_table(sheet: &Sheet, rows: &[Row]) -> Table {
-    let head = ["", "messages/s", "bytes/s", "disk writes/s"];
+fn idle_table(suite: &Suite, rows: &[Row]) -> Table {
+    let header = ["", "messages/s", "bytes/s", "disk writes/s"];
     let line = |(case, row): (&Case, &Row)| {
         let cells = [("messages", 1), ("bytes", 0), ("disk-writes", 2)];
-        let cells = cells.map(|(key, places)| number(row.get(&format!("idle.{key}")), places));
+        let cells = cells.map(|(key, decimals)| format_number(row.get(&format!("idle.{key}")), decimals));
         std::iter::once(case.name.clone()).chain(cells).collect()
     };
-    ("Idle".to_owned(), head.map(str::to_owned).to_vec(), sheet.cases.iter().zip(rows).map(line).collect())
+    ("Idle".to_owned(), header.map(str::to_owned).to_vec(), suite.cases.iter().zip(rows).map(line).collect())
 }
 
-fn struck_table(sheet: &Sheet, rows: &[Row]) -> Table {
-    let mut head = ["", "recovery p50 (ms)", "recovery max (ms)", "availability"].map(str::to_owned).to_vec();
-    let checks = sheet.cases.first().map_or(&[][..], |case| &case.checks);
-    head.extend(checks.iter().map(|check| format!("seeds violating {check}")));
+fn crash_table(suite: &Suite, rows: &[Row]) -> Table {
+    let mut header = ["", "recovery p50 (ms)", "recovery max (ms)", "availability"].map(str::to_owned).to_vec();
+    let checks = suite.cases.first().map_or(&[][..], |case| &case.checks);
+    header.extend(checks.iter().map(|check| format!("seeds violating {check}")));
     let line = |(case, row): (&Case, &Row)| {
         let mut cells = vec![case.name.clone()];
-        cells.push(number(row.get("recover.p50"), 0));
-        cells.push(number(row.get("recover.max"), 0));
-        cells.push(number(row.get("available").map(|share| share * 100.0), 2) + "%");
-        cells.extend(row.broken.iter().map(|broken| format!("{broken} of {}", row.seeds)));
+        cells.push(format_number(row.get("recover.p50"), 0));
+        cells.push(format_number(row.get("recover.max"), 0));
+        cells.push(format_number(row.get("available").map(|fraction| fraction * 100.0), 2) + "%");
+        cells.extend(row.violated.iter().map(|violated| format!("{violated} of {}", row.seeds)));
         cells
     };
-    let whom = sheet.strikes.as_ref().and_then(|strikes| strikes.whom.as_deref());
-    let title = whom.map_or("The last server to respond is killed".to_owned(), |whom| {
-        let group = sheet.cases.first().and_then(|case| document(&case.document).ok());
+    let victim_group = suite.crashes.as_ref().and_then(|schedule| schedule.victim_group.as_deref());
+    let title = victim_group.map_or("The last server to respond is killed".to_owned(), |victim_group| {
+        let group = suite.cases.first().and_then(|case| parse_document(&case.document).ok());
         let groups = group.iter().flat_map(|document| &document.groups);
-        let title = groups.filter(|group| group.name == whom).find_map(|group| group.title.clone());
-        format!("{} is killed", title.unwrap_or_else(|| whom.to_owned()))
+        let title = groups.filter(|group| group.name == victim_group).find_map(|group| group.title.clone());
+        format!("{} is killed", title.unwrap_or_else(|| victim_group.to_owned()))
     });
-    (title, head, sheet.cases.iter().zip(rows).map(line).collect())
+    (title, header, suite.cases.iter().zip(rows).map(line).collect())
 }
 
 /// Prints a suite's tables.
-pub fn tell(sheet: &Sheet, rows: &[Row], markdown: bool, out: &mut Out) -> Result<(), Failure> {
-    let title = if sheet.reads { "Per write".to_owned() } else { format!("Per {}", sheet.unit) };
-    let mut tables = vec![cost_table(sheet, rows, "write", title)];
-    if sheet.reads {
-        tables.push(cost_table(sheet, rows, "read", "Per read".to_owned()));
+pub fn print_tables(suite: &Suite, rows: &[Row], markdown: bool, out: &mut Output) -> Result<(), CliError> {
+    let title = if suite.measures_reads { "Per write".to_owned() } else { format!("Per {}", suite.unit) };
+    let mut tables = vec![cost_table(suite, rows, "write", title)];
+    if suite.measures_reads {
+        tables.push(cost_table(suite, rows, "read", "Per read".to_owned()));
     }
-    tables.push(idle_table(sheet, rows));
-    if sheet.strikes.is_some() {
-        tables.push(struck_table(sheet, rows));
+    tables.push(idle_table(suite, rows));
+    if suite.crashes.is_some() {
+        tables.push(crash_table(suite, rows));
     }
     if markdown {
-        out.line(format_args!("\n### {}\n\n{}", sheet.title, sheet.about.trim()))?;
+        out.line(format_args!("\n### {}\n\n{}", suite.title, suite.description.trim()))?;
     } else {
-        out.line(format_args!("{} ({})", sheet.title, sheet.stem))?;
+        out.line(format_args!("{} ({})", suite.title, suite.stem))?;
     }
-    for (title, head, lines) in tables {
+    for (title, header, lines) in tables {
         if markdown {
-            out.line(format_args!("\n| {title}{} |", head.join(" | ")))?;
-            out.line(format_args!("| ---{} |", " | ---:".repeat(head.len() - 1)))?;
+            out.line(format_args!("\n| {title}{} |", header.join(" | ")))?;
+            out.line(format_args!("| ---{} |", " | ---:".repeat(header.len() - 1)))?;
             for line in lines {
                 out.line(format_args!("| {} |", line.join(" | ")))?;
             }
         } else {
-            let head = std::iter::once(title).chain(head.into_iter().skip(1)).collect();
-            out.text(&table(&std::iter::once(head).chain(lines).collect::<Vec<_>>()))?;
+            let header = std::iter::once(title).chain(header.into_iter().skip(1)).collect();
+            out.text(&format_table(&std::iter::once(header).chain(lines).collect::<Vec<_>>()))?;
             out.line("")?;
         }
     }
@@ -235,13 +243,13 @@ pub fn tell(sheet: &Sheet, rows: &[Row], markdown: bool, out: &mut Out) -> Resul
 }
 
 /// Returns a suite's results as JSON. Infinite times become `null`.
-pub fn to_json(sheet: &Sheet, rows: &[Row]) -> Value {
-    let cases = sheet.cases.iter().zip(rows).map(|(case, row)| {
-        let figures: Map<String, Value> =
-            row.figures.iter().map(|(key, value)| ((*key).to_owned(), json!(value))).collect();
-        let broken: Map<String, Value> =
-            case.checks.iter().cloned().zip(row.broken.iter().map(|broken| json!(broken))).collect();
-        json!({ "name": case.name, "seeds": row.seeds, "figures": figures, "broken": broken })
+pub fn to_json(suite: &Suite, rows: &[Row]) -> Value {
+    let cases = suite.cases.iter().zip(rows).map(|(case, row)| {
+        let measurements: Map<String, Value> =
+            row.measurements.iter().map(|(key, value)| ((*key).to_owned(), json!(value))).collect();
+        let violated: Map<String, Value> =
+            case.checks.iter().cloned().zip(row.violated.iter().map(|violated| json!(violated))).collect();
+        json!({ "name": case.name, "seeds": row.seeds, "figures": measurements, "broken": violated })
     });
-    json!({ "sheet": sheet.stem, "title": sheet.title, "unit": sheet.unit, "cases": cases.collect::<Vec<_>>() })
+    json!({ "sheet": suite.stem, "title": suite.title, "unit": suite.unit, "cases": cases.collect::<Vec<_>>() })
 }

@@ -1,13 +1,13 @@
 //! The glossary page, which links each term to the lessons that use it.
 
-use crate::player::{Wordy, prose};
+use crate::player::{TextSpan, parse_markup};
 use crate::scenario::{Document, Term};
 use crate::scene::svg::Escaped;
 
 pub fn page(documents: &[Document]) -> String {
     let terms_of = |document: &Document| {
-        let parts = document.lesson.iter().flat_map(|lesson| &lesson.steps).flat_map(|step| prose(&step.text));
-        parts.filter_map(|part| if let Wordy::Term(_, term) = part { Some(term) } else { None }).collect::<Vec<_>>()
+        let parts = document.lesson.iter().flat_map(|lesson| &lesson.steps).flat_map(|step| parse_markup(&step.text));
+        parts.filter_map(|part| if let TextSpan::Term(_, term) = part { Some(term) } else { None }).collect::<Vec<_>>()
     };
     let lessons: Vec<(&Document, Vec<&Term>)> =
         documents.iter().map(|document| (document, terms_of(document))).collect();

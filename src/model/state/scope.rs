@@ -2,10 +2,10 @@
 
 use std::cell::OnceCell;
 
-use crate::model::{Fact, Node, Placeable, Record, What, World};
-use crate::sim::{Micros, NodeId, Status, Table, Time};
+use crate::model::{ComponentKind, Event, Node, Record, RecordKind, World};
+use crate::sim::{Micros, NodeId, SortedMap, Status, Time};
 
-use super::{Chip, Fault, HISTORY, Hue, Label, Lane, Lanes, Partition, Plot, Row, Series, Span, Widget};
+use super::{Chip, Fault, Hue, LOG_WINDOW_DURATION, Label, Lane, Lanes, Partition, Plot, Row, Series, Span, Widget};
 
 /// The number of nodes of one kind that panels show.
 const MAX_NODES: usize = 64;
@@ -13,13 +13,13 @@ const MAX_NODES: usize = 64;
 pub(crate) struct Scope<'a> {
     pub world: &'a World,
     pub selected: Option<NodeId>,
-    /// The last [`HISTORY`] of the log, as far as it is kept, older part first.
+    /// The last [`LOG_WINDOW_DURATION`] of the log, as far as it is kept, older part first.
     records: [&'a [Record]; 2],
     faults: OnceCell<Vec<Fault>>,
 }
 
 /// A node that runs the component `C`.
-pub(crate) struct Instance<'a, C: Placeable> {
+pub(crate) struct Instance<'a, C: ComponentKind> {
     pub id: NodeId,
     pub node: &'a Node,
     /// `None` while the node is down.
@@ -37,8 +37,8 @@ impl<'a> Scope<'a> {
         self.world.now()
     }
 
-    pub fn ago(&self, span: Micros) -> Time {
-        Time(self.now().0.saturating_sub(span.0))
+    pub fn ago(&self, duration: Micros) -> Time {
+        Time(self.now().0.saturating_sub(duration.0))
     }
 
     pub fn name(&self, id: NodeId) -> &'a str {
@@ -57,25 +57,25 @@ impl<'a> Scope<'a> {
     }
 
     /// Returns whether any node is of this kind.
-    pub fn has(&self, kind: &'static str) -> bool {
+    pub fn has_kind(&self, kind: &'static str) -> bool {
         self.of_kind(kind).next().is_some()
     }
 
-    pub fn get<C: Placeable>(&self, id: NodeId) -> Option<Instance<'a, C>> {
+    pub fn get<C: ComponentKind>(&self, id: NodeId) -> Option<Instance<'a, C>> {
         let node = self.world.node(id)?;
         let (state, config, disk) = node.component::<C>()?;
         Some(Instance { id, node, state, config, disk })
     }
 
     /// Returns the nodes that run `C`, group by group. Of very many, it returns the first ones and the selected one.
-    pub fn all<C: Placeable>(&self) -> Vec<Instance<'a, C>> {
+    pub fn all<C: ComponentKind>(&self) -> Vec<Instance<'a, C>> {
         let mut ids: Vec<NodeId> = self.of_kind(C::KIND).take(MAX_NODES).collect();
         ids.extend(self.selected.filter(|id| !ids.contains(id)));
         ids.into_iter().filter_map(|id| self.get(id)).collect()
     }
 
     /// Returns the selected one of these nodes, or else the first that is preferred, or else the first.
-    pub fn focus<'b, C: Placeable>(
+    pub fn focus<'b, C: ComponentKind>(
         &self,
         nodes: &'b [Instance<'a, C>],
         preferred: impl Fn(&Instance<'a, C>) -> bool,
@@ -84,31 +84,31 @@ impl<'a> Scope<'a> {
         selected.or_else(|| nodes.iter().find(|node| preferred(node))).or(nodes.first())
     }
 
-    /// Returns the records of the last `span`, oldest first.
-    pub fn records(&self, span: Micros) -> impl DoubleEndedIterator<Item = &'a Record> + use<'a> {
-        let from = self.ago(span);
+    /// Returns the records of the last `duration`, oldest first.
+    pub fn records(&self, duration: Micros) -> impl DoubleEndedIterator<Item = &'a Record> + use<'a> {
+        let from = self.ago(duration);
         let [older, newer] = self.records.map(|part| &part[part.partition_point(|record| record.at < from)..]);
         older.iter().chain(newer)
     }
 
-    /// Returns the time from which the log is complete, but at most `span` ago.
-    pub fn known_since(&self, span: Micros) -> Time {
+    /// Returns the time from which the log is complete, but at most `duration` ago.
+    pub fn known_since(&self, duration: Micros) -> Time {
         let first = self.records.iter().find_map(|part| part.first());
-        first.map_or(self.ago(span), |first| first.at.max(self.ago(span)))
+        first.map_or(self.ago(duration), |first| first.at.max(self.ago(duration)))
     }
 
     /// Returns the recent events that components have reported, with their times and nodes.
-    pub fn events(&self) -> impl DoubleEndedIterator<Item = (Time, NodeId, &'a Fact)> + use<'a> {
-        self.records(HISTORY).filter_map(|record| match &record.what {
-            What::Fact(fact) => Some((record.at, record.node, fact)),
+    pub fn events(&self) -> impl DoubleEndedIterator<Item = (Time, NodeId, &'a Event)> + use<'a> {
+        self.records(LOG_WINDOW_DURATION).filter_map(|record| match &record.what {
+            RecordKind::Fact(event) => Some((record.at, record.node, event)),
             _ => None,
         })
     }
 
     /// Returns the recent samples of these metrics, with their times and nodes.
     pub fn samples<'n>(&self, names: &'n [&'n str]) -> impl Iterator<Item = (Time, NodeId, u64)> + use<'a, 'n> {
-        self.records(HISTORY).filter_map(|record| match record.what {
-            What::Measure { name, value } if names.contains(&name) => Some((record.at, record.node, value)),
+        self.records(LOG_WINDOW_DURATION).filter_map(|record| match record.what {
+            RecordKind::Measure { name, value } if names.contains(&name) => Some((record.at, record.node, value)),
             _ => None,
         })
     }
@@ -128,8 +128,8 @@ impl<'a> Scope<'a> {
     }
 
     /// Groups the rows of nodes by their side of a network partition, and marks where the sides meet.
-    pub fn by_side(&self, mut rows: Vec<Row>) -> Vec<Row> {
-        let Some(partition) = Partition::of(self.world) else { return rows };
+    pub fn group_by_side(&self, mut rows: Vec<Row>) -> Vec<Row> {
+        let Some(partition) = Partition::detect(self.world) else { return rows };
         let side = |row: &Row| row.label.node.and_then(|id| partition.side(id));
         let mut grouped: Vec<Row> = Vec::new();
         while let Some(next) = rows.first().map(side) {
@@ -143,7 +143,7 @@ impl<'a> Scope<'a> {
     /// Returns the recent intervals with a fault. It starts from the present faults and reads the log backward.
     pub fn faults(&self) -> &[Fault] {
         self.faults.get_or_init(|| {
-            let mut ends: Table<(NodeId, &'static str), Time> = Table::new();
+            let mut ends: SortedMap<(NodeId, &'static str), Time> = SortedMap::new();
             for (id, node) in self.world.nodes().take(4 * MAX_NODES) {
                 let present = [
                     ("down", node.status == Status::Crashed),
@@ -156,32 +156,32 @@ impl<'a> Scope<'a> {
                     ends.insert((id, name), self.now());
                 }
             }
-            let (mut faults, mut removed) = (Vec::new(), Table::new());
-            for record in self.records(HISTORY).rev() {
+            let (mut faults, mut removed) = (Vec::new(), SortedMap::new());
+            for record in self.records(LOG_WINDOW_DURATION).rev() {
                 let (node, at) = (record.node, record.at);
-                let (name, begins) = match record.what {
-                    What::Crashed { .. } => ("down", true),
-                    What::Restarted => ("down", false),
-                    What::Paused => ("paused", true),
-                    What::Resumed => ("paused", false),
-                    What::Slowed { permille } => ("slow", permille > 1_000),
-                    What::Cut { .. } => ("link cut", true),
-                    What::Healed { .. } => ("link cut", false),
-                    What::Held { .. } => ("link held", true),
-                    What::Released { .. } => ("link held", false),
-                    What::Removed { .. } => {
+                let (name, is_start) = match record.what {
+                    RecordKind::Crashed { .. } => ("down", true),
+                    RecordKind::Restarted => ("down", false),
+                    RecordKind::Paused => ("paused", true),
+                    RecordKind::Resumed => ("paused", false),
+                    RecordKind::Slowed { permille } => ("slow", permille > 1_000),
+                    RecordKind::Cut { .. } => ("link cut", true),
+                    RecordKind::Healed { .. } => ("link cut", false),
+                    RecordKind::Held { .. } => ("link held", true),
+                    RecordKind::Released { .. } => ("link held", false),
+                    RecordKind::Removed { .. } => {
                         removed.insert(node, at);
                         continue;
                     }
                     _ => continue,
                 };
-                if !begins {
+                if !is_start {
                     ends.or_insert_with((node, name), || at);
                 } else if let Some(to) = ends.remove(&(node, name)).or(removed.get(&node).copied()) {
                     faults.push(Fault { node, from: at, to, name });
                 }
             }
-            let from = self.ago(HISTORY);
+            let from = self.ago(LOG_WINDOW_DURATION);
             faults.extend(ends.iter().map(|(&(node, name), &to)| Fault { node, from, to, name }));
             faults
         })
@@ -189,28 +189,28 @@ impl<'a> Scope<'a> {
 
     /// Returns a node's lane, with its crashes and pauses drawn over the given spans.
     pub fn lane(&self, label: Label, mut spans: Vec<Span>) -> Lane {
-        let own = |fault: &&Fault| Some(fault.node) == label.node && matches!(fault.name, "down" | "paused");
-        let span = |fault: &Fault| Span::new(fault.from, fault.to, Chip::dashed(fault.name, Hue::Bad));
-        spans.extend(self.faults().iter().filter(own).map(span));
+        let is_own = |fault: &&Fault| Some(fault.node) == label.node && matches!(fault.name, "down" | "paused");
+        let to_span = |fault: &Fault| Span::new(fault.from, fault.to, Chip::dashed(fault.name, Hue::Bad));
+        spans.extend(self.faults().iter().filter(is_own).map(to_span));
         Lane { label, spans }
     }
 
-    /// Returns swimlanes over the last `span`. At the start of a run they fill up from the left.
-    pub fn lanes(&self, span: Micros, lanes: Vec<Lane>) -> Lanes {
-        let from = self.ago(span);
-        Lanes { from, to: from + span, lanes, arrows: Vec::new() }
+    /// Returns swimlanes over the last `duration`. At the start of a run they fill up from the left.
+    pub fn lanes(&self, duration: Micros, lanes: Vec<Lane>) -> Lanes {
+        let from = self.ago(duration);
+        Lanes { from, to: from + duration, lanes, arrows: Vec::new() }
     }
 
-    /// Returns a plot over the last [`HISTORY`], with faults shaded.
+    /// Returns a plot over the last [`LOG_WINDOW_DURATION`], with faults shaded.
     pub fn plot(&self, unit: &'static str, series: Vec<Series>) -> Widget {
-        let from = self.ago(HISTORY);
-        Widget::Plot(Plot { from, to: from + HISTORY, unit, series, faults: self.faults().to_vec() })
+        let from = self.ago(LOG_WINDOW_DURATION);
+        Widget::Plot(Plot { from, to: from + LOG_WINDOW_DURATION, unit, series, faults: self.faults().to_vec() })
     }
 
     /// Returns how many samples of these metrics there were in each of the last whole seconds.
     pub fn rate(&self, name: &str, hue: Hue, metrics: &[&str]) -> Series {
         const SECOND: u64 = 1_000_000;
-        let first = self.known_since(HISTORY).0.div_ceil(SECOND);
+        let first = self.known_since(LOG_WINDOW_DURATION).0.div_ceil(SECOND);
         let mut points: Vec<(Time, f64)> =
             (first..self.now().0 / SECOND).map(|at| (Time((at + 1) * SECOND), 0.0)).collect();
         for (at, ..) in self.samples(metrics) {

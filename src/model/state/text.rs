@@ -2,7 +2,7 @@
 
 use crate::sim::{Micros, fixed};
 
-use super::{Chip, Fill, Label, Panel, Widget, duration};
+use super::{Chip, Fill, Label, Panel, Widget, format_duration};
 
 /// The number of a row's last cells, spans or messages that are described.
 const MAX_ITEMS: usize = 12;
@@ -16,10 +16,10 @@ impl Panel {
                     let cells = row.cells.iter().enumerate().filter_map(|(index, cell)| Some((index, cell.as_ref()?)));
                     let cell = |(index, chip): (usize, &Chip)| {
                         let title = grid.columns.get(index).map_or("", |column| &column.title);
-                        [title.to_owned(), chip.text.clone(), tentative(chip).to_owned()]
+                        [title.to_owned(), chip.text.clone(), dashed_suffix(chip).to_owned()]
                     };
                     let partition = if row.partitioned { "across the partition" } else { "" };
-                    let cells = last(cells.collect()).flat_map(cell);
+                    let cells = last_items(cells.collect()).flat_map(cell);
                     [partition.to_owned()].into_iter().chain(heading(&row.label)).chain(cells).collect()
                 })
                 .collect(),
@@ -31,8 +31,13 @@ impl Panel {
                 .collect(),
             Widget::Lanes(lanes) => (lanes.lanes.iter())
                 .map(|lane| {
-                    let spans = lane.spans.iter().filter(|span| span.to >= lanes.from && !span.chip.text.is_empty());
-                    heading(&lane.label).chain(last(spans.collect()).map(|span| span.chip.text.clone())).collect()
+                    let spans = lane
+                        .spans
+                        .iter()
+                        .filter(|duration| duration.to >= lanes.from && !duration.chip.text.is_empty());
+                    heading(&lane.label)
+                        .chain(last_items(spans.collect()).map(|duration| duration.chip.text.clone()))
+                        .collect()
                 })
                 .collect(),
             Widget::Plot(plot) => (plot.series.iter())
@@ -40,7 +45,7 @@ impl Panel {
                 .collect(),
             Widget::Histogram(samples) => {
                 let percentile =
-                    |(name, share)| Some(vec![tr!("{name} {}", duration(Widget::percentile(samples, share)?))]);
+                    |(name, share)| Some(vec![tr!("{name} {}", format_duration(Widget::percentile(samples, share)?))]);
                 [("p50", 50), ("p99", 99)].into_iter().filter_map(percentile).collect()
             }
             Widget::Ring(ring) => vec![ring.center.clone()],
@@ -49,7 +54,7 @@ impl Panel {
             }
             Widget::Screens(screens) => (screens.iter())
                 .map(|screen| {
-                    let bubbles = last(screen.bubbles.iter().collect());
+                    let bubbles = last_items(screen.bubbles.iter().collect());
                     let bubbles = bubbles.flat_map(|bubble| [bubble.chip.text.clone(), bubble.status.clone()]);
                     heading(&screen.label).chain(bubbles).collect()
                 })
@@ -73,7 +78,7 @@ impl super::Plot {
     pub(crate) fn format(&self, value: f64) -> String {
         let sign = if value < 0.0 { "−" } else { "" };
         match self.unit {
-            "µs" => format!("{sign}{}", duration(Micros(value.abs() as u64))),
+            "µs" => format!("{sign}{}", format_duration(Micros(value.abs() as u64))),
             unit => format!("{sign}{}{unit}", fixed(value.abs(), u32::from(value.fract() != 0.0))),
         }
     }
@@ -84,11 +89,11 @@ fn heading(label: &Label) -> impl Iterator<Item = String> {
 }
 
 /// Names the pattern that the panels' legends explain.
-fn tentative(chip: &Chip) -> &'static str {
+fn dashed_suffix(chip: &Chip) -> &'static str {
     if chip.fill == Fill::Dashed { "(dashed)" } else { "" }
 }
 
-fn last<T>(items: Vec<T>) -> impl Iterator<Item = T> {
+fn last_items<T>(items: Vec<T>) -> impl Iterator<Item = T> {
     let skipped = items.len().saturating_sub(MAX_ITEMS);
     items.into_iter().skip(skipped)
 }

@@ -57,7 +57,7 @@ impl Hue {
     }
 
     /// Returns `Bad` if the condition holds, and otherwise this color.
-    pub(crate) fn unless(self, bad: bool) -> Hue {
+    pub(crate) fn bad_if(self, bad: bool) -> Hue {
         if bad { Hue::Bad } else { self }
     }
 }
@@ -98,7 +98,7 @@ impl Chip {
         Chip::new(text, hue, Fill::Dashed)
     }
 
-    pub(crate) fn or(self, short: impl ToString) -> Chip {
+    pub(crate) fn with_short(self, short: impl ToString) -> Chip {
         Chip { short: short.to_string(), ..self }
     }
 }
@@ -315,7 +315,7 @@ impl Shape {
 
     /// Returns the outline of an ellipse. The last point repeats the first.
     pub(crate) fn ellipse(center: (f32, f32), radii: (f32, f32)) -> Vec<(f32, f32)> {
-        let unit = (0..=48u8).map(|step| super::on_circle(f32::from(step) / 48.0));
+        let unit = (0..=48u8).map(|step| super::point_on_circle(f32::from(step) / 48.0));
         unit.map(|(x, y)| (center.0 + x * radii.0, center.1 + y * radii.1)).collect()
     }
 }
@@ -336,7 +336,7 @@ impl Marker {
         Marker { at, chip, caption: String::new(), node: None }
     }
 
-    pub(crate) fn of(self, node: NodeId, caption: impl ToString) -> Marker {
+    pub(crate) fn for_node(self, node: NodeId, caption: impl ToString) -> Marker {
         Marker { node: Some(node), caption: caption.to_string(), ..self }
     }
 }

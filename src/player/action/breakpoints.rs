@@ -2,9 +2,9 @@
 
 /// An action on the breakpoints.
 #[derive(Clone, Debug, PartialEq)]
-pub enum Breaking {
+pub enum BreakpointAction {
     /// Adds the breakpoint that the form describes.
-    Add(Draft),
+    Add(BreakpointDraft),
     /// Removes the breakpoint with this index.
     Remove(usize),
     /// Enables or disables the breakpoint with this index.
@@ -13,8 +13,8 @@ pub enum Breaking {
 
 /// The contents of the breakpoint form.
 #[derive(Clone, Debug, Default, PartialEq)]
-pub struct Draft {
-    pub sort: BreakSort,
+pub struct BreakpointDraft {
+    pub sort: BreakpointKind,
     /// The subject: the name of an event kind, state, metric or property.
     pub what: String,
     /// The location: the name of a node or group, or empty for any.
@@ -29,7 +29,7 @@ pub struct Draft {
 
 /// The kind of condition that a breakpoint tests.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
-pub enum BreakSort {
+pub enum BreakpointKind {
     /// An event of some kind occurs.
     #[default]
     Event,
@@ -43,13 +43,13 @@ pub enum BreakSort {
     Instant,
 }
 
-impl BreakSort {
+impl BreakpointKind {
     /// Every variant with its label.
-    pub const ALL: [(BreakSort, &'static str); 5] = [
-        (BreakSort::Event, "an event"),
-        (BreakSort::State, "a state"),
-        (BreakSort::Measure, "a metric"),
-        (BreakSort::Promise, "a violation"),
-        (BreakSort::Instant, "a time"),
+    pub const ALL: [(BreakpointKind, &'static str); 5] = [
+        (BreakpointKind::Event, "an event"),
+        (BreakpointKind::State, "a state"),
+        (BreakpointKind::Measure, "a metric"),
+        (BreakpointKind::Promise, "a violation"),
+        (BreakpointKind::Instant, "a time"),
     ];
 }

@@ -3,16 +3,16 @@
 mod breakpoints;
 mod views;
 
-pub use breakpoints::{BreakSort, Breaking, Draft};
-pub use views::{Back, Charting, Looking, Plotted, StateMode, Tracing};
+pub use breakpoints::{BreakpointAction, BreakpointDraft, BreakpointKind};
+pub use views::{ChartAction, ChartRange, ChartSeries, StateMode, TraceAction, ViewAction};
 
 use std::rc::Rc;
 
-use crate::editor::Editing;
-use crate::scenario::Act;
+use crate::editor::EditCommand;
+use crate::scenario::SimAction;
 use crate::scene::{Insets, LayoutKind, Point, Target, Theme};
 use crate::sim::{NodeId, Time, Value};
-use crate::timeline::{CourseId, MarkKind};
+use crate::timeline::{BranchId, MarkKind};
 
 /// A request to the player. Positions and distances are in canvas pixels.
 #[derive(Clone, Debug, PartialEq)]
@@ -42,13 +42,13 @@ pub enum Action {
     /// Restarts the scenario with another seed.
     Reseed(u64),
     /// Injects a fault or makes another change to the run.
-    Act(Act),
+    Act(SimAction),
     /// Makes several changes as one undo step.
-    Acts(Vec<Act>),
+    Acts(Vec<SimAction>),
     /// Selects an item, or clears the selection.
     Select(Option<Target>),
     /// Changes or uses the multiple selection.
-    Choose(Choosing),
+    Choose(SelectionAction),
     /// Reports the item under the pointer.
     Hover(Option<Target>),
     /// Highlights the nodes of a component kind, or none.
@@ -90,7 +90,7 @@ pub enum Action {
     /// Closes the notice with this ID.
     Dismiss(u64),
     /// Shows a notice.
-    Tell(Tone, String),
+    Tell(Severity, String),
     /// Sets the scenario parameter with this index.
     Turn(usize, Value),
     /// Undoes the user's last action before the cursor.
@@ -98,11 +98,11 @@ pub enum Action {
     /// Redoes the last undone action.
     Redo,
     /// Switches to another branch.
-    Visit(CourseId),
+    Visit(BranchId),
     /// Reverses the direction of playback.
     PlayBack,
     /// Sets the kind of stop that [`Action::Jump`] goes to.
-    LookFor(Stop),
+    LookFor(StopKind),
     /// Goes to the next (`true`) or previous stop.
     Jump(bool),
     /// Adds or removes a bookmark at the cursor.
@@ -112,11 +112,11 @@ pub enum Action {
     /// Returns to the run that the current one replaced.
     Return,
     /// Changes the breakpoints.
-    Break(Breaking),
+    Break(BreakpointAction),
     /// Changes a linked view.
-    Look(Looking),
+    Look(ViewAction),
     /// Edits the scenario.
-    Edit(Rc<Editing>),
+    Edit(Rc<EditCommand>),
     /// Shows the partition line that is being drawn between two points, or hides it.
     Divider(Option<(Point, Point)>),
     /// Partitions the network along the line through two points.
@@ -126,15 +126,15 @@ pub enum Action {
     /// Simulates the same run again up to the cursor, so that its stored texts are in the current language.
     Resimulate,
     /// Starts or ends a comparison.
-    Compare(Comparing),
-    /// Shows a node's group at a position while it is dragged. [`Player::drop_of`](super::Player::drop_of) ends the drag.
+    Compare(CompareAction),
+    /// Shows a node's group at a position while it is dragged. [`Player::drop_edit`](super::Player::drop_edit) ends the drag.
     MoveGroup(NodeId, Point),
 }
 
 /// An action on the comparison. While there is one, a parameter or an edit changes the current run from its start, and
 /// keeps its actions and its cursor.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Comparing {
+pub enum CompareAction {
     /// Pins a copy of the current run as A.
     Pin,
     /// Discards A.
@@ -145,7 +145,7 @@ pub enum Comparing {
 
 /// The severity of a notice.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Tone {
+pub enum Severity {
     /// Information.
     Quiet,
     /// Success.
@@ -156,7 +156,7 @@ pub enum Tone {
 
 /// An action on the multiple selection.
 #[derive(Clone, Debug, PartialEq)]
-pub enum Choosing {
+pub enum SelectionAction {
     /// Adds or removes a node.
     Also(NodeId),
     /// Selects the nodes in the rectangle that is being dragged between two corners.
@@ -180,7 +180,7 @@ pub enum Choosing {
 
 /// The kind of timeline position that [`Action::Jump`] goes to.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
-pub enum Stop {
+pub enum StopKind {
     /// Any mark, user action or bookmark.
     #[default]
     Any,
@@ -194,25 +194,25 @@ pub enum Stop {
     Break,
 }
 
-impl Stop {
+impl StopKind {
     /// Every kind of stop with its label.
-    pub const ALL: [(Stop, &'static str); 10] = [
-        (Stop::Any, "any marker"),
-        (Stop::Mark(MarkKind::Fault), "fault"),
-        (Stop::Mark(MarkKind::Notice), "suspicion"),
-        (Stop::Mark(MarkKind::News), "protocol event"),
-        (Stop::Mark(MarkKind::Recovery), "recovery"),
-        (Stop::Mark(MarkKind::Change), "change"),
-        (Stop::Mark(MarkKind::Violation), "violation"),
-        (Stop::Act, "user action"),
-        (Stop::Bookmark, "bookmark"),
-        (Stop::Break, "breakpoint"),
+    pub const ALL: [(StopKind, &'static str); 10] = [
+        (StopKind::Any, "any marker"),
+        (StopKind::Mark(MarkKind::Fault), "fault"),
+        (StopKind::Mark(MarkKind::Notice), "suspicion"),
+        (StopKind::Mark(MarkKind::News), "protocol event"),
+        (StopKind::Mark(MarkKind::Recovery), "recovery"),
+        (StopKind::Mark(MarkKind::Change), "change"),
+        (StopKind::Mark(MarkKind::Violation), "violation"),
+        (StopKind::Act, "user action"),
+        (StopKind::Bookmark, "bookmark"),
+        (StopKind::Break, "breakpoint"),
     ];
 
     /// Returns the start of the message for a jump that finds no target, such as "No bookmark".
-    pub fn none(self) -> String {
-        match Stop::ALL.iter().find(|(stop, _)| *stop == self) {
-            Some((Stop::Any, _)) | None => "No notable event".to_owned(),
+    pub fn none_label(self) -> String {
+        match StopKind::ALL.iter().find(|(stop, _)| *stop == self) {
+            Some((StopKind::Any, _)) | None => "No notable event".to_owned(),
             Some((_, name)) => tr!("No {name}"),
         }
     }

@@ -3,15 +3,15 @@
 use crate::model::{KINDS, engine_metrics};
 use crate::scene::Point;
 use crate::sim::{NodeId, RecordId};
-use crate::views::Kind;
+use crate::views::ViewKind;
 
 /// An action on the linked views. Variants that do not name a view apply to the space-time diagram.
 #[derive(Clone, Copy, Debug, PartialEq)]
-pub enum Looking {
-    /// Opens or closes a view. Beyond [`MAX_OPEN`](crate::player::MAX_OPEN), the oldest view closes.
-    Open(Kind),
+pub enum ViewAction {
+    /// Opens or closes a view. Beyond [`MAX_OPEN_VIEWS`](crate::player::MAX_OPEN_VIEWS), the oldest view closes.
+    Open(ViewKind),
     /// Opens a view and closes the others, for narrow screens.
-    Only(Kind),
+    Only(ViewKind),
     /// Multiplies the visible interval by a factor.
     Zoom(f64),
     /// Pans right by this many pixels.
@@ -38,8 +38,8 @@ pub enum Looking {
     Next(i32),
     /// Selects the cause (−1) or the first effect (1) of the selected message.
     Cause(i32),
-    Trace(Tracing),
-    Chart(Charting),
+    Trace(TraceAction),
+    Chart(ChartAction),
     /// Sets how an embed shows the state view.
     State(StateMode),
 }
@@ -58,7 +58,7 @@ pub enum StateMode {
 
 /// An action on the trace view.
 #[derive(Clone, Copy, Debug, PartialEq)]
-pub enum Tracing {
+pub enum TraceAction {
     /// Switches between listing the slowest and the latest requests first.
     Slowest,
     /// Shows or hides causal chains that did not start with a client request.
@@ -85,11 +85,11 @@ pub enum Tracing {
 
 /// An action on the charts view.
 #[derive(Clone, Copy, Debug, PartialEq)]
-pub enum Charting {
+pub enum ChartAction {
     /// Adds or removes a series.
-    Plot(Plotted),
+    Plot(ChartSeries),
     /// Sets the time range.
-    Back(Back),
+    Back(ChartRange),
     /// Reports the pointer's position in pixels, or that it has left.
     Point(Option<Point>),
     /// Moves the hovered time by this many hundredths of the range.
@@ -98,7 +98,7 @@ pub enum Charting {
 
 /// The data source of a chart.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Plotted {
+pub enum ChartSeries {
     /// The scenario's chart with this index.
     Vital(usize),
     /// The rates of sent, delivered and lost messages.
@@ -123,7 +123,7 @@ pub enum Plotted {
 
 /// The time range of the charts.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
-pub enum Back {
+pub enum ChartRange {
     /// The last 20 seconds.
     #[default]
     Seconds,
@@ -133,46 +133,48 @@ pub enum Back {
     All,
 }
 
-impl Back {
+impl ChartRange {
     /// Every range with its label.
-    pub const ALL: [(Back, &'static str); 3] = [(Back::Seconds, "20 s"), (Back::Minutes, "2 min"), (Back::All, "All")];
+    pub const ALL: [(ChartRange, &'static str); 3] =
+        [(ChartRange::Seconds, "20 s"), (ChartRange::Minutes, "2 min"), (ChartRange::All, "All")];
 }
 
-impl Plotted {
+impl ChartSeries {
     /// Returns its name in links, such as `scenario-0` or `rate-retries`.
     pub(crate) fn name(self) -> String {
-        let dashed = |name: &str| name.replace(' ', "-");
+        let kebab_case = |name: &str| name.replace(' ', "-");
         match self {
-            Plotted::Vital(index) => format!("scenario-{index}"),
-            Plotted::Wire => "messages".to_owned(),
-            Plotted::Losses => "losses".to_owned(),
-            Plotted::Rate(metric) => format!("rate-{}", dashed(metric)),
-            Plotted::Percentiles(metric) => format!("percentiles-{}", dashed(metric)),
-            Plotted::Values(metric) => format!("distribution-{}", dashed(metric)),
-            Plotted::Waiting(node) => format!("queue-{}", node.0),
-            Plotted::Busy(node) => format!("utilization-{}", node.0),
-            Plotted::Dial(index) => format!("parameter-{index}"),
-            Plotted::Setting(node, field) => format!("setting-{}-{field}", node.0),
+            ChartSeries::Vital(index) => format!("scenario-{index}"),
+            ChartSeries::Wire => "messages".to_owned(),
+            ChartSeries::Losses => "losses".to_owned(),
+            ChartSeries::Rate(metric) => format!("rate-{}", kebab_case(metric)),
+            ChartSeries::Percentiles(metric) => format!("percentiles-{}", kebab_case(metric)),
+            ChartSeries::Values(metric) => format!("distribution-{}", kebab_case(metric)),
+            ChartSeries::Waiting(node) => format!("queue-{}", node.0),
+            ChartSeries::Busy(node) => format!("utilization-{}", node.0),
+            ChartSeries::Dial(index) => format!("parameter-{index}"),
+            ChartSeries::Setting(node, field) => format!("setting-{}-{field}", node.0),
         }
     }
 
-    /// The inverse of [`Plotted::name`].
-    pub(crate) fn from_name(name: &str) -> Option<Plotted> {
+    /// The inverse of [`ChartSeries::name`].
+    pub(crate) fn from_name(name: &str) -> Option<ChartSeries> {
         let number = name.split('-').nth(1).and_then(|number| number.parse::<u32>().ok()).unwrap_or(0);
         let (index, node) = (number as usize, NodeId(number));
         let metrics = KINDS.iter().flat_map(|kind| kind.metrics).map(|metric| metric.name);
-        let by_metric = metrics
-            .chain(engine_metrics())
-            .flat_map(|metric| [Plotted::Rate, Plotted::Percentiles, Plotted::Values].map(|series| series(metric)));
-        let settings = KINDS.iter().flat_map(|kind| kind.fields()).map(|field| Plotted::Setting(node, field.name));
-        let others = [
-            Plotted::Vital(index),
-            Plotted::Wire,
-            Plotted::Losses,
-            Plotted::Waiting(node),
-            Plotted::Busy(node),
-            Plotted::Dial(index),
+        let metric_series = metrics.chain(engine_metrics()).flat_map(|metric| {
+            [ChartSeries::Rate, ChartSeries::Percentiles, ChartSeries::Values].map(|series| series(metric))
+        });
+        let setting_series =
+            KINDS.iter().flat_map(|kind| kind.fields()).map(|field| ChartSeries::Setting(node, field.name));
+        let other_series = [
+            ChartSeries::Vital(index),
+            ChartSeries::Wire,
+            ChartSeries::Losses,
+            ChartSeries::Waiting(node),
+            ChartSeries::Busy(node),
+            ChartSeries::Dial(index),
         ];
-        others.into_iter().chain(by_metric).chain(settings).find(|series| series.name() == name)
+        other_series.into_iter().chain(metric_series).chain(setting_series).find(|series| series.name() == name)
     }
 }

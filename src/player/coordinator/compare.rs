@@ -2,12 +2,12 @@
 
 use std::rc::Rc;
 
-use crate::link::Pinned;
-use crate::player::action::Comparing;
-use crate::player::parts::{Baseline, SHARED_BUDGET};
-use crate::scenario::{Act, Document, Problem};
+use crate::link::BaselineRun;
+use crate::player::action::CompareAction;
+use crate::player::parts::{Baseline, SHARED_SNAPSHOT_BUDGET};
+use crate::scenario::{Document, Problem, SimAction};
 use crate::sim::Value;
-use crate::timeline::{MAX_BYTES, Moment, Timeline};
+use crate::timeline::{MAX_SNAPSHOT_BYTES, Moment, Timeline};
 
 use super::Player;
 
@@ -17,29 +17,33 @@ impl Player {
         self.baseline.as_ref().map(|baseline| baseline.timeline())
     }
 
-    pub(super) fn dispatch_comparison(&mut self, action: Comparing) {
+    pub(super) fn dispatch_comparison(&mut self, action: CompareAction) {
         match action {
-            Comparing::Pin => self.pin(Some(&Pinned::of(&self.timeline))),
-            Comparing::Unpin => self.pin(None),
-            Comparing::Lesson => self.compare_lesson_step(),
+            CompareAction::Pin => self.pin(Some(&BaselineRun::from_timeline(&self.timeline))),
+            CompareAction::Unpin => self.pin(None),
+            CompareAction::Lesson => self.compare_lesson_step(),
         }
     }
 
-    pub(super) fn pin(&mut self, pinned: Option<&Pinned>) {
+    pub(super) fn pin(&mut self, pinned: Option<&BaselineRun>) {
         match pinned.map(Baseline::new).transpose() {
             Ok(baseline) => self.baseline = baseline.map(Box::new),
             Err(problem) => self.notices.warn(problem.to_string()),
         }
         self.share_snapshot_budget();
-        self.follow_with_baseline();
+        self.advance_baseline();
     }
 
     pub(super) fn share_snapshot_budget(&mut self) {
-        self.timeline.set_snapshot_budget(if self.baseline.is_some() { SHARED_BUDGET } else { MAX_BYTES });
+        self.timeline.set_snapshot_budget(if self.baseline.is_some() {
+            SHARED_SNAPSHOT_BUDGET
+        } else {
+            MAX_SNAPSHOT_BYTES
+        });
     }
 
     /// Moves the pinned run toward the cursor. Returns whether it is still behind.
-    pub(super) fn follow_with_baseline(&mut self) -> bool {
+    pub(super) fn advance_baseline(&mut self) -> bool {
         let at = self.destination();
         self.baseline.as_mut().is_some_and(|baseline| {
             baseline.follow(at);
@@ -48,37 +52,37 @@ impl Player {
     }
 
     /// Sets a parameter from the start of the run, so that the two sides differ over their whole length.
-    pub(super) fn set_from_start(&mut self, name: &str, value: Value) {
-        let mut run = Pinned::of(&self.timeline);
-        forget_parameter(&mut run, name);
+    pub(super) fn set_initial_parameter(&mut self, name: &str, value: Value) {
+        let mut run = BaselineRun::from_timeline(&self.timeline);
+        remove_parameter(&mut run, name);
         run.settings.push((name.to_owned(), value));
         self.rerun(run);
     }
 
     /// Builds a timeline for an edited document, with the current run's seed, parameters and actions.
-    pub(super) fn run_for(&self, document: &Rc<Document>) -> Result<Timeline, Problem> {
-        let mut run = Pinned { document: document.clone(), ..Pinned::of(&self.timeline) };
+    pub(super) fn timeline_for(&self, document: &Rc<Document>) -> Result<Timeline, Problem> {
+        let mut run = BaselineRun { document: document.clone(), ..BaselineRun::from_timeline(&self.timeline) };
         // An edit of a parameter's setting replaces the parameter's value.
-        let initial = |document: &Document, name: &str, value: &Value| {
+        let initial_value = |document: &Document, name: &str, value: &Value| {
             let (parameter, _) = document.parameter(name, value).ok()?;
             let group = document.groups.iter().find(|group| group.name == parameter.group)?;
             Some(group.config.get(&parameter.field).cloned())
         };
-        let is_kept = |(name, value): &&(String, Value)| {
-            initial(document, name, value) == initial(self.timeline.document(), name, value)
+        let is_unchanged = |(name, value): &&(String, Value)| {
+            initial_value(document, name, value) == initial_value(self.timeline.document(), name, value)
         };
-        run.settings = self.timeline.settings().iter().filter(is_kept).cloned().collect();
-        timeline_of(run)
+        run.settings = self.timeline.settings().iter().filter(is_unchanged).cloned().collect();
+        build_timeline(run)
     }
 
     /// Compares the parameter values of the open lesson step with the scenario's own, under the user's faults.
     fn compare_lesson_step(&mut self) {
-        let mut run = Pinned::of(&self.timeline);
+        let mut run = BaselineRun::from_timeline(&self.timeline);
         let document = run.document.clone();
         let Some(step) = document.lesson.as_ref().and_then(|lesson| lesson.steps.get(self.lesson.step())) else {
             return;
         };
-        step.compare.keys().for_each(|name| forget_parameter(&mut run, name));
+        step.compare.keys().for_each(|name| remove_parameter(&mut run, name));
         self.pin(Some(&run));
         run.settings.extend(step.compare.clone());
         self.rerun(run);
@@ -86,8 +90,8 @@ impl Player {
     }
 
     /// Replaces the current run with another of the same scenario, at the same time.
-    fn rerun(&mut self, run: Pinned) {
-        match timeline_of(run) {
+    fn rerun(&mut self, run: BaselineRun) {
+        match build_timeline(run) {
             Ok(timeline) => self.continue_with(timeline),
             Err(problem) => self.notices.warn(problem.to_string()),
         }
@@ -95,15 +99,21 @@ impl Player {
     }
 }
 
-fn timeline_of(Pinned { document, seed, settings, acts }: Pinned) -> Result<Timeline, Problem> {
-    Timeline::with_acts(document.clone(), &Moment { document, seed, settings, acts, cursor: Default::default() })
+fn build_timeline(BaselineRun { document, seed, settings, actions }: BaselineRun) -> Result<Timeline, Problem> {
+    Timeline::from_moment(
+        document.clone(),
+        &Moment { document, seed, settings, acts: actions, cursor: Default::default() },
+    )
 }
 
-fn forget_parameter(run: &mut Pinned, name: &str) {
+fn remove_parameter(run: &mut BaselineRun, name: &str) {
     let document = &run.document;
-    let parameter = document.dials.iter().find(|dial| dial.name == name || document.parameter_name(dial) == name);
-    let is_named =
-        |other: &str| parameter.is_some_and(|dial| dial.name == other || document.parameter_name(dial) == other);
-    run.settings.retain(|(other, _)| !is_named(other));
-    run.acts.retain(|action| !matches!(&action.act, Act::Dial { dial, .. } if is_named(dial)));
+    let parameter =
+        document.dials.iter().find(|candidate| candidate.name == name || document.parameter_name(candidate) == name);
+    let is_parameter = |other: &str| {
+        parameter.is_some_and(|candidate| candidate.name == other || document.parameter_name(candidate) == other)
+    };
+    run.settings.retain(|(other, _)| !is_parameter(other));
+    run.actions
+        .retain(|timed| !matches!(&timed.act, SimAction::Dial { dial: candidate, .. } if is_parameter(candidate)));
 }

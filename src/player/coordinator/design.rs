@@ -1,6 +1,6 @@
 //! Translates gestures on the canvas into edits of the document.
 
-use crate::editor::{Editing, Insertion, Page, Position};
+use crate::editor::{EditCommand, Insertion, Page, Position};
 use crate::model::kind;
 use crate::scenario::Document;
 use crate::scene::{Point, Target};
@@ -10,7 +10,7 @@ use crate::systems::traffic::why_cannot_call;
 use super::Player;
 
 /// A drop this close to a node's center, in pixels, is a drop on the node.
-const DROP_REACH: f32 = 30.0;
+const DROP_RADIUS: f32 = 30.0;
 
 impl Player {
     /// Returns whether the canvas edits the document.
@@ -36,7 +36,7 @@ impl Player {
     ///
     /// Dropped on a node, it is called by that node's group. Dropped elsewhere, it stays there. Without a point, it is
     /// called by the selected group if that is possible.
-    pub fn insertion(&self, kind_name: &str, at: Option<Point>) -> Editing {
+    pub fn insert_edit(&self, kind_name: &str, at: Option<Point>) -> EditCommand {
         let can_connect = |id: &NodeId| {
             let selected = self.timeline.run().world.node(*id).and_then(|node| kind(node.kind));
             selected.zip(kind(kind_name)).is_some_and(|(selected, new)| why_cannot_call(selected, new).is_none())
@@ -46,40 +46,40 @@ impl Player {
             (None, Some(Target::Node(id))) => Some(id).filter(can_connect),
             (None, _) => None,
         };
-        let free = at.filter(|_| neighbor.is_none());
-        Editing::Insert(Insertion {
+        let free_point = at.filter(|_| neighbor.is_none());
+        EditCommand::Insert(Insertion {
             kind: kind_name.to_owned(),
             neighbor: neighbor.and_then(|id| self.group_of(id)).map(str::to_owned),
-            position: free.map(|at| self.viewport.document_position(at)),
-            others: free.map_or_else(Vec::new, |_| self.group_positions()),
+            position: free_point.map(|at| self.viewport.document_position(at)),
+            others: free_point.map_or_else(Vec::new, |_| self.group_positions()),
         })
     }
 
     /// Returns the edit that makes one node's group call another's.
-    pub fn connection(&self, from: NodeId, to: NodeId) -> Option<Editing> {
-        Some(Editing::Connect(self.group_of(from)?.to_owned(), self.group_of(to)?.to_owned()))
+    pub fn connect_edit(&self, from: NodeId, to: NodeId) -> Option<EditCommand> {
+        Some(EditCommand::Connect(self.group_of(from)?.to_owned(), self.group_of(to)?.to_owned()))
     }
 
     /// Returns the edit that ends a drag of a node's group: an arrow if it ends on another group, and otherwise a move.
-    pub fn drop_of(&self, id: NodeId, at: Point) -> Editing {
-        let arrow = self.node_near(at, self.group_of(id)).and_then(|to| self.connection(id, to));
-        arrow.unwrap_or_else(|| Editing::Position(self.group_positions()))
+    pub fn drop_edit(&self, id: NodeId, at: Point) -> EditCommand {
+        let arrow = self.node_near(at, self.group_of(id)).and_then(|to| self.connect_edit(id, to));
+        arrow.unwrap_or_else(|| EditCommand::Position(self.group_positions()))
     }
 
     /// Returns the edit that removes the selected component or arrow.
-    pub fn removal(&self) -> Option<Editing> {
-        let (editor, known) = (self.editor()?, self.known());
-        Some(Editing::Remove(match self.view().selected? {
-            Target::Node(id) => editor.component_form(self.group_of(id)?, &known)?.at,
-            Target::Link(a, b) => editor.link_form(self.group_of(a)?, self.group_of(b)?, &known)?.form.at,
+    pub fn remove_edit(&self) -> Option<EditCommand> {
+        let (editor, suggestions) = (self.editor()?, self.editor_suggestions());
+        Some(EditCommand::Remove(match self.view().selected? {
+            Target::Node(id) => editor.component_form(self.group_of(id)?, &suggestions)?.at,
+            Target::Link(a, b) => editor.link_form(self.group_of(a)?, self.group_of(b)?, &suggestions)?.form.at,
             Target::Flight(_) => return None,
         }))
     }
 
     fn node_near(&self, at: Point, except_group: Option<&str>) -> Option<NodeId> {
         let nodes = self.timeline.run().world.nodes().filter(|(id, _)| self.group_of(*id) != except_group);
-        let distances = nodes.filter_map(|(id, _)| Some((id, self.place_of(id)?.distance(at))));
-        distances.filter(|(_, distance)| *distance <= DROP_REACH).min_by(|a, b| a.1.total_cmp(&b.1)).map(|(id, _)| id)
+        let distances = nodes.filter_map(|(id, _)| Some((id, self.node_position(id)?.distance(at))));
+        distances.filter(|(_, distance)| *distance <= DROP_RADIUS).min_by(|a, b| a.1.total_cmp(&b.1)).map(|(id, _)| id)
     }
 
     fn group_positions(&self) -> Vec<(String, Position)> {
@@ -90,27 +90,27 @@ impl Player {
             .collect()
     }
 
-    /// Selects the component or arrow that an edit has added to `before`.
-    pub(super) fn select_added(&mut self, edit: &Editing, before: &Document) {
+    /// Selects the component or arrow that an edit has added to `old_document`.
+    pub(super) fn select_added(&mut self, edit: &EditCommand, old_document: &Document) {
         let (document, world) = (self.timeline.document(), &self.timeline.run().world);
-        let first =
+        let first_member =
             |name: &str| world.members(document.groups.iter().position(|group| group.name == name)?).first().copied();
         let added = match edit {
-            Editing::Insert(_) | Editing::Start(crate::editor::Start::Design) => {
+            EditCommand::Insert(_) | EditCommand::Start(crate::editor::Start::Design) => {
                 let is_new = |name: &&str| {
-                    matches!(edit, Editing::Start(_)) || before.groups.iter().all(|old| old.name != *name)
+                    matches!(edit, EditCommand::Start(_)) || old_document.groups.iter().all(|old| old.name != *name)
                 };
-                document.groups.iter().map(|group| &*group.name).find(is_new).and_then(first).map(Target::Node)
+                document.groups.iter().map(|group| &*group.name).find(is_new).and_then(first_member).map(Target::Node)
             }
-            Editing::Connect(from, to) if document.links != before.links => {
-                first(from).zip(first(to)).map(|(a, b)| Target::Link(a.min(b), a.max(b)))
+            EditCommand::Connect(from, to) if document.links != old_document.links => {
+                first_member(from).zip(first_member(to)).map(|(a, b)| Target::Link(a.min(b), a.max(b)))
             }
             _ => None,
         };
         if added.is_some() {
             self.viewport.selection().set_primary(added);
         }
-        if added.is_some() || matches!(edit, Editing::Position(positions) if positions.is_empty()) {
+        if added.is_some() || matches!(edit, EditCommand::Position(positions) if positions.is_empty()) {
             self.viewport.fit();
         }
     }

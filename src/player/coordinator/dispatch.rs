@@ -1,13 +1,13 @@
 //! Routes actions and embed commands to the parts.
 
-use crate::editor::{Editing, Start, together};
+use crate::editor::{EditCommand, Start, are_compatible};
 use crate::model::{World, kind};
-use crate::player::action::{Action, Breaking, Choosing, Looking, Stop};
-use crate::player::embedding::command::{Command, Context};
-use crate::player::parts::{FaultSearch, Reschedule};
-use crate::scenario::Act;
+use crate::player::action::{Action, BreakpointAction, SelectionAction, StopKind, ViewAction};
+use crate::player::embedding::command::{Command, CommandContext};
+use crate::player::parts::{Reschedule, SearchSession};
+use crate::scenario::SimAction;
 use crate::scene::Point;
-use crate::timeline::{CourseId, Cursor};
+use crate::timeline::{BranchId, Cursor};
 
 use super::Player;
 
@@ -33,7 +33,7 @@ impl Player {
             }
             Action::PlayBack => self.playback.reverse(&mut self.timeline),
             Action::Speed(speed) => self.playback.set_speed(speed),
-            Action::Gear(by) => self.playback.step_speed(by),
+            Action::Gear(delta) => self.playback.step_speed(delta),
 
             Action::StepOn => self.step_forward(),
             Action::StepBack => self.step_back(),
@@ -61,8 +61,8 @@ impl Player {
                 }
             }
 
-            Action::Act(act) => self.act(act),
-            Action::Acts(acts) => self.act_all(acts),
+            Action::Act(sim_action) => self.perform(sim_action),
+            Action::Acts(sim_actions) => self.perform_all(sim_actions),
             Action::Divider(line) => self.viewport.set_divider(line),
             Action::Partition(from, to) => {
                 self.viewport.set_divider(None);
@@ -70,7 +70,7 @@ impl Player {
                     side if side.is_empty() => {
                         self.notices.info("Draw the line so that there are nodes on both sides.")
                     }
-                    side => self.dispatch(Action::Act(Act::Partition { sides: vec![side] })),
+                    side => self.dispatch(Action::Act(SimAction::Partition { sides: vec![side] })),
                 }
             }
             Action::Caption(text) => self.caption = text,
@@ -78,15 +78,15 @@ impl Player {
                 if let Some(parameter) = self.timeline.document().dials.get(index) {
                     let name = parameter.name.clone();
                     match self.baseline {
-                        Some(_) => self.set_from_start(&name, value),
-                        None => self.act(Act::Dial { dial: name, value }),
+                        Some(_) => self.set_initial_parameter(&name, value),
+                        None => self.perform(SimAction::Dial { dial: name, value }),
                     }
                 }
             }
             Action::Compare(action) => self.dispatch_comparison(action),
             Action::Undo => self.undo(),
             Action::Redo => self.redo(),
-            Action::Visit(branch) => self.visit(branch),
+            Action::Visit(branch) => self.switch_branch(branch),
 
             Action::Select(None) => self.viewport.selection().clear(),
             Action::Select(target) => self.viewport.selection().set_primary(target),
@@ -114,43 +114,45 @@ impl Player {
                 self.notices.clear_transient();
             }
             Action::ShowTask(task) => self.demonstrate(task),
-            Action::Lecture(on) => {
-                self.lesson.set_autoplay(on, &mut self.timeline);
-                if on {
+            Action::Lecture(enabled) => {
+                self.lesson.set_autoplay(enabled, &mut self.timeline);
+                if enabled {
                     self.playback.play_forward(&mut self.timeline);
                 }
             }
 
-            Action::Tell(tone, text) => self.notices.push(tone, text),
+            Action::Tell(severity, text) => self.notices.push(severity, text),
             Action::Dismiss(id) => self.notices.dismiss(id),
         }
     }
 
-    /// Runs the command `ask` from an embed's host page, with the argument `with`. `own` is the fragment of the embed's
+    /// Runs the command `name` from an embed's host page, with the argument `argument`. `own_link` is the fragment of the embed's
     /// own link. `docs/embed.md` lists the commands.
     ///
     /// # Errors
     /// Returns a message if the command is invalid or fails. Of several actions, those before the failed one stay
     /// applied.
-    pub fn asked(&mut self, ask: &str, with: &str, own: &str) -> Result<(), String> {
-        let context = Context {
+    pub fn run_command(&mut self, name: &str, argument: &str, own_link: &str) -> Result<(), String> {
+        let context = CommandContext {
             timeline: &self.timeline,
-            time_bar_end: self.length(),
+            time_bar_end: self.time_bar_end(),
             seeking: self.seeker.is_seeking(),
             open_views: self.views.open(),
-            own_link: own,
+            own_link,
         };
-        match Command::parse(ask, with, &context)? {
+        match Command::parse(name, argument, &context)? {
             Command::Dispatch(actions) => actions.into_iter().for_each(|action| self.dispatch(action)),
             Command::Play => {
-                self.playback.face_forward(&mut self.timeline);
+                self.playback.set_forward(&mut self.timeline);
                 self.dispatch(Action::Play);
             }
             Command::Seek(at) => {
-                self.search = FaultSearch::default();
+                self.search = SearchSession::default();
                 self.seek_unclamped(at);
             }
-            Command::Act(acts) => acts.into_iter().try_for_each(|act| self.try_act(act))?,
+            Command::Perform(sim_actions) => {
+                sim_actions.into_iter().try_for_each(|sim_action| self.try_perform(sim_action))?
+            }
             Command::Show(mut link) => {
                 let playing = self.playing();
                 link.shown.playing = playing;
@@ -172,8 +174,8 @@ impl Player {
         }
         match action {
             A::Hunt | A::Play | A::Pause | A::Toggle | A::StepOn | A::StepBack | A::PlayBack => {
-                if let Some(found) = self.search.stop(&mut self.notices) {
-                    self.open_failure(&found);
+                if let Some(failure) = self.search.stop(&mut self.notices) {
+                    self.open_failure(&failure);
                 }
                 return true;
             }
@@ -220,41 +222,41 @@ impl Player {
         true
     }
 
-    fn dispatch_breakpoint(&mut self, action: &Breaking) {
+    fn dispatch_breakpoint(&mut self, action: &BreakpointAction) {
         match action {
-            Breaking::Add(draft) => {
+            BreakpointAction::Add(draft) => {
                 if self.breakpoints.add(draft, &mut self.timeline, &mut self.notices) {
-                    self.jump_target = Stop::Break;
+                    self.jump_target = StopKind::Break;
                 }
             }
-            Breaking::Remove(index) => self.breakpoints.remove(*index, &mut self.timeline),
-            Breaking::Switch(index) => self.breakpoints.toggle(*index, &mut self.timeline),
+            BreakpointAction::Remove(index) => self.breakpoints.remove(*index, &mut self.timeline),
+            BreakpointAction::Switch(index) => self.breakpoints.toggle(*index, &mut self.timeline),
         }
     }
 
-    fn dispatch_selection(&mut self, action: &Choosing) {
+    fn dispatch_selection(&mut self, action: &SelectionAction) {
         let world = &self.timeline.run().world;
         match *action {
-            Choosing::Also(id) => self.viewport.selection().toggle(id, world, &mut self.notices),
-            Choosing::Drawn(from, to) => self.viewport.drag_lasso(from, to, world),
-            Choosing::Enough => self.viewport.end_lasso(),
-            Choosing::All => self.viewport.selection().select_all(world),
-            Choosing::Only => self.viewport.selection().clear_group(),
-            Choosing::Line { row } => self.viewport.align_selection(row, world, &mut self.notices),
-            Choosing::Copy => self.clipboard.copy(&self.viewport, world, &mut self.notices),
-            Choosing::Paste => self.paste(),
+            SelectionAction::Also(id) => self.viewport.selection().toggle(id, world, &mut self.notices),
+            SelectionAction::Drawn(from, to) => self.viewport.drag_lasso(from, to, world),
+            SelectionAction::Enough => self.viewport.end_lasso(),
+            SelectionAction::All => self.viewport.selection().select_all(world),
+            SelectionAction::Only => self.viewport.selection().clear_group(),
+            SelectionAction::Line { row } => self.viewport.align_selection(row, world, &mut self.notices),
+            SelectionAction::Copy => self.clipboard.copy(&self.viewport, world, &mut self.notices),
+            SelectionAction::Paste => self.paste(),
         }
     }
 
-    fn dispatch_view(&mut self, action: Looking) {
+    fn dispatch_view(&mut self, action: ViewAction) {
         if let Some(change) = self.views.apply(action, &self.timeline, self.viewport.selection(), &mut self.notices) {
             self.reschedule(&change);
         }
     }
 
-    fn edit(&mut self, edit: &Editing) {
-        let before = self.timeline.document().clone();
-        if matches!(edit, Editing::Start(start) if !matches!(start, Start::Copy(copy) if *copy == before)) {
+    fn edit(&mut self, edit: &EditCommand) {
+        let old_document = self.timeline.document().clone();
+        if matches!(edit, EditCommand::Start(start) if !matches!(start, Start::Copy(copy) if *copy == old_document)) {
             self.pin(None);
         }
         if let Some(reload) = self.editor.apply(edit, &self.timeline, &mut self.notices)
@@ -263,32 +265,34 @@ impl Player {
             reload.offer_lost_actions(&mut self.notices);
         }
         self.editor.finish_edit(edit, self.timeline.document());
-        if matches!(edit, Editing::Connect(..) | Editing::Position(_)) {
+        if matches!(edit, EditCommand::Connect(..) | EditCommand::Position(_)) {
             self.viewport.set_wire(None);
             self.viewport.restore_positions(self.timeline.document(), &self.timeline.run().world);
         }
-        self.select_added(edit, &before);
+        self.select_added(edit, &old_document);
     }
 
-    fn act(&mut self, act: Act) {
+    fn perform(&mut self, sim_action: SimAction) {
         self.notices.clear_transient();
-        if let Err(reason) = self.try_act(act) {
+        if let Err(reason) = self.try_perform(sim_action) {
             self.notices.reject(&reason);
         }
     }
 
     /// Performs several actions as one undo step. One may make another redundant, so this fails only if all of them do.
-    fn act_all(&mut self, acts: Vec<Act>) {
+    fn perform_all(&mut self, sim_actions: Vec<SimAction>) {
         self.notices.clear_transient();
-        let first = self.timeline.done();
-        if let Some(Err(reason)) = acts.into_iter().map(|act| self.try_act(act)).reduce(Result::or) {
+        let first_index = self.timeline.applied_count();
+        if let Some(Err(reason)) =
+            sim_actions.into_iter().map(|sim_action| self.try_perform(sim_action)).reduce(Result::or)
+        {
             self.notices.reject(&reason);
         }
-        self.timeline.join(first);
+        self.timeline.group_for_undo(first_index);
     }
 
-    pub(super) fn try_act(&mut self, act: Act) -> Result<(), String> {
-        let result = self.timeline.act(act.clone());
+    pub(super) fn try_perform(&mut self, sim_action: SimAction) -> Result<(), String> {
+        let result = self.timeline.act(sim_action.clone());
         self.touched |= result.is_ok();
         if result.is_ok() && self.playback.is_backward() {
             // The next frame would rewind past the action.
@@ -297,9 +301,9 @@ impl Player {
         self.sync();
         result?;
         let world = &self.timeline.run().world;
-        match act {
-            Act::Add { .. } => self.viewport.focus_new_node(world, &mut self.notices),
-            Act::Wire { between: (a, b) } if never_communicate(world, &a, &b) => {
+        match sim_action {
+            SimAction::Add { .. } => self.viewport.focus_new_node(world, &mut self.notices),
+            SimAction::Wire { between: (a, b) } if never_communicate(world, &a, &b) => {
                 self.notices.info(tr!("{a} and {b} are connected, but never exchange messages."));
             }
             _ => {}
@@ -329,7 +333,7 @@ impl Player {
             self.timeline.seek(Cursor { at: change.at, steps: None });
         }
         self.playback.set_playing(false);
-        match self.timeline.act(change.act.clone()) {
+        match self.timeline.act(change.action.clone()) {
             Ok(()) => {
                 self.touched = true;
                 self.notices.info(change.confirmation(&self.timeline.run().world));
@@ -343,7 +347,7 @@ impl Player {
     }
 
     fn undo(&mut self) {
-        let description = self.timeline.last_act();
+        let description = self.timeline.describe_undo();
         match self.timeline.undo().zip(description) {
             Some((cursor, action)) => self.enter_branch(cursor, tr!("Undone: {action}. Press Z to redo.")),
             None => self.notices.info("No action to undo before this time."),
@@ -351,17 +355,17 @@ impl Player {
     }
 
     fn redo(&mut self) {
-        let description = self.timeline.next_redo();
+        let description = self.timeline.describe_redo();
         match self.timeline.redo().zip(description) {
             Some((cursor, action)) => self.enter_branch(cursor, tr!("Redone: {action}.")),
             None => self.notices.info("No action to redo."),
         }
     }
 
-    fn visit(&mut self, branch: CourseId) {
-        match self.timeline.visit(branch) {
+    fn switch_branch(&mut self, branch: BranchId) {
+        match self.timeline.switch_branch(branch) {
             Some(cursor) => {
-                self.enter_branch(cursor, tr!("Switched to branch: {}.", self.timeline.course().name()));
+                self.enter_branch(cursor, tr!("Switched to branch: {}.", self.timeline.branch().name()));
             }
             None => self.notices.warn("That branch is no longer available."),
         }
@@ -381,5 +385,5 @@ impl Player {
 /// Returns whether the kinds of two named nodes have no protocol in common.
 fn never_communicate(world: &World, a: &str, b: &str) -> bool {
     let kind_of = |name: &str| kind(world.node(world.find(name)?)?.kind);
-    kind_of(a).zip(kind_of(b)).is_some_and(|(a, b)| !together(a, b))
+    kind_of(a).zip(kind_of(b)).is_some_and(|(a, b)| !are_compatible(a, b))
 }

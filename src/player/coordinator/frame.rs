@@ -1,7 +1,7 @@
 //! Advances time: playback, stepping, seeks and lesson demonstrations.
 
 use crate::model::Violation;
-use crate::player::parts::{Announcer, AutoplayEvent, DemoPlan, Jump, SeekOutcome, Stops};
+use crate::player::parts::{Announcer, AutoplayEvent, DemoPlan, JumpPlan, SeekOutcome, Stops};
 use crate::player::text::sentence_case;
 use crate::sim::Time;
 use crate::timeline::Cursor;
@@ -9,18 +9,18 @@ use crate::timeline::Cursor;
 use super::Player;
 
 /// The longest time that one frame plays, in seconds, so that a tab does not catch up after it was hidden.
-const MAX_FRAME: f64 = 0.1;
+const MAX_FRAME_SECONDS: f64 = 0.1;
 /// How long before a missed event its replay starts, in seconds of playback.
-const REPLAY_LEAD: f64 = 4.0;
+const REPLAY_LEAD_SECONDS: f64 = 4.0;
 /// The longest wait for the first action of a demonstration, in seconds of playback.
-const MAX_DEMO_DELAY: f64 = 10.0;
+const MAX_DEMO_DELAY_SECONDS: f64 = 10.0;
 
 const NO_MORE_EVENTS: &str = "The simulation has no more events.";
 
 impl Player {
     /// Advances by `seconds` of wall-clock time. Returns whether another frame is needed even without a further action.
     pub fn frame(&mut self, seconds: f64) -> bool {
-        self.advance(seconds) | self.follow_with_baseline()
+        self.advance(seconds) | self.advance_baseline()
     }
 
     fn advance(&mut self, seconds: f64) -> bool {
@@ -30,8 +30,8 @@ impl Player {
             return true;
         }
         if self.search.is_running() {
-            if let Some(found) = self.search.advance(&mut self.notices) {
-                self.open_failure(&found);
+            if let Some(failure) = self.search.advance(&mut self.notices) {
+                self.open_failure(&failure);
             }
             return true;
         }
@@ -39,7 +39,7 @@ impl Player {
             return false;
         }
         self.notices.age(seconds);
-        let seconds = seconds.clamp(0.0, MAX_FRAME);
+        let seconds = seconds.clamp(0.0, MAX_FRAME_SECONDS);
         if self.playback.is_backward() {
             self.play_backward(seconds);
             return true;
@@ -59,21 +59,21 @@ impl Player {
             self.advance_lesson(seconds);
             changed = true;
         }
-        let running = self.playing() && (self.timeline.next_at().is_some() || self.idle());
+        let running = self.playing() && (self.timeline.next_at().is_some() || self.continue_idle());
         running || (changed && self.playing() && self.viewport.is_animating())
     }
 
     /// Continues a seek without playing, for an embed that is off screen. Returns whether the seek is still in
     /// progress.
-    pub fn hasten(&mut self) -> bool {
+    pub fn advance_seek(&mut self) -> bool {
         self.continue_seek();
-        self.follow_with_baseline() | self.seeker.is_seeking()
+        self.advance_baseline() | self.seeker.is_seeking()
     }
 
     /// Brings the parts up to date after the run or the cursor has changed.
     pub(super) fn sync(&mut self) {
         self.dirty = true;
-        self.follow_with_baseline();
+        self.advance_baseline();
         let world = &self.timeline.run().world;
         let seeking = self.seeker.is_seeking();
         self.views.follow_cursor();
@@ -90,12 +90,12 @@ impl Player {
 
     /// Returns whether the clock keeps running although no event is scheduled. It pauses at the end of the time bar,
     /// unless the lesson may still act.
-    fn idle(&mut self) -> bool {
+    fn continue_idle(&mut self) -> bool {
         let run = self.timeline.run();
         if run.steps() == 0 || run.world.halted().is_some() {
             return false;
         }
-        if !self.lesson.is_driving() && self.timeline.now() >= self.length() {
+        if !self.lesson.is_driving() && self.timeline.now() >= self.time_bar_end() {
             self.playback.set_playing(false);
             self.notices.info(NO_MORE_EVENTS);
             return false;
@@ -138,7 +138,7 @@ impl Player {
 
     /// Seeks to a time, but not past the end of the time bar.
     pub(super) fn seek(&mut self, at: Time) {
-        self.seek_unclamped(at.min(self.length()));
+        self.seek_unclamped(at.min(self.time_bar_end()));
     }
 
     pub(super) fn seek_unclamped(&mut self, at: Time) {
@@ -166,8 +166,8 @@ impl Player {
         self.playback.stop(&mut self.timeline);
         self.notices.clear_transient();
         match Stops::new(&self.timeline, &self.bookmarks, &self.breakpoints).plan_jump(self.jump_target, forward) {
-            Ok(Jump::To(at)) => self.seek(at),
-            Ok(Jump::Scan(limit)) => {
+            Ok(JumpPlan::To(at)) => self.seek(at),
+            Ok(JumpPlan::Scan(limit)) => {
                 self.seeker.start_scan(self.jump_target, limit, &mut self.timeline);
                 self.continue_seek();
             }
@@ -202,13 +202,13 @@ impl Player {
                     self.restart();
                     self.notices.info("Restarted the run for this task. The previous run is kept as a branch.");
                 }
-                self.playback.speed_up_to_fit(delay, MAX_DEMO_DELAY);
+                self.playback.speed_up_to_fit(delay, MAX_DEMO_DELAY_SECONDS);
                 self.playback.play_forward(&mut self.timeline);
                 self.lesson.start_demo(task, self.timeline.now() + delay);
                 self.perform_demo_actions();
             }
             Some(DemoPlan::Replay(at)) => {
-                self.seek(Time(at.0.saturating_sub((REPLAY_LEAD * self.speed() * 1e6) as u64)));
+                self.seek(Time(at.0.saturating_sub((REPLAY_LEAD_SECONDS * self.speed() * 1e6) as u64)));
                 self.playback.play_forward(&mut self.timeline);
             }
             None => {}
@@ -217,8 +217,8 @@ impl Player {
 
     fn perform_demo_actions(&mut self) {
         while let Some(action) = self.lesson.next_demo_action(&self.timeline) {
-            if let Err(reason) = action.act.and_then(|act| self.try_act(act))
-                && action.essential
+            if let Err(reason) = action.resolved.and_then(|sim_action| self.try_perform(sim_action))
+                && action.is_essential
             {
                 self.notices.reject(&tr!("this task cannot be demonstrated now: {}", sentence_case(&reason)));
             }

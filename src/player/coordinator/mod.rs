@@ -11,26 +11,26 @@ mod open;
 
 use std::rc::Rc;
 
-use crate::editor::{Editor, Known};
-use crate::link::{self, Link, Shown};
-use crate::model::Judged;
+use crate::editor::{Editor, RunNames};
+use crate::link::{self, Link, ViewState};
+use crate::model::OverallVerdict;
 use crate::model::state::Panel;
 use crate::scenario::Document;
 use crate::scene::{DisplayList, Point, View};
 use crate::sim::{NodeId, Time};
-use crate::timeline::{Moment, Shelved, Timeline};
-use crate::views::{Chart, Kind, Look, TraceLook, Traced};
+use crate::timeline::{Moment, SuspendedTimeline, Timeline};
+use crate::views::{Chart, SpaceTimeOptions, TraceGeometry, TraceOptions, ViewKind};
 
-use super::action::{Back, Plotted, StateMode, Stop};
-use super::embedding::status::{self, Standing};
-use super::export::files::{self, Save, Saved, VIEW_IMAGE_SIZE};
-use super::export::film::{Film, Shot};
-use super::export::picture::Picture;
+use super::action::{ChartRange, ChartSeries, StateMode, StopKind};
+use super::embedding::status::{self, EmbedStatus};
+use super::export::animation::{Animation, AnimationSpec};
+use super::export::files::{self, ExportFormat, ExportedFile, VIEW_IMAGE_SIZE};
+use super::export::image::ImageComposer;
 use super::export::{links, report};
-use super::import::WithFetched;
+use super::import::FetchedCatalog;
 use super::parts::{
-    Announcer, Baseline, Bookmarks, Breakpoint, Breakpoints, Clipboard, EditorSession, FaultSearch, LessonProgress,
-    LinkedViews, Notice, Notices, Playback, Seeker, Viewport, manual_actions,
+    Announcer, Baseline, Bookmarks, Breakpoint, Breakpoints, Clipboard, EditorSession, LessonProgress, LinkedViews,
+    Notice, Notices, Playback, SearchSession, Seeker, Viewport, user_actions,
 };
 use super::queries;
 
@@ -43,7 +43,7 @@ pub struct Player {
     baseline: Option<Box<Baseline>>,
     playback: Playback,
     seeker: Seeker,
-    search: FaultSearch,
+    search: SearchSession,
     viewport: Viewport,
     views: LinkedViews,
     lesson: LessonProgress,
@@ -53,11 +53,11 @@ pub struct Player {
     bookmarks: Bookmarks,
     clipboard: Clipboard,
     editor: EditorSession,
-    jump_target: Stop,
+    jump_target: StopKind,
     /// The run that this one replaced, which the user can return to.
     previous_run: Option<Box<SavedRun>>,
     /// The scenario as it was fetched from `?src=`.
-    fetched: Option<Rc<Document>>,
+    fetched_document: Option<Rc<Document>>,
     /// The text of the history that this run replays.
     history_text: Option<Rc<str>>,
     /// The caption of exported images and animations.
@@ -69,7 +69,7 @@ pub struct Player {
 }
 
 struct SavedRun {
-    timeline: Shelved,
+    timeline: SuspendedTimeline,
     bookmarks: Bookmarks,
 }
 
@@ -111,12 +111,12 @@ impl Player {
     }
 
     /// Returns the end of the time bar, which covers every branch and bookmark.
-    pub fn length(&self) -> Time {
+    pub fn time_bar_end(&self) -> Time {
         self.bookmarks.time_bar_end(&self.timeline)
     }
 
     /// Returns the completed fraction, from 0 to 1, and the destination of the seek in progress.
-    pub fn journey(&self) -> Option<(f64, Time)> {
+    pub fn seek_progress(&self) -> Option<(f64, Time)> {
         self.seeker.progress(self.timeline.now())
     }
 
@@ -142,26 +142,26 @@ impl Player {
 
     /// Returns the times at which a breakpoint paused the current branch.
     pub fn hits(&self) -> impl Iterator<Item = Time> {
-        self.breakpoints.hits(self.timeline.course().id)
+        self.breakpoints.hits(self.timeline.branch().id)
     }
 
     /// Returns the kind of stop that a jump goes to.
-    pub fn stop(&self) -> Stop {
+    pub fn jump_target(&self) -> StopKind {
         self.jump_target
     }
 
     /// Returns the index and time of the first known violation at or after the cursor, or else of the last one.
-    pub fn next_broken(&self) -> Option<(usize, Time)> {
+    pub fn next_violation(&self) -> Option<(usize, Time)> {
         queries::properties::next_violation(&self.timeline)
     }
 
     /// Returns whether a fault search is running.
-    pub fn hunts(&self) -> bool {
+    pub fn is_searching(&self) -> bool {
         self.search.is_running()
     }
 
     /// Describes the progress of the running fault search.
-    pub fn hunting(&self) -> Option<String> {
+    pub fn search_status(&self) -> Option<String> {
         self.search.status()
     }
 
@@ -183,12 +183,12 @@ impl Player {
     }
 
     /// Returns a node's position in canvas pixels.
-    pub fn place_of(&self, id: NodeId) -> Option<Point> {
+    pub fn node_position(&self, id: NodeId) -> Option<Point> {
         self.viewport.screen_position(id)
     }
 
     /// Returns all selected nodes.
-    pub fn chosen(&self) -> Vec<NodeId> {
+    pub fn selected_nodes(&self) -> Vec<NodeId> {
         self.viewport.selected_nodes(&self.timeline.run().world)
     }
 
@@ -199,15 +199,15 @@ impl Player {
     }
 
     /// Returns the open linked views, oldest first.
-    pub fn views(&self) -> &[Kind] {
+    pub fn views(&self) -> &[ViewKind] {
         self.views.open()
     }
 
     /// Draws a linked view at a size in CSS pixels.
-    pub fn draw_view(&mut self, kind: Kind, size: (f32, f32), list: &mut DisplayList) {
+    pub fn draw_view(&mut self, kind: ViewKind, size: (f32, f32), list: &mut DisplayList) {
         match (kind, &mut self.baseline) {
-            (Kind::Pinned, Some(baseline)) => baseline.draw(size, self.viewport.view(), &self.playback, list),
-            (Kind::Charts, Some(baseline)) => {
+            (ViewKind::Pinned, Some(baseline)) => baseline.draw(size, self.viewport.view(), &self.playback, list),
+            (ViewKind::Charts, Some(baseline)) => {
                 self.views.draw_charts(size, &self.timeline, Some(baseline.timeline()), &self.playback, list);
             }
             _ => self.views.draw(kind, size, &self.timeline, &self.playback, self.viewport.view(), list),
@@ -216,7 +216,7 @@ impl Player {
 
     /// Returns the panels of the state view at the cursor, most important first.
     pub fn state_view(&self) -> Vec<Panel> {
-        queries::state::panels(&self.timeline, self.view().selected)
+        queries::state_view::panels(&self.timeline, self.view().selected)
     }
 
     /// Returns how an embed shows the state view.
@@ -225,13 +225,13 @@ impl Player {
     }
 
     /// Returns the time under the pointer in any linked view.
-    pub fn instant(&self) -> Option<Time> {
+    pub fn hovered_time(&self) -> Option<Time> {
         self.views.hovered_time()
     }
 
     /// Returns the display options of the space-time diagram.
-    pub fn look(&self) -> &Look {
-        self.views.space_time().look()
+    pub fn space_time_options(&self) -> &SpaceTimeOptions {
+        self.views.space_time().options()
     }
 
     /// Zooms the space-time diagram to show everything from time 0 to the cursor.
@@ -240,42 +240,42 @@ impl Player {
     }
 
     /// Returns the time at `x` pixels in the space-time diagram, or `None` left of its axis.
-    pub fn instant_at(&self, x: f32) -> Option<Time> {
+    pub fn diagram_time_at(&self, x: f32) -> Option<Time> {
         self.views.space_time().time_at(x)
     }
 
     /// Returns the x coordinate of a time in the space-time diagram, in pixels.
-    pub fn place_in_time(&self, at: Time) -> f32 {
+    pub fn diagram_x_of(&self, at: Time) -> f32 {
         self.views.space_time().x_of(at)
     }
 
     /// Returns the display options of the trace view.
-    pub fn trace_look(&self) -> &TraceLook {
-        self.views.trace().look()
+    pub fn trace_options(&self) -> &TraceOptions {
+        self.views.trace().options()
     }
 
     /// Returns the contents of the trace view's last frame.
-    pub fn traced(&self) -> &Traced {
-        self.views.trace().drawn()
+    pub fn trace_layout(&self) -> &TraceGeometry {
+        self.views.trace().layout()
     }
 
     /// Returns the time range of the charts.
-    pub fn charts_back(&self) -> Back {
+    pub fn chart_range(&self) -> ChartRange {
         self.views.charts().range()
     }
 
     /// Returns the plotted series.
-    pub fn plotted(&self) -> Vec<Plotted> {
+    pub fn plotted(&self) -> Vec<ChartSeries> {
         self.views.charts().plotted(&self.timeline)
     }
 
     /// Returns the series that can be plotted, with their captions.
-    pub fn plottable(&self) -> Vec<(Plotted, String)> {
-        queries::charts::available(&self.timeline, &self.plotted(), self.view().selected)
+    pub fn plottable(&self) -> Vec<(ChartSeries, String)> {
+        queries::charts::available_series(&self.timeline, &self.plotted(), self.view().selected)
     }
 
     /// Returns the time at a point of the charts view, in pixels.
-    pub fn charted_at(&self, at: Point) -> Option<Time> {
+    pub fn chart_time_at(&self, at: Point) -> Option<Time> {
         self.views.charts().time_at(at, &self.timeline)
     }
 
@@ -301,12 +301,12 @@ impl Player {
     }
 
     /// Returns whether a task is complete. Rewinding does not undo completion.
-    pub fn ticked(&self, step: usize, task: usize) -> bool {
+    pub fn is_task_complete(&self, step: usize, task: usize) -> bool {
         self.lesson.is_complete(step, task)
     }
 
     /// Returns the number of completed tasks.
-    pub fn learnt(&self) -> usize {
+    pub fn completed_task_count(&self) -> usize {
         self.lesson.completed_count()
     }
 
@@ -321,18 +321,18 @@ impl Player {
     }
 
     /// Returns whether the lesson is on autoplay.
-    pub fn lectures(&self) -> bool {
+    pub fn is_autoplaying(&self) -> bool {
         self.lesson.is_autoplaying()
     }
 
     /// Serializes the completed tasks for browser storage, as `2.1,3.2`.
-    pub fn ticks(&self) -> String {
+    pub fn serialize_progress(&self) -> String {
         self.lesson.serialize()
     }
 
-    /// Restores the completed tasks from [`Player::ticks`].
-    pub fn tick_again(&mut self, ticks: &str) {
-        self.lesson.restore(ticks, self.timeline.document());
+    /// Restores the completed tasks from [`Player::serialize_progress`].
+    pub fn restore_progress(&mut self, stored: &str) {
+        self.lesson.restore(stored, self.timeline.document());
     }
 
     /// Returns the editor if it is open.
@@ -341,20 +341,20 @@ impl Player {
     }
 
     /// Returns the declared metrics and the roles seen in the run, which the editor suggests.
-    pub fn known(&self) -> Known {
+    pub fn editor_suggestions(&self) -> RunNames {
         let run = self.timeline.run();
-        Known { measures: run.document().metric_names(), roles: queries::breakpoints::roles(&run.world) }
+        RunNames { measures: run.document().metric_names(), roles: queries::breakpoints::roles(&run.world) }
     }
 
     /// Returns the number of user actions up to the cursor.
-    pub fn done_by_hand(&self) -> usize {
-        manual_actions(&self.timeline).len()
+    pub fn user_action_count(&self) -> usize {
+        user_actions(&self.timeline).len()
     }
 
-    /// Returns the editor's draft for browser storage, or an empty string if there is none. A stored draft in `given`
+    /// Returns the editor's draft for browser storage, or an empty string if there is none. A stored draft in `stored`
     /// is loaded first, unless the user has already started another.
-    pub fn draft(&mut self, given: &str) -> String {
-        self.editor.restore_draft(given, self.timeline.document());
+    pub fn draft(&mut self, stored: &str) -> String {
+        self.editor.restore_draft(stored, self.timeline.document());
         self.editor.draft()
     }
 }
@@ -367,8 +367,8 @@ impl Player {
     }
 
     /// Returns the display state that a link carries.
-    pub fn shown(&self) -> Shown {
-        let shown = links::display_state(
+    pub fn display_state(&self) -> ViewState {
+        let display = links::display_state(
             &self.timeline,
             &self.playback,
             &self.viewport,
@@ -376,55 +376,56 @@ impl Player {
             &self.lesson,
             &self.bookmarks,
         );
-        Shown { pinned: self.pinned().map(link::Pinned::of), ..shown }
+        ViewState { pinned: self.pinned().map(link::BaselineRun::from_timeline), ..display }
     }
 
     /// Returns the link contents for the cursor. A run that has not started yields a plain link to the scenario.
-    pub fn share(&self) -> (Moment, Shown) {
-        links::to_cursor(&self.timeline, self.shown())
+    pub fn share(&self) -> (Moment, ViewState) {
+        links::to_cursor(&self.timeline, self.display_state())
     }
 
     /// Returns the link contents for the violation with this index.
-    pub fn moment_of_broken(&self, which: usize) -> Option<(Moment, Shown)> {
-        links::to_violation(&self.timeline, which, self.shown())
+    pub fn share_violation(&self, index: usize) -> Option<(Moment, ViewState)> {
+        links::to_violation(&self.timeline, index, self.display_state())
     }
 
     /// Encodes a link. The flag is `true` if the link only names its scenario and needs the page's `?src=` to open.
-    pub fn link(&self, moment: &Moment, shown: &Shown) -> (Link, bool) {
-        match self.fetched.as_ref().filter(|fetched| **fetched == moment.document) {
-            Some(fetched) => (link::write_with(moment, shown, &WithFetched(fetched)), true),
-            None => (link::write(moment, shown), false),
+    pub fn link(&self, moment: &Moment, display: &ViewState) -> (Link, bool) {
+        match self.fetched_document.as_ref().filter(|fetched| **fetched == moment.document) {
+            Some(fetched) => (link::write_with(moment, display, &FetchedCatalog(fetched)), true),
+            None => (link::write(moment, display), false),
         }
     }
 
     /// Returns the status for an embed's host page, with the timeline marks between `since` and the cursor.
-    pub fn standing(&self, since: Time) -> Standing {
+    pub fn embed_status(&self, since: Time) -> EmbedStatus {
         status::status(&self.timeline, &self.playback, &self.viewport, since)
     }
 
-    /// Creates a file for download. `address` is the base URL for links in it.
-    pub fn save(&mut self, save: Save, address: &str) -> Saved {
+    /// Creates a file for download. `base_url` is the base URL for links in it.
+    pub fn save(&mut self, format: ExportFormat, base_url: &str) -> ExportedFile {
         let mut list = DisplayList::default();
-        let view = if let Save::Picture(kind) = save { self.picture(kind, &mut list) } else { View::default() };
-        files::create(save, &self.timeline, &self.shown(), address, &list, &view)
+        let view =
+            if let ExportFormat::Picture(kind) = format { self.draw_image(kind, &mut list) } else { View::default() };
+        files::create(format, &self.timeline, &self.display_state(), base_url, &list, &view)
     }
 
     /// Returns a file name without its extension, such as `chat-12.5s-space-time`.
-    pub fn file_name(&self, view: Option<Kind>) -> String {
+    pub fn file_name(&self, view: Option<ViewKind>) -> String {
         files::file_stem(&self.timeline, view)
     }
 
     /// Draws a still image of a linked view, or of the main canvas for `None`, and returns the view to paint it with.
-    pub fn picture(&mut self, view: Option<Kind>, list: &mut DisplayList) -> View {
+    pub fn draw_image(&mut self, view: Option<ViewKind>, list: &mut DisplayList) -> View {
         let size = if view.is_none() { (self.view().width, self.view().height) } else { VIEW_IMAGE_SIZE };
-        self.picture_of_size(view, size, list)
+        self.draw_image_sized(view, size, list)
     }
 
-    /// Like [`Player::picture`], at a size in CSS pixels.
-    pub fn picture_of_size(&self, view: Option<Kind>, size: (f32, f32), list: &mut DisplayList) -> View {
-        let mut picture = Picture::new(view, size, &self.caption, &self.viewport, &self.views);
-        picture.draw(&self.timeline, &self.playback, true, list);
-        picture.view()
+    /// Like [`Player::draw_image`], at a size in CSS pixels.
+    pub fn draw_image_sized(&self, view: Option<ViewKind>, size: (f32, f32), list: &mut DisplayList) -> View {
+        let mut image = ImageComposer::new(view, size, &self.caption, &self.viewport, &self.views);
+        image.draw(&self.timeline, &self.playback, true, list);
+        image.view()
     }
 
     /// Returns the caption of exported images and animations.
@@ -436,24 +437,24 @@ impl Player {
     ///
     /// # Errors
     /// Returns a message if the interval is empty or needs more than [`MAX_FRAMES`](super::MAX_FRAMES) frames.
-    pub fn film(&self, shot: Shot) -> Result<Film, String> {
-        let picture = Picture::new(shot.view, shot.size, &self.caption, &self.viewport, &self.views);
-        Film::new(shot, &self.timeline, self.playback.speed(), picture)
+    pub fn animation(&self, spec: AnimationSpec) -> Result<Animation, String> {
+        let image = ImageComposer::new(spec.view, spec.size, &self.caption, &self.viewport, &self.views);
+        Animation::new(spec, &self.timeline, self.playback.speed(), image)
     }
 
-    /// Returns a Markdown report of the properties and their violations. `address` is the base URL for links in it.
-    pub fn report(&self, address: &str) -> String {
-        report::report(&self.timeline, &self.shown(), address)
+    /// Returns a Markdown report of the properties and their violations. `base_url` is the base URL for links in it.
+    pub fn report(&self, base_url: &str) -> String {
+        report::report(&self.timeline, &self.display_state(), base_url)
     }
 
     /// Completes the checks that run only periodically, for a run that ends at the cursor.
-    pub(crate) fn conclude(&mut self) {
+    pub(crate) fn finish_checks(&mut self) {
         self.timeline.conclude();
     }
 
     /// Ends the run at the cursor, completes its checks, and returns the report and the verdict.
-    pub fn last_report(mut self, address: &str) -> (String, Judged) {
-        self.conclude();
-        (self.report(address), self.timeline.run().judged())
+    pub fn last_report(mut self, base_url: &str) -> (String, OverallVerdict) {
+        self.finish_checks();
+        (self.report(base_url), self.timeline.run().outcome())
     }
 }

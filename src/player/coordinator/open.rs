@@ -3,18 +3,18 @@
 use std::rc::Rc;
 
 use crate::check::linear::Model;
-use crate::link::{self, Fault, LinkError, Opened, Pinned, Shown};
-use crate::player::action::{Action, Stop, Tone};
-use crate::player::import::{self, Fetched, WithFetched};
+use crate::link::{self, BaselineRun, DecodedLink, LinkError, LinkErrorKind, ViewState};
+use crate::player::action::{Action, Severity, StopKind};
+use crate::player::import::{self, FetchResult, FetchedCatalog};
 use crate::player::parts::{
-    Announcer, Bookmarks, Breakpoints, Clipboard, EditorSession, FaultSearch, LessonProgress, LinkedViews, Notices,
-    Playback, Seeker, Viewport, same_simulation,
+    Announcer, Bookmarks, Breakpoints, Clipboard, EditorSession, LessonProgress, LinkedViews, Notices, Playback,
+    SearchSession, Seeker, Viewport, is_same_simulation,
 };
 use crate::scenario::input::{Input, decode};
-use crate::scenario::{Document, OPENING, Problem, RecordingOptions, builtin};
+use crate::scenario::{DEFAULT_SCENARIO, Document, Problem, RecordingOptions, builtin};
 use crate::scene::Target;
-use crate::timeline::{Cursor, Found, Moment, Timeline};
-use crate::views::Kind;
+use crate::timeline::{Counterexample, Cursor, Moment, Timeline};
+use crate::views::ViewKind;
 
 use super::{Player, SavedRun};
 
@@ -33,7 +33,7 @@ impl Player {
     /// # Errors
     /// Fails only if that built-in scenario is invalid.
     pub fn opening() -> Result<Player, Problem> {
-        Player::new(Rc::new(builtin(OPENING)?))
+        Player::new(Rc::new(builtin(DEFAULT_SCENARIO)?))
     }
 
     /// Replays a moment up to its cursor.
@@ -60,7 +60,7 @@ impl Player {
     /// # Errors
     /// Returns a message for the user.
     pub fn from_file(bytes: Vec<u8>) -> Result<Player, String> {
-        Player::from_text(&decode(bytes).map_err(|problem| import::describe(&[problem]))?)
+        Player::from_text(&decode(bytes).map_err(|problem| import::describe_errors(&[problem]))?)
     }
 
     /// Returns whether the run is a history whose source text is available, so that it can be checked again.
@@ -75,20 +75,20 @@ impl Player {
     pub fn recheck_history(&self, model: Option<Model>, initial: &str) -> Result<Player, String> {
         let text = self.history_text.as_ref().ok_or("No history is open.")?;
         let initial = Some(initial.trim()).filter(|text| !text.is_empty()).map(RecordingOptions::parse_initial);
-        let initial = initial.transpose().map_err(|told| tr!("Initial value: {told}."))?;
+        let initial = initial.transpose().map_err(|reason| tr!("Initial value: {reason}."))?;
         Player::from_input(text, &RecordingOptions { model, initial, ..RecordingOptions::default() })
     }
 
     fn from_input(text: &str, options: &RecordingOptions) -> Result<Player, String> {
-        let open = |document| Player::new(Rc::new(document)).map_err(|problem| import::describe(&[problem]));
+        let open = |document| Player::new(Rc::new(document)).map_err(|problem| import::describe_errors(&[problem]));
         let recording = match import::parse(text, options)? {
             Input::Scenario(document) => return open(document).map(Player::with_warnings),
             Input::Recording(recording) => recording,
         };
         let mut player = open(recording.document)?;
         player.history_text = recording.is_history.then(|| text.into());
-        player.views.toggle(Kind::SpaceTime);
-        player.notices.warn_of(&recording.warnings);
+        player.views.toggle(ViewKind::SpaceTime);
+        player.notices.warn_about(&recording.warnings);
         if let Some(violation) = recording.broken {
             player.seek_violation(violation);
         }
@@ -97,7 +97,7 @@ impl Player {
 
     /// Shows the warnings of a document that came from the user.
     fn with_warnings(mut self) -> Player {
-        self.notices.warn_of(&self.timeline.document().warnings());
+        self.notices.warn_about(&self.timeline.document().warnings());
         self
     }
 
@@ -108,14 +108,14 @@ impl Player {
     /// Fails only if a built-in scenario is invalid.
     pub fn from_link(fragment: &str, quiet: bool) -> Result<Player, Problem> {
         // The opening scenario starts before its first step. Seeking to a link's cursor would run the events at time 0.
-        let bare = fragment.trim_start_matches('#');
-        if bare.is_empty() || bare.strip_prefix("1.") == Some(OPENING) {
+        let trimmed = fragment.trim_start_matches('#');
+        if trimmed.is_empty() || trimmed.strip_prefix("1.") == Some(DEFAULT_SCENARIO) {
             return Player::opening();
         }
-        if let Some(fetched) = Fetched::parse(fragment) {
+        if let Some(fetched) = FetchResult::parse(fragment) {
             return Player::from_fetched(&fetched, quiet);
         }
-        link::read(fragment).and_then(|link| Player::from_opened(&link, quiet)).or_else(|error| {
+        link::read(fragment).and_then(|link| Player::from_decoded_link(&link, quiet)).or_else(|error| {
             let mut player = match error.safe.as_deref().map(builtin) {
                 Some(Ok(document)) => Player::new(Rc::new(document))?,
                 _ => Player::opening()?,
@@ -126,11 +126,11 @@ impl Player {
         })
     }
 
-    pub(crate) fn from_fetched(fetched: &Fetched<'_>, quiet: bool) -> Result<Player, Problem> {
-        let Fetched { response, fragment } = *fetched;
-        let opened = response.map_err(str::to_owned).and_then(|(host, body)| Ok((host, Player::from_text(body)?)));
-        let (host, mut player) = match opened {
-            Ok(opened) => opened,
+    pub(crate) fn from_fetched(fetched: &FetchResult<'_>, quiet: bool) -> Result<Player, Problem> {
+        let FetchResult { response, fragment } = *fetched;
+        let result = response.map_err(str::to_owned).and_then(|(host, body)| Ok((host, Player::from_text(body)?)));
+        let (host, mut player) = match result {
+            Ok(result) => result,
             Err(reason) => {
                 let mut player = Player::opening()?;
                 let title = &player.timeline.document().title;
@@ -140,7 +140,8 @@ impl Player {
         };
         let document = player.timeline.document().clone();
         if !fragment.trim_start_matches('#').is_empty() {
-            match link::read_with(fragment, &WithFetched(&document)).and_then(|link| Player::from_opened(&link, quiet))
+            match link::read_with(fragment, &FetchedCatalog(&document))
+                .and_then(|link| Player::from_decoded_link(&link, quiet))
             {
                 Ok(linked) => player = Player { history_text: player.history_text, ..linked },
                 Err(error) => player.notices.warn(error.told),
@@ -150,22 +151,22 @@ impl Player {
             if !quiet {
                 player.notices.pin(tr!("“{}” comes from {host}, not from Faultline.", document.title));
             }
-            player.fetched = Some(document);
+            player.fetched_document = Some(document);
         }
         Ok(player)
     }
 
     /// Opens a decoded link and starts the seek to its moment.
-    fn from_opened(link: &Opened, quiet: bool) -> Result<Player, LinkError> {
+    fn from_decoded_link(link: &DecodedLink, quiet: bool) -> Result<Player, LinkError> {
         let moment = &link.moment;
-        let timeline = Timeline::with_acts(moment.document.clone(), moment).map_err(|problem| LinkError {
-            kind: Fault::Document,
+        let timeline = Timeline::from_moment(moment.document.clone(), moment).map_err(|problem| LinkError {
+            kind: LinkErrorKind::Document,
             told: tr!("The scenario in this link cannot run: {problem}."),
             safe: None,
         })?;
         let mut player = Player::from_timeline(timeline);
         player.touched = !moment.acts.is_empty();
-        player.show(&link.shown);
+        player.apply_display_state(&link.shown);
         for note in &link.notes {
             player.notices.info(note);
         }
@@ -184,7 +185,7 @@ impl Player {
             timeline,
             baseline: None,
             seeker: Seeker::default(),
-            search: FaultSearch::default(),
+            search: SearchSession::default(),
             views: LinkedViews::default(),
             lesson: LessonProgress::default(),
             notices: Notices::default(),
@@ -193,9 +194,9 @@ impl Player {
             bookmarks: Bookmarks::default(),
             clipboard: Clipboard::default(),
             editor: EditorSession::default(),
-            jump_target: Stop::default(),
+            jump_target: StopKind::default(),
             previous_run: None,
-            fetched: None,
+            fetched_document: None,
             history_text: None,
             caption: String::new(),
             touched: false,
@@ -206,24 +207,24 @@ impl Player {
     }
 
     /// Applies the display state of a link.
-    pub fn show(&mut self, shown: &Shown) {
-        self.playback.set_playing(shown.playing);
-        if let Some(speed) = shown.speed {
+    pub fn apply_display_state(&mut self, display: &ViewState) {
+        self.playback.set_playing(display.playing);
+        if let Some(speed) = display.speed {
             self.playback.set_speed(speed);
         }
-        self.views.restore(shown);
-        self.pin(shown.pinned.as_ref());
-        self.dispatch(Action::Step(shown.step.map_or(0, |step| (step as usize).saturating_sub(1))));
-        self.bookmarks = Bookmarks::new(shown.bookmarks.clone());
-        for branch in &shown.courses {
-            self.timeline.keep(branch);
+        self.views.restore(display);
+        self.pin(display.pinned.as_ref());
+        self.dispatch(Action::Step(display.step.map_or(0, |step| (step as usize).saturating_sub(1))));
+        self.bookmarks = Bookmarks::new(display.bookmarks.clone());
+        for branch in &display.courses {
+            self.timeline.add_branch(branch);
         }
-        self.viewport.restore(shown, &self.timeline);
+        self.viewport.restore(display, &self.timeline);
     }
 
     /// Replaces this player with another, keeping the canvas size, the theme, the open views and the editor's draft.
-    pub fn become_player(&mut self, opened: Player) {
-        let previous = std::mem::replace(self, opened);
+    pub fn replace_with(&mut self, player: Player) {
+        let previous = std::mem::replace(self, player);
         self.editor = previous.editor;
         self.views.inherit_open(previous.views);
         self.viewport.inherit_canvas(&previous.viewport, &self.timeline.run().world);
@@ -231,12 +232,12 @@ impl Player {
 
     /// Opens a link in an embed. It keeps the speed unless the link sets one, and for the same scenario the visible
     /// groups.
-    pub(super) fn load_link(&mut self, mut link: Opened) -> Result<(), String> {
+    pub(super) fn load_link(&mut self, mut link: DecodedLink) -> Result<(), String> {
         link.shown.speed.get_or_insert(self.speed());
-        let player = Player::from_opened(&link, true).map_err(|error| error.told)?;
+        let player = Player::from_decoded_link(&link, true).map_err(|error| error.told)?;
         let same_scenario = player.timeline.document() == self.timeline.document();
         let visible = self.view().only.clone();
-        self.become_player(player);
+        self.replace_with(player);
         if same_scenario {
             self.viewport.show_only(visible);
         }
@@ -250,38 +251,39 @@ impl Player {
         };
         // Arrow keys in the scenario list open one scenario after another. Keep the last run that the user changed.
         let previous = if self.touched { Some(self.save_run()) } else { self.previous_run.take() };
-        self.become_player(player);
+        self.replace_with(player);
         if let Some(previous) = previous {
             let text = tr!("Your run of “{}” is still available.", previous.timeline.moment.document.title);
-            self.offer_return(previous, Tone::Quiet, text);
+            self.offer_return(previous, Severity::Quiet, text);
         }
     }
 
     pub(super) fn restart(&mut self) {
-        self.timeline.begin_again();
+        self.timeline.restart();
         self.begin_run();
     }
 
     pub(super) fn reseed(&mut self, seed: u64) {
         let previous = self.save_run();
-        self.pin(self.pinned().map(|pinned| Pinned { seed, ..Pinned::of(pinned) }).as_ref());
+        self.pin(self.pinned().map(|pinned| BaselineRun { seed, ..BaselineRun::from_timeline(pinned) }).as_ref());
         match Timeline::new(self.timeline.document().clone(), seed, self.timeline.settings().to_vec()) {
             Ok(timeline) => self.replace_timeline(timeline),
             Err(problem) => self.notices.warn(problem.to_string()),
         }
-        self.offer_return(previous, Tone::Quiet, tr!("Started a new run with seed {seed:x}."));
+        self.offer_return(previous, Severity::Quiet, tr!("Started a new run with seed {seed:x}."));
     }
 
     pub(super) fn resimulate(&mut self) {
-        let history = self.timeline.shelved().rewritten(self.timeline.document().clone());
-        if let (false, Ok(timeline)) = (self.seeker.is_seeking(), history.taken_down()) {
+        let history = self.timeline.suspend().with_document(self.timeline.document().clone());
+        if let (false, Ok(timeline)) = (self.seeker.is_seeking(), history.resume()) {
             self.continue_with(timeline);
         }
     }
 
     /// Switches to another timeline of the same scenario, and simulates it up to the cursor.
     pub(super) fn continue_with(&mut self, timeline: Timeline) {
-        let is_same_run = (timeline.settings(), timeline.acts()) == (self.timeline.settings(), self.timeline.acts());
+        let is_same_run =
+            (timeline.settings(), timeline.actions()) == (self.timeline.settings(), self.timeline.actions());
         let cursor = if is_same_run { self.timeline.cursor() } else { Cursor { at: self.destination(), steps: None } };
         self.timeline = timeline;
         self.share_snapshot_budget();
@@ -295,33 +297,40 @@ impl Player {
     }
 
     /// Opens the run that a fault search found, at its violation.
-    pub(super) fn open_failure(&mut self, found: &Found) {
+    pub(super) fn open_failure(&mut self, failure: &Counterexample) {
         let previous = self.save_run();
-        self.open_paused(Timeline::with_acts(found.moment.document.clone(), &found.moment), found.moment.cursor);
-        self.announcer.await_violation(found.broken.clone());
-        let hint = if found.faults.is_empty() { "" } else { " Press [ to jump to the previous fault." };
-        self.offer_return(previous, Tone::Good, tr!("Found a violation in run {}. {}{hint}", found.run, found.takes()));
+        self.open_paused(
+            Timeline::from_moment(failure.moment.document.clone(), &failure.moment),
+            failure.moment.cursor,
+        );
+        self.announcer.await_violation(failure.broken.clone());
+        let hint = if failure.faults.is_empty() { "" } else { " Press [ to jump to the previous fault." };
+        self.offer_return(
+            previous,
+            Severity::Good,
+            tr!("Found a violation in run {}. {}{hint}", failure.run, failure.describe()),
+        );
     }
 
     pub(super) fn return_to_previous_run(&mut self) {
         let Some(previous) = self.previous_run.take() else { return };
         self.notices.dismiss_by_button(|action| *action == Action::Return);
-        self.open_paused(previous.timeline.taken_down(), previous.timeline.moment.cursor);
+        self.open_paused(previous.timeline.resume(), previous.timeline.moment.cursor);
         self.bookmarks = previous.bookmarks;
     }
 
     /// Runs an edited document, continuing at the cursor if the edit does not affect the simulation or a run is
     /// pinned. Returns whether the run had to restart instead.
     pub(super) fn reload(&mut self, document: &Rc<Document>) -> bool {
-        let running = self.timeline.document().clone();
-        let is_same_run = same_simulation(&running, document);
+        let old_document = self.timeline.document().clone();
+        let is_same_run = is_same_simulation(&old_document, document);
         let continues = is_same_run || self.baseline.is_some();
         let timeline = if is_same_run {
-            self.timeline.shelved().rewritten(document.clone()).taken_down()
+            self.timeline.suspend().with_document(document.clone()).resume()
         } else if continues {
-            self.run_for(document)
+            self.timeline_for(document)
         } else {
-            let seed = if running.seed == document.seed { self.timeline.seed() } else { document.seed };
+            let seed = if old_document.seed == document.seed { self.timeline.seed() } else { document.seed };
             Timeline::new(document.clone(), seed, Vec::new())
         };
         let timeline = match timeline {
@@ -333,15 +342,18 @@ impl Player {
         };
         let cursor = if is_same_run { self.timeline.cursor() } else { Cursor { at: self.destination(), steps: None } };
         let playing = self.playing();
-        let ends = match self.view().selected {
+        let endpoints = match self.view().selected {
             Some(Target::Node(id)) => vec![id],
             Some(Target::Link(a, b)) => vec![a, b],
             _ => Vec::new(),
         };
         let world = &self.timeline.run().world;
-        let ends: Vec<_> =
-            ends.into_iter().filter_map(|id| world.node(id)).map(|node| (node.name.clone(), node.template)).collect();
-        if running.speed != document.speed {
+        let endpoints: Vec<_> = endpoints
+            .into_iter()
+            .filter_map(|id| world.node(id))
+            .map(|node| (node.name.clone(), node.template))
+            .collect();
+        if old_document.speed != document.speed {
             self.playback.set_speed(document.speed);
         }
         self.viewport.reset_layout(document);
@@ -349,12 +361,14 @@ impl Player {
         self.replace_timeline(timeline);
         let world = &self.timeline.run().world;
         // After a rename or a smaller count, another node of the same group takes the selection.
-        let first_of = |template: u32| {
-            world.members(template as usize).first().filter(|_| running.groups.len() == document.groups.len())
+        let first_member = |template: u32| {
+            world.members(template as usize).first().filter(|_| old_document.groups.len() == document.groups.len())
         };
-        let ends: Option<Vec<_>> =
-            ends.iter().map(|(name, template)| world.find(name).or_else(|| first_of(*template).copied())).collect();
-        self.viewport.selection().set_primary(match ends.as_deref() {
+        let endpoints: Option<Vec<_>> = endpoints
+            .iter()
+            .map(|(name, template)| world.find(name).or_else(|| first_member(*template).copied()))
+            .collect();
+        self.viewport.selection().set_primary(match endpoints.as_deref() {
             Some(&[id]) => Some(Target::Node(id)),
             Some(&[a, b]) if world.node(a).is_some_and(|node| node.link(b).is_some()) => {
                 Some(Target::Link(a.min(b), a.max(b)))
@@ -372,7 +386,7 @@ impl Player {
     fn open_paused(&mut self, timeline: Result<Timeline, Problem>, cursor: Cursor) {
         match timeline {
             Ok(timeline) if timeline.document() == self.timeline.document() => self.replace_timeline(timeline),
-            Ok(timeline) => self.become_player(Player::from_timeline(timeline)),
+            Ok(timeline) => self.replace_with(Player::from_timeline(timeline)),
             Err(problem) => return self.notices.warn(problem.to_string()),
         }
         self.playback.set_playing(false);
@@ -401,12 +415,12 @@ impl Player {
     }
 
     fn save_run(&self) -> Box<SavedRun> {
-        Box::new(SavedRun { timeline: self.timeline.shelved(), bookmarks: self.bookmarks.clone() })
+        Box::new(SavedRun { timeline: self.timeline.suspend(), bookmarks: self.bookmarks.clone() })
     }
 
     /// Shows a notice with a button that returns to the previous run.
-    fn offer_return(&mut self, previous: Box<SavedRun>, tone: Tone, text: String) {
-        self.notices.push_with_button(tone, text, "Back to your run", Action::Return);
+    fn offer_return(&mut self, previous: Box<SavedRun>, severity: Severity, text: String) {
+        self.notices.push_with_button(severity, text, "Back to your run", Action::Return);
         self.previous_run = Some(previous);
     }
 }
@@ -416,10 +430,10 @@ mod tests {
     use super::*;
 
     #[test]
-    fn the_opening_link_and_an_empty_fragment_start_before_the_first_step() {
-        for fragment in [&format!("#1.{OPENING}"), ""] {
+    fn default_links_open_before_the_first_step() {
+        for fragment in [&format!("#1.{DEFAULT_SCENARIO}"), ""] {
             let player = Player::from_link(fragment, false).expect("the opening scenario");
-            assert_eq!((&*player.timeline().document().name, player.timeline().run().steps()), (OPENING, 0));
+            assert_eq!((&*player.timeline().document().name, player.timeline().run().steps()), (DEFAULT_SCENARIO, 0));
         }
     }
 }

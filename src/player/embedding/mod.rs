@@ -4,4 +4,10 @@ pub(crate) mod command;
 mod snippet;
 pub(super) mod status;
 
-pub use snippet::{AtEnd, Begins, Controls, Embedding, Form, Height, Light, Runs, Shows, word};
+pub use snippet::{
+    AutoplayMode, Controls, EmbedContent, EmbedOptions, EmbedTheme, EndBehavior, Height, SnippetFormat, StartTime,
+    choice_label,
+};
+
+#[doc(hidden)]
+pub use crate::compat::player_embedding::*;

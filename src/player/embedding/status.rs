@@ -1,11 +1,11 @@
 //! The status that an embed reports to its host page.
 
-use crate::model::Judged;
+use crate::model::OverallVerdict;
 use crate::player::parts::{Playback, Viewport};
 use crate::scenario::schema::schema;
 use crate::sim::Time;
 use crate::timeline::{MarkKind, Timeline};
-use crate::trace::sentence;
+use crate::trace::describe_record;
 
 /// The number of marks in one status. If there are more, the latest are kept.
 const MAX_MARKS: usize = 32;
@@ -13,7 +13,7 @@ const MAX_MARKS: usize = 32;
 schema! {
     /// The status of an embed.
     #[derive(Clone, Debug, PartialEq)]
-    pub struct Standing {
+    pub struct EmbedStatus {
         /// The scenario's name.
         pub scenario: String,
         /// The cursor's time, in simulated seconds.
@@ -31,14 +31,14 @@ schema! {
         /// The preferred canvas height for the current width, in pixels.
         pub height: f64,
         /// The timeline marks since the previous status.
-        pub marks: Vec<Marked>,
+        pub marks: Vec<EmbedMark>,
     }
 }
 
 schema! {
     /// A mark on the timeline.
     #[derive(Clone, Debug, PartialEq)]
-    pub struct Marked {
+    pub struct EmbedMark {
         /// The time, in simulated seconds.
         pub at: f64,
         /// `fault`, `recovery`, `change`, `suspicion`, `violation` or `news`.
@@ -51,13 +51,13 @@ schema! {
 }
 
 /// Returns the status, with the marks between `since` and the cursor. There are none if the cursor moved back.
-pub fn status(timeline: &Timeline, playback: &Playback, viewport: &Viewport, since: Time) -> Standing {
+pub fn status(timeline: &Timeline, playback: &Playback, viewport: &Viewport, since: Time) -> EmbedStatus {
     let now = timeline.now();
     let world = &timeline.run().world;
-    let marks = timeline.tape().marks();
-    let past = &marks[..marks.partition_point(|mark| mark.at <= now)];
-    let new = &past[past.partition_point(|mark| mark.at <= since)..];
-    let marks = new[new.len().saturating_sub(MAX_MARKS)..].iter().map(|mark| Marked {
+    let marks = timeline.marks().marks();
+    let past_marks = &marks[..marks.partition_point(|mark| mark.at <= now)];
+    let new_marks = &past_marks[past_marks.partition_point(|mark| mark.at <= since)..];
+    let marks = new_marks[new_marks.len().saturating_sub(MAX_MARKS)..].iter().map(|mark| EmbedMark {
         at: mark.at.seconds(),
         kind: match mark.kind {
             MarkKind::Fault => "fault",
@@ -69,16 +69,17 @@ pub fn status(timeline: &Timeline, playback: &Playback, viewport: &Viewport, sin
         }
         .to_owned(),
         node: world.name(mark.node).to_owned(),
-        told: timeline.log().get(mark.record).map_or_else(String::new, |record| sentence(record, world)),
+        told: timeline.log().get(mark.record).map_or_else(String::new, |record| describe_record(record, world)),
     });
-    Standing {
+    EmbedStatus {
         scenario: timeline.document().name.clone(),
         at: now.seconds(),
         length: Time(timeline.document().length.0).seconds(),
         playing: playback.is_playing(),
         speed: playback.speed(),
-        broken: timeline.run().broken(),
-        unknown: timeline.run().verdicts().filter(|(_, verdict)| verdict.judged() == Judged::Unknown).count() as u64,
+        broken: timeline.run().violation_count(),
+        unknown: timeline.run().verdicts().filter(|(_, verdict)| verdict.overall() == OverallVerdict::Unknown).count()
+            as u64,
         height: f64::from(libm::roundf(viewport.preferred_height())),
         marks: marks.collect(),
     }

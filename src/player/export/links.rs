@@ -1,12 +1,12 @@
 //! The contents of a shared link: a moment of the run, and how it is displayed.
 
-use crate::link::{Picked, Shown};
+use crate::link::{SelectedItem, ViewState};
 use crate::player::action::StateMode;
 use crate::player::parts::{Bookmarks, LessonProgress, LinkedViews, Playback, Viewport};
-use crate::player::queries::properties::culprit;
+use crate::player::queries::properties::causing_message;
 use crate::scene::Target;
 use crate::timeline::{Cursor, Moment, Timeline};
-use crate::views::Kind;
+use crate::views::ViewKind;
 
 /// Collects the display state that a link carries.
 pub fn display_state(
@@ -16,15 +16,15 @@ pub fn display_state(
     views: &LinkedViews,
     lesson: &LessonProgress,
     bookmarks: &Bookmarks,
-) -> Shown {
+) -> ViewState {
     let (document, world) = (timeline.document(), &timeline.run().world);
     let selection = viewport.view().selected.and_then(|target| match target {
-        Target::Node(id) => world.node(id).map(|node| Picked::Node(node.name.to_string())),
-        Target::Link(a, b) => Some(Picked::Between(world.name(a).to_owned(), world.name(b).to_owned())),
-        Target::Flight(record) => Some(Picked::Message(record.0)),
+        Target::Node(id) => world.node(id).map(|node| SelectedItem::Node(node.name.to_string())),
+        Target::Link(a, b) => Some(SelectedItem::Between(world.name(a).to_owned(), world.name(b).to_owned())),
+        Target::Flight(record) => Some(SelectedItem::Message(record.0)),
     });
-    let state = (views.state_mode() != StateMode::Default).then_some(&Kind::State);
-    Shown {
+    let state = (views.state_mode() != StateMode::Default).then_some(&ViewKind::State);
+    ViewState {
         digest: Some(timeline.run().digest()),
         speed: Some(playback.speed()).filter(|speed| *speed != document.speed),
         selection,
@@ -36,7 +36,7 @@ pub fn display_state(
         from: None,
         camera: viewport.framing(world),
         bookmarks: bookmarks.as_slice().to_vec(),
-        courses: timeline.others(),
+        courses: timeline.other_branches(),
         range: views.charts().range_name(),
         charts: views.charts().series_names(),
         pinned: None,
@@ -44,22 +44,22 @@ pub fn display_state(
 }
 
 /// Returns the link contents for the cursor. A run that has not started yields a plain link to the scenario.
-pub fn to_cursor(timeline: &Timeline, mut shown: Shown) -> (Moment, Shown) {
+pub fn to_cursor(timeline: &Timeline, mut display: ViewState) -> (Moment, ViewState) {
     let mut moment = timeline.moment();
     if timeline.run().steps() == 0 && moment.acts.is_empty() {
         moment.cursor = Cursor::default();
-        shown.digest = None;
-        shown.playing = true;
+        display.digest = None;
+        display.playing = true;
     }
-    (moment, shown)
+    (moment, display)
 }
 
 /// Returns the link contents for a violation: paused at its time, with its cause selected.
-pub fn to_violation(timeline: &Timeline, index: usize, shown: Shown) -> Option<(Moment, Shown)> {
+pub fn to_violation(timeline: &Timeline, index: usize, display: ViewState) -> Option<(Moment, ViewState)> {
     let violation = timeline.run().violations().get(index)?;
     let mut moment = timeline.moment();
     moment.acts.retain(|action| action.at <= violation.at);
     moment.cursor = Cursor { at: violation.at, steps: None };
-    let selection = culprit(timeline.log(), violation).map(|record| Picked::Message(record.0));
-    Some((moment, Shown { digest: None, playing: false, selection, step: None, ..shown }.alone()))
+    let selection = causing_message(timeline.log(), violation).map(|record| SelectedItem::Message(record.0));
+    Some((moment, ViewState { digest: None, playing: false, selection, step: None, ..display }.without_history()))
 }

@@ -4,9 +4,9 @@ use std::fmt::{self, Write};
 
 /// Displays a user's text so that Markdown, and the template languages that blogs run over it, show it literally. Line
 /// breaks become spaces.
-pub struct Literal<'a>(pub &'a str);
+pub struct MarkdownText<'a>(pub &'a str);
 
-impl fmt::Display for Literal<'_> {
+impl fmt::Display for MarkdownText<'_> {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         let text = self.0.trim();
         // At the start of a line, these open a list or underline a heading.
@@ -32,7 +32,7 @@ impl fmt::Display for Literal<'_> {
 }
 
 /// Percent-encodes the characters of a URL that would end a Markdown link's destination.
-pub fn destination(url: &str) -> String {
+pub fn escape_link_destination(url: &str) -> String {
     url.chars().map(|c| if " ()<>\\\"".contains(c) { format!("%{:02X}", c as u32) } else { c.to_string() }).collect()
 }
 
@@ -41,7 +41,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn markup_is_escaped_and_ordinary_text_is_not() {
+    fn only_markup_is_escaped() {
         for (text, escaped) in [
             ("server-1 lost 3.5 s (p99)", "server-1 lost 3.5 s (p99)"),
             ("<b>*a*</b> & [x](y)", r"&#60;b&#62;\*a\*&#60;/b&#62; &#38; \[x\](y)"),
@@ -50,7 +50,7 @@ mod tests {
             ("1. item", r"1\. item"),
             ("{{ site }}", "&#123;&#123; site &#125;&#125;"),
         ] {
-            assert_eq!(Literal(text).to_string(), escaped);
+            assert_eq!(MarkdownText(text).to_string(), escaped);
         }
     }
 }

@@ -1,8 +1,8 @@
 //! Sharing and export: link contents, files, reports and animations.
 
+pub mod animation;
 pub mod files;
-pub mod film;
+pub mod image;
 pub mod links;
 pub mod markdown;
-pub mod picture;
 pub mod report;

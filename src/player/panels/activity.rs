@@ -1,108 +1,117 @@
 //! The inspector's charts of recent traffic at a node or on a link.
 
-use crate::model::{Record, What};
+use crate::model::{Record, RecordKind};
 use crate::player::Player;
 use crate::sim::{NodeId, Time};
 use crate::trace::WINDOW;
 
-use super::vitals::{CHART_SPAN, ChartLine, Frame, VitalModel, amount};
+use super::charts::{CHART_DURATION, ChartFrame, ChartLine, ChartModel, format_value};
 
 /// Returns charts of a node's incoming messages and, if any had to wait, its queue length.
-pub fn node_charts(player: &Player, id: NodeId) -> Vec<VitalModel> {
-    let mut came = Line::new(player, "received");
-    let mut lost = Line::new(player, "lost");
-    let mut most = Line::new(player, "max length");
-    for record in came.records(player) {
+pub fn node_charts(player: &Player, id: NodeId) -> Vec<ChartModel> {
+    let mut received = WindowSeries::new(player, "received");
+    let mut lost = WindowSeries::new(player, "lost");
+    let mut max_queue = WindowSeries::new(player, "max length");
+    for record in received.records(player) {
         match &record.what {
-            What::Arrived { waiting, .. } if record.node == id => {
-                came.count(record.at);
-                most.raise(record.at, f64::from(*waiting));
+            RecordKind::Arrived { waiting, .. } if record.node == id => {
+                received.record_event(record.at);
+                max_queue.record_max(record.at, f64::from(*waiting));
             }
-            What::Lost { to, .. } if *to == id => lost.count(record.at),
+            RecordKind::Lost { to, .. } if *to == id => lost.record_event(record.at),
             _ => {}
         }
     }
-    let frame = Frame::of(player);
-    let mut charts = vec![frame.chart("incoming messages".into(), "/s", rates(came, lost))];
-    if most.values.iter().any(|value| *value > 0.0) {
-        charts.push(frame.chart("queue".into(), "", vec![most.finish("")]));
+    let frame = ChartFrame::new(player);
+    let mut charts = vec![frame.chart("incoming messages".into(), "/s", rate_lines(received, lost))];
+    if max_queue.values.iter().any(|value| *value > 0.0) {
+        charts.push(frame.chart("queue".into(), "", vec![max_queue.into_chart_line("")]));
     }
     charts
 }
 
 /// Returns a chart of sent and lost messages for each direction of a link.
-pub fn link_charts(player: &Player, a: NodeId, b: NodeId) -> Vec<VitalModel> {
+pub fn link_charts(player: &Player, a: NodeId, b: NodeId) -> Vec<ChartModel> {
     let world = &player.timeline().run().world;
-    let frame = Frame::of(player);
-    let one = |(from, to): (NodeId, NodeId)| {
+    let frame = ChartFrame::new(player);
+    let direction_chart = |(from, to): (NodeId, NodeId)| {
         world.node(from)?.link(to)?;
-        let (mut sent, mut lost) = (Line::new(player, "sent"), Line::new(player, "lost"));
+        let (mut sent, mut lost) = (WindowSeries::new(player, "sent"), WindowSeries::new(player, "lost"));
         for record in sent.records(player).filter(|record| record.node == from) {
             match &record.what {
-                What::Lost { to: receiver, .. } if *receiver == to => lost.count(record.at),
-                what if what.leaving().is_some_and(|(receiver, ..)| receiver == to) => sent.count(record.at),
+                RecordKind::Lost { to: receiver, .. } if *receiver == to => lost.record_event(record.at),
+                kind if kind.as_send().is_some_and(|(receiver, ..)| receiver == to) => sent.record_event(record.at),
                 _ => {}
             }
         }
-        Some(frame.chart(format!("{} → {}", world.name(from), world.name(to)), "/s", rates(sent, lost)))
+        Some(frame.chart(format!("{} → {}", world.name(from), world.name(to)), "/s", rate_lines(sent, lost)))
     };
-    [(a, b), (b, a)].into_iter().filter_map(one).collect()
+    [(a, b), (b, a)].into_iter().filter_map(direction_chart).collect()
 }
 
 /// Returns the lines of a rate chart, leaving out the losses if there are none.
-fn rates(came: Line, lost: Line) -> Vec<ChartLine> {
-    let any = lost.values.iter().any(|value| *value > 0.0);
-    [Some(came), Some(lost).filter(|_| any)].into_iter().flatten().map(|line| line.finish("/s")).collect()
+fn rate_lines(received: WindowSeries, lost: WindowSeries) -> Vec<ChartLine> {
+    let has_losses = lost.values.iter().any(|value| *value > 0.0);
+    [Some(received), Some(lost).filter(|_| has_losses)]
+        .into_iter()
+        .flatten()
+        .map(|line| line.into_chart_line("/s"))
+        .collect()
 }
 
 /// One value per metrics window.
-struct Line {
+struct WindowSeries {
     name: &'static str,
     /// The index of the first window.
-    first: u64,
+    first_window: u64,
     /// The index of the first window that the log covers completely.
-    known: u64,
+    first_complete_window: u64,
     values: Vec<f64>,
 }
 
-impl Line {
-    fn new(player: &Player, name: &'static str) -> Line {
+impl WindowSeries {
+    fn new(player: &Player, name: &'static str) -> WindowSeries {
         let (now, log) = (player.timeline().now(), player.timeline().log());
-        let first = now.0.saturating_sub(CHART_SPAN.0).div_ceil(WINDOW.0);
+        let first_window = now.0.saturating_sub(CHART_DURATION.0).div_ceil(WINDOW.0);
         // The current window is incomplete and is left out.
-        let count = (now.0 / WINDOW.0).saturating_sub(first);
-        let begins = log.iter().next().filter(|record| record.id.0 > 1).map_or(0, |record| record.at.0);
-        Line { name, first, known: begins.div_ceil(WINDOW.0), values: vec![0.0; count as usize] }
+        let count = (now.0 / WINDOW.0).saturating_sub(first_window);
+        let log_start = log.iter().next().filter(|record| record.id.0 > 1).map_or(0, |record| record.at.0);
+        WindowSeries {
+            name,
+            first_window,
+            first_complete_window: log_start.div_ceil(WINDOW.0),
+            values: vec![0.0; count as usize],
+        }
     }
 
     /// Returns the records from the first window on.
     fn records<'a>(&self, player: &'a Player) -> impl Iterator<Item = &'a Record> + use<'a> {
-        player.timeline().log().since(Time(self.first * WINDOW.0))
+        player.timeline().log().since(Time(self.first_window * WINDOW.0))
     }
 
-    fn at(&mut self, at: Time) -> Option<&mut f64> {
-        self.values.get_mut((at.0 / WINDOW.0).checked_sub(self.first)? as usize)
+    fn value_mut(&mut self, at: Time) -> Option<&mut f64> {
+        self.values.get_mut((at.0 / WINDOW.0).checked_sub(self.first_window)? as usize)
     }
 
-    fn count(&mut self, at: Time) {
-        if let Some(value) = self.at(at) {
+    fn record_event(&mut self, at: Time) {
+        if let Some(value) = self.value_mut(at) {
             *value += 1e6 / WINDOW.0 as f64;
         }
     }
 
-    fn raise(&mut self, at: Time, to: f64) {
-        if let Some(value) = self.at(at) {
-            *value = value.max(to);
+    fn record_max(&mut self, at: Time, sample: f64) {
+        if let Some(value) = self.value_mut(at) {
+            *value = value.max(sample);
         }
     }
 
-    fn finish(self, unit: &'static str) -> ChartLine {
-        let Line { name, first, known, values } = self;
-        let now = values.last().map_or_else(|| "–".to_owned(), |value| amount(*value, unit));
+    fn into_chart_line(self, unit: &'static str) -> ChartLine {
+        let WindowSeries { name, first_window, first_complete_window, values } = self;
+        let latest = values.last().map_or_else(|| "–".to_owned(), |value| format_value(*value, unit));
         let point = |(window, value): (u64, &f64)| {
             let end = Time((window + 1) * WINDOW.0);
-            (end.seconds(), (window >= known).then_some(*value))
+            (end.seconds(), (window >= first_complete_window).then_some(*value))
         };
-        ChartLine { name: name.to_owned(), now, points: (first..).zip(&values).map(point).collect() }
+        ChartLine { name: name.to_owned(), now: latest, points: (first_window..).zip(&values).map(point).collect() }
     }
 }

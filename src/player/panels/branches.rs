@@ -2,12 +2,12 @@
 
 use crate::player::Player;
 use crate::sim::Time;
-use crate::timeline::{Course, CourseId};
+use crate::timeline::{Branch, BranchId};
 
 /// A branch of the timeline, as one row of the tree.
 #[derive(Clone, Debug, PartialEq)]
-pub struct Lane {
-    pub id: CourseId,
+pub struct BranchRow {
+    pub id: BranchId,
     pub name: String,
     /// The time at which it forks from its parent.
     pub from: Time,
@@ -20,28 +20,28 @@ pub struct Lane {
 }
 
 /// Returns the branches in depth-first order, or nothing if there is only one.
-pub fn lanes(player: &Player) -> Vec<Lane> {
+pub fn branch_rows(player: &Player) -> Vec<BranchRow> {
     let timeline = player.timeline();
-    let (courses, here) = (timeline.courses(), timeline.course().id);
-    let mut lanes: Vec<Lane> = Vec::new();
-    let of = |parent: Option<CourseId>| {
-        let mut children: Vec<&Course> = courses.iter().filter(|course| course.parent == parent).collect();
+    let (branches, current_id) = (timeline.branches(), timeline.branch().id);
+    let mut rows: Vec<BranchRow> = Vec::new();
+    let children_of = |parent: Option<BranchId>| {
+        let mut children: Vec<&Branch> = branches.iter().filter(|branch| branch.parent == parent).collect();
         // The latest fork is popped first and lands directly below its parent, so lines do not cross.
-        children.sort_unstable_by_key(|course| (course.from, course.id));
+        children.sort_unstable_by_key(|branch| (branch.from, branch.id));
         children
     };
-    let mut waiting: Vec<(&Course, Option<usize>)> = of(None).into_iter().map(|course| (course, None)).collect();
-    while let Some((course, parent)) = waiting.pop() {
-        let row = lanes.len();
-        lanes.push(Lane {
-            id: course.id,
-            name: course.name(),
-            from: course.from,
-            until: course.reached,
+    let mut stack: Vec<(&Branch, Option<usize>)> = children_of(None).into_iter().map(|branch| (branch, None)).collect();
+    while let Some((branch, parent)) = stack.pop() {
+        let row = rows.len();
+        rows.push(BranchRow {
+            id: branch.id,
+            name: branch.name(),
+            from: branch.from,
+            until: branch.reached,
             parent,
-            current: course.id == here,
+            current: branch.id == current_id,
         });
-        waiting.extend(of(Some(course.id)).into_iter().map(|course| (course, Some(row))));
+        stack.extend(children_of(Some(branch.id)).into_iter().map(|branch| (branch, Some(row))));
     }
-    if lanes.len() > 1 { lanes } else { Vec::new() }
+    if rows.len() > 1 { rows } else { Vec::new() }
 }

@@ -2,13 +2,13 @@
 
 use crate::model::Verdict;
 use crate::player::Player;
-use crate::player::queries::comparison::{Difference, changes, differences, verdicts};
+use crate::player::queries::comparison::{MetricComparison, compare_metrics, compare_verdicts, describe_changes};
 use crate::sim::fixed;
 
-use super::vitals::amount;
+use super::charts::format_value;
 
 /// A smaller change, in percent, is not marked as better or worse.
-const NOTABLE_CHANGE: f64 = 5.0;
+const MIN_NOTABLE_CHANGE: f64 = 5.0;
 
 /// The comparison panel.
 #[derive(Clone, Debug, PartialEq)]
@@ -40,23 +40,23 @@ pub fn comparison(player: &Player) -> Option<ComparisonModel> {
             [Some(Verdict::Holds), Some(Verdict::Violated)] => Some(false),
             _ => None,
         },
-        values: verdicts.map(|verdict| verdict.map_or("–", |verdict| verdict.word()).to_owned()),
+        values: verdicts.map(|verdict| verdict.map_or("–", |verdict| verdict.label()).to_owned()),
         change: String::new(),
     };
-    let mut rows: Vec<_> = verdicts(a.run(), b.run()).into_iter().map(verdict_row).collect();
-    rows.extend(differences(a.run(), b.run()).iter().map(figure_row));
-    Some(ComparisonModel { changes: changes(a, b), rows })
+    let mut rows: Vec<_> = compare_verdicts(a.run(), b.run()).into_iter().map(verdict_row).collect();
+    rows.extend(compare_metrics(a.run(), b.run()).iter().map(metric_row));
+    Some(ComparisonModel { changes: describe_changes(a, b), rows })
 }
 
-fn figure_row(difference: &Difference) -> ComparisonRow {
-    let Difference { name, unit, values, lower_is_better } = difference.clone();
-    let is_notable = difference.change().is_none_or(|change| change.abs() >= NOTABLE_CHANGE);
+fn metric_row(difference: &MetricComparison) -> ComparisonRow {
+    let MetricComparison { name, unit, values, lower_is_better } = difference.clone();
+    let is_notable = difference.change().is_none_or(|change| change.abs() >= MIN_NOTABLE_CHANGE);
     let is_lower = values[0].zip(values[1]).filter(|_| is_notable).map(|(a, b)| b < a);
     ComparisonRow {
         name,
-        values: values.map(|value| value.map_or("–".to_owned(), |value| amount(value, unit))),
+        values: values.map(|value| value.map_or("–".to_owned(), |value| format_value(value, unit))),
         change: difference.change().map_or(String::new(), format_change),
-        is_better: is_lower.zip(lower_is_better).map(|(is_lower, wanted)| is_lower == wanted),
+        is_better: is_lower.zip(lower_is_better).map(|(is_lower, lower_is_better)| is_lower == lower_is_better),
     }
 }
 

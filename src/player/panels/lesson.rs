@@ -3,36 +3,36 @@
 use crate::model::names::Spelling;
 use crate::model::{Family, kind};
 use crate::player::Player;
-use crate::scenario::{Dial, Document, Task, Term};
+use crate::scenario::{Document, Parameter, Task, Term};
 use crate::sim::Value;
 
-use super::parameters::{DialModel, dials};
+use super::parameters::{ParameterModel, parameters};
 
 /// A lesson step.
 #[derive(Clone, Debug, PartialEq)]
 pub struct StepModel {
     pub title: String,
-    pub text: Vec<Wordy>,
+    pub text: Vec<TextSpan>,
     pub tasks: Vec<TaskModel>,
 }
 
 impl StepModel {
     /// Splits the text into paragraphs at blank lines.
-    pub fn text_paragraphs(&self) -> Vec<Vec<Wordy>> {
+    pub fn text_paragraphs(&self) -> Vec<Vec<TextSpan>> {
         let mut paragraphs = vec![Vec::new()];
-        for part in &self.text {
-            match part {
-                Wordy::Plain(text) => {
-                    for (index, piece) in text.split("\n\n").enumerate() {
+        for span in &self.text {
+            match span {
+                TextSpan::Plain(text) => {
+                    for (index, segment) in text.split("\n\n").enumerate() {
                         if index > 0 {
                             paragraphs.push(Vec::new());
                         }
-                        if let Some(last) = paragraphs.last_mut().filter(|_| !piece.is_empty()) {
-                            last.push(Wordy::Plain(piece.to_owned()));
+                        if let Some(last) = paragraphs.last_mut().filter(|_| !segment.is_empty()) {
+                            last.push(TextSpan::Plain(segment.to_owned()));
                         }
                     }
                 }
-                word => paragraphs.last_mut().into_iter().for_each(|last| last.push(word.clone())),
+                other => paragraphs.last_mut().into_iter().for_each(|last| last.push(other.clone())),
             }
         }
         paragraphs.retain(|paragraph| !paragraph.is_empty());
@@ -43,7 +43,7 @@ impl StepModel {
 /// A task in a lesson step.
 #[derive(Clone, Debug, PartialEq)]
 pub struct TaskModel {
-    pub text: Vec<Wordy>,
+    pub text: Vec<TextSpan>,
     pub done: bool,
     /// Whether the task can be demonstrated.
     pub shows: bool,
@@ -51,7 +51,7 @@ pub struct TaskModel {
 
 /// A span of lesson text.
 #[derive(Clone, Debug, PartialEq)]
-pub enum Wordy {
+pub enum TextSpan {
     Plain(String),
     /// Text in the style of a component kind, with the kind's name and family.
     Kind(String, &'static str, Family),
@@ -59,48 +59,48 @@ pub enum Wordy {
     Term(String, &'static Term),
 }
 
-impl Wordy {
+impl TextSpan {
     /// Returns the text that is shown.
     pub fn text(&self) -> &str {
-        let (Wordy::Plain(text) | Wordy::Kind(text, ..) | Wordy::Term(text, _)) = self;
+        let (TextSpan::Plain(text) | TextSpan::Kind(text, ..) | TextSpan::Term(text, _)) = self;
         text
     }
 }
 
 /// Appends text in which `**term**` or `**term|text**` marks a glossary term. Any other asterisks stay as they are.
-fn push_with_terms(parts: &mut Vec<Wordy>, text: &str) {
+fn push_with_terms(spans: &mut Vec<TextSpan>, text: &str) {
     let (mut start, mut from) = (0, 0);
     while let Some(open) = text[from..].find("**").map(|offset| from + offset) {
         from = open + 2;
-        let Some((mark, _)) = text[from..].split_once("**") else { break };
-        let (name, shown) = mark.split_once('|').unwrap_or((mark, mark));
+        let Some((markup, _)) = text[from..].split_once("**") else { break };
+        let (name, label) = markup.split_once('|').unwrap_or((markup, markup));
         if let Some(term) = Term::find(name) {
-            parts.extend((start < open).then(|| Wordy::Plain(text[start..open].to_owned())));
-            parts.push(Wordy::Term(shown.to_owned(), term));
-            from += mark.len() + 2;
+            spans.extend((start < open).then(|| TextSpan::Plain(text[start..open].to_owned())));
+            spans.push(TextSpan::Term(label.to_owned(), term));
+            from += markup.len() + 2;
             start = from;
         }
     }
-    parts.extend((start < text.len()).then(|| Wordy::Plain(text[start..].to_owned())));
+    spans.extend((start < text.len()).then(|| TextSpan::Plain(text[start..].to_owned())));
 }
 
 /// Parses lesson markup: `{kind|text}` styles text as a component kind, and `{kind}` uses the kind's name as the text.
 /// `**term**` and `**term|text**` mark a glossary term.
-pub fn prose(text: &str) -> Vec<Wordy> {
-    let mut parts = Vec::new();
+pub fn parse_markup(text: &str) -> Vec<TextSpan> {
+    let mut spans = Vec::new();
     let mut rest = text;
     while let Some((before, after)) = rest.split_once('{') {
-        let Some((word, next)) = after.split_once('}') else { break };
-        let (name, shown) = word.split_once('|').unwrap_or((word, word));
-        push_with_terms(&mut parts, before);
-        parts.push(match kind(name) {
-            Some(kind) => Wordy::Kind(shown.to_owned(), kind.name, kind.family),
-            None => Wordy::Plain(shown.to_owned()),
+        let Some((markup, next)) = after.split_once('}') else { break };
+        let (name, label) = markup.split_once('|').unwrap_or((markup, markup));
+        push_with_terms(&mut spans, before);
+        spans.push(match kind(name) {
+            Some(kind) => TextSpan::Kind(label.to_owned(), kind.name, kind.family),
+            None => TextSpan::Plain(label.to_owned()),
         });
         rest = next;
     }
-    push_with_terms(&mut parts, rest);
-    parts
+    push_with_terms(&mut spans, rest);
+    spans
 }
 
 /// Returns the steps of the scenario's lesson.
@@ -108,18 +108,18 @@ pub fn steps(player: &Player) -> Vec<StepModel> {
     let lesson = player.timeline().document().lesson.iter();
     let steps = lesson.flat_map(|lesson| &lesson.steps).enumerate();
     steps
-        .map(|(place, step)| StepModel {
+        .map(|(step_index, step)| StepModel {
             title: step.title.clone(),
-            text: prose(&step.text),
+            text: parse_markup(&step.text),
             tasks: step
                 .tasks
                 .iter()
                 .enumerate()
-                .map(|(task, words)| TaskModel {
-                    text: prose(&words.text),
-                    done: player.ticked(place, task),
-                    shows: !words.show.is_empty()
-                        || player.lesson().missed_at(place, task, player.timeline()).is_some(),
+                .map(|(task_index, definition)| TaskModel {
+                    text: parse_markup(&definition.text),
+                    done: player.is_task_complete(step_index, task_index),
+                    shows: !definition.show.is_empty()
+                        || player.lesson().missed_at(step_index, task_index, player.timeline()).is_some(),
                 })
                 .collect(),
         })
@@ -144,40 +144,40 @@ pub fn step_comparison(player: &Player) -> Option<String> {
 }
 
 /// Returns the parameters that the open step quotes by title or that its tasks change.
-pub fn step_dials(player: &Player) -> Vec<DialModel> {
+pub fn step_parameters(player: &Player) -> Vec<ParameterModel> {
     let document = player.timeline().document();
     let step = document.lesson.as_ref().and_then(|lesson| lesson.steps.get(player.lesson_step()));
     let Some(step) = step else { return Vec::new() };
-    let mut all = dials(player);
-    all.retain(|dial| {
-        let dial = &document.dials[dial.place];
+    let mut models = parameters(player);
+    models.retain(|parameter| {
+        let parameter = &document.dials[parameter.place];
         let mut texts = vec![&*step.text];
         texts.extend(step.tasks.iter().map(|task| &*task.text));
-        let quotes = |text: &&str| text.split('“').any(|rest| rest.split('”').next() == Some(&dial.title));
-        texts.iter().any(quotes) || step.tasks.iter().any(|task| uses_parameter(task, dial, document))
+        let quotes = |text: &&str| text.split('“').any(|rest| rest.split('”').next() == Some(&parameter.title));
+        texts.iter().any(quotes) || step.tasks.iter().any(|task| uses_parameter(task, parameter, document))
     });
-    all
+    models
 }
 
 /// Returns whether a task's script changes a parameter. Resetting it to its initial value counts only if that is the
 /// script's last change and all its other changes are resets too.
-fn uses_parameter(task: &Task, dial: &Dial, document: &Document) -> bool {
-    let (mut away, mut last) = (false, false);
+fn uses_parameter(task: &Task, parameter: &Parameter, document: &Document) -> bool {
+    let (mut changes_other, mut is_last_change) = (false, false);
     for action in &task.show {
-        let Some((name, value)) = action.act.turns() else { continue };
-        last = name == dial.name;
-        let moved = initial_value(document, name).as_ref() != Some(&value);
-        if moved && last {
+        let Some((name, value)) = action.act.parameter_change() else { continue };
+        is_last_change = name == parameter.name;
+        let differs = initial_value(document, name).as_ref() != Some(&value);
+        if differs && is_last_change {
             return true;
         }
-        away |= moved;
+        changes_other |= differs;
     }
-    last && !away
+    is_last_change && !changes_other
 }
 
 /// Returns a parameter's value when the scenario opens.
-fn initial_value(document: &Document, dial: &str) -> Option<Value> {
-    let dial = document.dials.iter().find(|known| known.name == dial)?;
-    let group = document.groups.iter().find(|group| group.name == dial.group)?;
-    kind(&group.kind)?.setting(&dial.field, &group.config).map(|(_, value)| value)
+fn initial_value(document: &Document, parameter: &str) -> Option<Value> {
+    let parameter = document.dials.iter().find(|candidate| candidate.name == parameter)?;
+    let group = document.groups.iter().find(|group| group.name == parameter.group)?;
+    kind(&group.kind)?.setting(&parameter.field, &group.config).map(|(_, value)| value)
 }

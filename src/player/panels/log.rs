@@ -1,13 +1,13 @@
 //! The event log: a short list beside the canvas, and a filterable view.
 
-use crate::model::{Family, Record, What};
+use crate::model::{Family, Record, RecordKind};
 use crate::player::Player;
-use crate::scene::{Target, sign};
-use crate::sim::{NodeId, RecordId, Time, clock};
-use crate::trace::{is_routine, is_telling, sentence};
+use crate::scene::{Target, glyph_for_kind};
+use crate::sim::{NodeId, RecordId, Time, format_time};
+use crate::trace::{describe_record, is_notable, is_routine};
 
 /// The number of lines shown from after the cursor.
-const MAX_AHEAD: usize = 3;
+const MAX_LINES_AHEAD: usize = 3;
 
 /// A line of the short log beside the canvas.
 #[derive(Clone, Debug, PartialEq)]
@@ -28,7 +28,7 @@ pub struct LogLine {
 /// The filter of the log view.
 #[derive(Clone, Debug, Default, PartialEq)]
 pub struct LogFilter {
-    pub sort: Sort,
+    pub sort: LogCategory,
     /// The name of the only node to show.
     pub node: Option<String>,
     /// Text that a line must contain, or a regular expression between slashes.
@@ -39,7 +39,7 @@ pub struct LogFilter {
 
 /// A category of log lines.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
-pub enum Sort {
+pub enum LogCategory {
     /// Notable events.
     #[default]
     Telling,
@@ -54,30 +54,32 @@ pub enum Sort {
     All,
 }
 
-impl Sort {
+impl LogCategory {
     /// Every category with its label.
-    pub const ALL: [(Sort, &'static str); 6] = [
-        (Sort::Telling, "key events"),
-        (Sort::Messages, "messages"),
-        (Sort::Losses, "losses"),
-        (Sort::Faults, "faults"),
-        (Sort::Facts, "protocol events"),
-        (Sort::All, "all events"),
+    pub const ALL: [(LogCategory, &'static str); 6] = [
+        (LogCategory::Telling, "key events"),
+        (LogCategory::Messages, "messages"),
+        (LogCategory::Losses, "losses"),
+        (LogCategory::Faults, "faults"),
+        (LogCategory::Facts, "protocol events"),
+        (LogCategory::All, "all events"),
     ];
 
     /// Returns whether these lines come from the list of notable events, which reaches further back than the log.
-    pub fn is_story(self) -> bool {
-        matches!(self, Sort::Telling | Sort::Faults)
+    pub fn is_notable(self) -> bool {
+        matches!(self, LogCategory::Telling | LogCategory::Faults)
     }
 
-    fn takes(self, what: &What) -> bool {
+    fn includes(self, kind: &RecordKind) -> bool {
         match self {
-            Sort::All => true,
-            Sort::Telling => is_telling(what),
-            Sort::Messages => is_message(what),
-            Sort::Losses => matches!(what, What::Lost { .. }),
-            Sort::Facts => matches!(what, What::Fact(_) | What::Note(_)),
-            Sort::Faults => !is_message(what) && !is_routine(what) && !matches!(what, What::Fact(_) | What::Note(_)),
+            LogCategory::All => true,
+            LogCategory::Telling => is_notable(kind),
+            LogCategory::Messages => is_message(kind),
+            LogCategory::Losses => matches!(kind, RecordKind::Lost { .. }),
+            LogCategory::Facts => matches!(kind, RecordKind::Fact(_) | RecordKind::Note(_)),
+            LogCategory::Faults => {
+                !is_message(kind) && !is_routine(kind) && !matches!(kind, RecordKind::Fact(_) | RecordKind::Note(_))
+            }
         }
     }
 }
@@ -103,131 +105,142 @@ pub struct LogRow {
     pub target: Target,
 }
 
-/// Returns up to `most` rows that pass the filter and whose text satisfies `fits`, newest first. Notable events cover
+/// Returns up to `limit` rows that pass the filter and whose text satisfies `matches_text`, newest first. Notable events cover
 /// the whole run and a few events after the cursor; other categories cover the log.
-pub fn log_rows(player: &Player, filter: &LogFilter, fits: &dyn Fn(&str) -> bool, most: usize) -> Vec<LogRow> {
+pub fn log_rows(player: &Player, filter: &LogFilter, matches_text: &dyn Fn(&str) -> bool, limit: usize) -> Vec<LogRow> {
     let world = &player.timeline().run().world;
-    let only = filter.node.as_ref().map(|name| world.find(name));
-    let now = world.last_record();
+    let node_filter = filter.node.as_ref().map(|name| world.find(name));
+    let last_record = world.last_record();
     let row = |record: &Record| {
-        let here = only.is_none_or(|only| only.is_some_and(|id| concerns(record, id)));
-        if !here || !filter.sort.takes(&record.what) || filter.until.is_some_and(|until| record.id > until) {
+        let matches_node =
+            node_filter.is_none_or(|node_filter| node_filter.is_some_and(|id| involves_node(record, id)));
+        if !matches_node || !filter.sort.includes(&record.what) || filter.until.is_some_and(|until| record.id > until) {
             return None;
         }
-        let text = sentence(record, world);
-        fits(&text).then(|| LogRow {
+        let text = describe_record(record, world);
+        matches_text(&text).then(|| LogRow {
             record: record.id,
             time: record.at,
             node: world.name(record.node).to_owned(),
-            family: sign(world.node(record.node).map_or("", |node| node.kind)).1,
+            family: glyph_for_kind(world.node(record.node).map_or("", |node| node.kind)).1,
             text,
-            warn: warns(&record.what),
+            warn: is_warning(&record.what),
             broken: None,
-            ahead: record.id > now,
-            target: target(record),
+            ahead: record.id > last_record,
+            target: record_target(record),
         })
     };
-    if !filter.sort.is_story() {
-        return player.timeline().log().iter().rev().filter_map(row).take(most).collect();
+    if !filter.sort.is_notable() {
+        return player.timeline().log().iter().rev().filter_map(row).take(limit).collect();
     }
-    let (past, ahead) = story(player);
-    let mut rows: Vec<LogRow> = ahead.iter().filter_map(row).take(MAX_AHEAD).collect();
+    let (past, ahead) = notable_events(player);
+    let mut rows: Vec<LogRow> = ahead.iter().filter_map(row).take(MAX_LINES_AHEAD).collect();
     rows.reverse();
-    rows.extend(past.iter().rev().filter_map(row).take(most));
-    for (which, broken) in player.timeline().run().violations().iter().enumerate() {
-        let text = tr!("✗ {}", broken.told);
-        let here = only.is_none_or(|only| only == Some(broken.node));
-        if !here || !fits(&text) || filter.until.is_some_and(|until| broken.record > until) {
+    rows.extend(past.iter().rev().filter_map(row).take(limit));
+    for (index, violation) in player.timeline().run().violations().iter().enumerate() {
+        let text = tr!("✗ {}", violation.told);
+        let matches_node = node_filter.is_none_or(|node_filter| node_filter == Some(violation.node));
+        if !matches_node || !matches_text(&text) || filter.until.is_some_and(|until| violation.record > until) {
             continue;
         }
-        let place = rows.partition_point(|row| (row.time, row.record) > (broken.at, broken.record));
+        let position = rows.partition_point(|row| (row.time, row.record) > (violation.at, violation.record));
         let row = LogRow {
-            record: broken.record,
-            time: broken.at,
-            node: world.name(broken.node).to_owned(),
-            family: sign(world.node(broken.node).map_or("", |node| node.kind)).1,
+            record: violation.record,
+            time: violation.at,
+            node: world.name(violation.node).to_owned(),
+            family: glyph_for_kind(world.node(violation.node).map_or("", |node| node.kind)).1,
             text,
             warn: true,
-            broken: Some(which),
+            broken: Some(index),
             ahead: false,
-            target: Target::Node(broken.node),
+            target: Target::Node(violation.node),
         };
-        rows.insert(place, row);
+        rows.insert(position, row);
     }
-    rows.truncate(most);
+    rows.truncate(limit);
     rows
 }
 
 /// Splits the notable events at the cursor.
-fn story(player: &Player) -> (&[Record], &[Record]) {
-    let (story, now) = (player.timeline().tape().story().records(), player.timeline().run().world.last_record());
-    story.split_at(story.partition_point(|record| record.id <= now))
+fn notable_events(player: &Player) -> (&[Record], &[Record]) {
+    let (records, now) =
+        (player.timeline().marks().highlights().records(), player.timeline().run().world.last_record());
+    records.split_at(records.partition_point(|record| record.id <= now))
 }
 
 impl LogRow {
     /// Returns the text without its leading node name.
-    pub fn rest(&self) -> &str {
+    pub fn text_without_node(&self) -> &str {
         let rest = self.text.strip_prefix(&self.node);
         // Chinese uses a full-width colon with no space after it.
-        rest.and_then(|rest| [": ", " ", "："].iter().find_map(|mark| rest.strip_prefix(mark))).unwrap_or(&self.text)
+        rest.and_then(|rest| [": ", " ", "："].iter().find_map(|separator| rest.strip_prefix(separator)))
+            .unwrap_or(&self.text)
     }
 }
 
 /// Returns the message that a record describes, or else its node.
-pub(super) fn target(record: &Record) -> Target {
+pub(super) fn record_target(record: &Record) -> Target {
     match &record.what {
-        What::Sent { .. } | What::Duplicated { .. } => Target::Flight(record.id),
-        What::Arrived { .. } | What::Lost { .. } | What::Hurried { .. } | What::Delayed { .. } => {
-            Target::Flight(record.cause)
-        }
+        RecordKind::Sent { .. } | RecordKind::Duplicated { .. } => Target::Flight(record.id),
+        RecordKind::Arrived { .. }
+        | RecordKind::Lost { .. }
+        | RecordKind::Hurried { .. }
+        | RecordKind::Delayed { .. } => Target::Flight(record.cause),
         _ => Target::Node(record.node),
     }
 }
 
-fn is_message(what: &What) -> bool {
-    what.leaving().is_some()
-        || matches!(what, What::Arrived { .. } | What::Lost { .. } | What::Hurried { .. } | What::Delayed { .. })
+fn is_message(kind: &RecordKind) -> bool {
+    kind.as_send().is_some()
+        || matches!(
+            kind,
+            RecordKind::Arrived { .. }
+                | RecordKind::Lost { .. }
+                | RecordKind::Hurried { .. }
+                | RecordKind::Delayed { .. }
+        )
 }
 
-/// Returns the latest notable events and violations, newest first. With `all` it includes messages, and with a selected
+/// Returns the latest notable events and violations, newest first. With `with_messages` it includes messages, and with a selected
 /// node it shows that node's events.
-pub fn log_lines(player: &Player, all: bool, most: usize) -> Vec<LogLine> {
+pub fn log_lines(player: &Player, with_messages: bool, limit: usize) -> Vec<LogLine> {
     let world = &player.timeline().run().world;
-    let only = match player.view().selected {
+    let node_filter = match player.view().selected {
         Some(Target::Node(id)) => Some(id),
         _ => None,
     };
     let line = |record: &Record| LogLine {
         record: record.id,
-        at: clock(record.at),
+        at: format_time(record.at),
         time: record.at,
-        text: sentence(record, world),
-        warn: warns(&record.what),
+        text: describe_record(record, world),
+        warn: is_warning(&record.what),
         broken: None,
         ahead: record.id > world.last_record(),
     };
-    let mut lines: Vec<LogLine> = if all || only.is_some() {
-        let here = |record: &&Record| !is_routine(&record.what) && only.is_none_or(|id| concerns(record, id));
-        player.timeline().log().iter().rev().filter(here).take(most).map(line).collect()
+    let mut lines: Vec<LogLine> = if with_messages || node_filter.is_some() {
+        let is_included =
+            |record: &&Record| !is_routine(&record.what) && node_filter.is_none_or(|id| involves_node(record, id));
+        player.timeline().log().iter().rev().filter(is_included).take(limit).map(line).collect()
     } else {
-        let (past, ahead) = story(player);
-        let ahead = ahead.iter().take(MAX_AHEAD).rev();
-        ahead.chain(past.iter().rev()).take(most).map(line).collect()
+        let (past, ahead) = notable_events(player);
+        let ahead = ahead.iter().take(MAX_LINES_AHEAD).rev();
+        ahead.chain(past.iter().rev()).take(limit).map(line).collect()
     };
-    for (which, broken) in player.timeline().run().violations().iter().enumerate() {
+    for (index, violation) in player.timeline().run().violations().iter().enumerate() {
         let line = LogLine {
-            record: broken.record,
-            at: clock(broken.at),
-            time: broken.at,
-            text: tr!("✗ {}", broken.told),
+            record: violation.record,
+            at: format_time(violation.at),
+            time: violation.at,
+            text: tr!("✗ {}", violation.told),
             warn: true,
-            broken: Some(which),
+            broken: Some(index),
             ahead: false,
         };
         // A liveness violation is detected long after the record that it refers to.
-        let place = lines.partition_point(|line| (line.time, line.record) > (broken.at, broken.record));
-        if place < most {
-            lines.insert(place, line);
+        let position = lines.partition_point(|line| (line.time, line.record) > (violation.at, violation.record));
+        if position < limit {
+            lines.insert(position, line);
         }
     }
     lines
@@ -237,14 +250,26 @@ pub fn log_lines(player: &Player, all: bool, most: usize) -> Vec<LogLine> {
 /// would crowd them out, are left out.
 pub fn latest_events(player: &Player, count: usize) -> Vec<LogLine> {
     let run = player.timeline().run();
-    let line =
-        |record, time, text, warn, broken| LogLine { record, at: clock(time), time, text, warn, broken, ahead: false };
-    let records = story(player).0.iter().rev().filter(|record| !matches!(record.what, What::Lost { .. })).take(count);
-    let events =
-        records.map(|record| line(record.id, record.at, sentence(record, &run.world), warns(&record.what), None));
+    let line = |record, time, text, warn, violation| LogLine {
+        record,
+        at: format_time(time),
+        time,
+        text,
+        warn,
+        broken: violation,
+        ahead: false,
+    };
+    let records = notable_events(player)
+        .0
+        .iter()
+        .rev()
+        .filter(|record| !matches!(record.what, RecordKind::Lost { .. }))
+        .take(count);
+    let events = records
+        .map(|record| line(record.id, record.at, describe_record(record, &run.world), is_warning(&record.what), None));
     let violations = run.violations().iter().enumerate().rev().take(count);
-    let violations =
-        violations.map(|(index, found)| line(found.record, found.at, tr!("✗ {}", found.told), true, Some(index)));
+    let violations = violations
+        .map(|(index, violation)| line(violation.record, violation.at, tr!("✗ {}", violation.told), true, Some(index)));
     let mut lines: Vec<LogLine> = events.chain(violations).collect();
     lines.sort_by_key(|line| std::cmp::Reverse((line.time, line.record)));
     lines.truncate(count);
@@ -252,20 +277,20 @@ pub fn latest_events(player: &Player, count: usize) -> Vec<LogLine> {
 }
 
 /// Returns whether a record happened at a node, or describes a message to or from it.
-fn concerns(record: &Record, id: NodeId) -> bool {
-    let other = match &record.what {
-        What::Sent { to, .. } | What::Duplicated { to, .. } | What::Lost { to, .. } => Some(*to),
-        What::Arrived { from, .. } => Some(*from),
+fn involves_node(record: &Record, id: NodeId) -> bool {
+    let peer = match &record.what {
+        RecordKind::Sent { to, .. } | RecordKind::Duplicated { to, .. } | RecordKind::Lost { to, .. } => Some(*to),
+        RecordKind::Arrived { from, .. } => Some(*from),
         _ => None,
     };
-    record.node == id || other == Some(id)
+    record.node == id || peer == Some(id)
 }
 
-fn warns(what: &What) -> bool {
-    match what {
-        What::Lost { .. } | What::Crashed { .. } | What::Cut { .. } => true,
-        What::Unwritten { .. } | What::Unsynced { .. } | What::Spoilt { .. } => true,
-        What::Changed { change, .. } => change.is_fault(),
+fn is_warning(kind: &RecordKind) -> bool {
+    match kind {
+        RecordKind::Lost { .. } | RecordKind::Crashed { .. } | RecordKind::Cut { .. } => true,
+        RecordKind::Unwritten { .. } | RecordKind::Unsynced { .. } | RecordKind::Spoilt { .. } => true,
+        RecordKind::Changed { change, .. } => change.is_fault(),
         _ => false,
     }
 }

@@ -5,6 +5,7 @@
 mod activity;
 pub mod branches;
 pub mod breakpoints;
+pub mod charts;
 pub mod comparison;
 pub mod inspector;
 pub mod keys;
@@ -15,4 +16,3 @@ pub mod parameters;
 pub mod share;
 pub mod slider;
 pub mod status;
-pub mod vitals;

@@ -1,8 +1,8 @@
 //! Controls for component settings and scenario parameters.
 
-use crate::model::{Kind, kind};
+use crate::model::{KindInfo, kind};
 use crate::player::Player;
-use crate::scenario::dial_range;
+use crate::scenario::parameter_range;
 use crate::sim::{Field, FieldKind, Value};
 
 /// A component setting and its current value.
@@ -24,15 +24,15 @@ pub struct FieldModel {
 impl FieldModel {
     /// Returns the explanation of the current value, if the setting is a choice.
     pub fn choice_help(&self) -> Option<&'static str> {
-        let FieldKind::Choice(words) = self.kind else { return None };
-        let index = words.iter().position(|word| *word == self.value.to_string())?;
+        let FieldKind::Choice(names) = self.kind else { return None };
+        let index = names.iter().position(|name| *name == self.value.to_string())?;
         self.choices.get(index).map(|help| help.trim())
     }
 }
 
 /// A scenario parameter and its current value.
 #[derive(Clone, Debug, PartialEq)]
-pub struct DialModel {
+pub struct ParameterModel {
     /// The parameter's index in the document.
     pub place: usize,
     pub title: String,
@@ -57,24 +57,29 @@ pub fn field_model(field: &Field, value: Value) -> FieldModel {
 }
 
 /// Like [`field_model`], but labeled with the standard name that the setting has in `kind`.
-pub(super) fn setting_model(kind: &Kind, field: &Field, value: Value) -> FieldModel {
+pub(super) fn setting_model(kind: &KindInfo, field: &Field, value: Value) -> FieldModel {
     FieldModel { label: kind.setting_name(field.name).replace('_', " "), ..field_model(field, value) }
 }
 
 /// Returns the scenario's parameters with their values at the cursor.
-pub fn dials(player: &Player) -> Vec<DialModel> {
+pub fn parameters(player: &Player) -> Vec<ParameterModel> {
     let timeline = player.timeline();
     let (world, document) = (&timeline.run().world, timeline.document());
-    let model = |(place, dial): (usize, &crate::scenario::Dial)| {
-        let group = document.groups.iter().position(|group| group.name == dial.group)?;
+    let model = |(index, parameter): (usize, &crate::scenario::Parameter)| {
+        let group = document.groups.iter().position(|group| group.name == parameter.group)?;
         let kind = kind(&document.groups[group].kind)?;
-        let field = kind.fields().iter().find(|field| field.name == dial.field)?;
+        let field = kind.fields().iter().find(|field| field.name == parameter.field)?;
         let member = world.nodes().find(|(_, node)| node.template as usize == group);
         // An empty group shows the value that its next member would get.
-        let now = member.map_or_else(|| world.newcomers(group as u32, field.name), |(_, node)| node.get(field.name));
-        let value = now.unwrap_or_else(|| (field.default)());
-        let range = dial_range(dial, &(field.kind)());
-        Some(DialModel { place, title: dial.title.clone(), field: setting_model(kind, field, value), range })
+        let current = member.map_or_else(|| world.preset(group as u32, field.name), |(_, node)| node.get(field.name));
+        let value = current.unwrap_or_else(|| (field.default)());
+        let range = parameter_range(parameter, &(field.kind)());
+        Some(ParameterModel {
+            place: index,
+            title: parameter.title.clone(),
+            field: setting_model(kind, field, value),
+            range,
+        })
     };
     document.dials.iter().enumerate().filter_map(model).collect()
 }

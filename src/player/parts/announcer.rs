@@ -1,35 +1,35 @@
 //! Turns scheduled events and property violations into notices.
 
 use crate::model::Violation;
-use crate::player::action::{Action, Tone};
-use crate::player::queries::properties::culprit;
+use crate::player::action::{Action, Severity};
+use crate::player::queries::properties::causing_message;
 use crate::player::text::sentence_case;
-use crate::scenario::{LEAST_EVERY, Promise, Run};
+use crate::scenario::{MIN_CHECK_INTERVAL, Property, Run};
 use crate::scene::Target;
-use crate::sim::{Micros, Time, clock};
+use crate::sim::{Micros, Time, format_time};
 use crate::timeline::Timeline;
 
 use super::notices::Notices;
 use super::selection::Selection;
 
 /// How long an event is worth announcing, in simulated time.
-pub const RECENT: Micros = Micros::secs(3);
+pub const MAX_ANNOUNCEMENT_AGE: Micros = Micros::secs(3);
 
 /// Tracks what has been announced, so that each event is announced once per pass of the cursor.
 #[derive(Default)]
 pub struct Announcer {
-    cues_seen: usize,
+    triggers_seen: usize,
     violations_seen: usize,
     skipped_seen: usize,
     /// The violation that the cursor is seeking to. It is stored because a check may detect a violation only later,
     /// so the run may not list it yet at the time when it occurred.
-    awaited: Option<Box<Violation>>,
+    awaited_violation: Option<Box<Violation>>,
 }
 
 impl Announcer {
     /// Starts over for a run that is back at its beginning.
     pub fn reset(&mut self, notices: &mut Notices) {
-        self.cues_seen = 0;
+        self.triggers_seen = 0;
         self.violations_seen = 0;
         self.skipped_seen = 0;
         dismiss_violations(notices);
@@ -37,24 +37,24 @@ impl Announcer {
 
     /// Arranges for `violation` to be announced and selected when the next seek ends.
     pub fn await_violation(&mut self, violation: Violation) {
-        self.awaited = Some(Box::new(violation));
+        self.awaited_violation = Some(Box::new(violation));
     }
 
     /// Returns the time at which to show a violation. A recording with a `linearizable` check is not checked before its
     /// first interval.
     pub fn time_to_show(violation: &Violation, timeline: &Timeline) -> Time {
         let document = timeline.document();
-        let periodic = document.checks.iter().any(|check| matches!(check.0, Promise::Linearizable { .. }));
-        let first_check = if document.is_recording() && periodic { Time(LEAST_EVERY.0) } else { Time::ZERO };
+        let is_periodic = document.checks.iter().any(|check| matches!(check.0, Property::Linearizable { .. }));
+        let first_check = if document.is_recording() && is_periodic { Time(MIN_CHECK_INTERVAL.0) } else { Time::ZERO };
         violation.at.max(first_check)
     }
 
     /// Announces what happened since the last call. Violations are held back while `seeking`.
     pub fn update(&mut self, timeline: &Timeline, seeking: bool, mut selection: Selection<'_>, notices: &mut Notices) {
         let run = timeline.run();
-        self.announce_cues(timeline, notices);
+        self.announce_triggers(timeline, notices);
         for skipped in run.skipped().iter().skip(self.skipped_seen) {
-            notices.push(if skipped.invalid { Tone::Warn } else { Tone::Quiet }, tr!("The action {skipped}"));
+            notices.push(if skipped.invalid { Severity::Warn } else { Severity::Quiet }, tr!("The action {skipped}"));
         }
         self.skipped_seen = self.skipped_seen.max(run.skipped().len());
 
@@ -71,23 +71,27 @@ impl Announcer {
             self.violations_seen = count;
             announce_violation(&run.violations()[count - 1], Some(count - 1), run, notices);
         }
-        if let Some(violation) = self.awaited.take() {
+        if let Some(violation) = self.awaited_violation.take() {
             let node = run.world.node(violation.node).map(|_| Target::Node(violation.node));
-            selection.set_primary(culprit(timeline.log(), &violation).map(Target::Flight).or(node));
+            selection.set_primary(causing_message(timeline.log(), &violation).map(Target::Flight).or(node));
             announce_violation(&violation, None, run, notices);
         }
     }
 
     /// Shows the text of the scheduled events that fired recently. Those that a long seek skipped stay silent.
-    fn announce_cues(&mut self, timeline: &Timeline, notices: &mut Notices) {
+    fn announce_triggers(&mut self, timeline: &Timeline, notices: &mut Notices) {
         let run = timeline.run();
-        let recent = run.given().iter().skip(self.cues_seen).filter(|(_, at)| run.world.now().since(*at) <= RECENT);
-        for cue in recent.filter_map(|(index, _)| timeline.document().cues.get(*index)) {
-            if !cue.say.is_empty() {
-                notices.info(cue.say.clone());
+        let recent = run
+            .fired_triggers()
+            .iter()
+            .skip(self.triggers_seen)
+            .filter(|(_, at)| run.world.now().since(*at) <= MAX_ANNOUNCEMENT_AGE);
+        for trigger in recent.filter_map(|(index, _)| timeline.document().cues.get(*index)) {
+            if !trigger.say.is_empty() {
+                notices.info(trigger.say.clone());
             }
         }
-        self.cues_seen = run.given().len();
+        self.triggers_seen = run.fired_triggers().len();
     }
 }
 
@@ -95,13 +99,13 @@ impl Announcer {
 /// prefers the scenario's own wording of the property; without one, it gives the details.
 fn announce_violation(violation: &Violation, index: Option<usize>, run: &Run, notices: &mut Notices) {
     dismiss_violations(notices);
-    let rule = run.document().checks.iter().find(|check| *check.name() == *violation.check && check.worded());
+    let rule = run.document().checks.iter().find(|check| *check.name() == *violation.check && check.has_description());
     let text = match (rule, index) {
-        (Some(rule), Some(_)) => rule.promise(),
+        (Some(rule), Some(_)) => rule.description(),
         _ => sentence_case(&violation.told),
     };
     let button = index.map(|index| ("Show", Action::Show(index)));
-    notices.warn_briefly(tr!("Property violated at {} s: {text}", clock(violation.at)), button);
+    notices.warn_briefly(tr!("Property violated at {} s: {text}", format_time(violation.at)), button);
 }
 
 fn dismiss_violations(notices: &mut Notices) {

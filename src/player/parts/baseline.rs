@@ -1,17 +1,17 @@
 //! The pinned run, A, which follows the cursor of the current run, B.
 
-use crate::link::Pinned;
+use crate::link::BaselineRun;
 use crate::scenario::Problem;
 use crate::scene::{DisplayList, Insets, View};
 use crate::sim::Time;
-use crate::timeline::{Cursor, MAX_BYTES, Moment, Timeline};
+use crate::timeline::{Cursor, MAX_SNAPSHOT_BYTES, Moment, Timeline};
 
 use super::playback::Playback;
-use super::seeker::STEPS_AT_ONCE;
+use super::seeker::SEEK_STEPS_PER_FRAME;
 use super::viewport::Viewport;
 
 /// Each of two compared runs gets half of the snapshot budget.
-pub const SHARED_BUDGET: usize = MAX_BYTES / 2;
+pub const SHARED_SNAPSHOT_BUDGET: usize = MAX_SNAPSHOT_BYTES / 2;
 
 /// Run A of a comparison, with its own canvas.
 pub struct Baseline {
@@ -22,11 +22,11 @@ pub struct Baseline {
 }
 
 impl Baseline {
-    pub fn new(pinned: &Pinned) -> Result<Baseline, Problem> {
-        let Pinned { document, seed, settings, acts } = pinned.clone();
-        let moment = Moment { document, seed, settings, acts, cursor: Cursor::default() };
-        let mut timeline = Timeline::with_acts(moment.document.clone(), &moment)?;
-        timeline.set_snapshot_budget(SHARED_BUDGET);
+    pub fn new(pinned: &BaselineRun) -> Result<Baseline, Problem> {
+        let BaselineRun { document, seed, settings, actions } = pinned.clone();
+        let moment = Moment { document, seed, settings, acts: actions, cursor: Cursor::default() };
+        let mut timeline = Timeline::from_moment(moment.document.clone(), &moment)?;
+        timeline.set_snapshot_budget(SHARED_SNAPSHOT_BUDGET);
         Ok(Baseline { viewport: Viewport::new(&moment.document), timeline, target: None })
     }
 
@@ -41,15 +41,15 @@ impl Baseline {
     /// Advances toward `at` by at most one frame's step budget.
     pub fn follow(&mut self, at: Time) {
         /// A step forward up to this long, in microseconds, is played instead of looking for a snapshot.
-        const MAX_STEP: u64 = 1_000_000;
+        const MAX_PLAYED_MICROS: u64 = 1_000_000;
         if self.target == Some((at, true)) {
             return;
         }
         let (cursor, now) = (Cursor { at, steps: None }, self.timeline.now());
-        if self.target.is_none_or(|(target, _)| target != at) && (at < now || at.0 - now.0 > MAX_STEP) {
-            self.timeline.seek_towards(cursor);
+        if self.target.is_none_or(|(target, _)| target != at) && (at < now || at.0 - now.0 > MAX_PLAYED_MICROS) {
+            self.timeline.begin_seek(cursor);
         }
-        self.target = Some((at, self.timeline.go_on(cursor, STEPS_AT_ONCE)));
+        self.target = Some((at, self.timeline.continue_seek(cursor, SEEK_STEPS_PER_FRAME)));
     }
 
     /// Draws its canvas at a size in CSS pixels, with the display preferences of the `main` canvas.

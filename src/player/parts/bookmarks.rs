@@ -37,7 +37,7 @@ impl Bookmarks {
     /// Returns the end of the time bar: the scenario's length, doubled until it covers every branch and bookmark.
     pub fn time_bar_end(&self, timeline: &Timeline) -> Time {
         let last = self.0.last().copied().unwrap_or_default();
-        let furthest = timeline.courses().iter().fold(last, |furthest, branch| furthest.max(branch.reached));
+        let furthest = timeline.branches().iter().fold(last, |furthest, branch| furthest.max(branch.reached));
         let mut end = timeline.document().length.0;
         while end < furthest.0 {
             end *= 2;
@@ -60,7 +60,7 @@ mod tests {
     }
 
     #[test]
-    fn a_bookmark_over_the_limit_is_rejected_with_a_warning() {
+    fn bookmark_over_limit_is_rejected() {
         let mut notices = Notices::default();
         let mut bookmarks = Bookmarks::new((1..=MAX_BOOKMARKS as u64).map(Time).collect());
         bookmarks.toggle(Time::ZERO, &mut notices);

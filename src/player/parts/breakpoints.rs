@@ -1,9 +1,9 @@
 //! Conditions that pause the run.
 
-use crate::player::action::Draft;
+use crate::player::action::BreakpointDraft;
 use crate::player::queries::breakpoints::compile;
-use crate::sim::{Time, clock};
-use crate::timeline::{Break, CourseId, MAX_BREAKS, Timeline};
+use crate::sim::{Time, format_time};
+use crate::timeline::{BranchId, BreakCondition, MAX_BREAKPOINTS, Timeline};
 
 use super::notices::Notices;
 
@@ -14,7 +14,7 @@ const MAX_HITS: usize = 400;
 #[derive(Clone, Debug, PartialEq)]
 pub struct Breakpoint {
     /// The condition.
-    pub of: Break,
+    pub of: BreakCondition,
     /// The condition as text.
     pub words: String,
     /// Whether it is enabled.
@@ -27,7 +27,7 @@ pub struct Breakpoint {
 #[derive(Default)]
 pub struct Breakpoints {
     list: Vec<Breakpoint>,
-    hits: Vec<(CourseId, Time)>,
+    hits: Vec<(BranchId, Time)>,
 }
 
 impl Breakpoints {
@@ -36,21 +36,21 @@ impl Breakpoints {
     }
 
     /// Returns the times at which a breakpoint paused this branch.
-    pub fn hits(&self, branch: CourseId) -> impl Iterator<Item = Time> {
+    pub fn hits(&self, branch: BranchId) -> impl Iterator<Item = Time> {
         self.hits.iter().filter(move |(id, _)| *id == branch).map(|(_, at)| *at)
     }
 
     /// Adds a breakpoint and returns `true`, or explains in a notice why it cannot be added.
-    pub fn add(&mut self, draft: &Draft, timeline: &mut Timeline, notices: &mut Notices) -> bool {
+    pub fn add(&mut self, draft: &BreakpointDraft, timeline: &mut Timeline, notices: &mut Notices) -> bool {
         let count = self.list.len();
-        if count >= MAX_BREAKS {
-            notices.warn(tr!("The limit is {MAX_BREAKS} breakpoints. Remove one first."));
+        if count >= MAX_BREAKPOINTS {
+            notices.warn(tr!("The limit is {MAX_BREAKPOINTS} breakpoints. Remove one first."));
         } else {
             match compile(timeline, draft) {
-                Ok((of, _)) if self.list.iter().any(|other| other.of == of) => {
+                Ok((condition, _)) if self.list.iter().any(|other| other.of == condition) => {
                     notices.info("That breakpoint is already set.");
                 }
-                Ok((of, words)) => self.list.push(Breakpoint { of, words, on: true }),
+                Ok((condition, label)) => self.list.push(Breakpoint { of: condition, words: label, on: true }),
                 Err(reason) => notices.warn(reason),
             }
         }
@@ -84,12 +84,13 @@ impl Breakpoints {
     /// Records and announces the breakpoint at which the timeline has stopped. Returns whether there is one.
     pub fn record_hit(&mut self, timeline: &Timeline, notices: &mut Notices) -> bool {
         let Some(condition) = timeline.stopped_at() else { return false };
-        let hit = (timeline.course().id, timeline.now());
+        let hit = (timeline.branch().id, timeline.now());
         if !self.hits.contains(&hit) && self.hits.len() < MAX_HITS {
             self.hits.push(hit);
         }
-        let label = self.list.iter().find(|other| other.of == *condition).map_or("", |found| &found.words);
-        notices.info(tr!("Stopped at {} s: {label}. Press ] to continue to the next stop.", clock(timeline.now())));
+        let label = self.list.iter().find(|other| other.of == *condition).map_or("", |breakpoint| &breakpoint.words);
+        notices
+            .info(tr!("Stopped at {} s: {label}. Press ] to continue to the next stop.", format_time(timeline.now())));
         true
     }
 

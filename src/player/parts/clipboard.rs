@@ -1,7 +1,7 @@
 //! Copy and paste of nodes.
 
 use crate::model::{World, kind};
-use crate::scenario::Act;
+use crate::scenario::SimAction;
 use crate::scene::Point;
 use crate::sim::{NodeId, Value};
 use crate::timeline::Timeline;
@@ -56,26 +56,26 @@ impl Clipboard {
     /// Adds a copy of each node as one undo step and returns the new IDs. Copies are linked to each other as their
     /// originals were, and to the same outside nodes. After an error, the nodes added so far remain.
     pub fn paste(&self, timeline: &mut Timeline, viewport: &mut Viewport) -> Result<Vec<NodeId>, String> {
-        let first_action = timeline.done();
+        let first_action = timeline.applied_count();
         let pasted = self.add_nodes(timeline, viewport).and_then(|added| {
             self.add_links(&added, timeline)?;
             viewport.stop_fitting();
             Ok(added.into_iter().map(|(id, _)| id).collect())
         });
-        timeline.join(first_action);
+        timeline.group_for_undo(first_action);
         pasted
     }
 
     fn add_nodes(&self, timeline: &mut Timeline, viewport: &mut Viewport) -> Result<Vec<(NodeId, String)>, String> {
         let mut added = Vec::new();
         for original in &self.0 {
-            timeline.act(Act::Add { what: original.template.clone(), name: None })?;
+            timeline.act(SimAction::Add { what: original.template.clone(), name: None })?;
             let Some((id, node)) = timeline.run().world.nodes().last() else { continue };
             let name = node.name.to_string();
             let mut changed = original.settings.clone();
             changed.retain(|(field, value)| node.get(field).as_ref() != Some(value));
             for (field, value) in changed {
-                timeline.act(Act::Set { node: name.clone(), field: field.to_owned(), value })?;
+                timeline.act(SimAction::Set { node: name.clone(), field: field.to_owned(), value })?;
             }
             viewport.pin(&name, Point::new(original.position.x + PASTE_OFFSET, original.position.y + PASTE_OFFSET));
             added.push((id, name));
@@ -91,7 +91,7 @@ impl Clipboard {
                 let world = &timeline.run().world;
                 let Some((other, _)) = world.nodes().find(|(_, node)| *node.name == **neighbor) else { continue };
                 if other != *id && !is_linked(world, *id, other) && !is_linked(world, other, *id) {
-                    timeline.act(Act::Wire { between: (name.clone(), neighbor.clone()) })?;
+                    timeline.act(SimAction::Wire { between: (name.clone(), neighbor.clone()) })?;
                 }
             }
         }

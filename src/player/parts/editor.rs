@@ -2,10 +2,10 @@
 
 use std::rc::Rc;
 
-use crate::editor::{Editing, Editor, Start};
-use crate::player::action::{Action, Tone};
+use crate::editor::{EditCommand, Editor, Start};
+use crate::player::action::{Action, Severity};
 use crate::player::text::sentence_case;
-use crate::scenario::{Act, Document};
+use crate::scenario::{Document, SimAction};
 use crate::sim::{Time, Value};
 use crate::timeline::Timeline;
 
@@ -21,19 +21,19 @@ pub struct EditorSession {
 }
 
 /// An edited document that should replace the running one.
-pub struct Reload {
+pub struct PendingReload {
     pub document: Rc<Document>,
     /// The user's actions on the current run, to offer for keeping if the run has to restart.
-    unsaved_actions: Vec<(Time, Act)>,
+    unsaved_actions: Vec<(Time, SimAction)>,
 }
 
-impl Reload {
+impl PendingReload {
     /// Reports that the run has restarted, with a button that copies the lost actions into the document.
     pub fn offer_lost_actions(self, notices: &mut Notices) {
         if !self.unsaved_actions.is_empty() {
-            let keep = Action::Edit(Rc::new(Editing::Keep(self.unsaved_actions)));
+            let keep = Action::Edit(Rc::new(EditCommand::Keep(self.unsaved_actions)));
             let text = "The run restarted without your actions on the canvas.";
-            notices.push_with_button(Tone::Quiet, text, "Keep actions", keep);
+            notices.push_with_button(Severity::Quiet, text, "Keep actions", keep);
         }
     }
 }
@@ -46,37 +46,38 @@ impl EditorSession {
 
     /// Returns the serialized draft, or an empty string if there is none.
     pub fn draft(&self) -> String {
-        self.started().map_or_else(String::new, Editor::kept)
+        self.started_editor().map_or_else(String::new, Editor::save)
     }
 
     /// Loads a serialized draft, unless the user has already started another.
     pub fn restore_draft(&mut self, stored: &str, running: &Rc<Document>) {
-        if !stored.is_empty() && self.started().is_none() {
-            self.editor = Some(Box::new(Editor::again(running.clone(), stored)));
+        if !stored.is_empty() && self.started_editor().is_none() {
+            self.editor = Some(Box::new(Editor::restore(running.clone(), stored)));
         }
     }
 
     /// Applies an edit and returns the document to run, if it differs from the running one. Follow it with
     /// [`EditorSession::finish_edit`].
-    pub fn apply(&mut self, edit: &Editing, timeline: &Timeline, notices: &mut Notices) -> Option<Reload> {
+    pub fn apply(&mut self, edit: &EditCommand, timeline: &Timeline, notices: &mut Notices) -> Option<PendingReload> {
         let running = timeline.document();
         let editor = self.editor.get_or_insert_with(|| Box::new(Editor::new(running.clone())));
-        let starts_over = matches!(edit, Editing::Start(start) if *start != Start::Again);
-        let keeps_actions = matches!(edit, Editing::Keep(_));
-        let replaced = (starts_over && editor.begun()).then(|| editor.document().clone());
-        let write_only_before = write_only_calls(editor.document());
+        let starts_over = matches!(edit, EditCommand::Start(start) if *start != Start::Again);
+        let keeps_actions = matches!(edit, EditCommand::Keep(_));
+        let replaced = (starts_over && editor.has_draft()).then(|| editor.document().clone());
+        let write_only_before = count_write_only_calls(editor.document());
         let had_lesson = editor.document().lesson.is_some();
         let result = match edit {
-            Editing::Keep(actions) if actions.is_empty() => editor.edit(&Editing::Keep(manual_actions(timeline))),
+            EditCommand::Keep(actions) if actions.is_empty() => editor.edit(&EditCommand::Keep(user_actions(timeline))),
             // Reopening the editor on its own document skips the start page.
-            Editing::Begin if self.open_for.is_none() && editor.begun() && editor.document() == running => {
-                editor.edit(&Editing::Turn(editor.home_page()))
+            EditCommand::Begin if self.open_for.is_none() && editor.has_draft() && editor.document() == running => {
+                editor.edit(&EditCommand::Turn(editor.home_page()))
             }
             _ => editor.edit(edit),
         };
         if keeps_actions {
-            notices
-                .dismiss_by_button(|action| matches!(action, Action::Edit(edit) if matches!(**edit, Editing::Keep(_))));
+            notices.dismiss_by_button(
+                |action| matches!(action, Action::Edit(edit) if matches!(**edit, EditCommand::Keep(_))),
+            );
         }
         match result {
             Err(reason) => notices.warn(sentence_case(&reason)),
@@ -86,54 +87,57 @@ impl EditorSession {
             Ok(()) if had_lesson && editor.document().lesson.is_none() && changes_structure(edit) => {
                 notices.info("The lesson described the original components, so it was removed. Undo (↶) restores it.");
             }
-            Ok(()) if changes_structure(edit) && write_only_calls(editor.document()) > write_only_before => {
+            Ok(()) if changes_structure(edit) && count_write_only_calls(editor.document()) > write_only_before => {
                 notices.info("Only writes go to the queue. Select the arrow to send it other requests.");
             }
             Ok(()) => {}
         }
-        if matches!(edit, Editing::Begin | Editing::Leave) || !editor.begun() || **editor.document() == **running {
+        if matches!(edit, EditCommand::Begin | EditCommand::Leave)
+            || !editor.has_draft()
+            || **editor.document() == **running
+        {
             return None;
         }
-        let unsaved_actions = if starts_over || keeps_actions { Vec::new() } else { manual_actions(timeline) };
-        Some(Reload { document: editor.document().clone(), unsaved_actions })
+        let unsaved_actions = if starts_over || keeps_actions { Vec::new() } else { user_actions(timeline) };
+        Some(PendingReload { document: editor.document().clone(), unsaved_actions })
     }
 
     /// Keeps the editor open for the document that runs after `edit`, unless the edit closed it.
-    pub fn finish_edit(&mut self, edit: &Editing, running: &Rc<Document>) {
-        self.open_for = (*edit != Editing::Leave).then(|| running.clone());
+    pub fn finish_edit(&mut self, edit: &EditCommand, running: &Rc<Document>) {
+        self.open_for = (*edit != EditCommand::Leave).then(|| running.clone());
     }
 
-    fn started(&self) -> Option<&Editor> {
-        self.editor.as_deref().filter(|editor| editor.begun())
+    fn started_editor(&self) -> Option<&Editor> {
+        self.editor.as_deref().filter(|editor| editor.has_draft())
     }
 }
 
-fn write_only_calls(document: &Document) -> usize {
+fn count_write_only_calls(document: &Document) -> usize {
     let requests = document.links.iter().filter_map(|link| link.call.as_ref()?.get("requests"));
     requests.filter(|requests| **requests == Value::text("writes")).count()
 }
 
-fn changes_structure(edit: &Editing) -> bool {
+fn changes_structure(edit: &EditCommand) -> bool {
     match edit {
-        Editing::Remove(path) => path.starts_with("groups"),
-        other => matches!(other, Editing::Insert(_) | Editing::Connect(..) | Editing::Place(_)),
+        EditCommand::Remove(path) => path.starts_with("groups"),
+        other => matches!(other, EditCommand::Insert(_) | EditCommand::Connect(..) | EditCommand::Place(_)),
     }
 }
 
 /// Returns the user's actions up to the cursor.
-pub fn manual_actions(timeline: &Timeline) -> Vec<(Time, Act)> {
-    let past = timeline.acts().iter().filter(|action| action.at <= timeline.now());
+pub fn user_actions(timeline: &Timeline) -> Vec<(Time, SimAction)> {
+    let past = timeline.actions().iter().filter(|action| action.at <= timeline.now());
     past.map(|action| (action.at, action.act.clone())).collect()
 }
 
 /// Returns whether two documents produce the same events, so that they differ only in presentation and checks.
-pub fn same_simulation(a: &Document, b: &Document) -> bool {
+pub fn is_same_simulation(a: &Document, b: &Document) -> bool {
     let without_text = |document: &Document| {
         let mut groups = document.groups.clone();
         groups.iter_mut().for_each(|group| (group.title, group.tier, group.position) = (None, None, None));
-        let mut cues = document.cues.clone();
-        cues.iter_mut().for_each(|cue| cue.say.clear());
-        (groups, cues)
+        let mut triggers = document.cues.clone();
+        triggers.iter_mut().for_each(|trigger| trigger.say.clear());
+        (groups, triggers)
     };
     without_text(a) == without_text(b)
         && a.seed == b.seed

@@ -1,16 +1,16 @@
 //! "Find a failure": a search over seeds and faults that runs a little in each frame.
 
-use crate::player::action::Tone;
-use crate::timeline::{Found, Hunt, Timeline};
+use crate::player::action::Severity;
+use crate::timeline::{Counterexample, FaultSearch, Timeline};
 
 use super::notices::Notices;
-use super::playback::STEPS_A_FRAME;
+use super::playback::MAX_STEPS_PER_FRAME;
 
 /// The search in progress, if any.
 #[derive(Default)]
-pub struct FaultSearch(Option<Box<Hunt>>);
+pub struct SearchSession(Option<Box<FaultSearch>>);
 
-impl FaultSearch {
+impl SearchSession {
     pub fn is_running(&self) -> bool {
         self.0.is_some()
     }
@@ -18,10 +18,10 @@ impl FaultSearch {
     /// Describes the progress of the search.
     pub fn status(&self) -> Option<String> {
         let search = self.0.as_ref()?;
-        Some(if search.closes_in() {
+        Some(if search.is_shrinking() {
             "Found a violation. Shrinking the list of faults…".to_owned()
         } else {
-            tr!("Searching: {}…", search.tried())
+            tr!("Searching: {}…", search.describe_progress())
         })
     }
 
@@ -31,7 +31,7 @@ impl FaultSearch {
             notices.info(tr!("There is nothing to check: {reason}."));
             return false;
         }
-        match Hunt::new(&timeline.moment()) {
+        match FaultSearch::new(&timeline.moment()) {
             Ok(search) => self.0 = Some(Box::new(search)),
             Err(problem) => notices.warn(problem.to_string()),
         }
@@ -39,34 +39,34 @@ impl FaultSearch {
     }
 
     /// Searches for one frame. Returns the failure once the search has found and shrunk one.
-    pub fn advance(&mut self, notices: &mut Notices) -> Option<Found> {
-        let search = self.0.take_if(|search| search.go_on(STEPS_A_FRAME))?;
-        let found = search.found();
-        if found.is_none() {
-            let tried = search.tried();
-            match search.unknown() {
-                0 => notices.push(Tone::Good, tr!("All properties held in {tried}.")),
+    pub fn advance(&mut self, notices: &mut Notices) -> Option<Counterexample> {
+        let search = self.0.take_if(|search| search.advance(MAX_STEPS_PER_FRAME))?;
+        let failure = search.counterexample();
+        if failure.is_none() {
+            let tried = search.describe_progress();
+            match search.inconclusive_runs() {
+                0 => notices.push(Severity::Good, tr!("All properties held in {tried}.")),
                 unknown => notices.info(tr!("No violation found in {tried}. Inconclusive runs: {unknown}.")),
             }
         }
-        found
+        failure
     }
 
     /// Ends the search early and returns the failure found so far, which may not be fully shrunk.
-    pub fn stop(&mut self, notices: &mut Notices) -> Option<Found> {
+    pub fn stop(&mut self, notices: &mut Notices) -> Option<Counterexample> {
         let mut search = self.0.take()?;
-        search.call_off();
-        let found = search.found();
-        if found.is_none() {
-            notices.info(tr!("Search stopped. No violation found in {}.", search.tried()));
+        search.cancel();
+        let failure = search.counterexample();
+        if failure.is_none() {
+            notices.info(tr!("Search stopped. No violation found in {}.", search.describe_progress()));
         }
-        found
+        failure
     }
 
     /// Ends the search early and only mentions its result in a notice.
     pub fn cancel(&mut self, notices: &mut Notices) {
-        if let Some(found) = self.stop(notices) {
-            notices.info(tr!("Search stopped. {}", found.takes()));
+        if let Some(failure) = self.stop(notices) {
+            notices.info(tr!("Search stopped. {}", failure.describe()));
         }
     }
 }

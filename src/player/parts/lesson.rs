@@ -1,13 +1,13 @@
 //! Progress through a lesson, task demonstrations ("Show me") and autoplay.
 
-use crate::scenario::{Act, Document, Step, Task};
+use crate::scenario::{Document, LessonStep, SimAction, Task};
 use crate::sim::{Micros, Time};
 use crate::timeline::Timeline;
 
 /// Autoplay leaves time to read a step: a base time plus a time per character, up to a maximum, in seconds.
-const READING_BASE: f64 = 2.0;
+const BASE_READING_SECONDS: f64 = 2.0;
 const CHARACTERS_PER_SECOND: f64 = 17.0;
-const MAX_READING: f64 = 30.0;
+const MAX_READING_SECONDS: f64 = 30.0;
 /// How long autoplay pauses after a task, in seconds.
 const PAUSE_AFTER_TASK: f64 = 3.0;
 /// How long autoplay waits for a task to complete after its demonstration, in simulated time.
@@ -37,13 +37,13 @@ struct Demo {
     due: Time,
     retries: u32,
     /// Whether the task was already complete. If not, the demonstration ends as soon as the task completes.
-    repeat: bool,
+    is_repeat: bool,
 }
 
 #[derive(Default)]
 struct Autoplay {
     /// Seconds until autoplay continues.
-    pause: f64,
+    pause_seconds: f64,
     /// The index of the current task.
     task: usize,
     /// When the wait for the current task began.
@@ -68,9 +68,9 @@ pub enum DemoPlan {
 /// A scripted action that is due.
 pub struct DemoAction {
     /// The action with its target resolved, or the reason why it has none.
-    pub act: Result<Act, String>,
+    pub resolved: Result<SimAction, String>,
     /// Only the last action is essential. Earlier ones undo leftover faults and may fail if there are none.
-    pub essential: bool,
+    pub is_essential: bool,
 }
 
 /// A request from autoplay to the player.
@@ -108,9 +108,9 @@ impl LessonProgress {
 
     /// Returns when an incomplete task without a script was satisfied, if that happened before its step was open.
     pub fn missed_at(&self, step: usize, task: usize, timeline: &Timeline) -> Option<Time> {
-        let satisfied = *timeline.run().tasks(step).get(task)?;
-        let unscripted = find_task(timeline.document(), step, task).is_some_and(|task| task.show.is_empty());
-        satisfied.filter(|_| unscripted && !self.is_complete(step, task))
+        let satisfied_at = *timeline.run().tasks(step).get(task)?;
+        let is_unscripted = find_task(timeline.document(), step, task).is_some_and(|task| task.show.is_empty());
+        satisfied_at.filter(|_| is_unscripted && !self.is_complete(step, task))
     }
 
     /// Serializes the completed tasks as `2.1,3.2`.
@@ -143,14 +143,14 @@ impl LessonProgress {
 
     /// Makes only events from the cursor on count toward the open step's tasks.
     pub fn count_from_now(&self, timeline: &mut Timeline) {
-        timeline.read(self.step);
+        timeline.open_lesson_step(self.step);
     }
 
     /// Marks the open step's satisfied tasks as complete.
     pub fn record_completed(&mut self, timeline: &Timeline) {
         let run = timeline.run();
         for task in 0..run.tasks(self.step).len() {
-            if run.learnt(self.step, task) && !self.is_complete(self.step, task) {
+            if run.is_task_complete(self.step, task) && !self.is_complete(self.step, task) {
                 self.completed.push((self.step, task));
             }
         }
@@ -167,9 +167,9 @@ impl LessonProgress {
 
     /// Starts a task's script, with its first action at `due`.
     pub fn start_demo(&mut self, task: usize, due: Time) {
-        let repeat = self.is_complete(self.step, task);
+        let is_repeat = self.is_complete(self.step, task);
         self.demonstrated = Some(task);
-        self.demo = Some(Demo { step: self.step, task, next: 0, due, retries: 0, repeat });
+        self.demo = Some(Demo { step: self.step, task, next: 0, due, retries: 0, is_repeat });
     }
 
     pub fn cancel_demo(&mut self) {
@@ -197,28 +197,28 @@ impl LessonProgress {
 
     /// Returns the next scripted action if it is due. Call this repeatedly, performing each action in between.
     pub fn next_demo_action(&mut self, timeline: &Timeline) -> Option<DemoAction> {
-        let demo = self.demo.take().filter(|demo| demo.repeat || !self.is_complete(demo.step, demo.task))?;
+        let demo = self.demo.take().filter(|demo| demo.is_repeat || !self.is_complete(demo.step, demo.task))?;
         let now = timeline.now();
         if demo.due > now {
             self.demo = Some(demo);
             return None;
         }
         let script = &find_task(timeline.document(), demo.step, demo.task)?.show;
-        let act = script.get(demo.next)?.act.clone().now(&timeline.run().world);
-        if act.is_err() && demo.retries < MAX_RETRIES {
+        let resolved = script.get(demo.next)?.act.clone().resolve(&timeline.run().world);
+        if resolved.is_err() && demo.retries < MAX_RETRIES {
             self.demo = Some(Demo { due: now + RETRY_INTERVAL, retries: demo.retries + 1, ..demo });
             return None;
         }
         let next = demo.next + 1;
         self.demo = script.get(next).map(|action| Demo { next, due: now + action.wait, retries: 0, ..demo });
-        Some(DemoAction { act, essential: self.demo.is_none() })
+        Some(DemoAction { resolved, is_essential: self.demo.is_none() })
     }
 
     /// Starts autoplay at the beginning of the open step, or stops it.
-    pub fn set_autoplay(&mut self, on: bool, timeline: &mut Timeline) {
-        self.autoplay = on.then(Autoplay::default);
+    pub fn set_autoplay(&mut self, enabled: bool, timeline: &mut Timeline) {
+        self.autoplay = enabled.then(Autoplay::default);
         self.demo = None;
-        if on {
+        if enabled {
             self.begin_step(timeline);
         }
     }
@@ -226,23 +226,23 @@ impl LessonProgress {
     /// Advances autoplay by a frame of `seconds`.
     pub fn advance_autoplay(&mut self, seconds: f64, timeline: &mut Timeline) -> Option<AutoplayEvent> {
         let index = self.autoplay.as_ref()?.task;
-        let complete = self.is_complete(self.step, index);
+        let is_complete = self.is_complete(self.step, index);
         let can_demo = self.plan_demo(index, timeline).is_some();
         let now = timeline.now();
         let autoplay = self.autoplay.as_mut()?;
-        if autoplay.pause > 0.0 {
-            autoplay.pause -= seconds;
+        if autoplay.pause_seconds > 0.0 {
+            autoplay.pause_seconds -= seconds;
         } else if let Some(since) = autoplay.waiting_since {
             if self.demo.is_some() {
                 autoplay.waiting_since = Some(now);
-            } else if complete || now.since(since) >= TASK_TIMEOUT {
-                autoplay.pause = PAUSE_AFTER_TASK;
+            } else if is_complete || now.since(since) >= TASK_TIMEOUT {
+                autoplay.pause_seconds = PAUSE_AFTER_TASK;
                 autoplay.waiting_since = None;
                 autoplay.task += 1;
             }
         } else if find_task(timeline.document(), self.step, index).is_some() {
-            let repeat = can_demo && autoplay.already_complete.get(index) == Some(&true);
-            if complete && !repeat {
+            let is_repeat = can_demo && autoplay.already_complete.get(index) == Some(&true);
+            if is_complete && !is_repeat {
                 autoplay.task += 1;
             } else {
                 autoplay.waiting_since = Some(now);
@@ -265,12 +265,12 @@ impl LessonProgress {
             let tasks = step.map_or(0, |step| step.tasks.len());
             let already_complete = (0..tasks).map(|task| self.is_complete(self.step, task)).collect();
             let pause = step.map_or(0.0, reading_time);
-            self.autoplay = Some(Autoplay { pause, already_complete, ..Autoplay::default() });
+            self.autoplay = Some(Autoplay { pause_seconds: pause, already_complete, ..Autoplay::default() });
         }
     }
 }
 
-fn steps(document: &Document) -> &[Step] {
+fn steps(document: &Document) -> &[LessonStep] {
     document.lesson.as_ref().map_or(&[], |lesson| &lesson.steps)
 }
 
@@ -278,18 +278,19 @@ fn find_task(document: &Document, step: usize, task: usize) -> Option<&Task> {
     steps(document).get(step)?.tasks.get(task)
 }
 
-fn reading_time(step: &Step) -> f64 {
-    ((step.title.len() + step.text.len()) as f64 / CHARACTERS_PER_SECOND + READING_BASE).min(MAX_READING)
+fn reading_time(step: &LessonStep) -> f64 {
+    ((step.title.len() + step.text.len()) as f64 / CHARACTERS_PER_SECOND + BASE_READING_SECONDS)
+        .min(MAX_READING_SECONDS)
 }
 
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::scenario::{OPENING, builtin};
+    use crate::scenario::{DEFAULT_SCENARIO, builtin};
 
     #[test]
     fn restoring_progress_skips_malformed_and_unknown_tasks() {
-        let document = builtin(OPENING).expect("a built-in scenario");
+        let document = builtin(DEFAULT_SCENARIO).expect("a built-in scenario");
         let step = steps(&document).iter().position(|step| !step.tasks.is_empty()).expect("a step with a task");
         let mut progress = LessonProgress::default();
         progress.restore(&format!("x.1,{step}.0,7,{step}.99,99.0"), &document);
@@ -297,7 +298,7 @@ mod tests {
     }
 
     #[test]
-    fn a_frame_ends_at_the_next_scripted_action() {
+    fn frame_ends_at_next_scripted_action() {
         let mut progress = LessonProgress::default();
         progress.start_demo(0, Time(50));
         assert_eq!(progress.limit_frame(Time(10), Time(40)), Time(40));

@@ -1,6 +1,6 @@
 //! Short messages to the user.
 
-use crate::player::action::{Action, Tone};
+use crate::player::action::{Action, Severity};
 use crate::player::text::sentence_case;
 use crate::scenario::Problem;
 
@@ -9,7 +9,7 @@ const MAX_WARNINGS: usize = 3;
 /// The number of notices shown at once. A further notice replaces the oldest.
 const MAX_NOTICES: usize = 4;
 /// How long a notice that expires is shown, in seconds of playback.
-const LIFETIME: f64 = 12.0;
+const LIFETIME_SECONDS: f64 = 12.0;
 
 /// A message to the user.
 #[derive(Clone, Debug, PartialEq)]
@@ -17,7 +17,7 @@ pub struct Notice {
     /// Identifies the notice in [`Action::Dismiss`].
     pub id: u64,
     /// The severity.
-    pub tone: Tone,
+    pub tone: Severity,
     /// The text.
     pub told: String,
     /// The label and action of the notice's button, if it has one.
@@ -39,20 +39,20 @@ impl Notices {
     }
 
     /// Adds a notice. Warnings stay until dismissed; other notices expire.
-    pub fn push(&mut self, tone: Tone, text: impl Into<String>) {
-        self.add(tone, text.into());
+    pub fn push(&mut self, severity: Severity, text: impl Into<String>) {
+        self.add(severity, text.into());
     }
 
     pub fn info(&mut self, text: impl Into<String>) {
-        self.push(Tone::Quiet, text);
+        self.push(Severity::Quiet, text);
     }
 
     pub fn warn(&mut self, text: impl Into<String>) {
-        self.push(Tone::Warn, text);
+        self.push(Severity::Warn, text);
     }
 
     /// Shows the warnings about a file as one notice.
-    pub fn warn_of(&mut self, warnings: &[Problem]) {
+    pub fn warn_about(&mut self, warnings: &[Problem]) {
         let listed: Vec<String> =
             warnings.iter().take(MAX_WARNINGS).map(|warning| sentence_case(&warning.to_string())).collect();
         let more = warnings.len() - listed.len();
@@ -62,25 +62,31 @@ impl Notices {
         }
     }
 
-    pub fn push_with_button(&mut self, tone: Tone, text: impl Into<String>, label: &'static str, action: Action) {
-        self.add(tone, text.into()).leads = Some((label, action));
+    pub fn push_with_button(
+        &mut self,
+        severity: Severity,
+        text: impl Into<String>,
+        label: &'static str,
+        action: Action,
+    ) {
+        self.add(severity, text.into()).leads = Some((label, action));
     }
 
     /// Adds an informational notice that stays until dismissed.
     pub fn pin(&mut self, text: String) {
-        self.add(Tone::Quiet, text).remaining = f64::INFINITY;
+        self.add(Severity::Quiet, text).remaining = f64::INFINITY;
     }
 
     /// Explains why an action was rejected, in a warning that expires.
     pub fn reject(&mut self, reason: &str) {
-        self.add(Tone::Warn, sentence_case(reason)).remaining = LIFETIME;
+        self.add(Severity::Warn, sentence_case(reason)).remaining = LIFETIME_SECONDS;
     }
 
     /// Adds a warning that expires, with an optional button.
     pub fn warn_briefly(&mut self, text: String, button: Option<(&'static str, Action)>) {
-        let notice = self.add(Tone::Warn, text);
+        let notice = self.add(Severity::Warn, text);
         notice.leads = button;
-        notice.remaining = LIFETIME;
+        notice.remaining = LIFETIME_SECONDS;
     }
 
     pub fn dismiss(&mut self, id: u64) {
@@ -107,13 +113,13 @@ impl Notices {
     }
 
     /// Returns the new notice, or the last one if it has the same text.
-    fn add(&mut self, tone: Tone, text: String) -> &mut Notice {
+    fn add(&mut self, severity: Severity, text: String) -> &mut Notice {
         if self.list.last().is_none_or(|last| last.told != text) {
             if self.list.len() == MAX_NOTICES {
                 self.list.remove(0);
             }
-            let remaining = if tone == Tone::Warn { f64::INFINITY } else { LIFETIME };
-            self.list.push(Notice { id: self.next_id, tone, told: text, leads: None, remaining });
+            let remaining = if severity == Severity::Warn { f64::INFINITY } else { LIFETIME_SECONDS };
+            self.list.push(Notice { id: self.next_id, tone: severity, told: text, leads: None, remaining });
             self.next_id += 1;
         }
         let last = self.list.len() - 1;
@@ -145,17 +151,17 @@ mod tests {
         notices.warn("warning");
         notices.pin("pinned".to_owned());
         notices.reject("no such node");
-        notices.age(LIFETIME - 1.0);
+        notices.age(LIFETIME_SECONDS - 1.0);
         assert_eq!(texts(&notices), ["info", "warning", "pinned", "No such node."]);
         notices.age(1.0);
         assert_eq!(texts(&notices), ["warning", "pinned"]);
     }
 
     #[test]
-    fn a_notice_with_a_button_is_not_transient() {
+    fn notice_with_button_is_not_transient() {
         let mut notices = Notices::default();
         notices.info("plain");
-        notices.push_with_button(Tone::Quiet, "with a button", "Back", Action::Return);
+        notices.push_with_button(Severity::Quiet, "with a button", "Back", Action::Return);
         notices.clear_transient();
         assert_eq!(texts(&notices), ["with a button"]);
         notices.dismiss_by_button(|action| *action == Action::Return);

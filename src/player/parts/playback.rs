@@ -4,11 +4,11 @@ use crate::sim::{Micros, Time};
 use crate::timeline::Timeline;
 
 /// The minimum and maximum speed, in simulated seconds per second.
-pub const SPEEDS: (f64, f64) = (0.001, 100.0);
+pub const SPEED_RANGE: (f64, f64) = (0.001, 100.0);
 /// The speeds that the faster and slower controls step through.
 pub const SPEED_STEPS: &[f64] = &[0.001, 0.003, 0.01, 0.03, 0.1, 0.25, 0.5, 1.0, 2.0, 5.0, 10.0, 30.0, 100.0];
 /// The number of simulation steps allowed per frame. A run that needs more plays slower than the chosen speed.
-pub const STEPS_A_FRAME: u64 = 20_000;
+pub const MAX_STEPS_PER_FRAME: u64 = 20_000;
 
 /// Converts wall-clock time to simulated time.
 ///
@@ -54,19 +54,19 @@ impl Playback {
 
     pub fn play_forward(&mut self, timeline: &mut Timeline) {
         self.playing = true;
-        self.face_forward(timeline);
+        self.set_forward(timeline);
     }
 
     /// Pauses, so that playback resumes forward.
     pub fn stop(&mut self, timeline: &mut Timeline) {
         self.playing = false;
-        self.face_forward(timeline);
+        self.set_forward(timeline);
     }
 
     /// Switches between paused and playing forward.
     pub fn toggle(&mut self, timeline: &mut Timeline) {
         self.playing = !self.playing;
-        self.face_forward(timeline);
+        self.set_forward(timeline);
     }
 
     /// Plays in the opposite direction.
@@ -76,26 +76,26 @@ impl Playback {
         timeline.set_dense(self.backward);
     }
 
-    pub fn face_forward(&mut self, timeline: &mut Timeline) {
+    pub fn set_forward(&mut self, timeline: &mut Timeline) {
         self.backward = false;
         timeline.set_dense(false);
     }
 
-    /// Sets the speed, clamped to [`SPEEDS`].
+    /// Sets the speed, clamped to [`SPEED_RANGE`].
     pub fn set_speed(&mut self, speed: f64) {
-        self.speed = speed.clamp(SPEEDS.0, SPEEDS.1);
+        self.speed = speed.clamp(SPEED_RANGE.0, SPEED_RANGE.1);
     }
 
-    /// Moves `by` entries up or down in [`SPEED_STEPS`].
-    pub fn step_speed(&mut self, by: i32) {
+    /// Moves `delta` entries up or down in [`SPEED_STEPS`].
+    pub fn step_speed(&mut self, delta: i32) {
         let last = SPEED_STEPS.len() - 1;
         let current = SPEED_STEPS.iter().position(|step| *step >= self.speed * 0.999).unwrap_or(last);
-        self.speed = SPEED_STEPS[current.saturating_add_signed(by as isize).min(last)];
+        self.speed = SPEED_STEPS[current.saturating_add_signed(delta as isize).min(last)];
     }
 
-    /// Speeds up if `span` would take more than `seconds` to play, provided that one of [`SPEED_STEPS`] is fast enough.
-    pub fn speed_up_to_fit(&mut self, span: Micros, seconds: f64) {
-        let duration = |speed: f64| span.0 as f64 / 1e6 / speed;
+    /// Speeds up if `wait` would take more than `seconds` to play, provided that one of [`SPEED_STEPS`] is fast enough.
+    pub fn speed_up_to_fit(&mut self, wait: Micros, seconds: f64) {
+        let duration = |speed: f64| wait.0 as f64 / 1e6 / speed;
         if duration(self.speed) > seconds {
             self.speed = SPEED_STEPS.iter().copied().find(|speed| duration(*speed) <= seconds).unwrap_or(self.speed);
         }
@@ -122,9 +122,9 @@ impl Playback {
     /// Returns the simulated time that passes in a frame of `seconds`.
     pub fn tick(&mut self, seconds: f64) -> Micros {
         self.remainder += seconds * self.speed * 1e6;
-        let whole = self.remainder as u64;
-        self.remainder -= whole as f64;
-        Micros(whole)
+        let micros = self.remainder as u64;
+        self.remainder -= micros as f64;
+        Micros(micros)
     }
 
     /// Drops the carried fraction, after the cursor has jumped.
@@ -132,11 +132,11 @@ impl Playback {
         self.remainder = 0.0;
     }
 
-    /// Runs the simulation to `until`, stopping early at a breakpoint or after [`STEPS_A_FRAME`] steps. Later frames do
+    /// Runs the simulation to `until`, stopping early at a breakpoint or after [`MAX_STEPS_PER_FRAME`] steps. Later frames do
     /// not make up for the difference.
     pub fn advance(&mut self, timeline: &mut Timeline, until: Time) {
-        timeline.watch_breaks(true);
-        self.lagging = !timeline.advance(until, STEPS_A_FRAME);
+        timeline.enable_breakpoints(true);
+        self.lagging = !timeline.advance(until, MAX_STEPS_PER_FRAME);
     }
 }
 
@@ -158,14 +158,14 @@ mod tests {
         playback.step_speed(1);
         assert_eq!(playback.speed(), 2.0);
         playback.step_speed(-100);
-        assert_eq!(playback.speed(), SPEEDS.0);
+        assert_eq!(playback.speed(), SPEED_RANGE.0);
         playback.set_speed(1e9);
         playback.step_speed(1);
-        assert_eq!(playback.speed(), SPEEDS.1);
+        assert_eq!(playback.speed(), SPEED_RANGE.1);
     }
 
     #[test]
-    fn a_long_wait_selects_the_slowest_speed_that_fits() {
+    fn long_wait_selects_slowest_speed_that_fits() {
         let mut playback = Playback::new(1.0);
         playback.speed_up_to_fit(Micros::secs(5), 10.0);
         assert_eq!(playback.speed(), 1.0);

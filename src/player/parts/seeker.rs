@@ -1,9 +1,9 @@
 //! Seeks that are spread over several frames, so that the page stays responsive.
 
-use crate::link::Shown;
-use crate::player::action::{Stop, Tone};
-use crate::sim::{Time, clock};
-use crate::timeline::{CourseId, Cursor, Timeline};
+use crate::link::ViewState;
+use crate::player::action::{Severity, StopKind};
+use crate::sim::{Time, format_time};
+use crate::timeline::{BranchId, Cursor, Timeline};
 
 use super::bookmarks::Bookmarks;
 use super::breakpoints::Breakpoints;
@@ -12,7 +12,7 @@ use super::selection::Selection;
 use super::stops::Stops;
 
 /// The number of simulation steps that a seek takes per frame.
-pub const STEPS_AT_ONCE: u64 = 60_000;
+pub const SEEK_STEPS_PER_FRAME: u64 = 60_000;
 
 /// The seek in progress, if any, and the lead-in of the link that was opened.
 #[derive(Default)]
@@ -24,20 +24,20 @@ pub struct Seeker {
 struct Seek {
     from: Time,
     to: Cursor,
-    purpose: Purpose,
+    purpose: SeekPurpose,
 }
 
 /// Determines what happens when a seek ends.
-enum Purpose {
+enum SeekPurpose {
     Plain,
     /// Ends early at the first stop of this kind.
-    Scan(Stop),
-    Link(Box<Arrival>),
+    Scan(StopKind),
+    Link(Box<LinkArrival>),
 }
 
 /// The work that remains when the seek for a link ends.
-pub struct Arrival {
-    shown: Shown,
+pub struct LinkArrival {
+    display: ViewState,
     /// Suppresses the success notice, for which an embed has no room.
     quiet: bool,
     /// The shared moment, if the link starts earlier and plays up to it.
@@ -47,9 +47,9 @@ pub struct Arrival {
 /// Normal playback toward a link's shared moment.
 struct LeadIn {
     to: Cursor,
-    arrival: Box<Arrival>,
+    arrival: Box<LinkArrival>,
     /// The lead-in is abandoned when this changes, because the run then differs from the shared one.
-    history: (CourseId, usize),
+    version: (BranchId, usize),
 }
 
 /// The result of one frame of seeking.
@@ -62,7 +62,7 @@ pub enum SeekOutcome {
     Passed(Time),
     Done,
     /// The seek for a link has ended. Pass the value to [`Seeker::arrive`].
-    Arrived(Box<Arrival>),
+    Arrived(Box<LinkArrival>),
 }
 
 impl Seeker {
@@ -83,33 +83,33 @@ impl Seeker {
 
     /// Starts a seek from the best snapshot.
     pub fn start(&mut self, to: Cursor, timeline: &mut Timeline) {
-        timeline.seek_towards(to);
+        timeline.begin_seek(to);
         self.resume(to, timeline);
     }
 
     /// Starts a seek from the timeline's current position, which must not be past `to`.
     pub fn resume(&mut self, to: Cursor, timeline: &Timeline) {
-        self.begin(to, Purpose::Plain, timeline);
+        self.begin(to, SeekPurpose::Plain, timeline);
     }
 
     /// Starts simulating until a stop of this kind occurs, but not past `limit`.
-    pub fn start_scan(&mut self, kind: Stop, limit: Time, timeline: &mut Timeline) {
+    pub fn start_scan(&mut self, kind: StopKind, limit: Time, timeline: &mut Timeline) {
         self.cancel(timeline);
-        self.begin(Cursor { at: limit, steps: None }, Purpose::Scan(kind), timeline);
+        self.begin(Cursor { at: limit, steps: None }, SeekPurpose::Scan(kind), timeline);
     }
 
     /// Starts the seek to a link's moment, or to the start of its lead-in if it has one.
-    pub fn start_link(&mut self, moment: Cursor, shown: &Shown, quiet: bool, timeline: &mut Timeline) {
-        let to = shown.from.map_or(moment, |at| Cursor { at, steps: None });
-        let arrival = Arrival { shown: shown.clone(), quiet, play_to: shown.from.map(|_| moment) };
-        timeline.seek_towards(to);
-        self.begin(to, Purpose::Link(Box::new(arrival)), timeline);
+    pub fn start_link(&mut self, moment: Cursor, display: &ViewState, quiet: bool, timeline: &mut Timeline) {
+        let to = display.from.map_or(moment, |at| Cursor { at, steps: None });
+        let arrival = LinkArrival { display: display.clone(), quiet, play_to: display.from.map(|_| moment) };
+        timeline.begin_seek(to);
+        self.begin(to, SeekPurpose::Link(Box::new(arrival)), timeline);
     }
 
     /// Ends the seek at the position that it has reached.
     pub fn cancel(&mut self, timeline: &mut Timeline) {
         self.seek = None;
-        timeline.give_up();
+        timeline.cancel_seek();
     }
 
     /// Forgets the seek, after the timeline was replaced or rewound.
@@ -126,12 +126,12 @@ impl Seeker {
         notices: &mut Notices,
     ) -> Option<SeekOutcome> {
         let seek = self.seek.take()?;
-        timeline.watch_breaks(matches!(seek.purpose, Purpose::Scan(Stop::Break)));
-        let reached = timeline.go_on(seek.to, STEPS_AT_ONCE);
+        timeline.enable_breakpoints(matches!(seek.purpose, SeekPurpose::Scan(StopKind::Break)));
+        let reached = timeline.continue_seek(seek.to, SEEK_STEPS_PER_FRAME);
         if timeline.stopped_at().is_some() {
             return Some(SeekOutcome::Breakpoint);
         }
-        if let Purpose::Scan(kind) = seek.purpose
+        if let SeekPurpose::Scan(kind) = seek.purpose
             && let Some(at) = Stops::new(timeline, bookmarks, breakpoints).first_passed(kind, seek.from)
         {
             return Some(SeekOutcome::Passed(at));
@@ -141,54 +141,54 @@ impl Seeker {
             return Some(SeekOutcome::Pending);
         }
         Some(match seek.purpose {
-            Purpose::Plain => SeekOutcome::Done,
-            Purpose::Scan(kind) => {
-                notices.info(tr!("{} until {} s.", kind.none(), clock(seek.to.at)));
+            SeekPurpose::Plain => SeekOutcome::Done,
+            SeekPurpose::Scan(kind) => {
+                notices.info(tr!("{} until {} s.", kind.none_label(), format_time(seek.to.at)));
                 SeekOutcome::Done
             }
-            Purpose::Link(arrival) => SeekOutcome::Arrived(arrival),
+            SeekPurpose::Link(arrival) => SeekOutcome::Arrived(arrival),
         })
     }
 
     /// Begins the link's lead-in. At the shared moment itself, restores the selection and verifies the digest instead.
     pub fn arrive(
         &mut self,
-        mut arrival: Box<Arrival>,
+        mut arrival: Box<LinkArrival>,
         timeline: &Timeline,
         mut selection: Selection<'_>,
         notices: &mut Notices,
     ) {
         if let Some(to) = arrival.play_to.take() {
-            self.lead_in = Some(LeadIn { to, arrival, history: history(timeline) });
+            self.lead_in = Some(LeadIn { to, arrival, version: timeline_version(timeline) });
             return;
         }
-        selection.restore(arrival.shown.selection.as_ref(), timeline);
-        let Some(digest) = arrival.shown.digest else { return };
+        selection.restore(arrival.display.selection.as_ref(), timeline);
+        let Some(digest) = arrival.display.digest else { return };
         if timeline.run().digest() != digest {
             notices.warn("This run differs from the shared run, because Faultline or the scenario has changed.");
         } else if !arrival.quiet {
-            let at = clock(timeline.now());
+            let at = format_time(timeline.now());
             let text = tr!("Replayed the shared run to {at} s with the same digest, {digest:016x}.");
-            notices.push(Tone::Good, text);
+            notices.push(Severity::Good, text);
         }
     }
 
     /// If a frame that plays to `until` would reach the end of the lead-in, starts a seek to the exact shared moment
     /// and returns whether the link keeps playing from there.
     pub fn finish_lead_in(&mut self, until: Time, timeline: &Timeline) -> Option<bool> {
-        self.lead_in.take_if(|lead_in| lead_in.history != history(timeline) || timeline.now() > lead_in.to.at);
+        self.lead_in.take_if(|lead_in| lead_in.version != timeline_version(timeline) || timeline.now() > lead_in.to.at);
         let LeadIn { to, arrival, .. } = self.lead_in.take_if(|lead_in| until >= lead_in.to.at)?;
-        let playing = arrival.shown.playing;
-        self.begin(to, Purpose::Link(arrival), timeline);
+        let playing = arrival.display.playing;
+        self.begin(to, SeekPurpose::Link(arrival), timeline);
         Some(playing)
     }
 
-    fn begin(&mut self, to: Cursor, purpose: Purpose, timeline: &Timeline) {
+    fn begin(&mut self, to: Cursor, purpose: SeekPurpose, timeline: &Timeline) {
         self.seek = Some(Seek { from: timeline.now(), to, purpose });
     }
 }
 
 /// Returns the current branch and the number of actions on it.
-fn history(timeline: &Timeline) -> (CourseId, usize) {
-    (timeline.course().id, timeline.acts().len())
+fn timeline_version(timeline: &Timeline) -> (BranchId, usize) {
+    (timeline.branch().id, timeline.actions().len())
 }

@@ -1,6 +1,6 @@
 //! The selected node, link or message, and multiple selection of nodes.
 
-use crate::link::Picked;
+use crate::link::SelectedItem;
 use crate::model::World;
 use crate::scene::{Target, View};
 use crate::sim::{NodeId, RecordId};
@@ -9,7 +9,7 @@ use crate::timeline::Timeline;
 use super::notices::Notices;
 
 /// The number of nodes that can be selected at once. A larger selection is refused.
-pub const MAX_CHOSEN: usize = 256;
+pub const MAX_SELECTED: usize = 256;
 
 /// Write access to the selection and the hovered item.
 ///
@@ -45,7 +45,7 @@ impl<'a> Selection<'a> {
 
     /// Replaces the group and makes its last node the primary item.
     pub fn select_group(&mut self, nodes: impl IntoIterator<Item = NodeId>) {
-        *self.group = nodes.into_iter().take(MAX_CHOSEN).collect();
+        *self.group = nodes.into_iter().take(MAX_SELECTED).collect();
         self.select_last();
     }
 
@@ -57,7 +57,7 @@ impl<'a> Selection<'a> {
 
     /// Selects every node. A primary node stays primary.
     pub fn select_all(&mut self, world: &World) {
-        *self.group = world.nodes().map(|(id, _)| id).take(MAX_CHOSEN).collect();
+        *self.group = world.nodes().map(|(id, _)| id).take(MAX_SELECTED).collect();
         if !matches!(self.primary, Some(Target::Node(_))) {
             self.select_last();
         }
@@ -73,8 +73,8 @@ impl<'a> Selection<'a> {
             return;
         }
         *self.group = selected_nodes(*self.primary, self.group, world);
-        if self.group.len() >= MAX_CHOSEN {
-            return notices.warn(tr!("You can select at most {MAX_CHOSEN} nodes."));
+        if self.group.len() >= MAX_SELECTED {
+            return notices.warn(tr!("You can select at most {MAX_SELECTED} nodes."));
         }
         *self.primary = Some(Target::Node(id));
         if !self.group.contains(&id) {
@@ -111,8 +111,8 @@ impl<'a> Selection<'a> {
     }
 
     /// Selects the item that a link names, if it exists.
-    pub fn restore(&mut self, picked: Option<&Picked>, timeline: &Timeline) {
-        if let Some(target) = picked.and_then(|picked| resolve(picked, timeline)) {
+    pub fn restore(&mut self, selection: Option<&SelectedItem>, timeline: &Timeline) {
+        if let Some(target) = selection.and_then(|selection| resolve(selection, timeline)) {
             *self.primary = Some(target);
         }
     }
@@ -143,16 +143,16 @@ pub(super) fn is_linked(world: &World, from: NodeId, to: NodeId) -> bool {
     world.node(from).is_some_and(|node| node.link(to).is_some())
 }
 
-fn resolve(picked: &Picked, timeline: &Timeline) -> Option<Target> {
+fn resolve(selection: &SelectedItem, timeline: &Timeline) -> Option<Target> {
     let world = &timeline.run().world;
-    match picked {
-        Picked::Node(name) => world.find(name).map(Target::Node),
-        Picked::Between(from, to) => {
+    match selection {
+        SelectedItem::Node(name) => world.find(name).map(Target::Node),
+        SelectedItem::Between(from, to) => {
             let (from, to) = (world.find(from)?, world.find(to)?);
             let (a, b) = (from.min(to), from.max(to));
             is_linked(world, a, b).then_some(Target::Link(a, b))
         }
-        Picked::Message(id) => {
+        SelectedItem::Message(id) => {
             let record = RecordId(*id);
             let exists = world.flight(record).is_some() || timeline.log().get(record).is_some();
             exists.then_some(Target::Flight(record))

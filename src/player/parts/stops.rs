@@ -1,14 +1,14 @@
 //! The targets of "jump to next" and "jump to previous".
 
-use crate::player::action::Stop;
-use crate::sim::{Time, clock};
+use crate::player::action::StopKind;
+use crate::sim::{Time, format_time};
 use crate::timeline::Timeline;
 
 use super::bookmarks::Bookmarks;
 use super::breakpoints::Breakpoints;
 
 /// How to reach the next or previous stop.
-pub enum Jump {
+pub enum JumpPlan {
     /// Seek to a stop that is already known.
     To(Time),
     /// Simulate until a stop occurs, but not past this time.
@@ -28,30 +28,32 @@ impl<'a> Stops<'a> {
     }
 
     /// Plans a jump from the cursor. The error is a sentence that explains why there is no target.
-    pub fn plan_jump(&self, kind: Stop, forward: bool) -> Result<Jump, String> {
+    pub fn plan_jump(&self, kind: StopKind, forward: bool) -> Result<JumpPlan, String> {
         let now = self.timeline.now();
-        let known = if forward {
+        let nearest = if forward {
             self.times(kind).filter(|at| *at > now).min()
         } else {
             self.times(kind).filter(|at| *at < now).max()
         };
-        match known {
+        match nearest {
             // The time before this bookmark or action has not been simulated yet and may hold an earlier stop.
-            Some(at) if forward && kind == Stop::Any && at > self.timeline.tape().until() => Ok(Jump::Scan(at)),
-            Some(at) => Ok(Jump::To(at)),
-            None if kind == Stop::Break && self.breakpoints.as_slice().is_empty() => {
+            Some(at) if forward && kind == StopKind::Any && at > self.timeline.marks().until() => {
+                Ok(JumpPlan::Scan(at))
+            }
+            Some(at) => Ok(JumpPlan::To(at)),
+            None if kind == StopKind::Break && self.breakpoints.as_slice().is_empty() => {
                 Err("No breakpoint is set. Click ● or press B to add one.".to_owned())
             }
-            None if forward && matches!(kind, Stop::Any | Stop::Mark(_) | Stop::Break) => {
-                Ok(Jump::Scan(self.scan_limit()))
+            None if forward && matches!(kind, StopKind::Any | StopKind::Mark(_) | StopKind::Break) => {
+                Ok(JumpPlan::Scan(self.scan_limit()))
             }
-            None if forward => Err(tr!("{} after {} s.", kind.none(), clock(now))),
-            None => Err(tr!("{} before {} s.", kind.none(), clock(now))),
+            None if forward => Err(tr!("{} after {} s.", kind.none_label(), format_time(now))),
+            None => Err(tr!("{} before {} s.", kind.none_label(), format_time(now))),
         }
     }
 
     /// Returns the first stop after `from` that the cursor has reached.
-    pub fn first_passed(&self, kind: Stop, from: Time) -> Option<Time> {
+    pub fn first_passed(&self, kind: StopKind, from: Time) -> Option<Time> {
         self.times(kind).filter(|at| *at > from && *at <= self.timeline.now()).min()
     }
 
@@ -61,12 +63,12 @@ impl<'a> Stops<'a> {
         if end.0 - self.timeline.now().0 < end.0 / 8 { Time(end.0.saturating_mul(2)) } else { end }
     }
 
-    fn times(&self, kind: Stop) -> impl Iterator<Item = Time> {
-        let includes = move |other: Stop| kind == Stop::Any || kind == other;
-        let marks = self.timeline.tape().marks().iter().filter(move |mark| includes(Stop::Mark(mark.kind)));
-        let actions = self.timeline.acts().iter().filter(move |_| includes(Stop::Act));
-        let bookmarks = self.bookmarks.as_slice().iter().filter(move |_| includes(Stop::Bookmark));
-        let hits = self.breakpoints.hits(self.timeline.course().id).filter(move |_| kind == Stop::Break);
+    fn times(&self, kind: StopKind) -> impl Iterator<Item = Time> {
+        let includes = move |other: StopKind| kind == StopKind::Any || kind == other;
+        let marks = self.timeline.marks().marks().iter().filter(move |mark| includes(StopKind::Mark(mark.kind)));
+        let actions = self.timeline.actions().iter().filter(move |_| includes(StopKind::Act));
+        let bookmarks = self.bookmarks.as_slice().iter().filter(move |_| includes(StopKind::Bookmark));
+        let hits = self.breakpoints.hits(self.timeline.branch().id).filter(move |_| kind == StopKind::Break);
         marks.map(|mark| mark.at).chain(actions.map(|action| action.at)).chain(bookmarks.copied()).chain(hits)
     }
 }

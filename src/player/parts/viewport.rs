@@ -3,11 +3,11 @@
 use std::rc::Rc;
 
 use crate::editor::Position;
-use crate::link::{Framing, Shown};
+use crate::link::{CameraFraming, ViewState};
 use crate::model::World;
-use crate::player::queries::{overlays, state};
+use crate::player::queries::{overlays, state_view};
 use crate::scenario::Document;
-use crate::scene::{self, DisplayList, Insets, Layout, LayoutKind, Plan, Point, Target, Theme, View, Wire};
+use crate::scene::{self, DisplayList, DraggedLink, Insets, Layout, LayoutKind, Plan, Point, Target, Theme, View};
 use crate::sim::NodeId;
 use crate::timeline::Timeline;
 use crate::trace::WINDOW;
@@ -31,7 +31,7 @@ pub struct Viewport {
     /// Whether the camera follows the layout. This takes precedence over `link_framing`.
     auto_fit: bool,
     /// The camera position from a link. It is relative to a node, so it is applied again after every layout.
-    link_framing: Option<Framing>,
+    link_framing: Option<CameraFraming>,
     /// The metrics window in which the bottleneck was last computed during playback.
     bottleneck_window: Option<u64>,
 }
@@ -39,7 +39,7 @@ pub struct Viewport {
 impl Viewport {
     /// Creates a viewport with an empty layout. Call [`Viewport::relayout`] before drawing.
     pub fn new(document: &Document) -> Viewport {
-        let plan = Plan::of(document);
+        let plan = Plan::from_document(document);
         Viewport {
             view: View::default(),
             plan,
@@ -72,7 +72,7 @@ impl Viewport {
 
     /// Returns a node's position in world units.
     pub fn position(&self, id: NodeId) -> Option<Point> {
-        self.layout.place(id)
+        self.layout.position(id)
     }
 
     /// Returns a node's position in canvas pixels.
@@ -100,7 +100,7 @@ impl Viewport {
     }
 
     /// Returns the camera position for a link, or `None` if the camera shows the whole layout.
-    pub fn framing(&self, world: &World) -> Option<Framing> {
+    pub fn framing(&self, world: &World) -> Option<CameraFraming> {
         if self.auto_fit {
             return None;
         }
@@ -110,19 +110,19 @@ impl Viewport {
         let (center, zoom) = self.view.framing(&self.layout)?;
         let nodes = world.nodes().filter_map(|(id, node)| Some((self.position(id)?, node)));
         let (at, nearest) = nodes.min_by(|(a, _), (b, _)| a.distance(center).total_cmp(&b.distance(center)))?;
-        let off = ((center.x - at.x) as i32, (center.y - at.y) as i32);
+        let offset = ((center.x - at.x) as i32, (center.y - at.y) as i32);
         // Two decimals keep the link short.
         let zoom = f64::from((zoom * 100.0 + 0.5) as u32) / 100.0;
-        Some(Framing { near: nearest.name.to_string(), zoom: zoom.max(0.01), off })
+        Some(CameraFraming { near: nearest.name.to_string(), zoom: zoom.max(0.01), off: offset })
     }
 
     /// Applies a link's arrangement, camera and selection.
-    pub fn restore(&mut self, shown: &Shown, timeline: &Timeline) {
-        self.plan.layout = shown.layout.unwrap_or(timeline.document().layout);
-        self.plan.at = shown.moved.iter().map(|(name, (x, y))| (Rc::from(&**name), (*x as f32, *y as f32))).collect();
-        self.link_framing = shown.camera.clone();
+    pub fn restore(&mut self, display: &ViewState, timeline: &Timeline) {
+        self.plan.layout = display.layout.unwrap_or(timeline.document().layout);
+        self.plan.at = display.moved.iter().map(|(name, (x, y))| (Rc::from(&**name), (*x as f32, *y as f32))).collect();
+        self.link_framing = display.camera.clone();
         self.auto_fit = self.link_framing.is_none();
-        self.selection().restore(shown.selection.as_ref(), timeline);
+        self.selection().restore(display.selection.as_ref(), timeline);
         self.relayout(&timeline.run().world);
     }
 
@@ -136,19 +136,19 @@ impl Viewport {
 
     /// Discards the layout for an edited document. Nodes that were moved by hand keep their positions.
     pub fn reset_layout(&mut self, document: &Document) {
-        self.plan = Plan { at: std::mem::take(&mut self.plan.at), ..Plan::of(document) };
+        self.plan = Plan { at: std::mem::take(&mut self.plan.at), ..Plan::from_document(document) };
         self.layout = Layout::default();
     }
 
     /// Updates the node positions, and the camera unless the user has moved it.
     pub fn relayout(&mut self, world: &World) {
-        self.layout.update(&self.plan, world, self.view.form());
+        self.layout.update(&self.plan, world, self.view.aspect());
         if self.auto_fit {
             self.view.fit(&self.layout);
-        } else if let Some(Framing { near, zoom, off }) = &self.link_framing {
-            match world.find(near).and_then(|id| self.layout.place(id)) {
+        } else if let Some(CameraFraming { near, zoom, off: offset }) = &self.link_framing {
+            match world.find(near).and_then(|id| self.layout.position(id)) {
                 Some(at) => {
-                    let center = Point::new(at.x + off.0 as f32, at.y + off.1 as f32);
+                    let center = Point::new(at.x + offset.0 as f32, at.y + offset.1 as f32);
                     self.view.frame(center, *zoom as f32, &self.layout);
                 }
                 None => self.view.fit(&self.layout),
@@ -239,7 +239,7 @@ impl Viewport {
 
     /// Converts a point in pixels to a position in the document.
     pub fn document_position(&self, at: Point) -> Position {
-        let (x, y) = self.view.form().to_document(self.view.to_world(at));
+        let (x, y) = self.view.aspect().to_document(self.view.to_world(at));
         (x.into(), y.into())
     }
 
@@ -248,21 +248,21 @@ impl Viewport {
         if let Some((x, y)) = self.plan.positions.get(&template) {
             return Some((f64::from(*x), f64::from(*y)));
         }
-        let places: Vec<Point> =
+        let positions: Vec<Point> =
             world.members(template as usize).iter().filter_map(|id| self.screen_position(*id)).collect();
-        Some(self.document_position(places.first()?.mix(*places.last()?, 0.5)))
+        Some(self.document_position(positions.first()?.mix(*positions.last()?, 0.5)))
     }
 
     /// Moves a group so that one of its nodes is at a point in pixels. The other groups stay where they are.
     pub fn move_group(&mut self, id: NodeId, to: Point, world: &World) {
         let Some((node, from)) = world.node(id).zip(self.screen_position(id)) else { return };
         let (from, to) = (self.document_position(from), self.document_position(to));
-        let moved = |template: u32| {
+        let new_position = |template: u32| {
             let (x, y) = self.group_position(template, world)?;
             let (dx, dy) = if template == node.template { (to.0 - from.0, to.1 - from.1) } else { (0.0, 0.0) };
             Some((template, ((x + dx) as f32, (y + dy) as f32)))
         };
-        self.plan.positions = self.plan.groups.iter().filter_map(|group| moved(group.template)).collect();
+        self.plan.positions = self.plan.groups.iter().filter_map(|group| new_position(group.template)).collect();
         self.plan.at.remove(&node.name);
         self.release_camera();
         self.relayout(world);
@@ -270,7 +270,7 @@ impl Viewport {
 
     /// Discards the positions of a drag that did not change the document.
     pub fn restore_positions(&mut self, document: &Document, world: &World) {
-        self.plan.positions = Plan::of(document).positions;
+        self.plan.positions = Plan::from_document(document).positions;
         self.relayout(world);
     }
 
@@ -280,12 +280,12 @@ impl Viewport {
         if nodes.len() < 2 {
             return notices.info("Select several nodes first, with Shift+click or Shift+drag.");
         }
-        let along = |at: Point| if row { at.x } else { at.y };
-        nodes.sort_by(|(_, a), (_, b)| along(*a).total_cmp(&along(*b)));
+        let main_axis = |at: Point| if row { at.x } else { at.y };
+        nodes.sort_by(|(_, a), (_, b)| main_axis(*a).total_cmp(&main_axis(*b)));
         let count = nodes.len() as f32;
-        let mean = |of: fn(Point) -> f32| nodes.iter().map(|(_, at)| of(*at)).sum::<f32>() / count;
+        let mean = |coordinate: fn(Point) -> f32| nodes.iter().map(|(_, at)| coordinate(*at)).sum::<f32>() / count;
         let center = Point::new(mean(|at| at.x), mean(|at| at.y));
-        let extent = along(nodes[nodes.len() - 1].1) - along(nodes[0].1);
+        let extent = main_axis(nodes[nodes.len() - 1].1) - main_axis(nodes[0].1);
         let spacing = (extent / (count - 1.0)).max(MIN_SPACING);
         for (index, (id, _)) in nodes.into_iter().enumerate() {
             let offset = (index as f32 - (count - 1.0) / 2.0) * spacing;
@@ -325,7 +325,7 @@ impl Viewport {
 
     /// Starts drawing a new link from a node, or cancels it. Its loose end is hidden until the pointer moves.
     pub fn set_wire(&mut self, from: Option<NodeId>) {
-        self.view.wire = from.map(|from| Wire { from, x: f32::NAN, y: f32::NAN });
+        self.view.wire = from.map(|from| DraggedLink { from, x: f32::NAN, y: f32::NAN });
     }
 
     pub fn move_wire(&mut self, x: f32, y: f32) {
@@ -367,12 +367,12 @@ impl Viewport {
         self.view.paused = paused;
         let window = (!paused).then_some(timeline.now().0 / WINDOW.0);
         if std::mem::replace(&mut self.bottleneck_window, window) != window || paused {
-            self.view.bottleneck = state::bottleneck(timeline);
+            self.view.bottleneck = state_view::bottleneck(timeline);
         }
         self.view.recent = overlays::recent_losses(timeline, speed);
         self.view.again = overlays::retransmissions(timeline);
         self.view.led = match self.view.hovered.or(self.view.selected) {
-            Some(Target::Flight(record)) => views::led(timeline.log(), record),
+            Some(Target::Flight(record)) => views::causal_chain(timeline.log(), record),
             _ => Vec::new(),
         };
         scene::build(&timeline.run().world, &self.view, &self.layout, list);

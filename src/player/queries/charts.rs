@@ -2,82 +2,88 @@
 
 use crate::model::names::Vocabulary;
 use crate::model::{Settings, kind};
-use crate::player::action::Plotted;
-use crate::scenario::{Act, Group, VitalLine};
+use crate::player::action::ChartSeries;
+use crate::scenario::{ChartLineSpec, Group, SimAction};
 use crate::scene::Target;
 use crate::sim::{Micros, NodeId, Time, Value};
 use crate::timeline::{MarkKind, Timeline};
 use crate::trace::load::windows;
-use crate::trace::{Metrics, Point as Figures, Stat, WINDOW};
-use crate::views::{Chart, Line, MAX_POINTS, Spread};
+use crate::trace::{Metrics, Stat, Summary as Figures, WINDOW};
+use crate::views::{Chart, Histogram, Line, MAX_POINTS};
 
-use super::metrics::{line_name, scale, series, stat_word, unit, units};
+use super::metrics::{line_name, series, stat_name, unit, unit_and_divisor, units};
 
 /// The number of recent records from which a node's load is computed.
 const MAX_LOAD_RECORDS: usize = 12_000;
 /// The number of histogram bins per power of ten.
-const BINS: f64 = 10.0;
+const BINS_PER_DECADE: f64 = 10.0;
 
 /// A window's end, its mean queue length, and its CPU utilization in percent.
 pub type LoadSample = (Time, f64, f64);
 
 /// Returns the scenario's first two charts and the histogram of its first percentile metric, or else the message rates.
-pub fn defaults(timeline: &Timeline) -> Vec<Plotted> {
-    let vitals = &timeline.document().vitals;
-    let mut series: Vec<Plotted> = (0..vitals.len().min(2)).map(Plotted::Vital).collect();
-    let measures = || vitals.iter().flat_map(|vital| &vital.lines).filter(|line| line.stat.share().is_some());
-    let names = &timeline.run().metrics;
-    let known = measures().find_map(|line| names.names().find(|name| *name == line.measure));
-    series.extend(known.map(Plotted::Values));
+pub fn default_series(timeline: &Timeline) -> Vec<ChartSeries> {
+    let specs = &timeline.document().vitals;
+    let mut series: Vec<ChartSeries> = (0..specs.len().min(2)).map(ChartSeries::Vital).collect();
+    let percentile_lines = || specs.iter().flat_map(|spec| &spec.lines).filter(|line| line.stat.quantile().is_some());
+    let metrics = &timeline.run().metrics;
+    let metric = percentile_lines().find_map(|line| metrics.names().find(|name| *name == line.measure));
+    series.extend(metric.map(ChartSeries::Values));
     if series.is_empty() {
-        series = vec![Plotted::Wire, Plotted::Losses];
+        series = vec![ChartSeries::Wire, ChartSeries::Losses];
     }
     series
 }
 
 /// Returns the series on offer, with captions. Per-node series are offered for the selected node and for plotted nodes.
-pub fn available(timeline: &Timeline, plotted: &[Plotted], selected: Option<Target>) -> Vec<(Plotted, String)> {
+pub fn available_series(
+    timeline: &Timeline,
+    series_item: &[ChartSeries],
+    selected: Option<Target>,
+) -> Vec<(ChartSeries, String)> {
     let (document, metrics) = (timeline.document(), &timeline.run().metrics);
-    let mut all: Vec<Plotted> = (0..document.vitals.len()).map(Plotted::Vital).collect();
-    all.extend([Plotted::Wire, Plotted::Losses]);
+    let mut series: Vec<ChartSeries> = (0..document.vitals.len()).map(ChartSeries::Vital).collect();
+    series.extend([ChartSeries::Wire, ChartSeries::Losses]);
     for name in metrics.names().filter(|name| !is_engine_counter(name)) {
-        if metrics.whole(name).is_some_and(|whole| whole.max > 1) {
-            all.extend([Plotted::Percentiles(name), Plotted::Values(name)]);
+        if metrics.total(name).is_some_and(|total| total.max > 1) {
+            series.extend([ChartSeries::Percentiles(name), ChartSeries::Values(name)]);
         }
-        all.push(Plotted::Rate(name));
+        series.push(ChartSeries::Rate(name));
     }
-    let mut loads: Vec<NodeId> = plotted.iter().copied().filter_map(node).collect();
+    let mut nodes: Vec<NodeId> = series_item.iter().copied().filter_map(series_node).collect();
     if let Some(Target::Node(node)) = selected {
-        loads.push(node);
+        nodes.push(node);
     }
-    loads.sort_unstable();
-    loads.dedup();
-    all.extend(loads.iter().flat_map(|node| [Plotted::Waiting(*node), Plotted::Busy(*node)]));
-    all.extend(
-        (0..document.dials.len()).filter(|index| initial_parameter(timeline, *index).is_some()).map(Plotted::Dial),
+    nodes.sort_unstable();
+    nodes.dedup();
+    series.extend(nodes.iter().flat_map(|node| [ChartSeries::Waiting(*node), ChartSeries::Busy(*node)]));
+    series.extend(
+        (0..document.dials.len()).filter(|index| initial_parameter(timeline, *index).is_some()).map(ChartSeries::Dial),
     );
-    for node in loads {
-        let fields = timeline.run().world.node(node).and_then(|known| kind(known.kind));
+    for node in nodes {
+        let fields = timeline.run().world.node(node).and_then(|node| kind(node.kind));
         let fields = fields.iter().flat_map(|kind| kind.fields().iter()).map(|field| field.name);
-        let plain = fields.filter(|field| initial_setting(timeline, node, field).is_some());
-        all.extend(plain.map(|field| Plotted::Setting(node, field)));
+        let numeric = fields.filter(|field| initial_setting(timeline, node, field).is_some());
+        series.extend(numeric.map(|field| ChartSeries::Setting(node, field)));
     }
-    all.into_iter().map(|plotted| (plotted, caption(timeline, plotted))).collect()
+    series.into_iter().map(|series_item| (series_item, caption(timeline, series_item))).collect()
 }
 
-fn caption(timeline: &Timeline, plotted: Plotted) -> String {
+fn caption(timeline: &Timeline, plotted: ChartSeries) -> String {
     let (document, world) = (timeline.document(), &timeline.run().world);
     match plotted {
-        Plotted::Vital(index) => document.vitals.get(index).map_or_else(String::new, |vital| vital.title.clone()),
-        Plotted::Wire => "all messages".to_owned(),
-        Plotted::Losses => "losses by reason".to_owned(),
-        Plotted::Rate(name) => tr!("{}: rate", Vocabulary::Metric.standard(name)),
-        Plotted::Percentiles(name) => tr!("{}: percentiles", Vocabulary::Metric.standard(name)),
-        Plotted::Values(name) => tr!("{}: distribution, whole run", Vocabulary::Metric.standard(name)),
-        Plotted::Waiting(node) => tr!("{}: queue length", world.name(node)),
-        Plotted::Busy(node) => tr!("{}: CPU utilization", world.name(node)),
-        Plotted::Dial(index) => document.dials.get(index).map_or_else(String::new, |dial| dial.title.clone()),
-        Plotted::Setting(node, field) => {
+        ChartSeries::Vital(index) => document.vitals.get(index).map_or_else(String::new, |spec| spec.title.clone()),
+        ChartSeries::Wire => "all messages".to_owned(),
+        ChartSeries::Losses => "losses by reason".to_owned(),
+        ChartSeries::Rate(name) => tr!("{}: rate", Vocabulary::Metric.standard(name)),
+        ChartSeries::Percentiles(name) => tr!("{}: percentiles", Vocabulary::Metric.standard(name)),
+        ChartSeries::Values(name) => tr!("{}: distribution, whole run", Vocabulary::Metric.standard(name)),
+        ChartSeries::Waiting(node) => tr!("{}: queue length", world.name(node)),
+        ChartSeries::Busy(node) => tr!("{}: CPU utilization", world.name(node)),
+        ChartSeries::Dial(index) => {
+            document.dials.get(index).map_or_else(String::new, |parameter| parameter.title.clone())
+        }
+        ChartSeries::Setting(node, field) => {
             let kind = world.node(node).and_then(|node| kind(node.kind));
             let setting = kind.map_or(field, |kind| kind.setting_name(field));
             tr!("{}: {}", world.name(node), setting.replace('_', " "))
@@ -85,103 +91,113 @@ fn caption(timeline: &Timeline, plotted: Plotted) -> String {
     }
 }
 
-/// Returns the charts of a series over `span`. `load` supplies a node's load, so that the caller can cache it.
+/// Returns the charts of a series over `interval`. `load` supplies a node's load, so that the caller can cache it.
 pub fn build(
     timeline: &Timeline,
-    plotted: Plotted,
-    span: (Time, Time),
+    plotted: ChartSeries,
+    interval: (Time, Time),
     load: impl FnOnce(NodeId) -> Vec<LoadSample>,
 ) -> Vec<Chart> {
-    let marks = timeline.tape().marks().iter();
-    let faults = marks.filter(|mark| mark.kind == MarkKind::Fault && mark.at >= span.0 && mark.at <= timeline.now());
+    let marks = timeline.marks().marks().iter();
+    let faults =
+        marks.filter(|mark| mark.kind == MarkKind::Fault && mark.at >= interval.0 && mark.at <= timeline.now());
     let faults = faults.map(|mark| mark.at).collect();
-    let chart = Chart { title: caption(timeline, plotted), span, faults, ..Chart::default() };
+    let chart = Chart { title: caption(timeline, plotted), span: interval, faults, ..Chart::default() };
     let metrics = &timeline.run().metrics;
-    let rate = |name: &str| line(name, figures(metrics, name, span.0), &|point, width| point.stat(Stat::Rate, width));
+    let rate = |name: &str| {
+        stats_line(name, window_stats(metrics, name, interval.0), &|point, width| point.stat(Stat::Rate, width))
+    };
     let chart = match plotted {
-        Plotted::Vital(index) => return vital_charts(timeline, index, chart),
-        Plotted::Wire => {
+        ChartSeries::Vital(index) => return scenario_charts(timeline, index, chart),
+        ChartSeries::Wire => {
             let lines = ["messages sent", "messages arrived", "messages lost"]
                 .map(|name| Line { name: name.strip_prefix("messages ").unwrap_or(name).to_owned(), ..rate(name) });
             Chart { unit: "/s", lines: lines.into(), ..chart }
         }
-        Plotted::Losses => {
+        ChartSeries::Losses => {
             let lines = metrics.names().filter(|name| is_loss_reason(name)).map(rate).collect();
             Chart { unit: "/s", lines, ..chart }
         }
-        Plotted::Rate(name) => Chart { unit: "/s", lines: vec![Line { name: String::new(), ..rate(name) }], ..chart },
-        Plotted::Percentiles(name) => {
-            let (unit, _) = scale(name);
-            let of = |stat: Stat| {
+        ChartSeries::Rate(name) => {
+            Chart { unit: "/s", lines: vec![Line { name: String::new(), ..rate(name) }], ..chart }
+        }
+        ChartSeries::Percentiles(name) => {
+            let (unit, _) = unit_and_divisor(name);
+            let to_line = |stat: Stat| {
                 let plain = unit.is_empty();
-                let asked = VitalLine { measure: name.to_owned(), stat, of: None, name: None, plain };
-                smooth(stat_word(stat).to_owned(), &asked, metrics, span.0)
+                let line_spec = ChartLineSpec { measure: name.to_owned(), stat, of: None, name: None, plain };
+                smoothed_line(stat_name(stat).to_owned(), &line_spec, metrics, interval.0)
             };
-            Chart { unit, lines: [Stat::P50, Stat::P90, Stat::P99, Stat::Max].map(of).into(), ..chart }
+            Chart { unit, lines: [Stat::P50, Stat::P90, Stat::P99, Stat::Max].map(to_line).into(), ..chart }
         }
-        Plotted::Values(name) => {
-            let (unit, scale) = scale(name);
-            Chart { unit, spread: Some(spread(metrics, name, scale)), ..chart }
+        ChartSeries::Values(name) => {
+            let (unit, scale) = unit_and_divisor(name);
+            Chart { unit, spread: Some(histogram(metrics, name, scale)), ..chart }
         }
-        Plotted::Waiting(node) | Plotted::Busy(node) => {
-            let busy = matches!(plotted, Plotted::Busy(_));
+        ChartSeries::Waiting(node) | ChartSeries::Busy(node) => {
+            let is_utilization = matches!(plotted, ChartSeries::Busy(_));
             let load = load(node);
-            let of = |(at, waiting, busy_share): &LoadSample| (*at, Some(if busy { *busy_share } else { *waiting }));
-            let lines = vec![Line { points: load.iter().map(of).collect(), ..Line::default() }];
-            Chart { unit: if busy { " %" } else { "" }, lines, ..chart }
+            let to_line = |(at, queue_length, utilization): &LoadSample| {
+                (*at, Some(if is_utilization { *utilization } else { *queue_length }))
+            };
+            let lines = vec![Line { points: load.iter().map(to_line).collect(), ..Line::default() }];
+            Chart { unit: if is_utilization { " %" } else { "" }, lines, ..chart }
         }
-        Plotted::Dial(index) => step_chart(timeline, initial_parameter(timeline, index), chart, &|act| {
-            parameter_change(timeline, act, index)
+        ChartSeries::Dial(index) => step_chart(timeline, initial_parameter(timeline, index), chart, &|action| {
+            parameter_change(timeline, action, index)
         }),
-        Plotted::Setting(node, field) => {
-            let set = |act: &Act| setting_change(timeline, act, node, field);
-            step_chart(timeline, initial_setting(timeline, node, field), chart, &set)
+        ChartSeries::Setting(node, field) => {
+            let new_value = |action: &SimAction| setting_change(timeline, action, node, field);
+            step_chart(timeline, initial_setting(timeline, node, field), chart, &new_value)
         }
     };
     vec![chart]
 }
 
 /// Returns one chart per unit for a chart that the scenario defines.
-fn vital_charts(timeline: &Timeline, index: usize, bare: Chart) -> Vec<Chart> {
-    let Some(vital) = timeline.document().vitals.get(index) else { return vec![bare] };
-    let plotted = |asked: &VitalLine| smooth(line_name(asked, vital), asked, &timeline.run().metrics, bare.span.0);
-    let one = |of: &'static str| {
-        let lines = vital.lines.iter().filter(|line| unit(line) == of).map(plotted).collect();
-        Chart { unit: of, lines, ..bare.clone() }
+fn scenario_charts(timeline: &Timeline, index: usize, empty: Chart) -> Vec<Chart> {
+    let Some(spec) = timeline.document().vitals.get(index) else { return vec![empty] };
+    let build_line = |line_spec: &ChartLineSpec| {
+        smoothed_line(line_name(line_spec, spec), line_spec, &timeline.run().metrics, empty.span.0)
     };
-    units(vital).into_iter().map(one).collect()
+    let chart_for_unit = |chart_unit: &'static str| {
+        let lines = spec.lines.iter().filter(|line| unit(line) == chart_unit).map(build_line).collect();
+        Chart { unit: chart_unit, lines, ..empty.clone() }
+    };
+    units(spec).into_iter().map(chart_for_unit).collect()
 }
 
 /// Computes a node's load for each complete window since `from`.
-pub fn load(timeline: &Timeline, node: NodeId, from: Time) -> Vec<LoadSample> {
+pub fn node_load(timeline: &Timeline, node: NodeId, from: Time) -> Vec<LoadSample> {
     let (now, log) = (timeline.now(), timeline.log());
     let world = &timeline.run().world;
     let mut records: Vec<_> = log.since(from).rev().take(MAX_LOAD_RECORDS).collect();
     records.reverse();
     // Windows before the first record would appear idle.
     let first = records.first().map_or(now, |record| record.at).max(from);
-    let share = |time: Micros| time.0 as f64 / WINDOW.0 as f64;
-    let all = windows(&records, world, first, WINDOW);
-    let here = all.iter().filter(|load| load.node == node && load.start + WINDOW <= now);
-    here.map(|load| {
-        (load.start + WINDOW, share(load.waited), 100.0 * load.busy.0 as f64 / load.capacity.0.max(1) as f64)
-    })
-    .collect()
+    let per_window = |time: Micros| time.0 as f64 / WINDOW.0 as f64;
+    let all_windows = windows(&records, world, first, WINDOW);
+    let node_windows = all_windows.iter().filter(|load| load.node == node && load.start + WINDOW <= now);
+    node_windows
+        .map(|load| {
+            (load.start + WINDOW, per_window(load.waited), 100.0 * load.busy.0 as f64 / load.capacity.0.max(1) as f64)
+        })
+        .collect()
 }
 
 /// Returns the unit and initial value of a numeric parameter.
 fn initial_parameter(timeline: &Timeline, index: usize) -> Option<(&'static str, f64)> {
     let document = timeline.run().document();
-    let dial = document.dials.get(index)?;
-    let group = document.groups.iter().find(|group| group.name == dial.group)?;
-    initial_value(Some(group), &group.kind, &dial.field)
+    let parameter = document.dials.get(index)?;
+    let group = document.groups.iter().find(|group| group.name == parameter.group)?;
+    initial_value(Some(group), &group.kind, &parameter.field)
 }
 
 /// Returns the value to which an action sets a parameter.
-fn parameter_change(timeline: &Timeline, act: &Act, index: usize) -> Option<Value> {
-    let known = timeline.document().dials.get(index)?;
-    match act {
-        Act::Dial { dial, value } if *dial == known.name => Some(value.clone()),
+fn parameter_change(timeline: &Timeline, action: &SimAction, index: usize) -> Option<Value> {
+    let parameter = timeline.document().dials.get(index)?;
+    match action {
+        SimAction::Dial { dial: name, value } if *name == parameter.name => Some(value.clone()),
         _ => None,
     }
 }
@@ -189,19 +205,25 @@ fn parameter_change(timeline: &Timeline, act: &Act, index: usize) -> Option<Valu
 /// Returns the unit and initial value of a node's numeric setting.
 fn initial_setting(timeline: &Timeline, node: NodeId, field: &str) -> Option<(&'static str, f64)> {
     let run = timeline.run();
-    let known = run.world.node(node)?;
-    initial_value(run.document().groups.get(known.template as usize), known.kind, field)
+    let state = run.world.node(node)?;
+    initial_value(run.document().groups.get(state.template as usize), state.kind, field)
 }
 
 /// Returns the value to which an action sets a node's setting, directly or through a parameter of its group.
-fn setting_change(timeline: &Timeline, act: &Act, node: NodeId, field: &str) -> Option<Value> {
+fn setting_change(timeline: &Timeline, action: &SimAction, node: NodeId, field: &str) -> Option<Value> {
     let (document, world) = (timeline.document(), &timeline.run().world);
-    match act {
-        Act::Set { node: name, field: set, value } if *name == world.name(node) && set == field => Some(value.clone()),
-        Act::Dial { dial, value } => {
+    match action {
+        SimAction::Set { node: name, field: changed_field, value }
+            if *name == world.name(node) && changed_field == field =>
+        {
+            Some(value.clone())
+        }
+        SimAction::Dial { dial: parameter_name, value } => {
             let group = document.groups.get(world.node(node)?.template as usize)?;
-            let turned = |known: &&crate::scenario::Dial| known.name == *dial && known.group == group.name;
-            document.dials.iter().find(turned).filter(|known| known.field == field).map(|_| value.clone())
+            let is_changed = |parameter: &&crate::scenario::Parameter| {
+                parameter.name == *parameter_name && parameter.group == group.name
+            };
+            document.dials.iter().find(is_changed).filter(|parameter| parameter.field == field).map(|_| value.clone())
         }
         _ => None,
     }
@@ -210,45 +232,45 @@ fn setting_change(timeline: &Timeline, act: &Act, node: NodeId, field: &str) -> 
 /// Plots a value's changes up to the cursor as steps.
 fn step_chart(
     timeline: &Timeline,
-    first: Option<(&'static str, f64)>,
+    initial: Option<(&'static str, f64)>,
     chart: Chart,
-    set: &dyn Fn(&Act) -> Option<Value>,
+    new_value: &dyn Fn(&SimAction) -> Option<Value>,
 ) -> Chart {
-    let Some((unit, first)) = first else { return chart };
+    let Some((unit, initial)) = initial else { return chart };
     let now = timeline.now();
-    let mut points = vec![(Time::ZERO, Some(first))];
-    for stamped in timeline.acts().iter().filter(|stamped| stamped.at <= now) {
-        if let Some(value) = set(&stamped.act) {
-            points.push((stamped.at, number(&value).map(|(_, number)| number)));
+    let mut points = vec![(Time::ZERO, Some(initial))];
+    for timed in timeline.actions().iter().filter(|timed| timed.at <= now) {
+        if let Some(value) = new_value(&timed.act) {
+            points.push((timed.at, as_number(&value).map(|(_, number)| number)));
         }
     }
     let last = points.last().and_then(|point| point.1);
     points.push((now, last));
     // Keep the last change before the left edge, which gives the starting value.
-    let before = points.partition_point(|point| point.0 <= chart.span.0).saturating_sub(1);
-    points.drain(..before);
+    let start = points.partition_point(|point| point.0 <= chart.span.0).saturating_sub(1);
+    points.drain(..start);
     Chart { unit, lines: vec![Line { points, steps: true, ..Line::default() }], ..chart }
 }
 
 /// Returns the unit and value that a numeric setting has in the document.
-fn initial_value(group: Option<&Group>, of: &str, field: &str) -> Option<(&'static str, f64)> {
-    let (field, value) = kind(of)?.setting(field, group.map_or(&Settings::new(), |group| &group.config))?;
+fn initial_value(group: Option<&Group>, kind_name: &str, field: &str) -> Option<(&'static str, f64)> {
+    let (field, value) = kind(kind_name)?.setting(field, group.map_or(&Settings::new(), |group| &group.config))?;
     (field.kind)().range()?;
-    number(&value).map(|(time, number)| (if time { " ms" } else { "" }, number))
+    as_number(&value).map(|(is_duration, number)| (if is_duration { " ms" } else { "" }, number))
 }
 
 /// Returns whether a value is a duration, and the value as a number. Durations are in milliseconds.
-fn number(value: &Value) -> Option<(bool, f64)> {
+fn as_number(value: &Value) -> Option<(bool, f64)> {
     match value {
         Value::Number(number) => Some((false, *number)),
-        Value::Text(text) => Micros::parse(text).ok().map(|time| (true, time.0 as f64 / 1e3)),
+        Value::Text(text) => Micros::parse(text).ok().map(|duration| (true, duration.0 as f64 / 1e3)),
         Value::Flag(_) => None,
     }
 }
 
-fn node(plotted: Plotted) -> Option<NodeId> {
+fn series_node(plotted: ChartSeries) -> Option<NodeId> {
     match plotted {
-        Plotted::Waiting(node) | Plotted::Busy(node) | Plotted::Setting(node, _) => Some(node),
+        ChartSeries::Waiting(node) | ChartSeries::Busy(node) | ChartSeries::Setting(node, _) => Some(node),
         _ => None,
     }
 }
@@ -259,21 +281,21 @@ fn is_engine_counter(name: &str) -> bool {
 }
 
 fn is_loss_reason(name: &str) -> bool {
-    crate::sim::Why::ALL.iter().any(|why| why.word() == name)
+    crate::sim::DropReason::ALL.iter().any(|reason| reason.label() == name)
 }
 
 /// Returns the end, width and statistics of each window of a metric since `from`.
-fn figures(metrics: &Metrics, name: &str, from: Time) -> Vec<(Time, Micros, Figures)> {
-    let summed = metrics.summaries(name, from).into_iter();
-    let mut all: Vec<_> = summed.map(|(start, width, point)| (start + width, width, point)).collect();
-    all.extend(metrics.windows(name, from).map(|(start, point)| (start + WINDOW, WINDOW, *point)));
-    downsample(all)
+fn window_stats(metrics: &Metrics, name: &str, from: Time) -> Vec<(Time, Micros, Figures)> {
+    let summaries = metrics.summaries(name, from).into_iter();
+    let mut windows: Vec<_> = summaries.map(|(start, width, point)| (start + width, width, point)).collect();
+    windows.extend(metrics.windows(name, from).map(|(start, point)| (start + WINDOW, WINDOW, *point)));
+    downsample(windows)
 }
 
 /// Merges adjacent windows down to [`MAX_POINTS`]. Counts and sums are added, and percentiles take the maximum.
-fn downsample(all: Vec<(Time, Micros, Figures)>) -> Vec<(Time, Micros, Figures)> {
-    let together = all.len().div_ceil(MAX_POINTS).max(1);
-    let one = |chunk: &[(Time, Micros, Figures)]| {
+fn downsample(windows: Vec<(Time, Micros, Figures)>) -> Vec<(Time, Micros, Figures)> {
+    let chunk_size = windows.len().div_ceil(MAX_POINTS).max(1);
+    let merge = |chunk: &[(Time, Micros, Figures)]| {
         let mut sum = (Time::ZERO, Micros::ZERO, Figures::default());
         for (end, width, point) in chunk {
             sum.0 = *end;
@@ -289,35 +311,39 @@ fn downsample(all: Vec<(Time, Micros, Figures)>) -> Vec<(Time, Micros, Figures)>
         }
         sum
     };
-    all.chunks(together).map(one).collect()
+    windows.chunks(chunk_size).map(merge).collect()
 }
 
-fn line(name: &str, figures: Vec<(Time, Micros, Figures)>, value: &dyn Fn(&Figures, Micros) -> Option<f64>) -> Line {
-    let points = figures.iter().map(|(end, width, point)| (*end, value(point, *width))).collect();
+fn stats_line(
+    name: &str,
+    windows: Vec<(Time, Micros, Figures)>,
+    value: &dyn Fn(&Figures, Micros) -> Option<f64>,
+) -> Line {
+    let points = windows.iter().map(|(end, width, point)| (*end, value(point, *width))).collect();
     Line { name: Vocabulary::Metric.standard(name).into_owned(), points, steps: false }
 }
 
 /// Returns a moving-window line, thinned to [`MAX_POINTS`]. Adjacent points overlap, so little is lost.
-fn smooth(name: String, asked: &VitalLine, metrics: &Metrics, from: Time) -> Line {
-    let mut points = series(asked, metrics, from);
-    let (every, last) = (points.len().div_ceil(MAX_POINTS).max(1), points.len().saturating_sub(1));
+fn smoothed_line(name: String, line_spec: &ChartLineSpec, metrics: &Metrics, from: Time) -> Line {
+    let mut points = series(line_spec, metrics, from);
+    let (stride, last) = (points.len().div_ceil(MAX_POINTS).max(1), points.len().saturating_sub(1));
     let mut index = 0..;
-    points.retain(|_| index.next().is_some_and(|index: usize| (last - index).is_multiple_of(every)));
+    points.retain(|_| index.next().is_some_and(|index: usize| (last - index).is_multiple_of(stride)));
     Line { name, points, steps: false }
 }
 
 /// Returns a metric's histogram, with logarithmic bins.
-fn spread(metrics: &Metrics, name: &str, scale: f64) -> Spread {
+fn histogram(metrics: &Metrics, name: &str, scale: f64) -> Histogram {
     let values = metrics.values(name);
-    let bin = |value: u64| libm::floor(libm::log10(value.max(1) as f64) * BINS) as i32;
-    let edge = |bin: i32| libm::pow(10.0, f64::from(bin) / BINS) / scale;
-    let (Some(first), Some(last)) = (values.first(), values.last()) else { return Spread::default() };
+    let bin = |value: u64| libm::floor(libm::log10(value.max(1) as f64) * BINS_PER_DECADE) as i32;
+    let edge = |bin: i32| libm::pow(10.0, f64::from(bin) / BINS_PER_DECADE) / scale;
+    let (Some(first), Some(last)) = (values.first(), values.last()) else { return Histogram::default() };
     let (first, last) = (bin(first.0), bin(last.0));
     let mut bins: Vec<(f64, f64, u64)> = (first..=last).map(|index| (edge(index), edge(index + 1), 0)).collect();
-    for (value, times) in values {
-        bins[(bin(value) - first) as usize].2 += u64::from(times);
+    for (value, count) in values {
+        bins[(bin(value) - first) as usize].2 += u64::from(count);
     }
-    let whole = metrics.whole(name).unwrap_or_default();
-    let marks = [("p50", whole.p50), ("p90", whole.p90), ("p99", whole.p99)];
-    Spread { bins, marks: marks.map(|(name, value)| (name, value as f64 / scale)).into() }
+    let total = metrics.total(name).unwrap_or_default();
+    let marks = [("p50", total.p50), ("p90", total.p90), ("p99", total.p99)];
+    Histogram { bins, marks: marks.map(|(name, value)| (name, value as f64 / scale)).into() }
 }

@@ -1,10 +1,10 @@
 //! The differences between two runs, over everything up to their cursors.
 
-use crate::common::panels::{COMPLETED, FAILED};
+use crate::common::panels::{COMPLETED_METRICS, FAILED_METRICS};
 use crate::model::names::{Spelling, spell_value};
 use crate::model::{Unit, Verdict, kind};
-use crate::scenario::{Document, Run, Tree, VitalLine};
-use crate::sim::{Micros, Table};
+use crate::scenario::{ChartLineSpec, Document, Run, Tree};
+use crate::sim::{Micros, SortedMap};
 use crate::timeline::Timeline;
 use crate::trace::Stat;
 
@@ -12,7 +12,7 @@ use super::metrics::{divisor, line_name, unit};
 
 /// One metric of both runs. A value is `None` if its run has no samples.
 #[derive(Clone, Debug, PartialEq)]
-pub struct Difference {
+pub struct MetricComparison {
     /// The metric's label.
     pub name: String,
     /// The suffix of its values: ` ms`, `/s`, ` %`, or nothing.
@@ -23,7 +23,7 @@ pub struct Difference {
     pub lower_is_better: Option<bool>,
 }
 
-impl Difference {
+impl MetricComparison {
     /// Returns the change from A to B in percent, or `None` if A is zero or a value is missing.
     pub fn change(&self) -> Option<f64> {
         let (a, b) = self.values[0].zip(self.values[1])?;
@@ -31,54 +31,56 @@ impl Difference {
     }
 }
 
-fn count(run: &Run, name: &str) -> f64 {
-    run.metrics.whole(name).map_or(0.0, |point| point.count as f64)
+fn sample_count(run: &Run, name: &str) -> f64 {
+    run.metrics.total(name).map_or(0.0, |point| point.count as f64)
 }
 
-fn stat(run: &Run, name: &str, stat: Stat) -> Option<f64> {
-    run.metrics.whole(name).unwrap_or_default().stat(stat, Micros(run.world.now().0))
+fn run_stat(run: &Run, name: &str, stat: Stat) -> Option<f64> {
+    run.metrics.total(name).unwrap_or_default().stat(stat, Micros(run.world.now().0))
 }
 
-fn divide(part: f64, whole: f64) -> Option<f64> {
-    (whole > 0.0).then(|| part / whole)
+fn ratio(numerator: f64, denominator: f64) -> Option<f64> {
+    (denominator > 0.0).then(|| numerator / denominator)
 }
 
 /// Returns latency, goodput and errors if the scenario has clients, the message cost, and the lines of B's charts.
-pub fn differences(a: &Run, b: &Run) -> Vec<Difference> {
-    let row = |name: &str, unit, lower_is_better, value: &dyn Fn(&Run) -> Option<f64>| Difference {
+pub fn compare_metrics(a: &Run, b: &Run) -> Vec<MetricComparison> {
+    let row = |name: &str, unit, lower_is_better, value: &dyn Fn(&Run) -> Option<f64>| MetricComparison {
         name: name.to_owned(),
         unit,
         values: [value(a), value(b)],
         lower_is_better,
     };
     let is_duration = |run: &Run, name: &str| run.document().metric_unit(name) == Some(Unit::Duration);
-    let latency =
-        COMPLETED.into_iter().find(|name| [a, b].iter().any(|run| is_duration(run, name) && count(run, name) > 0.0));
+    let latency = COMPLETED_METRICS
+        .into_iter()
+        .find(|name| [a, b].iter().any(|run| is_duration(run, name) && sample_count(run, name) > 0.0));
     let mut rows = Vec::new();
     if let Some(latency) = latency {
-        let failed =
-            |run: &Run| FAILED.iter().filter(|name| is_duration(run, name)).map(|name| count(run, name)).sum::<f64>();
+        let failed = |run: &Run| {
+            FAILED_METRICS.iter().filter(|name| is_duration(run, name)).map(|name| sample_count(run, name)).sum::<f64>()
+        };
         rows.extend([
-            row("Latency p50", " ms", Some(true), &|run| Some(stat(run, latency, Stat::P50)? / 1e3)),
-            row("Latency p99", " ms", Some(true), &|run| Some(stat(run, latency, Stat::P99)? / 1e3)),
-            row("Goodput", "/s", Some(false), &|run| stat(run, latency, Stat::Rate)),
+            row("Latency p50", " ms", Some(true), &|run| Some(run_stat(run, latency, Stat::P50)? / 1e3)),
+            row("Latency p99", " ms", Some(true), &|run| Some(run_stat(run, latency, Stat::P99)? / 1e3)),
+            row("Goodput", "/s", Some(false), &|run| run_stat(run, latency, Stat::Rate)),
         ]);
-        if FAILED
+        if FAILED_METRICS
             .iter()
             .any(|name| is_duration(b, name) && b.document().metric_names().iter().any(|known| known == name))
         {
             rows.push(row("Error rate", " %", Some(true), &|run| {
-                divide(100.0 * failed(run), failed(run) + count(run, latency))
+                ratio(100.0 * failed(run), failed(run) + sample_count(run, latency))
             }));
         }
         rows.push(row("Messages per success", "", Some(true), &|run| {
-            divide(count(run, "messages sent"), count(run, latency))
+            ratio(sample_count(run, "messages sent"), sample_count(run, latency))
         }));
     }
-    rows.push(row("Messages", "/s", None, &|run| stat(run, "messages sent", Stat::Rate)));
-    let value = |run: &Run, line: &VitalLine| match &line.of {
-        Some(of) => divide(100.0 * count(run, &line.measure), count(run, of)),
-        None => Some(stat(run, &line.measure, line.stat)? / divisor(line)),
+    rows.push(row("Messages", "/s", None, &|run| run_stat(run, "messages sent", Stat::Rate)));
+    let value = |run: &Run, line: &ChartLineSpec| match &line.of {
+        Some(total) => ratio(100.0 * sample_count(run, &line.measure), sample_count(run, total)),
+        None => Some(run_stat(run, &line.measure, line.stat)? / divisor(line)),
     };
     for chart in &b.document().vitals {
         for line in chart.lines.iter().filter(|line| latency != Some(&line.measure)) {
@@ -93,7 +95,7 @@ pub fn differences(a: &Run, b: &Run) -> Vec<Difference> {
 }
 
 /// Returns each property with its verdict in A and in B. A run may lack the property.
-pub fn verdicts(a: &Run, b: &Run) -> Vec<(String, [Option<Verdict>; 2])> {
+pub fn compare_verdicts(a: &Run, b: &Run) -> Vec<(String, [Option<Verdict>; 2])> {
     let mut rows: Vec<(String, [Option<Verdict>; 2])> = Vec::new();
     for (side, run) in [a, b].into_iter().enumerate() {
         for (rule, verdict) in run.verdicts() {
@@ -108,7 +110,7 @@ pub fn verdicts(a: &Run, b: &Run) -> Vec<(String, [Option<Verdict>; 2])> {
 }
 
 /// Describes how B differs from A: its settings, components, links and actions.
-pub fn changes(a: &Timeline, b: &Timeline) -> Vec<String> {
+pub fn describe_changes(a: &Timeline, b: &Timeline) -> Vec<String> {
     let (before, after) = (settings(a.run().document()), settings(b.run().document()));
     let mut changes = Vec::new();
     for (owner, old) in before.iter() {
@@ -123,8 +125,8 @@ pub fn changes(a: &Timeline, b: &Timeline) -> Vec<String> {
     }
     changes.extend(after.keys().filter(|owner| !before.contains_key(*owner)).map(|owner| tr!("with {owner}")));
     let only_in = |own: &Timeline, other: &Timeline| {
-        let acts = own.acts().iter().filter(|action| !other.acts().contains(action));
-        acts.map(|action| action.act.with_standard_names(own.document()).words()).collect::<Vec<_>>()
+        let actions = own.actions().iter().filter(|action| !other.actions().contains(action));
+        actions.map(|action| action.act.with_standard_names(own.document()).describe()).collect::<Vec<_>>()
     };
     changes.extend(only_in(b, a));
     changes.extend(only_in(a, b).into_iter().map(|action| tr!("only in A: {action}")));
@@ -133,8 +135,8 @@ pub fn changes(a: &Timeline, b: &Timeline) -> Vec<String> {
 }
 
 /// Returns the settings of each group and link by their standard names.
-fn settings(document: &Document) -> Table<String, Table<String, String>> {
-    fn flatten(key: &str, tree: &Tree, values: &mut Table<String, String>) {
+fn settings(document: &Document) -> SortedMap<String, SortedMap<String, String>> {
+    fn flatten(key: &str, tree: &Tree, values: &mut SortedMap<String, String>) {
         match tree {
             _ if matches!(key, "position" | "tier" | "title" | "between") => {}
             Tree::Fields(fields) => {
@@ -148,7 +150,7 @@ fn settings(document: &Document) -> Table<String, Table<String, String>> {
         }
     }
     let tree = document.to_standard_tree();
-    let item = |list: &str, index: usize, mut values: Table<String, String>| {
+    let item = |list: &str, index: usize, mut values: SortedMap<String, String>| {
         if let Some(Tree::List(items)) = tree.field(list) {
             items.get(index).into_iter().for_each(|item| flatten("", item, &mut values));
         }
@@ -169,7 +171,7 @@ fn settings(document: &Document) -> Table<String, Table<String, String>> {
     let links = document.links.iter().enumerate();
     groups
         .chain(links.map(|(index, link)| {
-            (format!("{} → {}", link.between.0, link.between.1), item("links", index, Table::new()))
+            (format!("{} → {}", link.between.0, link.between.1), item("links", index, SortedMap::new()))
         }))
         .collect()
 }

@@ -6,4 +6,4 @@ pub mod comparison;
 pub mod metrics;
 pub mod overlays;
 pub mod properties;
-pub mod state;
+pub mod state_view;

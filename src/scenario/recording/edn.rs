@@ -7,14 +7,14 @@ use super::super::{MAX_NESTING, Tree};
 const DELIMITERS: &str = ",;\"{}[]()";
 
 /// Reads one value after another.
-pub(super) struct Edn<'a> {
+pub(super) struct EdnParser<'a> {
     rest: &'a str,
     depth: usize,
 }
 
-impl<'a> Edn<'a> {
-    pub fn new(text: &'a str) -> Edn<'a> {
-        Edn { rest: text, depth: 0 }
+impl<'a> EdnParser<'a> {
+    pub fn new(text: &'a str) -> EdnParser<'a> {
+        EdnParser { rest: text, depth: 0 }
     }
 
     /// Returns the unread text.
@@ -29,7 +29,7 @@ impl<'a> Edn<'a> {
             if let Some(comment) = self.rest.strip_prefix(';') {
                 self.rest = comment.split_once('\n').map_or("", |(_, rest)| rest);
             } else if self.eat("#_") {
-                self.nested(Edn::value)?;
+                self.nested(EdnParser::value)?;
             } else {
                 return Ok(());
             }
@@ -68,39 +68,42 @@ impl<'a> Edn<'a> {
             self.rest = rest;
             Ok(Tree::Text(object.to_owned()))
         } else if self.eat("^") {
-            self.nested(|edn| edn.value().and_then(|_| edn.value()))
+            self.nested(|parser| parser.value().and_then(|_| parser.value()))
         } else if self.eat("\\") {
             let first = self.rest.chars().next().map_or(0, char::len_utf8);
             let (character, rest) = self.rest.split_at(first);
             self.rest = rest;
-            Ok(Tree::Text(character.to_owned() + self.word()))
+            Ok(Tree::Text(character.to_owned() + self.token()))
         } else if !self.rest.starts_with("##") && !self.rest.starts_with("#'") && self.eat("#") {
-            self.word();
-            self.nested(Edn::value)
+            self.token();
+            self.nested(EdnParser::value)
         } else {
-            Ok(scalar(self.word()))
+            Ok(scalar(self.token()))
         }
     }
 
-    fn nested<T>(&mut self, read: impl FnOnce(&mut Edn<'a>) -> Result<T, &'static str>) -> Result<T, &'static str> {
+    fn nested<T>(
+        &mut self,
+        parse: impl FnOnce(&mut EdnParser<'a>) -> Result<T, &'static str>,
+    ) -> Result<T, &'static str> {
         if self.depth >= MAX_NESTING {
             return Err("values are nested too deeply");
         }
         self.depth += 1;
-        let read = read(self);
+        let parse = parse(self);
         self.depth -= 1;
-        read
+        parse
     }
 
     fn items(&mut self, closing: &str) -> Result<Vec<Tree>, &'static str> {
-        self.nested(|edn| {
+        self.nested(|parser| {
             let mut items = Vec::new();
             loop {
-                edn.skip()?;
-                if edn.eat(closing) {
+                parser.skip()?;
+                if parser.eat(closing) {
                     return Ok(items);
                 }
-                items.push(edn.next()?.ok_or("a closing bracket is missing; the file may be cut short")?);
+                items.push(parser.next()?.ok_or("a closing bracket is missing; the file may be cut short")?);
             }
         })
     }
@@ -119,18 +122,18 @@ impl<'a> Edn<'a> {
     fn string(&mut self) -> Result<Tree, &'static str> {
         const UNCLOSED: &str = "a closing quote is missing; the file may be cut short";
         let mut units: Vec<u16> = Vec::new();
-        let mut letters = self.rest.chars();
+        let mut chars = self.rest.chars();
         loop {
-            let letter = match letters.next().ok_or(UNCLOSED)? {
+            let c = match chars.next().ok_or(UNCLOSED)? {
                 '"' => break,
-                '\\' => match letters.next().ok_or(UNCLOSED)? {
+                '\\' => match chars.next().ok_or(UNCLOSED)? {
                     'n' => '\n',
                     't' => '\t',
                     'r' => '\r',
                     'b' => '\u{8}',
                     'f' => '\u{c}',
                     'u' => {
-                        let digits: String = letters.by_ref().take(4).collect();
+                        let digits: String = chars.by_ref().take(4).collect();
                         units.push(u16::from_str_radix(&digits, 16).map_err(|_| "expected 4 hex digits after \\u")?);
                         continue;
                     }
@@ -138,28 +141,28 @@ impl<'a> Edn<'a> {
                 },
                 other => other,
             };
-            units.extend(&*letter.encode_utf16(&mut [0; 2]));
+            units.extend(&*c.encode_utf16(&mut [0; 2]));
         }
-        self.rest = letters.as_str();
+        self.rest = chars.as_str();
         Ok(Tree::Text(String::from_utf16_lossy(&units)))
     }
 
-    fn word(&mut self) -> &'a str {
+    fn token(&mut self) -> &'a str {
         let end = self.rest.find(|c: char| c.is_whitespace() || DELIMITERS.contains(c));
-        let (word, rest) = self.rest.split_at(end.unwrap_or(self.rest.len()));
+        let (token, rest) = self.rest.split_at(end.unwrap_or(self.rest.len()));
         self.rest = rest;
-        word
+        token
     }
 }
 
-fn scalar(word: &str) -> Tree {
+fn scalar(token: &str) -> Tree {
     // `N` marks a big integer and `M` a big decimal.
-    let number = word.trim_end_matches(['N', 'M']);
-    match word {
+    let number = token.trim_end_matches(['N', 'M']);
+    match token {
         "nil" => Tree::Nothing,
-        "true" | "false" => Tree::Flag(word == "true"),
-        _ if !word.starts_with(':') && crate::sim::read_number(number).is_some() => Tree::Number(number.to_owned()),
-        _ => Tree::Text(word.trim_start_matches(':').to_owned()),
+        "true" | "false" => Tree::Flag(token == "true"),
+        _ if !token.starts_with(':') && crate::sim::read_number(number).is_some() => Tree::Number(number.to_owned()),
+        _ => Tree::Text(token.trim_start_matches(':').to_owned()),
     }
 }
 
@@ -180,14 +183,18 @@ mod tests {
                 r###"["1/2","##Inf","sym",["A","0x1f","x"],"B c"]"###,
             ),
         ] {
-            assert_eq!(Edn::new(edn).next().expect(edn).expect(edn).json(), json);
+            assert_eq!(EdnParser::new(edn).next().expect(edn).expect(edn).json(), json);
         }
     }
 
     #[test]
     fn deep_nesting_is_an_error_and_not_a_stack_overflow() {
         for opening in ["[", "#a ", "#_", "^"] {
-            assert_eq!(Edn::new(&opening.repeat(100_000)).next(), Err("values are nested too deeply"), "{opening}");
+            assert_eq!(
+                EdnParser::new(&opening.repeat(100_000)).next(),
+                Err("values are nested too deeply"),
+                "{opening}"
+            );
         }
     }
 }

@@ -1,18 +1,18 @@
 //! Histories of client operations, as Jepsen and Maelstrom write them. `docs/import.md` describes the fields.
 
 mod check;
-mod draw;
+mod layout;
 mod syntax;
 
 use std::collections::BTreeMap;
 use std::rc::Rc;
 
-use crate::check::linear::Kind;
+use crate::check::linear::EventType;
 use crate::scenario::{Problem, Tree};
 
-use super::at_line;
+use super::problem_at_line;
 
-pub(crate) use check::Checked;
+pub(crate) use check::CheckOutcome;
 pub(crate) use syntax::Syntax;
 
 /// One line of a history: the invocation or the completion of an operation.
@@ -21,7 +21,7 @@ struct Event {
     /// The 1-based line number, or the event's position if several events share a line, as in a compact JSON array.
     line: u32,
     process: Rc<str>,
-    kind: Kind,
+    kind: EventType,
     /// A completion may leave it out.
     op: Option<Rc<str>>,
     key: Option<Tree>,
@@ -92,7 +92,7 @@ impl History {
     }
 
     /// Describes the first pair of consecutive events whose `time` and `index`, where present, both decrease.
-    pub fn disorder(&self) -> Option<String> {
+    pub fn describe_disorder(&self) -> Option<String> {
         let clients = || self.events.iter().filter(|event| event.is_client());
         clients().zip(clients().skip(1)).find_map(|(before, after)| {
             let (times, indices) = (before.time.zip(after.time), before.index.zip(after.index));
@@ -108,7 +108,7 @@ impl History {
     }
 
     /// Returns each operation's invocation and completion.
-    fn pairs(&self) -> impl Iterator<Item = (&Event, Option<&Event>)> + Clone {
+    fn operation_events(&self) -> impl Iterator<Item = (&Event, Option<&Event>)> + Clone {
         let event = |index: usize| &self.events[index];
         self.operations.iter().map(move |operation| (event(operation.invocation), operation.completion.map(event)))
     }
@@ -123,33 +123,33 @@ fn pair_events(events: &mut [Event]) -> Result<Vec<Operation>, Problem> {
         if !event.is_client() {
             continue;
         }
-        let wrong = |told: String| Err(at_line(event.line, tr!("process {} {told}", event.process)));
-        let previous = latest.get(&event.process).map(|number| (*number, operations[*number]));
+        let fail = |message: String| Err(problem_at_line(event.line, tr!("process {} {message}", event.process)));
+        let previous = latest.get(&event.process).map(|op_index| (*op_index, operations[*op_index]));
         let call = previous.map(|(_, operation)| &events[operation.invocation]);
-        let described = || call.map_or(String::new(), |call| tr!("its {} of line {}", call.op(), call.line));
+        let describe_call = || call.map_or(String::new(), |call| tr!("its {} of line {}", call.op(), call.line));
         match (event.kind, previous) {
-            (Kind::Invoke, Some((_, Operation { completion: None, .. }))) => {
-                return wrong(tr!("invokes again before {} has completed with ok, fail or info", described()));
+            (EventType::Invoke, Some((_, Operation { completion: None, .. }))) => {
+                return fail(tr!("invokes again before {} has completed with ok, fail or info", describe_call()));
             }
-            (Kind::Invoke, _) if event.op.is_none() => {
-                return wrong("invokes without \"op\" (or \"f\"), the name of the operation".to_owned());
+            (EventType::Invoke, _) if event.op.is_none() => {
+                return fail("invokes without \"op\" (or \"f\"), the name of the operation".to_owned());
             }
-            (Kind::Invoke, _) => {
+            (EventType::Invoke, _) => {
                 latest.insert(event.process.clone(), operations.len());
                 operations.push(Operation { invocation: index, completion: None });
             }
-            (_, None) => return wrong("completes an operation that it never invoked".to_owned()),
+            (_, None) => return fail("completes an operation that it never invoked".to_owned()),
             (_, Some((_, Operation { completion: Some(completion), .. }))) => {
                 let line = events[completion].line;
-                return wrong(tr!("has no operation in progress: {} completed on line {line}", described()));
+                return fail(tr!("has no operation in progress: {} completed on line {line}", describe_call()));
             }
-            (_, Some((number, operation))) => {
+            (_, Some((op_index, operation))) => {
                 let op = events[operation.invocation].op.clone();
                 if event.op.is_some() && event.op != op {
-                    return wrong(tr!("completes a {} instead of {}", event.op(), described()));
+                    return fail(tr!("completes a {} instead of {}", event.op(), describe_call()));
                 }
                 events[index].op = op;
-                operations[number].completion = Some(index);
+                operations[op_index].completion = Some(index);
             }
         }
     }
@@ -161,7 +161,7 @@ fn pair_events(events: &mut [Event]) -> Result<Vec<Operation>, Problem> {
 /// A pair can also be a plain value, so there must be evidence: a read invoked with `[key nil]`, or else, where nothing
 /// reads, a `cas` of `[key [from to]]`.
 fn split_keys(events: &mut [Event]) -> Result<(), Problem> {
-    let calls = || events.iter().filter(|event| event.is_client() && event.kind == Kind::Invoke);
+    let calls = || events.iter().filter(|event| event.is_client() && event.kind == EventType::Invoke);
     let keyed_read = |call: &Event| call.is_read() && call.pair().is_some_and(|(_, value)| *value == Tree::Nothing);
     let keyed_cas =
         |call: &Event| call.pair().is_some_and(|(key, value)| as_pair(key).is_none() && as_pair(value).is_some());
@@ -175,8 +175,8 @@ fn split_keys(events: &mut [Event]) -> Result<(), Problem> {
     for event in events.iter_mut().filter(|event| event.is_client()) {
         match (event.value.take(), event.kind) {
             (Some(Tree::List(mut pair)), _) if pair.len() == 2 => (event.value, event.key) = (pair.pop(), pair.pop()),
-            (_, Kind::Fail | Kind::Info) | (None, Kind::Ok) => {}
-            _ => return Err(at_line(event.line, "this value is not a [key, value] pair, although others are")),
+            (_, EventType::Fail | EventType::Info) | (None, EventType::Ok) => {}
+            _ => return Err(problem_at_line(event.line, "this value is not a [key, value] pair, although others are")),
         }
     }
     Ok(())

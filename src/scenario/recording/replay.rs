@@ -1,12 +1,12 @@
 //! Builds the document that replays a recording, within the limits of a document.
 
 use crate::scenario::schema::Schema;
-use crate::scenario::validate::MAX_LIST;
-use crate::scenario::{CheckRule, Document, Problem, Tree, hidden};
+use crate::scenario::validate::MAX_LIST_LEN;
+use crate::scenario::{CheckRule, Document, Problem, Tree, is_invisible};
 use crate::sim::{Micros, Time};
-use crate::systems::recorded::process::{Deed, Script};
+use crate::systems::recorded::process::{Script, ScriptEvent};
 
-use super::{KIND, MAX_NAME};
+use super::{MAX_PROCESS_NAME_CHARS, RECORDED_KIND};
 
 /// The number of processes that are drawn.
 pub const MAX_PROCESSES: usize = 60;
@@ -15,7 +15,7 @@ const MAX_BYTES: usize = 220_000;
 /// The bytes that a group or a link takes in a document, without its names.
 const ENTRY_BYTES: usize = 120;
 /// The number of characters of an event's text that are kept.
-const MAX_TEXT: usize = 300;
+const MAX_TEXT_CHARS: usize = 300;
 
 /// A process of a recording.
 #[derive(Debug, Default)]
@@ -26,7 +26,7 @@ pub struct Lane {
     /// Its column on the canvas.
     pub tier: u32,
     /// Ascending by time.
-    pub deeds: Vec<(Time, Deed)>,
+    pub steps: Vec<(Time, ScriptEvent)>,
 }
 
 /// The part of a recording that is drawn.
@@ -57,9 +57,9 @@ pub struct Capacity {
 }
 
 impl Capacity {
-    pub fn add_deed(&mut self, at: Time, deed: &Deed) -> bool {
+    pub fn add_step(&mut self, at: Time, step: &ScriptEvent) -> bool {
         let mut line = String::new();
-        Script::write(at, deed, &mut line);
+        Script::write(at, step, &mut line);
         self.add_bytes(json_bytes(&line))
     }
 
@@ -68,9 +68,9 @@ impl Capacity {
         self.add_bytes(ENTRY_BYTES + json_bytes(name)) && self.lanes <= MAX_PROCESSES
     }
 
-    pub fn add_link(&mut self, one: &str, other: &str) -> bool {
+    pub fn add_link(&mut self, a: &str, b: &str) -> bool {
         self.links += 1;
-        self.add_bytes(ENTRY_BYTES + json_bytes(one) + json_bytes(other)) && self.links <= MAX_LIST
+        self.add_bytes(ENTRY_BYTES + json_bytes(a) + json_bytes(b)) && self.links <= MAX_LIST_LEN
     }
 
     fn add_bytes(&mut self, bytes: usize) -> bool {
@@ -86,27 +86,28 @@ fn json_bytes(text: &str) -> usize {
 impl Replay {
     pub fn document(&self) -> Result<Document, Vec<Problem>> {
         let text = |text: &str| Tree::Text(text.to_owned());
-        let fields = |all: Vec<(&str, Tree)>| {
-            Tree::Fields(all.into_iter().map(|(name, value)| (name.to_owned(), value)).collect())
+        let fields = |entries: Vec<(&str, Tree)>| {
+            Tree::Fields(entries.into_iter().map(|(name, value)| (name.to_owned(), value)).collect())
         };
         let group = |lane: &Lane| {
             let mut script = String::new();
-            lane.deeds.iter().for_each(|(at, deed)| Script::write(*at, deed, &mut script));
+            lane.steps.iter().for_each(|(at, step)| Script::write(*at, step, &mut script));
             fields(vec![
                 ("name", text(&lane.name)),
-                ("kind", text(KIND)),
+                ("kind", text(RECORDED_KIND)),
                 ("title", text(lane.title)),
                 ("tier", Tree::Number(lane.tier.to_string())),
                 ("config", fields(vec![("script", Tree::Text(script))])),
             ])
         };
-        let link = |(one, other): &(usize, usize)| {
-            fields(vec![("between", Tree::List(vec![text(&self.lanes[*one].name), text(&self.lanes[*other].name)]))])
+        let link = |(a, b): &(usize, usize)| {
+            fields(vec![("between", Tree::List(vec![text(&self.lanes[*a].name), text(&self.lanes[*b].name)]))])
         };
-        let note = |what: &str, source: &str| fields(vec![("what", text(what)), ("source", text(source))]);
+        let note =
+            |description: &str, source: &str| fields(vec![("what", text(description)), ("source", text(source))]);
         // The warnings travel with the document, so that the recipient of a link can read them too.
         let warnings = self.warnings.iter().map(|warning| note(&tr!("Warning: {warning}"), ""));
-        let notes = warnings.chain(self.simplifications.iter().map(|(what, source)| note(what, source)));
+        let notes = warnings.chain(self.simplifications.iter().map(|(description, source)| note(description, source)));
         let length = Micros::secs(self.end.0 / 1_000_000 + 2);
         let document = fields(vec![
             ("name", text("recording")),
@@ -126,20 +127,20 @@ impl Replay {
 }
 
 /// Returns up to `limit` characters of a user's text, on one line and with invisible characters replaced.
-pub fn visible(text: &str, limit: usize) -> String {
-    let mut letters = text.trim().chars().map(|c| match c {
+pub fn sanitize(text: &str, limit: usize) -> String {
+    let mut chars = text.trim().chars().map(|c| match c {
         '\t' | '\n' | '\r' => ' ',
-        c if hidden(c) => '\u{fffd}',
+        c if is_invisible(c) => '\u{fffd}',
         c => c,
     });
-    let kept: String = letters.by_ref().take(limit).collect();
-    kept + if letters.next().is_some() { "…" } else { "" }
+    let prefix: String = chars.by_ref().take(limit).collect();
+    prefix + if chars.next().is_some() { "…" } else { "" }
 }
 
 /// Prepares a user's text for a script. `@7` would be shown as the name of node 7, so it is escaped as `@@7`.
 pub fn script_text(text: &str) -> String {
     let mut escaped = String::new();
-    for c in visible(text, MAX_TEXT).chars() {
+    for c in sanitize(text, MAX_TEXT_CHARS).chars() {
         if c.is_ascii_digit() && escaped.ends_with('@') {
             escaped.push('@');
         }
@@ -150,7 +151,9 @@ pub fn script_text(text: &str) -> String {
 
 /// Returns the user's name for a process, with a suffix if replacing or cutting characters has made it ambiguous.
 pub fn unique_name(name: &str, lanes: &[Lane]) -> String {
-    let name = Some(visible(name, MAX_NAME - 8)).filter(|name| !name.is_empty()).unwrap_or("process".to_owned());
+    let name = Some(sanitize(name, MAX_PROCESS_NAME_CHARS - 8))
+        .filter(|name| !name.is_empty())
+        .unwrap_or("process".to_owned());
     let numbered = (2..).map(|number| format!("{name}-{number}"));
     let mut candidates = std::iter::once(name.clone()).chain(numbered);
     candidates.find(|name| lanes.iter().all(|lane| lane.name != *name)).unwrap_or_default()

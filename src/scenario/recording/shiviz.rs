@@ -8,16 +8,16 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use crate::scenario::Problem;
 use crate::sim::{Micros, Time};
-use crate::systems::recorded::process::Deed;
+use crate::systems::recorded::process::ScriptEvent;
 
-use super::replay::{Capacity, Lane, Replay, script_text, unique_name, visible};
-use super::{MAX_NAME, at_line, count};
-use graph::Graph;
+use super::replay::{Capacity, Lane, Replay, sanitize, script_text, unique_name};
+use super::{MAX_PROCESS_NAME_CHARS, pluralize, problem_at_line};
+use graph::CausalGraph;
 
 pub(crate) use syntax::{has_clocks, is_shiviz_line};
 
 /// The time between an event and one that depends on it. The log itself has no times.
-const SPACING: Micros = Micros::ms(200);
+const EVENT_SPACING: Micros = Micros::ms(200);
 
 /// An event of the log.
 #[derive(Debug)]
@@ -31,13 +31,13 @@ struct Event {
 }
 
 impl Event {
-    fn seen_of(&self, host: usize) -> u64 {
+    fn clock_entry(&self, host: usize) -> u64 {
         self.clock.binary_search_by_key(&host, |(host, _)| *host).map_or(0, |index| self.clock[index].1)
     }
 
     /// Returns its position among the events of its host, from 1.
-    fn number(&self) -> u64 {
-        self.seen_of(self.host)
+    fn sequence(&self) -> u64 {
+        self.clock_entry(self.host)
     }
 }
 
@@ -50,24 +50,25 @@ pub(super) fn read(text: &str, execution: usize) -> Result<Replay, Problem> {
         return Err(Problem::new("", tr!("there is no execution {execution}; the log has {total}")));
     }
     let events = executions.swap_remove(execution - 1);
-    let mut left_out = Vec::new();
+    let mut omissions = Vec::new();
     if total > 1 {
-        left_out.push(tr!("The log has {total} executions, of which number {execution} is drawn."));
+        omissions.push(tr!("The log has {total} executions, of which number {execution} is drawn."));
     }
-    let graph = Graph::new(&events, &hosts, &mut warnings);
-    let drawn = fitting(&graph, &hosts);
+    let graph = CausalGraph::new(&events, &hosts, &mut warnings);
+    let drawn = count_fitting(&graph, &hosts);
     if drawn < graph.order.len() {
-        left_out.push(tr!("Only the first {drawn} events are drawn."));
+        omissions.push(tr!("Only the first {drawn} events are drawn."));
     }
-    warnings.splice(0..0, left_out.iter().map(|told| Problem::new("", told)));
+    warnings.splice(0..0, omissions.iter().map(|message| Problem::new("", message)));
 
     let active: BTreeSet<usize> = events.iter().map(|event| event.host).collect();
     let messages: usize = graph.senders.iter().map(Vec::len).sum();
-    let counts = (count(graph.order.len(), "event"), count(active.len(), "process"), count(messages, "message"));
+    let counts =
+        (pluralize(graph.order.len(), "event"), pluralize(active.len(), "process"), pluralize(messages, "message"));
     let summary = tr!("{} of {}, and {} between them.", counts.0, counts.1, counts.2);
     Ok(Replay {
         title: "A recorded log",
-        summary: left_out.iter().fold(summary, |summary, told| tr!("{summary} {told}")),
+        summary: omissions.iter().fold(summary, |summary, message| tr!("{summary} {message}")),
         layout: "ring",
         speed: 1.0,
         simplifications: vec![
@@ -87,9 +88,9 @@ fn split_at_restarts(events: Vec<Event>) -> Vec<Vec<Event>> {
     let mut starts: BTreeMap<usize, usize> = BTreeMap::new();
     let mut executions: Vec<Vec<Event>> = Vec::new();
     for event in events {
-        let started = starts.entry(event.host).or_default();
-        *started += usize::from(event.number() == 1);
-        let execution = started.saturating_sub(1);
+        let start_count = starts.entry(event.host).or_default();
+        *start_count += usize::from(event.sequence() == 1);
+        let execution = start_count.saturating_sub(1);
         if execution == executions.len() {
             executions.push(Vec::new());
         }
@@ -99,23 +100,23 @@ fn split_at_restarts(events: Vec<Event>) -> Vec<Vec<Event>> {
 }
 
 /// Returns the time of an event: a microsecond after the messages that it receives arrive.
-fn time(graph: &Graph, event: usize) -> Time {
-    Time(graph.depth[event] * SPACING.0 + 1)
+fn event_time(graph: &CausalGraph, event: usize) -> Time {
+    Time(graph.depth[event] * EVENT_SPACING.0 + 1)
 }
 
-fn note(graph: &Graph, event: usize) -> Deed {
-    Deed::Note(script_text(&graph.events[event].text).into())
+fn note_step(graph: &CausalGraph, event: usize) -> ScriptEvent {
+    ScriptEvent::Note(script_text(&graph.events[event].text).into())
 }
 
-fn message(graph: &Graph, sender: usize, receiver: usize, to: usize) -> Deed {
-    let takes = Micros(time(graph, receiver).since(time(graph, sender)).0 - 1);
-    Deed::Tell { to: to as u32, takes, text: "".into() }
+fn message_step(graph: &CausalGraph, sender: usize, receiver: usize, to: usize) -> ScriptEvent {
+    let delay = Micros(event_time(graph, receiver).since(event_time(graph, sender)).0 - 1);
+    ScriptEvent::Tell { to: to as u32, takes: delay, text: "".into() }
 }
 
 /// Counts how many events, in causal order, fit into a document.
-fn fitting(graph: &Graph, hosts: &[String]) -> usize {
+fn count_fitting(graph: &CausalGraph, hosts: &[String]) -> usize {
     let (mut capacity, mut lanes, mut links) = (Capacity::default(), BTreeSet::new(), BTreeSet::new());
-    let name = |host: usize| visible(&hosts[host], MAX_NAME);
+    let name = |host: usize| sanitize(&hosts[host], MAX_PROCESS_NAME_CHARS);
     let fits = |event: &&usize| {
         let host = graph.events[**event].host;
         let has_lane = !lanes.insert(host) || capacity.add_lane(&name(host));
@@ -123,15 +124,15 @@ fn fitting(graph: &Graph, hosts: &[String]) -> usize {
             let from = graph.events[*sender].host;
             let has_link =
                 !links.insert((from.min(host), from.max(host))) || capacity.add_link(&name(from), &name(host));
-            has_link && capacity.add_deed(time(graph, *sender), &message(graph, *sender, **event, host))
+            has_link && capacity.add_step(event_time(graph, *sender), &message_step(graph, *sender, **event, host))
         });
-        has_lane && has_messages && capacity.add_deed(time(graph, **event), &note(graph, **event))
+        has_lane && has_messages && capacity.add_step(event_time(graph, **event), &note_step(graph, **event))
     };
     graph.order.iter().take_while(fits).count()
 }
 
 /// Draws the first events in causal order, which include the senders of all their messages.
-fn draw(graph: &Graph, hosts: &[String], events: usize) -> Replay {
+fn draw(graph: &CausalGraph, hosts: &[String], events: usize) -> Replay {
     let drawn = &graph.order[..events];
     let (mut lanes, mut lane_of) = (Vec::new(), BTreeMap::new());
     for host in drawn.iter().map(|event| graph.events[*event].host).collect::<BTreeSet<_>>() {
@@ -145,18 +146,18 @@ fn draw(graph: &Graph, hosts: &[String], events: usize) -> Replay {
     }
     let mut links = BTreeSet::new();
     for event in drawn {
-        let (from, at) = (lane(*event), time(graph, *event));
-        lanes[from].deeds.push((at, note(graph, *event)));
+        let (from, at) = (lane(*event), event_time(graph, *event));
+        lanes[from].steps.push((at, note_step(graph, *event)));
         for receiver in receivers.get(event).into_iter().flatten() {
             let to = lane(*receiver);
-            lanes[from].deeds.push((at, message(graph, *event, *receiver, to)));
+            lanes[from].steps.push((at, message_step(graph, *event, *receiver, to)));
             links.insert((from.min(to), from.max(to)));
         }
     }
-    let end = drawn.last().map_or(Time::ZERO, |event| time(graph, *event));
+    let end = drawn.last().map_or(Time::ZERO, |event| event_time(graph, *event));
     Replay { lanes, links: links.into_iter().collect(), end, ..Replay::default() }
 }
 
-fn warn(warnings: &mut Vec<Problem>, event: &Event, told: String) {
-    warnings.push(at_line(event.line, told));
+fn warn(warnings: &mut Vec<Problem>, event: &Event, message: String) {
+    warnings.push(problem_at_line(event.line, message));
 }

@@ -2,7 +2,7 @@
 
 use std::rc::Rc;
 
-use crate::model::{Fact, Judged, Step, What};
+use crate::model::{Event, OpPhase, OverallVerdict, RecordKind};
 use crate::sim::Micros;
 
 use super::super::Run;
@@ -19,11 +19,15 @@ fn run(text: &str) -> (Run, Vec<crate::model::Record>) {
     (run, records)
 }
 
-fn said(run: &Run, records: &[crate::model::Record]) -> Vec<String> {
-    let telling =
-        |record: &&crate::model::Record| matches!(record.what, What::Arrived { .. } | What::Note(_) | What::Fact(_));
-    let told = records.iter().filter(telling);
-    told.map(|record| format!("{} {}", crate::sim::clock(record.at), crate::trace::sentence(record, &run.world)))
+fn transcript(run: &Run, records: &[crate::model::Record]) -> Vec<String> {
+    let is_notable = |record: &&crate::model::Record| {
+        matches!(record.what, RecordKind::Arrived { .. } | RecordKind::Note(_) | RecordKind::Fact(_))
+    };
+    let notable = records.iter().filter(is_notable);
+    notable
+        .map(|record| {
+            format!("{} {}", crate::sim::format_time(record.at), crate::trace::describe_record(record, &run.world))
+        })
         .collect()
 }
 
@@ -46,7 +50,7 @@ has the news
 fn messages_of_a_shiviz_log_follow_from_its_clocks() {
     let (run, records) = run(LOG);
     assert_eq!(
-        said(&run, &records),
+        transcript(&run, &records),
         [
             "0.200 client: asks for the news",
             "0.200 server: starts",
@@ -66,7 +70,11 @@ fn descriptions_can_precede_or_share_the_clock_line() {
     let beside = "a {\"a\":1} starts\nb {\"a\":1, \"b\":1} hears\n";
     for text in [above, beside] {
         let (run, records) = run(text);
-        assert_eq!(said(&run, &records), ["0.200 a: starts", "0.400 b ← a Message starts", "0.400 b: hears"], "{text}");
+        assert_eq!(
+            transcript(&run, &records),
+            ["0.200 a: starts", "0.400 b ← a Message starts", "0.400 b: hears"],
+            "{text}"
+        );
     }
 }
 
@@ -85,26 +93,26 @@ const STALE: &str = r#"
 fn history_is_replayed_and_checked() {
     let (run, records) = run(STALE);
     let operations = records.iter().filter_map(|record| match &record.what {
-        What::Fact(Fact::Operation { process, step, .. }) => Some((record.at.0, *process, *step)),
+        RecordKind::Fact(Event::Operation { process, step, .. }) => Some((record.at.0, *process, *step)),
         _ => None,
     });
     assert_eq!(
         operations.collect::<Vec<_>>(),
         [
-            (1_000, 0, Step::Invoke),
-            (2_000, 1, Step::Invoke),
-            (3_000, 1, Step::Ok),
-            (4_000, 2, Step::Invoke),
-            (5_000, 2, Step::Ok),
-            (6_000, 0, Step::Ok),
+            (1_000, 0, OpPhase::Invoke),
+            (2_000, 1, OpPhase::Invoke),
+            (3_000, 1, OpPhase::Ok),
+            (4_000, 2, OpPhase::Invoke),
+            (5_000, 2, OpPhase::Ok),
+            (6_000, 0, OpPhase::Ok),
         ]
     );
-    assert_eq!(run.broken(), 1, "a stale read is not linearizable");
+    assert_eq!(run.violation_count(), 1, "a stale read is not linearizable");
     assert_eq!(run.violations()[0].at, Time(5_000));
     assert!(run.world.find("nemesis").is_some() && run.world.find("client-2").is_some());
-    let right =
+    let corrected =
         STALE.replace(":process 2, :f :read, :value nil}\n{:index 6", ":process 2, :f :read, :value 1}\n{:index 6");
-    assert_eq!(self::run(&right).0.broken(), 0);
+    assert_eq!(self::run(&corrected).0.violation_count(), 0);
 }
 
 #[test]
@@ -141,7 +149,7 @@ fn crashed_process_continues_under_a_new_number() {
     let (run, _) = run(text);
     let names: Vec<&str> = run.world.nodes().map(|(_, node)| &*node.name).collect();
     assert_eq!(names, ["system", "client-0", "client-1"], "process 2 continues in the lane of process 0");
-    assert_eq!(run.broken(), 0);
+    assert_eq!(run.violation_count(), 0);
 }
 
 #[test]
@@ -155,13 +163,13 @@ fn other_formats_are_not_read_as_recordings() {
 
 #[test]
 fn errors_include_the_line() {
-    let wrong = |text: &str| match recording(text) {
+    let error_of = |text: &str| match recording(text) {
         Some(Err(problems)) => problems[0].to_string(),
         other => panic!("{text}: {other:?}"),
     };
-    assert!(wrong("{:process 0 :type :invoke :f :read}\n{:process 0 :type").starts_with("line 2: "));
-    assert!(wrong("{\"process\": 0, \"type\": \"invoke\"}\n{\"process\"").starts_with("line 2: "));
-    assert!(wrong("a {\"b\": 1}\nstarts\n").contains("does not count its own events"));
+    assert!(error_of("{:process 0 :type :invoke :f :read}\n{:process 0 :type").starts_with("line 2: "));
+    assert!(error_of("{\"process\": 0, \"type\": \"invoke\"}\n{\"process\"").starts_with("line 2: "));
+    assert!(error_of("a {\"b\": 1}\nstarts\n").contains("does not count its own events"));
 }
 
 #[test]
@@ -175,16 +183,20 @@ fn a_long_history_is_drawn_in_part_and_checked_in_full() {
     let document = recording(&text).expect("a history").unwrap_or_else(|problems| panic!("{problems:?}")).document;
     assert!(document.summary.contains("Only lines 1 to "), "{}", document.summary);
     assert!(document.length < Micros::secs(200));
-    assert_eq!(run(&text).0.judged(), Judged::Holds);
+    assert_eq!(run(&text).0.outcome(), OverallVerdict::Holds);
     let short: String = text.split_inclusive('\n').take(100).collect();
-    assert_eq!(run(&short).0.judged(), Judged::Holds);
+    assert_eq!(run(&short).0.outcome(), OverallVerdict::Holds);
     let stale = "{:process 1 :type :invoke :f :read :time 0}\n{:process 1 :type :ok :f :read :value 7 :time 1}\n";
-    assert_eq!(run(&(stale.to_owned() + &text)).0.judged(), Judged::Broken, "a violation at the start is reported");
+    assert_eq!(
+        run(&(stale.to_owned() + &text)).0.outcome(),
+        OverallVerdict::Broken,
+        "a violation at the start is reported"
+    );
 }
 
 #[test]
 fn recordings_reject_actions() {
     let (mut run, _) = run(LOG);
-    let told = run.act(&super::super::Act::Kill { node: "server".to_owned(), disk: false }, &mut ());
-    assert!(told.expect_err("recordings are read-only").contains("recording"));
+    let result = run.act(&super::super::SimAction::Kill { node: "server".to_owned(), disk: false }, &mut ());
+    assert!(result.expect_err("recordings are read-only").contains("recording"));
 }

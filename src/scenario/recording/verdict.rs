@@ -2,8 +2,8 @@
 
 use std::rc::Rc;
 
-use crate::model::{Check, Record, Verdict, Violation, What, World};
-use crate::sim::{RecordId, Scale, Time, clock};
+use crate::model::{Check, Record, RecordKind, Verdict, Violation, World};
+use crate::sim::{MemoryUsage, RecordId, Time, format_time};
 
 crate::choice! {
     /// The result of checking a whole history when its file was read.
@@ -25,7 +25,7 @@ impl StoredVerdict {
         match self {
             StoredVerdict::Holds => Verdict::Holds,
             StoredVerdict::Violated => {
-                let at = clock(evidence.last().map_or(Time::ZERO, |(_, at)| *at));
+                let at = format_time(evidence.last().map_or(Time::ZERO, |(_, at)| *at));
                 Verdict::Inconclusive(tr!("The history is violated later, at {at} s."))
             }
             StoredVerdict::Inconclusive => Verdict::Inconclusive(reason.to_owned()),
@@ -61,20 +61,29 @@ impl Check for StoredViolation {
         &self.property
     }
 
-    fn observe(&mut self, record: &Record, world: &World, found: &mut Vec<Violation>) {
+    fn observe(&mut self, record: &Record, world: &World, violations: &mut Vec<Violation>) {
         let matches = |(node, at): &(String, Time)| *at == record.at && node == world.name(record.node);
-        if !matches!(record.what, What::Sent { .. } | What::Arrived { .. }) || !self.evidence.iter().any(matches) {
+        if !matches!(record.what, RecordKind::Sent { .. } | RecordKind::Arrived { .. })
+            || !self.evidence.iter().any(matches)
+        {
             return;
         }
         self.records.push(record.id);
         if self.evidence.last().is_some_and(matches) {
-            let (check, told, evidence) = (self.name.clone(), self.reason.clone(), self.records.clone());
-            found.push(Violation { check, at: record.at, record: record.id, node: record.node, told, evidence });
+            let (check, message, evidence) = (self.name.clone(), self.reason.clone(), self.records.clone());
+            violations.push(Violation {
+                check,
+                at: record.at,
+                record: record.id,
+                node: record.node,
+                told: message,
+                evidence,
+            });
         }
     }
 
-    fn weigh(&self, scale: &mut Scale) {
-        scale.own(size_of::<Self>() + size_of_val(&self.records[..]));
+    fn weigh(&self, size: &mut MemoryUsage) {
+        size.add_exclusive(size_of::<Self>() + size_of_val(&self.records[..]));
     }
 
     fn clone_box(&self) -> Box<dyn Check> {

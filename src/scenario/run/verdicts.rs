@@ -3,11 +3,11 @@
 use std::rc::Rc;
 
 use crate::model::names::Vocabulary;
-use crate::model::{Judged, Unit, Verdict};
-use crate::scenario::promise::Checker;
-use crate::scenario::signals::Reporters;
-use crate::scenario::{Act, CheckRule, Condition, Promise};
-use crate::sim::{Time, clock};
+use crate::model::{OverallVerdict, Unit, Verdict};
+use crate::scenario::property::Checker;
+use crate::scenario::reporters::Reporters;
+use crate::scenario::{CheckRule, Condition, Property, SimAction};
+use crate::sim::{Time, format_time};
 use crate::trace::Stat;
 
 use super::Run;
@@ -17,17 +17,17 @@ const MAX_SKIPPED: usize = 100;
 
 /// An action of a link or a trigger that could not be performed.
 #[derive(Clone, Debug, PartialEq)]
-pub struct Skipped {
+pub struct SkippedAction {
     pub at: Time,
-    pub act: Act,
+    pub action: SimAction,
     pub reason: String,
     /// Whether the action is wrong in itself, such as a misspelled node. Otherwise it merely had nothing to change.
     pub invalid: bool,
 }
 
-impl std::fmt::Display for Skipped {
+impl std::fmt::Display for SkippedAction {
     fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
-        write!(f, "\"{}\" at {} s was skipped: {}", self.act.words(), clock(self.at), self.reason)
+        write!(f, "\"{}\" at {} s was skipped: {}", self.action.describe(), format_time(self.at), self.reason)
     }
 }
 
@@ -40,11 +40,13 @@ impl Run {
     }
 
     /// Returns the worst of all verdicts.
-    pub fn judged(&self) -> Judged {
-        match self.broken {
-            0 if self.verdicts().all(|(_, verdict)| verdict.judged() == Judged::Holds) => Judged::Holds,
-            0 => Judged::Unknown,
-            _ => Judged::Broken,
+    pub fn outcome(&self) -> OverallVerdict {
+        match self.violation_count {
+            0 if self.verdicts().all(|(_, verdict)| verdict.overall() == OverallVerdict::Holds) => {
+                OverallVerdict::Holds
+            }
+            0 => OverallVerdict::Unknown,
+            _ => OverallVerdict::Broken,
         }
     }
 
@@ -57,30 +59,35 @@ impl Run {
     }
 
     /// Returns the skipped actions, oldest first.
-    pub fn skipped(&self) -> &[Skipped] {
+    pub fn skipped(&self) -> &[SkippedAction] {
         &self.skipped
     }
 
-    pub(super) fn skip(&mut self, act: &Act, reason: String) {
+    pub(super) fn record_skipped(&mut self, action: &SimAction, reason: String) {
         if self.skipped.len() < MAX_SKIPPED {
-            let removed = act.texts().iter().any(|name| self.world.was_removed(name));
-            let invalid = !removed && act.commands(&self.document, &self.world).is_err();
-            Rc::make_mut(&mut self.skipped).push(Skipped { at: self.world.now(), act: act.clone(), reason, invalid });
+            let removed = action.user_strings().iter().any(|name| self.world.was_removed(name));
+            let invalid = !removed && action.commands(&self.document, &self.world).is_err();
+            Rc::make_mut(&mut self.skipped).push(SkippedAction {
+                at: self.world.now(),
+                action: action.clone(),
+                reason,
+                invalid,
+            });
         }
     }
 
     /// Returns whether a check reads a name that nothing reports. Its violations would say nothing about the system.
-    pub(super) fn is_blind(&self, check: &str) -> bool {
+    pub(super) fn reads_unreported_name(&self, check: &str) -> bool {
         let rule = self.document.checks.iter().find(|rule| rule.name() == check);
         rule.is_some_and(|rule| self.reporters().missing_for_check(rule).is_some())
     }
 
     /// Removes from `unobserved` the checks for which the current records are the first evidence.
-    pub(super) fn note_evidence(&mut self) {
-        let starts =
-            |index: &usize| self.fresh.iter().any(|record| self.checks[*index].is_evidence(record, &self.world));
-        if self.unobserved.iter().any(starts) {
-            self.unobserved = self.unobserved.iter().copied().filter(|index| !starts(index)).collect();
+    pub(super) fn update_unobserved(&mut self) {
+        let has_evidence =
+            |index: &usize| self.new_records.iter().any(|record| self.checks[*index].is_evidence(record, &self.world));
+        if self.unobserved.iter().any(has_evidence) {
+            self.unobserved = self.unobserved.iter().copied().filter(|index| !has_evidence(index)).collect();
         }
     }
 
@@ -89,20 +96,20 @@ impl Run {
     }
 
     fn verdict(&self, index: usize, rule: &CheckRule, check: &Checker, reporters: &Reporters) -> Verdict {
-        if self.last_broken.iter().any(|(name, _)| **name == *rule.name()) {
+        if self.last_violations.iter().any(|(name, _)| **name == *rule.name()) {
             return Verdict::Violated;
         }
         if let Some(missing) = reporters.missing_for_check(rule) {
-            return Verdict::NotChecked { reason: sentence(&missing), pending: false };
+            return Verdict::NotChecked { reason: to_sentence(&missing), pending: false };
         }
         if let Some(halt) = self.world.halted() {
-            return Verdict::Inconclusive(tr!("The run halted at {} s: {halt}.", clock(self.world.now())));
+            return Verdict::Inconclusive(tr!("The run halted at {} s: {halt}.", format_time(self.world.now())));
         }
-        if let Promise::Recorded { verdict, reason, evidence, .. } = &rule.0 {
+        if let Property::Recorded { verdict, reason, evidence, .. } = &rule.0 {
             return verdict.before_violation(reason, evidence);
         }
-        if let Some(doubt) = check.doubt() {
-            return Verdict::Inconclusive(doubt.to_string());
+        if let Some(inconclusive) = check.inconclusive() {
+            return Verdict::Inconclusive(inconclusive.to_string());
         }
         match self.nothing_observed(index, rule, check) {
             Some(reason) => Verdict::NotChecked { reason, pending: self.world.now().0 < self.document.length.0 },
@@ -122,14 +129,14 @@ impl Run {
             });
         }
         match &rule.0 {
-            Promise::Always { from: Some(from), .. } if self.world.now() < *from => {
-                Some(tr!("It starts at {} s.", clock(*from)))
+            Property::Always { from: Some(from), .. } if self.world.now() < *from => {
+                Some(tr!("It starts at {} s.", format_time(*from)))
             }
-            Promise::Always { holds, .. } => {
+            Property::Always { holds, .. } => {
                 let name = self.unsampled_latency(holds)?;
                 Some(tr!("The metric \"{}\" has no samples.", Vocabulary::Metric.standard(&name)))
             }
-            Promise::Eventually { after: None, within, .. } if check.is_waiting() => {
+            Property::Eventually { after: None, within, .. } if check.is_waiting() => {
                 Some(tr!("Its condition has not been met, and its deadline is {within}."))
             }
             _ => None,
@@ -139,22 +146,22 @@ impl Run {
     /// Returns a duration metric without any sample, if the condition consists of nothing but bounds on such metrics. A
     /// latency bound is not met by a system that answers nothing.
     fn unsampled_latency(&self, condition: &Condition) -> Option<String> {
-        let (mut unsampled, mut other) = (None, false);
-        condition.leaves(&mut |leaf| match leaf {
+        let (mut unsampled, mut has_other_leaf) = (None, false);
+        condition.for_each_leaf(&mut |leaf| match leaf {
             Condition::Measure { name, stat, .. }
                 if !matches!(stat, Stat::Count | Stat::Rate)
-                    && self.metrics.names().all(|measured| measured != name)
+                    && self.metrics.names().all(|sampled| sampled != name)
                     && self.document.metric_unit(name) == Some(Unit::Duration) =>
             {
                 unsampled = Some(name.clone());
             }
-            _ => other = true,
+            _ => has_other_leaf = true,
         });
-        unsampled.filter(|_| !other)
+        unsampled.filter(|_| !has_other_leaf)
     }
 }
 
-fn sentence(clause: &str) -> String {
-    let mut letters = clause.chars();
-    letters.next().into_iter().flat_map(char::to_uppercase).chain(letters).chain(['.']).collect()
+fn to_sentence(clause: &str) -> String {
+    let mut chars = clause.chars();
+    chars.next().into_iter().flat_map(char::to_uppercase).chain(chars).chain(['.']).collect()
 }

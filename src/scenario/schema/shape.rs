@@ -1,8 +1,8 @@
 //! Runtime descriptions of the types that [`schema!`](super::schema) declares. The editor and the manual use them
 //! instead of hard-coding each field.
 
-use super::{Need, Schema};
-use crate::scenario::schema::values::Part as Share;
+use super::{Presence, Schema};
+use crate::scenario::schema::values::MixtureComponent as Share;
 use crate::sim::{Dist, Micros};
 
 /// The type of a value in a document.
@@ -26,82 +26,91 @@ pub enum Shape {
     /// A map with arbitrary string keys.
     Table(fn() -> Shape),
     /// A struct.
-    Fields(&'static [Part]),
+    Fields(&'static [FieldSpec]),
     /// A tagged enum. In a check, the tag of the first variant may be omitted.
-    Choice(&'static [Part]),
+    Choice(&'static [FieldSpec]),
 }
 
 /// A field of a struct or a variant of an enum.
 #[derive(Clone, Copy)]
-pub struct Part {
+pub struct FieldSpec {
     pub name: &'static str,
     /// The description shown to users.
     pub help: &'static str,
     /// Whether it may be omitted.
-    pub need: Need,
+    pub need: Presence,
     pub shape: fn() -> Shape,
     /// The default value, as JSON.
     pub usual: Option<fn() -> String>,
 }
 
-const fn part(name: &'static str, help: &'static str, shape: fn() -> Shape) -> Part {
-    Part { name, help, need: Need::Required, shape, usual: None }
+const fn required(name: &'static str, help: &'static str, shape: fn() -> Shape) -> FieldSpec {
+    FieldSpec { name, help, need: Presence::Required, shape, usual: None }
 }
 
 /// Describes a required duration parameter of a distribution.
-const fn span(name: &'static str, help: &'static str) -> Part {
-    part(name, help, Micros::shape)
+const fn duration_field(name: &'static str, help: &'static str) -> FieldSpec {
+    required(name, help, Micros::shape)
 }
 
 /// Returns the shape of a distribution.
-pub(super) fn law() -> Shape {
-    const MEAN: Part = span("mean", "The mean duration.");
-    const LAWS: &[Part] = &[
-        part("constant", "A fixed duration.", Micros::shape),
-        part("uniform", "Uniform: every duration between min and max is equally likely.", || {
-            const ENDS: &[Part] = &[span("min", "The minimum duration."), span("max", "The maximum duration.")];
-            Shape::Fields(ENDS)
+pub(super) fn distribution_shape() -> Shape {
+    const MEAN: FieldSpec = duration_field("mean", "The mean duration.");
+    const VARIANTS: &[FieldSpec] = &[
+        required("constant", "A fixed duration.", Micros::shape),
+        required("uniform", "Uniform: every duration between min and max is equally likely.", || {
+            const UNIFORM: &[FieldSpec] =
+                &[duration_field("min", "The minimum duration."), duration_field("max", "The maximum duration.")];
+            Shape::Fields(UNIFORM)
         }),
-        part("exponential", "Exponential: memoryless.", || Shape::Fields(const { &[MEAN] })),
-        part("lognormal", "Lognormal: usually short, with a long tail.", || {
-            const MARKS: &[Part] =
-                &[span("median", "The median duration (p50)."), span("p99", "The 99th percentile duration.")];
-            Shape::Fields(MARKS)
-        }),
-        part("empirical", "Empirical: evenly spaced quantiles of measured durations.", Vec::<Micros>::shape),
-        part("erlang", "Erlang: the sum of several exponential phases.", || {
-            const PHASES: &[Part] = &[part("shape", "The number of phases.", u32::shape), MEAN];
-            Shape::Fields(PHASES)
-        }),
-        part("hyperexponential", "Hyperexponential: a mixture of two exponential distributions.", || {
-            const BOTH: &[Part] = &[MEAN, part("cv2", "The squared coefficient of variation, at least 1.", f64::shape)];
-            Shape::Fields(BOTH)
-        }),
-        part("pareto", "Pareto: a heavy tail.", || {
-            const TAIL: &[Part] = &[
-                span("min", "The minimum duration."),
-                part("shape", "The tail index α: P(X > x) is proportional to x^−α.", f64::shape),
-                Part { need: Need::Silent, ..span("max", "The maximum duration. Unbounded if omitted.") },
+        required("exponential", "Exponential: memoryless.", || Shape::Fields(const { &[MEAN] })),
+        required("lognormal", "Lognormal: usually short, with a long tail.", || {
+            const LOGNORMAL: &[FieldSpec] = &[
+                duration_field("median", "The median duration (p50)."),
+                duration_field("p99", "The 99th percentile duration."),
             ];
-            Shape::Fields(TAIL)
+            Shape::Fields(LOGNORMAL)
         }),
-        part("weibull", "Weibull.", || {
-            const SCALED: &[Part] = &[
-                span("scale", "The scale: about 63% of samples are below it."),
-                part("shape", "The shape. A value below 1 gives a heavy tail.", f64::shape),
+        required("empirical", "Empirical: evenly spaced quantiles of measured durations.", Vec::<Micros>::shape),
+        required("erlang", "Erlang: the sum of several exponential phases.", || {
+            const ERLANG: &[FieldSpec] = &[required("shape", "The number of phases.", u32::shape), MEAN];
+            Shape::Fields(ERLANG)
+        }),
+        required("hyperexponential", "Hyperexponential: a mixture of two exponential distributions.", || {
+            const HYPEREXPONENTIAL: &[FieldSpec] =
+                &[MEAN, required("cv2", "The squared coefficient of variation, at least 1.", f64::shape)];
+            Shape::Fields(HYPEREXPONENTIAL)
+        }),
+        required("pareto", "Pareto: a heavy tail.", || {
+            const PARETO: &[FieldSpec] = &[
+                duration_field("min", "The minimum duration."),
+                required("shape", "The tail index α: P(X > x) is proportional to x^−α.", f64::shape),
+                FieldSpec {
+                    need: Presence::Silent,
+                    ..duration_field("max", "The maximum duration. Unbounded if omitted.")
+                },
             ];
-            Shape::Fields(SCALED)
+            Shape::Fields(PARETO)
         }),
-        part("normal", "Normal.", || {
-            const BELL: &[Part] = &[MEAN, span("sd", "The standard deviation.")];
-            Shape::Fields(BELL)
+        required("weibull", "Weibull.", || {
+            const WEIBULL: &[FieldSpec] = &[
+                duration_field("scale", "The scale: about 63% of samples are below it."),
+                required("shape", "The shape. A value below 1 gives a heavy tail.", f64::shape),
+            ];
+            Shape::Fields(WEIBULL)
         }),
-        part("mixture", "A weighted mixture of distributions.", Vec::<Share>::shape),
-        part("shifted", "A fixed offset plus a sample from another distribution.", || {
-            const SHIFT: &[Part] =
-                &[span("by", "The fixed offset."), part("law", "The distribution added to the offset.", Dist::shape)];
-            Shape::Fields(SHIFT)
+        required("normal", "Normal.", || {
+            const NORMAL: &[FieldSpec] = &[MEAN, duration_field("sd", "The standard deviation.")];
+            Shape::Fields(NORMAL)
+        }),
+        required("mixture", "A weighted mixture of distributions.", Vec::<Share>::shape),
+        required("shifted", "A fixed offset plus a sample from another distribution.", || {
+            const SHIFTED: &[FieldSpec] = &[
+                duration_field("by", "The fixed offset."),
+                required("law", "The distribution added to the offset.", Dist::shape),
+            ];
+            Shape::Fields(SHIFTED)
         }),
     ];
-    Shape::Choice(LAWS)
+    Shape::Choice(VARIANTS)
 }

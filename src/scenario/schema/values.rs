@@ -5,14 +5,15 @@ use std::rc::Rc;
 
 use crate::scenario::{FaultKind, Layout, Tree};
 use crate::sim::{
-    Choice, Digest, Discipline, Dist, FieldKind, FieldType, Law, Micros, Plain, Shares, Table, Time, Value,
+    Choice, Digest, Discipline, Dist, FieldKind, FieldType, Micros, OptionalDist, PlainNumber, Shares, SortedMap, Time,
+    Value,
 };
 use crate::trace::Stat;
 
-use super::{Need, Reader, Schema, Shape, struct_tree, variant_tree};
+use super::{Presence, Reader, Schema, Shape, struct_tree, variant_tree};
 
 /// Implements `Schema` for scalar types from one expression for reading and one for writing.
-macro_rules! plain {
+macro_rules! scalar_schema {
     ($($type:ty, $shape:ident, $blank:expr, |$tree:ident, $reader:ident| $read:expr, |$value:ident| $to_tree:expr,
        $silent:expr;)*) => {
         $(impl Schema for $type {
@@ -37,7 +38,7 @@ macro_rules! plain {
     };
 }
 
-plain! {
+scalar_schema! {
     bool, Flag, false,
         |tree, reader| {
             if !matches!(tree, Tree::Flag(_)) {
@@ -46,9 +47,9 @@ plain! {
             *tree == Tree::Flag(true)
         },
         |flag| Tree::Flag(*flag), |flag| !flag;
-    u32, Whole, 0, |tree, reader| reader.whole(tree, u64::from(u32::MAX)) as u32,
+    u32, Whole, 0, |tree, reader| reader.integer(tree, u64::from(u32::MAX)) as u32,
         |number| Tree::Number(number.to_string()), |_| false;
-    u64, Whole, 0, |tree, reader| reader.whole(tree, u64::MAX), |number| Tree::Number(number.to_string()), |_| false;
+    u64, Whole, 0, |tree, reader| reader.integer(tree, u64::MAX), |number| Tree::Number(number.to_string()), |_| false;
     i32, Whole, 0,
         |tree, reader| {
             let number = if let Tree::Number(number) = tree { number.parse().ok() } else { None };
@@ -64,8 +65,8 @@ plain! {
         |number| number.to_bits() == 0;
     String, Text, String::new(), |tree, reader| reader.text(tree).to_owned(), |text| Tree::Text(text.clone()),
         String::is_empty;
-    Micros, Span, Micros::ZERO, |tree, reader| reader.span(tree), |span| Tree::Text(span.to_string()), |_| false;
-    Time, Span, Time::ZERO, |tree, reader| Time(reader.span(tree).0),
+    Micros, Span, Micros::ZERO, |tree, reader| reader.duration(tree), |duration| Tree::Text(duration.to_string()), |_| false;
+    Time, Span, Time::ZERO, |tree, reader| Time(reader.duration(tree).0),
         |time| Micros(time.0).to_tree(), |_| false;
     Value, Value, Value::Flag(false),
         |tree, reader| match tree {
@@ -91,26 +92,26 @@ plain! {
 }
 
 /// A distribution in a setting has the same syntax as elsewhere in a document.
-impl FieldType for Law {
+impl FieldType for OptionalDist {
     fn kind(_: f64, _: f64) -> FieldKind {
         FieldKind::Law
     }
     fn to_value(&self) -> Value {
-        Value::text(self.0.as_ref().map_or(String::new(), |law| super::json(&**law)))
+        Value::text(self.0.as_ref().map_or(String::new(), |dist| super::json(&**dist)))
     }
-    fn from_value(value: &Value, _: FieldKind) -> Result<Law, String> {
+    fn from_value(value: &Value, _: FieldKind) -> Result<OptionalDist, String> {
         let text = value.to_string();
         if text.is_empty() {
-            return Ok(Law(None));
+            return Ok(OptionalDist(None));
         }
         let Ok(tree @ Tree::Fields(_)) = Tree::from_json(&text) else {
             return Err(tr!(
                 "expected a distribution, such as {{ exponential = {{ mean = \"5ms\" }} }} in TOML, found {text}"
             ));
         };
-        let law: Dist = super::read(&tree)
+        let dist: Dist = super::read(&tree)
             .map_err(|problems| problems.iter().map(|problem| problem.to_string()).collect::<Vec<_>>().join("; "))?;
-        law.check().map(|()| Law(Some(law.into())))
+        dist.check().map(|()| OptionalDist(Some(dist.into())))
     }
     fn digest(&self, digest: &mut Digest) {
         self.0.hash(digest);
@@ -133,15 +134,15 @@ impl FieldType for Shares {
         let Ok(tree @ Tree::Fields(_)) = Tree::from_json(&text) else {
             return Err(tr!("expected a fraction for each group, such as {{ packing = 0.5 }} in TOML, found {text}"));
         };
-        let shares: Table<String, f64> = super::read(&tree)
+        let shares: SortedMap<String, f64> = super::read(&tree)
             .map_err(|problems| problems.iter().map(|problem| problem.to_string()).collect::<Vec<_>>().join("; "))?;
         if let Some((group, share)) = shares.iter().find(|(_, share)| !(0.0..=1.0).contains(*share)) {
-            return Err(tr!("{group}: expected a number from 0 to 1, found {}", Plain(*share)));
+            return Err(tr!("{group}: expected a number from 0 to 1, found {}", PlainNumber(*share)));
         }
         // Allow for rounding: fractions that add up to 1 can exceed it slightly in floating point.
-        let all: f64 = shares.values().sum();
-        if all > 1.0 + 1e-9 {
-            return Err(tr!("the fractions add up to {}; the sum must be at most 1", Plain(all)));
+        let total: f64 = shares.values().sum();
+        if total > 1.0 + 1e-9 {
+            return Err(tr!("the fractions add up to {}; the sum must be at most 1", PlainNumber(total)));
         }
         Ok(Shares(shares))
     }
@@ -174,32 +175,32 @@ impl Schema for Dist {
         ]
     }
     fn shape() -> Shape {
-        super::shape::law()
+        super::shape::distribution_shape()
     }
     fn read(&mut self, tree: &Tree, reader: &mut Reader) {
-        use Need::Required;
-        let Some((word, tree, before)) = reader.choice(tree, Dist::names()) else { return };
-        let (mut one, mut other) = (Micros::ZERO, Micros::ZERO);
-        let mut both = |one_name, other_name| {
-            reader.structure(tree, &mut [(one_name, Required, &mut one), (other_name, Required, &mut other)]);
+        use Presence::Required;
+        let Some((tag, tree, parent)) = reader.choice(tree, Dist::names()) else { return };
+        let (mut first, mut second) = (Micros::ZERO, Micros::ZERO);
+        let mut read_pair = |first_name, second_name| {
+            reader.structure(tree, &mut [(first_name, Required, &mut first), (second_name, Required, &mut second)]);
         };
-        *self = match word {
-            "constant" => Dist::Constant(reader.span(tree)),
+        *self = match tag {
+            "constant" => Dist::Constant(reader.duration(tree)),
             "uniform" => {
-                both("min", "max");
-                Dist::Uniform { min: one, max: other }
+                read_pair("min", "max");
+                Dist::Uniform { min: first, max: second }
             }
             "exponential" => {
-                reader.structure(tree, &mut [("mean", Required, &mut one)]);
-                Dist::Exponential { mean: one }
+                reader.structure(tree, &mut [("mean", Required, &mut first)]);
+                Dist::Exponential { mean: first }
             }
             "lognormal" => {
-                both("median", "p99");
-                Dist::Lognormal { median: one, p99: other }
+                read_pair("median", "p99");
+                Dist::Lognormal { median: first, p99: second }
             }
             "normal" => {
-                both("mean", "sd");
-                Dist::Normal { mean: one, sd: other }
+                read_pair("mean", "sd");
+                Dist::Normal { mean: first, sd: second }
             }
             "empirical" => {
                 let mut quantiles: Vec<Micros> = Vec::new();
@@ -207,23 +208,23 @@ impl Schema for Dist {
                 Dist::Empirical(quantiles.into())
             }
             "mixture" => {
-                let mut parts: Vec<Part> = Vec::new();
-                parts.read(tree, reader);
-                Dist::Mixture(parts.into_iter().map(|part| (part.share, part.law)).collect())
+                let mut components: Vec<MixtureComponent> = Vec::new();
+                components.read(tree, reader);
+                Dist::Mixture(components.into_iter().map(|component| (component.share, component.law)).collect())
             }
             "shifted" => {
-                let mut law = Dist::default();
-                reader.structure(tree, &mut [("by", Required, &mut one), ("law", Required, &mut law)]);
-                Dist::Shifted { by: one, law: law.into() }
+                let mut dist = Dist::default();
+                reader.structure(tree, &mut [("by", Required, &mut first), ("law", Required, &mut dist)]);
+                Dist::Shifted { by: first, law: dist.into() }
             }
-            word => shaped(word, tree, reader),
+            tag => read_shaped_distribution(tag, tree, reader),
         };
-        reader.leave(before);
+        reader.leave(parent);
     }
     fn to_tree(&self) -> Tree {
-        use Need::Required;
-        let (word, fields): (_, &[(_, _, &dyn Schema)]) = match self {
-            Dist::Constant(span) => return variant_tree("constant", span.to_tree()),
+        use Presence::Required;
+        let (tag, fields): (_, &[(_, _, &dyn Schema)]) = match self {
+            Dist::Constant(duration) => return variant_tree("constant", duration.to_tree()),
             Dist::Uniform { min, max } => ("uniform", &[("min", Required, min), ("max", Required, max)]),
             Dist::Exponential { mean } => ("exponential", &[("mean", Required, mean)]),
             Dist::Lognormal { median, p99 } => ("lognormal", &[("median", Required, median), ("p99", Required, p99)]),
@@ -233,45 +234,46 @@ impl Schema for Dist {
                 ("hyperexponential", &[("mean", Required, mean), ("cv2", Required, cv2)])
             }
             Dist::Pareto { min, shape, max } => {
-                ("pareto", &[("min", Required, min), ("shape", Required, shape), ("max", Need::Silent, max)])
+                ("pareto", &[("min", Required, min), ("shape", Required, shape), ("max", Presence::Silent, max)])
             }
             Dist::Weibull { scale, shape } => ("weibull", &[("scale", Required, scale), ("shape", Required, shape)]),
             Dist::Normal { mean, sd } => ("normal", &[("mean", Required, mean), ("sd", Required, sd)]),
-            Dist::Shifted { by, law } => ("shifted", &[("by", Required, by), ("law", Required, &**law)]),
-            Dist::Mixture(parts) => {
-                let parts: Vec<Part> = parts.iter().cloned().map(|(share, law)| Part { share, law }).collect();
-                return variant_tree("mixture", parts.to_tree());
+            Dist::Shifted { by, law: dist } => ("shifted", &[("by", Required, by), ("law", Required, &**dist)]),
+            Dist::Mixture(components) => {
+                let components: Vec<MixtureComponent> =
+                    components.iter().cloned().map(|(share, dist)| MixtureComponent { share, law: dist }).collect();
+                return variant_tree("mixture", components.to_tree());
             }
         };
-        variant_tree(word, struct_tree(fields))
+        variant_tree(tag, struct_tree(fields))
     }
 }
 
 /// Reads a distribution that has a numeric parameter.
-fn shaped(word: &str, tree: &Tree, reader: &mut Reader) -> Dist {
-    use Need::{Required, Silent};
-    let (mut span, mut number, mut max, mut whole) = (Micros::ZERO, 0.0, None, 0_u32);
-    match word {
+fn read_shaped_distribution(tag: &str, tree: &Tree, reader: &mut Reader) -> Dist {
+    use Presence::{Required, Silent};
+    let (mut duration, mut number, mut max, mut phases) = (Micros::ZERO, 0.0, None, 0_u32);
+    match tag {
         "erlang" => {
-            reader.structure(tree, &mut [("shape", Required, &mut whole), ("mean", Required, &mut span)]);
-            Dist::Erlang { shape: whole, mean: span }
+            reader.structure(tree, &mut [("shape", Required, &mut phases), ("mean", Required, &mut duration)]);
+            Dist::Erlang { shape: phases, mean: duration }
         }
         "hyperexponential" => {
-            reader.structure(tree, &mut [("mean", Required, &mut span), ("cv2", Required, &mut number)]);
-            Dist::Hyperexponential { mean: span, cv2: number }
+            reader.structure(tree, &mut [("mean", Required, &mut duration), ("cv2", Required, &mut number)]);
+            Dist::Hyperexponential { mean: duration, cv2: number }
         }
         "weibull" => {
-            reader.structure(tree, &mut [("scale", Required, &mut span), ("shape", Required, &mut number)]);
-            Dist::Weibull { scale: span, shape: number }
+            reader.structure(tree, &mut [("scale", Required, &mut duration), ("shape", Required, &mut number)]);
+            Dist::Weibull { scale: duration, shape: number }
         }
         _ => {
             let slots = &mut [
-                ("min", Required, &mut span as &mut dyn Schema),
+                ("min", Required, &mut duration as &mut dyn Schema),
                 ("shape", Required, &mut number),
                 ("max", Silent, &mut max),
             ];
             reader.structure(tree, slots);
-            Dist::Pareto { min: span, shape: number, max }
+            Dist::Pareto { min: duration, shape: number, max }
         }
     }
 }
@@ -279,7 +281,7 @@ fn shaped(word: &str, tree: &Tree, reader: &mut Reader) -> Dist {
 super::schema! {
     /// One component of a mixture distribution.
     #[derive(Clone, Debug, PartialEq)]
-    pub(super) struct Part {
+    pub(super) struct MixtureComponent {
         /// The component's weight, relative to the sum of all weights.
         share: f64,
         /// The component's distribution.
@@ -288,7 +290,7 @@ super::schema! {
 }
 
 /// Implements `Schema` for enums declared with [`choice!`](crate::choice).
-macro_rules! words {
+macro_rules! keyword_schema {
     ($($type:ty),*) => {
         $(impl Schema for $type {
             fn blank() -> $type {
@@ -301,7 +303,7 @@ macro_rules! words {
                 Shape::Words(<$type>::WORDS)
             }
             fn read(&mut self, tree: &Tree, reader: &mut Reader) {
-                *self = <$type>::ALL[reader.word_alone(tree, <$type>::WORDS)];
+                *self = <$type>::ALL[reader.keyword(tree, <$type>::WORDS)];
             }
             fn to_tree(&self) -> Tree {
                 Tree::Text(<$type>::WORDS[self.index()].to_owned())
@@ -310,7 +312,7 @@ macro_rules! words {
     };
 }
 
-words! { Discipline, FaultKind, Layout, Stat, crate::scenario::StoredVerdict }
+keyword_schema! { Discipline, FaultKind, Layout, Stat, crate::scenario::StoredVerdict }
 
 impl<T: Schema> Schema for Option<T> {
     fn blank() -> Self {
@@ -374,14 +376,14 @@ impl<T: Schema> Schema for Vec<T> {
     }
     fn read(&mut self, tree: &Tree, reader: &mut Reader) {
         for (index, item) in reader.items(tree).iter().enumerate() {
-            if reader.full() {
+            if reader.is_full() {
                 return;
             }
-            let before = reader.path.enter_item(index);
+            let parent = reader.path.enter_item(index);
             let mut value = T::blank();
             value.read(item, reader);
             self.push(value);
-            reader.path.leave(before);
+            reader.path.leave(parent);
         }
     }
     fn to_tree(&self) -> Tree {
@@ -410,9 +412,9 @@ impl<A: Schema, B: Schema> Schema for (A, B) {
 /// The maximum number of entries in a table, far more than the settings of a component or the moved nodes in a link.
 const MAX_ENTRIES: usize = 4_096;
 
-impl<T: Schema> Schema for Table<String, T> {
+impl<T: Schema> Schema for SortedMap<String, T> {
     fn blank() -> Self {
-        Table::new()
+        SortedMap::new()
     }
     fn shape() -> Shape {
         Shape::Table(T::shape)
@@ -420,14 +422,14 @@ impl<T: Schema> Schema for Table<String, T> {
     fn read(&mut self, tree: &Tree, reader: &mut Reader) {
         let fields = reader.fields(tree);
         if fields.len() > MAX_ENTRIES {
-            return reader.wrong(&tr!("there are {}; {MAX_ENTRIES} is the limit", fields.len()));
+            return reader.report(&tr!("there are {}; {MAX_ENTRIES} is the limit", fields.len()));
         }
         for (name, tree) in fields {
-            if reader.full() {
+            if reader.is_full() {
                 return;
             }
             if self.contains_key(name) {
-                reader.twice(name);
+                reader.report_duplicate(name);
             }
             let mut value = T::blank();
             reader.field(name, tree, &mut value);

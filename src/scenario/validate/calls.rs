@@ -1,11 +1,11 @@
 //! Links with a `call` table: which groups can call which, and with what settings.
 
 use crate::model::names::{Spelling, choice_name};
-use crate::model::{Kind, Settings};
+use crate::model::{KindInfo, Settings};
 use crate::scenario::schema::Reader;
-use crate::scenario::{Document, LinkRule, problem::short};
+use crate::scenario::{Document, LinkRule, problem::excerpt};
 use crate::sim::{Config, FieldKind, nearest_hint};
-use crate::systems::traffic::{CallConfig, call_names, has_call_settings, why_cannot_call};
+use crate::systems::traffic::{CallConfig, call_settings_kind, has_call_settings, why_cannot_call};
 
 impl Document {
     /// Returns whether any link is a call, which makes the scenario an architecture.
@@ -42,35 +42,35 @@ impl Document {
         depths
     }
 
-    pub(super) fn check_call(&self, link: &LinkRule, found: &mut Reader) {
+    pub(super) fn check_call(&self, link: &LinkRule, reader: &mut Reader) {
         let (Some(settings), (from, to)) = (&link.call, &link.between) else { return };
         if let Some(reason) = self.why_cannot_call(from, to) {
-            return found.wrong_in("call", &tr!("\"{}\" cannot call \"{}\": {reason}", short(from), short(to)));
+            return reader.report_in("call", &tr!("\"{}\" cannot call \"{}\": {reason}", excerpt(from), excerpt(to)));
         }
         if !settings.is_empty() && self.kind_of(from).is_some_and(|kind| !has_call_settings(kind)) {
-            let told = tr!("\"{}\" uses the same settings for all its calls; put them in its config", short(from));
-            return found.wrong_in("call", &told);
+            let error = tr!("\"{}\" uses the same settings for all its calls; put them in its config", excerpt(from));
+            return reader.report_in("call", &error);
         }
-        let names = call_names();
-        for (name, value) in released(settings, names).iter() {
+        let names = call_settings_kind();
+        for (name, value) in to_released(settings, names).iter() {
             let standard = || CallConfig::FIELDS.iter().map(|field| names.setting_name(field.name));
-            let told = match CallConfig::FIELDS.iter().find(|field| field.name == name).map(|field| (field.kind)()) {
+            let error = match CallConfig::FIELDS.iter().find(|field| field.name == name).map(|field| (field.kind)()) {
                 None => {
-                    let (hint, all) = (nearest_hint(name, standard()), standard().collect::<Vec<_>>().join(", "));
-                    Some(tr!("there is no setting \"{}\"{hint}; a call has {all}", short(name)))
+                    let (hint, available) = (nearest_hint(name, standard()), standard().collect::<Vec<_>>().join(", "));
+                    Some(tr!("there is no setting \"{}\"{hint}; a call has {available}", excerpt(name)))
                 }
                 Some(FieldKind::Choice(choices)) if !choices.contains(&&*value.to_string()) => {
-                    let all: Vec<_> = choices.iter().map(|choice| choice_name(name, choice)).collect();
-                    Some(tr!("expected one of {}, found {}", all.join(", "), short(&value.to_string())))
+                    let available: Vec<_> = choices.iter().map(|choice| choice_name(name, choice)).collect();
+                    Some(tr!("expected one of {}, found {}", available.join(", "), excerpt(&value.to_string())))
                 }
                 Some(_) => CallConfig::default().set(name, value).err(),
             };
-            told.into_iter().for_each(|told| found.wrong_in(&format!("call.{}", short(name)), &told));
+            error.into_iter().for_each(|error| reader.report_in(&format!("call.{}", excerpt(name)), &error));
         }
     }
 }
 
 /// Converts a call's settings from either spelling.
-pub(super) fn released(settings: &Settings, names: &Kind) -> Settings {
+pub(super) fn to_released(settings: &Settings, names: &KindInfo) -> Settings {
     settings.iter().map(|(name, value)| names.spell_setting(name, value, Spelling::Released)).collect()
 }

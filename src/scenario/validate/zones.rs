@@ -2,10 +2,10 @@
 
 use std::rc::Rc;
 
-use crate::scenario::problem::short;
+use crate::scenario::problem::excerpt;
 use crate::scenario::schema::Reader;
 use crate::scenario::{Document, Group, Region};
-use crate::sim::{MAX_ZONES, Micros, Table, Zone, Zones};
+use crate::sim::{MAX_ZONES, Micros, SortedMap, Zone, Zones};
 
 use super::check_name;
 
@@ -17,7 +17,7 @@ impl Region {
 
     /// Returns the one-way delay to the region with this index.
     fn delay_to(&self, index: usize) -> Micros {
-        let half = self.round_trip.get(index).map(|span| Micros(span.0 / 2));
+        let half = self.round_trip.get(index).map(|round_trip| Micros(round_trip.0 / 2));
         half.or_else(|| self.one_way.get(index).copied()).unwrap_or_default()
     }
 }
@@ -59,60 +59,61 @@ impl Document {
         regions.chain(self.groups.iter().flat_map(|group| &group.zones)).map(String::as_str)
     }
 
-    pub(super) fn check_region(&self, index: usize, found: &mut Reader) {
+    pub(super) fn check_region(&self, index: usize, reader: &mut Reader) {
         let region = &self.regions[index];
-        check_name("name", &region.name, found);
+        check_name("name", &region.name, reader);
         if self.regions[..index].iter().any(|other| other.name == region.name) {
-            found.wrong_in("name", &tr!("duplicate region name \"{}\"", short(&region.name)));
+            reader.report_in("name", &tr!("duplicate region name \"{}\"", excerpt(&region.name)));
         }
         for name in region.zones() {
-            check_name("zones", name, found);
+            check_name("zones", name, reader);
             let others = self.regions.iter().enumerate().filter(|(other, _)| *other != index);
             if others.into_iter().any(|(_, other)| other.zones().contains(name) || other.name == *name) {
-                found.wrong_in("zones", &tr!("the zone \"{}\" is already in another region", short(name)));
+                reader.report_in("zones", &tr!("the zone \"{}\" is already in another region", excerpt(name)));
             }
         }
         if region.zones.len() > MAX_ZONES {
-            found.wrong_in("zones", &tr!("{MAX_ZONES} is the limit"));
+            reader.report_in("zones", &tr!("{MAX_ZONES} is the limit"));
         }
         if !region.round_trip.is_empty() && !region.one_way.is_empty() {
-            found.wrong("expected either round_trip or one_way");
+            reader.report("expected either round_trip or one_way");
         }
         let on_earth = |(east, north): (f64, f64)| (-180.0..=180.0).contains(&east) && (-90.0..=90.0).contains(&north);
         if region.at.is_some_and(|at| !on_earth(at)) {
-            found.wrong_in("at", "expected degrees east from -180 to 180 and degrees north from -90 to 90");
+            reader.report_in("at", "expected degrees east from -180 to 180 and degrees north from -90 to 90");
         }
-        for (field, row) in [("round_trip", &region.round_trip), ("one_way", &region.one_way)] {
-            if !row.is_empty() && row.len() != self.regions.len() {
-                let told = tr!("expected a delay for each of the {} regions, found {}", self.regions.len(), row.len());
-                found.wrong_in(field, &told);
+        for (field, delays) in [("round_trip", &region.round_trip), ("one_way", &region.one_way)] {
+            if !delays.is_empty() && delays.len() != self.regions.len() {
+                let message =
+                    tr!("expected a delay for each of the {} regions, found {}", self.regions.len(), delays.len());
+                reader.report_in(field, &message);
             }
         }
     }
 
     /// Validates each group's zones, the total number of zones, and that no zone has the name of a group.
-    pub(super) fn check_zones(&self, found: &mut Reader) {
-        found.each("groups", self.groups.len(), &mut |found, index| {
+    pub(super) fn check_zones(&self, reader: &mut Reader) {
+        reader.for_each_item("groups", self.groups.len(), &mut |reader, index| {
             let zones = &self.groups[index].zones;
             if zones.len() > MAX_ZONES {
-                found.wrong_in("zones", &tr!("{MAX_ZONES} is the limit"));
+                reader.report_in("zones", &tr!("{MAX_ZONES} is the limit"));
             }
             for name in zones.iter().take(MAX_ZONES) {
-                check_name("zones", name, found);
+                check_name("zones", name, reader);
                 if self.regions.iter().any(|region| region.name == *name && !region.zones.is_empty()) {
-                    found.wrong_in("zones", &tr!("\"{}\" is a region; list its zones instead", short(name)));
+                    reader.report_in("zones", &tr!("\"{}\" is a region; list its zones instead", excerpt(name)));
                 }
             }
         });
-        if found.full() {
+        if reader.is_full() {
             return;
         }
-        let names: Table<&str, ()> = self.zone_names().map(|name| (name, ())).collect();
+        let names: SortedMap<&str, ()> = self.zone_names().map(|name| (name, ())).collect();
         if names.len() > 2 * MAX_ZONES {
-            found.wrong(&tr!("there are {} zones and regions; {} is the limit", names.len(), 2 * MAX_ZONES));
+            reader.report(&tr!("there are {} zones and regions; {} is the limit", names.len(), 2 * MAX_ZONES));
         }
         if let Some(name) = names.keys().find(|name| self.groups.iter().any(|group| group.name == ***name)) {
-            found.wrong(&tr!("a group and a zone are both called \"{}\"", short(name)));
+            reader.report(&tr!("a group and a zone are both called \"{}\"", excerpt(name)));
         }
     }
 }

@@ -1,74 +1,76 @@
 //! Tier headings, zone boxes and node names.
 
 use crate::model::Family;
-use crate::scene::labels::{NAME, Wish, place, shorten, text_width};
-use crate::scene::layout::{Heading, Patch};
-use crate::scene::list::{Anchor, Caption, Dash, DisplayList, Layer, Pen, Point, Text, bounding_box};
-use crate::scene::path::Stage;
-use crate::scene::theme::Ink;
+use crate::scene::display_list::{Anchor, Dash, DisplayList, Layer, Pen, Point, StatusLine, Text, bounding_box};
+use crate::scene::labels::{LabelRequest, NAME_SIZE, place_labels, shorten, text_width};
+use crate::scene::layout::{Heading, MapArea};
+use crate::scene::path::Scene;
+use crate::scene::theme::ColorRole;
 use crate::scene::{live, node_label};
 use crate::sim::Status;
 
-use super::value;
+use super::visible_badge;
 
 /// Names avoid link lines only if there are at most this many.
-const MAX_AVOIDED: usize = 160;
-const SECOND_WIDTH: f32 = 88.0;
-const HEADING: f32 = 11.0;
+const MAX_AVOIDED_LINES: usize = 160;
+const STATUS_WIDTH: f32 = 88.0;
+const HEADING_SIZE: f32 = 11.0;
 /// Headings are hidden below this scale.
-const HEADINGS_FROM: f32 = 0.5;
+const MIN_HEADING_SCALE: f32 = 0.5;
 /// A heading is hidden if it has less width than this.
-const HEADING_LEAST: f32 = 40.0;
+const MIN_HEADING_WIDTH: f32 = 40.0;
 
 /// Returns a heading's screen position, which sticks to the top edge during scrolling.
-fn heading_at(stage: &Stage, heading: &Heading) -> Point {
-    let at = stage.view.to_screen(heading.at);
+fn heading_position(scene: &Scene, heading: &Heading) -> Point {
+    let at = scene.view.to_screen(heading.at);
     Point::new(at.x, at.y.max(20.0))
 }
 
 /// The maximum horizontal distance from a heading to its tier's nearest node, in world units: half the tier spacing.
-const TIER: f32 = 95.0;
+const TIER_HALF_WIDTH: f32 = 95.0;
 
 /// Returns whether no node is drawn under a heading.
-fn heads_nobody(stage: &Stage, heading: &Heading) -> bool {
-    let (at, room) = (stage.view.to_screen(heading.at), TIER * stage.view.scale().x);
-    !stage.spots.iter().flatten().any(|spot| (spot.at.x - at.x).abs() < room)
+fn is_tier_empty(scene: &Scene, heading: &Heading) -> bool {
+    let (at, max_distance) = (scene.view.to_screen(heading.at), TIER_HALF_WIDTH * scene.view.scale().x);
+    !scene.sprites.iter().flatten().any(|sprite| (sprite.at.x - at.x).abs() < max_distance)
 }
 
 /// Returns the position and text of each visible heading. A heading is truncated so that it does not overlap its
 /// neighbors, and omitted if too little remains.
-fn captions(stage: &Stage) -> impl Iterator<Item = (Point, String)> {
-    let all: &[Heading] = if stage.scale < HEADINGS_FROM { &[] } else { stage.layout.headings() };
-    all.iter().enumerate().filter_map(move |(place, heading)| {
-        if !stage.view.only.is_empty() && heads_nobody(stage, heading) {
+fn visible_headings(scene: &Scene) -> impl Iterator<Item = (Point, String)> {
+    let headings: &[Heading] = if scene.scale < MIN_HEADING_SCALE { &[] } else { scene.layout.headings() };
+    headings.iter().enumerate().filter_map(move |(index, heading)| {
+        if !scene.view.only.is_empty() && is_tier_empty(scene, heading) {
             return None;
         }
-        let at = heading_at(stage, heading);
-        let neighbours =
-            [place.checked_sub(1), Some(place + 1)].into_iter().flatten().filter_map(|place| all.get(place));
+        let at = heading_position(scene, heading);
+        let neighbors =
+            [index.checked_sub(1), Some(index + 1)].into_iter().flatten().filter_map(|index| headings.get(index));
         // A heading gets at least half of the distance to a neighbor, and more if the neighbor needs less.
-        let room = neighbours.filter_map(|other| {
-            let there = heading_at(stage, other);
-            let (away, wide) = ((there.x - at.x).abs(), text_width(&other.title.to_uppercase(), HEADING));
-            ((there.y - at.y).abs() < HEADING).then(|| away.max(2.0 * away - wide - HEADING) - HEADING)
+        let max_width = neighbors.filter_map(|other| {
+            let other_at = heading_position(scene, other);
+            let (distance, width) = ((other_at.x - at.x).abs(), text_width(&other.title.to_uppercase(), HEADING_SIZE));
+            ((other_at.y - at.y).abs() < HEADING_SIZE)
+                .then(|| distance.max(2.0 * distance - width - HEADING_SIZE) - HEADING_SIZE)
         });
-        let room = room.fold(f32::MAX, f32::min);
-        let text = shorten(&heading.title.to_uppercase(), HEADING, room);
+        let max_width = max_width.fold(f32::MAX, f32::min);
+        let text = shorten(&heading.title.to_uppercase(), HEADING_SIZE, max_width);
         // Keep the outermost headings on the canvas as long as their tiers are.
-        let (half, wide) = (0.5 * text_width(&text, HEADING) + 4.0, stage.view.width);
-        let x = if (0.0..=wide).contains(&at.x) && wide > 2.0 * half { at.x.max(half).min(wide - half) } else { at.x };
-        (room > HEADING_LEAST).then(|| (Point::new(x, at.y), text))
+        let (half, width) = (0.5 * text_width(&text, HEADING_SIZE) + 4.0, scene.view.width);
+        let x =
+            if (0.0..=width).contains(&at.x) && width > 2.0 * half { at.x.max(half).min(width - half) } else { at.x };
+        (max_width > MIN_HEADING_WIDTH).then(|| (Point::new(x, at.y), text))
     })
 }
 
-pub(super) fn headings(stage: &Stage, layer: &mut Layer) {
-    for (at, text) in captions(stage) {
+pub(super) fn draw_headings(scene: &Scene, layer: &mut Layer) {
+    for (at, text) in visible_headings(scene) {
         layer.texts.push(Text {
             at,
             text,
-            size: HEADING,
+            size: HEADING_SIZE,
             weight: 400,
-            ink: Ink::Muted,
+            ink: ColorRole::Muted,
             alpha: 255,
             anchor: Anchor::Middle,
             halo: true,
@@ -77,109 +79,116 @@ pub(super) fn headings(stage: &Stage, layer: &mut Layer) {
 }
 
 /// Returns the corners of the box around the nodes of a zone or a region.
-fn patch_box(stage: &Stage, patch: &Patch) -> (Point, Point) {
-    let zone = |node: &crate::model::Node| node.zone.and_then(|zone| stage.world.zones().get(zone));
+fn area_bounds(scene: &Scene, area: &MapArea) -> (Point, Point) {
+    let zone = |node: &crate::model::Node| node.zone.and_then(|zone| scene.world.zones().get(zone));
     let is_inside =
-        |node| zone(node).is_some_and(|zone| zone.name == patch.title || zone.region.as_ref() == Some(&patch.title));
-    let members = || stage.world.nodes().filter(|(_, node)| is_inside(node));
-    let places = members().filter_map(|(id, _)| stage.layout.place(id)).map(|at| stage.view.to_screen(at));
-    let center = stage.view.to_screen(patch.at);
-    let (low, high) = bounding_box(places).unwrap_or((center, center));
-    let encloses = members().any(|(_, node)| zone(node).is_some_and(|zone| zone.name != patch.title));
-    let margin = 26.0 * stage.scale + 11.0 + if encloses && !patch.inner { 14.0 } else { 0.0 };
+        |node| zone(node).is_some_and(|zone| zone.name == area.title || zone.region.as_ref() == Some(&area.title));
+    let members = || scene.world.nodes().filter(|(_, node)| is_inside(node));
+    let positions = members().filter_map(|(id, _)| scene.layout.position(id)).map(|at| scene.view.to_screen(at));
+    let center = scene.view.to_screen(area.at);
+    let (min, max) = bounding_box(positions).unwrap_or((center, center));
+    let encloses = members().any(|(_, node)| zone(node).is_some_and(|zone| zone.name != area.title));
+    let margin = 26.0 * scene.scale + 11.0 + if encloses && !area.inner { 14.0 } else { 0.0 };
     // Names are below their nodes.
-    (low.towards(-1.0, -1.0, margin), high.towards(1.0, 1.0, margin).towards(0.0, 1.0, 12.0))
+    (min.offset(-1.0, -1.0, margin), max.offset(1.0, 1.0, margin).offset(0.0, 1.0, 12.0))
 }
 
 /// The title of a zone or a region lies on the top edge of its box.
-fn title_at(stage: &Stage, patch: &Patch) -> Point {
-    let (low, high) = patch_box(stage, patch);
-    Point::new((low.x + high.x) * 0.5, low.y + 0.2 * HEADING)
+fn title_position(scene: &Scene, area: &MapArea) -> Point {
+    let (min, max) = area_bounds(scene, area);
+    Point::new((min.x + max.x) * 0.5, min.y + 0.2 * HEADING_SIZE)
 }
 
 /// Draws zones and regions as nested boxes.
-pub(super) fn patches(stage: &Stage, layer: &mut Layer) {
-    for patch in stage.layout.patches() {
-        let (low, high) = patch_box(stage, patch);
-        let pen = Pen::new(Ink::Line, 1.0).dash(if patch.inner { Dash::Dashed } else { Dash::Solid });
-        layer.rect(low, (high.x - low.x, high.y - low.y), 12.0, Some(Ink::Area), Some(pen));
-        let title = shorten(&patch.title.to_uppercase(), HEADING, (high.x - low.x).max(90.0));
-        layer.texts.push(Text { size: HEADING, ..Text::label(title_at(stage, patch), title, Ink::Muted) });
+pub(super) fn draw_map_areas(scene: &Scene, layer: &mut Layer) {
+    for area in scene.layout.map_areas() {
+        let (min, max) = area_bounds(scene, area);
+        let pen = Pen::new(ColorRole::Line, 1.0).dash(if area.inner { Dash::Dashed } else { Dash::Solid });
+        layer.rect(min, (max.x - min.x, max.y - min.y), 12.0, Some(ColorRole::Area), Some(pen));
+        let title = shorten(&area.title.to_uppercase(), HEADING_SIZE, (max.x - min.x).max(90.0));
+        layer
+            .texts
+            .push(Text { size: HEADING_SIZE, ..Text::label(title_position(scene, area), title, ColorRole::Muted) });
     }
 }
 
-pub(super) fn names(stage: &Stage, list: &mut DisplayList, lines: &[(Point, Point)]) {
-    if !stage.detailed {
+pub(super) fn draw_names(scene: &Scene, list: &mut DisplayList, lines: &[(Point, Point)]) {
+    if !scene.detailed {
         return;
     }
     // A tooltip shows whatever is truncated.
-    let kept = if stage.view.tall() { SECOND_WIDTH * 0.7 } else { SECOND_WIDTH };
-    let mut label_requests = Vec::new();
+    let status_width = if scene.view.tall() { STATUS_WIDTH * 0.7 } else { STATUS_WIDTH };
+    let mut requests = Vec::new();
     let mut ids = Vec::new();
-    for (id, node) in stage.world.nodes() {
-        let Some(spot) = stage.spot(id) else { continue };
-        if !stage.in_sight(spot.at, 30.0) {
+    for (id, node) in scene.world.nodes() {
+        let Some(sprite) = scene.sprite(id) else { continue };
+        if !scene.is_visible(sprite.at, 30.0) {
             continue;
         }
-        let (w, h) = stage.half(spot);
-        let people = spot.family == Family::People && node.status == Status::Up;
+        let (w, h) = scene.half_size(sprite);
+        let is_client = sprite.family == Family::People && node.status == Status::Up;
         // Leave room for the indicators below the body and the arcs around it.
-        let arc = stage.around(spot) + 6.5 * stage.scale;
-        let hang = if people { 3.0 } else { 11.0 * stage.scale };
-        let is_numbered = stage.layout.is_packed(id) && value(stage, spot, stage.badges.get(&id)).is_some();
-        label_requests.push(Wish {
-            at: spot.at,
-            half: (arc.max(w), arc.max(h + hang)),
-            text: if is_numbered { String::new() } else { node_label(stage.world, id) },
-            second: if people { 0.0 } else { kept },
+        let arc_radius = scene.radius(sprite) + 6.5 * scene.scale;
+        let indicator_height = if is_client { 3.0 } else { 11.0 * scene.scale };
+        let is_numbered = scene.layout.is_packed(id) && visible_badge(scene, sprite, scene.badges.get(&id)).is_some();
+        requests.push(LabelRequest {
+            center: sprite.at,
+            half_size: (arc_radius.max(w), arc_radius.max(h + indicator_height)),
+            text: if is_numbered { String::new() } else { node_label(scene.world, id) },
+            status_width: if is_client { 0.0 } else { status_width },
         });
         ids.push(id);
     }
     // An entry without text is only an obstacle for the others.
-    label_requests.extend(captions(stage).map(|(at, text)| {
-        let half = (text_width(&text, HEADING) * 0.5, HEADING * 0.5);
-        Wish { at: Point::new(at.x, at.y - HEADING * 0.4), half, text: String::new(), second: 0.0 }
+    requests.extend(visible_headings(scene).map(|(at, text)| {
+        let half = (text_width(&text, HEADING_SIZE) * 0.5, HEADING_SIZE * 0.5);
+        LabelRequest {
+            center: Point::new(at.x, at.y - HEADING_SIZE * 0.4),
+            half_size: half,
+            text: String::new(),
+            status_width: 0.0,
+        }
     }));
-    for patch in stage.layout.patches() {
-        let at = title_at(stage, patch);
-        let half = (text_width(&patch.title.to_uppercase(), HEADING) * 0.5, HEADING * 0.5);
-        label_requests.push(Wish {
-            at: Point::new(at.x, at.y - HEADING * 0.4),
-            half,
+    for area in scene.layout.map_areas() {
+        let at = title_position(scene, area);
+        let half = (text_width(&area.title.to_uppercase(), HEADING_SIZE) * 0.5, HEADING_SIZE * 0.5);
+        requests.push(LabelRequest {
+            center: Point::new(at.x, at.y - HEADING_SIZE * 0.4),
+            half_size: half,
             text: String::new(),
-            second: 0.0,
+            status_width: 0.0,
         });
     }
-    let (middle, covered) = (stage.view.width * 0.5, stage.view.insets.top * 0.5);
+    let (middle, covered) = (scene.view.width * 0.5, scene.view.insets.top * 0.5);
     if covered > 0.0 {
-        label_requests.push(Wish {
-            at: Point::new(middle, covered),
-            half: (middle, covered),
+        requests.push(LabelRequest {
+            center: Point::new(middle, covered),
+            half_size: (middle, covered),
             text: String::new(),
-            second: 0.0,
+            status_width: 0.0,
         });
     }
-    let avoided = if lines.len() <= MAX_AVOIDED { lines } else { &[] };
-    for placed in place(&label_requests, avoided, (stage.view.width, stage.view.height)) {
-        let id = ids[placed.wish];
-        let Some(node) = stage.world.node(id) else { continue };
-        let up = node.status != Status::Crashed;
-        let people = stage.spot(id).is_some_and(|spot| spot.family == Family::People);
-        list.captions.push(Caption {
+    let avoided = if lines.len() <= MAX_AVOIDED_LINES { lines } else { &[] };
+    for placed in place_labels(&requests, avoided, (scene.view.width, scene.view.height)) {
+        let id = ids[placed.request_index];
+        let Some(node) = scene.world.node(id) else { continue };
+        let is_alive = node.status != Status::Crashed;
+        let is_client = scene.sprite(id).is_some_and(|sprite| sprite.family == Family::People);
+        list.status_lines.push(StatusLine {
             node: id,
-            at: Point::new(placed.at.x, placed.at.y + live::SECOND_BELOW),
+            at: Point::new(placed.at.x, placed.at.y + live::STATUS_OFFSET),
             anchor: placed.anchor,
-            width: placed.second,
-            whole: *placed.text == *node.name,
+            width: placed.status_width,
+            is_name_complete: *placed.text == *node.name,
         });
-        list.free.place(
+        list.placer.place(
             &mut list.ground,
             Text {
                 at: placed.at,
                 text: placed.text,
-                size: NAME,
+                size: NAME_SIZE,
                 weight: 400,
-                ink: if up && !people { Ink::Text } else { Ink::Muted },
+                ink: if is_alive && !is_client { ColorRole::Text } else { ColorRole::Muted },
                 alpha: 255,
                 anchor: placed.anchor,
                 halo: true,

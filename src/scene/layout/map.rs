@@ -4,15 +4,15 @@
 use std::rc::Rc;
 
 use crate::model::World;
-use crate::sim::{Micros, Table};
+use crate::sim::{Micros, SortedMap};
 
-use super::super::list::{Point, length};
-use super::shapes::{around, radius_for};
-use super::{Layout, Places, Plan};
+use super::super::display_list::{Point, length};
+use super::shapes::{point_on_circle, radius_for};
+use super::{Layout, Plan, PositionFn};
 
 /// The area of a region or a zone on a map.
 #[derive(Clone, Debug, PartialEq)]
-pub struct Patch {
+pub struct MapArea {
     pub title: Rc<str>,
     /// The center, in world units.
     pub at: Point,
@@ -28,15 +28,15 @@ const MARGIN: f32 = 74.0;
 const ZONE_WIDTH: f32 = 175.0;
 const PITCH: f32 = 112.0;
 /// The room around the first node of a packed region and the last node of a zone, for the box and its title.
-const RIM: f32 = 105.0;
+const REGION_PADDING: f32 = 105.0;
 /// The minimum gap between regions.
-const GAP: f32 = 60.0;
+const REGION_GAP: f32 = 60.0;
 /// The mean distance between two regions.
 const MEAN_DISTANCE: f32 = 420.0;
 /// The number of iterations that refine the positions of regions.
 const ITERATIONS: usize = 200;
 /// Up to this many nodes form a circle in their zone. More fill a disc.
-const ROUND: usize = 8;
+const MAX_RING_NODES: usize = 8;
 
 /// A region, or a zone that belongs to no region.
 struct Region {
@@ -49,88 +49,102 @@ struct Region {
 }
 
 /// Returns a slot's offset from the center of its zone, given the zone's initial number of nodes.
-fn inside(first: usize, seat: usize) -> Point {
-    match first {
-        1 if seat == 0 => Point::default(),
-        0..=ROUND => {
-            let first = first.max(2);
-            let radius = (radius_for(first) * 1.25).max(66.0) + 84.0 * (seat / first) as f32;
-            around((seat % first) as f32 / first as f32 + 0.5 * (seat / first) as f32 / first as f32, radius)
+fn offset_in_zone(initial_len: usize, slot: usize) -> Point {
+    match initial_len {
+        1 if slot == 0 => Point::default(),
+        0..=MAX_RING_NODES => {
+            let initial_len = initial_len.max(2);
+            let radius = (radius_for(initial_len) * 1.25).max(66.0) + 84.0 * (slot / initial_len) as f32;
+            point_on_circle(
+                (slot % initial_len) as f32 / initial_len as f32
+                    + 0.5 * (slot / initial_len) as f32 / initial_len as f32,
+                radius,
+            )
         }
         // A sunflower spiral.
-        _ => around(seat as f32 * 0.381_966, 58.0 * (seat as f32 + 0.5).sqrt()),
+        _ => point_on_circle(slot as f32 * 0.381_966, 58.0 * (slot as f32 + 0.5).sqrt()),
     }
 }
 
 impl Layout {
     /// Returns the radius of a zone, based on its initial nodes.
     fn zone_radius(&self, column: usize) -> f32 {
-        let first = self.columns[column].first.max(1);
-        (0..first).map(|seat| length(inside(first, seat).x, inside(first, seat).y)).fold(0.0, f32::max) + MARGIN
+        let initial_len = self.columns[column].initial_len.max(1);
+        (0..initial_len)
+            .map(|slot| length(offset_in_zone(initial_len, slot).x, offset_in_zone(initial_len, slot).y))
+            .fold(0.0, f32::max)
+            + MARGIN
     }
 
     /// Lays out the regions, with the zones of each side by side.
-    pub(super) fn map(&mut self, plan: &Plan, world: &World, tall: bool) -> Places {
+    pub(super) fn layout_map(&mut self, plan: &Plan, world: &World, is_tall: bool) -> PositionFn {
         let regions = self.regions(world);
-        let at = places(&regions, plan, world, tall);
+        let at = region_centers(&regions, plan, world, is_tall);
         if regions.iter().any(|region| region.columns.len() > 1) {
-            return self.packed(&regions, &at, world);
+            return self.layout_packed(&regions, &at, world);
         }
-        let mut middles = vec![Point::default(); self.columns.len()];
+        let mut centers = vec![Point::default(); self.columns.len()];
         for (region, at) in regions.iter().zip(at) {
-            middles[region.columns[0]] = at;
-            self.patches.extend(self.zone_patch(region.columns[0], world, at, region.radius, false));
+            centers[region.columns[0]] = at;
+            self.map_areas.extend(self.zone_area(region.columns[0], world, at, region.radius, false));
         }
-        let firsts: Vec<usize> = self.columns.iter().map(|column| column.first.max(1)).collect();
-        Box::new(move |column, seat| {
-            let off = inside(firsts[column], seat);
-            middles[column].towards(off.x, off.y, 1.0)
+        let initial_lens: Vec<usize> = self.columns.iter().map(|column| column.initial_len.max(1)).collect();
+        Box::new(move |column, slot| {
+            let offset = offset_in_zone(initial_lens[column], slot);
+            centers[column].offset(offset.x, offset.y, 1.0)
         })
     }
 
     /// Returns `None` for the column of the nodes that are in no zone.
-    fn zone_patch(&self, column: usize, world: &World, at: Point, radius: f32, inner: bool) -> Option<Patch> {
+    fn zone_area(&self, column: usize, world: &World, at: Point, radius: f32, inner: bool) -> Option<MapArea> {
         let zone = world.zones().get(u16::try_from(self.columns[column].tier).ok()?)?;
-        Some(Patch { title: zone.name.clone(), at, radius, inner })
+        Some(MapArea { title: zone.name.clone(), at, radius, inner })
     }
 
     /// Packs regions that have several zones: a zone is a column of nodes, and a region a row of zones. The regions
     /// keep their order from west to east, in a northern and a southern row.
-    fn packed(&mut self, regions: &[Region], at: &[Point], world: &World) -> Places {
-        let across = |first: usize| first.max(1).div_ceil(ROUND);
-        let width = |column: &usize| ZONE_WIDTH + PITCH * (across(self.columns[*column].first) - 1) as f32;
-        let height = |column: &usize| PITCH * self.columns[*column].first.clamp(1, ROUND) as f32;
+    fn layout_packed(&mut self, regions: &[Region], at: &[Point], world: &World) -> PositionFn {
+        let subcolumns = |initial_len: usize| initial_len.max(1).div_ceil(MAX_RING_NODES);
+        let width = |column: &usize| ZONE_WIDTH + PITCH * (subcolumns(self.columns[*column].initial_len) - 1) as f32;
+        let height = |column: &usize| PITCH * self.columns[*column].initial_len.clamp(1, MAX_RING_NODES) as f32;
         let (north, south) = at.iter().fold((f32::MAX, f32::MIN), |(low, high), at| (low.min(at.y), high.max(at.y)));
         let mut order: Vec<usize> = (0..regions.len()).collect();
         order.sort_by(|a, b| at[*a].x.total_cmp(&at[*b].x));
         let rows: (Vec<usize>, Vec<usize>) = order.iter().partition(|index| at[**index].y <= (north + south) * 0.5);
-        let (mut corners, mut patches, mut zones) =
-            (vec![Point::default(); self.columns.len()], Vec::new(), Vec::new());
+        let (mut corners, mut areas, mut zones) = (vec![Point::default(); self.columns.len()], Vec::new(), Vec::new());
         let mut y = 0.0;
         for row in [rows.0, rows.1] {
             let mut x = 0.0;
             for region in row.iter().map(|index| &regions[*index]) {
                 let inner = region.columns.len() > 1;
                 let at = Point::new(x, y);
-                patches.extend(inner.then(|| Patch { title: region.name.clone(), at, radius: RIM, inner: false }));
+                areas.extend(inner.then(|| MapArea {
+                    title: region.name.clone(),
+                    at,
+                    radius: REGION_PADDING,
+                    inner: false,
+                }));
                 for column in &region.columns {
                     corners[*column] = Point::new(x, y);
                     let last = Point::new(x, y + height(column) - PITCH);
-                    zones.extend(self.zone_patch(*column, world, last, RIM, inner));
+                    zones.extend(self.zone_area(*column, world, last, REGION_PADDING, inner));
                     x += width(column);
                 }
-                x += GAP;
+                x += REGION_GAP;
             }
-            y += row.iter().flat_map(|index| &regions[*index].columns).map(height).fold(0.0, f32::max) + GAP;
+            y += row.iter().flat_map(|index| &regions[*index].columns).map(height).fold(0.0, f32::max) + REGION_GAP;
         }
         // Regions come first, so that their zones are drawn over them.
-        self.patches.extend(patches.into_iter().chain(zones));
-        Box::new(move |column, seat| corners[column].towards((seat / ROUND) as f32, (seat % ROUND) as f32, PITCH))
+        self.map_areas.extend(areas.into_iter().chain(zones));
+        Box::new(move |column, slot| {
+            corners[column].offset((slot / MAX_RING_NODES) as f32, (slot % MAX_RING_NODES) as f32, PITCH)
+        })
     }
 
     fn regions(&self, world: &World) -> Vec<Region> {
         let mut regions: Vec<Region> = Vec::new();
-        let order: Table<_, _> = self.columns.iter().enumerate().map(|(at, column)| ((column.tier, at), at)).collect();
+        let order: SortedMap<_, _> =
+            self.columns.iter().enumerate().map(|(at, column)| ((column.tier, at), at)).collect();
         for column in order.values().copied() {
             let tier = self.columns[column].tier;
             let zone = world.zones().get(tier as u16).filter(|_| tier != u32::MAX);
@@ -150,21 +164,25 @@ impl Layout {
     }
 }
 
-fn places(regions: &[Region], plan: &Plan, world: &World, tall: bool) -> Vec<Point> {
-    let found = |region: &Region| plan.regions.iter().find(|(name, _)| *name == region.name).map(|(_, at)| *at);
-    let given: Vec<Option<(f32, f32)>> = regions.iter().map(found).collect();
-    let mut at: Vec<Point> =
-        if given.iter().flatten().count() > 1 { on_earth(&given, regions) } else { by_distance(regions, world, tall) };
+fn region_centers(regions: &[Region], plan: &Plan, world: &World, is_tall: bool) -> Vec<Point> {
+    let coordinates_of =
+        |region: &Region| plan.regions.iter().find(|(name, _)| *name == region.name).map(|(_, at)| *at);
+    let coordinates: Vec<Option<(f32, f32)>> = regions.iter().map(coordinates_of).collect();
+    let mut at: Vec<Point> = if coordinates.iter().flatten().count() > 1 {
+        project_coordinates(&coordinates, regions)
+    } else {
+        embed_by_delay(regions, world, is_tall)
+    };
     // Push overlapping regions apart.
     for _ in 0..ITERATIONS {
         for a in 0..at.len() {
             for b in a + 1..at.len() {
-                let least = regions[a].radius + regions[b].radius + GAP;
-                let long = at[a].distance(at[b]).max(1e-3);
-                let push = (least - long).max(0.0) * 0.5 / long;
+                let min_distance = regions[a].radius + regions[b].radius + REGION_GAP;
+                let length = at[a].distance(at[b]).max(1e-3);
+                let push = (min_distance - length).max(0.0) * 0.5 / length;
                 let (dx, dy) = ((at[b].x - at[a].x) * push, (at[b].y - at[a].y) * push);
-                at[a] = at[a].towards(dx, dy, -1.0);
-                at[b] = at[b].towards(dx, dy, 1.0);
+                at[a] = at[a].offset(dx, dy, -1.0);
+                at[b] = at[b].offset(dx, dy, 1.0);
             }
         }
     }
@@ -172,65 +190,66 @@ fn places(regions: &[Region], plan: &Plan, world: &World, tall: bool) -> Vec<Poi
 }
 
 /// Projects longitude to the right and latitude upward. Regions without coordinates go below the others.
-fn on_earth(given: &[Option<(f32, f32)>], regions: &[Region]) -> Vec<Point> {
-    let span = |pick: fn(&(f32, f32)) -> f32| {
-        let (low, high) = given.iter().flatten().map(pick).fold((f32::MAX, f32::MIN), |(l, h), v| (l.min(v), h.max(v)));
-        (low, (high - low).max(1e-3))
+fn project_coordinates(coordinates: &[Option<(f32, f32)>], regions: &[Region]) -> Vec<Point> {
+    let extent = |coordinate: fn(&(f32, f32)) -> f32| {
+        let (low, height) =
+            coordinates.iter().flatten().map(coordinate).fold((f32::MAX, f32::MIN), |(l, h), v| (l.min(v), h.max(v)));
+        (low, (height - low).max(1e-3))
     };
-    let ((_, wide), (south, high)) = (span(|at| at.0), span(|at| at.1));
-    let room: f32 = regions.iter().map(|region| region.radius * 2.0 + GAP).sum();
+    let ((_, width), (south, height)) = (extent(|at| at.0), extent(|at| at.1));
+    let total_width: f32 = regions.iter().map(|region| region.radius * 2.0 + REGION_GAP).sum();
     // Scale to nearly the width that all regions would take side by side.
-    let unit = room * 0.7 / wide.max(high);
-    let place = |(rank, at): (usize, &Option<(f32, f32)>)| match at {
+    let unit = total_width * 0.7 / width.max(height);
+    let project = |(rank, at): (usize, &Option<(f32, f32)>)| match at {
         Some((east, north)) => Point::new(east * unit, -north * unit),
         None => Point::new(rank as f32, -south * unit + MEAN_DISTANCE),
     };
-    given.iter().enumerate().map(place).collect()
+    coordinates.iter().enumerate().map(project).collect()
 }
 
 /// Places regions by stress majorization (de Leeuw 1977). The target distance is proportional to the square root of the
 /// round-trip time, so that near and far regions fit on one canvas.
-fn by_distance(regions: &[Region], world: &World, tall: bool) -> Vec<Point> {
+fn embed_by_delay(regions: &[Region], world: &World, is_tall: bool) -> Vec<Point> {
     let count = regions.len();
-    let away = |a: usize, b: usize| match (regions[a].zone, regions[b].zone) {
-        (Some(a), Some(b)) => Micros(world.zones().away(a, b).0 + world.zones().away(b, a).0),
+    let round_trip = |a: usize, b: usize| match (regions[a].zone, regions[b].zone) {
+        (Some(a), Some(b)) => Micros(world.zones().delay(a, b).0 + world.zones().delay(b, a).0),
         _ => Micros::ZERO,
     };
     let mut target_distance = vec![0.0f32; count * count];
     for a in 0..count {
         for b in 0..count {
-            target_distance[a * count + b] = (away(a, b).0 as f32).sqrt();
+            target_distance[a * count + b] = (round_trip(a, b).0 as f32).sqrt();
         }
     }
-    let known = target_distance.iter().filter(|target_distance| **target_distance > 0.0).count().max(1);
-    let mean = target_distance.iter().sum::<f32>() / known as f32;
-    for (place, target_distance) in target_distance.iter_mut().enumerate() {
-        let least = regions[place / count].radius + regions[place % count].radius + GAP;
-        let wanted = if *target_distance > 0.0 { *target_distance / mean * MEAN_DISTANCE } else { least };
-        *target_distance = wanted.max(least);
+    let known_count = target_distance.iter().filter(|target_distance| **target_distance > 0.0).count().max(1);
+    let mean = target_distance.iter().sum::<f32>() / known_count as f32;
+    for (index, target_distance) in target_distance.iter_mut().enumerate() {
+        let min_distance = regions[index / count].radius + regions[index % count].radius + REGION_GAP;
+        let scaled = if *target_distance > 0.0 { *target_distance / mean * MEAN_DISTANCE } else { min_distance };
+        *target_distance = scaled.max(min_distance);
     }
     let mut at: Vec<Point> =
-        (0..count).map(|place| around(0.75 + place as f32 / count as f32, MEAN_DISTANCE)).collect();
+        (0..count).map(|index| point_on_circle(0.75 + index as f32 / count as f32, MEAN_DISTANCE)).collect();
     for _ in 0..ITERATIONS {
         for a in 0..count {
             let mut sum = Point::default();
             for b in (0..count).filter(|b| *b != a) {
-                let long = at[a].distance(at[b]).max(1e-3);
-                let by = target_distance[a * count + b] / long;
+                let length = at[a].distance(at[b]).max(1e-3);
+                let ratio = target_distance[a * count + b] / length;
                 let from = at[b];
-                sum = sum.towards(from.x + (at[a].x - from.x) * by, from.y + (at[a].y - from.y) * by, 1.0);
+                sum = sum.offset(from.x + (at[a].x - from.x) * ratio, from.y + (at[a].y - from.y) * ratio, 1.0);
             }
             if count > 1 {
                 at[a] = Point::new(sum.x / (count - 1) as f32, sum.y / (count - 1) as f32);
             }
         }
     }
-    align_principal_axis(&mut at, tall);
+    align_principal_axis(&mut at, is_tall);
     at
 }
 
-/// Rotates the principal axis to horizontal, or to vertical if `tall`, with the first point on the left or on top.
-fn align_principal_axis(at: &mut [Point], tall: bool) {
+/// Rotates the principal axis to horizontal, or to vertical if `is_tall`, with the first point on the left or on top.
+fn align_principal_axis(at: &mut [Point], is_tall: bool) {
     let count = at.len().max(1) as f32;
     let (x, y) = at.iter().fold((0.0, 0.0), |(x, y), at| (x + at.x / count, y + at.y / count));
     let (mut xx, mut xy, mut yy) = (0.0, 0.0, 0.0);
@@ -246,7 +265,7 @@ fn align_principal_axis(at: &mut [Point], tall: bool) {
     let flip = if at.first().is_some_and(|first| first.x > 0.0) { -1.0 } else { 1.0 };
     for at in at.iter_mut() {
         *at = Point::new(at.x * flip, at.y * flip);
-        if tall {
+        if is_tall {
             *at = Point::new(at.y, at.x);
         }
     }

@@ -1,78 +1,79 @@
 //! Ring and grid layouts.
 
-use crate::sim::Table;
+use crate::sim::SortedMap;
 
-use super::super::list::Point;
-use super::{Layout, Places};
+use super::super::display_list::Point;
+use super::{Layout, PositionFn};
 
 /// The minimum distance between nodes on a circle.
-const APART: f32 = 92.0;
+const NODE_SPACING: f32 = 92.0;
 /// The minimum distance between circles.
-const CIRCLES: f32 = 150.0;
+const RING_SPACING: f32 = 150.0;
 /// The minimum radius of the innermost circle.
-const INNERMOST: f32 = 150.0;
+const MIN_RADIUS: f32 = 150.0;
 
 /// The distance between overflow circles, and the number of nodes on each.
-const OUTSIDE: f32 = 80.0;
-const LATE: usize = 16;
+const OVERFLOW_RING_SPACING: f32 = 80.0;
+const OVERFLOW_RING_LEN: usize = 16;
 
 /// Returns the radius of a circle with room for this many nodes.
 pub(super) fn radius_for(nodes: usize) -> f32 {
-    nodes as f32 * APART / (2.0 * std::f32::consts::PI)
+    nodes as f32 * NODE_SPACING / (2.0 * std::f32::consts::PI)
 }
 
-/// Returns the point at the fraction `part` of a circle, clockwise from twelve o'clock.
-pub(super) fn around(part: f32, radius: f32) -> Point {
-    let angle = part * 2.0 * std::f32::consts::PI;
+/// Returns the point at the fraction `fraction` of a circle, clockwise from twelve o'clock.
+pub(super) fn point_on_circle(fraction: f32, radius: f32) -> Point {
+    let angle = fraction * 2.0 * std::f32::consts::PI;
     Point::new(libm::sinf(angle) * radius, -libm::cosf(angle) * radius)
 }
 
 impl Layout {
     /// Lays out one circle per tier, with the last tier innermost, so that clients surround servers. New nodes go
     /// halfway between the initial ones, and then onto overflow circles outside all tiers.
-    pub(super) fn circles(&self) -> Places {
-        struct Circle {
-            first: usize,
+    pub(super) fn layout_rings(&self) -> PositionFn {
+        struct Ring {
+            initial_len: usize,
             radius: f32,
             rank: usize,
             /// The rotation as a fraction of a turn, which keeps links from overlapping.
-            turn: f32,
+            rotation: f32,
         }
-        let places = self.columns.iter().enumerate();
-        let order: Table<_, _> = places.map(|(place, column)| ((column.tier, place), place)).collect();
-        let mut circles: Vec<Circle> = Vec::new();
-        circles.resize_with(order.len(), || Circle { first: 1, radius: 0.0, rank: 0, turn: 0.0 });
+        let indexed = self.columns.iter().enumerate();
+        let order: SortedMap<_, _> = indexed.map(|(index, column)| ((column.tier, index), index)).collect();
+        let mut rings: Vec<Ring> = Vec::new();
+        rings.resize_with(order.len(), || Ring { initial_len: 1, radius: 0.0, rank: 0, rotation: 0.0 });
         let mut outer = 0.0f32;
-        let inwards: Vec<usize> = order.values().copied().collect();
-        for (rank, place) in inwards.into_iter().rev().enumerate() {
-            let first = self.columns[place].first.max(1);
-            let least = match (rank, first) {
+        let outermost_first: Vec<usize> = order.values().copied().collect();
+        for (rank, index) in outermost_first.into_iter().rev().enumerate() {
+            let initial_len = self.columns[index].initial_len.max(1);
+            let min_radius = match (rank, initial_len) {
                 (0, 1) if self.columns.len() > 1 => 0.0,
-                (0, _) => INNERMOST,
-                _ => outer + CIRCLES,
+                (0, _) => MIN_RADIUS,
+                _ => outer + RING_SPACING,
             };
-            let radius = radius_for(first).max(least);
-            let turn = if rank % 2 == 1 { 0.5 / first as f32 } else { 0.0 };
-            circles[place] = Circle { first, radius, rank, turn };
+            let radius = radius_for(initial_len).max(min_radius);
+            let rotation = if rank % 2 == 1 { 0.5 / initial_len as f32 } else { 0.0 };
+            rings[index] = Ring { initial_len, radius, rank, rotation };
             outer = radius;
         }
-        Box::new(move |column, seat| {
-            let Circle { first, radius, rank, turn } = circles[column];
-            if seat < first * 2 {
-                let part = if seat < first { seat as f32 } else { (seat - first) as f32 + 0.5 };
-                return around(part / first as f32 + turn, radius);
+        Box::new(move |column, slot| {
+            let Ring { initial_len, radius, rank, rotation } = rings[column];
+            if slot < initial_len * 2 {
+                let fraction = if slot < initial_len { slot as f32 } else { (slot - initial_len) as f32 + 0.5 };
+                return point_on_circle(fraction / initial_len as f32 + rotation, radius);
             }
             // The tiers' overflow circles are interleaved so that they do not collide.
-            let late = seat - first * 2;
-            let round = outer + OUTSIDE * ((late / LATE) * circles.len() + rank + 1) as f32;
-            around((late % LATE) as f32 / LATE as f32, round)
+            let overflow = slot - initial_len * 2;
+            let overflow_radius =
+                outer + OVERFLOW_RING_SPACING * ((overflow / OVERFLOW_RING_LEN) * rings.len() + rank + 1) as f32;
+            point_on_circle((overflow % OVERFLOW_RING_LEN) as f32 / OVERFLOW_RING_LEN as f32, overflow_radius)
         })
     }
 
     /// Lays out a grid in row-major order. New nodes add rows.
-    pub(super) fn squares(&self) -> Places {
-        let first = self.columns.first().map_or(1, |column| column.first.max(1));
-        let across = (((first as f32 * 1.4).sqrt() + 0.999) as usize).max(1);
-        Box::new(move |_, seat| Point::new((seat % across) as f32 * 104.0, (seat / across) as f32 * 96.0))
+    pub(super) fn layout_grid(&self) -> PositionFn {
+        let initial_len = self.columns.first().map_or(1, |column| column.initial_len.max(1));
+        let columns = (((initial_len as f32 * 1.4).sqrt() + 0.999) as usize).max(1);
+        Box::new(move |_, slot| Point::new((slot % columns) as f32 * 104.0, (slot / columns) as f32 * 96.0))
     }
 }

@@ -1,36 +1,36 @@
 //! The entries of the event queue.
 
 use super::super::NodeId;
-use super::super::queue::Numbers;
+use super::super::queue::PackedEvent;
 
 /// A pending engine event.
 #[derive(Clone, Copy, Debug, Hash)]
-pub(super) enum Event {
-    Arrive { flight: u32 },
-    Done { node: NodeId, core: u32, generation: u32 },
+pub(super) enum ScheduledEvent {
+    Arrive { slot: u32 },
+    ServiceDone { node: NodeId, core: u32, generation: u32 },
     Timer { node: NodeId, slot: u32, generation: u32 },
-    Written { node: NodeId, slot: u32, generation: u32 },
+    WriteDone { node: NodeId, slot: u32, generation: u32 },
     Boot { node: NodeId, generation: u32 },
 }
 
-impl Numbers for Event {
+impl PackedEvent for ScheduledEvent {
     fn numbers(self) -> [u32; 4] {
         match self {
-            Event::Arrive { flight } => [0, flight, 0, 0],
-            Event::Done { node, core, generation } => [1, node.0, core, generation],
-            Event::Timer { node, slot, generation } => [2, node.0, slot, generation],
-            Event::Written { node, slot, generation } => [3, node.0, slot, generation],
-            Event::Boot { node, generation } => [4, node.0, 0, generation],
+            ScheduledEvent::Arrive { slot } => [0, slot, 0, 0],
+            ScheduledEvent::ServiceDone { node, core, generation } => [1, node.0, core, generation],
+            ScheduledEvent::Timer { node, slot, generation } => [2, node.0, slot, generation],
+            ScheduledEvent::WriteDone { node, slot, generation } => [3, node.0, slot, generation],
+            ScheduledEvent::Boot { node, generation } => [4, node.0, 0, generation],
         }
     }
-    fn of([which, first, second, generation]: [u32; 4]) -> Event {
+    fn of([tag, first, second, generation]: [u32; 4]) -> ScheduledEvent {
         let node = NodeId(first);
-        match which {
-            0 => Event::Arrive { flight: first },
-            1 => Event::Done { node, core: second, generation },
-            2 => Event::Timer { node, slot: second, generation },
-            3 => Event::Written { node, slot: second, generation },
-            _ => Event::Boot { node, generation },
+        match tag {
+            0 => ScheduledEvent::Arrive { slot: first },
+            1 => ScheduledEvent::ServiceDone { node, core: second, generation },
+            2 => ScheduledEvent::Timer { node, slot: second, generation },
+            3 => ScheduledEvent::WriteDone { node, slot: second, generation },
+            _ => ScheduledEvent::Boot { node, generation },
         }
     }
 }

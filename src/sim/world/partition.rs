@@ -3,12 +3,12 @@
 
 use std::rc::Rc;
 
-use super::super::{Command, NodeId, Payload, Recorder, Sides};
+use super::super::{Command, NodeId, PartitionSides, Payload, Recorder};
 use super::World;
 
 impl<P: Payload> World<P> {
     /// Returns the active partitions, oldest first.
-    pub fn partitions(&self) -> &[Sides] {
+    pub fn partitions(&self) -> &[PartitionSides] {
         &self.partitions
     }
 
@@ -17,14 +17,14 @@ impl<P: Payload> World<P> {
         self.partitions.iter().any(|sides| self.separates(sides, a, b))
     }
 
-    fn separates(&self, sides: &Sides, a: NodeId, b: NodeId) -> bool {
+    fn separates(&self, sides: &PartitionSides, a: NodeId, b: NodeId) -> bool {
         let side = |node: NodeId| sides.iter().position(|names| names.iter().any(|name| self.belongs(node, name)));
         let (a, b) = (side(a), side(b));
         a != b && (sides.len() == 1 || a.is_some() && b.is_some())
     }
 
     /// Ends the partitions between two nodes.
-    pub(super) fn bridge(&mut self, a: NodeId, b: NodeId) {
+    pub(super) fn end_partitions_between(&mut self, a: NodeId, b: NodeId) {
         if self.separated(a, b) {
             let others = self.partitions.iter().filter(|sides| !self.separates(sides, a, b));
             self.partitions = Rc::new(others.cloned().collect());
@@ -34,10 +34,10 @@ impl<P: Payload> World<P> {
     /// Cuts a new link that crosses a partition.
     #[cold]
     #[inline(never)]
-    pub(super) fn cut_if_separated<R: Recorder<P>>(&mut self, a: NodeId, b: NodeId, records: &mut R) {
+    pub(super) fn cut_if_separated<R: Recorder<P>>(&mut self, a: NodeId, b: NodeId, recorder: &mut R) {
         if self.separated(a, b) {
             // This fails only if a limit prevented the link from being created.
-            let _ = self.command(&Command::Cut { a, b, both: true }, records);
+            let _ = self.command(&Command::Cut { a, b, both: true }, recorder);
         }
     }
 }

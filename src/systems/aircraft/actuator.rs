@@ -1,18 +1,18 @@
 //! One of several actuators that move the same control surface. Each round, it votes on the commands of the upstream
 //! flight computers and moves to the selected position.
 
-use crate::model::{Fact, Family, Glyph, Message, Metric, Placeable};
-use crate::sim::{Component, Context, Dist, Look, Machine, Micros, NodeId};
-use crate::systems::voting::protocol::{MidValue, Rule, Sample, Tolerance, vote};
+use crate::model::{ComponentKind, Event, Family, Glyph, Message, Metric};
+use crate::sim::{Appearance, Component, Context, Dist, Machine, Micros, NodeId};
+use crate::systems::voting::protocol::{MidValueSelector, Sample, Tolerance, VotingRule, vote};
 
 use super::airframe::Airframe;
 use super::flight_computer::FlightComputer;
-use super::lane::{self, Hears, Timer};
-use super::protocol::{Rounds, TRAVEL, Told, degrees};
+use super::lane::{self, InputSelection, Timer};
+use super::protocol::{FlightEvent, MAX_DEFLECTION, RoundBuffer, degrees};
 
 crate::choice! {
     /// An actuator's failure mode.
-    pub enum Stuck {
+    pub enum ActuatorFault {
         /// The actuator works correctly.
         None = "none",
         /// The actuator stays at its last position.
@@ -26,13 +26,13 @@ crate::config! {
     /// Settings of an actuator.
     pub struct ActuatorConfig {
         /// Voting rule for the computers' commands. The mean does not mask faults.
-        rule: Rule = Rule::Median, in 0, 0, "";
+        rule: VotingRule = VotingRule::Median, in 0, 0, "";
         /// Computers whose commands the actuator uses. With own-lane, a faulty computer disables its whole lane.
-        hears: Hears = Hears::All, in 0, 0, "";
+        hears: InputSelection = InputSelection::All, in 0, 0, "";
         /// Time to wait for the remaining commands after the first command of a round arrives.
         window: Micros = Micros::ms(200), in 0.0, 3600, "";
         /// Injected failure mode.
-        fault: Stuck = Stuck::None, in 0, 0, "";
+        fault: ActuatorFault = ActuatorFault::None, in 0, 0, "";
         /// Mean time until a permanent hard-over failure (exponentially distributed); 0 disables wear-out.
         life: Micros = Micros::ZERO, in 0, 31536000, "";
     }
@@ -40,42 +40,42 @@ crate::config! {
 
 #[derive(Clone, Debug, Hash)]
 pub struct Actuator {
-    rounds: Rounds,
+    rounds: RoundBuffer,
     pub(super) position: i64,
     failed: bool,
 }
 
 impl Actuator {
-    fn hear(&mut self, cx: &mut Context<Self>, from: NodeId, sample: &Sample) {
-        let (from_whom, window) = ((FlightComputer::KIND, cx.config().hears), cx.config().window);
-        if lane::hear(cx, &mut self.rounds, (from, sample), from_whom, window) {
-            self.close(cx, sample.round);
+    fn on_sample(&mut self, cx: &mut Context<Self>, from: NodeId, sample: &Sample) {
+        let (source, window) = ((FlightComputer::KIND, cx.config().hears), cx.config().window);
+        if lane::record_sample(cx, &mut self.rounds, (from, sample), source, window) {
+            self.close_round(cx, sample.round);
         }
     }
 
-    fn close(&mut self, cx: &mut Context<Self>, round: u64) {
+    fn close_round(&mut self, cx: &mut Context<Self>, round: u64) {
         let config = cx.config();
-        let heard = lane::close(cx, &mut self.rounds, round, (FlightComputer::KIND, config.hears));
-        let Some((heard, of)) = heard else { return cx.measure("no push", 1) };
-        let tolerance = Tolerance { apart: TRAVEL, rounds: 0 };
-        let chosen = vote(config.rule, &heard, of, &mut MidValue::default(), tolerance);
-        let Some(chosen) = chosen else { return cx.measure("no push", 1) };
+        let commands = lane::close_round(cx, &mut self.rounds, round, (FlightComputer::KIND, config.hears));
+        let Some((commands, expected)) = commands else { return cx.measure("no push", 1) };
+        let tolerance = Tolerance { apart: MAX_DEFLECTION, rounds: 0 };
+        let selected = vote(config.rule, &commands, expected, &mut MidValueSelector::default(), tolerance);
+        let Some(selected) = selected else { return cx.measure("no push", 1) };
         self.position = match config.fault {
-            _ if self.failed => TRAVEL,
-            Stuck::HardOver => TRAVEL,
-            Stuck::Jammed => self.position,
-            Stuck::None => chosen.clamp(-TRAVEL, TRAVEL),
+            _ if self.failed => MAX_DEFLECTION,
+            ActuatorFault::HardOver => MAX_DEFLECTION,
+            ActuatorFault::Jammed => self.position,
+            ActuatorFault::None => selected.clamp(-MAX_DEFLECTION, MAX_DEFLECTION),
         };
-        let (position, broken) = (self.position, self.broken(config));
-        let missing = of.saturating_sub(heard.len()) as u32;
-        cx.fact(Fact::Flight(Told::Pushed { round, position, missing, broken }));
+        let (position, faulty) = (self.position, self.is_faulty(config));
+        let missing = expected.saturating_sub(commands.len()) as u32;
+        cx.emit(Event::Flight(FlightEvent::Pushed { round, position, missing, broken: faulty }));
         for airframe in cx.peers_of(Airframe::KIND) {
             cx.send(airframe, Sample { round, value: position }.into());
         }
     }
 
-    fn broken(&self, config: &ActuatorConfig) -> bool {
-        self.failed || config.fault != Stuck::None
+    fn is_faulty(&self, config: &ActuatorConfig) -> bool {
+        self.failed || config.fault != ActuatorFault::None
     }
 }
 
@@ -86,33 +86,33 @@ impl Component for Actuator {
     type Timer = Timer;
 
     fn boot(cx: &mut Context<Self>, (): &()) -> Self {
-        lane::live(cx, cx.config().life, false);
-        Actuator { rounds: Rounds::default(), position: 0, failed: false }
+        lane::schedule_wear_out(cx, cx.config().life, false);
+        Actuator { rounds: RoundBuffer::default(), position: 0, failed: false }
     }
 
     fn on_message(&mut self, cx: &mut Context<Self>, from: NodeId, message: Message) {
         match message {
-            Message::Sample(sample) => self.hear(cx, from, &sample),
-            other => crate::common::not_understood(cx, from, &other),
+            Message::Sample(sample) => self.on_sample(cx, from, &sample),
+            other => crate::common::log_unexpected_message(cx, from, &other),
         }
     }
 
     fn on_timer(&mut self, cx: &mut Context<Self>, timer: Timer) {
         match timer {
-            Timer::Round(round) => self.close(cx, round),
-            Timer::Fail => lane::wear_out(cx, &mut self.failed),
+            Timer::Round(round) => self.close_round(cx, round),
+            Timer::WearOut => lane::wear_out(cx, &mut self.failed),
         }
     }
 
     fn on_dial(&mut self, cx: &mut Context<Self>) {
-        lane::live(cx, cx.config().life, self.failed);
+        lane::schedule_wear_out(cx, cx.config().life, self.failed);
     }
 
-    fn look(&self, config: &ActuatorConfig) -> Look {
-        let broken = self.broken(config);
-        let role = if broken { "faulty".to_owned() } else { tr!("position {}", degrees(self.position)) };
+    fn look(&self, config: &ActuatorConfig) -> Appearance {
+        let faulty = self.is_faulty(config);
+        let role = if faulty { "faulty".to_owned() } else { tr!("position {}", degrees(self.position)) };
         let lines = vec![("position", degrees(self.position))];
-        Look { role: role.into(), ready: !broken, lines, ..Look::default() }
+        Appearance { role: role.into(), ready: !faulty, lines, ..Appearance::default() }
     }
 
     fn timer_name(timer: &Timer) -> &'static str {
@@ -120,7 +120,7 @@ impl Component for Actuator {
     }
 }
 
-impl Placeable for Actuator {
+impl ComponentKind for Actuator {
     const KIND: &'static str = "actuator";
     const TITLE: &'static str = "Actuator";
     const ABOUT: &'static str = "Votes on the flight computers' commands and moves a shared control surface.";

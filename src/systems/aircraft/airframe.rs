@@ -3,13 +3,13 @@
 //!
 //! The median models mechanics rather than a voting rule: of three equally strong actuators, two overpower the third.
 
-use crate::model::{Fact, Family, Glyph, Message, Metric, Placeable};
-use crate::sim::{Component, Context, Look, Micros, NodeId, Work};
+use crate::model::{ComponentKind, Event, Family, Glyph, Message, Metric};
+use crate::sim::{Appearance, Component, Context, Micros, NodeId, Work};
 use crate::systems::voting::Sensor;
 use crate::systems::voting::protocol::{MAX_INPUTS, Sample, median};
 
 use super::actuator::Actuator;
-use super::protocol::{ENVELOPE, Rounds, Told, airframe, degrees};
+use super::protocol::{FlightEvent, MAX_SAFE_PITCH, RoundBuffer, degrees, next_pitch};
 
 crate::config! {
     /// Settings of an airframe.
@@ -27,7 +27,7 @@ pub struct Timer;
 
 #[derive(Clone, Debug, Hash)]
 pub struct Airframe {
-    rounds: Rounds,
+    rounds: RoundBuffer,
     round: u64,
     surface: i64,
     pub(super) pitch: i64,
@@ -41,18 +41,20 @@ impl Airframe {
 
     /// Sets the elevator from the actuator positions of the round that just ended.
     fn deflect(&mut self, cx: &mut Context<Self>) {
-        let (of, round) = (Airframe::actuators(cx).count(), self.round);
-        let heard = self.rounds.close(round);
-        let positions: Vec<i64> = heard.iter().map(|(_, position)| *position).collect();
-        let surface = median(&positions).filter(|_| 2 * heard.len() > of);
-        let outvoted = positions.iter().filter(|position| surface.is_some_and(|at| position.abs_diff(at) > 2_000));
+        let (expected, round) = (Airframe::actuators(cx).count(), self.round);
+        let samples = self.rounds.close(round);
+        let positions: Vec<i64> = samples.iter().map(|(_, position)| *position).collect();
+        let surface = median(&positions).filter(|_| 2 * samples.len() > expected);
+        let outvoted = positions
+            .iter()
+            .filter(|position| surface.is_some_and(|surface_position| position.abs_diff(surface_position) > 2_000));
         let outvoted = outvoted.count() as u64;
         if outvoted > 0 {
             cx.measure("outvoted", outvoted);
         }
         self.surface = surface.unwrap_or(self.surface);
-        let missing = of.saturating_sub(heard.len()) as u32;
-        cx.fact(Fact::Flight(Told::Deflected { round, surface, missing }));
+        let missing = expected.saturating_sub(samples.len()) as u32;
+        cx.emit(Event::Flight(FlightEvent::Deflected { round, surface, missing }));
         cx.measure("rounds", 1);
     }
 }
@@ -67,36 +69,36 @@ impl Component for Airframe {
         // Derive the round from the clock so that round numbers are not reused after a restart.
         let round = cx.now().0 / cx.config().period.0.max(1);
         cx.set(Timer, Micros(cx.config().period.0 / 4));
-        Airframe { rounds: Rounds::default(), round, surface: 0, pitch: 0, departed: false }
+        Airframe { rounds: RoundBuffer::default(), round, surface: 0, pitch: 0, departed: false }
     }
 
     fn on_message(&mut self, cx: &mut Context<Self>, from: NodeId, message: Message) {
-        let of = Airframe::actuators(cx).count();
+        let expected = Airframe::actuators(cx).count();
         match message {
             Message::Sample(sample) if sample.round == self.round => {
-                self.rounds.take(sample.round, from, sample.value, of);
+                self.rounds.record(sample.round, from, sample.value, expected);
             }
             // The sample is too late to affect the elevator.
             Message::Sample(_) => {}
-            other => crate::common::not_understood(cx, from, &other),
+            other => crate::common::log_unexpected_message(cx, from, &other),
         }
     }
 
     fn on_timer(&mut self, cx: &mut Context<Self>, _: Timer) {
-        let size = u64::from(cx.config().gust);
-        let gust = cx.load_rng().below(2 * size + 1) as i64 - size as i64;
+        let max_gust = u64::from(cx.config().gust);
+        let gust = cx.load_rng().below(2 * max_gust + 1) as i64 - max_gust as i64;
         if self.round > 0 {
             self.deflect(cx);
         }
-        self.pitch = airframe(self.pitch, self.surface, gust);
-        let out = self.pitch.abs() > ENVELOPE;
-        if out {
+        self.pitch = next_pitch(self.pitch, self.surface, gust);
+        let outside_envelope = self.pitch.abs() > MAX_SAFE_PITCH;
+        if outside_envelope {
             cx.measure("out of the envelope", 1);
         }
-        if out && !self.departed {
-            cx.fact(Fact::Flight(Told::Departed));
+        if outside_envelope && !self.departed {
+            cx.emit(Event::Flight(FlightEvent::Departed));
         }
-        self.departed = out;
+        self.departed = outside_envelope;
         self.round += 1;
         let (round, value) = (self.round, self.pitch);
         for sensor in cx.peers_of(Sensor::KIND) {
@@ -105,14 +107,14 @@ impl Component for Airframe {
         cx.set(Timer, cx.config().period);
     }
 
-    fn look(&self, _: &AirframeConfig) -> Look {
+    fn look(&self, _: &AirframeConfig) -> Appearance {
         let lines = vec![
             ("pitch", degrees(self.pitch)),
             ("elevator", degrees(self.surface)),
             ("rounds", self.round.to_string()),
         ];
         let role = if self.departed { "outside envelope".to_owned() } else { tr!("pitch {}", degrees(self.pitch)) };
-        Look { role: role.into(), ready: !self.departed, lines, ..Look::default() }
+        Appearance { role: role.into(), ready: !self.departed, lines, ..Appearance::default() }
     }
 
     fn timer_name(_: &Timer) -> &'static str {
@@ -124,7 +126,7 @@ impl Component for Airframe {
     }
 }
 
-impl Placeable for Airframe {
+impl ComponentKind for Airframe {
     const KIND: &'static str = "airframe";
     const TITLE: &'static str = "Airframe";
     const ABOUT: &'static str =

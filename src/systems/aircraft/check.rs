@@ -8,127 +8,140 @@
 
 use std::rc::Rc;
 
-use crate::model::{Check, CheckKind, Fact, Record, Violation, What, World};
-use crate::sim::{RecordId, Scale, Table};
-use crate::systems::voting::lying::{self, Liars};
+use crate::model::{Check, CheckKind, Event, Record, RecordKind, Violation, World};
+use crate::sim::{MemoryUsage, RecordId, SortedMap};
+use crate::systems::voting::check_state::{self, ByzantineNodes};
 use crate::systems::voting::{self};
 
-use super::protocol::{Told, degrees, law};
+use super::protocol::{FlightEvent, degrees, law};
 
 const NAME: &str = "steered";
-const PROMISE: &str = "While fewer than half of the components in each stage (sensors, computers, actuators) are \
+const PROPERTY: &str = "While fewer than half of the components in each stage (sensors, computers, actuators) are \
     faulty, the elevator position matches a correct computer's command.";
-pub const ROUNDS: usize = 32;
+pub const MAX_TRACKED_ROUNDS: usize = 32;
 /// The number of redundant components per stage.
 const LANES: u32 = 3;
 
 #[derive(Clone, Debug, Default)]
-struct Round {
+struct RoundObservations {
     /// The readings of correct sensors, with their records.
-    honest: Vec<(i64, RecordId)>,
+    correct_readings: Vec<(i64, RecordId)>,
     targets: Vec<i64>,
     /// The number of sensors that misreported.
-    liars: u32,
+    faulty_sensors: u32,
     /// The maximum number of samples that any computer missed.
     missing_samples: u32,
-    broken: u32,
+    faulty_computers: u32,
     /// The maximum number of commands that any actuator missed.
     missing_commands: u32,
-    stuck: u32,
+    faulty_actuators: u32,
 }
 
 #[derive(Clone, Debug, Default)]
-struct Steered {
-    rounds: Table<u64, Rc<Round>>,
-    liars: Liars,
+struct ElevatorCheck {
+    rounds: SortedMap<u64, Rc<RoundObservations>>,
+    byzantine: ByzantineNodes,
 }
 
-impl Steered {
-    fn round(&mut self, number: u64) -> Option<&mut Round> {
-        lying::round(&mut self.rounds, number, ROUNDS)
+impl ElevatorCheck {
+    fn round_mut(&mut self, number: u64) -> Option<&mut RoundObservations> {
+        check_state::round_mut(&mut self.rounds, number, MAX_TRACKED_ROUNDS)
     }
 
     fn check_deflection(
         &mut self,
         record: &Record,
         number: u64,
-        at: i64,
+        surface: i64,
         missing: u32,
         world: &World,
     ) -> Option<Violation> {
-        let byzantine = self.liars.count(world);
+        let byzantine = self.byzantine.count(world);
         let round = self.rounds.get(&number)?;
-        let faulty =
-            [round.liars + round.missing_samples, round.broken + round.missing_commands, round.stuck + missing];
+        let faulty = [
+            round.faulty_sensors + round.missing_samples,
+            round.faulty_computers + round.missing_commands,
+            round.faulty_actuators + missing,
+        ];
         if faulty.iter().any(|count| 2 * (count + byzantine) >= LANES) {
             return None;
         }
-        let right = round.targets.iter().flat_map(|wish| round.honest.iter().map(|(pitch, _)| law(*wish, *pitch)));
-        let (low, high) = (right.clone().min()?, right.max()?);
-        if (low..=high).contains(&at) {
+        let correct_commands = round
+            .targets
+            .iter()
+            .flat_map(|target| round.correct_readings.iter().map(|(pitch, _)| law(*target, *pitch)));
+        let (low, high) = (correct_commands.clone().min()?, correct_commands.max()?);
+        if (low..=high).contains(&surface) {
             return None;
         }
-        let told = tr!(
+        let description = tr!(
             "the elevator of {} is at {} in round {number}, but a correct command is between {} and {}; \
              faulty sensors: {}, computers: {}, actuators: {}",
             world.name(record.node),
-            degrees(at),
+            degrees(surface),
             degrees(low),
             degrees(high),
             faulty[0],
             faulty[1],
             faulty[2],
         );
-        let mut evidence: Vec<RecordId> = round.honest.iter().map(|(_, record)| *record).collect();
+        let mut evidence: Vec<RecordId> = round.correct_readings.iter().map(|(_, record)| *record).collect();
         evidence.push(record.id);
-        let (at, record, node) = (record.at, record.id, record.node);
-        Some(Violation { check: Rc::from(NAME), at, record, node, told: Rc::from(told), evidence })
+        let (surface, record, node) = (record.at, record.id, record.node);
+        Some(Violation { check: Rc::from(NAME), at: surface, record, node, told: Rc::from(description), evidence })
     }
 }
 
-impl Check for Steered {
+impl Check for ElevatorCheck {
     fn name(&self) -> &str {
         NAME
     }
     fn promise(&self) -> &str {
-        PROMISE
+        PROPERTY
     }
     fn events(&self) -> &'static [&'static str] {
         &["deflected"]
     }
-    fn observe(&mut self, record: &Record, world: &World, found: &mut Vec<Violation>) {
+    fn observe(&mut self, record: &Record, world: &World, violations: &mut Vec<Violation>) {
         match &record.what {
-            What::Spoilt { .. } => self.liars.spoilt(record),
-            What::Fact(Fact::Vote(voting::protocol::Told::Sensed { round, reading, said })) => {
-                let Some(round) = self.round(*round) else { return };
-                if reading == said {
-                    round.honest.push((*reading, record.id));
+            RecordKind::Spoilt { .. } => self.byzantine.record_corruption(record),
+            RecordKind::Fact(Event::Vote(voting::protocol::VoteEvent::Sensed { round, reading, said: reported })) => {
+                let Some(round) = self.round_mut(*round) else { return };
+                if reading == reported {
+                    round.correct_readings.push((*reading, record.id));
                 } else {
-                    round.liars += 1;
+                    round.faulty_sensors += 1;
                 }
             }
-            What::Fact(Fact::Flight(Told::Commanded { round, wish, missing, broken, .. })) => {
-                let Some(round) = self.round(*round) else { return };
-                round.targets.push(*wish);
+            RecordKind::Fact(Event::Flight(FlightEvent::Commanded {
+                round,
+                wish: target,
+                missing,
+                broken: faulty,
+                ..
+            })) => {
+                let Some(round) = self.round_mut(*round) else { return };
+                round.targets.push(*target);
                 round.missing_samples = round.missing_samples.max(*missing);
-                round.broken += u32::from(*broken);
+                round.faulty_computers += u32::from(*faulty);
             }
-            What::Fact(Fact::Flight(Told::Pushed { round, missing, broken, .. })) => {
-                let Some(round) = self.round(*round) else { return };
+            RecordKind::Fact(Event::Flight(FlightEvent::Pushed { round, missing, broken: faulty, .. })) => {
+                let Some(round) = self.round_mut(*round) else { return };
                 round.missing_commands = round.missing_commands.max(*missing);
-                round.stuck += u32::from(*broken);
+                round.faulty_actuators += u32::from(*faulty);
             }
-            What::Fact(Fact::Flight(Told::Deflected { round, surface: Some(surface), missing })) => {
-                found.extend(self.check_deflection(record, *round, *surface, *missing, world));
+            RecordKind::Fact(Event::Flight(FlightEvent::Deflected { round, surface: Some(surface), missing })) => {
+                violations.extend(self.check_deflection(record, *round, *surface, *missing, world));
             }
             _ => {}
         }
     }
-    fn weigh(&self, scale: &mut Scale) {
-        let lists = |round: &Round| {
-            round.honest.capacity() * size_of::<(i64, RecordId)>() + round.targets.capacity() * size_of::<i64>()
+    fn weigh(&self, scale: &mut MemoryUsage) {
+        let heap_bytes = |round: &RoundObservations| {
+            round.correct_readings.capacity() * size_of::<(i64, RecordId)>()
+                + round.targets.capacity() * size_of::<i64>()
         };
-        lying::weigh(&self.rounds, &self.liars, lists, scale);
+        check_state::report_size(&self.rounds, &self.byzantine, heap_bytes, scale);
     }
     fn clone_box(&self) -> Box<dyn Check> {
         Box::new(self.clone())
@@ -136,8 +149,8 @@ impl Check for Steered {
 }
 
 pub(super) const CHECK: CheckKind =
-    CheckKind { name: NAME, brief: "elevator position is correct", promise: PROMISE, make };
+    CheckKind { name: NAME, brief: "elevator position is correct", promise: PROPERTY, make };
 
 fn make() -> Box<dyn Check> {
-    Box::new(Steered::default())
+    Box::new(ElevatorCheck::default())
 }

@@ -4,19 +4,19 @@
 //! Its software can have a design flaw that reverses the command above some pitch. All computers that run the same
 //! program share the flaw (a common-mode failure).
 
-use crate::model::{Fact, Family, Glyph, Message, Metric, Placeable};
-use crate::sim::{Component, Context, Dist, Look, Machine, Micros, NodeId};
-use crate::systems::voting::Designs;
+use crate::model::{ComponentKind, Event, Family, Glyph, Message, Metric};
+use crate::sim::{Appearance, Component, Context, Dist, Machine, Micros, NodeId};
 use crate::systems::voting::Sensor;
-use crate::systems::voting::protocol::{MidValue, Rule, Sample, Tolerance, vote};
+use crate::systems::voting::SoftwareDiversity;
+use crate::systems::voting::protocol::{MidValueSelector, Sample, Tolerance, VotingRule, vote};
 
 use super::actuator::Actuator;
-use super::lane::{self, Hears, Timer};
-use super::protocol::{self, ENVELOPE, Rounds, TRAVEL, Told, law};
+use super::lane::{self, InputSelection, Timer};
+use super::protocol::{self, FlightEvent, MAX_DEFLECTION, MAX_SAFE_PITCH, RoundBuffer, law};
 
 crate::choice! {
     /// A flight computer's failure mode.
-    pub enum Failing {
+    pub enum ComputerFault {
         /// The computer has no hardware fault.
         None = "none",
         /// The computer commands full deflection, whatever the pitch.
@@ -32,9 +32,9 @@ crate::config! {
         /// Pitch that the pilot requests, in degrees.
         wish: f64 = 0.0, in -15.0, 15.0, "°";
         /// Voting rule for the sensors' samples. The mean does not mask faults.
-        rule: Rule = Rule::Median, in 0, 0, "";
+        rule: VotingRule = VotingRule::Median, in 0, 0, "";
         /// Sensors whose samples the computer uses. With own-lane, a faulty sensor disables its whole lane.
-        hears: Hears = Hears::All, in 0, 0, "";
+        hears: InputSelection = InputSelection::All, in 0, 0, "";
         /// Time to wait for the remaining samples after the first sample of a round arrives.
         window: Micros = Micros::ms(200), in 0.0, 3600, "";
         /// Maximum deviation of an input from the median under mid-value-select, in thousandths of a degree.
@@ -42,11 +42,11 @@ crate::config! {
         /// Consecutive rounds for which an input may exceed the tolerance before mid-value-select excludes it.
         strikes: u32 = 3, in 0, 1000, "";
         /// Software diversity of the computers. Identical programs share their bugs.
-        designs: Designs = Designs::Alike, in 0, 0, "";
+        designs: SoftwareDiversity = SoftwareDiversity::Alike, in 0, 0, "";
         /// Pitch above which an injected software bug reverses the command, in degrees; 0 disables the bug.
         flaw_above: f64 = 0.0, in 0.0, 30.0, "°";
         /// Injected failure mode.
-        fault: Failing = Failing::None, in 0, 0, "";
+        fault: ComputerFault = ComputerFault::None, in 0, 0, "";
         /// Mean time until a permanent hard-over failure (exponentially distributed); 0 disables wear-out.
         life: Micros = Micros::ZERO, in 0, 31536000, "";
     }
@@ -54,59 +54,59 @@ crate::config! {
 
 #[derive(Clone, Debug, Hash)]
 pub struct FlightComputer {
-    rounds: Rounds,
-    monitor: MidValue,
+    rounds: RoundBuffer,
+    monitor: MidValueSelector,
     pitch: Option<i64>,
     pub(super) command: Option<i64>,
     failed: bool,
 }
 
 impl FlightComputer {
-    fn hear(&mut self, cx: &mut Context<Self>, from: NodeId, sample: &Sample) {
-        let (from_whom, window) = ((Sensor::KIND, cx.config().hears), cx.config().window);
-        if lane::hear(cx, &mut self.rounds, (from, sample), from_whom, window) {
-            self.close(cx, sample.round);
+    fn on_sample(&mut self, cx: &mut Context<Self>, from: NodeId, sample: &Sample) {
+        let (source, window) = ((Sensor::KIND, cx.config().hears), cx.config().window);
+        if lane::record_sample(cx, &mut self.rounds, (from, sample), source, window) {
+            self.close_round(cx, sample.round);
         }
     }
 
     /// Closes a round and, if more than half of the inputs arrived, votes and sends a command.
-    fn close(&mut self, cx: &mut Context<Self>, round: u64) {
+    fn close_round(&mut self, cx: &mut Context<Self>, round: u64) {
         let config = cx.config();
-        let heard = lane::close(cx, &mut self.rounds, round, (Sensor::KIND, config.hears));
-        let Some((heard, of)) = heard else { return cx.measure("no command", 1) };
+        let samples = lane::close_round(cx, &mut self.rounds, round, (Sensor::KIND, config.hears));
+        let Some((samples, expected)) = samples else { return cx.measure("no command", 1) };
         let tolerance = Tolerance { apart: i64::from(config.apart), rounds: config.strikes };
-        self.pitch = vote(config.rule, &heard, of, &mut self.monitor, tolerance);
+        self.pitch = vote(config.rule, &samples, expected, &mut self.monitor, tolerance);
         let Some(pitch) = self.pitch else { return cx.measure("no command", 1) };
-        let wish = thousandths(config.wish);
-        let right = law(wish, pitch);
-        let flawed = config.designs == Designs::Alike || protocol::lane(cx.id()) == 0;
-        let flaw = flawed && config.flaw_above > 0.0 && pitch > thousandths(config.flaw_above);
+        let target = to_millidegrees(config.wish);
+        let correct_command = law(target, pitch);
+        let has_flaw = config.designs == SoftwareDiversity::Alike || protocol::lane(cx.id()) == 0;
+        let flaw_triggered = has_flaw && config.flaw_above > 0.0 && pitch > to_millidegrees(config.flaw_above);
         let command = match config.fault {
-            _ if self.failed => TRAVEL,
-            Failing::HardOver => TRAVEL,
-            Failing::Reversed => -right,
-            Failing::None if flaw => -right,
-            Failing::None => right,
+            _ if self.failed => MAX_DEFLECTION,
+            ComputerFault::HardOver => MAX_DEFLECTION,
+            ComputerFault::Reversed => -correct_command,
+            ComputerFault::None if flaw_triggered => -correct_command,
+            ComputerFault::None => correct_command,
         };
-        if flaw && command != right {
+        if flaw_triggered && command != correct_command {
             cx.measure("flawed", 1);
         }
         self.command = Some(command);
-        let missing = of.saturating_sub(heard.len()) as u32;
-        let broken = self.broken(config);
-        cx.fact(Fact::Flight(Told::Commanded { round, wish, pitch, command, missing, broken }));
-        let own = cx.template();
-        for peer in cx.peers().iter().filter(|peer| peer.template > own && peer.kind == Actuator::KIND) {
+        let missing = expected.saturating_sub(samples.len()) as u32;
+        let faulty = self.is_faulty(config);
+        cx.emit(Event::Flight(FlightEvent::Commanded { round, wish: target, pitch, command, missing, broken: faulty }));
+        let own_group = cx.template();
+        for peer in cx.peers().iter().filter(|peer| peer.template > own_group && peer.kind == Actuator::KIND) {
             cx.send(peer.id, Sample { round, value: command }.into());
         }
     }
 
-    fn broken(&self, config: &FlightComputerConfig) -> bool {
-        self.failed || config.fault != Failing::None
+    fn is_faulty(&self, config: &FlightComputerConfig) -> bool {
+        self.failed || config.fault != ComputerFault::None
     }
 }
 
-fn thousandths(degrees: f64) -> i64 {
+fn to_millidegrees(degrees: f64) -> i64 {
     (degrees * 1_000.0) as i64
 }
 
@@ -117,10 +117,10 @@ impl Component for FlightComputer {
     type Timer = Timer;
 
     fn boot(cx: &mut Context<Self>, (): &()) -> Self {
-        lane::live(cx, cx.config().life, false);
+        lane::schedule_wear_out(cx, cx.config().life, false);
         FlightComputer {
-            rounds: Rounds::default(),
-            monitor: MidValue::default(),
+            rounds: RoundBuffer::default(),
+            monitor: MidValueSelector::default(),
             pitch: None,
             command: None,
             failed: false,
@@ -129,33 +129,38 @@ impl Component for FlightComputer {
 
     fn on_message(&mut self, cx: &mut Context<Self>, from: NodeId, message: Message) {
         match message {
-            Message::Sample(sample) => self.hear(cx, from, &sample),
-            other => crate::common::not_understood(cx, from, &other),
+            Message::Sample(sample) => self.on_sample(cx, from, &sample),
+            other => crate::common::log_unexpected_message(cx, from, &other),
         }
     }
 
     fn on_timer(&mut self, cx: &mut Context<Self>, timer: Timer) {
         match timer {
-            Timer::Round(round) => self.close(cx, round),
-            Timer::Fail => lane::wear_out(cx, &mut self.failed),
+            Timer::Round(round) => self.close_round(cx, round),
+            Timer::WearOut => lane::wear_out(cx, &mut self.failed),
         }
     }
 
     fn on_dial(&mut self, cx: &mut Context<Self>) {
-        lane::live(cx, cx.config().life, self.failed);
+        lane::schedule_wear_out(cx, cx.config().life, self.failed);
     }
 
-    fn look(&self, config: &FlightComputerConfig) -> Look {
+    fn look(&self, config: &FlightComputerConfig) -> Appearance {
         let degrees = |value: Option<i64>| value.map_or("none".to_owned(), super::protocol::degrees);
         let mut lines = vec![("voted pitch", degrees(self.pitch)), ("command", degrees(self.command))];
-        lines.extend(self.monitor.out().iter().map(|who| ("excluded", who.to_string())));
-        let high = self.pitch.is_some_and(|pitch| pitch.abs() > ENVELOPE);
+        lines.extend(self.monitor.excluded().iter().map(|sensor| ("excluded", sensor.to_string())));
+        let outside_envelope = self.pitch.is_some_and(|pitch| pitch.abs() > MAX_SAFE_PITCH);
         let role = match self.command {
-            _ if self.broken(config) => "faulty".to_owned(),
+            _ if self.is_faulty(config) => "faulty".to_owned(),
             Some(_) => tr!("command {}", degrees(self.command)),
             None => "waiting".to_owned(),
         };
-        Look { role: role.into(), ready: !self.broken(config) && !high, lines, ..Look::default() }
+        Appearance {
+            role: role.into(),
+            ready: !self.is_faulty(config) && !outside_envelope,
+            lines,
+            ..Appearance::default()
+        }
     }
 
     fn timer_name(timer: &Timer) -> &'static str {
@@ -163,7 +168,7 @@ impl Component for FlightComputer {
     }
 }
 
-impl Placeable for FlightComputer {
+impl ComponentKind for FlightComputer {
     const KIND: &'static str = "flight-computer";
     const TITLE: &'static str = "Flight computer";
     const ABOUT: &'static str = "Votes on the sensors' pitch samples and computes an elevator command.";

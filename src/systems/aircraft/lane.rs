@@ -3,11 +3,11 @@
 use crate::sim::{Component, Context, Micros, NodeId};
 use crate::systems::voting::protocol::{MAX_INPUTS, Sample};
 
-use super::protocol::{Rounds, lane};
+use super::protocol::{RoundBuffer, lane};
 
 crate::choice! {
     /// The upstream components whose values a component uses.
-    pub enum Hears {
+    pub enum InputSelection {
         /// The component votes on all three upstream values, so every stage masks one fault.
         All = "all-three",
         /// The component uses only its own lane's value, so the only vote is at the control surface.
@@ -19,14 +19,14 @@ crate::choice! {
 pub enum Timer {
     /// The voting window of a round has expired.
     Round(u64),
-    Fail,
+    WearOut,
 }
 
 impl Timer {
     pub fn name(&self) -> &'static str {
         match self {
             Timer::Round(_) => "voting window",
-            Timer::Fail => "wear-out",
+            Timer::WearOut => "wear-out",
         }
     }
 }
@@ -35,56 +35,57 @@ impl Timer {
 fn inputs<'a, C: Component>(
     cx: &Context<'a, C>,
     kind: &'static str,
-    hears: Hears,
+    selection: InputSelection,
 ) -> impl Iterator<Item = NodeId> + use<'a, C> {
-    let (own, lane_of) = (cx.template(), lane(cx.id()));
-    let peers = cx.peers().iter().filter(move |peer| peer.template < own && peer.kind == kind).map(|peer| peer.id);
-    peers.filter(move |peer| hears == Hears::All || lane(*peer) == lane_of).take(MAX_INPUTS)
+    let (own_group, own_lane) = (cx.template(), lane(cx.id()));
+    let peers =
+        cx.peers().iter().filter(move |peer| peer.template < own_group && peer.kind == kind).map(|peer| peer.id);
+    peers.filter(move |peer| selection == InputSelection::All || lane(*peer) == own_lane).take(MAX_INPUTS)
 }
 
 /// Records a sample from an input, and starts the voting window on a round's first sample. Returns whether the round is
 /// complete.
-pub fn hear<C: Component<Timer = Timer>>(
+pub fn record_sample<C: Component<Timer = Timer>>(
     cx: &mut Context<C>,
-    rounds: &mut Rounds,
+    rounds: &mut RoundBuffer,
     (from, sample): (NodeId, &Sample),
-    (kind, hears): (&'static str, Hears),
+    (kind, selection): (&'static str, InputSelection),
     window: Micros,
 ) -> bool {
-    if !inputs(cx, kind, hears).any(|input| input == from) {
+    if !inputs(cx, kind, selection).any(|input| input == from) {
         return false;
     }
-    let taken = rounds.take(sample.round, from, sample.value, inputs(cx, kind, hears).count());
-    if let Some(dropped) = taken.dropped {
+    let outcome = rounds.record(sample.round, from, sample.value, inputs(cx, kind, selection).count());
+    if let Some(dropped) = outcome.dropped {
         cx.cancel(&Timer::Round(dropped));
     }
-    if taken.first {
+    if outcome.first {
         cx.set(Timer::Round(sample.round), window);
     }
-    taken.last
+    outcome.last
 }
 
 /// Closes a round. Returns its samples and the number of inputs, or `None` unless more than half of them arrived.
-pub fn close<C: Component<Timer = Timer>>(
+pub fn close_round<C: Component<Timer = Timer>>(
     cx: &mut Context<C>,
-    rounds: &mut Rounds,
+    rounds: &mut RoundBuffer,
     round: u64,
-    (kind, hears): (&'static str, Hears),
+    (kind, selection): (&'static str, InputSelection),
 ) -> Option<(Vec<(NodeId, i64)>, usize)> {
     cx.cancel(&Timer::Round(round));
-    let of = inputs(cx, kind, hears).count();
-    let heard = rounds.close(round);
-    (2 * heard.len() > of).then_some((heard, of))
+    let expected = inputs(cx, kind, selection).count();
+    let samples = rounds.close(round);
+    (2 * samples.len() > expected).then_some((samples, expected))
 }
 
-/// Schedules wear-out after an exponential lifetime, unless `mean` is zero or the component has already failed. The
+/// Schedules wear-out after an exponential lifetime, unless `mean_lifetime` is zero or the component has already failed. The
 /// distribution is memoryless, so calling this again can safely resample it.
-pub fn live<C: Component<Timer = Timer>>(cx: &mut Context<C>, mean: Micros, failed: bool) {
-    let unit = cx.rng().unit();
-    if mean.0 > 0 && !failed {
-        cx.set(Timer::Fail, Micros::from_f64(-libm::log(1.0 - unit) * mean.0 as f64));
+pub fn schedule_wear_out<C: Component<Timer = Timer>>(cx: &mut Context<C>, mean_lifetime: Micros, failed: bool) {
+    let uniform = cx.rng().unit();
+    if mean_lifetime.0 > 0 && !failed {
+        cx.set(Timer::WearOut, Micros::from_f64(-libm::log(1.0 - uniform) * mean_lifetime.0 as f64));
     } else {
-        cx.cancel(&Timer::Fail);
+        cx.cancel(&Timer::WearOut);
     }
 }
 

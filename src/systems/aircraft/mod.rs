@@ -13,13 +13,13 @@ mod state;
 pub(super) use airframe::Airframe;
 pub(super) use flight_computer::FlightComputer;
 
-use crate::model::{Kind, System};
+use crate::model::{KindInfo, System};
 
 pub(super) const SYSTEM: System = System {
     components: &[
-        (47, Kind::of::<Airframe>()),
-        (48, Kind::of::<FlightComputer>()),
-        (49, Kind::of::<actuator::Actuator>()),
+        (47, KindInfo::of::<Airframe>()),
+        (48, KindInfo::of::<FlightComputer>()),
+        (49, KindInfo::of::<actuator::Actuator>()),
     ],
     checks: &[check::CHECK],
     view: state::VIEW,

@@ -10,24 +10,24 @@
 //! Simplifications: there is one axis, one control law with a single gain, and one step per round. Angles are integers
 //! in thousandths of a degree. The aircraft is unstable in pitch: without control, the pitch grows by 10% per round.
 
-use crate::sim::{NodeId, Table};
+use crate::sim::{NodeId, SortedMap};
 use crate::systems::voting::protocol::MAX_ROUNDS;
 
 /// The maximum elevator deflection in either direction, in thousandths of a degree.
-pub const TRAVEL: i64 = 20_000;
+pub const MAX_DEFLECTION: i64 = 20_000;
 /// The flight envelope: the maximum safe pitch in either direction.
-pub const ENVELOPE: i64 = 30_000;
+pub const MAX_SAFE_PITCH: i64 = 30_000;
 /// The limit to which the pitch is clamped.
 const MAX_PITCH: i64 = 90_000;
 
-/// The control law. Returns the elevator command that halves the error between `pitch` and `wish`.
-pub fn law(wish: i64, pitch: i64) -> i64 {
+/// The control law. Returns the elevator command that halves the error between `pitch` and `target`.
+pub fn law(target: i64, pitch: i64) -> i64 {
     // The next pitch is 1.1 × pitch + surface, and it should equal target + (pitch − target) ÷ 2.
-    ((5 * wish - 6 * pitch) / 10).clamp(-TRAVEL, TRAVEL)
+    ((5 * target - 6 * pitch) / 10).clamp(-MAX_DEFLECTION, MAX_DEFLECTION)
 }
 
 /// Returns the pitch after one round with the given elevator deflection and gust.
-pub fn airframe(pitch: i64, surface: i64, gust: i64) -> i64 {
+pub fn next_pitch(pitch: i64, surface: i64, gust: i64) -> i64 {
     (pitch + pitch / 10 + surface + gust).clamp(-MAX_PITCH, MAX_PITCH)
 }
 
@@ -36,9 +36,9 @@ pub fn lane(node: NodeId) -> u32 {
     node.0 % 3
 }
 
-/// The result of [`Rounds::take`].
+/// The result of [`RoundBuffer::record`].
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
-pub struct Taken {
+pub struct SampleOutcome {
     /// Whether the sample opened its round.
     pub first: bool,
     /// The round that was evicted to make room.
@@ -49,49 +49,49 @@ pub struct Taken {
 
 /// The samples of open rounds.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Hash)]
-pub struct Rounds {
-    open: Table<u64, Vec<(NodeId, i64)>>,
-    closed: Option<u64>,
+pub struct RoundBuffer {
+    open: SortedMap<u64, Vec<(NodeId, i64)>>,
+    last_closed: Option<u64>,
 }
 
-impl Rounds {
-    /// Records a sample of a round that is complete with `of` samples. Ignores late and duplicate samples.
-    pub fn take(&mut self, round: u64, from: NodeId, value: i64, of: usize) -> Taken {
-        let mut taken = Taken::default();
-        if self.closed.is_some_and(|closed| round <= closed) {
-            return taken;
+impl RoundBuffer {
+    /// Records a sample of a round that is complete with `expected` samples. Ignores late and duplicate samples.
+    pub fn record(&mut self, round: u64, from: NodeId, value: i64, expected: usize) -> SampleOutcome {
+        let mut outcome = SampleOutcome::default();
+        if self.last_closed.is_some_and(|closed| round <= closed) {
+            return outcome;
         }
         if !self.open.contains_key(&round) {
-            taken.first = true;
-            taken.dropped = self.open.keys().next().copied().filter(|_| self.open.len() >= MAX_ROUNDS);
-            if let Some(oldest) = &taken.dropped {
+            outcome.first = true;
+            outcome.dropped = self.open.keys().next().copied().filter(|_| self.open.len() >= MAX_ROUNDS);
+            if let Some(oldest) = &outcome.dropped {
                 self.open.remove(oldest);
             }
         }
-        let heard = self.open.or_default(round);
-        if heard.iter().all(|(who, _)| *who != from) {
-            heard.push((from, value));
-            taken.last = heard.len() >= of;
+        let samples = self.open.or_default(round);
+        if samples.iter().all(|(sender, _)| *sender != from) {
+            samples.push((from, value));
+            outcome.last = samples.len() >= expected;
         }
-        taken
+        outcome
     }
     /// Closes a round and returns its samples, sorted by sender.
     pub fn close(&mut self, round: u64) -> Vec<(NodeId, i64)> {
-        let mut heard = self.open.remove(&round).unwrap_or_default();
-        self.closed = self.closed.max(Some(round));
-        heard.sort_unstable();
-        heard
+        let mut samples = self.open.remove(&round).unwrap_or_default();
+        self.last_closed = self.last_closed.max(Some(round));
+        samples.sort_unstable();
+        samples
     }
     /// Discards all rounds up to and including `round`.
-    pub fn forget(&mut self, round: u64) {
+    pub fn discard_through(&mut self, round: u64) {
         self.open.retain(|open, _| *open > round);
-        self.closed = self.closed.max(Some(round));
+        self.last_closed = self.last_closed.max(Some(round));
     }
 }
 
 /// A flight-control event, for the checks and the log.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
-pub enum Told {
+pub enum FlightEvent {
     /// A flight computer issued a command.
     Commanded {
         round: u64,
@@ -127,43 +127,44 @@ pub enum Told {
 }
 
 /// Formats thousandths of a degree for display.
-pub fn degrees(thousandths: i64) -> String {
-    let tenths = thousandths / 100;
-    let (sign, size) = (if tenths < 0 { "−" } else { "" }, tenths.unsigned_abs());
-    format!("{sign}{}.{}°", size / 10, size % 10)
+pub fn degrees(millidegrees: i64) -> String {
+    let tenths = millidegrees / 100;
+    let (sign, magnitude) = (if tenths < 0 { "−" } else { "" }, tenths.unsigned_abs());
+    format!("{sign}{}.{}°", magnitude / 10, magnitude % 10)
 }
 
-impl Told {
+impl FlightEvent {
     /// Every value that [`name`](Self::name) returns.
     pub(crate) const NAMES: &[&str] = &["commanded", "pushed", "deflected", "departed"];
 
     /// Returns the event's name in conditions.
     pub fn name(&self) -> &'static str {
         match self {
-            Told::Commanded { .. } => "commanded",
-            Told::Pushed { .. } => "pushed",
-            Told::Deflected { .. } => "deflected",
-            Told::Departed => "departed",
+            FlightEvent::Commanded { .. } => "commanded",
+            FlightEvent::Pushed { .. } => "pushed",
+            FlightEvent::Deflected { .. } => "deflected",
+            FlightEvent::Departed => "departed",
         }
     }
     /// Describes the event, with the node as the implied subject.
     pub fn sentence(&self) -> String {
-        let without = |missing: u32| if missing > 0 { tr!(" (missing inputs: {missing})") } else { String::new() };
+        let missing_suffix =
+            |missing: u32| if missing > 0 { tr!(" (missing inputs: {missing})") } else { String::new() };
         match self {
-            Told::Commanded { round, pitch, command, missing, .. } => {
+            FlightEvent::Commanded { round, pitch, command, missing, .. } => {
                 let (pitch, command) = (degrees(*pitch), degrees(*command));
-                tr!("selects pitch {pitch} in round {round}{} and commands {command}", without(*missing))
+                tr!("selects pitch {pitch} in round {round}{} and commands {command}", missing_suffix(*missing))
             }
-            Told::Pushed { round, position, missing, .. } => {
-                tr!("moves to {} in round {round}{}", degrees(*position), without(*missing))
+            FlightEvent::Pushed { round, position, missing, .. } => {
+                tr!("moves to {} in round {round}{}", degrees(*position), missing_suffix(*missing))
             }
-            Told::Deflected { round, surface: Some(surface), missing } => {
-                tr!("deflects its elevator to {} in round {round}{}", degrees(*surface), without(*missing))
+            FlightEvent::Deflected { round, surface: Some(surface), missing } => {
+                tr!("deflects its elevator to {} in round {round}{}", degrees(*surface), missing_suffix(*missing))
             }
-            Told::Deflected { round, surface: None, .. } => {
+            FlightEvent::Deflected { round, surface: None, .. } => {
                 tr!("keeps its elevator position in round {round}: too few actuators responded")
             }
-            Told::Departed => "leaves the flight envelope".to_owned(),
+            FlightEvent::Departed => "leaves the flight envelope".to_owned(),
         }
     }
 }
@@ -176,43 +177,43 @@ mod tests {
     fn control_law_stabilizes_the_unstable_airframe() {
         let mut pitch = 1_000;
         for _ in 0..40 {
-            pitch = airframe(pitch, 0, 0);
+            pitch = next_pitch(pitch, 0, 0);
         }
-        assert!(pitch > ENVELOPE, "{pitch}");
-        for (start, wish) in [(0, 5_000), (8_000, -4_000), (-10_000, 0)] {
+        assert!(pitch > MAX_SAFE_PITCH, "{pitch}");
+        for (start, target) in [(0, 5_000), (8_000, -4_000), (-10_000, 0)] {
             let mut pitch = start;
             for _ in 0..20 {
-                pitch = airframe(pitch, law(wish, pitch), 0);
+                pitch = next_pitch(pitch, law(target, pitch), 0);
             }
-            assert!(pitch.abs_diff(wish) < 50, "from {start} to {wish}: {pitch}");
+            assert!(pitch.abs_diff(target) < 50, "from {start} to {target}: {pitch}");
         }
-        assert_eq!(airframe(10_000, law(10_000, 10_000), 0), 10_000, "the target is a fixed point");
+        assert_eq!(next_pitch(10_000, law(10_000, 10_000), 0), 10_000, "the target is a fixed point");
     }
 
     #[test]
     fn control_law_is_monotonic() {
-        for wish in [-10_000, 0, 7_000] {
-            let along: Vec<i64> = (-60..60).map(|pitch| law(wish, pitch * 1_000)).collect();
-            assert!(along.is_sorted_by(|one, next| one >= next), "the command falls as the pitch rises");
-            assert!(along.iter().all(|command| command.abs() <= TRAVEL));
+        for target in [-10_000, 0, 7_000] {
+            let commands: Vec<i64> = (-60..60).map(|pitch| law(target, pitch * 1_000)).collect();
+            assert!(commands.is_sorted_by(|previous, next| previous >= next), "the command falls as the pitch rises");
+            assert!(commands.iter().all(|command| command.abs() <= MAX_DEFLECTION));
         }
     }
 
     #[test]
     fn closed_rounds_ignore_late_samples() {
-        let mut rounds = Rounds::default();
-        let (one, two) = (NodeId(1), NodeId(2));
-        assert_eq!(rounds.take(3, one, 10, 2), Taken { first: true, ..Taken::default() });
-        assert_eq!(rounds.take(3, one, 11, 2), Taken::default(), "duplicates are ignored");
-        assert!(rounds.take(3, two, 12, 2).last);
-        assert_eq!(rounds.close(3), [(one, 10), (two, 12)]);
-        assert_eq!(rounds.take(3, one, 10, 2), Taken::default(), "the round is closed");
+        let mut rounds = RoundBuffer::default();
+        let (first, second) = (NodeId(1), NodeId(2));
+        assert_eq!(rounds.record(3, first, 10, 2), SampleOutcome { first: true, ..SampleOutcome::default() });
+        assert_eq!(rounds.record(3, first, 11, 2), SampleOutcome::default(), "duplicates are ignored");
+        assert!(rounds.record(3, second, 12, 2).last);
+        assert_eq!(rounds.close(3), [(first, 10), (second, 12)]);
+        assert_eq!(rounds.record(3, first, 10, 2), SampleOutcome::default(), "the round is closed");
         for round in 4..4 + MAX_ROUNDS as u64 {
-            assert_eq!(rounds.take(round, one, 0, 2).dropped, None);
+            assert_eq!(rounds.record(round, first, 0, 2).dropped, None);
         }
-        assert_eq!(rounds.take(99, one, 0, 2).dropped, Some(4), "the oldest round is evicted");
-        rounds.forget(98);
+        assert_eq!(rounds.record(99, first, 0, 2).dropped, Some(4), "the oldest round is evicted");
+        rounds.discard_through(98);
         assert_eq!(rounds.close(50), []);
-        assert_eq!(rounds.take(98, one, 0, 2), Taken::default());
+        assert_eq!(rounds.record(98, first, 0, 2), SampleOutcome::default());
     }
 }

@@ -1,28 +1,28 @@
 //! The state view of flight control: the attitude indicator, and the vote at each stage.
 
 use crate::model::state::{Chip, Diagram, Fill, Hue, Instance, Marker, Panel, Rank, Scope, Shape, StateView, Widget};
-use crate::systems::voting::state::{Output, badge, readings, stages};
+use crate::systems::voting::state::{LaneOutput, badge, readings, stages_diagram};
 
 use super::actuator::Actuator;
 use super::airframe::Airframe;
 use super::flight_computer::FlightComputer;
-use super::protocol::{ENVELOPE, degrees};
+use super::protocol::{MAX_SAFE_PITCH, degrees};
 
 pub(super) const VIEW: StateView = StateView { panels, badge };
 
 /// A lane that is further than this from the median is marked, in thousandths of a degree.
-const TOLERANCE: u64 = 3_000;
+const OUTLIER_THRESHOLD: u64 = 3_000;
 
 fn panels(scope: &Scope) -> Vec<Panel> {
     let commands = scope
         .all::<FlightComputer>()
         .into_iter()
-        .map(|unit| Output { node: unit.id, value: unit.state.and_then(|state| state.command) });
+        .map(|unit| LaneOutput { node: unit.id, value: unit.state.and_then(|state| state.command) });
     let positions = scope
         .all::<Actuator>()
         .into_iter()
-        .map(|unit| Output { node: unit.id, value: unit.state.map(|state| state.position) });
-    let all: Vec<Vec<Output>> = [readings(scope), commands.collect(), positions.collect()]
+        .map(|unit| LaneOutput { node: unit.id, value: unit.state.map(|state| state.position) });
+    let stage_outputs: Vec<Vec<LaneOutput>> = [readings(scope), commands.collect(), positions.collect()]
         .into_iter()
         .filter(|stage| !stage.is_empty())
         .collect();
@@ -30,30 +30,30 @@ fn panels(scope: &Scope) -> Vec<Panel> {
         Rank::Main,
         "Triple modular redundancy",
         "Pitch, command and deflection · red: outvoted",
-        stages(scope, &all, TOLERANCE, degrees),
+        stages_diagram(scope, &stage_outputs, OUTLIER_THRESHOLD, degrees),
     );
-    scope.all::<Airframe>().first().and_then(attitude).into_iter().chain([votes]).collect()
+    scope.all::<Airframe>().first().and_then(attitude_panel).into_iter().chain([votes]).collect()
 }
 
-fn attitude(airframe: &Instance<Airframe>) -> Option<Panel> {
+fn attitude_panel(airframe: &Instance<Airframe>) -> Option<Panel> {
     let state = airframe.state?;
     // The dial spans one and a half times the flight envelope in each direction. The horizon sinks as the nose rises.
-    let y = |angle: i64| 0.5 + (state.pitch - angle) as f32 / (3 * ENVELOPE) as f32;
-    let (dial, horizon) = (Shape::ellipse((0.5, 0.5), (0.5, 0.5)), y(0).clamp(0.02, 0.98));
+    let y = |angle: i64| 0.5 + (state.pitch - angle) as f32 / (3 * MAX_SAFE_PITCH) as f32;
+    let (bezel, horizon) = (Shape::ellipse((0.5, 0.5), (0.5, 0.5)), y(0).clamp(0.02, 0.98));
     let chord = (0.25 - (horizon - 0.5) * (horizon - 0.5)).sqrt();
-    let below = dial.iter().copied().filter(|point| point.1 > horizon);
-    let ground = [(0.5 + chord, horizon)].into_iter().chain(below).chain([(0.5 - chord, horizon)]).collect();
+    let lower_arc = bezel.iter().copied().filter(|point| point.1 > horizon);
+    let ground = [(0.5 + chord, horizon)].into_iter().chain(lower_arc).chain([(0.5 - chord, horizon)]).collect();
     let mut shapes = vec![
-        Shape::Area { points: dial, hue: Hue::Series(0), fill: Fill::Light },
+        Shape::Area { points: bezel, hue: Hue::Series(0), fill: Fill::Light },
         Shape::Area { points: ground, hue: Hue::Caution, fill: Fill::Solid },
     ];
     let rungs = [-20_000, -10_000, 10_000, 20_000].map(y).into_iter().filter(|y| (0.1..horizon).contains(y));
     shapes.extend(rungs.map(|y| Shape::line((0.4, y), (0.6, y), Hue::Series(0), 1.25)));
     let wings = vec![(0.2, 0.5), (0.42, 0.5), (0.5, 0.57), (0.58, 0.5), (0.8, 0.5)];
-    shapes.push(Shape::Line { points: wings, hue: Hue::Series(0).unless(state.departed), width: 4.0, dashed: false });
+    shapes.push(Shape::Line { points: wings, hue: Hue::Series(0).bad_if(state.departed), width: 4.0, dashed: false });
     let markers = vec![
-        Marker::new((0.5, 0.84), Chip::light(degrees(state.pitch), Hue::Plain.unless(state.departed)))
-            .of(airframe.id, ""),
+        Marker::new((0.5, 0.84), Chip::light(degrees(state.pitch), Hue::Plain.bad_if(state.departed)))
+            .for_node(airframe.id, ""),
     ];
     let note = if state.departed { "Outside the flight envelope" } else { "The pitch is within the flight envelope" };
     Some(Panel::new(

@@ -5,137 +5,144 @@
 
 use std::rc::Rc;
 
-use crate::model::{Check, CheckKind, Doubt, Fact, Limit, Message, Record, Violation, What, World};
-use crate::sim::{NodeId, RecordId, Scale, Table, Time};
+use crate::model::{
+    Check, CheckKind, Event, Inconclusive, LimitTracker, Message, Record, RecordKind, Violation, World,
+};
+use crate::sim::{MemoryUsage, NodeId, RecordId, SortedMap, Time};
 
 use super::protocol::{Content, Ledger, Message as Body, SUBSTANCES};
 
 const NAME: &str = "flows";
-const PROMISE: &str =
+const PROPERTY: &str =
     "Oxygen, carbon dioxide, sugar and urea are conserved: an organ uses, sends or holds all it receives or produces.";
 /// The maximum number of organs tracked. Beyond it, the check is inconclusive.
-pub const WATCHED: usize = 1_024;
+pub const MAX_ORGANS: usize = 1_024;
 
 #[derive(Clone, Debug, Default)]
-struct Seen {
+struct ObservedFlows {
     /// The total sent to the organ, minus losses.
-    coming: Content,
+    inbound: Content,
     /// The total that the organ has sent since it started.
     sent: Content,
     /// The record of the organ's latest ledger.
-    books: Option<RecordId>,
+    last_ledger: Option<RecordId>,
 }
 
 #[derive(Clone, Debug, Default)]
-struct Flows {
-    organs: Rc<Table<NodeId, Seen>>,
-    limit: Limit,
+struct MassBalanceCheck {
+    organs: Rc<SortedMap<NodeId, ObservedFlows>>,
+    limit: LimitTracker,
 }
 
-fn blood(message: &Message) -> Option<&Content> {
+fn blood_content(message: &Message) -> Option<&Content> {
     match message {
         Message::Body(Body::Blood { content, .. }) => Some(content),
         _ => None,
     }
 }
 
-impl Flows {
-    fn organ(&mut self, node: NodeId, at: Time) -> Option<&mut Seen> {
+impl MassBalanceCheck {
+    fn organ_mut(&mut self, node: NodeId, at: Time) -> Option<&mut ObservedFlows> {
         let organs = Rc::make_mut(&mut self.organs);
-        (!self.limit.reached(organs.len() >= WATCHED && !organs.contains_key(&node), at))
+        (!self.limit.mark_if_full(organs.len() >= MAX_ORGANS && !organs.contains_key(&node), at))
             .then(|| organs.or_default(node))
     }
 
     /// Describes the discrepancy in an organ's ledger, if there is one.
-    fn wrong(&self, node: NodeId, ledger: &Ledger, world: &World) -> Option<String> {
-        let me = world.name(node);
-        if let Some((what, off)) = ledger.wrong() {
-            let (word, much) = (what.word(), off.unsigned_abs());
-            let side = if off > 0 { "more than it received" } else { "less than it received" };
-            return Some(tr!("{me} accounts for {much} units of {word} {side}"));
+    fn find_discrepancy(&self, node: NodeId, ledger: &Ledger, world: &World) -> Option<String> {
+        let name = world.name(node);
+        if let Some((substance, imbalance)) = ledger.imbalance() {
+            let (label, amount) = (substance.name(), imbalance.unsigned_abs());
+            let direction = if imbalance > 0 { "more than it received" } else { "less than it received" };
+            return Some(tr!("{name} accounts for {amount} units of {label} {direction}"));
         }
-        let seen = self.organs.get(&node)?;
-        for what in SUBSTANCES {
-            let (brought, coming) = (ledger.brought.get(what), seen.coming.get(what));
-            if brought > coming {
-                let more = brought - coming;
-                return Some(tr!("{me} received {more} more units of {} than were sent to it", what.word()));
+        let flows = self.organs.get(&node)?;
+        for substance in SUBSTANCES {
+            let (inflow, inbound) = (ledger.brought.get(substance), flows.inbound.get(substance));
+            if inflow > inbound {
+                let excess = inflow - inbound;
+                return Some(tr!("{name} received {excess} more units of {} than were sent to it", substance.name()));
             }
-            let (took, sent) = (ledger.took.get(what), seen.sent.get(what));
-            if took != sent {
-                return Some(tr!("{me} reports an outflow of {took} units of {} but sent {sent}", what.word()));
+            let (outflow, sent) = (ledger.took.get(substance), flows.sent.get(substance));
+            if outflow != sent {
+                return Some(tr!(
+                    "{name} reports an outflow of {outflow} units of {} but sent {sent}",
+                    substance.name()
+                ));
             }
         }
         None
     }
 }
 
-impl Check for Flows {
+impl Check for MassBalanceCheck {
     fn name(&self) -> &str {
         NAME
     }
     fn promise(&self) -> &str {
-        PROMISE
+        PROPERTY
     }
     fn events(&self) -> &'static [&'static str] {
         &["books"]
     }
-    fn observe(&mut self, record: &Record, world: &World, found: &mut Vec<Violation>) {
+    fn observe(&mut self, record: &Record, world: &World, violations: &mut Vec<Violation>) {
         match &record.what {
-            What::Sent { to, message, .. } => {
-                let Some(content) = blood(message).copied() else { return };
-                if let Some(seen) = self.organ(record.node, record.at) {
-                    seen.sent.pour(&content);
+            RecordKind::Sent { to, message, .. } => {
+                let Some(content) = blood_content(message).copied() else { return };
+                if let Some(flows) = self.organ_mut(record.node, record.at) {
+                    flows.sent.add_all(&content);
                 }
-                if let Some(seen) = self.organ(*to, record.at) {
-                    seen.coming.pour(&content);
+                if let Some(flows) = self.organ_mut(*to, record.at) {
+                    flows.inbound.add_all(&content);
                 }
             }
-            What::Lost { to, message, .. } => {
-                let Some(content) = blood(message).copied() else { return };
-                if let Some(seen) = self.organ(*to, record.at) {
-                    for what in SUBSTANCES {
-                        seen.coming.take(what, content.get(what));
+            RecordKind::Lost { to, message, .. } => {
+                let Some(content) = blood_content(message).copied() else { return };
+                if let Some(flows) = self.organ_mut(*to, record.at) {
+                    for substance in SUBSTANCES {
+                        flows.inbound.take(substance, content.get(substance));
                     }
                 }
             }
             // A restarted organ has a new ledger, but blood in flight can still reach it, so keep its inbound total.
-            What::Booted => {
-                if let Some(seen) = self.organ(record.node, record.at) {
-                    seen.sent = Content::default();
+            RecordKind::Booted => {
+                if let Some(flows) = self.organ_mut(record.node, record.at) {
+                    flows.sent = Content::default();
                 }
             }
-            What::Fact(Fact::Books(ledger)) => {
-                let told = self.wrong(record.node, ledger, world);
-                let before = self.organ(record.node, record.at).and_then(|seen| seen.books.replace(record.id));
-                if let Some(told) = told {
-                    found.push(Violation {
+            RecordKind::Fact(Event::Books(ledger)) => {
+                let description = self.find_discrepancy(record.node, ledger, world);
+                let previous =
+                    self.organ_mut(record.node, record.at).and_then(|flows| flows.last_ledger.replace(record.id));
+                if let Some(description) = description {
+                    violations.push(Violation {
                         check: Rc::from(NAME),
                         at: record.at,
                         record: record.id,
                         node: record.node,
-                        told: Rc::from(told),
-                        evidence: before.into_iter().chain([record.id]).collect(),
+                        told: Rc::from(description),
+                        evidence: previous.into_iter().chain([record.id]).collect(),
                     });
                 }
             }
             _ => {}
         }
     }
-    fn doubt(&self) -> Option<Doubt> {
+    fn doubt(&self) -> Option<Inconclusive> {
         self.limit.0
     }
-    fn weigh(&self, scale: &mut Scale) {
-        scale.shared(Rc::as_ptr(&self.organs).addr(), self.organs.len() * 100);
-        scale.own(300);
+    fn weigh(&self, scale: &mut MemoryUsage) {
+        scale.add_shared(Rc::as_ptr(&self.organs).addr(), self.organs.len() * 100);
+        scale.add_exclusive(300);
     }
     fn clone_box(&self) -> Box<dyn Check> {
         Box::new(self.clone())
     }
 }
 
-pub(super) const CHECK: CheckKind = CheckKind { name: NAME, brief: "substances are conserved", promise: PROMISE, make };
+pub(super) const CHECK: CheckKind =
+    CheckKind { name: NAME, brief: "substances are conserved", promise: PROPERTY, make };
 
 fn make() -> Box<dyn Check> {
-    Box::new(Flows::default())
+    Box::new(MassBalanceCheck::default())
 }

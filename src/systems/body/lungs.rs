@@ -2,22 +2,22 @@
 
 use std::collections::VecDeque;
 
-use crate::model::{Family, Glyph, Message, Metric, Placeable};
-use crate::sim::{Component, Context, Look, Micros, NodeId, Time, Work};
+use crate::model::{ComponentKind, Family, Glyph, Message, Metric};
+use crate::sim::{Appearance, Component, Context, Micros, NodeId, Time, Work};
 
-use super::metabolism::{self, Keeper};
-use super::protocol::{Content, Gas, Message as Body, Substance};
+use super::metabolism::{self, LedgerRecorder};
+use super::protocol::{AlveolarGas, Content, Message as Body, Substance};
 
 /// The breaths per minute at rest, and the alveolar volume of each in ml.
-const BREATHS: f64 = 12.0;
-const BREATH: f64 = 350.0;
+const REST_RESPIRATORY_RATE: f64 = 12.0;
+const REST_BREATH_VOLUME: f64 = 350.0;
 /// The requested ventilation at which a held breath breaks, in ml/min.
-const URGENT: u32 = 15_000;
+const BREAKING_POINT: u32 = 15_000;
 /// How long the lungs keep breathing without a signal from the brain.
 const SIGNAL_TIMEOUT: Micros = Micros::secs(10);
 
 /// The number of reporting intervals over which gas exchange is averaged.
-const INTERVALS: usize = 5;
+const AVERAGING_INTERVALS: usize = 5;
 
 crate::config! {
     /// Settings of the lungs.
@@ -33,76 +33,79 @@ crate::config! {
 pub enum Timer {
     Breath,
     /// Reports the ledger.
-    Books,
+    Report,
 }
 
 #[derive(Clone, Debug, Hash)]
 pub struct Lungs {
-    gas: Gas,
-    keeper: Keeper,
+    gas: AlveolarGas,
+    ledger: LedgerRecorder,
     /// The ventilation that the brain requested, in ml/min, and the time of the request.
-    asked: Option<(u32, Time)>,
+    requested_ventilation: Option<(u32, Time)>,
     /// The oxygen uptake (µl), carbon dioxide release (µl) and inhaled air (ml) of each recent interval, oldest first.
-    past: VecDeque<[u64; 3]>,
+    history: VecDeque<[u64; 3]>,
 }
 
 /// Returns the breaths per minute for a ventilation in ml/min. Rate and depth grow by the same factor.
-fn rate(air: f64) -> f64 {
-    BREATHS * (air / (BREATHS * BREATH)).clamp(0.1, 25.0).sqrt()
+fn respiratory_rate(ventilation: f64) -> f64 {
+    REST_RESPIRATORY_RATE * (ventilation / (REST_RESPIRATORY_RATE * REST_BREATH_VOLUME)).clamp(0.1, 25.0).sqrt()
 }
 
 impl Lungs {
-    fn breath(&mut self, cx: &mut Context<Self>) {
+    fn breathe(&mut self, cx: &mut Context<Self>) {
         let now = cx.now();
-        let asked = self.asked.filter(|(_, when)| now.since(*when) < SIGNAL_TIMEOUT).map_or(0, |(air, _)| air);
-        let every = 60.0 / rate(f64::from(asked));
-        if asked > 0 && !(cx.config().hold && asked < URGENT) {
-            let amount = f64::from(asked) * every / 60.0;
-            let (came, left) = self.gas.breathe(amount);
-            self.keeper.aired(&came, &left);
-            self.count(2, amount as u64);
+        let ventilation = self
+            .requested_ventilation
+            .filter(|(_, requested_at)| now.since(*requested_at) < SIGNAL_TIMEOUT)
+            .map_or(0, |(air, _)| air);
+        let interval_secs = 60.0 / respiratory_rate(f64::from(ventilation));
+        if ventilation > 0 && !(cx.config().hold && ventilation < BREAKING_POINT) {
+            let amount = f64::from(ventilation) * interval_secs / 60.0;
+            let (inhaled, exhaled) = self.gas.breathe(amount);
+            self.ledger.record_breath(&inhaled, &exhaled);
+            self.accumulate(2, amount as u64);
             cx.measure("breaths", 1);
         }
-        cx.set(Timer::Breath, Micros::from_f64(every * 1e6));
+        cx.set(Timer::Breath, Micros::from_f64(interval_secs * 1e6));
     }
 
     fn report(&mut self, cx: &mut Context<Self>) {
-        if self.past.len() >= INTERVALS {
+        if self.history.len() >= AVERAGING_INTERVALS {
             // Average over 10 s, because one breath at rest takes 5 s.
-            let minute = |which: usize, part: u64| {
-                let sum: u64 = self.past.iter().map(|interval| interval[which]).sum();
-                sum * (60_000_000 / metabolism::EVERY.0) / INTERVALS as u64 / part
+            let per_minute = |column: usize, divisor: u64| {
+                let sum: u64 = self.history.iter().map(|interval| interval[column]).sum();
+                sum * (60_000_000 / metabolism::REPORT_INTERVAL.0) / AVERAGING_INTERVALS as u64 / divisor
             };
-            cx.measure("oxygen taken up", minute(0, 1_000));
-            cx.measure("carbon dioxide given off", minute(1, 1_000));
-            cx.measure("air a minute", minute(2, 1));
-            self.past.pop_front();
+            cx.measure("oxygen taken up", per_minute(0, 1_000));
+            cx.measure("carbon dioxide given off", per_minute(1, 1_000));
+            cx.measure("air a minute", per_minute(2, 1));
+            self.history.pop_front();
         }
-        self.past.push_back([0; 3]);
-        let holds = self.gas.content;
-        self.keeper.tell(cx, holds);
-        cx.set(Timer::Books, metabolism::EVERY);
+        self.history.push_back([0; 3]);
+        let gas_content = self.gas.content;
+        self.ledger.emit(cx, gas_content);
+        cx.set(Timer::Report, metabolism::REPORT_INTERVAL);
     }
 
-    fn count(&mut self, which: usize, amount: u64) {
-        if let Some(interval) = self.past.back_mut() {
-            interval[which] += amount;
+    fn accumulate(&mut self, column: usize, amount: u64) {
+        if let Some(interval) = self.history.back_mut() {
+            interval[column] += amount;
         }
     }
 
-    fn exchange(&mut self, cx: &mut Context<Self>, microlitres: u64, content: Content) {
-        self.keeper.brought(&content);
-        let mut out = content;
-        self.gas.exchange(microlitres, &mut out);
-        self.count(0, out.get(Substance::Oxygen).saturating_sub(content.get(Substance::Oxygen)));
-        self.count(1, content.get(Substance::Carbon).saturating_sub(out.get(Substance::Carbon)));
-        match metabolism::heart(cx) {
+    fn exchange(&mut self, cx: &mut Context<Self>, microliters: u64, content: Content) {
+        self.ledger.record_inflow(&content);
+        let mut outflow = content;
+        self.gas.exchange(microliters, &mut outflow);
+        self.accumulate(0, outflow.get(Substance::Oxygen).saturating_sub(content.get(Substance::Oxygen)));
+        self.accumulate(1, content.get(Substance::Carbon).saturating_sub(outflow.get(Substance::Carbon)));
+        match metabolism::linked_heart(cx) {
             Some(heart) => {
-                self.keeper.took(&out);
-                cx.send(heart, Body::Blood { microlitres, content: out }.into());
+                self.ledger.record_outflow(&outflow);
+                cx.send(heart, Body::Blood { microlitres: microliters, content: outflow }.into());
             }
             // Without a heart, the blood leaves the body.
-            None => self.keeper.used_all(&out),
+            None => self.ledger.record_lost(&outflow),
         }
     }
 }
@@ -114,10 +117,15 @@ impl Component for Lungs {
     type Timer = Timer;
 
     fn boot(cx: &mut Context<Self>, (): &()) -> Self {
-        let gas = Gas::new(cx.config().volume);
-        let asked = Some(((BREATHS * BREATH) as u32, cx.now()));
-        let mut lungs = Lungs { gas, keeper: Keeper::default(), asked, past: VecDeque::new() };
-        lungs.keeper.begin(lungs.gas.content);
+        let gas = AlveolarGas::new(cx.config().volume);
+        let ventilation = Some(((REST_RESPIRATORY_RATE * REST_BREATH_VOLUME) as u32, cx.now()));
+        let mut lungs = Lungs {
+            gas,
+            ledger: LedgerRecorder::default(),
+            requested_ventilation: ventilation,
+            history: VecDeque::new(),
+        };
+        lungs.ledger.record_initial(lungs.gas.content);
         lungs.report(cx);
         cx.set(Timer::Breath, Micros::ms(500));
         lungs
@@ -125,36 +133,40 @@ impl Component for Lungs {
 
     fn on_message(&mut self, cx: &mut Context<Self>, from: NodeId, message: Message) {
         match message {
-            Message::Body(Body::Blood { microlitres, content }) => self.exchange(cx, microlitres, content),
-            Message::Body(Body::Breathe { air }) => self.asked = Some((air, cx.now())),
-            other => crate::common::not_understood(cx, from, &other),
+            Message::Body(Body::Blood { microlitres: microliters, content }) => self.exchange(cx, microliters, content),
+            Message::Body(Body::Breathe { air }) => self.requested_ventilation = Some((air, cx.now())),
+            other => crate::common::log_unexpected_message(cx, from, &other),
         }
     }
 
     fn on_timer(&mut self, cx: &mut Context<Self>, timer: Timer) {
         match timer {
-            Timer::Breath => self.breath(cx),
-            Timer::Books => self.report(cx),
+            Timer::Breath => self.breathe(cx),
+            Timer::Report => self.report(cx),
         }
     }
 
-    fn look(&self, config: &LungsConfig) -> Look {
-        let pressure = |what| tr!("{} mmHg", self.gas.pressure(what) as u64);
-        let asked = self.asked.map_or(0, |(air, _)| air);
+    fn look(&self, config: &LungsConfig) -> Appearance {
+        let pressure = |substance| tr!("{} mmHg", self.gas.pressure(substance) as u64);
+        let ventilation = self.requested_ventilation.map_or(0, |(air, _)| air);
         let lines = vec![
             ("alveolar oxygen", pressure(Substance::Oxygen)),
             ("alveolar carbon dioxide", pressure(Substance::Carbon)),
-            ("requested ventilation", tr!("{asked} ml/min")),
+            ("requested ventilation", tr!("{ventilation} ml/min")),
         ];
-        let held = config.hold && asked < URGENT;
-        let role = if held { "breath held".to_owned() } else { format!("{}/min", rate(f64::from(asked)) as u64) };
-        Look { role: role.into(), ready: !held, lines, ..Look::default() }
+        let is_holding = config.hold && ventilation < BREAKING_POINT;
+        let role = if is_holding {
+            "breath held".to_owned()
+        } else {
+            format!("{}/min", respiratory_rate(f64::from(ventilation)) as u64)
+        };
+        Appearance { role: role.into(), ready: !is_holding, lines, ..Appearance::default() }
     }
 
     fn timer_name(timer: &Timer) -> &'static str {
         match timer {
             Timer::Breath => "breath",
-            Timer::Books => "balance report",
+            Timer::Report => "balance report",
         }
     }
 
@@ -163,7 +175,7 @@ impl Component for Lungs {
     }
 }
 
-impl Placeable for Lungs {
+impl ComponentKind for Lungs {
     const KIND: &'static str = "lungs";
     const TITLE: &'static str = "Lungs";
     const ABOUT: &'static str = "Exchange oxygen and carbon dioxide between the blood and the inhaled air.";

@@ -11,14 +11,14 @@ mod organ;
 pub mod protocol;
 mod state;
 
-use crate::model::{Kind, System};
+use crate::model::{KindInfo, System};
 
 pub(super) const SYSTEM: System = System {
     components: &[
-        (43, Kind::of::<heart::Heart>()),
-        (44, Kind::of::<lungs::Lungs>()),
-        (45, Kind::of::<brain::Brain>()),
-        (46, Kind::of::<organ::Organ>()),
+        (43, KindInfo::of::<heart::Heart>()),
+        (44, KindInfo::of::<lungs::Lungs>()),
+        (45, KindInfo::of::<brain::Brain>()),
+        (46, KindInfo::of::<organ::Organ>()),
     ],
     checks: &[check::CHECK],
     view: state::VIEW,

@@ -1,36 +1,36 @@
 //! A generic organ, which consumes oxygen and sugar from the blood and performs one function for the body.
 
-use crate::model::{Family, Glyph, Message, Metric, Placeable};
-use crate::sim::{Component, Context, Look, Micros, NodeId, Work};
+use crate::model::{ComponentKind, Family, Glyph, Message, Metric};
+use crate::sim::{Appearance, Component, Context, Micros, NodeId, Work};
 
 use super::brain::Brain;
-use super::metabolism::{self, Keeper, Vessels};
+use super::metabolism::{self, LedgerRecorder, Vessels};
 use super::protocol::{Content, Message as Body, Substance, Tissue};
 
 /// The interval between metabolism steps.
-const STEP: Micros = Micros::ms(250);
+const STEP_INTERVAL: Micros = Micros::ms(250);
 /// The number of steps per minute.
-const STEPS: f64 = 240.0;
+const STEPS_PER_MINUTE: f64 = 240.0;
 /// The blood sugar set point, in mg/l.
-pub const SUGAR_AIM: f64 = 900.0;
+pub const GLUCOSE_SET_POINT: f64 = 900.0;
 /// The sugar stored per mg/l above the set point (insulin) and released per mg/l below it (glucagon), in mg/min.
-const INSULIN: f64 = 1.9;
-const GLUCAGON: f64 = 8.0;
+const INSULIN_GAIN: f64 = 1.9;
+const GLUCAGON_GAIN: f64 = 8.0;
 /// The liver's share of sugar storage. The muscles take the rest.
-const LIVER: f64 = 0.67;
+const LIVER_STORAGE_SHARE: f64 = 0.67;
 /// The liver's maximum sugar release, in mg/min.
-const RELEASE: f64 = 1_500.0;
+const MAX_GLUCOSE_RELEASE: f64 = 1_500.0;
 /// The gut's sugar absorption in mg/min, and the muscles' sugar use in mg per ml of oxygen above rest.
-const TAKEN_UP: f64 = 1_000.0;
-const FUEL: f64 = 0.4;
+const GUT_ABSORPTION_RATE: f64 = 1_000.0;
+const GLUCOSE_PER_OXYGEN: f64 = 0.4;
 /// The muscles' oxygen consumption at rest, in ml/min.
-const AT_REST: u32 = 50;
+const REST_MUSCLE_OXYGEN: u32 = 50;
 /// The venous urea level above which a kidney increases its clearance, in mg/l.
 const UREA_THRESHOLD: f64 = 118.0;
 
 crate::choice! {
     /// An organ's function.
-    pub enum Part {
+    pub enum OrganKind {
         /// Generic tissue only consumes oxygen and sugar.
         Tissue = "tissue",
         /// Muscles consume more oxygen and sugar during exercise.
@@ -48,7 +48,7 @@ crate::choice! {
 
 crate::choice! {
     /// How an organ controls its blood flow.
-    pub enum Opens {
+    pub enum FlowControl {
         /// The organ widens its blood vessels when it needs more oxygen.
         AsNeeded = "as-needed",
         /// Injected bug: blood flow stays constant, whatever the oxygen demand.
@@ -60,7 +60,7 @@ crate::config! {
     /// Settings of an organ.
     pub struct OrganConfig {
         /// Function of the organ.
-        part: Part = Part::Tissue, in 0, 0, "";
+        part: OrganKind = OrganKind::Tissue, in 0, 0, "";
         /// Oxygen demand, in ml/min.
         oxygen: u32 = 45, in 0, 10000, "ml/min";
         /// Sugar consumption at rest, in mg/min.
@@ -76,7 +76,7 @@ crate::config! {
         /// Target oxygen content of outflowing blood, in ml/l. Below it, the organ widens its vessels.
         aims: u32 = 50, in 1, 200, "ml/l";
         /// Control of blood flow: regulated by oxygen demand, or fixed.
-        opens: Opens = Opens::AsNeeded, in 0, 0, "";
+        opens: FlowControl = FlowControl::AsNeeded, in 0, 0, "";
         /// gut: Sugar eaten, in g.
         meal: u32 = 0, in 0, 1000, "g";
         /// liver: Initial sugar store, in g.
@@ -94,122 +94,126 @@ crate::config! {
 
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub enum Timer {
-    Live,
+    Metabolize,
     /// Reports the ledger and requests blood flow.
-    Books,
+    Report,
 }
 
 #[derive(Clone, Debug, Hash)]
 pub struct Organ {
     pub(super) tissue: Tissue,
-    keeper: Keeper,
+    ledger: LedgerRecorder,
     vessels: Vessels,
     /// The sugar stored in the liver or not yet absorbed by the gut, in µg.
-    store: u64,
+    stored_sugar: u64,
     /// The last value of the `meal` parameter, to detect changes.
-    meal: u32,
+    last_meal: u32,
     /// The latest hormone signal: the sugar to store, in mg/min.
     hormone: i32,
     /// The oxygen deficit in the last step, in µl.
-    pub(super) short: u64,
+    pub(super) oxygen_deficit: u64,
 }
 
 impl Organ {
     fn metabolize(&mut self, cx: &mut Context<Self>) {
         let config = cx.config();
-        let step = |minute: f64| (minute * 1e3 / STEPS).max(0.0) as u64;
-        let short = metabolism::burn(&mut self.tissue, &mut self.keeper, step(f64::from(config.oxygen)));
-        self.short = short;
-        if short > 0 && metabolism::heart(cx).is_some() {
-            cx.measure("oxygen short", short);
+        let per_step = |per_minute: f64| (per_minute * 1e3 / STEPS_PER_MINUTE).max(0.0) as u64;
+        let deficit =
+            metabolism::consume_oxygen(&mut self.tissue, &mut self.ledger, per_step(f64::from(config.oxygen)));
+        self.oxygen_deficit = deficit;
+        if deficit > 0 && metabolism::linked_heart(cx).is_some() {
+            cx.measure("oxygen short", deficit);
         }
-        let work = f64::from(config.oxygen.saturating_sub(AT_REST));
+        let exercise_oxygen = f64::from(config.oxygen.saturating_sub(REST_MUSCLE_OXYGEN));
         let hormone = f64::from(self.hormone);
-        let mut uses = f64::from(config.sugar);
+        let mut sugar_demand = f64::from(config.sugar);
         match config.part {
-            Part::Muscles => uses += FUEL * work + (1.0 - LIVER) * hormone.max(0.0),
-            Part::Gut => {
-                let taken = step(TAKEN_UP).min(self.store);
-                self.store -= taken;
-                self.keeper.made(Substance::Sugar, taken);
-                self.tissue.content.add(Substance::Sugar, taken);
+            OrganKind::Muscles => {
+                sugar_demand += GLUCOSE_PER_OXYGEN * exercise_oxygen + (1.0 - LIVER_STORAGE_SHARE) * hormone.max(0.0)
             }
-            Part::Liver => self.keep_sugar(cx, hormone),
-            Part::Kidney => {
-                let litre = self.tissue.concentration(Substance::Urea);
-                let clears = f64::from(config.clears) * self.effort(cx);
-                let cleared = self.tissue.content.take(Substance::Urea, step(litre * clears / 1e3));
-                self.keeper.used(Substance::Urea, cleared);
+            OrganKind::Gut => {
+                let absorbed = per_step(GUT_ABSORPTION_RATE).min(self.stored_sugar);
+                self.stored_sugar -= absorbed;
+                self.ledger.record_produced(Substance::Sugar, absorbed);
+                self.tissue.content.add(Substance::Sugar, absorbed);
             }
-            Part::Tissue | Part::Pancreas => {}
+            OrganKind::Liver => self.step_liver(cx, hormone),
+            OrganKind::Kidney => {
+                let urea_level = self.tissue.concentration(Substance::Urea);
+                let clearance = f64::from(config.clears) * self.kidney_workload(cx);
+                let cleared = self.tissue.content.take(Substance::Urea, per_step(urea_level * clearance / 1e3));
+                self.ledger.record_consumed(Substance::Urea, cleared);
+            }
+            OrganKind::Tissue | OrganKind::Pancreas => {}
         }
-        let used = self.tissue.content.take(Substance::Sugar, step(uses));
-        self.keeper.used(Substance::Sugar, used);
-        cx.set(Timer::Live, STEP);
+        let used = self.tissue.content.take(Substance::Sugar, per_step(sugar_demand));
+        self.ledger.record_consumed(Substance::Sugar, used);
+        cx.set(Timer::Metabolize, STEP_INTERVAL);
     }
 
     /// Runs the liver, which releases the body's resting sugar demand, adjusted by hormones, and produces urea.
-    fn keep_sugar(&mut self, cx: &mut Context<Self>, hormone: f64) {
-        let release = (140.0 - if hormone > 0.0 { LIVER * hormone } else { hormone }).min(RELEASE);
-        let amount = (release.abs() * 1e3 / STEPS) as u64;
+    fn step_liver(&mut self, cx: &mut Context<Self>, hormone: f64) {
+        let release =
+            (140.0 - if hormone > 0.0 { LIVER_STORAGE_SHARE * hormone } else { hormone }).min(MAX_GLUCOSE_RELEASE);
+        let amount = (release.abs() * 1e3 / STEPS_PER_MINUTE) as u64;
         if release >= 0.0 {
-            let amount = amount.min(self.store);
-            self.store -= amount;
-            self.keeper.made(Substance::Sugar, amount);
+            let amount = amount.min(self.stored_sugar);
+            self.stored_sugar -= amount;
+            self.ledger.record_produced(Substance::Sugar, amount);
             self.tissue.content.add(Substance::Sugar, amount);
         } else {
             let amount = self.tissue.content.take(Substance::Sugar, amount);
-            self.store += amount;
-            self.keeper.used(Substance::Sugar, amount);
+            self.stored_sugar += amount;
+            self.ledger.record_consumed(Substance::Sugar, amount);
         }
-        let urea = (f64::from(cx.config().urea) * 1e3 / STEPS) as u64;
-        self.keeper.made(Substance::Urea, urea);
+        let urea = (f64::from(cx.config().urea) * 1e3 / STEPS_PER_MINUTE) as u64;
+        self.ledger.record_produced(Substance::Urea, urea);
         self.tissue.content.add(Substance::Urea, urea);
     }
 
     /// Returns a kidney's workload factor, from 1 to 1 + `reserve`.
-    fn effort(&self, cx: &Context<Self>) -> f64 {
-        let urged = self.tissue.concentration(Substance::Urea) / UREA_THRESHOLD;
-        urged.clamp(1.0, 1.0 + cx.config().reserve)
+    fn kidney_workload(&self, cx: &Context<Self>) -> f64 {
+        let load = self.tissue.concentration(Substance::Urea) / UREA_THRESHOLD;
+        load.clamp(1.0, 1.0 + cx.config().reserve)
     }
 
     fn report(&mut self, cx: &mut Context<Self>) {
         let config = cx.config();
-        if config.opens == Opens::AsNeeded {
-            let holds = self.tissue.concentration(Substance::Oxygen);
-            self.vessels.adjust(holds, f64::from(config.aims), config.flow, config.most);
+        if config.opens == FlowControl::AsNeeded {
+            let level = self.tissue.concentration(Substance::Oxygen);
+            self.vessels.adjust(level, f64::from(config.aims), config.flow, config.most);
         } else {
             self.vessels.flow = config.flow;
         }
         let flow = match config.part {
-            Part::Kidney => (f64::from(self.vessels.flow) * self.effort(cx)) as u32,
+            OrganKind::Kidney => (f64::from(self.vessels.flow) * self.kidney_workload(cx)) as u32,
             _ => self.vessels.flow,
         };
-        if let Some(heart) = metabolism::heart(cx) {
+        if let Some(heart) = metabolism::linked_heart(cx) {
             cx.send(heart, Body::Need { flow }.into());
         }
-        if config.part == Part::Muscles
+        if config.part == OrganKind::Muscles
             && let Some(brain) = cx.peers_of(Brain::KIND).next()
         {
             cx.send(brain, Body::Effort { oxygen: config.oxygen }.into());
         }
-        if config.part == Part::Pancreas && config.tells {
-            let off = self.tissue.concentration(Substance::Sugar) - SUGAR_AIM;
-            let store = (off * if off > 0.0 { INSULIN } else { GLUCAGON }) as i32;
+        if config.part == OrganKind::Pancreas && config.tells {
+            let error = self.tissue.concentration(Substance::Sugar) - GLUCOSE_SET_POINT;
+            let store = (error * if error > 0.0 { INSULIN_GAIN } else { GLUCAGON_GAIN }) as i32;
             for other in cx.peers_of(Organ::KIND) {
                 cx.send(other, Body::Hormone { store }.into());
             }
         }
-        let holds = self.tissue.content;
-        self.keeper.tell(cx, holds);
-        cx.set(Timer::Books, metabolism::EVERY);
+        let level = self.tissue.content;
+        self.ledger.emit(cx, level);
+        cx.set(Timer::Report, metabolism::REPORT_INTERVAL);
     }
 
     /// Passes blood on to the heart or, from the gut, to the liver if there is one.
-    fn pass(&mut self, cx: &mut Context<Self>, microlitres: u64, content: &Content) {
-        let liver = if cx.config().part == Part::Gut { cx.peers_of(Organ::KIND).next() } else { None };
-        let next = liver.or_else(|| metabolism::heart(cx));
-        metabolism::pass(cx, &mut self.tissue, &mut self.keeper, microlitres, content, next);
+    fn perfuse(&mut self, cx: &mut Context<Self>, microliters: u64, content: &Content) {
+        let liver = if cx.config().part == OrganKind::Gut { cx.peers_of(Organ::KIND).next() } else { None };
+        let next = liver.or_else(|| metabolism::linked_heart(cx));
+        metabolism::perfuse(cx, &mut self.tissue, &mut self.ledger, microliters, content, next);
     }
 }
 
@@ -223,74 +227,74 @@ impl Component for Organ {
         let config = cx.config();
         let tissue = Tissue::new(config.blood, config.blood, config.water);
         let stored = match config.part {
-            Part::Liver => config.store,
-            Part::Gut => config.meal,
+            OrganKind::Liver => config.store,
+            OrganKind::Gut => config.meal,
             _ => 0,
         };
         let mut organ = Organ {
             tissue,
-            keeper: Keeper::default(),
+            ledger: LedgerRecorder::default(),
             vessels: Vessels { flow: config.flow },
-            store: u64::from(stored) * 1_000_000,
-            meal: config.meal,
+            stored_sugar: u64::from(stored) * 1_000_000,
+            last_meal: config.meal,
             hormone: 0,
-            short: 0,
+            oxygen_deficit: 0,
         };
-        organ.keeper.begin(organ.tissue.content);
+        organ.ledger.record_initial(organ.tissue.content);
         organ.report(cx);
-        cx.set(Timer::Live, STEP);
+        cx.set(Timer::Metabolize, STEP_INTERVAL);
         organ
     }
 
     fn on_message(&mut self, cx: &mut Context<Self>, from: NodeId, message: Message) {
         match message {
-            Message::Body(Body::Blood { microlitres, content }) => self.pass(cx, microlitres, &content),
+            Message::Body(Body::Blood { microlitres: microliters, content }) => self.perfuse(cx, microliters, &content),
             Message::Body(Body::Hormone { store }) => self.hormone = store,
-            other => crate::common::not_understood(cx, from, &other),
+            other => crate::common::log_unexpected_message(cx, from, &other),
         }
     }
 
     fn on_timer(&mut self, cx: &mut Context<Self>, timer: Timer) {
         match timer {
-            Timer::Live => self.metabolize(cx),
-            Timer::Books => self.report(cx),
+            Timer::Metabolize => self.metabolize(cx),
+            Timer::Report => self.report(cx),
         }
     }
 
     fn on_dial(&mut self, cx: &mut Context<Self>) {
         let meal = cx.config().meal;
-        if cx.config().part == Part::Gut && meal != self.meal {
-            self.store = u64::from(meal) * 1_000_000;
+        if cx.config().part == OrganKind::Gut && meal != self.last_meal {
+            self.stored_sugar = u64::from(meal) * 1_000_000;
         }
-        self.meal = meal;
+        self.last_meal = meal;
     }
 
-    fn look(&self, config: &OrganConfig) -> Look {
-        let litre = |what| (self.tissue.concentration(what) as u64).to_string();
+    fn look(&self, config: &OrganConfig) -> Appearance {
+        let concentration = |substance| (self.tissue.concentration(substance) as u64).to_string();
         let mut lines = vec![
             ("blood flow, ml/min", self.vessels.flow.to_string()),
-            ("venous oxygen, ml/l", litre(Substance::Oxygen)),
-            ("sugar, mg/l", litre(Substance::Sugar)),
-            ("venous urea, mg/l", litre(Substance::Urea)),
+            ("venous oxygen, ml/l", concentration(Substance::Oxygen)),
+            ("sugar, mg/l", concentration(Substance::Sugar)),
+            ("venous urea, mg/l", concentration(Substance::Urea)),
         ];
-        if matches!(config.part, Part::Liver | Part::Gut) {
-            lines.push(("stored sugar, g", (self.store / 1_000_000).to_string()));
+        if matches!(config.part, OrganKind::Liver | OrganKind::Gut) {
+            lines.push(("stored sugar, g", (self.stored_sugar / 1_000_000).to_string()));
         }
         let role = match config.part {
-            Part::Muscles if config.oxygen > AT_REST => "exercising",
-            Part::Gut if self.store > 0 => "digesting",
-            Part::Liver if self.hormone > 0 => "storing sugar",
-            Part::Liver => "releasing sugar",
+            OrganKind::Muscles if config.oxygen > REST_MUSCLE_OXYGEN => "exercising",
+            OrganKind::Gut if self.stored_sugar > 0 => "digesting",
+            OrganKind::Liver if self.hormone > 0 => "storing sugar",
+            OrganKind::Liver => "releasing sugar",
             _ => "at rest",
         };
-        let role = if self.short > 0 { "short of oxygen" } else { role };
-        Look { role: role.into(), ready: self.short == 0, lines, ..Look::default() }
+        let role = if self.oxygen_deficit > 0 { "short of oxygen" } else { role };
+        Appearance { role: role.into(), ready: self.oxygen_deficit == 0, lines, ..Appearance::default() }
     }
 
     fn timer_name(timer: &Timer) -> &'static str {
         match timer {
-            Timer::Live => "metabolism",
-            Timer::Books => "balance report",
+            Timer::Metabolize => "metabolism",
+            Timer::Report => "balance report",
         }
     }
 
@@ -299,7 +303,7 @@ impl Component for Organ {
     }
 }
 
-impl Placeable for Organ {
+impl ComponentKind for Organ {
     const KIND: &'static str = "organ";
     const TITLE: &'static str = "Organ";
     const ABOUT: &'static str = "Consumes oxygen and sugar, regulates its own blood flow, and performs one function.";

@@ -6,7 +6,7 @@ use crate::sim::NodeId;
 use super::brain::Brain;
 use super::heart::Heart;
 use super::lungs::Lungs;
-use super::organ::{Organ, Part};
+use super::organ::{Organ, OrganKind};
 use super::protocol::Substance;
 
 pub(super) const VIEW: StateView = StateView { panels, ..StateView::NONE };
@@ -28,56 +28,61 @@ const OUTLINE: [(f32, f32); 14] = [
     (0.3, 1.0),
     (0.03, 1.0),
 ];
-const HEART: (f32, f32) = (0.64, 0.42);
+const HEART_POSITION: (f32, f32) = (0.64, 0.42);
 
 fn panels(scope: &Scope) -> Vec<Panel> {
     let mirrored = OUTLINE.iter().rev().map(|(x, y)| (0.5 - x, *y));
     let points = OUTLINE.iter().map(|(x, y)| (0.5 + x, *y)).chain([(0.5, 0.9)]).chain(mirrored).collect();
     let (mut shapes, mut markers) = (vec![Shape::Area { points, hue: Hue::Plain, fill: Fill::Light }], Vec::new());
-    let mut place = |id: NodeId, at: (f32, f32), text: String, failing: bool| {
+    let mut add_organ = |id: NodeId, position: (f32, f32), text: String, failing: bool| {
         let label = scope.label(id);
         let chip = match label.down {
-            true => Chip::dashed(tr!("{}: {}", scope.world.group(id), label.note), Hue::Bad).or("×"),
-            false => Chip::new(text, Hue::Series(3).unless(failing), if failing { Fill::Solid } else { Fill::Light })
-                .or(scope.world.group(id)),
+            true => Chip::dashed(tr!("{}: {}", scope.world.group(id), label.note), Hue::Bad).with_short("×"),
+            false => Chip::new(text, Hue::Series(3).bad_if(failing), if failing { Fill::Solid } else { Fill::Light })
+                .with_short(scope.world.group(id)),
         };
-        shapes.push(Shape::line(HEART, at, Hue::Series(3), 1.0));
-        markers.push(Marker::new(at, chip).of(id, ""));
+        shapes.push(Shape::line(HEART_POSITION, position, Hue::Series(3), 1.0));
+        markers.push(Marker::new(position, chip).for_node(id, ""));
     };
     let brains = scope.all::<Brain>();
     for brain in brains.iter().take(1) {
-        let fainted = brain.state.is_some_and(Brain::fainted);
-        place(brain.id, (0.5, 0.1), if fainted { "brain: fainted" } else { "brain" }.to_owned(), fainted);
+        let fainted = brain.state.is_some_and(Brain::has_fainted);
+        add_organ(brain.id, (0.5, 0.1), if fainted { "brain: fainted" } else { "brain" }.to_owned(), fainted);
     }
     for lungs in scope.all::<Lungs>().iter().take(1) {
-        place(lungs.id, (0.4, 0.31), "lungs".to_owned(), lungs.config.hold);
+        add_organ(lungs.id, (0.4, 0.31), "lungs".to_owned(), lungs.config.hold);
     }
     for heart in scope.all::<Heart>().iter().take(1) {
         let output = heart.state.map_or(0, |state| state.output);
-        place(heart.id, HEART, tr!("heart {} l/min", (output + 500) / 1_000), output >= heart.config.most);
+        add_organ(heart.id, HEART_POSITION, tr!("heart {} l/min", (output + 500) / 1_000), output >= heart.config.most);
     }
     let mut kidneys = [(0.32, 0.74), (0.68, 0.74)].into_iter();
     for organ in scope.all::<Organ>() {
-        let (name, at) = match organ.config.part {
-            Part::Liver => ("liver", Some((0.34, 0.53))),
-            Part::Pancreas => ("pancreas", Some((0.66, 0.63))),
-            Part::Kidney => ("kidney", kidneys.next()),
-            Part::Gut => ("gut", Some((0.5, 0.84))),
-            Part::Muscles => ("muscles", Some((0.3, 0.95))),
-            Part::Tissue => ("skin", Some((0.7, 0.95))),
+        let (name, position) = match organ.config.part {
+            OrganKind::Liver => ("liver", Some((0.34, 0.53))),
+            OrganKind::Pancreas => ("pancreas", Some((0.66, 0.63))),
+            OrganKind::Kidney => ("kidney", kidneys.next()),
+            OrganKind::Gut => ("gut", Some((0.5, 0.84))),
+            OrganKind::Muscles => ("muscles", Some((0.3, 0.95))),
+            OrganKind::Tissue => ("skin", Some((0.7, 0.95))),
         };
         let oxygen = organ.state.map_or(0.0, |state| state.tissue.concentration(Substance::Oxygen)) as u32;
-        at.into_iter().for_each(|at| {
-            place(organ.id, at, tr!("{name} {oxygen}"), organ.state.is_some_and(|state| state.short > 0))
+        position.into_iter().for_each(|position| {
+            add_organ(
+                organ.id,
+                position,
+                tr!("{name} {oxygen}"),
+                organ.state.is_some_and(|state| state.oxygen_deficit > 0),
+            )
         });
     }
     let body = Widget::Diagram(Diagram { aspect: (0.9, 1.3), shapes, markers });
     let body = Panel::new(Rank::Main, "Organs", "Oxygen in ml per liter of blood · red: short of oxygen", body);
-    [body].into_iter().chain(brains.first().and_then(|brain| brain.state).map(blood)).collect()
+    [body].into_iter().chain(brains.first().and_then(|brain| brain.state).map(blood_panel)).collect()
 }
 
-fn blood(brain: &Brain) -> Panel {
-    let [oxygen, carbon_dioxide, sugar, urea] = brain.blood;
+fn blood_panel(brain: &Brain) -> Panel {
+    let [oxygen, carbon_dioxide, sugar, urea] = brain.arterial_levels;
     // Each level has its value at rest, which is drawn in the middle, and its healthy range.
     let levels = [
         ("oxygen", oxygen, "ml/l", 200, 150..=250),
@@ -89,7 +94,7 @@ fn blood(brain: &Brain) -> Panel {
         let bar = Bar::new(
             Label::new(name),
             value as f32 / (2 * at_rest) as f32,
-            Hue::Good.unless(!healthy.contains(&value)),
+            Hue::Good.bad_if(!healthy.contains(&value)),
             tr!("{value} {unit}"),
         );
         Bar { mark: Some(0.5), ..bar }

@@ -2,121 +2,132 @@
 
 use std::rc::Rc;
 
-use crate::model::{Check, CheckKind, Doubt, Fact, Limit, Record, Violation, What, World};
-use crate::sim::{Micros, NodeId, RecordId, Scale, Status, Table, Time};
+use crate::model::{Check, CheckKind, Event, Inconclusive, LimitTracker, Record, RecordKind, Violation, World};
+use crate::sim::{MemoryUsage, Micros, NodeId, RecordId, SortedMap, Status, Time};
 
-use super::protocol::Told;
+use super::protocol::CellularEvent;
 
 const NAME: &str = "cells";
-const PROMISE: &str =
+const PROPERTY: &str =
     "No two towers carry the same call for more than 5 s, and paging finds every reachable idle phone.";
 /// How long two towers may carry one call.
-const HANDOVER: Micros = Micros::secs(5);
+const MAX_HANDOVER_DURATION: Micros = Micros::secs(5);
 /// The grace period after a fault, during which paging may fail.
 const GRACE_PERIOD: Micros = Micros::secs(10);
-const EVERY: Micros = Micros::ms(500);
+const CHECK_INTERVAL: Micros = Micros::ms(500);
 /// The maximum number of calls tracked, and of phones with failed calls. Beyond it, the check is inconclusive.
-pub const WATCHED: usize = 65_536;
+pub const MAX_TRACKED: usize = 65_536;
 
 /// A phone and a tower that carries its call.
-type Carried = (NodeId, NodeId);
+type Bearer = (NodeId, NodeId);
 
 #[derive(Clone, Debug)]
-struct Cells {
-    carried: Table<Carried, (Time, RecordId)>,
+struct CellularCheck {
+    bearers: SortedMap<Bearer, (Time, RecordId)>,
     /// When each phone's call was last blocked, unanswered or dropped.
-    refused: Table<NodeId, Time>,
+    last_call_failure: SortedMap<NodeId, Time>,
     last_fault: Time,
-    due: Time,
-    limit: Limit,
+    next_check: Time,
+    limit: LimitTracker,
 }
 
 fn is_healthy(world: &World) -> bool {
     world.nodes().all(|(_, node)| node.status == Status::Up && node.links.iter().all(|link| !link.cut && !link.held))
 }
 
-impl Check for Cells {
+impl Check for CellularCheck {
     fn name(&self) -> &str {
         NAME
     }
     fn promise(&self) -> &str {
-        PROMISE
+        PROPERTY
     }
     fn events(&self) -> &'static [&'static str] {
         &["carries", "page-lost"]
     }
-    fn observe(&mut self, record: &Record, world: &World, found: &mut Vec<Violation>) {
+    fn observe(&mut self, record: &Record, world: &World, violations: &mut Vec<Violation>) {
         match &record.what {
-            What::Fact(Fact::Cellular(Told::Carries { phone }))
-                if !self.limit.reached(self.carried.len() >= WATCHED, record.at) =>
+            RecordKind::Fact(Event::Cellular(CellularEvent::Carries { phone }))
+                if !self.limit.mark_if_full(self.bearers.len() >= MAX_TRACKED, record.at) =>
             {
-                self.carried.insert((*phone, record.node), (record.at, record.id));
+                self.bearers.insert((*phone, record.node), (record.at, record.id));
             }
-            What::Fact(Fact::Cellular(Told::LetsGo { phone })) => {
-                self.carried.remove(&(*phone, record.node));
+            RecordKind::Fact(Event::Cellular(CellularEvent::LetsGo { phone })) => {
+                self.bearers.remove(&(*phone, record.node));
             }
-            What::Fact(Fact::Cellular(Told::PageLost { phone })) => {
-                let quiet = record.at.since(self.last_fault) > GRACE_PERIOD;
-                let refused = self.refused.get(phone).is_some_and(|at| record.at.since(*at) <= GRACE_PERIOD);
+            RecordKind::Fact(Event::Cellular(CellularEvent::PageLost { phone })) => {
+                let stable = record.at.since(self.last_fault) > GRACE_PERIOD;
+                let recently_failed =
+                    self.last_call_failure.get(phone).is_some_and(|at| record.at.since(*at) <= GRACE_PERIOD);
                 // A phone in a call does not respond to paging.
-                let busy = self.carried.keys().any(|(who, _)| who == phone);
-                if quiet && !refused && !busy && is_healthy(world) && world.node(*phone).is_some() {
-                    let told = tr!("{} failed to page reachable phone {}", world.name(record.node), world.name(*phone));
+                let busy = self.bearers.keys().any(|(caller, _)| caller == phone);
+                if stable && !recently_failed && !busy && is_healthy(world) && world.node(*phone).is_some() {
+                    let description =
+                        tr!("{} failed to page reachable phone {}", world.name(record.node), world.name(*phone));
                     let (at, node, evidence) = (record.at, record.node, vec![record.id]);
-                    let (check, told) = (Rc::from(NAME), Rc::from(told));
-                    found.push(Violation { check, at, record: record.id, node, told, evidence });
+                    let (check, description) = (Rc::from(NAME), Rc::from(description));
+                    violations.push(Violation { check, at, record: record.id, node, told: description, evidence });
                 }
             }
-            What::Measure { name: "blocked" | "unanswered" | "dropped", .. }
-                if !self.limit.reached(self.refused.len() >= WATCHED, record.at) =>
+            RecordKind::Measure { name: "blocked" | "unanswered" | "dropped", .. }
+                if !self.limit.mark_if_full(self.last_call_failure.len() >= MAX_TRACKED, record.at) =>
             {
-                self.refused.insert(record.node, record.at);
+                self.last_call_failure.insert(record.node, record.at);
             }
-            What::Crashed { .. } => {
+            RecordKind::Crashed { .. } => {
                 self.last_fault = record.at;
-                self.carried.retain(|(_, tower), _| *tower != record.node);
+                self.bearers.retain(|(_, tower), _| *tower != record.node);
             }
-            What::Lost { .. } | What::Restarted | What::Resumed | What::Dialled { .. } => self.last_fault = record.at,
+            RecordKind::Lost { .. } | RecordKind::Restarted | RecordKind::Resumed | RecordKind::Dialled { .. } => {
+                self.last_fault = record.at
+            }
             _ => {}
         }
     }
     fn due(&self) -> Option<Time> {
-        Some(self.due)
+        Some(self.next_check)
     }
-    fn on_due(&mut self, world: &World, found: &mut Vec<Violation>) {
+    fn on_due(&mut self, world: &World, violations: &mut Vec<Violation>) {
         let now = world.now();
-        self.due = now + EVERY;
+        self.next_check = now + CHECK_INTERVAL;
         if !is_healthy(world) {
             self.last_fault = now;
         }
-        let mut reported: Vec<Carried> = Vec::new();
-        let mut before: Option<(Carried, Time, RecordId)> = None;
-        for (carried, (since, record)) in self.carried.iter() {
-            if let Some((other, earlier, first)) = before.filter(|(other, ..)| other.0 == carried.0) {
-                let both = earlier.max(*since).max(self.last_fault);
-                if now.since(both) > HANDOVER {
-                    reported.push(if earlier < *since { other } else { *carried });
-                    let told = tr!(
+        let mut reported: Vec<Bearer> = Vec::new();
+        let mut previous: Option<(Bearer, Time, RecordId)> = None;
+        for (bearer, (since, record)) in self.bearers.iter() {
+            if let Some((other, other_since, other_record)) = previous.filter(|(other, ..)| other.0 == bearer.0) {
+                let overlap_start = other_since.max(*since).max(self.last_fault);
+                if now.since(overlap_start) > MAX_HANDOVER_DURATION {
+                    reported.push(if other_since < *since { other } else { *bearer });
+                    let description = tr!(
                         "{} and {} have both carried the call of {} for more than 5 s",
                         world.name(other.1),
-                        world.name(carried.1),
-                        world.name(carried.0)
+                        world.name(bearer.1),
+                        world.name(bearer.0)
                     );
-                    let (check, told) = (Rc::from(NAME), Rc::from(told));
-                    let evidence = vec![first, *record];
-                    found.push(Violation { check, at: now, record: *record, node: carried.1, told, evidence });
+                    let (check, description) = (Rc::from(NAME), Rc::from(description));
+                    let evidence = vec![other_record, *record];
+                    violations.push(Violation {
+                        check,
+                        at: now,
+                        record: *record,
+                        node: bearer.1,
+                        told: description,
+                        evidence,
+                    });
                 }
             }
-            before = Some((*carried, *since, *record));
+            previous = Some((*bearer, *since, *record));
         }
         // Report each violation once.
-        self.carried.retain(|carried, _| !reported.contains(carried));
+        self.bearers.retain(|bearer, _| !reported.contains(bearer));
     }
-    fn doubt(&self) -> Option<Doubt> {
+    fn doubt(&self) -> Option<Inconclusive> {
         self.limit.0
     }
-    fn weigh(&self, scale: &mut Scale) {
-        scale.own(500 + self.carried.bytes() + self.refused.bytes());
+    fn weigh(&self, scale: &mut MemoryUsage) {
+        scale.add_exclusive(500 + self.bearers.bytes() + self.last_call_failure.bytes());
     }
     fn clone_box(&self) -> Box<dyn Check> {
         Box::new(self.clone())
@@ -124,14 +135,14 @@ impl Check for Cells {
 }
 
 pub(super) const CHECK: CheckKind =
-    CheckKind { name: NAME, brief: "one tower per call, paging succeeds", promise: PROMISE, make };
+    CheckKind { name: NAME, brief: "one tower per call, paging succeeds", promise: PROPERTY, make };
 
 fn make() -> Box<dyn Check> {
-    Box::new(Cells {
-        carried: Table::new(),
-        refused: Table::new(),
+    Box::new(CellularCheck {
+        bearers: SortedMap::new(),
+        last_call_failure: SortedMap::new(),
         last_fault: Time::ZERO,
-        due: Time::ZERO + EVERY,
-        limit: Limit::default(),
+        next_check: Time::ZERO + CHECK_INTERVAL,
+        limit: LimitTracker::default(),
     })
 }

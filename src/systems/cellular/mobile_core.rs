@@ -1,9 +1,9 @@
 //! The core network, which tracks each phone's tracking area and serving tower, and pages phones for incoming calls.
 
-use crate::model::{Fact, Family, Glyph, Message, Metric, Placeable};
-use crate::sim::{Component, Context, Look, Micros, NodeId, Table, Work};
+use crate::model::{ComponentKind, Event, Family, Glyph, Message, Metric};
+use crate::sim::{Appearance, Component, Context, Micros, NodeId, SortedMap, Work};
 
-use super::protocol::{Message as Cellular, Told};
+use super::protocol::{CellularEvent, Message as Cellular};
 
 /// The maximum number of registered phones. Further ones are ignored.
 pub const MAX_PHONES: usize = 20_000;
@@ -23,42 +23,42 @@ crate::config! {
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub enum Timer {
     /// Starts the next incoming call.
-    Call,
-    Page(NodeId),
+    NextCall,
+    PagingTimeout(NodeId),
 }
 
 #[derive(Clone, Debug, Hash)]
 pub struct MobileCore {
-    towers: Table<NodeId, u32>,
-    phones: Table<NodeId, u32>,
+    tower_areas: SortedMap<NodeId, u32>,
+    phone_areas: SortedMap<NodeId, u32>,
     /// The serving tower of each phone in a call.
-    paths: Table<NodeId, NodeId>,
+    serving_towers: SortedMap<NodeId, NodeId>,
     /// The phones being paged, with the number of attempts so far.
-    paged: Table<NodeId, u32>,
+    paging_attempts: SortedMap<NodeId, u32>,
 }
 
 impl MobileCore {
-    fn next(cx: &mut Context<Self>) {
-        let unit = cx.load_rng().unit();
+    fn schedule_next_call(cx: &mut Context<Self>) {
+        let uniform = cx.load_rng().unit();
         if cx.config().rate > 0.0 {
-            cx.set(Timer::Call, Micros::from_f64(-libm::log(1.0 - unit) * 1e6 / cx.config().rate));
+            cx.set(Timer::NextCall, Micros::from_f64(-libm::log(1.0 - uniform) * 1e6 / cx.config().rate));
         } else {
-            cx.cancel(&Timer::Call);
+            cx.cancel(&Timer::NextCall);
         }
     }
 
     fn page(&mut self, cx: &mut Context<Self>, phone: NodeId) {
-        let Some(area) = self.phones.get(&phone).copied() else { return };
-        *self.paged.or_default(phone) += 1;
-        for (tower, _) in self.towers.iter().filter(|(_, in_area)| **in_area == area) {
+        let Some(area) = self.phone_areas.get(&phone).copied() else { return };
+        *self.paging_attempts.or_default(phone) += 1;
+        for (tower, _) in self.tower_areas.iter().filter(|(_, tower_area)| **tower_area == area) {
             cx.send(*tower, Cellular::Paging { phone }.into());
         }
-        cx.set(Timer::Page(phone), cx.config().again);
+        cx.set(Timer::PagingTimeout(phone), cx.config().again);
     }
 
-    fn found(&mut self, cx: &mut Context<Self>, phone: NodeId) -> bool {
-        cx.cancel(&Timer::Page(phone));
-        self.paged.remove(&phone).is_some()
+    fn stop_paging(&mut self, cx: &mut Context<Self>, phone: NodeId) -> bool {
+        cx.cancel(&Timer::PagingTimeout(phone));
+        self.paging_attempts.remove(&phone).is_some()
     }
 }
 
@@ -69,35 +69,42 @@ impl Component for MobileCore {
     type Timer = Timer;
 
     fn boot(cx: &mut Context<Self>, (): &()) -> Self {
-        MobileCore::next(cx);
-        MobileCore { towers: Table::new(), phones: Table::new(), paths: Table::new(), paged: Table::new() }
+        MobileCore::schedule_next_call(cx);
+        MobileCore {
+            tower_areas: SortedMap::new(),
+            phone_areas: SortedMap::new(),
+            serving_towers: SortedMap::new(),
+            paging_attempts: SortedMap::new(),
+        }
     }
 
     fn on_message(&mut self, cx: &mut Context<Self>, from: NodeId, message: Message) {
-        let Message::Cellular(message) = message else { return crate::common::not_understood(cx, from, &message) };
+        let Message::Cellular(message) = message else {
+            return crate::common::log_unexpected_message(cx, from, &message);
+        };
         match message {
-            Cellular::S1SetupRequest { area } => self.towers.insert(from, area),
+            Cellular::S1SetupRequest { area } => self.tower_areas.insert(from, area),
             Cellular::TrackingAreaUpdate { phone, area }
-                if self.phones.len() < MAX_PHONES || self.phones.contains_key(&phone) =>
+                if self.phone_areas.len() < MAX_PHONES || self.phone_areas.contains_key(&phone) =>
             {
-                self.phones.insert(phone, area);
+                self.phone_areas.insert(phone, area);
                 // Only idle phones send updates, so any recorded call is stale.
-                self.paths.remove(&phone);
+                self.serving_towers.remove(&phone);
                 cx.send(from, Cellular::TrackingAreaUpdateAccept { phone, area }.into());
             }
             Cellular::InitialUeMessage { phone, paged } => {
-                self.paths.insert(phone, from);
-                if self.found(cx, phone) && paged {
+                self.serving_towers.insert(phone, from);
+                if self.stop_paging(cx, phone) && paged {
                     cx.measure("found", 1);
-                    cx.fact(Fact::Cellular(Told::PageAnswered { phone }));
+                    cx.emit(Event::Cellular(CellularEvent::PageAnswered { phone }));
                 }
             }
             Cellular::PathSwitchRequest { phone } => {
-                self.paths.insert(phone, from);
+                self.serving_towers.insert(phone, from);
                 cx.send(from, Cellular::PathSwitchRequestAcknowledge { phone }.into());
             }
-            Cellular::UeContextReleaseRequest { phone } if self.paths.get(&phone) == Some(&from) => {
-                self.paths.remove(&phone);
+            Cellular::UeContextReleaseRequest { phone } if self.serving_towers.get(&phone) == Some(&from) => {
+                self.serving_towers.remove(&phone);
             }
             _ => {}
         }
@@ -105,22 +112,24 @@ impl Component for MobileCore {
 
     fn on_timer(&mut self, cx: &mut Context<Self>, timer: Timer) {
         match timer {
-            Timer::Call => {
-                MobileCore::next(cx);
-                let draw = cx.load_rng().bits();
-                let count = self.phones.len().max(1) as u64;
-                let phone = self.phones.keys().nth((draw % count) as usize).copied();
+            Timer::NextCall => {
+                MobileCore::schedule_next_call(cx);
+                let random = cx.load_rng().bits();
+                let count = self.phone_areas.len().max(1) as u64;
+                let phone = self.phone_areas.keys().nth((random % count) as usize).copied();
                 // A phone in a call does not need paging.
-                let phone = phone.filter(|phone| !self.paths.contains_key(phone) && !self.paged.contains_key(phone));
+                let phone = phone.filter(|phone| {
+                    !self.serving_towers.contains_key(phone) && !self.paging_attempts.contains_key(phone)
+                });
                 if let Some(phone) = phone {
                     self.page(cx, phone);
                 }
             }
-            Timer::Page(phone) => {
-                if self.paged.get(&phone).is_some_and(|pages| *pages >= cx.config().pages) {
-                    self.found(cx, phone);
+            Timer::PagingTimeout(phone) => {
+                if self.paging_attempts.get(&phone).is_some_and(|attempts| *attempts >= cx.config().pages) {
+                    self.stop_paging(cx, phone);
                     cx.measure("not found", 1);
-                    return cx.fact(Fact::Cellular(Told::PageLost { phone }));
+                    return cx.emit(Event::Cellular(CellularEvent::PageLost { phone }));
                 }
                 self.page(cx, phone);
             }
@@ -128,23 +137,23 @@ impl Component for MobileCore {
     }
 
     fn on_dial(&mut self, cx: &mut Context<Self>) {
-        MobileCore::next(cx);
+        MobileCore::schedule_next_call(cx);
     }
 
-    fn look(&self, _: &MobileCoreConfig) -> Look {
-        let calls = self.paths.len();
+    fn look(&self, _: &MobileCoreConfig) -> Appearance {
+        let calls = self.serving_towers.len();
         let lines = vec![
-            ("phones", self.phones.len().to_string()),
+            ("phones", self.phone_areas.len().to_string()),
             ("calls", calls.to_string()),
-            ("pending pages", self.paged.len().to_string()),
+            ("pending pages", self.paging_attempts.len().to_string()),
         ];
-        Look { role: tr!("{calls} calls").into(), ready: true, lines, ..Look::default() }
+        Appearance { role: tr!("{calls} calls").into(), ready: true, lines, ..Appearance::default() }
     }
 
     fn timer_name(timer: &Timer) -> &'static str {
         match timer {
-            Timer::Call => "next call",
-            Timer::Page(_) => "paging retry",
+            Timer::NextCall => "next call",
+            Timer::PagingTimeout(_) => "paging retry",
         }
     }
 
@@ -153,7 +162,7 @@ impl Component for MobileCore {
     }
 }
 
-impl Placeable for MobileCore {
+impl ComponentKind for MobileCore {
     const KIND: &'static str = "mobile-core";
     const TITLE: &'static str = "Mobile core";
     const ABOUT: &'static str = "Tracks each phone's tracking area, routes its call to the serving tower and pages it.";

@@ -9,13 +9,13 @@ pub mod protocol;
 mod state;
 mod tower;
 
-use crate::model::{Kind, System};
+use crate::model::{KindInfo, System};
 
 pub(super) const SYSTEM: System = System {
     components: &[
-        (52, Kind::of::<phone::Phone>()),
-        (53, Kind::of::<tower::Tower>()),
-        (54, Kind::of::<mobile_core::MobileCore>()),
+        (52, KindInfo::of::<phone::Phone>()),
+        (53, KindInfo::of::<tower::Tower>()),
+        (54, KindInfo::of::<mobile_core::MobileCore>()),
     ],
     checks: &[check::CHECK],
     view: state::VIEW,

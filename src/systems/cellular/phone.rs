@@ -1,10 +1,11 @@
 //! A phone that moves along the road, measures signal strengths, attaches to a tower, and makes and receives calls.
 
-use crate::model::{Fact, Family, Glyph, Message, Metric, Placeable};
-use crate::sim::{Component, Context, Look, Micros, NodeId, Table, Time, Work};
+use crate::model::{ComponentKind, Event, Family, Glyph, Message, Metric};
+use crate::sim::{Appearance, Component, Context, Micros, NodeId, SortedMap, Time, Work};
 
 use super::protocol::{
-    A3, APART, DROWNED, Message as Cellular, Strengths, Told, distance, shadow, strength, strongest,
+    A3Tracker, CellularEvent, INTERFERENCE_MARGIN, Message as Cellular, SignalStrengths, TOWER_SPACING, distance,
+    shadow, strength, strongest,
 };
 use super::tower::Tower;
 
@@ -12,15 +13,15 @@ use super::tower::Tower;
 const BEACON_TIMEOUT: Micros = Micros::ms(1_300);
 /// The time without a usable serving tower after which a call is dropped (T310). It also spaces tracking area
 /// updates.
-const LOST: Micros = Micros::secs(1);
+const LINK_FAILURE_TIMEOUT: Micros = Micros::secs(1);
 /// The margin by which another tower must be stronger for an idle phone to reselect, in thousandths of a decibel.
-const RESELECT: i64 = 3_000;
+const RESELECTION_HYSTERESIS: i64 = 3_000;
 /// The interval between periodic measurement reports during a call. A3 reports repeat twice as often.
 const REPORT_INTERVAL: Micros = Micros::ms(800);
 /// The interval between an idle phone's periodic tracking area updates (T3412, about an hour in real networks).
-const PERIODIC: Micros = Micros::secs(30);
+const PERIODIC_UPDATE_INTERVAL: Micros = Micros::secs(30);
 /// A handover back to the previous tower within this time counts as ping-pong.
-const PING_PONG: Micros = Micros::secs(4);
+const PING_PONG_WINDOW: Micros = Micros::secs(4);
 
 crate::config! {
     /// Settings of a phone.
@@ -49,150 +50,152 @@ pub enum Timer {
     /// Measures the signal strengths.
     Measure,
     /// Starts an outgoing call.
-    Call,
-    Asking,
-    Talked,
+    NextCall,
+    ConnectTimeout,
+    HangUp,
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
-pub(super) enum Stage {
+pub(super) enum CallState {
     Idle,
-    Asking,
-    Talking,
+    Connecting,
+    Connected,
 }
 
 #[derive(Clone, Debug, Hash)]
 pub struct Phone {
     /// The position along the road, in millimeters.
-    pub(super) place: i64,
+    pub(super) position: i64,
     /// The velocity, in thousandths of the configured speed. Negative values move backward.
-    pace: i64,
+    velocity: i64,
     /// The time and tracking area of each tower's last beacon.
-    heard: Table<NodeId, (Time, u32)>,
-    shadows: Table<NodeId, i64>,
-    pub(super) tower: Option<NodeId>,
-    pub(super) stage: Stage,
-    a3: A3,
-    drowned: Option<Time>,
-    reported: Time,
+    beacons: SortedMap<NodeId, (Time, u32)>,
+    shadow_fading: SortedMap<NodeId, i64>,
+    pub(super) serving_tower: Option<NodeId>,
+    pub(super) call_state: CallState,
+    a3: A3Tracker,
+    out_of_sync_since: Option<Time>,
+    last_report: Time,
     /// The tracking area that the core last confirmed.
-    known: Option<u32>,
+    registered_area: Option<u32>,
     last_update: Time,
     /// The source and time of this call's last handover, to detect ping-pong.
-    left: Option<(NodeId, Time)>,
+    previous_tower: Option<(NodeId, Time)>,
 }
 
 impl Phone {
-    fn next(cx: &mut Context<Self>) {
-        let unit = cx.load_rng().unit();
+    fn schedule_next_call(cx: &mut Context<Self>) {
+        let uniform = cx.load_rng().unit();
         if cx.config().rate > 0.0 {
-            cx.set(Timer::Call, Micros::from_f64(-libm::log(1.0 - unit) * 1e6 / cx.config().rate));
+            cx.set(Timer::NextCall, Micros::from_f64(-libm::log(1.0 - uniform) * 1e6 / cx.config().rate));
         } else {
-            cx.cancel(&Timer::Call);
+            cx.cancel(&Timer::NextCall);
         }
     }
 
     /// Moves the phone and returns the new signal strengths. Consumes 4 random numbers per tower.
-    fn strengths(&mut self, cx: &mut Context<Self>) -> Strengths {
+    fn move_and_measure(&mut self, cx: &mut Context<Self>) -> SignalStrengths {
         let config = cx.config();
         let towers: Vec<NodeId> = cx.peers_of(Tower::KIND).collect();
-        let moved = (config.speed * config.measures.0 as f64 / 1e6) as i64 * self.pace;
-        self.place = (self.place + moved).rem_euclid(APART * towers.len().max(1) as i64);
+        let displacement = (config.speed * config.measures.0 as f64 / 1e6) as i64 * self.velocity;
+        self.position = (self.position + displacement).rem_euclid(TOWER_SPACING * towers.len().max(1) as i64);
         let now = cx.now();
-        let mut strengths = Strengths::new();
+        let mut strengths = SignalStrengths::new();
         for (index, tower) in towers.iter().enumerate() {
-            let before = self.shadows.get(tower).copied().unwrap_or(0);
-            let shade = shadow(before, moved, config.shadows, cx.rng());
-            self.shadows.insert(*tower, shade);
-            if self.heard.get(tower).is_some_and(|(at, _)| now.since(*at) <= BEACON_TIMEOUT) {
-                let far = distance(self.place, APART * index as i64, towers.len());
-                strengths.insert(*tower, strength(far) + shade);
+            let previous = self.shadow_fading.get(tower).copied().unwrap_or(0);
+            let fading = shadow(previous, displacement, config.shadows, cx.rng());
+            self.shadow_fading.insert(*tower, fading);
+            if self.beacons.get(tower).is_some_and(|(at, _)| now.since(*at) <= BEACON_TIMEOUT) {
+                let range = distance(self.position, TOWER_SPACING * index as i64, towers.len());
+                strengths.insert(*tower, strength(range) + fading);
             }
         }
         strengths
     }
 
     fn measure(&mut self, cx: &mut Context<Self>) {
-        let strengths = self.strengths(cx);
+        let strengths = self.move_and_measure(cx);
         cx.set(Timer::Measure, cx.config().measures);
-        match (self.stage, self.tower) {
-            (Stage::Talking, Some(tower)) => self.report_or_drop(cx, tower, &strengths),
-            (Stage::Idle, _) => self.reselect(cx, &strengths),
+        match (self.call_state, self.serving_tower) {
+            (CallState::Connected, Some(tower)) => self.report_or_drop(cx, tower, &strengths),
+            (CallState::Idle, _) => self.reselect(cx, &strengths),
             _ => {}
         }
     }
 
     /// Sends measurement reports during a call, or drops the call if the signal is lost. The tower decides on
     /// handovers.
-    fn report_or_drop(&mut self, cx: &mut Context<Self>, tower: NodeId, strengths: &Strengths) {
+    fn report_or_drop(&mut self, cx: &mut Context<Self>, tower: NodeId, strengths: &SignalStrengths) {
         let (now, config) = (cx.now(), cx.config());
-        let own = strengths.get(&tower).copied();
-        let drowned = strongest(strengths).is_none_or(|(_, best)| own.is_none_or(|own| best > own + DROWNED));
-        let since = if drowned { Some(self.drowned.unwrap_or(now)) } else { None };
-        self.drowned = since;
-        if since.is_some_and(|since| now.since(since) >= LOST) {
-            cx.fact(Fact::Cellular(Told::Dropped { from: tower }));
+        let serving_strength = strengths.get(&tower).copied();
+        let out_of_sync = strongest(strengths).is_none_or(|(_, best)| {
+            serving_strength.is_none_or(|serving_strength| best > serving_strength + INTERFERENCE_MARGIN)
+        });
+        let since = if out_of_sync { Some(self.out_of_sync_since.unwrap_or(now)) } else { None };
+        self.out_of_sync_since = since;
+        if since.is_some_and(|since| now.since(since) >= LINK_FAILURE_TIMEOUT) {
+            cx.emit(Event::Cellular(CellularEvent::Dropped { from: tower }));
             cx.measure("dropped", 1);
-            return self.idle(cx);
+            return self.enter_idle(cx);
         }
         let hysteresis = (config.hysteresis * 1_000.0) as i64;
         let better = self.a3.measure(now, tower, strengths, hysteresis, config.trigger);
-        let quiet = now.since(self.reported);
+        let elapsed = now.since(self.last_report);
         // Report a better tower sooner, and repeat the report until a handover happens.
-        if quiet >= REPORT_INTERVAL || better.is_some() && quiet >= Micros(REPORT_INTERVAL.0 / 2) {
-            self.reported = now;
+        if elapsed >= REPORT_INTERVAL || better.is_some() && elapsed >= Micros(REPORT_INTERVAL.0 / 2) {
+            self.last_report = now;
             cx.send(tower, Cellular::MeasurementReport { better }.into());
         }
     }
 
     /// Selects a tower while idle, and sends a tracking area update if one is due.
-    fn reselect(&mut self, cx: &mut Context<Self>, strengths: &Strengths) {
-        let Some((best, best_strength)) = strongest(strengths) else { return self.tower = None };
-        let own = self.tower.and_then(|tower| strengths.get(&tower));
-        if own.is_none_or(|own| best_strength > *own + RESELECT) {
-            self.tower = Some(best);
+    fn reselect(&mut self, cx: &mut Context<Self>, strengths: &SignalStrengths) {
+        let Some((best, best_strength)) = strongest(strengths) else { return self.serving_tower = None };
+        let serving_strength = self.serving_tower.and_then(|tower| strengths.get(&tower));
+        if serving_strength.is_none_or(|serving_strength| best_strength > *serving_strength + RESELECTION_HYSTERESIS) {
+            self.serving_tower = Some(best);
         }
-        let Some(tower) = self.tower else { return };
-        let area = self.heard.get(&tower).map(|(_, area)| *area);
+        let Some(tower) = self.serving_tower else { return };
+        let area = self.beacons.get(&tower).map(|(_, area)| *area);
         let (Some(area), now) = (area, cx.now()) else { return };
-        let quiet = now.since(self.last_update);
-        let news = self.known != Some(area) || quiet >= PERIODIC;
-        let update = self.known.is_none() || news && cx.config().updates;
-        if update && quiet >= LOST {
+        let elapsed = now.since(self.last_update);
+        let is_due = self.registered_area != Some(area) || elapsed >= PERIODIC_UPDATE_INTERVAL;
+        let should_update = self.registered_area.is_none() || is_due && cx.config().updates;
+        if should_update && elapsed >= LINK_FAILURE_TIMEOUT {
             self.last_update = now;
             cx.measure("location updates", 1);
             cx.send(tower, Cellular::TrackingAreaUpdate { phone: cx.id(), area }.into());
         }
     }
 
-    fn idle(&mut self, cx: &mut Context<Self>) {
-        self.stage = Stage::Idle;
+    fn enter_idle(&mut self, cx: &mut Context<Self>) {
+        self.call_state = CallState::Idle;
         self.a3.clear();
-        self.drowned = None;
-        cx.cancel(&Timer::Talked);
-        cx.cancel(&Timer::Asking);
+        self.out_of_sync_since = None;
+        cx.cancel(&Timer::HangUp);
+        cx.cancel(&Timer::ConnectTimeout);
     }
 
     fn request_channel(&mut self, cx: &mut Context<Self>, paged: bool) {
-        let Some(tower) = self.tower.filter(|_| self.stage == Stage::Idle) else { return };
-        self.stage = Stage::Asking;
+        let Some(tower) = self.serving_tower.filter(|_| self.call_state == CallState::Idle) else { return };
+        self.call_state = CallState::Connecting;
         cx.measure("calls", 1);
         cx.send(tower, Cellular::ConnectionRequest { paged }.into());
-        cx.set(Timer::Asking, Micros::secs(2));
+        cx.set(Timer::ConnectTimeout, Micros::secs(2));
     }
 
     fn hand_over(&mut self, cx: &mut Context<Self>, from: NodeId, target: NodeId) {
         let now = cx.now();
-        if self.left.is_some_and(|(before, at)| before == target && now.since(at) <= PING_PONG) {
+        if self.previous_tower.is_some_and(|(previous, at)| previous == target && now.since(at) <= PING_PONG_WINDOW) {
             cx.measure("ping-pong", 1);
         }
-        self.left = Some((from, now));
-        self.tower = Some(target);
+        self.previous_tower = Some((from, now));
+        self.serving_tower = Some(target);
         self.a3.clear();
-        self.drowned = None;
-        self.reported = now;
+        self.out_of_sync_since = None;
+        self.last_report = now;
         cx.measure("handovers", 1);
-        cx.fact(Fact::Cellular(Told::HandedOver { from, to: target }));
+        cx.emit(Event::Cellular(CellularEvent::HandedOver { from, to: target }));
         cx.send(target, Cellular::ReconfigurationComplete.into());
     }
 }
@@ -204,57 +207,62 @@ impl Component for Phone {
     type Timer = Timer;
 
     fn boot(cx: &mut Context<Self>, (): &()) -> Self {
-        let round = APART as u64 * cx.peers_of(Tower::KIND).count().max(1) as u64;
-        let (place, pace, forwards) = (cx.rng().below(round), cx.rng().below(600) as i64 + 700, cx.rng().below(2) == 0);
+        let road_length = TOWER_SPACING as u64 * cx.peers_of(Tower::KIND).count().max(1) as u64;
+        let (position, velocity, forward) =
+            (cx.rng().below(road_length), cx.rng().below(600) as i64 + 700, cx.rng().below(2) == 0);
         cx.set(Timer::Measure, cx.config().measures);
-        Phone::next(cx);
+        Phone::schedule_next_call(cx);
         Phone {
-            place: place as i64,
-            pace: if forwards { pace } else { -pace },
-            heard: Table::new(),
-            shadows: Table::new(),
-            tower: None,
-            stage: Stage::Idle,
-            a3: A3::default(),
-            drowned: None,
-            reported: Time::ZERO,
-            known: None,
+            position: position as i64,
+            velocity: if forward { velocity } else { -velocity },
+            beacons: SortedMap::new(),
+            shadow_fading: SortedMap::new(),
+            serving_tower: None,
+            call_state: CallState::Idle,
+            a3: A3Tracker::default(),
+            out_of_sync_since: None,
+            last_report: Time::ZERO,
+            registered_area: None,
             last_update: Time::ZERO,
-            left: None,
+            previous_tower: None,
         }
     }
 
     fn on_message(&mut self, cx: &mut Context<Self>, from: NodeId, message: Message) {
-        let Message::Cellular(message) = message else { return crate::common::not_understood(cx, from, &message) };
-        let serves = self.tower == Some(from);
+        let Message::Cellular(message) = message else {
+            return crate::common::log_unexpected_message(cx, from, &message);
+        };
+        let from_serving = self.serving_tower == Some(from);
         match message {
-            Cellular::Beacon { area } => self.heard.insert(from, (cx.now(), area)),
-            Cellular::ConnectionSetup if serves && self.stage == Stage::Asking => {
-                self.stage = Stage::Talking;
-                self.reported = cx.now();
-                self.left = None;
-                cx.cancel(&Timer::Asking);
-                let unit = cx.load_rng().unit();
-                let talk = Micros::from_f64(-libm::log(1.0 - unit) * cx.config().talk.0 as f64);
-                cx.set(Timer::Talked, talk);
+            Cellular::Beacon { area } => self.beacons.insert(from, (cx.now(), area)),
+            Cellular::ConnectionSetup if from_serving && self.call_state == CallState::Connecting => {
+                self.call_state = CallState::Connected;
+                self.last_report = cx.now();
+                self.previous_tower = None;
+                cx.cancel(&Timer::ConnectTimeout);
+                let uniform = cx.load_rng().unit();
+                let duration = Micros::from_f64(-libm::log(1.0 - uniform) * cx.config().talk.0 as f64);
+                cx.set(Timer::HangUp, duration);
             }
-            Cellular::ConnectionSetup if !(serves && self.stage == Stage::Talking) => {
+            Cellular::ConnectionSetup if !(from_serving && self.call_state == CallState::Connected) => {
                 cx.send(from, Cellular::ConnectionRelease.into());
             }
-            Cellular::ConnectionReject if self.stage == Stage::Asking => {
+            Cellular::ConnectionReject if self.call_state == CallState::Connecting => {
                 cx.measure("blocked", 1);
-                self.idle(cx);
+                self.enter_idle(cx);
             }
-            Cellular::ConnectionReconfiguration { target } if serves && self.stage == Stage::Talking => {
+            Cellular::ConnectionReconfiguration { target }
+                if from_serving && self.call_state == CallState::Connected =>
+            {
                 self.hand_over(cx, from, target);
             }
-            Cellular::ConnectionRelease if serves && self.stage == Stage::Talking => {
-                cx.fact(Fact::Cellular(Told::Dropped { from }));
+            Cellular::ConnectionRelease if from_serving && self.call_state == CallState::Connected => {
+                cx.emit(Event::Cellular(CellularEvent::Dropped { from }));
                 cx.measure("dropped", 1);
-                self.idle(cx);
+                self.enter_idle(cx);
             }
-            Cellular::Paging { phone } if phone == cx.id() && serves => self.request_channel(cx, true),
-            Cellular::TrackingAreaUpdateAccept { area, .. } => self.known = Some(area),
+            Cellular::Paging { phone } if phone == cx.id() && from_serving => self.request_channel(cx, true),
+            Cellular::TrackingAreaUpdateAccept { area, .. } => self.registered_area = Some(area),
             _ => {}
         }
     }
@@ -262,52 +270,52 @@ impl Component for Phone {
     fn on_timer(&mut self, cx: &mut Context<Self>, timer: Timer) {
         match timer {
             Timer::Measure => self.measure(cx),
-            Timer::Call => {
-                Phone::next(cx);
+            Timer::NextCall => {
+                Phone::schedule_next_call(cx);
                 self.request_channel(cx, false);
             }
-            Timer::Asking => {
+            Timer::ConnectTimeout => {
                 cx.measure("unanswered", 1);
-                self.idle(cx);
+                self.enter_idle(cx);
             }
-            Timer::Talked => {
-                if let Some(tower) = self.tower {
+            Timer::HangUp => {
+                if let Some(tower) = self.serving_tower {
                     cx.send(tower, Cellular::ConnectionRelease.into());
                 }
                 cx.measure("ended well", 1);
-                self.idle(cx);
+                self.enter_idle(cx);
             }
         }
     }
 
     fn on_dial(&mut self, cx: &mut Context<Self>) {
-        Phone::next(cx);
+        Phone::schedule_next_call(cx);
     }
 
-    fn look(&self, _: &PhoneConfig) -> Look {
-        let kilometres = tr!("{}.{:02} km", self.place / APART, self.place % APART / 10_000);
-        let (word, at) = match (self.stage, self.tower) {
+    fn look(&self, _: &PhoneConfig) -> Appearance {
+        let kilometers = tr!("{}.{:02} km", self.position / TOWER_SPACING, self.position % TOWER_SPACING / 10_000);
+        let (role, serving) = match (self.call_state, self.serving_tower) {
             (_, None) => ("no signal", String::new()),
-            (Stage::Idle, Some(tower)) => ("idle", format!("{tower}")),
-            (Stage::Asking, Some(tower)) => ("connecting", format!("{tower}")),
-            (Stage::Talking, Some(tower)) => ("in a call", format!("{tower}")),
+            (CallState::Idle, Some(tower)) => ("idle", format!("{tower}")),
+            (CallState::Connecting, Some(tower)) => ("connecting", format!("{tower}")),
+            (CallState::Connected, Some(tower)) => ("in a call", format!("{tower}")),
         };
-        let lines = vec![("position", kilometres), ("serving tower", at)];
-        Look {
-            role: word.into(),
-            ready: self.tower.is_some(),
-            star: self.stage == Stage::Talking,
+        let lines = vec![("position", kilometers), ("serving tower", serving)];
+        Appearance {
+            role: role.into(),
+            ready: self.serving_tower.is_some(),
+            star: self.call_state == CallState::Connected,
             lines,
-            ..Look::default()
+            ..Appearance::default()
         }
     }
 
     fn timer_name(timer: &Timer) -> &'static str {
         match timer {
             Timer::Measure => "signal measurement",
-            Timer::Call => "next call",
-            Timer::Asking => "connection timeout",
-            Timer::Talked => "end of call",
+            Timer::NextCall => "next call",
+            Timer::ConnectTimeout => "connection timeout",
+            Timer::HangUp => "end of call",
         }
     }
 
@@ -316,7 +324,7 @@ impl Component for Phone {
     }
 }
 
-impl Placeable for Phone {
+impl ComponentKind for Phone {
     const KIND: &'static str = "phone";
     const TITLE: &'static str = "Mobile phone";
     const ABOUT: &'static str =

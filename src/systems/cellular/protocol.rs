@@ -14,15 +14,15 @@
 //! that is correlated along the road (Gudmundson, "Correlation Model for Shadow Fading in Mobile Radio Systems",
 //! Electronics Letters 27(23), 1991). There is one core and no security.
 
-use crate::model::{Family, Form, Wire};
-use crate::sim::{Micros, NodeId, Stream, Table, Time};
+use crate::model::{Family, MessageRole, WireMessage};
+use crate::sim::{Micros, NodeId, RngStream, SortedMap, Time};
 
 /// The distance between towers, in millimeters.
-pub const APART: i64 = 1_000_000;
+pub const TOWER_SPACING: i64 = 1_000_000;
 /// The correlation distance of shadow fading, in millimeters.
 const CORRELATION_DISTANCE: f64 = 50_000.0;
 /// The interference limit: a phone loses its tower when another is this much stronger, in thousandths of a decibel.
-pub const DROWNED: i64 = 10_000;
+pub const INTERFERENCE_MARGIN: i64 = 10_000;
 
 /// A message between phones, towers and the core.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
@@ -72,7 +72,7 @@ pub enum Message {
     S1SetupRequest { area: u32 },
 }
 
-impl Wire for Message {
+impl WireMessage for Message {
     const FAMILY: Family = Family::Edge;
     fn name(&self) -> &'static str {
         match self {
@@ -98,10 +98,10 @@ impl Wire for Message {
             Message::S1SetupRequest { .. } => "S1SetupRequest",
         }
     }
-    fn form(&self) -> Form {
+    fn form(&self) -> MessageRole {
         match self {
             Message::Beacon { .. } | Message::MeasurementReport { better: None } | Message::S1SetupRequest { .. } => {
-                Form::Beat
+                MessageRole::Beat
             }
             Message::MeasurementReport { .. }
             | Message::ConnectionRequest { .. }
@@ -110,15 +110,15 @@ impl Wire for Message {
             | Message::PathSwitchRequest { .. }
             | Message::InitialUeMessage { .. }
             | Message::Paging { .. }
-            | Message::TrackingAreaUpdate { .. } => Form::Request,
+            | Message::TrackingAreaUpdate { .. } => MessageRole::Request,
             Message::ConnectionSetup
             | Message::HandoverRequestAcknowledge { .. }
             | Message::ReconfigurationComplete
             | Message::TrackingAreaUpdateAccept { .. }
-            | Message::PathSwitchRequestAcknowledge { .. } => Form::Accept,
-            Message::ConnectionReject | Message::HandoverPreparationFailure { .. } => Form::Refuse,
+            | Message::PathSwitchRequestAcknowledge { .. } => MessageRole::Accept,
+            Message::ConnectionReject | Message::HandoverPreparationFailure { .. } => MessageRole::Refuse,
             Message::ConnectionRelease | Message::UeContextRelease { .. } | Message::UeContextReleaseRequest { .. } => {
-                Form::Reply
+                MessageRole::Reply
             }
         }
     }
@@ -150,7 +150,7 @@ impl Wire for Message {
 
 /// A phone or call event, for the checks and the log.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
-pub enum Told {
+pub enum CellularEvent {
     /// A tower started carrying a phone's call.
     Carries { phone: NodeId },
     /// A tower released a phone's channel.
@@ -165,61 +165,61 @@ pub enum Told {
     PageLost { phone: NodeId },
 }
 
-impl Told {
+impl CellularEvent {
     /// Every value that [`name`](Self::name) returns.
     pub(crate) const NAMES: &[&str] = &["carries", "lets-go", "handed-over", "dropped", "page-answered", "page-lost"];
 
     /// Returns the event's name in conditions.
     pub fn name(&self) -> &'static str {
         match self {
-            Told::Carries { .. } => "carries",
-            Told::LetsGo { .. } => "lets-go",
-            Told::HandedOver { .. } => "handed-over",
-            Told::Dropped { .. } => "dropped",
-            Told::PageAnswered { .. } => "page-answered",
-            Told::PageLost { .. } => "page-lost",
+            CellularEvent::Carries { .. } => "carries",
+            CellularEvent::LetsGo { .. } => "lets-go",
+            CellularEvent::HandedOver { .. } => "handed-over",
+            CellularEvent::Dropped { .. } => "dropped",
+            CellularEvent::PageAnswered { .. } => "page-answered",
+            CellularEvent::PageLost { .. } => "page-lost",
         }
     }
     /// Describes the event, with the node as the implied subject.
     pub fn sentence(&self) -> String {
         match self {
-            Told::Carries { phone } => tr!("carries the call of {phone}"),
-            Told::LetsGo { phone } => tr!("releases the channel of {phone}"),
-            Told::HandedOver { from, to } => tr!("is handed over from {from} to {to}"),
-            Told::Dropped { from } => tr!("loses its link to {from} and drops the call"),
-            Told::PageAnswered { phone } => tr!("receives a paging response from {phone}"),
-            Told::PageLost { phone } => tr!("receives no paging response from {phone}"),
+            CellularEvent::Carries { phone } => tr!("carries the call of {phone}"),
+            CellularEvent::LetsGo { phone } => tr!("releases the channel of {phone}"),
+            CellularEvent::HandedOver { from, to } => tr!("is handed over from {from} to {to}"),
+            CellularEvent::Dropped { from } => tr!("loses its link to {from} and drops the call"),
+            CellularEvent::PageAnswered { phone } => tr!("receives a paging response from {phone}"),
+            CellularEvent::PageLost { phone } => tr!("receives no paging response from {phone}"),
         }
     }
 }
 
 /// Returns the distance between two positions on a ring road with `towers` towers, in millimeters.
-pub fn distance(one: i64, other: i64, towers: usize) -> i64 {
-    let round = APART * towers.max(1) as i64;
-    let apart = (one - other).rem_euclid(round);
-    apart.min(round - apart)
+pub fn distance(a: i64, b: i64, towers: usize) -> i64 {
+    let road_length = TOWER_SPACING * towers.max(1) as i64;
+    let offset = (a - b).rem_euclid(road_length);
+    offset.min(road_length - offset)
 }
 
 /// Returns the signal strength without fading, in thousandths of a decibel relative to the strength at 1 km.
 pub fn strength(distance: i64) -> i64 {
-    let kilometres = (distance as f64 / 1e6).max(0.03);
-    (-35_000.0 * libm::log10(kilometres)) as i64
+    let kilometers = (distance as f64 / 1e6).max(0.03);
+    (-35_000.0 * libm::log10(kilometers)) as i64
 }
 
-/// Returns the shadow fading after moving `moved` millimeters, in thousandths of a decibel. Consumes 4 random numbers.
-pub fn shadow(before: i64, moved: i64, deviation: f64, rng: &mut Stream) -> i64 {
-    let stays = libm::exp(-(moved.unsigned_abs() as f64) / CORRELATION_DISTANCE);
+/// Returns the shadow fading after moving `displacement` millimeters, in thousandths of a decibel. Consumes 4 random numbers.
+pub fn shadow(previous: i64, displacement: i64, deviation: f64, rng: &mut RngStream) -> i64 {
+    let correlation = libm::exp(-(displacement.unsigned_abs() as f64) / CORRELATION_DISTANCE);
     // The sum of 4 uniform samples is approximately normal, with variance 1/3.
-    let even: f64 = (0..4).map(|_| rng.unit()).sum();
-    let fresh = (even - 2.0) * 1.732_050_8 * deviation * 1_000.0;
-    (before as f64 * stays + fresh * (1.0 - stays * stays).sqrt()) as i64
+    let uniform_sum: f64 = (0..4).map(|_| rng.unit()).sum();
+    let innovation = (uniform_sum - 2.0) * 1.732_050_8 * deviation * 1_000.0;
+    (previous as f64 * correlation + innovation * (1.0 - correlation * correlation).sqrt()) as i64
 }
 
 /// The measured signal strength of each tower in range.
-pub type Strengths = Table<NodeId, i64>;
+pub type SignalStrengths = SortedMap<NodeId, i64>;
 
 /// Returns the strongest tower. Ties go to the lowest ID.
-pub fn strongest(strengths: &Strengths) -> Option<(NodeId, i64)> {
+pub fn strongest(strengths: &SignalStrengths) -> Option<(NodeId, i64)> {
     let mut best: Option<(NodeId, i64)> = None;
     for (tower, strength) in strengths.iter() {
         if best.is_none_or(|(_, other)| *strength > other) {
@@ -231,99 +231,108 @@ pub fn strongest(strengths: &Strengths) -> Option<(NodeId, i64)> {
 
 /// Event A3: tracks how long each neighbor has exceeded the serving tower's strength by the hysteresis.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Hash)]
-pub struct A3 {
-    since: Table<NodeId, Time>,
+pub struct A3Tracker {
+    entered_at: SortedMap<NodeId, Time>,
 }
 
-impl A3 {
+impl A3Tracker {
     /// Records a measurement and returns the strongest neighbor whose time to trigger has elapsed.
     pub fn measure(
         &mut self,
         now: Time,
         serving: NodeId,
-        strengths: &Strengths,
+        strengths: &SignalStrengths,
         hysteresis: i64,
-        to_trigger: Micros,
+        time_to_trigger: Micros,
     ) -> Option<NodeId> {
-        let own = strengths.get(&serving).copied().unwrap_or(i64::MIN / 2);
-        let better =
-            |tower: &NodeId| *tower != serving && strengths.get(tower).is_some_and(|other| *other > own + hysteresis);
-        self.since.retain(|tower, _| better(tower));
-        for (tower, _) in strengths.iter().filter(|(tower, _)| better(tower)) {
-            self.since.or_insert_with(*tower, || now);
+        let serving_strength = strengths.get(&serving).copied().unwrap_or(i64::MIN / 2);
+        let is_better = |tower: &NodeId| {
+            *tower != serving && strengths.get(tower).is_some_and(|other| *other > serving_strength + hysteresis)
+        };
+        self.entered_at.retain(|tower, _| is_better(tower));
+        for (tower, _) in strengths.iter().filter(|(tower, _)| is_better(tower)) {
+            self.entered_at.or_insert_with(*tower, || now);
         }
-        let mut ready = Strengths::new();
-        for (tower, since) in self.since.iter() {
-            if now.since(*since) >= to_trigger {
-                ready.insert(*tower, strengths.get(tower).copied().unwrap_or(0));
+        let mut triggered = SignalStrengths::new();
+        for (tower, since) in self.entered_at.iter() {
+            if now.since(*since) >= time_to_trigger {
+                triggered.insert(*tower, strengths.get(tower).copied().unwrap_or(0));
             }
         }
-        strongest(&ready).map(|(tower, _)| tower)
+        strongest(&triggered).map(|(tower, _)| tower)
     }
     /// Resets the state when the serving tower changes.
     pub fn clear(&mut self) {
-        self.since.clear();
+        self.entered_at.clear();
     }
 }
 
 /// Returns whether a tower with `used` busy channels admits another call. A handover may take any idle channel, but a
 /// new call must leave `guard` channels idle.
 pub fn admits(used: usize, channels: u32, guard: u32, handover: bool) -> bool {
-    let kept = if handover { 0 } else { guard };
-    used < channels.saturating_sub(kept) as usize
+    let reserved = if handover { 0 } else { guard };
+    used < channels.saturating_sub(reserved) as usize
 }
 
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::sim::Purpose;
+    use crate::sim::RngPurpose;
 
-    const OWN: NodeId = NodeId(1);
-    const OTHER: NodeId = NodeId(2);
+    const SERVING: NodeId = NodeId(1);
+    const NEIGHBOR: NodeId = NodeId(2);
 
-    fn heard(own: i64, other: i64) -> Strengths {
-        let mut heard = Strengths::new();
-        heard.insert(OWN, own);
-        heard.insert(OTHER, other);
-        heard
+    fn strengths(serving_strength: i64, other: i64) -> SignalStrengths {
+        let mut table = SignalStrengths::new();
+        table.insert(SERVING, serving_strength);
+        table.insert(NEIGHBOR, other);
+        table
     }
 
     #[test]
     fn a3_requires_hysteresis_and_time_to_trigger() {
-        let mut a3 = A3::default();
-        let mut at =
-            |ms: u64, own, other| a3.measure(Time(ms * 1_000), OWN, &heard(own, other), 3_000, Micros::ms(400));
-        assert_eq!(at(0, 0, 2_900), None, "within the hysteresis");
-        assert_eq!((at(200, 0, 3_100), at(400, 0, 5_000)), (None, None), "before the time to trigger");
-        assert_eq!(at(500, 0, 1_000), None, "the timer resets");
-        assert_eq!((at(600, 0, 4_000), at(900, 0, 4_000), at(1_000, 0, 4_000)), (None, None, Some(OTHER)));
+        let mut a3 = A3Tracker::default();
+        let mut measure_at = |ms: u64, serving_strength, other| {
+            a3.measure(Time(ms * 1_000), SERVING, &strengths(serving_strength, other), 3_000, Micros::ms(400))
+        };
+        assert_eq!(measure_at(0, 0, 2_900), None, "within the hysteresis");
+        assert_eq!((measure_at(200, 0, 3_100), measure_at(400, 0, 5_000)), (None, None), "before the time to trigger");
+        assert_eq!(measure_at(500, 0, 1_000), None, "the timer resets");
+        assert_eq!(
+            (measure_at(600, 0, 4_000), measure_at(900, 0, 4_000), measure_at(1_000, 0, 4_000)),
+            (None, None, Some(NEIGHBOR))
+        );
     }
 
     #[test]
-    fn strength_falls_by_ten_and_a_half_decibels_when_the_distance_doubles() {
-        assert_eq!(strength(APART), 0);
-        assert!((strength(APART / 2) - strength(APART) - 10_536).abs() <= 1, "{}", strength(APART / 2));
+    fn doubling_distance_costs_10_5_db() {
+        assert_eq!(strength(TOWER_SPACING), 0);
+        assert!(
+            (strength(TOWER_SPACING / 2) - strength(TOWER_SPACING) - 10_536).abs() <= 1,
+            "{}",
+            strength(TOWER_SPACING / 2)
+        );
         assert_eq!((distance(100, 3_999_900, 4), distance(0, 2_000_000, 4)), (200, 2_000_000), "the road is a ring");
     }
 
     #[test]
     fn shadow_fading_has_the_configured_deviation_and_correlation() {
-        let (mut rng, mut now) = (Stream::new(1, Purpose::Faults), 0);
-        let (mut squares, mut together, of) = (0.0, 0.0, 40_000);
-        for _ in 0..of {
-            let next = shadow(now, 50_000, 6.0, &mut rng);
+        let (mut rng, mut current) = (RngStream::new(1, RngPurpose::Faults), 0);
+        let (mut squares, mut products, samples) = (0.0, 0.0, 40_000);
+        for _ in 0..samples {
+            let next = shadow(current, 50_000, 6.0, &mut rng);
             squares += (next * next) as f64 / 1e6;
-            together += (next * now) as f64 / 1e6;
-            now = next;
+            products += (next * current) as f64 / 1e6;
+            current = next;
         }
-        let variance = squares / f64::from(of);
+        let variance = squares / f64::from(samples);
         assert!((variance - 36.0).abs() < 1.0, "{variance}");
-        assert!((together / squares - libm::exp(-1.0)).abs() < 0.02, "{}", together / squares);
+        assert!((products / squares - libm::exp(-1.0)).abs() < 0.02, "{}", products / squares);
         assert_eq!(shadow(1_234, 0, 6.0, &mut rng), 1_234, "fading is constant for a stationary phone");
     }
 
     #[test]
-    fn guarded_channels_are_for_handovers() {
+    fn guard_channels_admit_only_handovers() {
         assert!(admits(4, 5, 0, false) && !admits(4, 5, 1, false) && admits(4, 5, 1, true) && !admits(5, 5, 1, true));
     }
 }

@@ -1,70 +1,71 @@
 //! The state view of a cellular network: phones on the ring road, and the cells that they move through.
 
 use crate::model::state::{
-    Badge, Chip, Diagram, Fill, Hue, Marker, Panel, Rank, Scope, Shape, StateView, Widget, on_circle,
+    Badge, Chip, Diagram, Fill, Hue, Marker, Panel, Rank, Scope, Shape, StateView, Widget, point_on_circle,
 };
-use crate::model::{Fact, Node};
+use crate::model::{Event, Node};
 use crate::sim::{Micros, NodeId, Time};
 
-use super::phone::{Phone, Stage};
-use super::protocol::{APART, Told};
+use super::phone::{CallState, Phone};
+use super::protocol::{CellularEvent, TOWER_SPACING};
 use super::tower::Tower;
 
 pub(super) const VIEW: StateView = StateView { panels, badge };
 
 const CENTER: (f32, f32) = (0.5, 0.5);
-const ROAD: f32 = 0.31;
+const ROAD_RADIUS: f32 = 0.31;
 /// How long a dropped call stays marked.
-const DROP_SHOWN: Micros = Micros::secs(3);
+const DROP_MARK_DURATION: Micros = Micros::secs(3);
 
-fn at(turn: f32, radius: f32) -> (f32, f32) {
+fn polar(turn: f32, radius: f32) -> (f32, f32) {
     // The first tower is at the top left.
-    let (x, y) = on_circle(turn - 0.125);
+    let (x, y) = point_on_circle(turn - 0.125);
     (CENTER.0 + x * radius, CENTER.1 + y * radius)
 }
 
 fn panels(scope: &Scope) -> Vec<Panel> {
     let towers = scope.all::<Tower>();
     let count = towers.len().max(1);
-    let site = |index: usize| at(index as f32 / count as f32, ROAD + 0.09);
+    let site = |index: usize| polar(index as f32 / count as f32, ROAD_RADIUS + 0.09);
     let (mut shapes, mut outlines, mut markers) = (Vec::new(), Vec::new(), Vec::new());
     for (index, tower) in towers.iter().enumerate() {
-        let reach = (1.1 / count as f32).min(0.265);
-        let points = Shape::ellipse(at(index as f32 / count as f32, ROAD), (reach, reach));
+        let radius = (1.1 / count as f32).min(0.265);
+        let points = Shape::ellipse(polar(index as f32 / count as f32, ROAD_RADIUS), (radius, radius));
         let (hue, fill) =
             if scope.label(tower.id).down { (Hue::Bad, Fill::Dashed) } else { (Hue::nth(index), Fill::Light) };
         outlines.push(Shape::Line { points: points.clone(), hue, width: 1.0, dashed: fill == Fill::Dashed });
         shapes.push(Shape::Area { points, hue, fill });
         let chip = match tower.state.map(|state| state.channels.len() as u32) {
             Some(used) => {
-                Chip::solid(tr!("{used}/{} channels", tower.config.channels), hue.unless(used >= tower.config.channels))
+                Chip::solid(tr!("{used}/{} channels", tower.config.channels), hue.bad_if(used >= tower.config.channels))
             }
             None => Chip::dashed("down", Hue::Bad),
         };
-        markers.push(Marker::new(site(index), chip).of(tower.id, scope.name(tower.id)));
+        markers.push(Marker::new(site(index), chip).for_node(tower.id, scope.name(tower.id)));
     }
     // The outlines show where cells overlap.
     shapes.append(&mut outlines);
     shapes.push(Shape::Line {
-        points: Shape::ellipse(CENTER, (ROAD, ROAD)),
+        points: Shape::ellipse(CENTER, (ROAD_RADIUS, ROAD_RADIUS)),
         hue: Hue::Plain,
         width: 1.5,
         dashed: true,
     });
-    let is_drop = |(at, _, fact): &(Time, NodeId, &Fact)| {
-        *at >= scope.ago(DROP_SHOWN) && matches!(fact, Fact::Cellular(Told::Dropped { .. }))
+    let is_drop = |(at, _, event): &(Time, NodeId, &Event)| {
+        *at >= scope.ago(DROP_MARK_DURATION) && matches!(event, Event::Cellular(CellularEvent::Dropped { .. }))
     };
     let dropped: Vec<NodeId> = scope.events().filter(is_drop).map(|(_, phone, _)| phone).collect();
     for phone in scope.all::<Phone>() {
         let Some(state) = phone.state else { continue };
-        let position = at(state.place as f32 / (APART * count as i64) as f32, ROAD - 0.02);
-        let serving = towers.iter().position(|tower| Some(tower.id) == state.tower);
-        let talks = state.stage == Stage::Talking;
-        shapes.extend(serving.filter(|_| talks).map(|index| Shape::line(position, site(index), Hue::nth(index), 2.0)));
+        let position = polar(state.position as f32 / (TOWER_SPACING * count as i64) as f32, ROAD_RADIUS - 0.02);
+        let serving = towers.iter().position(|tower| Some(tower.id) == state.serving_tower);
+        let in_call = state.call_state == CallState::Connected;
+        shapes
+            .extend(serving.filter(|_| in_call).map(|index| Shape::line(position, site(index), Hue::nth(index), 2.0)));
         let caption = if dropped.contains(&phone.id) { "call dropped" } else { "" };
-        let hue = serving.map_or(Hue::Bad, Hue::nth).unless(!caption.is_empty());
-        let chip = Chip::new(scope.ordinal(phone.id), hue, if talks { Fill::Solid } else { Fill::Light });
-        markers.push(Marker::new(position, chip).of(phone.id, caption));
+        let hue = serving.map_or(Hue::Bad, Hue::nth).bad_if(!caption.is_empty());
+        let chip = Chip::new(scope.ordinal(phone.id), hue, if in_call { Fill::Solid } else { Fill::Light });
+        markers.push(Marker::new(position, chip).for_node(phone.id, caption));
     }
     let map = Widget::Diagram(Diagram { aspect: (1.0, 1.7), shapes, markers });
     vec![Panel::new(Rank::Main, "Cells and moving phones", "solid: in a call · color: the serving tower", map)]
@@ -72,7 +73,7 @@ fn panels(scope: &Scope) -> Vec<Panel> {
 
 fn badge(node: &Node, _: Time) -> Option<Badge> {
     if let Some((phone, ..)) = node.component::<Phone>() {
-        return Some(Badge { no_star: true, solid: phone?.stage == Stage::Talking, ..Badge::default() });
+        return Some(Badge { no_star: true, solid: phone?.call_state == CallState::Connected, ..Badge::default() });
     }
     let (tower, config, _) = node.component::<Tower>()?;
     Some(Badge::value(format!("{}/{}", tower?.channels.len(), config.channels)).caption(""))

@@ -1,22 +1,22 @@
 //! A cell tower, which assigns channels to phones and hands calls over to other towers.
 
-use crate::model::{Fact, Family, Glyph, Message, Metric, Placeable};
-use crate::sim::{Component, Context, Look, Micros, NodeId, Table, Time, Work};
+use crate::model::{ComponentKind, Event, Family, Glyph, Message, Metric};
+use crate::sim::{Appearance, Component, Context, Micros, NodeId, SortedMap, Time, Work};
 
 use super::mobile_core::MobileCore;
 use super::phone::Phone;
-use super::protocol::{Message as Cellular, Told, admits};
+use super::protocol::{CellularEvent, Message as Cellular, admits};
 
 /// The time without a message from a phone after which its channel is released.
 const INACTIVITY_TIMEOUT: Micros = Micros::secs(3);
 /// The retry interval for handover requests.
 const RETRY_INTERVAL: Micros = Micros::secs(1);
 /// The number of beacons per registration with the core.
-const SETUPS: u64 = 10;
+const BEACONS_PER_SETUP: u64 = 10;
 
 crate::choice! {
     /// A bug injected into the handover protocol.
-    pub enum Slip {
+    pub enum TowerBug {
         /// The tower follows the handover protocol correctly.
         None = "none",
         /// Injected bug: the source tower does not release its channel after a handover.
@@ -36,7 +36,7 @@ crate::config! {
         /// Interval between system information broadcasts.
         beacon: Micros = Micros::ms(500), in 0.01, 10, "";
         /// Bug injected into the handover protocol.
-        mistake: Slip = Slip::None, in 0, 0, "";
+        mistake: TowerBug = TowerBug::None, in 0, 0, "";
     }
 }
 
@@ -46,57 +46,57 @@ pub struct Timer;
 
 /// The state of an assigned channel.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
-enum Use {
+enum ChannelState {
     /// Carrying a call.
-    Call,
+    Active,
     /// Reserved for an incoming handover.
     Prepared,
     /// The phone has been ordered to switch to another tower.
-    Leaving,
+    HandingOver,
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
 pub(super) struct Channel {
-    used: Use,
-    heard: Time,
+    state: ChannelState,
+    last_heard: Time,
     /// When a handover was last requested.
-    asked: Option<Time>,
+    handover_requested_at: Option<Time>,
     /// The source tower of an incoming handover.
     source: Option<NodeId>,
 }
 
 #[derive(Clone, Debug, Hash)]
 pub struct Tower {
-    pub(super) channels: Table<NodeId, Channel>,
-    beacons: u64,
+    pub(super) channels: SortedMap<NodeId, Channel>,
+    beacons_sent: u64,
 }
 
 impl Tower {
     /// Returns this tower's tracking area. Each area is a run of consecutive towers.
-    fn area(cx: &Context<Self>) -> u32 {
-        let before = cx.peers_of(Tower::KIND).filter(|other| *other < cx.id()).count() as u32;
-        before / cx.config().area.max(1) + 1
+    fn tracking_area(cx: &Context<Self>) -> u32 {
+        let index = cx.peers_of(Tower::KIND).filter(|other| *other < cx.id()).count() as u32;
+        index / cx.config().area.max(1) + 1
     }
 
-    fn beacon(&mut self, cx: &mut Context<Self>) {
-        let area = Tower::area(cx);
+    fn send_beacon(&mut self, cx: &mut Context<Self>) {
+        let area = Tower::tracking_area(cx);
         for phone in cx.peers_of(Phone::KIND) {
             cx.send(phone, Cellular::Beacon { area }.into());
         }
-        if self.beacons.is_multiple_of(SETUPS) {
+        if self.beacons_sent.is_multiple_of(BEACONS_PER_SETUP) {
             for core in cx.peers_of(MobileCore::KIND) {
                 cx.send(core, Cellular::S1SetupRequest { area }.into());
             }
         }
-        self.beacons += 1;
+        self.beacons_sent += 1;
         cx.set(Timer, cx.config().beacon);
-        if cx.config().mistake == Slip::KeepsChannel {
+        if cx.config().mistake == TowerBug::KeepsChannel {
             return;
         }
         let now = cx.now();
-        let silent = self.channels.iter().filter(|(_, channel)| now.since(channel.heard) > INACTIVITY_TIMEOUT);
-        for phone in silent.map(|(phone, _)| *phone).collect::<Vec<NodeId>>() {
-            self.free(cx, phone);
+        let inactive = self.channels.iter().filter(|(_, channel)| now.since(channel.last_heard) > INACTIVITY_TIMEOUT);
+        for phone in inactive.map(|(phone, _)| *phone).collect::<Vec<NodeId>>() {
+            self.release_channel(cx, phone);
         }
     }
 
@@ -104,31 +104,31 @@ impl Tower {
         admits(self.channels.len(), cx.config().channels, cx.config().guard, handover)
     }
 
-    fn take(&mut self, cx: &mut Context<Self>, phone: NodeId, used: Use, source: Option<NodeId>) {
-        let carried = self.channels.get(&phone).is_some_and(|channel| channel.used != Use::Prepared);
-        if carried && used == Use::Prepared {
-            cx.fact(Fact::Cellular(Told::LetsGo { phone }));
+    fn assign_channel(&mut self, cx: &mut Context<Self>, phone: NodeId, state: ChannelState, source: Option<NodeId>) {
+        let was_active = self.channels.get(&phone).is_some_and(|channel| channel.state != ChannelState::Prepared);
+        if was_active && state == ChannelState::Prepared {
+            cx.emit(Event::Cellular(CellularEvent::LetsGo { phone }));
         }
-        self.channels.insert(phone, Channel { used, heard: cx.now(), asked: None, source });
-        if used == Use::Call {
-            cx.fact(Fact::Cellular(Told::Carries { phone }));
+        self.channels.insert(phone, Channel { state, last_heard: cx.now(), handover_requested_at: None, source });
+        if state == ChannelState::Active {
+            cx.emit(Event::Cellular(CellularEvent::Carries { phone }));
         }
     }
 
     /// Releases a channel, and notifies the core if the channel was carrying a call.
-    fn free(&mut self, cx: &mut Context<Self>, phone: NodeId) {
+    fn release_channel(&mut self, cx: &mut Context<Self>, phone: NodeId) {
         let Some(channel) = self.channels.remove(&phone) else { return };
-        if channel.used != Use::Prepared {
-            cx.fact(Fact::Cellular(Told::LetsGo { phone }));
+        if channel.state != ChannelState::Prepared {
+            cx.emit(Event::Cellular(CellularEvent::LetsGo { phone }));
         }
-        if channel.used == Use::Call {
+        if channel.state == ChannelState::Active {
             for core in cx.peers_of(MobileCore::KIND) {
                 cx.send(core, Cellular::UeContextReleaseRequest { phone }.into());
             }
         }
     }
 
-    fn to_core(cx: &mut Context<Self>, message: &Cellular) {
+    fn send_to_core(cx: &mut Context<Self>, message: &Cellular) {
         for core in cx.peers_of(MobileCore::KIND) {
             cx.send(core, message.clone().into());
         }
@@ -136,35 +136,39 @@ impl Tower {
 
     fn on_phone_message(&mut self, cx: &mut Context<Self>, phone: NodeId, message: &Cellular) {
         if let Some(channel) = self.channels.get_mut(&phone) {
-            channel.heard = cx.now();
+            channel.last_heard = cx.now();
         }
         match message {
             Cellular::ConnectionRequest { paged } => {
-                let known = self.channels.get(&phone).is_some_and(|channel| channel.used == Use::Call);
-                if !known && !self.admits(cx, false) {
+                let has_channel =
+                    self.channels.get(&phone).is_some_and(|channel| channel.state == ChannelState::Active);
+                if !has_channel && !self.admits(cx, false) {
                     return cx.send(phone, Cellular::ConnectionReject.into());
                 }
-                self.take(cx, phone, Use::Call, None);
+                self.assign_channel(cx, phone, ChannelState::Active, None);
                 cx.send(phone, Cellular::ConnectionSetup.into());
-                Tower::to_core(cx, &Cellular::InitialUeMessage { phone, paged: *paged });
+                Tower::send_to_core(cx, &Cellular::InitialUeMessage { phone, paged: *paged });
             }
             Cellular::MeasurementReport { better } => {
                 let now = cx.now();
-                let towers = |to: &NodeId| cx.peers_of(Tower::KIND).any(|tower| tower == *to);
+                let is_tower = |to: &NodeId| cx.peers_of(Tower::KIND).any(|tower| tower == *to);
                 let Some(channel) = self.channels.get_mut(&phone) else {
                     return cx.send(phone, Cellular::ConnectionRelease.into());
                 };
                 // The phone has arrived, but its `ReconfigurationComplete` was lost.
-                if channel.used == Use::Prepared {
+                if channel.state == ChannelState::Prepared {
                     return self.on_phone_message(cx, phone, &Cellular::ReconfigurationComplete);
                 }
-                let waits = channel.asked.is_some_and(|asked| now.since(asked) < RETRY_INTERVAL);
+                let handover_pending =
+                    channel.handover_requested_at.is_some_and(|requested_at| now.since(requested_at) < RETRY_INTERVAL);
                 // The phone was ordered to switch but is still here, so the handover has failed.
-                if channel.used == Use::Leaving && !waits {
-                    channel.used = Use::Call;
+                if channel.state == ChannelState::HandingOver && !handover_pending {
+                    channel.state = ChannelState::Active;
                 }
-                if let Some(target) = better.filter(towers).filter(|_| channel.used == Use::Call && !waits) {
-                    channel.asked = Some(now);
+                if let Some(target) =
+                    better.filter(is_tower).filter(|_| channel.state == ChannelState::Active && !handover_pending)
+                {
+                    channel.handover_requested_at = Some(now);
                     cx.send(target, Cellular::HandoverRequest { phone }.into());
                 }
             }
@@ -173,11 +177,11 @@ impl Tower {
                 if !self.channels.contains_key(&phone) && !self.admits(cx, true) {
                     return cx.send(phone, Cellular::ConnectionRelease.into());
                 }
-                self.take(cx, phone, Use::Call, source);
-                Tower::to_core(cx, &Cellular::PathSwitchRequest { phone });
+                self.assign_channel(cx, phone, ChannelState::Active, source);
+                Tower::send_to_core(cx, &Cellular::PathSwitchRequest { phone });
             }
-            Cellular::ConnectionRelease => self.free(cx, phone),
-            Cellular::TrackingAreaUpdate { .. } => Tower::to_core(cx, message),
+            Cellular::ConnectionRelease => self.release_channel(cx, phone),
+            Cellular::TrackingAreaUpdate { .. } => Tower::send_to_core(cx, message),
             _ => {}
         }
     }
@@ -189,19 +193,22 @@ impl Tower {
                     cx.measure("handovers refused", 1);
                     return cx.send(tower, Cellular::HandoverPreparationFailure { phone }.into());
                 }
-                self.take(cx, phone, Use::Prepared, Some(tower));
+                self.assign_channel(cx, phone, ChannelState::Prepared, Some(tower));
                 cx.send(tower, Cellular::HandoverRequestAcknowledge { phone }.into());
             }
             Cellular::HandoverRequestAcknowledge { phone } => {
-                if let Some(channel) = self.channels.get_mut(&phone).filter(|channel| channel.used == Use::Call) {
-                    channel.used = Use::Leaving;
+                if let Some(channel) =
+                    self.channels.get_mut(&phone).filter(|channel| channel.state == ChannelState::Active)
+                {
+                    channel.state = ChannelState::HandingOver;
                     cx.send(phone, Cellular::ConnectionReconfiguration { target: tower }.into());
                 }
             }
             Cellular::UeContextRelease { phone } => {
-                let leaves = self.channels.get(&phone).is_some_and(|channel| channel.used == Use::Leaving);
-                if leaves && cx.config().mistake != Slip::KeepsChannel {
-                    self.free(cx, phone);
+                let handing_over =
+                    self.channels.get(&phone).is_some_and(|channel| channel.state == ChannelState::HandingOver);
+                if handing_over && cx.config().mistake != TowerBug::KeepsChannel {
+                    self.release_channel(cx, phone);
                 }
             }
             _ => {}
@@ -236,14 +243,16 @@ impl Component for Tower {
     type Timer = Timer;
 
     fn boot(cx: &mut Context<Self>, (): &()) -> Self {
-        let beacon = cx.config().beacon.0.max(1);
-        let wait = cx.rng().below(beacon);
-        cx.set(Timer, Micros(wait));
-        Tower { channels: Table::new(), beacons: 0 }
+        let interval = cx.config().beacon.0.max(1);
+        let jitter = cx.rng().below(interval);
+        cx.set(Timer, Micros(jitter));
+        Tower { channels: SortedMap::new(), beacons_sent: 0 }
     }
 
     fn on_message(&mut self, cx: &mut Context<Self>, from: NodeId, message: Message) {
-        let Message::Cellular(message) = message else { return crate::common::not_understood(cx, from, &message) };
+        let Message::Cellular(message) = message else {
+            return crate::common::log_unexpected_message(cx, from, &message);
+        };
         let kind = cx.peers().iter().find(|peer| peer.id == from).map(|peer| peer.kind);
         match kind {
             Some(Phone::KIND) => self.on_phone_message(cx, from, &message),
@@ -253,21 +262,26 @@ impl Component for Tower {
     }
 
     fn on_timer(&mut self, cx: &mut Context<Self>, _: Timer) {
-        self.beacon(cx);
+        self.send_beacon(cx);
     }
 
-    fn look(&self, config: &TowerConfig) -> Look {
-        let (used, all) = (self.channels.len(), config.channels);
-        let mut lines = vec![("channels", tr!("{used} of {all}"))];
+    fn look(&self, config: &TowerConfig) -> Appearance {
+        let (used, total) = (self.channels.len(), config.channels);
+        let mut lines = vec![("channels", tr!("{used} of {total}"))];
         lines.extend(self.channels.iter().map(|(phone, channel)| {
-            let word = match channel.used {
-                Use::Call => "serving",
-                Use::Prepared => "reserved for",
-                Use::Leaving => "handing over",
+            let label = match channel.state {
+                ChannelState::Active => "serving",
+                ChannelState::Prepared => "reserved for",
+                ChannelState::HandingOver => "handing over",
             };
-            (word, phone.to_string())
+            (label, phone.to_string())
         }));
-        Look { role: tr!("{used} of {all} channels").into(), ready: used < all as usize, lines, ..Look::default() }
+        Appearance {
+            role: tr!("{used} of {total} channels").into(),
+            ready: used < total as usize,
+            lines,
+            ..Appearance::default()
+        }
     }
 
     fn timer_name(_: &Timer) -> &'static str {
@@ -279,7 +293,7 @@ impl Component for Tower {
     }
 }
 
-impl Placeable for Tower {
+impl ComponentKind for Tower {
     const KIND: &'static str = "tower";
     const TITLE: &'static str = "Cell tower";
     const ABOUT: &'static str = "A base station that assigns channels to phones and hands calls over to other towers.";

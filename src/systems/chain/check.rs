@@ -8,43 +8,43 @@ use std::collections::VecDeque;
 use std::rc::Rc;
 
 use crate::common::state_machine::Command;
-use crate::model::{Check, CheckKind, Fact, Record, Violation, What, World};
-use crate::sim::{NodeId, RecordId, Scale, Table};
+use crate::model::{Check, CheckKind, Event, Record, RecordKind, Violation, World};
+use crate::sim::{MemoryUsage, NodeId, RecordId, SortedMap};
 
-use super::protocol::Told;
+use super::protocol::ChainEvent;
 
 /// The check's name in documents.
 const NAME: &str = "chain";
 const PROPERTY: &str =
     "Each server's history of updates is a prefix of its predecessor's (Update Propagation Invariant).";
 /// The number of updates retained per history. Older updates are not checked.
-pub const REMEMBERED: usize = 512;
+pub const MAX_RETAINED: usize = 512;
 
 /// A server's history, rebuilt from its events.
 #[derive(Clone, Debug, Default)]
 struct History {
-    last: u64,
+    last_position: u64,
     /// The most recent updates, each with the record that applied it.
     updates: VecDeque<(Command, RecordId)>,
 }
 
 impl History {
     fn get(&self, position: u64) -> Option<&(Command, RecordId)> {
-        let back = self.last.checked_sub(position)? as usize;
-        self.updates.len().checked_sub(back + 1).and_then(|index| self.updates.get(index))
+        let offset = self.last_position.checked_sub(position)? as usize;
+        self.updates.len().checked_sub(offset + 1).and_then(|index| self.updates.get(index))
     }
 }
 
 #[derive(Clone, Debug, Default)]
-struct Chain {
-    histories: Table<NodeId, Rc<History>>,
+struct ChainCheck {
+    histories: SortedMap<NodeId, Rc<History>>,
     /// The servers in the chain, except a joining server that has not finished its state transfer.
-    members: Table<NodeId, ()>,
-    told: bool,
+    members: SortedMap<NodeId, ()>,
+    reported: bool,
 }
 
-impl Chain {
-    fn took(
+impl ChainCheck {
+    fn on_update(
         &mut self,
         record: &Record,
         world: &World,
@@ -52,41 +52,44 @@ impl Chain {
         value: &Command,
         from: Option<NodeId>,
     ) -> Option<(String, RecordId)> {
-        let me = world.name(record.node);
-        let before = from.and_then(|from| self.histories.get(&from).cloned().map(|history| (from, history)));
+        let node_name = world.name(record.node);
+        let predecessor = from.and_then(|from| self.histories.get(&from).cloned().map(|history| (from, history)));
         let history = Rc::make_mut(self.histories.or_default(record.node));
-        let (last, known) = (history.last, history.updates.back().map(|(_, record)| *record));
+        let (last, previous_record) = (history.last_position, history.updates.back().map(|(_, record)| *record));
         history.updates.push_back((value.clone(), record.id));
-        history.last = position;
-        if history.updates.len() > REMEMBERED {
+        history.last_position = position;
+        if history.updates.len() > MAX_RETAINED {
             history.updates.pop_front();
         }
         if position != last + 1 {
             history.updates.drain(..history.updates.len() - 1);
-            let told = tr!("{me} applied update {position} directly after update {last}");
-            return known.map(|known| (told, known));
+            let description = tr!("{node_name} applied update {position} directly after update {last}");
+            return previous_record.map(|previous_record| (description, previous_record));
         }
-        let (from, before) = before?;
+        let (from, predecessor) = predecessor?;
         if ![from, record.node].iter().all(|node| self.members.contains_key(node)) {
             return None;
         }
         let name = world.name(from);
-        match before.get(position) {
+        match predecessor.get(position) {
             Some((other, _)) if other == value => None,
-            Some((other, shown)) => {
+            Some((other, evidence)) => {
                 let (value, other) = (value.short(), other.short());
-                Some((tr!("{me} applied {value} as update {position}, but {name} applied {other}"), *shown))
+                Some((tr!("{node_name} applied {value} as update {position}, but {name} applied {other}"), *evidence))
             }
-            None if position > before.last => {
-                let told = tr!("{me} applied update {position} from {name}, whose last update is {}", before.last);
-                Some((told, record.id))
+            None if position > predecessor.last_position => {
+                let description = tr!(
+                    "{node_name} applied update {position} from {name}, whose last update is {}",
+                    predecessor.last_position
+                );
+                Some((description, record.id))
             }
             None => None,
         }
     }
 }
 
-impl Check for Chain {
+impl Check for ChainCheck {
     fn name(&self) -> &str {
         NAME
     }
@@ -96,42 +99,42 @@ impl Check for Chain {
     fn events(&self) -> &'static [&'static str] {
         &["took"]
     }
-    fn observe(&mut self, record: &Record, world: &World, found: &mut Vec<Violation>) {
-        let What::Fact(Fact::Chain(told)) = &record.what else { return };
-        let violation = match told {
-            Told::Formed { view } => {
+    fn observe(&mut self, record: &Record, world: &World, violations: &mut Vec<Violation>) {
+        let RecordKind::Fact(Event::Chain(description)) = &record.what else { return };
+        let violation = match description {
+            ChainEvent::Formed { view } => {
                 self.members.clear();
                 for server in view.chain.iter().filter(|server| Some(**server) != view.joins) {
                     self.members.insert(*server, ());
                 }
                 None
             }
-            Told::Took { position, value, from } => self.took(record, world, *position, value, *from),
-            Told::Transferred { from, position } => {
+            ChainEvent::Took { position, value, from } => self.on_update(record, world, *position, value, *from),
+            ChainEvent::Transferred { from, position } => {
                 let mut history = self.histories.get(from).map(|history| (**history).clone()).unwrap_or_default();
-                while history.last > *position && history.updates.pop_back().is_some() {
-                    history.last -= 1;
+                while history.last_position > *position && history.updates.pop_back().is_some() {
+                    history.last_position -= 1;
                 }
-                history.last = *position;
+                history.last_position = *position;
                 self.histories.insert(record.node, Rc::new(history));
                 self.members.insert(record.node, ());
                 None
             }
         };
-        let Some((told, other)) = violation.filter(|_| !self.told) else { return };
-        self.told = true;
+        let Some((description, other)) = violation.filter(|_| !self.reported) else { return };
+        self.reported = true;
         let mut evidence = vec![other, record.id];
         evidence.sort_unstable();
         evidence.dedup();
-        let told = Rc::from(world.named(&tr!("Update Propagation Invariant is violated: {told}")));
+        let description = Rc::from(world.expand_names(&tr!("Update Propagation Invariant is violated: {description}")));
         let (check, at, node) = (Rc::from(NAME), record.at, record.node);
-        found.push(Violation { check, at, record: record.id, node, told, evidence });
+        violations.push(Violation { check, at, record: record.id, node, told: description, evidence });
     }
-    fn weigh(&self, scale: &mut Scale) {
-        scale.own(self.members.bytes());
+    fn weigh(&self, scale: &mut MemoryUsage) {
+        scale.add_exclusive(self.members.bytes());
         for history in self.histories.values() {
             let bytes = size_of::<History>() + history.updates.len() * size_of::<(Command, RecordId)>();
-            scale.shared(Rc::as_ptr(history).addr(), bytes);
+            scale.add_shared(Rc::as_ptr(history).addr(), bytes);
         }
     }
     fn clone_box(&self) -> Box<dyn Check> {
@@ -140,8 +143,8 @@ impl Check for Chain {
 }
 
 pub(super) const CHECK: CheckKind =
-    CheckKind { name: NAME, brief: "updates propagate in order", promise: PROPERTY, make };
+    CheckKind { name: NAME, brief: "updates propagate in order", promise: PROPERTY, make: new_check };
 
-fn make() -> Box<dyn Check> {
-    Box::new(Chain::default())
+fn new_check() -> Box<dyn Check> {
+    Box::new(ChainCheck::default())
 }

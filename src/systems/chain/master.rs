@@ -1,12 +1,12 @@
 //! The master component, which decides the membership and order of a chain.
 
 use crate::common::health;
-use crate::model::{Fact, Family, Glyph, Message, Metric, Placeable};
-use crate::sim::{Component, Context, Dist, Lift, Look, Machine, Micros, NodeId, Time, Work};
+use crate::model::{ComponentKind, Event, Family, Glyph, Message, Metric};
+use crate::sim::{Appearance, Component, Context, Dist, Machine, Micros, NodeId, PortAdapter, Time, Work};
 
 use super::node::ChainNode;
 use super::protocol::Message as Chain;
-use super::protocol::master::{Master, Register, Rules, Timer as MasterTimer};
+use super::protocol::master::{Master, MasterConfig, MasterStore, Timer as MasterTimer};
 
 crate::config! {
     /// Settings of a chain master.
@@ -33,65 +33,65 @@ pub struct ChainMaster {
 }
 
 /// The interval between failure checks.
-const TICK: Micros = Micros::ms(100);
+const TICK_INTERVAL: Micros = Micros::ms(100);
 
 fn port<'c, 'a>(
     cx: &'c mut Context<'a, ChainMaster>,
-) -> Lift<'c, 'a, ChainMaster, Chain, MasterTimer, super::protocol::View> {
-    Lift { cx, message: Message::Chain, timer: Timer::Master, write: |write| write }
+) -> PortAdapter<'c, 'a, ChainMaster, Chain, MasterTimer, super::protocol::View> {
+    PortAdapter { cx, message: Message::Chain, timer: Timer::Master, write: |write| write }
 }
 
-fn rules(config: &ChainMasterConfig) -> Rules {
-    Rules { patience: config.patience, lease: config.lease }
+fn protocol_config(config: &ChainMasterConfig) -> MasterConfig {
+    MasterConfig { patience: config.patience, lease: config.lease }
 }
 
 impl Component for ChainMaster {
     type Message = Message;
     type Config = ChainMasterConfig;
-    type Disk = Register;
+    type Disk = MasterStore;
     type Timer = Timer;
 
-    fn boot(cx: &mut Context<Self>, disk: &Register) -> Self {
-        cx.set(Timer::Tick, TICK);
+    fn boot(cx: &mut Context<Self>, disk: &MasterStore) -> Self {
+        cx.set(Timer::Tick, TICK_INTERVAL);
         let now = cx.now();
         ChainMaster { master: Master::boot(disk, now), last_tick: now }
     }
 
     fn on_message(&mut self, cx: &mut Context<Self>, from: NodeId, message: Message) {
         match message {
-            Message::Chain(Chain::Report(report)) => {
-                let rules = rules(cx.config());
-                self.master.on_report(&mut port(cx), from, report, &rules);
+            Message::Chain(Chain::Report(heartbeat)) => {
+                let config = protocol_config(cx.config());
+                self.master.on_report(&mut port(cx), from, heartbeat, &config);
             }
             Message::Health(health::Message::Ping { round }) => cx.send(from, health::Message::Pong { round }.into()),
-            other => crate::common::not_understood(cx, from, &other),
+            other => crate::common::log_unexpected_message(cx, from, &other),
         }
     }
 
     fn on_timer(&mut self, cx: &mut Context<Self>, timer: Timer) {
-        let (rules, now) = (rules(cx.config()), cx.now());
+        let (config, now) = (protocol_config(cx.config()), cx.now());
         match timer {
             Timer::Tick => {
-                if now.since(self.last_tick).0 > 3 * TICK.0 {
+                if now.since(self.last_tick).0 > 3 * TICK_INTERVAL.0 {
                     // The master itself was paused, so the servers' silence is no evidence of failure.
-                    self.master.forgive(now);
+                    self.master.reset_timeouts(now);
                 }
                 self.last_tick = now;
-                let wired: Vec<NodeId> = cx.peers_of(ChainNode::KIND).collect();
-                self.master.tick(&mut port(cx), &rules, &wired);
-                cx.set(Timer::Tick, TICK);
+                let connected: Vec<NodeId> = cx.peers_of(ChainNode::KIND).collect();
+                self.master.tick(&mut port(cx), &config, &connected);
+                cx.set(Timer::Tick, TICK_INTERVAL);
             }
-            Timer::Master(timer) => self.master.on_timer(&mut port(cx), timer, &rules),
+            Timer::Master(timer) => self.master.on_timer(&mut port(cx), timer, &config),
         }
-        for told in std::mem::take(&mut self.master.told) {
+        for event in std::mem::take(&mut self.master.told) {
             cx.measure("views", 1);
-            cx.fact(Fact::Chain(told));
+            cx.emit(Event::Chain(event));
         }
     }
 
-    fn look(&self, _: &ChainMasterConfig) -> Look {
+    fn look(&self, _: &ChainMasterConfig) -> Appearance {
         let view = self.master.view().map_or("none".to_owned(), ToString::to_string);
-        Look { role: "watches".into(), star: false, ready: true, lines: vec![("view", view)], log: Vec::new() }
+        Appearance { role: "watches".into(), star: false, ready: true, lines: vec![("view", view)], log: Vec::new() }
     }
 
     fn timer_name(timer: &Timer) -> &'static str {
@@ -106,7 +106,7 @@ impl Component for ChainMaster {
     }
 }
 
-impl Placeable for ChainMaster {
+impl ComponentKind for ChainMaster {
     const KIND: &'static str = "chain-master";
     const TITLE: &'static str = "Chain master";
     const ABOUT: &'static str = "Detects failed servers and announces the order of the chain in numbered views.";

@@ -6,10 +6,10 @@ mod node;
 pub mod protocol;
 mod state;
 
-use crate::model::{Kind, System};
+use crate::model::{KindInfo, System};
 
 pub(super) const SYSTEM: System = System {
-    components: &[(37, Kind::of::<node::ChainNode>()), (38, Kind::of::<master::ChainMaster>())],
+    components: &[(37, KindInfo::of::<node::ChainNode>()), (38, KindInfo::of::<master::ChainMaster>())],
     checks: &[check::CHECK],
     view: state::VIEW,
 };

@@ -3,12 +3,13 @@
 use std::rc::Rc;
 
 use crate::common::{health, kv};
-use crate::model::{Fact, Family, Glyph, Message, Metric, Placeable};
-use crate::sim::{Cell, Component, Context, Lift, Look, Machine, Micros, NodeId, Scale, Work};
+use crate::model::{ComponentKind, Event, Family, Glyph, Message, Metric};
+use crate::sim::{Appearance, Component, Context, LogCell, Machine, MemoryUsage, Micros, NodeId, PortAdapter, Work};
 
 use super::master::ChainMaster;
 use super::protocol::{
-    Message as Chain, Mistake, News, Report, Role, Rules, Server, Store, Timer as ServerTimer, Told, Write,
+    ChainConfig, ChainEvent, Heartbeat, InjectedBug, Message as Chain, Output, Role, Server, Store,
+    Timer as ServerTimer, Write,
 };
 
 crate::config! {
@@ -19,13 +20,13 @@ crate::config! {
         /// The time without progress after which the server retransmits updates that the tail has not acknowledged.
         again: Micros = Micros::ms(300), in 0.01, 60.0, "";
         /// The bug injected into the protocol, if any.
-        mistake: Mistake = Mistake::None, in 0, 0, "";
+        mistake: InjectedBug = InjectedBug::None, in 0, 0, "";
     }
 }
 
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub enum Timer {
-    Report,
+    Heartbeat,
     Server(ServerTimer),
 }
 
@@ -33,46 +34,46 @@ pub enum Timer {
 #[derive(Clone, Debug, Hash)]
 pub struct ChainNode {
     pub(super) server: Server,
-    answered: u64,
+    replies_sent: u64,
 }
 
-fn port<'c, 'a>(cx: &'c mut Context<'a, ChainNode>) -> Lift<'c, 'a, ChainNode, Chain, ServerTimer, Write> {
-    Lift { cx, message: Message::Chain, timer: Timer::Server, write: |write| write }
+fn port<'c, 'a>(cx: &'c mut Context<'a, ChainNode>) -> PortAdapter<'c, 'a, ChainNode, Chain, ServerTimer, Write> {
+    PortAdapter { cx, message: Message::Chain, timer: Timer::Server, write: |write| write }
 }
 
-fn rules(config: &ChainNodeConfig) -> Rules {
-    Rules { again: config.again, mistake: config.mistake }
+fn protocol_config(config: &ChainNodeConfig) -> ChainConfig {
+    ChainConfig { again: config.again, mistake: config.mistake }
 }
 
 impl ChainNode {
-    fn report(&self, cx: &mut Context<Self>) {
-        let report: Report = self.server.report(cx.now());
+    fn send_heartbeat(&self, cx: &mut Context<Self>) {
+        let heartbeat: Heartbeat = self.server.report(cx.now());
         for master in cx.peers_of(ChainMaster::KIND) {
-            cx.send(master, Chain::Report(report).into());
+            cx.send(master, Chain::Report(heartbeat).into());
         }
     }
 
-    fn emit_outputs(&mut self, cx: &mut Context<Self>) {
-        for news in self.server.news() {
-            match news {
-                News::Answer(client, answer) => {
-                    match answer {
+    fn flush_outputs(&mut self, cx: &mut Context<Self>) {
+        for output in self.server.take_outputs() {
+            match output {
+                Output::Answer(client, reply) => {
+                    match reply {
                         kv::Message::Unable { .. } => cx.measure("unavailable", 1),
                         kv::Message::Elsewhere { .. } => cx.measure("sent on", 1),
                         _ => {
-                            self.answered += 1;
+                            self.replies_sent += 1;
                             cx.measure("answers", 1);
                         }
                     }
-                    cx.send(client, answer.into());
+                    cx.send(client, reply.into());
                 }
-                News::Told(told) => {
-                    if let Told::Took { .. } = told {
+                Output::Told(event) => {
+                    if let ChainEvent::Took { .. } = event {
                         cx.measure("updates", 1);
                     }
-                    cx.fact(Fact::Chain(told));
+                    cx.emit(Event::Chain(event));
                 }
-                News::Report => self.report(cx),
+                Output::Report => self.send_heartbeat(cx),
             }
         }
     }
@@ -85,53 +86,53 @@ impl Component for ChainNode {
     type Timer = Timer;
 
     fn boot(cx: &mut Context<Self>, disk: &Store) -> Self {
-        let rules = rules(cx.config());
-        let node = ChainNode { server: Server::boot(&mut port(cx), disk, &rules), answered: 0 };
-        node.report(cx);
-        cx.set(Timer::Report, cx.config().report);
+        let config = protocol_config(cx.config());
+        let node = ChainNode { server: Server::boot(&mut port(cx), disk, &config), replies_sent: 0 };
+        node.send_heartbeat(cx);
+        cx.set(Timer::Heartbeat, cx.config().report);
         node
     }
 
     fn on_message(&mut self, cx: &mut Context<Self>, from: NodeId, message: Message) {
-        let rules = rules(cx.config());
+        let config = protocol_config(cx.config());
         match message {
             Message::Kv(kv::Message::Ask { number, key, op }) => {
-                self.server.ask(&mut port(cx), &rules, from, number, key, op);
+                self.server.on_client_request(&mut port(cx), &config, from, number, key, op);
             }
-            Message::Chain(message) => self.server.on_message(&mut port(cx), &rules, from, message),
+            Message::Chain(message) => self.server.on_message(&mut port(cx), &config, from, message),
             Message::Health(health::Message::Ping { round }) => {
                 return cx.send(from, health::Message::Pong { round }.into());
             }
-            other => return crate::common::not_understood(cx, from, &other),
+            other => return crate::common::log_unexpected_message(cx, from, &other),
         }
-        self.emit_outputs(cx);
+        self.flush_outputs(cx);
     }
 
     fn on_timer(&mut self, cx: &mut Context<Self>, timer: Timer) {
         match timer {
-            Timer::Report => {
-                self.report(cx);
-                cx.set(Timer::Report, cx.config().report);
+            Timer::Heartbeat => {
+                self.send_heartbeat(cx);
+                cx.set(Timer::Heartbeat, cx.config().report);
             }
             Timer::Server(timer) => {
-                let rules = rules(cx.config());
-                self.server.on_timer(&mut port(cx), &rules, timer);
-                self.emit_outputs(cx);
+                let config = protocol_config(cx.config());
+                self.server.on_timer(&mut port(cx), &config, timer);
+                self.flush_outputs(cx);
             }
         }
     }
 
-    fn look(&self, _: &ChainNodeConfig) -> Look {
+    fn look(&self, _: &ChainNodeConfig) -> Appearance {
         let (server, role) = (&self.server, self.server.role());
         let (machine, position) = server.durable();
         let lines = vec![
             ("view", server.view().map_or("none".to_owned(), ToString::to_string)),
             ("last update", position.to_string()),
             ("unacknowledged (Sent)", server.sent().len().to_string()),
-            ("replies", self.answered.to_string()),
+            ("replies", self.replies_sent.to_string()),
             ("keys", machine.keys().to_string()),
         ];
-        let word = match role {
+        let role_name = match role {
             Role::Idle => "in no view",
             Role::Joining => "joins",
             Role::Head => "head",
@@ -139,18 +140,18 @@ impl Component for ChainNode {
             Role::Tail => "tail",
             Role::Alone => "head and tail",
         };
-        let cell = |(position, value): &(u64, crate::common::state_machine::Command)| Cell {
+        let cell = |(position, value): &(u64, crate::common::state_machine::Command)| LogCell {
             text: tr!("{position} {}", value.short()),
             settled: false,
         };
         let log = server.sent().iter().rev().take(8).rev().map(cell).collect();
         let star = matches!(role, Role::Tail | Role::Alone);
-        Look { role: Rc::from(word), star, ready: !matches!(role, Role::Idle | Role::Joining), lines, log }
+        Appearance { role: Rc::from(role_name), star, ready: !matches!(role, Role::Idle | Role::Joining), lines, log }
     }
 
     fn timer_name(timer: &Timer) -> &'static str {
         match timer {
-            Timer::Report => "heartbeat",
+            Timer::Heartbeat => "heartbeat",
             Timer::Server(ServerTimer::Stored(..)) => "update written",
             Timer::Server(ServerTimer::Installed(_)) => "view installed",
             Timer::Server(ServerTimer::Replaced(..)) => "state transfer stored",
@@ -165,13 +166,13 @@ impl Component for ChainNode {
         }
     }
 
-    fn weigh(&self, disk: &Store, scale: &mut Scale) {
+    fn weigh(&self, disk: &Store, scale: &mut MemoryUsage) {
         self.server.weigh(scale);
-        disk.machine.weigh(scale);
+        disk.machine.add_memory_usage(scale);
     }
 }
 
-impl Placeable for ChainNode {
+impl ComponentKind for ChainNode {
     const KIND: &'static str = "chain-node";
     const TITLE: &'static str = "Chain server";
     const ABOUT: &'static str = "Stores key-value data in a chain. Writes enter at the head, and the tail replies.";

@@ -27,26 +27,26 @@ use std::collections::VecDeque;
 use std::rc::Rc;
 
 use crate::common::kv::{self, Op};
-use crate::common::state_machine::{Command, Effect, Machine};
-use crate::sim::{Micros, NodeId, Port, Scale, Time};
+use crate::common::state_machine::{Command, Effect, StateMachine};
+use crate::sim::{MemoryUsage, Micros, NodeId, Port, Time};
 
 pub mod master;
-mod wire;
+mod messages;
 
 #[cfg(test)]
 mod tests;
 
-pub use wire::{Message, Report, Store, Told, View, Write};
+pub use messages::{ChainEvent, Heartbeat, Message, Store, View, Write};
 
 /// The maximum number of unacknowledged updates in `Sent`. At this limit, the head rejects further updates.
-pub const SENT: usize = 512;
+pub const MAX_SENT: usize = 512;
 /// The maximum number of updates retransmitted at a time.
-const BATCH: usize = 64;
+const MAX_BATCH: usize = 64;
 
 crate::choice! {
     /// A bug injected into chain replication.
     #[derive(Default)]
-    pub enum Mistake {
+    pub enum InjectedBug {
         /// The protocol runs correctly, with no injected bug.
         #[default]
         None = "none",
@@ -61,11 +61,11 @@ crate::choice! {
 
 /// A server's configuration.
 #[derive(Clone, Copy, Debug)]
-pub struct Rules {
+pub struct ChainConfig {
     /// The retry interval: unacknowledged updates are retransmitted after this long without progress.
     pub again: Micros,
     /// The injected bug, if any.
-    pub mistake: Mistake,
+    pub mistake: InjectedBug,
 }
 
 /// A server's timers.
@@ -100,11 +100,11 @@ pub enum Role {
 
 /// An output that the host must deliver.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
-pub enum News {
+pub enum Output {
     /// A reply to a client.
     Answer(NodeId, kv::Message),
     /// An event for checks and the event log.
-    Told(Told),
+    Told(ChainEvent),
     /// A request to send the master a heartbeat now.
     Report,
 }
@@ -117,69 +117,69 @@ pub struct Server {
     /// Whether the server has durably caught up with its predecessor's state at the start of this view.
     installed: bool,
     /// Whether a state transfer or view installation is being written to disk.
-    copying: bool,
-    held: u64,
+    installing: bool,
+    installed_view: u64,
     /// Until when this server may serve reads as the tail.
-    lease: Time,
+    lease_expiry: Time,
     /// The history's generation: the number of state transfers that have replaced it.
-    replaced: u32,
+    generation: u32,
     /// The position of the last accepted update. `position` is the last durable one, and `machine` the state after it.
-    last: u64,
+    last_accepted: u64,
     position: u64,
-    machine: Rc<Machine>,
+    machine: Rc<StateMachine>,
     /// The paper's `Sent`: durable updates that the tail has not yet acknowledged.
     sent: VecDeque<(u64, Command)>,
     acked: u64,
     /// Updates up to this position may be missing from `sent`, because of a crash or a state transfer.
     sent_unknown_up_to: u64,
     /// A `Hello` that arrived before this server installed its view: sender, view, position and last installed view.
-    hello: Option<(NodeId, u64, u64, u64)>,
+    deferred_hello: Option<(NodeId, u64, u64, u64)>,
     /// The acknowledged and durable positions at the last retransmission check.
-    seen: (u64, u64),
-    news: Vec<News>,
+    last_progress: (u64, u64),
+    outputs: Vec<Output>,
 }
 
 /// A port that can host a server.
-pub trait Host: Port<Message = Message, Timer = Timer, Write = Write> {}
-impl<P: Port<Message = Message, Timer = Timer, Write = Write>> Host for P {}
+pub trait ChainPort: Port<Message = Message, Timer = Timer, Write = Write> {}
+impl<P: Port<Message = Message, Timer = Timer, Write = Write>> ChainPort for P {}
 
 impl Server {
     /// Starts or restarts a server from its disk.
-    pub fn boot<P: Host>(port: &mut P, disk: &Store, rules: &Rules) -> Server {
-        port.set(Timer::Again, rules.again);
+    pub fn boot<P: ChainPort>(port: &mut P, disk: &Store, config: &ChainConfig) -> Server {
+        port.set(Timer::Again, config.again);
         Server {
             me: port.id(),
             view: None,
             installed: false,
-            copying: false,
-            held: disk.held,
-            lease: Time::ZERO,
-            replaced: 0,
-            last: disk.position,
+            installing: false,
+            installed_view: disk.held,
+            lease_expiry: Time::ZERO,
+            generation: 0,
+            last_accepted: disk.position,
             position: disk.position,
             machine: disk.machine.clone(),
             sent: VecDeque::new(),
             acked: 0,
             sent_unknown_up_to: disk.position,
-            hello: None,
-            seen: (0, 0),
-            news: Vec::new(),
+            deferred_hello: None,
+            last_progress: (0, 0),
+            outputs: Vec::new(),
         }
     }
     /// Takes the outputs produced since the last call.
-    pub fn news(&mut self) -> Vec<News> {
-        std::mem::take(&mut self.news)
+    pub fn take_outputs(&mut self) -> Vec<Output> {
+        std::mem::take(&mut self.outputs)
     }
     /// Returns the heartbeat to send to the master.
-    pub fn report(&self, sent: Time) -> Report {
-        Report { held: self.held, position: self.position, sent }
+    pub fn report(&self, sent: Time) -> Heartbeat {
+        Heartbeat { held: self.installed_view, position: self.position, sent }
     }
     /// Returns the newest view that the server knows.
     pub fn view(&self) -> Option<&View> {
         self.view.as_ref()
     }
     /// Returns the durable state and the position of its last update.
-    pub fn durable(&self) -> (&Machine, u64) {
+    pub fn durable(&self) -> (&StateMachine, u64) {
         (&self.machine, self.position)
     }
     /// Returns the durable updates that the tail has not yet acknowledged.
@@ -188,7 +188,7 @@ impl Server {
     }
     pub fn role(&self) -> Role {
         let Some(view) = self.view.as_ref().filter(|view| view.chain.contains(&self.me)) else { return Role::Idle };
-        match view.beside(self.me) {
+        match view.neighbors(self.me) {
             _ if !self.installed => Role::Joining,
             (None, None) => Role::Alone,
             (None, Some(_)) => Role::Head,
@@ -197,148 +197,172 @@ impl Server {
         }
     }
     /// Adds the memory that clones share to `scale`.
-    pub fn weigh(&self, scale: &mut Scale) {
-        self.machine.weigh(scale);
+    pub fn weigh(&self, scale: &mut MemoryUsage) {
+        self.machine.add_memory_usage(scale);
     }
-    fn number(&self) -> u64 {
+    fn view_number(&self) -> u64 {
         self.view.as_ref().map_or(0, |view| view.number)
     }
     pub(super) fn successor(&self) -> Option<NodeId> {
-        self.beside().1
+        self.neighbors().1
     }
-    fn beside(&self) -> (Option<NodeId>, Option<NodeId>) {
-        self.view.as_ref().map_or((None, None), |view| view.beside(self.me))
+    fn neighbors(&self) -> (Option<NodeId>, Option<NodeId>) {
+        self.view.as_ref().map_or((None, None), |view| view.neighbors(self.me))
     }
-    fn is_last(&self) -> bool {
+    fn is_tail(&self) -> bool {
         matches!(self.role(), Role::Tail | Role::Alone)
     }
 
     /// Handles a client request.
-    pub fn ask<P: Host>(&mut self, port: &mut P, rules: &Rules, client: NodeId, number: u64, key: u32, op: Op) {
+    pub fn on_client_request<P: ChainPort>(
+        &mut self,
+        port: &mut P,
+        config: &ChainConfig,
+        client: NodeId,
+        number: u64,
+        key: u32,
+        op: Op,
+    ) {
         let role = self.role();
-        let (first, last) = (matches!(role, Role::Head | Role::Alone), self.is_last());
+        let (is_head, is_tail) = (matches!(role, Role::Head | Role::Alone), self.is_tail());
         if op == Op::Read {
-            let anywhere = rules.mistake == Mistake::ReadsAnywhere && role != Role::Idle;
-            if anywhere || last && port.now() < self.lease {
-                return self.answer(client, kv::Message::Done { number, value: self.machine.read(key) });
+            let reads_anywhere = config.mistake == InjectedBug::ReadsAnywhere && role != Role::Idle;
+            if reads_anywhere || is_tail && port.now() < self.lease_expiry {
+                return self.reply(client, kv::Message::Done { number, value: self.machine.read(key) });
             }
             // A tail without a lease may have been replaced, so the client must retry.
-            let ask = self.view.as_ref().and_then(View::tail).filter(|tail| *tail != self.me);
-            return self.answer(client, kv::Message::Elsewhere { number, ask });
+            let redirect = self.view.as_ref().and_then(View::tail).filter(|tail| *tail != self.me);
+            return self.reply(client, kv::Message::Elsewhere { number, ask: redirect });
         }
         let in_flight = self.sent.iter().any(|(_, value)| {
-            matches!(value, Command::Ask { client: of, number: under, .. } if (*of, *under) == (client, number))
+            matches!(value, Command::Ask { client: sender, number: request_number, .. } if (*sender, *request_number) == (client, number))
         });
-        if let Some((done, result)) = self.machine.session(client).filter(|_| first || last)
-            && done == number
-            && (last || !in_flight && self.acked >= self.sent_unknown_up_to)
+        if let Some((last_number, result)) = self.machine.session(client).filter(|_| is_head || is_tail)
+            && last_number == number
+            && (is_tail || !in_flight && self.acked >= self.sent_unknown_up_to)
         {
-            return self.answer(client, result.answer(number));
+            return self.reply(client, result.to_response(number));
         }
-        if !first {
-            let ask = self.view.as_ref().and_then(View::head).filter(|head| *head != self.me);
-            return self.answer(client, kv::Message::Elsewhere { number, ask });
+        if !is_head {
+            let redirect = self.view.as_ref().and_then(View::head).filter(|head| *head != self.me);
+            return self.reply(client, kv::Message::Elsewhere { number, ask: redirect });
         }
-        if in_flight || self.machine.session(client).is_some_and(|(done, _)| done >= number) {
+        if in_flight || self.machine.session(client).is_some_and(|(last_number, _)| last_number >= number) {
             // Either the tail will reply, or the update is not known to be committed. The client can retry.
             return;
         }
-        if self.sent.len() as u64 + (self.last - self.position) >= SENT as u64 {
-            return self.answer(client, kv::Message::Unable { number, perhaps: false });
+        if self.sent.len() as u64 + (self.last_accepted - self.position) >= MAX_SENT as u64 {
+            return self.reply(client, kv::Message::Unable { number, perhaps: false });
         }
-        self.take(port, Command::Ask { client, number, key, op }, None);
+        self.append(port, Command::Ask { client, number, key, op }, None);
     }
 
-    fn answer(&mut self, client: NodeId, answer: kv::Message) {
-        self.news.push(News::Answer(client, answer));
+    fn reply(&mut self, client: NodeId, reply: kv::Message) {
+        self.outputs.push(Output::Answer(client, reply));
     }
 
     /// Appends an update to the history and starts writing it to disk.
-    fn take<P: Host>(&mut self, port: &mut P, value: Command, from: Option<NodeId>) {
-        self.last += 1;
-        let done = Timer::Stored(self.replaced, self.last, value.clone(), from);
-        port.persist(Write::Append(self.last, value), Some(done));
+    fn append<P: ChainPort>(&mut self, port: &mut P, value: Command, from: Option<NodeId>) {
+        self.last_accepted += 1;
+        let timer = Timer::Stored(self.generation, self.last_accepted, value.clone(), from);
+        port.persist(Write::Append(self.last_accepted, value), Some(timer));
     }
 
-    fn stored<P: Host>(&mut self, port: &mut P, rules: &Rules, position: u64, value: Command, from: Option<NodeId>) {
+    fn on_stored<P: ChainPort>(
+        &mut self,
+        port: &mut P,
+        config: &ChainConfig,
+        position: u64,
+        value: Command,
+        from: Option<NodeId>,
+    ) {
         self.position = position;
         let effects = Rc::make_mut(&mut self.machine).apply(&value);
-        self.news.push(News::Told(Told::Took { position, value: value.clone(), from }));
-        let early = rules.mistake == Mistake::AnswersEarly && from.is_none();
-        let tail = self.is_last();
+        self.outputs.push(Output::Told(ChainEvent::Took { position, value: value.clone(), from }));
+        let replies_early = config.mistake == InjectedBug::AnswersEarly && from.is_none();
+        let is_tail = self.is_tail();
         for effect in effects {
-            if let Effect::Answer(client, answer) = effect
-                && (tail || early)
+            if let Effect::Answer(client, reply) = effect
+                && (is_tail || replies_early)
             {
-                self.answer(client, answer);
+                self.reply(client, reply);
             }
         }
-        if tail {
+        if is_tail {
             return self.acknowledge(port);
         }
-        if self.sent.len() >= SENT {
+        if self.sent.len() >= MAX_SENT {
             self.sent.pop_front();
         }
         self.sent.push_back((position, value.clone()));
-        if let (true, (_, Some(next))) = (self.installed, self.beside()) {
-            port.send(next, Message::Update { view: self.number(), position, value: value.into() });
+        if let (true, (_, Some(successor))) = (self.installed, self.neighbors()) {
+            port.send(successor, Message::Update { view: self.view_number(), position, value: value.into() });
         }
     }
 
     /// Acknowledges every durable update. Once the tail has an update, all servers have it.
-    fn acknowledge<P: Host>(&mut self, port: &mut P) {
+    fn acknowledge<P: ChainPort>(&mut self, port: &mut P) {
         self.acked = self.position;
-        if let (Some(before), _) = self.beside()
+        if let (Some(predecessor), _) = self.neighbors()
             && self.position > 0
         {
-            port.send(before, Message::Ack { view: self.number(), position: self.position });
+            port.send(predecessor, Message::Ack { view: self.view_number(), position: self.position });
         }
     }
 
-    fn on_update<P: Host>(&mut self, port: &mut P, rules: &Rules, from: NodeId, position: u64, value: Command) {
-        if !(self.installed || self.copying) || self.beside().0 != Some(from) {
+    fn on_update<P: ChainPort>(
+        &mut self,
+        port: &mut P,
+        config: &ChainConfig,
+        from: NodeId,
+        position: u64,
+        value: Command,
+    ) {
+        if !(self.installed || self.installing) || self.neighbors().0 != Some(from) {
             return;
         }
-        if position > self.last + 1 && rules.mistake == Mistake::NoResend {
-            self.last = position - 1;
+        if position > self.last_accepted + 1 && config.mistake == InjectedBug::NoResend {
+            self.last_accepted = position - 1;
         }
-        if position == self.last + 1 {
-            self.take(port, value, Some(from));
+        if position == self.last_accepted + 1 {
+            self.append(port, value, Some(from));
         } else {
             self.on_duplicate(port, position);
         }
     }
 
     /// Repeats the acknowledgment for a duplicate from the predecessor, because the first one may have been lost.
-    fn on_duplicate<P: Host>(&mut self, port: &mut P, position: u64) {
-        if self.is_last() && position <= self.position {
+    fn on_duplicate<P: ChainPort>(&mut self, port: &mut P, position: u64) {
+        if self.is_tail() && position <= self.position {
             self.acknowledge(port);
-        } else if let (Some(before), _) = self.beside()
+        } else if let (Some(predecessor), _) = self.neighbors()
             && position <= self.acked
         {
-            port.send(before, Message::Ack { view: self.number(), position: self.acked });
+            port.send(predecessor, Message::Ack { view: self.view_number(), position: self.acked });
         }
     }
 
     /// Adopts a new view or renews the lease of the current one.
-    fn on_appoint<P: Host>(&mut self, port: &mut P, view: View, sent: Time, lease: Micros) {
-        if view.number > self.number() {
+    fn on_appoint<P: ChainPort>(&mut self, port: &mut P, view: View, sent: Time, lease: Micros) {
+        if view.number > self.view_number() {
             self.view = Some(view);
-            (self.installed, self.copying, self.lease) = (false, false, Time::ZERO);
+            (self.installed, self.installing, self.lease_expiry) = (false, false, Time::ZERO);
             self.join(port);
         }
-        if self.view.as_ref().is_some_and(|known| known.tail() == Some(self.me)) {
-            self.lease = self.lease.max(sent + lease);
+        if self.view.as_ref().is_some_and(|current| current.tail() == Some(self.me)) {
+            self.lease_expiry = self.lease_expiry.max(sent + lease);
         }
     }
 
     /// Starts joining a view. The head installs it directly, and every other server first syncs with its predecessor.
-    fn join<P: Host>(&mut self, port: &mut P) {
-        let view = self.number();
+    fn join<P: ChainPort>(&mut self, port: &mut P) {
+        let view = self.view_number();
         match self.role() {
-            Role::Joining => match self.beside().0 {
+            Role::Joining => match self.neighbors().0 {
                 None => port.persist(Write::Install(view), Some(Timer::Installed(view))),
-                Some(before) => port.send(before, Message::Hello { view, position: self.position, held: self.held }),
+                Some(predecessor) => {
+                    port.send(predecessor, Message::Hello { view, position: self.position, held: self.installed_view })
+                }
             },
             Role::Idle => self.sent.clear(),
             _ => {}
@@ -346,100 +370,114 @@ impl Server {
     }
 
     /// Finishes joining a view, once the server has caught up with its predecessor.
-    fn install<P: Host>(&mut self, port: &mut P, rules: &Rules) {
-        (self.installed, self.copying, self.held) = (true, false, self.number());
-        self.news.push(News::Report);
-        if self.is_last() {
+    fn install<P: ChainPort>(&mut self, port: &mut P, config: &ChainConfig) {
+        (self.installed, self.installing, self.installed_view) = (true, false, self.view_number());
+        self.outputs.push(Output::Report);
+        if self.is_tail() {
             // As the new tail, reply to the updates that were forwarded to the old one.
             for (_, value) in std::mem::take(&mut self.sent) {
                 if let Command::Ask { client, number, .. } = value
-                    && let Some((done, result)) = self.machine.session(client)
-                    && done == number
+                    && let Some((last_number, result)) = self.machine.session(client)
+                    && last_number == number
                 {
-                    self.answer(client, result.answer(number));
+                    self.reply(client, result.to_response(number));
                 }
             }
             self.acknowledge(port);
         }
-        if let Some((from, view, position, held)) = self.hello.take() {
-            self.on_hello(port, rules, from, view, position, held);
+        if let Some((from, view, position, installed_view)) = self.deferred_hello.take() {
+            self.on_hello(port, config, from, view, position, installed_view);
         }
     }
 
-    fn on_hello<P: Host>(&mut self, port: &mut P, rules: &Rules, from: NodeId, of: u64, position: u64, held: u64) {
-        let view = self.number();
-        if of > view || of == view && !self.installed {
-            self.hello = Some((from, of, position, held));
+    fn on_hello<P: ChainPort>(
+        &mut self,
+        port: &mut P,
+        config: &ChainConfig,
+        from: NodeId,
+        hello_view: u64,
+        position: u64,
+        installed_view: u64,
+    ) {
+        let view = self.view_number();
+        if hello_view > view || hello_view == view && !self.installed {
+            self.deferred_hello = Some((from, hello_view, position, installed_view));
             return;
         }
-        if of < view || self.beside().1 != Some(from) {
+        if hello_view < view || self.neighbors().1 != Some(from) {
             return;
         }
-        let joins = self.view.as_ref().is_some_and(|view| view.joins == Some(from)) && held < view;
-        if rules.mistake == Mistake::NoResend && !joins {
+        let is_joining = self.view.as_ref().is_some_and(|view| view.joins == Some(from)) && installed_view < view;
+        if config.mistake == InjectedBug::NoResend && !is_joining {
             self.sent.clear();
             self.acked = self.position;
             return port.send(from, Message::Sync { view });
         }
-        if joins || position < self.forgotten() {
+        if is_joining || position < self.last_discarded() {
             let (position, machine) = (self.position, self.machine.clone());
             return port.send(from, Message::Transfer { view, position, machine });
         }
         port.send(from, Message::Sync { view });
-        self.send_from(port, from, position + 1);
+        self.resend_from(port, from, position + 1);
     }
 
     /// Returns the last position that is no longer in `sent`. A successor that is behind it needs a state transfer.
-    fn forgotten(&self) -> u64 {
+    fn last_discarded(&self) -> u64 {
         self.sent.front().map_or(self.position, |(first, _)| first - 1)
     }
 
-    fn send_from<P: Host>(&self, port: &mut P, to: NodeId, first: u64) {
-        let view = self.number();
-        for (position, value) in self.sent.iter().filter(|(position, _)| *position >= first).take(BATCH) {
+    fn resend_from<P: ChainPort>(&self, port: &mut P, to: NodeId, first: u64) {
+        let view = self.view_number();
+        for (position, value) in self.sent.iter().filter(|(position, _)| *position >= first).take(MAX_BATCH) {
             port.send(to, Message::Update { view, position: *position, value: value.clone().into() });
         }
     }
 
-    fn on_transfer<P: Host>(&mut self, port: &mut P, from: NodeId, position: u64, machine: Rc<Machine>) {
-        if self.beside().0 != Some(from) || self.copying {
+    fn on_transfer<P: ChainPort>(&mut self, port: &mut P, from: NodeId, position: u64, machine: Rc<StateMachine>) {
+        if self.neighbors().0 != Some(from) || self.installing {
             return;
         }
-        let view = self.number();
-        if self.installed && position <= self.last {
+        let view = self.view_number();
+        if self.installed && position <= self.last_accepted {
             return self.on_duplicate(port, position);
         }
         // The server must not serve clients until the new state is durable.
-        (self.installed, self.copying, self.last, self.sent_unknown_up_to) = (false, true, position, position);
+        (self.installed, self.installing, self.last_accepted, self.sent_unknown_up_to) =
+            (false, true, position, position);
         self.sent.clear();
-        let done = Timer::Replaced(view, position, from);
-        (self.replaced, self.position, self.machine) = (self.replaced + 1, position, machine.clone());
-        port.persist(Write::Replace(view, position, machine), Some(done));
+        let timer = Timer::Replaced(view, position, from);
+        (self.generation, self.position, self.machine) = (self.generation + 1, position, machine.clone());
+        port.persist(Write::Replace(view, position, machine), Some(timer));
     }
 
-    pub fn on_message<P: Host>(&mut self, port: &mut P, rules: &Rules, from: NodeId, message: Message) {
-        let of = |view: u64| view == self.number() && view > 0;
+    pub fn on_message<P: ChainPort>(&mut self, port: &mut P, config: &ChainConfig, from: NodeId, message: Message) {
+        let is_current = |view: u64| view == self.view_number() && view > 0;
         match message {
-            Message::Update { view, position, value } if of(view) => {
-                self.on_update(port, rules, from, position, Rc::unwrap_or_clone(value))
+            Message::Update { view, position, value } if is_current(view) => {
+                self.on_update(port, config, from, position, Rc::unwrap_or_clone(value))
             }
-            Message::Ack { view, position } if of(view) && self.beside().1 == Some(from) => {
+            Message::Ack { view, position } if is_current(view) && self.neighbors().1 == Some(from) => {
                 self.acked = self.acked.max(position);
                 while self.sent.front().is_some_and(|(first, _)| *first <= position) {
                     self.sent.pop_front();
                 }
-                if let (Some(before), _) = self.beside() {
-                    port.send(before, Message::Ack { view, position });
+                if let (Some(predecessor), _) = self.neighbors() {
+                    port.send(predecessor, Message::Ack { view, position });
                 }
             }
-            Message::Hello { view, position, held } => self.on_hello(port, rules, from, view, position, held),
+            Message::Hello { view, position, held: installed_view } => {
+                self.on_hello(port, config, from, view, position, installed_view)
+            }
             Message::Sync { view }
-                if of(view) && self.beside().0 == Some(from) && self.role() == Role::Joining && !self.copying =>
+                if is_current(view)
+                    && self.neighbors().0 == Some(from)
+                    && self.role() == Role::Joining
+                    && !self.installing =>
             {
-                self.copying = true;
+                self.installing = true;
                 port.persist(Write::Install(view), Some(Timer::Installed(view)));
             }
-            Message::Transfer { view, position, machine } if of(view) => {
+            Message::Transfer { view, position, machine } if is_current(view) => {
                 self.on_transfer(port, from, position, machine);
             }
             Message::Appoint { view, sent, lease } => self.on_appoint(port, view, sent, lease),
@@ -448,50 +486,50 @@ impl Server {
     }
 
     /// Handles an expired timer or a completed disk write.
-    pub fn on_timer<P: Host>(&mut self, port: &mut P, rules: &Rules, timer: Timer) {
+    pub fn on_timer<P: ChainPort>(&mut self, port: &mut P, config: &ChainConfig, timer: Timer) {
         match timer {
-            Timer::Stored(of, position, value, from) => {
+            Timer::Stored(generation, position, value, from) => {
                 // Ignore writes that were in flight when a state transfer replaced the history.
-                if of == self.replaced {
-                    self.stored(port, rules, position, value, from);
+                if generation == self.generation {
+                    self.on_stored(port, config, position, value, from);
                 }
             }
             Timer::Installed(view) => {
-                if view == self.number() {
-                    self.install(port, rules);
+                if view == self.view_number() {
+                    self.install(port, config);
                 }
             }
             Timer::Replaced(view, position, from) => {
-                self.news.push(News::Told(Told::Transferred { from, position }));
-                if view == self.number() {
-                    self.install(port, rules);
+                self.outputs.push(Output::Told(ChainEvent::Transferred { from, position }));
+                if view == self.view_number() {
+                    self.install(port, config);
                 }
             }
             Timer::Again => {
-                self.again(port);
-                port.set(Timer::Again, rules.again);
+                self.retransmit(port);
+                port.set(Timer::Again, config.again);
             }
         }
     }
 
-    fn again<P: Host>(&mut self, port: &mut P) {
+    fn retransmit<P: ChainPort>(&mut self, port: &mut P) {
         if !self.installed {
-            if !self.copying {
+            if !self.installing {
                 self.join(port);
             }
             return;
         }
         // Retransmit only if updates were outstanding at the last check and none has been acknowledged since.
-        let (acked, position) = std::mem::replace(&mut self.seen, (self.acked, self.position));
+        let (acked, position) = std::mem::replace(&mut self.last_progress, (self.acked, self.position));
         let stalled = acked == self.acked && acked < position;
-        let (_, next) = self.beside();
-        if let Some(next) = next.filter(|_| stalled) {
+        let (_, successor) = self.neighbors();
+        if let Some(successor) = successor.filter(|_| stalled) {
             // The successor may lack updates that a crash removed from `sent`, and it rejects anything after a gap.
-            if self.acked < self.forgotten() {
-                let (view, position, machine) = (self.number(), self.position, self.machine.clone());
-                port.send(next, Message::Transfer { view, position, machine });
+            if self.acked < self.last_discarded() {
+                let (view, position, machine) = (self.view_number(), self.position, self.machine.clone());
+                port.send(successor, Message::Transfer { view, position, machine });
             } else {
-                self.send_from(port, next, 0);
+                self.resend_from(port, successor, 0);
             }
         }
     }

@@ -26,21 +26,21 @@ fn panels(scope: &Scope) -> Vec<Panel> {
     for (index, server) in members.iter().enumerate() {
         let chip = match (server.state.is_some(), index == 0, index + 1 == members.len()) {
             (false, ..) => Chip::dashed("down", Hue::Bad),
-            (_, _, true) => Chip::solid("tail: reads", Hue::Good).or("tail"),
-            (_, true, _) => Chip::solid("head: writes", Hue::Series(0)).or("head"),
+            (_, _, true) => Chip::solid("tail: reads", Hue::Good).with_short("tail"),
+            (_, true, _) => Chip::solid("head: writes", Hue::Series(0)).with_short("head"),
             _ => Chip::light("middle", Hue::Series(0)),
         };
-        markers.push(Marker::new(at(index), chip).of(server.id, scope.name(server.id)));
+        markers.push(Marker::new(at(index), chip).for_node(server.id, scope.name(server.id)));
         shapes.extend(index.checked_sub(1).map(|before| Shape::line(at(before), at(index), Hue::Plain, 2.5)));
     }
 
-    let at_tail = members.last().map_or(0, |tail| tail.disk.position);
+    let tail_position = members.last().map_or(0, |tail| tail.disk.position);
     let row = |server: &Instance<ChainNode>| {
         let last = server.disk.position;
         let cell = |position| {
             (
                 position,
-                Chip::new(position, Hue::Series(0), if position <= at_tail { Fill::Solid } else { Fill::Dashed }),
+                Chip::new(position, Hue::Series(0), if position <= tail_position { Fill::Solid } else { Fill::Dashed }),
             )
         };
         let note = if chain.contains(&server.id) { tr!("at {last}") } else { "not in chain".to_owned() };

@@ -1,11 +1,11 @@
 //! The load balancer: assigns each connecting client to a gateway that passes its health checks.
 
-use crate::common::health::{self, Detector};
+use crate::common::health::{self, FailureDetector};
 use crate::model::names::choice_name;
-use crate::model::{Family, Glyph, Message, Placeable};
-use crate::sim::{Component, Context, Discipline, Dist, Look, Machine, Micros, NodeId, Table, Work};
+use crate::model::{ComponentKind, Family, Glyph, Message};
+use crate::sim::{Appearance, Component, Context, Discipline, Dist, Machine, Micros, NodeId, SortedMap, Work};
 
-use super::protocol::{self, Why};
+use super::protocol::{self, RejectReason};
 
 crate::choice! {
     /// Policy for assigning clients to gateways.
@@ -35,21 +35,21 @@ crate::config! { /// Load balancer settings.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub enum Timer {
     /// Starts the next round of health checks.
-    Beat,
+    HealthCheck,
 }
 
 #[derive(Clone, Debug, Hash)]
-struct Known {
-    detector: Detector,
+struct GatewayState {
+    detector: FailureDetector,
     /// The last reported session count, plus the clients assigned since.
     sessions: u32,
 }
 
 #[derive(Clone, Debug, Hash)]
 pub struct Balancer {
-    known: Table<NodeId, Known>,
+    gateways: SortedMap<NodeId, GatewayState>,
     round: u32,
-    turn: u32,
+    next_index: u32,
     assigned: u64,
 }
 
@@ -58,45 +58,47 @@ impl Balancer {
         self.round = self.round.wrapping_add(1);
         let failure_timeout = failure_timeout(cx.config());
         let now = cx.now();
-        self.known.retain(|gateway, known| {
-            let wired = cx.peers_of("gateway").any(|peer| peer == *gateway);
-            if wired && known.detector.suspects(now, failure_timeout) {
+        self.gateways.retain(|gateway, state| {
+            let is_connected = cx.peers_of("gateway").any(|peer| peer == *gateway);
+            if is_connected && state.detector.suspects(now, failure_timeout) {
                 cx.note(tr!("{gateway} failed its health checks and receives no new clients"));
                 return false;
             }
-            wired
+            is_connected
         });
         for gateway in cx.peers_of("gateway") {
             cx.send(gateway, health::Message::Ping { round: self.round }.into());
         }
-        cx.set(Timer::Beat, cx.config().heartbeat);
+        cx.set(Timer::HealthCheck, cx.config().heartbeat);
     }
 
     /// Picks a healthy gateway. Returns `avoid` only if there is no other.
-    fn choose(&mut self, cx: &mut Context<Self>, avoid: Option<NodeId>) -> Option<NodeId> {
+    fn choose_gateway(&mut self, cx: &mut Context<Self>, avoid: Option<NodeId>) -> Option<NodeId> {
         let (now, failure_timeout) = (cx.now(), failure_timeout(cx.config()));
         let mut healthy: Vec<(NodeId, u32)> = self
-            .known
+            .gateways
             .iter()
-            .filter(|(_, known)| !known.detector.suspects(now, failure_timeout))
-            .map(|(gateway, known)| (*gateway, known.sessions))
+            .filter(|(_, state)| !state.detector.suspects(now, failure_timeout))
+            .map(|(gateway, state)| (*gateway, state.sessions))
             .collect();
         if healthy.len() > 1 {
             healthy.retain(|(gateway, _)| Some(*gateway) != avoid);
         }
         // Always sample twice, so that changing the policy does not shift the rest of the random stream.
         let count = healthy.len() as u64;
-        let (one, two) = (cx.rng().below(count) as usize, cx.rng().below(count) as usize);
-        let fewest = |places: &mut dyn Iterator<Item = (NodeId, u32)>| {
-            places.min_by_key(|(gateway, sessions)| (*sessions, *gateway)).map(|(gateway, _)| gateway)
+        let (first, second) = (cx.rng().below(count) as usize, cx.rng().below(count) as usize);
+        let least_loaded = |candidates: &mut dyn Iterator<Item = (NodeId, u32)>| {
+            candidates.min_by_key(|(gateway, sessions)| (*sessions, *gateway)).map(|(gateway, _)| gateway)
         };
-        self.turn = self.turn.wrapping_add(1);
-        let place = |place: usize| healthy.get(place).copied();
+        self.next_index = self.next_index.wrapping_add(1);
+        let candidate_at = |candidate_at: usize| healthy.get(candidate_at).copied();
         match cx.config().choice {
-            Policy::RoundRobin => place(self.turn as usize % healthy.len().max(1)).map(|(gateway, _)| gateway),
-            Policy::Random => place(one).map(|(gateway, _)| gateway),
-            Policy::LeastConnections => fewest(&mut healthy.iter().copied()),
-            Policy::TwoChoices => fewest(&mut [place(one), place(two)].into_iter().flatten()),
+            Policy::RoundRobin => {
+                candidate_at(self.next_index as usize % healthy.len().max(1)).map(|(gateway, _)| gateway)
+            }
+            Policy::Random => candidate_at(first).map(|(gateway, _)| gateway),
+            Policy::LeastConnections => least_loaded(&mut healthy.iter().copied()),
+            Policy::TwoChoices => least_loaded(&mut [candidate_at(first), candidate_at(second)].into_iter().flatten()),
         }
     }
 }
@@ -114,9 +116,9 @@ impl Component for Balancer {
     fn boot(cx: &mut Context<Self>, (): &()) -> Self {
         // Gateways count as healthy until they time out, so that clients need not wait for the first health check.
         let now = cx.now();
-        let known = || Known { detector: Detector::new(now), sessions: 0 };
-        let known = cx.peers_of("gateway").map(|gateway| (gateway, known())).collect();
-        let mut balancer = Balancer { known, round: 0, turn: 0, assigned: 0 };
+        let gateways = || GatewayState { detector: FailureDetector::new(now), sessions: 0 };
+        let gateways = cx.peers_of("gateway").map(|gateway| (gateway, gateways())).collect();
+        let mut balancer = Balancer { gateways, round: 0, next_index: 0, assigned: 0 };
         balancer.check_health(cx);
         balancer
     }
@@ -124,45 +126,45 @@ impl Component for Balancer {
     fn on_message(&mut self, cx: &mut Context<Self>, from: NodeId, message: Message) {
         match message {
             Message::Chat(protocol::Message::Connect { avoid }) => {
-                let Some(gateway) = self.choose(cx, avoid) else {
-                    return cx.send(from, protocol::Message::Refused { why: Why::NoGateway }.into());
+                let Some(gateway) = self.choose_gateway(cx, avoid) else {
+                    return cx.send(from, protocol::Message::Refused { why: RejectReason::NoGateway }.into());
                 };
-                if let Some(known) = self.known.get_mut(&gateway) {
-                    known.sessions = known.sessions.saturating_add(1);
+                if let Some(state) = self.gateways.get_mut(&gateway) {
+                    state.sessions = state.sessions.saturating_add(1);
                 }
                 self.assigned += 1;
                 cx.send(from, protocol::Message::Assigned { gateway }.into());
             }
             Message::Chat(protocol::Message::Load { sessions }) => {
-                if let Some(known) = self.known.get_mut(&from) {
-                    known.sessions = sessions;
+                if let Some(state) = self.gateways.get_mut(&from) {
+                    state.sessions = sessions;
                 }
             }
             Message::Health(health::Message::Pong { .. }) => {
                 if cx.peers_of("gateway").any(|peer| peer == from) {
                     let now = cx.now();
-                    let known = || Known { detector: Detector::new(now), sessions: 0 };
-                    self.known.or_insert_with(from, known).detector.hear(now);
+                    let state = || GatewayState { detector: FailureDetector::new(now), sessions: 0 };
+                    self.gateways.or_insert_with(from, state).detector.on_heartbeat(now);
                 }
             }
             Message::Health(health::Message::Ping { round }) => cx.send(from, health::Message::Pong { round }.into()),
-            other => crate::common::not_understood(cx, from, &other),
+            other => crate::common::log_unexpected_message(cx, from, &other),
         }
     }
 
-    fn on_timer(&mut self, cx: &mut Context<Self>, Timer::Beat: Timer) {
+    fn on_timer(&mut self, cx: &mut Context<Self>, Timer::HealthCheck: Timer) {
         self.check_health(cx);
     }
 
-    fn look(&self, config: &BalancerConfig) -> Look {
+    fn look(&self, config: &BalancerConfig) -> Appearance {
         let policy = crate::sim::FieldType::to_value(&config.choice).to_string();
         let policy = choice_name("choice", &policy).to_owned();
         let mut lines = vec![("policy", policy), ("clients assigned", self.assigned.to_string())];
-        lines.extend(self.known.iter().map(|(gateway, known)| ("gateway", tr!("{gateway}: {}", known.sessions))));
-        Look { role: "balancer".into(), star: false, ready: !self.known.is_empty(), lines, log: Vec::new() }
+        lines.extend(self.gateways.iter().map(|(gateway, state)| ("gateway", tr!("{gateway}: {}", state.sessions))));
+        Appearance { role: "balancer".into(), star: false, ready: !self.gateways.is_empty(), lines, log: Vec::new() }
     }
 
-    fn timer_name(Timer::Beat: &Timer) -> &'static str {
+    fn timer_name(Timer::HealthCheck: &Timer) -> &'static str {
         "health check"
     }
 
@@ -174,7 +176,7 @@ impl Component for Balancer {
     }
 }
 
-impl Placeable for Balancer {
+impl ComponentKind for Balancer {
     const KIND: &'static str = "balancer";
     const TITLE: &'static str = "Connection balancer";
     const ABOUT: &'static str = "Assigns each connecting client to a gateway that passes its health checks.";

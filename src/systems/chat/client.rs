@@ -7,31 +7,32 @@
 
 use crate::common::backoff::Backoff;
 use crate::common::health;
-use crate::common::post::{Page, Post, Text, count, item};
-use crate::model::{Fact, Family, Glyph, Message, Metric, Placeable};
+use crate::common::post::{Page, Post, PostText, author_seq, item};
+use crate::model::{ComponentKind, Event, Family, Glyph, Message, Metric};
 use crate::sim::{
-    Cell, Component, Context, Discipline, Disk, Dist, Item, Later, Look, Machine, Micros, NodeId, Table, Work,
+    Appearance, Component, Context, Discipline, Disk, Dist, ItemId, LogCell, Machine, Micros, NodeId, SkipIfDefault,
+    SortedMap, Work,
 };
 
-use super::protocol::{self, Why};
+use super::protocol::{self, RejectReason};
 
 mod texts;
 
 use texts::TEXTS;
 
 /// Maximum number of unacknowledged messages. The client stops writing while its outbox is full. The history's
-/// deduplication window ([`crate::common::history::Seen`]) relies on this bound.
-pub const OUTBOX: usize = 32;
+/// deduplication window ([`crate::common::chat_log::ReplayWindow`]) relies on this bound.
+pub const MAX_OUTBOX: usize = 32;
 /// Maximum number of messages in flight.
 const MAX_IN_FLIGHT: usize = 8;
 /// Maximum number of out-of-order messages buffered.
-pub const EARLY: usize = 256;
+pub const MAX_OUT_OF_ORDER: usize = 256;
 /// Number of recent messages shown in the inspector.
-const SCREEN: usize = 6;
+const SCREEN_LINES: usize = 6;
 /// Number of consecutive unanswered requests after which the client switches gateways.
-const GIVE_UP: u32 = 3;
+const MAX_TIMEOUTS: u32 = 3;
 /// How long a gap may last before the client fetches the missing messages. Most gaps close by themselves.
-const GAP: Micros = Micros::ms(60);
+const GAP_TIMEOUT: Micros = Micros::ms(60);
 
 crate::config! { /// Chat client settings.
     pub struct ClientConfig {
@@ -52,11 +53,11 @@ crate::config! { /// Chat client settings.
 }
 
 #[derive(Clone, Debug, Default, PartialEq, Eq, Hash)]
-pub struct Device {
+pub struct ClientDisk {
     /// The number of the last message written.
-    count: u64,
+    last_number: u64,
     /// The conversation and the last sequence number displayed in it.
-    place: Option<(u32, u64)>,
+    read_position: Option<(u32, u64)>,
     /// Unacknowledged messages, each with its conversation.
     outbox: Vec<(u32, Post)>,
 }
@@ -64,26 +65,26 @@ pub struct Device {
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub enum Write {
     /// Adds a message to the outbox.
-    Wrote(u32, Post),
+    Enqueue(u32, Post),
     /// Removes an acknowledged message from the outbox.
-    Done(Item),
+    Dequeue(ItemId),
     /// Records the conversation and the sequence number about to be displayed.
-    At(u32, u64),
+    ReadPosition(u32, u64),
 }
 
-impl Disk for Device {
+impl Disk for ClientDisk {
     type Write = Write;
     fn apply(&mut self, write: Write) {
         match write {
-            Write::Wrote(conversation, post) => {
-                self.count = count(post.item);
+            Write::Enqueue(conversation, post) => {
+                self.last_number = author_seq(post.item);
                 self.outbox.push((conversation, post));
             }
-            Write::Done(item) => self.outbox.retain(|(_, post)| post.item != item),
-            Write::At(conversation, place) => self.place = Some((conversation, place)),
+            Write::Dequeue(item) => self.outbox.retain(|(_, post)| post.item != item),
+            Write::ReadPosition(conversation, seq) => self.read_position = Some((conversation, seq)),
         }
     }
-    fn carries(&self, item: Item) -> bool {
+    fn carries(&self, item: ItemId) -> bool {
         self.outbox.iter().any(|(_, post)| post.item == item)
     }
 }
@@ -98,24 +99,34 @@ pub enum Timer {
     Resend,
     /// Polls for missed messages.
     Sync,
-    Unanswered,
+    FetchTimeout,
     /// A gap has not closed by itself.
-    Gap,
+    GapTimeout,
     /// An outgoing message is persisted and can be sent.
-    Written { conversation: u32, post: Post },
+    OutboxPersisted {
+        conversation: u32,
+        post: Post,
+    },
     /// The read position is persisted, so the message at that position can be displayed.
-    Show { conversation: u32, place: u64, post: Post },
+    Display {
+        conversation: u32,
+        seq: u64,
+        post: Post,
+    },
     /// The read position is persisted after skipping messages that the history no longer retains.
-    Leap { conversation: u32, place: u64 },
+    SkipAhead {
+        conversation: u32,
+        seq: u64,
+    },
 }
 
 /// The state of the client's connection.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
-pub(super) enum Link {
+pub(super) enum Connection {
     /// Waiting to be assigned a gateway.
-    Asking,
+    Unassigned,
     /// Sent `Hello` and is waiting for `Welcome`.
-    Greeting(NodeId),
+    Handshaking(NodeId),
     /// Has a session.
     Open(NodeId),
 }
@@ -123,27 +134,27 @@ pub(super) enum Link {
 #[derive(Clone, Debug, Hash)]
 pub struct Client {
     pub(super) conversation: u32,
-    pub(super) link: Link,
+    pub(super) connection: Connection,
     /// A gateway that timed out or refused the session.
-    avoid: Option<NodeId>,
-    count: u64,
+    failed_gateway: Option<NodeId>,
+    last_number: u64,
     /// Unacknowledged messages, in the order they were written.
     pub(super) outbox: Vec<(u32, Post)>,
     /// Length of the outbox prefix that is in flight.
-    sent: usize,
+    in_flight: usize,
     /// Consecutive attempts to connect, send and fetch, for backoff.
-    connects: u32,
-    sends: u32,
-    fetches: u32,
+    connect_attempts: u32,
+    send_attempts: u32,
+    fetch_attempts: u32,
     /// Consecutive request timeouts.
-    unanswered: u32,
+    timeouts: u32,
     /// The last sequence number received in order, or `None` before the first page.
-    pub(super) place: Option<u64>,
-    early: Table<u64, Post>,
-    pub(super) screen: Vec<(u64, Text)>,
-    full: bool,
+    pub(super) last_seq: Option<u64>,
+    out_of_order: SortedMap<u64, Post>,
+    pub(super) screen: Vec<(u64, PostText)>,
+    is_outbox_full: bool,
     /// The last seen value of the `extra` setting.
-    extra: Later<u32>,
+    extra: SkipIfDefault<u32>,
 }
 
 impl Client {
@@ -152,170 +163,173 @@ impl Client {
     }
 
     /// Returns the delay before the next attempt: the timeout plus a backoff.
-    fn later(cx: &mut Context<Self>, tries: u32) -> Micros {
-        let pause = Client::backoff(cx).pause(tries, cx.rng());
-        cx.config().timeout + pause
+    fn retry_delay(cx: &mut Context<Self>, attempts: u32) -> Micros {
+        let backoff = Client::backoff(cx).full_jitter(attempts, cx.rng());
+        cx.config().timeout + backoff
     }
 
     /// Requests a gateway from a balancer, or picks one at random if there is no balancer.
     fn connect(&mut self, cx: &mut Context<Self>) {
-        for timer in [Timer::Resend, Timer::Unanswered, Timer::Sync, Timer::Gap] {
+        for timer in [Timer::Resend, Timer::FetchTimeout, Timer::Sync, Timer::GapTimeout] {
             cx.cancel(&timer);
         }
-        self.sent = 0;
-        self.unanswered = 0;
-        self.link = Link::Asking;
-        let delay = Client::later(cx, self.connects);
+        self.in_flight = 0;
+        self.timeouts = 0;
+        self.connection = Connection::Unassigned;
+        let delay = Client::retry_delay(cx, self.connect_attempts);
         cx.set(Timer::Connect, delay);
         let random = cx.rng().bits();
         let balancers: Vec<NodeId> = cx.peers_of("balancer").collect();
-        let turn = self.connects as usize;
-        self.connects = self.connects.saturating_add(1);
-        if let Some(balancer) = balancers.get(turn % balancers.len().max(1)) {
-            cx.send(*balancer, protocol::Message::Connect { avoid: self.avoid }.into());
+        let attempt = self.connect_attempts as usize;
+        self.connect_attempts = self.connect_attempts.saturating_add(1);
+        if let Some(balancer) = balancers.get(attempt % balancers.len().max(1)) {
+            cx.send(*balancer, protocol::Message::Connect { avoid: self.failed_gateway }.into());
             return;
         }
         let mut gateways: Vec<NodeId> = cx.peers_of("gateway").collect();
         if gateways.len() > 1 {
-            gateways.retain(|gateway| Some(*gateway) != self.avoid);
+            gateways.retain(|gateway| Some(*gateway) != self.failed_gateway);
         }
         if let Some(gateway) = gateways.get((random % gateways.len().max(1) as u64) as usize) {
-            self.greet(cx, *gateway);
+            self.send_hello(cx, *gateway);
         }
     }
 
-    fn greet(&mut self, cx: &mut Context<Self>, gateway: NodeId) {
-        self.link = Link::Greeting(gateway);
-        let delay = Client::later(cx, self.connects);
+    fn send_hello(&mut self, cx: &mut Context<Self>, gateway: NodeId) {
+        self.connection = Connection::Handshaking(gateway);
+        let delay = Client::retry_delay(cx, self.connect_attempts);
         cx.set(Timer::Connect, delay);
         cx.send(gateway, protocol::Message::Hello { conversation: self.conversation }.into());
     }
 
-    /// Counts a request timeout, and switches gateways after `GIVE_UP` in a row.
-    fn miss(&mut self, cx: &mut Context<Self>) {
-        self.unanswered += 1;
-        if self.unanswered >= GIVE_UP
-            && let Link::Open(gateway) = self.link
+    /// Counts a request timeout, and switches gateways after `MAX_TIMEOUTS` in a row.
+    fn on_request_timeout(&mut self, cx: &mut Context<Self>) {
+        self.timeouts += 1;
+        if self.timeouts >= MAX_TIMEOUTS
+            && let Connection::Open(gateway) = self.connection
         {
             cx.note(tr!("{gateway} is not responding: requesting another gateway"));
-            self.avoid = Some(gateway);
+            self.failed_gateway = Some(gateway);
             self.connect(cx);
         }
     }
 
     /// Sends queued messages up to the in-flight limit, if a session is open.
-    fn send(&mut self, cx: &mut Context<Self>) {
-        let Link::Open(gateway) = self.link else { return };
-        let Some(floor) = self.outbox.first().map(|(_, post)| count(post.item)) else { return };
-        while let Some((conversation, post)) = self.outbox.get(self.sent).filter(|_| self.sent < MAX_IN_FLIGHT).cloned()
+    fn send_queued(&mut self, cx: &mut Context<Self>) {
+        let Connection::Open(gateway) = self.connection else { return };
+        let Some(first_unacked) = self.outbox.first().map(|(_, post)| author_seq(post.item)) else { return };
+        while let Some((conversation, post)) =
+            self.outbox.get(self.in_flight).filter(|_| self.in_flight < MAX_IN_FLIGHT).cloned()
         {
-            self.sent += 1;
-            cx.send(gateway, protocol::Message::Send { conversation, post, floor }.into());
+            self.in_flight += 1;
+            cx.send(gateway, protocol::Message::Send { conversation, post, floor: first_unacked }.into());
         }
         if !cx.is_set(&Timer::Resend) {
-            let delay = Client::later(cx, self.sends);
+            let delay = Client::retry_delay(cx, self.send_attempts);
             cx.set(Timer::Resend, delay);
         }
     }
 
     fn fetch(&mut self, cx: &mut Context<Self>) {
-        let Link::Open(gateway) = self.link else { return };
+        let Connection::Open(gateway) = self.connection else { return };
         cx.cancel(&Timer::Sync);
-        cx.cancel(&Timer::Gap);
-        cx.send(gateway, protocol::Message::Fetch { conversation: self.conversation, after: self.place }.into());
-        let delay = Client::later(cx, self.fetches);
-        cx.set(Timer::Unanswered, delay);
+        cx.cancel(&Timer::GapTimeout);
+        cx.send(gateway, protocol::Message::Fetch { conversation: self.conversation, after: self.last_seq }.into());
+        let delay = Client::retry_delay(cx, self.fetch_attempts);
+        cx.set(Timer::FetchTimeout, delay);
     }
 
-    fn next_writing(cx: &mut Context<Self>) {
+    fn schedule_write(cx: &mut Context<Self>) {
         // Poisson arrivals. Sample even at rate 0, so that the random stream does not depend on the rate.
-        let unit = cx.load_rng().unit();
+        let uniform = cx.load_rng().unit();
         let rate = cx.config().rate;
         if rate > 0.0 {
-            cx.set(Timer::Write, Micros::from_f64(-libm::log(1.0 - unit) / rate * 1e6));
+            cx.set(Timer::Write, Micros::from_f64(-libm::log(1.0 - uniform) / rate * 1e6));
         } else {
             cx.cancel(&Timer::Write);
         }
     }
 
-    fn write(&mut self, cx: &mut Context<Self>) {
+    fn write_message(&mut self, cx: &mut Context<Self>) {
         let text = &TEXTS[cx.load_rng().below(TEXTS.len() as u64) as usize];
-        Client::next_writing(cx);
+        Client::schedule_write(cx);
         // Measure the span of message numbers, not the count: one late acknowledgment holds back the rest, as it does
         // in the history's deduplication window.
-        let ahead = self.outbox.first().map_or(0, |(_, post)| self.count - count(post.item) + 1);
-        if ahead >= OUTBOX as u64 {
-            if !self.full {
-                cx.note(tr!("outbox full: {OUTBOX} messages are unacknowledged"));
+        let unacked_span = self.outbox.first().map_or(0, |(_, post)| self.last_number - author_seq(post.item) + 1);
+        if unacked_span >= MAX_OUTBOX as u64 {
+            if !self.is_outbox_full {
+                cx.note(tr!("outbox full: {MAX_OUTBOX} messages are unacknowledged"));
             }
-            self.full = true;
+            self.is_outbox_full = true;
             return;
         }
-        self.full = false;
-        self.count += 1;
-        let post = Post { item: item(cx.id(), self.count), text: Text::Written(text), written: cx.now() };
+        self.is_outbox_full = false;
+        self.last_number += 1;
+        let post = Post { item: item(cx.id(), self.last_number), text: PostText::Written(text), written: cx.now() };
         cx.measure("written", 1);
         let conversation = self.conversation;
-        cx.persist(Write::Wrote(conversation, post.clone()), Some(Timer::Written { conversation, post }));
+        cx.persist(Write::Enqueue(conversation, post.clone()), Some(Timer::OutboxPersisted { conversation, post }));
     }
 
     /// Persists the next read position. The message is displayed when the write completes.
-    fn show(&mut self, cx: &mut Context<Self>, place: u64, post: Post) {
+    fn display(&mut self, cx: &mut Context<Self>, seq: u64, post: Post) {
         let conversation = self.conversation;
-        self.place = Some(place);
-        cx.persist(Write::At(conversation, place), Some(Timer::Show { conversation, place, post }));
+        self.last_seq = Some(seq);
+        cx.persist(Write::ReadPosition(conversation, seq), Some(Timer::Display { conversation, seq, post }));
     }
 
     /// Displays the buffered messages that are now in order.
-    fn take(&mut self, cx: &mut Context<Self>) {
+    fn display_buffered(&mut self, cx: &mut Context<Self>) {
         // With an empty buffer, there is no gap timer to cancel either.
-        let Some(mut place) = self.place.filter(|_| !self.early.is_empty()) else { return };
-        while let Some(post) = self.early.remove(&(place + 1)) {
-            place += 1;
-            self.show(cx, place, post);
+        let Some(mut seq) = self.last_seq.filter(|_| !self.out_of_order.is_empty()) else { return };
+        while let Some(post) = self.out_of_order.remove(&(seq + 1)) {
+            seq += 1;
+            self.display(cx, seq, post);
         }
-        self.early.retain(|early, _| *early > place);
-        if self.early.is_empty() {
-            cx.cancel(&Timer::Gap);
-        } else if !cx.is_set(&Timer::Gap) && !cx.is_set(&Timer::Unanswered) {
-            cx.set(Timer::Gap, GAP);
+        self.out_of_order.retain(|buffered_seq, _| *buffered_seq > seq);
+        if self.out_of_order.is_empty() {
+            cx.cancel(&Timer::GapTimeout);
+        } else if !cx.is_set(&Timer::GapTimeout) && !cx.is_set(&Timer::FetchTimeout) {
+            cx.set(Timer::GapTimeout, GAP_TIMEOUT);
         }
     }
 
-    fn buffer(&mut self, place: u64, post: Post) {
-        let new = self.place.is_none_or(|shown| place > shown);
-        if new && (self.early.len() < EARLY || self.place.is_some_and(|shown| place == shown + 1)) {
-            self.early.or_insert_with(place, || post);
+    fn buffer(&mut self, seq: u64, post: Post) {
+        let is_new = self.last_seq.is_none_or(|last_seq| seq > last_seq);
+        if is_new
+            && (self.out_of_order.len() < MAX_OUT_OF_ORDER || self.last_seq.is_some_and(|last_seq| seq == last_seq + 1))
+        {
+            self.out_of_order.or_insert_with(seq, || post);
         }
     }
 
     fn on_page(&mut self, cx: &mut Context<Self>, page: &Page) {
-        self.unanswered = 0;
-        self.fetches = 0;
-        cx.cancel(&Timer::Unanswered);
-        match self.place {
+        self.timeouts = 0;
+        self.fetch_attempts = 0;
+        cx.cancel(&Timer::FetchTimeout);
+        match self.last_seq {
             None => {
-                self.place = Some(page.after);
-                cx.fact(Fact::Joined { conversation: self.conversation, place: page.after });
+                self.last_seq = Some(page.after);
+                cx.emit(Event::Joined { conversation: self.conversation, place: page.after });
             }
             // The history no longer reaches back that far, unless this answers a repeated request for the end.
-            Some(place) if page.after > place && page.asked.is_some() && !page.posts.is_empty() => {
-                cx.note(tr!("offline for too long: {} messages are no longer retained", page.after - place));
-                self.place = Some(page.after);
-                let (conversation, place) = (self.conversation, page.after);
+            Some(seq) if page.after > seq && page.asked.is_some() && !page.posts.is_empty() => {
+                cx.note(tr!("offline for too long: {} messages are no longer retained", page.after - seq));
+                self.last_seq = Some(page.after);
+                let (conversation, seq) = (self.conversation, page.after);
                 // Disk writes complete in order, so messages with pending writes are displayed first.
-                cx.persist(Write::At(conversation, place), Some(Timer::Leap { conversation, place }));
+                cx.persist(Write::ReadPosition(conversation, seq), Some(Timer::SkipAhead { conversation, seq }));
             }
             Some(_) => {}
         }
-        let before = self.place;
-        for (place, post) in (page.after.saturating_add(1)..).zip(page.posts.iter()) {
-            self.buffer(place, post.clone());
+        let previous_seq = self.last_seq;
+        for (seq, post) in (page.after.saturating_add(1)..).zip(page.posts.iter()) {
+            self.buffer(seq, post.clone());
         }
-        self.take(cx);
+        self.display_buffered(cx);
         // Fetch the next page at once if this one made progress. Otherwise wait for the next poll, with jitter to
         // keep clients from polling in step.
-        if self.place > before && self.place < Some(page.last) {
+        if self.last_seq > previous_seq && self.last_seq < Some(page.last) {
             return self.fetch(cx);
         }
         let sync = cx.config().sync;
@@ -326,46 +340,46 @@ impl Client {
     fn on_chat(&mut self, cx: &mut Context<Self>, from: NodeId, message: protocol::Message) {
         match message {
             protocol::Message::Assigned { gateway } => {
-                if self.link != Link::Asking {
+                if self.connection != Connection::Unassigned {
                     return;
                 }
                 if cx.peers_of("gateway").any(|peer| peer == gateway) {
-                    self.greet(cx, gateway);
+                    self.send_hello(cx, gateway);
                 } else {
                     cx.note(tr!("assigned to {gateway}, but has no link to it"));
                 }
             }
             protocol::Message::Welcome => {
-                if self.link != Link::Greeting(from) {
+                if self.connection != Connection::Handshaking(from) {
                     return;
                 }
-                self.link = Link::Open(from);
-                (self.connects, self.sends, self.fetches, self.unanswered) = (0, 0, 0, 0);
+                self.connection = Connection::Open(from);
+                (self.connect_attempts, self.send_attempts, self.fetch_attempts, self.timeouts) = (0, 0, 0, 0);
                 cx.cancel(&Timer::Connect);
                 self.fetch(cx);
-                self.send(cx);
+                self.send_queued(cx);
             }
             protocol::Message::Accepted { item, by } => {
                 let Some(position) = self.outbox.iter().position(|(_, post)| post.item == item) else { return };
                 let (conversation, post) = self.outbox.remove(position);
-                self.unanswered = 0;
+                self.timeouts = 0;
                 cx.measure("accepted", cx.now().since(post.written).0);
-                cx.fact(Fact::Accepted { item, conversation, text: post.text, by });
-                cx.persist(Write::Done(item), None);
+                cx.emit(Event::Accepted { item, conversation, text: post.text, by });
+                cx.persist(Write::Dequeue(item), None);
                 // Restart the timeout for the other messages in flight.
                 cx.cancel(&Timer::Resend);
-                self.sent -= usize::from(position < self.sent);
-                self.sends = 0;
-                self.send(cx);
+                self.in_flight -= usize::from(position < self.in_flight);
+                self.send_attempts = 0;
+                self.send_queued(cx);
             }
-            protocol::Message::Deliver { conversation, place, post } => {
+            protocol::Message::Deliver { conversation, place: seq, post } => {
                 // The starting position is unknown before the first page, which will include this message.
-                if conversation == self.conversation && self.place.is_some() {
-                    match self.place == place.checked_sub(1) {
-                        true => self.show(cx, place, post),
-                        false => self.buffer(place, post),
+                if conversation == self.conversation && self.last_seq.is_some() {
+                    match self.last_seq == seq.checked_sub(1) {
+                        true => self.display(cx, seq, post),
+                        false => self.buffer(seq, post),
                     }
-                    self.take(cx);
+                    self.display_buffered(cx);
                 }
             }
             protocol::Message::History { conversation, page } => {
@@ -373,28 +387,28 @@ impl Client {
                     self.on_page(cx, &page);
                 }
             }
-            protocol::Message::Refused { why: Why::NoSession } => {
-                if self.link == Link::Open(from) {
-                    self.greet(cx, from);
-                    self.sent = 0;
+            protocol::Message::Refused { why: RejectReason::NoSession } => {
+                if self.connection == Connection::Open(from) {
+                    self.send_hello(cx, from);
+                    self.in_flight = 0;
                     cx.cancel(&Timer::Resend);
-                    cx.cancel(&Timer::Unanswered);
+                    cx.cancel(&Timer::FetchTimeout);
                 }
             }
             protocol::Message::Refused { .. } => {
                 // The peer is alive but cannot serve the request. The running timers will retry. Without a session,
                 // there is no timeout to wait for, only the backoff.
-                self.unanswered = 0;
-                if let Link::Greeting(gateway) = self.link {
-                    self.avoid = Some(gateway);
-                    self.link = Link::Asking;
+                self.timeouts = 0;
+                if let Connection::Handshaking(gateway) = self.connection {
+                    self.failed_gateway = Some(gateway);
+                    self.connection = Connection::Unassigned;
                 }
-                if self.link == Link::Asking {
-                    let pause = Client::backoff(cx).pause(self.connects, cx.rng());
-                    cx.set(Timer::Connect, pause);
+                if self.connection == Connection::Unassigned {
+                    let backoff = Client::backoff(cx).full_jitter(self.connect_attempts, cx.rng());
+                    cx.set(Timer::Connect, backoff);
                 }
             }
-            other => crate::common::not_understood(cx, from, &other.into()),
+            other => crate::common::log_unexpected_message(cx, from, &other.into()),
         }
     }
 }
@@ -402,36 +416,36 @@ impl Client {
 impl Component for Client {
     type Message = Message;
     type Config = ClientConfig;
-    type Disk = Device;
+    type Disk = ClientDisk;
     type Timer = Timer;
 
-    fn boot(cx: &mut Context<Self>, disk: &Device) -> Self {
+    fn boot(cx: &mut Context<Self>, disk: &ClientDisk) -> Self {
         let conversation = cx.id().0 % cx.config().conversations;
-        let place = disk.place.filter(|(kept, _)| *kept == conversation).map(|(_, place)| place);
-        if let Some(place) = place {
-            cx.fact(Fact::Joined { conversation, place });
+        let last_seq = disk.read_position.filter(|(stored, _)| *stored == conversation).map(|(_, last_seq)| last_seq);
+        if let Some(last_seq) = last_seq {
+            cx.emit(Event::Joined { conversation, place: last_seq });
         }
         // A client that lost its disk must not reuse a number, so it resumes from the clock in milliseconds. The count
         // always trails the clock, because no client writes 1,000 messages per second.
-        let count = if disk.count == 0 { cx.now().0 / 1000 } else { disk.count };
+        let last_number = if disk.last_number == 0 { cx.now().0 / 1000 } else { disk.last_number };
         let mut client = Client {
             conversation,
-            link: Link::Asking,
-            avoid: None,
-            count,
+            connection: Connection::Unassigned,
+            failed_gateway: None,
+            last_number,
             outbox: disk.outbox.clone(),
-            sent: 0,
-            connects: 0,
-            sends: 0,
-            fetches: 0,
-            unanswered: 0,
-            place,
-            early: Table::new(),
+            in_flight: 0,
+            connect_attempts: 0,
+            send_attempts: 0,
+            fetch_attempts: 0,
+            timeouts: 0,
+            last_seq,
+            out_of_order: SortedMap::new(),
             screen: Vec::new(),
-            full: false,
-            extra: Later(cx.config().extra),
+            is_outbox_full: false,
+            extra: SkipIfDefault(cx.config().extra),
         };
-        Client::next_writing(cx);
+        Client::schedule_write(cx);
         client.connect(cx);
         client
     }
@@ -440,41 +454,41 @@ impl Component for Client {
         match message {
             Message::Chat(message) => self.on_chat(cx, from, message),
             Message::Health(health::Message::Ping { round }) => cx.send(from, health::Message::Pong { round }.into()),
-            other => crate::common::not_understood(cx, from, &other),
+            other => crate::common::log_unexpected_message(cx, from, &other),
         }
     }
 
     fn on_timer(&mut self, cx: &mut Context<Self>, timer: Timer) {
         match timer {
-            Timer::Write => self.write(cx),
-            Timer::Written { conversation, post } => {
+            Timer::Write => self.write_message(cx),
+            Timer::OutboxPersisted { conversation, post } => {
                 self.outbox.push((conversation, post));
-                self.send(cx);
+                self.send_queued(cx);
             }
             Timer::Connect => {
-                if let Link::Greeting(gateway) = self.link {
-                    self.avoid = Some(gateway);
+                if let Connection::Handshaking(gateway) = self.connection {
+                    self.failed_gateway = Some(gateway);
                 }
                 self.connect(cx);
             }
             Timer::Resend => {
-                self.sent = 0;
-                self.sends = self.sends.saturating_add(1);
-                self.miss(cx);
-                self.send(cx);
+                self.in_flight = 0;
+                self.send_attempts = self.send_attempts.saturating_add(1);
+                self.on_request_timeout(cx);
+                self.send_queued(cx);
             }
-            Timer::Unanswered => {
-                self.fetches = self.fetches.saturating_add(1);
-                self.miss(cx);
+            Timer::FetchTimeout => {
+                self.fetch_attempts = self.fetch_attempts.saturating_add(1);
+                self.on_request_timeout(cx);
                 self.fetch(cx);
             }
-            Timer::Sync | Timer::Gap => self.fetch(cx),
-            Timer::Leap { conversation, place } => {
+            Timer::Sync | Timer::GapTimeout => self.fetch(cx),
+            Timer::SkipAhead { conversation, seq } => {
                 if conversation == self.conversation {
-                    cx.fact(Fact::Joined { conversation, place });
+                    cx.emit(Event::Joined { conversation, place: seq });
                 }
             }
-            Timer::Show { conversation, place, post } => {
+            Timer::Display { conversation, seq, post } => {
                 if conversation != self.conversation {
                     return;
                 }
@@ -482,49 +496,49 @@ impl Component for Client {
                     cx.measure("delivery", cx.now().since(post.written).0);
                 }
                 cx.measure("shown", 1);
-                self.screen.push((place, post.text.clone()));
-                if self.screen.len() > SCREEN {
+                self.screen.push((seq, post.text.clone()));
+                if self.screen.len() > SCREEN_LINES {
                     self.screen.remove(0);
                 }
-                cx.fact(Fact::Shown { item: post.item, conversation, place, text: post.text });
+                cx.emit(Event::Shown { item: post.item, conversation, place: seq, text: post.text });
             }
         }
     }
 
     fn on_dial(&mut self, cx: &mut Context<Self>) {
-        Client::next_writing(cx);
+        Client::schedule_write(cx);
         if std::mem::replace(&mut self.extra.0, cx.config().extra) < cx.config().extra {
-            self.write(cx);
+            self.write_message(cx);
         }
         let conversation = cx.id().0 % cx.config().conversations;
         if conversation != self.conversation {
             self.conversation = conversation;
-            self.place = None;
-            self.early.clear();
+            self.last_seq = None;
+            self.out_of_order.clear();
             self.screen.clear();
             self.connect(cx);
         }
     }
 
-    fn look(&self, _: &ClientConfig) -> Look {
-        let (role, gateway) = match self.link {
-            Link::Asking => ("finding a gateway", "none".to_owned()),
-            Link::Greeting(gateway) => ("connecting", gateway.to_string()),
-            Link::Open(gateway) => ("connected", gateway.to_string()),
+    fn look(&self, _: &ClientConfig) -> Appearance {
+        let (role, gateway) = match self.connection {
+            Connection::Unassigned => ("finding a gateway", "none".to_owned()),
+            Connection::Handshaking(gateway) => ("connecting", gateway.to_string()),
+            Connection::Open(gateway) => ("connected", gateway.to_string()),
         };
-        let mut log: Vec<Cell> =
-            self.screen.iter().map(|(place, text)| Cell { text: tr!("{place} {text}"), settled: true }).collect();
-        let waiting = self.outbox.iter().take(SCREEN);
-        log.extend(waiting.map(|(_, post)| Cell { text: post.text.to_string(), settled: false }));
-        Look {
+        let mut log: Vec<LogCell> =
+            self.screen.iter().map(|(seq, text)| LogCell { text: tr!("{seq} {text}"), settled: true }).collect();
+        let unacked = self.outbox.iter().take(SCREEN_LINES);
+        log.extend(unacked.map(|(_, post)| LogCell { text: post.text.to_string(), settled: false }));
+        Appearance {
             role: role.into(),
             star: false,
-            ready: matches!(self.link, Link::Open(_)),
+            ready: matches!(self.connection, Connection::Open(_)),
             lines: vec![
                 ("conversation", self.conversation.to_string()),
                 ("gateway", gateway),
-                ("outbox", tr!("{} of {OUTBOX}", self.outbox.len())),
-                ("last sequence number", self.place.map_or("none".to_owned(), |place| place.to_string())),
+                ("outbox", tr!("{} of {MAX_OUTBOX}", self.outbox.len())),
+                ("last sequence number", self.last_seq.map_or("none".to_owned(), |seq| seq.to_string())),
             ],
             log,
         }
@@ -536,11 +550,11 @@ impl Component for Client {
             Timer::Connect => "retry connect",
             Timer::Resend => "retry send",
             Timer::Sync => "sync",
-            Timer::Unanswered => "retry fetch",
-            Timer::Gap => "gap timeout",
-            Timer::Written { .. } => "outbox persisted",
-            Timer::Show { .. } => "display message",
-            Timer::Leap { .. } => "skip ahead",
+            Timer::FetchTimeout => "retry fetch",
+            Timer::GapTimeout => "gap timeout",
+            Timer::OutboxPersisted { .. } => "outbox persisted",
+            Timer::Display { .. } => "display message",
+            Timer::SkipAhead { .. } => "skip ahead",
         }
     }
 
@@ -548,12 +562,12 @@ impl Component for Client {
         Work::None
     }
 
-    fn carries(&self, item: Item) -> bool {
+    fn carries(&self, item: ItemId) -> bool {
         self.outbox.iter().any(|(_, post)| post.item == item)
     }
 }
 
-impl Placeable for Client {
+impl ComponentKind for Client {
     const KIND: &'static str = "client";
     const TITLE: &'static str = "Chat client";
     const ABOUT: &'static str =

@@ -3,14 +3,17 @@
 //! Without a view service, the connected database with the lowest ID serves alone.
 
 use crate::common::health;
-use crate::model::{Fact, Family, Glyph, Message, Placeable};
-use crate::sim::{Cell, Component, Context, Discipline, Dist, Item, Lift, Look, Machine, Micros, NodeId, Scale, Work};
+use crate::model::{ComponentKind, Event, Family, Glyph, Message};
+use crate::sim::{
+    Appearance, Component, Context, Discipline, Dist, ItemId, LogCell, Machine, MemoryUsage, Micros, NodeId,
+    PortAdapter, Work,
+};
 
-use super::primary_backup::{self, Role, Server, Settled, Store};
+use super::primary_backup::{self, CommittedMessage, Role, Server, Store};
 use super::view_service::{self, View};
 
 /// Number of recent messages shown in the inspector.
-const CELLS: u64 = 6;
+const INSPECTOR_CELLS: u64 = 6;
 
 crate::config! {
     /// Database settings.
@@ -32,19 +35,19 @@ pub enum Timer {
 pub struct Database {
     pub(super) server: Server,
     /// The `view` and `alone` fields of the last report, so that a change is reported immediately.
-    reported: (u64, u64),
+    last_report: (u64, u64),
 }
 
 fn port<'c, 'a>(
     cx: &'c mut Context<'a, Database>,
-) -> Lift<'c, 'a, Database, primary_backup::Message, primary_backup::Timer, primary_backup::Write> {
-    Lift { cx, message: Message::History, timer: Timer::Server, write: |write| write }
+) -> PortAdapter<'c, 'a, Database, primary_backup::Message, primary_backup::Timer, primary_backup::Write> {
+    PortAdapter { cx, message: Message::History, timer: Timer::Server, write: |write| write }
 }
 
 impl Database {
     fn ping(&mut self, cx: &mut Context<Self>) {
         let report = self.server.report(cx.now());
-        self.reported = (report.view, report.alone);
+        self.last_report = (report.view, report.alone);
         if let Some(service) = cx.peers_of("supervisor").next() {
             cx.send(service, view_service::Message::Ping(report).into());
         }
@@ -52,17 +55,17 @@ impl Database {
 
     /// Emits the events of a handler's outcome, and pings the view service if the report has changed.
     fn report_outcome(&mut self, cx: &mut Context<Self>, outcome: primary_backup::Outcome) {
-        for Settled { conversation, item, place } in outcome.settled {
-            cx.fact(Fact::Stored { item, conversation, place });
+        for CommittedMessage { conversation, item, place: seq } in outcome.settled {
+            cx.emit(Event::Stored { item, conversation, place: seq });
         }
         if let Some(from) = outcome.copied {
-            cx.fact(Fact::Copied { from });
+            cx.emit(Event::Copied { from });
             cx.note(tr!("completed the state transfer from {from}"));
         }
         let report = self.server.report(cx.now());
-        if (report.view, report.alone) != self.reported {
+        if (report.view, report.alone) != self.last_report {
             if let Role::Primary(view) = self.server.role()
-                && report.view != self.reported.0
+                && report.view != self.last_report.0
             {
                 cx.note(tr!("serving in {view}"));
             }
@@ -78,12 +81,12 @@ impl Component for Database {
     type Timer = Timer;
 
     fn boot(cx: &mut Context<Self>, disk: &Store) -> Self {
-        let mut database = Database { server: Server::boot(disk, cx.now()), reported: (0, 0) };
-        let watched = cx.peers_of("supervisor").next().is_some();
-        let lowest = cx.peers_of("database").all(|other| other > cx.id());
+        let mut database = Database { server: Server::boot(disk, cx.now()), last_report: (0, 0) };
+        let has_view_service = cx.peers_of("supervisor").next().is_some();
+        let has_lowest_id = cx.peers_of("database").all(|other| other > cx.id());
         // A replica that was once in a view with another server may be stale, so it must not promote itself.
-        let own = disk.view.is_none_or(|view| view.primary == cx.id() && view.backup.is_none());
-        if !watched && lowest && own {
+        let was_sole_replica = disk.view.is_none_or(|view| view.primary == cx.id() && view.backup.is_none());
+        if !has_view_service && has_lowest_id && was_sole_replica {
             let number = disk.view.map_or(1, |view| view.number + 1);
             cx.note("no view service: serving without a backup");
             let view = View { number, primary: cx.id(), backup: None };
@@ -105,7 +108,7 @@ impl Component for Database {
                 self.report_outcome(cx, primary_backup::Outcome::default());
             }
             Message::Health(health::Message::Ping { round }) => cx.send(from, health::Message::Pong { round }.into()),
-            other => crate::common::not_understood(cx, from, &other),
+            other => crate::common::log_unexpected_message(cx, from, &other),
         }
     }
 
@@ -122,14 +125,14 @@ impl Component for Database {
         }
     }
 
-    fn look(&self, _: &DatabaseConfig) -> Look {
+    fn look(&self, _: &DatabaseConfig) -> Appearance {
         let (role, view) = match self.server.role() {
-            Role::Idle => ("waits for a view", self.server.told()),
+            Role::Idle => ("waits for a view", self.server.latest_view()),
             Role::Preparing { view, transferred: false, .. } => ("copies to its backup", Some(*view)),
             Role::Preparing { view, .. } => ("prepares", Some(*view)),
             Role::Primary(view) => ("primary", Some(*view)),
             Role::Backup(view) => ("backup", Some(*view)),
-            Role::Deposed => ("deposed", self.server.told()),
+            Role::Deposed => ("deposed", self.server.latest_view()),
         };
         let mut lines = vec![("view", view.map_or("none".to_owned(), |view| view.number.to_string()))];
         if let Some(view) = view {
@@ -145,14 +148,14 @@ impl Component for Database {
             .iter()
             .filter_map(|(conversation, log)| Some((log.get(log.last())?.written, conversation, log)));
         let log = newest.max_by_key(|(written, conversation, _)| (*written, *conversation)).map(|(_, _, log)| {
-            let first = log.before_first().max(log.last().saturating_sub(CELLS)) + 1;
-            let cell = |place: u64| {
-                let post = log.get(place)?;
-                Some(Cell { text: tr!("{place} {}", post.text), settled: place <= log.settled() })
+            let first = log.before_first().max(log.last().saturating_sub(INSPECTOR_CELLS)) + 1;
+            let cell = |seq: u64| {
+                let post = log.get(seq)?;
+                Some(LogCell { text: tr!("{seq} {}", post.text), settled: seq <= log.durable_seq() })
             };
             (first..=log.last()).filter_map(cell).collect()
         });
-        Look {
+        Appearance {
             role: role.into(),
             star: matches!(self.server.role(), Role::Primary(_)),
             ready: matches!(self.server.role(), Role::Primary(_) | Role::Backup(_)),
@@ -183,17 +186,17 @@ impl Component for Database {
         }
     }
 
-    fn carries(&self, item: Item) -> bool {
+    fn carries(&self, item: ItemId) -> bool {
         self.server.carries(item)
     }
 
-    fn weigh(&self, disk: &Store, scale: &mut Scale) {
-        self.server.logs().weigh(scale);
-        disk.logs.weigh(scale);
+    fn weigh(&self, disk: &Store, scale: &mut MemoryUsage) {
+        self.server.logs().add_memory_usage(scale);
+        disk.logs.add_memory_usage(scale);
     }
 }
 
-impl Placeable for Database {
+impl ComponentKind for Database {
     const KIND: &'static str = "database";
     const TITLE: &'static str = "Database";
     const ABOUT: &'static str =

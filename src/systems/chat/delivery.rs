@@ -1,10 +1,10 @@
 //! The protocol between gateways and message senders: chat requests, tagged with the client that made them.
 
 use crate::common::post::{Page, Post, label};
-use crate::model::{Family, Form, Wire};
-use crate::sim::{Item, NodeId};
+use crate::model::{Family, MessageRole, WireMessage};
+use crate::sim::{ItemId, NodeId};
 
-use super::protocol::Why;
+use super::protocol::RejectReason;
 
 /// A message between a gateway and a sender.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
@@ -18,7 +18,7 @@ pub enum Message {
         floor: u64,
     },
     /// Acknowledges a `Send`.
-    Accepted { client: NodeId, item: Item },
+    Accepted { client: NodeId, item: ItemId },
     /// Asks the gateway to push a message to its clients in the conversation.
     Deliver {
         conversation: u32,
@@ -36,10 +36,10 @@ pub enum Message {
     /// The response to `Fetch`.
     History { client: NodeId, conversation: u32, page: Page },
     /// Rejects a request.
-    Refused { client: NodeId, why: Why },
+    Refused { client: NodeId, why: RejectReason },
 }
 
-impl Wire for Message {
+impl WireMessage for Message {
     const FAMILY: Family = Family::Work;
     fn name(&self) -> &'static str {
         match self {
@@ -51,12 +51,12 @@ impl Wire for Message {
             Message::Refused { .. } => "Refused",
         }
     }
-    fn form(&self) -> Form {
+    fn form(&self) -> MessageRole {
         match self {
-            Message::Send { .. } | Message::Fetch { .. } => Form::Request,
-            Message::Deliver { .. } | Message::History { .. } => Form::Reply,
-            Message::Accepted { .. } => Form::Accept,
-            Message::Refused { .. } => Form::Refuse,
+            Message::Send { .. } | Message::Fetch { .. } => MessageRole::Request,
+            Message::Deliver { .. } | Message::History { .. } => MessageRole::Reply,
+            Message::Accepted { .. } => MessageRole::Accept,
+            Message::Refused { .. } => MessageRole::Refuse,
         }
     }
     fn bytes(&self) -> u32 {
@@ -68,19 +68,15 @@ impl Wire for Message {
     }
     fn fields(&self) -> Vec<(&'static str, String)> {
         match self {
-            Message::Send { client, conversation, post, floor } => vec![
+            Message::Send { client, conversation, post, floor: first_unacked } => vec![
                 ("client", client.to_string()),
                 ("conversation", conversation.to_string()),
                 ("message", post.quoted()),
-                ("not acknowledged from", floor.to_string()),
+                ("not acknowledged from", first_unacked.to_string()),
             ],
             Message::Accepted { client, item } => vec![("client", client.to_string()), ("message", label(*item))],
-            Message::Deliver { conversation, place, post } => {
-                vec![
-                    ("conversation", conversation.to_string()),
-                    ("place", place.to_string()),
-                    ("message", post.quoted()),
-                ]
+            Message::Deliver { conversation, place: seq, post } => {
+                vec![("conversation", conversation.to_string()), ("place", seq.to_string()), ("message", post.quoted())]
             }
             Message::Fetch { client, conversation, after } => vec![
                 ("client", client.to_string()),
@@ -92,23 +88,25 @@ impl Wire for Message {
                 fields.extend(page.fields());
                 fields
             }
-            Message::Refused { client, why } => vec![("client", client.to_string()), ("why", why.words().to_owned())],
+            Message::Refused { client, why: reason } => {
+                vec![("client", client.to_string()), ("why", reason.description().to_owned())]
+            }
         }
     }
     fn summary(&self) -> String {
         match self {
             Message::Send { client, post, .. } => tr!("for {client}: {}", post.quoted()),
-            Message::Deliver { place, post, .. } => tr!("seq {place}: {}", post.quoted()),
+            Message::Deliver { place: seq, post, .. } => tr!("seq {seq}: {}", post.quoted()),
             _ => crate::model::summarize(&self.fields()),
         }
     }
     fn spoil(&mut self, random: u64) -> bool {
         match self {
-            Message::Send { post, .. } | Message::Deliver { post, .. } => post.spoil(random),
+            Message::Send { post, .. } | Message::Deliver { post, .. } => post.corrupt(random),
             _ => false,
         }
     }
-    fn carries(&self, item: Item) -> bool {
+    fn carries(&self, item: ItemId) -> bool {
         matches!(self, Message::Send { post, .. } if post.item == item)
     }
 }

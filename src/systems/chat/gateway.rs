@@ -4,10 +4,10 @@
 use std::rc::Rc;
 
 use crate::common::{health, rendezvous};
-use crate::model::{Family, Glyph, Message, Placeable};
-use crate::sim::{Component, Context, Discipline, Dist, Look, Machine, Micros, NodeId, Table, Time, Work};
+use crate::model::{ComponentKind, Family, Glyph, Message};
+use crate::sim::{Appearance, Component, Context, Discipline, Dist, Machine, Micros, NodeId, SortedMap, Time, Work};
 
-use super::protocol::{self, Why};
+use super::protocol::{self, RejectReason};
 use super::{delivery, routing};
 
 crate::config! { /// Gateway settings.
@@ -30,12 +30,12 @@ pub enum Timer {
 #[derive(Clone, Debug, Hash)]
 struct Session {
     conversation: u32,
-    heard: Time,
+    last_heard: Time,
 }
 
 #[derive(Clone, Debug, Hash)]
 pub struct Gateway {
-    sessions: Table<NodeId, Session>,
+    sessions: SortedMap<NodeId, Session>,
     epoch: u64,
     routes: Option<Rc<[NodeId]>>,
 }
@@ -44,52 +44,55 @@ impl Gateway {
     /// Returns the sender that owns a conversation, by rendezvous hashing over the connected senders in the published
     /// routes. Falls back to all connected senders if there are none.
     fn owner(&self, cx: &Context<Self>, conversation: u32) -> Option<NodeId> {
-        let published = |sender: &NodeId| self.routes.as_ref().is_none_or(|routes| routes.contains(sender));
-        rendezvous::owner(u64::from(conversation), cx.peers_of("sender").filter(published))
+        let is_published = |sender: &NodeId| self.routes.as_ref().is_none_or(|routes| routes.contains(sender));
+        rendezvous::owner(u64::from(conversation), cx.peers_of("sender").filter(is_published))
             .or_else(|| rendezvous::owner(u64::from(conversation), cx.peers_of("sender")))
     }
 
-    fn ask(&self, cx: &mut Context<Self>) {
+    fn request_routes(&self, cx: &mut Context<Self>) {
         if let Some(supervisor) = cx.peers_of("supervisor").next() {
             cx.send(supervisor, routing::Message::Ask { epoch: self.epoch }.into());
         }
     }
 
-    fn on_client(&mut self, cx: &mut Context<Self>, client: NodeId, message: protocol::Message) {
+    fn on_client_message(&mut self, cx: &mut Context<Self>, client: NodeId, message: protocol::Message) {
         let now = cx.now();
         if let protocol::Message::Hello { conversation } = message {
-            let full = self.sessions.len() >= cx.config().sessions as usize && !self.sessions.contains_key(&client);
-            if full {
-                return cx.send(client, protocol::Message::Refused { why: Why::Busy }.into());
+            let is_full = self.sessions.len() >= cx.config().sessions as usize && !self.sessions.contains_key(&client);
+            if is_full {
+                return cx.send(client, protocol::Message::Refused { why: RejectReason::Busy }.into());
             }
-            self.sessions.insert(client, Session { conversation, heard: now });
+            self.sessions.insert(client, Session { conversation, last_heard: now });
             return cx.send(client, protocol::Message::Welcome.into());
         }
         let (conversation, request) = match message {
-            protocol::Message::Send { conversation, post, floor } => {
-                (conversation, delivery::Message::Send { client, conversation, post, floor })
+            protocol::Message::Send { conversation, post, floor: first_unacked } => {
+                (conversation, delivery::Message::Send { client, conversation, post, floor: first_unacked })
             }
             protocol::Message::Fetch { conversation, after } => {
                 (conversation, delivery::Message::Fetch { client, conversation, after })
             }
-            other => return crate::common::not_understood(cx, client, &other.into()),
+            other => return crate::common::log_unexpected_message(cx, client, &other.into()),
         };
         let Some(session) = self.sessions.get_mut(&client) else {
-            return cx.send(client, protocol::Message::Refused { why: Why::NoSession }.into());
+            return cx.send(client, protocol::Message::Refused { why: RejectReason::NoSession }.into());
         };
-        session.heard = now;
+        session.last_heard = now;
         match self.owner(cx, conversation) {
             Some(sender) => cx.send(sender, request.into()),
-            None => cx.send(client, protocol::Message::Refused { why: Why::NoSender }.into()),
+            None => cx.send(client, protocol::Message::Refused { why: RejectReason::NoSender }.into()),
         }
     }
 
-    fn on_sender(&mut self, cx: &mut Context<Self>, sender: NodeId, message: delivery::Message) {
-        let (client, answer) = match message {
-            delivery::Message::Deliver { conversation, place, post } => {
+    fn on_sender_message(&mut self, cx: &mut Context<Self>, sender: NodeId, message: delivery::Message) {
+        let (client, response) = match message {
+            delivery::Message::Deliver { conversation, place: seq, post } => {
                 for (client, session) in self.sessions.iter() {
                     if session.conversation == conversation {
-                        cx.send(*client, protocol::Message::Deliver { conversation, place, post: post.clone() }.into());
+                        cx.send(
+                            *client,
+                            protocol::Message::Deliver { conversation, place: seq, post: post.clone() }.into(),
+                        );
                     }
                 }
                 return;
@@ -98,12 +101,12 @@ impl Gateway {
             delivery::Message::History { client, conversation, page } => {
                 (client, protocol::Message::History { conversation, page })
             }
-            delivery::Message::Refused { client, why } => (client, protocol::Message::Refused { why }),
-            other => return crate::common::not_understood(cx, sender, &other.into()),
+            delivery::Message::Refused { client, why: reason } => (client, protocol::Message::Refused { why: reason }),
+            other => return crate::common::log_unexpected_message(cx, sender, &other.into()),
         };
         // If the session has ended, drop the response. The client will retry through its new gateway.
         if self.sessions.contains_key(&client) {
-            cx.send(client, answer.into());
+            cx.send(client, response.into());
         }
     }
 }
@@ -115,16 +118,16 @@ impl Component for Gateway {
     type Timer = Timer;
 
     fn boot(cx: &mut Context<Self>, (): &()) -> Self {
-        let gateway = Gateway { sessions: Table::new(), epoch: 0, routes: None };
-        gateway.ask(cx);
+        let gateway = Gateway { sessions: SortedMap::new(), epoch: 0, routes: None };
+        gateway.request_routes(cx);
         cx.set(Timer::Refresh, cx.config().refresh);
         gateway
     }
 
     fn on_message(&mut self, cx: &mut Context<Self>, from: NodeId, message: Message) {
         match message {
-            Message::Chat(message) => self.on_client(cx, from, message),
-            Message::Delivery(message) => self.on_sender(cx, from, message),
+            Message::Chat(message) => self.on_client_message(cx, from, message),
+            Message::Delivery(message) => self.on_sender_message(cx, from, message),
             Message::Routing(routing::Message::Routes { epoch, senders }) => {
                 if epoch >= self.epoch {
                     (self.epoch, self.routes) = (epoch, Some(senders));
@@ -136,20 +139,20 @@ impl Component for Gateway {
                     cx.send(from, protocol::Message::Load { sessions: self.sessions.len() as u32 }.into());
                 }
             }
-            other => crate::common::not_understood(cx, from, &other),
+            other => crate::common::log_unexpected_message(cx, from, &other),
         }
     }
 
     fn on_timer(&mut self, cx: &mut Context<Self>, Timer::Refresh: Timer) {
-        let (now, idle) = (cx.now(), cx.config().idle);
-        self.sessions.retain(|_, session| now.since(session.heard) <= idle);
-        self.ask(cx);
+        let (now, idle_timeout) = (cx.now(), cx.config().idle);
+        self.sessions.retain(|_, session| now.since(session.last_heard) <= idle_timeout);
+        self.request_routes(cx);
         cx.set(Timer::Refresh, cx.config().refresh);
     }
 
-    fn look(&self, config: &GatewayConfig) -> Look {
+    fn look(&self, config: &GatewayConfig) -> Appearance {
         let routes = self.routes.as_ref().map(|routes| routes.iter().map(NodeId::to_string).collect::<Vec<_>>());
-        Look {
+        Appearance {
             role: "gateway".into(),
             star: false,
             ready: true,
@@ -175,7 +178,7 @@ impl Component for Gateway {
     }
 }
 
-impl Placeable for Gateway {
+impl ComponentKind for Gateway {
     const KIND: &'static str = "gateway";
     const TITLE: &'static str = "Gateway";
     const ABOUT: &'static str =

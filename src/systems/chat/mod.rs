@@ -17,16 +17,16 @@ mod state;
 mod supervisor;
 pub mod view_service;
 
-use crate::model::{Kind, System};
+use crate::model::{KindInfo, System};
 
 pub(super) const SYSTEM: System = System {
     components: &[
-        (0, Kind::of::<client::Client>()),
-        (1, Kind::of::<balancer::Balancer>()),
-        (2, Kind::of::<gateway::Gateway>()),
-        (3, Kind::of::<sender::Sender>()),
-        (4, Kind::of::<database::Database>()),
-        (5, Kind::of::<supervisor::Supervisor>()),
+        (0, KindInfo::of::<client::Client>()),
+        (1, KindInfo::of::<balancer::Balancer>()),
+        (2, KindInfo::of::<gateway::Gateway>()),
+        (3, KindInfo::of::<sender::Sender>()),
+        (4, KindInfo::of::<database::Database>()),
+        (5, KindInfo::of::<supervisor::Supervisor>()),
     ],
     checks: &[check::CHECK],
     view: state::VIEW,

@@ -13,30 +13,30 @@
 //! its view, and only a member of the last acknowledged view can become primary. The primary rejects writes during the
 //! state transfer to a new backup. This costs one round trip and avoids a catch-up phase.
 
-use crate::common::history::{Log, Logs};
+use crate::common::chat_log::{ChatLog, ChatLogs};
 use crate::common::post::Post;
-use crate::sim::{Disk, Item, Micros, NodeId, Port, Table, Time};
+use crate::sim::{Disk, ItemId, Micros, NodeId, Port, SortedMap, Time};
 
 use super::view_service::{Report, View};
 
 mod backup;
-mod wire;
+mod messages;
 
 #[cfg(test)]
 mod tests;
 
-pub use wire::Message;
+pub use messages::Message;
 
 /// Maximum number of messages waiting for the disk or the backup.
-pub const PENDING: usize = 256;
+pub const MAX_PENDING: usize = 256;
 /// Maximum number of out-of-order messages that the backup buffers.
-pub const EARLY: usize = 256;
+pub const MAX_OUT_OF_ORDER: usize = 256;
 /// Maximum number of senders that receive the acknowledgment of one message.
-const ASKERS: usize = 4;
+const MAX_REQUESTERS: usize = 4;
 /// The primary's retry interval for requests to the backup.
-pub const AGAIN: Micros = Micros::ms(120);
+pub const RETRY_INTERVAL: Micros = Micros::ms(120);
 /// How long the primary waits before reporting its backup as unresponsive.
-pub const ALONE: Micros = Micros::ms(1_200);
+pub const BACKUP_TIMEOUT: Micros = Micros::ms(1_200);
 
 /// A server's durable state.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Hash)]
@@ -44,7 +44,7 @@ pub struct Store {
     /// The last view for which this server held the complete state.
     pub view: Option<View>,
     /// All conversations.
-    pub logs: Logs,
+    pub logs: ChatLogs,
 }
 
 /// A write to a server's disk.
@@ -60,24 +60,24 @@ pub enum Write {
     /// Records that this server is the primary of a view.
     Install(View),
     /// Records that this server is the backup of a view, and replaces its logs with the primary's.
-    Replace(View, Logs),
+    Replace(View, ChatLogs),
 }
 
 impl Disk for Store {
     type Write = Write;
     fn apply(&mut self, write: Write) {
         match write {
-            Write::Append { conversation, post, settled } => {
+            Write::Append { conversation, post, settled: commit_index } => {
                 if let Some(log) = self.logs.get_mut(conversation) {
                     log.push(post);
-                    log.settle(settled);
+                    log.mark_durable(commit_index);
                 }
             }
             Write::Install(view) => self.view = Some(view),
             Write::Replace(view, logs) => (self.view, self.logs) = (Some(view), logs),
         }
     }
-    fn carries(&self, item: Item) -> bool {
+    fn carries(&self, item: ItemId) -> bool {
         self.logs.carries(item)
     }
 }
@@ -124,9 +124,9 @@ pub enum Role {
 
 /// A newly committed message.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
-pub struct Settled {
+pub struct CommittedMessage {
     pub conversation: u32,
-    pub item: Item,
+    pub item: ItemId,
     /// Sequence number in the conversation.
     pub place: u64,
 }
@@ -135,17 +135,17 @@ pub struct Settled {
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Outcome {
     /// Newly committed messages.
-    pub settled: Vec<Settled>,
+    pub settled: Vec<CommittedMessage>,
     /// The primary whose state transfer replaced this server's logs, if any.
     pub copied: Option<NodeId>,
 }
 
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
-struct Pending {
-    item: Item,
+struct PendingAppend {
+    item: ItemId,
     requesters: Vec<NodeId>,
     since: Time,
-    forwarded: Time,
+    forwarded_at: Time,
 }
 
 /// An `Append` request and its sender.
@@ -154,74 +154,76 @@ struct AppendRequest {
     from: NodeId,
     conversation: u32,
     post: Post,
-    floor: u64,
+    first_unacked: u64,
 }
 
 /// A primary-backup replica.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub struct Server {
     role: Role,
-    logs: Logs,
+    logs: ChatLogs,
     /// The last view recorded on disk.
-    held: Option<View>,
+    durable_view: Option<View>,
     /// Views up to this number predate the last restart. The server joins only newer ones.
-    floor: u64,
-    life: Time,
+    boot_view: u64,
+    incarnation: Time,
     /// The newest view that this server has learned of.
-    told: Option<View>,
+    latest_view: Option<View>,
     /// The last sequence number of each conversation on this server's disk.
-    stored: Table<u32, u64>,
+    durable_seq: SortedMap<u32, u64>,
     /// The last sequence number of each conversation on the backup's disk.
-    copied: Table<u32, u64>,
+    backup_seq: SortedMap<u32, u64>,
     /// The state transfer being written to disk.
-    copying: Option<(View, Logs)>,
-    pending: Table<(u32, u64), Pending>,
+    pending_transfer: Option<(View, ChatLogs)>,
+    pending: SortedMap<(u32, u64), PendingAppend>,
     /// Appends that are waiting for an earlier message from the same author.
-    parked: Table<Item, AppendRequest>,
-    early: Table<(u32, u64), Post>,
+    parked: SortedMap<ItemId, AppendRequest>,
+    out_of_order: SortedMap<(u32, u64), Post>,
 }
 
 impl Server {
     /// Starts or restarts from the durable state, in no view.
     pub fn boot(store: &Store, now: Time) -> Server {
-        let last = |(conversation, log): (u32, &Log)| (conversation, log.last());
+        let last_seq = |(conversation, log): (u32, &ChatLog)| (conversation, log.last());
         Server {
             role: Role::Idle,
             logs: store.logs.clone(),
-            held: store.view,
-            floor: store.view.map_or(0, |view| view.number),
-            life: now,
-            told: None,
-            stored: store.logs.iter().map(last).collect(),
-            copied: Table::new(),
-            copying: None,
-            pending: Table::new(),
-            parked: Table::new(),
-            early: Table::new(),
+            durable_view: store.view,
+            boot_view: store.view.map_or(0, |view| view.number),
+            incarnation: now,
+            latest_view: None,
+            durable_seq: store.logs.iter().map(last_seq).collect(),
+            backup_seq: SortedMap::new(),
+            pending_transfer: None,
+            pending: SortedMap::new(),
+            parked: SortedMap::new(),
+            out_of_order: SortedMap::new(),
         }
     }
     pub fn role(&self) -> &Role {
         &self.role
     }
     /// Returns the in-memory logs, including uncommitted messages.
-    pub fn logs(&self) -> &Logs {
+    pub fn logs(&self) -> &ChatLogs {
         &self.logs
     }
     /// Returns the newest view that this server has learned of, whether or not it takes part in it.
-    pub fn told(&self) -> Option<View> {
-        self.told
+    pub fn latest_view(&self) -> Option<View> {
+        self.latest_view
     }
     /// Returns the number of appends waiting to commit.
     pub fn pending(&self) -> usize {
         self.pending.len()
     }
     /// Returns the commit index of a conversation, as known to this server.
-    pub fn settled(&self, conversation: u32) -> u64 {
-        self.logs.get(conversation).map_or(0, Log::settled)
+    pub fn commit_index(&self, conversation: u32) -> u64 {
+        self.logs.get(conversation).map_or(0, ChatLog::durable_seq)
     }
     /// Returns whether this server has a copy of the message in memory.
-    pub fn carries(&self, item: Item) -> bool {
-        self.early.values().any(|post| post.item == item) || self.parked.contains_key(&item) || self.logs.carries(item)
+    pub fn carries(&self, item: ItemId) -> bool {
+        self.out_of_order.values().any(|post| post.item == item)
+            || self.parked.contains_key(&item)
+            || self.logs.carries(item)
     }
 
     /// Returns the status to send to the view service.
@@ -230,18 +232,20 @@ impl Server {
             Role::Primary(view) | Role::Backup(view) => view.number,
             Role::Idle | Role::Preparing { .. } | Role::Deposed => 0,
         };
-        let alone = match &self.role {
-            Role::Preparing { view, transferred: false, since, .. } if now.since(*since) > ALONE => view.number,
+        let stalled_view = match &self.role {
+            Role::Preparing { view, transferred: false, since, .. } if now.since(*since) > BACKUP_TIMEOUT => {
+                view.number
+            }
             Role::Primary(view) if view.backup.is_some() => {
-                let waits = self.pending.iter().any(|((conversation, place), pending)| {
-                    now.since(pending.since) > ALONE
-                        && self.copied.get(conversation).is_none_or(|copied| copied < place)
+                let is_stalled = self.pending.iter().any(|((conversation, seq), pending)| {
+                    now.since(pending.since) > BACKUP_TIMEOUT
+                        && self.backup_seq.get(conversation).is_none_or(|backup_seq| backup_seq < seq)
                 });
-                if waits { view.number } else { 0 }
+                if is_stalled { view.number } else { 0 }
             }
             _ => 0,
         };
-        Report { view, held: self.held, life: self.life, alone }
+        Report { view, held: self.durable_view, life: self.incarnation, alone: stalled_view }
     }
 
     /// Handles a view announced by the view service.
@@ -249,35 +253,36 @@ impl Server {
     where
         P: Port<Message = Message, Timer = Timer, Write = Write>,
     {
-        let old = self.told.is_some_and(|told| told.number >= view.number) || view.number <= self.floor;
+        let is_stale =
+            self.latest_view.is_some_and(|latest| latest.number >= view.number) || view.number <= self.boot_view;
         // The server cannot serve while a state transfer overwrites its logs. The service will resend the view.
-        if old || self.copying.is_some() {
+        if is_stale || self.pending_transfer.is_some() {
             return;
         }
-        self.told = Some(view);
+        self.latest_view = Some(view);
         let now = port.now();
         if view.primary == port.id() {
             let transferred = view.backup.is_none();
-            self.copied.clear();
-            self.early.clear();
+            self.backup_seq.clear();
+            self.out_of_order.clear();
             self.role = Role::Preparing { view, installed: false, transferred, since: now };
             // Writes complete in order, so once this one is on disk, all earlier ones are too.
             port.persist(Write::Install(view), Some(Timer::Installed { view: view.number }));
-            self.transfer(port);
+            self.send_transfer(port);
         } else {
-            self.stand_by();
+            self.become_idle();
         }
     }
 
     /// Becomes idle. A future backup then waits for the primary's state transfer.
-    fn stand_by(&mut self) {
+    fn become_idle(&mut self) {
         self.role = Role::Idle;
         self.pending.clear();
         self.parked.clear();
-        self.early.clear();
+        self.out_of_order.clear();
     }
 
-    fn transfer<P>(&self, port: &mut P)
+    fn send_transfer<P>(&self, port: &mut P)
     where
         P: Port<Message = Message, Timer = Timer, Write = Write>,
     {
@@ -285,7 +290,7 @@ impl Server {
             && let Some(backup) = view.backup
         {
             port.send(backup, Message::Transfer { view: *view, logs: self.logs.clone() });
-            port.set(Timer::Again, AGAIN);
+            port.set(Timer::Again, RETRY_INTERVAL);
         }
     }
 
@@ -295,20 +300,19 @@ impl Server {
         P: Port<Message = Message, Timer = Timer, Write = Write>,
     {
         match message {
-            Message::Append { conversation, post, floor } => {
-                self.on_append(port, AppendRequest { from, conversation, post, floor });
+            Message::Append { conversation, post, floor: first_unacked } => {
+                self.on_append(port, AppendRequest { from, conversation, post, first_unacked });
             }
             Message::Read { conversation, reader, after } => self.on_read(port, from, conversation, reader, after),
-            Message::Forward { view, conversation, place, post, settled } => {
-                return self.on_forward(port, from, view, conversation, place, post, settled);
+            Message::Forward { view, conversation, place: seq, post, settled: commit_index } => {
+                return self.on_forward(port, from, view, conversation, seq, post, commit_index);
             }
-            Message::Forwarded { view, conversation, place } => {
-                let mine =
-                    matches!(&self.role, Role::Primary(mine) if mine.number == view && mine.backup == Some(from));
-                if mine {
-                    let copied = self.copied.or_default(conversation);
-                    *copied = place.max(*copied);
-                    return self.settle(port, conversation);
+            Message::Forwarded { view, conversation, place: seq } => {
+                let current = matches!(&self.role, Role::Primary(current) if current.number == view && current.backup == Some(from));
+                if current {
+                    let backup_seq = self.backup_seq.or_default(conversation);
+                    *backup_seq = seq.max(*backup_seq);
+                    return self.advance_commit(port, conversation);
                 }
             }
             Message::Transfer { view, logs } => self.on_transfer(port, from, view, logs),
@@ -322,14 +326,14 @@ impl Server {
                 }
             }
             Message::Stale { view } => {
-                let deposed = match &self.role {
-                    Role::Primary(mine) => mine.number < view,
-                    Role::Preparing { view: mine, .. } => mine.number < view,
+                let is_deposed = match &self.role {
+                    Role::Primary(current) => current.number < view,
+                    Role::Preparing { view: current, .. } => current.number < view,
                     _ => false,
                 };
-                if deposed {
+                if is_deposed {
                     port.note(tr!("deposed: {from} is already in view {view}"));
-                    self.stand_by();
+                    self.become_idle();
                     self.role = Role::Deposed;
                 }
             }
@@ -339,8 +343,8 @@ impl Server {
         Outcome::default()
     }
 
-    fn not_primary(&self, me: NodeId) -> Message {
-        Message::NotPrimary { primary: self.told.map(|view| view.primary).filter(|primary| *primary != me) }
+    fn redirect(&self, me: NodeId) -> Message {
+        Message::NotPrimary { primary: self.latest_view.map(|view| view.primary).filter(|primary| *primary != me) }
     }
 
     /// Appends a message, then any later messages from the same author that were waiting for it.
@@ -351,16 +355,16 @@ impl Server {
         let mut next = Some(request);
         while let Some(request) = next {
             let item = request.post.item;
-            next = if self.append(port, request) { self.parked.remove(&(item + 1)) } else { None };
+            next = if self.try_append(port, request) { self.parked.remove(&(item + 1)) } else { None };
         }
     }
 
     /// Tries to append a message and returns whether it is now in the log.
-    fn append<P>(&mut self, port: &mut P, request: AppendRequest) -> bool
+    fn try_append<P>(&mut self, port: &mut P, request: AppendRequest) -> bool
     where
         P: Port<Message = Message, Timer = Timer, Write = Write>,
     {
-        let AppendRequest { from, conversation, post, floor } = request;
+        let AppendRequest { from, conversation, post, first_unacked } = request;
         let view = match &self.role {
             Role::Primary(view) => *view,
             Role::Preparing { .. } => {
@@ -368,57 +372,60 @@ impl Server {
                 return false;
             }
             Role::Idle | Role::Backup(_) | Role::Deposed => {
-                let answer = self.not_primary(port.id());
-                port.send(from, answer);
+                let response = self.redirect(port.id());
+                port.send(from, response);
                 return false;
             }
         };
-        let (item, settled) = (post.item, self.settled(conversation));
+        let (item, commit_index) = (post.item, self.commit_index(conversation));
         let Some(log) = self.logs.get_mut(conversation) else {
             port.send(from, Message::Busy);
             return false;
         };
-        if log.knows(item) {
-            let place = log.find(item).unwrap_or(0);
-            if place <= settled {
-                port.send(from, Message::Appended { conversation, item, place });
-            } else if let Some(pending) = self.pending.get_mut(&(conversation, place))
+        if log.has_seen(item) {
+            let seq = log.find(item).unwrap_or(0);
+            if seq <= commit_index {
+                port.send(from, Message::Appended { conversation, item, place: seq });
+            } else if let Some(pending) = self.pending.get_mut(&(conversation, seq))
                 && !pending.requesters.contains(&from)
-                && pending.requesters.len() < ASKERS
+                && pending.requesters.len() < MAX_REQUESTERS
             {
                 pending.requesters.push(from);
             }
             return true;
         }
-        let waits = log.lacks_earlier(&post, floor);
+        let must_wait = log.has_gap_before(&post, first_unacked);
         // Separate limits: a parked message keeps its slot, and parked messages must not block the one they wait for.
-        let full = if waits {
-            self.parked.len() >= PENDING && !self.parked.contains_key(&item)
+        let is_full = if must_wait {
+            self.parked.len() >= MAX_PENDING && !self.parked.contains_key(&item)
         } else {
-            self.pending.len() >= PENDING
+            self.pending.len() >= MAX_PENDING
         };
-        if full || log.is_full_for(post.author(), 0) {
+        if is_full || log.is_full_for(post.author(), 0) {
             port.send(from, Message::Busy);
             return false;
         }
-        if waits {
-            self.parked.insert(item, AppendRequest { from, conversation, post, floor });
+        if must_wait {
+            self.parked.insert(item, AppendRequest { from, conversation, post, first_unacked });
             return false;
         }
-        let place = log.push(post.clone());
+        let seq = log.push(post.clone());
         self.parked.remove(&item);
         let now = port.now();
         self.pending
-            .insert((conversation, place), Pending { item, requesters: vec![from], since: now, forwarded: now });
+            .insert((conversation, seq), PendingAppend { item, requesters: vec![from], since: now, forwarded_at: now });
         if let Some(backup) = view.backup {
             let view = view.number;
-            port.send(backup, Message::Forward { view, conversation, place, post: post.clone(), settled });
+            port.send(
+                backup,
+                Message::Forward { view, conversation, place: seq, post: post.clone(), settled: commit_index },
+            );
             if self.pending.len() == 1 {
-                port.set(Timer::Again, AGAIN);
+                port.set(Timer::Again, RETRY_INTERVAL);
             }
         }
-        let write = Write::Append { conversation, post, settled };
-        port.persist(write, Some(Timer::Stored { conversation, place }));
+        let write = Write::Append { conversation, post, settled: commit_index };
+        port.persist(write, Some(Timer::Stored { conversation, place: seq }));
         true
     }
 
@@ -429,15 +436,15 @@ impl Server {
         match &self.role {
             Role::Primary(_) => {
                 // Return only committed messages: a reader must not see one that could still be lost.
-                let settled = self.settled(conversation);
-                let empty = Log::default();
-                let page = self.logs.get(conversation).unwrap_or(&empty).page(after, settled);
+                let commit_index = self.commit_index(conversation);
+                let empty = ChatLog::default();
+                let page = self.logs.get(conversation).unwrap_or(&empty).page(after, commit_index);
                 port.send(from, Message::Entries { conversation, reader, page });
             }
             Role::Preparing { .. } => port.send(from, Message::Busy),
             Role::Idle | Role::Backup(_) | Role::Deposed => {
-                let answer = self.not_primary(port.id());
-                port.send(from, answer);
+                let response = self.redirect(port.id());
+                port.send(from, response);
             }
         }
     }
@@ -448,13 +455,13 @@ impl Server {
         P: Port<Message = Message, Timer = Timer, Write = Write>,
     {
         match timer {
-            Timer::Stored { conversation, place } => {
-                let stored = self.stored.or_default(conversation);
-                *stored = place.max(*stored);
+            Timer::Stored { conversation, place: seq } => {
+                let durable_seq = self.durable_seq.or_default(conversation);
+                *durable_seq = seq.max(*durable_seq);
                 match &self.role {
-                    Role::Primary(_) => return self.settle(port, conversation),
+                    Role::Primary(_) => return self.advance_commit(port, conversation),
                     Role::Backup(View { number: view, primary, .. }) => {
-                        port.send(*primary, Message::Forwarded { view: *view, conversation, place });
+                        port.send(*primary, Message::Forwarded { view: *view, conversation, place: seq });
                     }
                     Role::Idle | Role::Preparing { .. } | Role::Deposed => {}
                 }
@@ -464,16 +471,16 @@ impl Server {
                     && view.number == number
                 {
                     *installed = true;
-                    self.held = Some(*view);
+                    self.durable_view = Some(*view);
                     return self.start_serving(port);
                 }
             }
             Timer::Copied => {
-                let Some((view, logs)) = self.copying.take() else { return Outcome::default() };
-                self.stored = logs.iter().map(|(conversation, log)| (conversation, log.last())).collect();
+                let Some((view, logs)) = self.pending_transfer.take() else { return Outcome::default() };
+                self.durable_seq = logs.iter().map(|(conversation, log)| (conversation, log.last())).collect();
                 self.logs = logs;
-                self.held = Some(view);
-                if self.told == Some(view) {
+                self.durable_view = Some(view);
+                if self.latest_view == Some(view) {
                     self.role = Role::Backup(view);
                     port.send(view.primary, Message::Transferred { view: view.number });
                 }
@@ -490,22 +497,22 @@ impl Server {
         P: Port<Message = Message, Timer = Timer, Write = Write>,
     {
         let Role::Primary(View { number: view, backup: Some(backup), .. }) = self.role else {
-            return self.transfer(port);
+            return self.send_transfer(port);
         };
         let now = port.now();
-        for ((conversation, place), pending) in self.pending.iter_mut() {
-            let copied = self.copied.get(conversation).is_some_and(|copied| copied >= place);
-            if copied || now.since(pending.forwarded) < AGAIN {
+        for ((conversation, seq), pending) in self.pending.iter_mut() {
+            let is_replicated = self.backup_seq.get(conversation).is_some_and(|is_replicated| is_replicated >= seq);
+            if is_replicated || now.since(pending.forwarded_at) < RETRY_INTERVAL {
                 continue;
             }
             let Some(log) = self.logs.get(*conversation) else { continue };
-            let Some(post) = log.get(*place).cloned() else { continue };
-            pending.forwarded = now;
-            let (conversation, place, settled) = (*conversation, *place, log.settled());
-            port.send(backup, Message::Forward { view, conversation, place, post, settled });
+            let Some(post) = log.get(*seq).cloned() else { continue };
+            pending.forwarded_at = now;
+            let (conversation, seq, commit_index) = (*conversation, *seq, log.durable_seq());
+            port.send(backup, Message::Forward { view, conversation, place: seq, post, settled: commit_index });
         }
         if !self.pending.is_empty() {
-            port.set(Timer::Again, AGAIN);
+            port.set(Timer::Again, RETRY_INTERVAL);
         }
     }
 
@@ -518,39 +525,39 @@ impl Server {
             return Outcome::default();
         };
         self.role = Role::Primary(view);
-        self.stored = self.logs.iter().map(|(conversation, log)| (conversation, log.last())).collect();
+        self.durable_seq = self.logs.iter().map(|(conversation, log)| (conversation, log.last())).collect();
         if view.backup.is_some() {
-            self.copied = self.stored.clone();
+            self.backup_seq = self.durable_seq.clone();
         }
-        let conversations: Vec<u32> = self.stored.keys().copied().collect();
+        let conversations: Vec<u32> = self.durable_seq.keys().copied().collect();
         let mut outcome = Outcome::default();
         for conversation in conversations {
-            outcome.settled.extend(self.settle(port, conversation).settled);
+            outcome.settled.extend(self.advance_commit(port, conversation).settled);
         }
         outcome
     }
 
     /// Commits the messages that are on every disk in the view, and acknowledges them to the waiting senders.
-    fn settle<P>(&mut self, port: &mut P, conversation: u32) -> Outcome
+    fn advance_commit<P>(&mut self, port: &mut P, conversation: u32) -> Outcome
     where
         P: Port<Message = Message, Timer = Timer, Write = Write>,
     {
         let mut outcome = Outcome::default();
         let Role::Primary(view) = self.role else { return outcome };
-        let stored = self.stored.get(&conversation).copied().unwrap_or(0);
-        let copied = match view.backup {
-            Some(_) => self.copied.get(&conversation).copied().unwrap_or(0),
-            None => stored,
+        let durable_seq = self.durable_seq.get(&conversation).copied().unwrap_or(0);
+        let backup_seq = match view.backup {
+            Some(_) => self.backup_seq.get(&conversation).copied().unwrap_or(0),
+            None => durable_seq,
         };
         let Some(log) = self.logs.get_mut(conversation) else { return outcome };
-        for place in log.settled() + 1..=stored.min(copied) {
-            log.settle(place);
-            if let Some(post) = log.get(place) {
-                outcome.settled.push(Settled { conversation, item: post.item, place });
+        for seq in log.durable_seq() + 1..=durable_seq.min(backup_seq) {
+            log.mark_durable(seq);
+            if let Some(post) = log.get(seq) {
+                outcome.settled.push(CommittedMessage { conversation, item: post.item, place: seq });
             }
-            if let Some(Pending { item, requesters, .. }) = self.pending.remove(&(conversation, place)) {
-                for asker in requesters {
-                    port.send(asker, Message::Appended { conversation, item, place });
+            if let Some(PendingAppend { item, requesters, .. }) = self.pending.remove(&(conversation, seq)) {
+                for requester in requesters {
+                    port.send(requester, Message::Appended { conversation, item, place: seq });
                 }
             }
         }

@@ -4,12 +4,12 @@
 //! numbers within a conversation, from 1 and without gaps, so a reader can detect missing messages.
 
 use crate::common::post::{Page, Post, label};
-use crate::model::{Family, Form, Wire};
-use crate::sim::{Item, NodeId};
+use crate::model::{Family, MessageRole, WireMessage};
+use crate::sim::{ItemId, NodeId};
 
 /// The reason for rejecting a request.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
-pub enum Why {
+pub enum RejectReason {
     /// The balancer knows no healthy gateway.
     NoGateway,
     /// No sender is known.
@@ -20,14 +20,14 @@ pub enum Why {
     NoSession,
 }
 
-impl Why {
+impl RejectReason {
     /// Returns the reason as display text.
-    pub fn words(self) -> &'static str {
+    pub fn description(self) -> &'static str {
         match self {
-            Why::NoGateway => "no healthy gateway",
-            Why::NoSender => "no known sender",
-            Why::Busy => "overloaded",
-            Why::NoSession => "no session: send Hello first",
+            RejectReason::NoGateway => "no healthy gateway",
+            RejectReason::NoSender => "no known sender",
+            RejectReason::Busy => "overloaded",
+            RejectReason::NoSession => "no session: send Hello first",
         }
     }
 }
@@ -55,7 +55,7 @@ pub enum Message {
     },
     /// Acknowledges a `Send`.
     Accepted {
-        item: Item,
+        item: ItemId,
         /// The sender that acknowledged the message.
         by: NodeId,
     },
@@ -75,12 +75,12 @@ pub enum Message {
     /// The response to `Fetch`.
     History { conversation: u32, page: Page },
     /// Rejects a request.
-    Refused { why: Why },
+    Refused { why: RejectReason },
     /// Reports a gateway's number of open sessions to a balancer.
     Load { sessions: u32 },
 }
 
-impl Wire for Message {
+impl WireMessage for Message {
     const FAMILY: Family = Family::Edge;
     fn name(&self) -> &'static str {
         match self {
@@ -97,15 +97,15 @@ impl Wire for Message {
             Message::Load { .. } => "Load",
         }
     }
-    fn form(&self) -> Form {
+    fn form(&self) -> MessageRole {
         match self {
             Message::Connect { .. } | Message::Hello { .. } | Message::Send { .. } | Message::Fetch { .. } => {
-                Form::Request
+                MessageRole::Request
             }
-            Message::Assigned { .. } | Message::Deliver { .. } | Message::History { .. } => Form::Reply,
-            Message::Welcome | Message::Accepted { .. } => Form::Accept,
-            Message::Refused { .. } => Form::Refuse,
-            Message::Load { .. } => Form::Beat,
+            Message::Assigned { .. } | Message::Deliver { .. } | Message::History { .. } => MessageRole::Reply,
+            Message::Welcome | Message::Accepted { .. } => MessageRole::Accept,
+            Message::Refused { .. } => MessageRole::Refuse,
+            Message::Load { .. } => MessageRole::Beat,
         }
     }
     fn bytes(&self) -> u32 {
@@ -121,18 +121,14 @@ impl Wire for Message {
             Message::Connect { avoid: Some(node) } => vec![("avoid", node.to_string())],
             Message::Assigned { gateway } => vec![("gateway", gateway.to_string())],
             Message::Hello { conversation } => vec![("conversation", conversation.to_string())],
-            Message::Send { conversation, post, floor } => vec![
+            Message::Send { conversation, post, floor: first_unacked } => vec![
                 ("conversation", conversation.to_string()),
                 ("message", post.quoted()),
-                ("not acknowledged from", floor.to_string()),
+                ("not acknowledged from", first_unacked.to_string()),
             ],
             Message::Accepted { item, by } => vec![("message", label(*item)), ("by", by.to_string())],
-            Message::Deliver { conversation, place, post } => {
-                vec![
-                    ("conversation", conversation.to_string()),
-                    ("place", place.to_string()),
-                    ("message", post.quoted()),
-                ]
+            Message::Deliver { conversation, place: seq, post } => {
+                vec![("conversation", conversation.to_string()), ("place", seq.to_string()), ("message", post.quoted())]
             }
             Message::Fetch { conversation, after } => vec![
                 ("conversation", conversation.to_string()),
@@ -143,26 +139,26 @@ impl Wire for Message {
                 fields.extend(page.fields());
                 fields
             }
-            Message::Refused { why } => vec![("why", why.words().to_owned())],
+            Message::Refused { why: reason } => vec![("why", reason.description().to_owned())],
             Message::Load { sessions } => vec![("sessions", sessions.to_string())],
         }
     }
     fn summary(&self) -> String {
         match self {
             Message::Send { post, .. } => post.quoted(),
-            Message::Deliver { place, post, .. } => tr!("seq {place}: {}", post.quoted()),
+            Message::Deliver { place: seq, post, .. } => tr!("seq {seq}: {}", post.quoted()),
             Message::Accepted { item, .. } => label(*item),
-            Message::Refused { why } => why.words().to_owned(),
+            Message::Refused { why: reason } => reason.description().to_owned(),
             _ => crate::model::summarize(&self.fields()),
         }
     }
     fn spoil(&mut self, random: u64) -> bool {
         match self {
-            Message::Send { post, .. } | Message::Deliver { post, .. } => post.spoil(random),
+            Message::Send { post, .. } | Message::Deliver { post, .. } => post.corrupt(random),
             _ => false,
         }
     }
-    fn carries(&self, item: Item) -> bool {
+    fn carries(&self, item: ItemId) -> bool {
         matches!(self, Message::Send { post, .. } if post.item == item)
     }
 }

@@ -2,7 +2,7 @@
 
 use std::rc::Rc;
 
-use crate::model::{Family, Form, Wire};
+use crate::model::{Family, MessageRole, WireMessage};
 use crate::sim::NodeId;
 
 /// A message between the supervisor and a gateway or sender.
@@ -24,7 +24,7 @@ pub enum Message {
     Ready,
 }
 
-impl Wire for Message {
+impl WireMessage for Message {
     const FAMILY: Family = Family::Control;
     fn name(&self) -> &'static str {
         match self {
@@ -33,11 +33,11 @@ impl Wire for Message {
             Message::Ready => "Ready",
         }
     }
-    fn form(&self) -> Form {
+    fn form(&self) -> MessageRole {
         match self {
-            Message::Ask { .. } => Form::Request,
-            Message::Routes { .. } => Form::Reply,
-            Message::Ready => Form::Beat,
+            Message::Ask { .. } => MessageRole::Request,
+            Message::Routes { .. } => MessageRole::Reply,
+            Message::Ready => MessageRole::Beat,
         }
     }
     fn bytes(&self) -> u32 {

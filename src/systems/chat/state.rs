@@ -5,11 +5,11 @@ use crate::common::post::{Post, author};
 use crate::model::state::{
     Badge, Bubble, Chip, Control, Fill, Hue, Instance, Panel, Rank, Scope, Screen, StateView, Widget,
 };
-use crate::model::{Fact, Node};
-use crate::sim::{Item, Time, Value};
+use crate::model::{Event, Node};
+use crate::sim::{ItemId, Time, Value};
 use crate::systems::raft;
 
-use super::client::{Client, Link};
+use super::client::{Client, Connection};
 use super::database::Database;
 use super::primary_backup::Role;
 use super::sender::Sender;
@@ -33,51 +33,54 @@ fn panels(scope: &Scope) -> Vec<Panel> {
     let value = Value::Number(f64::from(first.config.extra + 1));
     let control = Some(Control { label: "Send a message", node: first.id, field: "extra", value });
     let screens = Widget::Screens(screens.into_iter().flatten().collect());
-    vec![Panel { control, ..Panel::new(Rank::Main, "Conversation", note, screens) }, copies(scope, conversation(first))]
+    vec![
+        Panel { control, ..Panel::new(Rank::Main, "Conversation", note, screens) },
+        replicas_panel(scope, conversation(first)),
+    ]
 }
 
 /// Returns the recently acknowledged messages of which no copy is left.
-fn lost_messages(scope: &Scope) -> Vec<Item> {
-    let mut unseen: Vec<Item> = Vec::new();
-    for (.., fact) in scope.events() {
-        match fact {
-            Fact::Accepted { item, .. } => unseen.push(*item),
-            Fact::Shown { item, .. } => unseen.retain(|other| other != item),
+fn lost_messages(scope: &Scope) -> Vec<ItemId> {
+    let mut undisplayed: Vec<ItemId> = Vec::new();
+    for (.., event) in scope.events() {
+        match event {
+            Event::Accepted { item, .. } => undisplayed.push(*item),
+            Event::Shown { item, .. } => undisplayed.retain(|other| other != item),
             _ => {}
         }
     }
     // The search is expensive, and a screen shows only a few.
-    unseen.into_iter().rev().take(16).filter(|item| !scope.world.carries(*item)).collect()
+    undisplayed.into_iter().rev().take(16).filter(|item| !scope.world.carries(*item)).collect()
 }
 
-fn stored<'a>(scope: &Scope<'a>, conversation: u32, position: u64) -> Option<&'a Post> {
+fn stored_post<'a>(scope: &Scope<'a>, conversation: u32, seq: u64) -> Option<&'a Post> {
     scope.world.nodes().find_map(|(_, node)| match node.component::<Database>() {
-        Some((.., disk)) => disk.logs.get(conversation)?.get(position),
-        None => raft::state::post(node, conversation, position),
+        Some((.., disk)) => disk.logs.get(conversation)?.get(seq),
+        None => raft::state::applied_post(node, conversation, seq),
     })
 }
 
-fn screen(scope: &Scope, client: &Instance<Client>, reader: Option<&Instance<Client>>, lost: &[Item]) -> Screen {
+fn screen(scope: &Scope, client: &Instance<Client>, reader: Option<&Instance<Client>>, lost: &[ItemId]) -> Screen {
     let label = scope.label(client.id);
     let Some(state) = client.state else { return Screen { label, bubbles: Vec::new() } };
-    let own = |text: &str, fill, hue, status: &str| Bubble {
+    let own_bubble = |text: &str, fill, hue, status: &str| Bubble {
         chip: Chip::new(text, hue, fill),
         own: true,
         status: status.to_owned(),
     };
-    let read_up_to = reader.and_then(|reader| reader.state?.place).unwrap_or(0);
+    let read_up_to = reader.and_then(|reader| reader.state?.last_seq).unwrap_or(0);
     let (mut bubbles, mut shown) = (Vec::new(), Vec::new());
-    for (position, text) in &state.screen {
-        let item = stored(scope, state.conversation, *position).map(|post| post.item);
+    for (seq, text) in &state.screen {
+        let item = stored_post(scope, state.conversation, *seq).map(|post| post.item);
         bubbles.push(match item {
             Some(item) if shown.contains(&item) => {
-                Bubble { own: author(item) == client.id, ..own(text, Fill::Dashed, Hue::Bad, "duplicate") }
+                Bubble { own: author(item) == client.id, ..own_bubble(text, Fill::Dashed, Hue::Bad, "duplicate") }
             }
-            Some(item) if author(item) == client.id => own(
+            Some(item) if author(item) == client.id => own_bubble(
                 text,
                 Fill::Solid,
                 Hue::Series(0),
-                if read_up_to >= *position { "delivered" } else { "acknowledged" },
+                if read_up_to >= *seq { "delivered" } else { "acknowledged" },
             ),
             _ => {
                 let status = item.map_or("", |item| scope.name(author(item))).to_owned();
@@ -86,37 +89,40 @@ fn screen(scope: &Scope, client: &Instance<Client>, reader: Option<&Instance<Cli
         });
         shown.extend(item);
     }
-    let events = || scope.events().filter(|(_, node, _)| *node == client.id).map(|(.., fact)| fact);
-    shown.extend(events().filter_map(|fact| if let Fact::Shown { item, .. } = fact { Some(*item) } else { None }));
-    for fact in events() {
-        match fact {
-            Fact::Accepted { item, text, .. } if lost.contains(item) => {
-                bubbles.push(own(text, Fill::Dashed, Hue::Bad, "lost"))
+    let events = || scope.events().filter(|(_, node, _)| *node == client.id).map(|(.., event)| event);
+    shown.extend(events().filter_map(|event| if let Event::Shown { item, .. } = event { Some(*item) } else { None }));
+    for event in events() {
+        match event {
+            Event::Accepted { item, text, .. } if lost.contains(item) => {
+                bubbles.push(own_bubble(text, Fill::Dashed, Hue::Bad, "lost"))
             }
-            Fact::Accepted { item, text, .. } if !shown.contains(item) => {
-                bubbles.push(own(text, Fill::Light, Hue::Series(0), "acknowledged"));
+            Event::Accepted { item, text, .. } if !shown.contains(item) => {
+                bubbles.push(own_bubble(text, Fill::Light, Hue::Series(0), "acknowledged"));
             }
             _ => {}
         }
     }
     let unsent = state.outbox.iter().filter(|(_, post)| !shown.contains(&post.item));
-    bubbles.extend(unsent.map(|(_, post)| own(&post.text, Fill::Dashed, Hue::Series(0), "sending")));
-    let (note, hue) =
-        if matches!(state.link, Link::Open(_)) { ("online", Hue::Good) } else { ("connecting", Hue::Caution) };
+    bubbles.extend(unsent.map(|(_, post)| own_bubble(&post.text, Fill::Dashed, Hue::Series(0), "sending")));
+    let (note, hue) = if matches!(state.connection, Connection::Open(_)) {
+        ("online", Hue::Good)
+    } else {
+        ("connecting", Hue::Caution)
+    };
     Screen { label: label.note(note, hue), bubbles }
 }
 
 /// Returns the copies of a conversation in the primary-backup databases.
-fn copies(scope: &Scope, conversation: u32) -> Panel {
+fn replicas_panel(scope: &Scope, conversation: u32) -> Panel {
     let row = |database: Instance<Database>| {
         let server = database.state.map(|state| &state.server);
         let log = server.map_or(&database.disk.logs, |server| server.logs()).get(conversation);
         let role = server.map(|server| server.role());
         let primary = matches!(role, Some(Role::Primary(_)));
-        let cell = |position: u64| {
+        let cell = |seq: u64| {
             let log = log?;
-            let fill = if primary && position > log.settled() { Fill::Dashed } else { Fill::Solid };
-            Some((position, Chip::new(crate::common::post::label(log.get(position)?.item), Hue::Series(3), fill)))
+            let fill = if primary && seq > log.durable_seq() { Fill::Dashed } else { Fill::Solid };
+            Some((seq, Chip::new(crate::common::post::label(log.get(seq)?.item), Hue::Series(3), fill)))
         };
         let note = match role {
             Some(Role::Primary(_)) => "primary",
@@ -137,6 +143,6 @@ fn badge(node: &Node, now: Time) -> Option<Badge> {
             ..Badge::default()
         });
     }
-    let unstored = node.component::<Sender>()?.0?.waiting.len();
+    let unstored = node.component::<Sender>()?.0?.writes.len();
     Some(Badge::default().caption(if unstored > 0 { tr!("storing {unstored}") } else { String::new() }))
 }

@@ -7,21 +7,23 @@
 
 use std::rc::Rc;
 
-use crate::common::health::{self, Detector};
-use crate::model::{Fact, Family, Glyph, Message, Placeable};
-use crate::sim::{Component, Context, Discipline, Disk, Dist, Lift, Look, Machine, Micros, NodeId, Table, Time, Work};
+use crate::common::health::{self, FailureDetector};
+use crate::model::{ComponentKind, Event, Family, Glyph, Message};
+use crate::sim::{
+    Appearance, Component, Context, Discipline, Disk, Dist, Machine, Micros, NodeId, PortAdapter, SortedMap, Time, Work,
+};
 
 use super::routing;
-use super::view_service::{self, Decided, Register, ViewService};
+use super::view_service::{self, ViewRecord, ViewRegister, ViewService};
 
 /// Maximum number of monitored senders.
-pub const SENDERS: usize = 1024;
+pub const MAX_SENDERS: usize = 1024;
 /// How many replacements may be starting at once.
-pub const STARTING: usize = 8;
+pub const MAX_STARTING: usize = 8;
 /// How long a replacement may take to announce itself before another is started.
-const OVERDUE: Micros = Micros::secs(10);
+const STARTUP_TIMEOUT: Micros = Micros::secs(10);
 /// How long a replaced sender keeps running after the routes change, so that its in-flight requests can finish.
-const GRACE: Micros = Micros::ms(500);
+const GRACE_PERIOD: Micros = Micros::ms(500);
 
 crate::config! { /// Supervisor settings.
     pub struct SupervisorConfig {
@@ -35,27 +37,27 @@ crate::config! { /// Supervisor settings.
 }
 
 #[derive(Clone, Debug, Default, PartialEq, Eq, Hash)]
-pub struct Ledger {
+pub struct SupervisorDisk {
     epoch: u64,
     /// The senders that users are routed to, with their templates.
-    senders: Rc<Table<NodeId, u32>>,
-    register: Register,
+    senders: Rc<SortedMap<NodeId, u32>>,
+    view_register: ViewRegister,
 }
 
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub enum Write {
     /// A new epoch and its routes.
-    Routes(u64, Rc<Table<NodeId, u32>>),
+    Routes(u64, Rc<SortedMap<NodeId, u32>>),
     /// A view chosen by the view service.
-    View(Decided),
+    View(ViewRecord),
 }
 
-impl Disk for Ledger {
+impl Disk for SupervisorDisk {
     type Write = Write;
     fn apply(&mut self, write: Write) {
         match write {
             Write::Routes(epoch, senders) => (self.epoch, self.senders) = (epoch, senders),
-            Write::View(decided) => self.register.apply(decided),
+            Write::View(record) => self.view_register.apply(record),
         }
     }
 }
@@ -63,43 +65,43 @@ impl Disk for Ledger {
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub enum Timer {
     /// Checks for missed heartbeats and sends the next round of pings.
-    Beat,
+    Heartbeat,
     /// New routes are on the disk.
-    Routed,
+    RoutesPersisted,
     /// The grace period of a replaced sender has ended.
-    End(NodeId),
-    Views(view_service::Timer),
+    Terminate(NodeId),
+    ViewService(view_service::Timer),
 }
 
 #[derive(Clone, Debug, Hash)]
-struct Watched {
-    detector: Detector,
+struct SenderState {
+    detector: FailureDetector,
     template: u32,
     suspected: bool,
     /// Whether the sender has been replaced and is about to be terminated.
-    ending: bool,
+    terminating: bool,
 }
 
 #[derive(Clone, Debug, Hash)]
-struct Starting {
-    instead_of: NodeId,
+struct Replacement {
+    old_sender: NodeId,
     template: u32,
-    since: Time,
+    started_at: Time,
 }
 
 #[derive(Clone, Debug, Hash)]
 pub struct Supervisor {
     epoch: u64,
-    watched: Table<NodeId, Watched>,
-    starting: Vec<Starting>,
+    senders: SortedMap<NodeId, SenderState>,
+    replacements: Vec<Replacement>,
     /// Senders that this supervisor does not remember starting, with their templates. They wait here until it is clear
     /// whether a known sender has failed, because a crash erases the list of replacements in progress.
-    unknown_senders: Table<NodeId, u32>,
+    unknown_senders: SortedMap<NodeId, u32>,
     routes: Rc<[NodeId]>,
-    views: ViewService,
+    view_service: ViewService,
     round: u32,
-    booted: Time,
-    last_beat: Time,
+    booted_at: Time,
+    last_heartbeat: Time,
     replaced: u64,
 }
 
@@ -108,30 +110,30 @@ fn failure_timeout(cx: &Context<Supervisor>) -> Micros {
 }
 
 fn databases(cx: &Context<Supervisor>) -> Vec<NodeId> {
-    cx.peers_of("database").take(view_service::SERVERS).collect()
+    cx.peers_of("database").take(view_service::MAX_SERVERS).collect()
 }
 
 fn port<'c, 'a>(
     cx: &'c mut Context<'a, Supervisor>,
-) -> Lift<'c, 'a, Supervisor, view_service::Message, view_service::Timer, Decided> {
-    Lift { cx, message: Message::Views, timer: Timer::Views, write: Write::View }
+) -> PortAdapter<'c, 'a, Supervisor, view_service::Message, view_service::Timer, ViewRecord> {
+    PortAdapter { cx, message: Message::Views, timer: Timer::ViewService, write: Write::View }
 }
 
 impl Supervisor {
     /// Persists the routes under a new epoch. They are published when the write completes.
-    fn reroute(&mut self, cx: &mut Context<Self>) {
-        let serving: Table<NodeId, u32> = self
-            .watched
+    fn update_routes(&mut self, cx: &mut Context<Self>) {
+        let serving: SortedMap<NodeId, u32> = self
+            .senders
             .iter()
-            .filter(|(_, watched)| !watched.ending)
-            .map(|(sender, watched)| (*sender, watched.template))
+            .filter(|(_, state)| !state.terminating)
+            .map(|(sender, state)| (*sender, state.template))
             .collect();
         self.epoch += 1;
         self.routes = serving.keys().copied().collect();
-        cx.persist(Write::Routes(self.epoch, Rc::new(serving)), Some(Timer::Routed));
+        cx.persist(Write::Routes(self.epoch, Rc::new(serving)), Some(Timer::RoutesPersisted));
     }
 
-    fn publish(&self, cx: &mut Context<Self>) {
+    fn publish_routes(&self, cx: &mut Context<Self>) {
         for gateway in cx.peers_of("gateway") {
             let routes = routing::Message::Routes { epoch: self.epoch, senders: self.routes.clone() };
             cx.send(gateway, routes.into());
@@ -139,30 +141,30 @@ impl Supervisor {
     }
 
     /// Handles a `Pong` or `Ready` from a sender.
-    fn hear(&mut self, cx: &mut Context<Self>, sender: NodeId) {
+    fn on_sender_alive(&mut self, cx: &mut Context<Self>, sender: NodeId) {
         let Some(peer) = cx.peers().iter().find(|peer| peer.id == sender && peer.kind == "sender") else { return };
         let now = cx.now();
-        if let Some(watched) = self.watched.get_mut(&sender) {
-            watched.detector.hear(now);
-            if watched.suspected && !watched.ending {
-                watched.suspected = false;
+        if let Some(state) = self.senders.get_mut(&sender) {
+            state.detector.on_heartbeat(now);
+            if state.suspected && !state.terminating {
+                state.suspected = false;
                 cx.note(tr!("{sender} is responding again"));
             }
             return;
         }
-        if self.watched.len() >= SENDERS {
+        if self.senders.len() >= MAX_SENDERS {
             return;
         }
         let template = peer.template;
-        let place = self.starting.iter().position(|starting| starting.template == template);
-        if let Some(old) = place.map(|place| self.starting.remove(place).instead_of) {
-            if self.watched.get(&old).is_some_and(|watched| watched.suspected && !watched.ending) {
+        let index = self.replacements.iter().position(|replacement| replacement.template == template);
+        if let Some(old) = index.map(|index| self.replacements.remove(index).old_sender) {
+            if self.senders.get(&old).is_some_and(|state| state.suspected && !state.terminating) {
                 self.replace(cx, old, sender, template);
             } else {
                 cx.note(tr!("{old} recovered: its replacement {sender} is not needed"));
                 cx.terminate(sender);
             }
-        } else if self.watched.is_empty() {
+        } else if self.senders.is_empty() {
             self.add_sender(cx, sender, template);
         } else {
             self.unknown_senders.insert(sender, template);
@@ -170,64 +172,64 @@ impl Supervisor {
     }
 
     fn add_sender(&mut self, cx: &mut Context<Self>, sender: NodeId, template: u32) {
-        let detector = Detector::new(cx.now());
-        self.watched.insert(sender, Watched { detector, template, suspected: false, ending: false });
-        self.reroute(cx);
+        let detector = FailureDetector::new(cx.now());
+        self.senders.insert(sender, SenderState { detector, template, suspected: false, terminating: false });
+        self.update_routes(cx);
     }
 
     fn replace(&mut self, cx: &mut Context<Self>, old: NodeId, new: NodeId, template: u32) {
-        if let Some(watched) = self.watched.get_mut(&old) {
-            watched.ending = true;
+        if let Some(state) = self.senders.get_mut(&old) {
+            state.terminating = true;
         }
         self.replaced += 1;
         cx.note(tr!("{new} replaces {old}"));
-        cx.set(Timer::End(old), GRACE);
+        cx.set(Timer::Terminate(old), GRACE_PERIOD);
         self.add_sender(cx, new, template);
     }
 
     /// Uses each unknown sender to replace a failed one, or else adds it to the routes.
     fn adopt_unknown_senders(&mut self, cx: &mut Context<Self>) {
-        let settled_in = cx.now().since(self.booted) > failure_timeout(cx);
-        for (stranger, template) in std::mem::take(&mut self.unknown_senders) {
-            if !cx.peers_of("sender").any(|peer| peer == stranger) {
+        let is_warmed_up = cx.now().since(self.booted_at) > failure_timeout(cx);
+        for (sender, template) in std::mem::take(&mut self.unknown_senders) {
+            if !cx.peers_of("sender").any(|peer| peer == sender) {
                 continue;
             }
-            let dead = self.watched.iter().find(|(old, watched)| {
-                watched.suspected
-                    && !watched.ending
-                    && watched.template == template
-                    && !self.starting.iter().any(|starting| starting.instead_of == **old)
+            let failed = self.senders.iter().find(|(old, state)| {
+                state.suspected
+                    && !state.terminating
+                    && state.template == template
+                    && !self.replacements.iter().any(|replacement| replacement.old_sender == **old)
             });
-            if let Some(old) = dead.map(|(old, _)| *old) {
-                self.replace(cx, old, stranger, template);
-            } else if settled_in {
-                self.add_sender(cx, stranger, template);
+            if let Some(old) = failed.map(|(old, _)| *old) {
+                self.replace(cx, old, sender, template);
+            } else if is_warmed_up {
+                self.add_sender(cx, sender, template);
             } else {
-                self.unknown_senders.insert(stranger, template);
+                self.unknown_senders.insert(sender, template);
             }
         }
     }
 
     /// Suspects and replaces silent senders, then pings all senders.
-    fn beat(&mut self, cx: &mut Context<Self>) {
+    fn on_heartbeat_timer(&mut self, cx: &mut Context<Self>) {
         let (now, failure_timeout) = (cx.now(), failure_timeout(cx));
-        if now.since(self.last_beat).0 > 2 * cx.config().heartbeat.0 + 1_000 {
+        if now.since(self.last_heartbeat).0 > 2 * cx.config().heartbeat.0 + 1_000 {
             // The supervisor itself was paused, so the missing heartbeats are no evidence of failure.
-            for watched in self.watched.values_mut() {
-                watched.detector.hear(now);
+            for state in self.senders.values_mut() {
+                state.detector.on_heartbeat(now);
             }
-            self.views.forgive(now);
+            self.view_service.reset_detectors(now);
         }
-        self.last_beat = now;
+        self.last_heartbeat = now;
 
         // A sender that was removed or disconnected is treated as failed.
-        for (sender, watched) in self.watched.iter_mut() {
-            let wired = cx.peers_of("sender").any(|peer| peer == *sender);
-            if !watched.suspected && (!wired || watched.detector.suspects(now, failure_timeout)) {
-                watched.suspected = true;
-                cx.fact(Fact::Suspected { node: *sender });
+        for (sender, state) in self.senders.iter_mut() {
+            let is_connected = cx.peers_of("sender").any(|peer| peer == *sender);
+            if !state.suspected && (!is_connected || state.detector.suspects(now, failure_timeout)) {
+                state.suspected = true;
+                cx.emit(Event::Suspected { node: *sender });
                 let missed = cx.config().missed;
-                cx.note(if wired {
+                cx.note(if is_connected {
                     tr!("{sender} missed {missed} heartbeats and is suspected")
                 } else {
                     tr!("{sender} is no longer connected")
@@ -235,25 +237,25 @@ impl Supervisor {
             }
         }
         self.adopt_unknown_senders(cx);
-        self.starting.retain(|starting| now.since(starting.since) < OVERDUE);
+        self.replacements.retain(|replacement| now.since(replacement.started_at) < STARTUP_TIMEOUT);
         if cx.config().replace {
-            for (sender, watched) in self.watched.iter() {
-                let begun = self.starting.iter().any(|starting| starting.instead_of == *sender);
-                if watched.suspected && !watched.ending && !begun && self.starting.len() < STARTING {
-                    let (instead_of, template) = (*sender, watched.template);
-                    self.starting.push(Starting { instead_of, template, since: now });
-                    cx.fact(Fact::Replacing { node: *sender });
+            for (sender, state) in self.senders.iter() {
+                let has_replacement = self.replacements.iter().any(|replacement| replacement.old_sender == *sender);
+                if state.suspected && !state.terminating && !has_replacement && self.replacements.len() < MAX_STARTING {
+                    let (old_sender, template) = (*sender, state.template);
+                    self.replacements.push(Replacement { old_sender, template, started_at: now });
+                    cx.emit(Event::Replacing { node: *sender });
                     cx.note(tr!("starting a replacement for {sender}"));
                     cx.spawn(template);
                 }
             }
         } else {
             // Replacement is disabled, so forget the senders that are no longer connected.
-            let before = self.watched.len();
-            let wired = |sender: &NodeId| cx.peers_of("sender").any(|peer| peer == *sender);
-            self.watched.retain(|sender, _| wired(sender));
-            if self.watched.len() != before {
-                self.reroute(cx);
+            let previous_count = self.senders.len();
+            let is_connected = |sender: &NodeId| cx.peers_of("sender").any(|peer| peer == *sender);
+            self.senders.retain(|sender, _| is_connected(sender));
+            if self.senders.len() != previous_count {
+                self.update_routes(cx);
             }
         }
 
@@ -261,106 +263,110 @@ impl Supervisor {
         for sender in cx.peers_of("sender") {
             cx.send(sender, health::Message::Ping { round: self.round }.into());
         }
-        let wired = databases(cx);
-        self.views.tick(&mut port(cx), failure_timeout, &wired);
-        cx.set(Timer::Beat, cx.config().heartbeat);
+        let is_connected = databases(cx);
+        self.view_service.tick(&mut port(cx), failure_timeout, &is_connected);
+        cx.set(Timer::Heartbeat, cx.config().heartbeat);
     }
 }
 
 impl Component for Supervisor {
     type Message = Message;
     type Config = SupervisorConfig;
-    type Disk = Ledger;
+    type Disk = SupervisorDisk;
     type Timer = Timer;
 
-    fn boot(cx: &mut Context<Self>, disk: &Ledger) -> Self {
+    fn boot(cx: &mut Context<Self>, disk: &SupervisorDisk) -> Self {
         let now = cx.now();
-        let watch = |(sender, template): (&NodeId, &u32)| {
-            let watched =
-                Watched { detector: Detector::new(now), template: *template, suspected: false, ending: false };
-            (*sender, watched)
+        let initial_state = |(sender, template): (&NodeId, &u32)| {
+            let state = SenderState {
+                detector: FailureDetector::new(now),
+                template: *template,
+                suspected: false,
+                terminating: false,
+            };
+            (*sender, state)
         };
         let mut supervisor = Supervisor {
             epoch: disk.epoch,
-            watched: disk.senders.iter().map(watch).collect(),
-            starting: Vec::new(),
-            unknown_senders: Table::new(),
-            booted: now,
+            senders: disk.senders.iter().map(initial_state).collect(),
+            replacements: Vec::new(),
+            unknown_senders: SortedMap::new(),
+            booted_at: now,
             routes: disk.senders.keys().copied().collect(),
-            views: ViewService::boot(&disk.register, now),
+            view_service: ViewService::boot(&disk.view_register, now),
             round: 0,
-            last_beat: now,
+            last_heartbeat: now,
             replaced: 0,
         };
-        supervisor.beat(cx);
+        supervisor.on_heartbeat_timer(cx);
         supervisor
     }
 
     fn on_message(&mut self, cx: &mut Context<Self>, from: NodeId, message: Message) {
         match message {
             Message::Health(health::Message::Pong { .. }) | Message::Routing(routing::Message::Ready) => {
-                self.hear(cx, from);
+                self.on_sender_alive(cx, from);
             }
             Message::Routing(routing::Message::Ask { epoch }) => {
                 if epoch > self.epoch {
                     // The supervisor lost its disk. Resume from the gateway's epoch.
                     self.epoch = epoch;
-                    self.reroute(cx);
+                    self.update_routes(cx);
                 } else if !self.routes.is_empty() {
                     let routes = routing::Message::Routes { epoch: self.epoch, senders: self.routes.clone() };
                     cx.send(from, routes.into());
                 }
             }
             Message::Views(view_service::Message::Ping(report)) => {
-                let (failure_timeout, wired) = (failure_timeout(cx), databases(cx));
-                self.views.on_ping(&mut port(cx), from, report, failure_timeout, &wired);
+                let (failure_timeout, databases) = (failure_timeout(cx), databases(cx));
+                self.view_service.on_ping(&mut port(cx), from, report, failure_timeout, &databases);
             }
             Message::Health(health::Message::Ping { round }) => cx.send(from, health::Message::Pong { round }.into()),
-            other => crate::common::not_understood(cx, from, &other),
+            other => crate::common::log_unexpected_message(cx, from, &other),
         }
     }
 
     fn on_timer(&mut self, cx: &mut Context<Self>, timer: Timer) {
         match timer {
-            Timer::Beat => self.beat(cx),
-            Timer::Routed => self.publish(cx),
-            Timer::End(old) => {
-                self.watched.remove(&old);
+            Timer::Heartbeat => self.on_heartbeat_timer(cx),
+            Timer::RoutesPersisted => self.publish_routes(cx),
+            Timer::Terminate(old) => {
+                self.senders.remove(&old);
                 cx.terminate(old);
             }
-            Timer::Views(timer) => {
-                let (failure_timeout, wired) = (failure_timeout(cx), databases(cx));
-                self.views.on_timer(&mut port(cx), timer, failure_timeout, &wired);
+            Timer::ViewService(timer) => {
+                let (failure_timeout, databases) = (failure_timeout(cx), databases(cx));
+                self.view_service.on_timer(&mut port(cx), timer, failure_timeout, &databases);
             }
         }
     }
 
-    fn look(&self, _: &SupervisorConfig) -> Look {
-        let suspected = self.watched.iter().filter(|(_, watched)| watched.suspected);
+    fn look(&self, _: &SupervisorConfig) -> Appearance {
+        let suspected = self.senders.iter().filter(|(_, state)| state.suspected);
         let suspected: Vec<String> = suspected.map(|(sender, _)| sender.to_string()).collect();
         let mut lines = vec![
-            ("monitoring", tr!("{} senders", self.watched.len())),
+            ("monitoring", tr!("{} senders", self.senders.len())),
             ("suspected", if suspected.is_empty() { "none".to_owned() } else { suspected.join(" ") }),
-            ("starting", self.starting.len().to_string()),
+            ("starting", self.replacements.len().to_string()),
             ("replaced", self.replaced.to_string()),
             ("routing epoch", self.epoch.to_string()),
         ];
-        if let Some(view) = self.views.view() {
-            let acked = if self.views.acked() { "" } else { ", not acknowledged" };
+        if let Some(view) = self.view_service.view() {
+            let acked = if self.view_service.acked() { "" } else { ", not acknowledged" };
             lines.push(("view", format!("{}{acked}", view.number)));
             lines.push(("primary", view.primary.to_string()));
             lines.push(("backup", view.backup.map_or("none".to_owned(), |backup| backup.to_string())));
         }
         let role = if suspected.is_empty() { "watches" } else { "replaces" };
-        Look { role: role.into(), star: false, ready: true, lines, log: Vec::new() }
+        Appearance { role: role.into(), star: false, ready: true, lines, log: Vec::new() }
     }
 
     fn timer_name(timer: &Timer) -> &'static str {
         match timer {
-            Timer::Beat => "heartbeat",
-            Timer::Routed => "routes persisted",
-            Timer::End(_) => "terminate old sender",
-            Timer::Views(_) => "view persisted",
+            Timer::Heartbeat => "heartbeat",
+            Timer::RoutesPersisted => "routes persisted",
+            Timer::Terminate(_) => "terminate old sender",
+            Timer::ViewService(_) => "view persisted",
         }
     }
 
@@ -369,7 +375,7 @@ impl Component for Supervisor {
     }
 }
 
-impl Placeable for Supervisor {
+impl ComponentKind for Supervisor {
     const KIND: &'static str = "supervisor";
     const TITLE: &'static str = "Supervisor";
     const ABOUT: &'static str =

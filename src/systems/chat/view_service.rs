@@ -10,14 +10,14 @@
 //! - If no backup can take over, a primary that restarts with its disk becomes primary again in a new view, because
 //!   every acknowledged write is on that disk.
 
-use crate::common::health::Detector;
-use crate::model::{Family, Form, Wire};
-use crate::sim::{Disk, Micros, NodeId, Port, Table, Time};
+use crate::common::health::FailureDetector;
+use crate::model::{Family, MessageRole, WireMessage};
+use crate::sim::{Disk, Micros, NodeId, Port, SortedMap, Time};
 
 /// Maximum number of servers that a view service tracks.
-pub const SERVERS: usize = 64;
+pub const MAX_SERVERS: usize = 64;
 /// How long a backup that its primary could not reach is excluded from new views.
-pub const LEFT_OUT: Micros = Micros::secs(10);
+pub const EXCLUSION_PERIOD: Micros = Micros::secs(10);
 
 /// An assignment of the primary and backup roles.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
@@ -60,7 +60,7 @@ pub enum Message {
     View(View),
 }
 
-impl Wire for Message {
+impl WireMessage for Message {
     const FAMILY: Family = Family::Control;
     fn name(&self) -> &'static str {
         match self {
@@ -68,10 +68,10 @@ impl Wire for Message {
             Message::View(_) => "View",
         }
     }
-    fn form(&self) -> Form {
+    fn form(&self) -> MessageRole {
         match self {
-            Message::Ping(_) => Form::Beat,
-            Message::View(_) => Form::Reply,
+            Message::Ping(_) => MessageRole::Beat,
+            Message::View(_) => MessageRole::Reply,
         }
     }
     fn bytes(&self) -> u32 {
@@ -95,7 +95,7 @@ impl Wire for Message {
 
 /// A view as the service stores it on disk.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
-pub struct Decided {
+pub struct ViewRecord {
     pub view: View,
     /// Whether the primary has acknowledged the view, which implies that any backup is up to date.
     pub acked: bool,
@@ -107,11 +107,11 @@ pub struct Decided {
 
 /// The service's disk: the newest view.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Hash)]
-pub struct Register(pub Option<Decided>);
+pub struct ViewRegister(pub Option<ViewRecord>);
 
-impl Disk for Register {
-    type Write = Decided;
-    fn apply(&mut self, write: Decided) {
+impl Disk for ViewRegister {
+    type Write = ViewRecord;
+    fn apply(&mut self, write: ViewRecord) {
         self.0 = Some(write);
     }
 }
@@ -119,235 +119,252 @@ impl Disk for Register {
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
 pub enum Timer {
     /// A view is on the disk: now it may be announced.
-    Kept(Decided),
+    Kept(ViewRecord),
 }
 
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
-struct Known {
-    detector: Detector,
+struct ServerState {
+    detector: FailureDetector,
     report: Report,
-    left_out_until: Time,
+    excluded_until: Time,
 }
 
 /// Chooses views based on the servers' heartbeats.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub struct ViewService {
-    decided: Option<Decided>,
+    current: Option<ViewRecord>,
     /// The next view, while it is being written to disk.
-    proposed: Option<Decided>,
-    known: Table<NodeId, Known>,
-    since: Time,
-    said_stuck: bool,
+    proposed: Option<ViewRecord>,
+    servers: SortedMap<NodeId, ServerState>,
+    active_since: Time,
+    reported_stuck: bool,
 }
 
 impl ViewService {
     /// Starts or restarts from the durable state.
-    pub fn boot(register: &Register, now: Time) -> ViewService {
-        ViewService { decided: register.0, proposed: None, known: Table::new(), since: now, said_stuck: false }
+    pub fn boot(register: &ViewRegister, now: Time) -> ViewService {
+        ViewService {
+            current: register.0,
+            proposed: None,
+            servers: SortedMap::new(),
+            active_since: now,
+            reported_stuck: false,
+        }
     }
     /// Returns the current view, if any.
     pub fn view(&self) -> Option<View> {
-        self.decided.map(|decided| decided.view)
+        self.current.map(|current| current.view)
     }
     /// Returns whether the primary has acknowledged the current view.
     pub fn acked(&self) -> bool {
-        self.decided.is_some_and(|decided| decided.acked)
+        self.current.is_some_and(|current| current.acked)
     }
     /// Resets all failure detectors after the service itself was paused.
-    pub fn forgive(&mut self, now: Time) {
-        for known in self.known.values_mut() {
-            known.detector.hear(now);
+    pub fn reset_detectors(&mut self, now: Time) {
+        for state in self.servers.values_mut() {
+            state.detector.on_heartbeat(now);
         }
-        self.since = self.since.max(now);
+        self.active_since = self.active_since.max(now);
     }
 
-    /// Handles a heartbeat. `timeout` is the failure timeout and `wired` lists the connected servers.
-    pub fn on_ping<P>(&mut self, port: &mut P, from: NodeId, report: Report, timeout: Micros, wired: &[NodeId])
+    /// Handles a heartbeat. `timeout` is the failure timeout and `connected` lists the connected servers.
+    pub fn on_ping<P>(&mut self, port: &mut P, from: NodeId, report: Report, timeout: Micros, connected: &[NodeId])
     where
-        P: Port<Message = Message, Timer = Timer, Write = Decided>,
+        P: Port<Message = Message, Timer = Timer, Write = ViewRecord>,
     {
         let now = port.now();
-        if self.known.len() >= SERVERS && !self.known.contains_key(&from) {
-            return port.note(tr!("ignoring {from}: a view service tracks at most {SERVERS} servers"));
+        if self.servers.len() >= MAX_SERVERS && !self.servers.contains_key(&from) {
+            return port.note(tr!("ignoring {from}: a view service tracks at most {MAX_SERVERS} servers"));
         }
-        let left_out_until = self.known.get(&from).map_or(Time::ZERO, |known| known.left_out_until);
-        self.known.insert(from, Known { detector: Detector::new(now), report, left_out_until });
+        let excluded_until = self.servers.get(&from).map_or(Time::ZERO, |state| state.excluded_until);
+        self.servers.insert(from, ServerState { detector: FailureDetector::new(now), report, excluded_until });
         let view = self.view().filter(|view| view.number == report.alone && view.primary == from);
-        if let Some(backup) = view.and_then(|view| self.known.get_mut(&view.backup?)) {
-            backup.left_out_until = now + LEFT_OUT;
+        if let Some(backup) = view.and_then(|view| self.servers.get_mut(&view.backup?)) {
+            backup.excluded_until = now + EXCLUSION_PERIOD;
         }
-        if let Some(decided) = &mut self.decided {
-            let acks = decided.view.primary == from && report.view == decided.view.number;
-            if acks && !decided.acked && self.proposed.is_none() {
-                decided.acked = true;
-                let decided = *decided;
-                port.persist(decided, None);
+        if let Some(current) = &mut self.current {
+            let is_ack = current.view.primary == from && report.view == current.view.number;
+            if is_ack && !current.acked && self.proposed.is_none() {
+                current.acked = true;
+                let current = *current;
+                port.persist(current, None);
             }
         }
-        self.consider(port, timeout, wired);
+        self.maybe_change_view(port, timeout, connected);
         if let Some(view) = self.view() {
             port.send(from, Message::View(view));
         }
     }
 
     /// Checks for failed servers and changes the view if needed.
-    pub fn tick<P>(&mut self, port: &mut P, timeout: Micros, wired: &[NodeId])
+    pub fn tick<P>(&mut self, port: &mut P, timeout: Micros, connected: &[NodeId])
     where
-        P: Port<Message = Message, Timer = Timer, Write = Decided>,
+        P: Port<Message = Message, Timer = Timer, Write = ViewRecord>,
     {
         // A disconnected server is unreachable and will not return under the same ID.
-        self.known.retain(|server, _| wired.contains(server));
-        self.consider(port, timeout, wired);
+        self.servers.retain(|server, _| connected.contains(server));
+        self.maybe_change_view(port, timeout, connected);
     }
 
     /// Adopts and announces a view that has reached the disk.
-    pub fn on_timer<P>(&mut self, port: &mut P, timer: Timer, timeout: Micros, wired: &[NodeId])
+    pub fn on_timer<P>(&mut self, port: &mut P, timer: Timer, timeout: Micros, connected: &[NodeId])
     where
-        P: Port<Message = Message, Timer = Timer, Write = Decided>,
+        P: Port<Message = Message, Timer = Timer, Write = ViewRecord>,
     {
-        let Timer::Kept(decided) = timer;
+        let Timer::Kept(current) = timer;
         self.proposed = None;
-        self.decided = Some(decided);
-        port.note(decided.view.to_string());
-        for server in self.known.keys() {
-            port.send(*server, Message::View(decided.view));
+        self.current = Some(current);
+        port.note(current.view.to_string());
+        for server in self.servers.keys() {
+            port.send(*server, Message::View(current.view));
         }
-        self.consider(port, timeout, wired);
+        self.maybe_change_view(port, timeout, connected);
     }
 
-    fn alive(&self, server: NodeId, now: Time, timeout: Micros) -> Option<&Known> {
-        self.known.get(&server).filter(|known| !known.detector.suspects(now, timeout))
+    fn live_server(&self, server: NodeId, now: Time, timeout: Micros) -> Option<&ServerState> {
+        self.servers.get(&server).filter(|state| !state.detector.suspects(now, timeout))
     }
 
-    fn consider<P>(&mut self, port: &mut P, timeout: Micros, wired: &[NodeId])
+    fn maybe_change_view<P>(&mut self, port: &mut P, timeout: Micros, connected: &[NodeId])
     where
-        P: Port<Message = Message, Timer = Timer, Write = Decided>,
+        P: Port<Message = Message, Timer = Timer, Write = ViewRecord>,
     {
         if self.proposed.is_some() {
             return;
         }
         let now = port.now();
-        let next = match self.decided {
-            None => self.first(now, timeout, wired),
-            Some(decided) => self.next(decided, now, timeout),
+        let next = match self.current {
+            None => self.initial_view(now, timeout, connected),
+            Some(current) => self.next_view(current, now, timeout),
         };
         if let Some(next) = next {
-            self.said_stuck = false;
+            self.reported_stuck = false;
             self.proposed = Some(next);
             // Persist before announcing: a service that forgot a view could reuse its number.
             port.persist(next, Some(Timer::Kept(next)));
-        } else if let Some(decided) = self.decided {
-            let primary = self.alive(decided.view.primary, now, timeout);
-            let stuck = now.since(self.since) > timeout
-                && primary.is_none_or(|known| known.report.life != decided.primary_life);
-            if stuck && !self.said_stuck {
-                port.note(tr!("no replica can take over from {}: {}", decided.view.primary, decided.view));
+        } else if let Some(current) = self.current {
+            let primary = self.live_server(current.view.primary, now, timeout);
+            let is_stuck = now.since(self.active_since) > timeout
+                && primary.is_none_or(|state| state.report.life != current.primary_life);
+            if is_stuck && !self.reported_stuck {
+                port.note(tr!("no replica can take over from {}: {}", current.view.primary, current.view));
             }
-            self.said_stuck = stuck;
-        } else if now.since(self.since) > timeout && !self.said_stuck && !self.heard_all(wired) {
-            self.said_stuck = true;
+            self.reported_stuck = is_stuck;
+        } else if now.since(self.active_since) > timeout && !self.reported_stuck && !self.has_heard_from_all(connected)
+        {
+            self.reported_stuck = true;
             port.note("no view on disk: waiting for a heartbeat from every server".to_owned());
         }
     }
 
-    fn heard_all(&self, wired: &[NodeId]) -> bool {
-        wired.iter().all(|server| self.known.contains_key(server))
+    fn has_heard_from_all(&self, connected: &[NodeId]) -> bool {
+        connected.iter().all(|server| self.servers.contains_key(server))
     }
 
     /// Chooses the initial view: the lowest live servers if none has state, or else the newest view that a server
     /// remembers (the service lost its disk). Waits for a heartbeat from every connected server, because a silent one
     /// may have served alone in a view that the others never saw.
-    fn first(&self, now: Time, timeout: Micros, wired: &[NodeId]) -> Option<Decided> {
-        if !self.heard_all(wired) {
+    fn initial_view(&self, now: Time, timeout: Micros, connected: &[NodeId]) -> Option<ViewRecord> {
+        if !self.has_heard_from_all(connected) {
             return None;
         }
-        let remembered = self.known.values().filter_map(|known| known.report.held).max_by_key(|view| view.number);
-        if let Some(view) = remembered {
-            let takes_part = |server: NodeId| {
-                self.known.get(&server).filter(|known| known.report.view == view.number).map(|known| known.report.life)
+        let newest_view = self.servers.values().filter_map(|state| state.report.held).max_by_key(|view| view.number);
+        if let Some(view) = newest_view {
+            let active_incarnation = |server: NodeId| {
+                self.servers
+                    .get(&server)
+                    .filter(|state| state.report.view == view.number)
+                    .map(|state| state.report.life)
             };
             // Treat an unknown incarnation as a restart, so that the server rejoins through a new view.
-            let primary_life = takes_part(view.primary).unwrap_or(Time(u64::MAX));
-            let backup_life = view.backup.map(|backup| takes_part(backup).unwrap_or(Time(u64::MAX)));
-            return Some(Decided { view, acked: true, primary_life, backup_life });
+            let primary_incarnation = active_incarnation(view.primary).unwrap_or(Time(u64::MAX));
+            let backup_incarnation = view.backup.map(|backup| active_incarnation(backup).unwrap_or(Time(u64::MAX)));
+            return Some(ViewRecord {
+                view,
+                acked: true,
+                primary_life: primary_incarnation,
+                backup_life: backup_incarnation,
+            });
         }
-        let mut alive = self.known.iter().filter(|(_, known)| !known.detector.suspects(now, timeout));
-        let (primary, known) = alive.next()?;
+        let mut alive = self.servers.iter().filter(|(_, state)| !state.detector.suspects(now, timeout));
+        let (primary, state) = alive.next()?;
         let backup = alive.next();
         let view = View { number: 1, primary: *primary, backup: backup.map(|(backup, _)| *backup) };
-        Some(Decided {
+        Some(ViewRecord {
             view,
             acked: false,
-            primary_life: known.report.life,
-            backup_life: backup.map(|(_, known)| known.report.life),
+            primary_life: state.report.life,
+            backup_life: backup.map(|(_, state)| state.report.life),
         })
     }
 
     /// Returns the next view, if a view change is both needed and safe.
-    fn next(&self, decided: Decided, now: Time, timeout: Micros) -> Option<Decided> {
-        let view = decided.view;
-        let anyone_but = |primary: NodeId, also: Option<NodeId>| {
-            self.known.iter().find(|(server, known)| {
+    fn next_view(&self, current: ViewRecord, now: Time, timeout: Micros) -> Option<ViewRecord> {
+        let view = current.view;
+        let pick_backup = |primary: NodeId, excluded: Option<NodeId>| {
+            self.servers.iter().find(|(server, state)| {
                 **server != primary
-                    && Some(**server) != also
-                    && !known.detector.suspects(now, timeout)
-                    && known.left_out_until <= now
+                    && Some(**server) != excluded
+                    && !state.detector.suspects(now, timeout)
+                    && state.excluded_until <= now
             })
         };
-        let make = |primary: NodeId, life: Time, backup: Option<(&NodeId, &Known)>| {
-            Some(Decided {
+        let new_view = |primary: NodeId, incarnation: Time, backup: Option<(&NodeId, &ServerState)>| {
+            Some(ViewRecord {
                 view: View { number: view.number + 1, primary, backup: backup.map(|(backup, _)| *backup) },
                 acked: false,
-                primary_life: life,
-                backup_life: backup.map(|(_, known)| known.report.life),
+                primary_life: incarnation,
+                backup_life: backup.map(|(_, state)| state.report.life),
             })
         };
         // A server that has never pinged counts as failed only once the service has been up for a full timeout.
-        let settled_in = now.since(self.since) > timeout;
-        let primary = self.alive(view.primary, now, timeout);
-        let gone = |server: NodeId| match self.known.get(&server) {
-            Some(known) => known.detector.suspects(now, timeout),
-            None => settled_in,
+        let is_warmed_up = now.since(self.active_since) > timeout;
+        let primary = self.live_server(view.primary, now, timeout);
+        let has_failed = |server: NodeId| match self.servers.get(&server) {
+            Some(state) => state.detector.suspects(now, timeout),
+            None => is_warmed_up,
         };
 
-        if let Some(known) = primary.filter(|known| known.report.life == decided.primary_life) {
+        if let Some(state) = primary.filter(|state| state.report.life == current.primary_life) {
             // The primary is healthy, so only the backup may change.
             let Some(backup) = view.backup else {
-                return anyone_but(view.primary, None)
-                    .and_then(|other| make(view.primary, known.report.life, Some(other)));
+                return pick_backup(view.primary, None)
+                    .and_then(|other| new_view(view.primary, state.report.life, Some(other)));
             };
-            let restarted =
-                self.alive(backup, now, timeout).is_some_and(|known| Some(known.report.life) != decided.backup_life);
-            if known.report.alone == view.number {
-                return make(view.primary, known.report.life, anyone_but(view.primary, Some(backup)));
+            let restarted = self
+                .live_server(backup, now, timeout)
+                .is_some_and(|state| Some(state.report.life) != current.backup_life);
+            if state.report.alone == view.number {
+                return new_view(view.primary, state.report.life, pick_backup(view.primary, Some(backup)));
             }
-            if restarted || gone(backup) {
-                return make(view.primary, known.report.life, anyone_but(view.primary, None));
+            if restarted || has_failed(backup) {
+                return new_view(view.primary, state.report.life, pick_backup(view.primary, None));
             }
             return None;
         }
-        if primary.is_none() && !gone(view.primary) {
+        if primary.is_none() && !has_failed(view.primary) {
             return None;
         }
         // The primary is silent or has restarted. Promote the backup if it is up to date: the primary acknowledged the
         // view, and the backup has that view on disk.
-        let successor = view.backup.filter(|_| decided.acked).and_then(|backup| {
-            let known = self.alive(backup, now, timeout)?;
-            (known.report.held.is_some_and(|held| held.number == view.number)).then_some((backup, known))
+        let successor = view.backup.filter(|_| current.acked).and_then(|backup| {
+            let state = self.live_server(backup, now, timeout)?;
+            (state.report.held.is_some_and(|durable_view| durable_view.number == view.number))
+                .then_some((backup, state))
         });
-        if let Some((successor, known)) = successor {
-            return make(successor, known.report.life, anyone_but(successor, None));
+        if let Some((successor, state)) = successor {
+            return new_view(successor, state.report.life, pick_backup(successor, None));
         }
         // Otherwise reappoint the restarted primary, if it still has its disk.
-        let known = primary.filter(|known| known.report.held.is_some())?;
-        make(view.primary, known.report.life, anyone_but(view.primary, None))
+        let state = primary.filter(|state| state.report.held.is_some())?;
+        new_view(view.primary, state.report.life, pick_backup(view.primary, None))
     }
 }
 
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::common::testing::Desk;
+    use crate::common::testing::MockPort;
 
     const TIMEOUT: Micros = Micros::ms(750);
     const A: NodeId = NodeId(1);
@@ -355,42 +372,42 @@ mod tests {
     const C: NodeId = NodeId(3);
 
     /// A view service with a mock port and a disk.
-    struct Served {
+    struct Fixture {
         service: ViewService,
-        desk: Desk<Message, Timer, Decided>,
-        register: Register,
+        port: MockPort<Message, Timer, ViewRecord>,
+        register: ViewRegister,
     }
 
-    impl Served {
-        fn new() -> Served {
-            let register = Register::default();
-            Served { service: ViewService::boot(&register, Time::ZERO), desk: Desk::new(9), register }
+    impl Fixture {
+        fn new() -> Fixture {
+            let register = ViewRegister::default();
+            Fixture { service: ViewService::boot(&register, Time::ZERO), port: MockPort::new(9), register }
         }
         /// Completes all disk writes.
         fn sync(&mut self) {
-            while !self.desk.writes.is_empty() {
-                let (write, done) = self.desk.writes.remove(0);
+            while !self.port.writes.is_empty() {
+                let (write, timer) = self.port.writes.remove(0);
                 self.register.apply(write);
-                if let Some(timer) = done {
-                    self.service.on_timer(&mut self.desk, timer, TIMEOUT, &[A, B, C]);
+                if let Some(timer) = timer {
+                    self.service.on_timer(&mut self.port, timer, TIMEOUT, &[A, B, C]);
                 }
             }
         }
-        fn ping(&mut self, from: NodeId, view: u64, held: Option<View>, life: u64) -> String {
-            let report = Report { view, held, life: Time(life), alone: 0 };
-            self.service.on_ping(&mut self.desk, from, report, TIMEOUT, &[A, B, C]);
+        fn ping(&mut self, from: NodeId, view: u64, durable_view: Option<View>, incarnation: u64) -> String {
+            let report = Report { view, held: durable_view, life: Time(incarnation), alone: 0 };
+            self.service.on_ping(&mut self.port, from, report, TIMEOUT, &[A, B, C]);
             self.sync();
             self.view()
         }
         /// Advances time by 1 s while the given servers ping. Each entry is (server, view number, incarnation).
-        fn pass(&mut self, who: &[(NodeId, u64, u64)]) -> String {
+        fn run_one_second(&mut self, servers: &[(NodeId, u64, u64)]) -> String {
             for _ in 0..4 {
-                self.desk.now += Micros::ms(250);
-                for (server, view, life) in who {
-                    let held = self.service.view().filter(|known| known.number == *view);
-                    self.ping(*server, *view, held, *life);
+                self.port.now += Micros::ms(250);
+                for (server, view, incarnation) in servers {
+                    let durable_view = self.service.view().filter(|state| state.number == *view);
+                    self.ping(*server, *view, durable_view, *incarnation);
                 }
-                self.service.tick(&mut self.desk, TIMEOUT, &[A, B, C]);
+                self.service.tick(&mut self.port, TIMEOUT, &[A, B, C]);
                 self.sync();
             }
             self.view()
@@ -400,148 +417,152 @@ mod tests {
             self.service.view().map_or("none".to_owned(), |view| format!("{view}{acked}"))
         }
         /// Returns a service with A and B in the acknowledged view 1, and C idle.
-        fn started() -> Served {
-            let mut served = Served::new();
-            served.ping(A, 0, None, 0);
-            served.ping(B, 0, None, 0);
-            assert_eq!(served.view(), "none");
-            assert_eq!(served.ping(C, 0, None, 0), "view 1: primary @1, backup @2 (not acknowledged)");
-            assert_eq!(served.pass(&[(A, 1, 0), (B, 1, 0), (C, 0, 0)]), "view 1: primary @1, backup @2");
-            served
+        fn started() -> Fixture {
+            let mut fixture = Fixture::new();
+            fixture.ping(A, 0, None, 0);
+            fixture.ping(B, 0, None, 0);
+            assert_eq!(fixture.view(), "none");
+            assert_eq!(fixture.ping(C, 0, None, 0), "view 1: primary @1, backup @2 (not acknowledged)");
+            assert_eq!(fixture.run_one_second(&[(A, 1, 0), (B, 1, 0), (C, 0, 0)]), "view 1: primary @1, backup @2");
+            fixture
         }
     }
 
     #[test]
-    fn the_backup_takes_over_from_a_silent_primary_and_another_becomes_backup() {
-        let mut served = Served::started();
-        let view = served.pass(&[(B, 1, 0), (C, 0, 0)]);
+    fn backup_takes_over_from_silent_primary() {
+        let mut fixture = Fixture::started();
+        let view = fixture.run_one_second(&[(B, 1, 0), (C, 0, 0)]);
         assert_eq!(view, "view 2: primary @2, backup @3 (not acknowledged)");
     }
 
     #[test]
-    fn a_view_that_was_not_acknowledged_promotes_nobody() {
-        let mut served = Served::started();
-        served.pass(&[(B, 1, 0), (C, 0, 0)]);
+    fn backup_of_unacked_view_is_not_promoted() {
+        let mut fixture = Fixture::started();
+        fixture.run_one_second(&[(B, 1, 0), (C, 0, 0)]);
         // B crashes without acknowledging view 2. C has no state yet.
-        let view = served.pass(&[(C, 0, 0)]);
+        let view = fixture.run_one_second(&[(C, 0, 0)]);
         assert_eq!(view, "view 2: primary @2, backup @3 (not acknowledged)");
-        assert!(served.desk.notes.iter().any(|note| note.starts_with("no replica can take over from @2")));
+        assert!(fixture.port.notes.iter().any(|note| note.starts_with("no replica can take over from @2")));
         // B becomes primary again only if it restarts with its disk.
-        let held = Some(View { number: 1, primary: A, backup: Some(B) });
-        assert_eq!(served.ping(B, 0, None, 5), "view 2: primary @2, backup @3 (not acknowledged)");
-        assert_eq!(served.ping(B, 0, held, 6), "view 3: primary @2, backup @3 (not acknowledged)");
+        let durable_view = Some(View { number: 1, primary: A, backup: Some(B) });
+        assert_eq!(fixture.ping(B, 0, None, 5), "view 2: primary @2, backup @3 (not acknowledged)");
+        assert_eq!(fixture.ping(B, 0, durable_view, 6), "view 3: primary @2, backup @3 (not acknowledged)");
     }
 
     #[test]
-    fn a_backup_that_dies_while_it_is_brought_up_to_date_is_replaced() {
-        let mut served = Served::started();
-        served.pass(&[(B, 1, 0), (C, 0, 0)]);
+    fn backup_that_fails_during_transfer_is_replaced() {
+        let mut fixture = Fixture::started();
+        fixture.run_one_second(&[(B, 1, 0), (C, 0, 0)]);
         // B is preparing view 2 and has not acknowledged it. C crashes.
-        assert_eq!(served.pass(&[(B, 0, 0)]), "view 3: primary @2, no backup (not acknowledged)");
-        assert_eq!(served.pass(&[(B, 3, 0)]), "view 3: primary @2, no backup");
-        assert_eq!(served.pass(&[(B, 3, 0), (A, 0, 7)]), "view 4: primary @2, backup @1 (not acknowledged)");
+        assert_eq!(fixture.run_one_second(&[(B, 0, 0)]), "view 3: primary @2, no backup (not acknowledged)");
+        assert_eq!(fixture.run_one_second(&[(B, 3, 0)]), "view 3: primary @2, no backup");
+        assert_eq!(fixture.run_one_second(&[(B, 3, 0), (A, 0, 7)]), "view 4: primary @2, backup @1 (not acknowledged)");
     }
 
     #[test]
-    fn a_fast_primary_restart_is_detected() {
-        let mut served = Served::started();
-        let held = served.service.view();
-        assert_eq!(served.ping(A, 0, held, 1), "view 2: primary @2, backup @1 (not acknowledged)");
+    fn fast_primary_restart_is_detected() {
+        let mut fixture = Fixture::started();
+        let durable_view = fixture.service.view();
+        assert_eq!(fixture.ping(A, 0, durable_view, 1), "view 2: primary @2, backup @1 (not acknowledged)");
     }
 
     #[test]
-    fn a_view_is_announced_only_when_it_is_on_the_disk() {
-        let mut served = Served::started();
-        served.desk.sent();
-        served.desk.now += Micros::ms(10);
-        let report = Report { view: 0, held: served.service.view(), life: Time(1), alone: 0 };
-        served.service.on_ping(&mut served.desk, A, report, TIMEOUT, &[A, B, C]);
-        let told: Vec<u64> = served
-            .desk
-            .sent()
+    fn view_is_announced_only_once_durable() {
+        let mut fixture = Fixture::started();
+        fixture.port.take_sent();
+        fixture.port.now += Micros::ms(10);
+        let report = Report { view: 0, held: fixture.service.view(), life: Time(1), alone: 0 };
+        fixture.service.on_ping(&mut fixture.port, A, report, TIMEOUT, &[A, B, C]);
+        let announced: Vec<u64> = fixture
+            .port
+            .take_sent()
             .into_iter()
             .filter_map(|(_, message)| if let Message::View(view) = message { Some(view.number) } else { None })
             .collect();
-        assert_eq!(told, [1]);
-        served.sync();
+        assert_eq!(announced, [1]);
+        fixture.sync();
         assert!(
-            served.desk.sent().iter().any(|(_, message)| matches!(message, Message::View(view) if view.number == 2))
+            fixture
+                .port
+                .take_sent()
+                .iter()
+                .any(|(_, message)| matches!(message, Message::View(view) if view.number == 2))
         );
     }
 
     #[test]
-    fn a_service_that_lost_its_disk_goes_on_from_what_the_servers_remember() {
-        let mut served = Served::started();
-        served.pass(&[(B, 1, 0), (C, 0, 0)]);
-        let view = served.service.view();
-        served.register = Register::default();
-        served.service = ViewService::boot(&served.register, served.desk.now);
-        served.ping(A, 0, Some(View { number: 1, primary: A, backup: Some(B) }), 5);
-        assert_eq!(served.view(), "none");
-        served.ping(B, 2, view, 0);
+    fn view_is_recovered_from_servers_after_disk_loss() {
+        let mut fixture = Fixture::started();
+        fixture.run_one_second(&[(B, 1, 0), (C, 0, 0)]);
+        let view = fixture.service.view();
+        fixture.register = ViewRegister::default();
+        fixture.service = ViewService::boot(&fixture.register, fixture.port.now);
+        fixture.ping(A, 0, Some(View { number: 1, primary: A, backup: Some(B) }), 5);
+        assert_eq!(fixture.view(), "none");
+        fixture.ping(B, 2, view, 0);
         // A is not active in any view, so it rejoins as the backup of a new one.
-        assert_eq!(served.ping(C, 0, None, 0), "view 3: primary @2, backup @1 (not acknowledged)");
+        assert_eq!(fixture.ping(C, 0, None, 0), "view 3: primary @2, backup @1 (not acknowledged)");
     }
 
     #[test]
-    fn a_service_that_lost_its_disk_promotes_nobody_before_it_has_heard_all() {
-        let mut served = Served::started();
+    fn recovery_from_disk_loss_waits_for_all_servers() {
+        let mut fixture = Fixture::started();
         // B and C are silent, so A continues alone in view 2. No other server has the writes that it accepts.
         let alone = "view 2: primary @1, no backup";
-        assert_eq!(served.pass(&[(A, 1, 0)]), format!("{alone} (not acknowledged)"));
-        assert_eq!(served.pass(&[(A, 2, 0)]), alone);
-        let (first, second) = (View { number: 1, primary: A, backup: Some(B) }, served.service.view());
+        assert_eq!(fixture.run_one_second(&[(A, 1, 0)]), format!("{alone} (not acknowledged)"));
+        assert_eq!(fixture.run_one_second(&[(A, 2, 0)]), alone);
+        let (first, second) = (View { number: 1, primary: A, backup: Some(B) }, fixture.service.view());
         // A crashes, and the service loses its disk. B and C are back, and B held view 1.
-        served.register = Register::default();
-        served.service = ViewService::boot(&served.register, served.desk.now);
+        fixture.register = ViewRegister::default();
+        fixture.service = ViewService::boot(&fixture.register, fixture.port.now);
         for _ in 0..8 {
-            served.desk.now += Micros::ms(250);
-            served.ping(B, 0, Some(first), 0);
-            assert_eq!(served.ping(C, 0, None, 0), "none");
+            fixture.port.now += Micros::ms(250);
+            fixture.ping(B, 0, Some(first), 0);
+            assert_eq!(fixture.ping(C, 0, None, 0), "none");
         }
         assert_eq!(
-            served.desk.notes.last().map(String::as_str),
+            fixture.port.notes.last().map(String::as_str),
             Some("no view on disk: waiting for a heartbeat from every server")
         );
-        assert_eq!(served.ping(A, 0, second, 9), "view 3: primary @1, backup @2 (not acknowledged)");
+        assert_eq!(fixture.ping(A, 0, second, 9), "view 3: primary @1, backup @2 (not acknowledged)");
     }
 
     /// A known limitation: the service cannot recover a view that it announced but that no server has persisted. The
     /// literature assumes a service that never loses state, such as a replicated one.
     #[test]
-    fn a_service_that_lost_its_disk_may_give_a_number_twice() {
-        let mut served = Served::started();
-        let held = served.service.view();
-        assert_eq!(served.ping(A, 0, held, 1), "view 2: primary @2, backup @1 (not acknowledged)");
-        served.register = Register::default();
-        served.service = ViewService::boot(&served.register, served.desk.now);
-        served.ping(A, 0, held, 1);
+    fn view_number_may_be_reused_after_disk_loss() {
+        let mut fixture = Fixture::started();
+        let durable_view = fixture.service.view();
+        assert_eq!(fixture.ping(A, 0, durable_view, 1), "view 2: primary @2, backup @1 (not acknowledged)");
+        fixture.register = ViewRegister::default();
+        fixture.service = ViewService::boot(&fixture.register, fixture.port.now);
+        fixture.ping(A, 0, durable_view, 1);
         for _ in 0..4 {
-            served.desk.now += Micros::ms(250);
-            served.ping(B, 0, held, 0);
+            fixture.port.now += Micros::ms(250);
+            fixture.ping(B, 0, durable_view, 0);
         }
         // A has been silent since. The first view 2 had A as its backup, but this one has C.
-        assert_eq!(served.ping(C, 0, None, 0), "view 2: primary @2, backup @3 (not acknowledged)");
+        assert_eq!(fixture.ping(C, 0, None, 0), "view 2: primary @2, backup @3 (not acknowledged)");
     }
 
     #[test]
-    fn a_backup_that_its_primary_cannot_reach_is_left_out_for_a_while() {
-        let mut served = Served::started();
-        let held = served.service.view();
-        let report = Report { view: 1, held, life: Time(0), alone: 1 };
-        served.service.on_ping(&mut served.desk, A, report, TIMEOUT, &[A, B, C]);
-        served.sync();
-        assert_eq!(served.view(), "view 2: primary @1, backup @3 (not acknowledged)");
+    fn unreachable_backup_is_excluded() {
+        let mut fixture = Fixture::started();
+        let durable_view = fixture.service.view();
+        let report = Report { view: 1, held: durable_view, life: Time(0), alone: 1 };
+        fixture.service.on_ping(&mut fixture.port, A, report, TIMEOUT, &[A, B, C]);
+        fixture.sync();
+        assert_eq!(fixture.view(), "view 2: primary @1, backup @3 (not acknowledged)");
     }
 
     #[test]
-    fn a_paused_service_suspects_no_server() {
-        let mut served = Served::started();
-        served.desk.now += Micros::secs(60);
-        let now = served.desk.now;
-        served.service.forgive(now);
-        served.service.tick(&mut served.desk, TIMEOUT, &[A, B, C]);
-        served.sync();
-        assert_eq!(served.view(), "view 1: primary @1, backup @2");
+    fn paused_service_suspects_no_server() {
+        let mut fixture = Fixture::started();
+        fixture.port.now += Micros::secs(60);
+        let now = fixture.port.now;
+        fixture.service.reset_detectors(now);
+        fixture.service.tick(&mut fixture.port, TIMEOUT, &[A, B, C]);
+        fixture.sync();
+        assert_eq!(fixture.view(), "view 1: primary @1, backup @2");
     }
 }

@@ -1,11 +1,12 @@
 //! A time client: corrects a drifting oscillator by polling time servers, and timestamps its writes with the result.
 
-use crate::model::{Fact, Family, Glyph, Message, Metric, Placeable};
-use crate::sim::{Component, Context, Lift, Look, Micros, NodeId, Work};
+use crate::model::{ComponentKind, Event, Family, Glyph, Message, Metric};
+use crate::sim::{Appearance, Component, Context, Micros, NodeId, PortAdapter, Work};
 
 use super::observer::TimeObserver;
 use super::protocol::{
-    Believes, Client, Corrects, Filter, Message as TimeMessage, Reading, Rules, Timer as Sync, Told, Way, offset, shown,
+    Client, ClockFilter, ClockSyncEvent, CorrectionMode, DelayCompensation, Message as TimeMessage, Reading,
+    ServerSelection, SyncConfig, Timer as Sync, format_offset, format_reading,
 };
 use super::register::StampedRegister;
 use super::server::TimeServer;
@@ -22,13 +23,13 @@ crate::config! {
         /// Largest clock offset before the first synchronization.
         off: Micros = Micros::ms(200), in 0.0, 60.0, "";
         /// Rule for choosing among a server's recent samples.
-        filter: Filter = Filter::LeastDelay, in 0, 0, "";
+        filter: ClockFilter = ClockFilter::LeastDelay, in 0, 0, "";
         /// Correction for the network delay of a reply, where none is an injected bug.
-        way: Way = Way::Half, in 0, 0, "";
+        way: DelayCompensation = DelayCompensation::Half, in 0, 0, "";
         /// Method of correcting the clock, where step is an injected bug.
-        corrects: Corrects = Corrects::Slew, in 0, 0, "";
+        corrects: CorrectionMode = CorrectionMode::Slew, in 0, 0, "";
         /// Servers that the client trusts, where first is unsafe if that server can be wrong.
-        believes: Believes = Believes::Majority, in 0, 0, "";
+        believes: ServerSelection = ServerSelection::Majority, in 0, 0, "";
         /// Change in the clock's rate while it slews, in parts per million.
         slew: u32 = 50000, in 1, 500000, "ppm";
         /// Largest drift assumed when computing the error bound, in parts per million.
@@ -39,8 +40,8 @@ crate::config! {
 }
 
 impl TimeClientConfig {
-    fn rules<'a>(&self, servers: &'a [NodeId]) -> Rules<'a> {
-        Rules {
+    fn protocol_config<'a>(&self, servers: &'a [NodeId]) -> SyncConfig<'a> {
+        SyncConfig {
             servers,
             poll: self.poll,
             filter: self.filter,
@@ -58,7 +59,7 @@ pub enum Timer {
     /// Polls the servers.
     Sync(Sync),
     /// Reads the clock and reports it to the observers.
-    Look,
+    ReadClock,
     /// Starts a write to the register.
     Write,
 }
@@ -66,15 +67,15 @@ pub enum Timer {
 /// The uncorrected hardware clock, with an initial offset and a constant drift in ppm.
 #[derive(Clone, Copy, Debug, Hash)]
 pub(super) struct Oscillator {
-    since: i64,
-    showed: Reading,
+    base_time: i64,
+    base_reading: Reading,
     drift: i64,
 }
 
 impl Oscillator {
-    pub(super) fn read(&self, now: i64) -> Reading {
-        let passed = now - self.since;
-        self.showed + passed + passed * self.drift / 1_000_000
+    pub(super) fn read_clock(&self, now: i64) -> Reading {
+        let elapsed = now - self.base_time;
+        self.base_reading + elapsed + elapsed * self.drift / 1_000_000
     }
 }
 
@@ -82,14 +83,14 @@ impl Oscillator {
 pub struct TimeClient {
     pub(super) client: Client,
     pub(super) oscillator: Oscillator,
-    reading: (Reading, Micros),
+    last_reading: (Reading, Micros),
     /// The last reading emitted since the clock was first set.
-    told: Option<Reading>,
-    lost: u64,
+    last_emitted: Option<Reading>,
+    discarded_writes: u64,
 }
 
-fn port<'c, 'a>(cx: &'c mut Context<'a, TimeClient>) -> Lift<'c, 'a, TimeClient, TimeMessage, Sync, ()> {
-    Lift { cx, message: Message::TimeSync, timer: Timer::Sync, write: |()| () }
+fn port<'c, 'a>(cx: &'c mut Context<'a, TimeClient>) -> PortAdapter<'c, 'a, TimeClient, TimeMessage, Sync, ()> {
+    PortAdapter { cx, message: Message::TimeSync, timer: Timer::Sync, write: |()| () }
 }
 
 fn servers(cx: &Context<TimeClient>) -> Vec<NodeId> {
@@ -98,43 +99,43 @@ fn servers(cx: &Context<TimeClient>) -> Vec<NodeId> {
 
 /// Returns the drift in ppm. Clients with even IDs run fast, and the others run slow.
 fn drift(cx: &Context<TimeClient>) -> i64 {
-    let much = i64::from(cx.config().drift);
-    if cx.id().0.is_multiple_of(2) { much } else { -much }
+    let magnitude = i64::from(cx.config().drift);
+    if cx.id().0.is_multiple_of(2) { magnitude } else { -magnitude }
 }
 
 impl TimeClient {
     fn schedule_write(cx: &mut Context<Self>) {
         // Poisson arrivals. Sample even at rate 0, so that the random stream does not depend on the rate.
-        let unit = cx.load_rng().unit();
+        let uniform = cx.load_rng().unit();
         let rate = cx.config().rate;
         if rate > 0.0 {
-            cx.set(Timer::Write, Micros::from_f64(-libm::log(1.0 - unit) / rate * 1e6));
+            cx.set(Timer::Write, Micros::from_f64(-libm::log(1.0 - uniform) / rate * 1e6));
         } else {
             cx.cancel(&Timer::Write);
         }
     }
-    fn raw(&self, cx: &Context<Self>) -> Reading {
-        self.oscillator.read(cx.now().0 as i64)
+    fn read_oscillator(&self, cx: &Context<Self>) -> Reading {
+        self.oscillator.read_clock(cx.now().0 as i64)
     }
     fn poll(&mut self, cx: &mut Context<Self>) {
-        let (raw, servers) = (self.raw(cx), servers(cx));
-        let rules = cx.config().rules(&servers);
-        self.client.poll(&mut port(cx), raw, &rules);
+        let (raw, servers) = (self.read_oscillator(cx), servers(cx));
+        let config = cx.config().protocol_config(&servers);
+        self.client.poll(&mut port(cx), raw, &config);
     }
-    fn read(&mut self, cx: &Context<Self>) -> Reading {
-        let raw = self.raw(cx);
-        self.reading = self.client.clock.read(raw);
-        self.reading.0
+    fn read_clock(&mut self, cx: &Context<Self>) -> Reading {
+        let raw = self.read_oscillator(cx);
+        self.last_reading = self.client.clock.read(raw);
+        self.last_reading.0
     }
     /// Reads the clock, and emits the reading if the clock has been set.
     fn emit_reading(&mut self, cx: &mut Context<Self>) -> Reading {
-        let reading = self.read(cx);
+        let reading = self.read_clock(cx);
         if self.client.clock.is_set() {
-            let bound = self.reading.1;
-            cx.fact(Fact::TimeSync(Told::Reads { reading, bound }));
-            let before = self.told.replace(reading);
-            if let Some(before) = before.filter(|before| *before > reading) {
-                cx.measure("clock set back by", before.abs_diff(reading));
+            let bound = self.last_reading.1;
+            cx.emit(Event::TimeSync(ClockSyncEvent::Reads { reading, bound }));
+            let previous = self.last_emitted.replace(reading);
+            if let Some(previous) = previous.filter(|previous| *previous > reading) {
+                cx.measure("clock set back by", previous.abs_diff(reading));
             }
         }
         reading
@@ -142,7 +143,7 @@ impl TimeClient {
     fn report_reading(&mut self, cx: &mut Context<Self>) {
         let reading = self.emit_reading(cx);
         if self.client.clock.is_set() {
-            cx.measure("stated bound", self.reading.1.0);
+            cx.measure("stated bound", self.last_reading.1.0);
         }
         for observer in cx.peers_of(TimeObserver::KIND) {
             cx.send(observer, TimeMessage::Shows { reading }.into());
@@ -157,51 +158,57 @@ impl Component for TimeClient {
     type Timer = Timer;
 
     fn boot(cx: &mut Context<Self>, (): &()) -> Self {
-        let off = cx.config().off.0 as i64;
-        let off = cx.rng().below(2 * off.unsigned_abs() + 1) as i64 - off;
+        let initial_offset = cx.config().off.0 as i64;
+        let initial_offset = cx.rng().below(2 * initial_offset.unsigned_abs() + 1) as i64 - initial_offset;
         let now = cx.now().0 as i64;
-        let oscillator = Oscillator { since: now, showed: now + off, drift: drift(cx) };
-        let reading = (now + off, Micros::ZERO);
-        let mut client = TimeClient { client: Client::default(), oscillator, reading, told: None, lost: 0 };
+        let oscillator = Oscillator { base_time: now, base_reading: now + initial_offset, drift: drift(cx) };
+        let reading = (now + initial_offset, Micros::ZERO);
+        let mut client = TimeClient {
+            client: Client::default(),
+            oscillator,
+            last_reading: reading,
+            last_emitted: None,
+            discarded_writes: 0,
+        };
         TimeClient::schedule_write(cx);
         // Stagger the clients' first polls.
-        let pause = cx.rng().below(300_000);
-        cx.set(Timer::Sync(Sync::Poll), Micros(pause));
-        cx.set(Timer::Look, READ_INTERVAL);
-        client.read(cx);
+        let phase = cx.rng().below(300_000);
+        cx.set(Timer::Sync(Sync::Poll), Micros(phase));
+        cx.set(Timer::ReadClock, READ_INTERVAL);
+        client.read_clock(cx);
         client
     }
 
     fn on_message(&mut self, cx: &mut Context<Self>, from: NodeId, message: Message) {
         match message {
             Message::TimeSync(reply @ TimeMessage::Reply { .. }) => {
-                let (raw, servers) = (self.raw(cx), servers(cx));
+                let (raw, servers) = (self.read_oscillator(cx), servers(cx));
                 self.emit_reading(cx);
-                self.client.on_reply(raw, from, reply, &cx.config().rules(&servers));
-                for told in std::mem::take(&mut self.client.told) {
-                    if let Told::Synchronised { by, .. } = told {
-                        cx.measure("offset found", by.unsigned_abs());
+                self.client.on_reply(raw, from, reply, &cx.config().protocol_config(&servers));
+                for event in std::mem::take(&mut self.client.told) {
+                    if let ClockSyncEvent::Synchronised { by: adjustment, .. } = event {
+                        cx.measure("offset found", adjustment.unsigned_abs());
                     }
-                    cx.fact(Fact::TimeSync(told));
+                    cx.emit(Event::TimeSync(event));
                     // Reading right before and after the adjustment reveals a backward step.
                     self.emit_reading(cx);
                 }
             }
             Message::TimeSync(TimeMessage::Stands { stamp: seen }) => {
-                let stamp = self.read(cx);
+                let stamp = self.read_clock(cx);
                 cx.measure("writes", 1);
                 cx.send(from, TimeMessage::Put { stamp, seen }.into());
             }
-            Message::TimeSync(TimeMessage::Answer { kept }) => self.lost += u64::from(!kept),
-            other => crate::common::not_understood(cx, from, &other),
+            Message::TimeSync(TimeMessage::Answer { kept: accepted }) => self.discarded_writes += u64::from(!accepted),
+            other => crate::common::log_unexpected_message(cx, from, &other),
         }
     }
 
     fn on_timer(&mut self, cx: &mut Context<Self>, timer: Timer) {
         match timer {
             Timer::Sync(Sync::Poll) => self.poll(cx),
-            Timer::Look => {
-                cx.set(Timer::Look, READ_INTERVAL);
+            Timer::ReadClock => {
+                cx.set(Timer::ReadClock, READ_INTERVAL);
                 self.report_reading(cx);
             }
             Timer::Write => {
@@ -215,33 +222,34 @@ impl Component for TimeClient {
 
     fn on_dial(&mut self, cx: &mut Context<Self>) {
         let now = cx.now().0 as i64;
-        self.oscillator = Oscillator { since: now, showed: self.oscillator.read(now), drift: drift(cx) };
+        self.oscillator =
+            Oscillator { base_time: now, base_reading: self.oscillator.read_clock(now), drift: drift(cx) };
         TimeClient::schedule_write(cx);
         self.poll(cx);
     }
 
-    fn look(&self, config: &TimeClientConfig) -> Look {
-        let set = self.client.clock.is_set();
-        let mut lines = vec![("last clock reading", shown(self.reading.0))];
-        if set {
-            lines.push(("error bound", self.reading.1.to_string()));
+    fn look(&self, config: &TimeClientConfig) -> Appearance {
+        let is_set = self.client.clock.is_set();
+        let mut lines = vec![("last clock reading", format_reading(self.last_reading.0))];
+        if is_set {
+            lines.push(("error bound", self.last_reading.1.to_string()));
         }
         lines.push(("drift", tr!("{:+} ppm", self.oscillator.drift)));
         for (server, sample) in self.client.last() {
-            let doubt = Micros(sample.error.unsigned_abs());
-            lines.push(("last sample", tr!("{server}: {} ± {doubt}", offset(sample.offset))));
+            let error_bound = Micros(sample.error.unsigned_abs());
+            lines.push(("last sample", tr!("{server}: {} ± {error_bound}", format_offset(sample.offset))));
         }
         if config.rate > 0.0 {
-            lines.push(("writes discarded", self.lost.to_string()));
+            lines.push(("writes discarded", self.discarded_writes.to_string()));
         }
-        let role = if set { "set" } else { "not set" };
-        Look { role: role.into(), star: false, ready: set, lines, log: Vec::new() }
+        let role = if is_set { "set" } else { "not set" };
+        Appearance { role: role.into(), star: false, ready: is_set, lines, log: Vec::new() }
     }
 
     fn timer_name(timer: &Timer) -> &'static str {
         match timer {
             Timer::Sync(Sync::Poll) => "poll",
-            Timer::Look => "read clock",
+            Timer::ReadClock => "read clock",
             Timer::Write => "write",
         }
     }
@@ -251,7 +259,7 @@ impl Component for TimeClient {
     }
 }
 
-impl Placeable for TimeClient {
+impl ComponentKind for TimeClient {
     const KIND: &'static str = "time-client";
     const TITLE: &'static str = "Time client";
     const ABOUT: &'static str = "Synchronizes a drifting clock with time servers and uses it to timestamp writes.";

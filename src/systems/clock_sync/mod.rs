@@ -10,14 +10,14 @@ mod register;
 mod server;
 mod state;
 
-use crate::model::{Kind, System};
+use crate::model::{KindInfo, System};
 
 pub(super) const SYSTEM: System = System {
     components: &[
-        (62, Kind::of::<server::TimeServer>()),
-        (63, Kind::of::<client::TimeClient>()),
-        (64, Kind::of::<observer::TimeObserver>()),
-        (65, Kind::of::<register::StampedRegister>()),
+        (62, KindInfo::of::<server::TimeServer>()),
+        (63, KindInfo::of::<client::TimeClient>()),
+        (64, KindInfo::of::<observer::TimeObserver>()),
+        (65, KindInfo::of::<register::StampedRegister>()),
     ],
     checks: &[check::CHECK],
     view: state::VIEW,

@@ -1,9 +1,9 @@
 //! An ideal observer, which has an exact clock and sees the other clocks without delay.
 
-use crate::model::{Family, Glyph, Message, Metric, Placeable};
-use crate::sim::{Component, Context, Look, NodeId, Table, Work};
+use crate::model::{ComponentKind, Family, Glyph, Message, Metric};
+use crate::sim::{Appearance, Component, Context, NodeId, SortedMap, Work};
 
-use super::protocol::{Message as TimeMessage, offset};
+use super::protocol::{Message as TimeMessage, format_offset};
 
 crate::config! {
     /// Settings of a clock observer.
@@ -16,13 +16,13 @@ crate::config! {
 #[derive(Clone, Debug, Hash)]
 pub struct TimeObserver {
     /// Each clock's last observed offset from true time, in microseconds.
-    ahead: Table<NodeId, i64>,
+    offsets: SortedMap<NodeId, i64>,
 }
 
 impl TimeObserver {
-    fn spread(&self) -> i64 {
-        let (least, most) = (self.ahead.values().min(), self.ahead.values().max());
-        least.zip(most).map_or(0, |(least, most)| most - least)
+    fn skew(&self) -> i64 {
+        let (min, max) = (self.offsets.values().min(), self.offsets.values().max());
+        min.zip(max).map_or(0, |(min, max)| max - min)
     }
 }
 
@@ -33,28 +33,28 @@ impl Component for TimeObserver {
     type Timer = ();
 
     fn boot(_: &mut Context<Self>, (): &()) -> Self {
-        TimeObserver { ahead: Table::new() }
+        TimeObserver { offsets: SortedMap::new() }
     }
 
     fn on_message(&mut self, cx: &mut Context<Self>, from: NodeId, message: Message) {
         let Message::TimeSync(TimeMessage::Shows { reading }) = message else {
-            return crate::common::not_understood(cx, from, &message);
+            return crate::common::log_unexpected_message(cx, from, &message);
         };
-        if self.ahead.len() >= cx.config().watches as usize && !self.ahead.contains_key(&from) {
+        if self.offsets.len() >= cx.config().watches as usize && !self.offsets.contains_key(&from) {
             return;
         }
         let ahead = reading - cx.now().0 as i64;
-        self.ahead.insert(from, ahead);
+        self.offsets.insert(from, ahead);
         cx.measure("clock error", ahead.unsigned_abs());
-        cx.measure("spread of clocks", self.spread().unsigned_abs());
+        cx.measure("spread of clocks", self.skew().unsigned_abs());
     }
 
     fn on_timer(&mut self, _: &mut Context<Self>, (): ()) {}
 
-    fn look(&self, _: &TimeObserverConfig) -> Look {
-        let each = self.ahead.iter().map(|(node, ahead)| ("offset", tr!("{node}: {}", offset(*ahead))));
-        let lines = each.chain([("clock skew", offset(self.spread()))]).collect();
-        Look { role: "observes".into(), star: false, ready: true, lines, log: Vec::new() }
+    fn look(&self, _: &TimeObserverConfig) -> Appearance {
+        let offsets = self.offsets.iter().map(|(node, ahead)| ("offset", tr!("{node}: {}", format_offset(*ahead))));
+        let lines = offsets.chain([("clock skew", format_offset(self.skew()))]).collect();
+        Appearance { role: "observes".into(), star: false, ready: true, lines, log: Vec::new() }
     }
 
     fn timer_name((): &()) -> &'static str {
@@ -66,7 +66,7 @@ impl Component for TimeObserver {
     }
 }
 
-impl Placeable for TimeObserver {
+impl ComponentKind for TimeObserver {
     const KIND: &'static str = "time-observer";
     const TITLE: &'static str = "Clock observer";
     const ABOUT: &'static str = "Measures the error of each client's clock against the true time.";

@@ -21,25 +21,25 @@
 //! Simplifications compared with NTP: only the clock's offset is corrected, not its frequency (no loop filter). There
 //! is a single stratum, and the poll interval does not adapt.
 
+mod messages;
 #[cfg(test)]
 mod tests;
-mod wire;
 
 use std::collections::VecDeque;
 
-use crate::sim::{Micros, NodeId, Port, Table};
+use crate::sim::{Micros, NodeId, Port, SortedMap};
 
-pub use wire::{Message, Reading, Told, offset, shown};
+pub use messages::{ClockSyncEvent, Message, Reading, format_offset, format_reading};
 
 /// Number of samples kept per server. Beyond it, the oldest is dropped.
-pub const SAMPLES: usize = 8;
+pub const MAX_SAMPLES: usize = 8;
 /// Number of poll intervals after which a sample expires.
-pub const STALE: u64 = 8;
+pub const SAMPLE_LIFETIME_POLLS: u64 = 8;
 
 crate::choice! {
     /// Which of a server's recent samples the client uses.
     #[derive(Default)]
-    pub enum Filter {
+    pub enum ClockFilter {
         /// The client uses the sample with the smallest error bound, based on its round-trip time and age.
         #[default]
         LeastDelay = "least-delay",
@@ -51,7 +51,7 @@ crate::choice! {
 crate::choice! {
     /// How the client compensates for the network delay of a reply.
     #[derive(Default)]
-    pub enum Way {
+    pub enum DelayCompensation {
         /// The client assumes that the reply took half of the round-trip time.
         #[default]
         Half = "half",
@@ -63,7 +63,7 @@ crate::choice! {
 crate::choice! {
     /// How the client corrects its clock.
     #[derive(Default)]
-    pub enum Corrects {
+    pub enum CorrectionMode {
         /// The clock runs faster or slower until the offset is gone, so it never goes backward.
         #[default]
         Slew = "slew",
@@ -75,7 +75,7 @@ crate::choice! {
 crate::choice! {
     /// Which servers the client trusts.
     #[derive(Default)]
-    pub enum Believes {
+    pub enum ServerSelection {
         /// The client uses the time range on which a majority of servers agree.
         #[default]
         Majority = "majority",
@@ -86,27 +86,27 @@ crate::choice! {
 
 /// A client's configuration.
 #[derive(Clone, Copy, Debug)]
-pub struct Rules<'a> {
+pub struct SyncConfig<'a> {
     pub servers: &'a [NodeId],
     /// The poll interval.
     pub poll: Micros,
     /// Which of a server's samples to use.
-    pub filter: Filter,
+    pub filter: ClockFilter,
     /// How to compensate for network delay.
-    pub way: Way,
+    pub way: DelayCompensation,
     /// Whether to slew or step the clock.
-    pub corrects: Corrects,
+    pub corrects: CorrectionMode,
     /// Whether to trust a majority of servers or only the first.
-    pub believes: Believes,
+    pub believes: ServerSelection,
     /// The slew rate, in parts per million.
     pub slew: u32,
     /// The oscillator's maximum assumed drift, in parts per million.
     pub tolerance: u32,
 }
 
-/// Returns the drift accumulated over `span` at `parts` per million, rounded up.
-fn gain(span: i64, parts: u32) -> i64 {
-    (span.max(0).saturating_mul(i64::from(parts)) + 999_999) / 1_000_000
+/// Returns the drift accumulated over `duration` at `ppm` per million, rounded up.
+fn max_drift(duration: i64, ppm: u32) -> i64 {
+    (duration.max(0).saturating_mul(i64::from(ppm)) + 999_999) / 1_000_000
 }
 
 /// A measurement of the client's oscillator against one server, in microseconds.
@@ -122,28 +122,28 @@ pub struct Sample {
 
 impl Sample {
     /// Computes a sample from the timestamps T1 to T4, or returns `None` if they are inconsistent.
-    pub fn new([t1, t2, t3, t4]: [Reading; 4], error: Micros, way: Way) -> Option<Sample> {
+    pub fn new([t1, t2, t3, t4]: [Reading; 4], error: Micros, compensation: DelayCompensation) -> Option<Sample> {
         let delay = (t4 - t1) - (t3 - t2);
         if delay < 0 || t3 < t2 {
             return None;
         }
-        let offset = match way {
-            Way::Half => ((t2 - t1) + (t3 - t4)).div_euclid(2),
-            Way::None => t3 - t4,
+        let offset = match compensation {
+            DelayCompensation::Half => ((t2 - t1) + (t3 - t4)).div_euclid(2),
+            DelayCompensation::None => t3 - t4,
         };
         Some(Sample { offset, error: delay / 2 + error.0 as i64 + 2, at: t1 })
     }
     /// Returns the error bound at `now`, including possible drift since the sample was taken.
-    pub fn doubt(&self, now: Reading, tolerance: u32) -> i64 {
-        self.error + gain(now - self.at, tolerance)
+    pub fn error_bound(&self, now: Reading, tolerance: u32) -> i64 {
+        self.error + max_drift(now - self.at, tolerance)
     }
 }
 
-/// Returns the first and last points that are in at least `needed` intervals, or `None` if there is no such point.
-pub fn agreed(intervals: &[(i64, i64)], needed: usize) -> Option<(i64, i64)> {
-    let in_how_many = |point: i64| intervals.iter().filter(|(from, to)| *from <= point && point <= *to).count();
-    let first = intervals.iter().map(|(from, _)| *from).filter(|point| in_how_many(*point) >= needed).min()?;
-    let last = intervals.iter().map(|(_, to)| *to).filter(|point| in_how_many(*point) >= needed).max()?;
+/// Returns the first and last points that are in at least `quorum` intervals, or `None` if there is no such point.
+pub fn intersect(intervals: &[(i64, i64)], quorum: usize) -> Option<(i64, i64)> {
+    let coverage = |point: i64| intervals.iter().filter(|(from, to)| *from <= point && point <= *to).count();
+    let first = intervals.iter().map(|(from, _)| *from).filter(|point| coverage(*point) >= quorum).min()?;
+    let last = intervals.iter().map(|(_, to)| *to).filter(|point| coverage(*point) >= quorum).max()?;
     Some((first, last))
 }
 
@@ -151,47 +151,56 @@ pub fn agreed(intervals: &[(i64, i64)], needed: usize) -> Option<(i64, i64)> {
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Hash)]
 pub struct Clock {
     /// The correction that was in effect at the last adjustment, at oscillator time `at`.
-    from: i64,
-    at: Reading,
-    to: i64,
-    slew: u32,
+    base_correction: i64,
+    adjusted_at: Reading,
+    target_correction: i64,
+    slew_ppm: u32,
     /// The error bound of the target correction at time `at`.
-    bound: i64,
-    tolerance: u32,
+    error_bound: i64,
+    tolerance_ppm: u32,
     /// Whether the clock has ever been set.
-    set: bool,
+    is_set: bool,
     /// The last reading returned.
-    shown: Option<Reading>,
+    last_reading: Option<Reading>,
 }
 
 impl Clock {
     /// Returns the correction in effect at oscillator time `raw`.
     fn correction(&self, raw: Reading) -> i64 {
-        let most = (raw - self.at).max(0).saturating_mul(i64::from(self.slew)) / 1_000_000;
-        self.from + (self.to - self.from).clamp(-most, most)
+        let max_change = (raw - self.adjusted_at).max(0).saturating_mul(i64::from(self.slew_ppm)) / 1_000_000;
+        self.base_correction + (self.target_correction - self.base_correction).clamp(-max_change, max_change)
     }
     /// Returns whether the clock has ever been set.
     pub fn is_set(&self) -> bool {
-        self.set
+        self.is_set
     }
-    /// Slews or steps the correction to `to`, starting at oscillator time `raw`.
-    pub fn correct(&mut self, raw: Reading, to: i64, bound: i64, rules: &Rules) {
-        let at_once = !self.set || rules.corrects == Corrects::Step;
-        let from = if at_once { to } else { self.correction(raw) };
-        let shown = self.shown.filter(|_| !at_once);
-        let (slew, tolerance) = (rules.slew, rules.tolerance);
-        *self = Clock { from, at: raw, to, slew, bound, tolerance, set: true, shown };
+    /// Slews or steps the correction to `target`, starting at oscillator time `raw`.
+    pub fn correct(&mut self, raw: Reading, target: i64, bound: i64, config: &SyncConfig) {
+        let should_step = !self.is_set || config.corrects == CorrectionMode::Step;
+        let base = if should_step { target } else { self.correction(raw) };
+        let last_reading = self.last_reading.filter(|_| !should_step);
+        let (slew, tolerance) = (config.slew, config.tolerance);
+        *self = Clock {
+            base_correction: base,
+            adjusted_at: raw,
+            target_correction: target,
+            slew_ppm: slew,
+            error_bound: bound,
+            tolerance_ppm: tolerance,
+            is_set: true,
+            last_reading,
+        };
     }
     /// Returns the time and its error bound. The time never decreases, unless the clock was stepped.
     pub fn read(&mut self, raw: Reading) -> (Reading, Micros) {
-        let right = raw + self.correction(raw);
-        let reading = self.shown.map_or(right, |shown| shown.max(right));
-        if self.set {
-            self.shown = Some(reading);
+        let corrected = raw + self.correction(raw);
+        let reading = self.last_reading.map_or(corrected, |last_reading| last_reading.max(corrected));
+        if self.is_set {
+            self.last_reading = Some(reading);
         }
-        let still = (self.to - self.correction(raw)).abs() + (reading - right);
-        let doubt = self.bound + still + gain(raw - self.at, self.tolerance);
-        (reading, Micros(doubt.unsigned_abs()))
+        let residual = (self.target_correction - self.correction(raw)).abs() + (reading - corrected);
+        let error_bound = self.error_bound + residual + max_drift(raw - self.adjusted_at, self.tolerance_ppm);
+        (reading, Micros(error_bound.unsigned_abs()))
     }
 }
 
@@ -206,82 +215,87 @@ pub enum Timer {
 pub struct Client {
     /// The synchronized clock.
     pub clock: Clock,
-    asked: Table<NodeId, Reading>,
-    samples: Table<NodeId, VecDeque<Sample>>,
+    pending_requests: SortedMap<NodeId, Reading>,
+    samples: SortedMap<NodeId, VecDeque<Sample>>,
     /// Events for the host component to emit. The host drains them after every handler.
-    pub told: Vec<Told>,
+    pub told: Vec<ClockSyncEvent>,
 }
 
 impl Client {
     /// Sends a request to every server and schedules the next poll.
-    pub fn poll<P: Port<Message = Message, Timer = Timer>>(&mut self, port: &mut P, raw: Reading, rules: &Rules) {
-        for server in rules.servers {
-            self.asked.insert(*server, raw);
+    pub fn poll<P: Port<Message = Message, Timer = Timer>>(&mut self, port: &mut P, raw: Reading, config: &SyncConfig) {
+        for server in config.servers {
+            self.pending_requests.insert(*server, raw);
             port.send(*server, Message::Request { t1: raw });
         }
-        port.set(Timer::Poll, rules.poll);
+        port.set(Timer::Poll, config.poll);
     }
 
     /// Handles a server's reply, received at oscillator time `raw`.
-    pub fn on_reply(&mut self, raw: Reading, from: NodeId, reply: Message, rules: &Rules) {
+    pub fn on_reply(&mut self, raw: Reading, from: NodeId, reply: Message, config: &SyncConfig) {
         let Message::Reply { t1, t2, t3, error } = reply else { return };
         // Accept only the reply to the latest request, and only once.
-        if self.asked.get(&from) != Some(&t1) {
+        if self.pending_requests.get(&from) != Some(&t1) {
             return;
         }
-        self.asked.remove(&from);
-        let Some(sample) = Sample::new([t1, t2, t3, raw], error, rules.way) else { return };
+        self.pending_requests.remove(&from);
+        let Some(sample) = Sample::new([t1, t2, t3, raw], error, config.way) else { return };
         let samples = self.samples.or_default(from);
         // If an old sample contradicts the new one, one of the clocks has jumped since. Trust the new sample.
-        let (tolerance, doubt) = (rules.tolerance, sample.doubt(raw, rules.tolerance));
-        samples.retain(|old| (old.offset - sample.offset).abs() <= doubt + old.doubt(raw, tolerance));
-        if samples.len() >= SAMPLES {
+        let (tolerance, error_bound) = (config.tolerance, sample.error_bound(raw, config.tolerance));
+        samples.retain(|old| (old.offset - sample.offset).abs() <= error_bound + old.error_bound(raw, tolerance));
+        if samples.len() >= MAX_SAMPLES {
             samples.pop_front();
         }
         samples.push_back(sample);
-        self.decide(raw, rules);
+        self.adjust_clock(raw, config);
     }
 
     /// Returns the offset interval of each server's best sample.
-    fn intervals(&mut self, raw: Reading, rules: &Rules) -> Vec<(i64, i64)> {
-        let stale = (rules.poll.0.saturating_mul(STALE)).min(i64::MAX as u64) as i64;
+    fn intervals(&mut self, raw: Reading, config: &SyncConfig) -> Vec<(i64, i64)> {
+        let max_age = (config.poll.0.saturating_mul(SAMPLE_LIFETIME_POLLS)).min(i64::MAX as u64) as i64;
         let mut intervals = Vec::new();
-        for server in rules.servers {
+        for server in config.servers {
             let Some(samples) = self.samples.get_mut(server) else { continue };
-            samples.retain(|sample| raw - sample.at <= stale && raw >= sample.at);
-            let doubt = |sample: &&Sample| sample.doubt(raw, rules.tolerance);
-            let best = match rules.filter {
-                Filter::LeastDelay => samples.iter().min_by_key(doubt),
-                Filter::Last => samples.back(),
+            samples.retain(|sample| raw - sample.at <= max_age && raw >= sample.at);
+            let error_bound = |sample: &&Sample| sample.error_bound(raw, config.tolerance);
+            let best = match config.filter {
+                ClockFilter::LeastDelay => samples.iter().min_by_key(error_bound),
+                ClockFilter::Last => samples.back(),
             };
             if let Some(best) = best {
-                let doubt = best.doubt(raw, rules.tolerance);
-                intervals.push((best.offset - doubt, best.offset + doubt));
+                let error_bound = best.error_bound(raw, config.tolerance);
+                intervals.push((best.offset - error_bound, best.offset + error_bound));
             }
-            if rules.believes == Believes::First {
+            if config.believes == ServerSelection::First {
                 break;
             }
         }
         intervals
     }
 
-    fn decide(&mut self, raw: Reading, rules: &Rules) {
-        let of = if rules.believes == Believes::First { 1 } else { rules.servers.len() };
-        let needed = of / 2 + 1;
-        let intervals = self.intervals(raw, rules);
-        match agreed(&intervals, needed) {
+    fn adjust_clock(&mut self, raw: Reading, config: &SyncConfig) {
+        let server_count = if config.believes == ServerSelection::First { 1 } else { config.servers.len() };
+        let quorum = server_count / 2 + 1;
+        let intervals = self.intervals(raw, config);
+        match intersect(&intervals, quorum) {
             Some((first, last)) => {
                 let to = first + (last - first) / 2;
                 let bound = (last - first + 1) / 2 + 1;
-                let by = to - self.clock.correction(raw);
-                let agree = intervals.iter().filter(|(from, to)| *from <= last && first <= *to).count() as u32;
-                self.clock.correct(raw, to, bound, rules);
+                let adjustment = to - self.clock.correction(raw);
+                let agreeing = intervals.iter().filter(|(from, to)| *from <= last && first <= *to).count() as u32;
+                self.clock.correct(raw, to, bound, config);
                 let bound = Micros(bound.unsigned_abs());
-                self.told.push(Told::Synchronised { by, bound, agree, of: of as u32 });
+                self.told.push(ClockSyncEvent::Synchronised {
+                    by: adjustment,
+                    bound,
+                    agree: agreeing,
+                    of: server_count as u32,
+                });
             }
             // Report a disagreement only once enough servers have replied.
-            None if intervals.len() >= needed => {
-                self.told.push(Told::Undecided { needed: needed as u32, of: of as u32 });
+            None if intervals.len() >= quorum => {
+                self.told.push(ClockSyncEvent::Undecided { needed: quorum as u32, of: server_count as u32 });
             }
             None => {}
         }

@@ -1,17 +1,17 @@
 //! A last-write-wins register that orders writes by the writers' own clocks.
 
-use crate::model::{Fact, Family, Glyph, Message, Metric, Placeable};
-use crate::sim::{Component, Context, Look, NodeId, Work};
+use crate::model::{ComponentKind, Event, Family, Glyph, Message, Metric};
+use crate::sim::{Appearance, Component, Context, NodeId, Work};
 
-use super::protocol::{Message as TimeMessage, Reading, Told, shown};
+use super::protocol::{ClockSyncEvent, Message as TimeMessage, Reading, format_reading};
 
 crate::choice! {
     /// How the register resolves conflicting writes.
-    pub enum Resolves {
+    pub enum ConflictResolution {
         /// The register keeps the write with the highest timestamp.
-        Stamps = "stamps",
+        LastWriteWins = "stamps",
         /// The register accepts a write only if the writer has read the current value.
-        Seen = "seen",
+        CompareAndSet = "seen",
     }
 }
 
@@ -19,19 +19,19 @@ crate::config! {
     /// Settings of a timestamped register.
     pub struct StampedRegisterConfig {
         /// Rule for conflicting writes, where last-write-wins can lose data under clock skew.
-        resolves: Resolves = Resolves::Stamps, in 0, 0, "";
+        resolves: ConflictResolution = ConflictResolution::LastWriteWins, in 0, 0, "";
     }
 }
 
 #[derive(Clone, Debug, Hash)]
 pub struct StampedRegister {
-    stands: Option<Reading>,
+    timestamp: Option<Reading>,
     writer: Option<NodeId>,
-    kept: u64,
+    accepted: u64,
     /// Writes discarded because of a concurrent write.
-    late: u64,
+    conflicts: u64,
     /// Writes discarded because of clock skew.
-    lost: u64,
+    lost_updates: u64,
 }
 
 impl Component for StampedRegister {
@@ -41,49 +41,49 @@ impl Component for StampedRegister {
     type Timer = ();
 
     fn boot(_: &mut Context<Self>, (): &()) -> Self {
-        StampedRegister { stands: None, writer: None, kept: 0, late: 0, lost: 0 }
+        StampedRegister { timestamp: None, writer: None, accepted: 0, conflicts: 0, lost_updates: 0 }
     }
 
     fn on_message(&mut self, cx: &mut Context<Self>, from: NodeId, message: Message) {
         match message {
-            Message::TimeSync(TimeMessage::Get) => cx.send(from, TimeMessage::Stands { stamp: self.stands }.into()),
+            Message::TimeSync(TimeMessage::Get) => cx.send(from, TimeMessage::Stands { stamp: self.timestamp }.into()),
             Message::TimeSync(TimeMessage::Put { stamp, seen }) => {
-                let kept = match cx.config().resolves {
-                    Resolves::Stamps => self.stands.is_none_or(|stands| stamp > stands),
-                    Resolves::Seen => seen == self.stands,
+                let accepted = match cx.config().resolves {
+                    ConflictResolution::LastWriteWins => self.timestamp.is_none_or(|current| stamp > current),
+                    ConflictResolution::CompareAndSet => seen == self.timestamp,
                 };
-                if kept {
+                if accepted {
                     // The timestamp identifies the version, so it must increase with every write.
-                    let stamp = self.stands.map_or(stamp, |stands| stamp.max(stands + 1));
-                    (self.stands, self.writer) = (Some(stamp), Some(from));
-                    self.kept += 1;
-                } else if let Some(stands) = self.stands.filter(|_| seen.is_some_and(|seen| seen >= stamp))
-                    && cx.config().resolves == Resolves::Stamps
+                    let stamp = self.timestamp.map_or(stamp, |current| stamp.max(current + 1));
+                    (self.timestamp, self.writer) = (Some(stamp), Some(from));
+                    self.accepted += 1;
+                } else if let Some(current) = self.timestamp.filter(|_| seen.is_some_and(|seen| seen >= stamp))
+                    && cx.config().resolves == ConflictResolution::LastWriteWins
                 {
-                    self.lost += 1;
+                    self.lost_updates += 1;
                     cx.measure("writes lost to what they came after", 1);
-                    cx.fact(Fact::TimeSync(Told::OlderWins { stands, dropped: stamp }));
+                    cx.emit(Event::TimeSync(ClockSyncEvent::OlderWins { stands: current, dropped: stamp }));
                 } else {
-                    self.late += 1;
+                    self.conflicts += 1;
                 }
-                cx.send(from, TimeMessage::Answer { kept }.into());
+                cx.send(from, TimeMessage::Answer { kept: accepted }.into());
             }
-            other => crate::common::not_understood(cx, from, &other),
+            other => crate::common::log_unexpected_message(cx, from, &other),
         }
     }
 
     fn on_timer(&mut self, _: &mut Context<Self>, (): ()) {}
 
-    fn look(&self, _: &StampedRegisterConfig) -> Look {
+    fn look(&self, _: &StampedRegisterConfig) -> Appearance {
         let mut lines = vec![
-            ("writes accepted", self.kept.to_string()),
-            ("discarded (concurrent write)", self.late.to_string()),
-            ("lost (clock skew)", self.lost.to_string()),
+            ("writes accepted", self.accepted.to_string()),
+            ("discarded (concurrent write)", self.conflicts.to_string()),
+            ("lost (clock skew)", self.lost_updates.to_string()),
         ];
-        if let Some((writer, stands)) = self.writer.zip(self.stands) {
-            lines.push(("current value", tr!("written by {writer} at {}", shown(stands))));
+        if let Some((writer, current)) = self.writer.zip(self.timestamp) {
+            lines.push(("current value", tr!("written by {writer} at {}", format_reading(current))));
         }
-        Look { role: "keeps".into(), star: false, ready: true, lines, log: Vec::new() }
+        Appearance { role: "keeps".into(), star: false, ready: true, lines, log: Vec::new() }
     }
 
     fn timer_name((): &()) -> &'static str {
@@ -95,7 +95,7 @@ impl Component for StampedRegister {
     }
 }
 
-impl Placeable for StampedRegister {
+impl ComponentKind for StampedRegister {
     const KIND: &'static str = "stamped-register";
     const TITLE: &'static str = "Last-write-wins register";
     const ABOUT: &'static str = "Stores the write with the highest timestamp, taken from the writer's clock.";

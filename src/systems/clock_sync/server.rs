@@ -1,7 +1,7 @@
 //! A time server: replies to requests with its clock reading.
 
-use crate::model::{Family, Glyph, Message, Placeable};
-use crate::sim::{Component, Context, Look, Micros, NodeId, Work};
+use crate::model::{ComponentKind, Family, Glyph, Message};
+use crate::sim::{Appearance, Component, Context, Micros, NodeId, Work};
 
 use super::protocol::Message as TimeMessage;
 
@@ -19,51 +19,51 @@ crate::config! {
 
 /// A timer that delays a reply, to simulate a slower return path.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
-pub struct Late(NodeId, TimeMessage);
+pub struct DelayedReply(NodeId, TimeMessage);
 
 #[derive(Clone, Debug, Hash)]
 pub struct TimeServer {
-    answered: u64,
+    replies: u64,
 }
 
 impl Component for TimeServer {
     type Message = Message;
     type Config = TimeServerConfig;
     type Disk = ();
-    type Timer = Late;
+    type Timer = DelayedReply;
 
     fn boot(_: &mut Context<Self>, (): &()) -> Self {
-        TimeServer { answered: 0 }
+        TimeServer { replies: 0 }
     }
 
     fn on_message(&mut self, cx: &mut Context<Self>, from: NodeId, message: Message) {
         let Message::TimeSync(TimeMessage::Request { t1 }) = message else {
-            return crate::common::not_understood(cx, from, &message);
+            return crate::common::log_unexpected_message(cx, from, &message);
         };
         // Always sample, so that the random stream does not depend on the loss rate.
         if cx.rng().unit() < cx.config().loses {
             return;
         }
-        self.answered += 1;
+        self.replies += 1;
         // The server replies immediately, so T2 = T3. Any extra return delay is added afterward.
         let now = cx.now().0 as i64;
         let reply = TimeMessage::Reply { t1, t2: now, t3: now, error: cx.config().error };
         match cx.config().way_back {
             Micros::ZERO => cx.send(from, reply.into()),
-            span => cx.set(Late(from, reply), span),
+            delay => cx.set(DelayedReply(from, reply), delay),
         }
     }
 
-    fn on_timer(&mut self, cx: &mut Context<Self>, Late(to, reply): Late) {
+    fn on_timer(&mut self, cx: &mut Context<Self>, DelayedReply(to, reply): DelayedReply) {
         cx.send(to, reply.into());
     }
 
-    fn look(&self, _: &TimeServerConfig) -> Look {
-        let lines = vec![("replies", self.answered.to_string())];
-        Look { role: "serves".into(), star: false, ready: true, lines, log: Vec::new() }
+    fn look(&self, _: &TimeServerConfig) -> Appearance {
+        let lines = vec![("replies", self.replies.to_string())];
+        Appearance { role: "serves".into(), star: false, ready: true, lines, log: Vec::new() }
     }
 
-    fn timer_name(_: &Late) -> &'static str {
+    fn timer_name(_: &DelayedReply) -> &'static str {
         "reply delay"
     }
 
@@ -72,7 +72,7 @@ impl Component for TimeServer {
     }
 }
 
-impl Placeable for TimeServer {
+impl ComponentKind for TimeServer {
     const KIND: &'static str = "time-server";
     const TITLE: &'static str = "Time server";
     const ABOUT: &'static str = "Replies to time requests with its clock reading and error bound.";

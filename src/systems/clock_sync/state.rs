@@ -1,60 +1,63 @@
 //! The state view of clock synchronization: each clock's offset from true time, and its error bound.
 
-use crate::model::state::{Badge, Bar, Hue, Instance, Panel, Rank, Scope, Series, StateView, Widget, duration};
-use crate::model::{Fact, Node};
+use crate::model::state::{Badge, Bar, Hue, Instance, Panel, Rank, Scope, Series, StateView, Widget, format_duration};
+use crate::model::{Event, Node};
 use crate::sim::{Micros, NodeId, Time};
 
 use super::client::TimeClient;
-use super::protocol::Told;
+use super::protocol::ClockSyncEvent;
 use super::server::TimeServer;
 
 pub(super) const VIEW: StateView = StateView { panels, badge };
 
-fn signed(micros: i64) -> String {
-    format!("{}{}", if micros < 0 { "−" } else { "+" }, duration(Micros(micros.unsigned_abs())))
+fn format_signed(micros: i64) -> String {
+    format!("{}{}", if micros < 0 { "−" } else { "+" }, format_duration(Micros(micros.unsigned_abs())))
 }
 
 /// A clock's offset from true time and its error bound, in microseconds.
 type Offset = (i64, Option<i64>);
 
 /// Returns a client's offset and error bound in microseconds. A clock that was never set states no bound.
-fn offset(node: &Node, local: Time) -> Option<Offset> {
+fn client_offset(node: &Node, local: Time) -> Option<Offset> {
     let state = node.component::<TimeClient>()?.0?;
     let mut clock = state.client.clock;
-    let (reading, bound) = clock.read(state.oscillator.read(local.0 as i64));
+    let (reading, bound) = clock.read(state.oscillator.read_clock(local.0 as i64));
     Some((reading - local.0 as i64, clock.is_set().then_some(bound.0 as i64)))
 }
 
 fn panels(scope: &Scope) -> Vec<Panel> {
     let clients = scope.all::<TimeClient>();
-    let ahead = |node: &Node| node.clock.ahead(scope.now());
+    let hardware_offset = |node: &Node| node.clock.ahead(scope.now());
     let mut clocks: Vec<(NodeId, Option<Offset>)> = Vec::new();
     for server in scope.all::<TimeServer>() {
-        clocks.push((server.id, server.state.map(|_| (ahead(server.node), Some(server.config.error.0 as i64)))));
+        clocks.push((
+            server.id,
+            server.state.map(|_| (hardware_offset(server.node), Some(server.config.error.0 as i64))),
+        ));
     }
     for client in &clients {
-        let own = offset(client.node, client.node.clock.read(scope.now()));
-        clocks.push((client.id, own.map(|(offset, bound)| (offset + ahead(client.node), bound))));
+        let software_offset = client_offset(client.node, client.node.clock.read(scope.now()));
+        clocks.push((client.id, software_offset.map(|(offset, bound)| (offset + hardware_offset(client.node), bound))));
     }
-    let reach =
+    let max_extent =
         clocks.iter().filter_map(|clock| clock.1).map(|(offset, bound)| offset.abs() + bound.unwrap_or(0)).max();
     // Rounding to a power of two keeps the scale stable.
-    let scale = 2.0 * (reach.unwrap_or(0).max(1_000) as u64).next_power_of_two() as f32;
+    let scale = 2.0 * (max_extent.unwrap_or(0).max(1_000) as u64).next_power_of_two() as f32;
     let bar = |(id, clock): (NodeId, Option<Offset>)| {
         let Some((offset, bound)) = clock else { return Bar::new(scope.label(id), 0.0, Hue::Plain, "") };
         let range = |sign: i64| 0.5 + (offset + sign * bound.unwrap_or(0)) as f32 / scale;
         let (text, hue) = match bound {
             Some(bound) => (
-                format!("{} ± {}", signed(offset), duration(Micros(bound as u64))),
-                Hue::Good.unless(offset.abs() > bound),
+                format!("{} ± {}", format_signed(offset), format_duration(Micros(bound as u64))),
+                Hue::Good.bad_if(offset.abs() > bound),
             ),
-            None => (tr!("{}, unsynced", signed(offset)), Hue::Caution),
+            None => (tr!("{}, unsynced", format_signed(offset)), Hue::Caution),
         };
         Bar { range: (range(-1), range(1)), mark: Some(0.5), ..Bar::new(scope.label(id), 0.0, hue, text) }
     };
     let history = |(index, client): (usize, &Instance<TimeClient>)| {
-        let points = scope.events().filter_map(|(at, node, fact)| match fact {
-            Fact::TimeSync(Told::Reads { reading, .. }) if node == client.id => {
+        let points = scope.events().filter_map(|(at, node, event)| match event {
+            Event::TimeSync(ClockSyncEvent::Reads { reading, .. }) if node == client.id => {
                 Some((at, (reading - at.0 as i64) as f64))
             }
             _ => None,
@@ -84,5 +87,5 @@ fn panels(scope: &Scope) -> Vec<Panel> {
 }
 
 fn badge(node: &Node, now: Time) -> Option<Badge> {
-    Some(Badge::default().caption(signed(offset(node, now)?.0)))
+    Some(Badge::default().caption(format_signed(client_offset(node, now)?.0)))
 }

@@ -6,28 +6,30 @@
 
 use std::rc::Rc;
 
-use crate::model::{Check, CheckKind, Doubt, FORGOTTEN, Fact, Limit, Record, Violation, What, World};
-use crate::sim::{COUNTS, NodeId, RecordId, Scale, Table};
+use crate::model::{
+    Check, CheckKind, DISK_LOSS_REASON, Event, Inconclusive, LimitTracker, Record, RecordKind, Violation, World,
+};
+use crate::sim::{MemoryUsage, NodeId, RC_HEADER_BYTES, RecordId, SortedMap};
 
-use super::protocol::{Shown, Update};
+use super::protocol::{Update, Values};
 
 const NAME: &str = "crdt";
 const PROPERTY: &str =
     "Replicas with the same updates have the same state, and no increment, set element or latest write is lost.";
 /// The maximum number of updates tracked. Beyond it, the check stops and the verdict is inconclusive.
-pub const UPDATES: usize = 20_000;
+pub const MAX_UPDATES: usize = 20_000;
 /// The maximum number of observed states retained for comparison. The oldest is evicted first.
-pub const STATES: usize = 512;
+pub const MAX_STATES: usize = 512;
 
-type Seen = Rc<[(NodeId, u64)]>;
+type VersionVector = Rc<[(NodeId, u64)]>;
 
 /// An update, with the cumulative effect of its replica's updates up to and including it.
 #[derive(Clone, Debug)]
 struct TrackedUpdate {
     update: Update,
-    seen: Seen,
-    counter: u64,
-    stock: i64,
+    version: VersionVector,
+    g_counter: u64,
+    pn_counter: i64,
     register: Option<(u64, NodeId, u64)>,
     record: RecordId,
 }
@@ -35,133 +37,160 @@ struct TrackedUpdate {
 /// A state observed at a replica: its version vector and digest.
 #[derive(Clone, Debug)]
 struct ObservedState {
-    seen: Seen,
-    mark: u64,
+    version: VersionVector,
+    hash: u64,
     record: RecordId,
     node: NodeId,
 }
 
 #[derive(Clone, Debug, Default)]
-pub struct Crdt {
+pub struct CrdtCheck {
     /// Each replica's updates, in order.
-    made: Table<NodeId, Rc<Vec<TrackedUpdate>>>,
-    count: usize,
-    had: Rc<Vec<ObservedState>>,
+    updates: SortedMap<NodeId, Rc<Vec<TrackedUpdate>>>,
+    update_count: usize,
+    states: Rc<Vec<ObservedState>>,
     /// Every element ever added, in ascending order.
     elements: Rc<Vec<u64>>,
     /// The number of violations reported. It is capped so that every later merge does not repeat them.
-    told: u32,
-    limit: Limit,
+    violation_count: u32,
+    limit: LimitTracker,
 }
 
-fn count(seen: &[(NodeId, u64)], node: NodeId) -> u64 {
-    seen.iter().find(|(known, _)| *known == node).map_or(0, |(_, count)| *count)
+fn updates_from(version: &[(NodeId, u64)], node: NodeId) -> u64 {
+    version.iter().find(|(replica, _)| *replica == node).map_or(0, |(_, count)| *count)
 }
 
-impl Crdt {
-    fn updated(&mut self, record: &Record, number: u64, update: Update, seen: &Seen) {
-        let made = self.made.or_default(record.node);
+impl CrdtCheck {
+    fn on_updated(&mut self, record: &Record, number: u64, update: Update, version: &VersionVector) {
+        let updates = self.updates.or_default(record.node);
         // A replica that lost its disk reuses update numbers, which makes the verdict inconclusive.
-        if made.len() as u64 + 1 != number {
-            self.limit.meet(record.at, FORGOTTEN);
+        if updates.len() as u64 + 1 != number {
+            self.limit.mark_inconclusive(record.at, DISK_LOSS_REASON);
         }
-        if self.limit.0.is_some() || self.limit.reached(self.count >= UPDATES, record.at) {
+        if self.limit.0.is_some() || self.limit.mark_if_full(self.update_count >= MAX_UPDATES, record.at) {
             return;
         }
-        self.count += 1;
+        self.update_count += 1;
         if let Update::Insert(element) = update
             && let Err(index) = self.elements.binary_search(&element)
         {
             Rc::make_mut(&mut self.elements).insert(index, element);
         }
-        let last = made.last();
-        let (counter, stock) = (last.map_or(0, |last| last.counter), last.map_or(0, |last| last.stock));
+        let last = updates.last();
+        let (g_counter, pn_counter) = (last.map_or(0, |last| last.g_counter), last.map_or(0, |last| last.pn_counter));
         let register = last.and_then(|last| last.register);
-        let written = if let Update::Write { at, value } = update { Some((at, record.node, value)) } else { None };
-        let made_now = TrackedUpdate {
+        let write = if let Update::Write { at: timestamp, value } = update {
+            Some((timestamp, record.node, value))
+        } else {
+            None
+        };
+        let tracked = TrackedUpdate {
             update,
-            seen: seen.clone(),
-            counter: counter + if let Update::Count(by) = update { by } else { 0 },
-            stock: stock + if let Update::Change(by) = update { by } else { 0 },
-            register: register.max(written),
+            version: version.clone(),
+            g_counter: g_counter + if let Update::Count(amount) = update { amount } else { 0 },
+            pn_counter: pn_counter + if let Update::Change(amount) = update { amount } else { 0 },
+            register: register.max(write),
             record: record.id,
         };
-        Rc::make_mut(made).push(made_now);
+        Rc::make_mut(updates).push(tracked);
     }
 
-    /// Returns each replica's updates that the version vector `seen` covers, in order.
-    fn among<'a>(&'a self, seen: &'a [(NodeId, u64)]) -> impl Iterator<Item = (NodeId, &'a [TrackedUpdate])> {
-        self.made.iter().map(|(node, made)| (*node, &made[..made.len().min(count(seen, *node) as usize)]))
+    /// Returns each replica's updates that the version vector `version` covers, in order.
+    fn covered_updates<'a>(
+        &'a self,
+        version: &'a [(NodeId, u64)],
+    ) -> impl Iterator<Item = (NodeId, &'a [TrackedUpdate])> {
+        self.updates
+            .iter()
+            .map(|(node, updates)| (*node, &updates[..updates.len().min(updates_from(version, *node) as usize)]))
     }
 
     /// Returns whether `element` should be in the set. Only each replica's last add and last remove matter, because
     /// each has observed all of that replica's earlier updates.
-    fn contains(&self, seen: &[(NodeId, u64)], element: u64) -> bool {
-        let last = |made: &[TrackedUpdate], update: Update| made.iter().rposition(|one| one.update == update);
-        let unseen = |node: NodeId, number: u64| {
-            let mut removals = self.among(seen).filter_map(|(_, made)| {
-                let index = last(made, Update::Remove(element))?;
-                Some(&made[index].seen)
+    fn should_contain(&self, version: &[(NodeId, u64)], element: u64) -> bool {
+        let last_index =
+            |updates: &[TrackedUpdate], update: Update| updates.iter().rposition(|tracked| tracked.update == update);
+        let survives_removes = |node: NodeId, number: u64| {
+            let mut removals = self.covered_updates(version).filter_map(|(_, updates)| {
+                let index = last_index(updates, Update::Remove(element))?;
+                Some(&updates[index].version)
             });
-            !removals.any(|seen| count(seen, node) >= number)
+            !removals.any(|version| updates_from(version, node) >= number)
         };
-        let mut inserts = self.among(seen).filter_map(|(node, made)| {
-            let index = last(made, Update::Insert(element))?;
+        let mut inserts = self.covered_updates(version).filter_map(|(node, updates)| {
+            let index = last_index(updates, Update::Insert(element))?;
             Some((node, index as u64 + 1))
         });
-        inserts.any(|(node, number)| unseen(node, number))
+        inserts.any(|(node, number)| survives_removes(node, number))
     }
 
-    /// Describes how `shown` deviates from the specification for the updates in `seen`, if it does.
-    fn wrong(&self, seen: &[(NodeId, u64)], shown: &Shown) -> Option<String> {
-        let lasts = || self.among(seen).filter_map(|(_, made)| made.last());
-        let (counter, stock) = (lasts().map(|one| one.counter).sum::<u64>(), lasts().map(|one| one.stock).sum::<i64>());
-        if counter != shown.counter {
-            return Some(tr!("the increments total {counter}, but its G-counter is {}", shown.counter));
+    /// Describes how `values` deviates from the specification for the updates in `version`, if it does.
+    fn find_deviation(&self, version: &[(NodeId, u64)], values: &Values) -> Option<String> {
+        let last_updates = || self.covered_updates(version).filter_map(|(_, updates)| updates.last());
+        let (g_counter, pn_counter) = (
+            last_updates().map(|tracked| tracked.g_counter).sum::<u64>(),
+            last_updates().map(|tracked| tracked.pn_counter).sum::<i64>(),
+        );
+        if g_counter != values.counter {
+            return Some(tr!("the increments total {g_counter}, but its G-counter is {}", values.counter));
         }
-        if stock != shown.stock {
-            return Some(tr!("the changes total {stock}, but its PN-counter is {}", shown.stock));
+        if pn_counter != values.stock {
+            return Some(tr!("the changes total {pn_counter}, but its PN-counter is {}", values.stock));
         }
-        let register = lasts().filter_map(|one| one.register).max().map(|(_, _, value)| value);
-        if register != shown.register {
-            return Some(tr!("the latest write is {register:?}, but its register holds {:?}", shown.register));
+        let register = last_updates().filter_map(|tracked| tracked.register).max().map(|(_, _, value)| value);
+        if register != values.register {
+            return Some(tr!("the latest write is {register:?}, but its register holds {:?}", values.register));
         }
-        let wrong = |element: &&u64| self.contains(seen, **element) != shown.set.contains(element);
-        let other = self.elements.iter().find(wrong)?;
-        let (should, does) = if shown.set.contains(other) { ("removed", "is still") } else { ("added", "is not") };
-        Some(tr!("element {other} was last {should}, but {does} in its set"))
+        let is_wrong = |element: &&u64| self.should_contain(version, **element) != values.set.contains(element);
+        let element = self.elements.iter().find(is_wrong)?;
+        let (last_operation, membership) =
+            if values.set.contains(element) { ("removed", "is still") } else { ("added", "is not") };
+        Some(tr!("element {element} was last {last_operation}, but {membership} in its set"))
     }
 
-    fn merged(&mut self, record: &Record, seen: &Seen, mark: u64, shown: &Shown, world: &World) -> Option<Violation> {
-        let me = world.name(record.node);
-        if let Some(told) = self.wrong(seen, shown) {
-            let last = self.among(seen).filter_map(|(_, made)| made.last()).map(|one| one.record).max();
-            let told = tr!("specification: in the updates that {me} has received, {told}");
-            return Some(new_violation(record, told, last.into_iter().chain([record.id]).collect()));
+    fn on_merged(
+        &mut self,
+        record: &Record,
+        version: &VersionVector,
+        hash: u64,
+        values: &Values,
+        world: &World,
+    ) -> Option<Violation> {
+        let name = world.name(record.node);
+        if let Some(description) = self.find_deviation(version, values) {
+            let last = self
+                .covered_updates(version)
+                .filter_map(|(_, updates)| updates.last())
+                .map(|tracked| tracked.record)
+                .max();
+            let description = tr!("specification: in the updates that {name} has received, {description}");
+            return Some(new_violation(record, description, last.into_iter().chain([record.id]).collect()));
         }
-        if let Some(had) = self.had.iter().find(|had| had.seen == *seen) {
-            if had.mark == mark {
+        if let Some(state) = self.states.iter().find(|state| state.version == *version) {
+            if state.hash == hash {
                 return None;
             }
-            let told =
-                tr!("strong convergence: {me} and {} have the same updates but different states", world.name(had.node));
-            return Some(new_violation(record, told, vec![had.record, record.id]));
+            let description = tr!(
+                "strong convergence: {name} and {} have the same updates but different states",
+                world.name(state.node)
+            );
+            return Some(new_violation(record, description, vec![state.record, record.id]));
         }
-        let had = Rc::make_mut(&mut self.had);
-        if had.len() >= STATES {
-            had.remove(0);
+        let state = Rc::make_mut(&mut self.states);
+        if state.len() >= MAX_STATES {
+            state.remove(0);
         }
-        had.push(ObservedState { seen: seen.clone(), mark, record: record.id, node: record.node });
+        state.push(ObservedState { version: version.clone(), hash, record: record.id, node: record.node });
         None
     }
 }
 
-fn new_violation(record: &Record, told: String, evidence: Vec<RecordId>) -> Violation {
+fn new_violation(record: &Record, description: String, evidence: Vec<RecordId>) -> Violation {
     let (at, node) = (record.at, record.node);
-    Violation { check: Rc::from(NAME), at, record: record.id, node, told: Rc::from(told), evidence }
+    Violation { check: Rc::from(NAME), at, record: record.id, node, told: Rc::from(description), evidence }
 }
 
-impl Check for Crdt {
+impl Check for CrdtCheck {
     fn name(&self) -> &str {
         NAME
     }
@@ -171,29 +200,39 @@ impl Check for Crdt {
     fn events(&self) -> &'static [&'static str] {
         &["updated"]
     }
-    fn observe(&mut self, record: &Record, world: &World, found: &mut Vec<Violation>) {
+    fn observe(&mut self, record: &Record, world: &World, violations: &mut Vec<Violation>) {
         match &record.what {
-            What::Fact(Fact::Updated { number, update, seen }) => self.updated(record, *number, *update, seen),
-            What::Fact(Fact::Merged { seen, mark, shown }) if self.limit.0.is_none() && self.told < 4 => {
-                let violation = self.merged(record, seen, *mark, shown, world);
-                self.told += u32::from(violation.is_some());
-                found.extend(violation);
+            RecordKind::Fact(Event::Updated { number, update, seen: version }) => {
+                self.on_updated(record, *number, *update, version)
+            }
+            RecordKind::Fact(Event::Merged { seen: version, mark: hash, shown: values })
+                if self.limit.0.is_none() && self.violation_count < 4 =>
+            {
+                let violation = self.on_merged(record, version, *hash, values, world);
+                self.violation_count += u32::from(violation.is_some());
+                violations.extend(violation);
             }
             _ => {}
         }
     }
-    fn doubt(&self) -> Option<Doubt> {
+    fn doubt(&self) -> Option<Inconclusive> {
         self.limit.0
     }
-    fn weigh(&self, scale: &mut Scale) {
+    fn weigh(&self, scale: &mut MemoryUsage) {
         // Each version vector is a separate allocation with one entry per replica.
-        let seen = COUNTS + self.made.len() * size_of::<(NodeId, u64)>();
-        for made in self.made.values() {
-            scale.shared(Rc::as_ptr(made).addr(), COUNTS + made.capacity() * (size_of::<TrackedUpdate>() + seen));
+        let version_bytes = RC_HEADER_BYTES + self.updates.len() * size_of::<(NodeId, u64)>();
+        for updates in self.updates.values() {
+            scale.add_shared(
+                Rc::as_ptr(updates).addr(),
+                RC_HEADER_BYTES + updates.capacity() * (size_of::<TrackedUpdate>() + version_bytes),
+            );
         }
-        scale.shared(Rc::as_ptr(&self.had).addr(), self.had.capacity() * (size_of::<ObservedState>() + seen));
-        scale.shared(Rc::as_ptr(&self.elements).addr(), self.elements.capacity() * 8);
-        scale.own(500 + self.made.len() * 32);
+        scale.add_shared(
+            Rc::as_ptr(&self.states).addr(),
+            self.states.capacity() * (size_of::<ObservedState>() + version_bytes),
+        );
+        scale.add_shared(Rc::as_ptr(&self.elements).addr(), self.elements.capacity() * 8);
+        scale.add_exclusive(500 + self.updates.len() * 32);
     }
     fn clone_box(&self) -> Box<dyn Check> {
         Box::new(self.clone())
@@ -201,8 +240,8 @@ impl Check for Crdt {
 }
 
 pub(super) const CHECK: CheckKind =
-    CheckKind { name: NAME, brief: "strong eventual consistency", promise: PROPERTY, make };
+    CheckKind { name: NAME, brief: "strong eventual consistency", promise: PROPERTY, make: new_check };
 
-fn make() -> Box<dyn Check> {
-    Box::new(Crdt::default())
+fn new_check() -> Box<dyn Check> {
+    Box::new(CrdtCheck::default())
 }

@@ -7,7 +7,7 @@ pub mod protocol;
 mod replica;
 pub(super) mod state;
 
-use crate::model::{Kind, System};
+use crate::model::{KindInfo, System};
 
 pub(super) const SYSTEM: System =
-    System { components: &[(32, Kind::of::<replica::CrdtReplica>())], checks: &[check::CHECK], view: state::VIEW };
+    System { components: &[(32, KindInfo::of::<replica::CrdtReplica>())], checks: &[check::CHECK], view: state::VIEW };

@@ -8,8 +8,8 @@
 
 use std::hash::{Hash, Hasher};
 
-use crate::model::{Family, Form, Wire};
-use crate::sim::{Digest, NodeId, Table};
+use crate::model::{Family, MessageRole, WireMessage};
+use crate::sim::{Digest, NodeId, SortedMap};
 
 use std::rc::Rc;
 
@@ -19,30 +19,30 @@ pub const MAX_REPLICAS: usize = 1_024;
 pub const MAX_ELEMENTS: usize = 4_096;
 
 /// A version vector: the number of known updates from each replica.
-pub type Seen = Table<NodeId, u64>;
+pub type VersionVector = SortedMap<NodeId, u64>;
 
-/// Returns the number of updates from `node` that `seen` covers.
-pub fn count(seen: &Seen, node: NodeId) -> u64 {
-    seen.get(&node).copied().unwrap_or(0)
+/// Returns the number of updates from `node` that `version` covers.
+pub fn count(version: &VersionVector, node: NodeId) -> u64 {
+    version.get(&node).copied().unwrap_or(0)
 }
 
-fn merge_max(table: &mut Table<NodeId, u64>, other: &Table<NodeId, u64>) {
-    for (node, theirs) in other.iter() {
+fn merge_max(table: &mut SortedMap<NodeId, u64>, other: &SortedMap<NodeId, u64>) {
+    for (node, other_count) in other.iter() {
         if table.len() < MAX_REPLICAS || table.contains_key(node) {
-            let ours = table.or_default(*node);
-            *ours = (*theirs).max(*ours);
+            let count = table.or_default(*node);
+            *count = (*other_count).max(*count);
         }
     }
 }
 
 /// A grow-only counter, with one count per replica.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Hash)]
-pub struct GCounter(pub Table<NodeId, u64>);
+pub struct GCounter(pub SortedMap<NodeId, u64>);
 
 impl GCounter {
-    /// Adds `by` to the count of replica `me`.
-    pub fn increment(&mut self, me: NodeId, by: u64) {
-        *self.0.or_default(me) += by;
+    /// Adds `amount` to the count of replica `me`.
+    pub fn increment(&mut self, me: NodeId, amount: u64) {
+        *self.0.or_default(me) += amount;
     }
     /// Returns the sum of all counts.
     pub fn value(&self) -> u64 {
@@ -64,10 +64,10 @@ pub struct PnCounter {
 }
 
 impl PnCounter {
-    /// Adds `by`, which may be negative.
-    pub fn change(&mut self, me: NodeId, by: i64) {
-        let side = if by < 0 { &mut self.minus } else { &mut self.plus };
-        side.increment(me, by.unsigned_abs());
+    /// Adds `amount`, which may be negative.
+    pub fn change(&mut self, me: NodeId, amount: i64) {
+        let counter = if amount < 0 { &mut self.minus } else { &mut self.plus };
+        counter.increment(me, amount.unsigned_abs());
     }
     /// Returns the increments minus the decrements.
     pub fn value(&self) -> i64 {
@@ -84,9 +84,9 @@ impl PnCounter {
 #[derive(Clone, Debug, Default, PartialEq, Eq, Hash)]
 pub struct OrSet {
     /// The latest tag for each element and replica: the number of the update that added it.
-    tags: Table<(u64, NodeId), u64>,
-    /// Tombstones of removed elements, as in a two-phase set. Used only with `Removing::ForEver`.
-    tombstones: Table<u64, ()>,
+    tags: SortedMap<(u64, NodeId), u64>,
+    /// Tombstones of removed elements, as in a two-phase set. Used only with `SetKind::ForEver`.
+    tombstones: SortedMap<u64, ()>,
 }
 
 impl OrSet {
@@ -98,7 +98,7 @@ impl OrSet {
     }
     /// Removes all locally observed tags of `element`.
     pub fn remove(&mut self, element: u64) {
-        self.tags.retain(|(known, _), _| *known != element);
+        self.tags.retain(|(tagged, _), _| *tagged != element);
     }
     /// Returns the elements in ascending order.
     pub fn elements(&self) -> Vec<u64> {
@@ -110,15 +110,15 @@ impl OrSet {
     pub fn contains(&self, element: u64) -> bool {
         self.elements().contains(&element)
     }
-    /// Merges `other` into this set. `seen` and `theirs` are the version vectors of the two sets.
-    pub fn merge(&mut self, seen: &Seen, other: &OrSet, theirs: &Seen) {
+    /// Merges `other` into this set. `version` and `other_version` are the version vectors of the two sets.
+    pub fn merge(&mut self, version: &VersionVector, other: &OrSet, other_version: &VersionVector) {
         // A tag survives if the other side also has it or has not yet observed it.
         self.tags.retain(|tag, number| {
-            let there = other.tags.get(tag).is_some_and(|other| other >= number);
-            there || *number > count(theirs, tag.1)
+            let is_in_other = other.tags.get(tag).is_some_and(|other| other >= number);
+            is_in_other || *number > count(other_version, tag.1)
         });
         for (tag, number) in other.tags.iter() {
-            if *number > count(seen, tag.1) {
+            if *number > count(version, tag.1) {
                 self.tags.insert(*tag, *number);
             }
         }
@@ -133,9 +133,9 @@ impl OrSet {
 pub struct LwwRegister(pub Option<(u64, NodeId, u64)>);
 
 impl LwwRegister {
-    /// Writes `value` with timestamp `at` from the writer's clock.
-    pub fn write(&mut self, me: NodeId, at: u64, value: u64) {
-        self.merge(&LwwRegister(Some((at, me, value))));
+    /// Writes `value` with timestamp `timestamp` from the writer's clock.
+    pub fn write(&mut self, me: NodeId, timestamp: u64, value: u64) {
+        self.merge(&LwwRegister(Some((timestamp, me, value))));
     }
     /// Returns the value of the latest write.
     pub fn value(&self) -> Option<u64> {
@@ -169,8 +169,8 @@ pub enum Update {
 impl std::fmt::Display for Update {
     fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
         match self {
-            Update::Count(by) => write!(f, "increments the G-counter by {by}"),
-            Update::Change(by) => write!(f, "changes the PN-counter by {by}"),
+            Update::Count(amount) => write!(f, "increments the G-counter by {amount}"),
+            Update::Change(amount) => write!(f, "changes the PN-counter by {amount}"),
             Update::Insert(element) => write!(f, "adds {element} to the set"),
             Update::Remove(element) => write!(f, "removes {element} from the set"),
             Update::Write { value, .. } => write!(f, "writes {value} to the register"),
@@ -180,7 +180,7 @@ impl std::fmt::Display for Update {
 
 crate::choice! {
     /// The rule for merging another replica's counter.
-    pub enum Counting {
+    pub enum CounterMerge {
         /// A merge takes the maximum of each replica's entry, so no increment is lost.
         Merge = "merge",
         /// Injected bug: the most recently updated counter replaces the other, so concurrent increments are lost.
@@ -190,7 +190,7 @@ crate::choice! {
 
 crate::choice! {
     /// The set CRDT, which determines the effect of a remove.
-    pub enum Removing {
+    pub enum SetKind {
         /// Observed-remove set: a remove deletes only the adds that it has seen, so a concurrent add wins.
         Observed = "observed",
         /// Two-phase set: a removed element can never be added again.
@@ -200,21 +200,21 @@ crate::choice! {
 
 /// A replica's configuration.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
-pub struct Rules {
+pub struct CrdtOptions {
     /// How G-counters are merged.
-    pub counting: Counting,
+    pub counting: CounterMerge,
     /// How elements are removed from the set.
-    pub removing: Removing,
+    pub removing: SetKind,
 }
 
 /// A replica's whole state.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Hash)]
 pub struct State {
     /// The version vector of the updates included.
-    pub seen: Seen,
+    pub seen: VersionVector,
     pub counter: GCounter,
-    /// The timestamp of the latest known increment, which `Counting::Overwrite` compares.
-    counted: (u64, NodeId),
+    /// The timestamp of the latest known increment, which `CounterMerge::Overwrite` compares.
+    last_increment: (u64, NodeId),
     /// The PN-counter.
     pub stock: PnCounter,
     pub set: OrSet,
@@ -223,7 +223,7 @@ pub struct State {
 
 /// The user-visible values of a state.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
-pub struct Shown {
+pub struct Values {
     /// The G-counter.
     pub counter: u64,
     /// The PN-counter.
@@ -235,35 +235,37 @@ pub struct Shown {
 }
 
 impl State {
-    /// Applies a local update at replica `me`, whose clock reads `at`.
-    pub fn update(&mut self, me: NodeId, at: u64, update: Update, rules: Rules) {
+    /// Applies a local update at replica `me`, whose clock reads `timestamp`.
+    pub fn update(&mut self, me: NodeId, timestamp: u64, update: Update, options: CrdtOptions) {
         let number = count(&self.seen, me) + 1;
         self.seen.insert(me, number);
         match update {
-            Update::Count(by) => {
-                self.counter.increment(me, by);
+            Update::Count(amount) => {
+                self.counter.increment(me, amount);
                 // The timestamp must not decrease if the clock is set back.
-                self.counted = self.counted.max((at, me));
+                self.last_increment = self.last_increment.max((timestamp, me));
             }
-            Update::Change(by) => self.stock.change(me, by),
+            Update::Change(amount) => self.stock.change(me, amount),
             Update::Insert(element) => self.set.insert(me, number, element),
             Update::Remove(element) => {
                 self.set.remove(element);
-                if rules.removing == Removing::ForEver && self.set.tombstones.len() < MAX_ELEMENTS {
+                if options.removing == SetKind::ForEver && self.set.tombstones.len() < MAX_ELEMENTS {
                     self.set.tombstones.insert(element, ());
                 }
             }
-            Update::Write { at, value } => self.register.write(me, at, value),
+            Update::Write { at: timestamp, value } => self.register.write(me, timestamp, value),
         }
     }
     /// Merges another replica's state into this one.
-    pub fn merge(&mut self, other: &State, rules: Rules) {
-        match rules.counting {
-            Counting::Merge => self.counter.merge(&other.counter),
-            Counting::Overwrite if other.counted > self.counted => self.counter = other.counter.clone(),
-            Counting::Overwrite => {}
+    pub fn merge(&mut self, other: &State, options: CrdtOptions) {
+        match options.counting {
+            CounterMerge::Merge => self.counter.merge(&other.counter),
+            CounterMerge::Overwrite if other.last_increment > self.last_increment => {
+                self.counter = other.counter.clone()
+            }
+            CounterMerge::Overwrite => {}
         }
-        self.counted = self.counted.max(other.counted);
+        self.last_increment = self.last_increment.max(other.last_increment);
         self.stock.merge(&other.stock);
         self.set.merge(&self.seen, &other.set, &other.seen);
         self.register.merge(&other.register);
@@ -271,11 +273,11 @@ impl State {
     }
     /// Returns whether this state includes every update in `other`.
     pub fn covers(&self, other: &State) -> bool {
-        other.seen.iter().all(|(node, theirs)| count(&self.seen, *node) >= *theirs)
+        other.seen.iter().all(|(node, other_count)| count(&self.seen, *node) >= *other_count)
     }
     /// Returns the user-visible values.
-    pub fn shown(&self) -> Shown {
-        Shown {
+    pub fn values(&self) -> Values {
+        Values {
             counter: self.counter.value(),
             stock: self.stock.value(),
             set: self.set.elements().into(),
@@ -283,7 +285,7 @@ impl State {
         }
     }
     /// Returns a digest of the whole state.
-    pub fn mark(&self) -> u64 {
+    pub fn digest(&self) -> u64 {
         let mut digest = Digest::default();
         self.hash(&mut digest);
         digest.finish()
@@ -297,13 +299,13 @@ pub enum Message {
     Merge(Rc<State>),
 }
 
-impl Wire for Message {
+impl WireMessage for Message {
     const FAMILY: Family = Family::Storage;
     fn name(&self) -> &'static str {
         "Merge"
     }
-    fn form(&self) -> Form {
-        Form::Beat
+    fn form(&self) -> MessageRole {
+        MessageRole::Beat
     }
     fn bytes(&self) -> u32 {
         let Message::Merge(state) = self;
@@ -312,12 +314,12 @@ impl Wire for Message {
     }
     fn fields(&self) -> Vec<(&'static str, String)> {
         let Message::Merge(state) = self;
-        let shown = state.shown();
+        let values = state.values();
         vec![
             ("updates", state.seen.values().sum::<u64>().to_string()),
-            ("counter", shown.counter.to_string()),
-            ("stock", shown.stock.to_string()),
-            ("elements", shown.set.len().to_string()),
+            ("counter", values.counter.to_string()),
+            ("stock", values.stock.to_string()),
+            ("elements", values.set.len().to_string()),
         ]
     }
 }
@@ -325,13 +327,13 @@ impl Wire for Message {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::sim::{Purpose, Stream};
+    use crate::sim::{RngPurpose, RngStream};
 
-    const RIGHT: Rules = Rules { counting: Counting::Merge, removing: Removing::Observed };
+    const OPTIONS: CrdtOptions = CrdtOptions { counting: CounterMerge::Merge, removing: SetKind::Observed };
     const A: NodeId = NodeId(1);
     const B: NodeId = NodeId(2);
 
-    fn any(rng: &mut Stream) -> Update {
+    fn random_update(rng: &mut RngStream) -> Update {
         match rng.below(5) {
             0 => Update::Count(1 + rng.below(3)),
             1 => Update::Change(rng.below(7) as i64 - 3),
@@ -342,32 +344,32 @@ mod tests {
     }
 
     /// Returns three replicas after a random sequence of updates and merges.
-    fn walk(rng: &mut Stream, rules: Rules) -> [State; 3] {
+    fn random_states(rng: &mut RngStream, options: CrdtOptions) -> [State; 3] {
         let mut states = [State::default(), State::default(), State::default()];
         for _ in 0..rng.below(40) {
             let me = rng.below(3) as usize;
             if rng.below(3) == 0 {
                 let other = states[rng.below(3) as usize].clone();
-                states[me].merge(&other, rules);
+                states[me].merge(&other, options);
             } else {
-                let (at, update) = (rng.below(1_000), any(rng));
-                states[me].update(NodeId(me as u32), at, update, rules);
+                let (timestamp, update) = (rng.below(1_000), random_update(rng));
+                states[me].update(NodeId(me as u32), timestamp, update, options);
             }
         }
         states
     }
 
-    fn merged(one: &State, other: &State) -> State {
-        let mut one = one.clone();
-        one.merge(other, RIGHT);
-        one
+    fn merged(state: &State, other: &State) -> State {
+        let mut state = state.clone();
+        state.merge(other, OPTIONS);
+        state
     }
 
     #[test]
-    fn merging_is_a_join() {
-        let mut rng = Stream::new(3, Purpose::Faults);
+    fn merge_is_a_semilattice_join() {
+        let mut rng = RngStream::new(3, RngPurpose::Faults);
         for _ in 0..3_000 {
-            let [a, b, c] = walk(&mut rng, RIGHT);
+            let [a, b, c] = random_states(&mut rng, OPTIONS);
             assert_eq!(merged(&a, &b), merged(&b, &a), "commutative");
             assert_eq!(merged(&merged(&a, &b), &c), merged(&a, &merged(&b, &c)), "associative");
             assert_eq!(merged(&a, &a), a, "idempotent");
@@ -381,42 +383,42 @@ mod tests {
     #[test]
     fn concurrent_add_wins_and_observed_add_is_removed() {
         let (mut a, mut b) = (State::default(), State::default());
-        a.update(A, 0, Update::Insert(7), RIGHT);
-        b.merge(&a, RIGHT);
+        a.update(A, 0, Update::Insert(7), OPTIONS);
+        b.merge(&a, OPTIONS);
         // One replica removes the element while the other concurrently adds it again.
-        a.update(A, 0, Update::Insert(7), RIGHT);
-        b.update(B, 0, Update::Remove(7), RIGHT);
+        a.update(A, 0, Update::Insert(7), OPTIONS);
+        b.update(B, 0, Update::Remove(7), OPTIONS);
         assert!(merged(&a, &b).set.contains(7) && merged(&b, &a).set.contains(7));
-        a.merge(&b, RIGHT);
-        a.update(A, 0, Update::Remove(7), RIGHT);
+        a.merge(&b, OPTIONS);
+        a.update(A, 0, Update::Remove(7), OPTIONS);
         assert!(!merged(&b, &a).set.contains(7));
         // A removed element can be added again, except in a two-phase set.
-        for (removing, comes_back) in [(Removing::Observed, true), (Removing::ForEver, false)] {
-            let rules = Rules { removing, ..RIGHT };
+        for (removing, is_present) in [(SetKind::Observed, true), (SetKind::ForEver, false)] {
+            let options = CrdtOptions { removing, ..OPTIONS };
             let mut c = State::default();
-            c.update(A, 0, Update::Insert(7), rules);
-            c.update(A, 0, Update::Remove(7), rules);
-            c.update(A, 0, Update::Insert(7), rules);
-            assert_eq!(c.set.contains(7), comes_back);
+            c.update(A, 0, Update::Insert(7), options);
+            c.update(A, 0, Update::Remove(7), options);
+            c.update(A, 0, Update::Insert(7), options);
+            assert_eq!(c.set.contains(7), is_present);
         }
     }
 
     #[test]
     fn concurrent_increments_add_up_unless_overwritten() {
-        for (counting, sum) in [(Counting::Merge, 5), (Counting::Overwrite, 3)] {
-            let rules = Rules { counting, ..RIGHT };
+        for (counting, sum) in [(CounterMerge::Merge, 5), (CounterMerge::Overwrite, 3)] {
+            let options = CrdtOptions { counting, ..OPTIONS };
             let (mut a, mut b) = (State::default(), State::default());
-            a.update(A, 10, Update::Count(2), rules);
-            b.update(B, 20, Update::Count(3), rules);
-            b.update(B, 21, Update::Change(-4), rules);
-            a.merge(&b, rules);
-            b.merge(&a, rules);
-            assert_eq!((a.shown().counter, b.shown().counter, a.shown().stock), (sum, sum, -4));
+            a.update(A, 10, Update::Count(2), options);
+            b.update(B, 20, Update::Count(3), options);
+            b.update(B, 21, Update::Change(-4), options);
+            a.merge(&b, options);
+            b.merge(&a, options);
+            assert_eq!((a.values().counter, b.values().counter, a.values().stock), (sum, sum, -4));
         }
     }
 
     #[test]
-    fn the_last_writer_is_the_same_everywhere() {
+    fn lww_register_breaks_ties_by_replica_id() {
         let (mut a, mut b) = (LwwRegister::default(), LwwRegister::default());
         a.write(A, 5, 1);
         b.write(B, 5, 2);

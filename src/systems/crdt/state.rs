@@ -14,20 +14,24 @@ fn panels(scope: &Scope) -> Vec<Panel> {
     let state = |replica: &Instance<CrdtReplica>| replica.disk.0.clone();
     let entry = |state: &State, id: NodeId| state.counter.0.get(&id).copied().unwrap_or(0);
     let label = |replica: &Instance<CrdtReplica>| {
-        let current = replicas.iter().all(|other| state(replica).covers(&state(other)));
-        let (note, hue) = if current { ("up to date", Hue::Good) } else { ("not merged", Hue::Caution) };
+        let is_current = replicas.iter().all(|other| state(replica).covers(&state(other)));
+        let (note, hue) = if is_current { ("up to date", Hue::Good) } else { ("not merged", Hue::Caution) };
         scope.label(replica.id).note(note, hue)
     };
     let counter = |replica: &Instance<CrdtReplica>| {
-        let cell = |(index, of): (usize, &Instance<CrdtReplica>)| {
-            let count = entry(&state(replica), of.id);
-            Chip::new(count, Hue::nth(index), if count < entry(&state(of), of.id) { Fill::Dashed } else { Fill::Solid })
+        let cell = |(index, owner): (usize, &Instance<CrdtReplica>)| {
+            let count = entry(&state(replica), owner.id);
+            Chip::new(
+                count,
+                Hue::nth(index),
+                if count < entry(&state(owner), owner.id) { Fill::Dashed } else { Fill::Solid },
+            )
         };
         let sum = Chip::light(state(replica).counter.value(), Hue::Plain);
         Row::new(label(replica), replicas.iter().take(8).enumerate().map(cell).chain([sum]))
     };
     let texts = |replica: &Instance<CrdtReplica>| {
-        let shown = state(replica).shown();
+        let shown = state(replica).values();
         let set: Vec<String> = shown.set.iter().map(u64::to_string).collect();
         [
             shown.stock.to_string(),
@@ -35,17 +39,18 @@ fn panels(scope: &Scope) -> Vec<Panel> {
             shown.register.map_or("–".to_owned(), |value| value.to_string()),
         ]
     };
-    let all: Vec<[String; 3]> = replicas.iter().map(texts).collect();
-    let values = |(replica, own): (&Instance<CrdtReplica>, &[String; 3])| {
-        let hue =
-            |column: usize| if all.iter().all(|other| other[column] == own[column]) { Hue::Good } else { Hue::Caution };
-        Row::new(label(replica), (0..3).map(|column| Chip::light(&own[column], hue(column))))
+    let all_texts: Vec<[String; 3]> = replicas.iter().map(texts).collect();
+    let values_row = |(replica, own_texts): (&Instance<CrdtReplica>, &[String; 3])| {
+        let hue = |column: usize| {
+            if all_texts.iter().all(|other| other[column] == own_texts[column]) { Hue::Good } else { Hue::Caution }
+        };
+        Row::new(label(replica), (0..3).map(|column| Chip::light(&own_texts[column], hue(column))))
     };
     let columns = replicas.iter().take(8).map(|replica| scope.ordinal(replica.id)).chain(["sum"]);
-    let counter = Grid::table(columns, scope.by_side(replicas.iter().map(counter).collect()));
-    let values = Grid::table(
+    let counter = Grid::table(columns, scope.group_by_side(replicas.iter().map(counter).collect()));
+    let values_row = Grid::table(
         ["PN-counter", "OR-set", "LWW register"],
-        scope.by_side(replicas.iter().zip(&all).map(values).collect()),
+        scope.group_by_side(replicas.iter().zip(&all_texts).map(values_row).collect()),
     );
     vec![
         Panel::new(
@@ -54,15 +59,15 @@ fn panels(scope: &Scope) -> Vec<Panel> {
             "A merge takes each maximum · dashed: behind its owner",
             counter,
         ),
-        Panel::new(Rank::Main, "Other CRDTs", "green: all replicas agree", values),
+        Panel::new(Rank::Main, "Other CRDTs", "green: all replicas agree", values_row),
     ]
 }
 
 fn badge(node: &Node, _: Time) -> Option<Badge> {
-    Some(Badge::value(count(node)?).caption(""))
+    Some(Badge::value(counter_value(node)?).caption(""))
 }
 
 /// Returns the value of a replica's G-counter.
-pub(in crate::systems) fn count(node: &Node) -> Option<u64> {
+pub(in crate::systems) fn counter_value(node: &Node) -> Option<u64> {
     Some(node.component::<CrdtReplica>()?.2.0.counter.value())
 }

@@ -1,7 +1,7 @@
 //! Invariant: a node receives replies only to pings that it has sent.
 
-use crate::model::{Check, CheckKind, Fact, Record, Violation, What, World};
-use crate::sim::Scale;
+use crate::model::{Check, CheckKind, Event, Record, RecordKind, Violation, World};
+use crate::sim::MemoryUsage;
 
 pub(super) const CHECK: CheckKind = CheckKind {
     name: "echo",
@@ -26,11 +26,11 @@ impl Check for NoStrayReply {
         &["echoed"]
     }
 
-    fn observe(&mut self, record: &Record, world: &World, found: &mut Vec<Violation>) {
-        if let What::Fact(Fact::Echo(echoed)) = &record.what
+    fn observe(&mut self, record: &Record, world: &World, violations: &mut Vec<Violation>) {
+        if let RecordKind::Fact(Event::Echo(echoed)) = &record.what
             && echoed.number > echoed.sent
         {
-            found.push(Violation {
+            violations.push(Violation {
                 check: CHECK.name.into(),
                 at: record.at,
                 record: record.id,
@@ -41,7 +41,7 @@ impl Check for NoStrayReply {
         }
     }
 
-    fn weigh(&self, _: &mut Scale) {}
+    fn weigh(&self, _: &mut MemoryUsage) {}
 
     fn clone_box(&self) -> Box<dyn Check> {
         Box::new(self.clone())

@@ -7,7 +7,7 @@ pub mod protocol;
 mod tests;
 
 use crate::model::state::StateView;
-use crate::model::{Kind, System};
+use crate::model::{KindInfo, System};
 
 pub(super) const SYSTEM: System =
-    System { components: &[(1000, Kind::of::<node::Echo>())], checks: &[check::CHECK], view: StateView::NONE };
+    System { components: &[(1000, KindInfo::of::<node::Echo>())], checks: &[check::CHECK], view: StateView::NONE };

@@ -1,8 +1,8 @@
 //! The echo component.
 
-use crate::common::not_understood;
-use crate::model::{Fact, Family, Glyph, Message, Placeable};
-use crate::sim::{Component, Context, Look, Micros, NodeId};
+use crate::common::log_unexpected_message;
+use crate::model::{ComponentKind, Event, Family, Glyph, Message};
+use crate::sim::{Appearance, Component, Context, Micros, NodeId};
 
 use super::protocol::Echoed;
 use super::protocol::Message::{Ping, Pong};
@@ -38,8 +38,8 @@ impl Component for Echo {
     fn on_message(&mut self, cx: &mut Context<Self>, from: NodeId, message: Message) {
         match message {
             Message::Echo(Ping(number)) => cx.send(from, Pong(number + u64::from(cx.config().skew)).into()),
-            Message::Echo(Pong(number)) => cx.fact(Fact::Echo(Echoed { number, sent: self.sent })),
-            other => not_understood(cx, from, &other),
+            Message::Echo(Pong(number)) => cx.emit(Event::Echo(Echoed { number, sent: self.sent })),
+            other => log_unexpected_message(cx, from, &other),
         }
     }
 
@@ -51,8 +51,13 @@ impl Component for Echo {
         cx.set(PingTimer, cx.config().interval);
     }
 
-    fn look(&self, _: &EchoConfig) -> Look {
-        Look { role: "echo".into(), ready: true, lines: vec![("sent", self.sent.to_string())], ..Look::default() }
+    fn look(&self, _: &EchoConfig) -> Appearance {
+        Appearance {
+            role: "echo".into(),
+            ready: true,
+            lines: vec![("sent", self.sent.to_string())],
+            ..Appearance::default()
+        }
     }
 
     fn timer_name(_: &PingTimer) -> &'static str {
@@ -60,7 +65,7 @@ impl Component for Echo {
     }
 }
 
-impl Placeable for Echo {
+impl ComponentKind for Echo {
     const KIND: &'static str = "echo";
     const TITLE: &'static str = "Echo";
     const ABOUT: &'static str = "Pings its neighbors and replies to their pings.";

@@ -1,6 +1,6 @@
 //! The messages and events of the echo protocol.
 
-use crate::model::{Family, Form, Wire};
+use crate::model::{Family, MessageRole, WireMessage};
 
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub enum Message {
@@ -8,7 +8,7 @@ pub enum Message {
     Pong(u64),
 }
 
-impl Wire for Message {
+impl WireMessage for Message {
     const FAMILY: Family = Family::Work;
 
     fn name(&self) -> &'static str {
@@ -18,10 +18,10 @@ impl Wire for Message {
         }
     }
 
-    fn form(&self) -> Form {
+    fn form(&self) -> MessageRole {
         match self {
-            Message::Ping(_) => Form::Request,
-            Message::Pong(_) => Form::Reply,
+            Message::Ping(_) => MessageRole::Request,
+            Message::Pong(_) => MessageRole::Reply,
         }
     }
 

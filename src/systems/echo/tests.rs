@@ -2,7 +2,7 @@
 
 use std::rc::Rc;
 
-use crate::model::{Fact, Record, What};
+use crate::model::{Event, Record, RecordKind};
 use crate::scenario::{Document, Run};
 use crate::sim::{Time, Value};
 
@@ -18,7 +18,7 @@ fn run(skew: f64) -> (Run, Vec<Record>) {
 #[test]
 fn every_ping_gets_a_reply() {
     let (run, records) = run(0.0);
-    let replies = records.iter().filter(|record| matches!(record.what, What::Fact(Fact::Echo(_))));
+    let replies = records.iter().filter(|record| matches!(record.what, RecordKind::Fact(Event::Echo(_))));
     assert_eq!(replies.count(), 3 * 2 * 2, "3 nodes, 2 neighbors each, 2 rounds");
     assert!(run.violations().is_empty());
 }

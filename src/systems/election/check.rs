@@ -9,225 +9,239 @@
 
 use std::rc::Rc;
 
-use crate::model::{Check, CheckKind, Doubt, Fact, Limit, Record, Violation, What, World};
-use crate::sim::{Micros, NodeId, RecordId, Scale, Status, Table, Time};
+use crate::model::{Check, CheckKind, Event, Inconclusive, LimitTracker, Record, RecordKind, Violation, World};
+use crate::sim::{MemoryUsage, Micros, NodeId, RecordId, SortedMap, Status, Time};
 
-use super::protocol::Told;
+use super::protocol::ElectionEvent;
 
 const NAME: &str = "election";
-const PROMISE: &str = "Two nodes that have been running and connected for 3 s are never both leaders (Assertion 1). \
+const PROPERTY: &str = "Two nodes that have been running and connected for 3 s are never both leaders (Assertion 1). \
     Within 12 s of the last fault, all connected nodes follow the running node with the highest ID (Assertion 2).";
 /// How long two coordinators may coexist after a partition heals or a pause ends.
-pub const GRACE: Micros = Micros::secs(3);
+pub const GRACE_PERIOD: Micros = Micros::secs(3);
 /// How long after the last fault all nodes must follow the node with the highest ID.
-pub const WITHIN: Micros = Micros::secs(12);
+pub const AGREED_WITHIN: Micros = Micros::secs(12);
 /// Maximum number of electors tracked. Beyond it, the verdict is inconclusive.
-pub const WATCHED: usize = 4_096;
+pub const MAX_TRACKED: usize = 4_096;
 /// The interval between periodic checks.
-const EVERY: Micros = Micros::ms(500);
+const CHECK_INTERVAL: Micros = Micros::ms(500);
 
 /// The observed state of an elector.
 #[derive(Clone, Debug)]
-struct Known {
+struct ObservedElector {
     template: u32,
-    number: u32,
+    election_id: u32,
     /// The elector's coordinator, and the record that shows it.
-    follows: Option<(NodeId, RecordId)>,
+    coordinator: Option<(NodeId, RecordId)>,
     /// When the elector last resumed from a pause or one of its links healed.
     healed_at: Option<Time>,
 }
 
 #[derive(Clone, Debug, Default)]
-struct Election {
-    electors: Table<NodeId, Known>,
+struct ElectionCheck {
+    electors: SortedMap<NodeId, ObservedElector>,
     last_fault: Time,
-    last: RecordId,
-    checked: bool,
+    last_fault_record: RecordId,
+    agreement_checked: bool,
     /// Pairs already reported as simultaneous coordinators, retained while that remains true.
-    told: Vec<(NodeId, NodeId)>,
-    due: Time,
-    limit: Limit,
+    reported: Vec<(NodeId, NodeId)>,
+    next_check: Time,
+    limit: LimitTracker,
 }
 
-fn up(world: &World, id: NodeId) -> bool {
+fn is_up(world: &World, id: NodeId) -> bool {
     world.node(id).is_some_and(|node| node.status == Status::Up)
 }
 
-fn open(world: &World, from: NodeId, to: NodeId) -> bool {
+fn is_link_open(world: &World, from: NodeId, to: NodeId) -> bool {
     let link = world.node(from).and_then(|node| node.link(to));
     link.is_some_and(|link| !link.cut && !link.held)
 }
 
-fn connected(world: &World, one: NodeId, other: NodeId) -> bool {
-    open(world, one, other) && open(world, other, one)
+fn is_connected(world: &World, first: NodeId, other: NodeId) -> bool {
+    is_link_open(world, first, other) && is_link_open(world, other, first)
 }
 
-impl Election {
-    fn elector(&mut self, record: &Record, world: &World) -> Option<&mut Known> {
-        if self.limit.reached(self.electors.len() >= WATCHED && !self.electors.contains_key(&record.node), record.at) {
+impl ElectionCheck {
+    fn elector(&mut self, record: &Record, world: &World) -> Option<&mut ObservedElector> {
+        if self
+            .limit
+            .mark_if_full(self.electors.len() >= MAX_TRACKED && !self.electors.contains_key(&record.node), record.at)
+        {
             return None;
         }
         let template = world.node(record.node)?.template;
-        let new = || Known { template, number: 0, follows: None, healed_at: None };
-        Some(self.electors.or_insert_with(record.node, new))
+        let initial = || ObservedElector { template, election_id: 0, coordinator: None, healed_at: None };
+        Some(self.electors.or_insert_with(record.node, initial))
     }
 
-    /// Returns the running electors in the group of `of` that can communicate with it, including itself.
-    fn reachable(&self, world: &World, of: NodeId) -> Vec<NodeId> {
-        let Some(group) = self.electors.get(&of).map(|known| known.template) else { return Vec::new() };
-        let near = |(id, known): &(&NodeId, &Known)| {
-            known.template == group && up(world, **id) && (**id == of || connected(world, **id, of))
+    /// Returns the running electors in the group of `origin` that can communicate with it, including itself.
+    fn reachable(&self, world: &World, origin: NodeId) -> Vec<NodeId> {
+        let Some(group) = self.electors.get(&origin).map(|elector| elector.template) else { return Vec::new() };
+        let is_reachable = |(id, elector): &(&NodeId, &ObservedElector)| {
+            elector.template == group && is_up(world, **id) && (**id == origin || is_connected(world, **id, origin))
         };
-        self.electors.iter().filter(near).map(|(id, _)| *id).collect()
+        self.electors.iter().filter(is_reachable).map(|(id, _)| *id).collect()
     }
 
     /// Returns whether any node in `reachable` has a one-way link with a running elector.
-    fn one_way(&self, world: &World, reachable: &[NodeId]) -> bool {
-        let half = |one: &NodeId, other: &NodeId| open(world, *one, *other) != open(world, *other, *one);
-        let others = || self.electors.keys().filter(|id| up(world, **id));
-        reachable.iter().any(|one| others().any(|other| half(one, other)))
+    fn has_one_way_link(&self, world: &World, reachable: &[NodeId]) -> bool {
+        let is_one_way =
+            |first: &NodeId, other: &NodeId| is_link_open(world, *first, *other) != is_link_open(world, *other, *first);
+        let others = || self.electors.keys().filter(|id| is_up(world, **id));
+        reachable.iter().any(|first| others().any(|other| is_one_way(first, other)))
     }
 
     /// Checks Assertion 1 for every pair of coordinators that can communicate and is past the grace period.
-    fn coordinators(&mut self, world: &World, found: &mut Vec<Violation>) {
+    fn check_single_coordinator(&mut self, world: &World, violations: &mut Vec<Violation>) {
         let now = world.now();
-        let lead =
-            |(id, known): &(&NodeId, &Known)| known.follows.is_some_and(|(node, _)| node == **id) && up(world, **id);
-        let all: Vec<NodeId> = self.electors.iter().filter(lead).map(|(id, _)| *id).collect();
-        let mut both = Vec::new();
-        for (index, one) in all.iter().enumerate() {
-            for other in &all[index + 1..] {
-                let (Some(a), Some(b)) = (self.electors.get(one), self.electors.get(other)) else { continue };
-                let since = a.healed_at.max(b.healed_at);
-                let early = since.is_some_and(|since| now.since(since) < GRACE);
-                let alike = || {
-                    let reachable = self.reachable(world, *one);
-                    reachable == self.reachable(world, *other) && !self.one_way(world, &reachable)
+        let is_coordinator = |(id, elector): &(&NodeId, &ObservedElector)| {
+            elector.coordinator.is_some_and(|(node, _)| node == **id) && is_up(world, **id)
+        };
+        let coordinators: Vec<NodeId> = self.electors.iter().filter(is_coordinator).map(|(id, _)| *id).collect();
+        let mut conflicts = Vec::new();
+        for (index, first) in coordinators.iter().enumerate() {
+            for second in &coordinators[index + 1..] {
+                let (Some(a), Some(b)) = (self.electors.get(first), self.electors.get(second)) else { continue };
+                let healed_at = a.healed_at.max(b.healed_at);
+                let in_grace_period = healed_at.is_some_and(|healed_at| now.since(healed_at) < GRACE_PERIOD);
+                let same_component = || {
+                    let reachable = self.reachable(world, *first);
+                    reachable == self.reachable(world, *second) && !self.has_one_way_link(world, &reachable)
                 };
-                if a.template != b.template || early || !connected(world, *one, *other) || !alike() {
+                if a.template != b.template
+                    || in_grace_period
+                    || !is_connected(world, *first, *second)
+                    || !same_component()
+                {
                     continue;
                 }
-                both.push((*one, *other));
-                if self.told.contains(&(*one, *other)) {
+                conflicts.push((*first, *second));
+                if self.reported.contains(&(*first, *second)) {
                     continue;
                 }
-                let shown = |known: &Known| known.follows.map_or(RecordId(0), |(_, record)| record);
-                let mut evidence = vec![shown(a), shown(b)];
+                let record_of =
+                    |elector: &ObservedElector| elector.coordinator.map_or(RecordId(0), |(_, record)| record);
+                let mut evidence = vec![record_of(a), record_of(b)];
                 evidence.sort_unstable();
-                let told = tr!(
+                let description = tr!(
                     "Assertion 1 is violated: {} and {} are both leaders although they can communicate",
-                    world.name(*one),
-                    world.name(*other)
+                    world.name(*first),
+                    world.name(*second)
                 );
-                let (check, told) = (Rc::from(NAME), Rc::from(told));
+                let (check, description) = (Rc::from(NAME), Rc::from(description));
                 let record = evidence[1];
-                found.push(Violation { check, at: now, record, node: *other, told, evidence });
+                violations.push(Violation { check, at: now, record, node: *second, told: description, evidence });
             }
         }
-        self.told = both;
+        self.reported = conflicts;
     }
 
     /// Checks Assertion 2: every node follows the reachable node with the highest ID.
-    fn agreement(&self, world: &World) -> Option<Violation> {
-        for (id, known) in self.electors.iter().filter(|(id, _)| up(world, **id)) {
+    fn check_agreement(&self, world: &World) -> Option<Violation> {
+        for (id, elector) in self.electors.iter().filter(|(id, _)| is_up(world, **id)) {
             let reachable = self.reachable(world, *id);
             // The assertion applies only to fully connected sets of nodes.
-            if self.one_way(world, &reachable)
+            if self.has_one_way_link(world, &reachable)
                 || reachable.iter().any(|other| self.reachable(world, *other) != reachable)
             {
                 continue;
             }
-            let number = |id: &&NodeId| self.electors.get(*id).map_or(0, |known| known.number);
-            let highest = reachable.iter().max_by_key(number).copied()?;
-            let follows = known.follows.map(|(node, _)| node);
-            if follows == Some(highest) {
+            let election_id = |id: &&NodeId| self.electors.get(*id).map_or(0, |elector| elector.election_id);
+            let highest = reachable.iter().max_by_key(election_id).copied()?;
+            let coordinator = elector.coordinator.map(|(node, _)| node);
+            if coordinator == Some(highest) {
                 continue;
             }
-            let whom = follows.map_or("no leader", |node| world.name(node));
-            let told = tr!(
-                "Assertion 2 is violated: {WITHIN} after the last fault, {} follows {whom}, but {} has the highest ID",
+            let coordinator_name = coordinator.map_or("no leader", |node| world.name(node));
+            let description = tr!(
+                "Assertion 2 is violated: {AGREED_WITHIN} after the last fault, {} follows {coordinator_name}, but {} has the highest ID",
                 world.name(*id),
                 world.name(highest)
             );
-            let record = known.follows.map_or(self.last, |(_, record)| record);
-            let (check, told, evidence) = (Rc::from(NAME), Rc::from(told), vec![record]);
-            return Some(Violation { check, at: world.now(), record, node: *id, told, evidence });
+            let record = elector.coordinator.map_or(self.last_fault_record, |(_, record)| record);
+            let (check, description, evidence) = (Rc::from(NAME), Rc::from(description), vec![record]);
+            return Some(Violation { check, at: world.now(), record, node: *id, told: description, evidence });
         }
         None
     }
 }
 
-impl Check for Election {
+impl Check for ElectionCheck {
     fn name(&self) -> &str {
         NAME
     }
     fn promise(&self) -> &str {
-        PROMISE
+        PROPERTY
     }
     fn events(&self) -> &'static [&'static str] {
         &["called", "coordinates"]
     }
-    fn observe(&mut self, record: &Record, world: &World, found: &mut Vec<Violation>) {
-        let here = record.node;
+    fn observe(&mut self, record: &Record, world: &World, violations: &mut Vec<Violation>) {
+        let record_node = record.node;
         match &record.what {
-            What::Fact(Fact::Election(told)) => {
-                let Some(known) = self.elector(record, world) else { return };
-                match told {
-                    Told::Called { number } => known.number = *number,
-                    Told::Aside { .. } => known.follows = None,
-                    Told::Follows { coordinator } => known.follows = Some((*coordinator, record.id)),
-                    Told::Coordinates { number } => {
-                        (known.number, known.follows) = (*number, Some((here, record.id)));
+            RecordKind::Fact(Event::Election(description)) => {
+                let Some(elector) = self.elector(record, world) else { return };
+                match description {
+                    ElectionEvent::Called { number: election_id } => elector.election_id = *election_id,
+                    ElectionEvent::Aside { .. } => elector.coordinator = None,
+                    ElectionEvent::Follows { coordinator } => elector.coordinator = Some((*coordinator, record.id)),
+                    ElectionEvent::Coordinates { number: election_id } => {
+                        (elector.election_id, elector.coordinator) = (*election_id, Some((record_node, record.id)));
                     }
                 }
-                return self.coordinators(world, found);
+                return self.check_single_coordinator(world, violations);
             }
-            What::Crashed { .. } | What::Removed { .. } => {
-                if let Some(known) = self.electors.get_mut(&here) {
-                    known.follows = None;
+            RecordKind::Crashed { .. } | RecordKind::Removed { .. } => {
+                if let Some(elector) = self.electors.get_mut(&record_node) {
+                    elector.coordinator = None;
                 }
             }
-            What::Resumed | What::Healed { .. } | What::Released { .. } => {
-                let other = if let What::Healed { to } | What::Released { to } = &record.what { *to } else { here };
-                for node in [here, other] {
-                    if let Some(known) = self.electors.get_mut(&node) {
-                        known.healed_at = Some(record.at);
+            RecordKind::Resumed | RecordKind::Healed { .. } | RecordKind::Released { .. } => {
+                let other = if let RecordKind::Healed { to } | RecordKind::Released { to } = &record.what {
+                    *to
+                } else {
+                    record_node
+                };
+                for node in [record_node, other] {
+                    if let Some(elector) = self.electors.get_mut(&node) {
+                        elector.healed_at = Some(record.at);
                     }
                 }
             }
-            What::Placed
-            | What::Booted
-            | What::Restarted
-            | What::Paused
-            | What::Slowed { .. }
-            | What::Changed { .. }
-            | What::Wired { .. }
-            | What::Unwired { .. }
-            | What::Cut { .. }
-            | What::Held { .. }
-            | What::Relinked { .. }
-            | What::Dialled { .. } => {}
+            RecordKind::Placed
+            | RecordKind::Booted
+            | RecordKind::Restarted
+            | RecordKind::Paused
+            | RecordKind::Slowed { .. }
+            | RecordKind::Changed { .. }
+            | RecordKind::Wired { .. }
+            | RecordKind::Unwired { .. }
+            | RecordKind::Cut { .. }
+            | RecordKind::Held { .. }
+            | RecordKind::Relinked { .. }
+            | RecordKind::Dialled { .. } => {}
             _ => return,
         }
-        (self.last_fault, self.last, self.checked) = (record.at, record.id, false);
+        (self.last_fault, self.last_fault_record, self.agreement_checked) = (record.at, record.id, false);
     }
     fn due(&self) -> Option<Time> {
-        Some(self.due)
+        Some(self.next_check)
     }
-    fn on_due(&mut self, world: &World, found: &mut Vec<Violation>) {
-        let now = self.due;
-        self.due = now + EVERY;
-        self.coordinators(world, found);
-        if !self.checked && now.since(self.last_fault) >= WITHIN {
-            self.checked = true;
-            found.extend(self.agreement(world));
+    fn on_due(&mut self, world: &World, violations: &mut Vec<Violation>) {
+        let now = self.next_check;
+        self.next_check = now + CHECK_INTERVAL;
+        self.check_single_coordinator(world, violations);
+        if !self.agreement_checked && now.since(self.last_fault) >= AGREED_WITHIN {
+            self.agreement_checked = true;
+            violations.extend(self.check_agreement(world));
         }
     }
-    fn doubt(&self) -> Option<Doubt> {
+    fn doubt(&self) -> Option<Inconclusive> {
         self.limit.0
     }
-    fn weigh(&self, scale: &mut Scale) {
-        scale.own(self.electors.bytes() + self.told.len() * 8);
+    fn weigh(&self, scale: &mut MemoryUsage) {
+        scale.add_exclusive(self.electors.bytes() + self.reported.len() * 8);
     }
     fn clone_box(&self) -> Box<dyn Check> {
         Box::new(self.clone())
@@ -235,8 +249,8 @@ impl Check for Election {
 }
 
 pub(super) const CHECK: CheckKind =
-    CheckKind { name: NAME, brief: "one leader, with the highest running ID", promise: PROMISE, make };
+    CheckKind { name: NAME, brief: "one leader, with the highest running ID", promise: PROPERTY, make: new_check };
 
-fn make() -> Box<dyn Check> {
-    Box::new(Election { due: Time::ZERO + EVERY, ..Election::default() })
+fn new_check() -> Box<dyn Check> {
+    Box::new(ElectionCheck { next_check: Time::ZERO + CHECK_INTERVAL, ..ElectionCheck::default() })
 }

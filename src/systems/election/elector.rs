@@ -1,10 +1,12 @@
 //! An election node component. A group of them elects the running node with the highest ID as coordinator, using the
 //! [bully or ring algorithm](protocol).
 
-use crate::model::{Fact, Family, Glyph, Message, Metric, Placeable};
-use crate::sim::{Cell, Component, Context, Lift, Look, Micros, NodeId, Work};
+use crate::model::{ComponentKind, Event, Family, Glyph, Message, Metric};
+use crate::sim::{Appearance, Component, Context, LogCell, Micros, NodeId, PortAdapter, Work};
 
-use super::protocol::{self, Algorithm, Desk, Direction, Elector as State, Mistake, News, Phase, Rules, Timer};
+use super::protocol::{
+    self, Algorithm, Direction, ElectionConfig, Elector as State, HandlerEnv, InjectedBug, Output, Phase, Timer,
+};
 
 crate::config! {
     /// Settings of an election node.
@@ -22,7 +24,7 @@ crate::config! {
         /// Seed for assigning random node IDs. 0 assigns IDs in node order.
         shuffle: u32 = 0, in 0, 1000000, "";
         /// Injected bug that allows several leaders at once.
-        mistake: Mistake = Mistake::None, in 0, 0, "";
+        mistake: InjectedBug = InjectedBug::None, in 0, 0, "";
     }
 }
 
@@ -32,37 +34,53 @@ pub struct Elector {
     pub(super) state: State,
 }
 
-type Told<'c, 'a> = Lift<'c, 'a, Elector, protocol::Message, Timer, ()>;
+type HostPort<'c, 'a> = PortAdapter<'c, 'a, Elector, protocol::Message, Timer, ()>;
 
-fn rules(config: &ElectorConfig) -> Rules {
-    let ElectorConfig { algorithm, beat, patience, timeout, direction, shuffle, mistake } = *config;
-    Rules { algorithm, beat, patience, timeout, direction, shuffle, mistake }
+fn protocol_config(config: &ElectorConfig) -> ElectionConfig {
+    let ElectorConfig {
+        algorithm,
+        beat: heartbeat_interval,
+        patience: leader_timeout,
+        timeout,
+        direction,
+        shuffle,
+        mistake: bug,
+    } = *config;
+    ElectionConfig {
+        algorithm,
+        beat: heartbeat_interval,
+        patience: leader_timeout,
+        timeout,
+        direction,
+        shuffle,
+        mistake: bug,
+    }
 }
 
-/// Runs `work` with the protocol's handler environment.
-fn with_env<T>(cx: &mut Context<Elector>, work: impl FnOnce(&mut Desk<'_, Told<'_, '_>>) -> T) -> T {
+/// Runs `handler` with the protocol's handler environment.
+fn with_env<T>(cx: &mut Context<Elector>, handler: impl FnOnce(&mut HandlerEnv<'_, HostPort<'_, '_>>) -> T) -> T {
     let mut members: Vec<NodeId> = cx.peers_of(Elector::KIND).chain([cx.id()]).collect();
     members.sort_unstable();
-    let rules = rules(cx.config());
-    let mut port = Lift { cx, message: Message::Election, timer: |timer| timer, write: |()| () };
-    work(&mut Desk { port: &mut port, rules: &rules, members: &members })
+    let config = protocol_config(cx.config());
+    let mut port = PortAdapter { cx, message: Message::Election, timer: |timer| timer, write: |()| () };
+    handler(&mut HandlerEnv { port: &mut port, rules: &config, members: &members })
 }
 
 impl Elector {
-    fn flush_events(&mut self, cx: &mut Context<Self>) {
-        for news in self.state.news() {
-            match news {
-                News::Told(told) => cx.fact(Fact::Election(told)),
-                News::Won(took) => {
+    fn flush_outputs(&mut self, cx: &mut Context<Self>) {
+        for output in self.state.take_outputs() {
+            match output {
+                Output::Told(event) => cx.emit(Event::Election(event)),
+                Output::Won(duration) => {
                     cx.measure("elections", 1);
-                    cx.measure("time to be elected", took.0);
+                    cx.measure("time to be elected", duration.0);
                 }
-                News::Again(without) => cx.measure("without a coordinator", without.0),
-                News::Sent("AreYouUp" | "Up") => cx.measure("questions", 1),
-                News::Sent("Halt" | "Halted") => cx.measure("halts", 1),
-                News::Sent("Election") => cx.measure("numbers passed on", 1),
-                News::Sent("NewCoordinator" | "Elected") => cx.measure("announcements", 1),
-                News::Sent(_) => {}
+                Output::Again(duration) => cx.measure("without a coordinator", duration.0),
+                Output::Sent("AreYouUp" | "Up") => cx.measure("questions", 1),
+                Output::Sent("Halt" | "Halted") => cx.measure("halts", 1),
+                Output::Sent("Election") => cx.measure("numbers passed on", 1),
+                Output::Sent("NewCoordinator" | "Elected") => cx.measure("announcements", 1),
+                Output::Sent(_) => {}
             }
         }
     }
@@ -75,45 +93,47 @@ impl Component for Elector {
     type Timer = Timer;
 
     fn boot(cx: &mut Context<Self>, (): &()) -> Self {
-        let mut elector = with_env(cx, |desk| Elector { state: State::boot(desk) });
-        elector.flush_events(cx);
+        let mut elector = with_env(cx, |env| Elector { state: State::boot(env) });
+        elector.flush_outputs(cx);
         elector
     }
 
     fn on_message(&mut self, cx: &mut Context<Self>, from: NodeId, message: Message) {
-        let Message::Election(message) = message else { return crate::common::not_understood(cx, from, &message) };
-        with_env(cx, |desk| self.state.on_message(desk, from, message));
-        self.flush_events(cx);
+        let Message::Election(message) = message else {
+            return crate::common::log_unexpected_message(cx, from, &message);
+        };
+        with_env(cx, |env| self.state.on_message(env, from, message));
+        self.flush_outputs(cx);
     }
 
     fn on_timer(&mut self, cx: &mut Context<Self>, timer: Timer) {
-        with_env(cx, |desk| self.state.on_timer(desk, timer));
-        self.flush_events(cx);
+        with_env(cx, |env| self.state.on_timer(env, timer));
+        self.flush_outputs(cx);
     }
 
     fn on_dial(&mut self, cx: &mut Context<Self>) {
-        with_env(cx, |desk| self.state.on_rules(desk));
-        self.flush_events(cx);
+        with_env(cx, |env| self.state.on_config_change(env));
+        self.flush_outputs(cx);
     }
 
-    fn look(&self, config: &ElectorConfig) -> Look {
-        let coordinates = self.state.phase() == Phase::Normal && self.state.coordinates();
+    fn look(&self, config: &ElectorConfig) -> Appearance {
+        let is_coordinator = self.state.phase() == Phase::Normal && self.state.coordinates();
         let role = match self.state.phase() {
-            Phase::Normal if coordinates => "coordinator",
+            Phase::Normal if is_coordinator => "coordinator",
             Phase::Normal if self.state.coordinator().is_some() => "follows",
             Phase::Asking => "asks",
             Phase::Halting => "halts others",
             Phase::Normal | Phase::Waiting => "waits",
         };
-        let number = self.state.number(config.shuffle);
-        let follows = self.state.coordinator().map_or("none".to_owned(), |node| node.to_string());
+        let election_id = self.state.election_id(config.shuffle);
+        let leader = self.state.coordinator().map_or("none".to_owned(), |node| node.to_string());
         let lines = vec![
-            ("ID", number.to_string()),
-            ("leader", follows),
-            ("elections started", self.state.calls().to_string()),
+            ("ID", election_id.to_string()),
+            ("leader", leader),
+            ("elections started", self.state.elections_started().to_string()),
         ];
-        let log = vec![Cell { text: number.to_string(), settled: coordinates }];
-        Look { role: role.into(), star: coordinates, ready: self.state.coordinator().is_some(), lines, log }
+        let log = vec![LogCell { text: election_id.to_string(), settled: is_coordinator }];
+        Appearance { role: role.into(), star: is_coordinator, ready: self.state.coordinator().is_some(), lines, log }
     }
 
     fn timer_name(timer: &Timer) -> &'static str {
@@ -131,7 +151,7 @@ impl Component for Elector {
     }
 }
 
-impl Placeable for Elector {
+impl ComponentKind for Elector {
     const KIND: &'static str = "elector";
     const TITLE: &'static str = "Election node";
     const ABOUT: &'static str =

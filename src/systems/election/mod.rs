@@ -5,7 +5,7 @@ mod elector;
 pub mod protocol;
 mod state;
 
-use crate::model::{Kind, System};
+use crate::model::{KindInfo, System};
 
 pub(super) const SYSTEM: System =
-    System { components: &[(57, Kind::of::<elector::Elector>())], checks: &[check::CHECK], view: state::VIEW };
+    System { components: &[(57, KindInfo::of::<elector::Elector>())], checks: &[check::CHECK], view: state::VIEW };

@@ -17,7 +17,7 @@
 //!
 //! Both depose the old coordinator before there is a new one: the bully algorithm with Halt, and the ring because a
 //! node that forwards a higher ID stops following. This is the paper's Assertion 1. Like any such election, it needs
-//! the paper's two assumptions: running nodes reply within the timeout, and nodes do not pause. [`Mistake::NoHalt`] is
+//! the paper's two assumptions: running nodes reply within the timeout, and nodes do not pause. [`InjectedBug::NoHalt`] is
 //! the common textbook version of the bully algorithm, which has two coordinators for one message delay.
 //!
 //! The coordinator sends AreYouNormal as a heartbeat. A node starts an election when it boots, when heartbeats time
@@ -26,19 +26,19 @@
 //! Simplifications: as in textbooks, a follower that receives AreYouUp starts an election without waiting for its own
 //! timeout. The coordinator distributes no state (the paper's Ready). Ring heartbeats go directly to every node.
 
-use crate::sim::{Micros, NodeId, Port, Table, Time};
+use crate::sim::{Micros, NodeId, Port, SortedMap, Time};
 
 mod bully;
+mod messages;
 mod ring;
-mod wire;
 
 #[cfg(test)]
 mod tests;
 
-pub use wire::{Message, Told};
+pub use messages::{ElectionEvent, Message};
 
 /// Maximum number of unacknowledged ring messages per node. The oldest is dropped first.
-pub const PASSING: usize = 64;
+pub const MAX_UNACKED: usize = 64;
 
 crate::choice! {
     /// The leader election algorithm.
@@ -67,7 +67,7 @@ crate::choice! {
 crate::choice! {
     /// An injected bug.
     #[derive(Default)]
-    pub enum Mistake {
+    pub enum InjectedBug {
         /// The node follows the election algorithm correctly.
         #[default]
         None = "none",
@@ -80,7 +80,7 @@ crate::choice! {
 
 /// An elector's configuration.
 #[derive(Clone, Copy, Debug)]
-pub struct Rules {
+pub struct ElectionConfig {
     pub algorithm: Algorithm,
     /// Heartbeat interval.
     pub beat: Micros,
@@ -93,7 +93,7 @@ pub struct Rules {
     /// The seed that permutes election IDs, or 0 to assign them in node order.
     pub shuffle: u32,
     /// The injected bug, if any.
-    pub mistake: Mistake,
+    pub mistake: InjectedBug,
 }
 
 /// An elector's timers.
@@ -129,9 +129,9 @@ type Candidate = (u32, NodeId);
 
 /// An output event for the host component to record.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
-pub enum News {
+pub enum Output {
     /// An event for the checks and the event log.
-    Told(Told),
+    Told(ElectionEvent),
     /// This node won, this long after it started the election.
     Won(Micros),
     /// This node has a coordinator again, after this long without one.
@@ -141,7 +141,7 @@ pub enum News {
 }
 
 /// A ring message and its recipient.
-type Passed = (Message, NodeId);
+type UnackedMessage = (Message, NodeId);
 
 /// The protocol state of one election node.
 #[derive(Clone, Debug, Hash)]
@@ -151,35 +151,35 @@ pub struct Elector {
     /// The current coordinator, which may be this node.
     coordinator: Option<NodeId>,
     /// The node that halted this one and is expected to become coordinator.
-    stopped_by: Option<NodeId>,
+    halted_by: Option<NodeId>,
     /// Bully: the lower nodes that have halted.
-    stopped: Vec<NodeId>,
+    halted: Vec<NodeId>,
     /// Ring: the highest candidate that this node has forwarded or proposed in this election.
-    highest: Option<Candidate>,
+    highest_candidate: Option<Candidate>,
     /// When this node last started an election, in microseconds.
-    attempt: u64,
-    passing: Table<u64, Passed>,
-    serial: u64,
+    started_at: u64,
+    unacked: SortedMap<u64, UnackedMessage>,
+    last_serial: u64,
     /// Since when this node has had no coordinator.
-    without: Option<Time>,
-    calls: u64,
-    news: Vec<News>,
+    leaderless_since: Option<Time>,
+    elections_started: u64,
+    outputs: Vec<Output>,
 }
 
 /// The port that an elector needs.
-pub trait Host: Port<Message = Message, Timer = Timer> {}
-impl<P: Port<Message = Message, Timer = Timer>> Host for P {}
+pub trait ElectionPort: Port<Message = Message, Timer = Timer> {}
+impl<P: Port<Message = Message, Timer = Timer>> ElectionPort for P {}
 
 /// The environment of an elector's handlers.
-pub struct Desk<'a, P: Host> {
+pub struct HandlerEnv<'a, P: ElectionPort> {
     pub port: &'a mut P,
-    pub rules: &'a Rules,
+    pub rules: &'a ElectionConfig,
     /// All electors, including this one, in ascending order.
     pub members: &'a [NodeId],
 }
 
 /// Returns a node's unique election ID: in node order if `shuffle` is 0, or else permuted by that seed.
-pub fn number(node: NodeId, shuffle: u32) -> u32 {
+pub fn election_id(node: NodeId, shuffle: u32) -> u32 {
     if shuffle == 0 || node.0 > 0xff {
         return node.0 + 1;
     }
@@ -197,28 +197,28 @@ pub fn number(node: NodeId, shuffle: u32) -> u32 {
 
 impl Elector {
     /// Starts or restarts, and begins an election.
-    pub fn boot<P: Host>(desk: &mut Desk<'_, P>) -> Elector {
+    pub fn boot<P: ElectionPort>(env: &mut HandlerEnv<'_, P>) -> Elector {
         let mut elector = Elector {
-            me: desk.port.id(),
+            me: env.port.id(),
             phase: Phase::Normal,
             coordinator: None,
-            stopped_by: None,
-            stopped: Vec::new(),
-            highest: None,
-            attempt: 0,
-            passing: Table::new(),
-            serial: 0,
-            without: Some(desk.port.now()),
-            calls: 0,
-            news: Vec::new(),
+            halted_by: None,
+            halted: Vec::new(),
+            highest_candidate: None,
+            started_at: 0,
+            unacked: SortedMap::new(),
+            last_serial: 0,
+            leaderless_since: Some(env.port.now()),
+            elections_started: 0,
+            outputs: Vec::new(),
         };
-        elector.call(desk);
+        elector.start_election(env);
         elector
     }
 
     /// Takes the output events produced since the last call.
-    pub fn news(&mut self) -> Vec<News> {
-        std::mem::take(&mut self.news)
+    pub fn take_outputs(&mut self) -> Vec<Output> {
+        std::mem::take(&mut self.outputs)
     }
     pub fn phase(&self) -> Phase {
         self.phase
@@ -228,161 +228,161 @@ impl Elector {
         self.coordinator
     }
     /// Returns the number of elections that this node has started.
-    pub fn calls(&self) -> u64 {
-        self.calls
+    pub fn elections_started(&self) -> u64 {
+        self.elections_started
     }
 
     /// Returns this node's election ID.
-    pub fn number(&self, shuffle: u32) -> u32 {
-        number(self.me, shuffle)
+    pub fn election_id(&self, shuffle: u32) -> u32 {
+        election_id(self.me, shuffle)
     }
     /// Returns whether this node considers itself the coordinator.
     pub fn coordinates(&self) -> bool {
         self.coordinator == Some(self.me)
     }
-    fn tell(&mut self, told: Told) {
-        self.news.push(News::Told(told));
+    fn emit(&mut self, event: ElectionEvent) {
+        self.outputs.push(Output::Told(event));
     }
-    fn send<P: Host>(&mut self, desk: &mut Desk<'_, P>, to: NodeId, message: Message) {
-        self.news.push(News::Sent(crate::model::Wire::name(&message)));
-        desk.port.send(to, message);
+    fn send<P: ElectionPort>(&mut self, env: &mut HandlerEnv<'_, P>, to: NodeId, message: Message) {
+        self.outputs.push(Output::Sent(crate::model::WireMessage::name(&message)));
+        env.port.send(to, message);
     }
 
-    fn call<P: Host>(&mut self, desk: &mut Desk<'_, P>) {
-        let number = self.number(desk.rules.shuffle);
-        self.calls += 1;
-        self.attempt = desk.port.now().0;
-        self.tell(Told::Called { number });
-        desk.port.cancel(&Timer::Waited);
-        match desk.rules.algorithm {
-            Algorithm::Bully => self.ask_higher(desk),
-            Algorithm::Ring => self.stand(desk),
+    fn start_election<P: ElectionPort>(&mut self, env: &mut HandlerEnv<'_, P>) {
+        let election_id = self.election_id(env.rules.shuffle);
+        self.elections_started += 1;
+        self.started_at = env.port.now().0;
+        self.emit(ElectionEvent::Called { number: election_id });
+        env.port.cancel(&Timer::Waited);
+        match env.rules.algorithm {
+            Algorithm::Bully => self.probe_higher(env),
+            Algorithm::Ring => self.start_ring_election(env),
         }
     }
 
-    /// Gives up the current coordinator and yields to the candidate `of`.
-    fn step_aside<P: Host>(&mut self, desk: &mut Desk<'_, P>, of: NodeId) {
-        if self.coordinator.take().is_some() || self.stopped_by != Some(of) {
-            self.tell(Told::Aside { of: Some(of).filter(|of| *of != self.me) });
+    /// Gives up the current coordinator and yields to the candidate `candidate`.
+    fn yield_to<P: ElectionPort>(&mut self, env: &mut HandlerEnv<'_, P>, candidate: NodeId) {
+        if self.coordinator.take().is_some() || self.halted_by != Some(candidate) {
+            self.emit(ElectionEvent::Aside { of: Some(candidate).filter(|candidate| *candidate != self.me) });
         }
-        let now = desk.port.now();
-        self.without.get_or_insert(now);
-        self.stopped_by = Some(of);
-        desk.port.cancel(&Timer::Beat);
-        desk.port.cancel(&Timer::Silent);
+        let now = env.port.now();
+        self.leaderless_since.get_or_insert(now);
+        self.halted_by = Some(candidate);
+        env.port.cancel(&Timer::Beat);
+        env.port.cancel(&Timer::Silent);
     }
 
-    fn wait<P: Host>(&mut self, desk: &mut Desk<'_, P>) {
+    fn await_result<P: ElectionPort>(&mut self, env: &mut HandlerEnv<'_, P>) {
         self.phase = Phase::Waiting;
-        desk.port.cancel(&Timer::Answers);
+        env.port.cancel(&Timer::Answers);
         // Bully takes at most three timeouts. The ring takes one per failed node, plus the trip around.
-        let turns = match desk.rules.algorithm {
+        let timeouts = match env.rules.algorithm {
             Algorithm::Bully => 4,
-            Algorithm::Ring => desk.members.len() as u64 + 3,
+            Algorithm::Ring => env.members.len() as u64 + 3,
         };
-        desk.port.set(Timer::Waited, Micros(desk.rules.timeout.0 * turns));
+        env.port.set(Timer::Waited, Micros(env.rules.timeout.0 * timeouts));
     }
 
-    fn settle<P: Host>(&mut self, desk: &mut Desk<'_, P>, coordinator: NodeId) {
+    fn set_coordinator<P: ElectionPort>(&mut self, env: &mut HandlerEnv<'_, P>, coordinator: NodeId) {
         self.phase = Phase::Normal;
-        (self.stopped_by, self.highest) = (None, None);
+        (self.halted_by, self.highest_candidate) = (None, None);
         self.coordinator = Some(coordinator);
         for timer in [Timer::Answers, Timer::Waited, Timer::Silent, Timer::Beat] {
-            desk.port.cancel(&timer);
+            env.port.cancel(&timer);
         }
-        if let Some(since) = self.without.take() {
-            self.news.push(News::Again(desk.port.now().since(since)));
+        if let Some(since) = self.leaderless_since.take() {
+            self.outputs.push(Output::Again(env.port.now().since(since)));
         }
     }
 
-    fn coordinate<P: Host>(&mut self, desk: &mut Desk<'_, P>) {
-        self.settle(desk, self.me);
-        let number = self.number(desk.rules.shuffle);
-        self.tell(Told::Coordinates { number });
-        self.news.push(News::Won(desk.port.now().since(Time(self.attempt))));
-        desk.port.set(Timer::Beat, desk.rules.beat);
+    fn become_coordinator<P: ElectionPort>(&mut self, env: &mut HandlerEnv<'_, P>) {
+        self.set_coordinator(env, self.me);
+        let election_id = self.election_id(env.rules.shuffle);
+        self.emit(ElectionEvent::Coordinates { number: election_id });
+        self.outputs.push(Output::Won(env.port.now().since(Time(self.started_at))));
+        env.port.set(Timer::Beat, env.rules.beat);
     }
 
-    fn follow<P: Host>(&mut self, desk: &mut Desk<'_, P>, coordinator: NodeId) {
-        let new = self.coordinator != Some(coordinator);
-        self.settle(desk, coordinator);
-        if new {
-            self.tell(Told::Follows { coordinator });
+    fn follow<P: ElectionPort>(&mut self, env: &mut HandlerEnv<'_, P>, coordinator: NodeId) {
+        let is_new = self.coordinator != Some(coordinator);
+        self.set_coordinator(env, coordinator);
+        if is_new {
+            self.emit(ElectionEvent::Follows { coordinator });
         }
-        desk.port.set(Timer::Silent, desk.rules.patience);
+        env.port.set(Timer::Silent, env.rules.patience);
     }
 
     /// Handles a coordinator's heartbeat.
-    fn on_are_you_normal<P: Host>(&mut self, desk: &mut Desk<'_, P>, from: NodeId) {
-        let lower = number(from, desk.rules.shuffle) < self.number(desk.rules.shuffle);
-        if self.coordinator == Some(from) || self.stopped_by == Some(from) {
+    fn on_are_you_normal<P: ElectionPort>(&mut self, env: &mut HandlerEnv<'_, P>, from: NodeId) {
+        let is_lower = election_id(from, env.rules.shuffle) < self.election_id(env.rules.shuffle);
+        if self.coordinator == Some(from) || self.halted_by == Some(from) {
             // If this coordinator was suspected, the suspicion was false.
-            self.follow(desk, from);
-        } else if lower {
+            self.follow(env, from);
+        } else if is_lower {
             if self.phase == Phase::Normal {
-                self.call(desk);
+                self.start_election(env);
             }
         } else {
             if self.coordinates() {
-                self.step_aside(desk, from);
-                self.wait(desk);
+                self.yield_to(env, from);
+                self.await_result(env);
             }
-            self.send(desk, from, Message::NotNormal);
+            self.send(env, from, Message::NotNormal);
         }
     }
 
     /// Handles a message from another elector.
-    pub fn on_message<P: Host>(&mut self, desk: &mut Desk<'_, P>, from: NodeId, message: Message) {
+    pub fn on_message<P: ElectionPort>(&mut self, env: &mut HandlerEnv<'_, P>, from: NodeId, message: Message) {
         match message {
-            Message::AreYouUp => self.on_are_you_up(desk, from),
-            Message::Up if self.phase == Phase::Asking => self.wait(desk),
-            Message::Halt => self.halt(desk, from),
-            Message::Halted => self.halted(desk, from),
-            Message::NewCoordinator => self.on_new_coordinator(desk, from),
-            Message::Election { number, owner, attempt, hops, serial } => {
-                desk.port.send(from, Message::Got { serial });
-                self.on_election(desk, (number, owner), attempt, hops);
+            Message::AreYouUp => self.on_are_you_up(env, from),
+            Message::Up if self.phase == Phase::Asking => self.await_result(env),
+            Message::Halt => self.on_halt(env, from),
+            Message::Halted => self.on_halted(env, from),
+            Message::NewCoordinator => self.on_new_coordinator(env, from),
+            Message::Election { number: election_id, owner, attempt, hops, serial } => {
+                env.port.send(from, Message::Got { serial });
+                self.on_election(env, (election_id, owner), attempt, hops);
             }
-            Message::Elected { number, owner, hops, serial } => {
-                desk.port.send(from, Message::Got { serial });
-                self.on_elected(desk, (number, owner), hops);
+            Message::Elected { number: election_id, owner, hops, serial } => {
+                env.port.send(from, Message::Got { serial });
+                self.on_elected(env, (election_id, owner), hops);
             }
             Message::Got { serial } => {
-                self.passing.remove(&serial);
-                desk.port.cancel(&Timer::Unpassed(serial));
+                self.unacked.remove(&serial);
+                env.port.cancel(&Timer::Unpassed(serial));
             }
-            Message::AreYouNormal => self.on_are_you_normal(desk, from),
-            Message::NotNormal if self.coordinates() => self.call(desk),
+            Message::AreYouNormal => self.on_are_you_normal(env, from),
+            Message::NotNormal if self.coordinates() => self.start_election(env),
             Message::Up | Message::NotNormal => {}
         }
     }
 
     /// Handles an expired timer.
-    pub fn on_timer<P: Host>(&mut self, desk: &mut Desk<'_, P>, timer: Timer) {
+    pub fn on_timer<P: ElectionPort>(&mut self, env: &mut HandlerEnv<'_, P>, timer: Timer) {
         match timer {
             Timer::Beat if self.coordinates() => {
-                for other in desk.members.iter().filter(|other| **other != self.me) {
-                    desk.port.send(*other, Message::AreYouNormal);
+                for other in env.members.iter().filter(|other| **other != self.me) {
+                    env.port.send(*other, Message::AreYouNormal);
                 }
-                desk.port.set(Timer::Beat, desk.rules.beat);
+                env.port.set(Timer::Beat, env.rules.beat);
             }
             Timer::Beat => {}
             Timer::Silent => {
-                let now = desk.port.now();
-                self.without.get_or_insert(now);
-                self.call(desk);
+                let now = env.port.now();
+                self.leaderless_since.get_or_insert(now);
+                self.start_election(env);
             }
-            Timer::Answers => self.on_reply_timeout(desk),
-            Timer::Waited => self.call(desk),
-            Timer::Unpassed(serial) => self.skip(desk, serial),
+            Timer::Answers => self.on_reply_timeout(env),
+            Timer::Waited => self.start_election(env),
+            Timer::Unpassed(serial) => self.skip_successor(env, serial),
         }
     }
 
     /// Starts a new election after a configuration change.
-    pub fn on_rules<P: Host>(&mut self, desk: &mut Desk<'_, P>) {
-        self.passing.clear();
-        self.step_aside(desk, self.me);
-        self.highest = None;
-        self.call(desk);
+    pub fn on_config_change<P: ElectionPort>(&mut self, env: &mut HandlerEnv<'_, P>) {
+        self.unacked.clear();
+        self.yield_to(env, self.me);
+        self.highest_candidate = None;
+        self.start_election(env);
     }
 }

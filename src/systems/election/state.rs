@@ -27,10 +27,10 @@ fn panels(scope: &Scope) -> Vec<Panel> {
             Some(id) if id == node.id => Chip::solid("leader", Hue::Good),
             Some(_) => Chip::light("follower", Hue::Plain),
         };
-        let cells = state.map(|state| [Chip::light(state.number(node.config.shuffle), Hue::Plain), belief, role]);
+        let cells = state.map(|state| [Chip::light(state.election_id(node.config.shuffle), Hue::Plain), belief, role]);
         Row::new(scope.label(node.id).star(leader == Some(node.id)), cells.into_iter().flatten())
     };
-    let grid = Grid::table(["ID", "known leader", "role"], scope.by_side(nodes.iter().map(row).collect()));
+    let grid = Grid::table(["ID", "known leader", "role"], scope.group_by_side(nodes.iter().map(row).collect()));
     let title =
         if first.config.algorithm == Algorithm::Bully { "Leader election (bully)" } else { "Leader election (ring)" };
     vec![Panel::new(Rank::Main, title, "The running node with the highest ID wins", grid)]
@@ -39,10 +39,11 @@ fn panels(scope: &Scope) -> Vec<Panel> {
 fn badge(node: &Node, _: Time) -> Option<Badge> {
     let (elector, config, _) = node.component::<Elector>()?;
     let state = &elector?.state;
-    let settled = state.phase() == Phase::Normal && state.coordinator().is_some();
-    let (hue, leads) = (if settled { Hue::Series(0) } else { Hue::Caution }, settled && state.coordinates());
+    let is_settled = state.phase() == Phase::Normal && state.coordinator().is_some();
+    let (hue, is_leader) = (if is_settled { Hue::Series(0) } else { Hue::Caution }, is_settled && state.coordinates());
     Some(Badge {
         timer: "leader timeout",
-        ..Badge::value(tr!("ID {}", state.number(config.shuffle))).colored(if leads { Hue::Good } else { hue }, leads)
+        ..Badge::value(tr!("ID {}", state.election_id(config.shuffle)))
+            .colored(if is_leader { Hue::Good } else { hue }, is_leader)
     })
 }

@@ -8,20 +8,20 @@
 
 use std::rc::Rc;
 
-use crate::model::{Check, CheckKind, Fact, Record, Violation, What, World};
-use crate::sim::{NodeId, RecordId, Scale, Table};
+use crate::model::{Check, CheckKind, Event, Record, RecordKind, Violation, World};
+use crate::sim::{MemoryUsage, NodeId, RecordId, SortedMap};
 
-use super::protocol::{Order, Told, word};
+use super::protocol::{GeneralsEvent, Order, order_name};
 
 const NAME: &str = "generals";
-const PROMISE: &str =
+const PROPERTY: &str =
     "All loyal lieutenants obey the same order (IC1). If the commander is loyal, they obey its order (IC2).";
 /// Number of recent battles to retain.
-pub const BATTLES: usize = 32;
+pub const MAX_BATTLES: usize = 32;
 
 /// The observed orders of a battle, each with its general and record.
 #[derive(Clone, Debug, Default)]
-struct Battle {
+struct ObservedBattle {
     /// A loyal commander's order.
     ordered: Option<(NodeId, Order, RecordId)>,
     /// The first loyal lieutenant's decision.
@@ -29,63 +29,73 @@ struct Battle {
 }
 
 #[derive(Clone, Debug, Default)]
-struct Generals {
-    battles: Table<u64, Battle>,
+struct GeneralsCheck {
+    battles: SortedMap<u64, ObservedBattle>,
 }
 
-impl Check for Generals {
+impl Check for GeneralsCheck {
     fn name(&self) -> &str {
         NAME
     }
     fn promise(&self) -> &str {
-        PROMISE
+        PROPERTY
     }
     fn events(&self) -> &'static [&'static str] {
         &["ordered", "obeyed"]
     }
-    fn observe(&mut self, record: &Record, world: &World, found: &mut Vec<Violation>) {
-        let What::Fact(Fact::General(told)) = &record.what else { return };
-        let (Told::Ordered { battle: number, order, loyal } | Told::Obeyed { battle: number, order, loyal }) = *told;
+    fn observe(&mut self, record: &Record, world: &World, violations: &mut Vec<Violation>) {
+        let RecordKind::Fact(Event::General(description)) = &record.what else { return };
+        let (GeneralsEvent::Ordered { battle: number, order, loyal }
+        | GeneralsEvent::Obeyed { battle: number, order, loyal }) = *description;
         if !loyal || world.node(record.node).is_some_and(|node| node.lies.is_some()) {
             return;
         }
         let oldest = self.battles.keys().next().copied();
-        let full = self.battles.len() >= BATTLES && !self.battles.contains_key(&number);
-        if let Some(oldest) = oldest.filter(|_| full) {
+        let is_full = self.battles.len() >= MAX_BATTLES && !self.battles.contains_key(&number);
+        if let Some(oldest) = oldest.filter(|_| is_full) {
             self.battles.remove(&oldest);
         }
         let battle = self.battles.or_default(number);
-        let said = (record.node, order, record.id);
-        if matches!(told, Told::Ordered { .. }) {
-            battle.ordered = Some(said);
+        let observation = (record.node, order, record.id);
+        if matches!(description, GeneralsEvent::Ordered { .. }) {
+            battle.ordered = Some(observation);
             return;
         }
-        let (me, obeys) = (world.name(record.node), word(order));
-        let mut broken = |told: String, other: RecordId| {
+        let (node_name, order_text) = (world.name(record.node), order_name(order));
+        let mut report = |description: String, other: RecordId| {
             let (at, record, node) = (record.at, record.id, record.node);
             let evidence = vec![other, record];
-            found.push(Violation { check: Rc::from(NAME), at, record, node, told: Rc::from(told), evidence });
+            violations.push(Violation {
+                check: Rc::from(NAME),
+                at,
+                record,
+                node,
+                told: Rc::from(description),
+                evidence,
+            });
         };
         if let Some((commander, ordered, other)) = battle.ordered.filter(|(_, ordered, _)| *ordered != order) {
-            let (commander, ordered) = (world.name(commander), word(ordered));
-            let told = tr!("IC2: {me} chose {obeys} in battle {number}, but loyal {commander} ordered {ordered}");
-            broken(told, other);
+            let (commander, ordered) = (world.name(commander), order_name(ordered));
+            let description =
+                tr!("IC2: {node_name} chose {order_text} in battle {number}, but loyal {commander} ordered {ordered}");
+            report(description, other);
         } else if let Some((first, obeyed, other)) = battle.obeyed.filter(|(_, obeyed, _)| *obeyed != order) {
-            let (first, obeyed) = (world.name(first), word(obeyed));
-            broken(tr!("IC1: {me} chose {obeys} in battle {number}, but {first} chose {obeyed}"), other);
+            let (first, obeyed) = (world.name(first), order_name(obeyed));
+            report(tr!("IC1: {node_name} chose {order_text} in battle {number}, but {first} chose {obeyed}"), other);
         }
-        battle.obeyed.get_or_insert(said);
+        battle.obeyed.get_or_insert(observation);
     }
-    fn weigh(&self, scale: &mut Scale) {
-        scale.own(self.battles.bytes());
+    fn weigh(&self, scale: &mut MemoryUsage) {
+        scale.add_exclusive(self.battles.bytes());
     }
     fn clone_box(&self) -> Box<dyn Check> {
         Box::new(self.clone())
     }
 }
 
-pub(super) const CHECK: CheckKind = CheckKind { name: NAME, brief: "loyal generals agree", promise: PROMISE, make };
+pub(super) const CHECK: CheckKind =
+    CheckKind { name: NAME, brief: "loyal generals agree", promise: PROPERTY, make: new_check };
 
-fn make() -> Box<dyn Check> {
-    Box::new(Generals::default())
+fn new_check() -> Box<dyn Check> {
+    Box::new(GeneralsCheck::default())
 }

@@ -1,13 +1,15 @@
 //! A general component. It runs the [oral messages](super::protocol) algorithm in repeated battles, each of which
 //! starts with the commander's order. Traitors are chosen at random or configured explicitly.
 
-use crate::model::{Fact, Family, Glyph, Message, Metric, Placeable};
-use crate::sim::{Cell, Component, Context, Look, Machine, Micros, NodeId, Time, Work};
+use crate::model::{ComponentKind, Event, Family, Glyph, Message, Metric};
+use crate::sim::{Appearance, Component, Context, LogCell, Machine, Micros, NodeId, Time, Work};
 
-use super::protocol::{Battle, MAX_GENERALS, MAX_TRAITORS, Message as Said, Order, Path, RETREAT, Told, word};
+use super::protocol::{
+    Battle, GeneralsEvent, MAX_GENERALS, MAX_TRAITORS, Message as Said, Order, Path, RETREAT, order_name,
+};
 
 /// Number of recent battles that the inspector shows.
-const CELLS: usize = 6;
+const DISPLAYED_BATTLES: usize = 6;
 
 crate::choice! {
     /// The number of message rounds.
@@ -21,7 +23,7 @@ crate::choice! {
 
 crate::choice! {
     /// The behavior of a traitor.
-    pub enum Treason {
+    pub enum TraitorStrategy {
         /// The traitor sends attack to some generals and retreat to the others.
         Splits = "splits",
         /// The traitor sends the opposite of the correct order to every general.
@@ -35,7 +37,7 @@ crate::choice! {
 
 crate::choice! {
     /// The rule that selects the commander.
-    pub enum Commander {
+    pub enum CommanderPolicy {
         /// The first general commands every battle.
         First = "first",
         /// Command passes to the next general after each battle.
@@ -55,118 +57,119 @@ crate::config! {
         /// Interval between battles. Each battle is one run of the algorithm.
         every: Micros = Micros::secs(4), in 0.01, 3600.0, "";
         /// Rule that selects the commander of each battle.
-        commander: Commander = Commander::First, in 0, 0, "";
+        commander: CommanderPolicy = CommanderPolicy::First, in 0, 0, "";
         /// Byzantine fault that makes this general a traitor, regardless of the traitor probability.
         traitor: bool = false, in 0, 0, "";
         /// Probability that this general is a traitor, from 0 to 1. The random sample is taken at startup.
         treason: f64 = 0.0, in 0.0, 1.0, "";
         /// Behavior of this general while it is a traitor.
-        lies: Treason = Treason::Splits, in 0, 0, "";
+        lies: TraitorStrategy = TraitorStrategy::Splits, in 0, 0, "";
     }
 }
 
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub enum Timer {
-    Battle,
-    Round,
+    NextBattle,
+    RoundEnd,
 }
 
 /// A general.
 #[derive(Clone, Debug, Hash)]
 pub struct General {
-    /// A random threshold below `LOYALTIES`. The general is a traitor if the scaled `treason` setting exceeds it.
+    /// A random threshold below `LOYALTY_SCALE`. The general is a traitor if the scaled `treason` setting exceeds it.
     loyalty: u64,
     battle: Option<Battle>,
-    begun: Time,
+    started_at: Time,
     /// Number of completed rounds in the current battle.
-    over: u32,
+    completed_rounds: u32,
     /// Recent decisions, oldest first.
-    pub(super) decided: Vec<(u64, Order)>,
-    pub(super) commands: bool,
+    pub(super) decisions: Vec<(u64, Order)>,
+    pub(super) is_commander: bool,
 }
 
 /// Returns the current battle's number, allowing for a timer that fires slightly early on a fast clock.
-fn number(config: &GeneralConfig, now: Time) -> u64 {
-    let every = config.every.0.max(1);
-    (now.0 + every / 16) / every
+fn battle_number(config: &GeneralConfig, now: Time) -> u64 {
+    let interval = config.every.0.max(1);
+    (now.0 + interval / 16) / interval
 }
 
 impl General {
-    pub(super) fn traitor(&self, config: &GeneralConfig) -> bool {
-        config.traitor || (self.loyalty as f64) < config.treason * LOYALTIES as f64
+    pub(super) fn is_traitor(&self, config: &GeneralConfig) -> bool {
+        config.traitor || (self.loyalty as f64) < config.treason * LOYALTY_SCALE as f64
     }
 
     /// Returns this general and its linked peers, in ascending order.
     fn generals(cx: &Context<Self>) -> Vec<NodeId> {
-        let mut all: Vec<NodeId> = cx.peers_of(General::KIND).chain([cx.id()]).collect();
-        all.sort_unstable();
-        all.truncate(MAX_GENERALS);
-        all
+        let mut generals: Vec<NodeId> = cx.peers_of(General::KIND).chain([cx.id()]).collect();
+        generals.sort_unstable();
+        generals.truncate(MAX_GENERALS);
+        generals
     }
 
-    fn next_battle(cx: &mut Context<Self>) {
-        let next = number(cx.config(), cx.now()) + 1;
-        cx.set(Timer::Battle, Time(next * cx.config().every.0.max(1)).since(cx.now()));
+    fn schedule_battle(cx: &mut Context<Self>) {
+        let next = battle_number(cx.config(), cx.now()) + 1;
+        cx.set(Timer::NextBattle, Time(next * cx.config().every.0.max(1)).since(cx.now()));
     }
 
     /// Returns whether a pause made this general miss a deadline. Its messages may be unread, and the others move on.
-    fn too_late(cx: &Context<Self>, due: Time) -> bool {
+    fn has_missed_deadline(cx: &Context<Self>, due: Time) -> bool {
         cx.now() > due + Micros(cx.config().round.0 / 1_000)
     }
 
-    fn begin(&mut self, cx: &mut Context<Self>) {
+    fn start_battle(&mut self, cx: &mut Context<Self>) {
         let (config, generals) = (cx.config(), General::generals(cx));
         // Every general consumes one random number per battle, whether or not it commands.
         let order = cx.load_rng().bits() & 1 == 1;
-        let number = number(config, cx.now());
-        let begun = Time(number * config.every.0.max(1));
-        General::next_battle(cx);
+        let number = battle_number(config, cx.now());
+        let started_at = Time(number * config.every.0.max(1));
+        General::schedule_battle(cx);
         self.battle = None;
-        if generals.len() < 2 || !generals.contains(&cx.id()) || General::too_late(cx, begun) {
+        if generals.len() < 2 || !generals.contains(&cx.id()) || General::has_missed_deadline(cx, started_at) {
             return;
         }
         let index = match config.commander {
-            Commander::First => 0,
-            Commander::InTurn => (number % generals.len() as u64) as usize,
+            CommanderPolicy::First => 0,
+            CommanderPolicy::InTurn => (number % generals.len() as u64) as usize,
         };
         let (commander, me) = (generals[index], cx.id());
-        (self.begun, self.over, self.commands) = (begun, 0, commander == me);
-        if self.commands {
+        (self.started_at, self.completed_rounds, self.is_commander) = (started_at, 0, commander == me);
+        if self.is_commander {
             cx.measure("battles", 1);
-            cx.fact(Fact::General(Told::Ordered { battle: number, order, loyal: !self.traitor(config) }));
-            let others = generals.into_iter().filter(|who| *who != me).collect();
-            return self.send_order(cx, number, &vec![me], others, order);
+            cx.emit(Event::General(GeneralsEvent::Ordered { battle: number, order, loyal: !self.is_traitor(config) }));
+            let lieutenants = generals.into_iter().filter(|general| *general != me).collect();
+            return self.send_order(cx, number, &vec![me], lieutenants, order);
         }
         self.battle = Some(Battle::new(number, me, &generals, commander));
-        self.next_round(cx);
+        self.schedule_round(cx);
     }
 
-    fn next_round(&mut self, cx: &mut Context<Self>) {
-        let due = self.begun + Micros(cx.config().round.0 * u64::from(self.over + 1));
-        cx.set(Timer::Round, due.since(cx.now()));
+    fn schedule_round(&mut self, cx: &mut Context<Self>) {
+        let due = self.started_at + Micros(cx.config().round.0 * u64::from(self.completed_rounds + 1));
+        cx.set(Timer::RoundEnd, due.since(cx.now()));
     }
 
     /// Sends an order, which a traitor may alter or withhold. Always consumes one random number per recipient.
     fn send_order(&mut self, cx: &mut Context<Self>, battle: u64, path: &Path, to: Vec<NodeId>, order: Order) {
-        let (traitor, lies) = (self.traitor(cx.config()), cx.config().lies);
+        let (is_traitor, strategy) = (self.is_traitor(cx.config()), cx.config().lies);
         for (index, to) in to.into_iter().enumerate() {
-            let anything = cx.rng().bits() & 1 == 1;
-            let order = match lies {
-                _ if !traitor => order,
-                Treason::Splits => index.is_multiple_of(2),
-                Treason::Reverses => !order,
-                Treason::Random => anything,
-                Treason::Silent => continue,
+            let random_order = cx.rng().bits() & 1 == 1;
+            let order = match strategy {
+                _ if !is_traitor => order,
+                TraitorStrategy::Splits => index.is_multiple_of(2),
+                TraitorStrategy::Reverses => !order,
+                TraitorStrategy::Random => random_order,
+                TraitorStrategy::Silent => continue,
             };
             cx.send(to, Said { battle, path: path.clone(), order }.into());
         }
     }
 
-    fn end_of_round(&mut self, cx: &mut Context<Self>) {
+    fn on_round_end(&mut self, cx: &mut Context<Self>) {
         let config = cx.config();
         let Some(battle) = self.battle.clone() else { return };
-        self.over += 1;
-        if General::too_late(cx, self.begun + Micros(config.round.0 * u64::from(self.over))) {
+        self.completed_rounds += 1;
+        if General::has_missed_deadline(cx, self.started_at + Micros(config.round.0 * u64::from(self.completed_rounds)))
+        {
             cx.note(tr!("missed a round deadline and abandons battle {}", battle.number));
             self.battle = None;
             return;
@@ -175,26 +178,26 @@ impl General {
             Rounds::AsInThePaper => config.m,
             Rounds::OneTooFew => config.m.saturating_sub(1),
         };
-        if self.over <= m {
-            for (path, to, order) in battle.relays(self.over as usize) {
+        if self.completed_rounds <= m {
+            for (path, to, order) in battle.relays(self.completed_rounds as usize) {
                 self.send_order(cx, battle.number, &path, to, order);
             }
-            return self.next_round(cx);
+            return self.schedule_round(cx);
         }
         let (order, number) = (battle.decide(m as usize), battle.number);
-        let loyal = !self.traitor(config);
-        cx.fact(Fact::General(Told::Obeyed { battle: number, order, loyal }));
+        let loyal = !self.is_traitor(config);
+        cx.emit(Event::General(GeneralsEvent::Obeyed { battle: number, order, loyal }));
         cx.measure(if order == RETREAT { "retreats" } else { "attacks" }, 1);
-        if self.decided.len() >= CELLS {
-            self.decided.remove(0);
+        if self.decisions.len() >= DISPLAYED_BATTLES {
+            self.decisions.remove(0);
         }
-        self.decided.push((number, order));
+        self.decisions.push((number, order));
         self.battle = None;
     }
 }
 
 /// The resolution of the random loyalty threshold.
-const LOYALTIES: u64 = 1_000_000;
+const LOYALTY_SCALE: u64 = 1_000_000;
 
 impl Component for General {
     type Message = Message;
@@ -203,54 +206,62 @@ impl Component for General {
     type Timer = Timer;
 
     fn boot(cx: &mut Context<Self>, (): &()) -> Self {
-        let loyalty = cx.rng().below(LOYALTIES);
-        General::next_battle(cx);
-        General { loyalty, battle: None, begun: Time::ZERO, over: 0, decided: Vec::new(), commands: false }
+        let loyalty = cx.rng().below(LOYALTY_SCALE);
+        General::schedule_battle(cx);
+        General {
+            loyalty,
+            battle: None,
+            started_at: Time::ZERO,
+            completed_rounds: 0,
+            decisions: Vec::new(),
+            is_commander: false,
+        }
     }
 
     fn on_message(&mut self, cx: &mut Context<Self>, from: NodeId, message: Message) {
         match message {
-            Message::General(said) => {
-                if let Some(battle) = self.battle.as_mut().filter(|battle| battle.number == said.battle) {
-                    battle.hear(from, &said.path, said.order);
+            Message::General(message) => {
+                if let Some(battle) = self.battle.as_mut().filter(|battle| battle.number == message.battle) {
+                    battle.on_order(from, &message.path, message.order);
                 }
             }
-            other => crate::common::not_understood(cx, from, &other),
+            other => crate::common::log_unexpected_message(cx, from, &other),
         }
     }
 
     fn on_timer(&mut self, cx: &mut Context<Self>, timer: Timer) {
         match timer {
-            Timer::Battle => self.begin(cx),
-            Timer::Round => self.end_of_round(cx),
+            Timer::NextBattle => self.start_battle(cx),
+            Timer::RoundEnd => self.on_round_end(cx),
         }
     }
 
     fn on_dial(&mut self, cx: &mut Context<Self>) {
-        General::next_battle(cx);
+        General::schedule_battle(cx);
     }
 
-    fn look(&self, config: &GeneralConfig) -> Look {
-        let traitor = self.traitor(config);
-        let role = match (traitor, self.commands) {
+    fn look(&self, config: &GeneralConfig) -> Appearance {
+        let is_traitor = self.is_traitor(config);
+        let role = match (is_traitor, self.is_commander) {
             (true, _) => "traitor",
             (false, true) => "commander",
-            (false, false) => match self.decided.last() {
+            (false, false) => match self.decisions.last() {
                 Some((_, true)) => "attacks",
                 Some((_, false)) => "retreats",
                 None => "lieutenant",
             },
         };
-        let lines = vec![("loyalty", if traitor { "traitor" } else { "loyal" }.to_owned())];
-        let cell = |(number, order): &(u64, Order)| Cell { text: tr!("{number} {}", word(*order)), settled: true };
-        let log = self.decided.iter().map(cell).collect();
-        Look { role: role.into(), star: self.commands, ready: !traitor, lines, log }
+        let lines = vec![("loyalty", if is_traitor { "traitor" } else { "loyal" }.to_owned())];
+        let cell =
+            |(number, order): &(u64, Order)| LogCell { text: tr!("{number} {}", order_name(*order)), settled: true };
+        let log = self.decisions.iter().map(cell).collect();
+        Appearance { role: role.into(), star: self.is_commander, ready: !is_traitor, lines, log }
     }
 
     fn timer_name(timer: &Timer) -> &'static str {
         match timer {
-            Timer::Battle => "next battle",
-            Timer::Round => "end of round",
+            Timer::NextBattle => "next battle",
+            Timer::RoundEnd => "end of round",
         }
     }
 
@@ -259,7 +270,7 @@ impl Component for General {
     }
 }
 
-impl Placeable for General {
+impl ComponentKind for General {
     const KIND: &'static str = "general";
     const TITLE: &'static str = "General";
     const ABOUT: &'static str =

@@ -5,7 +5,7 @@ mod general;
 pub mod protocol;
 mod state;
 
-use crate::model::{Kind, System};
+use crate::model::{KindInfo, System};
 
 pub(super) const SYSTEM: System =
-    System { components: &[(28, Kind::of::<general::General>())], checks: &[check::CHECK], view: state::VIEW };
+    System { components: &[(28, KindInfo::of::<general::General>())], checks: &[check::CHECK], view: state::VIEW };

@@ -11,8 +11,8 @@
 //! value that has not arrived by then defaults to [`RETREAT`], as in the paper. A value is identified by its path: the
 //! commander, followed by the generals that relayed it.
 
-use crate::model::{Family, Form, Wire};
-use crate::sim::{NodeId, Table};
+use crate::model::{Family, MessageRole, WireMessage};
+use crate::sim::{NodeId, SortedMap};
 
 /// Maximum number of generals. Further generals do not take part.
 pub const MAX_GENERALS: usize = 10;
@@ -26,7 +26,7 @@ pub const ATTACK: Order = true;
 pub const RETREAT: Order = false;
 
 /// Returns an order's display name.
-pub fn word(order: Order) -> &'static str {
+pub fn order_name(order: Order) -> &'static str {
     if order { "attack" } else { "retreat" }
 }
 
@@ -42,28 +42,32 @@ pub struct Message {
     pub order: Order,
 }
 
-fn names(path: &[NodeId]) -> String {
+fn format_path(path: &[NodeId]) -> String {
     path.iter().map(ToString::to_string).collect::<Vec<_>>().join(" → ")
 }
 
-impl Wire for Message {
+impl WireMessage for Message {
     const FAMILY: Family = Family::Control;
     fn name(&self) -> &'static str {
         if self.path.len() > 1 { "Relay" } else { "Order" }
     }
-    fn form(&self) -> Form {
-        if self.order == ATTACK { Form::Accept } else { Form::Refuse }
+    fn form(&self) -> MessageRole {
+        if self.order == ATTACK { MessageRole::Accept } else { MessageRole::Refuse }
     }
     fn bytes(&self) -> u32 {
         16 + 4 * self.path.len() as u32
     }
     fn fields(&self) -> Vec<(&'static str, String)> {
-        vec![("order", word(self.order).to_owned()), ("by", names(&self.path)), ("battle", self.battle.to_string())]
+        vec![
+            ("order", order_name(self.order).to_owned()),
+            ("by", format_path(&self.path)),
+            ("battle", self.battle.to_string()),
+        ]
     }
     fn summary(&self) -> String {
         match self.path.len() {
-            0 | 1 => tr!("{}, battle {}", word(self.order), self.battle),
-            _ => tr!("{}, via {}, battle {}", word(self.order), names(&self.path), self.battle),
+            0 | 1 => tr!("{}, battle {}", order_name(self.order), self.battle),
+            _ => tr!("{}, via {}, battle {}", order_name(self.order), format_path(&self.path), self.battle),
         }
     }
     fn spoil(&mut self, _: u64) -> bool {
@@ -74,7 +78,7 @@ impl Wire for Message {
 
 /// A battle event, for the checks and the event log.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
-pub enum Told {
+pub enum GeneralsEvent {
     /// The commander has decided on an order.
     Ordered {
         battle: u64,
@@ -91,26 +95,26 @@ pub enum Told {
     },
 }
 
-impl Told {
+impl GeneralsEvent {
     /// Every value that [`name`](Self::name) returns.
     pub(crate) const NAMES: &[&str] = &["ordered", "obeyed"];
 
     /// Returns the event's name in conditions.
     pub fn name(&self) -> &'static str {
         match self {
-            Told::Ordered { .. } => "ordered",
-            Told::Obeyed { .. } => "obeyed",
+            GeneralsEvent::Ordered { .. } => "ordered",
+            GeneralsEvent::Obeyed { .. } => "obeyed",
         }
     }
     /// Describes the event, with the general as the implied subject.
     pub fn sentence(&self) -> String {
         let traitor = |loyal: bool| if loyal { "" } else { " (traitor)" };
         match *self {
-            Told::Ordered { battle, order, loyal } => {
-                tr!("orders the lieutenants to {} in battle {battle}{}", word(order), traitor(loyal))
+            GeneralsEvent::Ordered { battle, order, loyal } => {
+                tr!("orders the lieutenants to {} in battle {battle}{}", order_name(order), traitor(loyal))
             }
-            Told::Obeyed { battle, order, loyal } => {
-                tr!("decides to {} in battle {battle}{}", word(order), traitor(loyal))
+            GeneralsEvent::Obeyed { battle, order, loyal } => {
+                tr!("decides to {} in battle {battle}{}", order_name(order), traitor(loyal))
             }
         }
     }
@@ -125,7 +129,7 @@ pub struct Battle {
     generals: Vec<NodeId>,
     commander: NodeId,
     /// The orders received, by path.
-    heard: Table<Path, Order>,
+    received: SortedMap<Path, Order>,
 }
 
 impl Battle {
@@ -134,16 +138,21 @@ impl Battle {
         let mut generals = generals.to_vec();
         generals.sort_unstable();
         generals.truncate(MAX_GENERALS);
-        Battle { number, me, generals, commander, heard: Table::new() }
+        Battle { number, me, generals, commander, received: SortedMap::new() }
     }
 
     /// Records a received order. Only the first for each valid path counts, and only from the path's last general.
-    pub fn hear(&mut self, from: NodeId, path: &[NodeId], order: Order) {
-        let known = path.iter().all(|who| self.generals.contains(who) && *who != self.me);
-        let twice = path.iter().enumerate().any(|(index, who)| path[..index].contains(who));
-        let right = path.first() == Some(&self.commander) && path.last() == Some(&from);
-        if known && right && !twice && path.len() <= MAX_TRAITORS as usize + 1 && !self.heard.contains_key(path) {
-            self.heard.insert(path.to_vec(), order);
+    pub fn on_order(&mut self, from: NodeId, path: &[NodeId], order: Order) {
+        let are_generals = path.iter().all(|general| self.generals.contains(general) && *general != self.me);
+        let has_repeat = path.iter().enumerate().any(|(index, general)| path[..index].contains(general));
+        let has_valid_ends = path.first() == Some(&self.commander) && path.last() == Some(&from);
+        if are_generals
+            && has_valid_ends
+            && !has_repeat
+            && path.len() <= MAX_TRAITORS as usize + 1
+            && !self.received.contains_key(path)
+        {
+            self.received.insert(path.to_vec(), order);
         }
     }
 
@@ -151,17 +160,17 @@ impl Battle {
     fn paths(&self, length: usize) -> Vec<Path> {
         let mut paths = vec![vec![self.commander]];
         for _ in 1..length {
-            let longer = |prefix: &Path| {
-                let others = self.generals.iter().filter(|who| **who != self.me && !prefix.contains(who));
-                others.map(|who| prefix.iter().copied().chain([*who]).collect()).collect::<Vec<Path>>()
+            let extend = |prefix: &Path| {
+                let others = self.generals.iter().filter(|general| **general != self.me && !prefix.contains(general));
+                others.map(|general| prefix.iter().copied().chain([*general]).collect()).collect::<Vec<Path>>()
             };
-            paths = paths.iter().flat_map(longer).collect();
+            paths = paths.iter().flat_map(extend).collect();
         }
         paths
     }
 
     fn received(&self, path: &[NodeId]) -> Order {
-        self.heard.get(path).copied().unwrap_or(RETREAT)
+        self.received.get(path).copied().unwrap_or(RETREAT)
     }
 
     /// Returns the messages to relay at the end of `round` (from 1): for each value of that round, its path extended by
@@ -170,7 +179,7 @@ impl Battle {
         let relay = |prefix: Path| {
             let order = self.received(&prefix);
             let path: Path = prefix.iter().copied().chain([self.me]).collect();
-            let to = self.generals.iter().copied().filter(|who| !path.contains(who)).collect();
+            let to = self.generals.iter().copied().filter(|general| !path.contains(general)).collect();
             (path, to, order)
         };
         self.paths(round).into_iter().map(relay).collect()
@@ -178,26 +187,26 @@ impl Battle {
 
     /// Returns the decision of OM(m).
     pub fn decide(&self, m: usize) -> Order {
-        self.value(&mut vec![self.commander], m)
+        self.majority(&mut vec![self.commander], m)
     }
 
     /// Returns the majority of the order received on `path` and, if `m` > 0, the recursive values relayed by others.
-    fn value(&self, path: &mut Path, m: usize) -> Order {
-        let own = self.received(path);
+    fn majority(&self, path: &mut Path, m: usize) -> Order {
+        let direct = self.received(path);
         if m == 0 {
-            return own;
+            return direct;
         }
-        let (mut attack, mut all) = (u32::from(own), 1);
-        for who in self.generals.iter().filter(|who| **who != self.me) {
-            if path.contains(who) {
+        let (mut attack_votes, mut total_votes) = (u32::from(direct), 1);
+        for general in self.generals.iter().filter(|general| **general != self.me) {
+            if path.contains(general) {
                 continue;
             }
-            path.push(*who);
-            attack += u32::from(self.value(path, m - 1));
-            all += 1;
+            path.push(*general);
+            attack_votes += u32::from(self.majority(path, m - 1));
+            total_votes += 1;
             path.pop();
         }
-        if 2 * attack > all { ATTACK } else { RETREAT }
+        if 2 * attack_votes > total_votes { ATTACK } else { RETREAT }
     }
 }
 
@@ -206,7 +215,7 @@ mod tests {
     use super::*;
 
     /// The order that a traitor sends, given the path, the recipient and the true order.
-    type Lie = dyn Fn(&[NodeId], NodeId, Order) -> Order;
+    type TraitorStrategy = dyn Fn(&[NodeId], NodeId, Order) -> Order;
 
     /// Runs a battle with general 0 as commander. Returns the loyal lieutenants' decisions and the message count.
     fn run_battle(
@@ -215,26 +224,26 @@ mod tests {
         rounds: usize,
         order: Order,
         traitors: &[u32],
-        lie: &Lie,
+        strategy: &TraitorStrategy,
     ) -> (Vec<(u32, Order)>, usize) {
         let generals: Vec<NodeId> = (0..n).map(NodeId).collect();
         let mut battles: Vec<Battle> =
             generals[1..].iter().map(|me| Battle::new(1, *me, &generals, NodeId(0))).collect();
         let mut messages = 0;
-        let mut say = |battles: &mut Vec<Battle>, from: NodeId, to: NodeId, path: &[NodeId], order: Order| {
+        let mut send = |battles: &mut Vec<Battle>, from: NodeId, to: NodeId, path: &[NodeId], order: Order| {
             messages += 1;
-            let order = if traitors.contains(&from.0) { lie(path, to, order) } else { order };
-            battles[to.0 as usize - 1].hear(from, path, order);
+            let order = if traitors.contains(&from.0) { strategy(path, to, order) } else { order };
+            battles[to.0 as usize - 1].on_order(from, path, order);
         };
         for to in &generals[1..] {
-            say(&mut battles, NodeId(0), *to, &[NodeId(0)], order);
+            send(&mut battles, NodeId(0), *to, &[NodeId(0)], order);
         }
         for round in 1..rounds {
             let relays: Vec<_> = battles.iter().map(|battle| (battle.me, battle.relays(round))).collect();
             for (from, relays) in relays {
                 for (path, to, order) in relays {
                     for to in to {
-                        say(&mut battles, from, to, &path, order);
+                        send(&mut battles, from, to, &path, order);
                     }
                 }
             }
@@ -243,8 +252,8 @@ mod tests {
         (loyal.map(|battle| (battle.me.0, battle.decide(m.min(rounds - 1)))).collect(), messages)
     }
 
-    fn agree(decided: &[(u32, Order)]) -> bool {
-        decided.iter().all(|(_, order)| *order == decided[0].1)
+    fn all_agree(decisions: &[(u32, Order)]) -> bool {
+        decisions.iter().all(|(_, order)| *order == decisions[0].1)
     }
 
     #[test]
@@ -259,12 +268,15 @@ mod tests {
         // Try every strategy: one bit for each of a traitor's at most three messages.
         for traitor in 0..4u32 {
             for order in [ATTACK, RETREAT] {
-                for lies in 0..16u32 {
-                    let lie =
-                        move |path: &[NodeId], to: NodeId, _: Order| lies >> ((to.0 + path.len() as u32) % 4) & 1 == 1;
-                    let (decided, _) = run_battle(4, 1, 2, order, &[traitor], &lie);
-                    assert!(agree(&decided), "IC1: {decided:?}, traitor {traitor}, lies {lies}");
-                    assert!(traitor == 0 || decided[0].1 == order, "IC2: {decided:?}, traitor {traitor}, lies {lies}");
+                for bits in 0..16u32 {
+                    let strategy =
+                        move |path: &[NodeId], to: NodeId, _: Order| bits >> ((to.0 + path.len() as u32) % 4) & 1 == 1;
+                    let (decisions, _) = run_battle(4, 1, 2, order, &[traitor], &strategy);
+                    assert!(all_agree(&decisions), "IC1: {decisions:?}, traitor {traitor}, lies {bits}");
+                    assert!(
+                        traitor == 0 || decisions[0].1 == order,
+                        "IC2: {decisions:?}, traitor {traitor}, lies {bits}"
+                    );
                 }
             }
         }
@@ -275,13 +287,13 @@ mod tests {
         for first in 0..7u32 {
             for second in first + 1..7 {
                 for pattern in [0x5555u32, 0x3333, 0x0f0f, 0x1248, 0xffff, 0] {
-                    let lie = move |path: &[NodeId], to: NodeId, _: Order| {
-                        let sum: u32 = path.iter().map(|who| who.0 + 1).sum();
+                    let strategy = move |path: &[NodeId], to: NodeId, _: Order| {
+                        let sum: u32 = path.iter().map(|general| general.0 + 1).sum();
                         pattern >> ((3 * to.0 + sum) % 16) & 1 == 1
                     };
-                    let (decided, _) = run_battle(7, 2, 3, ATTACK, &[first, second], &lie);
-                    assert!(agree(&decided), "IC1: {decided:?}, traitors {first} and {second}");
-                    assert!(first == 0 || decided[0].1 == ATTACK, "IC2: traitors {first} and {second}");
+                    let (decisions, _) = run_battle(7, 2, 3, ATTACK, &[first, second], &strategy);
+                    assert!(all_agree(&decisions), "IC1: {decisions:?}, traitors {first} and {second}");
+                    assert!(first == 0 || decisions[0].1 == ATTACK, "IC2: traitors {first} and {second}");
                 }
             }
         }
@@ -290,32 +302,32 @@ mod tests {
     #[test]
     fn three_generals_do_not_withstand_one_traitor() {
         // The paper's figure 1: a lieutenant falsely claims that the order was to retreat.
-        let (decided, _) = run_battle(3, 1, 2, ATTACK, &[2], &|_, _, _| RETREAT);
-        assert_eq!(decided, [(1, RETREAT)], "IC2 is violated: the loyal commander said attack");
+        let (decisions, _) = run_battle(3, 1, 2, ATTACK, &[2], &|_, _, _| RETREAT);
+        assert_eq!(decisions, [(1, RETREAT)], "IC2 is violated: the loyal commander said attack");
     }
 
     #[test]
     fn one_round_too_few_is_not_enough() {
         let split = |_: &[NodeId], to: NodeId, _: Order| to.0.is_multiple_of(2);
         assert!(
-            !agree(&run_battle(4, 1, 1, ATTACK, &[0], &split).0),
+            !all_agree(&run_battle(4, 1, 1, ATTACK, &[0], &split).0),
             "IC1 is violated by a commander who is a traitor"
         );
-        assert!(agree(&run_battle(4, 1, 2, ATTACK, &[0], &split).0));
+        assert!(all_agree(&run_battle(4, 1, 2, ATTACK, &[0], &split).0));
     }
 
     #[test]
     fn invalid_paths_and_duplicates_are_ignored() {
         let generals: Vec<NodeId> = (0..4).map(NodeId).collect();
         let mut battle = Battle::new(1, NodeId(1), &generals, NodeId(0));
-        battle.hear(NodeId(2), &[NodeId(0)], ATTACK);
-        battle.hear(NodeId(2), &[NodeId(2)], ATTACK);
-        battle.hear(NodeId(2), &[NodeId(0), NodeId(1), NodeId(2)], ATTACK);
-        battle.hear(NodeId(2), &[NodeId(0), NodeId(2), NodeId(2)], ATTACK);
-        battle.hear(NodeId(9), &[NodeId(0), NodeId(9)], ATTACK);
-        assert!(battle.heard.is_empty());
-        battle.hear(NodeId(0), &[NodeId(0)], ATTACK);
-        battle.hear(NodeId(0), &[NodeId(0)], RETREAT);
+        battle.on_order(NodeId(2), &[NodeId(0)], ATTACK);
+        battle.on_order(NodeId(2), &[NodeId(2)], ATTACK);
+        battle.on_order(NodeId(2), &[NodeId(0), NodeId(1), NodeId(2)], ATTACK);
+        battle.on_order(NodeId(2), &[NodeId(0), NodeId(2), NodeId(2)], ATTACK);
+        battle.on_order(NodeId(9), &[NodeId(0), NodeId(9)], ATTACK);
+        assert!(battle.received.is_empty());
+        battle.on_order(NodeId(0), &[NodeId(0)], ATTACK);
+        battle.on_order(NodeId(0), &[NodeId(0)], RETREAT);
         assert_eq!(battle.decide(0), ATTACK, "the first order counts");
     }
 }

@@ -1,13 +1,13 @@
 //! The state view of the Byzantine generals: who relayed which order, and the majority that each lieutenant took.
 
 use crate::model::state::{
-    Badge, Chip, Diagram, Grid, HISTORY, Hue, Marker, Panel, Rank, Row, Scope, Shape, StateView, Widget,
+    Badge, Chip, Diagram, Grid, Hue, LOG_WINDOW_DURATION, Marker, Panel, Rank, Row, Scope, Shape, StateView, Widget,
 };
-use crate::model::{Fact, Message, Node, What};
+use crate::model::{Event, Message, Node, RecordKind};
 use crate::sim::{NodeId, Time};
 
 use super::general::General;
-use super::protocol::{Message as Oral, Order, Told, word};
+use super::protocol::{GeneralsEvent, Message as Oral, Order, order_name};
 
 pub(super) const VIEW: StateView = StateView { panels, badge };
 
@@ -18,28 +18,32 @@ fn hue(order: Order) -> Hue {
 fn panels(scope: &Scope) -> Vec<Panel> {
     let generals = scope.all::<General>();
     let events = || {
-        scope
-            .events()
-            .rev()
-            .filter_map(|(_, node, fact)| if let Fact::General(event) = fact { Some((node, event)) } else { None })
+        scope.events().rev().filter_map(
+            |(_, node, emitted)| if let Event::General(event) = emitted { Some((node, event)) } else { None },
+        )
     };
-    let number = |event: &Told| match event {
-        Told::Ordered { battle, .. } | Told::Obeyed { battle, .. } => *battle,
+    let battle_of = |event: &GeneralsEvent| match event {
+        GeneralsEvent::Ordered { battle, .. } | GeneralsEvent::Obeyed { battle, .. } => *battle,
     };
     // The last decided battle stays until the next one is decided.
-    let decided = events().find(|(_, event)| matches!(event, Told::Obeyed { .. }));
-    let battle = decided.or(events().next()).map_or(0, |(_, event)| number(event));
-    let arrivals = scope.records(HISTORY).filter_map(|record| match &record.what {
-        What::Arrived { message: Message::General(oral), .. } if oral.battle == battle => Some((record.node, oral)),
+    let decided = events().find(|(_, event)| matches!(event, GeneralsEvent::Obeyed { .. }));
+    let battle = decided.or(events().next()).map_or(0, |(_, event)| battle_of(event));
+    let arrivals = scope.records(LOG_WINDOW_DURATION).filter_map(|record| match &record.what {
+        RecordKind::Arrived { message: Message::General(message), .. } if message.battle == battle => {
+            Some((record.node, message))
+        }
         _ => None,
     });
     let arrivals: Vec<(NodeId, &Oral)> = arrivals.collect();
-    let ordered = events().find(|(_, event)| matches!(event, Told::Ordered { .. }) && number(event) == battle);
-    let commander = ordered.map(|(node, _)| node).or(arrivals.first().map(|(_, oral)| oral.path[0]));
+    let ordered =
+        events().find(|(_, event)| matches!(event, GeneralsEvent::Ordered { .. }) && battle_of(event) == battle);
+    let commander = ordered.map(|(node, _)| node).or(arrivals.first().map(|(_, message)| message.path[0]));
     let Some(commander) = commander.or(generals.first().map(|general| general.id)) else { return Vec::new() };
 
     let is_traitor = |id| {
-        scope.get::<General>(id).is_some_and(|general| general.state.is_some_and(|state| state.traitor(general.config)))
+        scope
+            .get::<General>(id)
+            .is_some_and(|general| general.state.is_some_and(|state| state.is_traitor(general.config)))
     };
     let label = |id| {
         if is_traitor(id) {
@@ -48,11 +52,12 @@ fn panels(scope: &Scope) -> Vec<Panel> {
             scope.label(id).note("loyal", Hue::Plain)
         }
     };
-    let heard = |by: NodeId, from: NodeId| {
-        let direct = |oral: &Oral| oral.path.len() <= 2 && oral.path.last() == Some(&from);
-        match arrivals.iter().find(|(node, oral)| *node == by && direct(oral)) {
-            Some((_, oral)) => Chip::light(word(oral.order), hue(oral.order)).or(word(oral.order)[..1].to_uppercase()),
-            None => Chip::dashed("silent", Hue::Bad).or("–"),
+    let order_chip = |receiver: NodeId, from: NodeId| {
+        let direct = |message: &Oral| message.path.len() <= 2 && message.path.last() == Some(&from);
+        match arrivals.iter().find(|(node, message)| *node == receiver && direct(message)) {
+            Some((_, message)) => Chip::light(order_name(message.order), hue(message.order))
+                .with_short(order_name(message.order)[..1].to_uppercase()),
+            None => Chip::dashed("silent", Hue::Bad).with_short("–"),
         }
     };
     let lieutenants: Vec<NodeId> = generals.iter().map(|general| general.id).filter(|id| *id != commander).collect();
@@ -62,20 +67,20 @@ fn panels(scope: &Scope) -> Vec<Panel> {
     } else {
         Chip::solid("commander", Hue::Plain)
     };
-    let (mut shapes, mut markers) = (Vec::new(), vec![Marker::new(top, role).of(commander, "")]);
+    let (mut shapes, mut markers) = (Vec::new(), vec![Marker::new(top, role).for_node(commander, "")]);
     for (index, id) in lieutenants.iter().enumerate() {
-        let (at, chip) = (((index as f32 + 0.5) / lieutenants.len() as f32, 0.68), heard(*id, commander));
+        let (at, chip) = (((index as f32 + 0.5) / lieutenants.len() as f32, 0.68), order_chip(*id, commander));
         shapes.push(Shape::line(top, at, chip.hue, 2.0));
-        markers.push(Marker::new(at, chip).of(*id, scope.name(*id)));
+        markers.push(Marker::new(at, chip).for_node(*id, scope.name(*id)));
     }
     let row = |id: &NodeId| {
         let decision = events().find_map(|(node, event)| match event {
-            Told::Obeyed { order, .. } if node == *id && number(event) == battle => {
-                Some(Chip::solid(word(*order), hue(*order)))
+            GeneralsEvent::Obeyed { order, .. } if node == *id && battle_of(event) == battle => {
+                Some(Chip::solid(order_name(*order), hue(*order)))
             }
             _ => None,
         });
-        let cells = generals.iter().map(|from| (from.id != *id).then(|| heard(*id, from.id)));
+        let cells = generals.iter().map(|from| (from.id != *id).then(|| order_chip(*id, from.id)));
         Row::new(label(*id), cells.chain([decision]))
     };
     let columns =
@@ -95,6 +100,7 @@ fn panels(scope: &Scope) -> Vec<Panel> {
 fn badge(node: &Node, _: Time) -> Option<Badge> {
     let (state, config, _) = node.component::<General>()?;
     let general = state?;
-    let decided = general.decided.last().filter(|_| !general.commands).map_or(Hue::Plain, |(_, order)| hue(*order));
-    Some(Badge::default().colored(decided.unless(general.traitor(config)), general.commands))
+    let decided =
+        general.decisions.last().filter(|_| !general.is_commander).map_or(Hue::Plain, |(_, order)| hue(*order));
+    Some(Badge::default().colored(decided.bad_if(general.is_traitor(config)), general.is_commander))
 }

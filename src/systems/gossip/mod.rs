@@ -1,13 +1,13 @@
 //! Gossip: rumor mongering, anti-entropy and tombstones (Demers et al., 1987), and flooding.
 //!
-//! The `rumour` check verifies that replicas converge and that deleted items do not reappear.
+//! The `rumor` check verifies that replicas converge and that deleted items do not reappear.
 
 mod check;
 mod peer;
 pub mod protocol;
 mod state;
 
-use crate::model::{Kind, System};
+use crate::model::{KindInfo, System};
 
 pub(super) const SYSTEM: System =
-    System { components: &[(13, Kind::of::<peer::Peer>())], checks: &[check::CHECK], view: state::VIEW };
+    System { components: &[(13, KindInfo::of::<peer::Peer>())], checks: &[check::CHECK], view: state::VIEW };

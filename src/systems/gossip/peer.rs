@@ -1,17 +1,18 @@
 //! A peer: a site that holds a database replica and spreads updates by rumors, anti-entropy or flooding.
 
-use crate::model::{Fact, Family, Glyph, Message, Metric, Placeable};
-use crate::sim::{Component, Context, Lift, Look, Micros, NodeId, Time, Work};
+use crate::model::{ComponentKind, Event, Family, Glyph, Message, Metric};
+use crate::sim::{Appearance, Component, Context, Micros, NodeId, PortAdapter, Time, Work};
 
 use super::protocol::{
-    self, Database, Deletion, Entry, Keeping, Message as Rumour, Rules, Site, Spreading, Stamping, Stop, Told, Write,
+    self, Database, DeletionMode, Entry, GossipConfig, GossipEvent, Message as Rumour, Site, SpreadMode, StopRule,
+    StorageMode, TimestampSource, Write,
 };
 
 crate::config! {
     /// The settings of a gossip peer.
     pub struct PeerConfig {
         /// The method of spreading updates.
-        spreading: Spreading = Spreading::Push, in 0, 0, "";
+        spreading: SpreadMode = SpreadMode::Push, in 0, 0, "";
         /// The duration of one gossip round.
         round: Micros = Micros::secs(1), in 0.001, 3600, "";
         /// An initial update, published by the first peer of the group.
@@ -27,7 +28,7 @@ crate::config! {
         /// The fraction of random updates that are deletions.
         deletes: f64 = 0.25, in 0, 1, "";
         /// The rule for ending the spread of an update. Stopping can leave peers uninformed unless anti-entropy is on.
-        stop: Stop = Stop::Never, in 0, 0, "";
+        stop: StopRule = StopRule::Never, in 0, 0, "";
         /// The number of redundant contacts before a peer stops: exact for counter, the mean for probabilistic.
         k: u32 = 1, in 1, 100, "";
         /// Feedback for the stop rule: only contacts that already had the update count. When off (blind), all count.
@@ -35,21 +36,21 @@ crate::config! {
         /// The time between anti-entropy exchanges with a random neighbor. 0 s disables anti-entropy.
         exchange: Micros = Micros::ZERO, in 0, 86400, "";
         /// The representation of a deleted item. The value no-tombstone is an injected bug.
-        deletion: Deletion = Deletion::Certificate, in 0, 0, "";
+        deletion: DeletionMode = DeletionMode::Certificate, in 0, 0, "";
         /// The lifetime of a tombstone. 0 s means forever. An outage that lasts longer can resurrect deleted items.
         keeps: Micros = Micros::ZERO, in 0, 86400, "";
         /// The source of a received update's timestamp. The value receiver is an injected bug.
-        stamping: Stamping = Stamping::Origin, in 0, 0, "";
+        stamping: TimestampSource = TimestampSource::Origin, in 0, 0, "";
         /// The storage for items. With memory, a crash loses them.
-        keeping: Keeping = Keeping::Disk, in 0, 0, "";
+        keeping: StorageMode = StorageMode::Disk, in 0, 0, "";
         /// The time within which an update must reach every peer to satisfy the convergence property.
         bound: Micros = Micros::secs(30), in 0.001, 86400, "";
     }
 }
 
 impl PeerConfig {
-    fn rules(&self) -> Rules {
-        Rules {
+    fn protocol_config(&self) -> GossipConfig {
+        GossipConfig {
             spreading: self.spreading,
             round: self.round,
             start: Time(self.start.0),
@@ -66,14 +67,14 @@ impl PeerConfig {
 }
 
 /// The key of the initial update, which the first peer of a group publishes.
-const FIRST: u32 = 0;
+const INITIAL_KEY: u32 = 0;
 
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub enum Timer {
-    Start,
-    End,
+    PublishInitial,
+    DeleteInitial,
     /// Publishes the next random update.
-    Next,
+    NextUpdate,
     /// A timer of the gossip protocol.
     Site(protocol::Timer),
 }
@@ -83,58 +84,58 @@ pub struct Peer {
     pub(super) site: Site,
 }
 
-type SitePort<'c, 'a> = Lift<'c, 'a, Peer, Rumour, protocol::Timer, Write>;
+type HostPort<'c, 'a> = PortAdapter<'c, 'a, Peer, Rumour, protocol::Timer, Write>;
 
-fn port<'c, 'a>(cx: &'c mut Context<'a, Peer>) -> SitePort<'c, 'a> {
-    Lift { cx, message: Message::Rumour, timer: Timer::Site, write: |write| write }
+fn port<'c, 'a>(cx: &'c mut Context<'a, Peer>) -> HostPort<'c, 'a> {
+    PortAdapter { cx, message: Message::Rumour, timer: Timer::Site, write: |write| write }
 }
 
-fn wired(cx: &Context<Peer>) -> Vec<NodeId> {
+fn peers(cx: &Context<Peer>) -> Vec<NodeId> {
     cx.peers_of(Peer::KIND).collect()
 }
 
 impl Peer {
     fn publish(&mut self, cx: &mut Context<Self>, key: u32, value: Option<u32>) {
-        let (rules, wired) = (cx.config().rules(), wired(cx));
-        self.site.publish(&mut port(cx), &rules, key, value, &wired);
+        let (config, peers) = (cx.config().protocol_config(), peers(cx));
+        self.site.publish(&mut port(cx), &config, key, value, &peers);
         // Without tombstones, the protocol emits no event for a deletion, but the check must still see it.
-        if value.is_none() && rules.deletion == Deletion::Nothing {
-            let stamp = protocol::Stamp { at: cx.now(), by: cx.id() };
-            cx.fact(Fact::Rumour(Told::Published(Entry { key, stamp, value, hops: 0 })));
+        if value.is_none() && config.deletion == DeletionMode::Nothing {
+            let stamp = protocol::Timestamp { at: cx.now(), by: cx.id() };
+            cx.emit(Event::Rumour(GossipEvent::Published(Entry { key, stamp, value, hops: 0 })));
         }
     }
 
     /// Publishes a random write or deletion. Always consumes three random numbers.
-    fn next(&mut self, cx: &mut Context<Self>) {
+    fn publish_random(&mut self, cx: &mut Context<Self>) {
         let config = cx.config();
-        let key = FIRST + 1 + cx.load_rng().below(u64::from(config.items)) as u32;
-        let deletes = cx.load_rng().unit() < config.deletes;
+        let key = INITIAL_KEY + 1 + cx.load_rng().below(u64::from(config.items)) as u32;
+        let is_delete = cx.load_rng().unit() < config.deletes;
         let value = cx.load_rng().below(1_000) as u32;
-        self.publish(cx, key, Some(value).filter(|_| !deletes));
+        self.publish(cx, key, Some(value).filter(|_| !is_delete));
         Peer::schedule_update(cx);
     }
 
     fn schedule_update(cx: &mut Context<Self>) {
-        let every = cx.config().every.0 as f64;
-        if every > 0.0 {
+        let mean_interval = cx.config().every.0 as f64;
+        if mean_interval > 0.0 {
             // Poisson arrivals.
-            let unit = cx.load_rng().unit();
-            cx.set(Timer::Next, Micros::from_f64(-libm::log(1.0 - unit) * every));
+            let uniform = cx.load_rng().unit();
+            cx.set(Timer::NextUpdate, Micros::from_f64(-libm::log(1.0 - uniform) * mean_interval));
         } else {
-            cx.cancel(&Timer::Next);
+            cx.cancel(&Timer::NextUpdate);
         }
     }
 
     /// Emits the site's pending events and their metrics.
-    fn emit_events(&mut self, cx: &mut Context<Self>, sent: u64) {
-        for told in self.site.told() {
-            if let Told::Published(entry) | Told::Learnt { entry, .. } = &told {
+    fn emit_events(&mut self, cx: &mut Context<Self>, sent_before: u64) {
+        for event in self.site.take_events() {
+            if let GossipEvent::Published(entry) | GossipEvent::Learnt { entry, .. } = &event {
                 cx.measure("heard", cx.now().since(entry.stamp.at).0);
                 cx.measure("hops", u64::from(entry.hops));
             }
-            cx.fact(Fact::Rumour(told));
+            cx.emit(Event::Rumour(event));
         }
-        for _ in sent..self.site.sent {
+        for _ in sent_before..self.site.sent {
             cx.measure("updates sent", 1);
         }
     }
@@ -148,57 +149,57 @@ impl Component for Peer {
 
     fn boot(cx: &mut Context<Self>, disk: &Database) -> Self {
         // A peer that boots after the start time gets the initial update from others instead of publishing it.
-        let (own, config) = (cx.template(), cx.config());
-        let first = cx.peers().iter().all(|peer| peer.template != own || peer.id > cx.id());
-        for (at, timer) in [(config.start, Timer::Start), (config.ends, Timer::End)] {
-            let wanted = config.starts && first && (at > Micros::ZERO || timer == Timer::Start);
-            if wanted && cx.now() <= Time(at.0) {
+        let (template, config) = (cx.template(), cx.config());
+        let is_first = cx.peers().iter().all(|peer| peer.template != template || peer.id > cx.id());
+        for (at, timer) in [(config.start, Timer::PublishInitial), (config.ends, Timer::DeleteInitial)] {
+            let is_enabled = config.starts && is_first && (at > Micros::ZERO || timer == Timer::PublishInitial);
+            if is_enabled && cx.now() <= Time(at.0) {
                 cx.set(timer, Time(at.0).since(cx.now()));
             }
         }
         let mut peer = Peer { site: Site::new(disk) };
-        peer.site.wake(&mut port(cx), &config.rules(), false, false);
+        peer.site.start_timers(&mut port(cx), &config.protocol_config(), false, false);
         Peer::schedule_update(cx);
         peer.emit_events(cx, 0);
         peer
     }
 
     fn on_message(&mut self, cx: &mut Context<Self>, from: NodeId, message: Message) {
-        let (rules, wired, sent) = (cx.config().rules(), wired(cx), self.site.sent);
+        let (config, peers, sent_before) = (cx.config().protocol_config(), peers(cx), self.site.sent);
         match message {
-            Message::Rumour(message) => self.site.on_message(&mut port(cx), &rules, from, message, &wired),
-            other => crate::common::not_understood(cx, from, &other),
+            Message::Rumour(message) => self.site.on_message(&mut port(cx), &config, from, message, &peers),
+            other => crate::common::log_unexpected_message(cx, from, &other),
         }
-        self.emit_events(cx, sent);
+        self.emit_events(cx, sent_before);
     }
 
     fn on_timer(&mut self, cx: &mut Context<Self>, timer: Timer) {
-        let (rules, wired, sent) = (cx.config().rules(), wired(cx), self.site.sent);
+        let (config, peers, sent_before) = (cx.config().protocol_config(), peers(cx), self.site.sent);
         match timer {
-            Timer::Start => self.publish(cx, FIRST, Some(1)),
-            Timer::End => self.publish(cx, FIRST, None),
-            Timer::Next => self.next(cx),
-            Timer::Site(timer) => self.site.on_timer(&mut port(cx), &rules, timer, &wired),
+            Timer::PublishInitial => self.publish(cx, INITIAL_KEY, Some(1)),
+            Timer::DeleteInitial => self.publish(cx, INITIAL_KEY, None),
+            Timer::NextUpdate => self.publish_random(cx),
+            Timer::Site(timer) => self.site.on_timer(&mut port(cx), &config, timer, &peers),
         }
-        self.emit_events(cx, sent);
+        self.emit_events(cx, sent_before);
     }
 
     fn on_dial(&mut self, cx: &mut Context<Self>) {
         // The new settings may need a round or anti-entropy timer that is not running yet.
-        let round = cx.is_set(&Timer::Site(protocol::Timer::Round));
-        let exchange = cx.is_set(&Timer::Site(protocol::Timer::Exchange));
-        let rules = cx.config().rules();
-        self.site.wake(&mut port(cx), &rules, round, exchange);
-        if !cx.is_set(&Timer::Next) || cx.config().every == Micros::ZERO {
+        let has_round_timer = cx.is_set(&Timer::Site(protocol::Timer::Round));
+        let has_exchange_timer = cx.is_set(&Timer::Site(protocol::Timer::Exchange));
+        let config = cx.config().protocol_config();
+        self.site.start_timers(&mut port(cx), &config, has_round_timer, has_exchange_timer);
+        if !cx.is_set(&Timer::NextUpdate) || cx.config().every == Micros::ZERO {
             Peer::schedule_update(cx);
         }
     }
 
-    fn look(&self, _: &PeerConfig) -> Look {
+    fn look(&self, _: &PeerConfig) -> Appearance {
         let live = self.site.items().filter(|entry| entry.value.is_some());
-        let telling = self.site.items().filter(|entry| self.site.infective(entry.key)).count();
+        let spreading = self.site.items().filter(|entry| self.site.infective(entry.key)).count();
         let star = live.clone().next().is_some();
-        let role = match (self.site.items().last(), star, telling) {
+        let role = match (self.site.items().last(), star, spreading) {
             (None, ..) => "has not heard",
             (_, true, 0) => "has heard",
             (_, true, _) => "tells it",
@@ -209,14 +210,14 @@ impl Component for Peer {
         for entry in self.site.items().take(8) {
             lines.push((if entry.value.is_some() { "stored" } else { "deleted" }, entry.to_string()));
         }
-        Look { role: role.into(), star, ready: true, lines, ..Look::default() }
+        Appearance { role: role.into(), star, ready: true, lines, ..Appearance::default() }
     }
 
     fn timer_name(timer: &Timer) -> &'static str {
         match timer {
-            Timer::Start => "initial update",
-            Timer::End => "scheduled deletion",
-            Timer::Next => "random update",
+            Timer::PublishInitial => "initial update",
+            Timer::DeleteInitial => "scheduled deletion",
+            Timer::NextUpdate => "random update",
             Timer::Site(protocol::Timer::Round) => "round",
             Timer::Site(protocol::Timer::Exchange) => "anti-entropy",
             Timer::Site(protocol::Timer::Written(_)) => "disk write",
@@ -228,7 +229,7 @@ impl Component for Peer {
     }
 }
 
-impl Placeable for Peer {
+impl ComponentKind for Peer {
     const KIND: &'static str = "peer";
     const TITLE: &'static str = "Peer";
     const ABOUT: &'static str = "Spreads updates by gossip or flooding, and repairs gaps with anti-entropy.";

@@ -16,7 +16,7 @@
 //! 1.3), which only costs bandwidth. There are no dormant certificates: a tombstone is kept for a fixed time or
 //! forever. There is no connection limit, and all sites start their cycles at the same times.
 
-mod wire;
+mod messages;
 
 #[cfg(test)]
 mod tests;
@@ -24,19 +24,19 @@ mod tests;
 use std::hash::{Hash, Hasher};
 use std::rc::Rc;
 
-use crate::sim::{Disk, Micros, NodeId, Port, Stream, Table, Time};
+use crate::sim::{Disk, Micros, NodeId, Port, RngStream, SortedMap, Time};
 
-pub use wire::{Entry, Message, Stamp, Told};
+pub use messages::{Entry, GossipEvent, Message, Timestamp};
 
 /// Maximum number of items per site. Further ones are ignored.
 pub const MAX_ITEMS: usize = 1_024;
 /// Maximum number of pending writes that a site tracks to keep timestamps unique. Beyond it, the oldest is dropped and
 /// its timestamp may be reused.
-pub const MAX_WRITING: usize = 64;
+pub const MAX_PENDING_WRITES: usize = 64;
 
 crate::choice! {
     /// The method of spreading updates.
-    pub enum Spreading {
+    pub enum SpreadMode {
         /// In each round, a peer sends the updates that it is spreading to one random neighbor.
         Push = "push",
         /// A peer immediately forwards each new update to every neighbor except the sender.
@@ -50,7 +50,7 @@ crate::choice! {
 
 crate::choice! {
     /// The rule for ending the spread of an update.
-    pub enum Stop {
+    pub enum StopRule {
         /// A peer spreads each update forever (a simple epidemic).
         Never = "never",
         /// A peer stops spreading an update after k redundant contacts.
@@ -62,7 +62,7 @@ crate::choice! {
 
 crate::choice! {
     /// The representation of a deleted item.
-    pub enum Deletion {
+    pub enum DeletionMode {
         /// A tombstone (death certificate) replaces the item and spreads like any other update.
         Certificate = "certificate",
         /// Injected bug: the peer erases the item without a tombstone, so another replica can restore it.
@@ -72,7 +72,7 @@ crate::choice! {
 
 crate::choice! {
     /// The source of a received update's timestamp.
-    pub enum Stamping {
+    pub enum TimestampSource {
         /// An update keeps the timestamp assigned by the peer that published it.
         Origin = "origin",
         /// Injected bug: each receiver assigns a new timestamp, so an old update can overwrite a newer one.
@@ -82,7 +82,7 @@ crate::choice! {
 
 crate::choice! {
     /// The storage for a peer's items.
-    pub enum Keeping {
+    pub enum StorageMode {
         /// Items are written to disk and survive a crash.
         Disk = "disk",
         /// Injected bug: items are kept only in memory, so a crash loses them.
@@ -92,15 +92,15 @@ crate::choice! {
 
 /// The variant of the epidemic, and its parameters.
 #[derive(Clone, Copy, Debug)]
-pub struct Rules {
+pub struct GossipConfig {
     /// How updates spread.
-    pub spreading: Spreading,
+    pub spreading: SpreadMode,
     /// The length of a cycle.
     pub round: Micros,
     /// The start time of any one cycle, which sets the phase of all.
     pub start: Time,
     /// When a site stops spreading a rumor.
-    pub stop: Stop,
+    pub stop: StopRule,
     /// The parameter of `stop`: after k unnecessary contacts (counter), or with probability 1/k each time (coin).
     pub k: u32,
     /// If true, a contact is unnecessary only if the recipient already had the update. If false (blind), all are.
@@ -108,21 +108,21 @@ pub struct Rules {
     /// The anti-entropy interval. Zero disables anti-entropy.
     pub exchange: Micros,
     /// Whether a deletion leaves a tombstone.
-    pub deletion: Deletion,
+    pub deletion: DeletionMode,
     /// How long tombstones are kept. Zero means forever.
     pub keeps: Micros,
     /// Whether an entry keeps its original timestamp or gets the receiver's.
-    pub stamping: Stamping,
+    pub stamping: TimestampSource,
     /// Whether entries are stored on disk or only in memory.
-    pub keeping: Keeping,
+    pub keeping: StorageMode,
 }
 
-impl Rules {
-    fn pulls(&self) -> bool {
-        matches!(self.spreading, Spreading::Pull | Spreading::PushPull)
+impl GossipConfig {
+    fn uses_pull(&self) -> bool {
+        matches!(self.spreading, SpreadMode::Pull | SpreadMode::PushPull)
     }
-    fn mongers(&self) -> bool {
-        self.stop != Stop::Never
+    fn is_rumor_mongering(&self) -> bool {
+        self.stop != StopRule::Never
     }
     /// Returns the time since the start of the current cycle.
     fn time_in_cycle(&self, now: Time) -> Micros {
@@ -152,11 +152,11 @@ pub enum Write {
 
 /// A site's durable state.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Hash)]
-pub struct Database(Rc<Table<u32, Entry>>);
+pub struct Database(Rc<SortedMap<u32, Entry>>);
 
 impl Database {
     /// Returns the entries by key.
-    pub fn rows(&self) -> &Table<u32, Entry> {
+    pub fn rows(&self) -> &SortedMap<u32, Entry> {
         &self.0
     }
 }
@@ -164,13 +164,13 @@ impl Database {
 impl Disk for Database {
     type Write = Write;
     fn apply(&mut self, write: Write) {
-        let rows = Rc::make_mut(&mut self.0);
+        let entries = Rc::make_mut(&mut self.0);
         match write {
             // A local update may reach the disk before an older one that was received in the meantime.
-            Write::Entry(entry) if rows.get(&entry.key).is_some_and(|old| old.stamp > entry.stamp) => {}
-            Write::Entry(entry) => rows.insert(entry.key, entry),
+            Write::Entry(entry) if entries.get(&entry.key).is_some_and(|old| old.stamp > entry.stamp) => {}
+            Write::Entry(entry) => entries.insert(entry.key, entry),
             Write::Gone(key) => {
-                rows.remove(&key);
+                entries.remove(&key);
             }
         }
     }
@@ -178,27 +178,27 @@ impl Disk for Database {
 
 /// The state of an update that a site is spreading.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
-struct Rumour {
+struct Rumor {
     /// When the site became infective.
     since: Time,
-    vain: u32,
-    /// The number of recipients in this cycle. `knew` counts those that already had the update.
+    unnecessary_contacts: u32,
+    /// The number of recipients in this cycle. `already_knew` counts those that already had the update.
     contacts: u32,
-    knew: u32,
+    already_knew: u32,
 }
 
-impl Rumour {
-    fn new(since: Time) -> Rumour {
-        Rumour { since, vain: 0, contacts: 0, knew: 0 }
+impl Rumor {
+    fn new(since: Time) -> Rumor {
+        Rumor { since, unnecessary_contacts: 0, contacts: 0, already_knew: 0 }
     }
 
     /// Counts an unnecessary contact and returns whether the site loses interest.
-    fn count_unnecessary(&mut self, rules: &Rules, rng: &mut Stream) -> bool {
-        self.vain += 1;
-        match rules.stop {
-            Stop::Never => false,
-            Stop::Counter => self.vain >= rules.k,
-            Stop::Coin => rng.below(u64::from(rules.k)) == 0,
+    fn count_unnecessary(&mut self, config: &GossipConfig, rng: &mut RngStream) -> bool {
+        self.unnecessary_contacts += 1;
+        match config.stop {
+            StopRule::Never => false,
+            StopRule::Counter => self.unnecessary_contacts >= config.k,
+            StopRule::Coin => rng.below(u64::from(config.k)) == 0,
         }
     }
 
@@ -207,34 +207,34 @@ impl Rumour {
     ///
     /// The paper states this rule for pull. We also count consecutive contacts for push, because only that reproduces
     /// its table 1.
-    fn cycle(&mut self, rules: &Rules, rng: &mut Stream) -> bool {
-        let (contacts, knew) = (std::mem::take(&mut self.contacts), std::mem::take(&mut self.knew));
-        if contacts > knew {
-            self.vain = 0;
+    fn end_cycle(&mut self, config: &GossipConfig, rng: &mut RngStream) -> bool {
+        let (contacts, already_knew) = (std::mem::take(&mut self.contacts), std::mem::take(&mut self.already_knew));
+        if contacts > already_knew {
+            self.unnecessary_contacts = 0;
         }
-        contacts > 0 && knew >= contacts && self.count_unnecessary(rules, rng)
+        contacts > 0 && already_knew >= contacts && self.count_unnecessary(config, rng)
     }
 }
 
 /// A site and its replica of the database.
 #[derive(Clone, Debug)]
 pub struct Site {
-    items: Table<u32, Entry>,
+    entries: SortedMap<u32, Entry>,
     /// Timestamps of local updates that are not yet on disk.
-    writing: Vec<Stamp>,
+    pending_writes: Vec<Timestamp>,
     /// The infective list.
-    rumours: Table<u32, Rumour>,
-    told: Vec<Told>,
+    rumors: SortedMap<u32, Rumor>,
+    events: Vec<GossipEvent>,
     /// The number of updates sent in rumors.
     pub sent: u64,
 }
 
 impl Hash for Site {
     fn hash<H: Hasher>(&self, state: &mut H) {
-        (&self.items, &self.rumours, &self.told, self.sent).hash(state);
+        (&self.entries, &self.rumors, &self.events, self.sent).hash(state);
         // Almost always empty.
-        if !self.writing.is_empty() {
-            self.writing.hash(state);
+        if !self.pending_writes.is_empty() {
+            self.pending_writes.hash(state);
         }
     }
 }
@@ -242,103 +242,105 @@ impl Hash for Site {
 impl Site {
     /// Restores a site from disk. It does not resume spreading the rumors that it had before the crash.
     pub fn new(disk: &Database) -> Site {
-        let items = (*disk.0).clone();
-        let mut told = Vec::new();
-        if !items.is_empty() {
-            told.push(Told::Found(items.values().copied().collect()));
+        let entries = (*disk.0).clone();
+        let mut events = Vec::new();
+        if !entries.is_empty() {
+            events.push(GossipEvent::Found(entries.values().copied().collect()));
         }
-        Site { items, writing: Vec::new(), rumours: Table::new(), told, sent: 0 }
+        Site { entries, pending_writes: Vec::new(), rumors: SortedMap::new(), events, sent: 0 }
     }
 
     /// Returns all entries in ascending key order.
     pub fn items(&self) -> impl Iterator<Item = &Entry> + Clone {
-        self.items.values()
+        self.entries.values()
     }
     /// Returns the entry for a key.
     pub fn item(&self, key: u32) -> Option<&Entry> {
-        self.items.get(&key)
+        self.entries.get(&key)
     }
     /// Returns whether the site is spreading its entry for a key.
     pub fn infective(&self, key: u32) -> bool {
-        self.rumours.contains_key(&key)
+        self.rumors.contains_key(&key)
     }
     /// Drains the events since the last call.
-    pub fn told(&mut self) -> Vec<Told> {
-        std::mem::take(&mut self.told)
+    pub fn take_events(&mut self) -> Vec<GossipEvent> {
+        std::mem::take(&mut self.events)
     }
 
-    /// Starts the timers that `rules` requires. `round` and `exchange` indicate which are already running.
-    pub fn wake<P>(&self, port: &mut P, rules: &Rules, round: bool, exchange: bool)
+    /// Starts the timers that `config` requires. `has_round_timer` and `has_exchange_timer` indicate which are already running.
+    pub fn start_timers<P>(&self, port: &mut P, config: &GossipConfig, has_round_timer: bool, has_exchange_timer: bool)
     where
         P: Port<Message = Message, Timer = Timer, Write = Write>,
     {
-        if !round && (rules.pulls() || rules.spreading == Spreading::Push && !self.rumours.is_empty()) {
-            self.next_round(port, rules);
+        if !has_round_timer && (config.uses_pull() || config.spreading == SpreadMode::Push && !self.rumors.is_empty()) {
+            self.schedule_round(port, config);
         }
-        if !exchange && rules.exchange > Micros::ZERO {
+        if !has_exchange_timer && config.exchange > Micros::ZERO {
             // A random phase keeps sites from all running anti-entropy at once.
-            let phase = port.rng().below(rules.exchange.0);
+            let phase = port.rng().below(config.exchange.0);
             port.set(Timer::Exchange, Micros(phase));
         }
     }
 
-    fn next_round<P: Port<Timer = Timer>>(&self, port: &mut P, rules: &Rules) {
-        let (round, time_in_cycle) = (rules.round.0.max(1), rules.time_in_cycle(port.now()).0);
+    fn schedule_round<P: Port<Timer = Timer>>(&self, port: &mut P, config: &GossipConfig) {
+        let (round, time_in_cycle) = (config.round.0.max(1), config.time_in_cycle(port.now()).0);
         port.set(Timer::Round, Micros(round - time_in_cycle));
     }
 
     /// Writes a value, or deletes the key if `value` is `None`. The update spreads once it is stored.
-    pub fn publish<P>(&mut self, port: &mut P, rules: &Rules, key: u32, value: Option<u32>, wired: &[NodeId])
+    pub fn publish<P>(&mut self, port: &mut P, config: &GossipConfig, key: u32, value: Option<u32>, peers: &[NodeId])
     where
         P: Port<Message = Message, Timer = Timer, Write = Write>,
     {
-        let old = self.items.get(&key).map(|entry| entry.stamp);
-        if value.is_none() && (old.is_none() || rules.deletion == Deletion::Nothing) {
-            return self.forget(port, rules, key);
+        let old = self.entries.get(&key).map(|entry| entry.stamp);
+        if value.is_none() && (old.is_none() || config.deletion == DeletionMode::Nothing) {
+            return self.erase(port, config, key);
         }
         // Even with a slow clock, the new entry must be newer than the one that it replaces.
         let at = old.map_or(port.now(), |old| port.now().max(Time(old.at.0 + 1)));
-        let entry = Entry { key, stamp: self.unused(Stamp { at, by: port.id() }), value, hops: 0 };
-        match rules.keeping {
-            Keeping::Disk => {
-                if self.writing.len() >= MAX_WRITING {
-                    self.writing.remove(0);
+        let entry = Entry { key, stamp: self.unique_timestamp(Timestamp { at, by: port.id() }), value, hops: 0 };
+        match config.keeping {
+            StorageMode::Disk => {
+                if self.pending_writes.len() >= MAX_PENDING_WRITES {
+                    self.pending_writes.remove(0);
                 }
-                self.writing.push(entry.stamp);
+                self.pending_writes.push(entry.stamp);
                 port.persist(Write::Entry(entry), Some(Timer::Written(entry)));
             }
-            Keeping::Memory => self.on_timer(port, rules, Timer::Written(entry), wired),
+            StorageMode::Memory => self.on_timer(port, config, Timer::Written(entry), peers),
         }
     }
 
     /// Returns the first timestamp from `stamp` on that no stored or pending entry uses. The paper's `Now` is globally
     /// unique, but here a site can publish twice in one microsecond, such as when it catches up after a pause.
-    fn unused(&self, mut stamp: Stamp) -> Stamp {
-        let used = |stamp: &Stamp| self.writing.contains(stamp) || self.items.values().any(|item| item.stamp == *stamp);
-        while used(&stamp) {
+    fn unique_timestamp(&self, mut stamp: Timestamp) -> Timestamp {
+        let is_used = |stamp: &Timestamp| {
+            self.pending_writes.contains(stamp) || self.entries.values().any(|item| item.stamp == *stamp)
+        };
+        while is_used(&stamp) {
             stamp.at += Micros(1);
         }
         stamp
     }
 
     /// Removes a key without leaving a tombstone.
-    fn forget<P: Port<Write = Write>>(&mut self, port: &mut P, rules: &Rules, key: u32) {
-        if self.items.remove(&key).is_some() && rules.keeping == Keeping::Disk {
+    fn erase<P: Port<Write = Write>>(&mut self, port: &mut P, config: &GossipConfig, key: u32) {
+        if self.entries.remove(&key).is_some() && config.keeping == StorageMode::Disk {
             port.persist(Write::Gone(key), None);
         }
-        self.rumours.remove(&key);
+        self.rumors.remove(&key);
     }
 
-    fn discard<P: Port<Write = Write>>(&mut self, port: &mut P, rules: &Rules) {
-        if rules.keeps == Micros::ZERO {
+    fn discard_tombstones<P: Port<Write = Write>>(&mut self, port: &mut P, config: &GossipConfig) {
+        if config.keeps == Micros::ZERO {
             return;
         }
         let now = port.now();
-        let over = |entry: &&Entry| entry.value.is_none() && entry.stamp.at + rules.keeps <= now;
-        let keys: Vec<u32> = self.items.values().filter(over).map(|entry| entry.key).collect();
+        let is_expired = |entry: &&Entry| entry.value.is_none() && entry.stamp.at + config.keeps <= now;
+        let keys: Vec<u32> = self.entries.values().filter(is_expired).map(|entry| entry.key).collect();
         for key in keys {
-            self.forget(port, rules, key);
-            self.told.push(Told::Discarded { key });
+            self.erase(port, config, key);
+            self.events.push(GossipEvent::Discarded { key });
         }
     }
 
@@ -346,63 +348,63 @@ impl Site {
     fn accept<P>(
         &mut self,
         port: &mut P,
-        rules: &Rules,
+        config: &GossipConfig,
         mut entry: Entry,
         from: Option<NodeId>,
-        wired: &[NodeId],
+        peers: &[NodeId],
     ) -> bool
     where
         P: Port<Message = Message, Timer = Timer, Write = Write>,
     {
-        let old = self.items.get(&entry.key);
-        if old.is_some_and(|old| old.stamp >= entry.stamp) || old.is_none() && self.items.len() >= MAX_ITEMS {
+        let old = self.entries.get(&entry.key);
+        if old.is_some_and(|old| old.stamp >= entry.stamp) || old.is_none() && self.entries.len() >= MAX_ITEMS {
             return false;
         }
-        if let (Stamping::Receiver, Some(_)) = (rules.stamping, from) {
-            entry.stamp = Stamp { at: port.now(), by: port.id() };
+        if let (TimestampSource::Receiver, Some(_)) = (config.stamping, from) {
+            entry.stamp = Timestamp { at: port.now(), by: port.id() };
         }
-        self.items.insert(entry.key, entry);
+        self.entries.insert(entry.key, entry);
         match from {
-            None => self.told.push(Told::Published(entry)),
+            None => self.events.push(GossipEvent::Published(entry)),
             Some(from) => {
                 // If a crash loses this write, anti-entropy restores the entry.
-                if rules.keeping == Keeping::Disk {
+                if config.keeping == StorageMode::Disk {
                     port.persist(Write::Entry(entry), None);
                 }
-                self.told.push(Told::Learnt { entry, from });
+                self.events.push(GossipEvent::Learnt { entry, from });
             }
         }
-        if rules.spreading == Spreading::Flood {
+        if config.spreading == SpreadMode::Flood {
             let entries: Rc<[Entry]> = Rc::from([Entry { hops: entry.hops.saturating_add(1), ..entry }]);
-            for peer in wired.iter().filter(|peer| Some(**peer) != from) {
+            for peer in peers.iter().filter(|peer| Some(**peer) != from) {
                 self.sent += 1;
                 port.send(*peer, Message::Rumour { entries: entries.clone() });
             }
             return true;
         }
-        if self.rumours.is_empty() && rules.spreading == Spreading::Push {
-            self.next_round(port, rules);
+        if self.rumors.is_empty() && config.spreading == SpreadMode::Push {
+            self.schedule_round(port, config);
         }
-        self.rumours.insert(entry.key, Rumour::new(port.now()));
+        self.rumors.insert(entry.key, Rumor::new(port.now()));
         true
     }
 
-    /// Stops spreading those of `keys` for which `vain` returns true.
-    fn lose_interest(&mut self, keys: impl Iterator<Item = u32>, mut vain: impl FnMut(&mut Rumour) -> bool) {
+    /// Stops spreading those of `keys` for which `should_stop` returns true.
+    fn lose_interest(&mut self, keys: impl Iterator<Item = u32>, mut should_stop: impl FnMut(&mut Rumor) -> bool) {
         for key in keys {
-            if self.rumours.get_mut(&key).is_some_and(&mut vain) {
-                self.rumours.remove(&key);
-                self.told.push(Told::Removed { key });
+            if self.rumors.get_mut(&key).is_some_and(&mut should_stop) {
+                self.rumors.remove(&key);
+                self.events.push(GossipEvent::Removed { key });
             }
         }
     }
 
     /// Sends the rumors for `keys`. Without feedback, every contact counts as unnecessary.
-    fn send_rumors<P>(&mut self, port: &mut P, rules: &Rules, to: NodeId, keys: &[u32])
+    fn send_rumors<P>(&mut self, port: &mut P, config: &GossipConfig, to: NodeId, keys: &[u32])
     where
         P: Port<Message = Message, Timer = Timer, Write = Write>,
     {
-        let entries = keys.iter().filter_map(|key| self.items.get(key));
+        let entries = keys.iter().filter_map(|key| self.entries.get(key));
         let entries: Rc<[Entry]> =
             entries.map(|entry| Entry { hops: entry.hops.saturating_add(1), ..*entry }).collect();
         if entries.is_empty() {
@@ -410,136 +412,147 @@ impl Site {
         }
         self.sent += entries.len() as u64;
         port.send(to, Message::Rumour { entries });
-        self.lose_interest(keys.iter().copied(), |rumour| {
-            rumour.contacts += 1;
-            rules.mongers() && !rules.feedback && rumour.count_unnecessary(rules, port.rng())
+        self.lose_interest(keys.iter().copied(), |rumor| {
+            rumor.contacts += 1;
+            config.is_rumor_mongering() && !config.feedback && rumor.count_unnecessary(config, port.rng())
         });
     }
 
     /// Handles a message from another site.
-    pub fn on_message<P>(&mut self, port: &mut P, rules: &Rules, from: NodeId, message: Message, wired: &[NodeId])
-    where
+    pub fn on_message<P>(
+        &mut self,
+        port: &mut P,
+        config: &GossipConfig,
+        from: NodeId,
+        message: Message,
+        peers: &[NodeId],
+    ) where
         P: Port<Message = Message, Timer = Timer, Write = Write>,
     {
-        self.discard(port, rules);
+        self.discard_tombstones(port, config);
         match message {
             Message::Rumour { entries } => {
-                let (now, time_in_cycle) = (port.now(), rules.time_in_cycle(port.now()));
+                let (now, time_in_cycle) = (port.now(), config.time_in_cycle(port.now()));
                 let mut keys = Vec::new();
                 for entry in entries.iter() {
-                    let news = self.accept(port, rules, *entry, Some(from), wired);
+                    let is_new = self.accept(port, config, *entry, Some(from), peers);
                     // If two sites send the same new update in one cycle, neither contact was unnecessary.
-                    if !news
-                        && self.rumours.get(&entry.key).is_none_or(|rumour| now.since(rumour.since) > time_in_cycle)
+                    if !is_new && self.rumors.get(&entry.key).is_none_or(|rumor| now.since(rumor.since) > time_in_cycle)
                     {
                         keys.push(entry.key);
                     }
                 }
-                if rules.mongers() && rules.feedback && !keys.is_empty() {
+                if config.is_rumor_mongering() && config.feedback && !keys.is_empty() {
                     port.send(from, Message::Known { keys: keys.into() });
                 }
             }
-            Message::Question => self.answer(port, rules, from),
-            Message::Known { keys } => self.lose_interest(keys.iter().copied(), |rumour| {
-                rumour.knew += 1;
+            Message::Question => self.on_pull(port, config, from),
+            Message::Known { keys } => self.lose_interest(keys.iter().copied(), |rumor| {
+                rumor.already_knew += 1;
                 false
             }),
-            Message::Difference { stamps, both } => self.compare(port, from, &stamps, both),
+            Message::Difference { stamps, both: wants_reply } => {
+                self.resolve_difference(port, from, &stamps, wants_reply)
+            }
             Message::Repair { entries } => {
                 for entry in entries.iter() {
-                    self.accept(port, rules, *entry, Some(from), wired);
+                    self.accept(port, config, *entry, Some(from), peers);
                 }
             }
         }
     }
 
     /// Answers a pull request with the rumors that this site had at the start of the cycle.
-    fn answer<P>(&mut self, port: &mut P, rules: &Rules, from: NodeId)
+    fn on_pull<P>(&mut self, port: &mut P, config: &GossipConfig, from: NodeId)
     where
         P: Port<Message = Message, Timer = Timer, Write = Write>,
     {
-        let (now, time_in_cycle) = (port.now(), rules.time_in_cycle(port.now()));
-        let old = |(_, rumour): &(&u32, &Rumour)| now.since(rumour.since) > time_in_cycle;
-        let keys: Vec<u32> = self.rumours.iter().filter(old).map(|(key, _)| *key).collect();
-        self.send_rumors(port, rules, from, &keys);
+        let (now, time_in_cycle) = (port.now(), config.time_in_cycle(port.now()));
+        let predates_cycle = |(_, rumor): &(&u32, &Rumor)| now.since(rumor.since) > time_in_cycle;
+        let keys: Vec<u32> = self.rumors.iter().filter(predates_cycle).map(|(key, _)| *key).collect();
+        self.send_rumors(port, config, from, &keys);
     }
 
     /// Handles an anti-entropy digest: sends the entries that the peer lacks, and requests those missing here.
-    fn compare<P>(&mut self, port: &mut P, from: NodeId, stamps: &[(u32, Stamp)], both: bool)
+    fn resolve_difference<P>(&mut self, port: &mut P, from: NodeId, stamps: &[(u32, Timestamp)], wants_reply: bool)
     where
         P: Port<Message = Message, Timer = Timer, Write = Write>,
     {
-        let theirs: Table<u32, Stamp> = stamps.iter().copied().collect();
-        let newer = |entry: &&Entry| theirs.get(&entry.key).is_none_or(|stamp| *stamp < entry.stamp);
-        let entries = self.items.values().filter(newer);
+        let peer_stamps: SortedMap<u32, Timestamp> = stamps.iter().copied().collect();
+        let is_newer = |entry: &&Entry| peer_stamps.get(&entry.key).is_none_or(|stamp| *stamp < entry.stamp);
+        let entries = self.entries.values().filter(is_newer);
         let entries: Rc<[Entry]> =
             entries.map(|entry| Entry { hops: entry.hops.saturating_add(1), ..*entry }).collect();
         if !entries.is_empty() {
             port.send(from, Message::Repair { entries });
         }
-        let lacks = |(key, stamp): &(u32, Stamp)| self.items.get(key).is_none_or(|entry| entry.stamp < *stamp);
-        if both && stamps.iter().any(lacks) {
-            port.send(from, self.difference(false));
+        let is_missing =
+            |(key, stamp): &(u32, Timestamp)| self.entries.get(key).is_none_or(|entry| entry.stamp < *stamp);
+        if wants_reply && stamps.iter().any(is_missing) {
+            port.send(from, self.digest(false));
         }
     }
 
-    fn difference(&self, both: bool) -> Message {
-        Message::Difference { stamps: self.items.values().map(|entry| (entry.key, entry.stamp)).collect(), both }
+    fn digest(&self, wants_reply: bool) -> Message {
+        Message::Difference {
+            stamps: self.entries.values().map(|entry| (entry.key, entry.stamp)).collect(),
+            both: wants_reply,
+        }
     }
 
     /// Handles a timer or a completed disk write.
-    pub fn on_timer<P>(&mut self, port: &mut P, rules: &Rules, timer: Timer, wired: &[NodeId])
+    pub fn on_timer<P>(&mut self, port: &mut P, config: &GossipConfig, timer: Timer, peers: &[NodeId])
     where
         P: Port<Message = Message, Timer = Timer, Write = Write>,
     {
-        self.discard(port, rules);
+        self.discard_tombstones(port, config);
         match timer {
-            Timer::Round => self.on_round(port, rules, wired),
+            Timer::Round => self.on_round(port, config, peers),
             Timer::Exchange => {
-                let chosen = random_peer(port, wired);
-                if let Some(peer) = chosen.filter(|_| rules.exchange > Micros::ZERO) {
-                    port.send(peer, self.difference(true));
+                let peer = random_peer(port, peers);
+                if let Some(peer) = peer.filter(|_| config.exchange > Micros::ZERO) {
+                    port.send(peer, self.digest(true));
                 }
-                if rules.exchange > Micros::ZERO {
-                    port.set(Timer::Exchange, rules.exchange);
+                if config.exchange > Micros::ZERO {
+                    port.set(Timer::Exchange, config.exchange);
                 }
             }
             Timer::Written(entry) => {
-                self.writing.retain(|stamp| *stamp != entry.stamp);
-                self.accept(port, rules, entry, None, wired);
+                self.pending_writes.retain(|stamp| *stamp != entry.stamp);
+                self.accept(port, config, entry, None, peers);
             }
         }
     }
 
-    fn on_round<P>(&mut self, port: &mut P, rules: &Rules, wired: &[NodeId])
+    fn on_round<P>(&mut self, port: &mut P, config: &GossipConfig, peers: &[NodeId])
     where
         P: Port<Message = Message, Timer = Timer, Write = Write>,
     {
-        let keys: Vec<u32> = self.rumours.keys().copied().collect();
-        if rules.mongers() && rules.feedback {
-            self.lose_interest(keys.iter().copied(), |rumour| rumour.cycle(rules, port.rng()));
+        let keys: Vec<u32> = self.rumors.keys().copied().collect();
+        if config.is_rumor_mongering() && config.feedback {
+            self.lose_interest(keys.iter().copied(), |rumor| rumor.end_cycle(config, port.rng()));
         }
-        let keys: Vec<u32> = self.rumours.keys().copied().collect();
-        if !rules.pulls() && (keys.is_empty() || rules.spreading == Spreading::Flood) {
+        let keys: Vec<u32> = self.rumors.keys().copied().collect();
+        if !config.uses_pull() && (keys.is_empty() || config.spreading == SpreadMode::Flood) {
             return;
         }
-        if let Some(peer) = random_peer(port, wired) {
-            if rules.spreading != Spreading::Pull {
-                self.send_rumors(port, rules, peer, &keys);
+        if let Some(peer) = random_peer(port, peers) {
+            if config.spreading != SpreadMode::Pull {
+                self.send_rumors(port, config, peer, &keys);
             }
-            if rules.pulls() {
+            if config.uses_pull() {
                 port.send(peer, Message::Question);
             }
         }
         // With a fast clock, the timer can fire just before the cycle boundary. Do not fire again at the boundary.
-        let (round, time_in_cycle) = (rules.round.0.max(1), rules.time_in_cycle(port.now()).0);
-        let left = if time_in_cycle > round / 2 { 2 * round - time_in_cycle } else { round - time_in_cycle };
-        port.set(Timer::Round, Micros(left));
+        let (round, time_in_cycle) = (config.round.0.max(1), config.time_in_cycle(port.now()).0);
+        let delay = if time_in_cycle > round / 2 { 2 * round - time_in_cycle } else { round - time_in_cycle };
+        port.set(Timer::Round, Micros(delay));
     }
 }
 
 /// Picks a random peer. Always consumes one random number.
-fn random_peer<P: Port>(port: &mut P, wired: &[NodeId]) -> Option<NodeId> {
-    let chosen = port.rng().below(wired.len() as u64) as usize;
-    wired.get(chosen).copied()
+fn random_peer<P: Port>(port: &mut P, peers: &[NodeId]) -> Option<NodeId> {
+    let index = port.rng().below(peers.len() as u64) as usize;
+    peers.get(index).copied()
 }

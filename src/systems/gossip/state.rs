@@ -1,13 +1,13 @@
 //! The state view of gossip: how far the newest update has spread.
 
 use crate::model::state::{
-    Badge, Chip, Fill, Grid, HISTORY, Hue, Instance, Label, Panel, Rank, Row, Scope, Series, StateView,
+    Badge, Chip, Fill, Grid, Hue, Instance, LOG_WINDOW_DURATION, Label, Panel, Rank, Row, Scope, Series, StateView,
 };
-use crate::model::{Fact, Node};
+use crate::model::{Event, Node};
 use crate::sim::Time;
 
 use super::peer::Peer;
-use super::protocol::{Entry, Told};
+use super::protocol::{Entry, GossipEvent};
 
 pub(super) const VIEW: StateView = StateView { panels, badge };
 
@@ -28,7 +28,7 @@ fn panels(scope: &Scope) -> Vec<Panel> {
     let chip = |peer: &Instance<Peer>| {
         let spreading = newest.zip(peer.state).is_some_and(|(newest, peer)| peer.site.infective(newest.key));
         match (scope.label(peer.id).down, hops(peer)) {
-            (true, _) => Chip::dashed(format!("× {}", scope.ordinal(peer.id)), Hue::Bad).or("×"),
+            (true, _) => Chip::dashed(format!("× {}", scope.ordinal(peer.id)), Hue::Bad).with_short("×"),
             (_, None) => Chip::dashed(scope.ordinal(peer.id), Hue::Plain),
             _ => Chip::new(scope.ordinal(peer.id), Hue::Series(0), if spreading { Fill::Solid } else { Fill::Light }),
         }
@@ -48,15 +48,15 @@ fn panels(scope: &Scope) -> Vec<Panel> {
     // The curve is counted backward from the present.
     let mut points = vec![(scope.now(), reached as f64)];
     let mut count = reached as f64;
-    for (at, _, fact) in scope.events().rev() {
-        if let Fact::Rumour(Told::Published(entry) | Told::Learnt { entry, .. }) = fact
+    for (at, _, event) in scope.events().rev() {
+        if let Event::Rumour(GossipEvent::Published(entry) | GossipEvent::Learnt { entry, .. }) = event
             && is_newest(entry)
         {
             points.extend([(at, count), (at, (count - 1.0).max(0.0))]);
             count = (count - 1.0).max(0.0);
         }
     }
-    points.push((scope.known_since(HISTORY), count));
+    points.push((scope.known_since(LOG_WINDOW_DURATION), count));
     points.reverse();
     let curve = Series { name: "peers with the update".to_owned(), hue: Hue::Series(0), points, joined: true };
     let title = tr!("Gossip: {reached} of {} peers have the update", peers.len());

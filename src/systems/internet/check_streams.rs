@@ -3,70 +3,82 @@
 
 use std::rc::Rc;
 
-use crate::model::{Check, CheckKind, Doubt, Fact, Limit, Record, Violation, What, World};
-use crate::sim::{NodeId, RecordId, Scale, Table};
+use crate::model::{Check, CheckKind, Event, Inconclusive, LimitTracker, Record, RecordKind, Violation, World};
+use crate::sim::{MemoryUsage, NodeId, RecordId, SortedMap};
 
-use super::protocol::Told;
+use super::protocol::NetworkEvent;
 
 const NAME: &str = "pieces";
-const PROMISE: &str =
+const PROPERTY: &str =
     "TCP delivers the segments of a stream to the application exactly once and in order, with no gaps.";
 /// The maximum number of host pairs tracked. Beyond it, the check is inconclusive.
-pub const PAIRS: usize = 4_096;
+pub const MAX_PAIRS: usize = 4_096;
 
 /// The delivery progress of one connection.
 #[derive(Clone, Copy, Debug)]
-struct Stream {
+struct DeliveryProgress {
     connection: u64,
-    next: u32,
-    last: RecordId,
-    told: bool,
+    next_seq: u32,
+    last_record: RecordId,
+    reported: bool,
 }
 
 #[derive(Clone, Debug, Default)]
-pub struct Pieces {
+pub struct StreamCheck {
     /// The latest connection for each (receiver, sender) pair.
-    streams: Table<(NodeId, NodeId), Stream>,
-    limit: Limit,
+    streams: SortedMap<(NodeId, NodeId), DeliveryProgress>,
+    limit: LimitTracker,
 }
 
-impl Check for Pieces {
+impl Check for StreamCheck {
     fn name(&self) -> &str {
         NAME
     }
     fn promise(&self) -> &str {
-        PROMISE
+        PROPERTY
     }
     fn events(&self) -> &'static [&'static str] {
         &["handed"]
     }
-    fn observe(&mut self, record: &Record, world: &World, found: &mut Vec<Violation>) {
-        let What::Fact(Fact::Network(Told::Handed { from, connection, piece })) = &record.what else { return };
+    fn observe(&mut self, record: &Record, world: &World, violations: &mut Vec<Violation>) {
+        let RecordKind::Fact(Event::Network(NetworkEvent::Handed { from, connection, piece: seq })) = &record.what
+        else {
+            return;
+        };
         let key = (record.node, *from);
-        if self.limit.reached(self.streams.len() >= PAIRS && !self.streams.contains_key(&key), record.at) {
+        if self.limit.mark_if_full(self.streams.len() >= MAX_PAIRS && !self.streams.contains_key(&key), record.at) {
             return;
         }
-        let new = Stream { connection: *connection, next: 0, last: record.id, told: false };
+        let initial =
+            DeliveryProgress { connection: *connection, next_seq: 0, last_record: record.id, reported: false };
         let known = self.streams.get(&key).copied().filter(|stream| stream.connection == *connection);
-        let mut stream = known.unwrap_or(new);
-        if *piece != stream.next && !stream.told {
-            stream.told = true;
-            let what = if *piece < stream.next { "twice" } else { "out of order" };
-            let (me, from) = (world.name(record.node), world.name(*from));
-            let told = tr!("{me} delivered segment {piece} from {from} {what}; expected segment {}", stream.next);
-            let (check, told) = (Rc::from(NAME), Rc::from(told));
-            let evidence = vec![stream.last, record.id];
-            found.push(Violation { check, at: record.at, record: record.id, node: record.node, told, evidence });
+        let mut stream = known.unwrap_or(initial);
+        if *seq != stream.next_seq && !stream.reported {
+            stream.reported = true;
+            let problem = if *seq < stream.next_seq { "twice" } else { "out of order" };
+            let (receiver, from) = (world.name(record.node), world.name(*from));
+            let description =
+                tr!("{receiver} delivered segment {seq} from {from} {problem}; expected segment {}", stream.next_seq);
+            let (check, description) = (Rc::from(NAME), Rc::from(description));
+            let evidence = vec![stream.last_record, record.id];
+            violations.push(Violation {
+                check,
+                at: record.at,
+                record: record.id,
+                node: record.node,
+                told: description,
+                evidence,
+            });
         }
-        stream.next = stream.next.max(piece.saturating_add(1));
-        stream.last = record.id;
+        stream.next_seq = stream.next_seq.max(seq.saturating_add(1));
+        stream.last_record = record.id;
         self.streams.insert(key, stream);
     }
-    fn doubt(&self) -> Option<Doubt> {
+    fn doubt(&self) -> Option<Inconclusive> {
         self.limit.0
     }
-    fn weigh(&self, scale: &mut Scale) {
-        scale.own(100 + self.streams.bytes());
+    fn weigh(&self, scale: &mut MemoryUsage) {
+        scale.add_exclusive(100 + self.streams.bytes());
     }
     fn clone_box(&self) -> Box<dyn Check> {
         Box::new(self.clone())
@@ -74,8 +86,8 @@ impl Check for Pieces {
 }
 
 pub(super) const CHECK: CheckKind =
-    CheckKind { name: NAME, brief: "exactly-once, in-order delivery", promise: PROMISE, make };
+    CheckKind { name: NAME, brief: "exactly-once, in-order delivery", promise: PROPERTY, make };
 
 fn make() -> Box<dyn Check> {
-    Box::new(Pieces::default())
+    Box::new(StreamCheck::default())
 }

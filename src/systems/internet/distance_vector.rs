@@ -14,15 +14,15 @@
 
 use std::rc::Rc;
 
-use crate::model::{Family, Form, Wire};
-use crate::sim::{Micros, NodeId, Port, Table, Time};
+use crate::model::{Family, MessageRole, WireMessage};
+use crate::sim::{Micros, NodeId, Port, SortedMap, Time};
 
 /// The maximum number of destinations in a routing table. Further ones are ignored.
 pub const MAX_ROUTES: usize = 1_000;
 
 crate::choice! {
     /// How a router advertises a route to the neighbor from which it learned that route.
-    pub enum Horizon {
+    pub enum SplitHorizon {
         /// Poisoned reverse: a route is advertised back to its next hop as unreachable.
         Poisoned = "poisoned-reverse",
         /// Split horizon: a route is not advertised back to its next hop.
@@ -33,11 +33,11 @@ crate::choice! {
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub struct Rules {
+pub struct DistanceVectorConfig {
     /// The interval between full updates.
     pub update: Micros,
     /// How a route is advertised to its own next hop.
-    pub horizon: Horizon,
+    pub horizon: SplitHorizon,
     /// The distance that counts as unreachable.
     pub infinity: u32,
     /// Whether changes are sent in triggered updates.
@@ -51,13 +51,13 @@ pub enum Message {
     Response(Rc<[(NodeId, u32)]>),
 }
 
-impl Wire for Message {
+impl WireMessage for Message {
     const FAMILY: Family = Family::Control;
     fn name(&self) -> &'static str {
         "Response"
     }
-    fn form(&self) -> Form {
-        Form::Beat
+    fn form(&self) -> MessageRole {
+        MessageRole::Beat
     }
     fn bytes(&self) -> u32 {
         let Message::Response(entries) = self;
@@ -66,8 +66,8 @@ impl Wire for Message {
     }
     fn fields(&self) -> Vec<(&'static str, String)> {
         let Message::Response(entries) = self;
-        let told: Vec<String> = entries.iter().take(8).map(|(to, metric)| tr!("{to}: {metric}")).collect();
-        vec![("metrics", told.join(" "))]
+        let metrics: Vec<String> = entries.iter().take(8).map(|(to, metric)| tr!("{to}: {metric}")).collect();
+        vec![("metrics", metrics.join(" "))]
     }
 }
 
@@ -88,28 +88,28 @@ pub struct Route {
     /// The next hop, or `None` if the host is directly attached.
     pub via: Option<NodeId>,
     /// When the route expires or, if it is already unreachable, is deleted.
-    until: Time,
+    expires_at: Time,
     /// Whether the route has changed since it was last advertised.
     changed: bool,
 }
 
 /// A route change: destination, next hop (`None` if unreachable) and cost.
-pub type News = (NodeId, Option<NodeId>, u32);
+pub type RouteChange = (NodeId, Option<NodeId>, u32);
 
 /// The distance-vector state of one router.
 #[derive(Clone, Debug, Default, Hash)]
 pub struct Router {
-    table: Table<NodeId, Route>,
-    news: Vec<News>,
+    table: SortedMap<NodeId, Route>,
+    route_changes: Vec<RouteChange>,
 }
 
 impl Router {
     /// Starts the update and expiry timers.
-    pub fn start<P: Port<Message = Message, Timer = Timer>>(&mut self, port: &mut P, rules: &Rules) {
+    pub fn start<P: Port<Message = Message, Timer = Timer>>(&mut self, port: &mut P, config: &DistanceVectorConfig) {
         // Jitter keeps the routers from sending at the same time.
-        let first = port.rng().below(rules.update.0.max(1));
-        port.set(Timer::Update, Micros(first));
-        port.set(Timer::Sweep, Micros(rules.update.0 / 6));
+        let jitter = port.rng().below(config.update.0.max(1));
+        port.set(Timer::Update, Micros(jitter));
+        port.set(Timer::Sweep, Micros(config.update.0 / 6));
     }
 
     /// Returns the routes, sorted by destination.
@@ -118,18 +118,18 @@ impl Router {
     }
 
     /// Returns the next hop toward a host that is not directly attached.
-    pub fn next(&self, to: NodeId, rules: &Rules) -> Option<NodeId> {
-        self.table.get(&to).filter(|route| route.metric < rules.infinity).and_then(|route| route.via)
+    pub fn next(&self, to: NodeId, config: &DistanceVectorConfig) -> Option<NodeId> {
+        self.table.get(&to).filter(|route| route.metric < config.infinity).and_then(|route| route.via)
     }
 
-    pub fn news(&mut self) -> Vec<News> {
-        std::mem::take(&mut self.news)
+    pub fn take_route_changes(&mut self) -> Vec<RouteChange> {
+        std::mem::take(&mut self.route_changes)
     }
 
-    fn put<P: Port<Message = Message, Timer = Timer>>(
+    fn install_route<P: Port<Message = Message, Timer = Timer>>(
         &mut self,
         port: &mut P,
-        rules: &Rules,
+        config: &DistanceVectorConfig,
         to: NodeId,
         route: Route,
     ) {
@@ -137,12 +137,12 @@ impl Router {
             return;
         }
         self.table.insert(to, Route { changed: true, ..route });
-        let via = (route.metric < rules.infinity).then(|| route.via.unwrap_or(to));
-        self.news.push((to, via, route.metric));
-        if rules.triggered {
+        let via = (route.metric < config.infinity).then(|| route.via.unwrap_or(to));
+        self.route_changes.push((to, via, route.metric));
+        if config.triggered {
             // A delay of 1 to 5 s (for a 30 s update interval) batches several changes.
-            let after = rules.update.0 / 30 + port.rng().below(rules.update.0 * 2 / 15 + 1);
-            port.set(Timer::Triggered, Micros(after));
+            let delay = config.update.0 / 30 + port.rng().below(config.update.0 * 2 / 15 + 1);
+            port.set(Timer::Triggered, Micros(delay));
         }
     }
 
@@ -150,91 +150,99 @@ impl Router {
     pub fn attached<P: Port<Message = Message, Timer = Timer>>(
         &mut self,
         port: &mut P,
-        rules: &Rules,
+        config: &DistanceVectorConfig,
         hosts: &[NodeId],
     ) {
-        let (now, until) = (port.now(), Time(u64::MAX));
-        let gone: Vec<NodeId> = self
+        let (now, expires_at) = (port.now(), Time(u64::MAX));
+        let detached: Vec<NodeId> = self
             .table
             .iter()
-            .filter(|(to, route)| route.via.is_none() && route.metric < rules.infinity && !hosts.contains(to))
+            .filter(|(to, route)| route.via.is_none() && route.metric < config.infinity && !hosts.contains(to))
             .map(|(to, _)| *to)
             .collect();
-        for to in gone {
-            let until = now + Micros(4 * rules.update.0);
-            self.put(port, rules, to, Route { metric: rules.infinity, via: None, until, changed: true });
+        for to in detached {
+            let expires_at = now + Micros(4 * config.update.0);
+            self.install_route(
+                port,
+                config,
+                to,
+                Route { metric: config.infinity, via: None, expires_at, changed: true },
+            );
         }
         for to in hosts {
             if self.table.get(to).is_none_or(|route| route.via.is_some() || route.metric != 1) {
-                self.put(port, rules, *to, Route { metric: 1, via: None, until, changed: true });
+                self.install_route(port, config, *to, Route { metric: 1, via: None, expires_at, changed: true });
             }
         }
     }
 
     /// Processes a neighbor's distance vector (RFC 2453, 3.9.2).
-    pub fn on_message<P>(&mut self, port: &mut P, rules: &Rules, from: NodeId, message: &Message)
+    pub fn on_message<P>(&mut self, port: &mut P, config: &DistanceVectorConfig, from: NodeId, message: &Message)
     where
         P: Port<Message = Message, Timer = Timer>,
     {
         let Message::Response(entries) = message;
-        let until = port.now() + Micros(6 * rules.update.0);
-        for (to, told) in entries.iter() {
-            let metric = told.saturating_add(1).min(rules.infinity);
-            let new = Route { metric, via: Some(from), until, changed: true };
+        let expires_at = port.now() + Micros(6 * config.update.0);
+        for (to, advertised) in entries.iter() {
+            let metric = advertised.saturating_add(1).min(config.infinity);
+            let candidate = Route { metric, via: Some(from), expires_at, changed: true };
             match self.table.get(to).copied() {
-                None if metric < rules.infinity => self.put(port, rules, *to, new),
+                None if metric < config.infinity => self.install_route(port, config, *to, candidate),
                 None => {}
-                Some(old) if old.via == Some(from) && old.metric == metric => {
-                    let until = if metric < rules.infinity { until } else { old.until };
-                    self.table.insert(*to, Route { until, ..old });
+                Some(current) if current.via == Some(from) && current.metric == metric => {
+                    let expires_at = if metric < config.infinity { expires_at } else { current.expires_at };
+                    self.table.insert(*to, Route { expires_at, ..current });
                 }
                 // An update from the current next hop always applies, even if the route gets worse.
-                Some(old) if old.via == Some(from) && metric >= rules.infinity => {
-                    let until = port.now() + Micros(4 * rules.update.0);
-                    self.put(port, rules, *to, Route { until, ..new });
+                Some(current) if current.via == Some(from) && metric >= config.infinity => {
+                    let expires_at = port.now() + Micros(4 * config.update.0);
+                    self.install_route(port, config, *to, Route { expires_at, ..candidate });
                 }
-                Some(old) if old.via == Some(from) || metric < old.metric => self.put(port, rules, *to, new),
+                Some(current) if current.via == Some(from) || metric < current.metric => {
+                    self.install_route(port, config, *to, candidate)
+                }
                 Some(_) => {}
             }
         }
     }
 
-    pub fn on_timer<P>(&mut self, port: &mut P, rules: &Rules, timer: Timer, neighbours: &[NodeId])
+    pub fn on_timer<P>(&mut self, port: &mut P, config: &DistanceVectorConfig, timer: Timer, neighbors: &[NodeId])
     where
         P: Port<Message = Message, Timer = Timer>,
     {
         match timer {
             Timer::Update => {
-                self.advertise(port, rules, neighbours, false);
+                self.advertise(port, config, neighbors, false);
                 // 30 s ± 5 s.
-                let spread = rules.update.0 / 3;
-                let after = rules.update.0 - spread / 2 + port.rng().below(spread + 1);
-                port.set(Timer::Update, Micros(after));
+                let jitter_range = config.update.0 / 3;
+                let delay = config.update.0 - jitter_range / 2 + port.rng().below(jitter_range + 1);
+                port.set(Timer::Update, Micros(delay));
             }
-            Timer::Triggered => self.advertise(port, rules, neighbours, true),
+            Timer::Triggered => self.advertise(port, config, neighbors, true),
             Timer::Sweep => {
-                self.sweep(port, rules);
-                port.set(Timer::Sweep, Micros(rules.update.0 / 6));
+                self.expire_routes(port, config);
+                port.set(Timer::Sweep, Micros(config.update.0 / 6));
             }
         }
     }
 
-    fn advertise<P>(&mut self, port: &mut P, rules: &Rules, neighbours: &[NodeId], changes: bool)
+    fn advertise<P>(&mut self, port: &mut P, config: &DistanceVectorConfig, neighbors: &[NodeId], changes_only: bool)
     where
         P: Port<Message = Message, Timer = Timer>,
     {
-        for neighbour in neighbours {
-            let told = self.table.iter().filter(|(_, route)| route.changed || !changes).filter_map(|(to, route)| {
-                let back = route.via == Some(*neighbour);
-                match rules.horizon {
-                    Horizon::Poisoned if back => Some((*to, rules.infinity)),
-                    Horizon::Split if back => None,
-                    _ => Some((*to, route.metric.min(rules.infinity))),
-                }
-            });
-            let told: Rc<[(NodeId, u32)]> = told.collect();
-            if !told.is_empty() {
-                port.send(*neighbour, Message::Response(told));
+        for neighbor in neighbors {
+            let entries =
+                self.table.iter().filter(|(_, route)| route.changed || !changes_only).filter_map(|(to, route)| {
+                    let is_next_hop = route.via == Some(*neighbor);
+                    match config.horizon {
+                        SplitHorizon::Poisoned if is_next_hop => Some((*to, config.infinity)),
+                        SplitHorizon::Split if is_next_hop => None,
+                        _ => Some((*to, route.metric.min(config.infinity))),
+                    }
+                });
+            let entries: Rc<[(NodeId, u32)]> = entries.collect();
+            if !entries.is_empty() {
+                port.send(*neighbor, Message::Response(entries));
             }
         }
         for route in self.table.values_mut() {
@@ -242,16 +250,20 @@ impl Router {
         }
     }
 
-    fn sweep<P: Port<Message = Message, Timer = Timer>>(&mut self, port: &mut P, rules: &Rules) {
+    fn expire_routes<P: Port<Message = Message, Timer = Timer>>(
+        &mut self,
+        port: &mut P,
+        config: &DistanceVectorConfig,
+    ) {
         let now = port.now();
-        let over: Vec<(NodeId, Route)> =
-            self.table.iter().filter(|(_, route)| route.until <= now).map(|(to, route)| (*to, *route)).collect();
-        for (to, route) in over {
-            if route.metric >= rules.infinity {
+        let expired: Vec<(NodeId, Route)> =
+            self.table.iter().filter(|(_, route)| route.expires_at <= now).map(|(to, route)| (*to, *route)).collect();
+        for (to, route) in expired {
+            if route.metric >= config.infinity {
                 self.table.remove(&to);
             } else {
-                let until = now + Micros(4 * rules.update.0);
-                self.put(port, rules, to, Route { metric: rules.infinity, until, ..route });
+                let expires_at = now + Micros(4 * config.update.0);
+                self.install_route(port, config, to, Route { metric: config.infinity, expires_at, ..route });
             }
         }
     }
@@ -260,13 +272,18 @@ impl Router {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::common::testing::Desk;
+    use crate::common::testing::MockPort;
 
-    const RULES: Rules = Rules { update: Micros::secs(30), horizon: Horizon::Poisoned, infinity: 16, triggered: true };
+    const CONFIG: DistanceVectorConfig = DistanceVectorConfig {
+        update: Micros::secs(30),
+        horizon: SplitHorizon::Poisoned,
+        infinity: 16,
+        triggered: true,
+    };
     const HOST: NodeId = NodeId(9);
 
-    fn mock_port(id: u32) -> Desk<Message, Timer, ()> {
-        Desk::new(id)
+    fn mock_port(id: u32) -> MockPort<Message, Timer, ()> {
+        MockPort::new(id)
     }
 
     fn response(metric: u32) -> Message {
@@ -276,65 +293,71 @@ mod tests {
     #[test]
     fn adopts_shorter_routes_and_all_updates_from_the_next_hop() {
         let (mut port, mut router) = (mock_port(1), Router::default());
-        router.on_message(&mut port, &RULES, NodeId(2), &response(3));
-        router.on_message(&mut port, &RULES, NodeId(3), &response(1));
-        assert_eq!(router.next(HOST, &RULES), Some(NodeId(3)));
+        router.on_message(&mut port, &CONFIG, NodeId(2), &response(3));
+        router.on_message(&mut port, &CONFIG, NodeId(3), &response(1));
+        assert_eq!(router.next(HOST, &CONFIG), Some(NodeId(3)));
         // A route of equal cost changes nothing.
-        router.on_message(&mut port, &RULES, NodeId(2), &response(1));
-        assert_eq!(router.next(HOST, &RULES), Some(NodeId(3)));
-        router.on_message(&mut port, &RULES, NodeId(3), &response(7));
-        assert_eq!(router.news(), [(HOST, Some(NodeId(2)), 4), (HOST, Some(NodeId(3)), 2), (HOST, Some(NodeId(3)), 8)]);
-        router.on_message(&mut port, &RULES, NodeId(3), &response(16));
-        assert_eq!((router.next(HOST, &RULES), router.news()), (None, vec![(HOST, None, 16)]));
+        router.on_message(&mut port, &CONFIG, NodeId(2), &response(1));
+        assert_eq!(router.next(HOST, &CONFIG), Some(NodeId(3)));
+        router.on_message(&mut port, &CONFIG, NodeId(3), &response(7));
+        assert_eq!(
+            router.take_route_changes(),
+            [(HOST, Some(NodeId(2)), 4), (HOST, Some(NodeId(3)), 2), (HOST, Some(NodeId(3)), 8)]
+        );
+        router.on_message(&mut port, &CONFIG, NodeId(3), &response(16));
+        assert_eq!((router.next(HOST, &CONFIG), router.take_route_changes()), (None, vec![(HOST, None, 16)]));
     }
 
     #[test]
     fn horizon_controls_routes_advertised_to_the_next_hop() {
-        for (horizon, back) in [(Horizon::Poisoned, Some(16)), (Horizon::Split, None), (Horizon::None, Some(2))] {
-            let (mut port, mut router, rules) = (mock_port(1), Router::default(), Rules { horizon, ..RULES });
-            router.on_message(&mut port, &rules, NodeId(2), &response(1));
-            router.on_timer(&mut port, &rules, Timer::Update, &[NodeId(2), NodeId(3)]);
+        for (horizon, advertised_back) in
+            [(SplitHorizon::Poisoned, Some(16)), (SplitHorizon::Split, None), (SplitHorizon::None, Some(2))]
+        {
+            let (mut port, mut router, config) =
+                (mock_port(1), Router::default(), DistanceVectorConfig { horizon, ..CONFIG });
+            router.on_message(&mut port, &config, NodeId(2), &response(1));
+            router.on_timer(&mut port, &config, Timer::Update, &[NodeId(2), NodeId(3)]);
             let mut expected: Vec<(NodeId, Message)> =
-                back.map(|metric| (NodeId(2), response(metric))).into_iter().collect();
+                advertised_back.map(|metric| (NodeId(2), response(metric))).into_iter().collect();
             expected.push((NodeId(3), response(2)));
-            assert_eq!(port.sent(), expected);
+            assert_eq!(port.take_sent(), expected);
         }
     }
 
     #[test]
     fn stale_routes_expire_and_are_deleted() {
         let (mut port, mut router) = (mock_port(1), Router::default());
-        router.on_message(&mut port, &RULES, NodeId(2), &response(1));
+        router.on_message(&mut port, &CONFIG, NodeId(2), &response(1));
         port.now = Time(179_000_000);
-        router.on_timer(&mut port, &RULES, Timer::Sweep, &[]);
-        assert_eq!(router.next(HOST, &RULES), Some(NodeId(2)));
+        router.on_timer(&mut port, &CONFIG, Timer::Sweep, &[]);
+        assert_eq!(router.next(HOST, &CONFIG), Some(NodeId(2)));
         port.now = Time(180_000_000);
-        router.on_timer(&mut port, &RULES, Timer::Sweep, &[]);
-        assert_eq!((router.next(HOST, &RULES), router.routes().count()), (None, 1));
+        router.on_timer(&mut port, &CONFIG, Timer::Sweep, &[]);
+        assert_eq!((router.next(HOST, &CONFIG), router.routes().count()), (None, 1));
         port.now = Time(300_000_000);
-        router.on_timer(&mut port, &RULES, Timer::Sweep, &[]);
+        router.on_timer(&mut port, &CONFIG, Timer::Sweep, &[]);
         assert_eq!(router.routes().count(), 0);
     }
 
     #[test]
     fn two_routers_count_to_infinity_without_split_horizon() {
-        let rules = Rules { horizon: Horizon::None, ..RULES };
+        let config = DistanceVectorConfig { horizon: SplitHorizon::None, ..CONFIG };
         let (mut ports, mut routers) = ([mock_port(0), mock_port(1)], [Router::default(), Router::default()]);
-        routers[0].attached(&mut ports[0], &rules, &[HOST]);
+        routers[0].attached(&mut ports[0], &config, &[HOST]);
         let mut metrics = Vec::new();
         for round in 0..20 {
             for (me, other) in [(0, 1), (1, 0)] {
-                routers[me].on_timer(&mut ports[me], &rules, Timer::Update, &[NodeId(other as u32)]);
-                for (_, message) in ports[me].sent() {
-                    routers[other].on_message(&mut ports[other], &rules, NodeId(me as u32), &message);
+                routers[me].on_timer(&mut ports[me], &config, Timer::Update, &[NodeId(other as u32)]);
+                for (_, message) in ports[me].take_sent() {
+                    routers[other].on_message(&mut ports[other], &config, NodeId(me as u32), &message);
                 }
             }
             if round == 0 {
                 // The host is gone, but the neighbor does not know yet.
-                routers[0].attached(&mut ports[0], &rules, &[]);
-                routers[1].on_timer(&mut ports[1], &rules, Timer::Update, &[NodeId(0)]);
-                for (_, message) in ports[1].sent() {
-                    routers[0].on_message(&mut ports[0], &rules, NodeId(1), &message);
+                routers[0].attached(&mut ports[0], &config, &[]);
+                routers[1].on_timer(&mut ports[1], &config, Timer::Update, &[NodeId(0)]);
+                for (_, message) in ports[1].take_sent() {
+                    routers[0].on_message(&mut ports[0], &config, NodeId(1), &message);
                 }
             }
             metrics.push(routers[0].routes().next().map_or(0, |(_, route)| route.metric));

@@ -2,15 +2,15 @@
 //! router and the address of a DNS server.
 
 use crate::common::health;
-use crate::model::{Fact, Family, Glyph, Message, Metric, Placeable};
-use crate::sim::{Component, Context, Look, Micros, NodeId, Port, Stream, Table, Time, Work};
+use crate::model::{ComponentKind, Event, Family, Glyph, Message, Metric};
+use crate::sim::{Appearance, Component, Context, Micros, NodeId, Port, RngStream, SortedMap, Time, Work};
 
-use super::protocol::{Load, Message as Packet, Told};
+use super::protocol::{Message as Packet, NetworkEvent, PacketPayload};
 use super::router::Router;
-use super::tcp::{self, Congestion, Duplicates, Outcome, Receiver, Rules, Segment, Sender};
+use super::tcp::{self, CongestionControl, DuplicatePolicy, Receiver, Segment, SendStats, Sender, TcpConfig};
 
 /// The interval between a host's heartbeats to its router.
-pub const HERE: Micros = Micros::ms(500);
+pub const HEARTBEAT_INTERVAL: Micros = Micros::ms(500);
 /// The interval between a server's DNS registrations.
 const REGISTER_INTERVAL: Micros = Micros::secs(1);
 /// The lifetime of a registration, in multiples of [`REGISTER_INTERVAL`].
@@ -24,7 +24,7 @@ const MAX_SERVERS: usize = 64;
 
 crate::choice! {
     /// The role of a host.
-    pub enum Role {
+    pub enum HostRole {
         /// Resolves a name and downloads streams from the server that has it.
         Client = "client",
         /// Registers its name and sends a stream to each client that requests one.
@@ -38,7 +38,7 @@ crate::config! {
     /// Settings of a host.
     pub struct HostConfig {
         /// Role of the host: client, server or DNS server.
-        role: Role = Role::Client, in 0, 0, "";
+        role: HostRole = HostRole::Client, in 0, 0, "";
         /// client, server: Node number of the DNS server.
         names: u32 = 0, in 0, 100_000, "";
         /// client, server: Numeric DNS name that a client resolves or a server registers.
@@ -52,9 +52,9 @@ crate::config! {
         /// client: Time without a new segment after which the client abandons the connection.
         patience: Micros = Micros::secs(10), in 0.1, 3600.0, "";
         /// client: Handling of duplicate segments.
-        duplicates: Duplicates = Duplicates::Drop, in 0, 0, "";
+        duplicates: DuplicatePolicy = DuplicatePolicy::Drop, in 0, 0, "";
         /// server: Congestion control algorithm.
-        congestion: Congestion = Congestion::Reno, in 0, 0, "";
+        congestion: CongestionControl = CongestionControl::Reno, in 0, 0, "";
         /// server: Receive window: the maximum number of unacknowledged segments.
         window: u32 = 64, in 1, 1_000, "";
         /// server: Minimum retransmission timeout (RTO).
@@ -68,38 +68,38 @@ crate::config! {
 
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub enum Timer {
-    Here,
+    Heartbeat,
     /// Renews the DNS registration.
     Register,
-    Next,
-    Ask,
-    Get,
+    NextDownload,
+    QueryRetry,
+    RequestRetry,
     /// Abandons a download that makes no progress.
-    Patience,
+    ConnectionTimeout,
     /// TCP's retransmission timeout.
-    Stream(tcp::Timer),
+    Tcp(tcp::Timer),
 }
 
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 enum ClientState {
-    Nothing,
+    Idle,
     Resolving { id: u64 },
-    Downloading { from: NodeId, connection: u64, receiver: Receiver, since: Time, wait: Micros },
+    Downloading { server: NodeId, connection: u64, receiver: Receiver, started_at: Time, retry_interval: Micros },
 }
 
 #[derive(Clone, Debug, Hash)]
 pub struct Host {
     state: ClientState,
     /// The ID of the last query or connection.
-    number: u64,
+    last_id: u64,
     /// Each name's address and expiry time.
-    cache: Table<u32, (NodeId, Time)>,
+    dns_cache: SortedMap<u32, (NodeId, Time)>,
     sender: Sender,
     /// On a DNS server, the servers registered for each name and their expiry times.
-    registered: Table<u32, Vec<(NodeId, Time)>>,
-    complete: u64,
-    handed: u64,
-    abandoned: u64,
+    dns_records: SortedMap<u32, Vec<(NodeId, Time)>>,
+    downloads_completed: u64,
+    segments_delivered: u64,
+    downloads_abandoned: u64,
 }
 
 /// The port for TCP, which wraps segments in packets and sends them through the router.
@@ -117,17 +117,17 @@ impl Port for TcpPort<'_, '_> {
     fn now(&self) -> Time {
         self.cx.now()
     }
-    fn rng(&mut self) -> &mut Stream {
+    fn rng(&mut self) -> &mut RngStream {
         self.cx.rng()
     }
     fn send(&mut self, to: NodeId, segment: Segment) {
-        send(self.cx, to, Load::Segment(segment));
+        send(self.cx, to, PacketPayload::Segment(segment));
     }
-    fn set(&mut self, timer: tcp::Timer, span: Micros) {
-        self.cx.set(Timer::Stream(timer), span);
+    fn set(&mut self, timer: tcp::Timer, delay: Micros) {
+        self.cx.set(Timer::Tcp(timer), delay);
     }
     fn cancel(&mut self, timer: &tcp::Timer) {
-        self.cx.cancel(&Timer::Stream(*timer));
+        self.cx.cancel(&Timer::Tcp(*timer));
     }
     fn persist(&mut self, (): (), _: Option<tcp::Timer>) {}
     fn note(&mut self, line: String) {
@@ -135,18 +135,18 @@ impl Port for TcpPort<'_, '_> {
     }
 }
 
-fn send(cx: &mut Context<Host>, to: NodeId, load: Load) {
+fn send(cx: &mut Context<Host>, to: NodeId, payload: PacketPayload) {
     let (from, ttl) = (cx.id(), cx.config().ttl);
     if let Some(router) = cx.peers_of(Router::KIND).next() {
-        cx.send(router, Packet::Packet { from, to, ttl, load }.into());
+        cx.send(router, Packet::Packet { from, to, ttl, load: payload }.into());
     }
 }
 
-fn rules(config: &HostConfig) -> Rules {
-    Rules { congestion: config.congestion, window: config.window, least: config.least }
+fn tcp_config(config: &HostConfig) -> TcpConfig {
+    TcpConfig { congestion: config.congestion, window: config.window, least: config.least }
 }
 
-fn measure(cx: &mut Context<Host>, outcome: Outcome) {
+fn record_metrics(cx: &mut Context<Host>, outcome: SendStats) {
     for _ in 0..outcome.sent + outcome.again {
         cx.measure("pieces sent", 1);
     }
@@ -165,120 +165,127 @@ impl Host {
 
     /// Returns an ID that no earlier incarnation can have used. It is based on the clock, like TCP's initial sequence
     /// number (RFC 9293, 3.4.1).
-    fn number(&mut self, cx: &Context<Self>) -> u64 {
-        self.number = (self.number + 1).max(cx.now().0);
-        self.number
+    fn next_id(&mut self, cx: &Context<Self>) -> u64 {
+        self.last_id = (self.last_id + 1).max(cx.now().0);
+        self.last_id
     }
 
     /// Starts a download, resolving the name first unless it is cached.
-    fn begin(&mut self, cx: &mut Context<Self>) {
+    fn start_download(&mut self, cx: &mut Context<Self>) {
         let name = cx.config().name;
-        match self.cache.get(&name).copied().filter(|(_, until)| *until > cx.now()) {
-            Some((from, _)) => self.get(cx, from),
+        match self.dns_cache.get(&name).copied().filter(|(_, expires_at)| *expires_at > cx.now()) {
+            Some((from, _)) => self.request_download(cx, from),
             None => {
-                let id = self.number(cx);
+                let id = self.next_id(cx);
                 self.state = ClientState::Resolving { id };
                 cx.measure("lookups", 1);
-                send(cx, Host::name_server(cx), Load::Query { id, name });
-                cx.set(Timer::Ask, RETRY_INTERVAL);
+                send(cx, Host::name_server(cx), PacketPayload::Query { id, name });
+                cx.set(Timer::QueryRetry, RETRY_INTERVAL);
             }
         }
     }
 
-    fn get(&mut self, cx: &mut Context<Self>, from: NodeId) {
-        let connection = self.number(cx);
-        let since = cx.now();
-        self.state =
-            ClientState::Downloading { from, connection, receiver: Receiver::new(), since, wait: RETRY_INTERVAL };
-        send(cx, from, Load::Segment(Segment::Get { connection, size: cx.config().size }));
-        cx.cancel(&Timer::Ask);
-        cx.set(Timer::Get, RETRY_INTERVAL);
-        cx.set(Timer::Patience, cx.config().patience);
+    fn request_download(&mut self, cx: &mut Context<Self>, from: NodeId) {
+        let connection = self.next_id(cx);
+        let started_at = cx.now();
+        self.state = ClientState::Downloading {
+            server: from,
+            connection,
+            receiver: Receiver::new(),
+            started_at,
+            retry_interval: RETRY_INTERVAL,
+        };
+        send(cx, from, PacketPayload::Segment(Segment::Get { connection, size: cx.config().size }));
+        cx.cancel(&Timer::QueryRetry);
+        cx.set(Timer::RequestRetry, RETRY_INTERVAL);
+        cx.set(Timer::ConnectionTimeout, cx.config().patience);
     }
 
-    fn done(&mut self, cx: &mut Context<Self>) {
-        self.state = ClientState::Nothing;
-        cx.cancel(&Timer::Get);
-        cx.cancel(&Timer::Patience);
-        cx.set(Timer::Next, cx.config().pause);
+    fn finish_download(&mut self, cx: &mut Context<Self>) {
+        self.state = ClientState::Idle;
+        cx.cancel(&Timer::RequestRetry);
+        cx.cancel(&Timer::ConnectionTimeout);
+        cx.set(Timer::NextDownload, cx.config().pause);
     }
 
-    fn piece(&mut self, cx: &mut Context<Self>, from: NodeId, connection: u64, number: u32) {
+    fn on_data(&mut self, cx: &mut Context<Self>, from: NodeId, connection: u64, seq: u32) {
         let size = cx.config().size;
-        let (handed, next, since) = match &mut self.state {
-            ClientState::Downloading { from: whose, connection: current, receiver, since, .. }
-                if *whose == from && *current == connection =>
+        let (delivered, next, started_at) = match &mut self.state {
+            ClientState::Downloading { server, connection: current, receiver, started_at, .. }
+                if *server == from && *current == connection =>
             {
-                let handed = receiver.on_piece(number, cx.config().duplicates);
-                (handed, receiver.next(), *since)
+                let delivered = receiver.on_data(seq, cx.config().duplicates);
+                (delivered, receiver.next(), *started_at)
             }
             // The connection is closed, so tell the sender to stop.
-            _ => return send(cx, from, Load::Segment(Segment::Ack { connection, next: u32::MAX })),
+            _ => return send(cx, from, PacketPayload::Segment(Segment::Ack { connection, next: u32::MAX })),
         };
-        cx.cancel(&Timer::Get);
-        if !handed.is_empty() {
-            cx.set(Timer::Patience, cx.config().patience);
+        cx.cancel(&Timer::RequestRetry);
+        if !delivered.is_empty() {
+            cx.set(Timer::ConnectionTimeout, cx.config().patience);
         }
-        for piece in handed {
-            self.handed += 1;
+        for delivered_seq in delivered {
+            self.segments_delivered += 1;
             cx.measure("delivered", 1);
-            cx.fact(Fact::Network(Told::Handed { from, connection, piece }));
+            cx.emit(Event::Network(NetworkEvent::Handed { from, connection, piece: delivered_seq }));
         }
-        send(cx, from, Load::Segment(Segment::Ack { connection, next }));
+        send(cx, from, PacketPayload::Segment(Segment::Ack { connection, next }));
         if size > 0 && next >= size {
-            self.complete += 1;
-            cx.measure("download", cx.now().since(since).0);
-            cx.fact(Fact::Network(Told::Complete { from, connection }));
-            self.done(cx);
+            self.downloads_completed += 1;
+            cx.measure("download", cx.now().since(started_at).0);
+            cx.emit(Event::Network(NetworkEvent::Complete { from, connection }));
+            self.finish_download(cx);
         }
     }
 
     /// Answers a DNS query with the lowest-numbered server whose registration has not expired.
-    fn answer(&mut self, cx: &mut Context<Self>, from: NodeId, id: u64, name: u32) {
+    fn on_query(&mut self, cx: &mut Context<Self>, from: NodeId, id: u64, name: u32) {
         let now = cx.now();
-        let of = self.registered.get(&name).map_or(&[][..], Vec::as_slice);
-        let address = of.iter().filter(|(_, until)| *until > now).map(|(server, _)| *server).min();
-        let keeps = (cx.config().keeps.0 / 1_000).min(u64::from(u32::MAX)) as u32;
-        send(cx, from, Load::Answer { id, address, keeps });
+        let servers = self.dns_records.get(&name).map_or(&[][..], Vec::as_slice);
+        let address = servers.iter().filter(|(_, expires_at)| *expires_at > now).map(|(server, _)| *server).min();
+        let ttl_ms = (cx.config().keeps.0 / 1_000).min(u64::from(u32::MAX)) as u32;
+        send(cx, from, PacketPayload::Answer { id, address, keeps: ttl_ms });
     }
 
-    fn register(&mut self, cx: &Context<Self>, from: NodeId, name: u32) {
-        let until = cx.now() + Micros(REGISTRATION_LIFETIME * REGISTER_INTERVAL.0);
-        if self.registered.len() >= MAX_NAMES && !self.registered.contains_key(&name) {
+    fn on_register(&mut self, cx: &Context<Self>, from: NodeId, name: u32) {
+        let expires_at = cx.now() + Micros(REGISTRATION_LIFETIME * REGISTER_INTERVAL.0);
+        if self.dns_records.len() >= MAX_NAMES && !self.dns_records.contains_key(&name) {
             return;
         }
-        let servers = self.registered.or_insert_with(name, Vec::new);
-        let known = servers.iter().position(|(server, _)| *server == from);
-        match known {
-            Some(index) => servers[index].1 = until,
-            None if servers.len() < MAX_SERVERS => servers.push((from, until)),
+        let servers = self.dns_records.or_insert_with(name, Vec::new);
+        let position = servers.iter().position(|(server, _)| *server == from);
+        match position {
+            Some(index) => servers[index].1 = expires_at,
+            None if servers.len() < MAX_SERVERS => servers.push((from, expires_at)),
             None => {}
         }
     }
 
-    fn packet(&mut self, cx: &mut Context<Self>, from: NodeId, load: Load) {
+    fn on_packet(&mut self, cx: &mut Context<Self>, from: NodeId, payload: PacketPayload) {
         let role = cx.config().role;
-        match load {
-            Load::Segment(Segment::Data { connection, number }) if role == Role::Client => {
-                self.piece(cx, from, connection, number);
+        match payload {
+            PacketPayload::Segment(Segment::Data { connection, number: seq }) if role == HostRole::Client => {
+                self.on_data(cx, from, connection, seq);
             }
-            Load::Segment(segment) if role == Role::Server => {
-                let rules = rules(cx.config());
-                let outcome = self.sender.on_segment(&mut TcpPort { cx }, &rules, from, segment);
-                measure(cx, outcome);
+            PacketPayload::Segment(segment) if role == HostRole::Server => {
+                let config = tcp_config(cx.config());
+                let outcome = self.sender.on_segment(&mut TcpPort { cx }, &config, from, segment);
+                record_metrics(cx, outcome);
                 let window = self.sender.flows().find(|((to, _), _)| *to == from).map(|(_, flow)| flow.window());
                 if let (Some(window), Segment::Ack { .. }) = (window, segment) {
                     cx.measure("window", window / 1_000);
                 }
             }
-            Load::Query { id, name } if role == Role::Names => self.answer(cx, from, id, name),
-            Load::Register { name } if role == Role::Names => self.register(cx, from, name),
-            Load::Answer { id, address: Some(address), keeps } if self.state == (ClientState::Resolving { id }) => {
-                let (name, until) = (cx.config().name, cx.now() + Micros::ms(u64::from(keeps)));
-                if self.cache.len() < MAX_NAMES || self.cache.contains_key(&name) {
-                    self.cache.insert(name, (address, until));
+            PacketPayload::Query { id, name } if role == HostRole::Names => self.on_query(cx, from, id, name),
+            PacketPayload::Register { name } if role == HostRole::Names => self.on_register(cx, from, name),
+            PacketPayload::Answer { id, address: Some(address), keeps: ttl_ms }
+                if self.state == (ClientState::Resolving { id }) =>
+            {
+                let (name, expires_at) = (cx.config().name, cx.now() + Micros::ms(u64::from(ttl_ms)));
+                if self.dns_cache.len() < MAX_NAMES || self.dns_cache.contains_key(&name) {
+                    self.dns_cache.insert(name, (address, expires_at));
                 }
-                self.get(cx, address);
+                self.request_download(cx, address);
             }
             // ICMP errors may be transient, so they do not abort a connection (RFC 1122, 4.2.3.9). Packets that do not
             // match this host's role are dropped.
@@ -294,124 +301,131 @@ impl Component for Host {
     type Timer = Timer;
 
     fn boot(cx: &mut Context<Self>, (): &()) -> Self {
-        cx.set(Timer::Here, Micros::ZERO);
+        cx.set(Timer::Heartbeat, Micros::ZERO);
         match cx.config().role {
-            Role::Client => cx.set(Timer::Next, cx.config().start.max(Micros::ms(1))),
+            HostRole::Client => cx.set(Timer::NextDownload, cx.config().start.max(Micros::ms(1))),
             // Wait for routing to converge first.
-            Role::Server => cx.set(Timer::Register, REGISTER_INTERVAL),
-            Role::Names => {}
+            HostRole::Server => cx.set(Timer::Register, REGISTER_INTERVAL),
+            HostRole::Names => {}
         }
         Host {
-            state: ClientState::Nothing,
-            number: 0,
-            cache: Table::new(),
+            state: ClientState::Idle,
+            last_id: 0,
+            dns_cache: SortedMap::new(),
             sender: Sender::default(),
-            registered: Table::new(),
-            complete: 0,
-            handed: 0,
-            abandoned: 0,
+            dns_records: SortedMap::new(),
+            downloads_completed: 0,
+            segments_delivered: 0,
+            downloads_abandoned: 0,
         }
     }
 
     fn on_message(&mut self, cx: &mut Context<Self>, from: NodeId, message: Message) {
         match message {
-            Message::Internet(Packet::Packet { from, to, load, .. }) if to == cx.id() => self.packet(cx, from, load),
+            Message::Internet(Packet::Packet { from, to, load: payload, .. }) if to == cx.id() => {
+                self.on_packet(cx, from, payload)
+            }
             // Hosts do not forward packets addressed to others.
             Message::Internet(_) => {}
             Message::Health(health::Message::Ping { round }) => cx.send(from, health::Message::Pong { round }.into()),
-            other => crate::common::not_understood(cx, from, &other),
+            other => crate::common::log_unexpected_message(cx, from, &other),
         }
     }
 
     fn on_timer(&mut self, cx: &mut Context<Self>, timer: Timer) {
         match timer {
-            Timer::Here => {
+            Timer::Heartbeat => {
                 if let Some(router) = cx.peers_of(Router::KIND).next() {
                     cx.send(router, Packet::Here.into());
                 }
-                cx.set(Timer::Here, HERE);
+                cx.set(Timer::Heartbeat, HEARTBEAT_INTERVAL);
             }
             Timer::Register => {
-                send(cx, Host::name_server(cx), Load::Register { name: cx.config().name });
+                send(cx, Host::name_server(cx), PacketPayload::Register { name: cx.config().name });
                 cx.set(Timer::Register, REGISTER_INTERVAL);
             }
-            Timer::Next | Timer::Ask => self.begin(cx),
-            Timer::Get => {
-                if let ClientState::Downloading { from, connection, wait, .. } = &mut self.state {
-                    *wait = Micros(2 * wait.0);
-                    let (from, wait) = (*from, *wait);
-                    let get = Segment::Get { connection: *connection, size: cx.config().size };
-                    send(cx, from, Load::Segment(get));
-                    cx.set(Timer::Get, wait);
+            Timer::NextDownload | Timer::QueryRetry => self.start_download(cx),
+            Timer::RequestRetry => {
+                if let ClientState::Downloading { server: from, connection, retry_interval, .. } = &mut self.state {
+                    *retry_interval = Micros(2 * retry_interval.0);
+                    let (from, retry_interval) = (*from, *retry_interval);
+                    let request = Segment::Get { connection: *connection, size: cx.config().size };
+                    send(cx, from, PacketPayload::Segment(request));
+                    cx.set(Timer::RequestRetry, retry_interval);
                 }
             }
-            Timer::Patience => {
-                if let ClientState::Downloading { from, .. } = self.state {
-                    self.abandoned += 1;
+            Timer::ConnectionTimeout => {
+                if let ClientState::Downloading { server: from, .. } = self.state {
+                    self.downloads_abandoned += 1;
                     cx.measure("given up", 1);
-                    cx.fact(Fact::Network(Told::Abandoned { from }));
-                    self.done(cx);
+                    cx.emit(Event::Network(NetworkEvent::Abandoned { from }));
+                    self.finish_download(cx);
                 }
             }
-            Timer::Stream(timer) => {
-                let rules = rules(cx.config());
-                let outcome = self.sender.on_timer(&mut TcpPort { cx }, &rules, timer);
-                measure(cx, outcome);
+            Timer::Tcp(timer) => {
+                let config = tcp_config(cx.config());
+                let outcome = self.sender.on_timer(&mut TcpPort { cx }, &config, timer);
+                record_metrics(cx, outcome);
             }
         }
     }
 
-    fn look(&self, config: &HostConfig) -> Look {
+    fn look(&self, config: &HostConfig) -> Appearance {
         let mut lines = Vec::new();
-        let role = match config.role {
-            Role::Client => {
-                let what = match &self.state {
-                    ClientState::Nothing => "nothing".to_owned(),
-                    ClientState::Resolving { .. } => tr!("DNS answer for name {}", config.name),
-                    ClientState::Downloading { from, receiver, .. } => tr!("segment {} from {from}", receiver.next()),
-                };
-                lines.extend([
-                    ("waiting for", what),
-                    ("segments delivered", self.handed.to_string()),
-                    ("downloads", self.complete.to_string()),
-                    ("abandoned", self.abandoned.to_string()),
-                ]);
-                let known = self.cache.iter().take(8);
-                lines.extend(known.map(|(name, (who, until))| ("DNS cache", tr!("{name}: {who}, until {until}"))));
-                match &self.state {
-                    ClientState::Downloading { receiver, .. } => tr!("received {}", receiver.next()),
-                    ClientState::Resolving { .. } => "resolving".to_owned(),
-                    ClientState::Nothing => "waits".to_owned(),
+        let role =
+            match config.role {
+                HostRole::Client => {
+                    let waiting_for = match &self.state {
+                        ClientState::Idle => "nothing".to_owned(),
+                        ClientState::Resolving { .. } => tr!("DNS answer for name {}", config.name),
+                        ClientState::Downloading { server: from, receiver, .. } => {
+                            tr!("segment {} from {from}", receiver.next())
+                        }
+                    };
+                    lines.extend([
+                        ("waiting for", waiting_for),
+                        ("segments delivered", self.segments_delivered.to_string()),
+                        ("downloads", self.downloads_completed.to_string()),
+                        ("abandoned", self.downloads_abandoned.to_string()),
+                    ]);
+                    let entries = self.dns_cache.iter().take(8);
+                    lines.extend(entries.map(|(name, (address, expires_at))| {
+                        ("DNS cache", tr!("{name}: {address}, until {expires_at}"))
+                    }));
+                    match &self.state {
+                        ClientState::Downloading { receiver, .. } => tr!("received {}", receiver.next()),
+                        ClientState::Resolving { .. } => "resolving".to_owned(),
+                        ClientState::Idle => "waits".to_owned(),
+                    }
                 }
-            }
-            Role::Server => {
-                for ((to, _), flow) in self.sender.flows().take(8) {
-                    let (whole, tenth) = (flow.window() / 1_000, flow.window() % 1_000 / 100);
-                    let (next, timeout) = (flow.acknowledged(), flow.timeout());
-                    lines.push(("connection", tr!("{to}: acked {next}, cwnd {whole}.{tenth}, RTO {timeout}")));
+                HostRole::Server => {
+                    for ((to, _), flow) in self.sender.flows().take(8) {
+                        let (whole, tenth) = (flow.window() / 1_000, flow.window() % 1_000 / 100);
+                        let (next, timeout) = (flow.acknowledged(), flow.timeout());
+                        lines.push(("connection", tr!("{to}: acked {next}, cwnd {whole}.{tenth}, RTO {timeout}")));
+                    }
+                    tr!("serving {}", self.sender.flows().count())
                 }
-                tr!("serving {}", self.sender.flows().count())
-            }
-            Role::Names => {
-                for (name, servers) in self.registered.iter().take(8) {
-                    let who: Vec<String> = servers.iter().map(|(server, _)| server.to_string()).collect();
-                    lines.push(("DNS record", tr!("{name}: {}", who.join(" "))));
+                HostRole::Names => {
+                    for (name, servers) in self.dns_records.iter().take(8) {
+                        let address: Vec<String> = servers.iter().map(|(server, _)| server.to_string()).collect();
+                        lines.push(("DNS record", tr!("{name}: {}", address.join(" "))));
+                    }
+                    "DNS server".to_owned()
                 }
-                "DNS server".to_owned()
-            }
-        };
-        Look { role: role.into(), star: false, ready: true, lines, log: Vec::new() }
+            };
+        Appearance { role: role.into(), star: false, ready: true, lines, log: Vec::new() }
     }
 
     fn timer_name(timer: &Timer) -> &'static str {
         match timer {
-            Timer::Here => "heartbeat",
+            Timer::Heartbeat => "heartbeat",
             Timer::Register => "DNS registration",
-            Timer::Next => "next download",
-            Timer::Ask => "DNS retry",
-            Timer::Get => "request retry",
-            Timer::Patience => "connection timeout",
-            Timer::Stream(_) => "retransmission timeout",
+            Timer::NextDownload => "next download",
+            Timer::QueryRetry => "DNS retry",
+            Timer::RequestRetry => "request retry",
+            Timer::ConnectionTimeout => "connection timeout",
+            Timer::Tcp(_) => "retransmission timeout",
         }
     }
 
@@ -420,7 +434,7 @@ impl Component for Host {
     }
 }
 
-impl Placeable for Host {
+impl ComponentKind for Host {
     const KIND: &'static str = "host";
     const TITLE: &'static str = "Host";
     const ABOUT: &'static str = "An end system on a routed network: a TCP client, a TCP server or a DNS server.";

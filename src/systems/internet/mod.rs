@@ -12,10 +12,10 @@ mod router;
 mod state;
 pub mod tcp;
 
-use crate::model::{Kind, System};
+use crate::model::{KindInfo, System};
 
 pub(super) const SYSTEM: System = System {
-    components: &[(55, Kind::of::<host::Host>()), (56, Kind::of::<router::Router>())],
+    components: &[(55, KindInfo::of::<host::Host>()), (56, KindInfo::of::<router::Router>())],
     checks: &[check_streams::CHECK, check_routes::CHECK],
     view: state::VIEW,
 };

@@ -1,14 +1,14 @@
 //! Packets with a time to live (RFC 791) and their payloads: TCP segments, DNS messages (RFC 1034, RFC 1035, RFC 2136)
 //! and ICMP errors (RFC 792).
 
-use crate::model::{Family, Form, Wire};
+use crate::model::{Family, MessageRole, WireMessage};
 use crate::sim::NodeId;
 
 use super::tcp::Segment;
 
 /// The payload of a packet.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
-pub enum Load {
+pub enum PacketPayload {
     /// A TCP segment.
     Segment(Segment),
     /// A DNS query.
@@ -49,54 +49,56 @@ pub enum Message {
         to: NodeId,
         /// The remaining hop limit.
         ttl: u32,
-        load: Load,
+        load: PacketPayload,
     },
     /// A host's heartbeat to its router.
     Here,
 }
 
-impl Wire for Message {
+impl WireMessage for Message {
     const FAMILY: Family = Family::Work;
     fn name(&self) -> &'static str {
         match self {
             Message::Here => "Here",
-            Message::Packet { load, .. } => match load {
-                Load::Segment(segment) => segment.name(),
-                Load::Query { .. } => "Query",
-                Load::Answer { .. } => "Answer",
-                Load::Register { .. } => "Register",
-                Load::TimeExceeded { .. } => "TimeExceeded",
-                Load::Unreachable { .. } => "DestinationUnreachable",
+            Message::Packet { load: payload, .. } => match payload {
+                PacketPayload::Segment(segment) => segment.name(),
+                PacketPayload::Query { .. } => "Query",
+                PacketPayload::Answer { .. } => "Answer",
+                PacketPayload::Register { .. } => "Register",
+                PacketPayload::TimeExceeded { .. } => "TimeExceeded",
+                PacketPayload::Unreachable { .. } => "DestinationUnreachable",
             },
         }
     }
-    fn form(&self) -> Form {
+    fn form(&self) -> MessageRole {
         match self {
-            Message::Here => Form::Beat,
-            Message::Packet { load, .. } => match load {
-                Load::Segment(segment) => segment.form(),
-                Load::Query { .. } => Form::Request,
-                Load::Answer { .. } => Form::Reply,
-                Load::Register { .. } => Form::Beat,
-                Load::TimeExceeded { .. } | Load::Unreachable { .. } => Form::Refuse,
+            Message::Here => MessageRole::Beat,
+            Message::Packet { load: payload, .. } => match payload {
+                PacketPayload::Segment(segment) => segment.form(),
+                PacketPayload::Query { .. } => MessageRole::Request,
+                PacketPayload::Answer { .. } => MessageRole::Reply,
+                PacketPayload::Register { .. } => MessageRole::Beat,
+                PacketPayload::TimeExceeded { .. } | PacketPayload::Unreachable { .. } => MessageRole::Refuse,
             },
         }
     }
     fn bytes(&self) -> u32 {
         match self {
-            Message::Packet { load: Load::Segment(segment), .. } => segment.bytes(),
+            Message::Packet { load: PacketPayload::Segment(segment), .. } => segment.bytes(),
             _ => 64,
         }
     }
     fn fields(&self) -> Vec<(&'static str, String)> {
-        let Message::Packet { from, to, ttl, load } = self else { return Vec::new() };
-        let mut fields = match load {
-            Load::Segment(segment) => segment.fields(),
-            Load::Query { name, .. } | Load::Register { name } => vec![("name", name.to_string())],
-            Load::Answer { address, .. } => {
+        let Message::Packet { from, to, ttl, load: payload } = self else { return Vec::new() };
+        let mut fields = match payload {
+            PacketPayload::Segment(segment) => segment.fields(),
+            PacketPayload::Query { name, .. } | PacketPayload::Register { name } => vec![("name", name.to_string())],
+            PacketPayload::Answer { address, .. } => {
                 vec![("address", address.map_or("none".to_owned(), |address| address.to_string()))]
             }
-            Load::TimeExceeded { to } | Load::Unreachable { to } => vec![("of a packet to", to.to_string())],
+            PacketPayload::TimeExceeded { to } | PacketPayload::Unreachable { to } => {
+                vec![("of a packet to", to.to_string())]
+            }
         };
         fields.extend([("from", from.to_string()), ("to", to.to_string()), ("ttl", ttl.to_string())]);
         fields
@@ -105,7 +107,7 @@ impl Wire for Message {
 
 /// An event that a host or router reports to the checks.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub enum Told {
+pub enum NetworkEvent {
     /// A router's route to a host changed.
     Routed {
         to: NodeId,
@@ -126,31 +128,31 @@ pub enum Told {
     Abandoned { from: NodeId },
 }
 
-impl Told {
+impl NetworkEvent {
     /// Every value that [`name`](Self::name) returns.
     pub(crate) const NAMES: &[&str] = &["routed", "handed", "complete", "gave-up"];
 
     /// Returns the event's name in conditions.
     pub fn name(&self) -> &'static str {
         match self {
-            Told::Routed { .. } => "routed",
-            Told::Handed { .. } => "handed",
-            Told::Complete { .. } => "complete",
-            Told::Abandoned { .. } => "gave-up",
+            NetworkEvent::Routed { .. } => "routed",
+            NetworkEvent::Handed { .. } => "handed",
+            NetworkEvent::Complete { .. } => "complete",
+            NetworkEvent::Abandoned { .. } => "gave-up",
         }
     }
 
     /// Describes the event, with the node as the implied subject.
     pub fn sentence(&self) -> String {
         match self {
-            Told::Routed { to, via: Some(via), metric } if via == to => {
+            NetworkEvent::Routed { to, via: Some(via), metric } if via == to => {
                 tr!("has a direct route to {to}, cost {metric}")
             }
-            Told::Routed { to, via: Some(via), metric } => tr!("routes to {to} via {via}, cost {metric}"),
-            Told::Routed { to, .. } => tr!("has no route to {to}"),
-            Told::Handed { piece, from, .. } => tr!("delivers segment {piece} from {from}"),
-            Told::Complete { from, .. } => tr!("completes the download from {from}"),
-            Told::Abandoned { from } => tr!("abandons the connection to {from}"),
+            NetworkEvent::Routed { to, via: Some(via), metric } => tr!("routes to {to} via {via}, cost {metric}"),
+            NetworkEvent::Routed { to, .. } => tr!("has no route to {to}"),
+            NetworkEvent::Handed { piece: seq, from, .. } => tr!("delivers segment {seq} from {from}"),
+            NetworkEvent::Complete { from, .. } => tr!("completes the download from {from}"),
+            NetworkEvent::Abandoned { from } => tr!("abandons the connection to {from}"),
         }
     }
 }

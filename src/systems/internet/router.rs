@@ -1,22 +1,22 @@
 //! A router, which forwards packets along routes computed by distance-vector or link-state routing.
 
 use crate::common::health;
-use crate::model::{Fact, Family, Glyph, Message, Metric, Placeable};
-use crate::sim::{Component, Context, Dist, Lift, Look, Machine, Micros, NodeId, Table, Time, Work};
+use crate::model::{ComponentKind, Event, Family, Glyph, Message, Metric};
+use crate::sim::{Appearance, Component, Context, Dist, Machine, Micros, NodeId, PortAdapter, SortedMap, Time, Work};
 
-use super::distance_vector::{self, Horizon, News};
-use super::host::{HERE, Host};
+use super::distance_vector::{self, RouteChange, SplitHorizon};
+use super::host::{HEARTBEAT_INTERVAL, Host};
 use super::link_state;
-use super::protocol::{Load, Message as Packet, Told};
+use super::protocol::{Message as Packet, NetworkEvent, PacketPayload};
 
 /// The number of missed heartbeats after which a host is declared failed.
 const MAX_MISSED_HEARTBEATS: u64 = 4;
 /// The initial TTL of ICMP errors.
-const TTL: u32 = 64;
+const ICMP_TTL: u32 = 64;
 
 crate::choice! {
     /// The routing protocol.
-    pub enum Routing {
+    pub enum RoutingProtocol {
         /// Each router advertises its distance to every host to its neighbors (Bellman-Ford, as in RIP).
         DistanceVector = "distance-vector",
         /// Each router floods its list of links to all routers and computes shortest paths (as in OSPF).
@@ -28,11 +28,11 @@ crate::config! {
     /// Settings of a router.
     pub struct RouterConfig {
         /// Routing protocol.
-        routing: Routing = Routing::DistanceVector, in 0, 0, "";
+        routing: RoutingProtocol = RoutingProtocol::DistanceVector, in 0, 0, "";
         /// distance-vector: Time between full updates. A route expires after 6 intervals without a refresh.
         update: Micros = Micros::secs(1), in 0.1, 60.0, "";
         /// distance-vector: Loop prevention: how a route is advertised back to its next hop.
-        horizon: Horizon = Horizon::Poisoned, in 0, 0, "";
+        horizon: SplitHorizon = SplitHorizon::Poisoned, in 0, 0, "";
         /// distance-vector: Cost that means unreachable (16 in RIP). A large value prolongs counting to infinity.
         infinity: u32 = 16, in 2, 1_000_000, "";
         /// distance-vector: Triggered updates: changed routes are advertised without waiting for the next full update.
@@ -43,116 +43,116 @@ crate::config! {
 }
 
 impl RouterConfig {
-    fn rules(&self) -> distance_vector::Rules {
+    fn distance_vector(&self) -> distance_vector::DistanceVectorConfig {
         let RouterConfig { update, horizon, infinity, triggered, .. } = *self;
-        distance_vector::Rules { update, horizon, infinity, triggered }
+        distance_vector::DistanceVectorConfig { update, horizon, infinity, triggered }
     }
 }
 
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub enum Timer {
     /// Detects failed hosts.
-    Hosts,
-    Distance(distance_vector::Timer),
-    Link(link_state::Timer),
+    HostCheck,
+    DistanceVector(distance_vector::Timer),
+    LinkState(link_state::Timer),
 }
 
 /// The state of the routing protocol in use.
 #[derive(Clone, Debug, Hash)]
-pub(super) enum Ways {
-    Distance(distance_vector::Router),
-    Link(link_state::Router),
+pub(super) enum RoutingState {
+    DistanceVector(distance_vector::Router),
+    LinkState(link_state::Router),
 }
 
 #[derive(Clone, Debug, Hash)]
 pub struct Router {
-    pub(super) ways: Ways,
+    pub(super) routing: RoutingState,
     /// The directly attached hosts, with the time of each one's last heartbeat.
-    pub(super) hosts: Table<NodeId, Time>,
+    pub(super) hosts: SortedMap<NodeId, Time>,
     forwarded: u64,
     dropped: u64,
 }
 
-type DistancePort<'c, 'a> = Lift<'c, 'a, Router, distance_vector::Message, distance_vector::Timer, ()>;
-type LinkPort<'c, 'a> = Lift<'c, 'a, Router, link_state::Message, link_state::Timer, ()>;
+type DistanceVectorPort<'c, 'a> = PortAdapter<'c, 'a, Router, distance_vector::Message, distance_vector::Timer, ()>;
+type LinkStatePort<'c, 'a> = PortAdapter<'c, 'a, Router, link_state::Message, link_state::Timer, ()>;
 
-fn distance<'c, 'a>(cx: &'c mut Context<'a, Router>) -> DistancePort<'c, 'a> {
-    Lift { cx, message: Message::DistanceVector, timer: Timer::Distance, write: |()| () }
+fn distance_vector_port<'c, 'a>(cx: &'c mut Context<'a, Router>) -> DistanceVectorPort<'c, 'a> {
+    PortAdapter { cx, message: Message::DistanceVector, timer: Timer::DistanceVector, write: |()| () }
 }
 
-fn link<'c, 'a>(cx: &'c mut Context<'a, Router>) -> LinkPort<'c, 'a> {
-    Lift { cx, message: Message::LinkState, timer: Timer::Link, write: |()| () }
+fn link_state_port<'c, 'a>(cx: &'c mut Context<'a, Router>) -> LinkStatePort<'c, 'a> {
+    PortAdapter { cx, message: Message::LinkState, timer: Timer::LinkState, write: |()| () }
 }
 
-fn wired(cx: &Context<Router>) -> Vec<NodeId> {
+fn linked_routers(cx: &Context<Router>) -> Vec<NodeId> {
     cx.peers_of(Router::KIND).collect()
 }
 
 impl Router {
-    fn start(cx: &mut Context<Self>) -> Ways {
-        let (rules, hello) = (cx.config().rules(), cx.config().hello);
+    fn start_routing(cx: &mut Context<Self>) -> RoutingState {
+        let (config, hello_interval) = (cx.config().distance_vector(), cx.config().hello);
         match cx.config().routing {
-            Routing::DistanceVector => {
+            RoutingProtocol::DistanceVector => {
                 let mut router = distance_vector::Router::default();
-                router.start(&mut distance(cx), &rules);
-                Ways::Distance(router)
+                router.start(&mut distance_vector_port(cx), &config);
+                RoutingState::DistanceVector(router)
             }
-            Routing::LinkState => {
+            RoutingProtocol::LinkState => {
                 let mut router = link_state::Router::default();
-                router.start(&mut link(cx), hello);
-                Ways::Link(router)
+                router.start(&mut link_state_port(cx), hello_interval);
+                RoutingState::LinkState(router)
             }
         }
     }
 
     /// Reports route changes as events.
     fn report_routes(&mut self, cx: &mut Context<Self>) {
-        let news: Vec<News> = match &mut self.ways {
-            Ways::Distance(router) => router.news(),
-            Ways::Link(router) => router.news(),
+        let changes: Vec<RouteChange> = match &mut self.routing {
+            RoutingState::DistanceVector(router) => router.take_route_changes(),
+            RoutingState::LinkState(router) => router.take_route_changes(),
         };
-        for (to, via, metric) in news {
-            cx.fact(Fact::Network(Told::Routed { to, via, metric }));
+        for (to, via, metric) in changes {
+            cx.emit(Event::Network(NetworkEvent::Routed { to, via, metric }));
         }
     }
 
     /// Passes the current set of attached hosts to the routing protocol.
-    fn attached(&mut self, cx: &mut Context<Self>) {
+    fn update_attached_hosts(&mut self, cx: &mut Context<Self>) {
         let hosts: Vec<NodeId> = self.hosts.keys().copied().collect();
-        let rules = cx.config().rules();
-        match &mut self.ways {
-            Ways::Distance(router) => router.attached(&mut distance(cx), &rules, &hosts),
-            Ways::Link(router) => router.attached(&mut link(cx), &hosts),
+        let config = cx.config().distance_vector();
+        match &mut self.routing {
+            RoutingState::DistanceVector(router) => router.attached(&mut distance_vector_port(cx), &config, &hosts),
+            RoutingState::LinkState(router) => router.attached(&mut link_state_port(cx), &hosts),
         }
     }
 
-    fn next(&self, cx: &Context<Self>, to: NodeId) -> Option<NodeId> {
+    fn next_hop(&self, cx: &Context<Self>, to: NodeId) -> Option<NodeId> {
         if self.hosts.contains_key(&to) {
             return Some(to);
         }
-        match &self.ways {
-            Ways::Distance(router) => router.next(to, &cx.config().rules()),
-            Ways::Link(router) => router.next(to),
+        match &self.routing {
+            RoutingState::DistanceVector(router) => router.next(to, &cx.config().distance_vector()),
+            RoutingState::LinkState(router) => router.next(to),
         }
     }
 
-    fn forward(&mut self, cx: &mut Context<Self>, from: NodeId, to: NodeId, ttl: u32, load: Load) {
-        let next = self.next(cx, to);
-        let (why, told) = match next {
+    fn forward(&mut self, cx: &mut Context<Self>, from: NodeId, to: NodeId, ttl: u32, payload: PacketPayload) {
+        let next = self.next_hop(cx, to);
+        let (metric, icmp_error) = match next {
             Some(next) if ttl > 1 => {
                 self.forwarded += 1;
-                return cx.send(next, Packet::Packet { from, to, ttl: ttl - 1, load }.into());
+                return cx.send(next, Packet::Packet { from, to, ttl: ttl - 1, load: payload }.into());
             }
-            Some(_) => ("ttl expired", Load::TimeExceeded { to }),
-            None => ("no way", Load::Unreachable { to }),
+            Some(_) => ("ttl expired", PacketPayload::TimeExceeded { to }),
+            None => ("no way", PacketPayload::Unreachable { to }),
         };
         self.dropped += 1;
-        cx.measure(why, 1);
+        cx.measure(metric, 1);
         // Never send an ICMP error about an ICMP error (RFC 1122, 3.2.2).
-        if !matches!(load, Load::TimeExceeded { .. } | Load::Unreachable { .. })
-            && let Some(back) = self.next(cx, from)
+        if !matches!(payload, PacketPayload::TimeExceeded { .. } | PacketPayload::Unreachable { .. })
+            && let Some(return_hop) = self.next_hop(cx, from)
         {
-            cx.send(back, Packet::Packet { from: cx.id(), to: from, ttl: TTL, load: told }.into());
+            cx.send(return_hop, Packet::Packet { from: cx.id(), to: from, ttl: ICMP_TTL, load: icmp_error }.into());
         }
     }
 }
@@ -164,120 +164,128 @@ impl Component for Router {
     type Timer = Timer;
 
     fn boot(cx: &mut Context<Self>, (): &()) -> Self {
-        cx.set(Timer::Hosts, HERE);
-        let mut router = Router { ways: Router::start(cx), hosts: Table::new(), forwarded: 0, dropped: 0 };
+        cx.set(Timer::HostCheck, HEARTBEAT_INTERVAL);
+        let mut router =
+            Router { routing: Router::start_routing(cx), hosts: SortedMap::new(), forwarded: 0, dropped: 0 };
         router.report_routes(cx);
         router
     }
 
     fn on_message(&mut self, cx: &mut Context<Self>, from: NodeId, message: Message) {
-        let rules = cx.config().rules();
-        match (message, &mut self.ways) {
-            (Message::Internet(Packet::Packet { from, to, ttl, load }), _) => {
-                return self.forward(cx, from, to, ttl, load);
+        let config = cx.config().distance_vector();
+        match (message, &mut self.routing) {
+            (Message::Internet(Packet::Packet { from, to, ttl, load: payload }), _) => {
+                return self.forward(cx, from, to, ttl, payload);
             }
             (Message::Internet(Packet::Here), _) => {
-                let new = !self.hosts.contains_key(&from);
+                let is_new = !self.hosts.contains_key(&from);
                 self.hosts.insert(from, cx.now());
-                if new {
-                    self.attached(cx);
+                if is_new {
+                    self.update_attached_hosts(cx);
                 }
             }
-            (Message::DistanceVector(message), Ways::Distance(router)) => {
+            (Message::DistanceVector(message), RoutingState::DistanceVector(router)) => {
                 cx.measure("routing messages", 1);
-                router.on_message(&mut distance(cx), &rules, from, &message);
+                router.on_message(&mut distance_vector_port(cx), &config, from, &message);
             }
-            (Message::LinkState(message), Ways::Link(router)) => {
+            (Message::LinkState(message), RoutingState::LinkState(router)) => {
                 cx.measure("routing messages", 1);
-                router.on_message(&mut link(cx), from, &message);
+                router.on_message(&mut link_state_port(cx), from, &message);
             }
             // The neighbor runs the other routing protocol.
             (Message::DistanceVector(_) | Message::LinkState(_), _) => {}
             (Message::Health(health::Message::Ping { round }), _) => {
                 return cx.send(from, health::Message::Pong { round }.into());
             }
-            (other, _) => return crate::common::not_understood(cx, from, &other),
+            (other, _) => return crate::common::log_unexpected_message(cx, from, &other),
         }
         self.report_routes(cx);
     }
 
     fn on_timer(&mut self, cx: &mut Context<Self>, timer: Timer) {
-        let (rules, hello, wired) = (cx.config().rules(), cx.config().hello, wired(cx));
-        match (timer, &mut self.ways) {
-            (Timer::Hosts, _) => {
-                let silent = cx.now().0.saturating_sub(MAX_MISSED_HEARTBEATS * HERE.0);
-                let gone: Vec<NodeId> =
-                    self.hosts.iter().filter(|(_, heard)| heard.0 < silent).map(|(id, _)| *id).collect();
-                for id in &gone {
+        let (config, hello_interval, neighbors) =
+            (cx.config().distance_vector(), cx.config().hello, linked_routers(cx));
+        match (timer, &mut self.routing) {
+            (Timer::HostCheck, _) => {
+                let cutoff = cx.now().0.saturating_sub(MAX_MISSED_HEARTBEATS * HEARTBEAT_INTERVAL.0);
+                let failed: Vec<NodeId> = self
+                    .hosts
+                    .iter()
+                    .filter(|(_, last_heartbeat)| last_heartbeat.0 < cutoff)
+                    .map(|(id, _)| *id)
+                    .collect();
+                for id in &failed {
                     self.hosts.remove(id);
                 }
-                if !gone.is_empty() {
-                    self.attached(cx);
+                if !failed.is_empty() {
+                    self.update_attached_hosts(cx);
                 }
-                cx.set(Timer::Hosts, HERE);
+                cx.set(Timer::HostCheck, HEARTBEAT_INTERVAL);
             }
-            (Timer::Distance(timer), Ways::Distance(router)) => {
-                router.on_timer(&mut distance(cx), &rules, timer, &wired);
+            (Timer::DistanceVector(timer), RoutingState::DistanceVector(router)) => {
+                router.on_timer(&mut distance_vector_port(cx), &config, timer, &neighbors);
             }
-            (Timer::Link(timer), Ways::Link(router)) => router.on_timer(&mut link(cx), hello, timer, &wired),
+            (Timer::LinkState(timer), RoutingState::LinkState(router)) => {
+                router.on_timer(&mut link_state_port(cx), hello_interval, timer, &neighbors)
+            }
             // A stale timer from before the routing protocol was switched.
-            (Timer::Distance(_) | Timer::Link(_), _) => {}
+            (Timer::DistanceVector(_) | Timer::LinkState(_), _) => {}
         }
         self.report_routes(cx);
     }
 
     fn on_dial(&mut self, cx: &mut Context<Self>) {
-        let other = match &self.ways {
-            Ways::Distance(_) => Routing::LinkState,
-            Ways::Link(_) => Routing::DistanceVector,
+        let other_protocol = match &self.routing {
+            RoutingState::DistanceVector(_) => RoutingProtocol::LinkState,
+            RoutingState::LinkState(_) => RoutingProtocol::DistanceVector,
         };
-        if cx.config().routing != other {
+        if cx.config().routing != other_protocol {
             return;
         }
-        let known: Vec<NodeId> = match &self.ways {
-            Ways::Distance(router) => router.routes().map(|(to, _)| to).collect(),
-            Ways::Link(router) => router.routes().map(|(to, _)| to).collect(),
+        let destinations: Vec<NodeId> = match &self.routing {
+            RoutingState::DistanceVector(router) => router.routes().map(|(to, _)| to).collect(),
+            RoutingState::LinkState(router) => router.routes().map(|(to, _)| to).collect(),
         };
-        for to in known {
-            cx.fact(Fact::Network(Told::Routed { to, via: None, metric: 0 }));
+        for to in destinations {
+            cx.emit(Event::Network(NetworkEvent::Routed { to, via: None, metric: 0 }));
         }
-        self.ways = Router::start(cx);
-        self.attached(cx);
+        self.routing = Router::start_routing(cx);
+        self.update_attached_hosts(cx);
         self.report_routes(cx);
     }
 
-    fn look(&self, config: &RouterConfig) -> Look {
+    fn look(&self, config: &RouterConfig) -> Appearance {
         let mut lines = vec![("forwarded", self.forwarded.to_string()), ("dropped", self.dropped.to_string())];
-        let told = |via: NodeId, metric: u32| tr!("via {via}, cost {metric}");
-        let mut way = |to: NodeId, text: String| lines.push(("route", tr!("to {to} {text}")));
-        match &self.ways {
-            Ways::Distance(router) => {
+        let describe = |via: NodeId, metric: u32| tr!("via {via}, cost {metric}");
+        let mut add_route = |to: NodeId, text: String| lines.push(("route", tr!("to {to} {text}")));
+        match &self.routing {
+            RoutingState::DistanceVector(router) => {
                 for (to, route) in router.routes().take(16) {
                     match route.via {
-                        _ if route.metric >= config.infinity => way(to, "unreachable".to_owned()),
-                        Some(via) => way(to, told(via, route.metric)),
-                        None => way(to, "direct".to_owned()),
+                        _ if route.metric >= config.infinity => add_route(to, "unreachable".to_owned()),
+                        Some(via) => add_route(to, describe(via, route.metric)),
+                        None => add_route(to, "direct".to_owned()),
                     }
                 }
             }
-            Ways::Link(router) => {
+            RoutingState::LinkState(router) => {
                 for (to, (via, metric)) in router.routes().take(16) {
-                    way(to, told(via, metric));
+                    add_route(to, describe(via, metric));
                 }
                 lines.push(("advertisements", router.advertisements().to_string()));
             }
         }
-        Look { role: "router".into(), star: false, ready: true, lines, log: Vec::new() }
+        Appearance { role: "router".into(), star: false, ready: true, lines, log: Vec::new() }
     }
 
     fn timer_name(timer: &Timer) -> &'static str {
         match timer {
-            Timer::Hosts => "host check",
-            Timer::Distance(distance_vector::Timer::Update) => "periodic update",
-            Timer::Distance(distance_vector::Timer::Triggered) => "triggered update",
-            Timer::Distance(distance_vector::Timer::Sweep) => "route expiry",
-            Timer::Link(link_state::Timer::Hello) => "hello",
-            Timer::Link(link_state::Timer::Retransmit) => "retransmit",
+            Timer::HostCheck => "host check",
+            Timer::DistanceVector(distance_vector::Timer::Update) => "periodic update",
+            Timer::DistanceVector(distance_vector::Timer::Triggered) => "triggered update",
+            Timer::DistanceVector(distance_vector::Timer::Sweep) => "route expiry",
+            Timer::LinkState(link_state::Timer::Hello) => "hello",
+            Timer::LinkState(link_state::Timer::Retransmit) => "retransmit",
         }
     }
 
@@ -286,7 +294,7 @@ impl Component for Router {
     }
 }
 
-impl Placeable for Router {
+impl ComponentKind for Router {
     const KIND: &'static str = "router";
     const TITLE: &'static str = "Router";
     const ABOUT: &'static str = "Forwards packets along routes computed by distance-vector or link-state routing.";

@@ -3,8 +3,8 @@
 use crate::model::state::{Chip, Fill, Grid, Hue, Instance, Panel, Rank, Row, Scope, Series, StateView};
 use crate::sim::NodeId;
 
-use super::host::{Host, Role};
-use super::router::{Router, Ways};
+use super::host::{Host, HostRole};
+use super::router::{Router, RoutingState};
 
 pub(super) const VIEW: StateView = StateView { panels, ..StateView::NONE };
 
@@ -14,14 +14,16 @@ const MAX_HOSTS: usize = 6;
 /// Returns a router's next hop, which is `None` for a directly attached host, and the route's cost.
 fn route(router: &Instance<Router>, to: NodeId) -> Option<(Option<NodeId>, u32)> {
     let state = router.state?;
-    match &state.ways {
+    match &state.routing {
         _ if state.hosts.contains_key(&to) => Some((None, 0)),
-        Ways::Distance(table) => {
+        RoutingState::DistanceVector(table) => {
             let (_, route) =
                 table.routes().find(|(host, route)| *host == to && route.metric < router.config.infinity)?;
             Some((route.via, route.metric))
         }
-        Ways::Link(table) => table.routes().find(|(host, _)| *host == to).map(|(_, (via, cost))| (Some(via), cost)),
+        RoutingState::LinkState(table) => {
+            table.routes().find(|(host, _)| *host == to).map(|(_, (via, cost))| (Some(via), cost))
+        }
     }
 }
 
@@ -30,14 +32,14 @@ fn panels(scope: &Scope) -> Vec<Panel> {
     hosts.truncate(MAX_HOSTS);
     let row = |router: &Instance<Router>| {
         let cell = |host: &Instance<Host>| match route(router, host.id) {
-            None => Chip::dashed("no route", Hue::Bad).or("×"),
-            Some((None, _)) => Chip::solid("direct", Hue::Plain).or("0"),
+            None => Chip::dashed("no route", Hue::Bad).with_short("×"),
+            Some((None, _)) => Chip::solid("direct", Hue::Plain).with_short("0"),
             Some((Some(via), cost)) => {
-                let broken = scope.label(via).down || router.node.link(via).is_none_or(|link| link.cut);
-                let hue = Hue::nth(routers.iter().position(|other| other.id == via).unwrap_or(0)).unless(broken);
+                let is_down = scope.label(via).down || router.node.link(via).is_none_or(|link| link.cut);
+                let hue = Hue::nth(routers.iter().position(|other| other.id == via).unwrap_or(0)).bad_if(is_down);
                 let name = scope.ordinal(via);
-                Chip::new(tr!("R{name} ({cost})"), hue, if broken { Fill::Dashed } else { Fill::Light })
-                    .or(format!("R{name}"))
+                Chip::new(tr!("R{name} ({cost})"), hue, if is_down { Fill::Dashed } else { Fill::Light })
+                    .with_short(format!("R{name}"))
             }
         };
         Row::new(scope.label(router.id), hosts.iter().filter(|_| router.state.is_some()).map(cell))
@@ -48,7 +50,7 @@ fn panels(scope: &Scope) -> Vec<Panel> {
         let points = samples.map(|(at, _, segments)| (at, segments as f64)).collect();
         Series { name: scope.name(host.id).to_owned(), hue: Hue::nth(index), points, joined: false }
     };
-    let windows = hosts.iter().filter(|host| host.config.role == Role::Server).enumerate().map(window).collect();
+    let windows = hosts.iter().filter(|host| host.config.role == HostRole::Server).enumerate().map(window).collect();
     vec![
         Panel::new(Rank::Main, "Routing tables", "The next hop toward each host, and the cost", tables),
         Panel::new(Rank::Main, "TCP congestion window", "", scope.plot("", windows)),

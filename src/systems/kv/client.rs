@@ -10,12 +10,12 @@
 //! nothing about the last one.
 
 use crate::common::kv::{self, Op};
-use crate::model::{Datum, Fact, Family, Glyph, Message, Metric, Placeable, Step};
-use crate::sim::{Component, Context, Disk, Later, Look, Micros, NodeId, Table, Time, Work};
+use crate::model::{ComponentKind, Event, Family, Glyph, Message, Metric, OpPhase, OpValue};
+use crate::sim::{Appearance, Component, Context, Disk, Micros, NodeId, SkipIfDefault, SortedMap, Time, Work};
 
 crate::choice! {
     /// The policy for choosing the server that receives a request.
-    pub enum Asks {
+    pub enum RoutingPolicy {
         /// Every request goes to the first connected server.
         First = "first",
         /// Each request goes to a random server.
@@ -67,7 +67,7 @@ crate::config! {
         /// The fraction of non-read operations that are compare-and-set, from 0 to 1.
         compares: f64 = 0.3, in 0.0, 1.0, "";
         /// The policy for choosing the server that receives an operation's first attempt.
-        asks: Asks = Asks::First, in 0, 0, "";
+        asks: RoutingPolicy = RoutingPolicy::First, in 0, 0, "";
         /// The time the client waits for a response to each attempt.
         timeout: Micros = Micros::ms(500), in 0.001, 600.0, "";
         /// The maximum number of attempts per operation. A retry follows a redirect or tries another server.
@@ -86,9 +86,9 @@ crate::config! {
 
 /// A client's disk: the base of this incarnation's request numbers, so that no number is reused after a restart.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Hash)]
-pub struct Numbers(u64);
+pub struct RequestNumberBase(u64);
 
-impl Disk for Numbers {
+impl Disk for RequestNumberBase {
     type Write = u64;
     fn apply(&mut self, number: u64) {
         self.0 = number;
@@ -99,52 +99,52 @@ impl Disk for Numbers {
 pub enum Timer {
     /// The incarnation's base request number is durable.
     Ready,
-    Next,
-    Unanswered,
-    Again,
+    NextOperation,
+    RequestTimeout,
+    Retry,
 }
 
 /// An operation in flight.
 #[derive(Clone, Copy, Debug, Hash)]
-pub(super) struct Open {
+pub(super) struct PendingOperation {
     number: u64,
     key: u32,
     op: Op,
-    pub(super) since: Time,
+    pub(super) started_at: Time,
     /// The store that received the last attempt.
-    asked: NodeId,
+    store: NodeId,
     attempts: u32,
     /// Whether an earlier attempt may still take effect.
-    perhaps: bool,
+    maybe_applied: bool,
 }
 
 /// The stores that the pending operation has tried in its current round. It is left out of the digest, which already
 /// covers the messages that it follows from.
 #[derive(Clone, Debug, Default)]
-struct Tried(Vec<NodeId>);
+struct TriedStores(Vec<NodeId>);
 
-impl std::hash::Hash for Tried {
+impl std::hash::Hash for TriedStores {
     fn hash<H: std::hash::Hasher>(&self, _: &mut H) {}
 }
 
 #[derive(Clone, Debug, Hash)]
 pub struct KvClient {
     /// The last request number. Both it and `process` start at the incarnation's base.
-    number: u64,
+    request_number: u64,
     process: u64,
-    pub(super) open: Option<Open>,
-    tried: Tried,
+    pub(super) pending: Option<PendingOperation>,
+    tried: TriedStores,
     ready: bool,
     /// The last value read or written for each key, which a compare-and-set expects.
-    seen: Table<u32, u64>,
-    /// The store to try first with `Asks::Last`, normally the last one that succeeded.
-    last: Option<NodeId>,
-    /// The preferred stores for reads and for writes, with `Asks::Apart`.
-    preferred_stores: Later<[Option<NodeId>; 2]>,
+    last_values: SortedMap<u32, u64>,
+    /// The store to try first with `RoutingPolicy::Last`, normally the last one that succeeded.
+    last_store: Option<NodeId>,
+    /// The preferred stores for reads and for writes, with `RoutingPolicy::Apart`.
+    preferred_stores: SkipIfDefault<[Option<NodeId>; 2]>,
     /// The key that was just written and will be read next.
-    rereads: Later<Option<u32>>,
-    done: u64,
-    refused: u64,
+    reread_key: SkipIfDefault<Option<u32>>,
+    completed: u64,
+    rejected: u64,
     unknown: u64,
 }
 
@@ -152,77 +152,89 @@ pub struct KvClient {
 const IDS_PER_INCARNATION: u64 = 1 << 32;
 
 impl KvClient {
-    fn later(cx: &mut Context<Self>) {
+    fn schedule_next(cx: &mut Context<Self>) {
         // Poisson arrivals. The random number is consumed even at rate 0, to keep the stream aligned.
         let unit = cx.load_rng().unit();
         let rate = cx.config().rate;
         if rate > 0.0 {
-            cx.set(Timer::Next, Micros::from_f64(-libm::log(1.0 - unit) / rate * 1e6));
+            cx.set(Timer::NextOperation, Micros::from_f64(-libm::log(1.0 - unit) / rate * 1e6));
         } else {
-            cx.cancel(&Timer::Next);
+            cx.cancel(&Timer::NextOperation);
         }
     }
 
-    fn begin(&mut self, cx: &mut Context<Self>) {
+    fn start_random_operation(&mut self, cx: &mut Context<Self>) {
         // Always consume four random numbers, to keep the stream aligned.
-        let (reads, compares) = (cx.load_rng().unit(), cx.load_rng().unit());
+        let (read_sample, cas_sample) = (cx.load_rng().unit(), cx.load_rng().unit());
         let keys = u64::from(cx.config().keys);
-        let (key, which) = (cx.load_rng().below(keys) as u32, cx.load_rng().bits());
-        let Some(store) = self.store(cx, reads < cx.config().reads, which) else { return KvClient::later(cx) };
-        self.number += 1;
-        let (incarnation, count) = (self.number / IDS_PER_INCARNATION - 1, self.number % IDS_PER_INCARNATION);
+        let (key, random) = (cx.load_rng().below(keys) as u32, cx.load_rng().bits());
+        let Some(store) = self.choose_store(cx, read_sample < cx.config().reads, random) else {
+            return KvClient::schedule_next(cx);
+        };
+        self.request_number += 1;
+        let (incarnation, count) =
+            (self.request_number / IDS_PER_INCARNATION - 1, self.request_number % IDS_PER_INCARNATION);
         let value = (incarnation * 1_000_000 + count) * 1_000 + u64::from(cx.id().0) % 1_000;
         let op = match () {
-            () if reads < cx.config().reads => Op::Read,
-            () if compares < cx.config().compares => Op::Cas(self.seen.get(&key).copied().unwrap_or(0), value),
-            () if adding(compares, cx.config()) => Op::Add(1),
+            () if read_sample < cx.config().reads => Op::Read,
+            () if cas_sample < cx.config().compares => Op::Cas(self.last_values.get(&key).copied().unwrap_or(0), value),
+            () if is_increment(cas_sample, cx.config()) => Op::Add(1),
             () => Op::Write(value),
         };
-        self.call(cx, key, op, store);
+        self.start_operation(cx, key, op, store);
     }
 
     /// Reads back a key that the client just wrote.
     fn reread(&mut self, cx: &mut Context<Self>, key: u32) {
-        let which = cx.load_rng().bits();
-        let Some(store) = self.store(cx, true, which) else { return KvClient::later(cx) };
-        self.number += 1;
-        self.call(cx, key, Op::Read, store);
+        let random = cx.load_rng().bits();
+        let Some(store) = self.choose_store(cx, true, random) else { return KvClient::schedule_next(cx) };
+        self.request_number += 1;
+        self.start_operation(cx, key, Op::Read, store);
     }
 
     /// Returns the store for an operation's first attempt.
-    fn store(&self, cx: &Context<Self>, reads: bool, which: u64) -> Option<NodeId> {
+    fn choose_store(&self, cx: &Context<Self>, is_read: bool, random: u64) -> Option<NodeId> {
         let stores = stores(cx);
-        let place = match cx.config().asks {
-            Asks::Any => which % stores.len().max(1) as u64,
-            Asks::Own => u64::from(cx.id().0) % stores.len().max(1) as u64,
-            Asks::Ends if reads => stores.len().saturating_sub(1) as u64,
-            Asks::First | Asks::Last | Asks::Apart | Asks::Ends => 0,
+        let index = match cx.config().asks {
+            RoutingPolicy::Any => random % stores.len().max(1) as u64,
+            RoutingPolicy::Own => u64::from(cx.id().0) % stores.len().max(1) as u64,
+            RoutingPolicy::Ends if is_read => stores.len().saturating_sub(1) as u64,
+            RoutingPolicy::First | RoutingPolicy::Last | RoutingPolicy::Apart | RoutingPolicy::Ends => 0,
         };
-        let last = self.last.filter(|last| cx.config().asks == Asks::Last && stores.contains(last));
-        let apart = cx.config().asks == Asks::Apart;
-        let placed = self.preferred_stores.0[usize::from(!reads)].filter(|store| apart && stores.contains(store));
-        last.or(placed).or_else(|| stores.get(place as usize).copied())
+        let last = self.last_store.filter(|last| cx.config().asks == RoutingPolicy::Last && stores.contains(last));
+        let is_split = cx.config().asks == RoutingPolicy::Apart;
+        let preferred =
+            self.preferred_stores.0[usize::from(!is_read)].filter(|store| is_split && stores.contains(store));
+        last.or(preferred).or_else(|| stores.get(index as usize).copied())
     }
 
     /// Starts an operation under the current request number.
-    fn call(&mut self, cx: &mut Context<Self>, key: u32, op: Op, store: NodeId) {
-        let open = Open { number: self.number, key, op, since: cx.now(), asked: store, attempts: 0, perhaps: false };
-        self.record_step(cx, Step::Invoke, key, op, None);
+    fn start_operation(&mut self, cx: &mut Context<Self>, key: u32, op: Op, store: NodeId) {
+        let pending = PendingOperation {
+            number: self.request_number,
+            key,
+            op,
+            started_at: cx.now(),
+            store,
+            attempts: 0,
+            maybe_applied: false,
+        };
+        self.record_step(cx, OpPhase::Invoke, key, op, None);
         self.tried.0.clear();
-        self.ask(cx, open, store);
+        self.send_attempt(cx, pending, store);
     }
 
     /// Remembers the preferred store for this kind of operation.
-    fn place(&mut self, cx: &Context<Self>, op: Op, store: Option<NodeId>) {
-        if cx.config().asks == Asks::Apart {
+    fn set_preferred_store(&mut self, cx: &Context<Self>, op: Op, store: Option<NodeId>) {
+        if cx.config().asks == RoutingPolicy::Apart {
             self.preferred_stores.0[usize::from(op != Op::Read)] = store;
         }
     }
 
     /// Sends one attempt of an operation to `store`.
-    fn ask(&mut self, cx: &mut Context<Self>, open: Open, store: NodeId) {
-        let Open { number, key, op, attempts, .. } = open;
-        self.open = Some(Open { asked: store, attempts: attempts + 1, ..open });
+    fn send_attempt(&mut self, cx: &mut Context<Self>, pending: PendingOperation, store: NodeId) {
+        let PendingOperation { number, key, op, attempts, .. } = pending;
+        self.pending = Some(PendingOperation { store, attempts: attempts + 1, ..pending });
         if self.untried_store(cx, store).is_none() {
             self.tried.0.clear();
         }
@@ -230,43 +242,52 @@ impl KvClient {
             self.tried.0.push(store);
         }
         cx.send(store, kv::Message::Ask { number, key, op }.into());
-        cx.cancel(&Timer::Again);
-        cx.set(Timer::Unanswered, cx.config().timeout);
+        cx.cancel(&Timer::Retry);
+        cx.set(Timer::RequestTimeout, cx.config().timeout);
     }
 
     /// Handles the timeout of the last attempt.
-    fn unanswered(&mut self, cx: &mut Context<Self>, open: Open) {
-        let open = Open { perhaps: true, ..open };
-        self.place(cx, open.op, None);
-        match self.next_store(cx, &open) {
-            Some(store) => self.ask(cx, open, store),
-            None => self.give_up(cx, open),
+    fn on_timeout(&mut self, cx: &mut Context<Self>, pending: PendingOperation) {
+        let pending = PendingOperation { maybe_applied: true, ..pending };
+        self.set_preferred_store(cx, pending.op, None);
+        match self.next_store(cx, &pending) {
+            Some(store) => self.send_attempt(cx, pending, store),
+            None => self.give_up(cx, pending),
         }
     }
 
-    /// Handles a rejection or redirect. `perhaps` means that the operation may still take effect.
-    fn refused(&mut self, cx: &mut Context<Self>, from: NodeId, number: u64, ask: Option<NodeId>, perhaps: bool) {
-        let Some(open) = self.open.filter(|open| open.number == number && open.asked == from) else { return };
-        let open = Open { perhaps: open.perhaps || perhaps, ..open };
-        if self.next_store(cx, &open).is_none() {
-            return self.give_up(cx, open);
+    /// Handles a rejection or redirect. `maybe_applied` means that the operation may still take effect.
+    fn on_rejected(
+        &mut self,
+        cx: &mut Context<Self>,
+        from: NodeId,
+        number: u64,
+        redirect: Option<NodeId>,
+        maybe_applied: bool,
+    ) {
+        let Some(pending) = self.pending.filter(|pending| pending.number == number && pending.store == from) else {
+            return;
+        };
+        let pending = PendingOperation { maybe_applied: pending.maybe_applied || maybe_applied, ..pending };
+        if self.next_store(cx, &pending).is_none() {
+            return self.give_up(cx, pending);
         }
-        match ask.filter(|ask| *ask != from && stores(cx).contains(ask)) {
+        match redirect.filter(|redirect| *redirect != from && stores(cx).contains(redirect)) {
             Some(store) => {
-                self.place(cx, open.op, Some(store));
-                self.ask(cx, open, store);
+                self.set_preferred_store(cx, pending.op, Some(store));
+                self.send_attempt(cx, pending, store);
             }
             None => {
-                self.open = Some(open);
-                cx.cancel(&Timer::Unanswered);
-                cx.set(Timer::Again, cx.config().pause);
+                self.pending = Some(pending);
+                cx.cancel(&Timer::RequestTimeout);
+                cx.set(Timer::Retry, cx.config().pause);
             }
         }
     }
 
     /// Returns the store to retry at, or `None` if the attempts are used up.
-    fn next_store(&self, cx: &Context<Self>, open: &Open) -> Option<NodeId> {
-        self.store_after(cx, open.asked).filter(|_| open.attempts < cx.config().attempts)
+    fn next_store(&self, cx: &Context<Self>, pending: &PendingOperation) -> Option<NodeId> {
+        self.store_after(cx, pending.store).filter(|_| pending.attempts < cx.config().attempts)
     }
 
     /// Returns the next store in rotation, skipping those already tried in this round. Otherwise a deposed leader and a
@@ -279,89 +300,100 @@ impl KvClient {
         rotation(cx, previous).into_iter().find(|store| !self.tried.0.contains(store))
     }
 
-    fn give_up(&mut self, cx: &mut Context<Self>, open: Open) {
+    fn give_up(&mut self, cx: &mut Context<Self>, pending: PendingOperation) {
         // With fewer attempts than stores, the next operation continues the search.
-        if cx.config().asks == Asks::Last {
-            self.last = self.store_after(cx, open.asked);
+        if cx.config().asks == RoutingPolicy::Last {
+            self.last_store = self.store_after(cx, pending.store);
         }
-        let step = if open.perhaps || open.attempts > 1 { Step::Info } else { Step::Fail };
-        self.end(cx, open.number, step, None);
+        let step = if pending.maybe_applied || pending.attempts > 1 { OpPhase::Info } else { OpPhase::Fail };
+        self.finish(cx, pending.number, step, None);
     }
 
-    fn record_step(&mut self, cx: &mut Context<Self>, step: Step, key: u32, op: Op, result_value: Option<Option<u64>>) {
-        let datum = |value: Option<u64>| value.map_or(Datum::Nothing, Datum::Number);
+    fn record_step(
+        &mut self,
+        cx: &mut Context<Self>,
+        step: OpPhase,
+        key: u32,
+        op: Op,
+        result_value: Option<Option<u64>>,
+    ) {
+        let datum = |value: Option<u64>| value.map_or(OpValue::Nothing, OpValue::Number);
         let (op, value) = match op {
             Op::Read => ("read", result_value.map(datum)),
-            Op::Write(value) => ("write", Some(Datum::Number(value))),
-            Op::Cas(from, to) => ("cas", Some(Datum::Pair(from, to))),
-            Op::Add(by) => ("increment", Some(Datum::Number(by))),
+            Op::Write(value) => ("write", Some(OpValue::Number(value))),
+            Op::Cas(from, to) => ("cas", Some(OpValue::Pair(from, to))),
+            Op::Add(amount) => ("increment", Some(OpValue::Number(amount))),
         };
-        let result = (op == "cas" && step == Step::Ok).then_some(result_value.is_some());
-        cx.fact(Fact::Operation { process: self.process, step, op, key: Some(u64::from(key)), value, result });
+        let result = (op == "cas" && step == OpPhase::Ok).then_some(result_value.is_some());
+        cx.emit(Event::Operation { process: self.process, step, op, key: Some(u64::from(key)), value, result });
     }
 
-    fn end(&mut self, cx: &mut Context<Self>, number: u64, step: Step, result_value: Option<Option<u64>>) {
-        let Some(open) = self.open.filter(|open| open.number == number) else { return };
-        self.open = None;
-        cx.cancel(&Timer::Unanswered);
-        cx.cancel(&Timer::Again);
-        self.record_step(cx, step, open.key, open.op, result_value);
-        match (open.op, result_value) {
+    fn finish(&mut self, cx: &mut Context<Self>, number: u64, step: OpPhase, result_value: Option<Option<u64>>) {
+        let Some(pending) = self.pending.filter(|pending| pending.number == number) else { return };
+        self.pending = None;
+        cx.cancel(&Timer::RequestTimeout);
+        cx.cancel(&Timer::Retry);
+        self.record_step(cx, step, pending.key, pending.op, result_value);
+        match (pending.op, result_value) {
             (Op::Read, Some(Some(value))) | (Op::Write(value), _) | (Op::Cas(_, value), Some(_)) => {
-                self.seen.insert(open.key, value);
+                self.last_values.insert(pending.key, value);
             }
             _ => {}
         }
-        if step == Step::Ok {
-            self.done += 1;
+        if step == OpPhase::Ok {
+            self.completed += 1;
             cx.measure("operations", 1);
-            cx.measure("latency", cx.now().since(open.since).0);
+            cx.measure("latency", cx.now().since(pending.started_at).0);
         }
-        KvClient::measure(cx, &open, step);
-        self.refused += u64::from(step == Step::Fail);
-        if step == Step::Info {
+        KvClient::record_store_metrics(cx, &pending, step);
+        self.rejected += u64::from(step == OpPhase::Fail);
+        if step == OpPhase::Info {
             self.unknown += 1;
             self.process += 1;
         }
         // Consume no random number if rereads are disabled.
-        let rereads = cx.config().rereads;
-        if rereads > 0.0 && open.op != Op::Read && result_value.is_some() && cx.load_rng().unit() < rereads {
-            self.rereads.0 = Some(open.key);
-            cx.set(Timer::Next, cx.config().reread_after);
+        let reread_fraction = cx.config().rereads;
+        if reread_fraction > 0.0
+            && pending.op != Op::Read
+            && result_value.is_some()
+            && cx.load_rng().unit() < reread_fraction
+        {
+            self.reread_key.0 = Some(pending.key);
+            cx.set(Timer::NextOperation, cx.config().reread_after);
         } else {
-            KvClient::later(cx);
+            KvClient::schedule_next(cx);
         }
     }
 
     /// Records the outcome per store kind, if the client issues increments.
-    fn measure(cx: &mut Context<Self>, open: &Open, step: Step) {
+    fn record_store_metrics(cx: &mut Context<Self>, pending: &PendingOperation, step: OpPhase) {
         if cx.config().adds == 0.0 {
             return;
         }
-        let kind = cx.peers().iter().find(|peer| peer.id == open.asked).map_or("", |peer| peer.kind);
-        let place = STORES.iter().position(|store| *store == kind).unwrap_or(0);
-        let [counted, not_counted, latency] = COUNTED[place];
-        if step == Step::Ok {
-            cx.measure(counted, 1);
-            cx.measure(latency, cx.now().since(open.since).0);
+        let kind = cx.peers().iter().find(|peer| peer.id == pending.store).map_or("", |peer| peer.kind);
+        let index = STORES.iter().position(|store| *store == kind).unwrap_or(0);
+        let [succeeded, failed, latency] = COUNTED[index];
+        if step == OpPhase::Ok {
+            cx.measure(succeeded, 1);
+            cx.measure(latency, cx.now().since(pending.started_at).0);
         } else {
-            cx.measure(not_counted, 1);
+            cx.measure(failed, 1);
         }
     }
 
     /// Completes an operation after a definite reply.
-    fn answered(&mut self, cx: &mut Context<Self>, from: NodeId, number: u64, result_value: Option<Option<u64>>) {
-        if let Some(open) = self.open.filter(|open| open.number == number) {
-            self.last = Some(from);
-            self.place(cx, open.op, Some(if open.op == Op::Read { from } else { open.asked }));
+    fn on_result(&mut self, cx: &mut Context<Self>, from: NodeId, number: u64, result_value: Option<Option<u64>>) {
+        if let Some(pending) = self.pending.filter(|pending| pending.number == number) {
+            self.last_store = Some(from);
+            self.set_preferred_store(cx, pending.op, Some(if pending.op == Op::Read { from } else { pending.store }));
         }
-        self.end(cx, number, Step::Ok, result_value);
+        self.finish(cx, number, OpPhase::Ok, result_value);
     }
 }
 
 /// Returns whether a write that is not a compare-and-set is an increment, by reusing the same random number.
-fn adding(drawn: f64, config: &KvClientConfig) -> bool {
-    drawn - config.compares < config.adds * (1.0 - config.compares)
+fn is_increment(sample: f64, config: &KvClientConfig) -> bool {
+    sample - config.compares < config.adds * (1.0 - config.compares)
 }
 
 /// Returns the connected stores, grouped by kind.
@@ -380,88 +412,95 @@ fn rotation(cx: &Context<KvClient>, previous: NodeId) -> Vec<NodeId> {
 impl Component for KvClient {
     type Message = Message;
     type Config = KvClientConfig;
-    type Disk = Numbers;
+    type Disk = RequestNumberBase;
     type Timer = Timer;
 
-    fn boot(cx: &mut Context<Self>, disk: &Numbers) -> Self {
+    fn boot(cx: &mut Context<Self>, disk: &RequestNumberBase) -> Self {
         let number = (disk.0 / IDS_PER_INCARNATION + 1) * IDS_PER_INCARNATION;
         // The client sends nothing until its base request number is durable.
         cx.persist(number, Some(Timer::Ready));
         KvClient {
-            number,
+            request_number: number,
             process: number,
-            open: None,
-            tried: Tried::default(),
+            pending: None,
+            tried: TriedStores::default(),
             ready: false,
-            seen: Table::new(),
-            last: None,
-            preferred_stores: Later::default(),
-            rereads: Later::default(),
-            done: 0,
-            refused: 0,
+            last_values: SortedMap::new(),
+            last_store: None,
+            preferred_stores: SkipIfDefault::default(),
+            reread_key: SkipIfDefault::default(),
+            completed: 0,
+            rejected: 0,
             unknown: 0,
         }
     }
 
     fn on_message(&mut self, cx: &mut Context<Self>, from: NodeId, message: Message) {
         match message {
-            Message::Kv(kv::Message::Done { number, value }) => self.answered(cx, from, number, Some(value)),
-            Message::Kv(kv::Message::Differs { number }) => self.answered(cx, from, number, None),
-            Message::Kv(kv::Message::Elsewhere { number, ask }) => self.refused(cx, from, number, ask, false),
-            Message::Kv(kv::Message::Unable { number, perhaps }) => self.refused(cx, from, number, None, perhaps),
-            other => crate::common::not_understood(cx, from, &other),
+            Message::Kv(kv::Message::Done { number, value }) => self.on_result(cx, from, number, Some(value)),
+            Message::Kv(kv::Message::Differs { number }) => self.on_result(cx, from, number, None),
+            Message::Kv(kv::Message::Elsewhere { number, ask: redirect }) => {
+                self.on_rejected(cx, from, number, redirect, false)
+            }
+            Message::Kv(kv::Message::Unable { number, perhaps: maybe_applied }) => {
+                self.on_rejected(cx, from, number, None, maybe_applied)
+            }
+            other => crate::common::log_unexpected_message(cx, from, &other),
         }
     }
 
     fn on_timer(&mut self, cx: &mut Context<Self>, timer: Timer) {
-        match (timer, self.open) {
-            (Timer::Unanswered, Some(open)) => self.unanswered(cx, open),
-            (Timer::Again, Some(open)) => match self.next_store(cx, &open) {
-                Some(store) => self.ask(cx, open, store),
-                None => self.give_up(cx, open),
+        match (timer, self.pending) {
+            (Timer::RequestTimeout, Some(pending)) => self.on_timeout(cx, pending),
+            (Timer::Retry, Some(pending)) => match self.next_store(cx, &pending) {
+                Some(store) => self.send_attempt(cx, pending, store),
+                None => self.give_up(cx, pending),
             },
             (Timer::Ready, _) => {
                 self.ready = true;
-                KvClient::later(cx);
+                KvClient::schedule_next(cx);
             }
-            (Timer::Next, None) => match self.rereads.0.take() {
+            (Timer::NextOperation, None) => match self.reread_key.0.take() {
                 Some(key) => self.reread(cx, key),
-                None => self.begin(cx),
+                None => self.start_random_operation(cx),
             },
             _ => {}
         }
     }
 
     fn on_dial(&mut self, cx: &mut Context<Self>) {
-        if self.ready && self.open.is_none() && self.rereads.0.is_none() {
-            KvClient::later(cx);
+        if self.ready && self.pending.is_none() && self.reread_key.0.is_none() {
+            KvClient::schedule_next(cx);
         }
     }
 
-    fn look(&self, config: &KvClientConfig) -> Look {
-        let waits = self.open.map_or("none".to_owned(), |open| tr!("key {}", open.key));
-        let mut lines =
-            vec![("in flight", waits), ("completed", self.done.to_string()), ("unknown", self.unknown.to_string())];
-        if self.refused > 0 {
-            lines.push(("rejected", self.refused.to_string()));
+    fn look(&self, config: &KvClientConfig) -> Appearance {
+        let in_flight = self.pending.map_or("none".to_owned(), |pending| tr!("key {}", pending.key));
+        let mut lines = vec![
+            ("in flight", in_flight),
+            ("completed", self.completed.to_string()),
+            ("unknown", self.unknown.to_string()),
+        ];
+        if self.rejected > 0 {
+            lines.push(("rejected", self.rejected.to_string()));
         }
-        if let Some(open) = self.open {
-            lines.push(("sent to", tr!("{}, attempt {}", open.asked, open.attempts)));
+        if let Some(pending) = self.pending {
+            lines.push(("sent to", tr!("{}, attempt {}", pending.store, pending.attempts)));
         }
         // A client that increments shows the last count that it read.
-        let role = match self.seen.get(&0) {
+        let role = match self.last_values.get(&0) {
             Some(count) if config.adds > 0.0 => tr!("sees {count}").into(),
             _ => "client".into(),
         };
-        Look { role, star: false, ready: true, lines, log: Vec::new() }
+        Appearance { role, star: false, ready: true, lines, log: Vec::new() }
     }
 
     fn timer_name(timer: &Timer) -> &'static str {
         match timer {
             Timer::Ready => "ready",
-            Timer::Next => "next operation",
-            Timer::Unanswered => "unanswered",
-            Timer::Again => "retry",
+            Timer::NextOperation => "next operation",
+            Timer::RequestTimeout => "unanswered",
+            Timer::Retry => "retry",
         }
     }
 
@@ -470,7 +509,7 @@ impl Component for KvClient {
     }
 }
 
-impl Placeable for KvClient {
+impl ComponentKind for KvClient {
     const KIND: &'static str = "kv-client";
     const TITLE: &'static str = "Key-value client";
     const ABOUT: &'static str =

@@ -10,14 +10,14 @@ pub mod versioned;
 mod versioned_store;
 mod writer;
 
-use crate::model::{Kind, System};
+use crate::model::{KindInfo, System};
 
 pub(super) const SYSTEM: System = System {
     components: &[
-        (9, Kind::of::<client::KvClient>()),
-        (10, Kind::of::<store::KvStore>()),
-        (11, Kind::of::<versioned_store::Store>()),
-        (12, Kind::of::<writer::Writer>()),
+        (9, KindInfo::of::<client::KvClient>()),
+        (10, KindInfo::of::<store::KvStore>()),
+        (11, KindInfo::of::<versioned_store::VersionedStore>()),
+        (12, KindInfo::of::<writer::Writer>()),
     ],
     checks: &[],
     view: state::VIEW,

@@ -1,7 +1,7 @@
 //! The state view of key-value stores: the value of one key on every replica of every kind.
 
 use crate::model::state::{Badge, Chip, Grid, Hue, Label, Panel, Rank, Row, Scope, StateView};
-use crate::model::{Node, Placeable};
+use crate::model::{ComponentKind, Node};
 use crate::sim::{Status, Time};
 use crate::systems::{crdt, primary_backup, raft};
 
@@ -16,18 +16,18 @@ const KEY: u32 = 0;
 fn replica(node: &Node) -> Option<(&'static str, Option<u64>)> {
     Some(match node.kind {
         KvStore::KIND => {
-            ("naive", node.component::<KvStore>().map(|(.., disk)| disk.held.get(&KEY).map_or(0, |held| held.0)))
+            ("naive", node.component::<KvStore>().map(|(.., disk)| disk.values.get(&KEY).map_or(0, |entry| entry.0)))
         }
-        "kv-replica" => ("primary-backup", primary_backup::state::read(node, KEY)),
-        "raft-node" => ("Raft", raft::state::read(node, KEY)),
-        "crdt-replica" => ("CRDT", crdt::state::count(node)),
+        "kv-replica" => ("primary-backup", primary_backup::state::stored_value(node, KEY)),
+        "raft-node" => ("Raft", raft::state::applied_value(node, KEY)),
+        "crdt-replica" => ("CRDT", crdt::state::counter_value(node)),
         _ => return None,
     })
 }
 
 fn panels(scope: &Scope) -> Vec<Panel> {
-    let counts = scope.all::<KvClient>().iter().any(|client| client.config.adds > 0.0);
-    if !counts && !scope.has(KvStore::KIND) {
+    let is_counter = scope.all::<KvClient>().iter().any(|client| client.config.adds > 0.0);
+    if !is_counter && !scope.has_kind(KvStore::KIND) {
         return Vec::new();
     }
     let row = |group: usize| {
@@ -46,14 +46,14 @@ fn panels(scope: &Scope) -> Vec<Panel> {
     };
     let rows: Vec<Row> = (0..scope.world.templates().len()).filter_map(row).collect();
     let width = rows.iter().map(|row| row.cells.len()).max().unwrap_or(0);
-    let title = if counts { "One shared counter on each replica" } else { "The value of k0 on each replica" };
+    let title = if is_counter { "One shared counter on each replica" } else { "The value of k0 on each replica" };
     let grid = Grid::table((1..=width).map(|replica| tr!("replica {replica}")), rows);
     vec![Panel::new(Rank::Overview, title, "dashed: differs from the highest value", grid)]
 }
 
 fn badge(node: &Node, now: Time) -> Option<Badge> {
     if let Some((client, ..)) = node.component::<KvClient>() {
-        return Some(Badge { waiting: client?.open.map(|open| now.since(open.since)), ..Badge::default() });
+        return Some(Badge { waiting: client?.pending.map(|open| now.since(open.started_at)), ..Badge::default() });
     }
     replica(node)?.1.map(Badge::value)
 }

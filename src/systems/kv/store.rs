@@ -7,8 +7,8 @@
 
 use crate::common::health;
 use crate::common::kv::{self, Op};
-use crate::model::{Family, Glyph, Message, Placeable};
-use crate::sim::{Component, Context, Disk, Look, Machine, NodeId, Table, Work};
+use crate::model::{ComponentKind, Family, Glyph, Message};
+use crate::sim::{Appearance, Component, Context, Disk, Machine, NodeId, SortedMap, Work};
 
 /// The maximum number of keys in a store. Writes to further keys are not stored.
 pub const MAX_KEYS: usize = 65_536;
@@ -17,7 +17,7 @@ pub const MAX_CLIENTS: usize = 4_096;
 
 crate::choice! {
     /// The point at which a store acknowledges a write.
-    pub enum Answer {
+    pub enum AckPolicy {
         /// The store acknowledges a write after it reaches the disk.
         AfterDisk = "after-disk",
         /// Injected bug: the store acknowledges a write before it reaches the disk, so a crash can lose it.
@@ -29,43 +29,43 @@ crate::config! {
     /// Settings of a key-value store.
     pub struct KvStoreConfig {
         /// The point at which the store acknowledges a write.
-        answer: Answer = Answer::AfterDisk, in 0, 0, "";
+        answer: AckPolicy = AckPolicy::AfterDisk, in 0, 0, "";
     }
 }
 
 /// A value and its version, which counts the writes to its key.
-type Held = (u64, u64);
+type VersionedValue = (u64, u64);
 
 /// A store's disk.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Hash)]
 pub struct Store {
-    pub(super) held: Table<u32, Held>,
+    pub(super) values: SortedMap<u32, VersionedValue>,
     /// Each client's last request number.
-    asked: Table<NodeId, u64>,
+    last_requests: SortedMap<NodeId, u64>,
 }
 
 /// A write to the disk.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub struct Write {
     /// The key and its new value, or `None` for a failed compare-and-set.
-    put: Option<(u32, Held)>,
+    put: Option<(u32, VersionedValue)>,
     /// The client and its request number, or `None` for a copy from another store.
-    of: Option<(NodeId, u64)>,
+    request: Option<(NodeId, u64)>,
 }
 
 impl Disk for Store {
     type Write = Write;
     fn apply(&mut self, write: Write) {
-        if let Some((key, held)) = write.put
-            && (self.held.len() < MAX_KEYS || self.held.contains_key(&key))
-            && self.held.get(&key).is_none_or(|old| old.1 < held.1)
+        if let Some((key, entry)) = write.put
+            && (self.values.len() < MAX_KEYS || self.values.contains_key(&key))
+            && self.values.get(&key).is_none_or(|old| old.1 < entry.1)
         {
-            self.held.insert(key, held);
+            self.values.insert(key, entry);
         }
-        if let Some((client, number)) = write.of
-            && (self.asked.len() < MAX_CLIENTS || self.asked.contains_key(&client))
+        if let Some((client, number)) = write.request
+            && (self.last_requests.len() < MAX_CLIENTS || self.last_requests.contains_key(&client))
         {
-            self.asked.insert(client, number);
+            self.last_requests.insert(client, number);
         }
     }
 }
@@ -76,7 +76,7 @@ pub enum Timer {
     Written {
         write: Write,
         /// The reply to send now, with its recipient.
-        answer: Option<(NodeId, kv::Message)>,
+        reply: Option<(NodeId, kv::Message)>,
     },
 }
 
@@ -85,53 +85,53 @@ pub struct KvStore {
     /// The durable state, which reads normally see.
     durable: Store,
     /// The state including writes in flight to the disk.
-    next: Store,
-    answered: u64,
+    pending: Store,
+    replies_sent: u64,
 }
 
 impl KvStore {
-    fn ask(&mut self, cx: &mut Context<Self>, from: NodeId, number: u64, key: u32, op: Op) {
+    fn on_client_request(&mut self, cx: &mut Context<Self>, from: NodeId, number: u64, key: u32, op: Op) {
         if op == Op::Read {
             // Reads must see every acknowledged write, even one that is not yet durable.
-            let seen = if cx.config().answer == Answer::BeforeDisk { &self.next } else { &self.durable };
-            let value = seen.held.get(&key).map(|held| held.0);
-            self.answered += 1;
+            let visible = if cx.config().answer == AckPolicy::BeforeDisk { &self.pending } else { &self.durable };
+            let value = visible.values.get(&key).map(|entry| entry.0);
+            self.replies_sent += 1;
             return cx.send(from, kv::Message::Done { number, value }.into());
         }
         // Ignore a duplicate request, or one that a later request has overtaken.
-        if self.next.asked.get(&from).is_some_and(|last| *last >= number) {
+        if self.pending.last_requests.get(&from).is_some_and(|last| *last >= number) {
             return;
         }
-        let old = self.next.held.get(&key).copied();
+        let old = self.pending.values.get(&key).copied();
         let version = old.map_or(0, |old| old.1) + 1;
         let put = match op {
             Op::Write(value) => Some(value),
             Op::Cas(expected, value) => old.is_some_and(|old| old.0 == expected).then_some(value),
-            Op::Add(by) => Some(old.map_or(0, |old| old.0).saturating_add(by)),
+            Op::Add(amount) => Some(old.map_or(0, |old| old.0).saturating_add(amount)),
             Op::Read => None,
         };
         let put = put.map(|value| (key, (value, version)));
-        let write = Write { put, of: Some((from, number)) };
-        let answer = match put {
+        let write = Write { put, request: Some((from, number)) };
+        let reply = match put {
             Some(_) => kv::Message::Done { number, value: None },
             None => kv::Message::Differs { number },
         };
-        self.write(cx, write, Some((from, answer)));
+        self.persist(cx, write, Some((from, reply)));
     }
 
-    fn write(&mut self, cx: &mut Context<Self>, write: Write, answer: Option<(NodeId, kv::Message)>) {
-        self.next.apply(write.clone());
-        let mut later = answer;
-        if cx.config().answer == Answer::BeforeDisk {
-            self.answer(cx, later.take());
+    fn persist(&mut self, cx: &mut Context<Self>, write: Write, reply: Option<(NodeId, kv::Message)>) {
+        self.pending.apply(write.clone());
+        let mut deferred_reply = reply;
+        if cx.config().answer == AckPolicy::BeforeDisk {
+            self.reply(cx, deferred_reply.take());
         }
-        cx.persist(write.clone(), Some(Timer::Written { write, answer: later }));
+        cx.persist(write.clone(), Some(Timer::Written { write, reply: deferred_reply }));
     }
 
-    fn answer(&mut self, cx: &mut Context<Self>, answer: Option<(NodeId, kv::Message)>) {
-        if let Some((to, answer)) = answer {
-            self.answered += 1;
-            cx.send(to, answer.into());
+    fn reply(&mut self, cx: &mut Context<Self>, reply: Option<(NodeId, kv::Message)>) {
+        if let Some((to, reply)) = reply {
+            self.replies_sent += 1;
+            cx.send(to, reply.into());
         }
     }
 }
@@ -143,38 +143,39 @@ impl Component for KvStore {
     type Timer = Timer;
 
     fn boot(_: &mut Context<Self>, disk: &Store) -> Self {
-        KvStore { durable: disk.clone(), next: disk.clone(), answered: 0 }
+        KvStore { durable: disk.clone(), pending: disk.clone(), replies_sent: 0 }
     }
 
     fn on_message(&mut self, cx: &mut Context<Self>, from: NodeId, message: Message) {
         match message {
-            Message::Kv(kv::Message::Ask { number, key, op }) => self.ask(cx, from, number, key, op),
+            Message::Kv(kv::Message::Ask { number, key, op }) => self.on_client_request(cx, from, number, key, op),
             Message::Kv(kv::Message::Copy { key, value, version }) => {
                 // The higher version wins. On a tie, the local value stays.
-                if self.next.held.get(&key).is_none_or(|old| old.1 < version) {
-                    self.write(cx, Write { put: Some((key, (value, version))), of: None }, None);
+                if self.pending.values.get(&key).is_none_or(|old| old.1 < version) {
+                    self.persist(cx, Write { put: Some((key, (value, version))), request: None }, None);
                 }
             }
             Message::Health(health::Message::Ping { round }) => cx.send(from, health::Message::Pong { round }.into()),
-            other => crate::common::not_understood(cx, from, &other),
+            other => crate::common::log_unexpected_message(cx, from, &other),
         }
     }
 
-    fn on_timer(&mut self, cx: &mut Context<Self>, Timer::Written { write, answer }: Timer) {
-        if let (Some((key, (value, version))), Some(_)) = (write.put, write.of) {
+    fn on_timer(&mut self, cx: &mut Context<Self>, Timer::Written { write, reply }: Timer) {
+        if let (Some((key, (value, version))), Some(_)) = (write.put, write.request) {
             for other in cx.peers_of("kv-store") {
                 cx.send(other, kv::Message::Copy { key, value, version }.into());
             }
         }
         self.durable.apply(write);
-        self.answer(cx, answer);
+        self.reply(cx, reply);
     }
 
-    fn look(&self, _: &KvStoreConfig) -> Look {
-        let mut lines = vec![("keys", self.durable.held.len().to_string()), ("replies", self.answered.to_string())];
-        let some = self.durable.held.iter().take(8);
-        lines.extend(some.map(|(key, (value, version))| ("value", tr!("{key}: {value}, version {version}"))));
-        Look { role: "store".into(), star: false, ready: true, lines, log: Vec::new() }
+    fn look(&self, _: &KvStoreConfig) -> Appearance {
+        let mut lines =
+            vec![("keys", self.durable.values.len().to_string()), ("replies", self.replies_sent.to_string())];
+        let shown = self.durable.values.iter().take(8);
+        lines.extend(shown.map(|(key, (value, version))| ("value", tr!("{key}: {value}, version {version}"))));
+        Appearance { role: "store".into(), star: false, ready: true, lines, log: Vec::new() }
     }
 
     fn timer_name(_: &Timer) -> &'static str {
@@ -189,7 +190,7 @@ impl Component for KvStore {
     }
 }
 
-impl Placeable for KvStore {
+impl ComponentKind for KvStore {
     const KIND: &'static str = "kv-store";
     const TITLE: &'static str = "Key-value store";
     const ABOUT: &'static str =

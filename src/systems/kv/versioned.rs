@@ -1,7 +1,7 @@
 //! Optimistic concurrency control. A writer reads a row's version and sends it with the write, and the store rejects
 //! the write if the version has changed (Kung and Robinson, "On Optimistic Methods for Concurrency Control", 1981).
 
-use crate::model::{Family, Form, Wire};
+use crate::model::{Family, MessageRole, WireMessage};
 
 /// A message between a writer and a store. `attempt` is the writer's request number, which the reply echoes.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
@@ -27,7 +27,7 @@ pub enum Message {
     Conflict { attempt: u64 },
 }
 
-impl Wire for Message {
+impl WireMessage for Message {
     const FAMILY: Family = Family::Storage;
     fn name(&self) -> &'static str {
         match self {
@@ -38,12 +38,12 @@ impl Wire for Message {
             Message::Conflict { .. } => "Conflict",
         }
     }
-    fn form(&self) -> Form {
+    fn form(&self) -> MessageRole {
         match self {
-            Message::Read { .. } | Message::Write { .. } => Form::Request,
-            Message::Row { .. } => Form::Reply,
-            Message::Written { .. } => Form::Accept,
-            Message::Conflict { .. } => Form::Refuse,
+            Message::Read { .. } | Message::Write { .. } => MessageRole::Request,
+            Message::Row { .. } => MessageRole::Reply,
+            Message::Written { .. } => MessageRole::Accept,
+            Message::Conflict { .. } => MessageRole::Refuse,
         }
     }
     fn fields(&self) -> Vec<(&'static str, String)> {

@@ -1,13 +1,13 @@
 //! A store of versioned rows that rejects a write if the row has changed since it was read.
 
-use crate::model::{Family, Glyph, Message, Metric, Placeable};
-use crate::sim::{Component, Context, Disk, Dist, Look, Machine, Micros, NodeId, Table};
+use crate::model::{ComponentKind, Family, Glyph, Message, Metric};
+use crate::sim::{Appearance, Component, Context, Disk, Dist, Machine, Micros, NodeId, SortedMap};
 
 use super::versioned::Message as Versioned;
 
 crate::config! {
     /// Settings of a versioned store.
-    pub struct StoreConfig {
+    pub struct VersionedStoreConfig {
         /// Rejection of writes based on an outdated version. Without it, concurrent writers cause lost updates.
         checks: bool = true, in 0, 0, "";
     }
@@ -15,7 +15,7 @@ crate::config! {
 
 /// The version of every row that has been written.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Hash)]
-pub struct Rows(Table<u64, u64>);
+pub struct Rows(SortedMap<u64, u64>);
 
 impl Disk for Rows {
     type Write = (u64, u64);
@@ -38,42 +38,42 @@ pub enum Timer {
 }
 
 #[derive(Clone, Debug, Hash)]
-pub struct Store {
+pub struct VersionedStore {
     /// The rows, including writes in flight to the disk.
     rows: Rows,
     written: u64,
     conflicts: u64,
 }
 
-impl Component for Store {
+impl Component for VersionedStore {
     type Message = Message;
-    type Config = StoreConfig;
+    type Config = VersionedStoreConfig;
     type Disk = Rows;
     type Timer = Timer;
 
     fn boot(_: &mut Context<Self>, disk: &Rows) -> Self {
-        Store { rows: disk.clone(), written: 0, conflicts: 0 }
+        VersionedStore { rows: disk.clone(), written: 0, conflicts: 0 }
     }
 
     fn on_message(&mut self, cx: &mut Context<Self>, from: NodeId, message: Message) {
-        let current = |store: &Store, row: &u64| store.rows.0.get(row).copied().unwrap_or(0);
+        let version_of = |store: &VersionedStore, row: &u64| store.rows.0.get(row).copied().unwrap_or(0);
         match message {
             Message::Versioned(Versioned::Read { attempt, row }) => {
-                cx.send(from, Versioned::Row { attempt, version: current(self, &row) }.into());
+                cx.send(from, Versioned::Row { attempt, version: version_of(self, &row) }.into());
             }
             Message::Versioned(Versioned::Write { attempt, row, version }) => {
-                let newest = current(self, &row);
-                if cx.config().checks && version != newest {
+                let current_version = version_of(self, &row);
+                if cx.config().checks && version != current_version {
                     self.conflicts += 1;
                     cx.measure("conflicts", 1);
                     return cx.send(from, Versioned::Conflict { attempt }.into());
                 }
-                let version = newest + 1;
+                let version = current_version + 1;
                 self.rows.apply((row, version));
                 self.written += 1;
                 cx.persist((row, version), Some(Timer::Stored { to: from, attempt, version }));
             }
-            other => crate::common::not_understood(cx, from, &other),
+            other => crate::common::log_unexpected_message(cx, from, &other),
         }
     }
 
@@ -81,10 +81,10 @@ impl Component for Store {
         cx.send(to, Versioned::Written { attempt, version }.into());
     }
 
-    fn look(&self, _: &StoreConfig) -> Look {
+    fn look(&self, _: &VersionedStoreConfig) -> Appearance {
         let lines = [("written", self.written), ("conflicts", self.conflicts), ("rows", self.rows.0.len() as u64)];
         let lines = lines.map(|(name, count)| (name, count.to_string())).to_vec();
-        Look { role: "store".into(), ready: true, lines, ..Look::default() }
+        Appearance { role: "store".into(), ready: true, lines, ..Appearance::default() }
     }
 
     fn timer_name(_: &Timer) -> &'static str {
@@ -92,7 +92,7 @@ impl Component for Store {
     }
 }
 
-impl Placeable for Store {
+impl ComponentKind for VersionedStore {
     const KIND: &'static str = "store";
     const TITLE: &'static str = "Versioned store";
     const ABOUT: &'static str =

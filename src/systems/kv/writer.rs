@@ -2,8 +2,8 @@
 //! conflict. Many writers contending for one row show why backoff and jitter matter.
 
 use crate::common::backoff::{Backoff, Jitter};
-use crate::model::{Family, Glyph, Message, Metric, Placeable};
-use crate::sim::{Component, Context, Look, Micros, NodeId, Time, Work};
+use crate::model::{ComponentKind, Family, Glyph, Message, Metric};
+use crate::sim::{Appearance, Component, Context, Micros, NodeId, Time, Work};
 
 use super::versioned::Message as Versioned;
 
@@ -31,58 +31,58 @@ crate::config! {
 
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub enum Timer {
-    Begin,
+    NextUpdate,
     /// Ends the backoff and reads the row again.
-    Again,
-    Unanswered,
+    Retry,
+    RequestTimeout,
 }
 
 #[derive(Clone, Debug, Hash)]
 pub struct Writer {
     row: u64,
     /// The start time of the current update, or `None` between updates.
-    since: Option<Time>,
+    started_at: Option<Time>,
     attempt: u64,
     failures: u32,
-    waited: Micros,
-    done: u32,
+    last_backoff: Micros,
+    completed: u32,
     conflicts: u64,
 }
 
 impl Writer {
-    fn ask(&mut self, cx: &mut Context<Self>, make: impl FnOnce(u64, u64) -> Versioned) {
+    fn send_request(&mut self, cx: &mut Context<Self>, build_request: impl FnOnce(u64, u64) -> Versioned) {
         self.attempt += 1;
         if cx.config().timeout.0 > 0 {
-            cx.set(Timer::Unanswered, cx.config().timeout);
+            cx.set(Timer::RequestTimeout, cx.config().timeout);
         }
         let store = cx.peers_of("store").next();
         if let Some(store) = store {
-            cx.send(store, make(self.attempt, self.row).into());
+            cx.send(store, build_request(self.attempt, self.row).into());
         }
     }
 
     fn read(&mut self, cx: &mut Context<Self>) {
-        self.ask(cx, |attempt, row| Versioned::Read { attempt, row });
+        self.send_request(cx, |attempt, row| Versioned::Read { attempt, row });
     }
 
-    fn begin(&mut self, cx: &mut Context<Self>) {
+    fn start_update(&mut self, cx: &mut Context<Self>) {
         let rows = u64::from(cx.config().rows);
         let row = cx.load_rng().below(rows);
-        if cx.config().updates > 0 && self.done >= cx.config().updates {
+        if cx.config().updates > 0 && self.completed >= cx.config().updates {
             return;
         }
-        (self.row, self.since, self.failures, self.waited) = (row, Some(cx.now()), 0, cx.config().base);
+        (self.row, self.started_at, self.failures, self.last_backoff) = (row, Some(cx.now()), 0, cx.config().base);
         cx.measure("arrivals", 1);
         self.read(cx);
     }
 
-    fn wait(&mut self, cx: &mut Context<Self>) {
+    fn back_off(&mut self, cx: &mut Context<Self>) {
         let WriterConfig { base, cap, backoff, .. } = *cx.config();
         self.failures += 1;
-        self.waited = Backoff { base, cap }.wait(backoff, self.failures, self.waited, cx.rng());
-        match self.waited {
+        self.last_backoff = Backoff { base, cap }.delay(backoff, self.failures, self.last_backoff, cx.rng());
+        match self.last_backoff {
             Micros::ZERO => self.read(cx),
-            wait => cx.set(Timer::Again, wait),
+            delay => cx.set(Timer::Retry, delay),
         }
     }
 }
@@ -94,59 +94,69 @@ impl Component for Writer {
     type Timer = Timer;
 
     fn boot(cx: &mut Context<Self>, (): &()) -> Self {
-        cx.set(Timer::Begin, Time(cx.config().start.0).since(cx.now()));
-        Writer { row: 0, since: None, attempt: 0, failures: 0, waited: Micros::ZERO, done: 0, conflicts: 0 }
+        cx.set(Timer::NextUpdate, Time(cx.config().start.0).since(cx.now()));
+        Writer {
+            row: 0,
+            started_at: None,
+            attempt: 0,
+            failures: 0,
+            last_backoff: Micros::ZERO,
+            completed: 0,
+            conflicts: 0,
+        }
     }
 
     fn on_message(&mut self, cx: &mut Context<Self>, from: NodeId, message: Message) {
-        let Message::Versioned(message) = message else { return crate::common::not_understood(cx, from, &message) };
+        let Message::Versioned(message) = message else {
+            return crate::common::log_unexpected_message(cx, from, &message);
+        };
         let (Versioned::Row { attempt, .. } | Versioned::Written { attempt, .. } | Versioned::Conflict { attempt }) =
             message
         else {
-            return crate::common::not_understood(cx, from, &Message::Versioned(message));
+            return crate::common::log_unexpected_message(cx, from, &Message::Versioned(message));
         };
         if attempt != self.attempt {
             return;
         }
-        cx.cancel(&Timer::Unanswered);
+        cx.cancel(&Timer::RequestTimeout);
         match message {
             Versioned::Row { version, .. } => {
                 cx.measure("writes", 1);
-                self.ask(cx, |attempt, row| Versioned::Write { attempt, row, version });
+                self.send_request(cx, |attempt, row| Versioned::Write { attempt, row, version });
             }
             Versioned::Conflict { .. } => {
                 self.conflicts += 1;
-                self.wait(cx);
+                self.back_off(cx);
             }
             _ => {
-                self.done += 1;
-                if let Some(since) = self.since.take() {
-                    cx.measure("sojourn", cx.now().since(since).0);
+                self.completed += 1;
+                if let Some(started_at) = self.started_at.take() {
+                    cx.measure("sojourn", cx.now().since(started_at).0);
                 }
-                cx.set(Timer::Begin, cx.config().think);
+                cx.set(Timer::NextUpdate, cx.config().think);
             }
         }
     }
 
     fn on_timer(&mut self, cx: &mut Context<Self>, timer: Timer) {
         match timer {
-            Timer::Begin => self.begin(cx),
-            Timer::Again => self.read(cx),
-            Timer::Unanswered => self.wait(cx),
+            Timer::NextUpdate => self.start_update(cx),
+            Timer::Retry => self.read(cx),
+            Timer::RequestTimeout => self.back_off(cx),
         }
     }
 
-    fn look(&self, _: &WriterConfig) -> Look {
-        let role = if self.since.is_some() { "writing" } else { "idle" };
-        let lines = vec![("rows written", self.done.to_string()), ("conflicts", self.conflicts.to_string())];
-        Look { role: role.into(), ready: true, lines, ..Look::default() }
+    fn look(&self, _: &WriterConfig) -> Appearance {
+        let role = if self.started_at.is_some() { "writing" } else { "idle" };
+        let lines = vec![("rows written", self.completed.to_string()), ("conflicts", self.conflicts.to_string())];
+        Appearance { role: role.into(), ready: true, lines, ..Appearance::default() }
     }
 
     fn timer_name(timer: &Timer) -> &'static str {
         match timer {
-            Timer::Begin => "next row",
-            Timer::Again => "backoff",
-            Timer::Unanswered => "timeout",
+            Timer::NextUpdate => "next row",
+            Timer::Retry => "backoff",
+            Timer::RequestTimeout => "timeout",
         }
     }
 
@@ -155,7 +165,7 @@ impl Component for Writer {
     }
 }
 
-impl Placeable for Writer {
+impl ComponentKind for Writer {
     const KIND: &'static str = "writer";
     const TITLE: &'static str = "Optimistic writer";
     const ABOUT: &'static str = "Reads a row and writes it back. After a version conflict, it backs off and retries.";

@@ -1,10 +1,10 @@
 //! A box office, the shared resource. It offers one ticket at a time, and each must be sold only once. A buyer's
 //! request selects the [`Guard`] that protects the sale.
 
-use crate::model::{Fact, Family, Glyph, Message, Metric, Placeable};
-use crate::sim::{Component, Context, Disk, Dist, Look, Machine, Micros, NodeId, Table};
+use crate::model::{ComponentKind, Event, Family, Glyph, Message, Metric};
+use crate::sim::{Appearance, Component, Context, Disk, Dist, Machine, Micros, NodeId, SortedMap};
 
-use super::protocol::{Guard, Sale, Told};
+use super::protocol::{Guard, LeaseEvent, SaleMessage};
 
 /// The maximum number of buyers whose last request is remembered. Duplicates from further buyers go undetected.
 pub const MAX_BUYERS: usize = 4_096;
@@ -19,122 +19,129 @@ crate::config! {
 
 /// A box office's disk.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Hash)]
-pub struct Book {
+pub struct SalesLedger {
     /// The number of the last ticket sold.
-    pub(super) sold: u64,
+    pub(super) last_ticket: u64,
     /// The highest fencing token seen. Requests with a lower one are stale.
-    token: u64,
+    max_token: u64,
     /// Each buyer's last request number.
-    asked: Table<NodeId, u64>,
+    last_request: SortedMap<NodeId, u64>,
 }
 
 /// A disk write that records one accepted request.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
-pub struct Line {
-    by: NodeId,
-    number: u64,
+pub struct LedgerEntry {
+    buyer: NodeId,
+    request_id: u64,
     token: Option<u64>,
     /// The ticket sold, or `None` for a read.
     ticket: Option<u64>,
 }
 
-impl Disk for Book {
-    type Write = Line;
-    fn apply(&mut self, line: Line) {
-        self.sold = self.sold.max(line.ticket.unwrap_or(0));
-        self.token = self.token.max(line.token.unwrap_or(0));
-        if self.asked.len() < MAX_BUYERS || self.asked.contains_key(&line.by) {
-            self.asked.insert(line.by, line.number);
+impl Disk for SalesLedger {
+    type Write = LedgerEntry;
+    fn apply(&mut self, entry: LedgerEntry) {
+        self.last_ticket = self.last_ticket.max(entry.ticket.unwrap_or(0));
+        self.max_token = self.max_token.max(entry.token.unwrap_or(0));
+        if self.last_request.len() < MAX_BUYERS || self.last_request.contains_key(&entry.buyer) {
+            self.last_request.insert(entry.buyer, entry.request_id);
         }
     }
 }
 
 /// Signals that a write is durable, and holds the reply to send.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
-pub struct Timer(Line, Sale);
+pub struct Timer(LedgerEntry, SaleMessage);
 
 #[derive(Clone, Debug, Hash)]
 pub struct BoxOffice {
     /// The state including writes in flight to the disk.
-    book: Book,
-    refused: u64,
+    ledger: SalesLedger,
+    rejected: u64,
 }
 
 impl BoxOffice {
-    fn answer(&mut self, cx: &mut Context<Self>, line: Line, answer: Sale) {
-        self.book.apply(line);
+    fn persist_and_reply(&mut self, cx: &mut Context<Self>, entry: LedgerEntry, reply: SaleMessage) {
+        self.ledger.apply(entry);
         // Persist the token of a read too, so that older tokens are still rejected after a crash.
-        cx.persist(line, Some(Timer(line, answer)));
+        cx.persist(entry, Some(Timer(entry, reply)));
     }
 
-    fn refuse(&mut self, cx: &mut Context<Self>, by: NodeId, number: u64, token: Option<u64>) {
-        self.refused += 1;
+    fn reject(&mut self, cx: &mut Context<Self>, buyer: NodeId, request_id: u64, token: Option<u64>) {
+        self.rejected += 1;
         cx.measure("refused", 1);
-        cx.fact(Fact::Lease(Told::TurnedAway { by, token }));
-        cx.send(by, Sale::Refused { number }.into());
+        cx.emit(Event::Lease(LeaseEvent::TurnedAway { by: buyer, token }));
+        cx.send(buyer, SaleMessage::Refused { number: request_id }.into());
     }
 }
 
 impl Component for BoxOffice {
     type Message = Message;
     type Config = BoxOfficeConfig;
-    type Disk = Book;
+    type Disk = SalesLedger;
     type Timer = Timer;
 
-    fn boot(_: &mut Context<Self>, disk: &Book) -> Self {
-        BoxOffice { book: disk.clone(), refused: 0 }
+    fn boot(_: &mut Context<Self>, disk: &SalesLedger) -> Self {
+        BoxOffice { ledger: disk.clone(), rejected: 0 }
     }
 
     fn on_message(&mut self, cx: &mut Context<Self>, from: NodeId, message: Message) {
-        let Message::Sale(Sale::Look { number, token, guard } | Sale::Buy { number, token, guard, .. }) = message
+        let Message::Sale(
+            SaleMessage::Look { number: request_id, token, guard }
+            | SaleMessage::Buy { number: request_id, token, guard, .. },
+        ) = message
         else {
-            return crate::common::not_understood(cx, from, &message);
+            return crate::common::log_unexpected_message(cx, from, &message);
         };
         // Ignore a duplicate or outdated request.
-        if self.book.asked.get(&from).is_some_and(|last| *last >= number) {
+        if self.ledger.last_request.get(&from).is_some_and(|last| *last >= request_id) {
             return;
         }
-        let fenced = guard == Guard::FencingToken && cx.config().fencing;
-        if fenced && token.is_none_or(|token| token < self.book.token) {
-            return self.refuse(cx, from, number, token);
+        let is_fenced = guard == Guard::FencingToken && cx.config().fencing;
+        if is_fenced && token.is_none_or(|token| token < self.ledger.max_token) {
+            return self.reject(cx, from, request_id, token);
         }
-        let Message::Sale(Sale::Buy { ticket, .. }) = message else {
-            let answer = Sale::Left { number, ticket: self.book.sold + 1 };
-            return self.answer(cx, Line { by: from, number, token, ticket: None }, answer);
+        let Message::Sale(SaleMessage::Buy { ticket, .. }) = message else {
+            let reply = SaleMessage::Left { number: request_id, ticket: self.ledger.last_ticket + 1 };
+            return self.persist_and_reply(cx, LedgerEntry { buyer: from, request_id, token, ticket: None }, reply);
         };
-        if guard == Guard::CompareAndSet && ticket != self.book.sold + 1 {
-            return self.refuse(cx, from, number, token);
+        if guard == Guard::CompareAndSet && ticket != self.ledger.last_ticket + 1 {
+            return self.reject(cx, from, request_id, token);
         }
-        self.answer(cx, Line { by: from, number, token, ticket: Some(ticket) }, Sale::Sold { number, ticket });
+        self.persist_and_reply(
+            cx,
+            LedgerEntry { buyer: from, request_id, token, ticket: Some(ticket) },
+            SaleMessage::Sold { number: request_id, ticket },
+        );
     }
 
-    fn on_timer(&mut self, cx: &mut Context<Self>, Timer(line, answer): Timer) {
-        let Line { by, token, .. } = line;
-        cx.fact(Fact::Lease(match line.ticket {
-            Some(ticket) => Told::Sold { ticket, by, token },
-            None => Told::Looked { by, token },
+    fn on_timer(&mut self, cx: &mut Context<Self>, Timer(entry, reply): Timer) {
+        let LedgerEntry { buyer, token, .. } = entry;
+        cx.emit(Event::Lease(match entry.ticket {
+            Some(ticket) => LeaseEvent::Sold { ticket, by: buyer, token },
+            None => LeaseEvent::Looked { by: buyer, token },
         }));
-        if line.ticket.is_some() {
+        if entry.ticket.is_some() {
             cx.measure("sold", 1);
         }
-        cx.send(by, answer.into());
+        cx.send(buyer, reply.into());
     }
 
-    fn look(&self, _: &BoxOfficeConfig) -> Look {
+    fn look(&self, _: &BoxOfficeConfig) -> Appearance {
         let lines = vec![
-            ("sold", self.book.sold.to_string()),
-            ("highest token", self.book.token.to_string()),
-            ("rejected", self.refused.to_string()),
+            ("sold", self.ledger.last_ticket.to_string()),
+            ("highest token", self.ledger.max_token.to_string()),
+            ("rejected", self.rejected.to_string()),
         ];
-        Look { role: "open".into(), ready: true, lines, ..Look::default() }
+        Appearance { role: "open".into(), ready: true, lines, ..Appearance::default() }
     }
 
-    fn timer_name(Timer(line, _): &Timer) -> &'static str {
-        if line.ticket.is_some() { "sale written" } else { "token written" }
+    fn timer_name(Timer(entry, _): &Timer) -> &'static str {
+        if entry.ticket.is_some() { "sale written" } else { "token written" }
     }
 }
 
-impl Placeable for BoxOffice {
+impl ComponentKind for BoxOffice {
     const KIND: &'static str = "box-office";
     const TITLE: &'static str = "Box office";
     const ABOUT: &'static str =

@@ -1,18 +1,18 @@
 //! A buyer, which repeatedly acquires the lock, reads the next ticket number, works and buys that ticket. It may be
 //! paused between any two steps, and its clock may be wrong.
 
-use crate::model::{Family, Glyph, Message, Metric, Placeable};
-use crate::sim::{Component, Context, Disk, Dist, Look, Machine, Micros, NodeId, Time, Work};
+use crate::model::{ComponentKind, Family, Glyph, Message, Metric};
+use crate::sim::{Appearance, Component, Context, Disk, Dist, Machine, Micros, NodeId, Time, Work};
 
-use super::protocol::{Guard, Message as Lease, Sale};
+use super::protocol::{Guard, Message as Lease, SaleMessage};
 
 crate::choice! {
     /// When a buyer checks that its lease has not expired.
-    pub enum Looks {
+    pub enum ExpiryCheck {
         /// The buyer checks its lease only before it starts working.
-        BeforeThinking = "before-thinking",
+        BeforeWork = "before-thinking",
         /// The buyer checks its lease again just before it sends the write.
-        BeforeBuying = "before-buying",
+        BeforeWrite = "before-buying",
     }
 }
 
@@ -26,7 +26,7 @@ crate::config! {
         /// Time spent working between reading the ticket number and buying the ticket.
         think: Micros = Micros::ms(400), in 0.0, 600.0, "";
         /// Point at which the buyer checks its lease against its own clock.
-        looks: Looks = Looks::BeforeThinking, in 0, 0, "";
+        looks: ExpiryCheck = ExpiryCheck::BeforeWork, in 0, 0, "";
         /// Time to wait for a reply before retrying a lease request or abandoning a purchase.
         timeout: Micros = Micros::secs(1), in 0.001, 600.0, "";
     }
@@ -34,9 +34,9 @@ crate::config! {
 
 /// A buyer's disk: its incarnation number, so that no request number is reused after a restart.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Hash)]
-pub struct Lives(u64);
+pub struct IncarnationCounter(u64);
 
-impl Disk for Lives {
+impl Disk for IncarnationCounter {
     type Write = u64;
     fn apply(&mut self, incarnation: u64) {
         self.0 = incarnation;
@@ -48,168 +48,170 @@ const IDS_PER_INCARNATION: u64 = 1 << 32;
 
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub enum Timer {
-    Ready,
-    Want,
+    IncarnationPersisted,
+    NextPurchase,
     /// The work between the read and the write is finished.
-    Thought,
-    Unanswered,
+    WorkDone,
+    RequestTimeout,
 }
 
 /// The phase of a purchase.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
-pub(super) enum Doing {
-    Nothing,
-    WaitsForLease,
-    Looks,
-    Thinks { ticket: u64 },
-    Buys,
+pub(super) enum Phase {
+    Idle,
+    AcquiringLease,
+    Reading,
+    Working { ticket: u64 },
+    Buying,
 }
 
 /// A lease as its holder sees it.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
-pub(super) struct Held {
+pub(super) struct HeldLease {
     pub(super) token: u64,
     /// The expiry time on the holder's clock.
-    until: Time,
+    expires_at: Time,
 }
 
 #[derive(Clone, Debug, Hash)]
 pub struct Buyer {
-    number: u64,
-    pub(super) doing: Doing,
+    request_id: u64,
+    pub(super) phase: Phase,
     /// The time of this purchase's first lease request.
-    wanted: Time,
-    asked: Time,
+    first_request_at: Time,
+    last_request_at: Time,
     renewed: bool,
     /// The number of this purchase's first lease request.
-    first: u64,
-    pub(super) held: Option<Held>,
+    first_request_id: u64,
+    pub(super) lease: Option<HeldLease>,
     bought: u64,
-    refused: u64,
-    late: u64,
+    rejected: u64,
+    expired_leases: u64,
 }
 
 impl Buyer {
     fn schedule_next(cx: &mut Context<Self>) {
         // Poisson arrivals. The random number is consumed even at rate 0, to keep the stream aligned.
-        let unit = cx.load_rng().unit();
+        let uniform = cx.load_rng().unit();
         let rate = cx.config().rate;
         if rate > 0.0 {
-            cx.set(Timer::Want, Micros::from_f64(-libm::log(1.0 - unit) / rate * 1e6));
+            cx.set(Timer::NextPurchase, Micros::from_f64(-libm::log(1.0 - uniform) / rate * 1e6));
         } else {
-            cx.cancel(&Timer::Want);
+            cx.cancel(&Timer::NextPurchase);
         }
     }
 
-    fn locks(cx: &Context<Self>) -> bool {
+    fn uses_lease(cx: &Context<Self>) -> bool {
         matches!(cx.config().guard, Guard::Lease | Guard::FencingToken)
     }
 
-    fn want(&mut self, cx: &mut Context<Self>) {
-        if Buyer::locks(cx) {
-            self.doing = Doing::WaitsForLease;
-            (self.wanted, self.renewed, self.first) = (cx.now(), false, self.number + 1);
-            self.request(cx);
+    fn start_purchase(&mut self, cx: &mut Context<Self>) {
+        if Buyer::uses_lease(cx) {
+            self.phase = Phase::AcquiringLease;
+            (self.first_request_at, self.renewed, self.first_request_id) = (cx.now(), false, self.request_id + 1);
+            self.request_lease(cx);
         } else {
-            self.look_for(cx);
+            self.read_ticket(cx);
         }
     }
 
-    fn request(&mut self, cx: &mut Context<Self>) {
-        self.number += 1;
-        self.asked = cx.now();
-        let number = self.number;
-        self.ask(cx, "lock-service", Lease::Request { number }.into());
+    fn request_lease(&mut self, cx: &mut Context<Self>) {
+        self.request_id += 1;
+        self.last_request_at = cx.now();
+        let request_id = self.request_id;
+        self.send_request(cx, "lock-service", Lease::Request { number: request_id }.into());
     }
 
-    fn ask(&mut self, cx: &mut Context<Self>, kind: &'static str, message: Message) {
+    fn send_request(&mut self, cx: &mut Context<Self>, kind: &'static str, message: Message) {
         let to = cx.peers_of(kind).next();
         if let Some(to) = to {
             cx.send(to, message);
         }
-        cx.set(Timer::Unanswered, cx.config().timeout);
+        cx.set(Timer::RequestTimeout, cx.config().timeout);
     }
 
-    fn look_for(&mut self, cx: &mut Context<Self>) {
-        self.doing = Doing::Looks;
-        self.number += 1;
-        let (number, token, guard) = (self.number, self.held.map(|held| held.token), cx.config().guard);
-        self.ask(cx, "box-office", Sale::Look { number, token, guard }.into());
+    fn read_ticket(&mut self, cx: &mut Context<Self>) {
+        self.phase = Phase::Reading;
+        self.request_id += 1;
+        let (request_id, token, guard) = (self.request_id, self.lease.map(|lease| lease.token), cx.config().guard);
+        self.send_request(cx, "box-office", SaleMessage::Look { number: request_id, token, guard }.into());
     }
 
     /// Abandons the purchase and returns true if the lease has expired by the local clock.
-    fn too_late(&mut self, cx: &mut Context<Self>) -> bool {
-        let late = self.held.is_some_and(|held| cx.now() >= held.until);
-        if late {
-            self.late += 1;
+    fn abort_if_expired(&mut self, cx: &mut Context<Self>) -> bool {
+        let is_expired = self.lease.is_some_and(|lease| cx.now() >= lease.expires_at);
+        if is_expired {
+            self.expired_leases += 1;
             cx.note("finds that its lease has expired and abandons the purchase");
-            self.leave(cx);
+            self.finish_purchase(cx);
         }
-        late
+        is_expired
     }
 
     fn buy(&mut self, cx: &mut Context<Self>, ticket: u64) {
-        if cx.config().looks == Looks::BeforeBuying && self.too_late(cx) {
+        if cx.config().looks == ExpiryCheck::BeforeWrite && self.abort_if_expired(cx) {
             return;
         }
-        self.doing = Doing::Buys;
-        self.number += 1;
-        let (number, token, guard) = (self.number, self.held.map(|held| held.token), cx.config().guard);
-        self.ask(cx, "box-office", Sale::Buy { number, ticket, token, guard }.into());
+        self.phase = Phase::Buying;
+        self.request_id += 1;
+        let (request_id, token, guard) = (self.request_id, self.lease.map(|lease| lease.token), cx.config().guard);
+        self.send_request(cx, "box-office", SaleMessage::Buy { number: request_id, ticket, token, guard }.into());
     }
 
     /// Ends the purchase, releases the lease and schedules the next purchase.
-    fn leave(&mut self, cx: &mut Context<Self>) {
-        if let Some(Held { token, .. }) = self.held.take()
+    fn finish_purchase(&mut self, cx: &mut Context<Self>) {
+        if let Some(HeldLease { token, .. }) = self.lease.take()
             && let Some(service) = cx.peers_of("lock-service").next()
         {
-            cx.send(service, Lease::Release { token, number: self.number }.into());
+            cx.send(service, Lease::Release { token, number: self.request_id }.into());
         }
-        self.doing = Doing::Nothing;
-        cx.cancel(&Timer::Unanswered);
-        cx.cancel(&Timer::Thought);
+        self.phase = Phase::Idle;
+        cx.cancel(&Timer::RequestTimeout);
+        cx.cancel(&Timer::WorkDone);
         Buyer::schedule_next(cx);
     }
 
-    fn on_grant(&mut self, cx: &mut Context<Self>, from: NodeId, number: u64, token: u64, term: Micros) {
-        if self.doing != Doing::WaitsForLease || number < self.first {
+    fn on_grant(&mut self, cx: &mut Context<Self>, from: NodeId, request_id: u64, token: u64, term: Micros) {
+        if self.phase != Phase::AcquiringLease || request_id < self.first_request_id {
             // This grant is for an obsolete request. Release it unless it is the lease in use.
-            if self.held.is_none_or(|held| held.token != token) {
-                cx.send(from, Lease::Release { token, number }.into());
+            if self.lease.is_none_or(|lease| lease.token != token) {
+                cx.send(from, Lease::Release { token, number: request_id }.into());
             }
             return;
         }
         // To be safe, count a grant for an earlier request from the time of the first request.
-        let since = if number == self.number { self.asked } else { self.wanted };
+        let term_start = if request_id == self.request_id { self.last_request_at } else { self.first_request_at };
         // Much of the term may have passed in the queue. If so, renew the lease once before using it.
-        if cx.now().since(since).0 > term.0 / 4 && !self.renewed {
+        if cx.now().since(term_start).0 > term.0 / 4 && !self.renewed {
             self.renewed = true;
-            return self.request(cx);
+            return self.request_lease(cx);
         }
-        self.held = Some(Held { token, until: since + term });
-        cx.measure("waited", cx.now().since(self.wanted).0);
-        if !self.too_late(cx) {
-            self.look_for(cx);
+        self.lease = Some(HeldLease { token, expires_at: term_start + term });
+        cx.measure("waited", cx.now().since(self.first_request_at).0);
+        if !self.abort_if_expired(cx) {
+            self.read_ticket(cx);
         }
     }
 
-    fn on_sale(&mut self, cx: &mut Context<Self>, sale: &Sale) {
-        match (sale, self.doing) {
-            (Sale::Left { number, ticket }, Doing::Looks) if *number == self.number => {
-                cx.cancel(&Timer::Unanswered);
-                if !self.too_late(cx) {
-                    self.doing = Doing::Thinks { ticket: *ticket };
-                    cx.set(Timer::Thought, cx.config().think);
+    fn on_sale(&mut self, cx: &mut Context<Self>, sale: &SaleMessage) {
+        match (sale, self.phase) {
+            (SaleMessage::Left { number: request_id, ticket }, Phase::Reading) if *request_id == self.request_id => {
+                cx.cancel(&Timer::RequestTimeout);
+                if !self.abort_if_expired(cx) {
+                    self.phase = Phase::Working { ticket: *ticket };
+                    cx.set(Timer::WorkDone, cx.config().think);
                 }
             }
-            (Sale::Sold { number, ticket }, Doing::Buys) if *number == self.number => {
+            (SaleMessage::Sold { number: request_id, ticket }, Phase::Buying) if *request_id == self.request_id => {
                 self.bought += 1;
                 cx.note(tr!("bought ticket {ticket}"));
-                self.leave(cx);
+                self.finish_purchase(cx);
             }
-            (Sale::Refused { number }, Doing::Looks | Doing::Buys) if *number == self.number => {
-                self.refused += 1;
-                self.leave(cx);
+            (SaleMessage::Refused { number: request_id }, Phase::Reading | Phase::Buying)
+                if *request_id == self.request_id =>
+            {
+                self.rejected += 1;
+                self.finish_purchase(cx);
             }
             _ => {}
         }
@@ -219,79 +221,81 @@ impl Buyer {
 impl Component for Buyer {
     type Message = Message;
     type Config = BuyerConfig;
-    type Disk = Lives;
+    type Disk = IncarnationCounter;
     type Timer = Timer;
 
-    fn boot(cx: &mut Context<Self>, disk: &Lives) -> Self {
+    fn boot(cx: &mut Context<Self>, disk: &IncarnationCounter) -> Self {
         // The buyer sends nothing until its incarnation number is durable.
-        cx.persist(disk.0 + 1, Some(Timer::Ready));
+        cx.persist(disk.0 + 1, Some(Timer::IncarnationPersisted));
         Buyer {
-            number: (disk.0 + 1) * IDS_PER_INCARNATION,
-            doing: Doing::Nothing,
-            wanted: Time::ZERO,
-            asked: Time::ZERO,
+            request_id: (disk.0 + 1) * IDS_PER_INCARNATION,
+            phase: Phase::Idle,
+            first_request_at: Time::ZERO,
+            last_request_at: Time::ZERO,
             renewed: false,
-            first: 0,
-            held: None,
+            first_request_id: 0,
+            lease: None,
             bought: 0,
-            refused: 0,
-            late: 0,
+            rejected: 0,
+            expired_leases: 0,
         }
     }
 
     fn on_message(&mut self, cx: &mut Context<Self>, from: NodeId, message: Message) {
         match message {
-            Message::Lease(Lease::Grant { number, token, term }) => self.on_grant(cx, from, number, token, term),
+            Message::Lease(Lease::Grant { number: request_id, token, term }) => {
+                self.on_grant(cx, from, request_id, token, term)
+            }
             Message::Sale(sale) => self.on_sale(cx, &sale),
-            other => crate::common::not_understood(cx, from, &other),
+            other => crate::common::log_unexpected_message(cx, from, &other),
         }
     }
 
     fn on_timer(&mut self, cx: &mut Context<Self>, timer: Timer) {
-        match (timer, self.doing) {
-            (Timer::Ready, _) => Buyer::schedule_next(cx),
-            (Timer::Want, Doing::Nothing) => self.want(cx),
-            (Timer::Thought, Doing::Thinks { ticket }) => self.buy(cx, ticket),
-            (Timer::Unanswered, Doing::WaitsForLease) => self.request(cx),
-            (Timer::Unanswered, Doing::Looks | Doing::Buys) => {
+        match (timer, self.phase) {
+            (Timer::IncarnationPersisted, _) => Buyer::schedule_next(cx),
+            (Timer::NextPurchase, Phase::Idle) => self.start_purchase(cx),
+            (Timer::WorkDone, Phase::Working { ticket }) => self.buy(cx, ticket),
+            (Timer::RequestTimeout, Phase::AcquiringLease) => self.request_lease(cx),
+            (Timer::RequestTimeout, Phase::Reading | Phase::Buying) => {
                 cx.note("times out and abandons the purchase");
-                self.leave(cx);
+                self.finish_purchase(cx);
             }
             _ => {}
         }
     }
 
     fn on_dial(&mut self, cx: &mut Context<Self>) {
-        if self.doing == Doing::Nothing && !cx.is_set(&Timer::Ready) {
+        if self.phase == Phase::Idle && !cx.is_set(&Timer::IncarnationPersisted) {
             Buyer::schedule_next(cx);
         }
     }
 
-    fn look(&self, _: &BuyerConfig) -> Look {
-        let role = match self.doing {
-            Doing::Nothing => "idle",
-            Doing::WaitsForLease => "waits for the lock",
-            Doing::Looks => "looks",
-            Doing::Thinks { .. } => "thinks",
-            Doing::Buys => "buys",
+    fn look(&self, _: &BuyerConfig) -> Appearance {
+        let role = match self.phase {
+            Phase::Idle => "idle",
+            Phase::AcquiringLease => "waits for the lock",
+            Phase::Reading => "looks",
+            Phase::Working { .. } => "thinks",
+            Phase::Buying => "buys",
         };
-        let mut lines = vec![("bought", self.bought.to_string()), ("rejected", self.refused.to_string())];
-        if let Some(held) = self.held {
-            lines.push(("token", held.token.to_string()));
-            lines.push(("lease expiry (local clock)", held.until.to_string()));
+        let mut lines = vec![("bought", self.bought.to_string()), ("rejected", self.rejected.to_string())];
+        if let Some(lease) = self.lease {
+            lines.push(("token", lease.token.to_string()));
+            lines.push(("lease expiry (local clock)", lease.expires_at.to_string()));
         }
-        if self.late > 0 {
-            lines.push(("expired leases detected", self.late.to_string()));
+        if self.expired_leases > 0 {
+            lines.push(("expired leases detected", self.expired_leases.to_string()));
         }
-        Look { role: role.into(), star: self.held.is_some(), ready: true, lines, log: Vec::new() }
+        Appearance { role: role.into(), star: self.lease.is_some(), ready: true, lines, log: Vec::new() }
     }
 
     fn timer_name(timer: &Timer) -> &'static str {
         match timer {
-            Timer::Ready => "ready",
-            Timer::Want => "next purchase",
-            Timer::Thought => "work finished",
-            Timer::Unanswered => "unanswered",
+            Timer::IncarnationPersisted => "ready",
+            Timer::NextPurchase => "next purchase",
+            Timer::WorkDone => "work finished",
+            Timer::RequestTimeout => "unanswered",
         }
     }
 
@@ -300,7 +304,7 @@ impl Component for Buyer {
     }
 }
 
-impl Placeable for Buyer {
+impl ComponentKind for Buyer {
     const KIND: &'static str = "buyer";
     const TITLE: &'static str = "Buyer";
     const ABOUT: &'static str = "Reads the next ticket number, works, then buys that ticket, optionally under a lease.";

@@ -6,79 +6,91 @@
 
 use std::rc::Rc;
 
-use crate::model::{Check, CheckKind, Fact, Record, Violation, What, World};
-use crate::sim::{NodeId, RecordId, Scale, Table};
+use crate::model::{Check, CheckKind, Event, Record, RecordKind, Violation, World};
+use crate::sim::{MemoryUsage, NodeId, RecordId, SortedMap};
 
-use super::protocol::Told;
+use super::protocol::LeaseEvent;
 
 const NAME: &str = "mutual-exclusion";
 const PROPERTY: &str = "No ticket is sold twice, no write is accepted with a token lower than one already seen, and \
     lease tokens strictly increase.";
 /// The number of recent tickets retained per box office.
-pub const REMEMBERED: usize = 1_024;
+pub const MAX_TICKETS: usize = 1_024;
 
 /// The accesses to one box office.
 #[derive(Clone, Debug, Default)]
-struct Office {
+struct OfficeState {
     /// The highest token seen, with its holder and record.
-    shown: Option<(u64, NodeId, RecordId)>,
+    max_token: Option<(u64, NodeId, RecordId)>,
     /// Each ticket sold, with its buyer and record.
-    sold: Table<u64, (NodeId, RecordId)>,
+    sold: SortedMap<u64, (NodeId, RecordId)>,
 }
 
 #[derive(Clone, Debug, Default)]
 struct MutualExclusion {
     /// The last token of each lock service, and its record.
-    granted: Table<NodeId, (u64, RecordId)>,
-    offices: Table<NodeId, Rc<Office>>,
+    last_grant: SortedMap<NodeId, (u64, RecordId)>,
+    offices: SortedMap<NodeId, Rc<OfficeState>>,
 }
 
 impl MutualExclusion {
-    fn granted(&mut self, record: &Record, token: u64, to: NodeId, world: &World) -> Option<(String, Vec<RecordId>)> {
-        let before = self.granted.get(&record.node).copied();
-        self.granted.insert(record.node, (token, record.id));
-        let (last, when) = before.filter(|(last, _)| *last >= token)?;
+    fn on_granted(
+        &mut self,
+        record: &Record,
+        token: u64,
+        to: NodeId,
+        world: &World,
+    ) -> Option<(String, Vec<RecordId>)> {
+        let previous = self.last_grant.get(&record.node).copied();
+        self.last_grant.insert(record.node, (token, record.id));
+        let (last, earlier_record) = previous.filter(|(last, _)| *last >= token)?;
         let (service, to) = (world.name(record.node), world.name(to));
-        Some((tr!("{service} grants token {token} to {to} after already issuing token {last}"), vec![when]))
+        Some((tr!("{service} grants token {token} to {to} after already issuing token {last}"), vec![earlier_record]))
     }
 
     /// Records an access to a box office. Returns a violation if it is a write with a stale token.
     fn record_access(
         &mut self,
         record: &Record,
-        by: NodeId,
+        buyer: NodeId,
         token: u64,
-        writes: bool,
+        is_write: bool,
         world: &World,
     ) -> Option<(String, Vec<RecordId>)> {
         let office = Rc::make_mut(self.offices.or_default(record.node));
-        match office.shown {
-            Some((larger, who, when)) if larger > token => {
-                let (by, who) = (world.name(by), world.name(who));
-                let told = tr!("{by} writes with stale token {token} after {who} used token {larger}");
-                writes.then(|| (told, vec![when]))
+        match office.max_token {
+            Some((max_token, holder, earlier_record)) if max_token > token => {
+                let (buyer, holder) = (world.name(buyer), world.name(holder));
+                let description = tr!("{buyer} writes with stale token {token} after {holder} used token {max_token}");
+                is_write.then(|| (description, vec![earlier_record]))
             }
             _ => {
-                office.shown = Some((token, by, record.id));
+                office.max_token = Some((token, buyer, record.id));
                 None
             }
         }
     }
 
-    fn sold(&mut self, record: &Record, ticket: u64, by: NodeId, world: &World) -> Option<(String, Vec<RecordId>)> {
+    fn on_sold(
+        &mut self,
+        record: &Record,
+        ticket: u64,
+        buyer: NodeId,
+        world: &World,
+    ) -> Option<(String, Vec<RecordId>)> {
         let office = Rc::make_mut(self.offices.or_default(record.node));
-        if let Some((first, when)) = office.sold.get(&ticket) {
-            let (by, first) = (world.name(by), world.name(*first));
+        if let Some((first_buyer, earlier_record)) = office.sold.get(&ticket) {
+            let (buyer, first_buyer) = (world.name(buyer), world.name(*first_buyer));
             return Some((
-                tr!("double sale: ticket {ticket} is sold to {by} after being sold to {first}"),
-                vec![*when],
+                tr!("double sale: ticket {ticket} is sold to {buyer} after being sold to {first_buyer}"),
+                vec![*earlier_record],
             ));
         }
         let oldest = office.sold.keys().next().copied();
-        if let Some(oldest) = oldest.filter(|_| office.sold.len() >= REMEMBERED) {
+        if let Some(oldest) = oldest.filter(|_| office.sold.len() >= MAX_TICKETS) {
             office.sold.remove(&oldest);
         }
-        office.sold.insert(ticket, (by, record.id));
+        office.sold.insert(ticket, (buyer, record.id));
         None
     }
 }
@@ -93,30 +105,37 @@ impl Check for MutualExclusion {
     fn events(&self) -> &'static [&'static str] {
         &["granted", "looked", "sold"]
     }
-    fn observe(&mut self, record: &Record, world: &World, found: &mut Vec<Violation>) {
-        let What::Fact(Fact::Lease(told)) = &record.what else { return };
-        let violations = match *told {
-            Told::Granted { token, to } => [self.granted(record, token, to, world), None],
-            Told::Looked { by, token } => {
-                [token.and_then(|token| self.record_access(record, by, token, false, world)), None]
+    fn observe(&mut self, record: &Record, world: &World, violations: &mut Vec<Violation>) {
+        let RecordKind::Fact(Event::Lease(description)) = &record.what else { return };
+        let findings = match *description {
+            LeaseEvent::Granted { token, to } => [self.on_granted(record, token, to, world), None],
+            LeaseEvent::Looked { by: buyer, token } => {
+                [token.and_then(|token| self.record_access(record, buyer, token, false, world)), None]
             }
-            Told::Sold { ticket, by, token } => {
-                let under = token.and_then(|token| self.record_access(record, by, token, true, world));
-                [self.sold(record, ticket, by, world), under]
+            LeaseEvent::Sold { ticket, by: buyer, token } => {
+                let stale_write = token.and_then(|token| self.record_access(record, buyer, token, true, world));
+                [self.on_sold(record, ticket, buyer, world), stale_write]
             }
-            Told::TurnedAway { .. } => return,
+            LeaseEvent::TurnedAway { .. } => return,
         };
-        for (told, mut evidence) in violations.into_iter().flatten() {
+        for (description, mut evidence) in findings.into_iter().flatten() {
             evidence.push(record.id);
             let (at, record, node) = (record.at, record.id, record.node);
-            found.push(Violation { check: Rc::from(NAME), at, record, node, told: Rc::from(told), evidence });
+            violations.push(Violation {
+                check: Rc::from(NAME),
+                at,
+                record,
+                node,
+                told: Rc::from(description),
+                evidence,
+            });
         }
     }
-    fn weigh(&self, scale: &mut Scale) {
+    fn weigh(&self, scale: &mut MemoryUsage) {
         for office in self.offices.values() {
-            scale.shared(Rc::as_ptr(office).addr(), 100 + office.sold.bytes());
+            scale.add_shared(Rc::as_ptr(office).addr(), 100 + office.sold.bytes());
         }
-        scale.own(500 + self.granted.bytes() + self.offices.bytes());
+        scale.add_exclusive(500 + self.last_grant.bytes() + self.offices.bytes());
     }
     fn clone_box(&self) -> Box<dyn Check> {
         Box::new(self.clone())
@@ -124,8 +143,8 @@ impl Check for MutualExclusion {
 }
 
 pub(super) const CHECK: CheckKind =
-    CheckKind { name: NAME, brief: "no double sales or stale writes", promise: PROPERTY, make };
+    CheckKind { name: NAME, brief: "no double sales or stale writes", promise: PROPERTY, make: new_check };
 
-fn make() -> Box<dyn Check> {
+fn new_check() -> Box<dyn Check> {
     Box::new(MutualExclusion::default())
 }

@@ -1,10 +1,10 @@
 //! The lock service component, which grants [leases](protocol) with fencing tokens on a single lock.
 
 use crate::common::health;
-use crate::model::{Fact, Family, Glyph, Message, Placeable};
-use crate::sim::{Component, Context, Dist, Lift, Look, Machine, Micros, NodeId, Work};
+use crate::model::{ComponentKind, Event, Family, Glyph, Message};
+use crate::sim::{Appearance, Component, Context, Dist, Machine, Micros, NodeId, PortAdapter, Work};
 
-use super::protocol::{self, Keeps, LastToken, Rules, Service};
+use super::protocol::{self, LastToken, LeaseConfig, Service, TokenStorage};
 
 crate::config! {
     /// Settings of a lock service.
@@ -14,7 +14,7 @@ crate::config! {
         /// Largest clock drift to allow for, in parts per million. 0 is unsafe if any clock drifts.
         drift: u32 = 2000, in 0, 900000, "ppm";
         /// Location of the last fencing token issued, where memory is an injected bug.
-        tokens: Keeps = Keeps::Disk, in 0, 0, "";
+        tokens: TokenStorage = TokenStorage::Disk, in 0, 0, "";
     }
 }
 
@@ -29,18 +29,18 @@ pub struct LockService {
 
 fn port<'c, 'a>(
     cx: &'c mut Context<'a, LockService>,
-) -> Lift<'c, 'a, LockService, protocol::Message, protocol::Timer, u64> {
-    Lift { cx, message: Message::Lease, timer: Timer, write: |write| write }
+) -> PortAdapter<'c, 'a, LockService, protocol::Message, protocol::Timer, u64> {
+    PortAdapter { cx, message: Message::Lease, timer: Timer, write: |write| write }
 }
 
-fn rules(config: &LockServiceConfig) -> Rules {
-    Rules { term: config.term, drift: config.drift, keeps: config.tokens }
+fn protocol_config(config: &LockServiceConfig) -> LeaseConfig {
+    LeaseConfig { term: config.term, drift: config.drift, keeps: config.tokens }
 }
 
 impl LockService {
     fn emit_events(&mut self, cx: &mut Context<Self>) {
-        for told in std::mem::take(&mut self.protocol.told) {
-            cx.fact(Fact::Lease(told));
+        for event in std::mem::take(&mut self.protocol.told) {
+            cx.emit(Event::Lease(event));
         }
     }
 }
@@ -53,30 +53,30 @@ impl Component for LockService {
 
     fn boot(cx: &mut Context<Self>, disk: &LastToken) -> Self {
         let mut service = LockService { protocol: Service::boot(disk) };
-        let rules = rules(cx.config());
-        service.protocol.start(&mut port(cx), &rules);
+        let config = protocol_config(cx.config());
+        service.protocol.start(&mut port(cx), &config);
         service
     }
 
     fn on_message(&mut self, cx: &mut Context<Self>, from: NodeId, message: Message) {
         match message {
             Message::Lease(message) => {
-                let rules = rules(cx.config());
-                self.protocol.on_message(&mut port(cx), &rules, from, &message);
+                let config = protocol_config(cx.config());
+                self.protocol.on_message(&mut port(cx), &config, from, &message);
                 self.emit_events(cx);
             }
             Message::Health(health::Message::Ping { round }) => cx.send(from, health::Message::Pong { round }.into()),
-            other => crate::common::not_understood(cx, from, &other),
+            other => crate::common::log_unexpected_message(cx, from, &other),
         }
     }
 
     fn on_timer(&mut self, cx: &mut Context<Self>, Timer(timer): Timer) {
-        let rules = rules(cx.config());
-        self.protocol.on_timer(&mut port(cx), &rules, timer);
+        let config = protocol_config(cx.config());
+        self.protocol.on_timer(&mut port(cx), &config, timer);
         self.emit_events(cx);
     }
 
-    fn look(&self, _: &LockServiceConfig) -> Look {
+    fn look(&self, _: &LockServiceConfig) -> Appearance {
         let (holder, token) = self.protocol.holder();
         let lines = vec![
             ("lease holder", holder.map_or("none".to_owned(), |holder| holder.to_string())),
@@ -84,11 +84,11 @@ impl Component for LockService {
             ("waiting", self.protocol.waiting().to_string()),
         ];
         let role = match holder {
-            _ if self.protocol.quiet() => "waits for old leases to end",
+            _ if self.protocol.in_grace_period() => "waits for old leases to end",
             Some(_) => "leased",
             None => "free",
         };
-        Look { role: role.into(), ready: true, lines, ..Look::default() }
+        Appearance { role: role.into(), ready: true, lines, ..Appearance::default() }
     }
 
     fn timer_name(Timer(timer): &Timer) -> &'static str {
@@ -103,7 +103,7 @@ impl Component for LockService {
     }
 }
 
-impl Placeable for LockService {
+impl ComponentKind for LockService {
     const KIND: &'static str = "lock-service";
     const TITLE: &'static str = "Lock service";
     const ABOUT: &'static str = "Grants leases on one lock, each with a higher fencing token than the last.";

@@ -10,13 +10,13 @@ mod lock_service;
 pub mod protocol;
 mod state;
 
-use crate::model::{Kind, System};
+use crate::model::{KindInfo, System};
 
 pub(super) const SYSTEM: System = System {
     components: &[
-        (23, Kind::of::<lock_service::LockService>()),
-        (24, Kind::of::<buyer::Buyer>()),
-        (25, Kind::of::<box_office::BoxOffice>()),
+        (23, KindInfo::of::<lock_service::LockService>()),
+        (24, KindInfo::of::<buyer::Buyer>()),
+        (25, KindInfo::of::<box_office::BoxOffice>()),
     ],
     checks: &[check::CHECK],
     view: state::VIEW,

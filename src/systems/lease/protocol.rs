@@ -15,15 +15,15 @@
 
 use std::collections::VecDeque;
 
-use crate::model::{Family, Form, Wire};
+use crate::model::{Family, MessageRole, WireMessage};
 use crate::sim::{Disk, Micros, NodeId, Port};
 
 /// The maximum length of the wait queue. Further requests are dropped and must be retried.
-pub const WAITING: usize = 256;
+pub const MAX_WAITERS: usize = 256;
 
 crate::choice! {
     /// Where a lock service stores its last fencing token.
-    pub enum Keeps {
+    pub enum TokenStorage {
         /// The lock service writes each token to disk before it grants the lease.
         Disk = "on-disk",
         /// Injected bug: the token is kept only in memory, so tokens start from 1 again after a restart.
@@ -71,7 +71,7 @@ pub enum Message {
     },
 }
 
-impl Wire for Message {
+impl WireMessage for Message {
     const FAMILY: Family = Family::Control;
     fn name(&self) -> &'static str {
         match self {
@@ -80,11 +80,11 @@ impl Wire for Message {
             Message::Release { .. } => "Release",
         }
     }
-    fn form(&self) -> Form {
+    fn form(&self) -> MessageRole {
         match self {
-            Message::Request { .. } => Form::Request,
-            Message::Grant { .. } => Form::Accept,
-            Message::Release { .. } => Form::Reply,
+            Message::Request { .. } => MessageRole::Request,
+            Message::Grant { .. } => MessageRole::Accept,
+            Message::Release { .. } => MessageRole::Reply,
         }
     }
     fn bytes(&self) -> u32 {
@@ -101,7 +101,7 @@ impl Wire for Message {
 
 /// A message between a buyer and the box office, which offers one ticket at a time.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
-pub enum Sale {
+pub enum SaleMessage {
     /// Reads the number of the next ticket.
     Look {
         /// The buyer's request number, which increases across incarnations.
@@ -140,23 +140,23 @@ pub enum Sale {
     },
 }
 
-impl Wire for Sale {
+impl WireMessage for SaleMessage {
     const FAMILY: Family = Family::Storage;
     fn name(&self) -> &'static str {
         match self {
-            Sale::Look { .. } => "Look",
-            Sale::Left { .. } => "Left",
-            Sale::Buy { .. } => "Buy",
-            Sale::Sold { .. } => "Sold",
-            Sale::Refused { .. } => "Refused",
+            SaleMessage::Look { .. } => "Look",
+            SaleMessage::Left { .. } => "Left",
+            SaleMessage::Buy { .. } => "Buy",
+            SaleMessage::Sold { .. } => "Sold",
+            SaleMessage::Refused { .. } => "Refused",
         }
     }
-    fn form(&self) -> Form {
+    fn form(&self) -> MessageRole {
         match self {
-            Sale::Look { .. } | Sale::Buy { .. } => Form::Request,
-            Sale::Left { .. } => Form::Reply,
-            Sale::Sold { .. } => Form::Accept,
-            Sale::Refused { .. } => Form::Refuse,
+            SaleMessage::Look { .. } | SaleMessage::Buy { .. } => MessageRole::Request,
+            SaleMessage::Left { .. } => MessageRole::Reply,
+            SaleMessage::Sold { .. } => MessageRole::Accept,
+            SaleMessage::Refused { .. } => MessageRole::Refuse,
         }
     }
     fn bytes(&self) -> u32 {
@@ -164,10 +164,12 @@ impl Wire for Sale {
     }
     fn fields(&self) -> Vec<(&'static str, String)> {
         let mut fields = Vec::new();
-        if let Sale::Left { ticket, .. } | Sale::Buy { ticket, .. } | Sale::Sold { ticket, .. } = self {
+        if let SaleMessage::Left { ticket, .. } | SaleMessage::Buy { ticket, .. } | SaleMessage::Sold { ticket, .. } =
+            self
+        {
             fields.push(("ticket", ticket.to_string()));
         }
-        if let Sale::Look { token: Some(token), .. } | Sale::Buy { token: Some(token), .. } = self {
+        if let SaleMessage::Look { token: Some(token), .. } | SaleMessage::Buy { token: Some(token), .. } = self {
             fields.push(("token", token.to_string()));
         }
         fields
@@ -176,7 +178,7 @@ impl Wire for Sale {
 
 /// An event for checks and the event log.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
-pub enum Told {
+pub enum LeaseEvent {
     /// A service granted a lease.
     Granted { token: u64, to: NodeId },
     /// A buyer read the resource.
@@ -196,46 +198,48 @@ pub enum Told {
     },
 }
 
-impl Told {
+impl LeaseEvent {
     /// Every value that [`name`](Self::name) returns.
     pub(crate) const NAMES: &[&str] = &["granted", "looked", "sold", "turned-away"];
 
     /// Returns the event's name in conditions.
     pub fn name(&self) -> &'static str {
         match self {
-            Told::Granted { .. } => "granted",
-            Told::Looked { .. } => "looked",
-            Told::Sold { .. } => "sold",
-            Told::TurnedAway { .. } => "turned-away",
+            LeaseEvent::Granted { .. } => "granted",
+            LeaseEvent::Looked { .. } => "looked",
+            LeaseEvent::Sold { .. } => "sold",
+            LeaseEvent::TurnedAway { .. } => "turned-away",
         }
     }
     /// Describes the event, as a phrase that follows the node's name.
     pub fn sentence(&self) -> String {
-        let under = |token: &Option<u64>| token.map_or(String::new(), |token| tr!(" with token {token}"));
+        let token_suffix = |token: &Option<u64>| token.map_or(String::new(), |token| tr!(" with token {token}"));
         match self {
-            Told::Granted { token, to } => tr!("grants the lease to {to} with token {token}"),
-            Told::Looked { by, token } => tr!("serves a read from {by}{}", under(token)),
-            Told::Sold { ticket, by, token } => tr!("sells ticket {ticket} to {by}{}", under(token)),
-            Told::TurnedAway { by, token } => tr!("rejects a request from {by}{}", under(token)),
+            LeaseEvent::Granted { token, to } => tr!("grants the lease to {to} with token {token}"),
+            LeaseEvent::Looked { by: buyer, token } => tr!("serves a read from {buyer}{}", token_suffix(token)),
+            LeaseEvent::Sold { ticket, by: buyer, token } => {
+                tr!("sells ticket {ticket} to {buyer}{}", token_suffix(token))
+            }
+            LeaseEvent::TurnedAway { by: buyer, token } => tr!("rejects a request from {buyer}{}", token_suffix(token)),
         }
     }
 }
 
 /// A lock service's configuration.
 #[derive(Clone, Copy, Debug)]
-pub struct Rules {
+pub struct LeaseConfig {
     /// The lease duration.
     pub term: Micros,
     /// The maximum drift of any clock, in parts per million.
     pub drift: u32,
     /// Where the last token is stored.
-    pub keeps: Keeps,
+    pub keeps: TokenStorage,
 }
 
-impl Rules {
+impl LeaseConfig {
     /// Returns how long the service waits on its own clock before granting the lease to another client. It assumes the
     /// worst case, in which the holder's clock is slow by `drift` and its own is fast by `drift`.
-    pub fn wait(&self) -> Micros {
+    pub fn safe_term(&self) -> Micros {
         let drift = u64::from(self.drift.min(900_000));
         let (fast, slow) = (1_000_000 + drift, 1_000_000 - drift);
         Micros(self.term.0.saturating_mul(fast).div_ceil(slow))
@@ -267,26 +271,38 @@ pub struct Service {
     token: u64,
     holder: Option<NodeId>,
     /// The number of the last request granted.
-    granted: u64,
+    last_request_id: u64,
     /// The next holder and its request number, while its token is being written to disk.
-    next: Option<(NodeId, u64)>,
-    waiting: VecDeque<(NodeId, u64)>,
+    pending_grant: Option<(NodeId, u64)>,
+    waiters: VecDeque<(NodeId, u64)>,
     /// Whether a lease from an earlier incarnation may still be valid.
-    quiet: bool,
+    in_grace_period: bool,
     /// Events for the host to emit after each handler call.
-    pub told: Vec<Told>,
+    pub told: Vec<LeaseEvent>,
 }
 
 impl Service {
     /// Starts or restarts a service from its disk. Call [`Service::start`] next.
     pub fn boot(disk: &LastToken) -> Service {
-        let (token, quiet) = (disk.0, disk.0 > 0);
-        Service { token, holder: None, granted: 0, next: None, waiting: VecDeque::new(), quiet, told: Vec::new() }
+        let (token, in_grace_period) = (disk.0, disk.0 > 0);
+        Service {
+            token,
+            holder: None,
+            last_request_id: 0,
+            pending_grant: None,
+            waiters: VecDeque::new(),
+            in_grace_period,
+            told: Vec::new(),
+        }
     }
     /// Starts the waiting period in which any lease from an earlier incarnation expires.
-    pub fn start<P: Port<Message = Message, Timer = Timer, Write = u64>>(&mut self, port: &mut P, rules: &Rules) {
-        if self.quiet {
-            port.set(Timer::Over, rules.wait());
+    pub fn start<P: Port<Message = Message, Timer = Timer, Write = u64>>(
+        &mut self,
+        port: &mut P,
+        config: &LeaseConfig,
+    ) {
+        if self.in_grace_period {
+            port.set(Timer::Over, config.safe_term());
         }
     }
     /// Returns the current holder, if any, and the last token.
@@ -295,156 +311,169 @@ impl Service {
     }
     /// Returns the length of the wait queue.
     pub fn waiting(&self) -> usize {
-        self.waiting.len()
+        self.waiters.len()
     }
     /// Returns whether the service is waiting out leases from before its restart.
-    pub fn quiet(&self) -> bool {
-        self.quiet
+    pub fn in_grace_period(&self) -> bool {
+        self.in_grace_period
     }
 
     /// Handles a lease request or release.
-    pub fn on_message<P>(&mut self, port: &mut P, rules: &Rules, from: NodeId, message: &Message)
+    pub fn on_message<P>(&mut self, port: &mut P, config: &LeaseConfig, from: NodeId, message: &Message)
     where
         P: Port<Message = Message, Timer = Timer, Write = u64>,
     {
         match *message {
-            Message::Request { number } if self.holder == Some(from) => self.grant(port, rules, from, number),
-            Message::Request { number } => {
-                if let Some(waits) = self.waiting.iter_mut().find(|(who, _)| *who == from) {
-                    waits.1 = number;
-                } else if self.next.is_none_or(|(who, _)| who != from) && self.waiting.len() < WAITING {
-                    self.waiting.push_back((from, number));
-                }
-                self.next(port, rules);
+            Message::Request { number: request_id } if self.holder == Some(from) => {
+                self.send_grant(port, config, from, request_id)
             }
-            Message::Release { token, number } if self.holder == Some(from) && self.token == token => {
-                if number < self.granted {
+            Message::Request { number: request_id } => {
+                if let Some(waiter) = self.waiters.iter_mut().find(|(client, _)| *client == from) {
+                    waiter.1 = request_id;
+                } else if self.pending_grant.is_none_or(|(client, _)| client != from)
+                    && self.waiters.len() < MAX_WAITERS
+                {
+                    self.waiters.push_back((from, request_id));
+                }
+                self.grant_next(port, config);
+            }
+            Message::Release { token, number: request_id } if self.holder == Some(from) && self.token == token => {
+                if request_id < self.last_request_id {
                     return;
                 }
                 self.holder = None;
                 port.cancel(&Timer::Over);
-                self.next(port, rules);
+                self.grant_next(port, config);
             }
             Message::Release { .. } | Message::Grant { .. } => {}
         }
     }
 
     /// Handles an expired timer or a completed disk write.
-    pub fn on_timer<P>(&mut self, port: &mut P, rules: &Rules, timer: Timer)
+    pub fn on_timer<P>(&mut self, port: &mut P, config: &LeaseConfig, timer: Timer)
     where
         P: Port<Message = Message, Timer = Timer, Write = u64>,
     {
         match timer {
-            Timer::Kept => self.kept(port, rules),
+            Timer::Kept => self.on_token_persisted(port, config),
             Timer::Over => {
-                (self.holder, self.quiet) = (None, false);
-                self.next(port, rules);
+                (self.holder, self.in_grace_period) = (None, false);
+                self.grant_next(port, config);
             }
         }
     }
 
     /// Starts a grant to the longest-waiting client if the lock is free.
-    fn next<P: Port<Message = Message, Timer = Timer, Write = u64>>(&mut self, port: &mut P, rules: &Rules) {
-        if self.holder.is_some() || self.quiet || self.next.is_some() {
+    fn grant_next<P: Port<Message = Message, Timer = Timer, Write = u64>>(
+        &mut self,
+        port: &mut P,
+        config: &LeaseConfig,
+    ) {
+        if self.holder.is_some() || self.in_grace_period || self.pending_grant.is_some() {
             return;
         }
-        let Some(next) = self.waiting.pop_front() else { return };
-        self.next = Some(next);
-        match rules.keeps {
-            Keeps::Disk => port.persist(self.token + 1, Some(Timer::Kept)),
-            Keeps::Memory => self.kept(port, rules),
+        let Some(next) = self.waiters.pop_front() else { return };
+        self.pending_grant = Some(next);
+        match config.keeps {
+            TokenStorage::Disk => port.persist(self.token + 1, Some(Timer::Kept)),
+            TokenStorage::Memory => self.on_token_persisted(port, config),
         }
     }
 
-    fn kept<P: Port<Message = Message, Timer = Timer, Write = u64>>(&mut self, port: &mut P, rules: &Rules) {
-        let Some((to, number)) = self.next.take() else { return };
+    fn on_token_persisted<P: Port<Message = Message, Timer = Timer, Write = u64>>(
+        &mut self,
+        port: &mut P,
+        config: &LeaseConfig,
+    ) {
+        let Some((to, request_id)) = self.pending_grant.take() else { return };
         self.token += 1;
         self.holder = Some(to);
-        self.told.push(Told::Granted { token: self.token, to });
-        self.grant(port, rules, to, number);
+        self.told.push(LeaseEvent::Granted { token: self.token, to });
+        self.send_grant(port, config, to, request_id);
     }
 
-    fn grant<P>(&mut self, port: &mut P, rules: &Rules, to: NodeId, number: u64)
+    fn send_grant<P>(&mut self, port: &mut P, config: &LeaseConfig, to: NodeId, request_id: u64)
     where
         P: Port<Message = Message, Timer = Timer, Write = u64>,
     {
-        self.granted = number;
-        port.send(to, Message::Grant { number, token: self.token, term: rules.term });
-        port.set(Timer::Over, rules.wait());
+        self.last_request_id = request_id;
+        port.send(to, Message::Grant { number: request_id, token: self.token, term: config.term });
+        port.set(Timer::Over, config.safe_term());
     }
 }
 
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::common::testing::Desk;
+    use crate::common::testing::MockPort;
     use crate::sim::Time;
 
     const A: NodeId = NodeId(1);
     const B: NodeId = NodeId(2);
-    const RULES: Rules = Rules { term: Micros::secs(2), drift: 100_000, keeps: Keeps::Disk };
+    const CONFIG: LeaseConfig = LeaseConfig { term: Micros::secs(2), drift: 100_000, keeps: TokenStorage::Disk };
 
-    type Serving = Desk<Message, Timer, u64>;
+    type TestPort = MockPort<Message, Timer, u64>;
 
-    fn granted(desk: &mut Serving, service: &mut Service) -> Vec<(u32, u64)> {
-        for (_, done) in std::mem::take(&mut desk.writes) {
-            service.on_timer(desk, &RULES, done.expect("a completion timer"));
+    fn take_grants(port: &mut TestPort, service: &mut Service) -> Vec<(u32, u64)> {
+        for (_, timer) in std::mem::take(&mut port.writes) {
+            service.on_timer(port, &CONFIG, timer.expect("a completion timer"));
         }
         let grant = |(to, message): (NodeId, Message)| match message {
             Message::Grant { token, .. } => Some((to.0, token)),
             _ => None,
         };
-        desk.sent().into_iter().filter_map(grant).collect()
+        port.take_sent().into_iter().filter_map(grant).collect()
     }
 
-    fn receive(desk: &mut Serving, service: &mut Service, from: NodeId, message: Message) -> Vec<(u32, u64)> {
-        service.on_message(desk, &RULES, from, &message);
-        granted(desk, service)
+    fn receive(port: &mut TestPort, service: &mut Service, from: NodeId, message: Message) -> Vec<(u32, u64)> {
+        service.on_message(port, &CONFIG, from, &message);
+        take_grants(port, service)
     }
 
     #[test]
     fn lease_passes_to_the_next_client_on_release_or_expiry() {
-        let (mut desk, mut service) = (Serving::new(0), Service::boot(&LastToken(0)));
-        let ask = Message::Request { number: 1 };
-        assert_eq!(receive(&mut desk, &mut service, A, ask.clone()), [(1, 1)]);
-        assert_eq!(receive(&mut desk, &mut service, B, ask.clone()), []);
-        assert_eq!(receive(&mut desk, &mut service, B, ask.clone()), [], "B is already queued");
-        assert_eq!(receive(&mut desk, &mut service, A, ask.clone()), [(1, 1)], "a renewal keeps the token");
-        let back = Message::Release { token: 1, number: 1 };
-        assert_eq!(receive(&mut desk, &mut service, A, back.clone()), [(2, 2)]);
-        assert_eq!(receive(&mut desk, &mut service, A, back), [], "a stale release is ignored");
-        assert_eq!(receive(&mut desk, &mut service, A, ask), []);
-        let over = desk.timers.iter().find(|(timer, _)| *timer == Timer::Over).expect("the expiry timer is running").1;
-        assert_eq!(over.since(Time::ZERO), RULES.wait());
-        service.on_timer(&mut desk, &RULES, Timer::Over);
-        assert_eq!(granted(&mut desk, &mut service), [(1, 3)]);
+        let (mut port, mut service) = (TestPort::new(0), Service::boot(&LastToken(0)));
+        let request = Message::Request { number: 1 };
+        assert_eq!(receive(&mut port, &mut service, A, request.clone()), [(1, 1)]);
+        assert_eq!(receive(&mut port, &mut service, B, request.clone()), []);
+        assert_eq!(receive(&mut port, &mut service, B, request.clone()), [], "B is already queued");
+        assert_eq!(receive(&mut port, &mut service, A, request.clone()), [(1, 1)], "a renewal keeps the token");
+        let release = Message::Release { token: 1, number: 1 };
+        assert_eq!(receive(&mut port, &mut service, A, release.clone()), [(2, 2)]);
+        assert_eq!(receive(&mut port, &mut service, A, release), [], "a stale release is ignored");
+        assert_eq!(receive(&mut port, &mut service, A, request), []);
+        let expiry =
+            port.timers.iter().find(|(timer, _)| *timer == Timer::Over).expect("the expiry timer is running").1;
+        assert_eq!(expiry.since(Time::ZERO), CONFIG.safe_term());
+        service.on_timer(&mut port, &CONFIG, Timer::Over);
+        assert_eq!(take_grants(&mut port, &mut service), [(1, 3)]);
     }
 
     #[test]
     fn delayed_release_does_not_cancel_a_newer_request() {
-        let (mut desk, mut service) = (Serving::new(0), Service::boot(&LastToken(0)));
-        assert_eq!(receive(&mut desk, &mut service, A, Message::Request { number: 1 }), [(1, 1)]);
-        assert_eq!(receive(&mut desk, &mut service, A, Message::Request { number: 5 }), [(1, 1)]);
-        assert_eq!(receive(&mut desk, &mut service, A, Message::Release { token: 1, number: 4 }), []);
+        let (mut port, mut service) = (TestPort::new(0), Service::boot(&LastToken(0)));
+        assert_eq!(receive(&mut port, &mut service, A, Message::Request { number: 1 }), [(1, 1)]);
+        assert_eq!(receive(&mut port, &mut service, A, Message::Request { number: 5 }), [(1, 1)]);
+        assert_eq!(receive(&mut port, &mut service, A, Message::Release { token: 1, number: 4 }), []);
         assert_eq!(service.holder(), (Some(A), 1));
-        receive(&mut desk, &mut service, A, Message::Release { token: 1, number: 6 });
+        receive(&mut port, &mut service, A, Message::Release { token: 1, number: 6 });
         assert_eq!(service.holder(), (None, 1));
     }
 
     #[test]
     fn restarted_service_waits_a_term_and_continues_its_tokens() {
-        let (mut desk, mut service) = (Serving::new(0), Service::boot(&LastToken(7)));
-        service.start(&mut desk, &RULES);
-        assert_eq!(receive(&mut desk, &mut service, A, Message::Request { number: 1 }), []);
-        service.on_timer(&mut desk, &RULES, Timer::Over);
-        assert_eq!(granted(&mut desk, &mut service), [(1, 8)]);
+        let (mut port, mut service) = (TestPort::new(0), Service::boot(&LastToken(7)));
+        service.start(&mut port, &CONFIG);
+        assert_eq!(receive(&mut port, &mut service, A, Message::Request { number: 1 }), []);
+        service.on_timer(&mut port, &CONFIG, Timer::Over);
+        assert_eq!(take_grants(&mut port, &mut service), [(1, 8)]);
     }
 
     #[test]
-    fn a_slow_holder_is_waited_for_by_a_fast_service() {
+    fn safe_term_covers_worst_case_drift() {
         // 2 s on a clock that is 10% slow are 2.22 s of real time, which are 2.44 s on a clock that is 10% fast.
-        assert_eq!(RULES.wait(), Micros(2_444_445));
-        assert_eq!(Rules { drift: 0, ..RULES }.wait(), Micros::secs(2));
-        assert!(Rules { drift: u32::MAX, term: Micros(u64::MAX / 2), ..RULES }.wait() > Micros::secs(2));
+        assert_eq!(CONFIG.safe_term(), Micros(2_444_445));
+        assert_eq!(LeaseConfig { drift: 0, ..CONFIG }.safe_term(), Micros::secs(2));
+        assert!(LeaseConfig { drift: u32::MAX, term: Micros(u64::MAX / 2), ..CONFIG }.safe_term() > Micros::secs(2));
     }
 }

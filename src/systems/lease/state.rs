@@ -1,13 +1,15 @@
 //! The state view of mutual exclusion: leases, critical sections and sales over time.
 
-use crate::model::state::{Badge, Chip, HISTORY, Hue, Instance, Lane, Panel, Rank, Scope, Span, StateView, Widget};
-use crate::model::{Fact, Message, Node, What};
+use crate::model::state::{
+    Badge, Chip, Hue, Instance, LOG_WINDOW_DURATION, Lane, Panel, Rank, Scope, Span, StateView, Widget,
+};
+use crate::model::{Event, Message, Node, RecordKind};
 use crate::sim::{Micros, NodeId, Time};
 
 use super::box_office::BoxOffice;
-use super::buyer::{Buyer, Doing};
+use super::buyer::{Buyer, Phase};
 use super::lock_service::LockService;
-use super::protocol::{Guard, Message as Lease, Told};
+use super::protocol::{Guard, LeaseEvent, Message as Lease};
 
 pub(super) const VIEW: StateView = StateView { panels, badge };
 
@@ -19,10 +21,10 @@ fn panels(scope: &Scope) -> Vec<Panel> {
     let hue = |id: NodeId| Hue::nth(buyers.iter().position(|buyer| buyer.id == id).unwrap_or(0));
     let mut lanes = Vec::new();
     if matches!(guard, Guard::Lease | Guard::FencingToken) {
-        lanes.extend(scope.all::<LockService>().iter().map(|locks| leases(scope, locks, &hue)));
+        lanes.extend(scope.all::<LockService>().iter().map(|service| lease_lane(scope, service, &hue)));
     }
-    lanes.extend(buyers.iter().map(|buyer| critical_sections(scope, buyer, hue(buyer.id))));
-    lanes.extend(scope.all::<BoxOffice>().iter().map(|office| sales(scope, office, &hue)));
+    lanes.extend(buyers.iter().map(|buyer| buyer_lane(scope, buyer, hue(buyer.id))));
+    lanes.extend(scope.all::<BoxOffice>().iter().map(|office| sales_lane(scope, office, &hue)));
     let title = match guard {
         Guard::Nothing => "Read-modify-write without a lock",
         Guard::Lease => "Leases",
@@ -33,70 +35,84 @@ fn panels(scope: &Scope) -> Vec<Panel> {
     vec![Panel::new(Rank::Main, title, note, Widget::Lanes(scope.lanes(WINDOW, lanes)))]
 }
 
-fn leases(scope: &Scope, locks: &Instance<LockService>, hue: &dyn Fn(NodeId) -> Hue) -> Lane {
-    let (mut spans, mut held): (Vec<Span>, Option<u64>) = (Vec::new(), None);
-    for record in scope.records(HISTORY).filter(|record| record.node == locks.id) {
-        let ends = match &record.what {
-            What::Fact(Fact::Lease(Told::Granted { token, to })) => {
-                spans.push(Span::new(record.at, scope.now(), Chip::solid(tr!("token {token}"), hue(*to)).or(token)));
-                held = Some(*token);
+fn lease_lane(scope: &Scope, service: &Instance<LockService>, hue: &dyn Fn(NodeId) -> Hue) -> Lane {
+    let (mut spans, mut held_token): (Vec<Span>, Option<u64>) = (Vec::new(), None);
+    for record in scope.records(LOG_WINDOW_DURATION).filter(|record| record.node == service.id) {
+        let ends_lease = match &record.what {
+            RecordKind::Fact(Event::Lease(LeaseEvent::Granted { token, to })) => {
+                spans.push(Span::new(
+                    record.at,
+                    scope.now(),
+                    Chip::solid(tr!("token {token}"), hue(*to)).with_short(token),
+                ));
+                held_token = Some(*token);
                 false
             }
-            What::Arrived { message: Message::Lease(Lease::Release { token, .. }), .. } => held == Some(*token),
-            what => matches!(what, What::Timer { name: "lease expiry" } | What::Crashed { .. }),
+            RecordKind::Arrived { message: Message::Lease(Lease::Release { token, .. }), .. } => {
+                held_token == Some(*token)
+            }
+            kind => matches!(kind, RecordKind::Timer { name: "lease expiry" } | RecordKind::Crashed { .. }),
         };
-        if let Some(span) = spans.last_mut().filter(|_| ends && held.take().is_some()) {
+        if let Some(span) = spans.last_mut().filter(|_| ends_lease && held_token.take().is_some()) {
             span.to = record.at;
         }
     }
-    let holder = locks.state.and_then(|state| state.protocol.holder().0);
+    let holder = service.state.and_then(|state| state.protocol.holder().0);
     scope.lane(
-        scope.label(locks.id).note(holder.map_or("free", |holder| scope.name(holder)), holder.map_or(Hue::Plain, hue)),
+        scope
+            .label(service.id)
+            .note(holder.map_or("free", |holder| scope.name(holder)), holder.map_or(Hue::Plain, hue)),
         spans,
     )
 }
 
-fn critical_sections(scope: &Scope, buyer: &Instance<Buyer>, hue: Hue) -> Lane {
-    let (mut spans, mut read) = (Vec::new(), None);
-    for (at, _, fact) in scope.events() {
-        match fact {
-            Fact::Lease(Told::Looked { by, .. }) if *by == buyer.id => read = Some(at),
-            Fact::Lease(Told::Sold { by, .. } | Told::TurnedAway { by, .. }) if *by == buyer.id => {
-                spans.extend(read.take().map(|from| Span::new(from, at, Chip::light("buying", hue))));
+fn buyer_lane(scope: &Scope, buyer: &Instance<Buyer>, hue: Hue) -> Lane {
+    let (mut spans, mut read_at) = (Vec::new(), None);
+    for (at, _, event) in scope.events() {
+        match event {
+            Event::Lease(LeaseEvent::Looked { by: client, .. }) if *client == buyer.id => read_at = Some(at),
+            Event::Lease(LeaseEvent::Sold { by: client, .. } | LeaseEvent::TurnedAway { by: client, .. })
+                if *client == buyer.id =>
+            {
+                spans.extend(read_at.take().map(|from| Span::new(from, at, Chip::light("buying", hue))));
             }
             _ => {}
         }
     }
-    let deciding = buyer.state.is_some_and(|state| matches!(state.doing, Doing::Thinks { .. } | Doing::Buys));
-    spans.extend(read.filter(|_| deciding).map(|from| Span::new(from, scope.now(), Chip::light("buying", hue))));
-    let token = buyer.state.and_then(|state| state.held).map_or(String::new(), |held| tr!("token {}", held.token));
+    let in_critical_section =
+        buyer.state.is_some_and(|state| matches!(state.phase, Phase::Working { .. } | Phase::Buying));
+    spans.extend(
+        read_at.filter(|_| in_critical_section).map(|from| Span::new(from, scope.now(), Chip::light("buying", hue))),
+    );
+    let token =
+        buyer.state.and_then(|state| state.lease).map_or(String::new(), |held_token| tr!("token {}", held_token.token));
     scope.lane(scope.label(buyer.id).note(token, hue), spans)
 }
 
-fn sales(scope: &Scope, office: &Instance<BoxOffice>, hue: &dyn Fn(NodeId) -> Hue) -> Lane {
-    let (mut spans, mut sold, mut twice) = (Vec::new(), Vec::new(), false);
-    for (at, _, fact) in scope.events().filter(|(_, node, _)| *node == office.id) {
-        let chip = match fact {
-            Fact::Lease(Told::Sold { ticket, .. }) if sold.contains(ticket) => {
-                twice = true;
+fn sales_lane(scope: &Scope, office: &Instance<BoxOffice>, hue: &dyn Fn(NodeId) -> Hue) -> Lane {
+    let (mut spans, mut sold, mut has_double_sale) = (Vec::new(), Vec::new(), false);
+    for (at, _, event) in scope.events().filter(|(_, node, _)| *node == office.id) {
+        let chip = match event {
+            Event::Lease(LeaseEvent::Sold { ticket, .. }) if sold.contains(ticket) => {
+                has_double_sale = true;
                 Chip::solid(tr!("#{ticket} again"), Hue::Bad)
             }
-            Fact::Lease(Told::Sold { ticket, by, .. }) => {
+            Event::Lease(LeaseEvent::Sold { ticket, by: client, .. }) => {
                 sold.push(*ticket);
-                Chip::solid(format!("#{ticket}"), hue(*by))
+                Chip::solid(format!("#{ticket}"), hue(*client))
             }
-            Fact::Lease(Told::TurnedAway { .. }) => Chip::light("×", Hue::Caution),
+            Event::Lease(LeaseEvent::TurnedAway { .. }) => Chip::light("×", Hue::Caution),
             _ => continue,
         };
         spans.push(Span::event(at, chip));
     }
-    let note = if twice { "sold twice".to_owned() } else { tr!("{} sold", office.disk.sold) };
-    scope.lane(scope.label(office.id).note(note, Hue::Plain.unless(twice)), spans)
+    let note = if has_double_sale { "sold twice".to_owned() } else { tr!("{} sold", office.disk.last_ticket) };
+    scope.lane(scope.label(office.id).note(note, Hue::Plain.bad_if(has_double_sale)), spans)
 }
 
 fn badge(node: &Node, _: Time) -> Option<Badge> {
     if let Some((buyer, ..)) = node.component::<Buyer>() {
-        return buyer?.held.map(|_| Badge::default().colored(Hue::Good, true));
+        return buyer?.lease.map(|_| Badge::default().colored(Hue::Good, true));
     }
     let (holder, token) = node.component::<LockService>()?.0?.protocol.holder();
     Some(Badge { timer: "lease expiry", ..holder.map_or(Badge::default(), |_| Badge::value(format!("#{token}"))) })

@@ -2,17 +2,17 @@
 
 use std::collections::VecDeque;
 
-use crate::model::{Fact, Family, Glyph, Message, Metric, Placeable};
-use crate::sim::{Component, Context, Lift, Look, Machine, Micros, NodeId, Time, Work};
+use crate::model::{ComponentKind, Event, Family, Glyph, Message, Metric};
+use crate::sim::{Appearance, Component, Context, Machine, Micros, NodeId, PortAdapter, Time, Work};
 
-use super::protocol::broker::{Partitions, Stored, Timer as Protocol, Write};
-use super::protocol::group::{Group, Rules};
-use super::protocol::{MAX_PARTITIONS, Message as Log, Told};
+use super::protocol::broker::{BrokerDisk, PartitionStore, Timer as Protocol, Write};
+use super::protocol::group::{CoordinatorConfig, GroupCoordinator};
+use super::protocol::{LogEvent, MAX_PARTITIONS, Message as Log};
 
 /// The interval at which the broker measures consumer lag and deletes expired records.
-const MEASURE: Micros = Micros::ms(500);
+const SAMPLE_INTERVAL: Micros = Micros::ms(500);
 /// The maximum number of end-offset samples kept for enforcing retention.
-const MARKS: usize = 8_192;
+const MAX_OFFSET_SAMPLES: usize = 8_192;
 
 crate::config! {
     /// The settings of a log broker.
@@ -34,62 +34,65 @@ crate::config! {
 pub enum Timer {
     Log(Protocol),
     /// Measures lag and enforces retention.
-    Measure,
+    Sample,
 }
 
 #[derive(Clone, Debug, Hash)]
 pub struct LogBroker {
-    partitions: Partitions,
-    pub(super) group: Group,
+    partitions: PartitionStore,
+    pub(super) coordinator: GroupCoordinator,
     /// Timestamped samples of each partition's end offset.
-    marks: VecDeque<(Time, Vec<(u32, u64)>)>,
+    end_offset_samples: VecDeque<(Time, Vec<(u32, u64)>)>,
 }
 
-fn port<'c, 'a>(cx: &'c mut Context<'a, LogBroker>) -> Lift<'c, 'a, LogBroker, Log, Protocol, Write> {
-    Lift { cx, message: Message::Log, timer: Timer::Log, write: |write| write }
+fn port<'c, 'a>(cx: &'c mut Context<'a, LogBroker>) -> PortAdapter<'c, 'a, LogBroker, Log, Protocol, Write> {
+    PortAdapter { cx, message: Message::Log, timer: Timer::Log, write: |write| write }
 }
 
-fn rules(config: &LogBrokerConfig) -> Rules {
+fn protocol_config(config: &LogBrokerConfig) -> CoordinatorConfig {
     let LogBrokerConfig { partitions, session, gather, fence, .. } = *config;
-    Rules { partitions, session, gather, fence }
+    CoordinatorConfig { partitions, session, gather, fence }
 }
 
 impl LogBroker {
     fn emit_events(&mut self, cx: &mut Context<Self>) {
-        let told = std::mem::take(&mut self.partitions.told).into_iter().chain(std::mem::take(&mut self.group.told));
-        for told in told {
-            match told {
-                Told::Accepted { .. } => cx.measure("records accepted", 1),
-                Told::Formed { .. } => cx.measure("rebalances", 1),
+        let event =
+            std::mem::take(&mut self.partitions.told).into_iter().chain(std::mem::take(&mut self.coordinator.told));
+        for event in event {
+            match event {
+                LogEvent::Accepted { .. } => cx.measure("records accepted", 1),
+                LogEvent::Formed { .. } => cx.measure("rebalances", 1),
                 _ => {}
             }
-            cx.fact(Fact::Log(told));
+            cx.emit(Event::Log(event));
         }
     }
 
-    fn measure(&mut self, cx: &mut Context<Self>) {
-        let ends: Vec<(u32, u64)> = self
+    fn on_sample_timer(&mut self, cx: &mut Context<Self>) {
+        let end_offsets: Vec<(u32, u64)> = self
             .partitions
             .stored
             .partitions
             .keys()
             .map(|partition| (*partition, self.partitions.end(*partition)))
             .collect();
-        for (partition, end) in &ends {
+        for (partition, end) in &end_offsets {
             let fetched = self.partitions.fetched.get(partition).copied().unwrap_or(0);
             cx.measure("lag, in records", end.saturating_sub(fetched));
         }
-        let (now, keeps) = (cx.now(), cx.config().keeps);
-        if self.marks.len() >= MARKS {
-            self.marks.pop_front();
+        let (now, retention) = (cx.now(), cx.config().keeps);
+        if self.end_offset_samples.len() >= MAX_OFFSET_SAMPLES {
+            self.end_offset_samples.pop_front();
         }
-        self.marks.push_back((now, ends));
-        while keeps.0 > 0 && self.marks.front().is_some_and(|(at, _)| now.since(*at) >= keeps) {
-            for (partition, start) in self.marks.pop_front().map(|(_, ends)| ends).unwrap_or_default() {
+        self.end_offset_samples.push_back((now, end_offsets));
+        while retention.0 > 0 && self.end_offset_samples.front().is_some_and(|(at, _)| now.since(*at) >= retention) {
+            for (partition, start) in
+                self.end_offset_samples.pop_front().map(|(_, end_offsets)| end_offsets).unwrap_or_default()
+            {
                 self.partitions.trim(&mut port(cx), partition, start);
             }
         }
-        cx.set(Timer::Measure, MEASURE);
+        cx.set(Timer::Sample, SAMPLE_INTERVAL);
         self.emit_events(cx);
     }
 }
@@ -97,33 +100,37 @@ impl LogBroker {
 impl Component for LogBroker {
     type Message = Message;
     type Config = LogBrokerConfig;
-    type Disk = Stored;
+    type Disk = BrokerDisk;
     type Timer = Timer;
 
-    fn boot(cx: &mut Context<Self>, disk: &Stored) -> Self {
-        cx.set(Timer::Measure, MEASURE);
-        LogBroker { partitions: Partitions::boot(disk), group: Group::default(), marks: VecDeque::new() }
+    fn boot(cx: &mut Context<Self>, disk: &BrokerDisk) -> Self {
+        cx.set(Timer::Sample, SAMPLE_INTERVAL);
+        LogBroker {
+            partitions: PartitionStore::boot(disk),
+            coordinator: GroupCoordinator::default(),
+            end_offset_samples: VecDeque::new(),
+        }
     }
 
     fn on_message(&mut self, cx: &mut Context<Self>, from: NodeId, message: Message) {
         let message = match message {
             Message::Log(message) => message,
-            other => return crate::common::not_understood(cx, from, &other),
+            other => return crate::common::log_unexpected_message(cx, from, &other),
         };
         match message {
             Log::Metadata => {
                 let count = cx.config().partitions.min(MAX_PARTITIONS);
                 cx.send(from, Log::Partitions { count }.into());
             }
-            Log::Produce { partition, entry, sequenced } => {
-                self.partitions.produce(&mut port(cx), from, partition, entry, sequenced);
+            Log::Produce { partition, entry, sequenced: idempotent } => {
+                self.partitions.produce(&mut port(cx), from, partition, entry, idempotent);
             }
-            Log::Fetch { partition, offset, most } => {
-                self.partitions.fetch(&mut port(cx), from, partition, offset, most);
+            Log::Fetch { partition, offset, most: max_records } => {
+                self.partitions.fetch(&mut port(cx), from, partition, offset, max_records);
             }
             other => {
-                let rules = rules(cx.config());
-                self.group.on_message(&mut port(cx), &rules, &mut self.partitions.stored, from, &other);
+                let config = protocol_config(cx.config());
+                self.coordinator.on_message(&mut port(cx), &config, &mut self.partitions.stored, from, &other);
             }
         }
         self.emit_events(cx);
@@ -135,33 +142,33 @@ impl Component for LogBroker {
                 self.partitions.appended(&mut port(cx), partition, offset, entry, from);
             }
             Timer::Log(timer) => {
-                let rules = rules(cx.config());
-                self.group.on_timer(&mut port(cx), &rules, &mut self.partitions.stored, timer);
+                let config = protocol_config(cx.config());
+                self.coordinator.on_timer(&mut port(cx), &config, &mut self.partitions.stored, timer);
             }
-            Timer::Measure => return self.measure(cx),
+            Timer::Sample => return self.on_sample_timer(cx),
         }
         self.emit_events(cx);
     }
 
-    fn look(&self, _: &LogBrokerConfig) -> Look {
+    fn look(&self, _: &LogBrokerConfig) -> Appearance {
         let mut lines = Vec::new();
-        if !self.group.is_empty() {
+        if !self.coordinator.is_empty() {
             lines.push((
                 "group",
-                tr!("{} consumers, generation {}", self.group.len(), self.partitions.stored.generation),
+                tr!("{} consumers, generation {}", self.coordinator.len(), self.partitions.stored.generation),
             ));
         }
         lines.push(("duplicates ignored", self.partitions.known.to_string()));
-        for (partition, of) in self.partitions.stored.partitions.iter().take(12) {
-            let read = self.partitions.fetched.get(partition).copied().unwrap_or(0);
-            lines.push(("partition", tr!("{partition}: offsets {} to {}, fetched to {read}", of.start, of.end())));
+        for (partition, log) in self.partitions.stored.partitions.iter().take(12) {
+            let fetched = self.partitions.fetched.get(partition).copied().unwrap_or(0);
+            lines.push(("partition", tr!("{partition}: offsets {} to {}, fetched to {fetched}", log.start, log.end())));
         }
         let role = match () {
-            () if self.group.is_empty() => "keeps",
-            () if self.group.preparing() => "deals out",
+            () if self.coordinator.is_empty() => "keeps",
+            () if self.coordinator.is_rebalancing() => "deals out",
             () => "coordinates",
         };
-        Look { role: role.into(), star: !self.group.is_empty(), ready: true, lines, log: Vec::new() }
+        Appearance { role: role.into(), star: !self.coordinator.is_empty(), ready: true, lines, log: Vec::new() }
     }
 
     fn timer_name(timer: &Timer) -> &'static str {
@@ -171,7 +178,7 @@ impl Component for LogBroker {
             Timer::Log(Protocol::Look) => "session check",
             Timer::Log(Protocol::Gathered) => "rebalance timeout",
             Timer::Log(Protocol::Formed) => "generation write",
-            Timer::Measure => "lag and retention check",
+            Timer::Sample => "lag and retention check",
         }
     }
 
@@ -182,12 +189,12 @@ impl Component for LogBroker {
         }
     }
 
-    fn carries(&self, item: crate::sim::Item) -> bool {
+    fn carries(&self, item: crate::sim::ItemId) -> bool {
         crate::sim::Disk::carries(&self.partitions.stored, item)
     }
 }
 
-impl Placeable for LogBroker {
+impl ComponentKind for LogBroker {
     const KIND: &'static str = "log-broker";
     const TITLE: &'static str = "Log broker";
     const ABOUT: &'static str = "Stores log partitions on disk and assigns them to the members of a consumer group.";

@@ -6,78 +6,90 @@
 
 use std::rc::Rc;
 
-use crate::common::checking::forget_older;
-use crate::model::{Check, CheckKind, Fact, Record, Violation, What, World};
-use crate::sim::{Item, RecordId, Scale, Table};
+use crate::common::check_support::evict_older_half;
+use crate::model::{Check, CheckKind, Event, Record, RecordKind, Violation, World};
+use crate::sim::{ItemId, MemoryUsage, RecordId, SortedMap};
 use crate::systems::queue::protocol::label;
 
-use super::protocol::Told;
+use super::protocol::LogEvent;
 
 const NAME: &str = "log";
 const PROPERTY: &str = "The records of each partition are processed in order with none skipped, no record is appended \
     twice, and only the current generation commits offsets.";
 /// The maximum number of accepted records tracked. The oldest are evicted first.
-pub const WATCHED: usize = 65_536;
+pub const MAX_TRACKED: usize = 65_536;
 
 /// The processing progress of a partition.
 #[derive(Clone, Debug, Default)]
 struct Progress {
     /// The offset after the highest one processed.
-    next: u64,
+    next_offset: u64,
 }
 
 #[derive(Clone, Debug, Default)]
-struct Logs {
-    partitions: Table<u32, Progress>,
+struct LogCheck {
+    partitions: SortedMap<u32, Progress>,
     /// Each log record's partition and offset, with the simulation record that accepted it.
-    locations: Rc<Table<Item, (u32, u64, RecordId)>>,
+    locations: Rc<SortedMap<ItemId, (u32, u64, RecordId)>>,
 }
 
-impl Logs {
-    fn told(&mut self, record: &Record, told: &Told, world: &World) -> Option<Violation> {
-        let me = world.name(record.node);
-        let (what, evidence) = match *told {
-            Told::Accepted { partition, offset, item } => {
-                let before = self.locations.get(&item).copied();
+impl LogCheck {
+    fn on_event(&mut self, record: &Record, event: &LogEvent, world: &World) -> Option<Violation> {
+        let name = world.name(record.node);
+        let (description, evidence) = match *event {
+            LogEvent::Accepted { partition, offset, item } => {
+                let previous = self.locations.get(&item).copied();
                 let locations = Rc::make_mut(&mut self.locations);
-                if locations.len() >= WATCHED {
-                    forget_older(locations, |(.., record)| *record);
+                if locations.len() >= MAX_TRACKED {
+                    evict_older_half(locations, |(.., record)| *record);
                 }
                 locations.insert(item, (partition, offset, record.id));
-                let (_, old, first) = before.filter(|(of, at, _)| (*of, *at) != (partition, offset))?;
-                let what =
-                    tr!("duplicate record: {} is at offsets {old} and {offset} of partition {partition}", label(item));
-                (what, vec![first, record.id])
-            }
-            Told::Did { partition, offset, item } => {
-                let of = self.partitions.or_default(partition);
-                let due = of.next;
-                of.next = of.next.max(offset + 1);
-                if offset <= due {
-                    return None;
-                }
-                let what = tr!(
-                    "skipped record: {me} processed {} at offset {offset} of partition {partition}, but no consumer \
-                     processed offset {due}",
+                let (_, first_offset, first_record) =
+                    previous.filter(|(log, at, _)| (*log, *at) != (partition, offset))?;
+                let description = tr!(
+                    "duplicate record: {} is at offsets {first_offset} and {offset} of partition {partition}",
                     label(item)
                 );
-                let lost = self.locations.values().find(|(of, at, _)| (*of, *at) == (partition, due));
-                (what, lost.map(|(_, _, record)| *record).into_iter().chain([record.id]).collect())
+                (description, vec![first_record, record.id])
             }
-            Told::Committed { partition, offset, generation, newest } if generation < newest => {
-                let what =
+            LogEvent::Did { partition, offset, item } => {
+                let log = self.partitions.or_default(partition);
+                let expected = log.next_offset;
+                log.next_offset = log.next_offset.max(offset + 1);
+                if offset <= expected {
+                    return None;
+                }
+                let description = tr!(
+                    "skipped record: {name} processed {} at offset {offset} of partition {partition}, but no consumer \
+                     processed offset {expected}",
+                    label(item)
+                );
+                let lost = self.locations.values().find(|(log, at, _)| (*log, *at) == (partition, expected));
+                (description, lost.map(|(_, _, record)| *record).into_iter().chain([record.id]).collect())
+            }
+            LogEvent::Committed { partition, offset, generation, newest: current_generation }
+                if generation < current_generation =>
+            {
+                let description =
                     tr!("zombie commit: a consumer of generation {generation} committed offset {offset} of partition \
-                     {partition}, which generation {newest} now owns");
-                (what, vec![record.id])
+                     {partition}, which generation {current_generation} now owns");
+                (description, vec![record.id])
             }
             _ => return None,
         };
-        let told = Rc::from(world.named(&what));
-        Some(Violation { check: Rc::from(NAME), at: record.at, record: record.id, node: record.node, told, evidence })
+        let event = Rc::from(world.expand_names(&description));
+        Some(Violation {
+            check: Rc::from(NAME),
+            at: record.at,
+            record: record.id,
+            node: record.node,
+            told: event,
+            evidence,
+        })
     }
 }
 
-impl Check for Logs {
+impl Check for LogCheck {
     fn name(&self) -> &str {
         NAME
     }
@@ -87,14 +99,14 @@ impl Check for Logs {
     fn events(&self) -> &'static [&'static str] {
         &["record-accepted"]
     }
-    fn observe(&mut self, record: &Record, world: &World, found: &mut Vec<Violation>) {
-        if let What::Fact(Fact::Log(told)) = &record.what {
-            found.extend(self.told(record, told, world));
+    fn observe(&mut self, record: &Record, world: &World, violations: &mut Vec<Violation>) {
+        if let RecordKind::Fact(Event::Log(event)) = &record.what {
+            violations.extend(self.on_event(record, event, world));
         }
     }
-    fn weigh(&self, scale: &mut Scale) {
-        scale.shared(Rc::as_ptr(&self.locations).addr(), self.locations.bytes());
-        scale.own(500 + self.partitions.len() * 32);
+    fn weigh(&self, scale: &mut MemoryUsage) {
+        scale.add_shared(Rc::as_ptr(&self.locations).addr(), self.locations.bytes());
+        scale.add_exclusive(500 + self.partitions.len() * 32);
     }
     fn clone_box(&self) -> Box<dyn Check> {
         Box::new(self.clone())
@@ -102,8 +114,8 @@ impl Check for Logs {
 }
 
 pub(super) const CHECK: CheckKind =
-    CheckKind { name: NAME, brief: "records are processed in order, none skipped", promise: PROPERTY, make };
+    CheckKind { name: NAME, brief: "records are processed in order, none skipped", promise: PROPERTY, make: new_check };
 
-fn make() -> Box<dyn Check> {
-    Box::new(Logs::default())
+fn new_check() -> Box<dyn Check> {
+    Box::new(LogCheck::default())
 }

@@ -1,18 +1,18 @@
 //! The consumer component of a [log](super::protocol). Each member of the group reads some of the partitions. If a
 //! ledger is connected, it records the effect of each record.
 
-use crate::model::{Fact, Family, Glyph, Message, Metric, Placeable};
-use crate::sim::{Component, Context, Item, Lift, Look, Micros, NodeId, Work};
+use crate::model::{ComponentKind, Event, Family, Glyph, Message, Metric};
+use crate::sim::{Appearance, Component, Context, ItemId, Micros, NodeId, PortAdapter, Work};
 use crate::systems::queue::protocol::{Message as Queued, label};
 
-use super::protocol::reader::{Commits, Order, Reader, Rules, Timer as Protocol};
+use super::protocol::consumer::{Action, CommitPolicy, Consumer, ConsumerOptions, Timer as Protocol};
 use super::protocol::{Message as Log, leader};
 
 crate::config! {
     /// The settings of a log consumer.
     pub struct LogConsumerConfig {
         /// The point at which offsets are committed. With before-processing, a crash can skip records.
-        commits: Commits = Commits::After, in 0, 0, "";
+        commits: CommitPolicy = CommitPolicy::After, in 0, 0, "";
         /// The maximum number of records per fetch.
         most: u32 = 8, in 1, 1000, "";
         /// The processing time per record.
@@ -27,19 +27,19 @@ crate::config! {
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub struct Timer(Protocol);
 
-/// Hosts a [`Reader`] in the simulation.
+/// Hosts a [`Consumer`] in the simulation.
 #[derive(Clone, Debug, Hash)]
 pub struct LogConsumer {
-    pub(super) reader: Reader,
+    pub(super) protocol: Consumer,
 }
 
-fn port<'c, 'a>(cx: &'c mut Context<'a, LogConsumer>) -> Lift<'c, 'a, LogConsumer, Log, Protocol, ()> {
-    Lift { cx, message: Message::Log, timer: Timer, write: |()| () }
+fn port<'c, 'a>(cx: &'c mut Context<'a, LogConsumer>) -> PortAdapter<'c, 'a, LogConsumer, Log, Protocol, ()> {
+    PortAdapter { cx, message: Message::Log, timer: Timer, write: |()| () }
 }
 
-fn rules(config: &LogConsumerConfig) -> Rules {
-    let LogConsumerConfig { commits, most, work, poll, heartbeat } = *config;
-    Rules { commits, most, work, poll, heartbeat }
+fn protocol_config(config: &LogConsumerConfig) -> ConsumerOptions {
+    let LogConsumerConfig { commits, most: max_records, work, poll, heartbeat } = *config;
+    ConsumerOptions { commits, most: max_records, work, poll, heartbeat }
 }
 
 fn brokers(cx: &Context<LogConsumer>) -> Vec<NodeId> {
@@ -48,27 +48,27 @@ fn brokers(cx: &Context<LogConsumer>) -> Vec<NodeId> {
 
 impl LogConsumer {
     fn emit_events(&mut self, cx: &mut Context<Self>) {
-        for told in std::mem::take(&mut self.reader.told) {
+        for event in std::mem::take(&mut self.protocol.told) {
             cx.measure("records done", 1);
-            cx.fact(Fact::Log(told));
+            cx.emit(Event::Log(event));
         }
     }
 
-    fn order(&mut self, cx: &mut Context<Self>, order: Option<Order>) {
-        if let Some(Order::Apply(item)) = order {
+    fn perform(&mut self, cx: &mut Context<Self>, action: Option<Action>) {
+        if let Some(Action::Apply(item)) = action {
             match cx.peers_of(crate::systems::queue::Ledger::KIND).next() {
                 Some(ledger) => cx.send(ledger, Queued::Apply { item }.into()),
-                None => self.applied(cx, item),
+                None => self.on_applied(cx, item),
             }
         }
         self.emit_events(cx);
     }
 
-    fn applied(&mut self, cx: &mut Context<Self>, item: Item) {
-        let (brokers, rules) = (brokers(cx), rules(cx.config()));
-        if let Some(first) = brokers.first().copied() {
-            let routing = (first, |partition: u32| leader(&brokers, partition));
-            self.reader.applied(&mut port(cx), &rules, routing, item);
+    fn on_applied(&mut self, cx: &mut Context<Self>, item: ItemId) {
+        let (brokers, config) = (brokers(cx), protocol_config(cx.config()));
+        if let Some(coordinator) = brokers.first().copied() {
+            let routing = (coordinator, |partition: u32| leader(&brokers, partition));
+            self.protocol.applied(&mut port(cx), &config, routing, item);
         }
         self.emit_events(cx);
     }
@@ -81,53 +81,53 @@ impl Component for LogConsumer {
     type Timer = Timer;
 
     fn boot(cx: &mut Context<Self>, (): &()) -> Self {
-        let mut reader = Reader::default();
-        if let Some(first) = brokers(cx).first().copied() {
-            reader.join(&mut port(cx), first);
+        let mut consumer = Consumer::default();
+        if let Some(coordinator) = brokers(cx).first().copied() {
+            consumer.join(&mut port(cx), coordinator);
         }
-        LogConsumer { reader }
+        LogConsumer { protocol: consumer }
     }
 
     fn on_message(&mut self, cx: &mut Context<Self>, from: NodeId, message: Message) {
         match message {
             Message::Log(message) => {
-                let (brokers, rules) = (brokers(cx), rules(cx.config()));
-                let Some(first) = brokers.first().copied() else { return };
-                let routing = (first, |partition: u32| leader(&brokers, partition));
-                let order = self.reader.on_message(&mut port(cx), &rules, routing, &message);
-                self.order(cx, order);
+                let (brokers, config) = (brokers(cx), protocol_config(cx.config()));
+                let Some(coordinator) = brokers.first().copied() else { return };
+                let routing = (coordinator, |partition: u32| leader(&brokers, partition));
+                let action = self.protocol.on_message(&mut port(cx), &config, routing, &message);
+                self.perform(cx, action);
             }
-            Message::Queue(Queued::Applied { item }) => self.applied(cx, item),
-            other => crate::common::not_understood(cx, from, &other),
+            Message::Queue(Queued::Applied { item }) => self.on_applied(cx, item),
+            other => crate::common::log_unexpected_message(cx, from, &other),
         }
     }
 
     fn on_timer(&mut self, cx: &mut Context<Self>, Timer(timer): Timer) {
-        let (brokers, rules) = (brokers(cx), rules(cx.config()));
-        let Some(first) = brokers.first().copied() else { return };
-        let routing = (first, |partition: u32| leader(&brokers, partition));
-        let order = self.reader.on_timer(&mut port(cx), &rules, routing, timer);
-        self.order(cx, order);
+        let (brokers, config) = (brokers(cx), protocol_config(cx.config()));
+        let Some(coordinator) = brokers.first().copied() else { return };
+        let routing = (coordinator, |partition: u32| leader(&brokers, partition));
+        let action = self.protocol.on_timer(&mut port(cx), &config, routing, timer);
+        self.perform(cx, action);
     }
 
-    fn look(&self, _: &LogConsumerConfig) -> Look {
-        let reader = &self.reader;
-        let mut lines = vec![("processed", reader.done.to_string())];
-        lines.extend(reader.generation.map(|generation| ("generation", generation.to_string())));
-        for (partition, place) in reader.places.iter().take(12) {
-            let behind = reader.behind.get(partition).copied().unwrap_or(0);
-            lines.push(("assigned", tr!("partition {partition}, offset {place}, lag {behind}")));
+    fn look(&self, _: &LogConsumerConfig) -> Appearance {
+        let consumer = &self.protocol;
+        let mut lines = vec![("processed", consumer.done.to_string())];
+        lines.extend(consumer.generation.map(|generation| ("generation", generation.to_string())));
+        for (partition, offset) in consumer.places.iter().take(12) {
+            let lag = consumer.behind.get(partition).copied().unwrap_or(0);
+            lines.push(("assigned", tr!("partition {partition}, offset {offset}, lag {lag}")));
         }
-        lines.extend(reader.at_work().map(|(_, _, entry)| ("processing", label(entry.item))));
-        if reader.skipped > 0 {
-            lines.push(("expired unread", reader.skipped.to_string()));
+        lines.extend(consumer.current_record().map(|(_, _, entry)| ("processing", label(entry.item))));
+        if consumer.skipped > 0 {
+            lines.push(("expired unread", consumer.skipped.to_string()));
         }
         let role = match () {
-            () if reader.generation.is_none() => "joins",
-            () if reader.places.is_empty() => "idle",
+            () if consumer.generation.is_none() => "joins",
+            () if consumer.places.is_empty() => "idle",
             () => "reads",
         };
-        Look { role: role.into(), ready: reader.generation.is_some(), lines, ..Look::default() }
+        Appearance { role: role.into(), ready: consumer.generation.is_some(), lines, ..Appearance::default() }
     }
 
     fn timer_name(Timer(timer): &Timer) -> &'static str {
@@ -144,12 +144,12 @@ impl Component for LogConsumer {
         Work::None
     }
 
-    fn carries(&self, item: Item) -> bool {
-        self.reader.at_work().is_some_and(|(_, _, entry)| entry.item == item)
+    fn carries(&self, item: ItemId) -> bool {
+        self.protocol.current_record().is_some_and(|(_, _, entry)| entry.item == item)
     }
 }
 
-impl Placeable for LogConsumer {
+impl ComponentKind for LogConsumer {
     const KIND: &'static str = "log-consumer";
     const TITLE: &'static str = "Log consumer";
     const ABOUT: &'static str =

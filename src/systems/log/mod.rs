@@ -10,13 +10,13 @@ mod producer;
 pub mod protocol;
 mod state;
 
-use crate::model::{Kind, System};
+use crate::model::{KindInfo, System};
 
 pub(super) const SYSTEM: System = System {
     components: &[
-        (68, Kind::of::<producer::LogProducer>()),
-        (69, Kind::of::<broker::LogBroker>()),
-        (70, Kind::of::<consumer::LogConsumer>()),
+        (68, KindInfo::of::<producer::LogProducer>()),
+        (69, KindInfo::of::<broker::LogBroker>()),
+        (70, KindInfo::of::<consumer::LogConsumer>()),
     ],
     checks: &[check::CHECK],
     view: state::VIEW,

@@ -5,14 +5,14 @@
 
 use std::collections::VecDeque;
 
-use crate::model::{Family, Glyph, Message, Metric, Placeable};
-use crate::sim::{Component, Context, Item, Look, Micros, NodeId, Table, Work};
+use crate::model::{ComponentKind, Family, Glyph, Message, Metric};
+use crate::sim::{Appearance, Component, Context, ItemId, Micros, NodeId, SortedMap, Work};
 use crate::systems::queue::protocol::label;
 
-use super::protocol::{Entry, Message as Log, leader, partition_of};
+use super::protocol::{LogRecord, Message as Log, leader, partition_of};
 
 /// The maximum number of records queued per partition. Further ones are dropped.
-const MAX_WAITING: usize = 1_000;
+const MAX_QUEUED: usize = 1_000;
 
 crate::config! {
     /// The settings of a log producer.
@@ -30,22 +30,22 @@ crate::config! {
 
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub enum Timer {
-    Make,
+    NextRecord,
     /// Retries the request for the partition count.
-    Ask,
+    RetryMetadata,
     /// Retries the unacknowledged record of this partition.
-    Again(u32),
+    RetryProduce(u32),
 }
 
 #[derive(Clone, Debug, Hash)]
 pub struct LogProducer {
-    partitions: u32,
-    waiting: Table<u32, VecDeque<Entry>>,
+    partition_count: u32,
+    queues: SortedMap<u32, VecDeque<LogRecord>>,
     /// The last sequence number. It starts at the boot time in milliseconds, so later incarnations use higher numbers.
-    number: u64,
-    made: u64,
+    seq: u64,
+    produced: u64,
     accepted: u64,
-    again: u64,
+    retries: u64,
     dropped: u64,
 }
 
@@ -54,59 +54,59 @@ fn brokers(cx: &Context<LogProducer>) -> Vec<NodeId> {
 }
 
 impl LogProducer {
-    fn next(cx: &mut Context<Self>) {
+    fn schedule_record(cx: &mut Context<Self>) {
         let gap = -libm::log(1.0 - cx.load_rng().unit());
         let rate = cx.config().rate;
         if rate > 0.0 {
-            cx.set(Timer::Make, Micros::from_f64(gap * 1e6 / rate));
+            cx.set(Timer::NextRecord, Micros::from_f64(gap * 1e6 / rate));
         } else {
-            cx.cancel(&Timer::Make);
+            cx.cancel(&Timer::NextRecord);
         }
     }
 
-    fn ask(cx: &mut Context<Self>) {
+    fn request_metadata(cx: &mut Context<Self>) {
         if let Some(broker) = brokers(cx).first() {
             cx.send(*broker, Log::Metadata.into());
         }
-        cx.set(Timer::Ask, cx.config().patience);
+        cx.set(Timer::RetryMetadata, cx.config().patience);
     }
 
-    fn send(&self, cx: &mut Context<Self>, partition: u32) {
-        let Some(entry) = self.waiting.get(&partition).and_then(VecDeque::front).copied() else { return };
+    fn send_next(&self, cx: &mut Context<Self>, partition: u32) {
+        let Some(entry) = self.queues.get(&partition).and_then(VecDeque::front).copied() else { return };
         if let Some(broker) = leader(&brokers(cx), partition) {
             cx.send(broker, Log::Produce { partition, entry, sequenced: cx.config().idempotent }.into());
         }
-        cx.set(Timer::Again(partition), cx.config().patience);
+        cx.set(Timer::RetryProduce(partition), cx.config().patience);
     }
 
-    fn make(&mut self, cx: &mut Context<Self>) {
+    fn generate_record(&mut self, cx: &mut Context<Self>) {
         let keys = u64::from(cx.config().keys);
         let key = cx.load_rng().below(keys);
-        self.number += 1;
-        self.made += 1;
+        self.seq += 1;
+        self.produced += 1;
         cx.measure("records made", 1);
-        let item: Item = u64::from(cx.id().0) << 32 | self.number & 0xffff_ffff;
-        let partition = partition_of(key, self.partitions);
-        let waiting = self.waiting.or_default(partition);
-        if waiting.len() >= MAX_WAITING {
+        let item: ItemId = u64::from(cx.id().0) << 32 | self.seq & 0xffff_ffff;
+        let partition = partition_of(key, self.partition_count);
+        let queue = self.queues.or_default(partition);
+        if queue.len() >= MAX_QUEUED {
             self.dropped += 1;
             return cx.measure("records dropped", 1);
         }
-        waiting.push_back(Entry { item, key });
-        if waiting.len() == 1 {
-            self.send(cx, partition);
+        queue.push_back(LogRecord { item, key });
+        if queue.len() == 1 {
+            self.send_next(cx, partition);
         }
     }
 
-    fn produced(&mut self, cx: &mut Context<Self>, item: Item) {
-        let of = self.waiting.iter().find(|(_, waiting)| waiting.front().is_some_and(|entry| entry.item == item));
-        let Some(partition) = of.map(|(partition, _)| *partition) else { return };
-        if let Some(waiting) = self.waiting.get_mut(&partition) {
-            waiting.pop_front();
+    fn on_produced(&mut self, cx: &mut Context<Self>, item: ItemId) {
+        let acked = self.queues.iter().find(|(_, queue)| queue.front().is_some_and(|entry| entry.item == item));
+        let Some(partition) = acked.map(|(partition, _)| *partition) else { return };
+        if let Some(queue) = self.queues.get_mut(&partition) {
+            queue.pop_front();
         }
         self.accepted += 1;
-        cx.cancel(&Timer::Again(partition));
-        self.send(cx, partition);
+        cx.cancel(&Timer::RetryProduce(partition));
+        self.send_next(cx, partition);
     }
 }
 
@@ -117,65 +117,73 @@ impl Component for LogProducer {
     type Timer = Timer;
 
     fn boot(cx: &mut Context<Self>, (): &()) -> Self {
-        LogProducer::ask(cx);
-        let number = cx.now().0 / 1_000;
-        LogProducer { partitions: 0, waiting: Table::new(), number, made: 0, accepted: 0, again: 0, dropped: 0 }
+        LogProducer::request_metadata(cx);
+        let seq = cx.now().0 / 1_000;
+        LogProducer {
+            partition_count: 0,
+            queues: SortedMap::new(),
+            seq,
+            produced: 0,
+            accepted: 0,
+            retries: 0,
+            dropped: 0,
+        }
     }
 
     fn on_message(&mut self, cx: &mut Context<Self>, from: NodeId, message: Message) {
         match message {
             Message::Log(Log::Partitions { count }) => {
-                if self.partitions == 0 {
-                    self.partitions = count;
-                    cx.cancel(&Timer::Ask);
-                    LogProducer::next(cx);
+                if self.partition_count == 0 {
+                    self.partition_count = count;
+                    cx.cancel(&Timer::RetryMetadata);
+                    LogProducer::schedule_record(cx);
                 }
             }
-            Message::Log(Log::Produced { item, .. }) => self.produced(cx, item),
-            other => crate::common::not_understood(cx, from, &other),
+            Message::Log(Log::Produced { item, .. }) => self.on_produced(cx, item),
+            other => crate::common::log_unexpected_message(cx, from, &other),
         }
     }
 
     fn on_timer(&mut self, cx: &mut Context<Self>, timer: Timer) {
         match timer {
-            Timer::Ask => LogProducer::ask(cx),
-            Timer::Make => {
-                self.make(cx);
-                LogProducer::next(cx);
+            Timer::RetryMetadata => LogProducer::request_metadata(cx),
+            Timer::NextRecord => {
+                self.generate_record(cx);
+                LogProducer::schedule_record(cx);
             }
-            Timer::Again(partition) => {
-                self.again += 1;
+            Timer::RetryProduce(partition) => {
+                self.retries += 1;
                 cx.measure("produced again", 1);
-                self.send(cx, partition);
+                self.send_next(cx, partition);
             }
         }
     }
 
     fn on_dial(&mut self, cx: &mut Context<Self>) {
-        if self.partitions > 0 {
-            LogProducer::next(cx);
+        if self.partition_count > 0 {
+            LogProducer::schedule_record(cx);
         }
     }
 
-    fn look(&self, _: &LogProducerConfig) -> Look {
-        let waits: usize = self.waiting.values().map(VecDeque::len).sum();
-        let next = self.waiting.values().find_map(VecDeque::front).map(|entry| label(entry.item));
+    fn look(&self, _: &LogProducerConfig) -> Appearance {
+        let unacked: usize = self.queues.values().map(VecDeque::len).sum();
+        let next = self.queues.values().find_map(VecDeque::front).map(|entry| label(entry.item));
         let mut lines = vec![
-            ("produced", self.made.to_string()),
+            ("produced", self.produced.to_string()),
             ("accepted", self.accepted.to_string()),
-            ("unacknowledged", waits.to_string()),
-            ("retries", self.again.to_string()),
+            ("unacknowledged", unacked.to_string()),
+            ("retries", self.retries.to_string()),
             ("dropped", self.dropped.to_string()),
         ];
         lines.extend(next.map(|next| ("next", next)));
-        Look { role: "produces".into(), ready: self.partitions > 0, lines, ..Look::default() }
+        Appearance { role: "produces".into(), ready: self.partition_count > 0, lines, ..Appearance::default() }
     }
 
     fn timer_name(timer: &Timer) -> &'static str {
         match timer {
-            Timer::Make => "next record",
-            Timer::Ask => "metadata retry",
-            Timer::Again(_) => "produce retry",
+            Timer::NextRecord => "next record",
+            Timer::RetryMetadata => "metadata retry",
+            Timer::RetryProduce(_) => "produce retry",
         }
     }
 
@@ -184,7 +192,7 @@ impl Component for LogProducer {
     }
 }
 
-impl Placeable for LogProducer {
+impl ComponentKind for LogProducer {
     const KIND: &'static str = "log-producer";
     const TITLE: &'static str = "Producer";
     const ABOUT: &'static str =

@@ -19,22 +19,22 @@
 //! determines which broker stores each partition, and the first broker is the group coordinator.
 
 pub mod broker;
+pub mod consumer;
 pub mod group;
-pub mod reader;
 
 use std::rc::Rc;
 
-use crate::model::{Family, Form, Wire};
-use crate::sim::{Item, NodeId};
+use crate::model::{Family, MessageRole, WireMessage};
+use crate::sim::{ItemId, NodeId};
 use crate::systems::queue::protocol::label;
 
 /// The maximum number of partitions in a topic.
 pub const MAX_PARTITIONS: u32 = 64;
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
-pub struct Entry {
+pub struct LogRecord {
     /// The record's ID: its producer and sequence number.
-    pub item: Item,
+    pub item: ItemId,
     /// The partitioning key.
     pub key: u64,
 }
@@ -49,12 +49,12 @@ pub enum Message {
     /// Appends a record to a partition.
     Produce {
         partition: u32,
-        entry: Entry,
+        entry: LogRecord,
         /// Whether the broker deduplicates retries by sequence number (an idempotent producer).
         sequenced: bool,
     },
     /// Acknowledges that a record is durable.
-    Produced { item: Item, offset: u64 },
+    Produced { item: ItemId, offset: u64 },
     /// Requests a partition's records, starting at `offset`.
     Fetch {
         partition: u32,
@@ -67,7 +67,7 @@ pub enum Message {
         partition: u32,
         /// The offset of the first record. It exceeds the requested offset if earlier records have expired.
         from: u64,
-        entries: Rc<[Entry]>,
+        entries: Rc<[LogRecord]>,
         /// The offset after the partition's last durable record.
         end: u64,
     },
@@ -102,7 +102,7 @@ pub enum Message {
     },
 }
 
-impl Wire for Message {
+impl WireMessage for Message {
     const FAMILY: Family = Family::Work;
     fn name(&self) -> &'static str {
         match self {
@@ -122,17 +122,17 @@ impl Wire for Message {
             Message::Committed { .. } => "Committed",
         }
     }
-    fn form(&self) -> Form {
+    fn form(&self) -> MessageRole {
         match self {
             Message::Metadata
             | Message::Produce { .. }
             | Message::Fetch { .. }
             | Message::JoinGroup
-            | Message::Commit { .. } => Form::Request,
-            Message::Partitions { .. } | Message::Records { .. } | Message::Assigned { .. } => Form::Reply,
-            Message::Produced { .. } | Message::Committed { .. } => Form::Accept,
-            Message::Heartbeat { .. } | Message::Alive => Form::Beat,
-            Message::Rebalance | Message::Fenced => Form::Refuse,
+            | Message::Commit { .. } => MessageRole::Request,
+            Message::Partitions { .. } | Message::Records { .. } | Message::Assigned { .. } => MessageRole::Reply,
+            Message::Produced { .. } | Message::Committed { .. } => MessageRole::Accept,
+            Message::Heartbeat { .. } | Message::Alive => MessageRole::Beat,
+            Message::Rebalance | Message::Fenced => MessageRole::Refuse,
         }
     }
     fn bytes(&self) -> u32 {
@@ -143,7 +143,7 @@ impl Wire for Message {
         }
     }
     fn fields(&self) -> Vec<(&'static str, String)> {
-        let places =
+        let position_fields =
             |partition: &u32, offset: &u64| vec![("partition", partition.to_string()), ("offset", offset.to_string())];
         match self {
             Message::Metadata | Message::JoinGroup | Message::Alive | Message::Rebalance | Message::Fenced => {
@@ -155,26 +155,26 @@ impl Wire for Message {
             }
             Message::Produced { item, offset } => vec![("", label(*item)), ("offset", offset.to_string())],
             Message::Fetch { partition, offset, .. } | Message::Committed { partition, offset } => {
-                places(partition, offset)
+                position_fields(partition, offset)
             }
             Message::Records { partition, from, entries, .. } => {
-                let mut fields = places(partition, from);
+                let mut fields = position_fields(partition, from);
                 fields.push(("records", entries.len().to_string()));
                 fields
             }
             Message::Assigned { generation, partitions } => {
-                let each = partitions.iter().map(|(partition, from)| tr!("{partition} from {from}"));
-                vec![("generation", generation.to_string()), ("partitions", each.collect::<Vec<_>>().join(", "))]
+                let assignments = partitions.iter().map(|(partition, from)| tr!("{partition} from {from}"));
+                vec![("generation", generation.to_string()), ("partitions", assignments.collect::<Vec<_>>().join(", "))]
             }
             Message::Heartbeat { generation } => vec![("generation", generation.to_string())],
             Message::Commit { generation, partition, offset } => {
-                let mut fields = places(partition, offset);
+                let mut fields = position_fields(partition, offset);
                 fields.push(("generation", generation.to_string()));
                 fields
             }
         }
     }
-    fn carries(&self, item: Item) -> bool {
+    fn carries(&self, item: ItemId) -> bool {
         match self {
             Message::Produce { entry, .. } => entry.item == item,
             Message::Records { entries, .. } => entries.iter().any(|entry| entry.item == item),
@@ -185,11 +185,11 @@ impl Wire for Message {
 
 /// An event for checks and the event log.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
-pub enum Told {
+pub enum LogEvent {
     /// A broker appended a record durably.
-    Accepted { partition: u32, offset: u64, item: Item },
+    Accepted { partition: u32, offset: u64, item: ItemId },
     /// A consumer processed a record.
-    Did { partition: u32, offset: u64, item: Item },
+    Did { partition: u32, offset: u64, item: ItemId },
     /// The coordinator accepted an offset commit.
     Committed {
         partition: u32,
@@ -210,7 +210,7 @@ pub enum Told {
     },
 }
 
-impl Told {
+impl LogEvent {
     /// Every value that [`name`](Self::name) returns.
     pub(crate) const NAMES: &[&str] =
         &["record-accepted", "record-done", "offset-committed", "group-formed", "records-expired"];
@@ -218,32 +218,35 @@ impl Told {
     /// Returns the event's name in conditions.
     pub fn name(&self) -> &'static str {
         match self {
-            Told::Accepted { .. } => "record-accepted",
-            Told::Did { .. } => "record-done",
-            Told::Committed { .. } => "offset-committed",
-            Told::Formed { .. } => "group-formed",
-            Told::Expired { .. } => "records-expired",
+            LogEvent::Accepted { .. } => "record-accepted",
+            LogEvent::Did { .. } => "record-done",
+            LogEvent::Committed { .. } => "offset-committed",
+            LogEvent::Formed { .. } => "group-formed",
+            LogEvent::Expired { .. } => "records-expired",
         }
     }
     /// Describes the event, as a phrase that follows the node's name. Nodes appear as `@7`.
     pub fn sentence(&self) -> String {
         match self {
-            Told::Accepted { partition, offset, item } => {
+            LogEvent::Accepted { partition, offset, item } => {
                 tr!("appends {} at offset {offset} of partition {partition}", label(*item))
             }
-            Told::Did { partition, offset, item } => {
+            LogEvent::Did { partition, offset, item } => {
                 tr!("processes {} at offset {offset} of partition {partition}", label(*item))
             }
-            Told::Committed { partition, offset, generation, newest } => {
-                let late =
-                    if generation < newest { tr!(", although generation {newest} owns it") } else { String::new() };
-                tr!("commits offset {offset} of partition {partition} for generation {generation}{late}")
+            LogEvent::Committed { partition, offset, generation, newest: current_generation } => {
+                let zombie_note = if generation < current_generation {
+                    tr!(", although generation {current_generation} owns it")
+                } else {
+                    String::new()
+                };
+                tr!("commits offset {offset} of partition {partition} for generation {generation}{zombie_note}")
             }
-            Told::Formed { generation, members } => {
+            LogEvent::Formed { generation, members } => {
                 let names: Vec<String> = members.iter().map(NodeId::to_string).collect();
                 tr!("assigns partitions in generation {generation} to {}", names.join(", "))
             }
-            Told::Expired { partition, start } => {
+            LogEvent::Expired { partition, start } => {
                 tr!("deletes expired records: partition {partition} now starts at offset {start}")
             }
         }

@@ -1,11 +1,12 @@
 //! The auditor component: starts snapshots, totals them, and orders the branches' events.
 
-use crate::model::{Fact, Family, Glyph, Message, Metric, Placeable};
-use crate::sim::{Component, Context, Lift, Look, Micros, NodeId, Work};
+use crate::model::{ComponentKind, Event, Family, Glyph, Message, Metric};
+use crate::sim::{Appearance, Component, Context, Micros, NodeId, PortAdapter, Work};
 
 use super::branch::Branch;
 use super::protocol::{
-    Auditor as Audit, AuditorTimer, Compared, Compares, Message as BankMessage, Method, Numbers, Told,
+    Auditor as Audit, AuditorTimer, BankEvent, Comparison, EventOrdering, LastSnapshotId, Message as BankMessage,
+    SnapshotMethod,
 };
 
 crate::config! {
@@ -14,50 +15,50 @@ crate::config! {
         /// Time between snapshots, or 0 for no snapshots.
         every: Micros = Micros::secs(5), in 0.0, 3600.0, "";
         /// Snapshot algorithm, of which only chandy-lamport is correct.
-        method: Method = Method::Markers, in 0, 0, "";
+        method: SnapshotMethod = SnapshotMethod::Markers, in 0, 0, "";
         /// Time by which a wall-clock snapshot is announced in advance.
         notice: Micros = Micros::secs(2), in 0.0, 3600.0, "";
         /// Timestamp used to order events from different branches, where wall-clock is an injected bug.
-        compares: Compares = Compares::Lamport, in 0, 0, "";
+        compares: EventOrdering = EventOrdering::Lamport, in 0, 0, "";
     }
 }
 
 #[derive(Clone, Debug, Hash)]
 pub struct Auditor {
-    audit: Audit,
+    protocol: Audit,
     /// The number of receives ordered after their sends.
-    causes: u64,
-    effects: u64,
+    ordered_transfers: u64,
+    causality_violations: u64,
 }
 
-fn port<'c, 'a>(cx: &'c mut Context<'a, Auditor>) -> Lift<'c, 'a, Auditor, BankMessage, AuditorTimer, u64> {
-    Lift { cx, message: Message::Branch, timer: |timer| timer, write: |write| write }
+fn port<'c, 'a>(cx: &'c mut Context<'a, Auditor>) -> PortAdapter<'c, 'a, Auditor, BankMessage, AuditorTimer, u64> {
+    PortAdapter { cx, message: Message::Branch, timer: |timer| timer, write: |write| write }
 }
 
 impl Auditor {
     fn schedule_snapshot(cx: &mut Context<Self>) {
-        let every = cx.config().every;
-        if every > Micros::ZERO {
-            cx.set(AuditorTimer::Next, every);
+        let interval = cx.config().every;
+        if interval > Micros::ZERO {
+            cx.set(AuditorTimer::Next, interval);
         } else {
             cx.cancel(&AuditorTimer::Next);
         }
     }
 
-    fn compared(&mut self, cx: &mut Context<Self>, compared: Compared) {
-        match compared {
-            Compared::Cause | Compared::Effect => {
+    fn record_comparison(&mut self, cx: &mut Context<Self>, comparison: Comparison) {
+        match comparison {
+            Comparison::Cause | Comparison::Effect => {
                 cx.measure("pairs of cause and effect", 1);
-                if compared == Compared::Effect {
-                    self.effects += 1;
+                if comparison == Comparison::Effect {
+                    self.causality_violations += 1;
                     cx.measure("effects before causes", 1);
                 } else {
-                    self.causes += 1;
+                    self.ordered_transfers += 1;
                 }
             }
-            Compared::Ordered | Compared::Concurrent => {
+            Comparison::Ordered | Comparison::Concurrent => {
                 cx.measure("pairs compared", 1);
-                if compared == Compared::Concurrent {
+                if comparison == Comparison::Concurrent {
                     cx.measure("concurrent pairs", 1);
                 }
             }
@@ -68,45 +69,45 @@ impl Auditor {
 impl Component for Auditor {
     type Message = Message;
     type Config = AuditorConfig;
-    type Disk = Numbers;
+    type Disk = LastSnapshotId;
     type Timer = AuditorTimer;
 
-    fn boot(cx: &mut Context<Self>, disk: &Numbers) -> Self {
-        let first = Micros(cx.config().every.0 / 2);
-        if first > Micros::ZERO {
-            cx.set(AuditorTimer::Next, first);
+    fn boot(cx: &mut Context<Self>, disk: &LastSnapshotId) -> Self {
+        let first_delay = Micros(cx.config().every.0 / 2);
+        if first_delay > Micros::ZERO {
+            cx.set(AuditorTimer::Next, first_delay);
         }
-        Auditor { audit: Audit::boot(*disk), causes: 0, effects: 0 }
+        Auditor { protocol: Audit::boot(*disk), ordered_transfers: 0, causality_violations: 0 }
     }
 
     fn on_message(&mut self, cx: &mut Context<Self>, from: NodeId, message: Message) {
         match message {
             Message::Branch(BankMessage::Report(report)) => {
-                let Some(told) = self.audit.on_report(cx.now(), from, report) else { return };
-                if let Told::Totalled { total, due, .. } = &told {
+                let Some(event) = self.protocol.on_report(cx.now(), from, report) else { return };
+                if let BankEvent::Totalled { total, due: expected, .. } = &event {
                     cx.measure("audits", 1);
-                    let (found, much) = match total.cmp(due) {
+                    let (metric, difference) = match total.cmp(expected) {
                         std::cmp::Ordering::Equal => ("audits that add up", 0),
-                        std::cmp::Ordering::Less => ("money missing", due - total),
-                        std::cmp::Ordering::Greater => ("money too much", total - due),
+                        std::cmp::Ordering::Less => ("money missing", expected - total),
+                        std::cmp::Ordering::Greater => ("money too much", total - expected),
                     };
-                    cx.measure(found, much);
+                    cx.measure(metric, difference);
                 }
-                if let Some(totals) = self.audit.totals {
+                if let Some(totals) = self.protocol.totals {
                     cx.measure("time of an audit", totals.took.0);
                     cx.measure("money under way", totals.under_way);
                 }
-                cx.fact(Fact::Branch(told));
+                cx.emit(Event::Branch(event));
             }
-            Message::Branch(BankMessage::Page(lines)) => {
-                for line in lines.iter() {
+            Message::Branch(BankMessage::Page(entries)) => {
+                for entry in entries.iter() {
                     let random = cx.rng().bits();
-                    for compared in self.audit.on_line(line, cx.config().compares, random) {
-                        self.compared(cx, compared);
+                    for comparison in self.protocol.on_journal_entry(entry, cx.config().compares, random) {
+                        self.record_comparison(cx, comparison);
                     }
                 }
             }
-            other => crate::common::not_understood(cx, from, &other),
+            other => crate::common::log_unexpected_message(cx, from, &other),
         }
     }
 
@@ -114,7 +115,7 @@ impl Component for Auditor {
         match timer {
             AuditorTimer::Next => {
                 Auditor::schedule_snapshot(cx);
-                if self.audit.next(&mut port(cx)) {
+                if self.protocol.allocate_id(&mut port(cx)) {
                     cx.measure("audits given up", 1);
                     cx.note("abandons the previous snapshot because a branch has not reported");
                 }
@@ -122,7 +123,7 @@ impl Component for Auditor {
             AuditorTimer::Numbered(snapshot) => {
                 let branches: Vec<NodeId> = cx.peers_of(Branch::KIND).collect();
                 let (method, notice) = (cx.config().method, cx.config().notice);
-                self.audit.begin(&mut port(cx), snapshot, &branches, method, notice);
+                self.protocol.begin(&mut port(cx), snapshot, &branches, method, notice);
             }
         }
     }
@@ -131,25 +132,25 @@ impl Component for Auditor {
         Auditor::schedule_snapshot(cx);
     }
 
-    fn look(&self, _: &AuditorConfig) -> Look {
-        let mut lines = Vec::new();
-        if let Some(totals) = &self.audit.totals {
-            lines.push(("last snapshot", totals.snapshot.to_string()));
-            lines.push(("recorded total", totals.total.to_string()));
-            lines.push(("recorded in flight", totals.under_way.to_string()));
-            lines.push(("expected total", totals.due.to_string()));
-            lines.push(("cut", if totals.consistent { "consistent" } else { "inconsistent" }.to_owned()));
-            lines.push(("duration", totals.took.to_string()));
+    fn look(&self, _: &AuditorConfig) -> Appearance {
+        let mut entries = Vec::new();
+        if let Some(totals) = &self.protocol.totals {
+            entries.push(("last snapshot", totals.snapshot.to_string()));
+            entries.push(("recorded total", totals.total.to_string()));
+            entries.push(("recorded in flight", totals.under_way.to_string()));
+            entries.push(("expected total", totals.due.to_string()));
+            entries.push(("cut", if totals.consistent { "consistent" } else { "inconsistent" }.to_owned()));
+            entries.push(("duration", totals.took.to_string()));
         }
-        lines.push(("snapshots abandoned", self.audit.given_up.to_string()));
-        lines.push(("correctly ordered transfers", self.causes.to_string()));
-        lines.push(("causality violations", self.effects.to_string()));
-        let open = self.audit.open();
-        if let Some((snapshot, have, of)) = open {
-            lines.push(("snapshot in progress", tr!("{snapshot}: {have} of {of} reports")));
+        entries.push(("snapshots abandoned", self.protocol.given_up.to_string()));
+        entries.push(("correctly ordered transfers", self.ordered_transfers.to_string()));
+        entries.push(("causality violations", self.causality_violations.to_string()));
+        let progress = self.protocol.progress();
+        if let Some((snapshot, received, expected)) = progress {
+            entries.push(("snapshot in progress", tr!("{snapshot}: {received} of {expected} reports")));
         }
-        let role = if open.is_some() { "audits" } else { "waits" };
-        Look { role: role.into(), star: false, ready: true, lines, log: Vec::new() }
+        let role = if progress.is_some() { "audits" } else { "waits" };
+        Appearance { role: role.into(), star: false, ready: true, lines: entries, log: Vec::new() }
     }
 
     fn timer_name(timer: &AuditorTimer) -> &'static str {
@@ -164,7 +165,7 @@ impl Component for Auditor {
     }
 }
 
-impl Placeable for Auditor {
+impl ComponentKind for Auditor {
     const KIND: &'static str = "auditor";
     const TITLE: &'static str = "Auditor";
     const ABOUT: &'static str = "Starts snapshots, totals the recorded money and orders the events of all branches.";

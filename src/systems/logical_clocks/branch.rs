@@ -2,12 +2,14 @@
 
 use std::rc::Rc;
 
-use crate::model::{Fact, Family, Glyph, Message, Metric, Placeable};
-use crate::sim::{Component, Context, Lift, Look, Machine, Micros, NodeId, Work};
+use crate::model::{ComponentKind, Event, Family, Glyph, Message, Metric};
+use crate::sim::{Appearance, Component, Context, Machine, Micros, NodeId, PortAdapter, Work};
 
 use super::auditor::Auditor;
-use super::clocks::Receipt;
-use super::protocol::{Book, Branch as Bank, Channels, Message as BankMessage, Rules, Timer as BankTimer, Told};
+use super::clocks::ReceiveRule;
+use super::protocol::{
+    BankEvent, Branch as Protocol, BranchDisk, BranchOptions, ChannelOrder, Message as BankMessage, Timer as BankTimer,
+};
 
 crate::config! {
     /// Settings of a bank branch.
@@ -19,9 +21,9 @@ crate::config! {
         /// Largest transfer, in coins. Amounts are uniformly distributed from 1 to this value.
         most: u32 = 100, in 1, 1000000, "";
         /// Rule for updating the logical clocks on receipt, where ignore-timestamp is an injected bug.
-        receipt: Receipt = Receipt::Maximum, in 0, 0, "";
+        receipt: ReceiveRule = ReceiveRule::Maximum, in 0, 0, "";
         /// Delivery order on each incoming channel, where unordered is an injected bug.
-        channels: Channels = Channels::InOrder, in 0, 0, "";
+        channels: ChannelOrder = ChannelOrder::InOrder, in 0, 0, "";
         /// Time to wait for an acknowledgment before retransmitting.
         again: Micros = Micros::secs(2), in 0.01, 600.0, "";
         /// Time between reports of new log entries to the auditors.
@@ -31,29 +33,31 @@ crate::config! {
 
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub enum Timer {
-    Next,
+    NextTransfer,
     /// A timer of the snapshot protocol.
-    Bank(BankTimer),
+    Protocol(BankTimer),
 }
 
 #[derive(Clone, Debug, Hash)]
 pub struct Branch {
-    pub(super) bank: Bank,
+    pub(super) protocol: Protocol,
 }
 
-fn port<'c, 'a>(cx: &'c mut Context<'a, Branch>) -> Lift<'c, 'a, Branch, BankMessage, BankTimer, Rc<Book>> {
-    Lift { cx, message: Message::Branch, timer: Timer::Bank, write: |write| write }
+fn port<'c, 'a>(
+    cx: &'c mut Context<'a, Branch>,
+) -> PortAdapter<'c, 'a, Branch, BankMessage, BankTimer, Rc<BranchDisk>> {
+    PortAdapter { cx, message: Message::Branch, timer: Timer::Protocol, write: |write| write }
 }
 
 /// Returns the connected branches and auditors.
-fn others(cx: &Context<Branch>) -> (Vec<NodeId>, Vec<NodeId>) {
+fn peers(cx: &Context<Branch>) -> (Vec<NodeId>, Vec<NodeId>) {
     (cx.peers_of(Branch::KIND).collect(), cx.peers_of(Auditor::KIND).collect())
 }
 
-fn rules<'a>(config: &BranchConfig, others: &'a (Vec<NodeId>, Vec<NodeId>)) -> Rules<'a> {
-    Rules {
-        branches: &others.0,
-        auditors: &others.1,
+fn options<'a>(config: &BranchConfig, peers: &'a (Vec<NodeId>, Vec<NodeId>)) -> BranchOptions<'a> {
+    BranchOptions {
+        branches: &peers.0,
+        auditors: &peers.1,
         opens: u64::from(config.opens),
         receipt: config.receipt,
         channels: config.channels,
@@ -65,26 +69,26 @@ fn rules<'a>(config: &BranchConfig, others: &'a (Vec<NodeId>, Vec<NodeId>)) -> R
 impl Branch {
     fn schedule_transfer(cx: &mut Context<Self>) {
         // Poisson arrivals. Sample even at rate 0, so that the random stream does not depend on the rate.
-        let unit = cx.load_rng().unit();
+        let uniform = cx.load_rng().unit();
         let rate = cx.config().rate;
         if rate > 0.0 {
-            cx.set(Timer::Next, Micros::from_f64(-libm::log(1.0 - unit) / rate * 1e6));
+            cx.set(Timer::NextTransfer, Micros::from_f64(-libm::log(1.0 - uniform) / rate * 1e6));
         } else {
-            cx.cancel(&Timer::Next);
+            cx.cancel(&Timer::NextTransfer);
         }
     }
 
     fn emit_events(&mut self, cx: &mut Context<Self>) {
-        for told in std::mem::take(&mut self.bank.told) {
-            match &told {
-                Told::Paid { amount, .. } => {
+        for event in std::mem::take(&mut self.protocol.told) {
+            match &event {
+                BankEvent::Paid { amount, .. } => {
                     cx.measure("transfers", 1);
                     cx.measure("amount of a transfer", *amount);
                 }
-                Told::Recorded { .. } => cx.measure("states recorded", 1),
+                BankEvent::Recorded { .. } => cx.measure("states recorded", 1),
                 _ => {}
             }
-            cx.fact(Fact::Branch(told));
+            cx.emit(Event::Branch(event));
         }
     }
 }
@@ -92,37 +96,39 @@ impl Branch {
 impl Component for Branch {
     type Message = Message;
     type Config = BranchConfig;
-    type Disk = Book;
+    type Disk = BranchDisk;
     type Timer = Timer;
 
-    fn boot(cx: &mut Context<Self>, disk: &Book) -> Self {
+    fn boot(cx: &mut Context<Self>, disk: &BranchDisk) -> Self {
         Branch::schedule_transfer(cx);
-        let others = others(cx);
-        let rules = rules(cx.config(), &others);
-        Branch { bank: Bank::boot(&mut port(cx), disk, &rules) }
+        let peers = peers(cx);
+        let options = options(cx.config(), &peers);
+        Branch { protocol: Protocol::boot(&mut port(cx), disk, &options) }
     }
 
     fn on_message(&mut self, cx: &mut Context<Self>, from: NodeId, message: Message) {
-        let Message::Branch(said) = message else { return crate::common::not_understood(cx, from, &message) };
-        let others = others(cx);
-        let rules = rules(cx.config(), &others);
-        self.bank.on_message(&mut port(cx), from, said, &rules);
+        let Message::Branch(message) = message else {
+            return crate::common::log_unexpected_message(cx, from, &message);
+        };
+        let peers = peers(cx);
+        let options = options(cx.config(), &peers);
+        self.protocol.on_message(&mut port(cx), from, message, &options);
         self.emit_events(cx);
     }
 
     fn on_timer(&mut self, cx: &mut Context<Self>, timer: Timer) {
-        let others = others(cx);
-        let rules = rules(cx.config(), &others);
+        let peers = peers(cx);
+        let options = options(cx.config(), &peers);
         match timer {
-            Timer::Next => {
+            Timer::NextTransfer => {
                 Branch::schedule_transfer(cx);
                 // Always sample both values, even if the transfer then fails.
-                let whom = cx.load_rng().below(others.0.len().max(1) as u64);
-                let most = u64::from(cx.config().most);
-                let amount = 1 + cx.load_rng().below(most);
-                self.bank.pay(&mut port(cx), whom, amount, &rules);
+                let peer_index = cx.load_rng().below(peers.0.len().max(1) as u64);
+                let max_amount = u64::from(cx.config().most);
+                let amount = 1 + cx.load_rng().below(max_amount);
+                self.protocol.pay(&mut port(cx), peer_index, amount, &options);
             }
-            Timer::Bank(timer) => self.bank.on_timer(&mut port(cx), timer, &rules),
+            Timer::Protocol(timer) => self.protocol.on_timer(&mut port(cx), timer, &options),
         }
         self.emit_events(cx);
     }
@@ -131,34 +137,34 @@ impl Component for Branch {
         Branch::schedule_transfer(cx);
     }
 
-    fn look(&self, _: &BranchConfig) -> Look {
-        let book = self.bank.book();
-        let (sent, early) = self.bank.waiting();
-        let recording = self.bank.recording();
-        let mut lines = vec![
-            ("balance", book.balance.to_string()),
-            ("Lamport clock", book.clock.lamport.to_string()),
-            ("vector clock", book.clock.vector.to_string()),
-            ("last snapshot", book.recorded.to_string()),
-            ("unacknowledged", sent.to_string()),
-            ("buffered out of order", early.to_string()),
+    fn look(&self, _: &BranchConfig) -> Appearance {
+        let disk = self.protocol.disk();
+        let (unacked, out_of_order) = self.protocol.backlog();
+        let recording = self.protocol.recording();
+        let mut entries = vec![
+            ("balance", disk.balance.to_string()),
+            ("Lamport clock", disk.clock.lamport.to_string()),
+            ("vector clock", disk.clock.vector.to_string()),
+            ("last snapshot", disk.recorded.to_string()),
+            ("unacknowledged", unacked.to_string()),
+            ("buffered out of order", out_of_order.to_string()),
         ];
-        if let Some((balance, open, amount)) = recording.map(|recording| recording.so_far()) {
-            lines.push(("recorded balance", balance.to_string()));
-            lines.push(("markers pending", open.to_string()));
-            lines.push(("recorded in channels", amount.to_string()));
+        if let Some((balance, pending_markers, amount)) = recording.map(|recording| recording.progress()) {
+            entries.push(("recorded balance", balance.to_string()));
+            entries.push(("markers pending", pending_markers.to_string()));
+            entries.push(("recorded in channels", amount.to_string()));
         }
         let role = if recording.is_some() { "records" } else { "open" };
-        Look { role: role.into(), star: recording.is_some(), ready: true, lines, log: Vec::new() }
+        Appearance { role: role.into(), star: recording.is_some(), ready: true, lines: entries, log: Vec::new() }
     }
 
     fn timer_name(timer: &Timer) -> &'static str {
         match timer {
-            Timer::Next => "next transfer",
-            Timer::Bank(BankTimer::Written(_)) => "written",
-            Timer::Bank(BankTimer::Again(_)) => "retransmit",
-            Timer::Bank(BankTimer::Page) => "next report",
-            Timer::Bank(BankTimer::At(_)) => "scheduled snapshot",
+            Timer::NextTransfer => "next transfer",
+            Timer::Protocol(BankTimer::Written(_)) => "written",
+            Timer::Protocol(BankTimer::Again(_)) => "retransmit",
+            Timer::Protocol(BankTimer::Page) => "next report",
+            Timer::Protocol(BankTimer::At(_)) => "scheduled snapshot",
         }
     }
 
@@ -167,7 +173,7 @@ impl Component for Branch {
     }
 }
 
-impl Placeable for Branch {
+impl ComponentKind for Branch {
     const KIND: &'static str = "branch";
     const TITLE: &'static str = "Bank branch";
     const ABOUT: &'static str =

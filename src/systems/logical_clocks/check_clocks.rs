@@ -9,129 +9,144 @@
 use std::collections::VecDeque;
 use std::rc::Rc;
 
-use crate::model::{Check, CheckKind, Doubt, FORGOTTEN, Fact, Limit, Record, Violation, What, World};
-use crate::sim::{NodeId, RecordId, Scale, Table};
+use crate::model::{
+    Check, CheckKind, DISK_LOSS_REASON, Event, Inconclusive, LimitTracker, Record, RecordKind, Violation, World,
+};
+use crate::sim::{MemoryUsage, NodeId, RecordId, SortedMap};
 
-use super::clocks::{Stamp, Vector};
-use super::protocol::Told;
+use super::clocks::{LogicalTime, VectorClock};
+use super::protocol::BankEvent;
 
 const NAME: &str = "clocks";
-const PROMISE: &str = "If event a happens before event b, a has the lower Lamport timestamp (Clock Condition). Its \
+const PROPERTY: &str = "If event a happens before event b, a has the lower Lamport timestamp (Clock Condition). Its \
     vector timestamp is lower if and only if it happens before b (Strong Clock Condition).";
 /// The number of recent events that each new event is compared with.
 pub const WINDOW: usize = 48;
 /// Maximum number of in-flight transfers tracked. Beyond it, the check stops and the verdict is inconclusive.
-pub const WATCHED: usize = 4_096;
+pub const MAX_IN_FLIGHT: usize = 4_096;
 
 /// An event, with its true causal history and the timestamps that the process gave it.
 #[derive(Clone, Debug)]
-struct Event {
+struct TrackedEvent {
     node: NodeId,
-    truth: Vector,
-    stamp: Stamp,
+    true_clock: VectorClock,
+    stamp: LogicalTime,
     record: RecordId,
 }
 
 /// Checks the Clock Condition and the Strong Clock Condition.
 #[derive(Clone, Debug, Default)]
-struct Clocks {
-    last: Table<NodeId, Rc<Event>>,
+struct ClockCheck {
+    last_events: SortedMap<NodeId, Rc<TrackedEvent>>,
     /// In-flight transfers, by channel and sequence number.
-    sent: Table<(NodeId, NodeId, u64), Rc<Event>>,
-    window: VecDeque<Rc<Event>>,
-    told: Vec<&'static str>,
-    limit: Limit,
+    in_flight: SortedMap<(NodeId, NodeId, u64), Rc<TrackedEvent>>,
+    window: VecDeque<Rc<TrackedEvent>>,
+    reported: Vec<&'static str>,
+    limit: LimitTracker,
 }
 
 /// A violation: the property's name, an explanation, and a second record as evidence.
 type Finding = (&'static str, String, RecordId);
 
-impl Clocks {
-    fn event(&mut self, record: RecordId, node: NodeId, stamp: &Stamp, cause: Option<Rc<Event>>) -> Option<Finding> {
-        let mut broken = None;
-        let mut truth = self.last.get(&node).map_or_else(Vector::default, |last| last.truth.clone());
-        for earlier in self.last.get(&node).into_iter().chain(&cause) {
-            truth.merge(&earlier.truth);
+impl ClockCheck {
+    fn check_event(
+        &mut self,
+        record: RecordId,
+        node: NodeId,
+        stamp: &LogicalTime,
+        cause: Option<Rc<TrackedEvent>>,
+    ) -> Option<Finding> {
+        let mut finding = None;
+        let mut true_clock =
+            self.last_events.get(&node).map_or_else(VectorClock::default, |last| last.true_clock.clone());
+        for earlier in self.last_events.get(&node).into_iter().chain(&cause) {
+            true_clock.merge(&earlier.true_clock);
             if earlier.stamp.lamport >= stamp.lamport {
-                let (before, after) = (earlier.stamp.lamport, stamp.lamport);
-                let told =
-                    tr!("an event at {node} has timestamp {after}, but its cause at {} has {before}", earlier.node);
-                broken = Some(("Clock Condition", told, earlier.record));
+                let (cause_time, effect_time) = (earlier.stamp.lamport, stamp.lamport);
+                let description = tr!(
+                    "an event at {node} has timestamp {effect_time}, but its cause at {} has {cause_time}",
+                    earlier.node
+                );
+                finding = Some(("Clock Condition", description, earlier.record));
             }
         }
-        truth.tick(node);
-        let event = Rc::new(Event { node, truth, stamp: stamp.clone(), record });
+        true_clock.tick(node);
+        let tracked = Rc::new(TrackedEvent { node, true_clock, stamp: stamp.clone(), record });
         for other in &self.window {
-            let (happened, told) = (other.truth.before(&event.truth), other.stamp.vector.before(&stamp.vector));
-            if happened != told || stamp.vector.before(&other.stamp.vector) {
-                let word = if happened { "happened before" } else { "did not happen before" };
+            let (happened, description) =
+                (other.true_clock.before(&tracked.true_clock), other.stamp.vector.before(&stamp.vector));
+            if happened != description || stamp.vector.before(&other.stamp.vector) {
+                let relation = if happened { "happened before" } else { "did not happen before" };
                 let (a, b) = (&other.stamp.vector, &stamp.vector);
-                let told =
-                    tr!("an event at {} {word} an event at {node}, but their vectors are {a} and {b}", other.node);
-                broken = broken.or(Some(("Strong Clock Condition", told, other.record)));
+                let description =
+                    tr!("an event at {} {relation} an event at {node}, but their vectors are {a} and {b}", other.node);
+                finding = finding.or(Some(("Strong Clock Condition", description, other.record)));
             }
         }
         if self.window.len() >= WINDOW {
             self.window.pop_front();
         }
-        self.window.push_back(event.clone());
-        self.last.insert(node, event);
-        broken
+        self.window.push_back(tracked.clone());
+        self.last_events.insert(node, tracked);
+        finding
     }
 
-    fn take(&mut self, record: RecordId, node: NodeId, told: &Told) -> Option<Finding> {
-        match told {
-            Told::Paid { to, number, stamp, .. } => {
-                let broken = self.event(record, node, stamp, None);
-                let event = self.last.get(&node)?.clone();
-                self.sent.insert((node, *to, *number), event);
-                broken
+    fn on_event(&mut self, record: RecordId, node: NodeId, event: &BankEvent) -> Option<Finding> {
+        match event {
+            BankEvent::Paid { to, number: seq, stamp, .. } => {
+                let finding = self.check_event(record, node, stamp, None);
+                let send = self.last_events.get(&node)?.clone();
+                self.in_flight.insert((node, *to, *seq), send);
+                finding
             }
-            Told::Got { from, number, stamp, .. } => {
-                let cause = self.sent.remove(&(*from, node, *number));
-                self.event(record, node, stamp, cause)
+            BankEvent::Got { from, number: seq, stamp, .. } => {
+                let cause = self.in_flight.remove(&(*from, node, *seq));
+                self.check_event(record, node, stamp, cause)
             }
             _ => None,
         }
     }
 }
 
-impl Check for Clocks {
+impl Check for ClockCheck {
     fn name(&self) -> &str {
         NAME
     }
     fn promise(&self) -> &str {
-        PROMISE
+        PROPERTY
     }
     fn events(&self) -> &'static [&'static str] {
         &["paid", "got"]
     }
-    fn observe(&mut self, record: &Record, world: &World, found: &mut Vec<Violation>) {
-        let told = match &record.what {
-            What::Crashed { disk_lost: true } | What::Unsynced { .. } => {
-                return self.limit.meet(record.at, FORGOTTEN);
+    fn observe(&mut self, record: &Record, world: &World, violations: &mut Vec<Violation>) {
+        let event = match &record.what {
+            RecordKind::Crashed { disk_lost: true } | RecordKind::Unsynced { .. } => {
+                return self.limit.mark_inconclusive(record.at, DISK_LOSS_REASON);
             }
-            What::Fact(Fact::Branch(told)) if self.limit.0.is_none() => told,
+            RecordKind::Fact(Event::Branch(event)) if self.limit.0.is_none() => event,
             _ => return,
         };
-        self.limit.reached(self.sent.len() >= WATCHED, record.at);
-        let broken = self.take(record.id, record.node, told).filter(|(property, ..)| !self.told.contains(property));
-        let Some((property, told, other)) = broken else { return };
-        self.told.push(property);
-        let mut evidence = vec![other, record.id];
+        self.limit.mark_if_full(self.in_flight.len() >= MAX_IN_FLIGHT, record.at);
+        let finding =
+            self.on_event(record.id, record.node, event).filter(|(property, ..)| !self.reported.contains(property));
+        let Some((property, event, other_record)) = finding else { return };
+        self.reported.push(property);
+        let mut evidence = vec![other_record, record.id];
         evidence.dedup();
-        let told = Rc::from(world.named(&tr!("{property} is violated: {told}")));
+        let event = Rc::from(world.expand_names(&tr!("{property} is violated: {event}")));
         let (check, at, node) = (Rc::from(NAME), record.at, record.node);
-        found.push(Violation { check, at, record: record.id, node, told, evidence });
+        violations.push(Violation { check, at, record: record.id, node, told: event, evidence });
     }
-    fn doubt(&self) -> Option<Doubt> {
+    fn doubt(&self) -> Option<Inconclusive> {
         self.limit.0
     }
-    fn weigh(&self, scale: &mut Scale) {
-        let each = |event: &Rc<Event>| (Rc::as_ptr(event).addr(), size_of::<Event>() + event.truth.len() * 32);
-        let events = self.last.values().chain(self.sent.values()).chain(&self.window).map(each);
-        events.for_each(|(address, bytes)| scale.shared(address, bytes));
-        scale.own(self.last.bytes() + self.sent.bytes() + self.window.capacity() * 8);
+    fn weigh(&self, scale: &mut MemoryUsage) {
+        let footprint = |event: &Rc<TrackedEvent>| {
+            (Rc::as_ptr(event).addr(), size_of::<TrackedEvent>() + event.true_clock.len() * 32)
+        };
+        let events = self.last_events.values().chain(self.in_flight.values()).chain(&self.window).map(footprint);
+        events.for_each(|(address, bytes)| scale.add_shared(address, bytes));
+        scale.add_exclusive(self.last_events.bytes() + self.in_flight.bytes() + self.window.capacity() * 8);
     }
     fn clone_box(&self) -> Box<dyn Check> {
         Box::new(self.clone())
@@ -139,40 +154,40 @@ impl Check for Clocks {
 }
 
 pub(super) const CHECK: CheckKind =
-    CheckKind { name: NAME, brief: "timestamps respect causality", promise: PROMISE, make };
+    CheckKind { name: NAME, brief: "timestamps respect causality", promise: PROPERTY, make: new_check };
 
-fn make() -> Box<dyn Check> {
-    Box::new(Clocks::default())
+fn new_check() -> Box<dyn Check> {
+    Box::new(ClockCheck::default())
 }
 
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::systems::logical_clocks::clocks::Receipt;
+    use crate::systems::logical_clocks::clocks::ReceiveRule;
 
     /// Returns the properties violated when one process sends three transfers and another receives the last.
-    fn found(receipt: Receipt, forged: Option<u64>) -> Vec<&'static str> {
+    fn violated_properties(receive_rule: ReceiveRule, forged: Option<u64>) -> Vec<&'static str> {
         let (a, b) = (NodeId(1), NodeId(2));
-        let (mut check, mut broken) = (Clocks::default(), Vec::new());
-        let (mut mine, mut theirs) = (Stamp::default(), Stamp::default());
-        for number in 1..=3 {
-            mine.tick(a);
-            let paid = Told::Paid { to: b, number, amount: 1, stamp: mine.clone() };
-            broken.extend(check.take(RecordId(number), a, &paid));
+        let (mut check, mut findings) = (ClockCheck::default(), Vec::new());
+        let (mut sender, mut receiver) = (LogicalTime::default(), LogicalTime::default());
+        for seq in 1..=3 {
+            sender.tick(a);
+            let paid = BankEvent::Paid { to: b, number: seq, amount: 1, stamp: sender.clone() };
+            findings.extend(check.on_event(RecordId(seq), a, &paid));
         }
-        theirs.receive(b, &mine, receipt);
-        theirs.lamport = forged.unwrap_or(theirs.lamport);
-        let got = Told::Got { from: a, number: 3, amount: 1, stamp: theirs };
-        broken.extend(check.take(RecordId(9), b, &got));
-        broken.into_iter().map(|(property, ..)| property).collect()
+        receiver.receive(b, &sender, receive_rule);
+        receiver.lamport = forged.unwrap_or(receiver.lamport);
+        let got = BankEvent::Got { from: a, number: 3, amount: 1, stamp: receiver };
+        findings.extend(check.on_event(RecordId(9), b, &got));
+        findings.into_iter().map(|(property, ..)| property).collect()
     }
 
     #[test]
-    fn clocks_that_take_the_maximum_keep_both_conditions_and_others_do_not() {
-        assert_eq!(found(Receipt::Maximum, None), [""; 0]);
-        assert_eq!(found(Receipt::Own, None), ["Clock Condition"]);
+    fn clock_conditions_require_taking_the_maximum() {
+        assert_eq!(violated_properties(ReceiveRule::Maximum, None), [""; 0]);
+        assert_eq!(violated_properties(ReceiveRule::Own, None), ["Clock Condition"]);
         // A Lamport timestamp that happens to be valid does not fix the vector.
-        assert_eq!(found(Receipt::Own, Some(7)), ["Strong Clock Condition"]);
-        assert_eq!(found(Receipt::Maximum, Some(3)), ["Clock Condition"]);
+        assert_eq!(violated_properties(ReceiveRule::Own, Some(7)), ["Strong Clock Condition"]);
+        assert_eq!(violated_properties(ReceiveRule::Maximum, Some(3)), ["Clock Condition"]);
     }
 }

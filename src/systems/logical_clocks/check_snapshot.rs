@@ -11,203 +11,225 @@
 
 use std::rc::Rc;
 
-use crate::model::{Check, CheckKind, Doubt, FORGOTTEN, Fact, Limit, Record, Violation, What, World};
-use crate::sim::{NodeId, RecordId, Scale, Table};
+use crate::model::{
+    Check, CheckKind, DISK_LOSS_REASON, Event, Inconclusive, LimitTracker, Record, RecordKind, Violation, World,
+};
+use crate::sim::{MemoryUsage, NodeId, RecordId, SortedMap};
 
-use super::protocol::Told;
+use super::protocol::BankEvent;
 
 const NAME: &str = "snapshot";
-const PROMISE: &str = "Every snapshot is a consistent cut, records the transfers in flight on each channel and has the \
+const PROPERTY: &str = "Every snapshot is a consistent cut, records the transfers in flight on each channel and has the \
     correct total. Every received transfer was sent, and is received only once.";
 /// Number of transfers kept per channel. A snapshot that may involve older ones is not checked.
-pub const PAYMENTS: usize = 1_024;
+pub const MAX_TRANSFERS: usize = 1_024;
 /// Number of snapshots kept. Older ones are not checked.
-pub const SNAPSHOTS: usize = 8;
+pub const MAX_SNAPSHOTS: usize = 8;
 
 /// A transfer, with the records of its send and receive.
 #[derive(Clone, Copy, Debug)]
-struct Payment {
+struct Transfer {
     amount: u64,
-    paid: RecordId,
-    got: Option<RecordId>,
+    sent: RecordId,
+    received: Option<RecordId>,
 }
 
 /// A branch's part of a snapshot: the record at which it saved its state, and its recorded channel states.
 #[derive(Clone, Debug)]
-struct Part {
-    at: RecordId,
+struct LocalSnapshot {
+    record: RecordId,
     channels: Vec<(NodeId, u64)>,
 }
 
 /// Checks that snapshots are consistent and complete.
 #[derive(Clone, Debug, Default)]
-struct Snapshots {
-    opened: Table<NodeId, u64>,
+struct SnapshotCheck {
+    opening_balances: SortedMap<NodeId, u64>,
     /// Transfers, by channel and sequence number.
-    channels: Table<(NodeId, NodeId), Rc<Table<u64, Payment>>>,
-    parts: Table<u64, Table<NodeId, Part>>,
+    channels: SortedMap<(NodeId, NodeId), Rc<SortedMap<u64, Transfer>>>,
+    snapshots: SortedMap<u64, SortedMap<NodeId, LocalSnapshot>>,
     /// The last record that added a process or channel, or evicted a transfer.
-    changed: RecordId,
-    told: Vec<&'static str>,
-    limit: Limit,
+    last_change: RecordId,
+    reported: Vec<&'static str>,
+    limit: LimitTracker,
 }
 
 /// A violation: the property's name, an explanation, and a second record as evidence.
 type Finding = (&'static str, String, RecordId);
 
-impl Snapshots {
-    fn paid(&mut self, record: RecordId, channel: (NodeId, NodeId), number: u64, amount: u64) {
-        let payments = Rc::make_mut(self.channels.or_default(channel));
-        if payments.len() >= PAYMENTS {
-            let first = payments.keys().next().copied();
-            first.and_then(|first| payments.remove(&first));
-            self.changed = record;
+impl SnapshotCheck {
+    fn on_send(&mut self, record: RecordId, channel: (NodeId, NodeId), seq: u64, amount: u64) {
+        let transfers = Rc::make_mut(self.channels.or_default(channel));
+        if transfers.len() >= MAX_TRANSFERS {
+            let first = transfers.keys().next().copied();
+            first.and_then(|first| transfers.remove(&first));
+            self.last_change = record;
         }
-        payments.insert(number, Payment { amount, paid: record, got: None });
+        transfers.insert(seq, Transfer { amount, sent: record, received: None });
     }
 
-    fn got(&mut self, record: RecordId, channel: (NodeId, NodeId), number: u64, amount: u64) -> Option<Finding> {
-        let payments = Rc::make_mut(self.channels.or_default(channel));
+    fn on_receive(&mut self, record: RecordId, channel: (NodeId, NodeId), seq: u64, amount: u64) -> Option<Finding> {
+        let transfers = Rc::make_mut(self.channels.or_default(channel));
         let (from, to) = channel;
-        let Some(payment) = payments.get_mut(&number) else {
-            let forgotten = payments.keys().next().is_some_and(|first| number < *first);
-            let told = tr!("{to} receives {amount} coins that {from} never sent");
-            return (!forgotten).then_some(("Conservation", told, record));
+        let Some(transfer) = transfers.get_mut(&seq) else {
+            let was_evicted = transfers.keys().next().is_some_and(|first| seq < *first);
+            let description = tr!("{to} receives {amount} coins that {from} never sent");
+            return (!was_evicted).then_some(("Conservation", description, record));
         };
-        let (before, much) = (payment.got, payment.amount);
-        payment.got = before.or(Some(record));
-        match before {
-            Some(before) => Some(("Conservation", tr!("{to} receives {amount} coins from {from} twice"), before)),
-            None if amount != much => {
-                Some(("Conservation", tr!("{to} receives {amount} coins, but {from} sent {much}"), payment.paid))
+        let (first_receive, sent_amount) = (transfer.received, transfer.amount);
+        transfer.received = first_receive.or(Some(record));
+        match first_receive {
+            Some(first_receive) => {
+                Some(("Conservation", tr!("{to} receives {amount} coins from {from} twice"), first_receive))
             }
+            None if amount != sent_amount => Some((
+                "Conservation",
+                tr!("{to} receives {amount} coins, but {from} sent {sent_amount}"),
+                transfer.sent,
+            )),
             None => None,
         }
     }
 
     /// Checks a completed snapshot against the true order of events.
-    fn check_snapshot(&self, of: &[NodeId], snapshot: u64, total: u64, by_vectors: bool) -> Option<Finding> {
-        let parts = self.parts.get(&snapshot)?;
-        let recorded = |node: &NodeId| parts.get(node).map(|part| part.at);
-        let first = of.iter().filter_map(recorded).min()?;
-        if of.len() != self.opened.len() || of.iter().any(|node| recorded(node).is_none()) || first <= self.changed {
+    fn check_snapshot(
+        &self,
+        branches: &[NodeId],
+        snapshot: u64,
+        total: u64,
+        claimed_consistent: bool,
+    ) -> Option<Finding> {
+        let locals = self.snapshots.get(&snapshot)?;
+        let recorded = |node: &NodeId| locals.get(node).map(|local| local.record);
+        let first = branches.iter().filter_map(recorded).min()?;
+        if branches.len() != self.opening_balances.len()
+            || branches.iter().any(|node| recorded(node).is_none())
+            || first <= self.last_change
+        {
             return None;
         }
-        let (mut effect, mut missing) = (None, None);
-        for (place, from) in of.iter().enumerate() {
-            for to in of.iter().enumerate().filter(|(other, _)| *other != place).map(|(_, to)| to) {
-                let (sender, receiver) = (recorded(from)?, parts.get(to)?);
-                let payments = self.channels.get(&(*from, *to));
-                let mut under_way = 0;
-                for payment in payments.iter().flat_map(|payments| payments.values()) {
-                    let (before, after) = (payment.paid < sender, payment.got.is_none_or(|got| got > receiver.at));
-                    if before && after {
-                        under_way += payment.amount;
-                    } else if !before && !after {
-                        let told = tr!(
+        let (mut cut_violation, mut channel_violation) = (None, None);
+        for (index, from) in branches.iter().enumerate() {
+            for to in branches.iter().enumerate().filter(|(other, _)| *other != index).map(|(_, to)| to) {
+                let (sender, receiver) = (recorded(from)?, locals.get(to)?);
+                let transfers = self.channels.get(&(*from, *to));
+                let mut in_flight = 0;
+                for transfer in transfers.iter().flat_map(|transfers| transfers.values()) {
+                    let (sent_before_cut, received_after_cut) =
+                        (transfer.sent < sender, transfer.received.is_none_or(|received| received > receiver.record));
+                    if sent_before_cut && received_after_cut {
+                        in_flight += transfer.amount;
+                    } else if !sent_before_cut && !received_after_cut {
+                        let description = tr!(
                             "in snapshot {snapshot}, {to} has received {} coins that {from} has not yet sent",
-                            payment.amount
+                            transfer.amount
                         );
-                        effect = effect.or(Some(("Consistent cut", told, payment.paid)));
+                        cut_violation = cut_violation.or(Some(("Consistent cut", description, transfer.sent)));
                     }
                 }
-                let has = receiver.channels.iter().find(|(of, _)| of == from).map_or(0, |(_, amount)| *amount);
-                if has != under_way {
-                    let told = tr!(
-                        "snapshot {snapshot} records {has} coins in flight from {from} to {to} instead of {under_way}"
+                let recorded_amount =
+                    receiver.channels.iter().find(|(branches, _)| branches == from).map_or(0, |(_, amount)| *amount);
+                if recorded_amount != in_flight {
+                    let description = tr!(
+                        "snapshot {snapshot} records {recorded_amount} coins in flight from {from} to {to} instead of {in_flight}"
                     );
-                    missing = missing.or(Some(("Channel state", told, sender)));
+                    channel_violation = channel_violation.or(Some(("Channel state", description, sender)));
                 }
             }
         }
-        let due: u64 = self.opened.values().sum();
-        if by_vectors && effect.is_some() {
-            let told = tr!("snapshot {snapshot} is inconsistent, but its vector clocks indicate a consistent cut");
-            return Some(("Consistent cut", told, first));
+        let expected: u64 = self.opening_balances.values().sum();
+        if claimed_consistent && cut_violation.is_some() {
+            let description =
+                tr!("snapshot {snapshot} is inconsistent, but its vector clocks indicate a consistent cut");
+            return Some(("Consistent cut", description, first));
         }
-        if !by_vectors && effect.is_none() {
-            let told = tr!("snapshot {snapshot} is consistent, but its vector clocks indicate an inconsistent cut");
-            return Some(("Consistent cut", told, first));
+        if !claimed_consistent && cut_violation.is_none() {
+            let description =
+                tr!("snapshot {snapshot} is consistent, but its vector clocks indicate an inconsistent cut");
+            return Some(("Consistent cut", description, first));
         }
-        effect.or(missing).or_else(|| {
-            let told = tr!("snapshot {snapshot} totals {total} coins instead of {due}");
-            (total != due).then_some(("Conservation", told, first))
+        cut_violation.or(channel_violation).or_else(|| {
+            let description = tr!("snapshot {snapshot} totals {total} coins instead of {expected}");
+            (total != expected).then_some(("Conservation", description, first))
         })
     }
 
-    fn take(&mut self, record: RecordId, node: NodeId, told: &Told) -> Option<Finding> {
-        match told {
-            Told::Opened { balance } => {
-                self.opened.insert(node, *balance);
-                self.changed = record;
+    fn on_event(&mut self, record: RecordId, node: NodeId, event: &BankEvent) -> Option<Finding> {
+        match event {
+            BankEvent::Opened { balance } => {
+                self.opening_balances.insert(node, *balance);
+                self.last_change = record;
                 None
             }
-            Told::Paid { to, number, amount, .. } => {
-                self.paid(record, (node, *to), *number, *amount);
+            BankEvent::Paid { to, number: seq, amount, .. } => {
+                self.on_send(record, (node, *to), *seq, *amount);
                 None
             }
-            Told::Got { from, number, amount, .. } => self.got(record, (*from, node), *number, *amount),
-            Told::Recorded { snapshot, .. } => {
-                if self.parts.len() >= SNAPSHOTS && !self.parts.contains_key(snapshot) {
-                    let first = self.parts.keys().next().copied();
-                    first.and_then(|first| self.parts.remove(&first));
+            BankEvent::Got { from, number: seq, amount, .. } => self.on_receive(record, (*from, node), *seq, *amount),
+            BankEvent::Recorded { snapshot, .. } => {
+                if self.snapshots.len() >= MAX_SNAPSHOTS && !self.snapshots.contains_key(snapshot) {
+                    let first = self.snapshots.keys().next().copied();
+                    first.and_then(|first| self.snapshots.remove(&first));
                 }
-                self.parts.or_default(*snapshot).insert(node, Part { at: record, channels: Vec::new() });
+                self.snapshots.or_default(*snapshot).insert(node, LocalSnapshot { record, channels: Vec::new() });
                 None
             }
-            Told::Closed { snapshot, channels } => {
-                self.parts.get_mut(snapshot)?.get_mut(&node)?.channels.clone_from(channels);
+            BankEvent::Closed { snapshot, channels } => {
+                self.snapshots.get_mut(snapshot)?.get_mut(&node)?.channels.clone_from(channels);
                 None
             }
-            Told::Totalled { snapshot, of, total, consistent, .. } => {
-                self.check_snapshot(of, *snapshot, *total, *consistent)
+            BankEvent::Totalled { snapshot, of: branches, total, consistent, .. } => {
+                self.check_snapshot(branches, *snapshot, *total, *consistent)
             }
         }
     }
 }
 
-impl Check for Snapshots {
+impl Check for SnapshotCheck {
     fn name(&self) -> &str {
         NAME
     }
     fn promise(&self) -> &str {
-        PROMISE
+        PROPERTY
     }
     fn events(&self) -> &'static [&'static str] {
         &["recorded"]
     }
-    fn observe(&mut self, record: &Record, world: &World, found: &mut Vec<Violation>) {
-        let told = match &record.what {
-            What::Crashed { disk_lost: true } | What::Unsynced { .. } => return self.limit.meet(record.at, FORGOTTEN),
-            What::Removed { .. } | What::Unwired { .. } => {
-                return self.limit.meet(record.at, "a channel was removed");
+    fn observe(&mut self, record: &Record, world: &World, violations: &mut Vec<Violation>) {
+        let event = match &record.what {
+            RecordKind::Crashed { disk_lost: true } | RecordKind::Unsynced { .. } => {
+                return self.limit.mark_inconclusive(record.at, DISK_LOSS_REASON);
             }
-            What::Placed | What::Wired { .. } => {
-                self.changed = record.id;
+            RecordKind::Removed { .. } | RecordKind::Unwired { .. } => {
+                return self.limit.mark_inconclusive(record.at, "a channel was removed");
+            }
+            RecordKind::Placed | RecordKind::Wired { .. } => {
+                self.last_change = record.id;
                 return;
             }
-            What::Fact(Fact::Branch(told)) if self.limit.0.is_none() => told,
+            RecordKind::Fact(Event::Branch(event)) if self.limit.0.is_none() => event,
             _ => return,
         };
-        let broken = self.take(record.id, record.node, told).filter(|(property, ..)| !self.told.contains(property));
-        let Some((property, told, other)) = broken else { return };
-        self.told.push(property);
-        let mut evidence = vec![other, record.id];
+        let finding =
+            self.on_event(record.id, record.node, event).filter(|(property, ..)| !self.reported.contains(property));
+        let Some((property, event, other_record)) = finding else { return };
+        self.reported.push(property);
+        let mut evidence = vec![other_record, record.id];
         evidence.dedup();
-        let told = Rc::from(world.named(&tr!("{property} is violated: {told}")));
+        let event = Rc::from(world.expand_names(&tr!("{property} is violated: {event}")));
         let (check, at, node) = (Rc::from(NAME), record.at, record.node);
-        found.push(Violation { check, at, record: record.id, node, told, evidence });
+        violations.push(Violation { check, at, record: record.id, node, told: event, evidence });
     }
-    fn doubt(&self) -> Option<Doubt> {
+    fn doubt(&self) -> Option<Inconclusive> {
         self.limit.0
     }
-    fn weigh(&self, scale: &mut Scale) {
-        scale.own(self.channels.bytes() + self.opened.bytes() + self.parts.bytes());
-        for payments in self.channels.values() {
-            scale.shared(Rc::as_ptr(payments).addr(), payments.bytes());
+    fn weigh(&self, scale: &mut MemoryUsage) {
+        scale.add_exclusive(self.channels.bytes() + self.opening_balances.bytes() + self.snapshots.bytes());
+        for transfers in self.channels.values() {
+            scale.add_shared(Rc::as_ptr(transfers).addr(), transfers.bytes());
         }
-        for parts in self.parts.values() {
-            scale.own(parts.bytes() + parts.values().map(|part| part.channels.len() * 16).sum::<usize>());
+        for locals in self.snapshots.values() {
+            scale.add_exclusive(locals.bytes() + locals.values().map(|local| local.channels.len() * 16).sum::<usize>());
         }
     }
     fn clone_box(&self) -> Box<dyn Check> {
@@ -216,68 +238,84 @@ impl Check for Snapshots {
 }
 
 pub(super) const CHECK: CheckKind =
-    CheckKind { name: NAME, brief: "every snapshot is consistent", promise: PROMISE, make };
+    CheckKind { name: NAME, brief: "every snapshot is consistent", promise: PROPERTY, make: new_check };
 
-fn make() -> Box<dyn Check> {
-    Box::new(Snapshots::default())
+fn new_check() -> Box<dyn Check> {
+    Box::new(SnapshotCheck::default())
 }
 
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::systems::logical_clocks::clocks::Stamp;
+    use crate::systems::logical_clocks::clocks::LogicalTime;
 
     const P: NodeId = NodeId(1);
     const Q: NodeId = NodeId(2);
 
-    fn paid(number: u64, amount: u64) -> (NodeId, Told) {
-        (P, Told::Paid { to: Q, number, amount, stamp: Stamp::default() })
+    fn on_send(seq: u64, amount: u64) -> (NodeId, BankEvent) {
+        (P, BankEvent::Paid { to: Q, number: seq, amount, stamp: LogicalTime::default() })
     }
-    fn got(number: u64, amount: u64) -> (NodeId, Told) {
-        (Q, Told::Got { from: P, number, amount, stamp: Stamp::default() })
+    fn on_receive(seq: u64, amount: u64) -> (NodeId, BankEvent) {
+        (Q, BankEvent::Got { from: P, number: seq, amount, stamp: LogicalTime::default() })
     }
-    fn recorded(node: NodeId) -> (NodeId, Told) {
-        (node, Told::Recorded { snapshot: 1, balance: 0 })
+    fn recorded(node: NodeId) -> (NodeId, BankEvent) {
+        (node, BankEvent::Recorded { snapshot: 1, balance: 0 })
     }
-    fn closed(amount: u64) -> (NodeId, Told) {
-        (Q, Told::Closed { snapshot: 1, channels: vec![(P, amount)] })
+    fn closed(amount: u64) -> (NodeId, BankEvent) {
+        (Q, BankEvent::Closed { snapshot: 1, channels: vec![(P, amount)] })
     }
-    fn totalled(total: u64, consistent: bool) -> (NodeId, Told) {
-        (NodeId(3), Told::Totalled { snapshot: 1, of: Rc::from([P, Q]), total, due: 20, consistent })
+    fn totalled(total: u64, consistent: bool) -> (NodeId, BankEvent) {
+        (NodeId(3), BankEvent::Totalled { snapshot: 1, of: Rc::from([P, Q]), total, due: 20, consistent })
     }
 
     /// Returns the properties violated by `steps`, after P and Q open with 10 coins each.
-    fn found(steps: Vec<(NodeId, Told)>) -> Vec<&'static str> {
-        let opened = [P, Q].map(|node| (node, Told::Opened { balance: 10 }));
-        let mut check = Snapshots::default();
-        let all = opened.into_iter().chain(steps).enumerate();
-        all.filter_map(|(id, (node, told))| check.take(RecordId(id as u64 + 1), node, &told))
+    fn violated_properties(steps: Vec<(NodeId, BankEvent)>) -> Vec<&'static str> {
+        let opened = [P, Q].map(|node| (node, BankEvent::Opened { balance: 10 }));
+        let mut check = SnapshotCheck::default();
+        let events = opened.into_iter().chain(steps).enumerate();
+        events
+            .filter_map(|(id, (node, event))| check.on_event(RecordId(id as u64 + 1), node, &event))
             .map(|(property, ..)| property)
             .collect()
     }
 
     #[test]
-    fn a_correct_snapshot_passes_and_each_violation_is_detected() {
-        let under_way = |amount, total| {
-            found(vec![paid(1, 4), recorded(P), recorded(Q), got(1, 4), closed(amount), totalled(total, true)])
+    fn detects_each_snapshot_violation() {
+        let in_flight = |amount, total| {
+            violated_properties(vec![
+                on_send(1, 4),
+                recorded(P),
+                recorded(Q),
+                on_receive(1, 4),
+                closed(amount),
+                totalled(total, true),
+            ])
         };
-        assert_eq!(under_way(4, 20), [""; 0]);
-        assert_eq!(under_way(0, 16), ["Channel state"]);
-        assert_eq!(under_way(4, 19), ["Conservation"]);
+        assert_eq!(in_flight(4, 20), [""; 0]);
+        assert_eq!(in_flight(0, 16), ["Channel state"]);
+        assert_eq!(in_flight(4, 19), ["Conservation"]);
         // Sent after P recorded but received before Q recorded, so the total is 24 instead of 20.
-        let doubled =
-            |tells: bool| found(vec![recorded(P), paid(1, 4), got(1, 4), recorded(Q), closed(0), totalled(24, !tells)]);
-        assert_eq!(doubled(true), ["Consistent cut"]);
-        assert_eq!(doubled(false), ["Consistent cut"]);
-        let denied = found(vec![recorded(P), recorded(Q), closed(0), totalled(20, false)]);
-        assert_eq!(denied, ["Consistent cut"]);
+        let double_counted = |is_detected: bool| {
+            violated_properties(vec![
+                recorded(P),
+                on_send(1, 4),
+                on_receive(1, 4),
+                recorded(Q),
+                closed(0),
+                totalled(24, !is_detected),
+            ])
+        };
+        assert_eq!(double_counted(true), ["Consistent cut"]);
+        assert_eq!(double_counted(false), ["Consistent cut"]);
+        let false_alarm = violated_properties(vec![recorded(P), recorded(Q), closed(0), totalled(20, false)]);
+        assert_eq!(false_alarm, ["Consistent cut"]);
     }
 
     #[test]
-    fn what_was_never_paid_or_comes_twice_is_found() {
-        assert_eq!(found(vec![paid(1, 4), got(1, 4)]), [""; 0]);
-        assert_eq!(found(vec![paid(1, 4), got(1, 4), got(1, 4)]), ["Conservation"]);
-        assert_eq!(found(vec![got(1, 4)]), ["Conservation"]);
-        assert_eq!(found(vec![paid(1, 4), got(1, 5)]), ["Conservation"]);
+    fn detects_fabricated_and_duplicate_transfers() {
+        assert_eq!(violated_properties(vec![on_send(1, 4), on_receive(1, 4)]), [""; 0]);
+        assert_eq!(violated_properties(vec![on_send(1, 4), on_receive(1, 4), on_receive(1, 4)]), ["Conservation"]);
+        assert_eq!(violated_properties(vec![on_receive(1, 4)]), ["Conservation"]);
+        assert_eq!(violated_properties(vec![on_send(1, 4), on_receive(1, 5)]), ["Conservation"]);
     }
 }

@@ -11,15 +11,15 @@
 
 use std::fmt;
 
-use crate::sim::{NodeId, Table};
+use crate::sim::{NodeId, SortedMap};
 
 /// A vector clock: the number of known events of each process. A missing entry means 0.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Hash)]
-pub struct Vector(Table<NodeId, u64>);
+pub struct VectorClock(SortedMap<NodeId, u64>);
 
-impl Vector {
+impl VectorClock {
     /// Returns the counter of a process.
-    pub fn of(&self, node: NodeId) -> u64 {
+    pub fn get(&self, node: NodeId) -> u64 {
         self.0.get(&node).copied().unwrap_or(0)
     }
     /// Increments the counter of a process.
@@ -33,23 +33,23 @@ impl Vector {
         }
     }
     /// Takes the element-wise maximum with `other`.
-    pub fn merge(&mut self, other: &Vector) {
+    pub fn merge(&mut self, other: &VectorClock) {
         for (node, count) in other.0.iter() {
-            let mine = self.0.or_default(*node);
-            *mine = (*mine).max(*count);
+            let own_count = self.0.or_default(*node);
+            *own_count = (*own_count).max(*count);
         }
     }
     /// Returns whether `self` ≤ `other` in every element.
-    pub fn within(&self, other: &Vector) -> bool {
-        self.0.iter().all(|(node, count)| other.of(*node) >= *count)
+    pub fn is_at_most(&self, other: &VectorClock) -> bool {
+        self.0.iter().all(|(node, count)| other.get(*node) >= *count)
     }
     /// Returns whether `self` < `other`, meaning that this event happened before the other.
-    pub fn before(&self, other: &Vector) -> bool {
-        self.within(other) && !other.within(self)
+    pub fn before(&self, other: &VectorClock) -> bool {
+        self.is_at_most(other) && !other.is_at_most(self)
     }
     /// Returns whether neither event happened before the other.
-    pub fn concurrent(&self, other: &Vector) -> bool {
-        !self.within(other) && !other.within(self)
+    pub fn concurrent(&self, other: &VectorClock) -> bool {
+        !self.is_at_most(other) && !other.is_at_most(self)
     }
     /// Returns the number of counters.
     pub fn len(&self) -> usize {
@@ -61,11 +61,11 @@ impl Vector {
     }
 }
 
-impl fmt::Display for Vector {
+impl fmt::Display for VectorClock {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         f.write_str("[")?;
-        for (place, count) in self.0.values().enumerate() {
-            f.write_str(if place > 0 { " " } else { "" })?;
+        for (index, count) in self.0.values().enumerate() {
+            f.write_str(if index > 0 { " " } else { "" })?;
             count.fmt(f)?;
         }
         f.write_str("]")
@@ -75,7 +75,7 @@ impl fmt::Display for Vector {
 crate::choice! {
     /// How a logical clock is updated when a message is received.
     #[derive(Default)]
-    pub enum Receipt {
+    pub enum ReceiveRule {
         /// The receiver takes the maximum of its clock and the message's timestamp, then increments (Lamport's IR2).
         #[default]
         Maximum = "maximum",
@@ -86,21 +86,21 @@ crate::choice! {
 
 /// The logical clocks of a process, which are also the timestamps of its last event.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Hash)]
-pub struct Stamp {
+pub struct LogicalTime {
     /// The Lamport clock. The first event has timestamp 1.
     pub lamport: u64,
-    pub vector: Vector,
+    pub vector: VectorClock,
 }
 
-impl Stamp {
+impl LogicalTime {
     /// Advances the clocks for a local event (IR1).
     pub fn tick(&mut self, me: NodeId) {
         self.lamport += 1;
         self.vector.tick(me);
     }
     /// Advances the clocks for receiving a message with timestamp `message` (IR2).
-    pub fn receive(&mut self, me: NodeId, message: &Stamp, receipt: Receipt) {
-        if receipt == Receipt::Maximum {
+    pub fn receive(&mut self, me: NodeId, message: &LogicalTime, receive_rule: ReceiveRule) {
+        if receive_rule == ReceiveRule::Maximum {
             self.lamport = self.lamport.max(message.lamport);
             self.vector.merge(&message.vector);
         }
@@ -108,7 +108,7 @@ impl Stamp {
     }
 }
 
-impl fmt::Display for Stamp {
+impl fmt::Display for LogicalTime {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         write!(f, "{} {}", self.lamport, self.vector)
     }
@@ -138,43 +138,43 @@ mod tests {
         (3, 'r', 6),
     ];
 
-    fn times(receipt: Receipt) -> [Vec<String>; 3] {
-        let (mut clocks, mut messages) = (vec![Stamp::default(); 3], vec![Stamp::default(); 7]);
-        let mut found = [const { Vec::new() }; 3];
-        for (node, does, message) in EXAMPLE {
-            let (me, mine) = (NodeId(node), &mut clocks[node as usize - 1]);
-            match does {
-                'r' => mine.receive(me, &messages[message], receipt),
-                _ => mine.tick(me),
+    fn timestamps(receive_rule: ReceiveRule) -> [Vec<String>; 3] {
+        let (mut clocks, mut messages) = (vec![LogicalTime::default(); 3], vec![LogicalTime::default(); 7]);
+        let mut stamps = [const { Vec::new() }; 3];
+        for (node, kind, message) in EXAMPLE {
+            let (me, clock) = (NodeId(node), &mut clocks[node as usize - 1]);
+            match kind {
+                'r' => clock.receive(me, &messages[message], receive_rule),
+                _ => clock.tick(me),
             }
-            if does == 's' {
-                messages[message] = mine.clone();
+            if kind == 's' {
+                messages[message] = clock.clone();
             }
-            let vector: String = (1..=3).map(|of| mine.vector.of(NodeId(of)).to_string()).collect();
-            found[node as usize - 1].push(format!("{} {vector}", mine.lamport));
+            let vector: String = (1..=3).map(|process| clock.vector.get(NodeId(process)).to_string()).collect();
+            stamps[node as usize - 1].push(format!("{} {vector}", clock.lamport));
         }
-        found
+        stamps
     }
 
     #[test]
-    fn the_worked_example_of_babaoglu_and_marzullo() {
-        let found = times(Receipt::Maximum);
-        assert_eq!(found[0], ["1 100", "2 210", "4 313", "5 413", "6 513", "7 613"]);
-        assert_eq!(found[1], ["1 010", "5 124", "6 434"]);
-        assert_eq!(found[2], ["1 001", "2 102", "3 103", "4 104", "5 105", "7 516"]);
+    fn matches_example_of_babaoglu_and_marzullo() {
+        let stamps = timestamps(ReceiveRule::Maximum);
+        assert_eq!(stamps[0], ["1 100", "2 210", "4 313", "5 413", "6 513", "7 613"]);
+        assert_eq!(stamps[1], ["1 010", "5 124", "6 434"]);
+        assert_eq!(stamps[2], ["1 001", "2 102", "3 103", "4 104", "5 105", "7 516"]);
     }
 
     #[test]
-    fn without_the_maximum_an_effect_can_have_a_lesser_number_than_its_cause() {
-        let found = times(Receipt::Own);
+    fn ignoring_message_timestamps_violates_causality() {
+        let stamps = timestamps(ReceiveRule::Own);
         // Message 4, sent at time 4, is received at time 2. The receiver just counts its own events.
-        assert_eq!((found[1][1].as_str(), found[2][3].as_str()), ("2 020", "4 004"));
+        assert_eq!((stamps[1][1].as_str(), stamps[2][3].as_str()), ("2 020", "4 004"));
     }
 
     #[test]
     fn vectors_distinguish_ordered_from_concurrent_events() {
         let vector =
-            |counts: &[(u32, u64)]| Vector(counts.iter().map(|(node, count)| (NodeId(*node), *count)).collect());
+            |counts: &[(u32, u64)]| VectorClock(counts.iter().map(|(node, count)| (NodeId(*node), *count)).collect());
         let (a, b, c) = (vector(&[(1, 1)]), vector(&[(1, 1), (2, 3)]), vector(&[(1, 2)]));
         assert!(a.before(&b) && a.before(&c) && !b.before(&a) && !a.before(&a.clone()));
         assert!(b.concurrent(&c) && c.concurrent(&b) && !a.concurrent(&c) && !a.concurrent(&a.clone()));

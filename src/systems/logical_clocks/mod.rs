@@ -10,10 +10,10 @@ pub mod clocks;
 pub mod protocol;
 mod state;
 
-use crate::model::{Kind, System};
+use crate::model::{KindInfo, System};
 
 pub(super) const SYSTEM: System = System {
-    components: &[(60, Kind::of::<branch::Branch>()), (61, Kind::of::<auditor::Auditor>())],
+    components: &[(60, KindInfo::of::<branch::Branch>()), (61, KindInfo::of::<auditor::Auditor>())],
     checks: &[check_clocks::CHECK, check_snapshot::CHECK],
     view: state::VIEW,
 };

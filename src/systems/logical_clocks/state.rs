@@ -3,11 +3,11 @@
 use crate::model::state::{
     Arrow, Badge, Chip, Fill, Grid, Hue, Instance, Panel, Rank, Row, Scope, Span, StateView, Widget,
 };
-use crate::model::{Fact, Node};
-use crate::sim::{Micros, NodeId, Table, Time};
+use crate::model::{Event, Node};
+use crate::sim::{Micros, NodeId, SortedMap, Time};
 
 use super::branch::Branch;
-use super::protocol::Told;
+use super::protocol::BankEvent;
 
 pub(super) const VIEW: StateView = StateView { panels, badge };
 
@@ -17,27 +17,27 @@ fn panels(scope: &Scope) -> Vec<Panel> {
     let branches = scope.all::<Branch>();
     let lane = |id: NodeId| branches.iter().position(|branch| branch.id == id);
     let mut events: Vec<Vec<Span>> = vec![Vec::new(); branches.len()];
-    let (mut arrows, mut sent) = (Vec::new(), Table::new());
-    let mut cuts: Table<(u64, usize), Time> = Table::new();
-    for (at, node, fact) in scope.events() {
-        let (Fact::Branch(event), Some(own)) = (fact, lane(node)) else { continue };
+    let (mut arrows, mut sent) = (Vec::new(), SortedMap::new());
+    let mut cuts: SortedMap<(u64, usize), Time> = SortedMap::new();
+    for (at, node, emitted) in scope.events() {
+        let (Event::Branch(event), Some(row)) = (emitted, lane(node)) else { continue };
         match event {
-            Told::Paid { to, number, stamp, .. } => {
-                sent.insert((node, *to, *number), (own, at, stamp.lamport));
-                events[own].push(Span::event(at, Chip::solid(stamp.lamport, Hue::nth(own))));
+            BankEvent::Paid { to, number: seq, stamp, .. } => {
+                sent.insert((node, *to, *seq), (row, at, stamp.lamport));
+                events[row].push(Span::event(at, Chip::solid(stamp.lamport, Hue::nth(row))));
             }
-            Told::Got { from, number, stamp, .. } => {
-                let send = sent.remove(&(*from, node, *number));
-                let backward = send.is_some_and(|(.., lamport)| lamport >= stamp.lamport);
-                arrows.extend(send.map(|(from, since, _)| Arrow {
-                    from: (from, since),
-                    to: (own, at),
-                    hue: Hue::nth(from).unless(backward),
+            BankEvent::Got { from, number: seq, stamp, .. } => {
+                let send = sent.remove(&(*from, node, *seq));
+                let violates_causality = send.is_some_and(|(.., lamport)| lamport >= stamp.lamport);
+                arrows.extend(send.map(|(from, sent_at, _)| Arrow {
+                    from: (from, sent_at),
+                    to: (row, at),
+                    hue: Hue::nth(from).bad_if(violates_causality),
                     cut: false,
                 }));
-                events[own].push(Span::event(at, Chip::light(stamp.lamport, Hue::nth(own).unless(backward))));
+                events[row].push(Span::event(at, Chip::light(stamp.lamport, Hue::nth(row).bad_if(violates_causality))));
             }
-            Told::Recorded { snapshot, .. } => cuts.insert((*snapshot, own), at),
+            BankEvent::Recorded { snapshot, .. } => cuts.insert((*snapshot, row), at),
             _ => {}
         }
     }
@@ -53,11 +53,11 @@ fn panels(scope: &Scope) -> Vec<Panel> {
     diagram.arrows = arrows;
 
     let vector = |branch: &Instance<Branch>| {
-        let cell = |(index, of): (usize, &Instance<Branch>)| {
+        let cell = |(index, process): (usize, &Instance<Branch>)| {
             Chip::new(
-                branch.disk.clock.vector.of(of.id),
+                branch.disk.clock.vector.get(process.id),
                 Hue::nth(index),
-                if of.id == branch.id { Fill::Solid } else { Fill::Light },
+                if process.id == branch.id { Fill::Solid } else { Fill::Light },
             )
         };
         Row::new(scope.label(branch.id), branches.iter().enumerate().map(cell))
@@ -76,7 +76,7 @@ fn panels(scope: &Scope) -> Vec<Panel> {
 }
 
 fn badge(node: &Node, _: Time) -> Option<Badge> {
-    let (state, _, book) = node.component::<Branch>()?;
-    let badge = Badge::value(format!("L {}", book.clock.lamport)).caption(tr!("balance {}", book.balance));
-    Some(if state?.bank.recording().is_some() { badge.colored(Hue::Good, true) } else { badge })
+    let (state, _, disk) = node.component::<Branch>()?;
+    let badge = Badge::value(format!("L {}", disk.clock.lamport)).caption(tr!("balance {}", disk.balance));
+    Some(if state?.protocol.recording().is_some() { badge.colored(Hue::Good, true) } else { badge })
 }

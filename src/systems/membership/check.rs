@@ -10,153 +10,174 @@
 //! Two members can reach each other if their link works in both directions, or if most other members have working links
 //! to both. The two time bounds are member settings ("detects" and "forgives") that only this check reads.
 
-mod trouble;
+mod outages;
 
 use std::rc::Rc;
 
-use crate::model::{Check, CheckKind, Doubt, Fact, Limit, Record, Violation, What, World};
-use crate::sim::{Micros, NodeId, RecordId, Scale, Table, Time, Value, clock};
+use crate::model::{Check, CheckKind, Event, Inconclusive, LimitTracker, Record, RecordKind, Violation, World};
+use crate::sim::{MemoryUsage, Micros, NodeId, RecordId, SortedMap, Time, Value, format_time};
 
-use super::swim::{Incarnation, Standing};
+use super::swim::{Incarnation, MemberStatus};
 
-use trouble::Troubles;
+use outages::OutageTracker;
 
 const NAME: &str = "membership";
-const PROMISE: &str = "Every member detects each crash within the detection deadline, healthy and reachable members \
+const PROPERTY: &str = "Every member detects each crash within the detection deadline, healthy and reachable members \
     are listed as alive, and only a member itself increments its incarnation number.";
 /// Maximum number of tracked members. Beyond it, the check stops and the verdict is inconclusive.
-pub const WATCHED: usize = 256;
+pub const MAX_MEMBERS: usize = 256;
 /// Maximum number of pending deadlines. Further ones are dropped, so the check runs less often.
-pub const MAX_DUE: usize = 4_096;
+pub const MAX_DEADLINES: usize = 4_096;
 /// Maximum number of violations reported.
-pub const TOLD: usize = 32;
+pub const MAX_VIOLATIONS: usize = 32;
 
 /// One member's entry for another, with the record that set it.
 #[derive(Clone, Copy, Debug)]
-struct View {
-    standing: Standing,
+struct Belief {
+    status: MemberStatus,
     at: Time,
     record: RecordId,
 }
 
 /// The tracked state of one member.
 #[derive(Clone, Debug)]
-struct Seen {
+struct MemberState {
     /// The highest incarnation that the member has ever had.
-    own: Incarnation,
+    max_incarnation: Incarnation,
     /// Its latest incarnation since it last started.
-    last: Incarnation,
-    views: Rc<Table<NodeId, View>>,
-    forgives: Micros,
-    detects: Micros,
+    last_incarnation: Incarnation,
+    beliefs: Rc<SortedMap<NodeId, Belief>>,
+    tolerated_outage: Micros,
+    detection_deadline: Micros,
     /// The last record that began or ended one of its outages.
-    turned: RecordId,
+    last_transition: RecordId,
 }
 
 /// Checks completeness, accuracy and incarnations.
 #[derive(Clone, Debug, Default)]
-struct Membership {
-    members: Table<NodeId, Seen>,
-    troubles: Troubles,
-    due: Vec<Time>,
+struct MembershipCheck {
+    members: SortedMap<NodeId, MemberState>,
+    outages: OutageTracker,
+    deadlines: Vec<Time>,
     /// The (observer, subject) pairs already reported.
-    told: Vec<(NodeId, NodeId)>,
-    limit: Limit,
+    reported: Vec<(NodeId, NodeId)>,
+    limit: LimitTracker,
 }
 
-fn span(world: &World, node: NodeId, field: &str) -> Micros {
+fn duration_setting(world: &World, node: NodeId, field: &str) -> Micros {
     let value = world.node(node).and_then(|node| node.get(field));
     if let Some(Value::Text(text)) = value { Micros::parse(&text).unwrap_or_default() } else { Micros::ZERO }
 }
 
-impl Membership {
+impl MembershipCheck {
     fn report_violation(
         &mut self,
-        who: NodeId,
-        of: NodeId,
+        observer: NodeId,
+        subject: NodeId,
         at: Time,
         record: RecordId,
-        told: String,
-        found: &mut Vec<Violation>,
+        description: String,
+        violations: &mut Vec<Violation>,
     ) {
-        if self.told.len() >= TOLD || self.told.contains(&(who, of)) {
+        if self.reported.len() >= MAX_VIOLATIONS || self.reported.contains(&(observer, subject)) {
             return;
         }
-        self.told.push((who, of));
-        let cause = self.members.get(&of).map_or(record, |seen| seen.turned);
+        self.reported.push((observer, subject));
+        let cause = self.members.get(&subject).map_or(record, |member| member.last_transition);
         let mut evidence = vec![cause, record];
         evidence.retain(|record| record.0 > 0);
         evidence.sort_unstable();
         evidence.dedup();
-        found.push(Violation { check: Rc::from(NAME), at, record, node: who, told: Rc::from(told), evidence });
+        violations.push(Violation {
+            check: Rc::from(NAME),
+            at,
+            record,
+            node: observer,
+            told: Rc::from(description),
+            evidence,
+        });
     }
 
     /// Starts tracking a member, or rereads its settings.
     fn track(&mut self, node: NodeId, world: &World) {
-        if self.limit.reached(self.members.len() >= WATCHED && !self.members.contains_key(&node), world.now()) {
+        if self.limit.mark_if_full(self.members.len() >= MAX_MEMBERS && !self.members.contains_key(&node), world.now())
+        {
             return;
         }
-        let (forgives, detects) = (span(world, node, "forgives"), span(world, node, "detects"));
-        let (own, turned) = (Incarnation::default(), RecordId::default());
-        let seen = self.members.or_insert_with(node, || {
-            let views = Rc::default();
-            Seen { own, last: own, views, forgives, detects, turned }
+        let (tolerated_outage, detection_deadline) =
+            (duration_setting(world, node, "forgives"), duration_setting(world, node, "detects"));
+        let (max_incarnation, last_transition) = (Incarnation::default(), RecordId::default());
+        let member = self.members.or_insert_with(node, || {
+            let beliefs = Rc::default();
+            MemberState {
+                max_incarnation,
+                last_incarnation: max_incarnation,
+                beliefs,
+                tolerated_outage,
+                detection_deadline,
+                last_transition,
+            }
         });
-        (seen.forgives, seen.detects) = (forgives, detects);
+        (member.tolerated_outage, member.detection_deadline) = (tolerated_outage, detection_deadline);
     }
 
     /// Records a change that the members must detect within the deadline.
-    fn turn(&mut self, record: &Record) {
-        if let Some(seen) = self.members.get_mut(&record.node) {
-            seen.turned = record.id;
+    fn on_transition(&mut self, record: &Record) {
+        if let Some(member) = self.members.get_mut(&record.node) {
+            member.last_transition = record.id;
         }
         self.schedule_check(record.at);
     }
 
     /// Schedules a check for when the deadline has passed.
     fn schedule_check(&mut self, at: Time) {
-        let due = at + self.members.values().map(|seen| seen.detects).max().unwrap_or_default();
-        if let (Err(place), true) = (self.due.binary_search(&due), self.due.len() < MAX_DUE) {
-            self.due.insert(place, due);
+        let deadline = at + self.members.values().map(|member| member.detection_deadline).max().unwrap_or_default();
+        if let (Err(index), true) = (self.deadlines.binary_search(&deadline), self.deadlines.len() < MAX_DEADLINES) {
+            self.deadlines.insert(index, deadline);
         }
     }
 
-    fn on_fact(&mut self, record: &Record, fact: &Fact, world: &World, found: &mut Vec<Violation>) {
-        let me = record.node;
-        match fact {
-            Fact::Listed { nodes } => {
-                let view = View { standing: Standing::Alive, at: record.at, record: record.id };
-                if let Some(seen) = self.members.get_mut(&me) {
-                    seen.views = Rc::new(nodes.iter().map(|node| (*node, view)).collect());
+    fn on_event(&mut self, record: &Record, event: &Event, world: &World, violations: &mut Vec<Violation>) {
+        let observer = record.node;
+        match event {
+            Event::Listed { nodes } => {
+                let belief = Belief { status: MemberStatus::Alive, at: record.at, record: record.id };
+                if let Some(member) = self.members.get_mut(&observer) {
+                    member.beliefs = Rc::new(nodes.iter().map(|node| (*node, belief)).collect());
                 }
             }
-            Fact::Incarnated { incarnation } => {
-                let Some(seen) = self.members.get_mut(&me) else { return };
-                let before = seen.last;
-                seen.last = *incarnation;
-                seen.own = seen.own.max(*incarnation);
-                if *incarnation <= before {
-                    let told = tr!("{} reports incarnation {incarnation} after {before}", world.name(me));
-                    self.report_violation(me, me, record.at, record.id, told, found);
+            Event::Incarnated { incarnation } => {
+                let Some(member) = self.members.get_mut(&observer) else { return };
+                let previous = member.last_incarnation;
+                member.last_incarnation = *incarnation;
+                member.max_incarnation = member.max_incarnation.max(*incarnation);
+                if *incarnation <= previous {
+                    let description =
+                        tr!("{} reports incarnation {incarnation} after {previous}", world.name(observer));
+                    self.report_violation(observer, observer, record.at, record.id, description, violations);
                 }
             }
-            Fact::Believes { node, standing, incarnation, from } => {
-                let Some(seen) = self.members.get_mut(&me) else { return };
-                let view = View { standing: *standing, at: record.at, record: record.id };
-                Rc::make_mut(&mut seen.views).insert(*node, view);
-                if !standing.counts() {
+            Event::Believes { node, standing: status, incarnation, from } => {
+                let Some(member) = self.members.get_mut(&observer) else { return };
+                let belief = Belief { status: *status, at: record.at, record: record.id };
+                Rc::make_mut(&mut member.beliefs).insert(*node, belief);
+                if !status.is_member() {
                     self.schedule_check(record.at);
                 }
-                let owner = self.members.get(node).map_or(Incarnation::FIRST, |seen| seen.own.max(Incarnation::FIRST));
-                if *incarnation > owner {
-                    let (me_name, name) = (world.name(me), world.name(*node));
-                    let told =
-                        tr!("{me_name} lists incarnation {incarnation} of {name}, which has only reached {owner}: \
-                         another member incremented it");
-                    self.report_violation(me, *node, record.at, record.id, told, found);
+                let max_incarnation = self
+                    .members
+                    .get(node)
+                    .map_or(Incarnation::FIRST, |member| member.max_incarnation.max(Incarnation::FIRST));
+                if *incarnation > max_incarnation {
+                    let (observer_name, name) = (world.name(observer), world.name(*node));
+                    let description = tr!(
+                        "{observer_name} lists incarnation {incarnation} of {name}, which has only reached {max_incarnation}: \
+                         another member incremented it"
+                    );
+                    self.report_violation(observer, *node, record.at, record.id, description, violations);
                 }
-                if *standing == Standing::Faulty && from.is_none() {
-                    self.check_declaration(record, *node, world, found);
+                if *status == MemberStatus::Faulty && from.is_none() {
+                    self.check_declaration(record, *node, world, violations);
                 }
             }
             _ => {}
@@ -164,139 +185,143 @@ impl Membership {
     }
 
     /// Checks accuracy when a member declares `node` failed.
-    fn check_declaration(&mut self, record: &Record, node: NodeId, world: &World, found: &mut Vec<Violation>) {
-        let me = record.node;
-        let (Some(own), Some(other)) = (self.members.get(&me), self.members.get(&node)) else { return };
+    fn check_declaration(&mut self, record: &Record, node: NodeId, world: &World, violations: &mut Vec<Violation>) {
+        let observer = record.node;
+        let (Some(observer_state), Some(subject_state)) = (self.members.get(&observer), self.members.get(&node)) else {
+            return;
+        };
         // Only an outage within the detection deadline can justify the declaration.
-        let since = Time(record.at.0.saturating_sub(other.detects.0));
-        let trouble = self.troubles.between(me, node, since, record.at, world);
-        if trouble >= own.forgives.max(Micros(1)) {
+        let since = Time(record.at.0.saturating_sub(subject_state.detection_deadline.0));
+        let outage = self.outages.outage_between(observer, node, since, record.at, world);
+        if outage >= observer_state.tolerated_outage.max(Micros(1)) {
             return;
         }
-        let (forgives, me_name, name) = (own.forgives, world.name(me), world.name(node));
-        let troubled = match trouble {
+        let (tolerated_outage, observer_name, name) =
+            (observer_state.tolerated_outage, world.name(observer), world.name(node));
+        let explanation = match outage {
             Micros::ZERO => "was up and reachable the whole time".to_owned(),
-            Micros(trouble) => {
-                let trouble = Micros(trouble / 1000 * 1000);
-                tr!("was unreachable for only {trouble} (the false positive window is {forgives})")
+            Micros(outage) => {
+                let outage = Micros(outage / 1000 * 1000);
+                tr!("was unreachable for only {outage} (the false positive window is {tolerated_outage})")
             }
         };
-        let told = tr!("accuracy: {me_name} declared {name} failed, but it {troubled}");
-        self.report_violation(me, node, record.at, record.id, told, found);
+        let description = tr!("accuracy: {observer_name} declared {name} failed, but it {explanation}");
+        self.report_violation(observer, node, record.at, record.id, description, violations);
     }
 
     /// Checks that every member with no outage during the deadline has detected all crashes and lists all live members.
-    fn check_all(&mut self, world: &World, found: &mut Vec<Violation>) {
-        let (now, rows) = (world.now(), self.members.clone());
-        let calm_since = |node: NodeId| self.troubles.calm_since(node);
-        let mut violations = Vec::new();
-        for (me, own) in rows.iter() {
-            let quiet = |since: Option<Time>, within: Micros| since.is_some_and(|since| since + within <= now);
-            if !quiet(calm_since(*me), own.detects) {
+    fn check_all(&mut self, world: &World, violations: &mut Vec<Violation>) {
+        let (now, members) = (world.now(), self.members.clone());
+        let healthy_since = |node: NodeId| self.outages.healthy_since(node);
+        let mut pending = Vec::new();
+        for (observer, observer_state) in members.iter() {
+            let has_lasted = |since: Option<Time>, deadline: Micros| since.is_some_and(|since| since + deadline <= now);
+            if !has_lasted(healthy_since(*observer), observer_state.detection_deadline) {
                 continue;
             }
-            for (node, other) in rows.iter().filter(|(node, _)| *node != me) {
-                let within = own.detects.max(other.detects);
-                let view = own.views.get(node);
-                let record = view.map_or(other.turned, |view| view.record);
-                let (me_name, name) = (world.name(*me), world.name(*node));
-                if let Some(since) = self.troubles.down_since(*node).filter(|since| *since + within <= now) {
+            for (node, subject_state) in members.iter().filter(|(node, _)| *node != observer) {
+                let deadline = observer_state.detection_deadline.max(subject_state.detection_deadline);
+                let belief = observer_state.beliefs.get(node);
+                let record = belief.map_or(subject_state.last_transition, |belief| belief.record);
+                let (observer_name, name) = (world.name(*observer), world.name(*node));
+                if let Some(since) = self.outages.down_since(*node).filter(|since| *since + deadline <= now) {
                     // A member need not declare a node that it never listed.
-                    if view.is_some_and(|view| view.standing.counts()) {
-                        let told = tr!(
-                            "completeness: {name} is down (since {} s), undetected by {me_name} after {within}",
-                            clock(since)
+                    if belief.is_some_and(|belief| belief.status.is_member()) {
+                        let description = tr!(
+                            "completeness: {name} is down (since {} s), undetected by {observer_name} after {deadline}",
+                            format_time(since)
                         );
-                        violations.push((*me, *node, other.turned.max(record), told));
+                        pending.push((*observer, *node, subject_state.last_transition.max(record), description));
                     }
-                } else if quiet(calm_since(*node), within)
-                    && quiet(self.troubles.together_since(*me, *node, world), within)
-                    && alike(*me, *node, world)
+                } else if has_lasted(healthy_since(*node), deadline)
+                    && has_lasted(self.outages.reachable_since(*observer, *node, world), deadline)
+                    && use_same_detector(*observer, *node, world)
                     // A member with an outage may have spread wrong beliefs, which get the same time to be fixed.
-                    && view.is_none_or(|view| !view.standing.counts() && view.at + within <= now)
+                    && belief.is_none_or(|belief| !belief.status.is_member() && belief.at + deadline <= now)
                 {
-                    let word = view.map_or("unknown", |view| view.standing.word());
-                    let told =
-                        tr!("accuracy: {name} has been reachable for {within}, but {me_name} lists it as {word}");
-                    violations.push((*me, *node, record, told));
+                    let status = belief.map_or("unknown", |belief| belief.status.label());
+                    let description = tr!(
+                        "accuracy: {name} has been reachable for {deadline}, but {observer_name} lists it as {status}"
+                    );
+                    pending.push((*observer, *node, record, description));
                 }
             }
         }
-        for (me, node, record, told) in violations {
-            self.report_violation(me, node, now, record, told, found);
+        for (observer, node, record, description) in pending {
+            self.report_violation(observer, node, now, record, description, violations);
         }
     }
 }
 
 /// Different detectors do not interoperate, so only members with the same one must list each other.
-fn alike(a: NodeId, b: NodeId, world: &World) -> bool {
+fn use_same_detector(a: NodeId, b: NodeId, world: &World) -> bool {
     let detector = |node| world.node(node).and_then(|node| node.get("detector"));
     detector(a) == detector(b)
 }
 
-impl Check for Membership {
+impl Check for MembershipCheck {
     fn name(&self) -> &str {
         NAME
     }
     fn promise(&self) -> &str {
-        PROMISE
+        PROPERTY
     }
     fn events(&self) -> &'static [&'static str] {
         &["listed", "incarnated"]
     }
-    fn observe(&mut self, record: &Record, world: &World, found: &mut Vec<Violation>) {
+    fn observe(&mut self, record: &Record, world: &World, violations: &mut Vec<Violation>) {
         if self.limit.0.is_some() {
             return;
         }
         match &record.what {
-            What::Fact(fact) => return self.on_fact(record, fact, world, found),
-            What::Booted | What::Dialled { .. } if kind_of(record.node, world) => {
+            RecordKind::Fact(event) => return self.on_event(record, event, world, violations),
+            RecordKind::Booted | RecordKind::Dialled { .. } if is_member(record.node, world) => {
                 self.track(record.node, world);
                 // A member that lost its disk does not know its earlier incarnations until others report them.
-                if let Some(seen) = self.members.get_mut(&record.node) {
-                    seen.last = Incarnation::default();
+                if let Some(member) = self.members.get_mut(&record.node) {
+                    member.last_incarnation = Incarnation::default();
                 }
             }
             _ => {}
         }
-        if self.members.contains_key(&record.node) && self.troubles.see(record, world) {
-            self.turn(record);
+        if self.members.contains_key(&record.node) && self.outages.observe(record, world) {
+            self.on_transition(record);
         }
     }
     fn settle(&mut self, _: &[Record], world: &World, _: &mut Vec<Violation>) {
-        self.troubles.settle(world);
+        self.outages.update_reachability(world);
     }
     fn due(&self) -> Option<Time> {
-        self.due.first().copied()
+        self.deadlines.first().copied()
     }
-    fn on_due(&mut self, world: &World, found: &mut Vec<Violation>) {
+    fn on_due(&mut self, world: &World, violations: &mut Vec<Violation>) {
         let now = world.now();
-        self.due.retain(|due| *due > now);
+        self.deadlines.retain(|deadline| *deadline > now);
         if self.limit.0.is_none() {
-            self.check_all(world, found);
+            self.check_all(world, violations);
         }
     }
-    fn doubt(&self) -> Option<Doubt> {
+    fn doubt(&self) -> Option<Inconclusive> {
         self.limit.0
     }
-    fn weigh(&self, scale: &mut Scale) {
-        for seen in self.members.values() {
-            scale.shared(Rc::as_ptr(&seen.views).addr(), seen.views.bytes());
+    fn weigh(&self, scale: &mut MemoryUsage) {
+        for member in self.members.values() {
+            scale.add_shared(Rc::as_ptr(&member.beliefs).addr(), member.beliefs.bytes());
         }
-        scale.own(500 + self.members.bytes() + self.troubles.bytes() + self.due.capacity() * 8);
+        scale.add_exclusive(500 + self.members.bytes() + self.outages.bytes() + self.deadlines.capacity() * 8);
     }
     fn clone_box(&self) -> Box<dyn Check> {
         Box::new(self.clone())
     }
 }
 
-fn kind_of(node: NodeId, world: &World) -> bool {
+fn is_member(node: NodeId, world: &World) -> bool {
     world.node(node).is_some_and(|node| node.kind == "member")
 }
 
 pub(super) const CHECK: CheckKind =
-    CheckKind { name: NAME, brief: "failure detection is complete and accurate", promise: PROMISE, make };
+    CheckKind { name: NAME, brief: "failure detection is complete and accurate", promise: PROPERTY, make: new_check };
 
-fn make() -> Box<dyn Check> {
-    Box::new(Membership::default())
+fn new_check() -> Box<dyn Check> {
+    Box::new(MembershipCheck::default())
 }

@@ -3,14 +3,14 @@
 //! for comparing other detectors, as in section 2 of the SWIM paper.
 //!
 //! A silent member is declared failed after a fixed number of periods (the rule of
-//! [`health::Detector`](crate::common::health::Detector), with a timer), or when the φ accrual detector reaches its
+//! [`health::FailureDetector`](crate::common::health::FailureDetector), with a timer), or when the φ accrual detector reaches its
 //! threshold ([`phi`](super::phi)).
 
-use crate::model::{Family, Form, Wire};
-use crate::sim::{Micros, NodeId, Port, Table, Time};
+use crate::model::{Family, MessageRole, WireMessage};
+use crate::sim::{Micros, NodeId, Port, SortedMap, Time};
 
 use super::phi::Window;
-use super::swim::{Event, Incarnation, MAX_MEMBERS, News, Standing};
+use super::swim::{Incarnation, MAX_MEMBERS, MemberStatus, MemberUpdate, Output};
 
 /// A message broadcast to all members.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
@@ -29,7 +29,7 @@ pub enum Message {
     },
 }
 
-impl Wire for Message {
+impl WireMessage for Message {
     const FAMILY: Family = Family::Control;
     fn name(&self) -> &'static str {
         match self {
@@ -37,23 +37,25 @@ impl Wire for Message {
             Message::Goodbye { .. } => "Goodbye",
         }
     }
-    fn form(&self) -> Form {
-        Form::Beat
+    fn form(&self) -> MessageRole {
+        MessageRole::Beat
     }
     fn bytes(&self) -> u32 {
         16
     }
     fn fields(&self) -> Vec<(&'static str, String)> {
         match self {
-            Message::Heartbeat { life, number } => vec![("life", life.to_string()), ("number", number.to_string())],
-            Message::Goodbye { life } => vec![("life", life.to_string())],
+            Message::Heartbeat { life: generation, number } => {
+                vec![("life", generation.to_string()), ("number", number.to_string())]
+            }
+            Message::Goodbye { life: generation } => vec![("life", generation.to_string())],
         }
     }
 }
 
 /// The timeout policy: how much silence counts as a failure.
 #[derive(Clone, Copy, Debug)]
-pub enum Patience {
+pub enum TimeoutPolicy {
     /// A fixed number of periods.
     Missed(u32),
     /// The φ accrual detector, with its threshold, window size and minimum standard deviation.
@@ -62,11 +64,11 @@ pub enum Patience {
 
 /// The detector's configuration.
 #[derive(Clone, Copy, Debug)]
-pub struct Rules {
+pub struct HeartbeatConfig {
     /// The heartbeat interval.
     pub period: Micros,
     /// The timeout policy.
-    pub patience: Patience,
+    pub patience: TimeoutPolicy,
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
@@ -79,56 +81,66 @@ pub enum Timer {
 
 /// The state kept about another member.
 #[derive(Clone, Debug, Hash)]
-pub(super) struct Watched {
-    pub(super) news: News,
+pub(super) struct PeerState {
+    pub(super) update: MemberUpdate,
     /// When its last heartbeat arrived, or `None` before the first.
-    pub(super) heard: Option<Time>,
+    pub(super) last_heartbeat: Option<Time>,
     pub(super) window: Window,
 }
 
 /// A member that uses all-to-all heartbeats.
 #[derive(Clone, Debug, Hash)]
-pub struct Heartbeats {
-    life: u32,
-    number: u32,
-    pub(super) watched: Table<NodeId, Watched>,
-    events: Vec<Event>,
+pub struct HeartbeatDetector {
+    generation: u32,
+    seq: u32,
+    pub(super) peers: SortedMap<NodeId, PeerState>,
+    outputs: Vec<Output>,
 }
 
-impl Heartbeats {
+impl HeartbeatDetector {
     /// Creates a member in the given generation, with the given members on its membership list.
-    pub fn new(life: u32, known: &[NodeId], rules: &Rules) -> Heartbeats {
-        let fresh = |node: &NodeId| (*node, Watched::new(News::alive(*node, Incarnation::FIRST), rules));
-        let watched = known.iter().take(MAX_MEMBERS).map(fresh).collect();
-        Heartbeats { life, number: 0, watched, events: vec![Event::Incarnated(Incarnation { life, number: 0 })] }
+    pub fn new(generation: u32, members: &[NodeId], config: &HeartbeatConfig) -> HeartbeatDetector {
+        let new_peer = |node: &NodeId| (*node, PeerState::new(MemberUpdate::alive(*node, Incarnation::FIRST), config));
+        let peer = members.iter().take(MAX_MEMBERS).map(new_peer).collect();
+        HeartbeatDetector {
+            generation,
+            seq: 0,
+            peers: peer,
+            outputs: vec![Output::Incarnated(Incarnation { life: generation, number: 0 })],
+        }
     }
 
     /// Returns the membership list in ascending order of ID.
-    pub fn rows(&self) -> impl Iterator<Item = News> + Clone {
-        self.watched.values().map(|watched| watched.news)
+    pub fn rows(&self) -> impl Iterator<Item = MemberUpdate> + Clone {
+        self.peers.values().map(|peer| peer.update)
     }
     /// Takes the outputs produced since the last call.
-    pub fn events(&mut self) -> Vec<Event> {
-        std::mem::take(&mut self.events)
+    pub fn events(&mut self) -> Vec<Output> {
+        std::mem::take(&mut self.outputs)
     }
     /// Returns the time since the last heartbeat from `node`, or `None` before the first.
     pub fn silence(&self, node: NodeId, now: Time) -> Option<Micros> {
-        Some(now.since(self.watched.get(&node)?.heard?))
+        Some(now.since(self.peers.get(&node)?.last_heartbeat?))
     }
 
     /// Schedules the first heartbeat after `phase`, and starts a timeout for each listed member.
-    pub fn start<P: Port<Message = Message, Timer = Timer>>(&mut self, port: &mut P, rules: &Rules, phase: Micros) {
+    pub fn start<P: Port<Message = Message, Timer = Timer>>(
+        &mut self,
+        port: &mut P,
+        config: &HeartbeatConfig,
+        phase: Micros,
+    ) {
         port.set(Timer::Beat, phase);
-        for (node, watched) in self.watched.iter() {
-            port.set(Timer::Silent(*node), watched.patience(rules));
+        for (node, peer) in self.peers.iter() {
+            port.set(Timer::Silent(*node), peer.timeout(config));
         }
     }
 
     /// Sends `Goodbye` to all members and cancels all timers.
     pub fn leave<P: Port<Message = Message, Timer = Timer>>(&mut self, port: &mut P) {
         port.cancel(&Timer::Beat);
-        for node in self.watched.keys() {
-            port.send(*node, Message::Goodbye { life: self.life });
+        for node in self.peers.keys() {
+            port.send(*node, Message::Goodbye { life: self.generation });
             port.cancel(&Timer::Silent(*node));
         }
     }
@@ -137,98 +149,101 @@ impl Heartbeats {
     pub fn on_message<P: Port<Message = Message, Timer = Timer>>(
         &mut self,
         port: &mut P,
-        rules: &Rules,
+        config: &HeartbeatConfig,
         from: NodeId,
         message: Message,
     ) {
-        if !self.watched.contains_key(&from) && self.watched.len() >= MAX_MEMBERS {
+        if !self.peers.contains_key(&from) && self.peers.len() >= MAX_MEMBERS {
             return;
         }
-        let (Message::Heartbeat { life, .. } | Message::Goodbye { life }) = message;
-        let incarnation = Incarnation { life, number: 0 };
-        let mut known = true;
-        let watched = self.watched.or_insert_with(from, || {
-            known = false;
-            Watched::new(News::alive(from, Incarnation::FIRST), rules)
+        let (Message::Heartbeat { life: generation, .. } | Message::Goodbye { life: generation }) = message;
+        let incarnation = Incarnation { life: generation, number: 0 };
+        let mut is_known = true;
+        let peer = self.peers.or_insert_with(from, || {
+            is_known = false;
+            PeerState::new(MemberUpdate::alive(from, Incarnation::FIRST), config)
         });
         // Ignore messages that were in flight when the sender restarted or left.
-        let late = life < watched.news.incarnation.life || life == watched.news.incarnation.life && watched.left();
-        if late {
+        let is_stale =
+            generation < peer.update.incarnation.life || generation == peer.update.incarnation.life && peer.has_left();
+        if is_stale {
             return;
         }
         if let Message::Goodbye { .. } = message {
-            watched.news = News { node: from, standing: Standing::Left, incarnation };
-            self.events.push(Event::Believes(watched.news, Some(from)));
+            peer.update = MemberUpdate { node: from, standing: MemberStatus::Left, incarnation };
+            self.outputs.push(Output::Believes(peer.update, Some(from)));
             return port.cancel(&Timer::Silent(from));
         }
-        let before = watched.news;
-        watched.hear(port.now(), incarnation, rules);
-        port.set(Timer::Silent(from), watched.patience(rules));
-        let again = before.standing != Standing::Alive || before.incarnation != incarnation;
-        if !known || again {
-            self.events.push(Event::Believes(watched.news, Some(from)));
+        let previous = peer.update;
+        peer.on_heartbeat(port.now(), incarnation, config);
+        port.set(Timer::Silent(from), peer.timeout(config));
+        let has_changed = previous.standing != MemberStatus::Alive || previous.incarnation != incarnation;
+        if !is_known || has_changed {
+            self.outputs.push(Output::Believes(peer.update, Some(from)));
         }
-        if before.standing == Standing::Faulty && before.incarnation == incarnation {
-            self.events.push(Event::Mistaken(from));
+        if previous.standing == MemberStatus::Faulty && previous.incarnation == incarnation {
+            self.outputs.push(Output::Mistaken(from));
         }
     }
 
-    /// Handles a timer. `wired` lists the connected members.
+    /// Handles a timer. `peers` lists the connected members.
     pub fn on_timer<P: Port<Message = Message, Timer = Timer>>(
         &mut self,
         port: &mut P,
-        rules: &Rules,
+        config: &HeartbeatConfig,
         timer: Timer,
-        wired: &[NodeId],
+        peers: &[NodeId],
     ) {
         match timer {
             Timer::Beat => {
-                self.number += 1;
-                for node in wired {
-                    port.send(*node, Message::Heartbeat { life: self.life, number: self.number });
+                self.seq += 1;
+                for node in peers {
+                    port.send(*node, Message::Heartbeat { life: self.generation, number: self.seq });
                 }
-                port.set(Timer::Beat, rules.period);
+                port.set(Timer::Beat, config.period);
             }
             Timer::Silent(node) => {
-                if let Some(watched) = self.watched.get_mut(&node) {
-                    watched.news.standing = Standing::Faulty;
-                    self.events.push(Event::Believes(watched.news, None));
+                if let Some(peer) = self.peers.get_mut(&node) {
+                    peer.update.standing = MemberStatus::Faulty;
+                    self.outputs.push(Output::Believes(peer.update, None));
                 }
             }
         }
     }
 }
 
-impl Watched {
-    fn new(news: News, rules: &Rules) -> Watched {
-        Watched { news, heard: None, window: Window::new(rules.period) }
+impl PeerState {
+    fn new(update: MemberUpdate, config: &HeartbeatConfig) -> PeerState {
+        PeerState { update, last_heartbeat: None, window: Window::new(config.period) }
     }
 
-    fn left(&self) -> bool {
-        self.news.standing == Standing::Left
+    fn has_left(&self) -> bool {
+        self.update.standing == MemberStatus::Left
     }
 
     /// Records a heartbeat. The gap before it is not sampled if this is the first heartbeat of an incarnation, or if
     /// the sender was declared failed. Nor is a gap that exceeded the threshold without the timer firing: a paused
     /// receiver handles queued heartbeats before its timers, and its own pause says nothing about the link. Akka's
     /// detector also omits such intervals (`PhiAccrualFailureDetector.heartbeat`).
-    fn hear(&mut self, now: Time, incarnation: Incarnation, rules: &Rules) {
-        let goes_on = self.news.standing == Standing::Alive && self.news.incarnation == incarnation;
-        if let (Some(heard), true, Patience::Phi(threshold, size, floor)) = (self.heard, goes_on, rules.patience) {
-            let interval = now.since(heard);
-            if self.window.phi(interval, floor) < threshold {
-                self.window.push(interval, size as usize);
+    fn on_heartbeat(&mut self, now: Time, incarnation: Incarnation, config: &HeartbeatConfig) {
+        let is_consecutive = self.update.standing == MemberStatus::Alive && self.update.incarnation == incarnation;
+        if let (Some(last_heartbeat), true, TimeoutPolicy::Phi(threshold, window_size, min_deviation)) =
+            (self.last_heartbeat, is_consecutive, config.patience)
+        {
+            let interval = now.since(last_heartbeat);
+            if self.window.phi(interval, min_deviation) < threshold {
+                self.window.push(interval, window_size as usize);
             }
         }
-        self.heard = Some(now);
-        self.news.standing = Standing::Alive;
-        self.news.incarnation = incarnation;
+        self.last_heartbeat = Some(now);
+        self.update.standing = MemberStatus::Alive;
+        self.update.incarnation = incarnation;
     }
 
-    fn patience(&self, rules: &Rules) -> Micros {
-        match rules.patience {
-            Patience::Missed(periods) => Micros(rules.period.0 * u64::from(periods)),
-            Patience::Phi(threshold, _, floor) => self.window.patience(threshold, floor),
+    fn timeout(&self, config: &HeartbeatConfig) -> Micros {
+        match config.patience {
+            TimeoutPolicy::Missed(periods) => Micros(config.period.0 * u64::from(periods)),
+            TimeoutPolicy::Phi(threshold, _, min_deviation) => self.window.timeout(threshold, min_deviation),
         }
     }
 }
@@ -236,72 +251,79 @@ impl Watched {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::common::testing::Desk;
+    use crate::common::testing::MockPort;
 
     const A: NodeId = NodeId(1);
     const B: NodeId = NodeId(2);
 
     /// Returns a member that has received 10 heartbeats from A, 100 ms apart.
-    fn heard(patience: Patience) -> (Heartbeats, Desk<Message, Timer, ()>, Rules) {
-        let rules = Rules { period: Micros::ms(100), patience };
-        let mut desk: Desk<Message, Timer, ()> = Desk::new(0);
-        let mut own = Heartbeats::new(1, &[A, B], &rules);
-        own.start(&mut desk, &rules, Micros::ZERO);
+    fn warmed_up(policy: TimeoutPolicy) -> (HeartbeatDetector, MockPort<Message, Timer, ()>, HeartbeatConfig) {
+        let config = HeartbeatConfig { period: Micros::ms(100), patience: policy };
+        let mut port: MockPort<Message, Timer, ()> = MockPort::new(0);
+        let mut detector = HeartbeatDetector::new(1, &[A, B], &config);
+        detector.start(&mut port, &config, Micros::ZERO);
         for number in 1..=10 {
-            desk.now += Micros::ms(100);
-            own.on_message(&mut desk, &rules, A, Message::Heartbeat { life: 1, number });
+            port.now += Micros::ms(100);
+            detector.on_message(&mut port, &config, A, Message::Heartbeat { life: 1, number });
         }
-        own.events();
-        (own, desk, rules)
+        detector.events();
+        (detector, port, config)
     }
 
-    fn due(desk: &Desk<Message, Timer, ()>, node: NodeId) -> Micros {
-        let timer = desk.timers.iter().find(|(timer, _)| *timer == Timer::Silent(node));
-        timer.expect("the timeout is running").1.since(desk.now)
+    fn remaining_timeout(port: &MockPort<Message, Timer, ()>, node: NodeId) -> Micros {
+        let timer = port.timers.iter().find(|(timer, _)| *timer == Timer::Silent(node));
+        timer.expect("the timeout is running").1.since(port.now)
     }
 
     #[test]
     fn missed_heartbeats_mark_a_member_faulty_until_the_next_one() {
-        let (mut own, mut desk, rules) = heard(Patience::Missed(3));
-        assert_eq!(due(&desk, A), Micros::ms(300));
-        own.on_timer(&mut desk, &rules, Timer::Silent(A), &[A, B]);
-        own.on_message(&mut desk, &rules, A, Message::Heartbeat { life: 1, number: 11 });
-        let told: Vec<String> = own.events().iter().map(|event| format!("{event:?}")).collect();
-        assert!(told[0].contains("Faulty") && told[0].ends_with("None)"), "{told:?}");
-        assert!(told[1].contains("Alive") && told[1].ends_with("Some(NodeId(1)))"), "{told:?}");
+        let (mut detector, mut port, config) = warmed_up(TimeoutPolicy::Missed(3));
+        assert_eq!(remaining_timeout(&port, A), Micros::ms(300));
+        detector.on_timer(&mut port, &config, Timer::Silent(A), &[A, B]);
+        detector.on_message(&mut port, &config, A, Message::Heartbeat { life: 1, number: 11 });
+        let outputs: Vec<String> = detector.events().iter().map(|output| format!("{output:?}")).collect();
+        assert!(outputs[0].contains("Faulty") && outputs[0].ends_with("None)"), "{outputs:?}");
+        assert!(outputs[1].contains("Alive") && outputs[1].ends_with("Some(NodeId(1)))"), "{outputs:?}");
     }
 
     #[test]
-    fn the_accrual_timeout_adapts_to_observed_intervals() {
-        let (own, desk, _) = heard(Patience::Phi(8.0, 100, Micros::ms(5)));
+    fn accrual_timeout_adapts_to_observed_intervals() {
+        let (detector, port, _) = warmed_up(TimeoutPolicy::Phi(8.0, 100, Micros::ms(5)));
         // Nine intervals of 100 ms plus the initial 75 and 125 ms: a standard deviation of 10.66 ms, times 5.612.
-        assert_eq!(due(&desk, A).0 / 1_000, 159);
-        assert_eq!(own.silence(A, desk.now), Some(Micros::ZERO));
-        let (_, steady, _) = heard(Patience::Phi(8.0, 5, Micros::ms(5)));
-        assert_eq!(due(&steady, A).0 / 1_000, 128);
+        assert_eq!(remaining_timeout(&port, A).0 / 1_000, 159);
+        assert_eq!(detector.silence(A, port.now), Some(Micros::ZERO));
+        let (_, steady, _) = warmed_up(TimeoutPolicy::Phi(8.0, 5, Micros::ms(5)));
+        assert_eq!(remaining_timeout(&steady, A).0 / 1_000, 128);
     }
 
     #[test]
-    fn a_local_pause_is_not_sampled() {
-        let (mut own, mut desk, rules) = heard(Patience::Phi(8.0, 100, Micros::ms(5)));
+    fn local_pause_is_not_sampled() {
+        let (mut detector, mut port, config) = warmed_up(TimeoutPolicy::Phi(8.0, 100, Micros::ms(5)));
         // The member was paused for 20 s, and handles queued messages before its timers.
-        desk.now += Micros::secs(20);
-        own.on_message(&mut desk, &rules, A, Message::Heartbeat { life: 1, number: 11 });
-        assert_eq!(due(&desk, A).0 / 1_000, 159, "the timeout is unchanged; sampling the pause would make it 32 s");
+        port.now += Micros::secs(20);
+        detector.on_message(&mut port, &config, A, Message::Heartbeat { life: 1, number: 11 });
+        assert_eq!(
+            remaining_timeout(&port, A).0 / 1_000,
+            159,
+            "the timeout is unchanged; sampling the pause would make it 32 s"
+        );
         // An interval below the threshold is sampled.
-        desk.now += Micros::ms(150);
-        own.on_message(&mut desk, &rules, A, Message::Heartbeat { life: 1, number: 12 });
-        assert!(due(&desk, A) > Micros::ms(170), "{:?}", due(&desk, A));
+        port.now += Micros::ms(150);
+        detector.on_message(&mut port, &config, A, Message::Heartbeat { life: 1, number: 12 });
+        assert!(remaining_timeout(&port, A) > Micros::ms(170), "{:?}", remaining_timeout(&port, A));
     }
 
     #[test]
     fn messages_from_an_earlier_incarnation_are_ignored() {
-        let (mut own, mut desk, rules) = heard(Patience::Missed(3));
-        own.on_message(&mut desk, &rules, A, Message::Heartbeat { life: 2, number: 1 });
-        own.on_message(&mut desk, &rules, A, Message::Goodbye { life: 1 });
-        assert_eq!(own.rows().next().map(|news| (news.standing, news.incarnation.life)), Some((Standing::Alive, 2)));
-        own.on_message(&mut desk, &rules, A, Message::Goodbye { life: 2 });
-        own.on_message(&mut desk, &rules, A, Message::Heartbeat { life: 2, number: 9 });
-        assert_eq!(own.rows().next().map(|news| news.standing), Some(Standing::Left));
+        let (mut detector, mut port, config) = warmed_up(TimeoutPolicy::Missed(3));
+        detector.on_message(&mut port, &config, A, Message::Heartbeat { life: 2, number: 1 });
+        detector.on_message(&mut port, &config, A, Message::Goodbye { life: 1 });
+        assert_eq!(
+            detector.rows().next().map(|update| (update.standing, update.incarnation.life)),
+            Some((MemberStatus::Alive, 2))
+        );
+        detector.on_message(&mut port, &config, A, Message::Goodbye { life: 2 });
+        detector.on_message(&mut port, &config, A, Message::Heartbeat { life: 2, number: 9 });
+        assert_eq!(detector.rows().next().map(|update| update.standing), Some(MemberStatus::Left));
     }
 }

@@ -2,16 +2,18 @@
 
 use std::rc::Rc;
 
-use crate::model::{Fact, Family, Glyph, Message, Metric, Placeable};
-use crate::sim::{Component, Context, Disk, Lift, Look, Micros, NodeId, Work};
+use crate::model::{ComponentKind, Event, Family, Glyph, Message, Metric};
+use crate::sim::{Appearance, Component, Context, Disk, Micros, NodeId, PortAdapter, Work};
 
-use super::heartbeats::{self, Heartbeats, Patience};
+use super::heartbeats::{self, HeartbeatDetector, TimeoutPolicy};
 use super::phi;
-use super::swim::{self, Event, Incarnation, News, Order, Raising, Standing, Suspicion, Swim};
+use super::swim::{
+    self, Incarnation, MemberStatus, MemberUpdate, Output, ProbeOrder, RefutationRule, SuspicionPolicy, Swim,
+};
 
 crate::choice! {
     /// The failure detection algorithm.
-    pub enum Detector {
+    pub enum DetectorKind {
         /// Each member probes one peer per period and piggybacks membership updates on pings and acks.
         Swim = "swim",
         /// Each member sends a heartbeat to every peer once per period. A fixed timeout declares a peer failed.
@@ -23,7 +25,7 @@ crate::choice! {
 
 crate::choice! {
     /// The source of a member's initial membership list.
-    pub enum Start {
+    pub enum InitialList {
         /// The member starts with every connected member in its list.
         Wired = "wired",
         /// The member starts with an empty list and joins through one connected member, the seed node.
@@ -45,7 +47,7 @@ crate::config! {
     /// The settings of a group member.
     pub struct MemberConfig {
         /// The failure detection algorithm.
-        detector: Detector = Detector::Swim, in 0, 0, "";
+        detector: DetectorKind = DetectorKind::Swim, in 0, 0, "";
         /// The time between probes or heartbeats.
         period: Micros = Micros::ms(500), in 0.01, 600, "";
         /// The time to wait for an ack before starting indirect probes (SWIM only).
@@ -53,9 +55,9 @@ crate::config! {
         /// The number of indirect probes, k (SWIM only). With 0, one cut link can cause a false positive.
         indirect: u32 = 3, in 0, 16, "";
         /// The order in which probe targets are chosen (SWIM only).
-        order: Order = Order::RoundRobin, in 0, 0, "";
+        order: ProbeOrder = ProbeOrder::RoundRobin, in 0, 0, "";
         /// The reaction to a failed probe (SWIM only).
-        suspicion: Suspicion = Suspicion::Suspect, in 0, 0, "";
+        suspicion: SuspicionPolicy = SuspicionPolicy::Suspect, in 0, 0, "";
         /// The suspicion timeout, in multiples of ⌈log₂(n + 1)⌉ periods (SWIM only).
         patience: u32 = 3, in 1, 100, "";
         /// The number of times each update is piggybacked, λ, in multiples of ⌈log₂(n + 1)⌉ (SWIM only).
@@ -63,7 +65,7 @@ crate::config! {
         /// The maximum number of updates piggybacked on one message (SWIM only).
         piggyback: u32 = 6, in 1, 64, "";
         /// The rule for refuting a suspicion (SWIM only). All values except by-suspect are injected bugs.
-        raising: Raising = Raising::Owner, in 0, 0, "";
+        raising: RefutationRule = RefutationRule::Owner, in 0, 0, "";
         /// The mean time between attempts to contact a member declared failed (SWIM only). 0 s disables them.
         reconnect: Micros = Micros::secs(10), in 0, 3600, "";
         /// The number of periods without a heartbeat after which a peer is declared failed (heartbeats only).
@@ -75,7 +77,7 @@ crate::config! {
         /// The lower bound on the estimated standard deviation of heartbeat intervals (phi only).
         deviation: Micros = Micros::ms(20), in 0, 60, "";
         /// The source of the initial membership list.
-        start: Start = Start::Wired, in 0, 0, "";
+        start: InitialList = InitialList::Wired, in 0, 0, "";
         /// The alignment of protocol periods across members.
         phase: Phase = Phase::Spread, in 0, 0, "";
         /// Participation in the group. Turning it off makes the member leave gracefully.
@@ -88,8 +90,8 @@ crate::config! {
 }
 
 impl MemberConfig {
-    fn swim(&self) -> swim::Rules {
-        swim::Rules {
+    fn swim_config(&self) -> swim::SwimConfig {
+        swim::SwimConfig {
             period: self.period,
             timeout: self.timeout,
             indirect: self.indirect,
@@ -102,23 +104,23 @@ impl MemberConfig {
             reconnect: self.reconnect,
         }
     }
-    fn heartbeats(&self) -> heartbeats::Rules {
-        let patience = match self.detector {
-            Detector::Phi => Patience::Phi(self.threshold, self.window, self.deviation),
-            _ => Patience::Missed(self.missed),
+    fn heartbeat_config(&self) -> heartbeats::HeartbeatConfig {
+        let timeout_policy = match self.detector {
+            DetectorKind::Phi => TimeoutPolicy::Phi(self.threshold, self.window, self.deviation),
+            _ => TimeoutPolicy::Missed(self.missed),
         };
-        heartbeats::Rules { period: self.period, patience }
+        heartbeats::HeartbeatConfig { period: self.period, patience: timeout_policy }
     }
 }
 
 /// A member's durable state: its generation, which increases with every start.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Hash)]
-pub struct Lives(u32);
+pub struct GenerationCounter(u32);
 
-impl Disk for Lives {
+impl Disk for GenerationCounter {
     type Write = u32;
-    fn apply(&mut self, life: u32) {
-        self.0 = self.0.max(life);
+    fn apply(&mut self, generation: u32) {
+        self.0 = self.0.max(generation);
     }
 }
 
@@ -126,121 +128,126 @@ impl Disk for Lives {
 pub enum Timer {
     Swim(swim::Timer),
     Heartbeats(heartbeats::Timer),
-    Kept,
+    GenerationPersisted,
 }
 
 #[derive(Clone, Debug, Hash)]
-pub(super) enum Way {
+pub(super) enum RunningDetector {
     Swim(Swim),
-    Heartbeats(Heartbeats),
+    Heartbeats(HeartbeatDetector),
 }
 
 #[derive(Clone, Debug, Hash)]
 pub struct Member {
-    life: u32,
-    detector: Detector,
-    pub(super) way: Option<Way>,
+    generation: u32,
+    detector: DetectorKind,
+    pub(super) running: Option<RunningDetector>,
 }
 
-type SwimPort<'c, 'a> = Lift<'c, 'a, Member, swim::Message, swim::Timer, u32>;
-type BeatPort<'c, 'a> = Lift<'c, 'a, Member, heartbeats::Message, heartbeats::Timer, u32>;
+type SwimHostPort<'c, 'a> = PortAdapter<'c, 'a, Member, swim::Message, swim::Timer, u32>;
+type HeartbeatHostPort<'c, 'a> = PortAdapter<'c, 'a, Member, heartbeats::Message, heartbeats::Timer, u32>;
 
-fn swim_port<'c, 'a>(cx: &'c mut Context<'a, Member>) -> SwimPort<'c, 'a> {
-    Lift { cx, message: Message::Swim, timer: Timer::Swim, write: |life| life }
+fn swim_port<'c, 'a>(cx: &'c mut Context<'a, Member>) -> SwimHostPort<'c, 'a> {
+    PortAdapter { cx, message: Message::Swim, timer: Timer::Swim, write: |generation| generation }
 }
 
-fn beat_port<'c, 'a>(cx: &'c mut Context<'a, Member>) -> BeatPort<'c, 'a> {
-    Lift { cx, message: Message::Heartbeats, timer: Timer::Heartbeats, write: |life| life }
+fn heartbeat_port<'c, 'a>(cx: &'c mut Context<'a, Member>) -> HeartbeatHostPort<'c, 'a> {
+    PortAdapter { cx, message: Message::Heartbeats, timer: Timer::Heartbeats, write: |generation| generation }
 }
 
 /// Returns the name of the metric that counts retracted false positives. Each detector has its own, so that they can be
 /// compared. Chen, Toueg and Aguilera ("On the Quality of Service of Failure Detectors", 2002) also weigh mistakes
 /// against detection time.
-fn mistake(detector: Detector) -> &'static str {
+fn mistake_metric(detector: DetectorKind) -> &'static str {
     match detector {
-        Detector::Swim => "mistakes of SWIM",
-        Detector::Heartbeats => "mistakes of heartbeats",
-        Detector::Phi => "mistakes of φ",
+        DetectorKind::Swim => "mistakes of SWIM",
+        DetectorKind::Heartbeats => "mistakes of heartbeats",
+        DetectorKind::Phi => "mistakes of φ",
     }
 }
 
 impl Member {
-    fn wired(cx: &Context<Self>) -> Vec<NodeId> {
+    fn peers(cx: &Context<Self>) -> Vec<NodeId> {
         cx.peers_of(Member::KIND).collect()
     }
 
     /// Joins the group and starts the configured detector.
-    fn begin(&mut self, cx: &mut Context<Self>) {
-        let (wired, config) = (Member::wired(cx), cx.config());
-        let rng = cx.rng().below(config.period.0.max(1));
-        let phase = if config.phase == Phase::Together { Micros::ZERO } else { Micros(rng) };
-        let known = if config.start == Start::Wired { &wired[..] } else { &[] };
-        if !known.is_empty() {
-            cx.fact(Fact::Listed { nodes: Rc::from(known) });
+    fn join(&mut self, cx: &mut Context<Self>) {
+        let (peers, config) = (Member::peers(cx), cx.config());
+        let offset = cx.rng().below(config.period.0.max(1));
+        let phase = if config.phase == Phase::Together { Micros::ZERO } else { Micros(offset) };
+        let initial_members = if config.start == InitialList::Wired { &peers[..] } else { &[] };
+        if !initial_members.is_empty() {
+            cx.emit(Event::Listed { nodes: Rc::from(initial_members) });
         }
         self.detector = config.detector;
-        if config.detector == Detector::Swim {
-            let mut swim = Swim::new(self.life, known);
-            swim.start(&mut swim_port(cx), &config.swim(), &wired, phase);
-            self.way = Some(Way::Swim(swim));
+        if config.detector == DetectorKind::Swim {
+            let mut swim = Swim::new(self.generation, initial_members);
+            swim.start(&mut swim_port(cx), &config.swim_config(), &peers, phase);
+            self.running = Some(RunningDetector::Swim(swim));
         } else {
-            let rules = config.heartbeats();
-            let mut beats = Heartbeats::new(self.life, known, &rules);
-            beats.start(&mut beat_port(cx), &rules, phase);
-            self.way = Some(Way::Heartbeats(beats));
+            let heartbeat_config = config.heartbeat_config();
+            let mut heartbeats = HeartbeatDetector::new(self.generation, initial_members, &heartbeat_config);
+            heartbeats.start(&mut heartbeat_port(cx), &heartbeat_config, phase);
+            self.running = Some(RunningDetector::Heartbeats(heartbeats));
         }
-        self.emit_events(cx);
+        self.emit_outputs(cx);
     }
 
     fn leave(&mut self, cx: &mut Context<Self>) {
         let config = cx.config();
-        match self.way.take() {
-            Some(Way::Swim(mut swim)) => swim.leave(&mut swim_port(cx), &config.swim()),
-            Some(Way::Heartbeats(mut beats)) => beats.leave(&mut beat_port(cx)),
+        match self.running.take() {
+            Some(RunningDetector::Swim(mut swim)) => swim.leave(&mut swim_port(cx), &config.swim_config()),
+            Some(RunningDetector::Heartbeats(mut heartbeats)) => heartbeats.leave(&mut heartbeat_port(cx)),
             None => {}
         }
     }
 
     /// Emits the detector's pending outputs as events and metrics.
-    fn emit_events(&mut self, cx: &mut Context<Self>) {
-        let events = match &mut self.way {
-            Some(Way::Swim(swim)) => swim.events(),
-            Some(Way::Heartbeats(beats)) => beats.events(),
+    fn emit_outputs(&mut self, cx: &mut Context<Self>) {
+        let outputs = match &mut self.running {
+            Some(RunningDetector::Swim(swim)) => swim.events(),
+            Some(RunningDetector::Heartbeats(heartbeats)) => heartbeats.events(),
             None => Vec::new(),
         };
-        for event in events {
-            match event {
-                Event::Believes(news, from) => Member::believes(cx, news, from),
-                Event::Mistaken(_) => cx.measure(mistake(self.detector), 1),
-                Event::Incarnated(incarnation) => {
-                    if incarnation.life > self.life {
-                        self.life = incarnation.life;
-                        cx.persist(self.life, None);
+        for output in outputs {
+            match output {
+                Output::Believes(update, from) => Member::emit_belief(cx, update, from),
+                Output::Mistaken(_) => cx.measure(mistake_metric(self.detector), 1),
+                Output::Incarnated(incarnation) => {
+                    if incarnation.life > self.generation {
+                        self.generation = incarnation.life;
+                        cx.persist(self.generation, None);
                     }
                     if incarnation.number > 0 {
                         cx.measure("refuted", u64::from(incarnation.number));
                     }
-                    cx.fact(Fact::Incarnated { incarnation });
+                    cx.emit(Event::Incarnated { incarnation });
                 }
             }
         }
     }
 
-    fn believes(cx: &mut Context<Self>, news: News, from: Option<NodeId>) {
+    fn emit_belief(cx: &mut Context<Self>, update: MemberUpdate, from: Option<NodeId>) {
         let now = cx.now().0;
-        match (news.standing, from) {
-            (Standing::Suspect, None) => cx.measure("suspected", now),
-            (Standing::Faulty, None) => cx.measure("declared", now),
-            (Standing::Faulty, Some(_)) => cx.measure("learned", now),
+        match (update.standing, from) {
+            (MemberStatus::Suspect, None) => cx.measure("suspected", now),
+            (MemberStatus::Faulty, None) => cx.measure("declared", now),
+            (MemberStatus::Faulty, Some(_)) => cx.measure("learned", now),
             _ => {}
         }
-        cx.fact(Fact::Believes { node: news.node, standing: news.standing, incarnation: news.incarnation, from });
+        cx.emit(Event::Believes {
+            node: update.node,
+            standing: update.standing,
+            incarnation: update.incarnation,
+            from,
+        });
     }
 
-    pub(super) fn rows(&self) -> Vec<News> {
-        match &self.way {
-            Some(Way::Swim(swim)) => swim.list().rows().collect(),
-            Some(Way::Heartbeats(beats)) => beats.rows().collect(),
+    pub(super) fn entries(&self) -> Vec<MemberUpdate> {
+        match &self.running {
+            Some(RunningDetector::Swim(swim)) => swim.list().rows().collect(),
+            Some(RunningDetector::Heartbeats(heartbeats)) => heartbeats.rows().collect(),
             None => Vec::new(),
         }
     }
@@ -249,88 +256,88 @@ impl Member {
 impl Component for Member {
     type Message = Message;
     type Config = MemberConfig;
-    type Disk = Lives;
+    type Disk = GenerationCounter;
     type Timer = Timer;
 
-    fn boot(cx: &mut Context<Self>, disk: &Lives) -> Self {
-        let life = disk.0 + 1;
+    fn boot(cx: &mut Context<Self>, disk: &GenerationCounter) -> Self {
+        let generation = disk.0 + 1;
         // Persist the generation before using it. Otherwise a restart could reuse it.
-        cx.persist(life, Some(Timer::Kept));
-        Member { life, detector: cx.config().detector, way: None }
+        cx.persist(generation, Some(Timer::GenerationPersisted));
+        Member { generation, detector: cx.config().detector, running: None }
     }
 
     fn on_message(&mut self, cx: &mut Context<Self>, from: NodeId, message: Message) {
         let config = cx.config();
-        match (message, &mut self.way) {
-            (Message::Swim(message), Some(Way::Swim(swim))) => {
-                swim.on_message(&mut swim_port(cx), &config.swim(), from, message);
+        match (message, &mut self.running) {
+            (Message::Swim(message), Some(RunningDetector::Swim(swim))) => {
+                swim.on_message(&mut swim_port(cx), &config.swim_config(), from, message);
             }
-            (Message::Heartbeats(message), Some(Way::Heartbeats(beats))) => {
-                beats.on_message(&mut beat_port(cx), &config.heartbeats(), from, message);
+            (Message::Heartbeats(message), Some(RunningDetector::Heartbeats(heartbeats))) => {
+                heartbeats.on_message(&mut heartbeat_port(cx), &config.heartbeat_config(), from, message);
             }
             // The member has not joined yet, or has left.
             (Message::Swim(_) | Message::Heartbeats(_), None) => {}
-            (other, _) => crate::common::not_understood(cx, from, &other),
+            (other, _) => crate::common::log_unexpected_message(cx, from, &other),
         }
-        self.emit_events(cx);
+        self.emit_outputs(cx);
     }
 
     fn on_timer(&mut self, cx: &mut Context<Self>, timer: Timer) {
-        let (wired, config) = (Member::wired(cx), cx.config());
-        match (timer, &mut self.way) {
-            (Timer::Kept, None) if config.member => self.begin(cx),
-            (Timer::Swim(timer), Some(Way::Swim(swim))) => {
-                swim.on_timer(&mut swim_port(cx), &config.swim(), timer, &wired);
+        let (peers, config) = (Member::peers(cx), cx.config());
+        match (timer, &mut self.running) {
+            (Timer::GenerationPersisted, None) if config.member => self.join(cx),
+            (Timer::Swim(timer), Some(RunningDetector::Swim(swim))) => {
+                swim.on_timer(&mut swim_port(cx), &config.swim_config(), timer, &peers);
             }
-            (Timer::Heartbeats(timer), Some(Way::Heartbeats(beats))) => {
-                beats.on_timer(&mut beat_port(cx), &config.heartbeats(), timer, &wired);
+            (Timer::Heartbeats(timer), Some(RunningDetector::Heartbeats(heartbeats))) => {
+                heartbeats.on_timer(&mut heartbeat_port(cx), &config.heartbeat_config(), timer, &peers);
             }
             _ => {}
         }
-        self.emit_events(cx);
+        self.emit_outputs(cx);
     }
 
     fn on_dial(&mut self, cx: &mut Context<Self>) {
-        let (here, wanted) = (self.way.is_some(), cx.config().member);
-        let other = self.detector != cx.config().detector;
-        if here && (!wanted || other) {
+        let (is_running, should_run) = (self.running.is_some(), cx.config().member);
+        let detector_changed = self.detector != cx.config().detector;
+        if is_running && (!should_run || detector_changed) {
             self.leave(cx);
         }
-        if wanted && (!here || other) {
-            self.life += 1;
-            cx.persist(self.life, Some(Timer::Kept));
+        if should_run && (!is_running || detector_changed) {
+            self.generation += 1;
+            cx.persist(self.generation, Some(Timer::GenerationPersisted));
         }
     }
 
-    fn look(&self, _: &MemberConfig) -> Look {
-        let rows = self.rows();
-        let who = |standing: Standing| {
-            let those = rows.iter().filter(|news| news.standing == standing);
-            those.map(|news| news.node.to_string()).collect::<Vec<_>>().join(" ")
+    fn look(&self, _: &MemberConfig) -> Appearance {
+        let entries = self.entries();
+        let names = |status: MemberStatus| {
+            let matching = entries.iter().filter(|update| update.standing == status);
+            matching.map(|update| update.node.to_string()).collect::<Vec<_>>().join(" ")
         };
-        let count = |standing: Standing| rows.iter().filter(|news| news.standing == standing).count();
-        let (alive, suspected) = (count(Standing::Alive), count(Standing::Suspect));
-        let role = match (&self.way, suspected) {
+        let count = |status: MemberStatus| entries.iter().filter(|update| update.standing == status).count();
+        let (alive, suspected) = (count(MemberStatus::Alive), count(MemberStatus::Suspect));
+        let role = match (&self.running, suspected) {
             (None, _) => "not a member".to_owned(),
             (Some(_), 0) => tr!("{alive} alive"),
             (Some(_), _) => tr!("{alive} alive, {suspected} suspected"),
         };
-        let me = match &self.way {
-            Some(Way::Swim(swim)) => swim.me(),
-            _ => Incarnation { life: self.life, number: 0 },
+        let incarnation = match &self.running {
+            Some(RunningDetector::Swim(swim)) => swim.incarnation(),
+            _ => Incarnation { life: self.generation, number: 0 },
         };
-        let mut lines = vec![("incarnation", me.to_string())];
-        for (title, standing) in [
-            ("alive", Standing::Alive),
-            ("suspected", Standing::Suspect),
-            ("failed", Standing::Faulty),
-            ("left", Standing::Left),
+        let mut lines = vec![("incarnation", incarnation.to_string())];
+        for (title, status) in [
+            ("alive", MemberStatus::Alive),
+            ("suspected", MemberStatus::Suspect),
+            ("failed", MemberStatus::Faulty),
+            ("left", MemberStatus::Left),
         ] {
-            if count(standing) > 0 {
-                lines.push((title, who(standing)));
+            if count(status) > 0 {
+                lines.push((title, names(status)));
             }
         }
-        Look { role: role.into(), ready: self.way.is_some(), lines, ..Look::default() }
+        Appearance { role: role.into(), ready: self.running.is_some(), lines, ..Appearance::default() }
     }
 
     fn timer_name(timer: &Timer) -> &'static str {
@@ -343,7 +350,7 @@ impl Component for Member {
             Timer::Swim(swim::Timer::Reconnect) => "reconnect",
             Timer::Heartbeats(heartbeats::Timer::Beat) => "heartbeat",
             Timer::Heartbeats(heartbeats::Timer::Silent(_)) => "heartbeat timeout",
-            Timer::Kept => "disk write",
+            Timer::GenerationPersisted => "disk write",
         }
     }
 
@@ -352,7 +359,7 @@ impl Component for Member {
     }
 }
 
-impl Placeable for Member {
+impl ComponentKind for Member {
     const KIND: &'static str = "member";
     const TITLE: &'static str = "Member";
     const ABOUT: &'static str = "Tracks group membership with SWIM, heartbeats or a φ accrual failure detector.";

@@ -9,7 +9,7 @@ pub mod phi;
 mod state;
 pub mod swim;
 
-use crate::model::{Kind, System};
+use crate::model::{KindInfo, System};
 
 pub(super) const SYSTEM: System =
-    System { components: &[(22, Kind::of::<member::Member>())], checks: &[check::CHECK], view: state::VIEW };
+    System { components: &[(22, KindInfo::of::<member::Member>())], checks: &[check::CHECK], view: state::VIEW };

@@ -25,7 +25,7 @@ pub const MAX_WINDOW: usize = 1_000;
 pub struct Window {
     intervals: VecDeque<u32>,
     sum: u64,
-    squares: u128,
+    sum_of_squares: u128,
 }
 
 impl Window {
@@ -43,32 +43,32 @@ impl Window {
         while self.intervals.len() >= size.clamp(1, MAX_WINDOW) {
             let Some(oldest) = self.intervals.pop_front() else { break };
             self.sum -= u64::from(oldest);
-            self.squares -= u128::from(oldest) * u128::from(oldest);
+            self.sum_of_squares -= u128::from(oldest) * u128::from(oldest);
         }
         self.intervals.push_back(interval);
         self.sum += u64::from(interval);
-        self.squares += u128::from(interval) * u128::from(interval);
+        self.sum_of_squares += u128::from(interval) * u128::from(interval);
     }
 
     /// Returns the mean and standard deviation in microseconds. The sums are integers, so no rounding error builds up.
     pub fn mean_and_deviation(&self) -> (f64, f64) {
         let count = self.intervals.len().max(1) as f64;
         let mean = self.sum as f64 / count;
-        let variance = self.squares as f64 / count - mean * mean;
+        let variance = self.sum_of_squares as f64 / count - mean * mean;
         (mean, variance.max(0.0).sqrt())
     }
 
-    /// Returns φ after `silence`. `floor` is the minimum standard deviation.
-    pub fn phi(&self, silence: Micros, floor: Micros) -> f64 {
+    /// Returns φ after `silence`. `min_deviation` is the minimum standard deviation.
+    pub fn phi(&self, silence: Micros, min_deviation: Micros) -> f64 {
         let (mean, deviation) = self.mean_and_deviation();
-        let z = (silence.0 as f64 - mean) / deviation.max(floor.0.max(1) as f64);
+        let z = (silence.0 as f64 - mean) / deviation.max(min_deviation.0.max(1) as f64);
         -libm::log10(upper_tail(z))
     }
 
     /// Returns the timeout: the silence after which φ reaches `threshold`.
-    pub fn patience(&self, threshold: f64, floor: Micros) -> Micros {
+    pub fn timeout(&self, threshold: f64, min_deviation: Micros) -> Micros {
         let (mean, deviation) = self.mean_and_deviation();
-        Micros::from_f64(mean + quantile(threshold) * deviation.max(floor.0.max(1) as f64))
+        Micros::from_f64(mean + quantile(threshold) * deviation.max(min_deviation.0.max(1) as f64))
     }
 }
 
@@ -107,20 +107,20 @@ mod tests {
         }
         let (mean, deviation) = window.mean_and_deviation();
         assert_eq!((mean, libm::round(deviation)), (500_000.0, 14_142.0));
-        let patience = window.patience(8.0, Micros::ZERO);
+        let timeout = window.timeout(8.0, Micros::ZERO);
         // 500 ms + 5.612 · 14.142 ms.
-        assert_eq!(patience.0 / 100, 5_793);
-        let phi = window.phi(patience, Micros::ZERO);
+        assert_eq!(timeout.0 / 100, 5_793);
+        let phi = window.phi(timeout, Micros::ZERO);
         assert!((phi - 8.0).abs() < 0.01, "{phi}");
         // The floor applies when the measured deviation is smaller.
-        assert_eq!(window.patience(8.0, Micros::ms(50)).0 / 100, 7_806);
+        assert_eq!(window.timeout(8.0, Micros::ms(50)).0 / 100, 7_806);
     }
 
     #[test]
-    fn an_old_outlier_leaves_the_window() {
+    fn old_outlier_leaves_the_window() {
         let mut window = Window::new(Micros::ms(100));
         window.push(Micros::secs(5), 10);
-        assert!(window.patience(3.0, Micros::ms(1)) > Micros::secs(5));
+        assert!(window.timeout(3.0, Micros::ms(1)) > Micros::secs(5));
         for _ in 0..10 {
             window.push(Micros::ms(100), 10);
         }

@@ -24,16 +24,16 @@
 //!   of a healed partition would never merge.
 
 mod list;
+mod messages;
 #[cfg(test)]
 mod tests;
-mod wire;
 
 use std::rc::Rc;
 
 use crate::sim::{Micros, NodeId, Port};
 
-pub use list::List;
-pub use wire::{Incarnation, Message, News, Rider, Standing};
+pub use list::MembershipList;
+pub use messages::{Incarnation, MemberStatus, MemberUpdate, Message, Piggyback};
 
 /// Maximum size of a membership list. Further members are ignored.
 pub const MAX_MEMBERS: usize = 4096;
@@ -42,7 +42,7 @@ pub const MAX_RELAYS: usize = 256;
 
 crate::choice! {
     /// The order in which a member chooses probe targets.
-    pub enum Order {
+    pub enum ProbeOrder {
         /// Members are probed in turn, in an order that is reshuffled after each pass. This bounds the detection time.
         RoundRobin = "round-robin",
         /// Each target is chosen at random, as in basic SWIM. The worst-case detection time is unbounded.
@@ -52,7 +52,7 @@ crate::choice! {
 
 crate::choice! {
     /// A member's reaction to a failed probe.
-    pub enum Suspicion {
+    pub enum SuspicionPolicy {
         /// The target is marked as suspect and can refute the suspicion until the suspicion timeout expires.
         Suspect = "suspect",
         /// The target is declared failed immediately, so a pause of one period can remove a healthy member.
@@ -62,7 +62,7 @@ crate::choice! {
 
 crate::choice! {
     /// The rule for changing a suspected member's incarnation number.
-    pub enum Raising {
+    pub enum RefutationRule {
         /// The suspected member refutes the suspicion by incrementing its own incarnation number.
         Owner = "owner",
         /// Injected bug: the suspect refutes with its current incarnation number, which cannot override the suspicion.
@@ -74,7 +74,7 @@ crate::choice! {
 
 /// The parameters of SWIM.
 #[derive(Clone, Copy, Debug)]
-pub struct Rules {
+pub struct SwimConfig {
     /// The protocol period.
     pub period: Micros,
     /// How long to wait for an ack before sending ping-reqs.
@@ -82,9 +82,9 @@ pub struct Rules {
     /// The number of ping-reqs per probe: the paper's k.
     pub indirect: u32,
     /// How probe targets are chosen.
-    pub order: Order,
+    pub order: ProbeOrder,
     /// Whether an unresponsive member is suspected first or declared faulty at once.
-    pub suspicion: Suspicion,
+    pub suspicion: SuspicionPolicy,
     /// The suspicion timeout, in units of ⌈log₂(n + 1)⌉ periods.
     pub patience: u32,
     /// The paper's λ: each update is piggybacked λ · ⌈log₂(n + 1)⌉ times.
@@ -92,7 +92,7 @@ pub struct Rules {
     /// Maximum number of updates per message.
     pub piggyback: u32,
     /// Which member, if any, increments a suspect's incarnation number.
-    pub raising: Raising,
+    pub raising: RefutationRule,
     /// The mean interval between join requests to faulty members. Zero disables them.
     pub reconnect: Micros,
 }
@@ -115,9 +115,9 @@ pub enum Timer {
 
 /// An output of the failure detector, for the host component to emit.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
-pub enum Event {
+pub enum Output {
     /// A list entry changed. Includes the member that sent the update, or `None` for a local decision.
-    Believes(News, Option<NodeId>),
+    Believes(MemberUpdate, Option<NodeId>),
     /// This member has a new incarnation.
     Incarnated(Incarnation),
     /// A false positive: a member declared faulty turned out to be alive.
@@ -127,54 +127,54 @@ pub enum Event {
 /// The ping of the current protocol period.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 struct Probe {
-    node: NodeId,
-    number: u32,
-    answered: bool,
+    target: NodeId,
+    seq: u32,
+    acked: bool,
 }
 
 /// A ping sent on behalf of another member.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 struct Relay {
     /// The sequence number of the ping.
-    number: u32,
+    seq: u32,
     /// The member that sent the ping-req.
-    asked: NodeId,
+    requester: NodeId,
     /// The sequence number of the ping-req.
-    theirs: u32,
+    requester_seq: u32,
 }
 
 /// The SWIM state of one member.
 #[derive(Clone, Debug, Hash)]
 pub struct Swim {
-    me: Incarnation,
+    incarnation: Incarnation,
     /// Whether a join request has been answered.
     joined: bool,
-    list: List,
+    list: MembershipList,
     probe: Option<Probe>,
-    number: u32,
+    seq: u32,
     relays: Vec<Relay>,
-    events: Vec<Event>,
+    outputs: Vec<Output>,
 }
 
 impl Swim {
     /// Creates a member in the given generation, with the given members on its membership list.
-    pub fn new(life: u32, known: &[NodeId]) -> Swim {
-        let mut list = List::default();
-        for node in known {
+    pub fn new(generation: u32, members: &[NodeId]) -> Swim {
+        let mut list = MembershipList::default();
+        for node in members {
             // After a restart, the initial list may be stale.
-            list.assume(*node, life > 1);
+            list.insert_initial(*node, generation > 1);
         }
-        let me = Incarnation { life, number: 0 };
-        let events = vec![Event::Incarnated(me)];
-        Swim { me, joined: false, list, probe: None, number: 0, relays: Vec::new(), events }
+        let incarnation = Incarnation { life: generation, number: 0 };
+        let outputs = vec![Output::Incarnated(incarnation)];
+        Swim { incarnation, joined: false, list, probe: None, seq: 0, relays: Vec::new(), outputs }
     }
 
     /// Returns this member's incarnation.
-    pub fn me(&self) -> Incarnation {
-        self.me
+    pub fn incarnation(&self) -> Incarnation {
+        self.incarnation
     }
     /// Returns the membership list, which excludes this member.
-    pub fn list(&self) -> &List {
+    pub fn list(&self) -> &MembershipList {
         &self.list
     }
     /// Returns whether a join request has been answered.
@@ -182,114 +182,132 @@ impl Swim {
         self.joined
     }
     /// Takes the outputs produced since the last call.
-    pub fn events(&mut self) -> Vec<Event> {
-        std::mem::take(&mut self.events)
+    pub fn events(&mut self) -> Vec<Output> {
+        std::mem::take(&mut self.outputs)
     }
 
     /// Sends a join request, which the recipient disseminates, and schedules the first period after `phase`.
     pub fn start<P: Port<Message = Message, Timer = Timer>>(
         &mut self,
         port: &mut P,
-        rules: &Rules,
+        config: &SwimConfig,
         contacts: &[NodeId],
         phase: Micros,
     ) {
-        self.list.begin(port.rng());
+        self.list.start_round(port.rng());
         // Members with an empty list all try the same contact first. Otherwise they could form separate groups.
-        let alone = self.list.rows().next().is_none();
-        self.join(port, rules, if alone { &contacts[..contacts.len().min(1)] } else { contacts });
+        let is_alone = self.list.rows().next().is_none();
+        self.join(port, config, if is_alone { &contacts[..contacts.len().min(1)] } else { contacts });
         port.set(Timer::Period, phase);
-        self.reconnect_later(port, rules);
+        self.schedule_reconnect(port, config);
     }
 
     /// Announces the departure to λ · ⌈log₂(n + 1)⌉ members and cancels all timers.
-    pub fn leave<P: Port<Message = Message, Timer = Timer>>(&mut self, port: &mut P, rules: &Rules) {
-        let goodbye = News { node: port.id(), standing: Standing::Left, incarnation: self.me };
-        let count = (rules.lambda * self.list.logarithm()) as usize;
-        for to in self.list.some(count, port.id(), port.rng()) {
-            let rider = Rider { me: self.me, news: Rc::from([goodbye]) };
-            self.number += 1;
-            port.send(to, Message::Ping { number: self.number, rider });
+    pub fn leave<P: Port<Message = Message, Timer = Timer>>(&mut self, port: &mut P, config: &SwimConfig) {
+        let departure = MemberUpdate { node: port.id(), standing: MemberStatus::Left, incarnation: self.incarnation };
+        let count = (config.lambda * self.list.log_group_size()) as usize;
+        for to in self.list.sample_alive(count, port.id(), port.rng()) {
+            let piggyback = Piggyback { me: self.incarnation, news: Rc::from([departure]) };
+            self.seq += 1;
+            port.send(to, Message::Ping { number: self.seq, rider: piggyback });
         }
         for timer in [Timer::Period, Timer::Timeout, Timer::Join, Timer::Reconnect] {
             port.cancel(&timer);
         }
-        for news in self.list.rows() {
-            self.cancel_suspicion(port, news);
+        for update in self.list.rows() {
+            self.cancel_suspicion(port, update);
         }
     }
 
-    fn half(&self, rules: &Rules) -> Micros {
-        Micros(rules.period.0 * u64::from(rules.patience * self.list.logarithm()) / 2)
+    fn half_suspicion_timeout(&self, config: &SwimConfig) -> Micros {
+        Micros(config.period.0 * u64::from(config.patience * self.list.log_group_size()) / 2)
     }
 
     /// Cancels the suspicion timers for a member.
-    fn cancel_suspicion<P: Port<Message = Message, Timer = Timer>>(&self, port: &mut P, news: News) {
-        port.cancel(&Timer::Half(news.node, news.incarnation));
-        port.cancel(&Timer::Suspect(news.node, news.incarnation));
+    fn cancel_suspicion<P: Port<Message = Message, Timer = Timer>>(&self, port: &mut P, update: MemberUpdate) {
+        port.cancel(&Timer::Half(update.node, update.incarnation));
+        port.cancel(&Timer::Suspect(update.node, update.incarnation));
     }
 
-    fn own(&self, me: NodeId) -> News {
-        News::alive(me, self.me)
+    fn own_update(&self, me: NodeId) -> MemberUpdate {
+        MemberUpdate::alive(me, self.incarnation)
     }
 
     /// Builds the piggyback for a message: the recipient's own status unless it is alive, then recent updates.
-    fn rider<P: Port<Message = Message, Timer = Timer>>(&mut self, port: &P, rules: &Rules, to: NodeId) -> Rider {
-        let about = self.list.get(to).filter(|news| news.standing != Standing::Alive && !self.list.guesses(to));
-        let often = rules.lambda * self.list.logarithm();
-        let mut news = self.list.pick(rules.piggyback as usize, often, self.own(port.id()));
-        if let Some(about) = about {
-            news.retain(|news| news.node != to);
-            news.insert(0, about);
+    fn build_piggyback<P: Port<Message = Message, Timer = Timer>>(
+        &mut self,
+        port: &P,
+        config: &SwimConfig,
+        to: NodeId,
+    ) -> Piggyback {
+        let recipient_update = self
+            .list
+            .get(to)
+            .filter(|updates| updates.standing != MemberStatus::Alive && !self.list.is_unconfirmed(to));
+        let max_sends = config.lambda * self.list.log_group_size();
+        let mut updates = self.list.take_updates(config.piggyback as usize, max_sends, self.own_update(port.id()));
+        if let Some(recipient_update) = recipient_update {
+            updates.retain(|updates| updates.node != to);
+            updates.insert(0, recipient_update);
         }
-        Rider { me: self.me, news: Rc::from(news) }
+        Piggyback { me: self.incarnation, news: Rc::from(updates) }
     }
 
-    fn ping<P: Port<Message = Message, Timer = Timer>>(&mut self, port: &mut P, rules: &Rules, to: NodeId) -> u32 {
-        self.number += 1;
-        let (number, rider) = (self.number, self.rider(port, rules, to));
-        port.send(to, Message::Ping { number, rider });
-        number
+    fn ping<P: Port<Message = Message, Timer = Timer>>(
+        &mut self,
+        port: &mut P,
+        config: &SwimConfig,
+        to: NodeId,
+    ) -> u32 {
+        self.seq += 1;
+        let (seq, piggyback) = (self.seq, self.build_piggyback(port, config, to));
+        port.send(to, Message::Ping { number: seq, rider: piggyback });
+        seq
     }
 
-    fn join<P: Port<Message = Message, Timer = Timer>>(&mut self, port: &mut P, rules: &Rules, contacts: &[NodeId]) {
-        let chosen = port.rng().below(contacts.len() as u64) as usize;
-        if let Some(contact) = contacts.get(chosen) {
-            port.send(*contact, Message::Join { rider: Rider { me: self.me, news: Rc::default() } });
+    fn join<P: Port<Message = Message, Timer = Timer>>(
+        &mut self,
+        port: &mut P,
+        config: &SwimConfig,
+        contacts: &[NodeId],
+    ) {
+        let index = port.rng().below(contacts.len() as u64) as usize;
+        if let Some(contact) = contacts.get(index) {
+            port.send(*contact, Message::Join { rider: Piggyback { me: self.incarnation, news: Rc::default() } });
         }
-        port.set(Timer::Join, rules.period);
+        port.set(Timer::Join, config.period);
     }
 
     /// Handles a message from another member.
     pub fn on_message<P: Port<Message = Message, Timer = Timer>>(
         &mut self,
         port: &mut P,
-        rules: &Rules,
+        config: &SwimConfig,
         from: NodeId,
         message: Message,
     ) {
-        let rider = message.rider().clone();
+        let piggyback = message.piggyback().clone();
         // Any message shows that its sender is alive.
-        self.learn(port, rules, News::alive(from, rider.me), from);
-        for news in rider.news.iter() {
-            self.learn(port, rules, *news, from);
+        self.on_update(port, config, MemberUpdate::alive(from, piggyback.me), from);
+        for update in piggyback.news.iter() {
+            self.on_update(port, config, *update, from);
         }
         match message {
-            Message::Ping { number, .. } => {
-                let rider = self.rider(port, rules, from);
-                port.send(from, Message::Ack { of: port.id(), number, rider });
+            Message::Ping { number: seq, .. } => {
+                let piggyback = self.build_piggyback(port, config, from);
+                port.send(from, Message::Ack { of: port.id(), number: seq, rider: piggyback });
             }
-            Message::PingReq { target, number: theirs, .. } => {
-                let number = self.ping(port, rules, target);
+            Message::PingReq { target, number: requester_seq, .. } => {
+                let seq = self.ping(port, config, target);
                 if self.relays.len() >= MAX_RELAYS {
                     self.relays.remove(0);
                 }
-                self.relays.push(Relay { number, asked: from, theirs });
+                self.relays.push(Relay { seq, requester: from, requester_seq });
             }
-            Message::Ack { of, number, .. } => self.on_ack(port, rules, of, number),
+            Message::Ack { of: target, number: seq, .. } => self.on_ack(port, config, target, seq),
             Message::Join { .. } => {
-                let rider = Rider { me: self.me, news: self.list.known().collect() };
-                port.send(from, Message::Welcome { rider });
+                let piggyback = Piggyback { me: self.incarnation, news: self.list.confirmed().collect() };
+                port.send(from, Message::Welcome { rider: piggyback });
             }
             Message::Welcome { .. } => {
                 self.joined = true;
@@ -301,17 +319,17 @@ impl Swim {
     fn on_ack<P: Port<Message = Message, Timer = Timer>>(
         &mut self,
         port: &mut P,
-        rules: &Rules,
-        of: NodeId,
-        number: u32,
+        config: &SwimConfig,
+        target: NodeId,
+        seq: u32,
     ) {
-        if let Some(probe) = self.probe.as_mut().filter(|probe| probe.number == number && probe.node == of) {
-            probe.answered = true;
+        if let Some(probe) = self.probe.as_mut().filter(|probe| probe.seq == seq && probe.target == target) {
+            probe.acked = true;
             port.cancel(&Timer::Timeout);
-        } else if let Some(place) = self.relays.iter().position(|relay| relay.number == number) {
-            let relay = self.relays.remove(place);
-            let rider = self.rider(port, rules, relay.asked);
-            port.send(relay.asked, Message::Ack { of, number: relay.theirs, rider });
+        } else if let Some(index) = self.relays.iter().position(|relay| relay.seq == seq) {
+            let relay = self.relays.remove(index);
+            let piggyback = self.build_piggyback(port, config, relay.requester);
+            port.send(relay.requester, Message::Ack { of: target, number: relay.requester_seq, rider: piggyback });
         }
     }
 
@@ -319,61 +337,66 @@ impl Swim {
     pub fn on_timer<P: Port<Message = Message, Timer = Timer>>(
         &mut self,
         port: &mut P,
-        rules: &Rules,
+        config: &SwimConfig,
         timer: Timer,
         contacts: &[NodeId],
     ) {
         match timer {
-            Timer::Period => self.next_period(port, rules),
-            Timer::Timeout => self.send_ping_reqs(port, rules),
+            Timer::Period => self.start_period(port, config),
+            Timer::Timeout => self.send_ping_reqs(port, config),
             Timer::Half(node, incarnation) => {
-                self.ping(port, rules, node);
-                port.set(Timer::Suspect(node, incarnation), self.half(rules));
+                self.ping(port, config, node);
+                port.set(Timer::Suspect(node, incarnation), self.half_suspicion_timeout(config));
             }
             Timer::Suspect(node, incarnation) => {
-                self.change(port, rules, News { node, standing: Standing::Faulty, incarnation }, None);
+                self.apply_update(
+                    port,
+                    config,
+                    MemberUpdate { node, standing: MemberStatus::Faulty, incarnation },
+                    None,
+                );
             }
-            Timer::Join => self.join(port, rules, contacts),
+            Timer::Join => self.join(port, config, contacts),
             Timer::Reconnect => {
-                if let Some(node) = self.list.one_faulty(port.rng()) {
-                    let rider = self.rider(port, rules, node);
-                    port.send(node, Message::Join { rider });
+                if let Some(node) = self.list.random_faulty(port.rng()) {
+                    let piggyback = self.build_piggyback(port, config, node);
+                    port.send(node, Message::Join { rider: piggyback });
                 }
-                self.reconnect_later(port, rules);
+                self.schedule_reconnect(port, config);
             }
         }
     }
 
     /// Schedules the next reconnect after 0.5 to 1.5 times the configured interval, so that members do not act in step.
-    fn reconnect_later<P: Port<Message = Message, Timer = Timer>>(&self, port: &mut P, rules: &Rules) {
-        let more = port.rng().below(rules.reconnect.0);
-        if rules.reconnect > Micros::ZERO {
-            port.set(Timer::Reconnect, Micros(rules.reconnect.0 / 2 + more));
+    fn schedule_reconnect<P: Port<Message = Message, Timer = Timer>>(&self, port: &mut P, config: &SwimConfig) {
+        let jitter = port.rng().below(config.reconnect.0);
+        if config.reconnect > Micros::ZERO {
+            port.set(Timer::Reconnect, Micros(config.reconnect.0 / 2 + jitter));
         }
     }
 
-    fn next_period<P: Port<Message = Message, Timer = Timer>>(&mut self, port: &mut P, rules: &Rules) {
-        port.set(Timer::Period, rules.period);
-        if let Some(probe) = self.probe.take().filter(|probe| !probe.answered) {
-            self.on_probe_failed(port, rules, probe.node);
+    fn start_period<P: Port<Message = Message, Timer = Timer>>(&mut self, port: &mut P, config: &SwimConfig) {
+        port.set(Timer::Period, config.period);
+        if let Some(probe) = self.probe.take().filter(|probe| !probe.acked) {
+            self.on_probe_failed(port, config, probe.target);
         }
-        let next = match rules.order {
-            Order::RoundRobin => self.list.in_turn(port.rng()),
-            Order::Random => self.list.anyone(port.rng()),
+        let next = match config.order {
+            ProbeOrder::RoundRobin => self.list.next_round_robin(port.rng()),
+            ProbeOrder::Random => self.list.random_member(port.rng()),
         };
         if let Some(node) = next {
-            let number = self.ping(port, rules, node);
-            self.probe = Some(Probe { node, number, answered: false });
-            port.set(Timer::Timeout, rules.timeout);
+            let seq = self.ping(port, config, node);
+            self.probe = Some(Probe { target: node, seq, acked: false });
+            port.set(Timer::Timeout, config.timeout);
         }
     }
 
     /// Sends ping-reqs after the direct ping timed out, since other members may have a working path.
-    fn send_ping_reqs<P: Port<Message = Message, Timer = Timer>>(&mut self, port: &mut P, rules: &Rules) {
-        let Some(Probe { node: target, number, answered: false }) = self.probe.clone() else { return };
-        for to in self.list.some(rules.indirect as usize, target, port.rng()) {
-            let rider = self.rider(port, rules, to);
-            port.send(to, Message::PingReq { target, number, rider });
+    fn send_ping_reqs<P: Port<Message = Message, Timer = Timer>>(&mut self, port: &mut P, config: &SwimConfig) {
+        let Some(Probe { target, seq, acked: false }) = self.probe.clone() else { return };
+        for to in self.list.sample_alive(config.indirect as usize, target, port.rng()) {
+            let piggyback = self.build_piggyback(port, config, to);
+            port.send(to, Message::PingReq { target, number: seq, rider: piggyback });
         }
     }
 
@@ -381,33 +404,38 @@ impl Swim {
     fn on_probe_failed<P: Port<Message = Message, Timer = Timer>>(
         &mut self,
         port: &mut P,
-        rules: &Rules,
+        config: &SwimConfig,
         node: NodeId,
     ) {
-        let Some(known) = self.list.get(node).filter(|news| news.standing == Standing::Alive) else { return };
-        let standing = match rules.suspicion {
-            Suspicion::Suspect => Standing::Suspect,
-            Suspicion::None => Standing::Faulty,
+        let Some(current) = self.list.get(node).filter(|update| update.standing == MemberStatus::Alive) else { return };
+        let status = match config.suspicion {
+            SuspicionPolicy::Suspect => MemberStatus::Suspect,
+            SuspicionPolicy::None => MemberStatus::Faulty,
         };
-        self.change(port, rules, News { standing, ..known }, None);
+        self.apply_update(port, config, MemberUpdate { standing: status, ..current }, None);
     }
 
     /// Applies an update received from another member.
-    fn learn<P: Port<Message = Message, Timer = Timer>>(
+    fn on_update<P: Port<Message = Message, Timer = Timer>>(
         &mut self,
         port: &mut P,
-        rules: &Rules,
-        news: News,
+        config: &SwimConfig,
+        update: MemberUpdate,
         from: NodeId,
     ) {
-        let alive = self.list.get(news.node).is_some_and(|known| known.standing == Standing::Alive);
-        if news.node == port.id() {
-            self.refute(port, rules, news, from);
-        } else if rules.raising == Raising::Others && news.standing == Standing::Suspect && alive {
-            let Incarnation { life, number } = news.incarnation;
-            self.change(port, rules, News::alive(news.node, Incarnation { life, number: number + 1 }), None);
+        let is_alive = self.list.get(update.node).is_some_and(|current| current.standing == MemberStatus::Alive);
+        if update.node == port.id() {
+            self.refute(port, config, update, from);
+        } else if config.raising == RefutationRule::Others && update.standing == MemberStatus::Suspect && is_alive {
+            let Incarnation { life: generation, number } = update.incarnation;
+            self.apply_update(
+                port,
+                config,
+                MemberUpdate::alive(update.node, Incarnation { life: generation, number: number + 1 }),
+                None,
+            );
         } else {
-            self.change(port, rules, news, Some(from));
+            self.apply_update(port, config, update, Some(from));
         }
     }
 
@@ -415,30 +443,30 @@ impl Swim {
     fn refute<P: Port<Message = Message, Timer = Timer>>(
         &mut self,
         port: &mut P,
-        rules: &Rules,
-        news: News,
+        config: &SwimConfig,
+        update: MemberUpdate,
         from: NodeId,
     ) {
-        let Incarnation { life, number } = news.incarnation;
-        if news.standing == Standing::Alive && life <= self.me.life {
+        let Incarnation { life: generation, number } = update.incarnation;
+        if update.standing == MemberStatus::Alive && generation <= self.incarnation.life {
             return;
         }
-        let lasts = life == self.me.life && news.standing == Standing::Suspect;
-        if lasts && number >= self.me.number {
-            if rules.raising != Raising::Kept {
-                self.me.number = number + 1;
-                self.events.push(Event::Incarnated(self.me));
+        let is_suspected = generation == self.incarnation.life && update.standing == MemberStatus::Suspect;
+        if is_suspected && number >= self.incarnation.number {
+            if config.raising != RefutationRule::Kept {
+                self.incarnation.number = number + 1;
+                self.outputs.push(Output::Incarnated(self.incarnation));
             }
-        } else if life >= self.me.life && !lasts {
+        } else if generation >= self.incarnation.life && !is_suspected {
             // The others consider this generation over, or they know of a later one.
-            self.me = Incarnation { life: life + 1, number: 0 };
-            self.events.push(Event::Incarnated(self.me));
-            if news.standing == Standing::Faulty {
-                self.rejoin(port, rules, from);
+            self.incarnation = Incarnation { life: generation + 1, number: 0 };
+            self.outputs.push(Output::Incarnated(self.incarnation));
+            if update.standing == MemberStatus::Faulty {
+                self.rejoin(port, config, from);
             }
         }
         // Disseminate even if the update is stale: it shows that the refutation has not reached every member.
-        self.list.spread(port.id());
+        self.list.disseminate(port.id());
     }
 
     /// Rejoins after being declared faulty. This member may have been the unreachable one, so its own verdicts are
@@ -447,35 +475,36 @@ impl Swim {
     ///
     /// Deleting the faulty entries would be wrong: a freshly started member with a stale list could then resurrect a
     /// member that has really failed.
-    fn rejoin<P: Port<Message = Message, Timer = Timer>>(&mut self, port: &mut P, rules: &Rules, from: NodeId) {
-        self.list.doubt_the_faulty();
-        for news in self.list.rows().filter(|news| news.standing == Standing::Suspect) {
-            self.cancel_suspicion(port, news);
-            port.set(Timer::Half(news.node, news.incarnation), self.half(rules));
+    fn rejoin<P: Port<Message = Message, Timer = Timer>>(&mut self, port: &mut P, config: &SwimConfig, from: NodeId) {
+        self.list.mark_faulty_unconfirmed();
+        for update in self.list.rows().filter(|update| update.standing == MemberStatus::Suspect) {
+            self.cancel_suspicion(port, update);
+            port.set(Timer::Half(update.node, update.incarnation), self.half_suspicion_timeout(config));
         }
-        port.send(from, Message::Join { rider: Rider { me: self.me, news: Rc::default() } });
+        port.send(from, Message::Join { rider: Piggyback { me: self.incarnation, news: Rc::default() } });
     }
 
     /// Applies an update about another member if it overrides the current entry.
-    fn change<P: Port<Message = Message, Timer = Timer>>(
+    fn apply_update<P: Port<Message = Message, Timer = Timer>>(
         &mut self,
         port: &mut P,
-        rules: &Rules,
-        news: News,
+        config: &SwimConfig,
+        update: MemberUpdate,
         from: Option<NodeId>,
     ) {
-        let Some(known) = self.list.learn(news, port.rng()) else { return };
-        if let Some(known) = known.filter(|known| known.standing == Standing::Suspect) {
-            self.cancel_suspicion(port, known);
+        let Some(previous) = self.list.apply(update, port.rng()) else { return };
+        if let Some(previous) = previous.filter(|previous| previous.standing == MemberStatus::Suspect) {
+            self.cancel_suspicion(port, previous);
         }
-        if news.standing == Standing::Suspect {
-            port.set(Timer::Half(news.node, news.incarnation), self.half(rules));
+        if update.standing == MemberStatus::Suspect {
+            port.set(Timer::Half(update.node, update.incarnation), self.half_suspicion_timeout(config));
         }
-        self.events.push(Event::Believes(news, from));
-        let dead =
-            known.filter(|known| known.standing == Standing::Faulty && known.incarnation.life == news.incarnation.life);
-        if news.standing == Standing::Alive && dead.is_some() {
-            self.events.push(Event::Mistaken(news.node));
+        self.outputs.push(Output::Believes(update, from));
+        let faulty = previous.filter(|previous| {
+            previous.standing == MemberStatus::Faulty && previous.incarnation.life == update.incarnation.life
+        });
+        if update.standing == MemberStatus::Alive && faulty.is_some() {
+            self.outputs.push(Output::Mistaken(update.node));
         }
     }
 }

@@ -7,7 +7,7 @@ mod replica;
 mod state;
 pub mod tree;
 
-use crate::model::{Kind, System};
+use crate::model::{KindInfo, System};
 
 pub(super) const SYSTEM: System =
-    System { components: &[(71, Kind::of::<replica::MerkleReplica>())], checks: &[], view: state::VIEW };
+    System { components: &[(71, KindInfo::of::<replica::MerkleReplica>())], checks: &[], view: state::VIEW };

@@ -22,26 +22,26 @@
 use std::hash::{Hash, Hasher};
 use std::rc::Rc;
 
-use crate::model::{Family, Form, Wire};
-use crate::sim::{Micros, NodeId, Port, Table, Time};
-use crate::systems::gossip::protocol::{Database, Entry, Stamp, Told, Write};
+use crate::model::{Family, MessageRole, WireMessage};
+use crate::sim::{Micros, NodeId, Port, SortedMap, Time};
+use crate::systems::gossip::protocol::{Database, Entry, GossipEvent, Timestamp, Write};
 
 use super::tree::Tree;
 
 /// The size of the key space. Higher keys are ignored.
 pub const MAX_KEYS: u32 = 65_536;
 /// The size in bytes of a node's index and hash.
-const HASH: u64 = 12;
+const HASH_BYTES: u64 = 12;
 /// The size in bytes of a key and its version.
-const VERSION: u64 = 20;
+const VERSION_BYTES: u64 = 20;
 /// The size in bytes of an entry: a key, a version and a 100-byte value.
-const ENTRY: u64 = 120;
+const ENTRY_BYTES: u64 = 120;
 /// The size in bytes of a message header.
-const HEAD: u64 = 32;
+const HEADER_BYTES: u64 = 32;
 
 crate::choice! {
     /// The method by which two replicas find their differences.
-    pub enum Compares {
+    pub enum ComparisonMethod {
         /// Replicas compare Merkle trees from the root down and skip equal subtrees.
         Tree = "tree",
         /// Replicas compare the version of every key.
@@ -51,7 +51,7 @@ crate::choice! {
 
 crate::choice! {
     /// The input to a leaf's hash.
-    pub enum Hashes {
+    pub enum LeafHashInput {
         /// A leaf hashes its keys and their versions.
         Versions = "versions",
         /// Injected bug: a leaf hashes only its keys, so comparisons miss overwritten values.
@@ -61,7 +61,7 @@ crate::choice! {
 
 crate::choice! {
     /// The point at which the Merkle tree is updated.
-    pub enum Upkeep {
+    pub enum TreeUpdatePolicy {
         /// Every write updates the Merkle tree.
         Always = "with-every-write",
         /// Injected bug: the tree is built at startup and writes do not update it.
@@ -71,7 +71,7 @@ crate::choice! {
 
 /// A replica's configuration.
 #[derive(Clone, Copy, Debug)]
-pub struct Rules {
+pub struct AntiEntropyConfig {
     /// The number of keys in the range.
     pub keys: u32,
     /// The number of leaves in the tree.
@@ -81,18 +81,18 @@ pub struct Rules {
     /// The interval at which the tree is rebuilt from the stored data. Zero disables it.
     pub scrub: Micros,
     /// Whether replicas compare trees or full key lists.
-    pub compares: Compares,
+    pub compares: ComparisonMethod,
     /// The inputs of a leaf's hash.
-    pub hashes: Hashes,
+    pub hashes: LeafHashInput,
     /// When the tree is updated.
-    pub upkeep: Upkeep,
+    pub upkeep: TreeUpdatePolicy,
     /// The tombstone retention period. Zero means forever.
     pub keeps: Micros,
 }
 
 /// The cumulative cost of a comparison.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Hash)]
-pub struct Spent {
+pub struct Cost {
     /// The total size of its messages.
     pub bytes: u64,
     /// The number of hashes compared.
@@ -102,7 +102,7 @@ pub struct Spent {
 }
 
 /// The versions of all keys of a leaf.
-pub type Versions = Rc<[(u32, Stamp)]>;
+pub type Versions = Rc<[(u32, Timestamp)]>;
 
 /// A message between replicas.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
@@ -118,13 +118,13 @@ pub enum Message {
         /// Leaves, each with the versions of its keys.
         leaves: Rc<[(u32, Versions)]>,
         /// The cost so far, including this message.
-        spent: Spent,
+        spent: Cost,
     },
     /// Ends a comparison because all received hashes match.
     Same {
         round: u64,
         /// The total cost.
-        spent: Spent,
+        spent: Cost,
     },
     /// Transfers the entries that are newer at the sender.
     Entries {
@@ -133,11 +133,11 @@ pub enum Message {
         /// The keys that are newer at the receiver, which it should send back.
         wants: Rc<[u32]>,
         /// The cost so far.
-        spent: Spent,
+        spent: Cost,
     },
 }
 
-impl Wire for Message {
+impl WireMessage for Message {
     const FAMILY: Family = Family::Storage;
     fn name(&self) -> &'static str {
         match self {
@@ -147,19 +147,21 @@ impl Wire for Message {
             Message::Entries { .. } => "Entries",
         }
     }
-    fn form(&self) -> Form {
+    fn form(&self) -> MessageRole {
         match self {
-            Message::Store(_) | Message::Entries { .. } => Form::Request,
-            Message::Compare { .. } => Form::Reply,
-            Message::Same { .. } => Form::Accept,
+            Message::Store(_) | Message::Entries { .. } => MessageRole::Request,
+            Message::Compare { .. } => MessageRole::Reply,
+            Message::Same { .. } => MessageRole::Accept,
         }
     }
     fn bytes(&self) -> u32 {
         let bytes = match self {
-            Message::Store(_) => HEAD + ENTRY,
-            Message::Compare { nodes, leaves, .. } => HEAD + size(nodes, leaves),
-            Message::Same { .. } => HEAD,
-            Message::Entries { entries, wants, .. } => HEAD + entries.len() as u64 * ENTRY + wants.len() as u64 * 4,
+            Message::Store(_) => HEADER_BYTES + ENTRY_BYTES,
+            Message::Compare { nodes, leaves, .. } => HEADER_BYTES + payload_bytes(nodes, leaves),
+            Message::Same { .. } => HEADER_BYTES,
+            Message::Entries { entries, wants: wanted_keys, .. } => {
+                HEADER_BYTES + entries.len() as u64 * ENTRY_BYTES + wanted_keys.len() as u64 * 4
+            }
         };
         bytes.min(u64::from(u32::MAX)) as u32
     }
@@ -171,8 +173,8 @@ impl Wire for Message {
                 if !nodes.is_empty() {
                     let names: Vec<String> =
                         nodes.iter().take(8).map(|(node, hash)| format!("{node}={:04x}", hash >> 48)).collect();
-                    let more = if nodes.len() > 8 { " …" } else { "" };
-                    fields.push(("nodes", format!("{}{more}", names.join(" "))));
+                    let ellipsis = if nodes.len() > 8 { " …" } else { "" };
+                    fields.push(("nodes", format!("{}{ellipsis}", names.join(" "))));
                 }
                 if !leaves.is_empty() {
                     let keys: usize = leaves.iter().map(|(_, versions)| versions.len()).sum();
@@ -181,7 +183,7 @@ impl Wire for Message {
                 fields
             }
             Message::Same { .. } => Vec::new(),
-            Message::Entries { entries, wants, .. } => {
+            Message::Entries { entries, wants: wanted_keys, .. } => {
                 let list = |keys: &mut dyn Iterator<Item = u32>| {
                     keys.take(8).map(|key| key.to_string()).collect::<Vec<_>>().join(" ")
                 };
@@ -189,8 +191,8 @@ impl Wire for Message {
                 if !entries.is_empty() {
                     fields.push(("of keys", list(&mut entries.iter().map(|entry| entry.key))));
                 }
-                if !wants.is_empty() {
-                    fields.push(("wants", list(&mut wants.iter().copied())));
+                if !wanted_keys.is_empty() {
+                    fields.push(("wants", list(&mut wanted_keys.iter().copied())));
                 }
                 fields
             }
@@ -198,9 +200,9 @@ impl Wire for Message {
     }
 }
 
-fn size(nodes: &[(u32, u64)], leaves: &[(u32, Versions)]) -> u64 {
+fn payload_bytes(nodes: &[(u32, u64)], leaves: &[(u32, Versions)]) -> u64 {
     let versions: usize = leaves.iter().map(|(_, versions)| versions.len()).sum();
-    nodes.len() as u64 * HASH + leaves.len() as u64 * 8 + versions as u64 * VERSION
+    nodes.len() as u64 * HASH_BYTES + leaves.len() as u64 * 8 + versions as u64 * VERSION_BYTES
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
@@ -215,60 +217,60 @@ pub enum Timer {
 
 /// A result of a handler, for the host component to report.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
-pub enum Event {
+pub enum Output {
     /// An event in the format of the gossip system.
-    Told(Told),
+    Told(GossipEvent),
     /// The entry for this key changed.
     Changed(u32),
     /// A comparison finished.
-    Compared(Spent),
+    Compared(Cost),
 }
 
 /// The protocol state of one replica.
 #[derive(Clone, Debug)]
 pub struct Replica {
-    items: Table<u32, Entry>,
+    entries: SortedMap<u32, Entry>,
     pub(super) tree: Tree,
     /// The last timestamp that this replica assigned.
-    last: Time,
+    last_timestamp: Time,
     round: u64,
-    events: Vec<Event>,
+    outputs: Vec<Output>,
 }
 
 impl Hash for Replica {
     fn hash<H: Hasher>(&self, state: &mut H) {
-        (&self.items, &self.tree, self.last, self.round).hash(state);
+        (&self.entries, &self.tree, self.last_timestamp, self.round).hash(state);
     }
 }
 
 impl Replica {
     /// Starts or restarts a replica from its disk.
-    pub fn boot(disk: &Database, rules: &Rules) -> Replica {
-        let items = disk.rows().clone();
-        let mut events = Vec::new();
-        if !items.is_empty() {
-            events.push(Event::Told(Told::Found(items.values().copied().collect())));
+    pub fn boot(disk: &Database, config: &AntiEntropyConfig) -> Replica {
+        let entries = disk.rows().clone();
+        let mut outputs = Vec::new();
+        if !entries.is_empty() {
+            outputs.push(Output::Told(GossipEvent::Found(entries.values().copied().collect())));
         }
-        events.extend(items.keys().map(|key| Event::Changed(*key)));
-        let last = items.values().map(|entry| entry.stamp.at).max().unwrap_or(Time::ZERO);
-        let mut replica = Replica { items, tree: Tree::new(rules.leaves), last, round: 0, events };
-        replica.build(rules);
+        outputs.extend(entries.keys().map(|key| Output::Changed(*key)));
+        let last_timestamp = entries.values().map(|entry| entry.stamp.at).max().unwrap_or(Time::ZERO);
+        let mut replica = Replica { entries, tree: Tree::new(config.leaves), last_timestamp, round: 0, outputs };
+        replica.rebuild_tree(config);
         replica
     }
 
     /// Takes the outputs produced since the last call.
-    pub fn events(&mut self) -> Vec<Event> {
-        std::mem::take(&mut self.events)
+    pub fn events(&mut self) -> Vec<Output> {
+        std::mem::take(&mut self.outputs)
     }
 
     /// Returns all entries, including tombstones, in key order.
     pub fn items(&self) -> impl Iterator<Item = &Entry> + Clone {
-        self.items.values()
+        self.entries.values()
     }
 
     /// Returns the entry for `key`, which may be a tombstone.
     pub fn item(&self, key: u32) -> Option<&Entry> {
-        self.items.get(&key)
+        self.entries.get(&key)
     }
 
     /// Returns the tree's root hash.
@@ -277,37 +279,37 @@ impl Replica {
     }
 
     /// Returns the size in bytes of a message that lists the version of every key.
-    pub fn whole(&self) -> u64 {
-        HEAD + self.items.len() as u64 * VERSION
+    pub fn key_list_bytes(&self) -> u64 {
+        HEADER_BYTES + self.entries.len() as u64 * VERSION_BYTES
     }
 
-    fn within(&self, leaf: u32, rules: &Rules) -> impl Iterator<Item = &Entry> + Clone {
-        let keys = rules.keys;
+    fn leaf_entries(&self, leaf: u32, config: &AntiEntropyConfig) -> impl Iterator<Item = &Entry> + Clone {
+        let keys = config.keys;
         // Each leaf covers a contiguous range of keys.
-        let from = self.items.values_after(move |key| self.tree.leaf_of(*key, keys) < leaf);
-        from.take_while(move |entry| self.tree.leaf_of(entry.key, keys) == leaf)
+        let entries = self.entries.values_after(move |key| self.tree.leaf_of(*key, keys) < leaf);
+        entries.take_while(move |entry| self.tree.leaf_of(entry.key, keys) == leaf)
     }
 
-    fn rehash(&mut self, leaf: u32, rules: &Rules) {
+    fn rehash_leaf(&mut self, leaf: u32, config: &AntiEntropyConfig) {
         let content: Vec<_> = self
-            .within(leaf, rules)
-            .map(|entry| (entry.key, (rules.hashes == Hashes::Versions).then_some((entry.stamp, entry.value))))
+            .leaf_entries(leaf, config)
+            .map(|entry| (entry.key, (config.hashes == LeafHashInput::Versions).then_some((entry.stamp, entry.value))))
             .collect();
         self.tree.set(leaf, content);
     }
 
-    fn build(&mut self, rules: &Rules) {
-        self.tree = Tree::new(rules.leaves);
+    fn rebuild_tree(&mut self, config: &AntiEntropyConfig) {
+        self.tree = Tree::new(config.leaves);
         for leaf in 0..self.tree.leaves() {
-            self.rehash(leaf, rules);
+            self.rehash_leaf(leaf, config);
         }
     }
 
-    fn touched(&mut self, key: u32, rules: &Rules) {
-        if rules.upkeep == Upkeep::Always {
-            self.rehash(self.tree.leaf_of(key, rules.keys), rules);
+    fn on_key_changed(&mut self, key: u32, config: &AntiEntropyConfig) {
+        if config.upkeep == TreeUpdatePolicy::Always {
+            self.rehash_leaf(self.tree.leaf_of(key, config.keys), config);
         }
-        self.events.push(Event::Changed(key));
+        self.outputs.push(Output::Changed(key));
     }
 
     /// Writes `value` to `key`, or deletes the key if `value` is `None`.
@@ -315,146 +317,162 @@ impl Replica {
     where
         P: Port<Message = Message, Timer = Timer, Write = Write>,
     {
-        let old = self.items.get(&key);
+        let old = self.entries.get(&key);
         if value.is_none() && old.is_none_or(|old| old.value.is_none()) {
             return;
         }
         // The timestamp must exceed the replaced entry's and all earlier local ones, regardless of the clock.
-        let after = old.map_or(Time::ZERO, |old| old.stamp.at).max(self.last);
-        self.last = port.now().max(Time(after.0 + 1));
-        let entry = Entry { key, stamp: Stamp { at: self.last, by: port.id() }, value, hops: 0 };
+        let lower_bound = old.map_or(Time::ZERO, |old| old.stamp.at).max(self.last_timestamp);
+        self.last_timestamp = port.now().max(Time(lower_bound.0 + 1));
+        let entry = Entry { key, stamp: Timestamp { at: self.last_timestamp, by: port.id() }, value, hops: 0 };
         port.persist(Write::Entry(entry), Some(Timer::Written(entry)));
     }
 
     /// Simulates bit rot by dropping `key` without updating the tree. Returns whether the key existed.
     pub fn rot<P: Port<Write = Write>>(&mut self, port: &mut P, key: u32) -> bool {
-        let gone = self.items.remove(&key).is_some();
-        if gone {
+        let existed = self.entries.remove(&key).is_some();
+        if existed {
             port.persist(Write::Gone(key), None);
-            self.events.push(Event::Changed(key));
+            self.outputs.push(Output::Changed(key));
         }
-        gone
+        existed
     }
 
-    pub fn on_message<P>(&mut self, port: &mut P, rules: &Rules, from: NodeId, message: &Message)
+    pub fn on_message<P>(&mut self, port: &mut P, config: &AntiEntropyConfig, from: NodeId, message: &Message)
     where
         P: Port<Message = Message, Timer = Timer, Write = Write>,
     {
         match message {
-            Message::Store(entry) => self.take(port, rules, *entry, from),
-            Message::Compare { round, nodes, leaves, spent } => {
-                let mut spent = *spent;
+            Message::Store(entry) => self.merge_entry(port, config, *entry, from),
+            Message::Compare { round, nodes, leaves, spent: cost } => {
+                let mut cost = *cost;
                 if leaves.is_empty() {
-                    self.descend(port, rules, from, *round, nodes, &mut spent);
+                    self.descend(port, config, from, *round, nodes, &mut cost);
                 } else {
-                    self.exchange(port, rules, from, *round, leaves, &mut spent);
+                    self.exchange_entries(port, config, from, *round, leaves, &mut cost);
                 }
             }
-            Message::Same { spent, .. } => self.events.push(Event::Compared(*spent)),
-            Message::Entries { round, entries, wants, spent } => {
-                entries.iter().for_each(|entry| self.take(port, rules, *entry, from));
-                if wants.is_empty() {
-                    return self.events.push(Event::Compared(*spent));
+            Message::Same { spent: cost, .. } => self.outputs.push(Output::Compared(*cost)),
+            Message::Entries { round, entries, wants: wanted_keys, spent: cost } => {
+                entries.iter().for_each(|entry| self.merge_entry(port, config, *entry, from));
+                if wanted_keys.is_empty() {
+                    return self.outputs.push(Output::Compared(*cost));
                 }
-                let entries: Rc<[Entry]> = wants.iter().filter_map(|key| self.items.get(key).copied()).collect();
-                let mut spent = *spent;
-                spent.bytes += HEAD + entries.len() as u64 * ENTRY;
-                spent.keys += entries.len() as u32;
-                port.send(from, Message::Entries { round: *round, entries, wants: Rc::from([]), spent });
+                let entries: Rc<[Entry]> =
+                    wanted_keys.iter().filter_map(|key| self.entries.get(key).copied()).collect();
+                let mut cost = *cost;
+                cost.bytes += HEADER_BYTES + entries.len() as u64 * ENTRY_BYTES;
+                cost.keys += entries.len() as u32;
+                port.send(from, Message::Entries { round: *round, entries, wants: Rc::from([]), spent: cost });
             }
         }
     }
 
     /// Replies with the children of each differing node, or with the key versions of each differing leaf.
-    fn descend<P>(&self, port: &mut P, rules: &Rules, from: NodeId, round: u64, nodes: &[(u32, u64)], spent: &mut Spent)
-    where
+    fn descend<P>(
+        &self,
+        port: &mut P,
+        config: &AntiEntropyConfig,
+        from: NodeId,
+        round: u64,
+        nodes: &[(u32, u64)],
+        cost: &mut Cost,
+    ) where
         P: Port<Message = Message>,
     {
-        spent.hashes += nodes.len() as u32;
-        let (mut below, mut leaves) = (Vec::new(), Vec::new());
+        cost.hashes += nodes.len() as u32;
+        let (mut children, mut leaves) = (Vec::new(), Vec::new());
         for (node, _) in nodes.iter().filter(|(node, hash)| self.tree.node(*node) != *hash) {
             match self.tree.leaf(*node) {
-                Some(leaf) => leaves.push((leaf, self.versions(leaf, rules))),
+                Some(leaf) => leaves.push((leaf, self.versions(leaf, config))),
                 None if *node < self.tree.leaves() => {
-                    below.extend([2 * node, 2 * node + 1].map(|node| (node, self.tree.node(node))));
+                    children.extend([2 * node, 2 * node + 1].map(|node| (node, self.tree.node(node))));
                 }
                 None => {}
             }
         }
-        spent.bytes += HEAD + size(&below, &leaves);
-        let message = match below.is_empty() && leaves.is_empty() {
-            true => Message::Same { round, spent: *spent },
-            false => Message::Compare { round, nodes: below.into(), leaves: leaves.into(), spent: *spent },
+        cost.bytes += HEADER_BYTES + payload_bytes(&children, &leaves);
+        let message = match children.is_empty() && leaves.is_empty() {
+            true => Message::Same { round, spent: *cost },
+            false => Message::Compare { round, nodes: children.into(), leaves: leaves.into(), spent: *cost },
         };
         port.send(from, message);
     }
 
-    fn versions(&self, leaf: u32, rules: &Rules) -> Versions {
-        self.within(leaf, rules).map(|entry| (entry.key, entry.stamp)).collect()
+    fn versions(&self, leaf: u32, config: &AntiEntropyConfig) -> Versions {
+        self.leaf_entries(leaf, config).map(|entry| (entry.key, entry.stamp)).collect()
     }
 
     /// Sends the entries that are newer here and requests those that are newer at the peer.
-    fn exchange<P>(
+    fn exchange_entries<P>(
         &mut self,
         port: &mut P,
-        rules: &Rules,
+        config: &AntiEntropyConfig,
         from: NodeId,
         round: u64,
         leaves: &[(u32, Versions)],
-        spent: &mut Spent,
+        cost: &mut Cost,
     ) where
         P: Port<Message = Message>,
     {
-        let (mut entries, mut wants) = (Vec::new(), Vec::new());
-        for (leaf, theirs) in leaves {
-            for entry in self.within(*leaf, rules) {
-                let other = theirs.iter().find(|(key, _)| *key == entry.key).map(|(_, stamp)| *stamp);
-                if other.is_none_or(|other| other < entry.stamp) {
+        let (mut entries, mut wanted_keys) = (Vec::new(), Vec::new());
+        for (leaf, peer_versions) in leaves {
+            for entry in self.leaf_entries(*leaf, config) {
+                let peer_stamp = peer_versions.iter().find(|(key, _)| *key == entry.key).map(|(_, stamp)| *stamp);
+                if peer_stamp.is_none_or(|peer_stamp| peer_stamp < entry.stamp) {
                     entries.push(*entry);
                 }
             }
-            let newer = |(key, stamp): &&(u32, Stamp)| self.items.get(key).is_none_or(|own| own.stamp < *stamp);
-            wants.extend(theirs.iter().filter(newer).map(|(key, _)| *key));
+            let is_newer =
+                |(key, stamp): &&(u32, Timestamp)| self.entries.get(key).is_none_or(|local| local.stamp < *stamp);
+            wanted_keys.extend(peer_versions.iter().filter(is_newer).map(|(key, _)| *key));
         }
-        spent.bytes += HEAD + entries.len() as u64 * ENTRY + wants.len() as u64 * 4;
-        spent.keys += entries.len() as u32;
-        port.send(from, Message::Entries { round, entries: entries.into(), wants: wants.into(), spent: *spent });
+        cost.bytes += HEADER_BYTES + entries.len() as u64 * ENTRY_BYTES + wanted_keys.len() as u64 * 4;
+        cost.keys += entries.len() as u32;
+        port.send(from, Message::Entries { round, entries: entries.into(), wants: wanted_keys.into(), spent: *cost });
     }
 
     /// Stores `entry` if it is newer than the local one.
-    fn take<P>(&mut self, port: &mut P, rules: &Rules, entry: Entry, from: NodeId)
+    fn merge_entry<P>(&mut self, port: &mut P, config: &AntiEntropyConfig, entry: Entry, from: NodeId)
     where
         P: Port<Write = Write>,
     {
-        let old = self.items.get(&entry.key).map(|old| old.stamp);
+        let old = self.entries.get(&entry.key).map(|old| old.stamp);
         // Do not store an expired tombstone for an absent key, or discarded tombstones would keep circulating.
-        if old >= Some(entry.stamp) || old.is_none() && expired(&entry, port.now(), rules) || entry.key >= MAX_KEYS {
+        if old >= Some(entry.stamp)
+            || old.is_none() && is_expired_tombstone(&entry, port.now(), config)
+            || entry.key >= MAX_KEYS
+        {
             return;
         }
-        self.items.insert(entry.key, entry);
+        self.entries.insert(entry.key, entry);
         port.persist(Write::Entry(entry), None);
-        self.events.push(Event::Told(Told::Learnt { entry, from }));
-        self.touched(entry.key, rules);
+        self.outputs.push(Output::Told(GossipEvent::Learnt { entry, from }));
+        self.on_key_changed(entry.key, config);
     }
 
-    fn discard<P: Port<Write = Write>>(&mut self, port: &mut P, rules: &Rules) {
+    fn discard_tombstones<P: Port<Write = Write>>(&mut self, port: &mut P, config: &AntiEntropyConfig) {
         let now = port.now();
-        let old: Vec<u32> =
-            self.items.values().filter(|entry| expired(entry, now, rules)).map(|entry| entry.key).collect();
-        for key in old {
-            self.items.remove(&key);
+        let expired_keys: Vec<u32> = self
+            .entries
+            .values()
+            .filter(|entry| is_expired_tombstone(entry, now, config))
+            .map(|entry| entry.key)
+            .collect();
+        for key in expired_keys {
+            self.entries.remove(&key);
             port.persist(Write::Gone(key), None);
-            self.events.push(Event::Told(Told::Discarded { key }));
-            self.touched(key, rules);
+            self.outputs.push(Output::Told(GossipEvent::Discarded { key }));
+            self.on_key_changed(key, config);
         }
     }
 
     /// Schedules the enabled periodic timers and cancels the disabled ones.
-    pub fn wake<P: Port<Timer = Timer>>(&self, port: &mut P, rules: &Rules) {
-        for (timer, every) in [(Timer::Exchange, rules.every), (Timer::Scrub, rules.scrub)] {
-            if every.0 > 0 {
+    pub fn reset_timers<P: Port<Timer = Timer>>(&self, port: &mut P, config: &AntiEntropyConfig) {
+        for (timer, interval) in [(Timer::Exchange, config.every), (Timer::Scrub, config.scrub)] {
+            if interval.0 > 0 {
                 // Stagger the replicas' timers.
-                let phase = port.rng().below(every.0);
+                let phase = port.rng().below(interval.0);
                 port.set(timer, Micros(phase));
             } else {
                 port.cancel(&timer);
@@ -462,61 +480,64 @@ impl Replica {
         }
     }
 
-    /// Handles an expired timer. `others` are the other replicas.
-    pub fn on_timer<P>(&mut self, port: &mut P, rules: &Rules, timer: Timer, others: &[NodeId])
+    /// Handles an expired timer. `peers` are the other replicas.
+    pub fn on_timer<P>(&mut self, port: &mut P, config: &AntiEntropyConfig, timer: Timer, peers: &[NodeId])
     where
         P: Port<Message = Message, Timer = Timer, Write = Write>,
     {
         match timer {
             Timer::Exchange => {
-                self.discard(port, rules);
-                let index = port.rng().below(others.len().max(1) as u64) as usize;
-                if let Some(other) = others.get(index) {
-                    self.compare(port, rules, *other);
+                self.discard_tombstones(port, config);
+                let index = port.rng().below(peers.len().max(1) as u64) as usize;
+                if let Some(peer) = peers.get(index) {
+                    self.start_comparison(port, config, *peer);
                 }
-                if rules.every.0 > 0 {
-                    port.set(Timer::Exchange, rules.every);
+                if config.every.0 > 0 {
+                    port.set(Timer::Exchange, config.every);
                 }
             }
             Timer::Scrub => {
-                if rules.upkeep == Upkeep::Always {
-                    self.build(rules);
+                if config.upkeep == TreeUpdatePolicy::Always {
+                    self.rebuild_tree(config);
                 }
-                if rules.scrub.0 > 0 {
-                    port.set(Timer::Scrub, rules.scrub);
+                if config.scrub.0 > 0 {
+                    port.set(Timer::Scrub, config.scrub);
                 }
             }
             Timer::Written(entry) => {
                 // Drop the write if a newer entry arrived while it was in flight to the disk.
-                if self.items.get(&entry.key).is_some_and(|old| old.stamp > entry.stamp) {
+                if self.entries.get(&entry.key).is_some_and(|old| old.stamp > entry.stamp) {
                     return;
                 }
-                self.items.insert(entry.key, entry);
-                self.events.push(Event::Told(Told::Published(entry)));
-                self.touched(entry.key, rules);
-                for other in others {
-                    port.send(*other, Message::Store(entry));
+                self.entries.insert(entry.key, entry);
+                self.outputs.push(Output::Told(GossipEvent::Published(entry)));
+                self.on_key_changed(entry.key, config);
+                for peer in peers {
+                    port.send(*peer, Message::Store(entry));
                 }
             }
         }
     }
 
-    fn compare<P: Port<Message = Message>>(&mut self, port: &mut P, rules: &Rules, other: NodeId) {
+    fn start_comparison<P: Port<Message = Message>>(&mut self, port: &mut P, config: &AntiEntropyConfig, peer: NodeId) {
         self.round += 1;
         let (mut nodes, mut leaves) = (Vec::new(), Vec::new());
-        match rules.compares {
-            Compares::Tree => nodes.push((1, self.root())),
-            Compares::All => {
-                leaves.extend((0..self.tree.leaves()).map(|leaf| (leaf, self.versions(leaf, rules))));
+        match config.compares {
+            ComparisonMethod::Tree => nodes.push((1, self.root())),
+            ComparisonMethod::All => {
+                leaves.extend((0..self.tree.leaves()).map(|leaf| (leaf, self.versions(leaf, config))));
             }
         }
-        let spent = Spent { bytes: HEAD + size(&nodes, &leaves), ..Spent::default() };
-        port.send(other, Message::Compare { round: self.round, nodes: nodes.into(), leaves: leaves.into(), spent });
+        let cost = Cost { bytes: HEADER_BYTES + payload_bytes(&nodes, &leaves), ..Cost::default() };
+        port.send(
+            peer,
+            Message::Compare { round: self.round, nodes: nodes.into(), leaves: leaves.into(), spent: cost },
+        );
     }
 }
 
-fn expired(entry: &Entry, now: Time, rules: &Rules) -> bool {
-    entry.value.is_none() && rules.keeps.0 > 0 && now.since(entry.stamp.at) > rules.keeps
+fn is_expired_tombstone(entry: &Entry, now: Time, config: &AntiEntropyConfig) -> bool {
+    entry.value.is_none() && config.keeps.0 > 0 && now.since(entry.stamp.at) > config.keeps
 }
 
 #[cfg(test)]

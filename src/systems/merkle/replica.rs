@@ -3,12 +3,13 @@
 
 use std::rc::Rc;
 
-use crate::model::{Fact, Family, Glyph, Message, Metric, Placeable};
-use crate::sim::{Component, Context, Digest, Lift, Look, Machine, Micros, NodeId, Work, clock};
-use crate::systems::gossip::protocol::{Database, Told, Write};
+use crate::model::{ComponentKind, Event, Family, Glyph, Message, Metric};
+use crate::sim::{Appearance, Component, Context, Digest, Machine, Micros, NodeId, PortAdapter, Work, format_time};
+use crate::systems::gossip::protocol::{Database, GossipEvent, Write};
 
 use super::protocol::{
-    Compares, Event, Hashes, MAX_KEYS, Message as AntiEntropy, Replica, Rules, Timer as Protocol, Upkeep,
+    AntiEntropyConfig, ComparisonMethod, LeafHashInput, MAX_KEYS, Message as AntiEntropy, Output, Replica,
+    Timer as Protocol, TreeUpdatePolicy,
 };
 
 crate::config! {
@@ -27,11 +28,11 @@ crate::config! {
         /// The interval at which the tree is rebuilt from the stored data; 0 disables scrubbing.
         scrub: Micros = Micros::secs(2), in 0, 3600, "";
         /// The method by which two replicas find their differences.
-        compares: Compares = Compares::Tree, in 0, 0, "";
+        compares: ComparisonMethod = ComparisonMethod::Tree, in 0, 0, "";
         /// The input to a leaf's hash.
-        hashes: Hashes = Hashes::Versions, in 0, 0, "";
+        hashes: LeafHashInput = LeafHashInput::Versions, in 0, 0, "";
         /// The point at which the Merkle tree is updated.
-        upkeep: Upkeep = Upkeep::Always, in 0, 0, "";
+        upkeep: TreeUpdatePolicy = TreeUpdatePolicy::Always, in 0, 0, "";
         /// The time for which tombstones are kept; 0 keeps them forever. A longer outage can resurrect deleted keys.
         keeps: Micros = Micros::secs(60), in 0, 86400, "";
         /// The mean number of keys per second that the disk silently loses; 0 for none.
@@ -43,8 +44,8 @@ crate::config! {
 
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub enum Timer {
-    Next,
-    Rot,
+    NextWrite,
+    BitRot,
     Protocol(Protocol),
 }
 
@@ -52,20 +53,22 @@ pub enum Timer {
 #[derive(Clone, Debug, Hash)]
 pub struct MerkleReplica {
     pub(super) replica: Replica,
-    compared: u64,
-    repaired: u64,
+    comparisons: u64,
+    keys_repaired: u64,
 }
 
-fn port<'c, 'a>(cx: &'c mut Context<'a, MerkleReplica>) -> Lift<'c, 'a, MerkleReplica, AntiEntropy, Protocol, Write> {
-    Lift { cx, message: Message::AntiEntropy, timer: Timer::Protocol, write: |write| write }
+fn port<'c, 'a>(
+    cx: &'c mut Context<'a, MerkleReplica>,
+) -> PortAdapter<'c, 'a, MerkleReplica, AntiEntropy, Protocol, Write> {
+    PortAdapter { cx, message: Message::AntiEntropy, timer: Timer::Protocol, write: |write| write }
 }
 
-fn rules(config: &MerkleReplicaConfig) -> Rules {
+fn protocol_config(config: &MerkleReplicaConfig) -> AntiEntropyConfig {
     let MerkleReplicaConfig { keys, leaves, every, scrub, compares, hashes, upkeep, keeps, .. } = *config;
-    Rules { keys: keys.min(MAX_KEYS), leaves, every, scrub, compares, hashes, upkeep, keeps }
+    AntiEntropyConfig { keys: keys.min(MAX_KEYS), leaves, every, scrub, compares, hashes, upkeep, keeps }
 }
 
-fn others(cx: &Context<MerkleReplica>) -> Vec<NodeId> {
+fn peers(cx: &Context<MerkleReplica>) -> Vec<NodeId> {
     cx.peers_of(MerkleReplica::KIND).collect()
 }
 
@@ -81,47 +84,49 @@ impl MerkleReplica {
     }
 
     /// Emits the current value of `key` for the convergence check. A tombstone counts as absent.
-    fn kept(&self, cx: &mut Context<Self>, key: u32) {
+    fn emit_value(&self, cx: &mut Context<Self>, key: u32) {
         let item = self.replica.item(key).and_then(|entry| entry.value.map(|value| (entry.stamp, value)));
-        let (mark, told) = match item {
+        let (hash, description) = match item {
             Some((stamp, value)) => {
                 let mut digest = Digest::default();
                 std::hash::Hash::hash(&(stamp, value), &mut digest);
-                (std::hash::Hasher::finish(&digest), tr!("{value} written at {} s", clock(stamp.at)))
+                (std::hash::Hasher::finish(&digest), tr!("{value} written at {} s", format_time(stamp.at)))
             }
             None => (0, "no value".to_owned()),
         };
-        let mut homes = others(cx);
-        homes.push(cx.id());
-        homes.sort_unstable();
-        cx.fact(Fact::Kept {
+        let mut replicas = peers(cx);
+        replicas.push(cx.id());
+        replicas.sort_unstable();
+        cx.emit(Event::Kept {
             key: u64::from(key),
-            mark,
-            told: told.into(),
-            homes: homes.into(),
+            mark: hash,
+            told: description.into(),
+            homes: replicas.into(),
             through: Rc::from([]),
         });
     }
 
-    fn emit_events(&mut self, cx: &mut Context<Self>) {
-        for event in self.replica.events() {
-            match event {
-                Event::Told(told) => {
-                    match &told {
-                        Told::Published(_) => cx.measure("writes", 1),
-                        Told::Learnt { entry, .. } => cx.measure("age of news", cx.now().since(entry.stamp.at).0),
+    fn emit_outputs(&mut self, cx: &mut Context<Self>) {
+        for output in self.replica.events() {
+            match output {
+                Output::Told(event) => {
+                    match &event {
+                        GossipEvent::Published(_) => cx.measure("writes", 1),
+                        GossipEvent::Learnt { entry, .. } => {
+                            cx.measure("age of news", cx.now().since(entry.stamp.at).0)
+                        }
                         _ => {}
                     }
-                    cx.fact(Fact::Rumour(told));
+                    cx.emit(Event::Rumour(event));
                 }
-                Event::Changed(key) => self.kept(cx, key),
-                Event::Compared(spent) => {
-                    self.compared += 1;
-                    self.repaired += u64::from(spent.keys);
-                    cx.measure("a comparison, in bytes", spent.bytes);
-                    cx.measure("a list of all keys, in bytes", self.replica.whole());
-                    cx.measure("a comparison, in hashes", u64::from(spent.hashes));
-                    for _ in 0..spent.keys {
+                Output::Changed(key) => self.emit_value(cx, key),
+                Output::Compared(cost) => {
+                    self.comparisons += 1;
+                    self.keys_repaired += u64::from(cost.keys);
+                    cx.measure("a comparison, in bytes", cost.bytes);
+                    cx.measure("a list of all keys, in bytes", self.replica.key_list_bytes());
+                    cx.measure("a comparison, in hashes", u64::from(cost.hashes));
+                    for _ in 0..cost.keys {
                         cx.measure("keys repaired", 1);
                     }
                 }
@@ -130,7 +135,7 @@ impl MerkleReplica {
     }
 
     /// Generates a random write or delete. Always consumes three random numbers.
-    fn next(&mut self, cx: &mut Context<Self>) {
+    fn generate_write(&mut self, cx: &mut Context<Self>) {
         let (keys, deletes) = (u64::from(cx.config().keys), cx.config().deletes);
         let key = cx.load_rng().below(keys) as u32;
         let deletes = cx.load_rng().unit() < deletes;
@@ -138,7 +143,7 @@ impl MerkleReplica {
         self.replica.publish(&mut port(cx), key, Some(value).filter(|_| !deletes));
     }
 
-    fn rot(&mut self, cx: &mut Context<Self>) {
+    fn lose_random_key(&mut self, cx: &mut Context<Self>) {
         let keys: Vec<u32> = self.replica.items().map(|entry| entry.key).collect();
         let index = cx.load_rng().below(keys.len().max(1) as u64) as usize;
         if let Some(key) = keys.get(index)
@@ -157,74 +162,74 @@ impl Component for MerkleReplica {
     type Timer = Timer;
 
     fn boot(cx: &mut Context<Self>, disk: &Database) -> Self {
-        let rules = rules(cx.config());
-        let replica = Replica::boot(disk, &rules);
-        replica.wake(&mut port(cx), &rules);
-        let (rate, rots) = (cx.config().rate, cx.config().rots);
-        MerkleReplica::schedule_poisson(cx, Timer::Next, rate);
-        MerkleReplica::schedule_poisson(cx, Timer::Rot, rots);
-        let mut own = MerkleReplica { replica, compared: 0, repaired: 0 };
-        own.emit_events(cx);
-        own
+        let config = protocol_config(cx.config());
+        let replica = Replica::boot(disk, &config);
+        replica.reset_timers(&mut port(cx), &config);
+        let (rate, rot_rate) = (cx.config().rate, cx.config().rots);
+        MerkleReplica::schedule_poisson(cx, Timer::NextWrite, rate);
+        MerkleReplica::schedule_poisson(cx, Timer::BitRot, rot_rate);
+        let mut component = MerkleReplica { replica, comparisons: 0, keys_repaired: 0 };
+        component.emit_outputs(cx);
+        component
     }
 
     fn on_message(&mut self, cx: &mut Context<Self>, from: NodeId, message: Message) {
         match message {
             Message::AntiEntropy(message) => {
-                let rules = rules(cx.config());
-                self.replica.on_message(&mut port(cx), &rules, from, &message);
+                let config = protocol_config(cx.config());
+                self.replica.on_message(&mut port(cx), &config, from, &message);
             }
-            other => crate::common::not_understood(cx, from, &other),
+            other => crate::common::log_unexpected_message(cx, from, &other),
         }
-        self.emit_events(cx);
+        self.emit_outputs(cx);
     }
 
     fn on_timer(&mut self, cx: &mut Context<Self>, timer: Timer) {
         match timer {
-            Timer::Next => {
-                self.next(cx);
+            Timer::NextWrite => {
+                self.generate_write(cx);
                 let rate = cx.config().rate;
-                MerkleReplica::schedule_poisson(cx, Timer::Next, rate);
+                MerkleReplica::schedule_poisson(cx, Timer::NextWrite, rate);
             }
-            Timer::Rot => {
-                self.rot(cx);
-                let rots = cx.config().rots;
-                MerkleReplica::schedule_poisson(cx, Timer::Rot, rots);
+            Timer::BitRot => {
+                self.lose_random_key(cx);
+                let rot_rate = cx.config().rots;
+                MerkleReplica::schedule_poisson(cx, Timer::BitRot, rot_rate);
             }
             Timer::Protocol(timer) => {
-                let (rules, others) = (rules(cx.config()), others(cx));
-                self.replica.on_timer(&mut port(cx), &rules, timer, &others);
+                let (config, peers) = (protocol_config(cx.config()), peers(cx));
+                self.replica.on_timer(&mut port(cx), &config, timer, &peers);
             }
         }
-        self.emit_events(cx);
+        self.emit_outputs(cx);
     }
 
     fn on_dial(&mut self, cx: &mut Context<Self>) {
-        let rules = rules(cx.config());
-        self.replica.wake(&mut port(cx), &rules);
-        let (rate, rots) = (cx.config().rate, cx.config().rots);
-        MerkleReplica::schedule_poisson(cx, Timer::Next, rate);
-        MerkleReplica::schedule_poisson(cx, Timer::Rot, rots);
+        let config = protocol_config(cx.config());
+        self.replica.reset_timers(&mut port(cx), &config);
+        let (rate, rot_rate) = (cx.config().rate, cx.config().rots);
+        MerkleReplica::schedule_poisson(cx, Timer::NextWrite, rate);
+        MerkleReplica::schedule_poisson(cx, Timer::BitRot, rot_rate);
     }
 
-    fn look(&self, _: &MerkleReplicaConfig) -> Look {
+    fn look(&self, _: &MerkleReplicaConfig) -> Appearance {
         let live = self.replica.items().filter(|entry| entry.value.is_some()).count();
-        let dead = self.replica.items().count() - live;
+        let tombstones = self.replica.items().count() - live;
         let root = tr!("root {:04x}", self.replica.root() >> 48);
         let lines = vec![
             ("root hash", format!("{:016x}", self.replica.root())),
             ("keys", live.to_string()),
-            ("tombstones", dead.to_string()),
-            ("comparisons completed", self.compared.to_string()),
-            ("keys repaired", self.repaired.to_string()),
+            ("tombstones", tombstones.to_string()),
+            ("comparisons completed", self.comparisons.to_string()),
+            ("keys repaired", self.keys_repaired.to_string()),
         ];
-        Look { role: root.into(), ready: true, lines, ..Look::default() }
+        Appearance { role: root.into(), ready: true, lines, ..Appearance::default() }
     }
 
     fn timer_name(timer: &Timer) -> &'static str {
         match timer {
-            Timer::Next => "next write",
-            Timer::Rot => "bit rot",
+            Timer::NextWrite => "next write",
+            Timer::BitRot => "bit rot",
             Timer::Protocol(Protocol::Exchange) => "anti-entropy",
             Timer::Protocol(Protocol::Scrub) => "scrub",
             Timer::Protocol(Protocol::Written(_)) => "written",
@@ -236,7 +241,7 @@ impl Component for MerkleReplica {
     }
 }
 
-impl Placeable for MerkleReplica {
+impl ComponentKind for MerkleReplica {
     const KIND: &'static str = "merkle-replica";
     const TITLE: &'static str = "Merkle tree replica";
     const ABOUT: &'static str =

@@ -10,7 +10,7 @@ use super::tree::Tree;
 pub(super) const VIEW: StateView = StateView { panels, badge };
 
 /// The number of levels below the root that are drawn with their hashes.
-const LEVELS: u32 = 3;
+const LABELED_LEVELS: u32 = 3;
 /// The number of dots in the bottom row.
 const MAX_LEAVES: u32 = 64;
 
@@ -27,13 +27,13 @@ fn panels(scope: &Scope) -> Vec<Panel> {
         |other: &Instance<MerkleReplica>| tree(first).zip(tree(other)).map_or(0, |(a, b)| differing_leaves(a, b));
     let second =
         replicas.iter().rev().filter(|other| other.id != first.id).max_by_key(|other| distance(other)).unwrap_or(first);
-    let panel = |own: &Instance<MerkleReplica>, other: &Instance<MerkleReplica>| {
-        let (ours, theirs) = (tree(own)?, tree(other)?);
+    let panel = |replica: &Instance<MerkleReplica>, other: &Instance<MerkleReplica>| {
+        let (ours, theirs) = (tree(replica)?, tree(other)?);
         let note = match differing_leaves(ours, theirs) {
             0 => tr!("Equal to {}: the roots match", scope.name(other.id)),
             count => tr!("{count} of {} leaves differ from {}", ours.leaves(), scope.name(other.id)),
         };
-        Some(Panel::new(Rank::Main, tr!("Merkle tree of {}", scope.name(own.id)), note, diagram(ours, theirs)))
+        Some(Panel::new(Rank::Main, tr!("Merkle tree of {}", scope.name(replica.id)), note, diagram(ours, theirs)))
     };
     [panel(first, second), panel(second, first)].into_iter().flatten().collect()
 }
@@ -43,9 +43,9 @@ fn differing_leaves(a: &Tree, b: &Tree) -> usize {
 }
 
 fn diagram(tree: &Tree, other: &Tree) -> Widget {
-    let (levels, bottom) = (tree.depth().min(LEVELS), tree.depth().min(MAX_LEAVES.ilog2()));
+    let (levels, bottom) = (tree.depth().min(LABELED_LEVELS), tree.depth().min(MAX_LEAVES.ilog2()));
     let rows = levels + 1 + u32::from(bottom > levels);
-    let at = |node: u32| {
+    let position = |node: u32| {
         let level = node.ilog2();
         (((node - (1 << level)) as f32 + 0.5) / (1 << level) as f32, (level.min(levels + 1) as f32 + 0.5) / rows as f32)
     };
@@ -55,15 +55,13 @@ fn diagram(tree: &Tree, other: &Tree) -> Widget {
         let differs = tree.node(node) != other.node(node);
         let hash = if node.ilog2() <= levels { format!("{:02x}", tree.node(node) >> 56) } else { String::new() };
         markers.push(Marker::new(
-            at(node),
+            position(node),
             if differs { Chip::solid(hash, Hue::Bad) } else { Chip::light(hash, Hue::Good) },
         ));
         let parent = node >> node.ilog2().saturating_sub(levels).max(1);
-        shapes.extend(
-            (parent > 0).then(|| {
-                Shape::line(at(parent), at(node), Hue::Plain.unless(differs), if differs { 2.0 } else { 0.6 })
-            }),
-        );
+        shapes.extend((parent > 0).then(|| {
+            Shape::line(position(parent), position(node), Hue::Plain.bad_if(differs), if differs { 2.0 } else { 0.6 })
+        }));
     }
     Widget::Diagram(Diagram { aspect: (2.2, 4.0), shapes, markers })
 }

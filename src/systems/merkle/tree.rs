@@ -12,9 +12,9 @@ use crate::sim::Digest;
 /// The maximum number of leaves.
 pub const MAX_LEAVES: u32 = 4_096;
 
-fn hash(of: impl Hash) -> u64 {
+fn hash(value: impl Hash) -> u64 {
     let mut digest = Digest::default();
-    of.hash(&mut digest);
+    value.hash(&mut digest);
     digest.finish()
 }
 
@@ -84,26 +84,26 @@ impl Tree {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::sim::{Purpose, Stream};
+    use crate::sim::{RngPurpose, RngStream};
 
     /// Returns the leaves in which two trees differ, and the number of hashes compared to find them.
-    fn differ(a: &Tree, b: &Tree) -> (Vec<u32>, u32) {
-        let (mut found, mut compared, mut open) = (Vec::new(), 0, vec![1]);
-        while let Some(node) = open.pop() {
+    fn diff(a: &Tree, b: &Tree) -> (Vec<u32>, u32) {
+        let (mut leaves, mut compared, mut stack) = (Vec::new(), 0, vec![1]);
+        while let Some(node) = stack.pop() {
             compared += 1;
             if a.node(node) == b.node(node) {
                 continue;
             }
             match a.leaf(node) {
-                Some(leaf) => found.push(leaf),
-                None => open.extend([2 * node + 1, 2 * node]),
+                Some(leaf) => leaves.push(leaf),
+                None => stack.extend([2 * node + 1, 2 * node]),
             }
         }
-        (found, compared)
+        (leaves, compared)
     }
 
     #[test]
-    fn equal_trees_have_equal_roots_and_one_difference_is_found_by_two_hashes_a_level() {
+    fn one_difference_costs_two_hashes_per_level() {
         let (mut a, mut b) = (Tree::new(64), Tree::new(64));
         for leaf in 0..64 {
             a.set(leaf, leaf * 3);
@@ -111,21 +111,21 @@ mod tests {
             b.set(63 - leaf, (63 - leaf) * 3);
         }
         assert_eq!(a, b);
-        assert_eq!(differ(&a, &b), (vec![], 1));
+        assert_eq!(diff(&a, &b), (vec![], 1));
         b.set(37, "another");
-        assert_eq!(differ(&a, &b), (vec![37], 1 + 2 * 6));
+        assert_eq!(diff(&a, &b), (vec![37], 1 + 2 * 6));
     }
 
     #[test]
-    fn whatever_differs_is_found_and_nothing_else() {
-        let mut rng = Stream::new(4, Purpose::Faults);
+    fn diff_finds_exactly_the_changed_leaves() {
+        let mut rng = RngStream::new(4, RngPurpose::Faults);
         for _ in 0..50 {
             let (a, mut b) = (Tree::new(128), Tree::new(128));
             let mut changed: Vec<u32> = (0..rng.below(20)).map(|_| rng.below(128) as u32).collect();
             changed.sort_unstable();
             changed.dedup();
             changed.iter().for_each(|leaf| b.set(*leaf, ("changed", leaf)));
-            assert_eq!(differ(&a, &b).0, changed);
+            assert_eq!(diff(&a, &b).0, changed);
         }
     }
 }

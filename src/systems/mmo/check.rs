@@ -6,183 +6,195 @@
 
 use std::rc::Rc;
 
-use crate::model::{Check, CheckKind, Doubt, Fact, Limit, Record, Violation, What, World};
-use crate::sim::{Item, NodeId, Payload, RecordId, Scale, Table};
+use crate::model::{Check, CheckKind, Event, Inconclusive, LimitTracker, Record, RecordKind, Violation, World};
+use crate::sim::{ItemId, MemoryUsage, NodeId, Payload, RecordId, SortedMap};
 
-use super::handover::{Told, label, token};
+use super::handover::{PlayerEvent, label, player_item};
 
 const NAME: &str = "one-place";
-const PROMISE: &str = "No player or item is ever lost or duplicated.";
+const PROPERTY: &str = "No player or item is ever lost or duplicated.";
 /// Bounds the tracked players and items, at 4 entries per player. Beyond it, the check is inconclusive.
-pub const WATCHED: usize = 4_096;
+pub const MAX_PLAYERS: usize = 4_096;
 
 /// A player who is in a zone.
 #[derive(Clone, Debug)]
-struct Present {
-    items: Rc<[Item]>,
+struct Presence {
+    items: Rc<[ItemId]>,
     since: RecordId,
 }
 
 /// Where each player and item is, according to the observed events.
 #[derive(Clone, Debug, Default)]
-struct Seen {
+struct Census {
     /// The players in each zone, keyed by (player, zone).
-    present: Table<(NodeId, NodeId), Present>,
+    present: SortedMap<(NodeId, NodeId), Presence>,
     /// Every player and item that must exist, with its latest record.
-    known: Table<Item, RecordId>,
+    tracked: SortedMap<ItemId, RecordId>,
     /// The duplicates already reported.
-    duplicated: Vec<Item>,
-    limit: Limit,
+    duplicated: Vec<ItemId>,
+    limit: LimitTracker,
 }
 
 #[derive(Clone, Debug, Default)]
-struct OnePlace {
-    seen: Rc<Seen>,
+struct UniquenessCheck {
+    census: Rc<Census>,
     /// A crash, removal or message loss that may just have destroyed the last copy of something.
     possible_loss: Option<Record>,
 }
 
-fn item_name(item: Item, world: &World) -> String {
+fn item_name(item: ItemId, world: &World) -> String {
     match item >> 48 {
         1 => tr!("player {}", world.name(NodeId(item as u32))),
-        _ => world.named(&label(item)),
+        _ => world.expand_names(&label(item)),
     }
 }
 
-impl Seen {
-    fn enters(
+impl Census {
+    fn on_enter(
         &mut self,
         record: &Record,
         player: NodeId,
-        items: &Rc<[Item]>,
+        items: &Rc<[ItemId]>,
         world: &World,
     ) -> Vec<(String, RecordId)> {
-        let mut found = Vec::new();
+        let mut duplicates = Vec::new();
         let zone = record.node;
-        for ((other, there), present) in self.present.iter().filter(|((_, there), _)| *there != zone) {
-            if *other == player && !self.duplicated.contains(&token(player)) {
-                let (who, here, there) = (world.name(player), world.name(zone), world.name(*there));
-                found.push((token(player), tr!("{who} is in both {here} and {there}"), present.since));
+        for ((other, other_zone), presence) in self.present.iter().filter(|((_, other_zone), _)| *other_zone != zone) {
+            if *other == player && !self.duplicated.contains(&player_item(player)) {
+                let (name, zone_name, other_zone) = (world.name(player), world.name(zone), world.name(*other_zone));
+                duplicates.push((
+                    player_item(player),
+                    tr!("{name} is in both {zone_name} and {other_zone}"),
+                    presence.since,
+                ));
             }
         }
-        for ((other, _), present) in self.present.iter().filter(|((other, _), _)| *other != player) {
-            for item in present.items.iter().filter(|item| items.contains(item) && !self.duplicated.contains(item)) {
-                let (what, one, two) = (item_name(*item, world), world.name(player), world.name(*other));
-                found.push((*item, tr!("{what} is duplicated: both {one} and {two} have it"), present.since));
+        for ((other, _), presence) in self.present.iter().filter(|((other, _), _)| *other != player) {
+            for item in presence.items.iter().filter(|item| items.contains(item) && !self.duplicated.contains(item)) {
+                let (item_label, holder, other_holder) =
+                    (item_name(*item, world), world.name(player), world.name(*other));
+                duplicates.push((
+                    *item,
+                    tr!("{item_label} is duplicated: both {holder} and {other_holder} have it"),
+                    presence.since,
+                ));
             }
         }
-        self.duplicated.extend(found.iter().map(|(item, _, _)| *item));
-        if !self.limit.reached(self.known.len() >= 4 * WATCHED, record.at) {
-            for item in items.iter().copied().chain([token(player)]) {
-                self.known.insert(item, record.id);
+        self.duplicated.extend(duplicates.iter().map(|(item, _, _)| *item));
+        if !self.limit.mark_if_full(self.tracked.len() >= 4 * MAX_PLAYERS, record.at) {
+            for item in items.iter().copied().chain([player_item(player)]) {
+                self.tracked.insert(item, record.id);
             }
-            self.present.insert((player, zone), Present { items: items.clone(), since: record.id });
+            self.present.insert((player, zone), Presence { items: items.clone(), since: record.id });
         }
-        found.into_iter().map(|(_, told, evidence)| (told, evidence)).collect()
+        duplicates.into_iter().map(|(_, description, evidence)| (description, evidence)).collect()
     }
 
-    fn given(&mut self, zone: NodeId, item: Item, from: NodeId, to: NodeId) {
+    fn on_transfer(&mut self, zone: NodeId, item: ItemId, from: NodeId, to: NodeId) {
         if let Some(giver) = self.present.get_mut(&(from, zone)) {
             giver.items = giver.items.iter().copied().filter(|other| *other != item).collect();
         }
-        if let Some(taker) = self.present.get_mut(&(to, zone)) {
-            taker.items = taker.items.iter().copied().chain([item]).collect();
+        if let Some(receiver) = self.present.get_mut(&(to, zone)) {
+            receiver.items = receiver.items.iter().copied().chain([item]).collect();
         }
     }
 
-    /// Records that a zone is down. Its players remain on its disk unless `gone` is set.
-    fn down(&mut self, zone: NodeId, gone: bool) {
-        if gone {
-            for ((player, _), present) in self.present.iter().filter(|((_, there), _)| *there == zone) {
-                for item in present.items.iter().copied().chain([token(*player)]) {
-                    self.known.remove(&item);
+    /// Records that a zone is down. Its players remain on its disk unless `disk_lost` is set.
+    fn on_zone_down(&mut self, zone: NodeId, disk_lost: bool) {
+        if disk_lost {
+            for ((player, _), presence) in self.present.iter().filter(|((_, other_zone), _)| *other_zone == zone) {
+                for item in presence.items.iter().copied().chain([player_item(*player)]) {
+                    self.tracked.remove(&item);
                 }
             }
         }
-        self.present.retain(|(_, there), _| *there != zone);
+        self.present.retain(|(_, other_zone), _| *other_zone != zone);
     }
 
-    fn is_somewhere(&self, item: Item) -> bool {
-        let here = |((player, _), present): (&(NodeId, NodeId), &Present)| {
-            token(*player) == item || present.items.contains(&item)
+    fn is_present(&self, item: ItemId) -> bool {
+        let holds_item = |((player, _), presence): (&(NodeId, NodeId), &Presence)| {
+            player_item(*player) == item || presence.items.contains(&item)
         };
-        self.present.iter().any(here)
+        self.present.iter().any(holds_item)
     }
 }
 
-impl Check for OnePlace {
+impl Check for UniquenessCheck {
     fn name(&self) -> &str {
         NAME
     }
     fn promise(&self) -> &str {
-        PROMISE
+        PROPERTY
     }
     fn events(&self) -> &'static [&'static str] {
         &["entered-zone"]
     }
-    fn observe(&mut self, record: &Record, world: &World, found: &mut Vec<Violation>) {
-        let told = match &record.what {
-            What::Fact(Fact::Player(told)) => told,
-            What::Crashed { .. } | What::Removed { .. } => {
-                let gone = matches!(record.what, What::Removed { .. } | What::Crashed { disk_lost: true });
-                Rc::make_mut(&mut self.seen).down(record.node, gone);
+    fn observe(&mut self, record: &Record, world: &World, violations: &mut Vec<Violation>) {
+        let description = match &record.what {
+            RecordKind::Fact(Event::Player(description)) => description,
+            RecordKind::Crashed { .. } | RecordKind::Removed { .. } => {
+                let disk_lost =
+                    matches!(record.what, RecordKind::Removed { .. } | RecordKind::Crashed { disk_lost: true });
+                Rc::make_mut(&mut self.census).on_zone_down(record.node, disk_lost);
                 self.possible_loss = Some(record.clone());
                 return;
             }
-            What::Lost { message, .. } if message.name() == "Offer" => {
+            RecordKind::Lost { message, .. } if message.name() == "Offer" => {
                 self.possible_loss = Some(record.clone());
                 return;
             }
             _ => return,
         };
-        match told {
-            Told::Entered { player, items } => {
-                for (told, since) in Rc::make_mut(&mut self.seen).enters(record, *player, items, world) {
-                    found.push(Violation {
+        match description {
+            PlayerEvent::Entered { player, items } => {
+                for (description, since) in Rc::make_mut(&mut self.census).on_enter(record, *player, items, world) {
+                    violations.push(Violation {
                         check: Rc::from(NAME),
                         at: record.at,
                         record: record.id,
                         node: record.node,
-                        told: Rc::from(told),
+                        told: Rc::from(description),
                         evidence: vec![since, record.id],
                     });
                 }
             }
-            Told::Left { player, .. } => {
-                Rc::make_mut(&mut self.seen).present.retain(|(who, zone), _| *who != *player || *zone != record.node)
+            PlayerEvent::Left { player, .. } => Rc::make_mut(&mut self.census)
+                .present
+                .retain(|(name, zone), _| *name != *player || *zone != record.node),
+            PlayerEvent::Given { item, from, to } => {
+                Rc::make_mut(&mut self.census).on_transfer(record.node, *item, *from, *to)
             }
-            Told::Given { item, from, to } => Rc::make_mut(&mut self.seen).given(record.node, *item, *from, *to),
         }
     }
-    fn settle(&mut self, _: &[Record], world: &World, found: &mut Vec<Violation>) {
+    fn settle(&mut self, _: &[Record], world: &World, violations: &mut Vec<Violation>) {
         let Some(possible_loss) = self.possible_loss.take() else { return };
-        let missing = self.seen.known.iter().filter(|(item, _)| !self.seen.is_somewhere(**item));
-        let lost: Vec<(Item, RecordId)> =
+        let missing = self.census.tracked.iter().filter(|(item, _)| !self.census.is_present(**item));
+        let lost: Vec<(ItemId, RecordId)> =
             missing.filter(|(item, _)| !world.carries(**item)).map(|(item, since)| (*item, *since)).collect();
         for (item, since) in &lost {
-            Rc::make_mut(&mut self.seen).known.remove(item);
-            let how = match &possible_loss.what {
-                What::Lost { to, why, .. } => why.sentence(world.name(*to)),
+            Rc::make_mut(&mut self.census).tracked.remove(item);
+            let cause = match &possible_loss.what {
+                RecordKind::Lost { to, why: reason, .. } => reason.sentence(world.name(*to)),
                 _ => tr!("{} crashed", world.name(possible_loss.node)),
             };
-            found.push(Violation {
+            violations.push(Violation {
                 check: Rc::from(NAME),
                 at: possible_loss.at,
                 record: possible_loss.id,
                 node: possible_loss.node,
-                told: Rc::from(tr!("the last copy of {} is lost: {how}", item_name(*item, world))),
+                told: Rc::from(tr!("the last copy of {} is lost: {cause}", item_name(*item, world))),
                 evidence: vec![*since, possible_loss.id],
             });
         }
     }
-    fn doubt(&self) -> Option<Doubt> {
-        self.seen.limit.0
+    fn doubt(&self) -> Option<Inconclusive> {
+        self.census.limit.0
     }
-    fn weigh(&self, scale: &mut Scale) {
-        let seen = &self.seen;
-        let bytes = seen.present.len() * 120 + seen.known.bytes() + seen.duplicated.len() * 8;
-        scale.shared(Rc::as_ptr(seen).addr(), bytes);
-        scale.own(500);
+    fn weigh(&self, scale: &mut MemoryUsage) {
+        let census = &self.census;
+        let bytes = census.present.len() * 120 + census.tracked.bytes() + census.duplicated.len() * 8;
+        scale.add_shared(Rc::as_ptr(census).addr(), bytes);
+        scale.add_exclusive(500);
     }
     fn clone_box(&self) -> Box<dyn Check> {
         Box::new(self.clone())
@@ -190,8 +202,8 @@ impl Check for OnePlace {
 }
 
 pub(super) const CHECK: CheckKind =
-    CheckKind { name: NAME, brief: "no lost or duplicated players or items", promise: PROMISE, make };
+    CheckKind { name: NAME, brief: "no lost or duplicated players or items", promise: PROPERTY, make };
 
 fn make() -> Box<dyn Check> {
-    Box::new(OnePlace::default())
+    Box::new(UniquenessCheck::default())
 }

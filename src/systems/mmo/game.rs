@@ -7,8 +7,8 @@
 
 use std::rc::Rc;
 
-use crate::model::{Family, Form, Wire};
-use crate::sim::{Item, NodeId};
+use crate::model::{Family, MessageRole, WireMessage};
+use crate::sim::{ItemId, NodeId};
 
 /// The width of the world.
 pub const WIDTH: i32 = 2_400;
@@ -17,7 +17,7 @@ pub const HEIGHT: i32 = 800;
 
 crate::choice! {
     /// The players whose positions a player receives.
-    pub enum Interest {
+    pub enum InterestPolicy {
         /// Each player receives the position of every other player in the zone.
         Everyone = "everyone",
         /// Each player receives the positions of the players within the view distance.
@@ -35,19 +35,19 @@ pub enum Message {
     /// The player sets a destination.
     Move { to: (i32, i32) },
     /// The player gives an item to another player.
-    Give { item: Item, to: NodeId },
+    Give { item: ItemId, to: NodeId },
     /// The server sends the player's position, items and surroundings.
     Update {
         /// The player's latest handover number. The zone that sends the highest one owns the player.
         number: u64,
         at: (i32, i32),
-        items: Rc<[Item]>,
+        items: Rc<[ItemId]>,
         /// The visible players.
         sees: Rc<[NodeId]>,
     },
 }
 
-impl Wire for Message {
+impl WireMessage for Message {
     const FAMILY: Family = Family::Work;
     fn name(&self) -> &'static str {
         match self {
@@ -57,64 +57,70 @@ impl Wire for Message {
             Message::Update { .. } => "Update",
         }
     }
-    fn form(&self) -> Form {
+    fn form(&self) -> MessageRole {
         match self {
-            Message::Update { .. } => Form::Beat,
-            _ => Form::Request,
+            Message::Update { .. } => MessageRole::Beat,
+            _ => MessageRole::Request,
         }
     }
     fn bytes(&self) -> u32 {
         match self {
-            Message::Update { items, sees, .. } => 32 + 8 * items.len() as u32 + 16 * sees.len() as u32,
+            Message::Update { items, sees: visible, .. } => 32 + 8 * items.len() as u32 + 16 * visible.len() as u32,
             _ => 32,
         }
     }
     fn fields(&self) -> Vec<(&'static str, String)> {
-        let place = |(x, y): (i32, i32)| tr!("{x}, {y}");
+        let format_position = |(x, y): (i32, i32)| tr!("{x}, {y}");
         match self {
-            Message::Join { at } => vec![("at", place(*at))],
-            Message::Move { to } => vec![("to", place(*to))],
+            Message::Join { at } => vec![("at", format_position(*at))],
+            Message::Move { to } => vec![("to", format_position(*to))],
             Message::Give { item, to } => vec![("what", super::handover::label(*item)), ("to", to.to_string())],
-            Message::Update { at, items, sees, .. } => {
+            Message::Update { at, items, sees: visible, .. } => {
                 let count = |count: usize| count.to_string();
-                vec![("at", place(*at)), ("items", count(items.len())), ("sees", count(sees.len()))]
+                vec![("at", format_position(*at)), ("items", count(items.len())), ("sees", count(visible.len()))]
             }
         }
     }
 }
 
 /// Returns the squared distance between two positions.
-pub fn apart(one: (i32, i32), other: (i32, i32)) -> i64 {
-    let (x, y) = (i64::from(one.0) - i64::from(other.0), i64::from(one.1) - i64::from(other.1));
+pub fn distance_squared(a: (i32, i32), b: (i32, i32)) -> i64 {
+    let (x, y) = (i64::from(a.0) - i64::from(b.0), i64::from(a.1) - i64::from(b.1));
     x * x + y * y
 }
 
 /// Returns the players visible to each player, in the order of the input.
-pub fn sights(interest: Interest, reach: u32, max_visible: usize, all: &[(NodeId, (i32, i32))]) -> Vec<Vec<NodeId>> {
-    let reach = i64::from(reach) * i64::from(reach);
-    let sight = |(me, at): &(NodeId, (i32, i32))| {
-        let others = all.iter().filter(|(other, _)| other != me);
-        let mut seen: Vec<(i64, NodeId)> = others.map(|(other, there)| (apart(*at, *there), *other)).collect();
-        if interest != Interest::Everyone {
-            seen.retain(|(far, _)| *far <= reach);
+pub fn visible_sets(
+    interest: InterestPolicy,
+    radius: u32,
+    max_visible: usize,
+    players: &[(NodeId, (i32, i32))],
+) -> Vec<Vec<NodeId>> {
+    let radius = i64::from(radius) * i64::from(radius);
+    let visible_set = |(player, position): &(NodeId, (i32, i32))| {
+        let others = players.iter().filter(|(other, _)| other != player);
+        let mut candidates: Vec<(i64, NodeId)> =
+            others.map(|(other, other_position)| (distance_squared(*position, *other_position), *other)).collect();
+        if interest != InterestPolicy::Everyone {
+            candidates.retain(|(distance_sq, _)| *distance_sq <= radius);
         }
-        if interest == Interest::Nearest && seen.len() > max_visible {
-            seen.sort_unstable();
-            seen.truncate(max_visible);
+        if interest == InterestPolicy::Nearest && candidates.len() > max_visible {
+            candidates.sort_unstable();
+            candidates.truncate(max_visible);
         }
-        seen.into_iter().map(|(_, other)| other).collect()
+        candidates.into_iter().map(|(_, other)| other).collect()
     };
-    all.iter().map(sight).collect()
+    players.iter().map(visible_set).collect()
 }
 
 /// Returns the position after moving toward `to` by at most the given distance.
-pub fn step(at: (i32, i32), to: (i32, i32), far: f64) -> (i32, i32) {
-    let way = (apart(at, to) as f64).sqrt();
-    if way <= far || way == 0.0 {
+pub fn step(from: (i32, i32), to: (i32, i32), max_distance: f64) -> (i32, i32) {
+    let distance = (distance_squared(from, to) as f64).sqrt();
+    if distance <= max_distance || distance == 0.0 {
         return to;
     }
-    let part = |from: i32, to: i32| from + libm::round(f64::from(to - from) * far / way) as i32;
-    (part(at.0, to.0), part(at.1, to.1))
+    let advance = |from: i32, to: i32| from + libm::round(f64::from(to - from) * max_distance / distance) as i32;
+    (advance(from.0, to.0), advance(from.1, to.1))
 }
 
 /// Returns the index of the stripe that contains `x`, with the world split into `stripes` equal stripes.
@@ -127,26 +133,29 @@ pub fn stripe(x: i32, stripes: u32) -> u32 {
 mod tests {
     use super::*;
 
-    fn crowd(count: u32, apart: i32) -> Vec<(NodeId, (i32, i32))> {
-        (0..count).map(|place| (NodeId(place), (place as i32 * apart, 0))).collect()
+    fn crowd(count: u32, spacing: i32) -> Vec<(NodeId, (i32, i32))> {
+        (0..count).map(|index| (NodeId(index), (index as i32 * spacing, 0))).collect()
     }
 
-    fn told(interest: Interest, all: &[(NodeId, (i32, i32))]) -> usize {
-        sights(interest, 100, 3, all).iter().map(Vec::len).sum()
+    fn states_sent(interest: InterestPolicy, players: &[(NodeId, (i32, i32))]) -> usize {
+        visible_sets(interest, 100, 3, players).iter().map(Vec::len).sum()
     }
 
     #[test]
     fn nearest_interest_limits_updates_to_k_per_player() {
         let crowd = crowd(10, 1);
-        assert_eq!([told(Interest::Everyone, &crowd), told(Interest::Near, &crowd)], [90, 90]);
-        assert_eq!(told(Interest::Nearest, &crowd), 30);
-        assert_eq!(sights(Interest::Nearest, 100, 3, &crowd)[0], [NodeId(1), NodeId(2), NodeId(3)]);
+        assert_eq!(
+            [states_sent(InterestPolicy::Everyone, &crowd), states_sent(InterestPolicy::Near, &crowd)],
+            [90, 90]
+        );
+        assert_eq!(states_sent(InterestPolicy::Nearest, &crowd), 30);
+        assert_eq!(visible_sets(InterestPolicy::Nearest, 100, 3, &crowd)[0], [NodeId(1), NodeId(2), NodeId(3)]);
     }
 
     #[test]
     fn range_interest_hides_distant_players() {
         let row = crowd(10, 60);
-        assert_eq!([told(Interest::Everyone, &row), told(Interest::Near, &row)], [90, 18]);
+        assert_eq!([states_sent(InterestPolicy::Everyone, &row), states_sent(InterestPolicy::Near, &row)], [90, 18]);
     }
 
     #[test]

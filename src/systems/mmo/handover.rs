@@ -24,8 +24,8 @@ mod tests;
 
 use std::rc::Rc;
 
-use crate::model::{Family, Form, Wire};
-use crate::sim::{Disk, Item, Micros, NodeId, Port, Table, Time};
+use crate::model::{Family, MessageRole, WireMessage};
+use crate::sim::{Disk, ItemId, Micros, NodeId, Port, SortedMap, Time};
 
 /// The maximum number of players in a zone. Beyond it, the zone admits no player that it has not seen before.
 pub const MAX_PLAYERS: usize = 1_024;
@@ -34,7 +34,7 @@ pub const MAX_SEEN: usize = 16_384;
 
 crate::choice! {
     /// When a trade is written to disk.
-    pub enum Gifts {
+    pub enum TradePersistence {
         /// The server writes each trade to disk as it happens.
         AtOnce = "at-once",
         /// Injected bug: a trade is saved only with the next snapshot, so a crash can duplicate or lose the item.
@@ -43,30 +43,30 @@ crate::choice! {
 }
 
 #[derive(Clone, Copy, Debug)]
-pub struct Rules {
+pub struct HandoverConfig {
     /// Whether the source keeps the player until the target accepts. Disabling this is an injected bug.
     pub confirm: bool,
     /// Whether offers with an already seen number are deduplicated. Disabling this is an injected bug.
     pub fencing: bool,
     /// When item transfers are persisted.
-    pub gifts: Gifts,
+    pub gifts: TradePersistence,
     /// The retry interval for offers.
     pub again: Micros,
 }
 
 /// Returns the item that represents a player in the check for data loss.
-pub fn token(player: NodeId) -> Item {
+pub fn player_item(player: NodeId) -> ItemId {
     1 << 48 | u64::from(player.0)
 }
 
 /// A player's state in the world.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
-pub struct Body {
+pub struct Avatar {
     /// The position.
     pub at: (i32, i32),
     /// The destination.
     pub to: (i32, i32),
-    pub items: Rc<[Item]>,
+    pub items: Rc<[ItemId]>,
 }
 
 /// A message between zones.
@@ -77,7 +77,7 @@ pub enum Message {
         player: NodeId,
         /// The player's handover number, which is the fencing token.
         number: u64,
-        body: Body,
+        body: Avatar,
     },
     /// Accepts a player, whom the sender has persisted.
     Accept {
@@ -87,7 +87,7 @@ pub enum Message {
     },
 }
 
-impl Wire for Message {
+impl WireMessage for Message {
     const FAMILY: Family = Family::Storage;
     fn name(&self) -> &'static str {
         match self {
@@ -95,95 +95,95 @@ impl Wire for Message {
             Message::Accept { .. } => "Accept",
         }
     }
-    fn form(&self) -> Form {
+    fn form(&self) -> MessageRole {
         match self {
-            Message::Offer { .. } => Form::Request,
-            Message::Accept { .. } => Form::Accept,
+            Message::Offer { .. } => MessageRole::Request,
+            Message::Accept { .. } => MessageRole::Accept,
         }
     }
     fn bytes(&self) -> u32 {
         match self {
-            Message::Offer { body, .. } => 48 + 8 * body.items.len() as u32,
+            Message::Offer { body: avatar, .. } => 48 + 8 * avatar.items.len() as u32,
             Message::Accept { .. } => 24,
         }
     }
     fn fields(&self) -> Vec<(&'static str, String)> {
         let (Message::Offer { player, number, .. } | Message::Accept { player, number }) = self;
         let mut fields = vec![("player", player.to_string()), ("number", number.to_string())];
-        if let Message::Offer { body, .. } = self {
-            fields.push(("items", body.items.len().to_string()));
+        if let Message::Offer { body: avatar, .. } = self {
+            fields.push(("items", avatar.items.len().to_string()));
         }
         fields
     }
-    fn carries(&self, item: Item) -> bool {
-        matches!(self, Message::Offer { player, body, .. } if has(*player, body, item))
+    fn carries(&self, item: ItemId) -> bool {
+        matches!(self, Message::Offer { player, body: avatar, .. } if includes_item(*player, avatar, item))
     }
 }
 
-fn has(player: NodeId, body: &Body, item: Item) -> bool {
-    token(player) == item || body.items.contains(&item)
+fn includes_item(player: NodeId, avatar: &Avatar, item: ItemId) -> bool {
+    player_item(player) == item || avatar.items.contains(&item)
 }
 
 /// A player event, for the checks and the log.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
-pub enum Told {
+pub enum PlayerEvent {
     /// A player entered this zone: newly created, handed over, or restored from disk.
-    Entered { player: NodeId, items: Rc<[Item]> },
+    Entered { player: NodeId, items: Rc<[ItemId]> },
     /// A player left this zone and is about to be offered to zone `to`.
     Left { player: NodeId, to: NodeId },
     /// A player gave an item to another player in this zone.
-    Given { item: Item, from: NodeId, to: NodeId },
+    Given { item: ItemId, from: NodeId, to: NodeId },
 }
 
 /// Returns an item's display name, which refers to its first owner.
-pub fn label(item: Item) -> String {
+pub fn label(item: ItemId) -> String {
     tr!("item {} of @{}", 1 + (item & 0xff), item >> 8 & 0xff_ffff)
 }
 
 /// Returns the ID of one of a player's starting items.
-pub fn item(player: NodeId, ordinal: u32) -> Item {
+pub fn item(player: NodeId, ordinal: u32) -> ItemId {
     u64::from(player.0 & 0xff_ffff) << 8 | u64::from(ordinal & 0xff)
 }
 
-impl Told {
+impl PlayerEvent {
     /// Every value that [`name`](Self::name) returns.
     pub(crate) const NAMES: &[&str] = &["entered-zone", "left-zone", "item-given"];
 
     /// Returns the event's name in conditions.
     pub fn name(&self) -> &'static str {
         match self {
-            Told::Entered { .. } => "entered-zone",
-            Told::Left { .. } => "left-zone",
-            Told::Given { .. } => "item-given",
+            PlayerEvent::Entered { .. } => "entered-zone",
+            PlayerEvent::Left { .. } => "left-zone",
+            PlayerEvent::Given { .. } => "item-given",
         }
     }
     /// Describes the event, with the node as the implied subject.
     pub fn sentence(&self) -> String {
         match self {
-            Told::Entered { player, items } => tr!("takes ownership of {player} with {} items", items.len()),
-            Told::Left { player, to } => tr!("hands {player} over to {to}"),
-            Told::Given { item, from, to } => tr!("transfers {} from {from} to {to}", label(*item)),
+            PlayerEvent::Entered { player, items } => tr!("takes ownership of {player} with {} items", items.len()),
+            PlayerEvent::Left { player, to } => tr!("hands {player} over to {to}"),
+            PlayerEvent::Given { item, from, to } => tr!("transfers {} from {from} to {to}", label(*item)),
         }
     }
 }
 
 /// An outgoing handover that the target has not accepted yet.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
-pub struct Leaving {
+pub struct OutgoingHandover {
     to: NodeId,
     number: u64,
-    body: Body,
+    avatar: Avatar,
 }
 
 /// The durable state of a zone.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Hash)]
-pub struct Book {
-    here: Table<NodeId, Body>,
-    leaving: Table<NodeId, Leaving>,
+pub struct ZoneState {
+    players: SortedMap<NodeId, Avatar>,
+    outgoing: SortedMap<NodeId, OutgoingHandover>,
     /// The highest handover number seen for each player.
-    seen: Table<NodeId, u64>,
+    last_handover: SortedMap<NodeId, u64>,
     /// When the last snapshot was taken.
-    saved: Time,
+    snapshot_at: Time,
 }
 
 /// An update to a zone's durable state.
@@ -194,10 +194,10 @@ pub enum Write {
         player: NodeId,
         /// The handover number.
         number: u64,
-        body: Body,
+        body: Avatar,
     },
     /// The intent to hand a player over.
-    Leaving { player: NodeId, leaving: Leaving },
+    Leaving { player: NodeId, leaving: OutgoingHandover },
     /// An outgoing handover finished, so the source forgets the player.
     Gone {
         player: NodeId,
@@ -205,68 +205,68 @@ pub enum Write {
         number: u64,
     },
     /// An item changed owners.
-    Given { item: Item, from: NodeId, to: NodeId },
+    Given { item: ItemId, from: NodeId, to: NodeId },
     /// The state of all players in the zone.
-    Snapshot { at: Time, bodies: Rc<[(NodeId, Body)]> },
+    Snapshot { at: Time, bodies: Rc<[(NodeId, Avatar)]> },
 }
 
-impl Disk for Book {
+impl Disk for ZoneState {
     type Write = Write;
     fn apply(&mut self, write: Write) {
         match write {
-            Write::Entered { player, number, body } => {
-                self.here.insert(player, body);
-                self.see(player, number);
+            Write::Entered { player, number, body: avatar } => {
+                self.players.insert(player, avatar);
+                self.record_handover(player, number);
             }
-            Write::Leaving { player, leaving } => {
-                self.here.remove(&player);
-                self.see(player, leaving.number);
-                self.leaving.insert(player, leaving);
+            Write::Leaving { player, leaving: outgoing } => {
+                self.players.remove(&player);
+                self.record_handover(player, outgoing.number);
+                self.outgoing.insert(player, outgoing);
             }
             Write::Gone { player, number } => {
-                if self.leaving.get(&player).is_some_and(|leaving| leaving.number == number) {
-                    self.leaving.remove(&player);
+                if self.outgoing.get(&player).is_some_and(|outgoing| outgoing.number == number) {
+                    self.outgoing.remove(&player);
                 } else {
-                    self.here.remove(&player);
-                    self.see(player, number);
+                    self.players.remove(&player);
+                    self.record_handover(player, number);
                 }
             }
             Write::Given { item, from, to } => drop(self.give(item, from, to)),
-            Write::Snapshot { at, bodies } => {
-                self.saved = at;
-                for (player, body) in bodies.iter() {
+            Write::Snapshot { at, bodies: avatars } => {
+                self.snapshot_at = at;
+                for (player, avatar) in avatars.iter() {
                     // Players who entered or left since the snapshot was taken have their own writes.
-                    if let Some(here) = self.here.get_mut(player) {
-                        *here = body.clone();
+                    if let Some(stored) = self.players.get_mut(player) {
+                        *stored = avatar.clone();
                     }
                 }
             }
         }
     }
-    fn carries(&self, item: Item) -> bool {
-        let here = self.here.iter().any(|(player, body)| has(*player, body, item));
-        here || self.leaving.iter().any(|(player, leaving)| has(*player, &leaving.body, item))
+    fn carries(&self, item: ItemId) -> bool {
+        let in_zone = self.players.iter().any(|(player, avatar)| includes_item(*player, avatar, item));
+        in_zone || self.outgoing.iter().any(|(player, outgoing)| includes_item(*player, &outgoing.avatar, item))
     }
 }
 
-impl Book {
-    fn see(&mut self, player: NodeId, number: u64) {
-        let seen = self.seen.or_default(player);
-        *seen = number.max(*seen);
+impl ZoneState {
+    fn record_handover(&mut self, player: NodeId, number: u64) {
+        let last_handover = self.last_handover.or_default(player);
+        *last_handover = number.max(*last_handover);
     }
 
     /// Transfers an item. Returns `false` unless the players are distinct, both are here, and `from` has the item.
-    fn give(&mut self, item: Item, from: NodeId, to: NodeId) -> bool {
-        let (Some(giver), Some(taker)) = (self.here.get(&from), self.here.get(&to)) else { return false };
+    fn give(&mut self, item: ItemId, from: NodeId, to: NodeId) -> bool {
+        let (Some(giver), Some(receiver)) = (self.players.get(&from), self.players.get(&to)) else { return false };
         if from == to || !giver.items.contains(&item) {
             return false;
         }
-        let left: Vec<Item> = giver.items.iter().copied().filter(|other| *other != item).collect();
-        let mut more = taker.items.to_vec();
-        more.push(item);
-        for (player, items) in [(from, left), (to, more)] {
-            if let Some(body) = self.here.get_mut(&player) {
-                body.items = items.into();
+        let giver_items: Vec<ItemId> = giver.items.iter().copied().filter(|other| *other != item).collect();
+        let mut receiver_items = receiver.items.to_vec();
+        receiver_items.push(item);
+        for (player, items) in [(from, giver_items), (to, receiver_items)] {
+            if let Some(avatar) = self.players.get_mut(&player) {
+                avatar.items = items.into();
             }
         }
         true
@@ -285,43 +285,57 @@ pub enum Timer {
 
 /// An incoming player whose write is in flight. `from` is `None` for a newly created player.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
-struct Entering {
+struct IncomingHandover {
     number: u64,
     from: Option<NodeId>,
-    body: Body,
+    avatar: Avatar,
 }
 
 /// One zone's side of the handover protocol, including the players that it owns.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub struct Handover {
     /// The durable state, plus writes in flight and changes that only the next snapshot will save.
-    book: Book,
-    entering: Table<NodeId, Entering>,
-    since: Table<NodeId, Time>,
-    told: Vec<Told>,
+    state: ZoneState,
+    incoming: SortedMap<NodeId, IncomingHandover>,
+    started_at: SortedMap<NodeId, Time>,
+    events: Vec<PlayerEvent>,
     /// The durations of completed handovers that have not been reported yet.
-    took: Vec<Micros>,
+    durations: Vec<Micros>,
 }
 
 impl Handover {
     /// Restores the state from disk.
-    pub fn boot(disk: &Book) -> Handover {
-        Handover { book: disk.clone(), entering: Table::new(), since: Table::new(), told: Vec::new(), took: Vec::new() }
+    pub fn boot(disk: &ZoneState) -> Handover {
+        Handover {
+            state: disk.clone(),
+            incoming: SortedMap::new(),
+            started_at: SortedMap::new(),
+            events: Vec::new(),
+            durations: Vec::new(),
+        }
     }
 
     /// Reports the restored players and resumes unfinished handovers.
-    pub fn start<P: Port<Message = Message, Timer = Timer, Write = Write>>(&mut self, port: &mut P, rules: &Rules) {
-        for (player, body) in self.book.here.iter() {
-            self.told.push(Told::Entered { player: *player, items: body.items.clone() });
+    pub fn start<P: Port<Message = Message, Timer = Timer, Write = Write>>(
+        &mut self,
+        port: &mut P,
+        options: &HandoverConfig,
+    ) {
+        for (player, avatar) in self.state.players.iter() {
+            self.events.push(PlayerEvent::Entered { player: *player, items: avatar.items.clone() });
         }
-        let here = self.book.here.len();
-        if here > 0 {
-            port.note(tr!("restores {here} players from the snapshot at {} s", crate::sim::clock(self.book.saved)));
+        let count = self.state.players.len();
+        if count > 0 {
+            port.note(tr!(
+                "restores {count} players from the snapshot at {} s",
+                crate::sim::format_time(self.state.snapshot_at)
+            ));
         }
-        let open: Vec<(NodeId, u64)> = self.book.leaving.iter().map(|(who, how)| (*who, how.number)).collect();
-        for (player, number) in open {
-            self.since.insert(player, port.now());
-            self.offer(port, rules, player, number);
+        let unfinished: Vec<(NodeId, u64)> =
+            self.state.outgoing.iter().map(|(player, handover)| (*player, handover.number)).collect();
+        for (player, number) in unfinished {
+            self.started_at.insert(player, port.now());
+            self.send_offer(port, options, player, number);
         }
     }
 
@@ -330,10 +344,10 @@ impl Handover {
         &mut self,
         port: &mut P,
         player: NodeId,
-        body: Body,
+        avatar: Avatar,
     ) {
-        if !self.book.seen.contains_key(&player) && !self.entering.contains_key(&player) {
-            self.enter(port, player, Entering { number: 1, from: None, body });
+        if !self.state.last_handover.contains_key(&player) && !self.incoming.contains_key(&player) {
+            self.admit(port, player, IncomingHandover { number: 1, from: None, avatar });
         }
     }
 
@@ -341,84 +355,88 @@ impl Handover {
     pub fn leave<P: Port<Message = Message, Timer = Timer, Write = Write>>(
         &mut self,
         port: &mut P,
-        rules: &Rules,
+        options: &HandoverConfig,
         player: NodeId,
         to: NodeId,
     ) {
-        let Some(body) = self.book.here.get(&player).cloned() else { return };
-        let number = self.book.seen.get(&player).copied().unwrap_or(0) + 1;
-        self.told.push(Told::Left { player, to });
-        if rules.confirm {
-            let write = Write::Leaving { player, leaving: Leaving { to, number, body } };
-            self.book.apply(write.clone());
-            self.since.insert(player, port.now());
+        let Some(avatar) = self.state.players.get(&player).cloned() else { return };
+        let number = self.state.last_handover.get(&player).copied().unwrap_or(0) + 1;
+        self.events.push(PlayerEvent::Left { player, to });
+        if options.confirm {
+            let write = Write::Leaving { player, leaving: OutgoingHandover { to, number, avatar } };
+            self.state.apply(write.clone());
+            self.started_at.insert(player, port.now());
             port.persist(write, Some(Timer::Intent(player, number)));
         } else {
             let write = Write::Gone { player, number };
-            self.book.apply(write.clone());
+            self.state.apply(write.clone());
             port.persist(write, None);
-            port.send(to, Message::Offer { player, number, body });
+            port.send(to, Message::Offer { player, number, body: avatar });
         }
     }
 
-    fn enter<P: Port<Message = Message, Timer = Timer, Write = Write>>(
+    fn admit<P: Port<Message = Message, Timer = Timer, Write = Write>>(
         &mut self,
         port: &mut P,
         player: NodeId,
-        entering: Entering,
+        incoming: IncomingHandover,
     ) {
-        let full = self.book.here.len() + self.entering.len() >= MAX_PLAYERS || self.book.seen.len() >= MAX_SEEN;
-        if full && !self.book.seen.contains_key(&player) {
+        let is_full =
+            self.state.players.len() + self.incoming.len() >= MAX_PLAYERS || self.state.last_handover.len() >= MAX_SEEN;
+        if is_full && !self.state.last_handover.contains_key(&player) {
             return;
         }
-        let write = Write::Entered { player, number: entering.number, body: entering.body.clone() };
-        self.entering.insert(player, entering);
+        let write = Write::Entered { player, number: incoming.number, body: incoming.avatar.clone() };
+        self.incoming.insert(player, incoming);
         port.persist(write, Some(Timer::Entered(player)));
     }
 
-    fn offer<P: Port<Message = Message, Timer = Timer, Write = Write>>(
+    fn send_offer<P: Port<Message = Message, Timer = Timer, Write = Write>>(
         &mut self,
         port: &mut P,
-        rules: &Rules,
+        options: &HandoverConfig,
         player: NodeId,
         number: u64,
     ) {
-        let Some(leaving) = self.book.leaving.get(&player).filter(|leaving| leaving.number == number) else { return };
-        port.send(leaving.to, Message::Offer { player, number, body: leaving.body.clone() });
-        port.set(Timer::Again(player, number), rules.again);
+        let Some(outgoing) = self.state.outgoing.get(&player).filter(|outgoing| outgoing.number == number) else {
+            return;
+        };
+        port.send(outgoing.to, Message::Offer { player, number, body: outgoing.avatar.clone() });
+        port.set(Timer::Again(player, number), options.again);
     }
 
     pub fn on_message<P: Port<Message = Message, Timer = Timer, Write = Write>>(
         &mut self,
         port: &mut P,
-        rules: &Rules,
+        options: &HandoverConfig,
         from: NodeId,
         message: Message,
     ) {
         match message {
-            Message::Offer { player, number, body } => {
-                if self.entering.contains_key(&player) {
+            Message::Offer { player, number, body: avatar } => {
+                if self.incoming.contains_key(&player) {
                     // The acceptance is sent when the pending write completes.
                     return;
                 }
-                let seen = self.book.seen.get(&player).copied().unwrap_or(0);
-                let known = if rules.fencing { seen >= number } else { self.book.here.contains_key(&player) };
-                if known {
+                let last_handover = self.state.last_handover.get(&player).copied().unwrap_or(0);
+                let is_duplicate =
+                    if options.fencing { last_handover >= number } else { self.state.players.contains_key(&player) };
+                if is_duplicate {
                     port.send(from, Message::Accept { player, number });
                 } else {
-                    self.enter(port, player, Entering { number, from: Some(from), body });
+                    self.admit(port, player, IncomingHandover { number, from: Some(from), avatar });
                 }
             }
             Message::Accept { player, number } => {
-                if self.book.leaving.get(&player).is_none_or(|leaving| leaving.number != number) {
+                if self.state.outgoing.get(&player).is_none_or(|outgoing| outgoing.number != number) {
                     return;
                 }
                 let write = Write::Gone { player, number };
-                self.book.apply(write.clone());
+                self.state.apply(write.clone());
                 port.persist(write, None);
                 port.cancel(&Timer::Again(player, number));
-                if let Some(since) = self.since.remove(&player) {
-                    self.took.push(port.now().since(since));
+                if let Some(started_at) = self.started_at.remove(&player) {
+                    self.durations.push(port.now().since(started_at));
                 }
             }
         }
@@ -428,19 +446,21 @@ impl Handover {
     pub fn on_timer<P: Port<Message = Message, Timer = Timer, Write = Write>>(
         &mut self,
         port: &mut P,
-        rules: &Rules,
+        options: &HandoverConfig,
         timer: Timer,
     ) {
         match timer {
             Timer::Entered(player) => {
-                let Some(Entering { number, from, body }) = self.entering.remove(&player) else { return };
-                self.told.push(Told::Entered { player, items: body.items.clone() });
-                self.book.apply(Write::Entered { player, number, body });
+                let Some(IncomingHandover { number, from, avatar }) = self.incoming.remove(&player) else { return };
+                self.events.push(PlayerEvent::Entered { player, items: avatar.items.clone() });
+                self.state.apply(Write::Entered { player, number, body: avatar });
                 if let Some(from) = from {
                     port.send(from, Message::Accept { player, number });
                 }
             }
-            Timer::Intent(player, number) | Timer::Again(player, number) => self.offer(port, rules, player, number),
+            Timer::Intent(player, number) | Timer::Again(player, number) => {
+                self.send_offer(port, options, player, number)
+            }
         }
     }
 
@@ -448,14 +468,14 @@ impl Handover {
     pub fn give<P: Port<Message = Message, Timer = Timer, Write = Write>>(
         &mut self,
         port: &mut P,
-        rules: &Rules,
-        item: Item,
+        options: &HandoverConfig,
+        item: ItemId,
         from: NodeId,
         to: NodeId,
     ) {
-        if self.book.give(item, from, to) {
-            self.told.push(Told::Given { item, from, to });
-            if rules.gifts == Gifts::AtOnce {
+        if self.state.give(item, from, to) {
+            self.events.push(PlayerEvent::Given { item, from, to });
+            if options.gifts == TradePersistence::AtOnce {
                 port.persist(Write::Given { item, from, to }, None);
             }
         }
@@ -463,35 +483,36 @@ impl Handover {
 
     /// Persists a snapshot of all players.
     pub fn snapshot<P: Port<Message = Message, Timer = Timer, Write = Write>>(&mut self, port: &mut P) {
-        let bodies = self.book.here.iter().map(|(player, body)| (*player, body.clone())).collect();
-        self.book.saved = port.now();
-        port.persist(Write::Snapshot { at: port.now(), bodies }, None);
+        let avatars = self.state.players.iter().map(|(player, avatar)| (*player, avatar.clone())).collect();
+        self.state.snapshot_at = port.now();
+        port.persist(Write::Snapshot { at: port.now(), bodies: avatars }, None);
     }
 
-    pub fn here(&self) -> &Table<NodeId, Body> {
-        &self.book.here
+    pub fn players(&self) -> &SortedMap<NodeId, Avatar> {
+        &self.state.players
     }
-    pub fn here_mut(&mut self) -> impl Iterator<Item = (&NodeId, &mut Body)> {
-        self.book.here.iter_mut()
+    pub fn players_mut(&mut self) -> impl Iterator<Item = (&NodeId, &mut Avatar)> {
+        self.state.players.iter_mut()
     }
     /// Returns the state of a player in this zone.
-    pub fn body_mut(&mut self, player: NodeId) -> Option<&mut Body> {
-        self.book.here.get_mut(&player)
+    pub fn avatar_mut(&mut self, player: NodeId) -> Option<&mut Avatar> {
+        self.state.players.get_mut(&player)
     }
     /// Returns the numbers of outgoing and incoming handovers in progress.
-    pub fn between(&self) -> (usize, usize) {
-        (self.book.leaving.len(), self.entering.len())
+    pub fn in_progress(&self) -> (usize, usize) {
+        (self.state.outgoing.len(), self.incoming.len())
     }
     /// Returns the highest handover number seen for a player.
-    pub fn number(&self, player: NodeId) -> u64 {
-        self.book.seen.get(&player).copied().unwrap_or(0)
+    pub fn handover_number(&self, player: NodeId) -> u64 {
+        self.state.last_handover.get(&player).copied().unwrap_or(0)
     }
     /// Returns whether this zone has a copy of the item in memory.
-    pub fn carries(&self, item: Item) -> bool {
-        self.book.carries(item) || self.entering.iter().any(|(player, how)| has(*player, &how.body, item))
+    pub fn carries(&self, item: ItemId) -> bool {
+        self.state.carries(item)
+            || self.incoming.iter().any(|(player, handover)| includes_item(*player, &handover.avatar, item))
     }
     /// Takes the pending events and the durations of completed handovers.
-    pub fn told(&mut self) -> (Vec<Told>, Vec<Micros>) {
-        (std::mem::take(&mut self.told), std::mem::take(&mut self.took))
+    pub fn take_outputs(&mut self) -> (Vec<PlayerEvent>, Vec<Micros>) {
+        (std::mem::take(&mut self.events), std::mem::take(&mut self.durations))
     }
 }

@@ -9,10 +9,10 @@ mod player;
 mod state;
 mod zone_server;
 
-use crate::model::{Kind, System};
+use crate::model::{KindInfo, System};
 
 pub(super) const SYSTEM: System = System {
-    components: &[(41, Kind::of::<zone_server::ZoneServer>()), (42, Kind::of::<player::Player>())],
+    components: &[(41, KindInfo::of::<zone_server::ZoneServer>()), (42, KindInfo::of::<player::Player>())],
     checks: &[check::CHECK],
     view: state::VIEW,
 };

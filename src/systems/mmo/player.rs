@@ -2,14 +2,14 @@
 
 use std::rc::Rc;
 
-use crate::model::{Family, Glyph, Message, Placeable};
-use crate::sim::{Component, Context, Item, Look, Micros, NodeId, Work};
+use crate::model::{ComponentKind, Family, Glyph, Message};
+use crate::sim::{Appearance, Component, Context, ItemId, Micros, NodeId, Work};
 
 use super::game::{self, HEIGHT, WIDTH};
 use super::zone_server::ZoneServer;
 
 /// The maximum distance along each axis from the world's center for a player who joins the crowd.
-const CROWD: i32 = 60;
+const CROWD_RADIUS: i32 = 60;
 /// The retry interval for join requests.
 const RETRY_INTERVAL: Micros = Micros::secs(1);
 
@@ -27,7 +27,7 @@ crate::config! {
 
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub enum Timer {
-    Join,
+    JoinRetry,
     /// Picks a new destination.
     Roam,
     /// Gives an item away.
@@ -38,9 +38,9 @@ pub enum Timer {
 pub struct Player {
     /// The current zone, and the number of the handover into it.
     zone: Option<(NodeId, u64)>,
-    pub(super) at: (i32, i32),
-    items: Rc<[Item]>,
-    pub(super) sees: Rc<[NodeId]>,
+    pub(super) position: (i32, i32),
+    items: Rc<[ItemId]>,
+    pub(super) visible: Rc<[NodeId]>,
     /// A random value in 0..1,000,000. Players with lower values join the crowd first.
     crowd_rank: u64,
 }
@@ -53,34 +53,37 @@ fn sample_delay(cx: &mut Context<Player>, mean: f64) -> Micros {
 impl Player {
     fn join(&self, cx: &mut Context<Self>) {
         // All players join through the first zone server, so that no player is created twice.
-        if let Some(gate) = cx.peers_of(ZoneServer::KIND).next() {
-            cx.send(gate, game::Message::Join { at: self.at }.into());
-            cx.set(Timer::Join, RETRY_INTERVAL);
+        if let Some(first_zone) = cx.peers_of(ZoneServer::KIND).next() {
+            cx.send(first_zone, game::Message::Join { at: self.position }.into());
+            cx.set(Timer::JoinRetry, RETRY_INTERVAL);
         }
     }
 
     /// Picks a new destination, which always consumes 2 random numbers, and schedules the next pick.
     fn roam(&mut self, cx: &mut Context<Self>) {
         let (x, y) = (cx.load_rng().unit(), cx.load_rng().unit());
-        let part = |unit: f64, from: i32, to: i32| from + (unit * f64::from(to - from)) as i32;
-        let drawn = (self.crowd_rank as f64) < cx.config().crowd * 1e6;
-        let to = match drawn {
-            true => (part(x, WIDTH / 2 - CROWD, WIDTH / 2 + CROWD), part(y, HEIGHT / 2 - CROWD, HEIGHT / 2 + CROWD)),
-            false => (part(x, 0, WIDTH), part(y, 0, HEIGHT)),
+        let lerp = |uniform: f64, from: i32, to: i32| from + (uniform * f64::from(to - from)) as i32;
+        let joins_crowd = (self.crowd_rank as f64) < cx.config().crowd * 1e6;
+        let to = match joins_crowd {
+            true => (
+                lerp(x, WIDTH / 2 - CROWD_RADIUS, WIDTH / 2 + CROWD_RADIUS),
+                lerp(y, HEIGHT / 2 - CROWD_RADIUS, HEIGHT / 2 + CROWD_RADIUS),
+            ),
+            false => (lerp(x, 0, WIDTH), lerp(y, 0, HEIGHT)),
         };
         if let Some((zone, _)) = self.zone {
             cx.send(zone, game::Message::Move { to }.into());
         }
         let mean = cx.config().roams.0 as f64;
-        let next = sample_delay(cx, mean);
-        cx.set(Timer::Roam, next);
+        let delay = sample_delay(cx, mean);
+        cx.set(Timer::Roam, delay);
     }
 
-    fn schedule_gift(cx: &mut Context<Self>) {
+    fn schedule_trade(cx: &mut Context<Self>) {
         let rate = cx.config().gives;
-        let next = sample_delay(cx, if rate > 0.0 { 1e6 / rate } else { 0.0 });
+        let delay = sample_delay(cx, if rate > 0.0 { 1e6 / rate } else { 0.0 });
         if rate > 0.0 {
-            cx.set(Timer::Give, next);
+            cx.set(Timer::Give, delay);
         } else {
             cx.cancel(&Timer::Give);
         }
@@ -89,11 +92,11 @@ impl Player {
     /// Gives a random item to a random visible player. The choice always consumes 2 random numbers.
     fn give(&mut self, cx: &mut Context<Self>) {
         let item = cx.load_rng().below(self.items.len().max(1) as u64) as usize;
-        let to = cx.load_rng().below(self.sees.len().max(1) as u64) as usize;
-        if let (Some((zone, _)), Some(item), Some(to)) = (self.zone, self.items.get(item), self.sees.get(to)) {
+        let to = cx.load_rng().below(self.visible.len().max(1) as u64) as usize;
+        if let (Some((zone, _)), Some(item), Some(to)) = (self.zone, self.items.get(item), self.visible.get(to)) {
             cx.send(zone, game::Message::Give { item: *item, to: *to }.into());
         }
-        Player::schedule_gift(cx);
+        Player::schedule_trade(cx);
     }
 }
 
@@ -105,32 +108,32 @@ impl Component for Player {
 
     fn boot(cx: &mut Context<Self>, (): &()) -> Self {
         let crowd_rank = cx.rng().below(1_000_000);
-        let at = (cx.rng().below(WIDTH as u64) as i32, cx.rng().below(HEIGHT as u64) as i32);
-        let player = Player { zone: None, at, items: Rc::from([]), sees: Rc::from([]), crowd_rank };
+        let position = (cx.rng().below(WIDTH as u64) as i32, cx.rng().below(HEIGHT as u64) as i32);
+        let player = Player { zone: None, position, items: Rc::from([]), visible: Rc::from([]), crowd_rank };
         player.join(cx);
         let mean = cx.config().roams.0 as f64;
-        let first = sample_delay(cx, mean);
-        cx.set(Timer::Roam, first);
-        Player::schedule_gift(cx);
+        let delay = sample_delay(cx, mean);
+        cx.set(Timer::Roam, delay);
+        Player::schedule_trade(cx);
         player
     }
 
     fn on_message(&mut self, cx: &mut Context<Self>, from: NodeId, message: Message) {
-        let Message::Game(game::Message::Update { number, at, items, sees }) = message else {
-            return crate::common::not_understood(cx, from, &message);
+        let Message::Game(game::Message::Update { number, at: position, items, sees: visible }) = message else {
+            return crate::common::log_unexpected_message(cx, from, &message);
         };
         match self.zone {
-            Some((_, known)) if known > number => return,
-            None => cx.cancel(&Timer::Join),
+            Some((_, current)) if current > number => return,
+            None => cx.cancel(&Timer::JoinRetry),
             Some(_) => {}
         }
         self.zone = Some((from, number));
-        (self.at, self.items, self.sees) = (at, items, sees);
+        (self.position, self.items, self.visible) = (position, items, visible);
     }
 
     fn on_timer(&mut self, cx: &mut Context<Self>, timer: Timer) {
         match timer {
-            Timer::Join => self.join(cx),
+            Timer::JoinRetry => self.join(cx),
             Timer::Roam => self.roam(cx),
             Timer::Give => self.give(cx),
         }
@@ -138,24 +141,24 @@ impl Component for Player {
 
     fn on_dial(&mut self, cx: &mut Context<Self>) {
         // Players react to the change at different times.
-        let soon = Micros(cx.load_rng().below(2_000_000));
-        cx.set(Timer::Roam, soon);
-        Player::schedule_gift(cx);
+        let delay = Micros(cx.load_rng().below(2_000_000));
+        cx.set(Timer::Roam, delay);
+        Player::schedule_trade(cx);
     }
 
-    fn look(&self, _: &PlayerConfig) -> Look {
+    fn look(&self, _: &PlayerConfig) -> Appearance {
         let lines = vec![
-            ("position", tr!("{}, {}", self.at.0, self.at.1)),
+            ("position", tr!("{}, {}", self.position.0, self.position.1)),
             ("items", self.items.len().to_string()),
-            ("visible players", self.sees.len().to_string()),
+            ("visible players", self.visible.len().to_string()),
         ];
         let role = if self.zone.is_some() { "in the world" } else { "outside" };
-        Look { role: role.into(), ready: self.zone.is_some(), lines, ..Look::default() }
+        Appearance { role: role.into(), ready: self.zone.is_some(), lines, ..Appearance::default() }
     }
 
     fn timer_name(timer: &Timer) -> &'static str {
         match timer {
-            Timer::Join => "join retry",
+            Timer::JoinRetry => "join retry",
             Timer::Roam => "next destination",
             Timer::Give => "next trade",
         }
@@ -166,7 +169,7 @@ impl Component for Player {
     }
 }
 
-impl Placeable for Player {
+impl ComponentKind for Player {
     const KIND: &'static str = "player";
     const TITLE: &'static str = "Player";
     const ABOUT: &'static str = "A game client that moves through the world and occasionally trades an item.";

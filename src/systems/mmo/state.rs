@@ -2,7 +2,7 @@
 
 use crate::model::Node;
 use crate::model::state::{
-    Badge, Bar, Chip, Diagram, Fill, Hue, Marker, Panel, Rank, Scope, Shape, StateView, Widget, duration, ratio,
+    Badge, Bar, Chip, Diagram, Fill, Hue, Marker, Panel, Rank, Scope, Shape, StateView, Widget, format_duration, ratio,
 };
 use crate::sim::{Micros, Time};
 
@@ -13,10 +13,10 @@ use super::zone_server::ZoneServer;
 pub(super) const VIEW: StateView = StateView { panels, badge };
 
 /// The share of the height above the world, where the zone servers are.
-const HEADER: f32 = 0.26;
+const HEADER_HEIGHT: f32 = 0.26;
 
-fn at((x, y): (i32, i32)) -> (f32, f32) {
-    (x as f32 / WIDTH as f32, HEADER + (1.0 - HEADER) * y as f32 / HEIGHT as f32)
+fn to_panel((x, y): (i32, i32)) -> (f32, f32) {
+    (x as f32 / WIDTH as f32, HEADER_HEIGHT + (1.0 - HEADER_HEIGHT) * y as f32 / HEIGHT as f32)
 }
 
 fn panels(scope: &Scope) -> Vec<Panel> {
@@ -31,19 +31,23 @@ fn panels(scope: &Scope) -> Vec<Panel> {
             if index + 1 == active.len() { 1.0 } else { (index + 1) as f32 / stripes as f32 },
         );
         let (hue, down) = (Hue::nth(index), scope.label(zone.id).down);
-        let points = vec![(left, HEADER), (right, HEADER), (right, 1.0), (left, 1.0)];
-        shapes.push(Shape::Area { points, hue: hue.unless(down), fill: if down { Fill::Dashed } else { Fill::Light } });
+        let points = vec![(left, HEADER_HEIGHT), (right, HEADER_HEIGHT), (right, 1.0), (left, 1.0)];
+        shapes.push(Shape::Area { points, hue: hue.bad_if(down), fill: if down { Fill::Dashed } else { Fill::Light } });
         let chip = match zone.state.filter(|_| !down) {
-            Some(state) => {
-                Chip::solid(tr!("{} players", state.handover.here().len()), hue).or(state.handover.here().len())
-            }
+            Some(state) => Chip::solid(tr!("{} players", state.handover.players().len()), hue)
+                .with_short(state.handover.players().len()),
             None => Chip::dashed("down", Hue::Bad),
         };
-        markers.push(Marker::new(((left + right) / 2.0, 0.06), chip).of(zone.id, scope.name(zone.id)));
-        let (took, budget) = (zone.state.map_or(Micros::ZERO, |state| state.took), zone.config.tick);
+        markers.push(Marker::new(((left + right) / 2.0, 0.06), chip).for_node(zone.id, scope.name(zone.id)));
+        let (tick_duration, budget) = (zone.state.map_or(Micros::ZERO, |state| state.tick_duration), zone.config.tick);
         ticks.push(Bar {
             mark: Some(0.5),
-            ..Bar::new(scope.label(zone.id), ratio(took.0, 2 * budget.0), hue.unless(took > budget), duration(took))
+            ..Bar::new(
+                scope.label(zone.id),
+                ratio(tick_duration.0, 2 * budget.0),
+                hue.bad_if(tick_duration > budget),
+                format_duration(tick_duration),
+            )
         });
     }
     ticks.extend(zones[active.len()..].iter().map(|spare| Bar::new(scope.label(spare.id), 0.0, Hue::Plain, "spare")));
@@ -52,17 +56,19 @@ fn panels(scope: &Scope) -> Vec<Panel> {
         let mut hosts = active
             .iter()
             .enumerate()
-            .filter_map(|(index, zone)| Some((index, zone.state?.handover.here().get(&player.id)?)));
+            .filter_map(|(index, zone)| Some((index, zone.state?.handover.players().get(&player.id)?)));
         let (position, chip) = match (hosts.next(), hosts.next()) {
-            (Some((index, body)), None) => (body.at, Chip::solid("", Hue::nth(index))),
-            (Some((_, body)), Some(_)) => (body.at, Chip::solid("duplicated", Hue::Bad)),
-            _ => (state.at, Chip::dashed("", Hue::Plain)),
+            (Some((index, avatar)), None) => (avatar.at, Chip::solid("", Hue::nth(index))),
+            (Some((_, avatar)), Some(_)) => (avatar.at, Chip::solid("duplicated", Hue::Bad)),
+            _ => (state.position, Chip::dashed("", Hue::Plain)),
         };
         if Some(player.id) == scope.selected {
-            let seen = state.sees.iter().filter_map(|other| scope.get::<Player>(*other)?.state);
-            shapes.extend(seen.map(|other| Shape::line(at(position), at(other.at), Hue::Plain, 1.0)));
+            let visible = state.visible.iter().filter_map(|other| scope.get::<Player>(*other)?.state);
+            shapes.extend(
+                visible.map(|other| Shape::line(to_panel(position), to_panel(other.position), Hue::Plain, 1.0)),
+            );
         }
-        markers.push(Marker::new(at(position), chip).of(player.id, ""));
+        markers.push(Marker::new(to_panel(position), chip).for_node(player.id, ""));
     }
     let map = Widget::Diagram(Diagram { aspect: (1.6, 3.0), shapes, markers });
     vec![
@@ -72,6 +78,6 @@ fn panels(scope: &Scope) -> Vec<Panel> {
 }
 
 fn badge(node: &Node, _: Time) -> Option<Badge> {
-    let players = node.component::<ZoneServer>()?.0?.handover.here().len();
+    let players = node.component::<ZoneServer>()?.0?.handover.players().len();
     Some(Badge::default().caption(tr!("{players} players")))
 }

@@ -6,13 +6,13 @@
 
 use std::rc::Rc;
 
-use crate::model::{Fact, Family, Glyph, Message, Metric, Placeable};
-use crate::sim::{Component, Context, Dist, Item, Lift, Look, Machine, Micros, NodeId, Work};
+use crate::model::{ComponentKind, Event, Family, Glyph, Message, Metric};
+use crate::sim::{Appearance, Component, Context, Dist, ItemId, Machine, Micros, NodeId, PortAdapter, Work};
 
-use super::game::{self, Interest, Message as Game, WIDTH};
-use super::handover::{self, Body, Book, Gifts, Handover, Message as Offer, Rules};
+use super::game::{self, InterestPolicy, Message as Game, WIDTH};
+use super::handover::{self, Avatar, Handover, HandoverConfig, Message as Offer, TradePersistence, ZoneState};
 
-const ITEMS: u32 = 3;
+const INITIAL_ITEMS: u32 = 3;
 
 crate::config! {
     /// Settings of a zone server.
@@ -24,7 +24,7 @@ crate::config! {
         /// Number of zones in the world. Zones are assigned to servers in order, and the remaining servers are spares.
         stripes: u32 = 3, in 1, 64, "";
         /// Interest management policy, which selects the positions that each player receives.
-        interest: Interest = Interest::Near, in 0, 0, "";
+        interest: InterestPolicy = InterestPolicy::Near, in 0, 0, "";
         /// Radius of a player's area of interest, in meters.
         reach: u32 = 250, in 0, 10000, "";
         /// Maximum number of positions that a player receives per tick under the nearest policy.
@@ -36,7 +36,7 @@ crate::config! {
         /// Rejection of offers with an old handover number. Without it, a stale Offer duplicates the player.
         fencing: bool = true, in 0, 0, "";
         /// Time at which a trade is written to disk: immediately or with the next snapshot.
-        gifts: Gifts = Gifts::AtOnce, in 0, 0, "";
+        gifts: TradePersistence = TradePersistence::AtOnce, in 0, 0, "";
         /// Interval between snapshots of the players' positions.
         snapshot: Micros = Micros::secs(5), in 0.1, 3600, "";
         /// Time to wait for Accept before retransmitting an Offer.
@@ -47,7 +47,7 @@ crate::config! {
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub enum Timer {
     Tick,
-    Done,
+    TickDone,
     Snapshot,
     Handover(handover::Timer),
 }
@@ -56,93 +56,95 @@ pub enum Timer {
 pub struct ZoneServer {
     pub(super) handover: Handover,
     /// The duration of the current tick.
-    pub(super) took: Micros,
-    sights: Vec<(NodeId, Rc<[NodeId]>)>,
-    states: u64,
+    pub(super) tick_duration: Micros,
+    visible_sets: Vec<(NodeId, Rc<[NodeId]>)>,
+    states_sent: u64,
 }
 
 fn port<'c, 'a>(
     cx: &'c mut Context<'a, ZoneServer>,
-) -> Lift<'c, 'a, ZoneServer, Offer, handover::Timer, handover::Write> {
-    Lift { cx, message: Message::Handover, timer: Timer::Handover, write: |write| write }
+) -> PortAdapter<'c, 'a, ZoneServer, Offer, handover::Timer, handover::Write> {
+    PortAdapter { cx, message: Message::Handover, timer: Timer::Handover, write: |write| write }
 }
 
-fn rules(config: &ZoneServerConfig) -> Rules {
-    Rules { confirm: config.confirm, fencing: config.fencing, gifts: config.gifts, again: config.again }
+fn handover_config(config: &ZoneServerConfig) -> HandoverConfig {
+    HandoverConfig { confirm: config.confirm, fencing: config.fencing, gifts: config.gifts, again: config.again }
 }
 
 /// Returns the zone server that owns `x`. Stripes are assigned in order of node ID, and the last server takes the rest.
 fn owner(cx: &Context<ZoneServer>, x: i32) -> NodeId {
     let stripe = game::stripe(x, cx.config().stripes) as usize;
-    let before = cx.peers_of(ZoneServer::KIND).take_while(|id| *id < cx.id()).count();
-    let all = cx.peers_of(ZoneServer::KIND).take(before).chain([cx.id()]);
-    let all = all.chain(cx.peers_of(ZoneServer::KIND).skip(before));
-    all.take(stripe + 1).last().unwrap_or(cx.id())
+    let own_index = cx.peers_of(ZoneServer::KIND).take_while(|id| *id < cx.id()).count();
+    let servers = cx.peers_of(ZoneServer::KIND).take(own_index).chain([cx.id()]);
+    let servers = servers.chain(cx.peers_of(ZoneServer::KIND).skip(own_index));
+    servers.take(stripe + 1).last().unwrap_or(cx.id())
 }
 
 impl ZoneServer {
     fn tick(&mut self, cx: &mut Context<Self>) {
-        let (config, rules) = (cx.config(), rules(cx.config()));
-        let far = f64::from(config.pace) * config.tick.0 as f64 / 1e6;
-        for (_, body) in self.handover.here_mut() {
-            body.at = game::step(body.at, body.to, far);
+        let (config, options) = (cx.config(), handover_config(cx.config()));
+        let max_distance = f64::from(config.pace) * config.tick.0 as f64 / 1e6;
+        for (_, avatar) in self.handover.players_mut() {
+            avatar.at = game::step(avatar.at, avatar.to, max_distance);
         }
         let me = cx.id();
-        let here = self.handover.here().iter();
-        let gone = here.map(|(player, body)| (*player, owner(cx, body.at.0))).filter(|(_, owner)| *owner != me);
-        for (player, owner) in gone.collect::<Vec<_>>() {
-            self.handover.leave(&mut port(cx), &rules, player, owner);
+        let players = self.handover.players().iter();
+        let departing =
+            players.map(|(player, avatar)| (*player, owner(cx, avatar.at.0))).filter(|(_, owner)| *owner != me);
+        for (player, owner) in departing.collect::<Vec<_>>() {
+            self.handover.leave(&mut port(cx), &options, player, owner);
         }
-        let all: Vec<_> = self.handover.here().iter().map(|(player, body)| (*player, body.at)).collect();
-        let sights = game::sights(config.interest, config.reach, config.most as usize, &all);
-        self.states = sights.iter().map(|seen| seen.len() as u64).sum();
-        self.sights = all.iter().map(|(player, _)| *player).zip(sights.into_iter().map(Rc::from)).collect();
-        self.took = Micros(self.states * config.cost.0);
-        cx.set(Timer::Done, self.took);
+        let positions: Vec<_> = self.handover.players().iter().map(|(player, avatar)| (*player, avatar.at)).collect();
+        let visible_sets = game::visible_sets(config.interest, config.reach, config.most as usize, &positions);
+        self.states_sent = visible_sets.iter().map(|visible| visible.len() as u64).sum();
+        self.visible_sets =
+            positions.iter().map(|(player, _)| *player).zip(visible_sets.into_iter().map(Rc::from)).collect();
+        self.tick_duration = Micros(self.states_sent * config.cost.0);
+        cx.set(Timer::TickDone, self.tick_duration);
     }
 
-    fn done(&mut self, cx: &mut Context<Self>) {
-        for (player, sees) in std::mem::take(&mut self.sights) {
-            if let Some(body) = self.handover.here().get(&player) {
-                let (number, at, items) = (self.handover.number(player), body.at, body.items.clone());
-                cx.send(player, Game::Update { number, at, items, sees }.into());
+    fn finish_tick(&mut self, cx: &mut Context<Self>) {
+        for (player, visible) in std::mem::take(&mut self.visible_sets) {
+            if let Some(avatar) = self.handover.players().get(&player) {
+                let (number, at, items) = (self.handover.handover_number(player), avatar.at, avatar.items.clone());
+                cx.send(player, Game::Update { number, at, items, sees: visible }.into());
             }
         }
-        if !self.handover.here().is_empty() {
-            cx.measure("tick", self.took.0);
-            cx.measure("states", self.states);
-            cx.measure("players", self.handover.here().len() as u64);
+        if !self.handover.players().is_empty() {
+            cx.measure("tick", self.tick_duration.0);
+            cx.measure("states", self.states_sent);
+            cx.measure("players", self.handover.players().len() as u64);
         }
         // Wait at least 1 µs so that time advances even if a tick takes none.
-        cx.set(Timer::Tick, Micros(cx.config().tick.0.saturating_sub(self.took.0).max(1)));
+        cx.set(Timer::Tick, Micros(cx.config().tick.0.saturating_sub(self.tick_duration.0).max(1)));
     }
 
     fn report_events(&mut self, cx: &mut Context<Self>) {
-        let (told, took) = self.handover.told();
-        for told in told {
-            cx.fact(Fact::Player(told));
+        let (events, durations) = self.handover.take_outputs();
+        for events in events {
+            cx.emit(Event::Player(events));
         }
-        for span in took {
-            cx.measure("handover", span.0);
+        for duration in durations {
+            cx.measure("handover", duration.0);
         }
     }
 
     fn on_game(&mut self, cx: &mut Context<Self>, from: NodeId, message: Game) {
         match message {
             Game::Join { at } => {
-                let items = (0..ITEMS).map(|ordinal| handover::item(from, ordinal)).collect();
-                self.handover.create(&mut port(cx), from, Body { at, to: at, items });
+                let items = (0..INITIAL_ITEMS).map(|ordinal| handover::item(from, ordinal)).collect();
+                self.handover.create(&mut port(cx), from, Avatar { at, to: at, items });
             }
             Game::Move { to } => {
-                if let Some(body) = self.handover.body_mut(from) {
-                    body.to = (to.0.clamp(0, WIDTH - 1), to.1.clamp(0, game::HEIGHT - 1));
+                if let Some(avatar) = self.handover.avatar_mut(from) {
+                    avatar.to = (to.0.clamp(0, WIDTH - 1), to.1.clamp(0, game::HEIGHT - 1));
                 }
             }
             Game::Give { item, to } => {
-                let rules = rules(cx.config());
-                self.handover.give(&mut port(cx), &rules, item, from, to);
+                let options = handover_config(cx.config());
+                self.handover.give(&mut port(cx), &options, item, from, to);
             }
-            Game::Update { .. } => crate::common::not_understood(cx, from, &message.into()),
+            Game::Update { .. } => crate::common::log_unexpected_message(cx, from, &message.into()),
         }
     }
 }
@@ -150,18 +152,18 @@ impl ZoneServer {
 impl Component for ZoneServer {
     type Message = Message;
     type Config = ZoneServerConfig;
-    type Disk = Book;
+    type Disk = ZoneState;
     type Timer = Timer;
 
-    fn boot(cx: &mut Context<Self>, disk: &Book) -> Self {
-        let (took, sights) = (Micros::ZERO, Vec::new());
-        let mut zone = ZoneServer { handover: Handover::boot(disk), took, sights, states: 0 };
-        let rules = rules(cx.config());
-        zone.handover.start(&mut port(cx), &rules);
+    fn boot(cx: &mut Context<Self>, disk: &ZoneState) -> Self {
+        let (tick_duration, visible_sets) = (Micros::ZERO, Vec::new());
+        let mut zone = ZoneServer { handover: Handover::boot(disk), tick_duration, visible_sets, states_sent: 0 };
+        let options = handover_config(cx.config());
+        zone.handover.start(&mut port(cx), &options);
         zone.report_events(cx);
         // Stagger the zones' ticks.
-        let part = u64::from(cx.id().0 % 4) + 1;
-        cx.set(Timer::Tick, Micros(cx.config().tick.0 * part / 4));
+        let phase = u64::from(cx.id().0 % 4) + 1;
+        cx.set(Timer::Tick, Micros(cx.config().tick.0 * phase / 4));
         cx.set(Timer::Snapshot, cx.config().snapshot);
         zone
     }
@@ -169,11 +171,11 @@ impl Component for ZoneServer {
     fn on_message(&mut self, cx: &mut Context<Self>, from: NodeId, message: Message) {
         match message {
             Message::Handover(message) => {
-                let rules = rules(cx.config());
-                self.handover.on_message(&mut port(cx), &rules, from, message);
+                let options = handover_config(cx.config());
+                self.handover.on_message(&mut port(cx), &options, from, message);
             }
             Message::Game(message) => self.on_game(cx, from, message),
-            other => crate::common::not_understood(cx, from, &other),
+            other => crate::common::log_unexpected_message(cx, from, &other),
         }
         self.report_events(cx);
     }
@@ -181,38 +183,38 @@ impl Component for ZoneServer {
     fn on_timer(&mut self, cx: &mut Context<Self>, timer: Timer) {
         match timer {
             Timer::Tick => self.tick(cx),
-            Timer::Done => self.done(cx),
+            Timer::TickDone => self.finish_tick(cx),
             Timer::Snapshot => {
                 self.handover.snapshot(&mut port(cx));
                 cx.set(Timer::Snapshot, cx.config().snapshot);
             }
             Timer::Handover(timer) => {
-                let rules = rules(cx.config());
-                self.handover.on_timer(&mut port(cx), &rules, timer);
+                let options = handover_config(cx.config());
+                self.handover.on_timer(&mut port(cx), &options, timer);
             }
         }
         self.report_events(cx);
     }
 
-    fn look(&self, config: &ZoneServerConfig) -> Look {
-        let (leaving, entering) = self.handover.between();
-        let here = self.handover.here().len();
-        let late = self.took > config.tick;
+    fn look(&self, config: &ZoneServerConfig) -> Appearance {
+        let (leaving, entering) = self.handover.in_progress();
+        let player_count = self.handover.players().len();
+        let is_lagging = self.tick_duration > config.tick;
         let lines = vec![
-            ("players", here.to_string()),
-            ("last tick duration", self.took.to_string()),
-            ("updates in last tick", self.states.to_string()),
+            ("players", player_count.to_string()),
+            ("last tick duration", self.tick_duration.to_string()),
+            ("updates in last tick", self.states_sent.to_string()),
             ("outgoing handovers", leaving.to_string()),
             ("incoming handovers", entering.to_string()),
         ];
-        let role = tr!("{here} players{}", if late { ", lagging" } else { "" });
-        Look { role: role.into(), ready: !late, lines, ..Look::default() }
+        let role = tr!("{player_count} players{}", if is_lagging { ", lagging" } else { "" });
+        Appearance { role: role.into(), ready: !is_lagging, lines, ..Appearance::default() }
     }
 
     fn timer_name(timer: &Timer) -> &'static str {
         match timer {
             Timer::Tick => "tick",
-            Timer::Done => "end of tick",
+            Timer::TickDone => "end of tick",
             Timer::Snapshot => "snapshot",
             Timer::Handover(handover::Timer::Entered(_)) => "player written",
             Timer::Handover(handover::Timer::Intent(..)) => "intent written",
@@ -225,12 +227,12 @@ impl Component for ZoneServer {
         Work::None
     }
 
-    fn carries(&self, item: Item) -> bool {
+    fn carries(&self, item: ItemId) -> bool {
         self.handover.carries(item)
     }
 }
 
-impl Placeable for ZoneServer {
+impl ComponentKind for ZoneServer {
     const KIND: &'static str = "zone-server";
     const TITLE: &'static str = "Zone server";
     const ABOUT: &'static str =

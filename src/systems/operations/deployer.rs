@@ -10,16 +10,16 @@
 
 use std::rc::Rc;
 
-use crate::model::{Fact, Family, Glyph, Message, Metric, Placeable};
-use crate::sim::{Component, Context, Look, Micros, NodeId, Table, Time, Work};
+use crate::model::{ComponentKind, Event, Family, Glyph, Message, Metric};
+use crate::sim::{Appearance, Component, Context, Micros, NodeId, SortedMap, Time, Work};
 use crate::systems::scaling::protocol::Message as Scaling;
 
-use super::protocol::Told;
-use super::telemetry::{Figures, Message as Telemetry};
+use super::protocol::OperationsEvent;
+use super::telemetry::{Message as Telemetry, RequestCounters};
 
 crate::choice! {
     /// Strategy for replacing the old version with the new one.
-    pub enum Strategy {
+    pub enum RolloutStrategy {
         /// Starts all new servers, moves all traffic to them when they are ready, and terminates the old ones.
         AllAtOnce = "all-at-once",
         /// Replaces one server at a time and checks the error rate between steps.
@@ -33,7 +33,7 @@ crate::choice! {
 
 crate::choice! {
     /// Version that the deployer should run.
-    pub enum Wants {
+    pub enum TargetVersion {
         /// Runs the original version, and rolls back the new one if it is deployed.
         Old = "old",
         /// Rolls out the new version, which is the server group after the original one.
@@ -45,9 +45,9 @@ crate::config! {
     /// Deployer settings.
     pub struct DeployerConfig {
         /// Version to run. Changing it back to old triggers a rollback.
-        wants: Wants = Wants::Old, in 0, 0, "";
+        wants: TargetVersion = TargetVersion::Old, in 0, 0, "";
         /// Strategy for replacing old servers with new ones.
-        strategy: Strategy = Strategy::Canary, in 0, 0, "";
+        strategy: RolloutStrategy = RolloutStrategy::Canary, in 0, 0, "";
         /// Automatic rollback when the new version exceeds the maximum error rate.
         rollback: bool = true, in 0, 0, "";
         /// Highest acceptable fraction of failed requests in the new version; 0 tolerates no errors.
@@ -63,7 +63,7 @@ crate::config! {
 
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub enum Timer {
-    Look,
+    Tick,
 }
 
 /// The phase of a rollout.
@@ -84,70 +84,70 @@ enum Phase {
 pub struct Deployer {
     phase: Phase,
     /// The old version's group, known once one of its servers has been seen.
-    pub(super) old: Option<u32>,
-    size: usize,
-    wants: bool,
+    pub(super) old_group: Option<u32>,
+    fleet_size: usize,
+    wants_new: bool,
     /// The target number of new-version servers in this step.
-    step: usize,
+    step_target: usize,
     /// The servers that have reported ready, with their latest counters.
-    up: Table<NodeId, Figures>,
+    ready: SortedMap<NodeId, RequestCounters>,
     pub(super) out_of_rotation: Vec<NodeId>,
     /// The servers to terminate once drained, a subset of `out_of_rotation`.
-    ending: Vec<NodeId>,
+    terminating: Vec<NodeId>,
     /// The accumulated counters of terminated new-version servers.
-    past: Figures,
+    terminated_counters: RequestCounters,
     /// The new version's counters at the start of this rollout.
-    before: Figures,
+    baseline: RequestCounters,
 }
 
 impl Deployer {
     /// Returns a version's servers that are not awaiting termination, sorted.
-    fn of(&self, cx: &Context<Self>, template: u32) -> Vec<NodeId> {
+    fn servers_of(&self, cx: &Context<Self>, template: u32) -> Vec<NodeId> {
         let servers = cx.peers().iter().filter(|peer| peer.template == template).map(|peer| peer.id);
-        servers.filter(|id| !self.ending.contains(id)).collect()
+        servers.filter(|id| !self.terminating.contains(id)).collect()
     }
 
     fn old_servers(&self, cx: &Context<Self>) -> Vec<NodeId> {
-        self.old.map_or_else(Vec::new, |old| self.of(cx, old))
+        self.old_group.map_or_else(Vec::new, |old| self.servers_of(cx, old))
     }
 
     fn new_servers(&self, cx: &Context<Self>) -> Vec<NodeId> {
-        self.old.map_or_else(Vec::new, |old| self.of(cx, old + 1))
+        self.old_group.map_or_else(Vec::new, |old| self.servers_of(cx, old + 1))
     }
 
     /// Forgets a terminated server, but keeps its counters if it ran the new version.
     fn forget_server(&mut self, cx: &Context<Self>, server: NodeId) {
-        let next = self.old.map(|old| old + 1);
-        let is_next = cx.peers().iter().any(|peer| peer.id == server && Some(peer.template) == next);
-        if let Some(figures) = self.up.remove(&server).filter(|_| is_next) {
-            self.past.served += figures.served;
-            self.past.failed += figures.failed;
+        let new_group = self.old_group.map(|old| old + 1);
+        let is_new_version = cx.peers().iter().any(|peer| peer.id == server && Some(peer.template) == new_group);
+        if let Some(counters) = self.ready.remove(&server).filter(|_| is_new_version) {
+            self.terminated_counters.served += counters.served;
+            self.terminated_counters.failed += counters.failed;
         }
     }
 
     /// Returns the new version's counters for this rollout.
-    fn done(&self, cx: &Context<Self>) -> Figures {
-        let mut all = self.past.clone();
-        let next = self.old.map(|old| old + 1);
-        for peer in cx.peers().iter().filter(|peer| Some(peer.template) == next) {
-            if let Some(figures) = self.up.get(&peer.id) {
-                all.served += figures.served;
-                all.failed += figures.failed;
+    fn rollout_counters(&self, cx: &Context<Self>) -> RequestCounters {
+        let mut total = self.terminated_counters.clone();
+        let new_group = self.old_group.map(|old| old + 1);
+        for peer in cx.peers().iter().filter(|peer| Some(peer.template) == new_group) {
+            if let Some(counters) = self.ready.get(&peer.id) {
+                total.served += counters.served;
+                total.failed += counters.failed;
             }
         }
-        all.since(&self.before)
+        total.since(&self.baseline)
     }
 
     /// Takes servers out of rotation and terminates them once they have drained.
     fn retire(&mut self, servers: &[NodeId]) {
-        self.rest(servers);
-        self.ending.extend(servers);
+        self.remove_from_rotation(servers);
+        self.terminating.extend(servers);
     }
 
-    fn rest(&mut self, servers: &[NodeId]) {
-        let new: Vec<NodeId> =
+    fn remove_from_rotation(&mut self, servers: &[NodeId]) {
+        let added: Vec<NodeId> =
             servers.iter().copied().filter(|server| !self.out_of_rotation.contains(server)).collect();
-        self.out_of_rotation.extend(new);
+        self.out_of_rotation.extend(added);
     }
 
     fn spawn(cx: &mut Context<Self>, template: u32, count: usize) {
@@ -157,67 +157,67 @@ impl Deployer {
     }
 
     /// Starts new-version servers until the target count is reached.
-    fn step(&mut self, cx: &mut Context<Self>, step: usize) {
-        let Some(next) = self.old.map(|old| old + 1) else { return };
-        let missing = step.saturating_sub(self.new_servers(cx).len());
+    fn start_step(&mut self, cx: &mut Context<Self>, target: usize) {
+        let Some(new_group) = self.old_group.map(|old| old + 1) else { return };
+        let missing = target.saturating_sub(self.new_servers(cx).len());
         cx.note(tr!("starting new-version servers: {missing}"));
-        (self.phase, self.step) = (Phase::Starting, step);
-        Deployer::spawn(cx, next, missing);
+        (self.phase, self.step_target) = (Phase::Starting, target);
+        Deployer::spawn(cx, new_group, missing);
     }
 
-    fn begin(&mut self, cx: &mut Context<Self>) {
-        self.size = self.old_servers(cx).len();
-        if self.size == 0 {
+    fn start_rollout(&mut self, cx: &mut Context<Self>) {
+        self.fleet_size = self.old_servers(cx).len();
+        if self.fleet_size == 0 {
             return cx.note("cannot roll out: no old-version server to replace");
         }
-        self.before = Figures::default();
-        self.before = self.done(cx);
+        self.baseline = RequestCounters::default();
+        self.baseline = self.rollout_counters(cx);
         let step = match cx.config().strategy {
-            Strategy::AllAtOnce | Strategy::BlueGreen => self.size,
-            Strategy::Rolling | Strategy::Canary => 1,
+            RolloutStrategy::AllAtOnce | RolloutStrategy::BlueGreen => self.fleet_size,
+            RolloutStrategy::Rolling | RolloutStrategy::Canary => 1,
         };
         cx.measure("rollouts", 1);
-        self.step(cx, step);
+        self.start_step(cx, step);
     }
 
     /// Advances the rollout if the current step is complete.
     fn advance(&mut self, cx: &mut Context<Self>) {
         let (old_servers, new_servers, strategy) = (self.old_servers(cx), self.new_servers(cx), cx.config().strategy);
-        let all_up = |servers: &[NodeId]| servers.iter().all(|server| self.up.contains_key(server));
+        let all_ready = |servers: &[NodeId]| servers.iter().all(|server| self.ready.contains_key(server));
         match self.phase {
             Phase::Idle => {}
-            Phase::Starting if new_servers.len() < self.step || !all_up(&new_servers) => {
-                if strategy == Strategy::BlueGreen {
-                    self.rest(&new_servers);
+            Phase::Starting if new_servers.len() < self.step_target || !all_ready(&new_servers) => {
+                if strategy == RolloutStrategy::BlueGreen {
+                    self.remove_from_rotation(&new_servers);
                 }
             }
             Phase::Starting => {
                 self.out_of_rotation.retain(|server| !new_servers.contains(server));
-                let leave = match strategy {
-                    Strategy::Canary if new_servers.len() < self.size => 0,
-                    Strategy::Rolling => old_servers.len().min(1),
+                let outgoing = match strategy {
+                    RolloutStrategy::Canary if new_servers.len() < self.fleet_size => 0,
+                    RolloutStrategy::Rolling => old_servers.len().min(1),
                     _ => old_servers.len(),
                 };
-                let leave = &old_servers[..leave];
-                cx.note(tr!("shifting traffic: {} new serving, {} old draining", new_servers.len(), leave.len()));
+                let outgoing = &old_servers[..outgoing];
+                cx.note(tr!("shifting traffic: {} new serving, {} old draining", new_servers.len(), outgoing.len()));
                 match strategy {
-                    Strategy::BlueGreen => self.rest(leave),
-                    _ => self.retire(leave),
+                    RolloutStrategy::BlueGreen => self.remove_from_rotation(outgoing),
+                    _ => self.retire(outgoing),
                 }
                 self.phase = Phase::Serving(cx.now());
             }
             Phase::Serving(since) if cx.now().since(since) < cx.config().watch => {}
-            Phase::Serving(_) if self.done(cx).all() < u64::from(cx.config().enough) => {}
-            Phase::Serving(_) if new_servers.len() < self.size => {
-                let step = if strategy == Strategy::Rolling { new_servers.len() + 1 } else { self.size };
-                self.step(cx, step);
+            Phase::Serving(_) if self.rollout_counters(cx).total() < u64::from(cx.config().enough) => {}
+            Phase::Serving(_) if new_servers.len() < self.fleet_size => {
+                let step = if strategy == RolloutStrategy::Rolling { new_servers.len() + 1 } else { self.fleet_size };
+                self.start_step(cx, step);
             }
             Phase::Serving(_) => {
                 self.retire(&old_servers);
                 self.phase = Phase::Idle;
-                cx.fact(Fact::Operations(Told::RolledOut));
+                cx.emit(Event::Operations(OperationsEvent::RolledOut));
             }
-            Phase::RollingBack if old_servers.len() < self.size || !all_up(&old_servers) => {}
+            Phase::RollingBack if old_servers.len() < self.fleet_size || !all_ready(&old_servers) => {}
             Phase::RollingBack => {
                 self.retire(&new_servers);
                 self.phase = Phase::Idle;
@@ -227,64 +227,65 @@ impl Deployer {
     }
 
     /// Returns whether the new version's error rate calls for a rollback.
-    fn is_bad(&self, cx: &Context<Self>) -> bool {
-        let (config, done) = (cx.config(), self.done(cx));
-        let many = done.failed as f64 > config.limit * done.all() as f64;
-        config.rollback && done.all() >= u64::from(config.enough) && many
+    fn exceeds_error_limit(&self, cx: &Context<Self>) -> bool {
+        let (config, counters) = (cx.config(), self.rollout_counters(cx));
+        let over_limit = counters.failed as f64 > config.limit * counters.total() as f64;
+        config.rollback && counters.total() >= u64::from(config.enough) && over_limit
     }
 
     /// Starts a rollback. The new version leaves rotation at once, unless too few old servers remain.
     fn roll_back(&mut self, cx: &mut Context<Self>) {
-        let Some(old) = self.old else { return };
-        let done = self.done(cx);
-        cx.fact(Fact::Operations(Told::TakenBack { failed: done.failed, all: done.all() }));
+        let Some(old) = self.old_group else { return };
+        let counters = self.rollout_counters(cx);
+        cx.emit(Event::Operations(OperationsEvent::TakenBack { failed: counters.failed, all: counters.total() }));
         // Return all remaining old servers to rotation, including those that are draining.
-        let there: Vec<NodeId> = cx.peers().iter().filter(|peer| peer.template == old).map(|peer| peer.id).collect();
-        self.ending.retain(|server| !there.contains(server));
-        self.out_of_rotation.retain(|server| !there.contains(server));
+        let remaining: Vec<NodeId> =
+            cx.peers().iter().filter(|peer| peer.template == old).map(|peer| peer.id).collect();
+        self.terminating.retain(|server| !remaining.contains(server));
+        self.out_of_rotation.retain(|server| !remaining.contains(server));
         // Half of the old fleet can carry the load for a while, but fewer servers cannot.
-        if 2 * there.len() >= self.size {
+        if 2 * remaining.len() >= self.fleet_size {
             let new_servers = self.new_servers(cx);
             self.retire(&new_servers);
         }
         self.phase = Phase::RollingBack;
-        Deployer::spawn(cx, old, self.size.saturating_sub(there.len()));
+        Deployer::spawn(cx, old, self.fleet_size.saturating_sub(remaining.len()));
     }
 
     /// Polls the load balancer for idle servers and scrapes each server's counters.
     fn poll(&mut self, cx: &mut Context<Self>) {
-        if let Some(dispatcher) = cx.peers_of(crate::systems::traffic::Dispatcher::KIND).next() {
-            cx.send(dispatcher, Scaling::Ask { draining: Rc::from(&*self.out_of_rotation) }.into());
+        if let Some(balancer) = cx.peers_of(crate::systems::traffic::LoadBalancer::KIND).next() {
+            cx.send(balancer, Scaling::Ask { draining: Rc::from(&*self.out_of_rotation) }.into());
         }
         // Skip servers awaiting termination, so that no message is in flight to them when they stop.
-        for server in self.up.keys().filter(|server| !self.ending.contains(server)) {
+        for server in self.ready.keys().filter(|server| !self.terminating.contains(server)) {
             cx.send(*server, Telemetry::Scrape.into());
         }
     }
 
     fn discover_peers(&mut self, cx: &mut Context<Self>) {
         let servers = cx.peers().iter().filter(|peer| peer.kind == crate::systems::traffic::Server::KIND);
-        self.old = self.old.or(servers.map(|peer| peer.template).min());
-        let wired = |id: &NodeId| cx.peers().iter().any(|peer| peer.id == *id);
-        self.out_of_rotation.retain(wired);
-        self.ending.retain(wired);
-        self.up.retain(|id, _| wired(id));
+        self.old_group = self.old_group.or(servers.map(|peer| peer.template).min());
+        let is_linked = |id: &NodeId| cx.peers().iter().any(|peer| peer.id == *id);
+        self.out_of_rotation.retain(is_linked);
+        self.terminating.retain(is_linked);
+        self.ready.retain(|id, _| is_linked(id));
     }
 
     fn tick(&mut self, cx: &mut Context<Self>) {
         self.discover_peers(cx);
-        let wants = cx.config().wants == Wants::Next;
-        if wants != self.wants {
-            self.wants = wants;
-            match (wants, self.phase) {
-                (true, Phase::Idle) => self.begin(cx),
+        let wants_new = cx.config().wants == TargetVersion::Next;
+        if wants_new != self.wants_new {
+            self.wants_new = wants_new;
+            match (wants_new, self.phase) {
+                (true, Phase::Idle) => self.start_rollout(cx),
                 (false, phase) if phase != Phase::RollingBack && !self.new_servers(cx).is_empty() => self.roll_back(cx),
                 _ => {}
             }
         }
         self.advance(cx);
         self.poll(cx);
-        cx.set(Timer::Look, cx.config().every);
+        cx.set(Timer::Tick, cx.config().every);
     }
 }
 
@@ -298,9 +299,9 @@ impl Component for Deployer {
         let mut deployer = Deployer::default();
         deployer.discover_peers(cx);
         let (old_servers, new_servers) = (deployer.old_servers(cx).len(), deployer.new_servers(cx).len());
-        deployer.wants = new_servers > 0;
+        deployer.wants_new = new_servers > 0;
         if old_servers > 0 && new_servers > 0 {
-            deployer.size = old_servers.max(new_servers);
+            deployer.fleet_size = old_servers.max(new_servers);
             deployer.roll_back(cx);
         }
         for server in cx.peers_of(crate::systems::traffic::Server::KIND) {
@@ -314,37 +315,37 @@ impl Component for Deployer {
         match message {
             Message::Scaling(Scaling::Load { idle, .. }) => {
                 for server in idle.iter().copied() {
-                    if let Some(index) = self.ending.iter().position(|ending| *ending == server) {
-                        self.ending.remove(index);
-                        cx.fact(Fact::Operations(Told::Ended { node: server, left: Some(0) }));
+                    if let Some(index) = self.terminating.iter().position(|pending| *pending == server) {
+                        self.terminating.remove(index);
+                        cx.emit(Event::Operations(OperationsEvent::Ended { node: server, left: Some(0) }));
                         cx.terminate(server);
                         self.forget_server(cx, server);
                     }
                 }
             }
-            Message::Telemetry(Telemetry::Figures { figures, .. }) => {
-                let Some(known) = self.up.get_mut(&from) else { return };
-                *known = figures;
-                let judges = matches!(self.phase, Phase::Starting | Phase::Serving(_));
-                if judges && self.is_bad(cx) {
+            Message::Telemetry(Telemetry::Figures { figures: counters, .. }) => {
+                let Some(latest) = self.ready.get_mut(&from) else { return };
+                *latest = counters;
+                let is_evaluating = matches!(self.phase, Phase::Starting | Phase::Serving(_));
+                if is_evaluating && self.exceeds_error_limit(cx) {
                     self.roll_back(cx);
                     self.poll(cx);
                 }
             }
             Message::Scaling(Scaling::Ready) => {
-                self.up.or_default(from);
+                self.ready.or_default(from);
             }
             // A server's capacity announcements matter only to its callers.
             Message::Scaling(_) | Message::Request(_) => {}
-            other => crate::common::not_understood(cx, from, &other),
+            other => crate::common::log_unexpected_message(cx, from, &other),
         }
     }
 
-    fn on_timer(&mut self, cx: &mut Context<Self>, Timer::Look: Timer) {
+    fn on_timer(&mut self, cx: &mut Context<Self>, Timer::Tick: Timer) {
         self.tick(cx);
     }
 
-    fn look(&self, config: &DeployerConfig) -> Look {
+    fn look(&self, config: &DeployerConfig) -> Appearance {
         let strategy = crate::sim::FieldType::to_value(&config.strategy).to_string();
         let role = match self.phase {
             Phase::Idle => "idle",
@@ -353,14 +354,14 @@ impl Component for Deployer {
             Phase::RollingBack => "rolling back",
         };
         let lines = vec![
-            ("target new servers", self.step.to_string()),
+            ("target new servers", self.step_target.to_string()),
             ("out of rotation", self.out_of_rotation.len().to_string()),
-            ("awaiting termination", self.ending.len().to_string()),
+            ("awaiting termination", self.terminating.len().to_string()),
         ];
-        Look { role: role.into(), ready: true, lines, ..Look::default() }
+        Appearance { role: role.into(), ready: true, lines, ..Appearance::default() }
     }
 
-    fn timer_name(Timer::Look: &Timer) -> &'static str {
+    fn timer_name(Timer::Tick: &Timer) -> &'static str {
         "check rollout"
     }
 
@@ -369,7 +370,7 @@ impl Component for Deployer {
     }
 }
 
-impl Placeable for Deployer {
+impl ComponentKind for Deployer {
     const KIND: &'static str = "deployer";
     const TITLE: &'static str = "Deployer";
     const ABOUT: &'static str = "Rolls out a new server version and rolls it back if its error rate is too high.";

@@ -8,19 +8,19 @@
 //!   with the highest error rate until no dependency has errors.
 //! - With traces, the service that most often failed while none of its dependencies did.
 
-use crate::model::{Family, Glyph, Message, Metric, Placeable};
-use crate::sim::{Component, Context, Look, Micros, NodeId, Table, Time, Work};
+use crate::model::{ComponentKind, Family, Glyph, Message, Metric};
+use crate::sim::{Appearance, Component, Context, Micros, NodeId, SortedMap, Time, Work};
 
-use super::telemetry::{Figures, Message as Telemetry};
+use super::telemetry::{Message as Telemetry, RequestCounters};
 
 /// The maximum number of traces kept. Beyond it, the one with the lowest key is dropped.
-const TRACES: usize = 512;
+const MAX_TRACES: usize = 512;
 /// The maximum number of spans per trace. Further ones are ignored.
-const SPANS: usize = 64;
+const MAX_SPANS: usize = 64;
 /// The number of failed user requests, over consecutive scrapes with failures, that triggers a page.
 const PAGE_THRESHOLD: u64 = 3;
 /// The number of scrapes between resends of the instrumentation settings, which a restarted service has lost.
-const REINSTRUMENT_EVERY: u64 = 5;
+const SCRAPES_PER_REINSTRUMENT: u64 = 5;
 /// The number of scrapes that metrics and logs must cover before they are used.
 const MIN_SCRAPES: u64 = 3;
 /// How long failures are ignored after a diagnosis.
@@ -28,7 +28,7 @@ const COOLDOWN: Micros = Micros::secs(3);
 
 crate::choice! {
     /// Telemetry available to the investigator.
-    pub enum Tools {
+    pub enum TelemetrySource {
         /// Without telemetry, services are inspected in random order.
         Nothing = "nothing",
         /// Each service logs every failed request. The service with the most lines is inspected first.
@@ -44,7 +44,7 @@ crate::config! {
     /// Investigator settings.
     pub struct InvestigatorConfig {
         /// Telemetry used to choose the next service to inspect.
-        tools: Tools = Tools::Nothing, in 0, 0, "";
+        tools: TelemetrySource = TelemetrySource::Nothing, in 0, 0, "";
         /// Fraction of requests that are traced, from 0 (none) to 1 (all).
         sampled: f64 = 0.1, in 0.0, 1.0, "";
         /// Time needed to inspect one service.
@@ -59,8 +59,8 @@ crate::config! {
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub enum Timer {
     /// Scrapes metrics and advances the search.
-    Beat,
-    Looked(NodeId),
+    Scrape,
+    InspectionDone(NodeId),
 }
 
 /// One service's part of a trace.
@@ -73,38 +73,38 @@ struct Span {
 
 /// The telemetry collected from one service.
 #[derive(Clone, Debug, Default, Hash)]
-struct Known {
-    figures: Figures,
+struct ServiceTelemetry {
+    counters: RequestCounters,
     /// The counters at the time of the page.
-    before: Figures,
-    asks: Vec<NodeId>,
+    baseline: RequestCounters,
+    dependencies: Vec<NodeId>,
     /// The number of error log lines since the page.
-    lines: u64,
+    error_lines: u64,
 }
 
 #[derive(Clone, Debug, Hash)]
-pub(super) struct Search {
-    since: Time,
+pub(super) struct Investigation {
+    paged_at: Time,
     /// The number of scrapes since the page.
-    beats: u64,
+    scrapes: u64,
     /// The services that have been inspected and cleared.
-    pub(super) healthy: Vec<NodeId>,
+    pub(super) cleared: Vec<NodeId>,
     /// The service being inspected.
-    pub(super) now: Option<NodeId>,
+    pub(super) inspecting: Option<NodeId>,
     /// When the inspection result was requested.
-    asked: Option<Time>,
+    result_requested_at: Option<Time>,
 }
 
 #[derive(Clone, Debug, Default, Hash)]
 pub struct Investigator {
-    known: Table<NodeId, Known>,
-    traces: Table<u64, Vec<Span>>,
-    pub(super) search: Option<Search>,
+    services: SortedMap<NodeId, ServiceTelemetry>,
+    traces: SortedMap<u64, Vec<Span>>,
+    pub(super) investigation: Option<Investigation>,
     /// The number of failed user requests since the last scrape without failures.
-    failed: u64,
-    calm: Time,
-    beats: u64,
-    found: u64,
+    consecutive_failures: u64,
+    cooldown_until: Time,
+    scrapes: u64,
+    diagnoses: u64,
 }
 
 /// Returns the services in order of ID. The first is the front end.
@@ -113,11 +113,11 @@ fn services<'a>(cx: &Context<'a, Investigator>) -> impl Iterator<Item = NodeId> 
 }
 
 /// Counts, per service, the traces in which it failed while none of its dependencies did.
-fn deepest(traces: &Table<u64, Vec<Span>>) -> Table<NodeId, u64> {
-    let mut blamed: Table<NodeId, u64> = Table::new();
+fn root_cause_counts(traces: &SortedMap<u64, Vec<Span>>) -> SortedMap<NodeId, u64> {
+    let mut blamed: SortedMap<NodeId, u64> = SortedMap::new();
     for trace in traces.values() {
-        let fails_below = |node: NodeId| trace.iter().any(|span| span.parent == node && span.failed);
-        for span in trace.iter().filter(|span| span.failed && !fails_below(span.node)) {
+        let has_failed_child = |node: NodeId| trace.iter().any(|span| span.parent == node && span.failed);
+        for span in trace.iter().filter(|span| span.failed && !has_failed_child(span.node)) {
             *blamed.or_default(span.node) += 1;
         }
     }
@@ -125,62 +125,69 @@ fn deepest(traces: &Table<u64, Vec<Span>>) -> Table<NodeId, u64> {
 }
 
 /// Returns the path from `from` that follows the dependency with the highest error rate at each step.
-fn error_path(known: &Table<NodeId, Known>, from: NodeId) -> Vec<NodeId> {
-    let share = |node: NodeId| known.get(&node).map_or(0, |known| known.figures.since(&known.before).permille());
-    let mut error_path = vec![from];
-    let mut here = from;
-    while let Some(of) = known.get(&here) {
-        let next = of.asks.iter().copied().filter(|node| share(*node) > 0 && !error_path.contains(node));
-        let Some(next) = next.max_by_key(|node| (share(*node), std::cmp::Reverse(*node))) else { break };
-        error_path.push(next);
-        here = next;
+fn error_path(services: &SortedMap<NodeId, ServiceTelemetry>, from: NodeId) -> Vec<NodeId> {
+    let error_rate =
+        |node: NodeId| services.get(&node).map_or(0, |services| services.counters.since(&services.baseline).permille());
+    let mut path = vec![from];
+    let mut current = from;
+    while let Some(service) = services.get(&current) {
+        let next = service.dependencies.iter().copied().filter(|node| error_rate(*node) > 0 && !path.contains(node));
+        let Some(next) = next.max_by_key(|node| (error_rate(*node), std::cmp::Reverse(*node))) else { break };
+        path.push(next);
+        current = next;
     }
-    error_path
+    path
 }
 
 impl Investigator {
     /// Sends the instrumentation settings to every service.
     fn instrument(cx: &mut Context<Self>) {
         let config = cx.config();
-        let logs = config.tools == Tools::Logs;
-        let spans = if config.tools == Tools::Traces { (config.sampled * 1000.0 + 0.5) as u32 } else { 0 };
+        let logs = config.tools == TelemetrySource::Logs;
+        let spans = if config.tools == TelemetrySource::Traces { (config.sampled * 1000.0 + 0.5) as u32 } else { 0 };
         for service in services(cx) {
             cx.send(service, Telemetry::Instrument { logs, spans }.into());
         }
     }
 
     /// Returns the next service to inspect, or `None` while the telemetry suggests none.
-    fn suspect(&self, cx: &mut Context<Self>) -> Option<NodeId> {
-        let search = self.search.as_ref()?;
-        let fresh = |node: &NodeId| !search.healthy.contains(node);
+    fn next_suspect(&self, cx: &mut Context<Self>) -> Option<NodeId> {
+        let investigation = self.investigation.as_ref()?;
+        let is_uncleared = |node: &NodeId| !investigation.cleared.contains(node);
         let random = cx.rng().bits();
         let top = |counts: &mut dyn Iterator<Item = (NodeId, u64)>| {
-            let best = counts.filter(|(node, count)| *count > 0 && fresh(node));
-            best.max_by_key(|(node, count)| (*count, std::cmp::Reverse(*node))).map(|(node, _)| node)
+            let candidates = counts.filter(|(node, count)| *count > 0 && is_uncleared(node));
+            candidates.max_by_key(|(node, count)| (*count, std::cmp::Reverse(*node))).map(|(node, _)| node)
         };
         match cx.config().tools {
-            Tools::Nothing => {
-                let left: Vec<NodeId> = services(cx).filter(fresh).collect();
-                left.get((random % left.len().max(1) as u64) as usize).copied()
+            TelemetrySource::Nothing => {
+                let candidates: Vec<NodeId> = services(cx).filter(is_uncleared).collect();
+                candidates.get((random % candidates.len().max(1) as u64) as usize).copied()
             }
-            Tools::Logs | Tools::Metrics if search.beats < MIN_SCRAPES => None,
-            Tools::Logs => top(&mut self.known.iter().map(|(node, known)| (*node, known.lines))),
-            Tools::Metrics => error_path(&self.known, services(cx).next()?).into_iter().rev().find(fresh),
-            Tools::Traces => top(&mut deepest(&self.traces).iter().map(|(node, count)| (*node, *count))),
+            TelemetrySource::Logs | TelemetrySource::Metrics if investigation.scrapes < MIN_SCRAPES => None,
+            TelemetrySource::Logs => {
+                top(&mut self.services.iter().map(|(node, telemetry)| (*node, telemetry.error_lines)))
+            }
+            TelemetrySource::Metrics => {
+                error_path(&self.services, services(cx).next()?).into_iter().rev().find(is_uncleared)
+            }
+            TelemetrySource::Traces => {
+                top(&mut root_cause_counts(&self.traces).iter().map(|(node, count)| (*node, *count)))
+            }
         }
     }
 
     /// Starts the next inspection unless one is in progress.
     fn advance(&mut self, cx: &mut Context<Self>) {
-        if self.search.as_ref().is_none_or(|search| search.now.is_some()) {
+        if self.investigation.as_ref().is_none_or(|investigation| investigation.inspecting.is_some()) {
             return;
         }
-        let suspect = self.suspect(cx);
-        let Some(search) = &mut self.search else { return };
+        let suspect = self.next_suspect(cx);
+        let Some(investigation) = &mut self.investigation else { return };
         let Some(suspect) = suspect else {
             // The fault may have been hidden during an inspection, so start over once all services are cleared.
-            if search.healthy.len() >= services(cx).count() {
-                search.healthy.clear();
+            if investigation.cleared.len() >= services(cx).count() {
+                investigation.cleared.clear();
             }
             return;
         };
@@ -189,91 +196,104 @@ impl Investigator {
             return self.blame(cx, suspect);
         }
         cx.note(tr!("inspecting {suspect}"));
-        search.now = Some(suspect);
-        cx.set(Timer::Looked(suspect), cx.config().look);
+        investigation.inspecting = Some(suspect);
+        cx.set(Timer::InspectionDone(suspect), cx.config().look);
     }
 
     fn blame(&mut self, cx: &mut Context<Self>, culprit: NodeId) {
-        let Some(search) = self.search.take() else { return };
-        cx.measure("time to find", cx.now().since(search.since).0);
-        cx.measure("services looked into", search.healthy.len() as u64 + 1);
+        let Some(investigation) = self.investigation.take() else { return };
+        cx.measure("time to find", cx.now().since(investigation.paged_at).0);
+        cx.measure("services looked into", investigation.cleared.len() as u64 + 1);
         cx.send(culprit, Telemetry::Blame.into());
-        self.found += 1;
-        (self.failed, self.calm) = (0, cx.now() + COOLDOWN);
-        self.traces = Table::new();
+        self.diagnoses += 1;
+        (self.consecutive_failures, self.cooldown_until) = (0, cx.now() + COOLDOWN);
+        self.traces = SortedMap::new();
     }
 
     fn tick(&mut self, cx: &mut Context<Self>) {
-        if self.beats.is_multiple_of(REINSTRUMENT_EVERY) {
+        if self.scrapes.is_multiple_of(SCRAPES_PER_REINSTRUMENT) {
             Investigator::instrument(cx);
         }
-        self.beats += 1;
-        let all = cx.config().tools == Tools::Metrics;
-        for service in services(cx).take(if all { usize::MAX } else { 1 }) {
+        self.scrapes += 1;
+        let scrape_all = cx.config().tools == TelemetrySource::Metrics;
+        for service in services(cx).take(if scrape_all { usize::MAX } else { 1 }) {
             cx.send(service, Telemetry::Scrape.into());
         }
-        let (now, every) = (cx.now(), cx.config().every);
-        if let Some(search) = &mut self.search {
-            search.beats += 1;
+        let (now, interval) = (cx.now(), cx.config().every);
+        if let Some(investigation) = &mut self.investigation {
+            investigation.scrapes += 1;
             // Skip an unresponsive service until the others have been inspected.
-            if search.asked.is_some_and(|asked| now.since(asked) > Micros(2 * every.0)) {
-                search.asked = None;
-                search.healthy.extend(search.now.take());
+            if investigation
+                .result_requested_at
+                .is_some_and(|requested_at| now.since(requested_at) > Micros(2 * interval.0))
+            {
+                investigation.result_requested_at = None;
+                investigation.cleared.extend(investigation.inspecting.take());
             }
         }
         self.advance(cx);
-        cx.set(Timer::Beat, cx.config().every);
+        cx.set(Timer::Scrape, cx.config().every);
     }
 
     /// Processes the front end's new counts and starts an investigation if enough requests have failed.
-    fn on_front_end_counts(&mut self, cx: &mut Context<Self>, delta: &Figures) {
-        if cx.now() < self.calm || self.search.is_some() {
+    fn on_front_end_counts(&mut self, cx: &mut Context<Self>, delta: &RequestCounters) {
+        if cx.now() < self.cooldown_until || self.investigation.is_some() {
             return;
         }
-        self.failed = if delta.failed == 0 { 0 } else { self.failed + delta.failed };
-        if self.failed < PAGE_THRESHOLD {
+        self.consecutive_failures = if delta.failed == 0 { 0 } else { self.consecutive_failures + delta.failed };
+        if self.consecutive_failures < PAGE_THRESHOLD {
             return;
         }
-        cx.note(tr!("paged: {} user requests failed", self.failed));
-        for known in self.known.values_mut() {
-            (known.before, known.lines) = (known.figures.clone(), 0);
+        cx.note(tr!("paged: {} user requests failed", self.consecutive_failures));
+        for telemetry in self.services.values_mut() {
+            (telemetry.baseline, telemetry.error_lines) = (telemetry.counters.clone(), 0);
         }
-        self.search = Some(Search { since: cx.now(), beats: 0, healthy: Vec::new(), now: None, asked: None });
+        self.investigation = Some(Investigation {
+            paged_at: cx.now(),
+            scrapes: 0,
+            cleared: Vec::new(),
+            inspecting: None,
+            result_requested_at: None,
+        });
         self.advance(cx);
     }
 
     fn on_telemetry(&mut self, cx: &mut Context<Self>, from: NodeId, message: Telemetry) {
         match message {
-            Telemetry::Figures { figures, asks } => {
-                let known = self.known.or_default(from);
-                let delta = figures.since(&known.figures);
-                (known.figures, known.asks) = (figures, asks.to_vec());
+            Telemetry::Figures { figures: counters, asks: dependencies } => {
+                let telemetry = self.services.or_default(from);
+                let delta = counters.since(&telemetry.counters);
+                (telemetry.counters, telemetry.dependencies) = (counters, dependencies.to_vec());
                 if services(cx).next() == Some(from) {
                     self.on_front_end_counts(cx, &delta);
                 }
             }
-            Telemetry::Failed { .. } => self.known.or_default(from).lines += 1,
+            Telemetry::Failed { .. } => self.services.or_default(from).error_lines += 1,
             Telemetry::Span { key, parent, failed, .. } => {
-                if self.traces.len() >= TRACES && !self.traces.contains_key(&key) {
+                if self.traces.len() >= MAX_TRACES && !self.traces.contains_key(&key) {
                     let lowest = self.traces.keys().next().copied();
                     lowest.and_then(|lowest| self.traces.remove(&lowest));
                 }
                 let trace = self.traces.or_default(key);
-                if trace.len() < SPANS {
+                if trace.len() < MAX_SPANS {
                     trace.push(Span { node: from, parent, failed });
                 }
             }
-            Telemetry::Examined { wrong } => {
-                let Some(search) = self.search.as_mut().filter(|search| search.now == Some(from)) else { return };
-                (search.now, search.asked) = (None, None);
-                if wrong {
+            Telemetry::Examined { wrong: faulty } => {
+                let Some(investigation) =
+                    self.investigation.as_mut().filter(|investigation| investigation.inspecting == Some(from))
+                else {
+                    return;
+                };
+                (investigation.inspecting, investigation.result_requested_at) = (None, None);
+                if faulty {
                     cx.note(tr!("found the root cause in {from}"));
                     return self.blame(cx, from);
                 }
-                search.healthy.push(from);
+                investigation.cleared.push(from);
                 self.advance(cx);
             }
-            other => crate::common::not_understood(cx, from, &other.into()),
+            other => crate::common::log_unexpected_message(cx, from, &other.into()),
         }
     }
 }
@@ -295,17 +315,17 @@ impl Component for Investigator {
             Message::Telemetry(message) => self.on_telemetry(cx, from, message),
             // A service's capacity announcements matter only to its callers.
             Message::Request(_) => {}
-            other => crate::common::not_understood(cx, from, &other),
+            other => crate::common::log_unexpected_message(cx, from, &other),
         }
     }
 
     fn on_timer(&mut self, cx: &mut Context<Self>, timer: Timer) {
         match timer {
-            Timer::Beat => self.tick(cx),
-            Timer::Looked(service) => {
+            Timer::Scrape => self.tick(cx),
+            Timer::InspectionDone(service) => {
                 cx.send(service, Telemetry::Examine.into());
-                if let Some(search) = &mut self.search {
-                    search.asked = Some(cx.now());
+                if let Some(investigation) = &mut self.investigation {
+                    investigation.result_requested_at = Some(cx.now());
                 }
             }
         }
@@ -313,33 +333,35 @@ impl Component for Investigator {
 
     fn on_dial(&mut self, cx: &mut Context<Self>) {
         Investigator::instrument(cx);
-        self.traces = Table::new();
+        self.traces = SortedMap::new();
     }
 
-    fn look(&self, config: &InvestigatorConfig) -> Look {
+    fn look(&self, config: &InvestigatorConfig) -> Appearance {
         let tools = crate::sim::FieldType::to_value(&config.tools).to_string();
-        let role = if self.search.is_some() { tr!("by {tools}") } else { "waits".to_owned() };
-        let mut lines = vec![("telemetry", tools), ("diagnoses", self.found.to_string())];
-        if let Some(search) = &self.search {
-            let now = search.now.map_or("none".to_owned(), |node| node.to_string());
-            lines.push(("inspecting", now));
-            lines.push(("services cleared", search.healthy.len().to_string()));
+        let role = if self.investigation.is_some() { tr!("by {tools}") } else { "waits".to_owned() };
+        let mut lines = vec![("telemetry", tools), ("diagnoses", self.diagnoses.to_string())];
+        if let Some(investigation) = &self.investigation {
+            let inspecting = investigation.inspecting.map_or("none".to_owned(), |node| node.to_string());
+            lines.push(("inspecting", inspecting));
+            lines.push(("services cleared", investigation.cleared.len().to_string()));
         }
         match config.tools {
-            Tools::Nothing => {}
-            Tools::Logs => lines.extend(self.worst(|known| known.lines, "lines")),
-            Tools::Metrics => {
-                lines.extend(self.worst(|known| known.figures.since(&known.before).permille(), "‰ failed"));
+            TelemetrySource::Nothing => {}
+            TelemetrySource::Logs => lines.extend(self.top_services(|telemetry| telemetry.error_lines, "lines")),
+            TelemetrySource::Metrics => {
+                lines.extend(
+                    self.top_services(|telemetry| telemetry.counters.since(&telemetry.baseline).permille(), "‰ failed"),
+                );
             }
-            Tools::Traces => lines.push(("traces", self.traces.len().to_string())),
+            TelemetrySource::Traces => lines.push(("traces", self.traces.len().to_string())),
         }
-        Look { role: role.into(), ready: true, lines, ..Look::default() }
+        Appearance { role: role.into(), ready: true, lines, ..Appearance::default() }
     }
 
     fn timer_name(timer: &Timer) -> &'static str {
         match timer {
-            Timer::Beat => "scrape",
-            Timer::Looked(_) => "inspection finished",
+            Timer::Scrape => "scrape",
+            Timer::InspectionDone(_) => "inspection finished",
         }
     }
 
@@ -350,16 +372,21 @@ impl Component for Investigator {
 
 impl Investigator {
     /// Returns inspector lines for the 5 services with the highest score.
-    fn worst(&self, of: impl Fn(&Known) -> u64, unit: &str) -> impl Iterator<Item = (&'static str, String)> {
-        let mut all: Vec<(u64, NodeId)> = self.known.iter().map(|(node, known)| (of(known), *node)).collect();
-        all.sort_by_key(|(count, node)| (std::cmp::Reverse(*count), *node));
+    fn top_services(
+        &self,
+        score: impl Fn(&ServiceTelemetry) -> u64,
+        unit: &str,
+    ) -> impl Iterator<Item = (&'static str, String)> {
+        let mut scores: Vec<(u64, NodeId)> =
+            self.services.iter().map(|(node, telemetry)| (score(telemetry), *node)).collect();
+        scores.sort_by_key(|(count, node)| (std::cmp::Reverse(*count), *node));
         let lines: Vec<_> =
-            all.iter().take(5).map(|(count, node)| ("service", tr!("{node}: {count} {unit}"))).collect();
+            scores.iter().take(5).map(|(count, node)| ("service", tr!("{node}: {count} {unit}"))).collect();
         lines.into_iter()
     }
 }
 
-impl Placeable for Investigator {
+impl ComponentKind for Investigator {
     const KIND: &'static str = "investigator";
     const TITLE: &'static str = "Investigator";
     const ABOUT: &'static str = "An on-call engineer who locates a faulty service using logs, metrics or traces.";
@@ -378,35 +405,42 @@ mod tests {
         NodeId(id)
     }
 
-    fn known(asks: &[u32], served: u64, failed: u64) -> Known {
-        let figures = Figures { served, failed };
-        Known { figures, asks: asks.iter().copied().map(node).collect(), ..Known::default() }
+    fn telemetry(dependencies: &[u32], served: u64, failed: u64) -> ServiceTelemetry {
+        let counters = RequestCounters { served, failed };
+        ServiceTelemetry {
+            counters,
+            dependencies: dependencies.iter().copied().map(node).collect(),
+            ..ServiceTelemetry::default()
+        }
     }
 
     #[test]
-    fn failures_are_followed_to_where_they_begin() {
+    fn error_path_leads_to_the_root_cause() {
         // 1 calls 2 and 3, and both call the faulty 4. 3 also calls 5, where one unrelated request failed.
-        let rows = [(1, known(&[2, 3], 60, 40)), (2, known(&[4], 70, 30)), (3, known(&[4, 5], 60, 40))];
-        let more = [(4, known(&[], 120, 80)), (5, known(&[], 99, 1))];
-        let all: Table<NodeId, Known> = rows.into_iter().chain(more).map(|(id, known)| (node(id), known)).collect();
-        assert_eq!(error_path(&all, node(1)), [1, 3, 4].map(node));
+        let rows = [(1, telemetry(&[2, 3], 60, 40)), (2, telemetry(&[4], 70, 30)), (3, telemetry(&[4, 5], 60, 40))];
+        let more = [(4, telemetry(&[], 120, 80)), (5, telemetry(&[], 99, 1))];
+        let services: SortedMap<NodeId, ServiceTelemetry> =
+            rows.into_iter().chain(more).map(|(id, telemetry)| (node(id), telemetry)).collect();
+        assert_eq!(error_path(&services, node(1)), [1, 3, 4].map(node));
     }
 
     #[test]
     fn error_path_terminates_on_a_call_cycle() {
-        let all: Table<NodeId, Known> =
-            [(1, known(&[2], 1, 1)), (2, known(&[1], 1, 1))].map(|(id, known)| (node(id), known)).into_iter().collect();
-        assert_eq!(error_path(&all, node(1)), [1, 2].map(node));
+        let services: SortedMap<NodeId, ServiceTelemetry> = [(1, telemetry(&[2], 1, 1)), (2, telemetry(&[1], 1, 1))]
+            .map(|(id, telemetry)| (node(id), telemetry))
+            .into_iter()
+            .collect();
+        assert_eq!(error_path(&services, node(1)), [1, 2].map(node));
     }
 
     #[test]
-    fn in_a_trace_the_deepest_that_failed_is_to_blame() {
-        let span = |of: u32, parent: u32, failed: bool| Span { node: node(of), parent: node(parent), failed };
-        let mut traces: Table<u64, Vec<Span>> = Table::new();
+    fn deepest_failed_span_is_the_root_cause() {
+        let span = |id: u32, parent: u32, failed: bool| Span { node: node(id), parent: node(parent), failed };
+        let mut traces: SortedMap<u64, Vec<Span>> = SortedMap::new();
         traces.insert(7, vec![span(4, 3, true), span(5, 3, false), span(3, 1, true), span(1, 0, true)]);
         traces.insert(8, vec![span(4, 2, false), span(2, 1, false), span(1, 0, false)]);
         traces.insert(9, vec![span(4, 2, true), span(2, 1, true), span(1, 0, true)]);
-        let blamed = deepest(&traces);
+        let blamed = root_cause_counts(&traces);
         assert_eq!(blamed.iter().map(|(node, count)| (node.0, *count)).collect::<Vec<_>>(), [(4, 2)]);
     }
 }

@@ -7,13 +7,13 @@ pub mod protocol;
 mod state;
 pub mod telemetry;
 
-use crate::model::{Kind, System};
+use crate::model::{KindInfo, System};
 
 pub(super) const SYSTEM: System = System {
     components: &[
-        (33, Kind::of::<operator::Operator>()),
-        (34, Kind::of::<deployer::Deployer>()),
-        (35, Kind::of::<investigator::Investigator>()),
+        (33, KindInfo::of::<operator::Operator>()),
+        (34, KindInfo::of::<deployer::Deployer>()),
+        (35, KindInfo::of::<investigator::Investigator>()),
     ],
     checks: &[],
     view: state::VIEW,

@@ -9,29 +9,29 @@
 use std::rc::Rc;
 
 use crate::common::health;
-use crate::common::post::{Post, Text, item};
-use crate::model::{Fact, Family, Glyph, Message, Metric, Placeable};
-use crate::sim::{Component, Context, Disk, Dist, Item, Look, Machine, Micros, NodeId, Table, Time, Work};
+use crate::common::post::{Post, PostText, item};
+use crate::model::{ComponentKind, Event, Family, Glyph, Message, Metric};
+use crate::sim::{Appearance, Component, Context, Disk, Dist, ItemId, Machine, Micros, NodeId, SortedMap, Time, Work};
 use crate::systems::chat::{delivery, routing};
 
-use super::protocol::{self, LINES, Line, Told, lost_connections};
+use super::protocol::{self, LogLine, MAX_LOG_LINES, OperationsEvent, lost_connections};
 
 /// The maximum number of supervised senders. Further ones are not probed.
-const SENDERS: usize = 256;
+const MAX_SENDERS: usize = 256;
 /// The conversation that probes are sent to. It has no readers.
-const PROBES: u32 = 9_999;
+const PROBE_CONVERSATION: u32 = 9_999;
 /// The text of a probe.
-static PROBE: &str = "is anybody there?";
+static PROBE_TEXT: &str = "is anybody there?";
 /// The time that a new sender has to pass its first probe before it is terminated and another is started.
-const OVERDUE: Micros = Micros::secs(10);
+const STARTUP_TIMEOUT: Micros = Micros::secs(10);
 /// The probe numbers skipped after a restart. The count is persisted more often than this, so no number is reused.
-const SAVED: u64 = 64;
+const PROBE_ID_RESERVE: u64 = 64;
 /// The minimum drain time, because messages sent under the old routes may still arrive.
-const GRACE: Micros = Micros::ms(500);
+const MIN_DRAIN_TIME: Micros = Micros::ms(500);
 
 crate::choice! {
     /// Method for checking the health of senders.
-    pub enum Watch {
+    pub enum HealthCheckMethod {
         /// Only checks that a sender answers pings, which misses gray failures.
         Health = "health-check",
         /// Sends test messages that each sender must store and acknowledge.
@@ -43,7 +43,7 @@ crate::config! {
     /// Operator settings.
     pub struct OperatorConfig {
         /// Method for checking the health of senders; health-check alone misses gray failures.
-        watch: Watch = Watch::Probes, in 0, 0, "";
+        watch: HealthCheckMethod = HealthCheckMethod::Probes, in 0, 0, "";
         /// Interval between checks of each sender, which is also the probe timeout.
         every: Micros = Micros::secs(1), in 0.1, 60.0, "";
         /// Number of consecutive failed probes or health checks after which a sender is replaced.
@@ -61,19 +61,19 @@ crate::config! {
 }
 
 #[derive(Clone, Debug, Default, PartialEq, Eq, Hash)]
-pub struct Ledger {
+pub struct DurableState {
     epoch: u64,
     /// The senders that users are routed to, with their templates.
-    senders: Rc<Table<NodeId, u32>>,
+    senders: Rc<SortedMap<NodeId, u32>>,
     /// A lower bound on the number of probes ever sent.
-    probes: u64,
+    probes_sent: u64,
     /// The template of the new version, once it is built.
-    next: Option<u32>,
+    fixed_template: Option<u32>,
 }
 
-impl Disk for Ledger {
-    type Write = Ledger;
-    fn apply(&mut self, write: Ledger) {
+impl Disk for DurableState {
+    type Write = DurableState;
+    fn apply(&mut self, write: DurableState) {
         *self = write;
     }
 }
@@ -81,84 +81,87 @@ impl Disk for Ledger {
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub enum Timer {
     /// Probes all senders.
-    Beat,
-    Routed,
+    Probe,
+    RoutesPersisted,
     /// Polls a draining sender for its pending work.
     Drain(NodeId),
     /// The new version has been built.
-    Built(u32),
+    BuildFinished(u32),
 }
 
 /// The lifecycle state of a sender.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
-pub(super) enum Part {
+pub(super) enum Lifecycle {
     /// Serving users.
-    Serves,
+    Serving,
     /// Starting. It takes over from the old sender once its first probe succeeds.
-    Comes { instead_of: NodeId, since: Time },
+    Starting { replaces: NodeId, since: Time },
     /// Draining after being replaced.
-    Goes { since: Time, was_bad: bool, left: Option<u32> },
+    Draining { since: Time, was_unhealthy: bool, pending: Option<u32> },
 }
 
 #[derive(Clone, Debug, Hash)]
-pub(super) struct Watched {
+pub(super) struct SenderState {
     pub(super) template: u32,
-    pub(super) part: Part,
+    pub(super) lifecycle: Lifecycle,
     /// The number of consecutive failed checks.
-    pub(super) failed: u32,
+    pub(super) consecutive_failures: u32,
     /// The probe in flight and when it was sent.
-    probe: Option<(Item, Time)>,
+    probe: Option<(ItemId, Time)>,
     /// When the sender last answered a health check.
-    heard: Time,
-    log: Vec<Line>,
+    last_pong: Time,
+    log: Vec<LogLine>,
 }
 
-impl Watched {
-    fn new(template: u32, part: Part, now: Time) -> Watched {
-        Watched { template, part, failed: 0, probe: None, heard: now, log: Vec::new() }
+impl SenderState {
+    fn new(template: u32, lifecycle: Lifecycle, now: Time) -> SenderState {
+        SenderState { template, lifecycle, consecutive_failures: 0, probe: None, last_pong: now, log: Vec::new() }
     }
 }
 
 #[derive(Clone, Debug, Hash)]
 pub struct Operator {
-    durable: Ledger,
-    pub(super) watched: Table<NodeId, Watched>,
+    durable: DurableState,
+    pub(super) senders: SortedMap<NodeId, SenderState>,
     /// Replacements that were started but have not appeared yet: the sender to replace, and the template.
-    awaited: Vec<(NodeId, u32)>,
+    pending_spawns: Vec<(NodeId, u32)>,
     round: u32,
     /// The probe count that was last persisted.
-    saved: u64,
-    replaced: u64,
+    probes_persisted: u64,
+    replacements: u64,
     /// Whether the new version is being built.
     building: bool,
     /// Whether the new version is being rolled out.
-    rolling: bool,
+    rolling_out: bool,
 }
 
-fn is_wired(cx: &Context<Operator>, id: NodeId) -> bool {
+fn is_linked(cx: &Context<Operator>, id: NodeId) -> bool {
     cx.peers().iter().any(|peer| peer.id == id)
 }
 
 impl Operator {
-    fn serving(&self) -> impl Iterator<Item = (NodeId, &Watched)> {
-        self.watched.iter().filter(|(_, watched)| watched.part == Part::Serves).map(|(id, watched)| (*id, watched))
+    fn serving(&self) -> impl Iterator<Item = (NodeId, &SenderState)> {
+        self.senders
+            .iter()
+            .filter(|(_, sender)| sender.lifecycle == Lifecycle::Serving)
+            .map(|(id, sender)| (*id, sender))
     }
 
     /// Returns whether a replacement for `old` has already been started.
-    fn is_replaced(&self, old: NodeId) -> bool {
-        let comes = |watched: &Watched| matches!(watched.part, Part::Comes { instead_of, .. } if instead_of == old);
-        self.watched.values().any(comes) || self.awaited.iter().any(|(instead_of, _)| *instead_of == old)
+    fn has_replacement(&self, old: NodeId) -> bool {
+        let is_starting = |sender: &SenderState| matches!(sender.lifecycle, Lifecycle::Starting { replaces: replaced, .. } if replaced == old);
+        self.senders.values().any(is_starting) || self.pending_spawns.iter().any(|(replaced, _)| *replaced == old)
     }
 
     /// Persists new routes, which are published once the write completes.
     fn reroute(&mut self, cx: &mut Context<Self>) {
-        let senders: Table<NodeId, u32> = self.serving().map(|(id, watched)| (id, watched.template)).collect();
+        let senders: SortedMap<NodeId, u32> = self.serving().map(|(id, sender)| (id, sender.template)).collect();
         self.durable.senders = Rc::new(senders);
         self.durable.epoch += 1;
-        cx.persist(self.durable.clone(), Some(Timer::Routed));
+        cx.persist(self.durable.clone(), Some(Timer::RoutesPersisted));
     }
 
-    fn publish(&self, cx: &mut Context<Self>) {
+    fn publish_routes(&self, cx: &mut Context<Self>) {
         let senders: Rc<[NodeId]> = self.durable.senders.keys().copied().collect();
         for gateway in cx.peers_of("gateway") {
             let routes = routing::Message::Routes { epoch: self.durable.epoch, senders: senders.clone() };
@@ -169,20 +172,20 @@ impl Operator {
     /// Discovers new senders. Those that the operator did not start serve immediately.
     fn discover_peers(&mut self, cx: &mut Context<Self>) {
         let now = cx.now();
-        let mut strangers = false;
+        let mut routes_changed = false;
         for peer in cx.peers().iter().filter(|peer| peer.kind == "sender") {
-            if self.watched.len() >= SENDERS || self.watched.contains_key(&peer.id) {
+            if self.senders.len() >= MAX_SENDERS || self.senders.contains_key(&peer.id) {
                 continue;
             }
-            let index = self.awaited.iter().position(|(_, template)| *template == peer.template);
-            let part = match index.map(|index| self.awaited.remove(index)) {
-                Some((instead_of, _)) => Part::Comes { instead_of, since: now },
-                None => Part::Serves,
+            let index = self.pending_spawns.iter().position(|(_, template)| *template == peer.template);
+            let lifecycle = match index.map(|index| self.pending_spawns.remove(index)) {
+                Some((replaced, _)) => Lifecycle::Starting { replaces: replaced, since: now },
+                None => Lifecycle::Serving,
             };
-            strangers |= part == Part::Serves;
-            self.watched.insert(peer.id, Watched::new(peer.template, part, now));
+            routes_changed |= lifecycle == Lifecycle::Serving;
+            self.senders.insert(peer.id, SenderState::new(peer.template, lifecycle, now));
         }
-        if strangers {
+        if routes_changed {
             self.reroute(cx);
         }
     }
@@ -193,154 +196,164 @@ impl Operator {
         let (now, config) = (cx.now(), cx.config());
         self.round = self.round.wrapping_add(1);
         let (round, client) = (self.round, cx.id());
-        for (id, watched) in self.watched.iter_mut() {
-            let silent = match config.watch {
-                Watch::Probes => watched.probe.take().is_some(),
-                Watch::Health => now.since(watched.heard).0 > config.every.0 + config.every.0 / 2,
+        for (id, sender) in self.senders.iter_mut() {
+            let check_failed = match config.watch {
+                HealthCheckMethod::Probes => sender.probe.take().is_some(),
+                HealthCheckMethod::Health => now.since(sender.last_pong).0 > config.every.0 + config.every.0 / 2,
             };
-            let wired = is_wired(cx, *id);
-            watched.failed = if silent || !wired { watched.failed.saturating_add(1) } else { 0 };
-            if !wired {
+            let linked = is_linked(cx, *id);
+            sender.consecutive_failures =
+                if check_failed || !linked { sender.consecutive_failures.saturating_add(1) } else { 0 };
+            if !linked {
                 continue;
             }
             cx.send(*id, health::Message::Ping { round }.into());
-            if config.watch == Watch::Probes && !matches!(watched.part, Part::Goes { .. }) {
-                self.durable.probes += 1;
-                let count = self.durable.probes;
-                let post = Post { item: item(client, count), text: Text::Written(&PROBE), written: now };
-                watched.probe = Some((post.item, now));
-                let send = delivery::Message::Send { client, conversation: PROBES, post, floor: count };
+            if config.watch == HealthCheckMethod::Probes && !matches!(sender.lifecycle, Lifecycle::Draining { .. }) {
+                self.durable.probes_sent += 1;
+                let count = self.durable.probes_sent;
+                let post = Post { item: item(client, count), text: PostText::Written(&PROBE_TEXT), written: now };
+                sender.probe = Some((post.item, now));
+                let send = delivery::Message::Send { client, conversation: PROBE_CONVERSATION, post, floor: count };
                 cx.send(*id, send.into());
             }
         }
-        if self.durable.probes >= self.saved + SAVED / 2 {
-            self.saved = self.durable.probes;
+        if self.durable.probes_sent >= self.probes_persisted + PROBE_ID_RESERVE / 2 {
+            self.probes_persisted = self.durable.probes_sent;
             cx.persist(self.durable.clone(), None);
         }
         self.remove_stale(cx);
         self.replace_unhealthy(cx);
-        self.roll(cx);
-        self.publish(cx);
-        cx.set(Timer::Beat, config.every);
+        self.advance_rollout(cx);
+        self.publish_routes(cx);
+        cx.set(Timer::Probe, config.every);
     }
 
     /// Forgets senders that are gone and terminates replacements that did not become ready in time.
     fn remove_stale(&mut self, cx: &mut Context<Self>) {
         let now = cx.now();
-        self.watched.retain(|id, watched| match watched.part {
-            Part::Serves => true,
-            Part::Comes { since, .. } if now.since(since) > OVERDUE => {
+        self.senders.retain(|id, sender| match sender.lifecycle {
+            Lifecycle::Serving => true,
+            Lifecycle::Starting { since, .. } if now.since(since) > STARTUP_TIMEOUT => {
                 cx.note(tr!("{id} did not become ready in time: terminating it"));
                 cx.terminate(*id);
                 false
             }
-            _ => is_wired(cx, *id),
+            _ => is_linked(cx, *id),
         });
     }
 
     /// Replaces unhealthy senders. If all of them fail, the fault may be downstream, so only one replacement is tried
     /// at a time.
     fn replace_unhealthy(&mut self, cx: &mut Context<Self>) {
-        let missed = cx.config().missed;
-        let bad = |(_, watched): &(NodeId, &Watched)| watched.failed >= missed;
-        let bad: Vec<(NodeId, u32, u32)> =
-            self.serving().filter(bad).map(|(id, watched)| (id, watched.template, watched.failed)).collect();
-        let healthy = self.serving().any(|(_, watched)| watched.failed == 0);
-        for (id, template, failed) in bad {
-            if failed == missed {
-                cx.fact(Fact::Suspected { node: id });
+        let max_failures = cx.config().missed;
+        let unhealthy = |(_, sender): &(NodeId, &SenderState)| sender.consecutive_failures >= max_failures;
+        let unhealthy: Vec<(NodeId, u32, u32)> = self
+            .serving()
+            .filter(unhealthy)
+            .map(|(id, sender)| (id, sender.template, sender.consecutive_failures))
+            .collect();
+        let any_healthy = self.serving().any(|(_, sender)| sender.consecutive_failures == 0);
+        for (id, template, failures) in unhealthy {
+            if failures == max_failures {
+                cx.emit(Event::Suspected { node: id });
                 cx.note(match cx.config().watch {
-                    Watch::Probes => tr!("{id} failed {missed} consecutive probes and is unhealthy"),
-                    Watch::Health => tr!("{id} missed {missed} health checks and is declared failed"),
+                    HealthCheckMethod::Probes => tr!("{id} failed {max_failures} consecutive probes and is unhealthy"),
+                    HealthCheckMethod::Health => tr!("{id} missed {max_failures} health checks and is declared failed"),
                 });
             }
-            let comes = |watched: &Watched| matches!(watched.part, Part::Comes { .. });
-            let tries = !self.awaited.is_empty() || self.watched.values().any(comes);
-            if (healthy || !tries) && !self.is_replaced(id) {
-                cx.fact(Fact::Replacing { node: id });
-                self.start(cx, id, self.durable.next.unwrap_or(template));
+            let is_starting = |sender: &SenderState| matches!(sender.lifecycle, Lifecycle::Starting { .. });
+            let is_replacing = !self.pending_spawns.is_empty() || self.senders.values().any(is_starting);
+            if (any_healthy || !is_replacing) && !self.has_replacement(id) {
+                cx.emit(Event::Replacing { node: id });
+                self.spawn_replacement(cx, id, self.durable.fixed_template.unwrap_or(template));
             }
         }
     }
 
-    fn start(&mut self, cx: &mut Context<Self>, instead_of: NodeId, template: u32) {
-        self.awaited.push((instead_of, template));
+    fn spawn_replacement(&mut self, cx: &mut Context<Self>, replaced: NodeId, template: u32) {
+        self.pending_spawns.push((replaced, template));
         cx.spawn(template);
     }
 
     /// Advances the rolling update, one sender at a time.
-    fn roll(&mut self, cx: &mut Context<Self>) {
-        let Some(next) = self.durable.next.filter(|_| self.rolling) else { return };
-        let busy = self.watched.values().any(|watched| watched.part != Part::Serves);
-        if busy || !self.awaited.is_empty() {
+    fn advance_rollout(&mut self, cx: &mut Context<Self>) {
+        let Some(fixed_template) = self.durable.fixed_template.filter(|_| self.rolling_out) else { return };
+        let busy = self.senders.values().any(|sender| sender.lifecycle != Lifecycle::Serving);
+        if busy || !self.pending_spawns.is_empty() {
             return;
         }
-        let old = self.serving().find(|(_, watched)| watched.template != next).map(|(id, _)| id);
+        let old = self.serving().find(|(_, sender)| sender.template != fixed_template).map(|(id, _)| id);
         match old {
             Some(old) => {
                 cx.note(tr!("starting the new version to replace {old}"));
-                self.start(cx, old, next);
+                self.spawn_replacement(cx, old, fixed_template);
             }
             None => {
-                self.rolling = false;
-                cx.fact(Fact::Operations(Told::RolledOut));
+                self.rolling_out = false;
+                cx.emit(Event::Operations(OperationsEvent::RolledOut));
             }
         }
     }
 
-    fn accepted(&mut self, cx: &mut Context<Self>, from: NodeId, item: Item) {
-        let Some(watched) = self.watched.get_mut(&from) else { return };
-        let Some((_, since)) = watched.probe.filter(|(probe, _)| *probe == item) else { return };
-        (watched.probe, watched.failed) = (None, 0);
-        cx.measure("probe", cx.now().since(since).0);
-        if let Part::Comes { instead_of, .. } = watched.part {
-            watched.part = Part::Serves;
-            self.take_over(cx, instead_of, from);
+    fn on_probe_accepted(&mut self, cx: &mut Context<Self>, from: NodeId, item: ItemId) {
+        let Some(sender) = self.senders.get_mut(&from) else { return };
+        let Some((_, sent_at)) = sender.probe.filter(|(probe, _)| *probe == item) else { return };
+        (sender.probe, sender.consecutive_failures) = (None, 0);
+        cx.measure("probe", cx.now().since(sent_at).0);
+        if let Lifecycle::Starting { replaces: replaced, .. } = sender.lifecycle {
+            sender.lifecycle = Lifecycle::Serving;
+            self.take_over(cx, replaced, from);
         }
     }
 
     fn take_over(&mut self, cx: &mut Context<Self>, old: NodeId, new: NodeId) {
-        self.replaced += 1;
+        self.replacements += 1;
         cx.note(tr!("{new} replaces {old}"));
-        let (now, missed) = (cx.now(), cx.config().missed);
-        if let Some(watched) = self.watched.get_mut(&old) {
-            watched.part = Part::Goes { since: now, was_bad: watched.failed >= missed, left: None };
+        let (now, max_failures) = (cx.now(), cx.config().missed);
+        if let Some(sender) = self.senders.get_mut(&old) {
+            sender.lifecycle = Lifecycle::Draining {
+                since: now,
+                was_unhealthy: sender.consecutive_failures >= max_failures,
+                pending: None,
+            };
         }
         self.reroute(cx);
         match cx.config().drain {
-            true => cx.set(Timer::Drain(old), GRACE),
-            false => self.end(cx, old),
+            true => cx.set(Timer::Drain(old), MIN_DRAIN_TIME),
+            false => self.terminate(cx, old),
         }
     }
 
     /// Polls a draining sender, or terminates it once the drain timeout has passed.
     fn drain(&mut self, cx: &mut Context<Self>, old: NodeId) {
-        let Some(Part::Goes { since, .. }) = self.watched.get(&old).map(|watched| &watched.part) else { return };
+        let Some(Lifecycle::Draining { since, .. }) = self.senders.get(&old).map(|sender| &sender.lifecycle) else {
+            return;
+        };
         if cx.now().since(*since) > cx.config().patience {
-            return self.end(cx, old);
+            return self.terminate(cx, old);
         }
         cx.send(old, protocol::Message::Drain.into());
-        cx.set(Timer::Drain(old), GRACE);
+        cx.set(Timer::Drain(old), MIN_DRAIN_TIME);
     }
 
-    fn end(&mut self, cx: &mut Context<Self>, old: NodeId) {
-        let Some(watched) = self.watched.remove(&old) else { return };
-        let Part::Goes { was_bad, left, .. } = watched.part else { return };
+    fn terminate(&mut self, cx: &mut Context<Self>, old: NodeId) {
+        let Some(sender) = self.senders.remove(&old) else { return };
+        let Lifecycle::Draining { was_unhealthy, pending, .. } = sender.lifecycle else { return };
         cx.cancel(&Timer::Drain(old));
-        cx.fact(Fact::Operations(Told::Ended { node: old, left }));
+        cx.emit(Event::Operations(OperationsEvent::Ended { node: old, left: pending }));
         cx.terminate(old);
-        if was_bad && cx.config().fix && !self.building && self.durable.next.is_none() {
-            self.read(cx, old, watched.template, &watched.log);
+        if was_unhealthy && cx.config().fix && !self.building && self.durable.fixed_template.is_none() {
+            self.diagnose(cx, old, sender.template, &sender.log);
         }
     }
 
     /// Diagnoses a failed sender's log and starts building a fix if it shows a connection leak.
-    fn read(&mut self, cx: &mut Context<Self>, node: NodeId, template: u32, log: &[Line]) {
+    fn diagnose(&mut self, cx: &mut Context<Self>, node: NodeId, template: u32, log: &[LogLine]) {
         match lost_connections(log) {
-            Some(gone) => {
-                cx.fact(Fact::Operations(Told::Diagnosed { node, gone }));
+            Some(leaked) => {
+                cx.emit(Event::Operations(OperationsEvent::Diagnosed { node, gone: leaked }));
                 self.building = true;
-                cx.set(Timer::Built(template + 1), cx.config().build);
+                cx.set(Timer::BuildFinished(template + 1), cx.config().build);
             }
             None => cx.note(tr!("found no root cause in the log of {node} ({} lines)", log.len())),
         }
@@ -350,21 +363,21 @@ impl Operator {
 impl Component for Operator {
     type Message = Message;
     type Config = OperatorConfig;
-    type Disk = Ledger;
+    type Disk = DurableState;
     type Timer = Timer;
 
-    fn boot(cx: &mut Context<Self>, disk: &Ledger) -> Self {
+    fn boot(cx: &mut Context<Self>, disk: &DurableState) -> Self {
         let now = cx.now();
-        let serves = |(id, template): (&NodeId, &u32)| (*id, Watched::new(*template, Part::Serves, now));
+        let restore = |(id, template): (&NodeId, &u32)| (*id, SenderState::new(*template, Lifecycle::Serving, now));
         let mut operator = Operator {
-            durable: Ledger { probes: disk.probes + SAVED, ..disk.clone() },
-            watched: disk.senders.iter().map(serves).collect(),
-            awaited: Vec::new(),
+            durable: DurableState { probes_sent: disk.probes_sent + PROBE_ID_RESERVE, ..disk.clone() },
+            senders: disk.senders.iter().map(restore).collect(),
+            pending_spawns: Vec::new(),
             round: 0,
-            saved: disk.probes,
-            replaced: 0,
+            probes_persisted: disk.probes_sent,
+            replacements: 0,
             building: false,
-            rolling: disk.next.is_some(),
+            rolling_out: disk.fixed_template.is_some(),
         };
         operator.tick(cx);
         operator
@@ -374,53 +387,53 @@ impl Component for Operator {
         self.discover_peers(cx);
         match message {
             Message::Health(health::Message::Pong { .. }) => {
-                if let Some(watched) = self.watched.get_mut(&from) {
-                    watched.heard = cx.now();
+                if let Some(sender) = self.senders.get_mut(&from) {
+                    sender.last_pong = cx.now();
                 }
             }
-            Message::Delivery(delivery::Message::Accepted { item, .. }) => self.accepted(cx, from, item),
+            Message::Delivery(delivery::Message::Accepted { item, .. }) => self.on_probe_accepted(cx, from, item),
             // A refused probe counts as failed.
             Message::Delivery(delivery::Message::Refused { .. }) => {}
             Message::Operations(protocol::Message::Log { line }) => {
-                if let Some(watched) = self.watched.get_mut(&from) {
-                    if watched.log.len() >= LINES {
-                        watched.log.remove(0);
+                if let Some(sender) = self.senders.get_mut(&from) {
+                    if sender.log.len() >= MAX_LOG_LINES {
+                        sender.log.remove(0);
                     }
-                    watched.log.push(line);
+                    sender.log.push(line);
                 }
             }
             Message::Operations(protocol::Message::Left { messages }) => {
-                let Some(watched) = self.watched.get_mut(&from) else { return };
-                if let Part::Goes { left, .. } = &mut watched.part {
-                    *left = Some(messages);
+                let Some(sender) = self.senders.get_mut(&from) else { return };
+                if let Lifecycle::Draining { pending, .. } = &mut sender.lifecycle {
+                    *pending = Some(messages);
                     if messages == 0 {
-                        self.end(cx, from);
+                        self.terminate(cx, from);
                     }
                 }
             }
             Message::Health(health::Message::Ping { round }) => cx.send(from, health::Message::Pong { round }.into()),
-            other => crate::common::not_understood(cx, from, &other),
+            other => crate::common::log_unexpected_message(cx, from, &other),
         }
     }
 
     fn on_timer(&mut self, cx: &mut Context<Self>, timer: Timer) {
         match timer {
-            Timer::Beat => self.tick(cx),
-            Timer::Routed => self.publish(cx),
+            Timer::Probe => self.tick(cx),
+            Timer::RoutesPersisted => self.publish_routes(cx),
             Timer::Drain(old) => self.drain(cx, old),
-            Timer::Built(next) => {
+            Timer::BuildFinished(fixed_template) => {
                 cx.note("built the new version, which also releases connections after a timeout");
-                (self.building, self.rolling, self.durable.next) = (false, true, Some(next));
+                (self.building, self.rolling_out, self.durable.fixed_template) = (false, true, Some(fixed_template));
                 cx.persist(self.durable.clone(), None);
-                self.roll(cx);
+                self.advance_rollout(cx);
             }
         }
     }
 
-    fn look(&self, config: &OperatorConfig) -> Look {
-        let bad = self.serving().filter(|(_, watched)| watched.failed >= config.missed);
-        let bad: Vec<String> = bad.map(|(id, _)| id.to_string()).collect();
-        let role = match (bad.is_empty(), self.building, self.rolling) {
+    fn look(&self, config: &OperatorConfig) -> Appearance {
+        let unhealthy = self.serving().filter(|(_, sender)| sender.consecutive_failures >= config.missed);
+        let unhealthy: Vec<String> = unhealthy.map(|(id, _)| id.to_string()).collect();
+        let role = match (unhealthy.is_empty(), self.building, self.rolling_out) {
             (_, _, true) => "rolls out",
             (_, true, _) => "builds",
             (false, ..) => "replaces",
@@ -428,21 +441,21 @@ impl Component for Operator {
         };
         let lines = vec![
             ("serving senders", self.serving().count().to_string()),
-            ("unhealthy", if bad.is_empty() { "none".to_owned() } else { bad.join(" ") }),
-            ("replaced", self.replaced.to_string()),
-            ("probes", self.durable.probes.to_string()),
-            ("log lines", self.watched.values().map(|watched| watched.log.len()).sum::<usize>().to_string()),
+            ("unhealthy", if unhealthy.is_empty() { "none".to_owned() } else { unhealthy.join(" ") }),
+            ("replaced", self.replacements.to_string()),
+            ("probes", self.durable.probes_sent.to_string()),
+            ("log lines", self.senders.values().map(|sender| sender.log.len()).sum::<usize>().to_string()),
             ("routing epoch", self.durable.epoch.to_string()),
         ];
-        Look { role: role.into(), ready: true, lines, ..Look::default() }
+        Appearance { role: role.into(), ready: true, lines, ..Appearance::default() }
     }
 
     fn timer_name(timer: &Timer) -> &'static str {
         match timer {
-            Timer::Beat => "probe",
-            Timer::Routed => "routes persisted",
+            Timer::Probe => "probe",
+            Timer::RoutesPersisted => "routes persisted",
             Timer::Drain(_) => "drain check",
-            Timer::Built(_) => "build finished",
+            Timer::BuildFinished(_) => "build finished",
         }
     }
 
@@ -451,7 +464,7 @@ impl Component for Operator {
     }
 }
 
-impl Placeable for Operator {
+impl ComponentKind for Operator {
     const KIND: &'static str = "operator";
     const TITLE: &'static str = "Operator";
     const ABOUT: &'static str =

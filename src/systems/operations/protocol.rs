@@ -7,19 +7,19 @@
 //! ([`delivery`](crate::systems::chat::delivery)) that must be accepted.
 
 use crate::common::post::label;
-use crate::model::{Family, Form, Wire};
-use crate::sim::{Item, NodeId};
+use crate::model::{Family, MessageRole, WireMessage};
+use crate::sim::{ItemId, NodeId};
 
 /// The number of recent log lines kept per instance.
-pub const LINES: usize = 64;
+pub const MAX_LOG_LINES: usize = 64;
 
 /// A line of a sender's log.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
-pub enum Line {
+pub enum LogLine {
     /// A request to the history store timed out.
     TimedOut {
         /// The message that the request was for.
-        item: Item,
+        item: ItemId,
     },
     /// A connection to the history store was not returned to the pool.
     NotReturned {
@@ -27,16 +27,16 @@ pub enum Line {
         left: u32,
     },
     /// The pool is exhausted, so a message is waiting.
-    NoneFree { item: Item },
+    NoneFree { item: ItemId },
 }
 
-impl Line {
+impl LogLine {
     /// Formats the line for display.
     pub fn sentence(&self) -> String {
         match self {
-            Line::TimedOut { item } => tr!("storage request for {} timed out", label(*item)),
-            Line::NotReturned { left } => tr!("connection not released, {left} left in the pool"),
-            Line::NoneFree { item } => tr!("connection pool exhausted, {} is waiting", label(*item)),
+            LogLine::TimedOut { item } => tr!("storage request for {} timed out", label(*item)),
+            LogLine::NotReturned { left } => tr!("connection not released, {left} left in the pool"),
+            LogLine::NoneFree { item } => tr!("connection pool exhausted, {} is waiting", label(*item)),
         }
     }
 }
@@ -52,10 +52,10 @@ pub enum Message {
         messages: u32,
     },
     /// A shipped log line.
-    Log { line: Line },
+    Log { line: LogLine },
 }
 
-impl Wire for Message {
+impl WireMessage for Message {
     const FAMILY: Family = Family::Control;
     fn name(&self) -> &'static str {
         match self {
@@ -64,10 +64,10 @@ impl Wire for Message {
             Message::Log { .. } => "Log",
         }
     }
-    fn form(&self) -> Form {
+    fn form(&self) -> MessageRole {
         match self {
-            Message::Drain => Form::Request,
-            Message::Left { .. } | Message::Log { .. } => Form::Reply,
+            Message::Drain => MessageRole::Request,
+            Message::Left { .. } | Message::Log { .. } => MessageRole::Reply,
         }
     }
     fn bytes(&self) -> u32 {
@@ -92,19 +92,21 @@ impl Wire for Message {
 /// Diagnoses a connection leak by reading a sender's log backward: a message waits because the pool is exhausted,
 /// because connections were not returned, because their requests timed out. Returns the number of leaked connections if
 /// the log shows the whole chain.
-pub fn lost_connections(log: &[Line]) -> Option<u32> {
-    let symptom = log.iter().rposition(|line| matches!(line, Line::NoneFree { .. }))?;
-    let last = log[..symptom].iter().rposition(|line| matches!(line, Line::NotReturned { .. }))?;
-    if log[last] != (Line::NotReturned { left: 0 }) {
+pub fn lost_connections(log: &[LogLine]) -> Option<u32> {
+    let symptom = log.iter().rposition(|line| matches!(line, LogLine::NoneFree { .. }))?;
+    let last_leak = log[..symptom].iter().rposition(|line| matches!(line, LogLine::NotReturned { .. }))?;
+    if log[last_leak] != (LogLine::NotReturned { left: 0 }) {
         return None;
     }
-    let gone = log[..=last].windows(2).filter(|two| matches!(two, [Line::TimedOut { .. }, Line::NotReturned { .. }]));
-    Some(gone.count() as u32).filter(|gone| *gone > 0)
+    let leaked = log[..=last_leak]
+        .windows(2)
+        .filter(|pair| matches!(pair, [LogLine::TimedOut { .. }, LogLine::NotReturned { .. }]));
+    Some(leaked.count() as u32).filter(|leaked| *leaked > 0)
 }
 
 /// An operations event, for the checks and the log.
 #[derive(Clone, Copy, Debug, PartialEq)]
-pub enum Told {
+pub enum OperationsEvent {
     /// The operator found the root cause in a log.
     Diagnosed {
         /// The sender that wrote the log.
@@ -134,7 +136,7 @@ pub enum Told {
     },
 }
 
-impl Told {
+impl OperationsEvent {
     /// Every value that [`name`](Self::name) returns.
     pub(crate) const NAMES: &[&str] =
         &["diagnosed", "ended", "rolled-out", "taken-back", "rightly-blamed", "wrongly-blamed"];
@@ -142,28 +144,28 @@ impl Told {
     /// Returns the event's name in conditions.
     pub fn name(&self) -> &'static str {
         match self {
-            Told::Diagnosed { .. } => "diagnosed",
-            Told::Ended { .. } => "ended",
-            Told::RolledOut => "rolled-out",
-            Told::TakenBack { .. } => "taken-back",
-            Told::Blamed { wrong: true } => "rightly-blamed",
-            Told::Blamed { wrong: false } => "wrongly-blamed",
+            OperationsEvent::Diagnosed { .. } => "diagnosed",
+            OperationsEvent::Ended { .. } => "ended",
+            OperationsEvent::RolledOut => "rolled-out",
+            OperationsEvent::TakenBack { .. } => "taken-back",
+            OperationsEvent::Blamed { wrong: true } => "rightly-blamed",
+            OperationsEvent::Blamed { wrong: false } => "wrongly-blamed",
         }
     }
     /// Describes the event, with the node as the implied subject.
     pub fn sentence(&self) -> String {
         match self {
-            Told::Diagnosed { node, gone } => {
-                tr!("diagnosed a leak from the log of {node}: {gone} timed-out connections were never released")
+            OperationsEvent::Diagnosed { node, gone: leaked } => {
+                tr!("diagnosed a leak from the log of {node}: {leaked} timed-out connections were never released")
             }
-            Told::Ended { node, left: Some(0) } => tr!("terminates {node}, which has drained"),
-            Told::Ended { node, left: Some(left) } => tr!("terminates {node} with {left} still pending"),
-            Told::Ended { node, left: None } => tr!("terminates {node} without draining it"),
-            Told::RolledOut => "completed the rollout of the new version".to_owned(),
-            Told::Blamed { wrong: true } => "is identified as the root cause and fixed".to_owned(),
-            Told::Blamed { wrong: false } => "is blamed although it is healthy".to_owned(),
-            Told::TakenBack { failed, all } => {
-                tr!("rolls back the new version: {failed} of its {all} requests failed")
+            OperationsEvent::Ended { node, left: Some(0) } => tr!("terminates {node}, which has drained"),
+            OperationsEvent::Ended { node, left: Some(left) } => tr!("terminates {node} with {left} still pending"),
+            OperationsEvent::Ended { node, left: None } => tr!("terminates {node} without draining it"),
+            OperationsEvent::RolledOut => "completed the rollout of the new version".to_owned(),
+            OperationsEvent::Blamed { wrong: true } => "is identified as the root cause and fixed".to_owned(),
+            OperationsEvent::Blamed { wrong: false } => "is blamed although it is healthy".to_owned(),
+            OperationsEvent::TakenBack { failed, all: total } => {
+                tr!("rolls back the new version: {failed} of its {total} requests failed")
             }
         }
     }
@@ -173,26 +175,26 @@ impl Told {
 mod tests {
     use super::*;
 
-    const LATE: Line = Line::TimedOut { item: 1 };
-    const WAITS: Line = Line::NoneFree { item: 2 };
+    const TIMED_OUT: LogLine = LogLine::TimedOut { item: 1 };
+    const POOL_EXHAUSTED: LogLine = LogLine::NoneFree { item: 2 };
 
-    fn gone(left: u32) -> Line {
-        Line::NotReturned { left }
+    fn leak(left: u32) -> LogLine {
+        LogLine::NotReturned { left }
     }
 
     #[test]
-    fn a_log_is_read_from_its_end() {
-        let whole = [LATE, gone(2), LATE, gone(1), LATE, gone(0), WAITS, WAITS];
-        assert_eq!(lost_connections(&whole), Some(3));
-        assert_eq!(lost_connections(&whole[2..]), Some(2), "only retained lines count");
+    fn diagnosis_counts_leaked_connections() {
+        let log = [TIMED_OUT, leak(2), TIMED_OUT, leak(1), TIMED_OUT, leak(0), POOL_EXHAUSTED, POOL_EXHAUSTED];
+        assert_eq!(lost_connections(&log), Some(3));
+        assert_eq!(lost_connections(&log[2..]), Some(2), "only retained lines count");
     }
 
     #[test]
     fn incomplete_log_gives_no_diagnosis() {
         assert_eq!(lost_connections(&[]), None, "a gray failure logs nothing");
-        assert_eq!(lost_connections(&[LATE, LATE]), None, "timeouts alone are no leak");
-        assert_eq!(lost_connections(&[WAITS]), None, "a burst: all connections are busy");
-        assert_eq!(lost_connections(&[LATE, gone(1), WAITS]), None, "one connection remains");
-        assert_eq!(lost_connections(&[LATE, gone(1), LATE, gone(0)]), None, "no message has waited");
+        assert_eq!(lost_connections(&[TIMED_OUT, TIMED_OUT]), None, "timeouts alone are no leak");
+        assert_eq!(lost_connections(&[POOL_EXHAUSTED]), None, "a burst: all connections are busy");
+        assert_eq!(lost_connections(&[TIMED_OUT, leak(1), POOL_EXHAUSTED]), None, "one connection remains");
+        assert_eq!(lost_connections(&[TIMED_OUT, leak(1), TIMED_OUT, leak(0)]), None, "no message has waited");
     }
 }

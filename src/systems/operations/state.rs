@@ -3,39 +3,40 @@
 use crate::common::request::Message as Request;
 use crate::model::state::{
     Bar, Chip, Diagram, Fill, Grid, Hue, Instance, Label, Marker, Panel, Rank, Row, Scope, Shape, StateView, Widget,
-    percent, ratio,
+    format_percent, ratio,
 };
-use crate::model::{Fact, Message, Node, What};
-use crate::sim::{FieldType, Micros, NodeId, Table};
+use crate::model::{Event, Message, Node, RecordKind};
+use crate::sim::{FieldType, Micros, NodeId, SortedMap};
 
 use super::deployer::Deployer;
 use super::investigator::Investigator;
-use super::operator::{Operator, Part, Watched};
-use super::protocol::Told;
+use super::operator::{Lifecycle, Operator, SenderState};
+use super::protocol::OperationsEvent;
 
 pub(super) const VIEW: StateView = StateView { panels, ..StateView::NONE };
 
-const WINDOW: Micros = Micros::secs(3);
+const ERROR_RATE_WINDOW: Micros = Micros::secs(3);
 
 fn panels(scope: &Scope) -> Vec<Panel> {
-    let rollout = scope.all::<Deployer>().into_iter().take(1).flat_map(|deployer| rollout(scope, &deployer));
-    let graph = scope.all::<Investigator>().into_iter().take(1).map(|investigator| service_graph(scope, &investigator));
-    let fleet = scope.all::<Operator>().into_iter().take(1).map(|operator| supervised(scope, &operator));
+    let rollout = scope.all::<Deployer>().into_iter().take(1).flat_map(|deployer| rollout_panels(scope, &deployer));
+    let graph =
+        scope.all::<Investigator>().into_iter().take(1).map(|investigator| service_graph_panel(scope, &investigator));
+    let fleet = scope.all::<Operator>().into_iter().take(1).map(|operator| supervised_panel(scope, &operator));
     rollout.chain(graph).chain(fleet).collect()
 }
 
 /// Counts the recent responses and the errors among them, by server and caller.
-fn responses(scope: &Scope) -> Table<(NodeId, NodeId), (u64, u64)> {
-    let mut counts: Table<(NodeId, NodeId), (u64, u64)> = Table::new();
-    for record in scope.records(WINDOW) {
-        if let What::Sent {
+fn response_counts(scope: &Scope) -> SortedMap<(NodeId, NodeId), (u64, u64)> {
+    let mut counts: SortedMap<(NodeId, NodeId), (u64, u64)> = SortedMap::new();
+    for record in scope.records(ERROR_RATE_WINDOW) {
+        if let RecordKind::Sent {
             to,
             message: Message::Request(response @ (Request::Response { .. } | Request::Refused { .. })),
             ..
         } = &record.what
         {
-            let (all, errors) = counts.or_default((record.node, *to));
-            *all += 1;
+            let (requests, errors) = counts.or_default((record.node, *to));
+            *requests += 1;
             *errors += u64::from(matches!(response, Request::Refused { .. }));
         }
     }
@@ -46,11 +47,11 @@ fn total<'a>(counts: impl Iterator<Item = (&'a (NodeId, NodeId), &'a (u64, u64))
     counts.fold((0, 0), |sum, (_, count)| (sum.0 + count.0, sum.1 + count.1))
 }
 
-fn rollout(scope: &Scope, deployer: &Instance<Deployer>) -> Vec<Panel> {
+fn rollout_panels(scope: &Scope, deployer: &Instance<Deployer>) -> Vec<Panel> {
     // The group of the new version follows that of the old one.
     let first_server =
         || deployer.node.links.iter().filter_map(|link| scope.world.node(link.to)).find(|node| node.kind == "server");
-    let Some(old) = deployer.state.and_then(|state| state.old).or_else(|| Some(first_server()?.template)) else {
+    let Some(old) = deployer.state.and_then(|state| state.old_group).or_else(|| Some(first_server()?.template)) else {
         return Vec::new();
     };
     let versions = [(old as usize, "old version", Hue::Series(0)), (old as usize + 1, "new version", Hue::Good)];
@@ -58,25 +59,29 @@ fn rollout(scope: &Scope, deployer: &Instance<Deployer>) -> Vec<Panel> {
     let out_of_rotation = deployer.state.map_or(&[][..], |state| &state.out_of_rotation);
     let instances = |&(group, name, hue): &(usize, &str, Hue)| {
         let chip = |id: &NodeId| match scope.label(*id) {
-            label if label.down => Chip::dashed(scope.ordinal(*id), hue.unless(label.hue == Hue::Bad)),
+            label if label.down => Chip::dashed(scope.ordinal(*id), hue.bad_if(label.hue == Hue::Bad)),
             _ => {
                 Chip::new(scope.ordinal(*id), hue, if out_of_rotation.contains(id) { Fill::Light } else { Fill::Solid })
             }
         };
         Row::new(Label::new(name), scope.world.members(group).iter().take(32).map(chip))
     };
-    let counts = responses(scope);
-    let of = |group: usize| total(counts.iter().filter(|((server, _), _)| scope.world.members(group).contains(server)));
-    let all: u64 = versions.clone().map(|(group, ..)| of(*group).0).sum();
+    let counts = response_counts(scope);
+    let group_counts =
+        |group: usize| total(counts.iter().filter(|((server, _), _)| scope.world.members(group).contains(server)));
+    let requests: u64 = versions.clone().map(|(group, ..)| group_counts(*group).0).sum();
     let bars = |&(group, name, hue): &(usize, &str, Hue)| {
-        let (share, errors) = (ratio(of(group).0, all), ratio(of(group).1, of(group).0));
-        let error_rate = Bar::new(Label::new("error rate"), errors, Hue::Plain.unless(errors > 0.0), percent(errors));
+        let (share, errors) =
+            (ratio(group_counts(group).0, requests), ratio(group_counts(group).1, group_counts(group).0));
+        let error_rate =
+            Bar::new(Label::new("error rate"), errors, Hue::Plain.bad_if(errors > 0.0), format_percent(errors));
         [
-            Bar::new(Label::new(name), share, hue, percent(share)),
+            Bar::new(Label::new(name), share, hue, format_percent(share)),
             Bar { mark: Some(deployer.config.limit as f32), ..error_rate },
         ]
     };
-    let rolled_back = scope.events().any(|(.., fact)| matches!(fact, Fact::Operations(Told::TakenBack { .. })));
+    let rolled_back =
+        scope.events().any(|(.., event)| matches!(event, Event::Operations(OperationsEvent::TakenBack { .. })));
     let title =
         tr!("Deployment: {}{}", deployer.config.strategy.to_value(), if rolled_back { ", rolled back" } else { "" });
     vec![
@@ -95,7 +100,7 @@ fn rollout(scope: &Scope, deployer: &Instance<Deployer>) -> Vec<Panel> {
     ]
 }
 
-fn service_graph(scope: &Scope, investigator: &Instance<Investigator>) -> Panel {
+fn service_graph_panel(scope: &Scope, investigator: &Instance<Investigator>) -> Panel {
     let linked = investigator.node.links.iter().filter_map(|link| Some((link.to, scope.world.node(link.to)?)));
     let services: Vec<(NodeId, &Node)> = linked.take(48).collect();
     // A service calls only later groups, so one pass in order finds each depth.
@@ -107,55 +112,58 @@ fn service_graph(scope: &Scope, investigator: &Instance<Investigator>) -> Panel 
         depths.push(callers.map(|(_, depth)| depth + 1).max().unwrap_or(0));
     }
     let levels = depths.iter().max().map_or(1, |deepest| deepest + 1);
-    let at = |index: usize| {
-        let peers = |among: &[usize]| among.iter().filter(|depth| **depth == depths[index]).count() as f32;
+    let position = |index: usize| {
+        let peers = |slice: &[usize]| slice.iter().filter(|depth| **depth == depths[index]).count() as f32;
         ((peers(&depths[..index]) + 0.5) / peers(&depths), (depths[index] as f32 + 0.4) / levels as f32)
     };
-    let (counts, search) = (responses(scope), investigator.state.and_then(|state| state.search.as_ref()));
+    let (counts, investigation) =
+        (response_counts(scope), investigator.state.and_then(|state| state.investigation.as_ref()));
     let (mut shapes, mut markers) = (Vec::new(), Vec::new());
     for (index, service) in services.iter().enumerate() {
         let id = service.0;
         for (from, (caller, _)) in services.iter().enumerate().filter(|(_, (_, caller))| calls(caller, service)) {
-            let errors = counts.get(&(id, *caller)).map_or(0.0, |(all, errors)| ratio(*errors, *all));
+            let errors = counts.get(&(id, *caller)).map_or(0.0, |(requests, errors)| ratio(*errors, *requests));
             shapes.push(match scope.label(id).down {
-                true => Shape::dashed(at(from), at(index), Hue::Bad),
-                false => Shape::line(at(from), at(index), Hue::Plain.unless(errors > 0.0), 0.8 + 6.0 * errors),
+                true => Shape::dashed(position(from), position(index), Hue::Bad),
+                false => {
+                    Shape::line(position(from), position(index), Hue::Plain.bad_if(errors > 0.0), 0.8 + 6.0 * errors)
+                }
             });
         }
-        let (all, errors) = total(counts.iter().filter(|((server, _), _)| *server == id));
+        let (requests, errors) = total(counts.iter().filter(|((server, _), _)| *server == id));
         let name = scope.world.group(id);
         let chip = match errors {
             _ if scope.label(id).down => Chip::dashed(name, Hue::Bad),
             0 => Chip::light(name, Hue::Good),
-            _ => Chip::solid(tr!("{name} {}", percent(ratio(errors, all))), Hue::Bad).or(name),
+            _ => Chip::solid(tr!("{name} {}", format_percent(ratio(errors, requests))), Hue::Bad).with_short(name),
         };
-        let caption = match search {
-            Some(search) if search.now == Some(id) => "examining",
-            Some(search) if search.healthy.contains(&id) => "cleared",
+        let caption = match investigation {
+            Some(investigation) if investigation.inspecting == Some(id) => "examining",
+            Some(investigation) if investigation.cleared.contains(&id) => "cleared",
             _ => "",
         };
-        markers.push(Marker::new(at(index), chip).of(id, caption));
+        markers.push(Marker::new(position(index), chip).for_node(id, caption));
     }
     let note = tr!("Error rate per service and call · telemetry: {}", investigator.config.tools.to_value());
     Panel::new(Rank::Overview, "Service graph", note, Widget::Diagram(Diagram { aspect: (1.3, 2.4), shapes, markers }))
 }
 
-fn supervised(scope: &Scope, operator: &Instance<Operator>) -> Panel {
-    let row = |(id, watched): (&NodeId, &Watched)| {
-        let (part, hue) = match watched.part {
-            Part::Serves => ("serving", Hue::Good),
-            Part::Comes { .. } => ("starting", Hue::Caution),
-            Part::Goes { .. } => ("draining", Hue::Plain),
+fn supervised_panel(scope: &Scope, operator: &Instance<Operator>) -> Panel {
+    let row = |(id, sender): (&NodeId, &SenderState)| {
+        let (lifecycle, hue) = match sender.lifecycle {
+            Lifecycle::Serving => ("serving", Hue::Good),
+            Lifecycle::Starting { .. } => ("starting", Hue::Caution),
+            Lifecycle::Draining { .. } => ("draining", Hue::Plain),
         };
-        let checks = match watched.failed {
+        let checks = match sender.consecutive_failures {
             0 => Chip::light("passing", Hue::Good),
             failed => Chip::solid(tr!("{failed} failed"), Hue::Bad),
         };
         Row::new(
             scope.label(*id),
-            [Chip::light(scope.world.group(*id), Hue::nth(watched.template)), Chip::light(part, hue), checks],
+            [Chip::light(scope.world.group(*id), Hue::nth(sender.template)), Chip::light(lifecycle, hue), checks],
         )
     };
-    let rows = operator.state.into_iter().flat_map(|state| state.watched.iter()).map(row).collect();
+    let rows = operator.state.into_iter().flat_map(|state| state.senders.iter()).map(row).collect();
     Panel::new(Rank::Overview, "Supervised instances", "", Grid::table(["group", "state", "checks"], rows))
 }

@@ -6,32 +6,32 @@
 
 use std::rc::Rc;
 
-use crate::model::{Family, Form, Wire};
+use crate::model::{Family, MessageRole, WireMessage};
 use crate::sim::{Micros, NodeId};
 
 /// A service's request counters since it started.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Hash)]
-pub struct Figures {
+pub struct RequestCounters {
     /// The number of successful requests.
     pub served: u64,
     /// The number of failed requests.
     pub failed: u64,
 }
 
-impl Figures {
+impl RequestCounters {
     /// Returns the increase since `earlier`, or the full counts if a restart has reset the counters.
-    pub fn since(&self, earlier: &Figures) -> Figures {
+    pub fn since(&self, earlier: &RequestCounters) -> RequestCounters {
         if self.served < earlier.served || self.failed < earlier.failed {
             return self.clone();
         }
-        Figures { served: self.served - earlier.served, failed: self.failed - earlier.failed }
+        RequestCounters { served: self.served - earlier.served, failed: self.failed - earlier.failed }
     }
-    pub fn all(&self) -> u64 {
+    pub fn total(&self) -> u64 {
         self.served + self.failed
     }
     /// Returns the error rate, in thousandths.
     pub fn permille(&self) -> u64 {
-        (self.failed * 1000).checked_div(self.all()).unwrap_or(0)
+        (self.failed * 1000).checked_div(self.total()).unwrap_or(0)
     }
 }
 
@@ -43,7 +43,7 @@ pub enum Message {
     /// The service's metrics, in response to `Scrape`.
     Figures {
         /// The request counters.
-        figures: Figures,
+        figures: RequestCounters,
         /// The service's dependencies.
         asks: Rc<[NodeId]>,
     },
@@ -80,7 +80,7 @@ pub enum Message {
     Blame,
 }
 
-impl Wire for Message {
+impl WireMessage for Message {
     const FAMILY: Family = Family::Control;
     fn name(&self) -> &'static str {
         match self {
@@ -94,21 +94,21 @@ impl Wire for Message {
             Message::Blame => "Blame",
         }
     }
-    fn form(&self) -> Form {
+    fn form(&self) -> MessageRole {
         match self {
-            Message::Scrape | Message::Instrument { .. } | Message::Examine | Message::Blame => Form::Request,
-            Message::Figures { .. } | Message::Examined { .. } => Form::Reply,
-            Message::Failed { .. } | Message::Span { .. } => Form::Beat,
+            Message::Scrape | Message::Instrument { .. } | Message::Examine | Message::Blame => MessageRole::Request,
+            Message::Figures { .. } | Message::Examined { .. } => MessageRole::Reply,
+            Message::Failed { .. } | Message::Span { .. } => MessageRole::Beat,
         }
     }
     fn fields(&self) -> Vec<(&'static str, String)> {
         match self {
             Message::Scrape | Message::Examine | Message::Blame => Vec::new(),
-            Message::Figures { figures, asks } => {
-                let asks: Vec<String> = asks.iter().map(NodeId::to_string).collect();
-                let mut fields = vec![("served", figures.served.to_string()), ("failed", figures.failed.to_string())];
-                if !asks.is_empty() {
-                    fields.push(("asks", asks.join(" ")));
+            Message::Figures { figures: counters, asks: dependencies } => {
+                let dependencies: Vec<String> = dependencies.iter().map(NodeId::to_string).collect();
+                let mut fields = vec![("served", counters.served.to_string()), ("failed", counters.failed.to_string())];
+                if !dependencies.is_empty() {
+                    fields.push(("asks", dependencies.join(" ")));
                 }
                 fields
             }
@@ -120,7 +120,7 @@ impl Wire for Message {
                 ("failed", failed.to_string()),
                 ("took", took.to_string()),
             ],
-            Message::Examined { wrong } => vec![("wrong", wrong.to_string())],
+            Message::Examined { wrong: faulty } => vec![("wrong", faulty.to_string())],
         }
     }
 }
@@ -141,20 +141,20 @@ mod tests {
     use super::*;
 
     #[test]
-    fn everyone_samples_the_same_share_of_the_same_requests() {
+    fn sampling_matches_the_configured_rate() {
         for permille in [0, 10, 500, 1000] {
-            let found = (0..100_000).filter(|key| is_sampled(*key, permille)).count();
+            let sampled = (0..100_000).filter(|key| is_sampled(*key, permille)).count();
             let expected = 100 * permille as usize;
-            assert!(found.abs_diff(expected) <= 400, "{permille} ‰: {found}");
+            assert!(sampled.abs_diff(expected) <= 400, "{permille} ‰: {sampled}");
         }
     }
 
     #[test]
     fn since_handles_a_counter_reset() {
-        let (before, after) = (Figures { served: 90, failed: 10 }, Figures { served: 94, failed: 16 });
-        assert_eq!(after.since(&before), Figures { served: 4, failed: 6 });
+        let (before, after) = (RequestCounters { served: 90, failed: 10 }, RequestCounters { served: 94, failed: 16 });
+        assert_eq!(after.since(&before), RequestCounters { served: 4, failed: 6 });
         assert_eq!(after.since(&before).permille(), 600);
         assert_eq!(before.since(&after), before);
-        assert_eq!(Figures::default().permille(), 0);
+        assert_eq!(RequestCounters::default().permille(), 0);
     }
 }

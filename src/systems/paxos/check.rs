@@ -6,25 +6,25 @@
 use std::rc::Rc;
 
 use crate::common::state_machine::Command;
-use crate::model::{Check, CheckKind, Fact, Record, Violation, What, World};
-use crate::sim::{NodeId, RecordId, Scale, Table};
+use crate::model::{Check, CheckKind, Event, Record, RecordKind, Violation, World};
+use crate::sim::{MemoryUsage, NodeId, RecordId, SortedMap};
 
-use super::protocol::{Ballot, Instance, Told};
+use super::protocol::{Ballot, Instance, PaxosEvent};
 
 const NAME: &str = "paxos";
-const PROMISE: &str = "Each instance chooses at most 1 value, that value was proposed, and nodes learn only chosen \
+const PROPERTY: &str = "Each instance chooses at most 1 value, that value was proposed, and nodes learn only chosen \
     values. Acceptors keep their promises (P1a), and every higher ballot proposes the chosen value (P2b).";
 /// Number of instances to retain. Older ones are not checked.
-pub const REMEMBERED: usize = 1_024;
+pub const MAX_INSTANCES: usize = 1_024;
 /// Number of proposals to retain per instance. The oldest are dropped first.
-pub const PROPOSALS: usize = 64;
+pub const MAX_PROPOSALS: usize = 64;
 
 #[derive(Clone, Debug)]
 struct Proposal {
     ballot: Ballot,
     value: Command,
     record: RecordId,
-    accepted: Vec<NodeId>,
+    accepted_by: Vec<NodeId>,
 }
 
 /// The observed state of one instance, which Lamport 1998 calls a decree.
@@ -38,16 +38,16 @@ struct Decree {
 /// The nodes of one group.
 #[derive(Clone, Debug, Default)]
 struct Cluster {
-    acceptors: usize,
-    promised: Table<NodeId, (Ballot, RecordId)>,
-    decrees: Table<Instance, Rc<Decree>>,
+    acceptor_count: usize,
+    promised: SortedMap<NodeId, (Ballot, RecordId)>,
+    decrees: SortedMap<Instance, Rc<Decree>>,
 }
 
 #[derive(Clone, Debug, Default)]
-struct Paxos {
-    clusters: Table<u32, Cluster>,
+struct PaxosCheck {
+    clusters: SortedMap<u32, Cluster>,
     /// The properties already reported as violated. Each is reported once.
-    told: Vec<&'static str>,
+    reported: Vec<&'static str>,
 }
 
 /// A violation: the property's name, a description, and another record that is evidence for it.
@@ -55,7 +55,7 @@ type Finding = (&'static str, String, RecordId);
 
 impl Cluster {
     fn decree(&mut self, instance: Instance) -> Option<&mut Decree> {
-        if self.decrees.len() >= REMEMBERED && !self.decrees.contains_key(&instance) {
+        if self.decrees.len() >= MAX_INSTANCES && !self.decrees.contains_key(&instance) {
             let oldest = self.decrees.keys().next().copied()?;
             if instance < oldest {
                 return None;
@@ -65,167 +65,173 @@ impl Cluster {
         Some(Rc::make_mut(self.decrees.or_default(instance)))
     }
 
-    fn promises(&mut self, record: &Record, ballot: Ballot) {
+    fn on_promised(&mut self, record: &Record, ballot: Ballot) {
         let highest = self.promised.or_insert_with(record.node, || (ballot, record.id));
         if highest.0 < ballot {
             *highest = (ballot, record.id);
         }
     }
 
-    fn proposes(
+    fn on_proposed(
         &mut self,
         record: &Record,
-        me: &str,
+        node_name: &str,
         instance: Instance,
-        of: Ballot,
+        ballot: Ballot,
         value: &Command,
     ) -> Option<Finding> {
         let decree = self.decree(instance)?;
-        if !decree.proposals.iter().any(|known| known.ballot == of && known.value == *value) {
-            if decree.proposals.len() >= PROPOSALS {
+        if !decree.proposals.iter().any(|proposal| proposal.ballot == ballot && proposal.value == *value) {
+            if decree.proposals.len() >= MAX_PROPOSALS {
                 decree.proposals.remove(0);
             }
             decree.proposals.push(Proposal {
-                ballot: of,
+                ballot,
                 value: value.clone(),
                 record: record.id,
-                accepted: Vec::new(),
+                accepted_by: Vec::new(),
             });
         }
-        let (ballot, chosen, shown) = decree.chosen.as_ref()?;
-        (*ballot < of && chosen != value).then(|| {
-            let told = tr!(
-                "{me} proposed {} in instance {instance}, ballot {of}, but {} was chosen in ballot {ballot}",
+        let (chosen_ballot, chosen, evidence) = decree.chosen.as_ref()?;
+        (*chosen_ballot < ballot && chosen != value).then(|| {
+            let description = tr!(
+                "{node_name} proposed {} in instance {instance}, ballot {ballot}, but {} was chosen in ballot {chosen_ballot}",
                 value.short(),
                 chosen.short()
             );
-            ("P2b", told, *shown)
+            ("P2b", description, *evidence)
         })
     }
 
-    fn accepts(
+    fn on_accepted(
         &mut self,
         record: &Record,
-        me: &str,
+        node_name: &str,
         instance: Instance,
-        of: Ballot,
+        ballot: Ballot,
         value: &Command,
-        found: &mut Vec<Finding>,
+        findings: &mut Vec<Finding>,
     ) {
-        if let Some((promised, shown)) = self.promised.get(&record.node)
-            && *promised > of
+        if let Some((promised, evidence)) = self.promised.get(&record.node)
+            && *promised > ballot
         {
-            let told = tr!(
-                "{me} accepted {} in instance {instance}, ballot {of}, after promising ballot {promised}",
+            let description = tr!(
+                "{node_name} accepted {} in instance {instance}, ballot {ballot}, after promising ballot {promised}",
                 value.short()
             );
-            found.push(("P1a", told, *shown));
+            findings.push(("P1a", description, *evidence));
         }
-        let majority = self.acceptors / 2 + 1;
+        let majority = self.acceptor_count / 2 + 1;
         let Some(decree) = self.decree(instance) else { return };
-        let Some(place) = decree.proposals.iter().position(|known| known.ballot == of && known.value == *value) else {
-            let told = tr!("{me} accepted {} in instance {instance}, but no node proposed it", value.short());
-            return found.push(("Nontriviality", told, record.id));
+        let Some(position) =
+            decree.proposals.iter().position(|proposal| proposal.ballot == ballot && proposal.value == *value)
+        else {
+            let description =
+                tr!("{node_name} accepted {} in instance {instance}, but no node proposed it", value.short());
+            return findings.push(("Nontriviality", description, record.id));
         };
-        let proposal = &mut decree.proposals[place];
-        if !proposal.accepted.contains(&record.node) {
-            proposal.accepted.push(record.node);
+        let proposal = &mut decree.proposals[position];
+        if !proposal.accepted_by.contains(&record.node) {
+            proposal.accepted_by.push(record.node);
         }
-        if proposal.accepted.len() < majority {
+        if proposal.accepted_by.len() < majority {
             return;
         }
         match &decree.chosen {
             None => {
-                let later = decree.proposals.iter().find(|later| later.ballot > of && later.value != *value);
+                let later = decree.proposals.iter().find(|later| later.ballot > ballot && later.value != *value);
                 if let Some(later) = later {
-                    let told = tr!(
-                        "{} was chosen in instance {instance}, ballot {of}, but {} was proposed in later ballot {}",
+                    let description = tr!(
+                        "{} was chosen in instance {instance}, ballot {ballot}, but {} was proposed in later ballot {}",
                         value.short(),
                         later.value.short(),
                         later.ballot
                     );
-                    found.push(("P2b", told, later.record));
+                    findings.push(("P2b", description, later.record));
                 }
-                decree.chosen = Some((of, value.clone(), record.id));
+                decree.chosen = Some((ballot, value.clone(), record.id));
             }
-            Some((ballot, chosen, shown)) if chosen != value => {
-                let told = tr!(
-                    "instance {instance} chose both {} in ballot {ballot} and {} in ballot {of}",
+            Some((chosen_ballot, chosen, evidence)) if chosen != value => {
+                let description = tr!(
+                    "instance {instance} chose both {} in ballot {chosen_ballot} and {} in ballot {ballot}",
                     chosen.short(),
                     value.short()
                 );
-                found.push(("Consistency", told, *shown));
+                findings.push(("Consistency", description, *evidence));
             }
             Some(_) => {}
         }
     }
 
-    fn learns(&mut self, record: &Record, me: &str, instance: Instance, value: &Command) -> Option<Finding> {
+    fn on_learned(&mut self, record: &Record, node_name: &str, instance: Instance, value: &Command) -> Option<Finding> {
         let decree = self.decree(instance)?;
         match &decree.chosen {
             Some((_, chosen, _)) if chosen == value => None,
-            Some((ballot, chosen, shown)) => {
+            Some((ballot, chosen, evidence)) => {
                 let (value, chosen) = (value.short(), chosen.short());
-                let told =
-                    tr!("{me} learned {value} in instance {instance}, but {chosen} was chosen in ballot {ballot}");
-                Some(("Consistency", told, *shown))
+                let description = tr!(
+                    "{node_name} learned {value} in instance {instance}, but {chosen} was chosen in ballot {ballot}"
+                );
+                Some(("Consistency", description, *evidence))
             }
             None => {
-                let told = tr!(
-                    "{me} learned {} in instance {instance}, but no majority of the acceptors accepted it",
+                let description = tr!(
+                    "{node_name} learned {} in instance {instance}, but no majority of the acceptors accepted it",
                     value.short()
                 );
-                Some(("Learner safety", told, record.id))
+                Some(("Learner safety", description, record.id))
             }
         }
     }
 }
 
-impl Check for Paxos {
+impl Check for PaxosCheck {
     fn name(&self) -> &str {
         NAME
     }
     fn promise(&self) -> &str {
-        PROMISE
+        PROPERTY
     }
     fn events(&self) -> &'static [&'static str] {
         &["proposed", "chosen"]
     }
-    fn observe(&mut self, record: &Record, world: &World, found: &mut Vec<Violation>) {
-        let What::Fact(Fact::Paxos(told)) = &record.what else { return };
+    fn observe(&mut self, record: &Record, world: &World, violations: &mut Vec<Violation>) {
+        let RecordKind::Fact(Event::Paxos(description)) = &record.what else { return };
         let Some(node) = world.node(record.node) else { return };
         let cluster = self.clusters.or_default(node.template);
-        let (me, mut violations) = (world.name(record.node), Vec::new());
-        match told {
-            Told::Founded { acceptors } => cluster.acceptors = acceptors.len(),
-            Told::Promised { ballot } => cluster.promises(record, *ballot),
-            Told::Proposed { ballot, instance, value } => {
-                violations.extend(cluster.proposes(record, me, *instance, *ballot, value));
+        let (node_name, mut findings) = (world.name(record.node), Vec::new());
+        match description {
+            PaxosEvent::Founded { acceptors } => cluster.acceptor_count = acceptors.len(),
+            PaxosEvent::Promised { ballot } => cluster.on_promised(record, *ballot),
+            PaxosEvent::Proposed { ballot, instance, value } => {
+                findings.extend(cluster.on_proposed(record, node_name, *instance, *ballot, value));
             }
-            Told::Accepted { ballot, instance, value } => {
-                cluster.accepts(record, me, *instance, *ballot, value, &mut violations);
+            PaxosEvent::Accepted { ballot, instance, value } => {
+                cluster.on_accepted(record, node_name, *instance, *ballot, value, &mut findings);
             }
-            Told::Learnt { instance, value } => violations.extend(cluster.learns(record, me, *instance, value)),
+            PaxosEvent::Learnt { instance, value } => {
+                findings.extend(cluster.on_learned(record, node_name, *instance, value))
+            }
         }
-        for (property, told, other) in violations {
-            if self.told.contains(&property) {
+        for (property, description, other) in findings {
+            if self.reported.contains(&property) {
                 continue;
             }
-            self.told.push(property);
+            self.reported.push(property);
             let mut evidence = vec![other, record.id];
             evidence.sort_unstable();
             evidence.dedup();
-            let told = Rc::from(world.named(&tr!("{property} is violated: {told}")));
+            let description = Rc::from(world.expand_names(&tr!("{property} is violated: {description}")));
             let (check, at, node) = (Rc::from(NAME), record.at, record.node);
-            found.push(Violation { check, at, record: record.id, node, told, evidence });
+            violations.push(Violation { check, at, record: record.id, node, told: description, evidence });
         }
     }
-    fn weigh(&self, scale: &mut Scale) {
+    fn weigh(&self, scale: &mut MemoryUsage) {
         for cluster in self.clusters.values() {
-            scale.own(size_of::<Cluster>() + cluster.promised.bytes() + cluster.decrees.bytes());
+            scale.add_exclusive(size_of::<Cluster>() + cluster.promised.bytes() + cluster.decrees.bytes());
             for decree in cluster.decrees.values() {
-                let held = decree.proposals.len() * (size_of::<Proposal>() + 8 * size_of::<NodeId>());
-                scale.shared(Rc::as_ptr(decree).addr(), size_of::<Decree>() + held);
+                let proposal_bytes = decree.proposals.len() * (size_of::<Proposal>() + 8 * size_of::<NodeId>());
+                scale.add_shared(Rc::as_ptr(decree).addr(), size_of::<Decree>() + proposal_bytes);
             }
         }
     }
@@ -235,10 +241,10 @@ impl Check for Paxos {
 }
 
 pub(super) const CHECK: CheckKind =
-    CheckKind { name: NAME, brief: "at most one value is chosen per instance", promise: PROMISE, make };
+    CheckKind { name: NAME, brief: "at most one value is chosen per instance", promise: PROPERTY, make: new_check };
 
-fn make() -> Box<dyn Check> {
-    Box::new(Paxos::default())
+fn new_check() -> Box<dyn Check> {
+    Box::new(PaxosCheck::default())
 }
 
 #[cfg(test)]
@@ -255,38 +261,42 @@ mod tests {
     }
 
     /// Returns the violations. A step is (node, action, round, value): promise, propose (`v`), accept or learn.
-    fn found(steps: &[(u32, char, u64, u64)]) -> Vec<&'static str> {
-        let (mut cluster, mut violations) = (Cluster { acceptors: 3, ..Cluster::default() }, Vec::new());
-        for (id, (node, what, round, number)) in (1..).zip(steps) {
-            let told = Told::Promised { ballot: ballot(*round) };
-            let what_happened = What::Fact(Fact::Paxos(told));
+    fn violated_properties(steps: &[(u32, char, u64, u64)]) -> Vec<&'static str> {
+        let (mut cluster, mut findings) = (Cluster { acceptor_count: 3, ..Cluster::default() }, Vec::new());
+        for (id, (node, action, round, number)) in (1..).zip(steps) {
+            let event = PaxosEvent::Promised { ballot: ballot(*round) };
+            let kind = RecordKind::Fact(Event::Paxos(event));
             let (at, cause) = (Time::ZERO, RecordId(0));
-            let record = Record { id: RecordId(id), at, cause, node: NodeId(*node), before: None, what: what_happened };
-            let (of, value) = (ballot(*round), value(*number));
-            match what {
-                'p' => cluster.promises(&record, of),
-                'v' => violations.extend(cluster.proposes(&record, "it", 1, of, &value)),
-                'a' => cluster.accepts(&record, "it", 1, of, &value, &mut violations),
-                _ => violations.extend(cluster.learns(&record, "it", 1, &value)),
+            let record = Record { id: RecordId(id), at, cause, node: NodeId(*node), before: None, what: kind };
+            let (ballot, value) = (ballot(*round), value(*number));
+            match action {
+                'p' => cluster.on_promised(&record, ballot),
+                'v' => findings.extend(cluster.on_proposed(&record, "it", 1, ballot, &value)),
+                'a' => cluster.on_accepted(&record, "it", 1, ballot, &value, &mut findings),
+                _ => findings.extend(cluster.on_learned(&record, "it", 1, &value)),
             }
         }
-        violations.into_iter().map(|(property, _, _)| property).collect()
+        findings.into_iter().map(|(property, _, _)| property).collect()
     }
 
     #[test]
     fn each_violation_is_detected_and_a_valid_run_passes() {
-        let good: &[_] =
+        let prefix: &[_] =
             &[(1, 'p', 1, 0), (2, 'p', 1, 0), (1, 'v', 1, 7), (1, 'a', 1, 7), (2, 'p', 2, 0), (3, 'p', 2, 0)];
-        assert_eq!(found(good), [""; 0]);
+        assert_eq!(violated_properties(prefix), [""; 0]);
         // One acceptance does not choose a value: a later proposer that misses it gets its own value chosen.
-        let other = [good, &[(1, 'v', 2, 8), (2, 'a', 2, 8), (3, 'a', 2, 8), (3, 'l', 0, 8)]].concat();
-        assert_eq!(found(&other), [""; 0]);
-        assert_eq!(found(&[good, &[(2, 'a', 1, 7)][..]].concat()), ["P1a"], "the acceptor promised a higher ballot");
-        assert_eq!(found(&[(1, 'a', 1, 7)]), ["Nontriviality"]);
-        assert_eq!(found(&[(1, 'v', 1, 7), (1, 'a', 1, 7), (1, 'l', 0, 7)]), ["Learner safety"]);
+        let other = [prefix, &[(1, 'v', 2, 8), (2, 'a', 2, 8), (3, 'a', 2, 8), (3, 'l', 0, 8)]].concat();
+        assert_eq!(violated_properties(&other), [""; 0]);
+        assert_eq!(
+            violated_properties(&[prefix, &[(2, 'a', 1, 7)][..]].concat()),
+            ["P1a"],
+            "the acceptor promised a higher ballot"
+        );
+        assert_eq!(violated_properties(&[(1, 'a', 1, 7)]), ["Nontriviality"]);
+        assert_eq!(violated_properties(&[(1, 'v', 1, 7), (1, 'a', 1, 7), (1, 'l', 0, 7)]), ["Learner safety"]);
         let chosen = [(1, 'v', 1, 7), (1, 'a', 1, 7), (2, 'a', 1, 7)];
-        assert_eq!(found(&[&chosen[..], &[(2, 'v', 2, 8)]].concat()), ["P2b"]);
-        let twice = [&chosen[..], &[(2, 'v', 2, 8), (2, 'a', 2, 8), (3, 'a', 2, 8), (3, 'l', 0, 8)]].concat();
-        assert_eq!(found(&twice), ["P2b", "Consistency", "Consistency"]);
+        assert_eq!(violated_properties(&[&chosen[..], &[(2, 'v', 2, 8)]].concat()), ["P2b"]);
+        let chosen_twice = [&chosen[..], &[(2, 'v', 2, 8), (2, 'a', 2, 8), (3, 'a', 2, 8), (3, 'l', 0, 8)]].concat();
+        assert_eq!(violated_properties(&chosen_twice), ["P2b", "Consistency", "Consistency"]);
     }
 }

@@ -5,7 +5,7 @@ mod node;
 pub mod protocol;
 mod state;
 
-use crate::model::{Kind, System};
+use crate::model::{KindInfo, System};
 
 pub(super) const SYSTEM: System =
-    System { components: &[(36, Kind::of::<node::PaxosNode>())], checks: &[check::CHECK], view: state::VIEW };
+    System { components: &[(36, KindInfo::of::<node::PaxosNode>())], checks: &[check::CHECK], view: state::VIEW };

@@ -2,19 +2,19 @@
 //!
 //! The nodes linked together in the first second of a run are the acceptors. A node added later is only a learner.
 
-use crate::common::{FOUNDING, health, kv};
-use crate::model::{Fact, Family, Glyph, Message, Metric, Placeable};
-use crate::sim::{Cell, Component, Context, Lift, Look, Machine, Micros, NodeId, Scale, Work};
+use crate::common::{BOOTSTRAP_DEADLINE, health, kv};
+use crate::model::{ComponentKind, Event, Family, Glyph, Message, Metric};
+use crate::sim::{Appearance, Component, Context, LogCell, Machine, MemoryUsage, Micros, NodeId, PortAdapter, Work};
 
 use super::protocol::{
-    Message as Paxos, Mistake, News, Phase, Proposes, Rules, Server, Store, Timer as ServerTimer, Write,
+    InjectedBug, Message as Paxos, Output, PaxosConfig, Phase, ProposerMode, Server, Store, Timer as ServerTimer, Write,
 };
 
 crate::config! {
     /// Settings of a Paxos node.
     pub struct PaxosNodeConfig {
         /// Nodes that propose values: every node (basic Paxos) or only the leader (Multi-Paxos).
-        proposes: Proposes = Proposes::One, in 0, 0, "";
+        proposes: ProposerMode = ProposerMode::One, in 0, 0, "";
         /// Interval between this node's heartbeats.
         beat: Micros = Micros::ms(100), in 0.01, 60.0, "";
         /// Time without a heartbeat after which a node is suspected and the next node takes over as leader.
@@ -24,7 +24,7 @@ crate::config! {
         /// Time that a proposer waits for replies before it retransmits Prepare or Accept.
         timeout: Micros = Micros::ms(300), in 0.01, 60.0, "";
         /// Injected bug that disables one of the safety rules of Paxos.
-        mistake: Mistake = Mistake::None, in 0, 0, "";
+        mistake: InjectedBug = InjectedBug::None, in 0, 0, "";
     }
 }
 
@@ -32,34 +32,41 @@ crate::config! {
 #[derive(Clone, Debug, Hash)]
 pub struct PaxosNode {
     pub(super) server: Server,
-    ballots: u64,
+    ballots_started: u64,
 }
 
-fn port<'c, 'a>(cx: &'c mut Context<'a, PaxosNode>) -> Lift<'c, 'a, PaxosNode, Paxos, ServerTimer, Write> {
-    Lift { cx, message: Message::Paxos, timer: |timer| timer, write: |write| write }
+fn port<'c, 'a>(cx: &'c mut Context<'a, PaxosNode>) -> PortAdapter<'c, 'a, PaxosNode, Paxos, ServerTimer, Write> {
+    PortAdapter { cx, message: Message::Paxos, timer: |timer| timer, write: |write| write }
 }
 
-fn rules(config: &PaxosNodeConfig) -> Rules {
-    let PaxosNodeConfig { proposes, beat, patience, backoff, timeout, mistake } = *config;
-    Rules { proposes, beat, patience, backoff, timeout, mistake }
+fn protocol_config(config: &PaxosNodeConfig) -> PaxosConfig {
+    let PaxosNodeConfig {
+        proposes,
+        beat: heartbeat_interval,
+        patience: failure_timeout,
+        backoff,
+        timeout,
+        mistake: bug,
+    } = *config;
+    PaxosConfig { proposes, beat: heartbeat_interval, patience: failure_timeout, backoff, timeout, mistake: bug }
 }
 
 impl PaxosNode {
-    fn flush_events(&mut self, cx: &mut Context<Self>) {
-        for news in self.server.news() {
-            match news {
-                News::Answer(client, answer) => {
-                    if matches!(answer, kv::Message::Unable { .. }) {
+    fn flush_outputs(&mut self, cx: &mut Context<Self>) {
+        for output in self.server.take_outputs() {
+            match output {
+                Output::Answer(client, reply) => {
+                    if matches!(reply, kv::Message::Unable { .. }) {
                         cx.measure("unavailable", 1);
                     }
-                    cx.send(client, answer.into());
+                    cx.send(client, reply.into());
                 }
-                News::Told(told) => cx.fact(Fact::Paxos(told)),
-                News::Began => {
-                    self.ballots += 1;
+                Output::Told(event) => cx.emit(Event::Paxos(event)),
+                Output::Began => {
+                    self.ballots_started += 1;
                     cx.measure("ballots", 1);
                 }
-                News::Chose => cx.measure("values chosen", 1),
+                Output::Chose => cx.measure("values chosen", 1),
             }
         }
     }
@@ -73,68 +80,68 @@ impl Component for PaxosNode {
 
     fn boot(cx: &mut Context<Self>, disk: &Store) -> Self {
         let mut founders: Vec<NodeId> = Vec::new();
-        if cx.now() < FOUNDING {
+        if cx.now() < BOOTSTRAP_DEADLINE {
             founders.extend(cx.peers_of(PaxosNode::KIND).chain([cx.id()]));
             founders.sort_unstable();
         }
-        let rules = rules(cx.config());
-        let mut node = PaxosNode { server: Server::boot(&mut port(cx), disk, &founders, &rules), ballots: 0 };
-        node.flush_events(cx);
+        let config = protocol_config(cx.config());
+        let mut node = PaxosNode { server: Server::boot(&mut port(cx), disk, &founders, &config), ballots_started: 0 };
+        node.flush_outputs(cx);
         node
     }
 
     fn on_message(&mut self, cx: &mut Context<Self>, from: NodeId, message: Message) {
-        let rules = rules(cx.config());
+        let config = protocol_config(cx.config());
         match message {
-            Message::Paxos(message) => self.server.on_message(&mut port(cx), &rules, from, message),
+            Message::Paxos(message) => self.server.on_message(&mut port(cx), &config, from, message),
             Message::Kv(kv::Message::Ask { number, key, op }) => {
-                self.server.ask(&mut port(cx), &rules, from, number, key, op);
+                self.server.on_client_request(&mut port(cx), &config, from, number, key, op);
             }
             Message::Health(health::Message::Ping { round }) => {
                 return cx.send(from, health::Message::Pong { round }.into());
             }
-            other => return crate::common::not_understood(cx, from, &other),
+            other => return crate::common::log_unexpected_message(cx, from, &other),
         }
-        self.flush_events(cx);
+        self.flush_outputs(cx);
     }
 
     fn on_timer(&mut self, cx: &mut Context<Self>, timer: ServerTimer) {
-        let (rules, wired): (_, Vec<NodeId>) = (rules(cx.config()), cx.peers_of(PaxosNode::KIND).collect());
-        self.server.on_timer(&mut port(cx), &rules, timer, &wired);
-        self.flush_events(cx);
+        let (config, peers): (_, Vec<NodeId>) = (protocol_config(cx.config()), cx.peers_of(PaxosNode::KIND).collect());
+        self.server.on_timer(&mut port(cx), &config, timer, &peers);
+        self.flush_outputs(cx);
     }
 
-    fn look(&self, config: &PaxosNodeConfig) -> Look {
+    fn look(&self, config: &PaxosNodeConfig) -> Appearance {
         let server = &self.server;
-        let (promised, learnt) = server.promised();
-        let (waiting, open) = server.waiting();
-        let one = config.proposes == Proposes::One;
+        let (promised, last_learned) = server.promised();
+        let (queued, in_flight) = server.pending_counts();
+        let is_multi_paxos = config.proposes == ProposerMode::One;
         let (role, star) = match server.phase() {
             _ if server.acceptors().is_empty() => ("learner", false),
             Phase::Idle => ("acceptor", false),
             Phase::Resting => ("gives way", false),
             Phase::Beginning(_) | Phase::Preparing { .. } => ("prepares", false),
-            Phase::Proposing(_) if one => ("distinguished proposer", true),
+            Phase::Proposing(_) if is_multi_paxos => ("distinguished proposer", true),
             Phase::Proposing(_) => ("proposes", true),
         };
         let mut lines = vec![
             ("promised ballot", promised.to_string()),
-            ("learned up to instance", learnt.to_string()),
+            ("learned up to instance", last_learned.to_string()),
             ("keys", server.machine().keys().to_string()),
             ("acceptors", server.acceptors().len().to_string()),
-            ("ballots started", self.ballots.to_string()),
-            ("requests", tr!("{waiting} queued, {open} proposed")),
+            ("ballots started", self.ballots_started.to_string()),
+            ("requests", tr!("{queued} queued, {in_flight} proposed")),
         ];
         if let Phase::Preparing { ballot, promised, .. } = server.phase() {
             lines.push(("promises received", tr!("{} for ballot {ballot}", promised.len())));
         }
-        let settled = server.recent().iter().map(|(instance, value)| (tr!("{instance} {}", value.short()), true));
-        let open = server
+        let chosen = server.recent().iter().map(|(instance, value)| (tr!("{instance} {}", value.short()), true));
+        let in_flight = server
             .accepted()
             .iter()
             .map(|(instance, (ballot, value))| (tr!("{instance} {} by {}", value.short(), ballot.round), false));
-        let log = settled.chain(open).map(|(text, settled)| Cell { text, settled }).collect();
-        Look { role: role.into(), star, ready: !server.acceptors().is_empty(), lines, log }
+        let log = chosen.chain(in_flight).map(|(text, chosen)| LogCell { text, settled: chosen }).collect();
+        Appearance { role: role.into(), star, ready: !server.acceptors().is_empty(), lines, log }
     }
 
     fn timer_name(timer: &ServerTimer) -> &'static str {
@@ -154,13 +161,13 @@ impl Component for PaxosNode {
         }
     }
 
-    fn weigh(&self, disk: &Store, scale: &mut Scale) {
+    fn weigh(&self, disk: &Store, scale: &mut MemoryUsage) {
         self.server.weigh(scale);
-        disk.machine.weigh(scale);
+        disk.machine.add_memory_usage(scale);
     }
 }
 
-impl Placeable for PaxosNode {
+impl ComponentKind for PaxosNode {
     const KIND: &'static str = "paxos-node";
     const TITLE: &'static str = "Paxos node";
     const ABOUT: &'static str =

@@ -29,31 +29,31 @@ use std::collections::VecDeque;
 use std::rc::Rc;
 
 use crate::common::kv::{self, Op};
-use crate::common::state_machine::{Command, Effect, Machine};
-use crate::sim::{Micros, NodeId, Port, Scale, Table, Time};
+use crate::common::state_machine::{Command, Effect, StateMachine};
+use crate::sim::{MemoryUsage, Micros, NodeId, Port, SortedMap, Time};
 
+mod messages;
 mod proposer;
-mod wire;
 
 #[cfg(test)]
 mod tests;
 
-pub use wire::{Ballot, Instance, Last, Message, Store, Told, Write};
+pub use messages::{AcceptedProposal, Ballot, Instance, Message, PaxosEvent, Store, Write};
 
 /// Maximum number of pending commands per node. Further commands are rejected.
-pub const PENDING: usize = 256;
+pub const MAX_PENDING: usize = 256;
 /// Maximum number of instances that a proposer has in flight. Further commands wait. Twice this bounds how far beyond
 /// its learned prefix a node accepts.
-pub const WINDOW: u64 = 64;
+pub const MAX_IN_FLIGHT: u64 = 64;
 /// Maximum number of clients awaiting a reply from a node. Further requests are rejected.
-pub const ASKED: usize = 4_096;
+pub const MAX_CLIENTS: usize = 4_096;
 /// Number of recently chosen values to display.
-const SHOWN: usize = 8;
+const MAX_RECENT: usize = 8;
 
 crate::choice! {
     /// The nodes that propose values.
     #[derive(Default)]
-    pub enum Proposes {
+    pub enum ProposerMode {
         /// Any node that receives a request proposes it, and runs both phases for each value (basic Paxos).
         #[default]
         Everyone = "everyone",
@@ -65,7 +65,7 @@ crate::choice! {
 crate::choice! {
     /// An injected bug.
     #[derive(Default)]
-    pub enum Mistake {
+    pub enum InjectedBug {
         /// The node follows the Paxos protocol correctly.
         #[default]
         None = "none",
@@ -80,9 +80,9 @@ crate::choice! {
 
 /// A node's configuration.
 #[derive(Clone, Copy, Debug)]
-pub struct Rules {
+pub struct PaxosConfig {
     /// Which nodes propose.
-    pub proposes: Proposes,
+    pub proposes: ProposerMode,
     /// Heartbeat interval.
     pub beat: Micros,
     /// Failure detection timeout.
@@ -92,7 +92,7 @@ pub struct Rules {
     /// Retransmission timeout.
     pub timeout: Micros,
     /// The injected bug, if any.
-    pub mistake: Mistake,
+    pub mistake: InjectedBug,
 }
 
 /// A node's timers.
@@ -125,7 +125,7 @@ pub enum Phase {
         /// The acceptors that have promised.
         promised: Vec<NodeId>,
         /// The highest-numbered accepted proposal reported for each instance.
-        found: Table<Instance, (Ballot, Command)>,
+        found: SortedMap<Instance, (Ballot, Command)>,
         /// The first unlearned instance and the ID of the acceptor that is furthest ahead of this node.
         ahead: Option<(Instance, NodeId)>,
     },
@@ -135,18 +135,18 @@ pub enum Phase {
 
 /// A value that is proposed and not known to be chosen.
 #[derive(Clone, Debug, Hash)]
-pub(super) struct Open {
+pub(super) struct InFlightProposal {
     value: Command,
-    pub(super) accepted: Vec<NodeId>,
+    pub(super) accepted_by: Vec<NodeId>,
 }
 
 /// An output event for the host component to record or deliver.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
-pub enum News {
+pub enum Output {
     /// A reply to a client.
     Answer(NodeId, kv::Message),
     /// An event for the checks and the event log.
-    Told(Told),
+    Told(PaxosEvent),
     /// This node started a ballot.
     Began,
     /// A value that this node proposed was chosen.
@@ -159,67 +159,67 @@ pub struct Server {
     me: NodeId,
     acceptors: Rc<[NodeId]>,
     promised: Ballot,
-    accepted: Table<Instance, (Ballot, Command)>,
-    learnt: Instance,
-    machine: Rc<Machine>,
+    accepted: SortedMap<Instance, (Ballot, Command)>,
+    last_learned: Instance,
+    machine: Rc<StateMachine>,
     /// Chosen values that cannot be applied until earlier instances are learned.
-    beyond: Table<Instance, Command>,
+    out_of_order: SortedMap<Instance, Command>,
     recent: VecDeque<(Instance, Command)>,
-    highest: u64,
+    highest_round: u64,
     phase: Phase,
     /// Client commands waiting to be proposed, each with whether it was proposed before.
-    waiting: VecDeque<(Command, bool)>,
-    pub(super) open: Table<Instance, Open>,
+    queue: VecDeque<(Command, bool)>,
+    pub(super) in_flight: SortedMap<Instance, InFlightProposal>,
     /// The number of each client's latest request that this node must answer.
-    asked: Table<NodeId, u64>,
-    heard: Table<NodeId, Time>,
+    pending_requests: SortedMap<NodeId, u64>,
+    last_heartbeat: SortedMap<NodeId, Time>,
     /// This node's first unlearned instance when a heartbeat last showed that another node is ahead.
-    behind: Option<Instance>,
-    news: Vec<News>,
+    lagging_at: Option<Instance>,
+    outputs: Vec<Output>,
 }
 
 /// The port that a node needs.
-pub trait Host: Port<Message = Message, Timer = Timer, Write = Write> {}
-impl<P: Port<Message = Message, Timer = Timer, Write = Write>> Host for P {}
+pub trait PaxosPort: Port<Message = Message, Timer = Timer, Write = Write> {}
+impl<P: Port<Message = Message, Timer = Timer, Write = Write>> PaxosPort for P {}
 
 impl Server {
     /// Starts or restarts from the disk. `founders` are the acceptors if the disk lists none; empty for a late joiner.
-    pub fn boot<P: Host>(port: &mut P, disk: &Store, founders: &[NodeId], rules: &Rules) -> Server {
+    pub fn boot<P: PaxosPort>(port: &mut P, disk: &Store, founders: &[NodeId], config: &PaxosConfig) -> Server {
         let acceptors: Rc<[NodeId]> = if disk.acceptors.is_empty() { founders.into() } else { disk.acceptors.clone() };
         let now = port.now();
         let mut server = Server {
             me: port.id(),
             promised: disk.promised,
             accepted: disk.accepted.clone(),
-            learnt: disk.learnt,
+            last_learned: disk.learnt,
             machine: disk.machine.clone(),
-            beyond: Table::new(),
+            out_of_order: SortedMap::new(),
             recent: VecDeque::new(),
-            highest: disk.promised.round,
+            highest_round: disk.promised.round,
             phase: Phase::Idle,
-            waiting: VecDeque::new(),
-            open: Table::new(),
-            asked: Table::new(),
+            queue: VecDeque::new(),
+            in_flight: SortedMap::new(),
+            pending_requests: SortedMap::new(),
             // Assume that all acceptors are alive, so that a node does not take over just because it restarted.
-            heard: acceptors.iter().map(|other| (*other, now)).collect(),
-            behind: None,
-            news: Vec::new(),
+            last_heartbeat: acceptors.iter().map(|other| (*other, now)).collect(),
+            lagging_at: None,
+            outputs: Vec::new(),
             acceptors: acceptors.clone(),
         };
         if !acceptors.is_empty() {
             if disk.acceptors.is_empty() {
                 port.persist(Write::Found(acceptors.clone()), None);
             }
-            server.news.push(News::Told(Told::Founded { acceptors }));
-            port.set(Timer::Beat, rules.beat);
+            server.outputs.push(Output::Told(PaxosEvent::Founded { acceptors }));
+            port.set(Timer::Beat, config.beat);
         }
-        server.drive(port, rules);
+        server.drive(port, config);
         server
     }
 
     /// Takes the output events produced since the last call.
-    pub fn news(&mut self) -> Vec<News> {
-        std::mem::take(&mut self.news)
+    pub fn take_outputs(&mut self) -> Vec<Output> {
+        std::mem::take(&mut self.outputs)
     }
     /// Returns the proposer's phase.
     pub fn phase(&self) -> &Phase {
@@ -230,275 +230,310 @@ impl Server {
     }
     /// Returns the highest promised ballot and the length of the learned prefix.
     pub fn promised(&self) -> (Ballot, Instance) {
-        (self.promised, self.learnt)
+        (self.promised, self.last_learned)
     }
     /// Returns the most recently learned values.
     pub fn recent(&self) -> &VecDeque<(Instance, Command)> {
         &self.recent
     }
     /// Returns the accepted proposals in instances not yet known to be decided.
-    pub fn accepted(&self) -> &Table<Instance, (Ballot, Command)> {
+    pub fn accepted(&self) -> &SortedMap<Instance, (Ballot, Command)> {
         &self.accepted
     }
     /// Returns the numbers of queued and proposed commands.
-    pub fn waiting(&self) -> (usize, usize) {
-        (self.waiting.len(), self.open.len())
+    pub fn pending_counts(&self) -> (usize, usize) {
+        (self.queue.len(), self.in_flight.len())
     }
     /// Returns the state machine, with the learned prefix applied.
-    pub fn machine(&self) -> &Machine {
+    pub fn machine(&self) -> &StateMachine {
         &self.machine
     }
     /// Adds the state machine's shared memory to `scale`.
-    pub fn weigh(&self, scale: &mut Scale) {
-        self.machine.weigh(scale);
+    pub fn weigh(&self, scale: &mut MemoryUsage) {
+        self.machine.add_memory_usage(scale);
     }
 
     /// Returns the distinguished proposer in this node's view: the first acceptor that it does not suspect.
-    pub fn distinguished(&self, now: Time, rules: &Rules) -> Option<NodeId> {
-        let there = |other: &&NodeId| {
-            **other == self.me || self.heard.get(*other).is_some_and(|heard| now.since(*heard) < rules.patience)
+    pub fn distinguished(&self, now: Time, config: &PaxosConfig) -> Option<NodeId> {
+        let is_alive = |other: &&NodeId| {
+            **other == self.me
+                || self.last_heartbeat.get(*other).is_some_and(|received_at| now.since(*received_at) < config.patience)
         };
-        self.acceptors.iter().find(there).copied()
+        self.acceptors.iter().find(is_alive).copied()
     }
-    fn may_propose<P: Host>(&self, port: &P, rules: &Rules) -> bool {
+    fn can_propose<P: PaxosPort>(&self, port: &P, config: &PaxosConfig) -> bool {
         self.acceptors.contains(&self.me)
-            && (rules.proposes == Proposes::Everyone || self.distinguished(port.now(), rules) == Some(self.me))
+            && (config.proposes == ProposerMode::Everyone || self.distinguished(port.now(), config) == Some(self.me))
     }
-    fn is_majority(&self, count: usize, rules: &Rules) -> bool {
-        if rules.mistake == Mistake::Half {
+    fn is_majority(&self, count: usize, config: &PaxosConfig) -> bool {
+        if config.mistake == InjectedBug::Half {
             count * 2 + 1 >= self.acceptors.len()
         } else {
             count * 2 > self.acceptors.len()
         }
     }
-    fn tell(&mut self, told: Told) {
-        self.news.push(News::Told(told));
+    fn emit(&mut self, event: PaxosEvent) {
+        self.outputs.push(Output::Told(event));
     }
-    fn broadcast<P: Host>(&self, port: &mut P, but: &[NodeId], message: &Message) {
-        for other in self.acceptors.iter().filter(|other| **other != self.me && !but.contains(other)) {
+    fn broadcast<P: PaxosPort>(&self, port: &mut P, except: &[NodeId], message: &Message) {
+        for other in self.acceptors.iter().filter(|other| **other != self.me && !except.contains(other)) {
             port.send(*other, message.clone());
         }
     }
 
     /// Handles a client's key-value request.
-    pub fn ask<P: Host>(&mut self, port: &mut P, rules: &Rules, client: NodeId, number: u64, key: u32, op: Op) {
-        if let Some((last, came)) = self.machine.session(client)
+    pub fn on_client_request<P: PaxosPort>(
+        &mut self,
+        port: &mut P,
+        config: &PaxosConfig,
+        client: NodeId,
+        number: u64,
+        key: u32,
+        op: Op,
+    ) {
+        if let Some((last, outcome)) = self.machine.session(client)
             && last == number
         {
-            return self.news.push(News::Answer(client, came.answer(number)));
+            return self.outputs.push(Output::Answer(client, outcome.to_response(number)));
         }
-        if self.asked.get(&client) == Some(&number) {
+        if self.pending_requests.get(&client) == Some(&number) {
             return;
         }
-        if !self.may_propose(port, rules) {
-            let ask = match self.acceptors.is_empty() {
-                true => self.heard.keys().next().copied(),
-                false => self.distinguished(port.now(), rules),
+        if !self.can_propose(port, config) {
+            let leader = match self.acceptors.is_empty() {
+                true => self.last_heartbeat.keys().next().copied(),
+                false => self.distinguished(port.now(), config),
             };
-            return self.news.push(News::Answer(client, kv::Message::Elsewhere { number, ask }));
+            return self.outputs.push(Output::Answer(client, kv::Message::Elsewhere { number, ask: leader }));
         }
-        let full = self.asked.len() >= ASKED && !self.asked.contains_key(&client);
-        if full || self.waiting.len() + self.open.len() >= PENDING {
-            return self.news.push(News::Answer(client, kv::Message::Unable { number, perhaps: false }));
+        let is_full = self.pending_requests.len() >= MAX_CLIENTS && !self.pending_requests.contains_key(&client);
+        if is_full || self.queue.len() + self.in_flight.len() >= MAX_PENDING {
+            return self.outputs.push(Output::Answer(client, kv::Message::Unable { number, perhaps: false }));
         }
-        self.asked.insert(client, number);
-        self.waiting.push_back((Command::Ask { client, number, key, op }, false));
-        self.drive(port, rules);
+        self.pending_requests.insert(client, number);
+        self.queue.push_back((Command::Ask { client, number, key, op }, false));
+        self.drive(port, config);
     }
 
-    fn accepted_from(&self, first: Instance) -> Rc<[Last]> {
-        let from = self.accepted.iter().filter(|(instance, _)| **instance >= first);
-        from.map(|(instance, (ballot, value))| (*instance, *ballot, value.clone())).collect()
+    fn accepted_from(&self, first: Instance) -> Rc<[AcceptedProposal]> {
+        let proposals = self.accepted.iter().filter(|(instance, _)| **instance >= first);
+        proposals.map(|(instance, (ballot, value))| (*instance, *ballot, value.clone())).collect()
     }
 
-    fn on_prepare<P: Host>(&mut self, port: &mut P, rules: &Rules, from: NodeId, ballot: Ballot, first: Instance) {
-        self.highest = self.highest.max(ballot.round);
+    fn on_prepare<P: PaxosPort>(
+        &mut self,
+        port: &mut P,
+        config: &PaxosConfig,
+        from: NodeId,
+        ballot: Ballot,
+        first: Instance,
+    ) {
+        self.highest_round = self.highest_round.max(ballot.round);
         if ballot < self.promised {
             return port.send(from, Message::Refused { ballot: self.promised });
         }
         self.promised = ballot;
-        self.back_off(port, rules, ballot);
-        if rules.mistake == Mistake::Forgets {
-            self.promise(port, ballot, first);
+        self.back_off(port, config, ballot);
+        if config.mistake == InjectedBug::Forgets {
+            self.send_promise(port, ballot, first);
         } else {
             port.persist(Write::Promise(ballot), Some(Timer::Promised(ballot, first)));
         }
     }
 
-    fn promise<P: Host>(&mut self, port: &mut P, ballot: Ballot, first: Instance) {
-        self.tell(Told::Promised { ballot });
+    fn send_promise<P: PaxosPort>(&mut self, port: &mut P, ballot: Ballot, first: Instance) {
+        self.emit(PaxosEvent::Promised { ballot });
         let accepted = self.accepted_from(first);
-        port.send(ballot.node, Message::Promise { ballot, first: self.learnt + 1, accepted });
+        port.send(ballot.node, Message::Promise { ballot, first: self.last_learned + 1, accepted });
     }
 
-    fn on_accept<P: Host>(
+    fn on_accept<P: PaxosPort>(
         &mut self,
         port: &mut P,
-        rules: &Rules,
+        config: &PaxosConfig,
         from: NodeId,
         ballot: Ballot,
         instance: Instance,
         value: Command,
     ) {
-        self.highest = self.highest.max(ballot.round);
+        self.highest_round = self.highest_round.max(ballot.round);
         if ballot < self.promised {
             return port.send(from, Message::Refused { ballot: self.promised });
         }
         self.promised = ballot;
-        self.back_off(port, rules, ballot);
+        self.back_off(port, config, ballot);
         // Ignore instances that are already decided or too far ahead.
-        if instance <= self.learnt || instance > self.learnt + 2 * WINDOW {
+        if instance <= self.last_learned || instance > self.last_learned + 2 * MAX_IN_FLIGHT {
             return;
         }
         self.accepted.insert(instance, (ballot, value.clone()));
-        if rules.mistake == Mistake::Forgets {
-            self.accept(port, rules, ballot, instance, value);
+        if config.mistake == InjectedBug::Forgets {
+            self.send_accepted(port, config, ballot, instance, value);
         } else {
-            let done = Timer::Accepted(ballot, instance, value.clone());
-            port.persist(Write::Accept(instance, ballot, value), Some(done));
+            let timer = Timer::Accepted(ballot, instance, value.clone());
+            port.persist(Write::Accept(instance, ballot, value), Some(timer));
         }
     }
 
-    fn accept<P: Host>(&mut self, port: &mut P, rules: &Rules, ballot: Ballot, instance: Instance, value: Command) {
-        self.tell(Told::Accepted { ballot, instance, value: value.into() });
+    fn send_accepted<P: PaxosPort>(
+        &mut self,
+        port: &mut P,
+        config: &PaxosConfig,
+        ballot: Ballot,
+        instance: Instance,
+        value: Command,
+    ) {
+        self.emit(PaxosEvent::Accepted { ballot, instance, value: value.into() });
         if ballot.node == self.me {
-            self.on_accepted(port, rules, self.me, ballot, instance);
+            self.on_accepted(port, config, self.me, ballot, instance);
         } else {
             port.send(ballot.node, Message::Accepted { ballot, instance });
         }
     }
 
-    fn learn<P: Host>(&mut self, port: &mut P, rules: &Rules, instance: Instance, value: Command) {
-        if instance <= self.learnt || instance > self.learnt + 2 * WINDOW || self.beyond.contains_key(&instance) {
+    fn learn<P: PaxosPort>(&mut self, port: &mut P, config: &PaxosConfig, instance: Instance, value: Command) {
+        if instance <= self.last_learned
+            || instance > self.last_learned + 2 * MAX_IN_FLIGHT
+            || self.out_of_order.contains_key(&instance)
+        {
             return;
         }
-        self.tell(Told::Learnt { instance, value: value.clone() });
-        if let Some(open) = self.open.remove(&instance)
-            && open.value != value
+        self.emit(PaxosEvent::Learnt { instance, value: value.clone() });
+        if let Some(proposal) = self.in_flight.remove(&instance)
+            && proposal.value != value
         {
-            self.requeue(open.value);
+            self.requeue(proposal.value);
         }
-        self.beyond.insert(instance, value);
-        while let Some(value) = self.beyond.remove(&(self.learnt + 1)) {
-            self.learnt += 1;
-            self.accepted.remove(&self.learnt);
-            self.recent.push_back((self.learnt, value.clone()));
-            while self.recent.len() > SHOWN {
+        self.out_of_order.insert(instance, value);
+        while let Some(value) = self.out_of_order.remove(&(self.last_learned + 1)) {
+            self.last_learned += 1;
+            self.accepted.remove(&self.last_learned);
+            self.recent.push_back((self.last_learned, value.clone()));
+            while self.recent.len() > MAX_RECENT {
                 self.recent.pop_front();
             }
-            while self.recent.len() > SHOWN {
+            while self.recent.len() > MAX_RECENT {
                 self.recent.pop_front();
             }
             for effect in Rc::make_mut(&mut self.machine).apply(&value) {
-                if let Effect::Answer(client, answer) = effect {
-                    self.answer(client, &value, answer);
+                if let Effect::Answer(client, reply) = effect {
+                    self.reply_if_pending(client, &value, reply);
                 }
             }
-            self.waiting.retain(|(other, _)| *other != value);
+            self.queue.retain(|(other, _)| *other != value);
             port.persist(Write::Learn(value), None);
         }
-        self.drive(port, rules);
+        self.drive(port, config);
     }
 
-    fn answer(&mut self, client: NodeId, value: &Command, answer: kv::Message) {
+    fn reply_if_pending(&mut self, client: NodeId, value: &Command, reply: kv::Message) {
         if let Command::Ask { number, .. } = value
-            && self.asked.get(&client) == Some(number)
+            && self.pending_requests.get(&client) == Some(number)
         {
-            self.asked.remove(&client);
-            self.news.push(News::Answer(client, answer));
+            self.pending_requests.remove(&client);
+            self.outputs.push(Output::Answer(client, reply));
         }
     }
 
-    fn on_snapshot<P: Host>(&mut self, port: &mut P, rules: &Rules, first: Instance, machine: Rc<Machine>) {
-        if first <= self.learnt + 1 {
+    fn on_snapshot<P: PaxosPort>(
+        &mut self,
+        port: &mut P,
+        config: &PaxosConfig,
+        first: Instance,
+        machine: Rc<StateMachine>,
+    ) {
+        if first <= self.last_learned + 1 {
             return;
         }
-        (self.learnt, self.machine) = (first - 1, machine.clone());
-        port.persist(Write::Everything(self.learnt, machine), None);
-        let learnt = self.learnt;
-        self.accepted.retain(|instance, _| *instance > learnt);
-        self.beyond.retain(|instance, _| *instance > learnt);
-        let passed: Vec<Instance> = self.open.keys().filter(|instance| **instance <= learnt).copied().collect();
-        for instance in passed.iter().rev() {
-            if let Some(open) = self.open.remove(instance) {
-                self.requeue(open.value);
+        (self.last_learned, self.machine) = (first - 1, machine.clone());
+        port.persist(Write::Everything(self.last_learned, machine), None);
+        let last_learned = self.last_learned;
+        self.accepted.retain(|instance, _| *instance > last_learned);
+        self.out_of_order.retain(|instance, _| *instance > last_learned);
+        let decided: Vec<Instance> =
+            self.in_flight.keys().filter(|instance| **instance <= last_learned).copied().collect();
+        for instance in decided.iter().rev() {
+            if let Some(proposal) = self.in_flight.remove(instance) {
+                self.requeue(proposal.value);
             }
         }
-        let done = |client: &NodeId, number: &u64| self.machine.session(*client).filter(|(last, _)| last >= number);
-        let over: Vec<(NodeId, u64)> = self
-            .asked
+        let applied = |client: &NodeId, number: &u64| self.machine.session(*client).filter(|(last, _)| last >= number);
+        let completed: Vec<(NodeId, u64)> = self
+            .pending_requests
             .iter()
-            .filter(|(client, number)| done(client, number).is_some())
+            .filter(|(client, number)| applied(client, number).is_some())
             .map(|(c, n)| (*c, *n))
             .collect();
-        for (client, number) in over {
-            if let Some((last, came)) = self.machine.session(client)
+        for (client, number) in completed {
+            if let Some((last, outcome)) = self.machine.session(client)
                 && last == number
             {
-                self.news.push(News::Answer(client, came.answer(number)));
+                self.outputs.push(Output::Answer(client, outcome.to_response(number)));
             }
-            self.asked.remove(&client);
-            self.waiting.retain(|(value, _)| !matches!(value, Command::Ask { client: of, .. } if *of == client));
+            self.pending_requests.remove(&client);
+            self.queue.retain(|(value, _)| !matches!(value, Command::Ask { client: owner, .. } if *owner == client));
         }
         if self.phase == Phase::Resting {
             self.phase = Phase::Idle;
             port.cancel(&Timer::Again);
         }
-        self.drive(port, rules);
+        self.drive(port, config);
     }
 
     /// Handles a message from another node.
-    pub fn on_message<P: Host>(&mut self, port: &mut P, rules: &Rules, from: NodeId, message: Message) {
-        let ours = self.acceptors.contains(&self.me) && self.acceptors.contains(&from);
+    pub fn on_message<P: PaxosPort>(&mut self, port: &mut P, config: &PaxosConfig, from: NodeId, message: Message) {
+        let both_acceptors = self.acceptors.contains(&self.me) && self.acceptors.contains(&from);
         match message {
-            Message::Prepare { ballot, first } if ours => self.on_prepare(port, rules, from, ballot, first),
-            Message::Promise { ballot, first, accepted } if ours => {
-                self.on_promise(port, rules, from, ballot, first, &accepted);
+            Message::Prepare { ballot, first } if both_acceptors => self.on_prepare(port, config, from, ballot, first),
+            Message::Promise { ballot, first, accepted } if both_acceptors => {
+                self.on_promise(port, config, from, ballot, first, &accepted);
             }
-            Message::Accept { ballot, instance, value } if ours => {
-                self.on_accept(port, rules, from, ballot, instance, Rc::unwrap_or_clone(value));
+            Message::Accept { ballot, instance, value } if both_acceptors => {
+                self.on_accept(port, config, from, ballot, instance, Rc::unwrap_or_clone(value));
             }
-            Message::Accepted { ballot, instance } if ours => self.on_accepted(port, rules, from, ballot, instance),
-            Message::Refused { ballot } if ours => {
-                self.highest = self.highest.max(ballot.round);
-                self.back_off(port, rules, ballot);
+            Message::Accepted { ballot, instance } if both_acceptors => {
+                self.on_accepted(port, config, from, ballot, instance)
             }
-            Message::Chosen { instance, value } => self.learn(port, rules, instance, Rc::unwrap_or_clone(value)),
+            Message::Refused { ballot } if both_acceptors => {
+                self.highest_round = self.highest_round.max(ballot.round);
+                self.back_off(port, config, ballot);
+            }
+            Message::Chosen { instance, value } => self.learn(port, config, instance, Rc::unwrap_or_clone(value)),
             Message::Alive { first } => {
-                self.heard.insert(from, port.now());
+                self.last_heartbeat.insert(from, port.now());
                 // The missing values may be in flight, so request them only if the next heartbeat finds no progress.
-                match self.behind {
-                    Some(known) if first > known && self.learnt + 1 == known => {
-                        self.behind = None;
-                        port.send(from, Message::Learn { first: known });
+                match self.lagging_at {
+                    Some(lagging_at) if first > lagging_at && self.last_learned + 1 == lagging_at => {
+                        self.lagging_at = None;
+                        port.send(from, Message::Learn { first: lagging_at });
                     }
-                    _ => self.behind = (first > self.learnt + 1).then_some(self.learnt + 1),
+                    _ => self.lagging_at = (first > self.last_learned + 1).then_some(self.last_learned + 1),
                 }
-                self.drive(port, rules);
+                self.drive(port, config);
             }
-            Message::Learn { first } if first <= self.learnt => {
-                let everything = Message::Everything { first: self.learnt + 1, machine: self.machine.clone() };
-                port.send(from, everything);
+            Message::Learn { first } if first <= self.last_learned => {
+                let snapshot = Message::Everything { first: self.last_learned + 1, machine: self.machine.clone() };
+                port.send(from, snapshot);
             }
-            Message::Everything { first, machine } => self.on_snapshot(port, rules, first, machine),
+            Message::Everything { first, machine } => self.on_snapshot(port, config, first, machine),
             _ => {}
         }
     }
 
-    /// Handles an expired timer or a completed write. `wired` lists the nodes that receive heartbeats.
-    pub fn on_timer<P: Host>(&mut self, port: &mut P, rules: &Rules, timer: Timer, wired: &[NodeId]) {
+    /// Handles an expired timer or a completed write. `peers` lists the nodes that receive heartbeats.
+    pub fn on_timer<P: PaxosPort>(&mut self, port: &mut P, config: &PaxosConfig, timer: Timer, peers: &[NodeId]) {
         match timer {
-            Timer::Begun(ballot) => self.begun(port, rules, ballot),
-            Timer::Promised(ballot, first) => self.promise(port, ballot, first),
-            Timer::Accepted(ballot, instance, value) => self.accept(port, rules, ballot, instance, value),
+            Timer::Begun(ballot) => self.send_prepare(port, config, ballot),
+            Timer::Promised(ballot, first) => self.send_promise(port, ballot, first),
+            Timer::Accepted(ballot, instance, value) => self.send_accepted(port, config, ballot, instance, value),
             Timer::Beat => {
-                for other in wired {
-                    port.send(*other, Message::Alive { first: self.learnt + 1 });
+                for other in peers {
+                    port.send(*other, Message::Alive { first: self.last_learned + 1 });
                 }
-                port.set(Timer::Beat, rules.beat);
-                self.drive(port, rules);
+                port.set(Timer::Beat, config.beat);
+                self.drive(port, config);
             }
-            Timer::Again => self.again(port, rules),
+            Timer::Again => self.on_retry_timer(port, config),
         }
     }
 }

@@ -1,6 +1,6 @@
 //! The state view of Paxos: what each acceptor has promised, accepted and learned.
 
-use crate::common::panels::{command, log_matrix};
+use crate::common::panels::{command_label, log_matrix};
 use crate::model::Node;
 use crate::model::state::{Badge, Bar, Chip, Hue, Instance, Panel, Rank, Scope, StateView, Widget, ratio};
 use crate::sim::Time;
@@ -15,29 +15,37 @@ fn panels(scope: &Scope) -> Vec<Panel> {
     let row = |paxos: &Instance<PaxosNode>| {
         let server = paxos.state.map(|state| &state.server);
         let chosen = server.into_iter().flat_map(|server| server.recent());
-        let chosen = chosen.map(|(instance, value)| (*instance, Chip::solid(command(value), Hue::Good).or("c")));
+        let chosen =
+            chosen.map(|(instance, value)| (*instance, Chip::solid(command_label(value), Hue::Good).with_short("c")));
         let accepted = server.map_or(&paxos.disk.accepted, |server| server.accepted()).iter();
         let accepted = accepted.map(|(instance, (ballot, value))| {
-            (*instance, Chip::dashed(command(value), Hue::nth(ballot.round)).or(format!("b{}", ballot.round)))
+            (
+                *instance,
+                Chip::dashed(command_label(value), Hue::nth(ballot.round)).with_short(format!("b{}", ballot.round)),
+            )
         });
         let promised = server.map_or(paxos.disk.promised, |server| server.promised().0).round;
         let label = scope.label(paxos.id).note(tr!("promised {promised}"), Hue::nth(promised));
-        let proposes = server.is_some_and(|server| matches!(server.phase(), Phase::Proposing(_)));
-        (label.star(proposes), chosen.chain(accepted).collect())
+        let is_proposing = server.is_some_and(|server| matches!(server.phase(), Phase::Proposing(_)));
+        (label.star(is_proposing), chosen.chain(accepted).collect())
     };
     let proposer = |paxos: &Instance<PaxosNode>| {
         let server = &paxos.state?.server;
-        let all = server.acceptors().len();
+        let acceptor_count = server.acceptors().len();
         let (ballot, phase, votes) = match server.phase() {
             Phase::Beginning(ballot) => (ballot, "prepare", 0),
             Phase::Preparing { ballot, promised, .. } => (ballot, "prepare", promised.len()),
-            Phase::Proposing(ballot) => (ballot, "accept", server.open.values().next()?.accepted.len()),
+            Phase::Proposing(ballot) => (ballot, "accept", server.in_flight.values().next()?.accepted_by.len()),
             Phase::Idle | Phase::Resting => return None,
         };
         let label = scope.label(paxos.id).note(tr!("ballot {}", ballot.round), Hue::nth(ballot.round));
-        let bar =
-            Bar::new(label, ratio(votes as u64, all as u64), Hue::nth(ballot.round), tr!("{phase}: {votes} of {all}"));
-        Some(Bar { mark: Some(ratio(all as u64 / 2 + 1, all as u64)), ..bar })
+        let bar = Bar::new(
+            label,
+            ratio(votes as u64, acceptor_count as u64),
+            Hue::nth(ballot.round),
+            tr!("{phase}: {votes} of {acceptor_count}"),
+        );
+        Some(Bar { mark: Some(ratio(acceptor_count as u64 / 2 + 1, acceptor_count as u64)), ..bar })
     };
     let idle = |paxos: &Instance<PaxosNode>| Bar::new(scope.label(paxos.id), 0.0, Hue::Plain, "idle");
     let proposers = nodes.iter().map(|paxos| proposer(paxos).unwrap_or_else(|| idle(paxos))).collect();

@@ -9,98 +9,101 @@
 use std::rc::Rc;
 
 use crate::common::state_machine::Command;
-use crate::model::{Check, CheckKind, Fact, Record, Violation, What, World};
-use crate::sim::{NodeId, RecordId, Scale, Table};
+use crate::model::{Check, CheckKind, Event, Record, RecordKind, Violation, World};
+use crate::sim::{MemoryUsage, NodeId, RecordId, SortedMap};
 
-use super::protocol::{Seq, Told, View};
+use super::protocol::{PbftEvent, Seq, View};
 
 const NAME: &str = "pbft";
-const PROMISE: &str = "Correct replicas execute the same requests in the same order (safety), and no two of them \
+const PROPERTY: &str = "Correct replicas execute the same requests in the same order (safety), and no two of them \
     prepare different requests with the same view and sequence number.";
 /// Number of executions, and of prepares, to retain. The oldest are dropped.
-pub const REMEMBERED: usize = 1_024;
+pub const MAX_RETAINED: usize = 1_024;
 
 /// The first observation at a key: the request, the replica and the record.
-type First = (Command, NodeId, RecordId);
+type Observation = (Command, NodeId, RecordId);
 
 /// The replicas of one group.
 #[derive(Clone, Debug, Default)]
 struct Cluster {
-    executed: Table<Seq, Rc<First>>,
-    prepared: Table<(View, Seq), Rc<First>>,
+    executed: SortedMap<Seq, Rc<Observation>>,
+    prepared: SortedMap<(View, Seq), Rc<Observation>>,
 }
 
 #[derive(Clone, Debug, Default)]
-struct Pbft {
-    clusters: Table<u32, Cluster>,
+struct PbftCheck {
+    clusters: SortedMap<u32, Cluster>,
     /// The properties already reported as violated. Each is reported once.
-    told: Vec<&'static str>,
+    reported: Vec<&'static str>,
 }
 
 /// Stores the first observation at `key`. Returns an earlier observation if it conflicts with `value`.
-fn first<K: Ord + Copy>(
-    known: &mut Table<K, Rc<First>>,
+fn record_or_conflict<K: Ord + Copy>(
+    observations: &mut SortedMap<K, Rc<Observation>>,
     key: K,
     value: &Command,
     record: &Record,
-) -> Option<Rc<First>> {
-    if let Some(before) = known.get(&key) {
-        return Some(before.clone()).filter(|before| before.0 != *value);
+) -> Option<Rc<Observation>> {
+    if let Some(earlier) = observations.get(&key) {
+        return Some(earlier.clone()).filter(|earlier| earlier.0 != *value);
     }
-    let oldest = known.keys().next().copied();
-    if let Some(oldest) = oldest.filter(|_| known.len() >= REMEMBERED) {
+    let oldest = observations.keys().next().copied();
+    if let Some(oldest) = oldest.filter(|_| observations.len() >= MAX_RETAINED) {
         if key < oldest {
             return None;
         }
-        known.remove(&oldest);
+        observations.remove(&oldest);
     }
-    known.insert(key, Rc::new((value.clone(), record.node, record.id)));
+    observations.insert(key, Rc::new((value.clone(), record.node, record.id)));
     None
 }
 
-impl Check for Pbft {
+impl Check for PbftCheck {
     fn name(&self) -> &str {
         NAME
     }
     fn promise(&self) -> &str {
-        PROMISE
+        PROPERTY
     }
     fn events(&self) -> &'static [&'static str] {
         &["prepared", "executed"]
     }
-    fn observe(&mut self, record: &Record, world: &World, found: &mut Vec<Violation>) {
-        let What::Fact(Fact::Pbft(told)) = &record.what else { return };
+    fn observe(&mut self, record: &Record, world: &World, violations: &mut Vec<Violation>) {
+        let RecordKind::Fact(Event::Pbft(description)) = &record.what else { return };
         let Some(node) = world.node(record.node).filter(|node| node.lies.is_none()) else { return };
         let cluster = self.clusters.or_default(node.template);
-        let me = world.name(record.node);
-        let (property, before, told) = match told {
-            Told::Executed { seq, value, honest: true } => {
-                let Some(before) = first(&mut cluster.executed, *seq, value, record) else { return };
-                let told = tr!("{me} executed {} at sequence number {seq}", value.short());
-                ("Safety", before, told)
+        let node_name = world.name(record.node);
+        let (property, earlier, description) = match description {
+            PbftEvent::Executed { seq, value, honest: true } => {
+                let Some(earlier) = record_or_conflict(&mut cluster.executed, *seq, value, record) else { return };
+                let description = tr!("{node_name} executed {} at sequence number {seq}", value.short());
+                ("Safety", earlier, description)
             }
-            Told::Prepared { view, seq, value, honest: true } => {
-                let Some(before) = first(&mut cluster.prepared, (*view, *seq), value, record) else { return };
-                let told = tr!("{me} prepared {} at sequence number {seq} in view {view}", value.short());
-                ("The prepare invariant", before, told)
+            PbftEvent::Prepared { view, seq, value, honest: true } => {
+                let Some(earlier) = record_or_conflict(&mut cluster.prepared, (*view, *seq), value, record) else {
+                    return;
+                };
+                let description = tr!("{node_name} prepared {} at sequence number {seq} in view {view}", value.short());
+                ("The prepare invariant", earlier, description)
             }
             _ => return,
         };
-        if self.told.contains(&property) {
+        if self.reported.contains(&property) {
             return;
         }
-        self.told.push(property);
-        let (value, other, shown) = &*before;
-        let told = tr!("{property} is violated: {told}, but {} has {} there", world.name(*other), value.short());
-        let (check, told, at) = (Rc::from(NAME), Rc::from(world.named(&told)), record.at);
-        let evidence = vec![*shown, record.id];
-        found.push(Violation { check, at, record: record.id, node: record.node, told, evidence });
+        self.reported.push(property);
+        let (value, other, evidence) = &*earlier;
+        let description =
+            tr!("{property} is violated: {description}, but {} has {} there", world.name(*other), value.short());
+        let (check, description, at) = (Rc::from(NAME), Rc::from(world.expand_names(&description)), record.at);
+        let evidence = vec![*evidence, record.id];
+        violations.push(Violation { check, at, record: record.id, node: record.node, told: description, evidence });
     }
-    fn weigh(&self, scale: &mut Scale) {
+    fn weigh(&self, scale: &mut MemoryUsage) {
         for cluster in self.clusters.values() {
-            scale.own(size_of::<Cluster>() + cluster.executed.bytes() + cluster.prepared.bytes());
-            for first in cluster.executed.values().chain(cluster.prepared.values()) {
-                scale.shared(Rc::as_ptr(first).addr(), size_of::<First>());
+            scale.add_exclusive(size_of::<Cluster>() + cluster.executed.bytes() + cluster.prepared.bytes());
+            for observation in cluster.executed.values().chain(cluster.prepared.values()) {
+                scale.add_shared(Rc::as_ptr(observation).addr(), size_of::<Observation>());
             }
         }
     }
@@ -110,8 +113,8 @@ impl Check for Pbft {
 }
 
 pub(super) const CHECK: CheckKind =
-    CheckKind { name: NAME, brief: "correct replicas agree on the order", promise: PROMISE, make };
+    CheckKind { name: NAME, brief: "correct replicas agree on the order", promise: PROPERTY, make: new_check };
 
-fn make() -> Box<dyn Check> {
-    Box::new(Pbft::default())
+fn new_check() -> Box<dyn Check> {
+    Box::new(PbftCheck::default())
 }

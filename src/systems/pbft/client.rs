@@ -5,10 +5,10 @@
 
 use crate::common::kv::{self, Op};
 use crate::common::state_machine::Command;
-use crate::model::{Datum, Fact, Family, Glyph, Message, Metric, Placeable, Step};
-use crate::sim::{Component, Context, Disk, Look, Micros, NodeId, Table, Time, Work};
+use crate::model::{ComponentKind, Event, Family, Glyph, Message, Metric, OpPhase, OpValue};
+use crate::sim::{Appearance, Component, Context, Disk, Micros, NodeId, SortedMap, Time, Work};
 
-use super::protocol::{Believes, Client, Message as Pbft, Outcome};
+use super::protocol::{Client, Message as Pbft, Outcome, ReplyQuorum};
 
 crate::config! {
     /// Settings of a PBFT client.
@@ -24,7 +24,7 @@ crate::config! {
         /// Number of Byzantine replicas to tolerate. It should match the replicas' f.
         f: u32 = 1, in 0, 20, "";
         /// Number of matching replies that the client requires before it accepts a result.
-        believes: Believes = Believes::Enough, in 0, 0, "";
+        believes: ReplyQuorum = ReplyQuorum::Enough, in 0, 0, "";
         /// Time that the client waits for a result before each retransmission to all replicas.
         timeout: Micros = Micros::secs(1), in 0.01, 600.0, "";
     }
@@ -35,12 +35,12 @@ const REQUESTS_PER_INCARNATION: u64 = 1 << 32;
 
 /// A client's persistent state: its incarnation number.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Hash)]
-pub struct Lives(u64);
+pub struct Incarnation(u64);
 
-impl Disk for Lives {
+impl Disk for Incarnation {
     type Write = u64;
-    fn apply(&mut self, lives: u64) {
-        self.0 = lives;
+    fn apply(&mut self, incarnation: u64) {
+        self.0 = incarnation;
     }
 }
 
@@ -48,9 +48,9 @@ impl Disk for Lives {
 pub enum Timer {
     /// The incarnation number is durable.
     Ready,
-    Next,
+    NextOperation,
     /// The request timed out and is broadcast to all replicas.
-    Unanswered,
+    RequestTimeout,
 }
 
 /// A PBFT client.
@@ -58,12 +58,12 @@ pub enum Timer {
 pub struct PbftClient {
     client: Client,
     process: u64,
-    number: u64,
-    pub(super) open: Option<(u32, Op, Time)>,
+    request_number: u64,
+    pub(super) pending: Option<(u32, Op, Time)>,
     ready: bool,
     /// The last value read or written for each key, used as the expected value in compare-and-set.
-    seen: Table<u32, u64>,
-    done: u64,
+    last_values: SortedMap<u32, u64>,
+    completed: u64,
 }
 
 fn replicas(cx: &Context<PbftClient>) -> Vec<NodeId> {
@@ -76,60 +76,68 @@ impl PbftClient {
         let unit = cx.load_rng().unit();
         let rate = cx.config().rate;
         if rate > 0.0 {
-            cx.set(Timer::Next, Micros::from_f64(-libm::log(1.0 - unit) / rate * 1e6));
+            cx.set(Timer::NextOperation, Micros::from_f64(-libm::log(1.0 - unit) / rate * 1e6));
         } else {
-            cx.cancel(&Timer::Next);
+            cx.cancel(&Timer::NextOperation);
         }
     }
 
-    fn begin(&mut self, cx: &mut Context<Self>) {
+    fn start_operation(&mut self, cx: &mut Context<Self>) {
         // Always consumes three random numbers.
-        let (reads, compares) = (cx.load_rng().unit(), cx.load_rng().unit());
+        let (read_sample, cas_sample) = (cx.load_rng().unit(), cx.load_rng().unit());
         let keys = u64::from(cx.config().keys);
         let key = cx.load_rng().below(keys) as u32;
-        self.number += 1;
-        let (life, count) = (self.number / REQUESTS_PER_INCARNATION - 1, self.number % REQUESTS_PER_INCARNATION);
-        let value = (life * 1_000_000 + count) * 1_000 + u64::from(cx.id().0) % 1_000;
+        self.request_number += 1;
+        let (incarnation, count) =
+            (self.request_number / REQUESTS_PER_INCARNATION - 1, self.request_number % REQUESTS_PER_INCARNATION);
+        let value = (incarnation * 1_000_000 + count) * 1_000 + u64::from(cx.id().0) % 1_000;
         let op = match () {
-            () if reads < cx.config().reads => Op::Read,
-            () if compares < cx.config().compares => Op::Cas(self.seen.get(&key).copied().unwrap_or(0), value),
+            () if read_sample < cx.config().reads => Op::Read,
+            () if cas_sample < cx.config().compares => Op::Cas(self.last_values.get(&key).copied().unwrap_or(0), value),
             () => Op::Write(value),
         };
-        let command = Command::Ask { client: cx.id(), number: self.number, key, op };
-        self.open = Some((key, op, cx.now()));
-        self.record_operation(cx, Step::Invoke, key, op, None);
-        if let Some((primary, message)) = self.client.ask(&replicas(cx), self.number, command) {
+        let command = Command::Ask { client: cx.id(), number: self.request_number, key, op };
+        self.pending = Some((key, op, cx.now()));
+        self.record_operation(cx, OpPhase::Invoke, key, op, None);
+        if let Some((primary, message)) = self.client.start_request(&replicas(cx), self.request_number, command) {
             cx.send(primary, message.into());
         }
-        cx.set(Timer::Unanswered, cx.config().timeout);
+        cx.set(Timer::RequestTimeout, cx.config().timeout);
     }
 
-    fn record_operation(&mut self, cx: &mut Context<Self>, step: Step, key: u32, op: Op, came: Option<Option<u64>>) {
-        let datum = |value: Option<u64>| value.map_or(Datum::Nothing, Datum::Number);
+    fn record_operation(
+        &mut self,
+        cx: &mut Context<Self>,
+        step: OpPhase,
+        key: u32,
+        op: Op,
+        returned: Option<Option<u64>>,
+    ) {
+        let datum = |value: Option<u64>| value.map_or(OpValue::Nothing, OpValue::Number);
         let (name, value) = match op {
-            Op::Read => ("read", came.map(datum)),
-            Op::Write(value) => ("write", Some(Datum::Number(value))),
-            Op::Cas(from, to) => ("cas", Some(Datum::Pair(from, to))),
-            Op::Add(by) => ("increment", Some(Datum::Number(by))),
+            Op::Read => ("read", returned.map(datum)),
+            Op::Write(value) => ("write", Some(OpValue::Number(value))),
+            Op::Cas(from, to) => ("cas", Some(OpValue::Pair(from, to))),
+            Op::Add(amount) => ("increment", Some(OpValue::Number(amount))),
         };
-        let result = (name == "cas" && step == Step::Ok).then_some(came.is_some());
-        cx.fact(Fact::Operation { process: self.process, step, op: name, key: Some(u64::from(key)), value, result });
+        let result = (name == "cas" && step == OpPhase::Ok).then_some(returned.is_some());
+        cx.emit(Event::Operation { process: self.process, step, op: name, key: Some(u64::from(key)), value, result });
     }
 
-    fn answered(&mut self, cx: &mut Context<Self>, answer: &kv::Message) {
-        let Some((key, op, since)) = self.open.take() else { return };
-        cx.cancel(&Timer::Unanswered);
-        let came = if let kv::Message::Done { value, .. } = answer { Some(*value) } else { None };
-        self.record_operation(cx, Step::Ok, key, op, came);
-        match (op, came) {
+    fn on_result(&mut self, cx: &mut Context<Self>, reply: &kv::Message) {
+        let Some((key, op, started_at)) = self.pending.take() else { return };
+        cx.cancel(&Timer::RequestTimeout);
+        let returned = if let kv::Message::Done { value, .. } = reply { Some(*value) } else { None };
+        self.record_operation(cx, OpPhase::Ok, key, op, returned);
+        match (op, returned) {
             (Op::Read, Some(Some(value))) | (Op::Write(value), _) | (Op::Cas(_, value), Some(_)) => {
-                self.seen.insert(key, value);
+                self.last_values.insert(key, value);
             }
             _ => {}
         }
-        self.done += 1;
+        self.completed += 1;
         cx.measure("operations", 1);
-        cx.measure("latency", cx.now().since(since).0);
+        cx.measure("latency", cx.now().since(started_at).0);
         PbftClient::schedule_next(cx);
     }
 }
@@ -137,32 +145,32 @@ impl PbftClient {
 impl Component for PbftClient {
     type Message = Message;
     type Config = PbftClientConfig;
-    type Disk = Lives;
+    type Disk = Incarnation;
     type Timer = Timer;
 
-    fn boot(cx: &mut Context<Self>, disk: &Lives) -> Self {
-        let lives = disk.0 + 1;
+    fn boot(cx: &mut Context<Self>, disk: &Incarnation) -> Self {
+        let incarnation = disk.0 + 1;
         // Send no request until the incarnation number is durable.
-        cx.persist(lives, Some(Timer::Ready));
-        let number = lives * REQUESTS_PER_INCARNATION;
+        cx.persist(incarnation, Some(Timer::Ready));
+        let number = incarnation * REQUESTS_PER_INCARNATION;
         PbftClient {
             client: Client::default(),
             process: number,
-            number,
-            open: None,
+            request_number: number,
+            pending: None,
             ready: false,
-            seen: Table::new(),
-            done: 0,
+            last_values: SortedMap::new(),
+            completed: 0,
         }
     }
 
     fn on_message(&mut self, cx: &mut Context<Self>, from: NodeId, message: Message) {
-        let Message::Pbft(Pbft::Reply { view, answer }) = message else {
-            return crate::common::not_understood(cx, from, &message);
+        let Message::Pbft(Pbft::Reply { view, answer: reply }) = message else {
+            return crate::common::log_unexpected_message(cx, from, &message);
         };
-        let (f, believes) = (cx.config().f, cx.config().believes);
-        if let Outcome::Answer(answer) = self.client.on_reply(from, view, answer, f, believes) {
-            self.answered(cx, &answer);
+        let (f, reply_quorum) = (cx.config().f, cx.config().believes);
+        if let Outcome::Answer(reply) = self.client.on_reply(from, view, reply, f, reply_quorum) {
+            self.on_result(cx, &reply);
         }
     }
 
@@ -172,14 +180,14 @@ impl Component for PbftClient {
                 self.ready = true;
                 PbftClient::schedule_next(cx);
             }
-            Timer::Next if !self.client.waits() => self.begin(cx),
-            Timer::Next => {}
-            Timer::Unanswered => {
-                if let Some(message) = self.client.again() {
+            Timer::NextOperation if !self.client.waits() => self.start_operation(cx),
+            Timer::NextOperation => {}
+            Timer::RequestTimeout => {
+                if let Some(message) = self.client.pending_request() {
                     for replica in replicas(cx) {
                         cx.send(replica, message.clone().into());
                     }
-                    cx.set(Timer::Unanswered, cx.config().timeout);
+                    cx.set(Timer::RequestTimeout, cx.config().timeout);
                 }
             }
         }
@@ -191,22 +199,22 @@ impl Component for PbftClient {
         }
     }
 
-    fn look(&self, _: &PbftClientConfig) -> Look {
-        let waits = self.open.map_or("none".to_owned(), |(key, _, _)| tr!("key {key}"));
+    fn look(&self, _: &PbftClientConfig) -> Appearance {
+        let pending = self.pending.map_or("none".to_owned(), |(key, _, _)| tr!("key {key}"));
         let lines = vec![
-            ("pending request", waits),
+            ("pending request", pending),
             ("replies received", self.client.replies().to_string()),
             ("last known view", self.client.view().to_string()),
-            ("completed", self.done.to_string()),
+            ("completed", self.completed.to_string()),
         ];
-        Look { role: "client".into(), star: false, ready: true, lines, log: Vec::new() }
+        Appearance { role: "client".into(), star: false, ready: true, lines, log: Vec::new() }
     }
 
     fn timer_name(timer: &Timer) -> &'static str {
         match timer {
             Timer::Ready => "ready",
-            Timer::Next => "next request",
-            Timer::Unanswered => "retry",
+            Timer::NextOperation => "next request",
+            Timer::RequestTimeout => "retry",
         }
     }
 
@@ -215,7 +223,7 @@ impl Component for PbftClient {
     }
 }
 
-impl Placeable for PbftClient {
+impl ComponentKind for PbftClient {
     const KIND: &'static str = "pbft-client";
     const TITLE: &'static str = "PBFT client";
     const ABOUT: &'static str =

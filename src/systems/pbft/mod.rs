@@ -6,10 +6,10 @@ pub mod protocol;
 mod replica;
 mod state;
 
-use crate::model::{Kind, System};
+use crate::model::{KindInfo, System};
 
 pub(super) const SYSTEM: System = System {
-    components: &[(58, Kind::of::<client::PbftClient>()), (59, Kind::of::<replica::PbftReplica>())],
+    components: &[(58, KindInfo::of::<client::PbftClient>()), (59, KindInfo::of::<replica::PbftReplica>())],
     checks: &[check::CHECK],
     view: state::VIEW,
 };

@@ -31,36 +31,39 @@ use std::rc::Rc;
 
 use crate::common::kv;
 use crate::common::state_machine::{Command, Effect};
-use crate::sim::{Micros, NodeId, Port, Scale, Table, Time};
+use crate::sim::{MemoryUsage, Micros, NodeId, Port, SortedMap, Time};
 
-use saying::PendingOutput;
+use durability::PendingOutput;
 
-mod change;
+mod checkpoint;
 mod client;
-mod saying;
-mod settle;
-mod wire;
+mod durability;
+mod messages;
+mod view_change;
 
 #[cfg(test)]
 mod tests;
 
-pub use client::{Believes, Client, Outcome};
-pub use saying::UNSAID;
-pub use wire::{Change, Core, Mark, Message, NewView, Prepared, Seq, Slot, Stable, Store, Told, View, Write, mark_of};
+pub use client::{Client, Outcome, ReplyQuorum};
+pub use durability::MAX_BUFFERED_OUTPUT;
+pub use messages::{
+    Message, MessageDigest, NewView, PbftEvent, PersistentState, PreparedCertificate, Seq, Slot, StableCheckpoint,
+    Store, View, ViewChange, Write, digest_of,
+};
 
 /// Maximum number of pending client requests per replica. Further requests are dropped.
-pub const WAITING: usize = 256;
+pub const MAX_PENDING_REQUESTS: usize = 256;
 /// Maximum number of replicas. Further replicas stand by.
 pub const MAX_REPLICAS: usize = 64;
 /// Number of checkpoints, and of views, for which a replica collects messages. The oldest are dropped.
-pub const COLLECTED: usize = 16;
+pub const MAX_COLLECTED: usize = 16;
 /// Maximum number of times that the view change timeout doubles.
-const DOUBLINGS: u32 = 3;
+const MAX_TIMEOUT_DOUBLINGS: u32 = 3;
 
 crate::choice! {
     /// The behavior of a Byzantine replica.
     #[derive(Default)]
-    pub enum Lies {
+    pub enum ByzantineBehavior {
         /// The replica is correct and follows the protocol.
         #[default]
         None = "none",
@@ -76,7 +79,7 @@ crate::choice! {
 crate::choice! {
     /// An injected bug.
     #[derive(Default)]
-    pub enum Mistake {
+    pub enum InjectedBug {
         /// The replica uses the correct quorum size and all three phases.
         #[default]
         None = "none",
@@ -89,7 +92,7 @@ crate::choice! {
 
 /// A replica's configuration.
 #[derive(Clone, Copy, Debug)]
-pub struct Rules {
+pub struct PbftConfig {
     /// Number of faulty replicas to tolerate.
     pub f: u32,
     /// Checkpoint interval, in requests. The high watermark is twice this far above the low watermark.
@@ -97,16 +100,16 @@ pub struct Rules {
     /// View change timeout. Doubles with each consecutive view that executes nothing.
     pub patience: Micros,
     /// The replica's Byzantine behavior, if any.
-    pub lies: Lies,
+    pub lies: ByzantineBehavior,
     /// The injected bug, if any.
-    pub mistake: Mistake,
+    pub mistake: InjectedBug,
 }
 
-impl Rules {
+impl PbftConfig {
     /// Returns the quorum size.
     pub fn quorum(&self) -> usize {
         let f = self.f as usize;
-        if self.mistake == Mistake::SmallQuorum { (2 * f).max(1) } else { 2 * f + 1 }
+        if self.mistake == InjectedBug::SmallQuorum { (2 * f).max(1) } else { 2 * f + 1 }
     }
 }
 
@@ -123,9 +126,9 @@ pub enum Timer {
 
 /// An output event for the host component to record.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
-pub enum News {
+pub enum Output {
     /// An event for the checks and the event log.
-    Told(Told),
+    Told(PbftEvent),
     /// A message with this name was sent.
     Sent(&'static str),
 }
@@ -134,430 +137,448 @@ pub enum News {
 #[derive(Clone, Debug, Hash)]
 pub struct Replica {
     me: NodeId,
-    core: Rc<Core>,
-    saved: Rc<Core>,
+    state: Rc<PersistentState>,
+    persisted: Rc<PersistentState>,
     /// Output produced since the last write began, and output held until the write in flight completes.
     pending_output: PendingOutput,
     in_flight_output: Option<PendingOutput>,
     /// Each client's latest request that has not been executed.
-    waiting: Table<NodeId, Command>,
+    pending_requests: SortedMap<NodeId, Command>,
     /// The state digest that each replica reported for each checkpoint.
-    checkpoints: Table<Seq, Table<NodeId, Mark>>,
+    checkpoints: SortedMap<Seq, SortedMap<NodeId, MessageDigest>>,
     /// The VIEW-CHANGE messages received, by view and sender.
-    changes: Table<View, Table<NodeId, Rc<Change>>>,
+    view_changes: SortedMap<View, SortedMap<NodeId, Rc<ViewChange>>>,
     /// Number of view changes since a request was last executed.
     failed_views: u32,
     /// Pre-prepares for a view that this replica has not yet entered.
-    early: Table<Seq, (View, Command)>,
+    early_pre_prepares: SortedMap<Seq, (View, Command)>,
     /// When a message from a later view last triggered a FETCH.
-    fetched: Option<Time>,
-    news: Vec<News>,
+    last_fetch: Option<Time>,
+    outputs: Vec<Output>,
 }
 
 /// The port that a replica needs.
-pub trait Host: Port<Message = Message, Timer = Timer, Write = Write> {}
-impl<P: Port<Message = Message, Timer = Timer, Write = Write>> Host for P {}
+pub trait PbftPort: Port<Message = Message, Timer = Timer, Write = Write> {}
+impl<P: Port<Message = Message, Timer = Timer, Write = Write>> PbftPort for P {}
 
 impl Replica {
     /// Starts or restarts from the disk. `founders` are the replicas if the disk lists none; empty for a late joiner.
-    pub fn boot<P: Host>(port: &mut P, disk: &Store, founders: &[NodeId], rules: &Rules) -> Replica {
+    pub fn boot<P: PbftPort>(port: &mut P, disk: &Store, founders: &[NodeId], config: &PbftConfig) -> Replica {
         let mut replica = Replica {
             me: port.id(),
-            core: disk.0.clone(),
-            saved: disk.0.clone(),
+            state: disk.0.clone(),
+            persisted: disk.0.clone(),
             pending_output: PendingOutput::default(),
             in_flight_output: None,
-            waiting: Table::new(),
-            checkpoints: Table::new(),
-            changes: Table::new(),
+            pending_requests: SortedMap::new(),
+            checkpoints: SortedMap::new(),
+            view_changes: SortedMap::new(),
             failed_views: 0,
-            early: Table::new(),
-            fetched: None,
-            news: Vec::new(),
+            early_pre_prepares: SortedMap::new(),
+            last_fetch: None,
+            outputs: Vec::new(),
         };
-        if replica.core.replicas.is_empty() && !founders.is_empty() {
-            replica.keep().replicas = founders.iter().copied().take(MAX_REPLICAS).collect();
+        if replica.state.replicas.is_empty() && !founders.is_empty() {
+            replica.state_mut().replicas = founders.iter().copied().take(MAX_REPLICAS).collect();
         }
-        if replica.core.changing {
-            replica.send_view_change(port, rules);
+        if replica.state.changing {
+            replica.send_view_change(port, config);
         }
-        replica.save(port);
+        replica.persist_or_flush(port);
         replica
     }
 
     /// Takes the output events produced since the last call.
-    pub fn news(&mut self) -> Vec<News> {
-        std::mem::take(&mut self.news)
+    pub fn take_outputs(&mut self) -> Vec<Output> {
+        std::mem::take(&mut self.outputs)
     }
     /// Returns the state that the replica persists.
-    pub fn core(&self) -> &Core {
-        &self.core
+    pub fn core(&self) -> &PersistentState {
+        &self.state
     }
     /// Returns the primary of the current view.
     pub fn primary(&self) -> Option<NodeId> {
-        self.primary_of(self.core.view)
+        self.primary_of(self.state.view)
     }
     /// Returns whether this replica is the primary and no view change is in progress.
     pub fn is_primary(&self) -> bool {
-        self.primary() == Some(self.me) && !self.core.changing
+        self.primary() == Some(self.me) && !self.state.changing
     }
     /// Returns the number of client requests that await execution.
-    pub fn waiting(&self) -> usize {
-        self.waiting.len()
+    pub fn pending_requests(&self) -> usize {
+        self.pending_requests.len()
     }
     /// Adds the replica's shared memory to `scale`.
-    pub fn weigh(&self, scale: &mut Scale) {
-        self.core.weigh(scale);
-        self.saved.weigh(scale);
+    pub fn weigh(&self, scale: &mut MemoryUsage) {
+        self.state.weigh(scale);
+        self.persisted.weigh(scale);
     }
 
     fn primary_of(&self, view: View) -> Option<NodeId> {
-        let replicas = &self.core.replicas;
+        let replicas = &self.state.replicas;
         replicas.get((view % replicas.len().max(1) as u64) as usize).copied()
     }
-    fn keep(&mut self) -> &mut Core {
-        Rc::make_mut(&mut self.core)
+    fn state_mut(&mut self) -> &mut PersistentState {
+        Rc::make_mut(&mut self.state)
     }
-    fn slot(&mut self, seq: Seq) -> &mut Slot {
-        Rc::make_mut(self.keep().slots.or_default(seq))
+    fn slot_mut(&mut self, seq: Seq) -> &mut Slot {
+        Rc::make_mut(self.state_mut().slots.or_default(seq))
     }
-    fn honest(&self, rules: &Rules) -> bool {
-        rules.lies == Lies::None && !self.core.lied
+    fn is_correct(&self, config: &PbftConfig) -> bool {
+        config.lies == ByzantineBehavior::None && !self.state.lied
     }
     fn others(&self) -> Vec<NodeId> {
-        self.core.replicas.iter().filter(|other| **other != self.me).copied().collect()
+        self.state.replicas.iter().filter(|other| **other != self.me).copied().collect()
     }
-    fn broadcast(&mut self, rules: &Rules, message: &Message) {
+    fn broadcast(&mut self, config: &PbftConfig, message: &Message) {
         for other in self.others() {
-            self.send(rules, other, message.clone());
+            self.send(config, other, message.clone());
         }
     }
     /// Returns H, the highest sequence number that the replica accepts.
-    fn high(&self, rules: &Rules) -> Seq {
-        self.core.stable.seq + 2 * rules.checkpoint
+    fn high_watermark(&self, config: &PbftConfig) -> Seq {
+        self.state.stable.seq + 2 * config.checkpoint
     }
-    fn patience(&self, rules: &Rules) -> Micros {
-        Micros(rules.patience.0 << self.failed_views.saturating_sub(1).min(DOUBLINGS))
+    fn view_change_timeout(&self, config: &PbftConfig) -> Micros {
+        Micros(config.patience.0 << self.failed_views.saturating_sub(1).min(MAX_TIMEOUT_DOUBLINGS))
     }
     /// Returns the digest to send, which is corrupted if this replica sends wrong answers.
-    fn said(mark: Mark, rules: &Rules) -> Mark {
-        if rules.lies == Lies::Answers { !mark } else { mark }
+    fn outgoing_digest(digest: MessageDigest, config: &PbftConfig) -> MessageDigest {
+        if config.lies == ByzantineBehavior::Answers { !digest } else { digest }
     }
 
     /// Handles a client's request, sent directly or forwarded by a backup.
-    fn on_request<P: Host>(&mut self, port: &mut P, rules: &Rules, from: NodeId, command: Command) {
+    fn on_request<P: PbftPort>(&mut self, port: &mut P, config: &PbftConfig, from: NodeId, command: Command) {
         let Command::Ask { client, number, .. } = command else { return };
-        match self.core.machine.session(client) {
-            Some((last, came)) if last == number => return self.reply(rules, client, came.answer(number)),
+        match self.state.machine.session(client) {
+            Some((last, outcome)) if last == number => return self.reply(config, client, outcome.to_response(number)),
             Some((last, _)) if last > number => return,
             _ => {}
         }
-        let known = self.waiting.get(&client) == Some(&command);
-        if !known && self.waiting.len() >= WAITING && !self.waiting.contains_key(&client) {
+        let is_retry = self.pending_requests.get(&client) == Some(&command);
+        if !is_retry
+            && self.pending_requests.len() >= MAX_PENDING_REQUESTS
+            && !self.pending_requests.contains_key(&client)
+        {
             return;
         }
-        self.waiting.insert(client, command.clone());
+        self.pending_requests.insert(client, command.clone());
         if self.is_primary() {
-            if known && from == client {
-                self.propose_again(rules, &command);
+            if is_retry && from == client {
+                self.retransmit_pre_prepare(config, &command);
             }
-            self.propose(port, rules);
-        } else if from == client && !self.core.changing {
+            self.propose(port, config);
+        } else if from == client && !self.state.changing {
             if let Some(primary) = self.primary() {
-                self.send(rules, primary, Message::Request { command });
+                self.send(config, primary, Message::Request { command });
             }
-            if !known {
-                self.update_view_timer(port, rules, false);
+            if !is_retry {
+                self.update_view_timer(port, config, false);
             }
         }
     }
 
-    /// Runs a backup's view change timer while requests are pending. `anew` restarts it.
-    fn update_view_timer<P: Host>(&mut self, port: &mut P, rules: &Rules, anew: bool) {
-        if self.core.changing {
+    /// Runs a backup's view change timer while requests are pending. `restart` restarts it.
+    fn update_view_timer<P: PbftPort>(&mut self, port: &mut P, config: &PbftConfig, restart: bool) {
+        if self.state.changing {
             return;
         }
-        if self.waiting.is_empty() || self.is_primary() {
+        if self.pending_requests.is_empty() || self.is_primary() {
             return port.cancel(&Timer::Patience);
         }
-        if anew || self.waiting.len() == 1 {
-            port.set(Timer::Patience, self.patience(rules));
+        if restart || self.pending_requests.len() == 1 {
+            port.set(Timer::Patience, self.view_change_timeout(config));
         }
     }
 
-    fn reply(&mut self, rules: &Rules, client: NodeId, answer: kv::Message) {
-        let answer = match answer {
-            kv::Message::Done { number, value } if rules.lies == Lies::Answers => {
+    fn reply(&mut self, config: &PbftConfig, client: NodeId, reply: kv::Message) {
+        let reply = match reply {
+            kv::Message::Done { number, value } if config.lies == ByzantineBehavior::Answers => {
                 kv::Message::Done { number, value: Some(value.map_or(666, |value| value ^ 1)) }
             }
             other => other,
         };
-        let view = self.core.view;
-        self.send(rules, client, Message::Reply { view, answer });
+        let view = self.state.view;
+        self.send(config, client, Message::Reply { view, answer: reply });
     }
 
     /// Returns the pending requests that have no sequence number in this view.
-    fn unnumbered(&self) -> Vec<Command> {
-        let numbered = |command: &&Command| {
-            self.core.slots.iter().any(|(seq, slot)| {
-                let here =
-                    slot.proposal.as_ref().is_some_and(|(view, value, _)| *view == self.core.view && value == *command);
-                *seq > self.core.executed && here
+    fn unassigned_requests(&self) -> Vec<Command> {
+        let is_assigned = |command: &&Command| {
+            self.state.slots.iter().any(|(seq, slot)| {
+                let is_current = slot
+                    .proposal
+                    .as_ref()
+                    .is_some_and(|(view, value, _)| *view == self.state.view && value == *command);
+                *seq > self.state.executed && is_current
             })
         };
-        self.waiting.values().filter(|command| !numbered(command)).cloned().collect()
+        self.pending_requests.values().filter(|command| !is_assigned(command)).cloned().collect()
     }
 
     /// Assigns sequence numbers to pending requests, as the primary.
-    fn propose<P: Host>(&mut self, port: &mut P, rules: &Rules) {
-        if rules.lies == Lies::Equivocates {
-            return self.equivocate(port, rules);
+    fn propose<P: PbftPort>(&mut self, port: &mut P, config: &PbftConfig) {
+        if config.lies == ByzantineBehavior::Equivocates {
+            return self.equivocate(port, config);
         }
-        let high = self.high(rules);
-        for command in self.unnumbered() {
-            if self.core.given >= high {
+        let high = self.high_watermark(config);
+        for command in self.unassigned_requests() {
+            if self.state.given >= high {
                 break;
             }
-            self.keep().given += 1;
-            let (view, seq) = (self.core.view, self.core.given);
-            self.slot(seq).proposal = Some((view, command.clone(), mark_of(&command)));
-            self.broadcast(rules, &Message::PrePrepare { view, seq, command: command.into() });
-            self.accepted(port, rules, seq);
+            self.state_mut().given += 1;
+            let (view, seq) = (self.state.view, self.state.given);
+            self.slot_mut(seq).proposal = Some((view, command.clone(), digest_of(&command)));
+            self.broadcast(config, &Message::PrePrepare { view, seq, command: command.into() });
+            self.on_proposal_accepted(port, config, seq);
         }
     }
 
     /// Retransmits the messages for a retried request that already has a sequence number, in case they were lost.
-    fn propose_again(&mut self, rules: &Rules, command: &Command) {
-        let (now, executed) = (self.core.view, self.core.executed);
-        let same =
-            |slot: &Slot| slot.proposal.as_ref().is_some_and(|(view, value, _)| (*view, value) == (now, command));
-        let open = self.core.slots.iter().find(|(seq, slot)| **seq > executed && same(slot));
-        let Some(seq) = open.map(|(seq, _)| *seq).filter(|_| rules.lies != Lies::Equivocates) else { return };
-        self.broadcast(rules, &Message::PrePrepare { view: now, seq, command: command.clone().into() });
-        self.retransmit(rules, seq);
+    fn retransmit_pre_prepare(&mut self, config: &PbftConfig, command: &Command) {
+        let (current_view, executed) = (self.state.view, self.state.executed);
+        let is_match = |slot: &Slot| {
+            slot.proposal.as_ref().is_some_and(|(view, value, _)| (*view, value) == (current_view, command))
+        };
+        let assigned = self.state.slots.iter().find(|(seq, slot)| **seq > executed && is_match(slot));
+        let Some(seq) = assigned.map(|(seq, _)| *seq).filter(|_| config.lies != ByzantineBehavior::Equivocates) else {
+            return;
+        };
+        self.broadcast(config, &Message::PrePrepare { view: current_view, seq, command: command.clone().into() });
+        self.retransmit(config, seq);
     }
 
     /// Retransmits this replica's PREPARE and COMMIT for `seq` in the current view.
-    fn retransmit(&mut self, rules: &Rules, seq: Seq) {
-        let Some(slot) = self.core.slots.get(&seq) else { return };
-        let Some((view, _, mark)) = slot.proposal.clone().filter(|(view, _, _)| *view == self.core.view) else {
+    fn retransmit(&mut self, config: &PbftConfig, seq: Seq) {
+        let Some(slot) = self.state.slots.get(&seq) else { return };
+        let Some((view, _, digest)) = slot.proposal.clone().filter(|(view, _, _)| *view == self.state.view) else {
             return;
         };
         let prepared = slot.prepared.as_ref().is_some_and(|prepared| prepared.view == view);
-        let mark = Replica::said(mark, rules);
-        if !self.is_primary() && rules.mistake != Mistake::NoPrepare {
-            self.broadcast(rules, &Message::Prepare { view, seq, mark });
+        let digest = Replica::outgoing_digest(digest, config);
+        if !self.is_primary() && config.mistake != InjectedBug::NoPrepare {
+            self.broadcast(config, &Message::Prepare { view, seq, mark: digest });
         }
         if prepared {
-            self.broadcast(rules, &Message::Commit { view, seq, mark });
+            self.broadcast(config, &Message::Commit { view, seq, mark: digest });
         }
     }
 
     /// Equivocates as a faulty primary: assigns n and n + 1 to two requests, in a random order for each backup, and
     /// sends each backup the matching commits.
-    fn equivocate<P: Host>(&mut self, port: &mut P, rules: &Rules) {
-        let unnumbered = self.unnumbered();
-        for pair in unnumbered.chunks_exact(2) {
-            if self.core.given + 2 > self.high(rules) {
+    fn equivocate<P: PbftPort>(&mut self, port: &mut P, config: &PbftConfig) {
+        let unassigned = self.unassigned_requests();
+        for pair in unassigned.chunks_exact(2) {
+            if self.state.given + 2 > self.high_watermark(config) {
                 break;
             }
-            let (view, first) = (self.core.view, self.core.given + 1);
-            let core = self.keep();
+            let (view, first) = (self.state.view, self.state.given + 1);
+            let core = self.state_mut();
             (core.given, core.lied) = (first + 1, true);
             for (seq, command) in (first..).zip(pair) {
-                self.slot(seq).proposal = Some((view, command.clone(), mark_of(command)));
+                self.slot_mut(seq).proposal = Some((view, command.clone(), digest_of(command)));
             }
             for other in self.others() {
-                let turned = port.rng().bits() & 1 == 1;
-                for (place, seq) in (first..first + 2).enumerate() {
-                    let command = pair[place ^ usize::from(turned)].clone();
-                    let mark = mark_of(&command);
-                    self.send(rules, other, Message::PrePrepare { view, seq, command: command.into() });
-                    self.send(rules, other, Message::Commit { view, seq, mark });
+                let is_swapped = port.rng().bits() & 1 == 1;
+                for (position, seq) in (first..first + 2).enumerate() {
+                    let command = pair[position ^ usize::from(is_swapped)].clone();
+                    let digest = digest_of(&command);
+                    self.send(config, other, Message::PrePrepare { view, seq, command: command.into() });
+                    self.send(config, other, Message::Commit { view, seq, mark: digest });
                 }
             }
         }
     }
 
-    fn on_pre_prepare<P: Host>(
+    fn on_pre_prepare<P: PbftPort>(
         &mut self,
         port: &mut P,
-        rules: &Rules,
+        config: &PbftConfig,
         from: NodeId,
         view: View,
         seq: Seq,
         command: Command,
     ) {
         let Command::Ask { client, number, .. } = command else { return };
-        if self.primary_of(view) != Some(from) || !self.in_window(rules, view, seq) {
+        if self.primary_of(view) != Some(from) || !self.in_window(config, view, seq) {
             return;
         }
-        if view > self.core.view || self.core.changing {
-            self.early.insert(seq, (view, command));
+        if view > self.state.view || self.state.changing {
+            self.early_pre_prepares.insert(seq, (view, command));
             return;
         }
-        let mark = mark_of(&command);
-        let before = self.core.slots.get(&seq).and_then(|slot| slot.proposal.as_ref());
-        if let Some((_, _, of)) = before.filter(|(in_view, _, _)| *in_view == view) {
-            if *of == mark {
-                self.retransmit(rules, seq);
+        let digest = digest_of(&command);
+        let existing = self.state.slots.get(&seq).and_then(|slot| slot.proposal.as_ref());
+        if let Some((_, _, existing_digest)) = existing.filter(|(existing_view, _, _)| *existing_view == view) {
+            if *existing_digest == digest {
+                self.retransmit(config, seq);
             }
             return;
         }
-        let last = self.core.machine.session(client).map_or(0, |(last, _)| last);
-        if last < number && (self.waiting.len() < WAITING || self.waiting.contains_key(&client)) {
-            let known = self.waiting.get(&client) == Some(&command);
-            self.waiting.insert(client, command.clone());
-            if !known {
-                self.update_view_timer(port, rules, false);
+        let last = self.state.machine.session(client).map_or(0, |(last, _)| last);
+        if last < number
+            && (self.pending_requests.len() < MAX_PENDING_REQUESTS || self.pending_requests.contains_key(&client))
+        {
+            let is_retry = self.pending_requests.get(&client) == Some(&command);
+            self.pending_requests.insert(client, command.clone());
+            if !is_retry {
+                self.update_view_timer(port, config, false);
             }
         }
-        self.slot(seq).proposal = Some((view, command, mark));
-        self.accepted(port, rules, seq);
+        self.slot_mut(seq).proposal = Some((view, command, digest));
+        self.on_proposal_accepted(port, config, seq);
     }
 
     /// Continues after accepting a pre-prepare. A backup broadcasts PREPARE.
-    fn accepted<P: Host>(&mut self, port: &mut P, rules: &Rules, seq: Seq) {
-        let Some((view, _, mark)) = self.slot(seq).proposal.clone() else { return };
-        if !self.is_primary() && rules.mistake != Mistake::NoPrepare {
+    fn on_proposal_accepted<P: PbftPort>(&mut self, port: &mut P, config: &PbftConfig, seq: Seq) {
+        let Some((view, _, digest)) = self.slot_mut(seq).proposal.clone() else { return };
+        if !self.is_primary() && config.mistake != InjectedBug::NoPrepare {
             let me = self.me;
-            self.slot(seq).prepares.insert(me, (view, mark));
-            self.broadcast(rules, &Message::Prepare { view, seq, mark: Replica::said(mark, rules) });
+            self.slot_mut(seq).prepares.insert(me, (view, digest));
+            self.broadcast(config, &Message::Prepare { view, seq, mark: Replica::outgoing_digest(digest, config) });
         }
-        self.advance(port, rules, seq);
+        self.advance(port, config, seq);
     }
 
     /// Checks whether the request at `seq` is now prepared or committed.
-    fn advance<P: Host>(&mut self, port: &mut P, rules: &Rules, seq: Seq) {
-        let (view, primary, me) = (self.core.view, self.primary(), self.me);
+    fn advance<P: PbftPort>(&mut self, port: &mut P, config: &PbftConfig, seq: Seq) {
+        let (view, primary, me) = (self.state.view, self.primary(), self.me);
         // An equivocating primary has already sent its commits.
-        if self.core.changing || (rules.lies == Lies::Equivocates && primary == Some(me)) {
+        if self.state.changing || (config.lies == ByzantineBehavior::Equivocates && primary == Some(me)) {
             return;
         }
-        let Some(slot) = self.core.slots.get(&seq) else { return };
-        let Some((of, value, mark)) = slot.proposal.clone().filter(|(of, _, _)| *of == view) else { return };
-        let same = |said: &(View, Mark)| *said == (of, mark);
-        let prepares = slot.prepares.iter().filter(|(who, said)| Some(**who) != primary && same(said));
-        let signers: Vec<NodeId> = prepares.map(|(who, _)| *who).collect();
-        let already = slot.prepared.as_ref().is_some_and(|prepared| prepared.view == view);
-        if !already && (signers.len() + 1 >= rules.quorum() || rules.mistake == Mistake::NoPrepare) {
-            let honest = self.honest(rules);
-            self.tell(Told::Prepared { view, seq, value: value.clone().into(), honest });
-            let slot = self.slot(seq);
-            slot.prepared = Some(Prepared { view, seq, value: value.clone(), signers });
-            slot.commits.insert(me, (view, mark));
-            self.broadcast(rules, &Message::Commit { view, seq, mark: Replica::said(mark, rules) });
+        let Some(slot) = self.state.slots.get(&seq) else { return };
+        let Some((proposal_view, value, digest)) =
+            slot.proposal.clone().filter(|(proposal_view, _, _)| *proposal_view == view)
+        else {
+            return;
+        };
+        let is_match = |vote: &(View, MessageDigest)| *vote == (proposal_view, digest);
+        let prepares =
+            slot.prepares.iter().filter(|(replica_id, vote)| Some(**replica_id) != primary && is_match(vote));
+        let signers: Vec<NodeId> = prepares.map(|(replica_id, _)| *replica_id).collect();
+        let was_prepared = slot.prepared.as_ref().is_some_and(|prepared| prepared.view == view);
+        if !was_prepared && (signers.len() + 1 >= config.quorum() || config.mistake == InjectedBug::NoPrepare) {
+            let honest = self.is_correct(config);
+            self.emit(PbftEvent::Prepared { view, seq, value: value.clone().into(), honest });
+            let slot = self.slot_mut(seq);
+            slot.prepared = Some(PreparedCertificate { view, seq, value: value.clone(), signers });
+            slot.commits.insert(me, (view, digest));
+            self.broadcast(config, &Message::Commit { view, seq, mark: Replica::outgoing_digest(digest, config) });
         }
-        let Some(slot) = self.core.slots.get(&seq) else { return };
+        let Some(slot) = self.state.slots.get(&seq) else { return };
         let prepared = slot.prepared.as_ref().is_some_and(|prepared| prepared.view == view);
-        let commits = slot.commits.values().filter(|said| same(said)).count();
-        if prepared && commits >= rules.quorum() && slot.committed.is_none() {
-            self.slot(seq).committed = Some(value);
-            self.execute(port, rules);
+        let commits = slot.commits.values().filter(|vote| is_match(vote)).count();
+        if prepared && commits >= config.quorum() && slot.committed.is_none() {
+            self.slot_mut(seq).committed = Some(value);
+            self.execute(port, config);
         }
     }
 
     /// Executes committed requests in sequence order.
-    fn execute<P: Host>(&mut self, port: &mut P, rules: &Rules) {
-        let mut done = false;
-        while let Some(value) = self.core.slots.get(&(self.core.executed + 1)).and_then(|slot| slot.committed.clone()) {
-            let honest = self.honest(rules);
-            let core = self.keep();
+    fn execute<P: PbftPort>(&mut self, port: &mut P, config: &PbftConfig) {
+        let mut has_executed = false;
+        while let Some(value) = self.state.slots.get(&(self.state.executed + 1)).and_then(|slot| slot.committed.clone())
+        {
+            let honest = self.is_correct(config);
+            let core = self.state_mut();
             core.executed += 1;
             let seq = core.executed;
             let effects = Rc::make_mut(&mut core.machine).apply(&value);
-            self.tell(Told::Executed { seq, value: value.clone(), honest });
+            self.emit(PbftEvent::Executed { seq, value: value.clone(), honest });
             for effect in effects {
-                if let Effect::Answer(client, answer) = effect {
-                    self.reply(rules, client, answer);
+                if let Effect::Answer(client, reply) = effect {
+                    self.reply(config, client, reply);
                 }
             }
-            self.forget_done();
-            (done, self.failed_views) = (true, 0);
-            if seq.is_multiple_of(rules.checkpoint.max(1)) {
-                self.checkpoint(port, rules, seq);
+            self.prune_executed();
+            (has_executed, self.failed_views) = (true, 0);
+            if seq.is_multiple_of(config.checkpoint.max(1)) {
+                self.take_checkpoint(port, config, seq);
             }
         }
-        if done {
-            self.update_view_timer(port, rules, true);
+        if has_executed {
+            self.update_view_timer(port, config, true);
         }
     }
 
     /// Removes executed requests from the pending set.
-    fn forget_done(&mut self) {
-        let machine = self.core.machine.clone();
-        let open = |client: &NodeId, command: &Command| match command {
+    fn prune_executed(&mut self) {
+        let machine = self.state.machine.clone();
+        let is_pending = |client: &NodeId, command: &Command| match command {
             Command::Ask { number, .. } => machine.session(*client).is_none_or(|(last, _)| last < *number),
             _ => false,
         };
-        self.waiting.retain(|client, command| open(client, command));
+        self.pending_requests.retain(|client, command| is_pending(client, command));
     }
 
     /// Fetches from a replica that is in a later view, at most once per view change timeout.
-    fn ahead<P: Host>(&mut self, port: &mut P, rules: &Rules, from: NodeId, view: View) {
+    fn fetch_if_behind<P: PbftPort>(&mut self, port: &mut P, config: &PbftConfig, from: NodeId, view: View) {
         let now = port.now();
-        let lately = self.fetched.is_some_and(|at| now.since(at) < rules.patience);
-        if view > self.core.view && !lately {
-            self.fetched = Some(now);
-            self.fetch(rules, from);
+        let fetched_recently = self.last_fetch.is_some_and(|at| now.since(at) < config.patience);
+        if view > self.state.view && !fetched_recently {
+            self.last_fetch = Some(now);
+            self.fetch(config, from);
         }
     }
 
     /// Returns whether `seq` is between the watermarks and `view` is not stale.
-    fn in_window(&self, rules: &Rules, view: View, seq: Seq) -> bool {
-        view >= self.core.view && seq > self.core.stable.seq && seq <= self.high(rules)
+    fn in_window(&self, config: &PbftConfig, view: View, seq: Seq) -> bool {
+        view >= self.state.view && seq > self.state.stable.seq && seq <= self.high_watermark(config)
     }
 
     /// Handles a message from a client or a replica.
-    pub fn on_message<P: Host>(&mut self, port: &mut P, rules: &Rules, from: NodeId, message: Message) {
-        if self.core.replicas.is_empty() {
+    pub fn on_message<P: PbftPort>(&mut self, port: &mut P, config: &PbftConfig, from: NodeId, message: Message) {
+        if self.state.replicas.is_empty() {
             return;
         }
-        if rules.lies != Lies::None && !self.core.lied {
-            self.keep().lied = true;
+        if config.lies != ByzantineBehavior::None && !self.state.lied {
+            self.state_mut().lied = true;
         }
-        let ours = self.core.replicas.contains(&from);
+        let is_replica = self.state.replicas.contains(&from);
         match message {
-            Message::Request { command } => self.on_request(port, rules, from, command),
-            Message::PrePrepare { view, seq, command } if ours => {
-                self.ahead(port, rules, from, view);
-                self.on_pre_prepare(port, rules, from, view, seq, Rc::unwrap_or_clone(command));
+            Message::Request { command } => self.on_request(port, config, from, command),
+            Message::PrePrepare { view, seq, command } if is_replica => {
+                self.fetch_if_behind(port, config, from, view);
+                self.on_pre_prepare(port, config, from, view, seq, Rc::unwrap_or_clone(command));
             }
-            Message::Prepare { view, seq, mark } if ours => {
-                self.ahead(port, rules, from, view);
-                if self.in_window(rules, view, seq) {
-                    self.slot(seq).prepares.insert(from, (view, mark));
-                    self.advance(port, rules, seq);
+            Message::Prepare { view, seq, mark: digest } if is_replica => {
+                self.fetch_if_behind(port, config, from, view);
+                if self.in_window(config, view, seq) {
+                    self.slot_mut(seq).prepares.insert(from, (view, digest));
+                    self.advance(port, config, seq);
                 }
             }
-            Message::Commit { view, seq, mark } if ours => {
-                self.ahead(port, rules, from, view);
-                if self.in_window(rules, view, seq) {
-                    self.slot(seq).commits.insert(from, (view, mark));
-                    self.advance(port, rules, seq);
+            Message::Commit { view, seq, mark: digest } if is_replica => {
+                self.fetch_if_behind(port, config, from, view);
+                if self.in_window(config, view, seq) {
+                    self.slot_mut(seq).commits.insert(from, (view, digest));
+                    self.advance(port, config, seq);
                 }
             }
-            Message::Checkpoint { seq, mark } if ours => self.on_checkpoint(port, rules, from, seq, mark),
-            Message::ViewChange(change) if ours => self.on_change(port, rules, from, change),
-            Message::NewView(new) if ours => self.on_new_view(port, rules, &new),
-            Message::Fetch { view, seq } if ours => self.on_fetch(rules, from, view, seq),
-            Message::State { stable, machine } if ours => self.on_state(port, rules, stable, machine),
+            Message::Checkpoint { seq, mark: digest } if is_replica => {
+                self.on_checkpoint(port, config, from, seq, digest)
+            }
+            Message::ViewChange(change) if is_replica => self.on_view_change(port, config, from, change),
+            Message::NewView(new_view) if is_replica => self.on_new_view(port, config, &new_view),
+            Message::Fetch { view, seq } if is_replica => self.on_fetch(config, from, view, seq),
+            Message::State { stable, machine } if is_replica => self.on_state(port, config, stable, machine),
             _ => {}
         }
-        self.save(port);
+        self.persist_or_flush(port);
     }
 
     /// Handles an expired timer.
-    pub fn on_timer<P: Host>(&mut self, port: &mut P, rules: &Rules, timer: Timer) {
+    pub fn on_timer<P: PbftPort>(&mut self, port: &mut P, config: &PbftConfig, timer: Timer) {
         match timer {
-            Timer::Patience if self.core.changing || !self.waiting.is_empty() => {
-                let next = self.core.view + 1;
-                self.change(port, rules, next);
+            Timer::Patience if self.state.changing || !self.pending_requests.is_empty() => {
+                let next = self.state.view + 1;
+                self.start_view_change(port, config, next);
             }
-            Timer::Again if self.core.changing => self.send_view_change(port, rules),
+            Timer::Again if self.state.changing => self.send_view_change(port, config),
             Timer::Patience | Timer::Again => {}
-            Timer::Kept => self.kept(port),
+            Timer::Kept => self.on_written(port),
         }
-        self.save(port);
+        self.persist_or_flush(port);
     }
 }

@@ -2,14 +2,18 @@
 //!
 //! The replicas linked together in the first second of a run form the group. A replica added later stands by.
 
-use crate::common::{FOUNDING, health};
-use crate::model::{Fact, Family, Glyph, Message, Metric, Placeable};
-use crate::sim::{Cell, Component, Context, Dist, Lift, Look, Machine, Micros, NodeId, Scale, Work};
+use crate::common::{BOOTSTRAP_DEADLINE, health};
+use crate::model::{ComponentKind, Event, Family, Glyph, Message, Metric};
+use crate::sim::{
+    Appearance, Component, Context, Dist, LogCell, Machine, MemoryUsage, Micros, NodeId, PortAdapter, Work,
+};
 
-use super::protocol::{Lies, Message as Pbft, Mistake, News, Replica, Rules, Store, Timer as ReplicaTimer, Write};
+use super::protocol::{
+    ByzantineBehavior, InjectedBug, Message as Pbft, Output, PbftConfig, Replica, Store, Timer as ReplicaTimer, Write,
+};
 
 /// Number of recent sequence numbers that the inspector shows.
-const CELLS: usize = 6;
+const DISPLAYED_SLOTS: usize = 6;
 
 crate::config! {
     /// Settings of a PBFT replica.
@@ -21,9 +25,9 @@ crate::config! {
         /// Time that a backup waits for a request to execute before it starts a view change.
         patience: Micros = Micros::ms(1500), in 0.01, 600.0, "";
         /// Byzantine behavior of this replica.
-        lies: Lies = Lies::None, in 0, 0, "";
+        lies: ByzantineBehavior = ByzantineBehavior::None, in 0, 0, "";
         /// Injected bug that weakens the protocol.
-        mistake: Mistake = Mistake::None, in 0, 0, "";
+        mistake: InjectedBug = InjectedBug::None, in 0, 0, "";
     }
 }
 
@@ -33,31 +37,31 @@ pub struct PbftReplica {
     pub(super) replica: Replica,
 }
 
-fn port<'c, 'a>(cx: &'c mut Context<'a, PbftReplica>) -> Lift<'c, 'a, PbftReplica, Pbft, ReplicaTimer, Write> {
-    Lift { cx, message: Message::Pbft, timer: |timer| timer, write: |write| write }
+fn port<'c, 'a>(cx: &'c mut Context<'a, PbftReplica>) -> PortAdapter<'c, 'a, PbftReplica, Pbft, ReplicaTimer, Write> {
+    PortAdapter { cx, message: Message::Pbft, timer: |timer| timer, write: |write| write }
 }
 
-fn rules(config: &PbftReplicaConfig) -> Rules {
-    let PbftReplicaConfig { f, checkpoint, patience, lies, mistake } = *config;
-    Rules { f, checkpoint: u64::from(checkpoint), patience, lies, mistake }
+fn protocol_config(config: &PbftReplicaConfig) -> PbftConfig {
+    let PbftReplicaConfig { f, checkpoint, patience: view_change_timeout, lies: behavior, mistake: bug } = *config;
+    PbftConfig { f, checkpoint: u64::from(checkpoint), patience: view_change_timeout, lies: behavior, mistake: bug }
 }
 
 impl PbftReplica {
-    fn flush_events(&mut self, cx: &mut Context<Self>) {
-        for news in self.replica.news() {
-            match news {
-                News::Told(told) => {
-                    match told.name() {
+    fn flush_outputs(&mut self, cx: &mut Context<Self>) {
+        for output in self.replica.take_outputs() {
+            match output {
+                Output::Told(event) => {
+                    match event.name() {
                         "executed" => cx.measure("executed", 1),
                         "changes-view" => cx.measure("view changes", 1),
                         _ => {}
                     }
-                    cx.fact(Fact::Pbft(told));
+                    cx.emit(Event::Pbft(event));
                 }
-                News::Sent("PRE-PREPARE") => cx.measure("pre-prepares", 1),
-                News::Sent("PREPARE") => cx.measure("prepares", 1),
-                News::Sent("COMMIT") => cx.measure("commits", 1),
-                News::Sent(_) => {}
+                Output::Sent("PRE-PREPARE") => cx.measure("pre-prepares", 1),
+                Output::Sent("PREPARE") => cx.measure("prepares", 1),
+                Output::Sent("COMMIT") => cx.measure("commits", 1),
+                Output::Sent(_) => {}
             }
         }
     }
@@ -71,41 +75,41 @@ impl Component for PbftReplica {
 
     fn boot(cx: &mut Context<Self>, disk: &Store) -> Self {
         let mut founders: Vec<NodeId> = Vec::new();
-        if cx.now() < FOUNDING {
+        if cx.now() < BOOTSTRAP_DEADLINE {
             founders.extend(cx.peers_of(PbftReplica::KIND).chain([cx.id()]));
             founders.sort_unstable();
         }
-        let rules = rules(cx.config());
-        let mut replica = PbftReplica { replica: Replica::boot(&mut port(cx), disk, &founders, &rules) };
-        replica.flush_events(cx);
+        let config = protocol_config(cx.config());
+        let mut replica = PbftReplica { replica: Replica::boot(&mut port(cx), disk, &founders, &config) };
+        replica.flush_outputs(cx);
         replica
     }
 
     fn on_message(&mut self, cx: &mut Context<Self>, from: NodeId, message: Message) {
-        let rules = rules(cx.config());
+        let config = protocol_config(cx.config());
         match message {
-            Message::Pbft(message) => self.replica.on_message(&mut port(cx), &rules, from, message),
+            Message::Pbft(message) => self.replica.on_message(&mut port(cx), &config, from, message),
             Message::Health(health::Message::Ping { round }) => {
                 return cx.send(from, health::Message::Pong { round }.into());
             }
-            other => return crate::common::not_understood(cx, from, &other),
+            other => return crate::common::log_unexpected_message(cx, from, &other),
         }
-        self.flush_events(cx);
+        self.flush_outputs(cx);
     }
 
     fn on_timer(&mut self, cx: &mut Context<Self>, timer: ReplicaTimer) {
-        let rules = rules(cx.config());
-        self.replica.on_timer(&mut port(cx), &rules, timer);
-        self.flush_events(cx);
+        let config = protocol_config(cx.config());
+        self.replica.on_timer(&mut port(cx), &config, timer);
+        self.flush_outputs(cx);
     }
 
-    fn look(&self, config: &PbftReplicaConfig) -> Look {
+    fn look(&self, config: &PbftReplicaConfig) -> Appearance {
         let core = self.replica.core();
         let role = match config.lies {
             _ if core.replicas.is_empty() => "stands by",
             _ if core.changing => "changes view",
-            Lies::None if self.replica.is_primary() => "primary",
-            Lies::None => "backup",
+            ByzantineBehavior::None if self.replica.is_primary() => "primary",
+            ByzantineBehavior::None => "backup",
             _ if self.replica.is_primary() => "faulty primary",
             _ => "faulty",
         };
@@ -116,16 +120,16 @@ impl Component for PbftReplica {
             ("executed up to", core.executed.to_string()),
             ("watermarks", tr!("low {low}, high {high}")),
             ("keys", core.machine.keys().to_string()),
-            ("pending requests", self.replica.waiting().to_string()),
+            ("pending requests", self.replica.pending_requests().to_string()),
         ];
         let cells = core.slots.iter().filter_map(|(seq, slot)| {
             let (_, value, _) = slot.proposal.as_ref()?;
-            Some(Cell { text: tr!("{seq} {}", value.short()), settled: *seq <= core.executed })
+            Some(LogCell { text: tr!("{seq} {}", value.short()), settled: *seq <= core.executed })
         });
-        let mut log: Vec<Cell> = cells.collect();
-        log.drain(..log.len().saturating_sub(CELLS));
+        let mut log: Vec<LogCell> = cells.collect();
+        log.drain(..log.len().saturating_sub(DISPLAYED_SLOTS));
         let star = self.replica.is_primary();
-        Look { role: role.into(), star, ready: !core.replicas.is_empty() && !core.changing, lines, log }
+        Appearance { role: role.into(), star, ready: !core.replicas.is_empty() && !core.changing, lines, log }
     }
 
     fn timer_name(timer: &ReplicaTimer) -> &'static str {
@@ -143,13 +147,13 @@ impl Component for PbftReplica {
         }
     }
 
-    fn weigh(&self, disk: &Store, scale: &mut Scale) {
+    fn weigh(&self, disk: &Store, scale: &mut MemoryUsage) {
         self.replica.weigh(scale);
         disk.0.weigh(scale);
     }
 }
 
-impl Placeable for PbftReplica {
+impl ComponentKind for PbftReplica {
     const KIND: &'static str = "pbft-replica";
     const TITLE: &'static str = "PBFT replica";
     const ABOUT: &'static str =

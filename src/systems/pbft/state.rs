@@ -1,25 +1,25 @@
 //! The state view of PBFT: the three phases of each request, and their quorums.
 
-use crate::common::panels::{command, log_matrix, log_window};
+use crate::common::panels::{command_label, log_matrix, log_window};
 use crate::model::Node;
 use crate::model::state::{Badge, Chip, Fill, Grid, Hue, Instance, Label, Panel, Rank, Row, Scope, StateView};
-use crate::sim::{NodeId, Table, Time};
+use crate::sim::{NodeId, SortedMap, Time};
 
 use super::client::PbftClient;
-use super::protocol::{Core, Lies};
+use super::protocol::{ByzantineBehavior, PersistentState};
 use super::replica::PbftReplica;
 
 pub(super) const VIEW: StateView = StateView { panels, badge };
 
-fn core<'a>(replica: &Instance<'a, PbftReplica>) -> &'a Core {
+fn persistent_state<'a>(replica: &Instance<'a, PbftReplica>) -> &'a PersistentState {
     replica.state.map_or(&replica.disk.0, |state| state.replica.core())
 }
 
 fn label(scope: &Scope, replica: &Instance<PbftReplica>) -> Label {
-    let core = core(replica);
+    let core = persistent_state(replica);
     let (note, hue) = match replica.config.lies {
-        Lies::None if core.changing => (tr!("to view {}", core.view), Hue::Caution),
-        Lies::None => (tr!("view {}", core.view), Hue::nth(core.view)),
+        ByzantineBehavior::None if core.changing => (tr!("to view {}", core.view), Hue::Caution),
+        ByzantineBehavior::None => (tr!("view {}", core.view), Hue::nth(core.view)),
         _ => ("Byzantine".to_owned(), Hue::Bad),
     };
     scope.label(replica.id).note(note, hue).star(replica.state.is_some_and(|state| state.replica.is_primary()))
@@ -27,42 +27,43 @@ fn label(scope: &Scope, replica: &Instance<PbftReplica>) -> Label {
 
 fn panels(scope: &Scope) -> Vec<Panel> {
     let replicas = scope.all::<PbftReplica>();
-    let proposed =
-        |core: &Core| core.slots.iter().filter(|(_, slot)| slot.proposal.is_some()).map(|(seq, _)| *seq).max();
-    let end = |core: &Core| proposed(core).unwrap_or(0).max(core.executed);
+    let last_proposed = |core: &PersistentState| {
+        core.slots.iter().filter(|(_, slot)| slot.proposal.is_some()).map(|(seq, _)| *seq).max()
+    };
+    let last_seq = |core: &PersistentState| last_proposed(core).unwrap_or(0).max(core.executed);
     let log = |replica: &Instance<PbftReplica>| {
-        let core = core(replica);
+        let core = persistent_state(replica);
         let cell = |seq: u64| match core.slots.get(&seq).and_then(|slot| Some((slot, slot.proposal.as_ref()?))) {
             Some((slot, (view, value, _))) => {
                 let prepared = if slot.prepared.is_some() { Fill::Light } else { Fill::Dashed };
                 let fill = if slot.committed.is_some() { Fill::Solid } else { prepared };
-                Some((seq, Chip::new(command(value), Hue::nth(*view), fill).or(format!("v{view}"))))
+                Some((seq, Chip::new(command_label(value), Hue::nth(*view), fill).with_short(format!("v{view}"))))
             }
-            None => (seq <= core.executed).then(|| (seq, Chip::solid("stable", Hue::Plain).or("s"))),
+            None => (seq <= core.executed).then(|| (seq, Chip::solid("stable", Hue::Plain).with_short("s"))),
         };
-        (label(scope, replica), log_window(end(core)).filter_map(cell).collect())
+        (label(scope, replica), log_window(last_seq(core)).filter_map(cell).collect())
     };
-    let latest = replicas.iter().filter_map(|replica| proposed(core(replica))).max().unwrap_or(0);
+    let latest = replicas.iter().filter_map(|replica| last_proposed(persistent_state(replica))).max().unwrap_or(0);
     let quorums = |replica: &Instance<PbftReplica>| {
-        let slot = core(replica).slots.get(&latest);
-        let Some((slot, (view, value, mark))) = slot.and_then(|slot| Some((slot, slot.proposal.as_ref()?))) else {
+        let slot = persistent_state(replica).slots.get(&latest);
+        let Some((slot, (view, value, digest))) = slot.and_then(|slot| Some((slot, slot.proposal.as_ref()?))) else {
             return Row::new(label(scope, replica), [Chip::dashed("none", Hue::Plain)]);
         };
-        let count = |votes: &Table<NodeId, (u64, u64)>, needed: u32| {
-            let matching = votes.values().filter(|vote| **vote == (*view, *mark)).count() as u32;
+        let count = |votes: &SortedMap<NodeId, (u64, u64)>, needed: u32| {
+            let matching = votes.values().filter(|vote| **vote == (*view, *digest)).count() as u32;
             let text = tr!("{} of {needed}", matching.min(needed));
             if matching >= needed { Chip::solid(text, Hue::Good) } else { Chip::dashed(text, Hue::Caution) }
         };
         let f = replica.config.f;
         let cells = [
-            Chip::light(command(value), Hue::nth(*view)),
+            Chip::light(command_label(value), Hue::nth(*view)),
             count(&slot.prepares, 2 * f),
             count(&slot.commits, 2 * f + 1),
         ];
         Row::new(label(scope, replica), cells)
     };
     let quorums =
-        Grid::table(["PRE-PREPARE", "PREPARE", "COMMIT"], scope.by_side(replicas.iter().map(quorums).collect()));
+        Grid::table(["PRE-PREPARE", "PREPARE", "COMMIT"], scope.group_by_side(replicas.iter().map(quorums).collect()));
     let logs = log_matrix(scope, replicas.iter().map(log).collect());
     vec![
         Panel::new(
@@ -77,13 +78,13 @@ fn panels(scope: &Scope) -> Vec<Panel> {
 
 fn badge(node: &Node, now: Time) -> Option<Badge> {
     if let Some((client, ..)) = node.component::<PbftClient>() {
-        return Some(Badge { waiting: client?.open.map(|(.., since)| now.since(since)), ..Badge::default() });
+        return Some(Badge { waiting: client?.pending.map(|(.., since)| now.since(since)), ..Badge::default() });
     }
     let (state, config, _) = node.component::<PbftReplica>()?;
     let replica = &state?.replica;
     let view = replica.core().view;
     Some(
         Badge::value(tr!("view {view}"))
-            .colored(Hue::nth(view).unless(config.lies != Lies::None), replica.is_primary()),
+            .colored(Hue::nth(view).bad_if(config.lies != ByzantineBehavior::None), replica.is_primary()),
     )
 }

@@ -3,51 +3,60 @@
 
 use std::rc::Rc;
 
-use crate::model::{Check, CheckKind, Doubt, Fact, Limit, Record, Violation, What, World};
-use crate::sim::{NodeId, RecordId, Scale, Table};
+use crate::model::{Check, CheckKind, Event, Inconclusive, LimitTracker, Record, RecordKind, Violation, World};
+use crate::sim::{MemoryUsage, NodeId, RecordId, SortedMap};
 
 /// The check's name in documents.
 const NAME: &str = "primary";
 const PROPERTY: &str =
     "At most 1 primary serves at a time, and a new primary has every write that was acknowledged earlier.";
 /// The maximum number of keys tracked. Writes to more keys make the verdict inconclusive.
-pub const KEYS: usize = 65_536;
+pub const MAX_KEYS: usize = 65_536;
 
 /// The last acknowledged write to a key. Its log position is a (view, sequence number) pair.
 #[derive(Clone, Copy, Debug)]
-struct Last {
-    place: (u64, u64),
+struct AcknowledgedWrite {
+    position: (u64, u64),
     record: RecordId,
 }
 
 #[derive(Clone, Debug, Default)]
-pub struct Primary {
+pub struct PrimaryCheck {
     /// The newest view that a primary began to serve, with that primary and the record.
-    newest: Option<(u64, NodeId, RecordId)>,
-    acknowledged: Rc<Table<u32, Last>>,
+    latest_view: Option<(u64, NodeId, RecordId)>,
+    acknowledged: Rc<SortedMap<u32, AcknowledgedWrite>>,
     /// The last view for which split brain was reported, so that it is reported once per view.
-    told: u64,
-    limit: Limit,
+    reported_view: u64,
+    limit: LimitTracker,
 }
 
-impl Primary {
-    fn serves(&mut self, view: u64, holds: &[(u32, u64, u64)], record: &Record, world: &World) -> Option<Violation> {
-        let has = |key: u32| {
-            let place = holds.binary_search_by_key(&key, |(known, _, _)| *known).ok()?;
-            Some((holds[place].1, holds[place].2))
+impl PrimaryCheck {
+    fn on_serving(
+        &mut self,
+        view: u64,
+        writes: &[(u32, u64, u64)],
+        record: &Record,
+        world: &World,
+    ) -> Option<Violation> {
+        let position_of = |key: u32| {
+            let entry_position = writes.binary_search_by_key(&key, |(other_key, _, _)| *other_key).ok()?;
+            Some((writes[entry_position].1, writes[entry_position].2))
         };
-        let lost = self.acknowledged.iter().find(|(key, last)| has(**key).is_none_or(|place| place < last.place));
+        let lost = self
+            .acknowledged
+            .iter()
+            .find(|(key, last)| position_of(**key).is_none_or(|entry_position| entry_position < last.position));
         let violation = lost.map(|(key, last)| {
-            let me = world.name(record.node);
-            let (of, position) = last.place;
-            let told = tr!(
-                "durability: {me} became primary of view {view} without acknowledged write {position} of view {of} \
+            let node_name = world.name(record.node);
+            let (write_view, position) = last.position;
+            let description = tr!(
+                "durability: {node_name} became primary of view {view} without acknowledged write {position} of view {write_view} \
                     (key {key})"
             );
-            new_violation(record, told, vec![last.record, record.id])
+            new_violation(record, description, vec![last.record, record.id])
         });
-        if self.newest.is_none_or(|(newest, _, _)| newest < view) {
-            self.newest = Some((view, record.node, record.id));
+        if self.latest_view.is_none_or(|(latest_view, _, _)| latest_view < view) {
+            self.latest_view = Some((view, record.node, record.id));
         }
         if violation.is_some() {
             // Report the loss once. The next failover is checked only against writes acknowledged from now on.
@@ -56,7 +65,7 @@ impl Primary {
         violation
     }
 
-    fn answered(
+    fn on_reply(
         &mut self,
         view: u64,
         key: u32,
@@ -64,31 +73,35 @@ impl Primary {
         record: &Record,
         world: &World,
     ) -> Option<Violation> {
-        if let Some(place) = written
-            && !self.limit.reached(self.acknowledged.len() >= KEYS && !self.acknowledged.contains_key(&key), record.at)
+        if let Some(position) = written
+            && !self
+                .limit
+                .mark_if_full(self.acknowledged.len() >= MAX_KEYS && !self.acknowledged.contains_key(&key), record.at)
         {
             let acknowledged = Rc::make_mut(&mut self.acknowledged);
-            if acknowledged.get(&key).is_none_or(|last| last.place < place) {
-                acknowledged.insert(key, Last { place, record: record.id });
+            if acknowledged.get(&key).is_none_or(|last| last.position < position) {
+                acknowledged.insert(key, AcknowledgedWrite { position, record: record.id });
             }
         }
-        let (newest, who, since) = self.newest?;
-        if view >= newest || self.told >= newest {
+        let (latest_view, primary, serving_record) = self.latest_view?;
+        if view >= latest_view || self.reported_view >= latest_view {
             return None;
         }
-        self.told = newest;
-        let (me, other) = (world.name(record.node), world.name(who));
-        let told = tr!("split brain: {me} replied as primary of view {view} after {other} began serving view {newest}");
-        Some(new_violation(record, told, vec![since, record.id]))
+        self.reported_view = latest_view;
+        let (node_name, other) = (world.name(record.node), world.name(primary));
+        let description = tr!(
+            "split brain: {node_name} replied as primary of view {view} after {other} began serving view {latest_view}"
+        );
+        Some(new_violation(record, description, vec![serving_record, record.id]))
     }
 }
 
-fn new_violation(record: &Record, told: String, evidence: Vec<RecordId>) -> Violation {
+fn new_violation(record: &Record, description: String, evidence: Vec<RecordId>) -> Violation {
     let (at, node) = (record.at, record.node);
-    Violation { check: Rc::from(NAME), at, record: record.id, node, told: Rc::from(told), evidence }
+    Violation { check: Rc::from(NAME), at, record: record.id, node, told: Rc::from(description), evidence }
 }
 
-impl Check for Primary {
+impl Check for PrimaryCheck {
     fn name(&self) -> &str {
         NAME
     }
@@ -98,20 +111,22 @@ impl Check for Primary {
     fn events(&self) -> &'static [&'static str] {
         &["serves"]
     }
-    fn observe(&mut self, record: &Record, world: &World, found: &mut Vec<Violation>) {
+    fn observe(&mut self, record: &Record, world: &World, violations: &mut Vec<Violation>) {
         match &record.what {
-            What::Fact(Fact::Serves { view, holds }) => found.extend(self.serves(*view, holds, record, world)),
-            What::Fact(Fact::Answered { view, key, written }) => {
-                found.extend(self.answered(*view, *key, *written, record, world));
+            RecordKind::Fact(Event::Serves { view, holds: writes }) => {
+                violations.extend(self.on_serving(*view, writes, record, world))
+            }
+            RecordKind::Fact(Event::Answered { view, key, written }) => {
+                violations.extend(self.on_reply(*view, *key, *written, record, world));
             }
             _ => {}
         }
     }
-    fn doubt(&self) -> Option<Doubt> {
+    fn doubt(&self) -> Option<Inconclusive> {
         self.limit.0
     }
-    fn weigh(&self, scale: &mut Scale) {
-        scale.shared(Rc::as_ptr(&self.acknowledged).addr(), self.acknowledged.bytes());
+    fn weigh(&self, scale: &mut MemoryUsage) {
+        scale.add_shared(Rc::as_ptr(&self.acknowledged).addr(), self.acknowledged.bytes());
     }
     fn clone_box(&self) -> Box<dyn Check> {
         Box::new(self.clone())
@@ -119,8 +134,8 @@ impl Check for Primary {
 }
 
 pub(super) const CHECK: CheckKind =
-    CheckKind { name: NAME, brief: "one primary, no lost writes", promise: PROPERTY, make };
+    CheckKind { name: NAME, brief: "one primary, no lost writes", promise: PROPERTY, make: new_check };
 
-fn make() -> Box<dyn Check> {
-    Box::new(Primary::default())
+fn new_check() -> Box<dyn Check> {
+    Box::new(PrimaryCheck::default())
 }

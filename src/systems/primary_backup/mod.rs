@@ -6,10 +6,10 @@ mod replica;
 pub(super) mod state;
 mod view_manager;
 
-use crate::model::{Kind, System};
+use crate::model::{KindInfo, System};
 
 pub(super) const SYSTEM: System = System {
-    components: &[(30, Kind::of::<replica::KvReplica>()), (31, Kind::of::<view_manager::ViewManager>())],
+    components: &[(30, KindInfo::of::<replica::KvReplica>()), (31, KindInfo::of::<view_manager::ViewManager>())],
     checks: &[check::CHECK],
     view: state::VIEW,
 };

@@ -25,28 +25,28 @@ use std::collections::VecDeque;
 use std::rc::Rc;
 
 use crate::common::kv::{self, Op};
-use crate::sim::{Disk, Micros, NodeId, Port, Table, Time};
+use crate::sim::{Disk, Micros, NodeId, Port, SortedMap, Time};
 
 pub mod manager;
-mod wire;
+mod messages;
 
 #[cfg(test)]
 mod tests;
 
-pub use wire::{Message, Report};
+pub use messages::{Heartbeat, Message};
 
 /// The maximum number of operations pending at a primary. Further ones are rejected.
-pub const PENDING: usize = 256;
+pub const MAX_PENDING: usize = 256;
 /// The number of entries kept for retransmission. A backup that is further behind receives a state transfer.
-pub const WINDOW: usize = 512;
+pub const MAX_RETAINED_ENTRIES: usize = 512;
 /// The maximum number of keys on a server. Writes to further keys are rejected.
 pub const MAX_KEYS: usize = 65_536;
 /// The maximum number of clients whose last request is remembered. Duplicates from further clients go undetected.
 pub const MAX_CLIENTS: usize = 4_096;
 /// The interval at which a primary retransmits unacknowledged entries, and sends batches in asynchronous mode.
-pub const AGAIN: Micros = Micros::ms(150);
+pub const RETRY_INTERVAL: Micros = Micros::ms(150);
 /// The maximum number of entries sent to a backup per interval.
-const BATCH: usize = 64;
+const MAX_BATCH: usize = 64;
 
 /// A numbered assignment of the primary and its backups.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
@@ -62,7 +62,7 @@ pub struct View {
 
 /// A write's log position, ordered first by view and then by position.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Hash, PartialOrd, Ord)]
-pub struct Place {
+pub struct LogPosition {
     /// The view in which the position was assigned.
     pub view: u64,
     /// The write's sequence number, which continues across views.
@@ -73,7 +73,7 @@ pub struct Place {
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
 pub struct Entry {
     /// The write's log position.
-    pub place: Place,
+    pub place: LogPosition,
     pub key: u32,
     /// The new value, or `None` for a failed compare-and-set.
     pub value: Option<u64>,
@@ -86,11 +86,11 @@ pub struct Entry {
 #[derive(Clone, Debug, Default, PartialEq, Eq, Hash)]
 pub struct State {
     /// The position of the last write.
-    pub last: Place,
+    pub last: LogPosition,
     /// Each key's value and the position of the write that set it.
-    pub held: Table<u32, (u64, Place)>,
+    pub held: SortedMap<u32, (u64, LogPosition)>,
     /// Each client's last write request: its number, whether it stored a value, and its position.
-    pub asked: Table<NodeId, (u64, bool, Place)>,
+    pub asked: SortedMap<NodeId, (u64, bool, LogPosition)>,
 }
 
 impl State {
@@ -165,7 +165,7 @@ pub enum Role {
 
 /// A server's configuration.
 #[derive(Clone, Copy, Debug)]
-pub struct Rules {
+pub struct ReplicaConfig {
     /// Whether a primary serves only while it holds a lease and is not sealed. Otherwise, a deposed primary continues.
     pub fenced: bool,
     /// Injected bug: acknowledge a write before any backup has it, regardless of the view.
@@ -176,11 +176,11 @@ pub struct Rules {
 
 /// The outputs of a handler, for the host to deliver.
 #[derive(Clone, Debug, Default, PartialEq)]
-pub struct Outcome {
+pub struct Output {
     /// Replies to clients.
     pub answers: Vec<(NodeId, kv::Message)>,
     /// The key of each completed operation, with its position if it wrote a value.
-    pub answered: Vec<(u32, Option<Place>)>,
+    pub answered: Vec<(u32, Option<LogPosition>)>,
     /// Keys whose durable value may have changed.
     pub kept: Vec<u32>,
     /// Whether the server just began serving as primary.
@@ -191,13 +191,13 @@ pub struct Outcome {
 
 /// An operation that is waiting for replication.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
-struct Pending {
+struct PendingOperation {
     client: NodeId,
     number: u64,
     key: u32,
     /// The reply is sent once all writes up to here are durable locally and on enough backups.
-    place: Place,
-    read: bool,
+    position: LogPosition,
+    is_read: bool,
     /// False only for a failed compare-and-set.
     matched: bool,
     value: Option<u64>,
@@ -209,21 +209,21 @@ pub struct Server {
     role: Role,
     view: Option<View>,
     /// The last view installed on disk.
-    held: u64,
+    installed_view: u64,
     /// The view on disk at boot. The server participates only in newer views.
-    floor: u64,
-    sealed: u64,
-    life: Time,
+    boot_view: u64,
+    sealed_view: u64,
+    booted_at: Time,
     state: Rc<State>,
     /// The state on disk, which may lag behind `state`.
     durable: Rc<State>,
     installed: bool,
-    copying: bool,
+    installing: bool,
     /// Each backup's durable position. A backup is absent until it finishes its state transfer.
-    copied: Table<NodeId, u64>,
-    pending: Vec<Pending>,
-    window: VecDeque<Entry>,
-    lease: Time,
+    backup_positions: SortedMap<NodeId, u64>,
+    pending: Vec<PendingOperation>,
+    recent_entries: VecDeque<Entry>,
+    lease_expiry: Time,
 }
 
 impl Server {
@@ -232,18 +232,18 @@ impl Server {
         Server {
             role: Role::Idle,
             view: None,
-            held: store.view,
-            floor: store.view,
-            sealed: 0,
-            life: now,
+            installed_view: store.view,
+            boot_view: store.view,
+            sealed_view: 0,
+            booted_at: now,
             state: store.state.clone(),
             durable: store.state.clone(),
             installed: false,
-            copying: false,
-            copied: Table::new(),
+            installing: false,
+            backup_positions: SortedMap::new(),
             pending: Vec::new(),
-            window: VecDeque::new(),
-            lease: Time::ZERO,
+            recent_entries: VecDeque::new(),
+            lease_expiry: Time::ZERO,
         }
     }
     pub fn role(&self) -> Role {
@@ -258,170 +258,195 @@ impl Server {
         (&self.durable, self.pending.len())
     }
     /// Returns the heartbeat to send to the manager.
-    pub fn report(&self, now: Time) -> Report {
-        let active = if self.ready() { self.number() } else { 0 };
+    pub fn report(&self, now: Time) -> Heartbeat {
+        let active = if self.is_ready() { self.view_number() } else { 0 };
         let last = self.durable.last.position;
-        Report { held: self.held, position: last, life: self.life, sealed: self.sealed, active, sent: now }
+        Heartbeat {
+            held: self.installed_view,
+            position: last,
+            life: self.booted_at,
+            sealed: self.sealed_view,
+            active,
+            sent: now,
+        }
     }
-    fn number(&self) -> u64 {
+    fn view_number(&self) -> u64 {
         self.view.as_ref().map_or(0, |view| view.number)
     }
     /// Returns whether this is the primary and enough backups have finished their state transfer.
-    fn ready(&self) -> bool {
+    fn is_ready(&self) -> bool {
         let acks = self.view.as_ref().map_or(0, |view| view.acks as usize);
-        matches!(self.role, Role::Preparing | Role::Primary) && self.installed && self.copied.len() >= acks
+        matches!(self.role, Role::Preparing | Role::Primary) && self.installed && self.backup_positions.len() >= acks
     }
-    fn serves(&self, now: Time, rules: &Rules) -> bool {
-        self.role == Role::Primary && (!rules.fenced || now < self.lease)
+    fn is_serving(&self, now: Time, config: &ReplicaConfig) -> bool {
+        self.role == Role::Primary && (!config.fenced || now < self.lease_expiry)
     }
 
     /// Handles a client request.
-    pub fn ask<P>(&mut self, port: &mut P, from: NodeId, number: u64, key: u32, op: Op, rules: &Rules) -> Outcome
+    pub fn on_client_request<P>(
+        &mut self,
+        port: &mut P,
+        from: NodeId,
+        number: u64,
+        key: u32,
+        op: Op,
+        config: &ReplicaConfig,
+    ) -> Output
     where
         P: Port<Message = Message, Timer = Timer, Write = Write>,
     {
-        let mut outcome = Outcome::default();
-        if !self.serves(port.now(), rules) {
+        let mut output = Output::default();
+        if !self.is_serving(port.now(), config) {
             let primary = self.view.as_ref().map(|view| view.primary);
-            let ask = primary.filter(|primary| *primary != port.id());
-            outcome.answers.push((from, kv::Message::Elsewhere { number, ask }));
-            return outcome;
+            let redirect = primary.filter(|primary| *primary != port.id());
+            output.answers.push((from, kv::Message::Elsewhere { number, ask: redirect }));
+            return output;
         }
         let old = self.state.held.get(&key).copied();
-        let full = op != Op::Read && old.is_none() && self.state.held.len() >= MAX_KEYS;
-        if self.pending.len() >= PENDING || full {
-            outcome.answers.push((from, kv::Message::Unable { number, perhaps: false }));
-            return outcome;
+        let is_full = op != Op::Read && old.is_none() && self.state.held.len() >= MAX_KEYS;
+        if self.pending.len() >= MAX_PENDING || is_full {
+            output.answers.push((from, kv::Message::Unable { number, perhaps: false }));
+            return output;
         }
-        let place = self.state.last;
-        let mut pending =
-            Pending { client: from, number, key, place, read: op == Op::Read, matched: true, value: None };
+        let position = self.state.last;
+        let mut pending = PendingOperation {
+            client: from,
+            number,
+            key,
+            position,
+            is_read: op == Op::Read,
+            matched: true,
+            value: None,
+        };
         if op == Op::Read {
             pending.value = old.map(|(value, _)| value);
-            if !rules.fenced {
+            if !config.fenced {
                 // Without fencing, the primary reads its own disk and does not wait for the backups.
                 pending.value = self.durable.held.get(&key).map(|(value, _)| *value);
-                pending.place = Place::default();
+                pending.position = LogPosition::default();
             }
-        } else if let Some((known, matched, place)) = self.state.asked.get(&from).copied().filter(|k| k.0 >= number) {
-            if known > number {
-                return outcome;
+        } else if let Some((last_number, matched, position)) =
+            self.state.asked.get(&from).copied().filter(|session| session.0 >= number)
+        {
+            if last_number > number {
+                return output;
             }
-            (pending.matched, pending.place) = (matched, place);
+            (pending.matched, pending.position) = (matched, position);
         } else {
             let value = match op {
                 Op::Cas(expected, value) => old.is_some_and(|(old, _)| old == expected).then_some(value),
                 Op::Write(value) => Some(value),
-                Op::Add(by) => Some(old.map_or(0, |(old, _)| old).saturating_add(by)),
+                Op::Add(amount) => Some(old.map_or(0, |(old, _)| old).saturating_add(amount)),
                 Op::Read => None,
             };
-            pending.place = Place { view: self.number(), position: place.position + 1 };
+            pending.position = LogPosition { view: self.view_number(), position: position.position + 1 };
             pending.matched = value.is_some();
-            self.append(port, Entry { place: pending.place, key, value, client: from, number }, rules);
+            self.append(port, Entry { place: pending.position, key, value, client: from, number }, config);
         }
         self.pending.push(pending);
-        self.settle(port, rules, &mut outcome);
-        outcome
+        self.reply_to_replicated(port, config, &mut output);
+        output
     }
 
     /// Appends a write locally and forwards it to the backups.
-    fn append<P>(&mut self, port: &mut P, entry: Entry, rules: &Rules)
+    fn append<P>(&mut self, port: &mut P, entry: Entry, config: &ReplicaConfig)
     where
         P: Port<Message = Message, Timer = Timer, Write = Write>,
     {
-        let view = self.number();
+        let view = self.view_number();
         Rc::make_mut(&mut self.state).apply(&entry);
         // If no reply waits for the backups, they receive the entry later, in a batch.
-        let waits = self.view.as_ref().is_some_and(|view| view.acks > 0) && !rules.early;
-        self.window.push_back(entry);
-        if self.window.len() > WINDOW || waits && rules.once {
-            self.window.pop_front();
+        let is_synchronous = self.view.as_ref().is_some_and(|view| view.acks > 0) && !config.early;
+        self.recent_entries.push_back(entry);
+        if self.recent_entries.len() > MAX_RETAINED_ENTRIES || is_synchronous && config.once {
+            self.recent_entries.pop_front();
         }
         port.persist(Write::Append(entry), Some(Timer::Stored { view, entry }));
-        for backup in self.copied.keys().filter(|_| waits) {
+        for backup in self.backup_positions.keys().filter(|_| is_synchronous) {
             port.send(*backup, Message::Forward { view, entry });
         }
     }
 
     /// Replies to the pending operations that are sufficiently replicated.
-    fn settle<P>(&mut self, port: &mut P, rules: &Rules, outcome: &mut Outcome)
+    fn reply_to_replicated<P>(&mut self, port: &mut P, config: &ReplicaConfig, output: &mut Output)
     where
         P: Port<Message = Message, Timer = Timer, Write = Write>,
     {
-        if !self.serves(port.now(), rules) {
+        if !self.is_serving(port.now(), config) {
             return;
         }
         let acks = self.view.as_ref().map_or(0, |view| view.acks as usize);
-        let mut settled = self.durable.last.position;
-        if acks > 0 && !rules.early {
-            let mut copied: Vec<u64> = self.copied.values().copied().collect();
-            copied.sort_unstable_by(|a, b| b.cmp(a));
-            settled = settled.min(copied.get(acks - 1).copied().unwrap_or(0));
+        let mut replicated = self.durable.last.position;
+        if acks > 0 && !config.early {
+            let mut positions: Vec<u64> = self.backup_positions.values().copied().collect();
+            positions.sort_unstable_by(|a, b| b.cmp(a));
+            replicated = replicated.min(positions.get(acks - 1).copied().unwrap_or(0));
         }
-        for done in self.pending.iter().filter(|pending| pending.place.position <= settled) {
-            let Pending { client, number, key, value, read, matched, place } = *done;
-            let answer = if matched { kv::Message::Done { number, value } } else { kv::Message::Differs { number } };
-            outcome.answers.push((client, answer));
-            let written = (!read && matched).then_some(place);
-            outcome.answered.push((key, written));
+        for operation in self.pending.iter().filter(|pending| pending.position.position <= replicated) {
+            let PendingOperation { client, number, key, value, is_read: read, matched, position: log_position } =
+                *operation;
+            let reply = if matched { kv::Message::Done { number, value } } else { kv::Message::Differs { number } };
+            output.answers.push((client, reply));
+            let written = (!read && matched).then_some(log_position);
+            output.answered.push((key, written));
         }
-        self.pending.retain(|pending| pending.place.position > settled);
+        self.pending.retain(|pending| pending.position.position > replicated);
     }
 
-    pub fn on_message<P>(&mut self, port: &mut P, from: NodeId, message: Message, rules: &Rules) -> Outcome
+    pub fn on_message<P>(&mut self, port: &mut P, from: NodeId, message: Message, config: &ReplicaConfig) -> Output
     where
         P: Port<Message = Message, Timer = Timer, Write = Write>,
     {
-        let mut outcome = Outcome::default();
+        let mut output = Output::default();
         match message {
             Message::Forward { view, entry } => self.on_forward(port, from, view, entry),
             Message::Forwarded { view, position } => {
-                if view == self.number()
-                    && let Some(copied) = self.copied.get_mut(&from)
+                if view == self.view_number()
+                    && let Some(backup_position) = self.backup_positions.get_mut(&from)
                 {
-                    *copied = position.max(*copied);
-                    self.settle(port, rules, &mut outcome);
+                    *backup_position = position.max(*backup_position);
+                    self.reply_to_replicated(port, config, &mut output);
                 }
             }
-            Message::Transfer { view, state } => self.on_transfer(port, from, view, state, rules),
+            Message::Transfer { view, state } => self.on_transfer(port, from, view, state, config),
             Message::Transferred { view, position } => {
-                let mine = view == self.number() && matches!(self.role, Role::Preparing | Role::Primary);
-                if mine && self.view.as_ref().is_some_and(|view| view.backups.contains(&from)) {
-                    let before = self.ready();
-                    let copied = self.copied.or_default(from);
-                    *copied = position.max(*copied);
-                    outcome.news = !before && self.ready();
-                    self.settle(port, rules, &mut outcome);
+                let is_own_view = view == self.view_number() && matches!(self.role, Role::Preparing | Role::Primary);
+                if is_own_view && self.view.as_ref().is_some_and(|view| view.backups.contains(&from)) {
+                    let was_ready = self.is_ready();
+                    let backup_position = self.backup_positions.or_default(from);
+                    *backup_position = position.max(*backup_position);
+                    output.news = !was_ready && self.is_ready();
+                    self.reply_to_replicated(port, config, &mut output);
                 }
             }
             Message::Stale { view } => {
-                if view > self.number() && rules.fenced {
-                    self.step_down(&mut outcome);
+                if view > self.view_number() && config.fenced {
+                    self.step_down(&mut output);
                 }
             }
             Message::Appoint { view, confirmed, sent, lease } => {
-                self.on_appoint(port, view, confirmed, (sent, lease), rules, &mut outcome);
+                self.on_appoint(port, view, confirmed, (sent, lease), config, &mut output);
             }
             Message::Seal { number } => {
-                if number > self.sealed {
-                    self.sealed = number;
-                    outcome.news = true;
-                    if rules.fenced || self.role != Role::Primary {
-                        self.step_down(&mut outcome);
+                if number > self.sealed_view {
+                    self.sealed_view = number;
+                    output.news = true;
+                    if config.fenced || self.role != Role::Primary {
+                        self.step_down(&mut output);
                     }
                 }
             }
             Message::Report(_) => {}
         }
-        outcome
+        output
     }
 
     /// Leaves the view and fails all pending operations. Pending writes may or may not have reached a backup.
-    fn step_down(&mut self, outcome: &mut Outcome) {
+    fn step_down(&mut self, output: &mut Output) {
         self.role = Role::Idle;
         for pending in std::mem::take(&mut self.pending) {
-            let (number, perhaps) = (pending.number, !pending.read);
-            outcome.answers.push((pending.client, kv::Message::Unable { number, perhaps }));
+            let (number, maybe_applied) = (pending.number, !pending.is_read);
+            output.answers.push((pending.client, kv::Message::Unable { number, perhaps: maybe_applied }));
         }
     }
 
@@ -429,10 +454,10 @@ impl Server {
     where
         P: Port<Message = Message, Timer = Timer, Write = Write>,
     {
-        let known = self.number().max(self.sealed);
-        if self.role != Role::Backup || self.number() != view || self.sealed > view {
-            if known > view {
-                port.send(from, Message::Stale { view: known });
+        let known_view = self.view_number().max(self.sealed_view);
+        if self.role != Role::Backup || self.view_number() != view || self.sealed_view > view {
+            if known_view > view {
+                port.send(from, Message::Stale { view: known_view });
             }
             return;
         }
@@ -446,29 +471,29 @@ impl Server {
     }
 
     /// Handles a state transfer from the primary of `view`.
-    fn on_transfer<P>(&mut self, port: &mut P, from: NodeId, view: View, state: Rc<State>, rules: &Rules)
+    fn on_transfer<P>(&mut self, port: &mut P, from: NodeId, view: View, state: Rc<State>, config: &ReplicaConfig)
     where
         P: Port<Message = Message, Timer = Timer, Write = Write>,
     {
-        let known = self.number().max(self.sealed).max(self.floor);
-        if known > view.number {
-            return port.send(from, Message::Stale { view: known });
+        let known_view = self.view_number().max(self.sealed_view).max(self.boot_view);
+        if known_view > view.number {
+            return port.send(from, Message::Stale { view: known_view });
         }
-        let again = self.role == Role::Backup && self.number() == view.number;
-        if again && self.state.last >= state.last {
+        let is_duplicate = self.role == Role::Backup && self.view_number() == view.number;
+        if is_duplicate && self.state.last >= state.last {
             let position = self.durable.last.position;
             return port.send(from, Message::Transferred { view: view.number, position });
         }
         // Ignore a retransmission while the state is being written. A second write could undo later entries.
-        let mine = view.primary == from && view.backups.contains(&port.id()) && view.number > self.floor;
-        if self.copying || !mine {
+        let is_backup = view.primary == from && view.backups.contains(&port.id()) && view.number > self.boot_view;
+        if self.installing || !is_backup {
             return;
         }
-        if !rules.fenced {
+        if !config.fenced {
             self.pending.clear();
         }
         self.role = Role::Idle;
-        self.copying = true;
+        self.installing = true;
         self.state = state.clone();
         self.view = Some(view.clone());
         port.persist(Write::Replace(view.number, state), Some(Timer::Replaced(view.number)));
@@ -480,44 +505,48 @@ impl Server {
         view: View,
         confirmed: bool,
         (sent, lease): (Time, Micros),
-        rules: &Rules,
-        outcome: &mut Outcome,
+        config: &ReplicaConfig,
+        output: &mut Output,
     ) where
         P: Port<Message = Message, Timer = Timer, Write = Write>,
     {
-        if view.number > self.number().max(self.floor) && view.number >= self.sealed && !self.copying {
-            let mine = view.primary == port.id();
-            if rules.fenced || self.role != Role::Primary || mine {
-                self.step_down(outcome);
+        if view.number > self.view_number().max(self.boot_view) && view.number >= self.sealed_view && !self.installing {
+            let is_primary = view.primary == port.id();
+            if config.fenced || self.role != Role::Primary || is_primary {
+                self.step_down(output);
             }
-            if mine {
+            if is_primary {
                 let number = view.number;
                 self.view = Some(view);
                 self.role = Role::Preparing;
                 self.installed = false;
-                self.copied.clear();
-                self.window.clear();
+                self.backup_positions.clear();
+                self.recent_entries.clear();
                 // Disk writes complete in order, so once this one is durable, all earlier ones are too.
                 port.persist(Write::Install(number), Some(Timer::Installed(number)));
-                self.again(port, rules);
+                self.retransmit(port, config);
             } else if self.role != Role::Primary {
                 self.view = Some(view);
             }
-        } else if view.number == self.number() && view.primary == port.id() && confirmed && self.sealed <= view.number {
-            self.lease = self.lease.max(sent + lease);
+        } else if view.number == self.view_number()
+            && view.primary == port.id()
+            && confirmed
+            && self.sealed_view <= view.number
+        {
+            self.lease_expiry = self.lease_expiry.max(sent + lease);
             // A confirmation can arrive after its lease expired, as after a pause. Another primary may be serving.
-            let leased = !rules.fenced || port.now() < self.lease;
-            if self.role == Role::Preparing && self.ready() && leased {
+            let has_lease = !config.fenced || port.now() < self.lease_expiry;
+            if self.role == Role::Preparing && self.is_ready() && has_lease {
                 self.role = Role::Primary;
-                outcome.serves = true;
+                output.serves = true;
                 port.note(tr!("starts serving {view}"));
             }
-            self.settle(port, rules, outcome);
+            self.reply_to_replicated(port, config, output);
         }
     }
 
     /// Sends a state transfer to each backup that needs one, and unacknowledged entries to the others.
-    fn again<P>(&mut self, port: &mut P, rules: &Rules)
+    fn retransmit<P>(&mut self, port: &mut P, config: &ReplicaConfig)
     where
         P: Port<Message = Message, Timer = Timer, Write = Write>,
     {
@@ -526,60 +555,62 @@ impl Server {
         };
         let last = self.state.last.position;
         for backup in view.backups.iter() {
-            let copied = self.copied.get(backup).copied();
-            let first = self.window.front().map_or(last + 1, |entry| entry.place.position);
-            if copied.is_none_or(|copied| copied + 1 < first && !rules.once) {
+            let backup_position = self.backup_positions.get(backup).copied();
+            let first = self.recent_entries.front().map_or(last + 1, |entry| entry.place.position);
+            if backup_position.is_none_or(|backup_position| backup_position + 1 < first && !config.once) {
                 port.send(*backup, Message::Transfer { view: view.clone(), state: self.state.clone() });
                 continue;
             }
-            let behind = self.window.iter().filter(|entry| Some(entry.place.position) > copied);
-            for entry in behind.take(BATCH) {
+            let missing = self.recent_entries.iter().filter(|entry| Some(entry.place.position) > backup_position);
+            for entry in missing.take(MAX_BATCH) {
                 port.send(*backup, Message::Forward { view: view.number, entry: *entry });
             }
         }
-        self.window.drain(..if rules.once { self.window.len() } else { 0 });
-        port.set(Timer::Again, AGAIN);
+        self.recent_entries.drain(..if config.once { self.recent_entries.len() } else { 0 });
+        port.set(Timer::Again, RETRY_INTERVAL);
     }
 
     /// Handles an expired timer or a completed disk write.
-    pub fn on_timer<P>(&mut self, port: &mut P, timer: Timer, rules: &Rules) -> Outcome
+    pub fn on_timer<P>(&mut self, port: &mut P, timer: Timer, config: &ReplicaConfig) -> Output
     where
         P: Port<Message = Message, Timer = Timer, Write = Write>,
     {
-        let mut outcome = Outcome::default();
+        let mut output = Output::default();
         match timer {
             Timer::Stored { view, entry } => {
                 Rc::make_mut(&mut self.durable).apply(&entry);
-                outcome.kept.push(entry.key);
+                output.kept.push(entry.key);
                 let position = entry.place.position;
-                match (self.role, self.view.as_ref().filter(|known| known.number == view)) {
-                    (Role::Primary, Some(_)) => self.settle(port, rules, &mut outcome),
-                    (Role::Backup, Some(known)) if self.sealed <= view => {
-                        port.send(known.primary, Message::Forwarded { view, position });
+                match (self.role, self.view.as_ref().filter(|known_view| known_view.number == view)) {
+                    (Role::Primary, Some(_)) => self.reply_to_replicated(port, config, &mut output),
+                    (Role::Backup, Some(known_view)) if self.sealed_view <= view => {
+                        port.send(known_view.primary, Message::Forwarded { view, position });
                     }
                     _ => {}
                 }
             }
             Timer::Installed(view) => {
-                self.held = self.held.max(view);
-                if view == self.number() {
+                self.installed_view = self.installed_view.max(view);
+                if view == self.view_number() {
                     self.installed = true;
-                    outcome.news = self.ready();
+                    output.news = self.is_ready();
                 }
             }
             Timer::Replaced(view) => {
-                self.copying = false;
-                self.held = view;
+                self.installing = false;
+                self.installed_view = view;
                 self.durable = self.state.clone();
-                outcome.kept.extend(self.durable.held.keys());
-                if let Some(known) = self.view.as_ref().filter(|known| known.number == view && self.sealed <= view) {
+                output.kept.extend(self.durable.held.keys());
+                if let Some(known_view) =
+                    self.view.as_ref().filter(|known_view| known_view.number == view && self.sealed_view <= view)
+                {
                     self.role = Role::Backup;
                     let position = self.durable.last.position;
-                    port.send(known.primary, Message::Transferred { view, position });
+                    port.send(known_view.primary, Message::Transferred { view, position });
                 }
             }
-            Timer::Again => self.again(port, rules),
+            Timer::Again => self.retransmit(port, config),
         }
-        outcome
+        output
     }
 }

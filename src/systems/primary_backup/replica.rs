@@ -3,10 +3,10 @@
 use std::rc::Rc;
 
 use crate::common::{health, kv};
-use crate::model::{Fact, Family, Glyph, Message, Metric, Placeable};
-use crate::sim::{Component, Context, Lift, Look, Machine, Micros, NodeId, Work};
+use crate::model::{ComponentKind, Event, Family, Glyph, Message, Metric};
+use crate::sim::{Appearance, Component, Context, Machine, Micros, NodeId, PortAdapter, Work};
 
-use super::protocol::{self, Outcome, Role, Rules, Server, Store, Timer as ServerTimer};
+use super::protocol::{self, Output, ReplicaConfig, Role, Server, Store, Timer as ServerTimer};
 use super::view_manager::ViewManager;
 
 crate::choice! {
@@ -21,7 +21,7 @@ crate::choice! {
 
 crate::choice! {
     /// The point at which the primary acknowledges a write.
-    pub enum Answers {
+    pub enum AckPolicy {
         /// The primary acknowledges a write once the backups required by the replication mode have stored it.
         Backed = "backed",
         /// Injected bug: the primary acknowledges a write as soon as its own disk has it.
@@ -31,7 +31,7 @@ crate::choice! {
 
 crate::choice! {
     /// The retransmission policy for writes sent to backups.
-    pub enum Forwards {
+    pub enum RetransmitPolicy {
         /// The primary retransmits a write until the backup acknowledges it.
         Confirmed = "until-confirmed",
         /// Injected bug: the primary sends each write once, so a backup that misses one stays behind.
@@ -45,17 +45,17 @@ crate::config! {
         /// The mechanism that stops a replaced primary from serving.
         fencing: Fencing = Fencing::Lease, in 0, 0, "";
         /// The point at which the primary acknowledges a write to the client.
-        answers: Answers = Answers::Backed, in 0, 0, "";
+        answers: AckPolicy = AckPolicy::Backed, in 0, 0, "";
         /// The interval between heartbeats to the view manager.
         report: Micros = Micros::ms(150), in 0.01, 5.0, "";
         /// The retransmission policy for writes that the primary sends to backups.
-        forwards: Forwards = Forwards::Confirmed, in 0, 0, "";
+        forwards: RetransmitPolicy = RetransmitPolicy::Confirmed, in 0, 0, "";
     }
 }
 
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub enum Timer {
-    Report,
+    Heartbeat,
     Server(ServerTimer),
 }
 
@@ -63,71 +63,71 @@ pub enum Timer {
 #[derive(Clone, Debug, Hash)]
 pub struct KvReplica {
     pub(super) server: Server,
-    answered: u64,
+    replies_sent: u64,
 }
 
 fn port<'c, 'a>(
     cx: &'c mut Context<'a, KvReplica>,
-) -> Lift<'c, 'a, KvReplica, protocol::Message, ServerTimer, protocol::Write> {
-    Lift { cx, message: Message::PrimaryCopy, timer: Timer::Server, write: |write| write }
+) -> PortAdapter<'c, 'a, KvReplica, protocol::Message, ServerTimer, protocol::Write> {
+    PortAdapter { cx, message: Message::PrimaryCopy, timer: Timer::Server, write: |write| write }
 }
 
-fn rules(config: &KvReplicaConfig) -> Rules {
-    let (fenced, early) = (config.fencing == Fencing::Lease, config.answers == Answers::Early);
-    Rules { fenced, early, once: config.forwards == Forwards::Once }
+fn protocol_config(config: &KvReplicaConfig) -> ReplicaConfig {
+    let (fenced, early) = (config.fencing == Fencing::Lease, config.answers == AckPolicy::Early);
+    ReplicaConfig { fenced, early, once: config.forwards == RetransmitPolicy::Once }
 }
 
 impl KvReplica {
-    fn report(&self, cx: &mut Context<Self>) {
-        let report = self.server.report(cx.now());
+    fn send_heartbeat(&self, cx: &mut Context<Self>) {
+        let heartbeat = self.server.report(cx.now());
         for manager in cx.peers_of(ViewManager::KIND) {
-            cx.send(manager, protocol::Message::Report(report).into());
+            cx.send(manager, protocol::Message::Report(heartbeat).into());
         }
     }
 
-    fn kept(&self, cx: &mut Context<Self>, keys: Vec<u32>) {
+    fn emit_stored_values(&self, cx: &mut Context<Self>, keys: Vec<u32>) {
         let Some(view) = self.server.view() else { return };
-        let mut homes: Vec<NodeId> = view.backups.iter().copied().chain([view.primary]).collect();
-        homes.sort_unstable();
-        let homes: Rc<[NodeId]> = homes.into();
-        if !homes.contains(&cx.id()) {
+        let mut replicas: Vec<NodeId> = view.backups.iter().copied().chain([view.primary]).collect();
+        replicas.sort_unstable();
+        let replicas: Rc<[NodeId]> = replicas.into();
+        if !replicas.contains(&cx.id()) {
             return;
         }
         // A replica that crashed or was cut off can rejoin only through the manager.
-        let through: Rc<[NodeId]> = cx.peers_of(ViewManager::KIND).collect();
+        let managers: Rc<[NodeId]> = cx.peers_of(ViewManager::KIND).collect();
         for key in keys {
             let Some((value, _)) = self.server.durable().0.held.get(&key) else { continue };
-            let told = Rc::from(value.to_string());
-            let (key, homes, through) = (u64::from(key), homes.clone(), through.clone());
-            cx.fact(Fact::Kept { key, mark: *value, told, homes, through });
+            let text = Rc::from(value.to_string());
+            let (key, replicas, managers) = (u64::from(key), replicas.clone(), managers.clone());
+            cx.emit(Event::Kept { key, mark: *value, told: text, homes: replicas, through: managers });
         }
     }
 
-    fn emit_outcome(&mut self, cx: &mut Context<Self>, outcome: Outcome) {
-        self.kept(cx, outcome.kept);
+    fn flush_output(&mut self, cx: &mut Context<Self>, output: Output) {
+        self.emit_stored_values(cx, output.kept);
         let view = self.server.view().map_or(0, |view| view.number);
-        if outcome.serves {
-            let held = self.server.durable().0.held.iter();
-            let holds = held.map(|(key, (_, place))| (*key, place.view, place.position)).collect();
-            cx.fact(Fact::Serves { view, holds });
+        if output.serves {
+            let values = self.server.durable().0.held.iter();
+            let writes = values.map(|(key, (_, position))| (*key, position.view, position.position)).collect();
+            cx.emit(Event::Serves { view, holds: writes });
             // Newly admitted backups now count as replicas of every key.
             let keys = self.server.durable().0.held.keys().copied().collect();
-            self.kept(cx, keys);
+            self.emit_stored_values(cx, keys);
         }
-        for (key, written) in outcome.answered {
-            let written = written.map(|place| (place.view, place.position));
-            cx.fact(Fact::Answered { view, key, written });
+        for (key, written) in output.answered {
+            let written = written.map(|position| (position.view, position.position));
+            cx.emit(Event::Answered { view, key, written });
         }
-        for (client, answer) in outcome.answers {
-            match answer {
+        for (client, reply) in output.answers {
+            match reply {
                 kv::Message::Unable { .. } => cx.measure("unavailable", 1),
                 kv::Message::Elsewhere { .. } => cx.measure("sent on", 1),
-                _ => self.answered += 1,
+                _ => self.replies_sent += 1,
             }
-            cx.send(client, answer.into());
+            cx.send(client, reply.into());
         }
-        if outcome.news {
-            self.report(cx);
+        if output.news {
+            self.send_heartbeat(cx);
         }
     }
 }
@@ -139,63 +139,63 @@ impl Component for KvReplica {
     type Timer = Timer;
 
     fn boot(cx: &mut Context<Self>, disk: &Store) -> Self {
-        let replica = KvReplica { server: Server::boot(disk, cx.now()), answered: 0 };
-        replica.report(cx);
-        cx.set(Timer::Report, cx.config().report);
+        let replica = KvReplica { server: Server::boot(disk, cx.now()), replies_sent: 0 };
+        replica.send_heartbeat(cx);
+        cx.set(Timer::Heartbeat, cx.config().report);
         replica
     }
 
     fn on_message(&mut self, cx: &mut Context<Self>, from: NodeId, message: Message) {
-        let rules = rules(cx.config());
-        let outcome = match message {
+        let config = protocol_config(cx.config());
+        let output = match message {
             Message::Kv(kv::Message::Ask { number, key, op }) => {
-                self.server.ask(&mut port(cx), from, number, key, op, &rules)
+                self.server.on_client_request(&mut port(cx), from, number, key, op, &config)
             }
-            Message::PrimaryCopy(message) => self.server.on_message(&mut port(cx), from, message, &rules),
+            Message::PrimaryCopy(message) => self.server.on_message(&mut port(cx), from, message, &config),
             Message::Health(health::Message::Ping { round }) => {
                 return cx.send(from, health::Message::Pong { round }.into());
             }
-            other => return crate::common::not_understood(cx, from, &other),
+            other => return crate::common::log_unexpected_message(cx, from, &other),
         };
-        self.emit_outcome(cx, outcome);
+        self.flush_output(cx, output);
     }
 
     fn on_timer(&mut self, cx: &mut Context<Self>, timer: Timer) {
         match timer {
-            Timer::Report => {
-                self.report(cx);
-                cx.set(Timer::Report, cx.config().report);
+            Timer::Heartbeat => {
+                self.send_heartbeat(cx);
+                cx.set(Timer::Heartbeat, cx.config().report);
             }
             Timer::Server(timer) => {
-                let rules = rules(cx.config());
-                let outcome = self.server.on_timer(&mut port(cx), timer, &rules);
-                self.emit_outcome(cx, outcome);
+                let config = protocol_config(cx.config());
+                let output = self.server.on_timer(&mut port(cx), timer, &config);
+                self.flush_output(cx, output);
             }
         }
     }
 
-    fn look(&self, _: &KvReplicaConfig) -> Look {
+    fn look(&self, _: &KvReplicaConfig) -> Appearance {
         let (role, (state, pending)) = (self.server.role(), self.server.durable());
         let mut lines = vec![("view", self.server.view().map_or("none".to_owned(), ToString::to_string))];
         lines.extend([
             ("last write", state.last.position.to_string()),
             ("writes awaiting backups", pending.to_string()),
-            ("replies", self.answered.to_string()),
+            ("replies", self.replies_sent.to_string()),
         ]);
         lines.extend(state.held.iter().take(8).map(|(key, (value, _))| ("value", tr!("{key}: {value}"))));
-        let word = match role {
+        let role_name = match role {
             Role::Idle => "waits for a view",
             Role::Preparing => "prepares",
             Role::Primary => "primary",
             Role::Backup => "backup",
         };
         let ready = matches!(role, Role::Primary | Role::Backup);
-        Look { role: word.into(), star: role == Role::Primary, ready, lines, log: Vec::new() }
+        Appearance { role: role_name.into(), star: role == Role::Primary, ready, lines, log: Vec::new() }
     }
 
     fn timer_name(timer: &Timer) -> &'static str {
         match timer {
-            Timer::Report => "heartbeat",
+            Timer::Heartbeat => "heartbeat",
             Timer::Server(ServerTimer::Stored { .. }) => "stored",
             Timer::Server(ServerTimer::Installed(_)) => "view installed",
             Timer::Server(ServerTimer::Replaced(_)) => "state transfer stored",
@@ -214,7 +214,7 @@ impl Component for KvReplica {
     }
 }
 
-impl Placeable for KvReplica {
+impl ComponentKind for KvReplica {
     const KIND: &'static str = "kv-replica";
     const TITLE: &'static str = "Primary-backup replica";
     const ABOUT: &'static str =

@@ -3,7 +3,7 @@
 use crate::common::panels::{log_matrix, log_window};
 use crate::model::Node;
 use crate::model::state::{Badge, Chip, Fill, Grid, Hue, Instance, Panel, Rank, Row, Scope, StateView};
-use crate::sim::{Table, Time};
+use crate::sim::{SortedMap, Time};
 
 use super::protocol::Role;
 use super::replica::KvReplica;
@@ -34,16 +34,20 @@ fn panels(scope: &Scope) -> Vec<Panel> {
         };
         (label(replica), log_window(position(replica)).map(cell).collect())
     };
-    let keys: Table<u32, ()> =
+    let keys: SortedMap<u32, ()> =
         replicas.iter().flat_map(|replica| replica.disk.state.held.keys()).map(|key| (*key, ())).collect();
     let keys: Vec<u32> = keys.keys().copied().take(6).collect();
     let values = |replica: &Instance<KvReplica>| {
         let cell = |key: &u32| {
             let (value, written) = replica.disk.state.held.get(key)?;
-            let order = |place: &super::protocol::Place| (place.view, place.position);
+            let order = |position: &super::protocol::LogPosition| (position.view, position.position);
             let mut others = replicas.iter().filter_map(|other| other.disk.state.held.get(key));
             let stale = others.any(|(_, other)| order(other) > order(written));
-            Some(if stale { Chip::dashed(value, Hue::Bad).or("stale") } else { Chip::light(value, Hue::Good).or("ok") })
+            Some(if stale {
+                Chip::dashed(value, Hue::Bad).with_short("stale")
+            } else {
+                Chip::light(value, Hue::Good).with_short("ok")
+            })
         };
         Row::new(label(replica), keys.iter().map(cell))
     };
@@ -69,6 +73,6 @@ fn badge(node: &Node, _: Time) -> Option<Badge> {
 }
 
 /// Returns the value that a replica has on disk for a key.
-pub(in crate::systems) fn read(node: &Node, key: u32) -> Option<u64> {
-    Some(node.component::<KvReplica>()?.2.state.held.get(&key).map_or(0, |held| held.0))
+pub(in crate::systems) fn stored_value(node: &Node, key: u32) -> Option<u64> {
+    Some(node.component::<KvReplica>()?.2.state.held.get(&key).map_or(0, |entry| entry.0))
 }

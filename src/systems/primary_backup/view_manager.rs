@@ -1,10 +1,10 @@
 //! The view manager component, which assigns the primary and its backups.
 
 use crate::common::health;
-use crate::model::{Family, Glyph, Message, Placeable};
-use crate::sim::{Component, Context, Dist, Lift, Look, Machine, Micros, NodeId, Time, Work};
+use crate::model::{ComponentKind, Family, Glyph, Message};
+use crate::sim::{Appearance, Component, Context, Dist, Machine, Micros, NodeId, PortAdapter, Time, Work};
 
-use super::protocol::manager::{self, Acknowledge, Manager, Register, Rules};
+use super::protocol::manager::{self, Manager, ManagerConfig, ManagerStore, ReplicationMode};
 use super::protocol::{self};
 use super::replica::KvReplica;
 
@@ -12,7 +12,7 @@ crate::config! {
     /// Settings of a view manager.
     pub struct ViewManagerConfig {
         /// The replication mode, which sets how many backups must store a write before it is acknowledged.
-        acknowledge: Acknowledge = Acknowledge::All, in 0, 0, "";
+        acknowledge: ReplicationMode = ReplicationMode::All, in 0, 0, "";
         /// The number of backups that must store a write in semi-synchronous mode.
         some: u32 = 1, in 1, 16, "";
         /// The time without a heartbeat after which a replica is declared failed.
@@ -37,63 +37,63 @@ pub struct ViewManager {
 }
 
 /// The interval between failure checks.
-const TICK: Micros = Micros::ms(100);
+const TICK_INTERVAL: Micros = Micros::ms(100);
 
 fn port<'c, 'a>(
     cx: &'c mut Context<'a, ViewManager>,
-) -> Lift<'c, 'a, ViewManager, protocol::Message, manager::Timer, manager::Write> {
-    Lift { cx, message: Message::PrimaryCopy, timer: Timer::Manager, write: |write| write }
+) -> PortAdapter<'c, 'a, ViewManager, protocol::Message, manager::Timer, manager::Write> {
+    PortAdapter { cx, message: Message::PrimaryCopy, timer: Timer::Manager, write: |write| write }
 }
 
-fn rules(config: &ViewManagerConfig) -> Rules {
-    let ViewManagerConfig { acknowledge, some, patience, lease } = *config;
-    Rules { acknowledge, some, patience, lease }
+fn protocol_config(config: &ViewManagerConfig) -> ManagerConfig {
+    let ViewManagerConfig { acknowledge, some, patience: failure_timeout, lease } = *config;
+    ManagerConfig { acknowledge, some, patience: failure_timeout, lease }
 }
 
-fn wired(cx: &Context<ViewManager>) -> Vec<NodeId> {
+fn connected_replicas(cx: &Context<ViewManager>) -> Vec<NodeId> {
     cx.peers_of(KvReplica::KIND).collect()
 }
 
 impl Component for ViewManager {
     type Message = Message;
     type Config = ViewManagerConfig;
-    type Disk = Register;
+    type Disk = ManagerStore;
     type Timer = Timer;
 
-    fn boot(cx: &mut Context<Self>, disk: &Register) -> Self {
-        cx.set(Timer::Tick, TICK);
+    fn boot(cx: &mut Context<Self>, disk: &ManagerStore) -> Self {
+        cx.set(Timer::Tick, TICK_INTERVAL);
         let now = cx.now();
-        ViewManager { manager: Manager::boot(disk, now, &rules(cx.config())), last_tick: now }
+        ViewManager { manager: Manager::boot(disk, now, &protocol_config(cx.config())), last_tick: now }
     }
 
     fn on_message(&mut self, cx: &mut Context<Self>, from: NodeId, message: Message) {
-        let (rules, wired) = (rules(cx.config()), wired(cx));
+        let (config, connected) = (protocol_config(cx.config()), connected_replicas(cx));
         match message {
-            Message::PrimaryCopy(protocol::Message::Report(report)) => {
-                self.manager.on_report(&mut port(cx), from, report, &rules, &wired);
+            Message::PrimaryCopy(protocol::Message::Report(heartbeat)) => {
+                self.manager.on_report(&mut port(cx), from, heartbeat, &config, &connected);
             }
             Message::Health(health::Message::Ping { round }) => cx.send(from, health::Message::Pong { round }.into()),
-            other => crate::common::not_understood(cx, from, &other),
+            other => crate::common::log_unexpected_message(cx, from, &other),
         }
     }
 
     fn on_timer(&mut self, cx: &mut Context<Self>, timer: Timer) {
-        let (rules, wired, now) = (rules(cx.config()), wired(cx), cx.now());
+        let (config, connected, now) = (protocol_config(cx.config()), connected_replicas(cx), cx.now());
         match timer {
             Timer::Tick => {
-                if now.since(self.last_tick).0 > 3 * TICK.0 {
+                if now.since(self.last_tick).0 > 3 * TICK_INTERVAL.0 {
                     // The manager itself was paused, so the servers' silence is no evidence of failure.
-                    self.manager.forgive(now);
+                    self.manager.reset_timeouts(now);
                 }
                 self.last_tick = now;
-                self.manager.tick(&mut port(cx), &rules, &wired);
-                cx.set(Timer::Tick, TICK);
+                self.manager.tick(&mut port(cx), &config, &connected);
+                cx.set(Timer::Tick, TICK_INTERVAL);
             }
-            Timer::Manager(timer) => self.manager.on_timer(&mut port(cx), timer, &rules),
+            Timer::Manager(timer) => self.manager.on_timer(&mut port(cx), timer, &config),
         }
     }
 
-    fn look(&self, _: &ViewManagerConfig) -> Look {
+    fn look(&self, _: &ViewManagerConfig) -> Appearance {
         let mut lines = Vec::new();
         if let Some(view) = self.manager.view() {
             lines.push(("view", view.number.to_string()));
@@ -103,8 +103,8 @@ impl Component for ViewManager {
             lines.push(("backup acks required", view.acks.to_string()));
             lines.push(("view active", if self.manager.active() { "yes" } else { "not yet" }.to_owned()));
         }
-        let role = if self.manager.electing().is_some() { "changes the view" } else { "watches" };
-        Look { role: role.into(), star: false, ready: true, lines, log: Vec::new() }
+        let role = if self.manager.pending_view().is_some() { "changes the view" } else { "watches" };
+        Appearance { role: role.into(), star: false, ready: true, lines, log: Vec::new() }
     }
 
     fn timer_name(timer: &Timer) -> &'static str {
@@ -119,7 +119,7 @@ impl Component for ViewManager {
     }
 }
 
-impl Placeable for ViewManager {
+impl ComponentKind for ViewManager {
     const KIND: &'static str = "view-manager";
     const TITLE: &'static str = "View manager";
     const ABOUT: &'static str = "Detects failed replicas and assigns the primary and backups in numbered views.";

@@ -2,10 +2,12 @@
 //! response once the message is durable.
 
 use crate::common::request::Message as Request;
-use crate::model::{Fact, Family, Glyph, Message, Metric, Placeable};
-use crate::sim::{Component, Context, Dist, Item, Lift, Look, Machine, Micros, NodeId, Work};
+use crate::model::{ComponentKind, Event, Family, Glyph, Message, Metric};
+use crate::sim::{Appearance, Component, Context, Dist, ItemId, Machine, Micros, NodeId, PortAdapter, Work};
 
-use super::protocol::{self, Answers, Broker, Deletes, MAX_MESSAGES, Manner, Message as Queued, Outcome, Shelf, Write};
+use super::protocol::{
+    self, AckPolicy, Broker, BrokerConfig, DeliveryMode, MAX_MESSAGES, Message as Queued, Outcome, QueueDisk, Write,
+};
 
 crate::config! {
     /// The settings of a message queue.
@@ -15,9 +17,9 @@ crate::config! {
         /// The number of failed deliveries after which a message moves to the dead-letter queue. 0 means no limit.
         max_receives: u32 = 0, in 0, 1000, "";
         /// The delivery guarantee, which determines when a message is deleted.
-        deletes: Deletes = Deletes::WhenDone, in 0, 0, "";
+        deletes: DeliveryMode = DeliveryMode::WhenDone, in 0, 0, "";
         /// The point at which a message is acknowledged to its producer. The value before-disk is an injected bug.
-        answers: Answers = Answers::AfterDisk, in 0, 0, "";
+        answers: AckPolicy = AckPolicy::AfterDisk, in 0, 0, "";
         /// The maximum number of stored messages. A full queue rejects new ones.
         capacity: u32 = MAX_MESSAGES as u32, in 1, 100000, "";
     }
@@ -26,7 +28,7 @@ crate::config! {
 #[derive(Clone, Debug, Hash)]
 pub struct Queue {
     pub(super) broker: Broker,
-    done: u64,
+    deleted: u64,
 }
 
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
@@ -34,13 +36,13 @@ pub enum Timer {
     Broker(protocol::Timer),
 }
 
-fn port<'c, 'a>(cx: &'c mut Context<'a, Queue>) -> Lift<'c, 'a, Queue, Queued, protocol::Timer, Write> {
-    Lift { cx, message: Message::Queue, timer: Timer::Broker, write: |write| write }
+fn port<'c, 'a>(cx: &'c mut Context<'a, Queue>) -> PortAdapter<'c, 'a, Queue, Queued, protocol::Timer, Write> {
+    PortAdapter { cx, message: Message::Queue, timer: Timer::Broker, write: |write| write }
 }
 
-fn manner(config: &QueueConfig) -> Manner {
+fn protocol_config(config: &QueueConfig) -> BrokerConfig {
     let QueueConfig { visibility, max_receives, deletes, answers, capacity } = *config;
-    Manner { visibility, max_receives, deletes, answers, capacity: capacity as usize }
+    BrokerConfig { visibility, max_receives, deletes, answers, capacity: capacity as usize }
 }
 
 impl Queue {
@@ -51,8 +53,8 @@ impl Queue {
 
     /// Records the number of visible messages, excluding the message that triggers the sample. Arrivals and
     /// departures both sample it, because on average they see the same queue length.
-    fn measure_length(&self, cx: &mut Context<Self>, own: usize) {
-        cx.measure("queue length, in messages", self.broker.counts().0.saturating_sub(own) as u64);
+    fn measure_length(&self, cx: &mut Context<Self>, excluded: usize) {
+        cx.measure("queue length, in messages", self.broker.counts().0.saturating_sub(excluded) as u64);
     }
 
     fn handle_outcome(&self, cx: &mut Context<Self>, outcome: Outcome) {
@@ -60,15 +62,15 @@ impl Queue {
             Outcome::Nothing => {}
             Outcome::Full => cx.measure("queue full", 1),
             Outcome::Accepted(item, from, attempt) => {
-                cx.fact(Fact::Enqueued { item });
+                cx.emit(Event::Enqueued { item });
                 cx.measure("enqueued", 1);
                 self.measure_length(cx, 1);
                 cx.send(from, Request::Response { attempt }.into());
             }
-            Outcome::Delivered { waited, again } => {
+            Outcome::Delivered { waited, again: is_redelivery } => {
                 cx.measure("wait in the queue", waited.0);
                 self.measure_length(cx, 0);
-                if again {
+                if is_redelivery {
                     cx.measure("delivered again", 1);
                 }
             }
@@ -80,21 +82,21 @@ impl Queue {
 impl Component for Queue {
     type Message = Message;
     type Config = QueueConfig;
-    type Disk = Shelf;
+    type Disk = QueueDisk;
     type Timer = Timer;
 
-    fn boot(cx: &mut Context<Self>, disk: &Shelf) -> Self {
-        Queue { broker: Broker::boot(disk, cx.now()), done: 0 }
+    fn boot(cx: &mut Context<Self>, disk: &QueueDisk) -> Self {
+        Queue { broker: Broker::boot(disk, cx.now()), deleted: 0 }
     }
 
     fn on_message(&mut self, cx: &mut Context<Self>, from: NodeId, message: Message) {
-        let manner = manner(cx.config());
+        let config = protocol_config(cx.config());
         let outcome = match message {
             Message::Request(Request::Cancel { attempt }) => return cx.abandon(from, attempt),
             Message::Request(Request::Request { attempt, about }) => {
                 // Each producer numbers its own messages, so the ID includes the producer.
-                let item = Item::from(from.0) << 32 | protocol::number(about.key);
-                let outcome = self.broker.put(&mut port(cx), &manner, item, from, attempt);
+                let item = ItemId::from(from.0) << 32 | protocol::number(about.key);
+                let outcome = self.broker.put(&mut port(cx), &config, item, from, attempt);
                 if outcome == Outcome::Full {
                     cx.send(from, Request::Refused { attempt }.into());
                 }
@@ -102,17 +104,17 @@ impl Component for Queue {
             }
             Message::Queue(Queued::Receive) => {
                 let dead = self.broker.counts().2;
-                let outcome = self.broker.receive(&mut port(cx), &manner, from);
+                let outcome = self.broker.receive(&mut port(cx), &config, from);
                 for _ in dead..self.broker.counts().2 {
                     cx.measure("dead letters", 1);
                 }
                 outcome
             }
             Message::Queue(Queued::Delete { item }) => {
-                self.done += 1;
+                self.deleted += 1;
                 return self.broker.delete(&mut port(cx), item);
             }
-            other => return crate::common::not_understood(cx, from, &other),
+            other => return crate::common::log_unexpected_message(cx, from, &other),
         };
         self.handle_outcome(cx, outcome);
     }
@@ -128,16 +130,16 @@ impl Component for Queue {
         }
     }
 
-    fn look(&self, _: &QueueConfig) -> Look {
-        let (waiting, invisible, dead) = self.broker.counts();
+    fn look(&self, _: &QueueConfig) -> Appearance {
+        let (visible, invisible, dead) = self.broker.counts();
         let lines = [
-            ("visible", waiting as u64),
+            ("visible", visible as u64),
             ("in flight", invisible as u64),
-            ("deleted", self.done),
+            ("deleted", self.deleted),
             ("dead letters", dead as u64),
         ];
         let lines = lines.map(|(name, count)| (name, count.to_string())).to_vec();
-        Look { role: tr!("{} queued", waiting + invisible).into(), ready: true, lines, ..Look::default() }
+        Appearance { role: tr!("{} queued", visible + invisible).into(), ready: true, lines, ..Appearance::default() }
     }
 
     fn timer_name(Timer::Broker(timer): &Timer) -> &'static str {
@@ -155,12 +157,12 @@ impl Component for Queue {
         }
     }
 
-    fn carries(&self, item: Item) -> bool {
+    fn carries(&self, item: ItemId) -> bool {
         self.broker.carries(item)
     }
 }
 
-impl Placeable for Queue {
+impl ComponentKind for Queue {
     const KIND: &'static str = "queue";
     const TITLE: &'static str = "Queue";
     const ABOUT: &'static str = "Stores messages on disk and redelivers them until a consumer acknowledges them.";

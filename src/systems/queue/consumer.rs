@@ -6,11 +6,11 @@
 
 use std::hash::{Hash, Hasher};
 
-use crate::common::request::About;
-use crate::model::{Family, Glyph, Message, Metric, Placeable};
-use crate::sim::{Component, Context, Dist, Item, Later, Look, Machine, Micros, NodeId, Work};
-use crate::systems::traffic::calls;
-use crate::systems::traffic::dependencies::{self, CallOrder, Caller, Dependencies, Finished};
+use crate::common::request::RequestMeta;
+use crate::model::{ComponentKind, Family, Glyph, Message, Metric};
+use crate::sim::{Appearance, Component, Context, Dist, ItemId, Machine, Micros, NodeId, SkipIfDefault, Work};
+use crate::systems::traffic::dependencies::{self, CallOrder, Caller, Dependencies, FinishedTask};
+use crate::systems::traffic::has_call;
 
 use super::protocol::{Message as Queued, label, number};
 
@@ -43,7 +43,7 @@ impl Hash for Timer {
 }
 
 impl Caller for Consumer {
-    fn wrap(timer: dependencies::Timer) -> Timer {
+    fn wrap_timer(timer: dependencies::Timer) -> Timer {
         Timer::Dependency(timer)
     }
 }
@@ -51,19 +51,19 @@ impl Caller for Consumer {
 #[derive(Clone, Debug, Hash)]
 pub struct Consumer {
     /// The message whose effect the ledger is recording, and the queue that it came from.
-    applying: Option<(Item, NodeId)>,
-    done: u64,
+    applying: Option<(ItemId, NodeId)>,
+    processed: u64,
     failed: u64,
     pub(in crate::systems) dependencies: Dependencies,
 }
 
 impl Consumer {
     fn poll_queue(cx: &mut Context<Self>) {
-        let (templates, own) = (cx.templates(), cx.template());
+        let (templates, template) = (cx.templates(), cx.template());
         let queues = cx.peers().iter().filter(|peer| peer.kind == super::broker::Queue::KIND);
-        let sources: Vec<_> = queues.clone().filter(|queue| calls(templates, queue.template, own)).collect();
+        let sources: Vec<_> = queues.clone().filter(|queue| has_call(templates, queue.template, template)).collect();
         let queue = match sources.len() {
-            0 => queues.clone().find(|queue| !calls(templates, own, queue.template)),
+            0 => queues.clone().find(|queue| !has_call(templates, template, queue.template)),
             count => Some(sources[cx.rng().below(count as u64) as usize]),
         };
         if let Some(queue) = queue {
@@ -73,7 +73,7 @@ impl Consumer {
     }
 
     /// Continues with a delivered message once its service time has elapsed.
-    fn worked(&mut self, cx: &mut Context<Self>, item: Item, from: NodeId) {
+    fn process(&mut self, cx: &mut Context<Self>, item: ItemId, from: NodeId) {
         let poison = u64::from(cx.config().poison);
         if poison > 0 && number(item).is_multiple_of(poison) {
             return self.fail(cx, item);
@@ -81,41 +81,41 @@ impl Consumer {
         if self.dependencies.is_empty() {
             return self.apply(cx, item, from);
         }
-        let about = About { key: number(item), write: Later(true), ..About::default() };
+        let about = RequestMeta { key: number(item), write: SkipIfDefault(true), ..RequestMeta::default() };
         let finished = self.dependencies.start(cx, (from, item), about, CallOrder::Sequential);
         self.resume(cx, finished);
     }
 
     /// Continues with a message that is no longer waiting for dependencies.
-    fn resume(&mut self, cx: &mut Context<Self>, finished: Finished) {
+    fn resume(&mut self, cx: &mut Context<Self>, finished: FinishedTask) {
         if let Some((task, succeeded)) = finished {
             let (queue, item) = task.origin;
-            cx.measure("blocked time", cx.now().since(task.since).0);
+            cx.measure("blocked time", cx.now().since(task.started_at).0);
             if succeeded { self.apply(cx, item, queue) } else { self.fail(cx, item) }
         }
-        cx.block(self.dependencies.waiting());
+        cx.block(self.dependencies.waiting_count());
     }
 
-    fn fail(&mut self, cx: &mut Context<Self>, item: Item) {
+    fn fail(&mut self, cx: &mut Context<Self>, item: ItemId) {
         self.failed += 1;
         cx.measure("failed", 1);
         cx.note(tr!("fails to process {}", label(item)));
         cx.set(Timer::Poll, cx.config().poll);
     }
 
-    fn apply(&mut self, cx: &mut Context<Self>, item: Item, from: NodeId) {
+    fn apply(&mut self, cx: &mut Context<Self>, item: ItemId, from: NodeId) {
         match cx.peers_of(super::ledger::Ledger::KIND).next() {
             Some(ledger) => {
                 self.applying = Some((item, from));
                 cx.send(ledger, Queued::Apply { item }.into());
                 cx.set(Timer::Poll, cx.config().patience);
             }
-            None => self.done(cx, item, from),
+            None => self.finish(cx, item, from),
         }
     }
 
-    fn done(&mut self, cx: &mut Context<Self>, item: Item, queue: NodeId) {
-        self.done += 1;
+    fn finish(&mut self, cx: &mut Context<Self>, item: ItemId, queue: NodeId) {
+        self.processed += 1;
         self.applying = None;
         cx.send(queue, Queued::Delete { item }.into());
         Consumer::poll_queue(cx);
@@ -131,7 +131,7 @@ impl Component for Consumer {
     fn boot(cx: &mut Context<Self>, (): &()) -> Self {
         Consumer::poll_queue(cx);
         let dependencies = Dependencies::new(cx, &Default::default(), &Default::default());
-        Consumer { applying: None, done: 0, failed: 0, dependencies }
+        Consumer { applying: None, processed: 0, failed: 0, dependencies }
     }
 
     fn on_message(&mut self, cx: &mut Context<Self>, from: NodeId, message: Message) {
@@ -140,14 +140,14 @@ impl Component for Consumer {
             return self.resume(cx, finished);
         }
         match message {
-            Message::Queue(Queued::Deliver { item, .. }) => self.worked(cx, item, from),
+            Message::Queue(Queued::Deliver { item, .. }) => self.process(cx, item, from),
             Message::Queue(Queued::Empty) => cx.set(Timer::Poll, cx.config().poll),
             Message::Queue(Queued::Applied { item }) => {
                 if let Some((_, queue)) = self.applying.filter(|(applying, _)| *applying == item) {
-                    self.done(cx, item, queue);
+                    self.finish(cx, item, queue);
                 }
             }
-            other => crate::common::not_understood(cx, from, &other),
+            other => crate::common::log_unexpected_message(cx, from, &other),
         }
     }
 
@@ -163,10 +163,10 @@ impl Component for Consumer {
         Consumer::poll_queue(cx);
     }
 
-    fn look(&self, _: &ConsumerConfig) -> Look {
-        let mut lines = vec![("processed", self.done.to_string()), ("failed", self.failed.to_string())];
+    fn look(&self, _: &ConsumerConfig) -> Appearance {
+        let mut lines = vec![("processed", self.processed.to_string()), ("failed", self.failed.to_string())];
         lines.extend(self.applying.map(|(item, _)| ("applying", label(item))));
-        Look { role: "consumer".into(), ready: true, lines, ..Look::default() }
+        Appearance { role: "consumer".into(), ready: true, lines, ..Appearance::default() }
     }
 
     fn timer_name(timer: &Timer) -> &'static str {
@@ -183,12 +183,12 @@ impl Component for Consumer {
         }
     }
 
-    fn carries(&self, item: Item) -> bool {
+    fn carries(&self, item: ItemId) -> bool {
         self.applying.is_some_and(|(applying, _)| applying == item)
     }
 }
 
-impl Placeable for Consumer {
+impl ComponentKind for Consumer {
     const KIND: &'static str = "consumer";
     const TITLE: &'static str = "Consumer";
     const ABOUT: &'static str = "Receives messages from a queue one at a time, processes them and acknowledges them.";

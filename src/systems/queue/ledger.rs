@@ -1,8 +1,8 @@
 //! A ledger: records each message's effect and its ID in one atomic write, so a redelivered message takes effect only
 //! once. Turning off `unique` injects a bug: the ledger then applies duplicates.
 
-use crate::model::{Fact, Family, Glyph, Message, Metric, Placeable};
-use crate::sim::{Component, Context, Disk, Dist, Item, Look, Machine, Micros, NodeId, Table};
+use crate::model::{ComponentKind, Event, Family, Glyph, Message, Metric};
+use crate::sim::{Appearance, Component, Context, Disk, Dist, ItemId, Machine, Micros, NodeId, SortedMap};
 
 use super::protocol::{Message as Queued, label};
 
@@ -20,36 +20,36 @@ crate::config! {
 /// The durable state: how many times each message has taken effect.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Hash)]
 pub struct Effects {
-    pub(super) effects: Table<Item, u32>,
+    pub(super) counts: SortedMap<ItemId, u32>,
 }
 
 impl Disk for Effects {
-    type Write = Item;
-    fn apply(&mut self, item: Item) {
-        if self.effects.len() >= MAX_EFFECTS && !self.effects.contains_key(&item) {
-            let oldest = self.effects.keys().next().copied();
-            oldest.and_then(|oldest| self.effects.remove(&oldest));
+    type Write = ItemId;
+    fn apply(&mut self, item: ItemId) {
+        if self.counts.len() >= MAX_EFFECTS && !self.counts.contains_key(&item) {
+            let oldest = self.counts.keys().next().copied();
+            oldest.and_then(|oldest| self.counts.remove(&oldest));
         }
-        *self.effects.or_default(item) += 1;
+        *self.counts.or_default(item) += 1;
     }
-    fn carries(&self, item: Item) -> bool {
-        self.effects.contains_key(&item)
+    fn carries(&self, item: ItemId) -> bool {
+        self.counts.contains_key(&item)
     }
 }
 
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub enum Timer {
     /// The message's effect is durable, so this consumer can be acknowledged.
-    Written(Item, NodeId),
+    Persisted(ItemId, NodeId),
 }
 
 #[derive(Clone, Debug, Hash)]
 pub struct Ledger {
     /// An in-memory copy of the durable effects.
-    settled: Effects,
+    durable: Effects,
     /// The messages whose writes are in flight.
-    writing: Vec<Item>,
-    again: u64,
+    pending_writes: Vec<ItemId>,
+    duplicates: u64,
 }
 
 impl Component for Ledger {
@@ -59,59 +59,66 @@ impl Component for Ledger {
     type Timer = Timer;
 
     fn boot(_: &mut Context<Self>, disk: &Effects) -> Self {
-        Ledger { settled: disk.clone(), writing: Vec::new(), again: 0 }
+        Ledger { durable: disk.clone(), pending_writes: Vec::new(), duplicates: 0 }
     }
 
     fn on_message(&mut self, cx: &mut Context<Self>, from: NodeId, message: Message) {
         let item = match message {
             Message::Queue(Queued::Apply { item }) => item,
-            other => return crate::common::not_understood(cx, from, &other),
+            other => return crate::common::log_unexpected_message(cx, from, &other),
         };
-        let (written, comes) = (self.settled.carries(item), self.writing.contains(&item));
-        if cx.config().unique && (written || comes) {
-            self.again += 1;
+        let (is_durable, is_pending) = (self.durable.carries(item), self.pending_writes.contains(&item));
+        if cx.config().unique && (is_durable || is_pending) {
+            self.duplicates += 1;
             cx.measure("known already", 1);
             // Acknowledge only durable effects. If the write is still in flight, a later retry is acknowledged.
-            if written {
+            if is_durable {
                 cx.send(from, Queued::Applied { item }.into());
             }
             return;
         }
-        self.writing.push(item);
-        cx.persist(item, Some(Timer::Written(item, from)));
+        self.pending_writes.push(item);
+        cx.persist(item, Some(Timer::Persisted(item, from)));
     }
 
-    fn on_timer(&mut self, cx: &mut Context<Self>, Timer::Written(item, to): Timer) {
-        if let Some(place) = self.writing.iter().position(|writing| *writing == item) {
-            self.writing.remove(place);
+    fn on_timer(&mut self, cx: &mut Context<Self>, Timer::Persisted(item, to): Timer) {
+        if let Some(index) = self.pending_writes.iter().position(|pending| *pending == item) {
+            self.pending_writes.remove(index);
         }
-        self.settled.apply(item);
-        cx.fact(Fact::Worked { item });
+        self.durable.apply(item);
+        cx.emit(Event::Worked { item });
         cx.measure("worked", 1);
         cx.send(to, Queued::Applied { item }.into());
     }
 
-    fn look(&self, _: &LedgerConfig) -> Look {
-        let twice = self.settled.effects.iter().filter(|(_, times)| **times > 1).map(|(item, _)| label(*item));
-        let twice: Vec<String> = twice.take(8).collect();
-        let mut lines =
-            vec![("effects", self.settled.effects.len().to_string()), ("duplicates ignored", self.again.to_string())];
-        if !twice.is_empty() {
-            lines.push(("took effect twice", twice.join(", ")));
+    fn look(&self, _: &LedgerConfig) -> Appearance {
+        let duplicates = self.durable.counts.iter().filter(|(_, count)| **count > 1).map(|(item, _)| label(*item));
+        let duplicates: Vec<String> = duplicates.take(8).collect();
+        let mut lines = vec![
+            ("effects", self.durable.counts.len().to_string()),
+            ("duplicates ignored", self.duplicates.to_string()),
+        ];
+        if !duplicates.is_empty() {
+            lines.push(("took effect twice", duplicates.join(", ")));
         }
-        Look { role: tr!("{} effects", self.settled.effects.len()).into(), ready: true, lines, ..Look::default() }
+        Appearance {
+            role: tr!("{} effects", self.durable.counts.len()).into(),
+            ready: true,
+            lines,
+            ..Appearance::default()
+        }
     }
 
-    fn timer_name(Timer::Written(..): &Timer) -> &'static str {
+    fn timer_name(Timer::Persisted(..): &Timer) -> &'static str {
         "disk write"
     }
 
-    fn carries(&self, item: Item) -> bool {
-        self.writing.contains(&item)
+    fn carries(&self, item: ItemId) -> bool {
+        self.pending_writes.contains(&item)
     }
 }
 
-impl Placeable for Ledger {
+impl ComponentKind for Ledger {
     const KIND: &'static str = "ledger";
     const TITLE: &'static str = "Ledger";
     const ABOUT: &'static str = "Records the effect of each processed message and can ignore duplicates.";

@@ -13,10 +13,10 @@ pub(super) use broker::Queue;
 pub(super) use consumer::Consumer;
 pub(super) use ledger::Ledger;
 
-use crate::model::{Kind, System};
+use crate::model::{KindInfo, System};
 
 pub(super) const SYSTEM: System = System {
-    components: &[(17, Kind::of::<Queue>()), (18, Kind::of::<Consumer>()), (19, Kind::of::<Ledger>())],
+    components: &[(17, KindInfo::of::<Queue>()), (18, KindInfo::of::<Consumer>()), (19, KindInfo::of::<Ledger>())],
     checks: &[check::AT_LEAST_ONCE, check::AT_MOST_ONCE],
     view: state::VIEW,
 };

@@ -13,15 +13,15 @@
 
 use std::collections::VecDeque;
 
-use crate::model::{Family, Form, Wire};
-use crate::sim::{Disk, Item, Micros, NodeId, Port, Table, Time};
+use crate::model::{Family, MessageRole, WireMessage};
+use crate::sim::{Disk, ItemId, Micros, NodeId, Port, SortedMap, Time};
 
 /// The maximum number of messages in a queue. Further messages are refused.
 pub const MAX_MESSAGES: usize = 100_000;
 /// The number of recent message IDs that are kept for deduplication.
-pub const MAX_SEEN: usize = 4_096;
+pub const DEDUP_WINDOW: usize = 4_096;
 /// The maximum number of dead letters. At the limit, the one with the lowest ID is evicted.
-pub const MAX_DEAD: usize = 4_096;
+pub const MAX_DEAD_LETTERS: usize = 4_096;
 
 /// A message between a broker, a consumer and a ledger.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
@@ -30,38 +30,38 @@ pub enum Message {
     Receive,
     /// The broker delivers a message, which is now invisible to other consumers.
     Deliver {
-        item: Item,
+        item: ItemId,
         /// The number of deliveries, including this one.
         receives: u32,
     },
     /// The broker has no visible message.
     Empty,
     /// A consumer acknowledges a processed message.
-    Delete { item: Item },
+    Delete { item: ItemId },
     /// A consumer requests that the ledger record a message's effect.
-    Apply { item: Item },
+    Apply { item: ItemId },
     /// The ledger confirms that the effect is durable.
-    Applied { item: Item },
+    Applied { item: ItemId },
 }
 
 /// Returns a message's display name, made of its sequence number and its producer.
-pub fn label(item: Item) -> String {
+pub fn label(item: ItemId) -> String {
     tr!("message {} of {}", number(item), producer(item))
 }
 
 /// Returns the node that produced a message.
-pub fn producer(item: Item) -> NodeId {
+pub fn producer(item: ItemId) -> NodeId {
     NodeId((item >> 32) as u32)
 }
 
 /// Returns a message's per-producer sequence number.
-pub fn number(item: Item) -> u64 {
+pub fn number(item: ItemId) -> u64 {
     item & 0xffff_ffff
 }
 
 impl Message {
     /// Returns the queued message that this protocol message refers to, if any.
-    fn item(&self) -> Option<Item> {
+    fn item(&self) -> Option<ItemId> {
         match self {
             Message::Receive | Message::Empty => None,
             Message::Deliver { item, .. }
@@ -72,7 +72,7 @@ impl Message {
     }
 }
 
-impl Wire for Message {
+impl WireMessage for Message {
     const FAMILY: Family = Family::Work;
     fn name(&self) -> &'static str {
         match self {
@@ -84,11 +84,11 @@ impl Wire for Message {
             Message::Applied { .. } => "Applied",
         }
     }
-    fn form(&self) -> Form {
+    fn form(&self) -> MessageRole {
         match self {
-            Message::Receive | Message::Empty => Form::Beat,
-            Message::Deliver { .. } | Message::Apply { .. } => Form::Request,
-            Message::Delete { .. } | Message::Applied { .. } => Form::Accept,
+            Message::Receive | Message::Empty => MessageRole::Beat,
+            Message::Deliver { .. } | Message::Apply { .. } => MessageRole::Request,
+            Message::Delete { .. } | Message::Applied { .. } => MessageRole::Accept,
         }
     }
     fn fields(&self) -> Vec<(&'static str, String)> {
@@ -99,15 +99,15 @@ impl Wire for Message {
         }
         fields
     }
-    fn carries(&self, item: Item) -> bool {
+    fn carries(&self, item: ItemId) -> bool {
         // An acknowledgment is not a copy: the message cannot be processed from it.
-        matches!(self, Message::Deliver { item: of, .. } | Message::Apply { item: of } if *of == item)
+        matches!(self, Message::Deliver { item: carried, .. } | Message::Apply { item: carried } if *carried == item)
     }
 }
 
 crate::choice! {
     /// The delivery guarantee of a queue.
-    pub enum Deletes {
+    pub enum DeliveryMode {
         /// The queue deletes a message after the consumer acknowledges it. A crash can cause a duplicate delivery.
         WhenDone = "when-done",
         /// The queue deletes a message before delivering it. A consumer crash can lose the message.
@@ -117,7 +117,7 @@ crate::choice! {
 
 crate::choice! {
     /// The point at which a queue acknowledges a message to its producer.
-    pub enum Answers {
+    pub enum AckPolicy {
         /// The queue acknowledges a message after writing it to disk.
         AfterDisk = "after-disk",
         /// Injected bug: the queue acknowledges a message before writing it to disk, so a crash can lose it.
@@ -126,92 +126,92 @@ crate::choice! {
 }
 
 #[derive(Clone, Copy, Debug)]
-pub struct Manner {
+pub struct BrokerConfig {
     /// The visibility timeout.
     pub visibility: Micros,
     /// The number of deliveries after which a message becomes a dead letter, or 0 for no limit.
     pub max_receives: u32,
     /// When a message is deleted.
-    pub deletes: Deletes,
+    pub deletes: DeliveryMode,
     /// When the producer is acknowledged.
-    pub answers: Answers,
+    pub answers: AckPolicy,
     /// The maximum number of messages, including invisible ones. At most [`MAX_MESSAGES`].
     pub capacity: usize,
 }
 
 #[derive(Clone, Debug, Default, PartialEq, Eq, Hash)]
-pub struct Shelf {
+pub struct QueueDisk {
     /// The delivery count of each message.
-    pub(super) messages: Table<Item, u32>,
-    pub(super) dead: Table<Item, u32>,
+    pub(super) messages: SortedMap<ItemId, u32>,
+    pub(super) dead_letters: SortedMap<ItemId, u32>,
     /// The most recently enqueued IDs, including dead and deleted messages, for deduplication.
-    seen: VecDeque<Item>,
+    recent_ids: VecDeque<ItemId>,
 }
 
 /// A write to the broker's disk.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub enum Write {
     /// Enqueues a message.
-    Put(Item),
+    Put(ItemId),
     /// Sets a message's delivery count.
-    Received(Item, u32),
+    Received(ItemId, u32),
     /// Deletes a message.
-    Gone(Item),
+    Gone(ItemId),
     /// Moves a message to the dead-letter queue.
-    Dead(Item),
+    Dead(ItemId),
 }
 
-impl Disk for Shelf {
+impl Disk for QueueDisk {
     type Write = Write;
     fn apply(&mut self, write: Write) {
         match write {
             Write::Put(item) => {
                 self.messages.insert(item, 0);
-                if self.seen.len() >= MAX_SEEN {
-                    self.seen.pop_front();
+                if self.recent_ids.len() >= DEDUP_WINDOW {
+                    self.recent_ids.pop_front();
                 }
-                self.seen.push_back(item);
+                self.recent_ids.push_back(item);
             }
             Write::Received(item, receives) => {
-                if let Some(known) = self.messages.get_mut(&item) {
-                    *known = receives;
+                if let Some(count) = self.messages.get_mut(&item) {
+                    *count = receives;
                 }
             }
             Write::Gone(item) => _ = self.messages.remove(&item),
             Write::Dead(item) => {
                 let receives = self.messages.remove(&item).unwrap_or(0);
-                if self.dead.len() >= MAX_DEAD {
-                    let oldest = self.dead.keys().next().copied();
-                    oldest.and_then(|oldest| self.dead.remove(&oldest));
+                if self.dead_letters.len() >= MAX_DEAD_LETTERS {
+                    let oldest = self.dead_letters.keys().next().copied();
+                    oldest.and_then(|oldest| self.dead_letters.remove(&oldest));
                 }
-                self.dead.insert(item, receives);
+                self.dead_letters.insert(item, receives);
             }
         }
     }
-    fn carries(&self, item: Item) -> bool {
-        self.messages.contains_key(&item) || self.dead.contains_key(&item)
+    fn carries(&self, item: ItemId) -> bool {
+        self.messages.contains_key(&item) || self.dead_letters.contains_key(&item)
     }
 }
 
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub enum Timer {
     /// A message is durable. Includes its sender and the sender's request number.
-    Stored(Item, NodeId, u64),
+    Stored(ItemId, NodeId, u64),
     /// A message's visibility timeout has expired.
-    Visible(Item),
+    Visible(ItemId),
     /// A message's deletion is durable, so it can be delivered to this consumer (at-most-once delivery).
-    Forgotten(Item, NodeId),
+    Forgotten(ItemId, NodeId),
 }
 
 /// The port through which a broker sends messages, sets timers and writes to disk.
-pub type Host<'a> = dyn Port<Message = Message, Timer = Timer, Write = Write> + 'a;
+pub type QueuePort<'a> = dyn Port<Message = Message, Timer = Timer, Write = Write> + 'a;
 
 /// An event for the hosting component to handle.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Outcome {
     Nothing,
     /// A message was accepted. The host must acknowledge this producer's request number.
-    Accepted(Item, NodeId, u64),
+    Accepted(ItemId, NodeId, u64),
     /// A message was refused because the queue is full.
     Full,
     /// A message was assigned to a consumer.
@@ -227,76 +227,84 @@ pub enum Outcome {
 
 #[derive(Clone, Debug, Default, Hash)]
 pub struct Broker {
-    receives: Table<Item, u32>,
+    receive_counts: SortedMap<ItemId, u32>,
     /// The visible messages in FIFO order, each with the local time at which it became visible.
-    pub(super) ready: VecDeque<(Item, Time)>,
+    pub(super) visible: VecDeque<(ItemId, Time)>,
     /// The messages that are delivered but not deleted, each with its consumer.
-    pub(super) invisible: Table<Item, NodeId>,
-    dead: usize,
-    seen: VecDeque<Item>,
+    pub(super) in_flight: SortedMap<ItemId, NodeId>,
+    dead_letters: usize,
+    recent_ids: VecDeque<ItemId>,
 }
 
 impl Broker {
     /// Recovers a broker from its disk. All messages become visible at `now`.
-    pub fn boot(disk: &Shelf, now: Time) -> Broker {
+    pub fn boot(disk: &QueueDisk, now: Time) -> Broker {
         Broker {
-            receives: disk.messages.clone(),
-            ready: disk.messages.keys().map(|item| (*item, now)).collect(),
-            invisible: Table::new(),
-            dead: disk.dead.len(),
-            seen: disk.seen.clone(),
+            receive_counts: disk.messages.clone(),
+            visible: disk.messages.keys().map(|item| (*item, now)).collect(),
+            in_flight: SortedMap::new(),
+            dead_letters: disk.dead_letters.len(),
+            recent_ids: disk.recent_ids.clone(),
         }
     }
 
     /// Returns the numbers of visible, invisible and dead messages.
     pub fn counts(&self) -> (usize, usize, usize) {
-        (self.ready.len(), self.invisible.len(), self.dead)
+        (self.visible.len(), self.in_flight.len(), self.dead_letters)
     }
 
-    /// Enqueues a message. `number` is the producer's request number.
-    pub fn put(&mut self, port: &mut Host, manner: &Manner, item: Item, from: NodeId, number: u64) -> Outcome {
-        if self.seen.contains(&item) {
+    /// Enqueues a message. `request_id` is the producer's request number.
+    pub fn put(
+        &mut self,
+        port: &mut QueuePort,
+        config: &BrokerConfig,
+        item: ItemId,
+        from: NodeId,
+        request_id: u64,
+    ) -> Outcome {
+        if self.recent_ids.contains(&item) {
             // A retry. Acknowledge it unless the write is still in flight, in which case the producer retries again.
-            let stored = !self.receives.contains_key(&item) || self.ready.iter().any(|(ready, _)| *ready == item);
-            let known = stored || self.invisible.contains_key(&item);
-            return if known { Outcome::Accepted(item, from, number) } else { Outcome::Nothing };
+            let is_stored =
+                !self.receive_counts.contains_key(&item) || self.visible.iter().any(|(other, _)| *other == item);
+            let can_ack = is_stored || self.in_flight.contains_key(&item);
+            return if can_ack { Outcome::Accepted(item, from, request_id) } else { Outcome::Nothing };
         }
-        if self.receives.len() >= manner.capacity {
+        if self.receive_counts.len() >= config.capacity {
             return Outcome::Full;
         }
-        if self.seen.len() >= MAX_SEEN {
-            self.seen.pop_front();
+        if self.recent_ids.len() >= DEDUP_WINDOW {
+            self.recent_ids.pop_front();
         }
-        self.seen.push_back(item);
-        self.receives.insert(item, 0);
-        if manner.answers == Answers::BeforeDisk {
+        self.recent_ids.push_back(item);
+        self.receive_counts.insert(item, 0);
+        if config.answers == AckPolicy::BeforeDisk {
             port.persist(Write::Put(item), None);
-            self.ready.push_back((item, port.now()));
-            return Outcome::Accepted(item, from, number);
+            self.visible.push_back((item, port.now()));
+            return Outcome::Accepted(item, from, request_id);
         }
-        port.persist(Write::Put(item), Some(Timer::Stored(item, from, number)));
+        port.persist(Write::Put(item), Some(Timer::Stored(item, from, request_id)));
         Outcome::Nothing
     }
 
     /// Delivers the next visible message to a consumer, or replies that there is none.
-    pub fn receive(&mut self, port: &mut Host, manner: &Manner, from: NodeId) -> Outcome {
-        while let Some((item, since)) = self.ready.pop_front() {
-            let Some(receives) = self.receives.get_mut(&item) else { continue };
-            if manner.max_receives > 0 && *receives >= manner.max_receives {
+    pub fn receive(&mut self, port: &mut QueuePort, config: &BrokerConfig, from: NodeId) -> Outcome {
+        while let Some((item, visible_since)) = self.visible.pop_front() {
+            let Some(receives) = self.receive_counts.get_mut(&item) else { continue };
+            if config.max_receives > 0 && *receives >= config.max_receives {
                 self.dead_letter(port, item);
                 continue;
             }
             *receives += 1;
             let receives = *receives;
             // The clock may have been set back.
-            let waited = Micros(port.now().0.saturating_sub(since.0));
-            self.invisible.insert(item, from);
-            if manner.deletes == Deletes::BeforeDelivery {
+            let waited = Micros(port.now().0.saturating_sub(visible_since.0));
+            self.in_flight.insert(item, from);
+            if config.deletes == DeliveryMode::BeforeDelivery {
                 port.persist(Write::Gone(item), Some(Timer::Forgotten(item, from)));
                 return Outcome::Delivered { waited, again: false };
             }
             port.persist(Write::Received(item, receives), None);
-            port.set(Timer::Visible(item), manner.visibility);
+            port.set(Timer::Visible(item), config.visibility);
             port.send(from, Message::Deliver { item, receives });
             return Outcome::Delivered { waited, again: receives > 1 };
         }
@@ -304,42 +312,42 @@ impl Broker {
         Outcome::Nothing
     }
 
-    fn dead_letter(&mut self, port: &mut Host, item: Item) {
-        self.receives.remove(&item);
-        self.dead = (self.dead + 1).min(MAX_DEAD);
+    fn dead_letter(&mut self, port: &mut QueuePort, item: ItemId) {
+        self.receive_counts.remove(&item);
+        self.dead_letters = (self.dead_letters + 1).min(MAX_DEAD_LETTERS);
         port.persist(Write::Dead(item), None);
         port.note(tr!("moves {} to the dead-letter queue after too many deliveries", label(item)));
     }
 
     /// Deletes a processed message.
-    pub fn delete(&mut self, port: &mut Host, item: Item) {
-        if self.receives.remove(&item).is_none() {
+    pub fn delete(&mut self, port: &mut QueuePort, item: ItemId) {
+        if self.receive_counts.remove(&item).is_none() {
             return;
         }
         port.cancel(&Timer::Visible(item));
-        if self.invisible.remove(&item).is_none() {
-            self.ready.retain(|(ready, _)| *ready != item);
+        if self.in_flight.remove(&item).is_none() {
+            self.visible.retain(|(other, _)| *other != item);
         }
         port.persist(Write::Gone(item), None);
     }
 
     /// Handles a visibility timeout or a completed disk write.
-    pub fn on_timer(&mut self, port: &mut Host, timer: Timer) -> Outcome {
+    pub fn on_timer(&mut self, port: &mut QueuePort, timer: Timer) -> Outcome {
         match timer {
-            Timer::Stored(item, from, number) => {
-                self.ready.push_back((item, port.now()));
-                Outcome::Accepted(item, from, number)
+            Timer::Stored(item, from, request_id) => {
+                self.visible.push_back((item, port.now()));
+                Outcome::Accepted(item, from, request_id)
             }
-            Timer::Visible(item) => match self.invisible.remove(&item) {
+            Timer::Visible(item) => match self.in_flight.remove(&item) {
                 Some(_) => {
-                    self.ready.push_back((item, port.now()));
+                    self.visible.push_back((item, port.now()));
                     Outcome::Visible
                 }
                 None => Outcome::Nothing,
             },
             Timer::Forgotten(item, to) => {
-                self.receives.remove(&item);
-                self.invisible.remove(&item);
+                self.receive_counts.remove(&item);
+                self.in_flight.remove(&item);
                 port.send(to, Message::Deliver { item, receives: 1 });
                 Outcome::Nothing
             }
@@ -347,135 +355,135 @@ impl Broker {
     }
 
     /// Returns whether a message is in memory. The disk may lack it while its write or its deletion is in progress.
-    pub fn carries(&self, item: Item) -> bool {
-        self.receives.contains_key(&item)
+    pub fn carries(&self, item: ItemId) -> bool {
+        self.receive_counts.contains_key(&item)
     }
 }
 
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::common::testing::Desk;
+    use crate::common::testing::MockPort;
 
-    const MANNER: Manner = Manner {
+    const CONFIG: BrokerConfig = BrokerConfig {
         visibility: Micros::secs(4),
         max_receives: 2,
-        deletes: Deletes::WhenDone,
-        answers: Answers::AfterDisk,
+        deletes: DeliveryMode::WhenDone,
+        answers: AckPolicy::AfterDisk,
         capacity: 3,
     };
     const PRODUCER: NodeId = NodeId(1);
 
     /// A broker with a mock port and a disk.
-    struct Bench {
+    struct Fixture {
         broker: Broker,
-        desk: Desk<Message, Timer, Write>,
-        disk: Shelf,
+        port: MockPort<Message, Timer, Write>,
+        disk: QueueDisk,
     }
 
-    fn bench() -> Bench {
-        Bench { broker: Broker::default(), desk: Desk::new(9), disk: Shelf::default() }
+    fn fixture() -> Fixture {
+        Fixture { broker: Broker::default(), port: MockPort::new(9), disk: QueueDisk::default() }
     }
 
-    impl Bench {
+    impl Fixture {
         /// Completes all pending writes.
         fn flush(&mut self) -> Vec<Outcome> {
-            let written = std::mem::take(&mut self.desk.writes);
+            let writes = std::mem::take(&mut self.port.writes);
             let mut outcomes = Vec::new();
-            for (write, done) in written {
+            for (write, timer) in writes {
                 self.disk.apply(write);
-                outcomes.extend(done.map(|timer| self.broker.on_timer(&mut self.desk, timer)));
+                outcomes.extend(timer.map(|timer| self.broker.on_timer(&mut self.port, timer)));
             }
             outcomes
         }
-        fn put(&mut self, item: Item) {
-            assert_eq!(self.broker.put(&mut self.desk, &MANNER, item, PRODUCER, item), Outcome::Nothing);
+        fn put(&mut self, item: ItemId) {
+            assert_eq!(self.broker.put(&mut self.port, &CONFIG, item, PRODUCER, item), Outcome::Nothing);
             assert_eq!(self.flush(), [Outcome::Accepted(item, PRODUCER, item)]);
         }
-        fn receive(&mut self, manner: &Manner, consumer: u32) -> Vec<(NodeId, Message)> {
-            self.broker.receive(&mut self.desk, manner, NodeId(consumer));
-            self.desk.sent()
+        fn receive(&mut self, config: &BrokerConfig, consumer: u32) -> Vec<(NodeId, Message)> {
+            self.broker.receive(&mut self.port, config, NodeId(consumer));
+            self.port.take_sent()
         }
     }
 
-    fn delivered(consumer: u32, item: Item, receives: u32) -> Vec<(NodeId, Message)> {
+    fn delivered(consumer: u32, item: ItemId, receives: u32) -> Vec<(NodeId, Message)> {
         vec![(NodeId(consumer), Message::Deliver { item, receives })]
     }
 
     #[test]
     fn message_is_invisible_until_deleted_or_timed_out() {
-        let mut bench = bench();
-        bench.put(5);
-        assert_eq!(bench.receive(&MANNER, 7), delivered(7, 5, 1));
-        assert_eq!(bench.receive(&MANNER, 8), [(NodeId(8), Message::Empty)]);
-        assert_eq!(bench.desk.timers[0].1.0, 4_000_000);
-        assert_eq!(bench.broker.on_timer(&mut bench.desk, Timer::Visible(5)), Outcome::Visible);
-        assert_eq!(bench.receive(&MANNER, 8), delivered(8, 5, 2));
+        let mut fixture = fixture();
+        fixture.put(5);
+        assert_eq!(fixture.receive(&CONFIG, 7), delivered(7, 5, 1));
+        assert_eq!(fixture.receive(&CONFIG, 8), [(NodeId(8), Message::Empty)]);
+        assert_eq!(fixture.port.timers[0].1.0, 4_000_000);
+        assert_eq!(fixture.broker.on_timer(&mut fixture.port, Timer::Visible(5)), Outcome::Visible);
+        assert_eq!(fixture.receive(&CONFIG, 8), delivered(8, 5, 2));
         // The first consumer was only slow, and its deletion still counts.
-        bench.broker.delete(&mut bench.desk, 5);
-        bench.flush();
-        assert_eq!((bench.broker.counts(), bench.disk.messages.len()), ((0, 0, 0), 0));
-        assert!(bench.desk.timers.is_empty());
+        fixture.broker.delete(&mut fixture.port, 5);
+        fixture.flush();
+        assert_eq!((fixture.broker.counts(), fixture.disk.messages.len()), ((0, 0, 0), 0));
+        assert!(fixture.port.timers.is_empty());
     }
 
     #[test]
     fn message_is_dead_lettered_after_max_receives() {
-        let mut bench = bench();
-        bench.put(5);
+        let mut fixture = fixture();
+        fixture.put(5);
         for receives in 1..=2 {
-            assert_eq!(bench.receive(&MANNER, 7), delivered(7, 5, receives));
-            bench.broker.on_timer(&mut bench.desk, Timer::Visible(5));
+            assert_eq!(fixture.receive(&CONFIG, 7), delivered(7, 5, receives));
+            fixture.broker.on_timer(&mut fixture.port, Timer::Visible(5));
         }
-        assert_eq!(bench.receive(&MANNER, 7), [(NodeId(7), Message::Empty)]);
-        bench.flush();
-        assert_eq!((bench.broker.counts(), bench.disk.dead.len()), ((0, 0, 1), 1));
-        assert!(bench.disk.carries(5), "a dead letter is not lost");
-        assert_eq!(bench.desk.notes, ["moves message 5 of @0 to the dead-letter queue after too many deliveries"]);
+        assert_eq!(fixture.receive(&CONFIG, 7), [(NodeId(7), Message::Empty)]);
+        fixture.flush();
+        assert_eq!((fixture.broker.counts(), fixture.disk.dead_letters.len()), ((0, 0, 1), 1));
+        assert!(fixture.disk.carries(5), "a dead letter is not lost");
+        assert_eq!(fixture.port.notes, ["moves message 5 of @0 to the dead-letter queue after too many deliveries"]);
     }
 
     #[test]
-    fn nothing_is_accepted_or_delivered_before_the_disk_has_it_and_a_crash_makes_all_visible() {
-        let mut bench = bench();
-        bench.put(5);
-        assert_eq!(bench.broker.put(&mut bench.desk, &MANNER, 6, PRODUCER, 6), Outcome::Nothing);
-        assert_eq!(bench.receive(&MANNER, 7), delivered(7, 5, 1));
-        assert_eq!(bench.receive(&MANNER, 7), [(NodeId(7), Message::Empty)], "6 is not durable yet");
+    fn only_durable_messages_are_delivered_and_survive_a_crash() {
+        let mut fixture = fixture();
+        fixture.put(5);
+        assert_eq!(fixture.broker.put(&mut fixture.port, &CONFIG, 6, PRODUCER, 6), Outcome::Nothing);
+        assert_eq!(fixture.receive(&CONFIG, 7), delivered(7, 5, 1));
+        assert_eq!(fixture.receive(&CONFIG, 7), [(NodeId(7), Message::Empty)], "6 is not durable yet");
         // The broker crashes before these writes complete.
-        bench.broker = Broker::boot(&bench.disk, Time::ZERO);
-        assert_eq!(bench.receive(&MANNER, 8), delivered(8, 5, 1));
+        fixture.broker = Broker::boot(&fixture.disk, Time::ZERO);
+        assert_eq!(fixture.receive(&CONFIG, 8), delivered(8, 5, 1));
         // The producer retries 5, which is a duplicate, and 6, which was lost.
-        assert_eq!(bench.broker.put(&mut bench.desk, &MANNER, 5, PRODUCER, 9), Outcome::Accepted(5, PRODUCER, 9));
-        assert_eq!(bench.broker.put(&mut bench.desk, &MANNER, 6, PRODUCER, 10), Outcome::Nothing);
+        assert_eq!(fixture.broker.put(&mut fixture.port, &CONFIG, 5, PRODUCER, 9), Outcome::Accepted(5, PRODUCER, 9));
+        assert_eq!(fixture.broker.put(&mut fixture.port, &CONFIG, 6, PRODUCER, 10), Outcome::Nothing);
     }
 
     #[test]
-    fn a_full_queue_refuses_until_something_is_done() {
-        let mut bench = bench();
-        (1..=3).for_each(|item| bench.put(item));
-        let one_more = |bench: &mut Bench| bench.broker.put(&mut bench.desk, &MANNER, 4, PRODUCER, 4);
-        bench.receive(&MANNER, 7);
-        assert_eq!(one_more(&mut bench), Outcome::Full, "in-flight messages count toward the capacity");
-        bench.broker.delete(&mut bench.desk, 1);
-        assert_eq!(one_more(&mut bench), Outcome::Nothing, "the write is pending");
+    fn full_queue_refuses_until_a_message_is_deleted() {
+        let mut fixture = fixture();
+        (1..=3).for_each(|item| fixture.put(item));
+        let put_fourth = |fixture: &mut Fixture| fixture.broker.put(&mut fixture.port, &CONFIG, 4, PRODUCER, 4);
+        fixture.receive(&CONFIG, 7);
+        assert_eq!(put_fourth(&mut fixture), Outcome::Full, "in-flight messages count toward the capacity");
+        fixture.broker.delete(&mut fixture.port, 1);
+        assert_eq!(put_fourth(&mut fixture), Outcome::Nothing, "the write is pending");
     }
 
     #[test]
     fn at_most_once_mode_deletes_durably_before_delivery() {
-        let mut bench = bench();
-        bench.put(5);
-        let manner = Manner { deletes: Deletes::BeforeDelivery, ..MANNER };
-        assert_eq!(bench.receive(&manner, 7), []);
-        bench.flush();
-        assert_eq!((bench.desk.sent(), bench.disk.messages.len()), (delivered(7, 5, 1), 0));
-        assert_eq!(bench.receive(&manner, 8), [(NodeId(8), Message::Empty)]);
+        let mut fixture = fixture();
+        fixture.put(5);
+        let config = BrokerConfig { deletes: DeliveryMode::BeforeDelivery, ..CONFIG };
+        assert_eq!(fixture.receive(&config, 7), []);
+        fixture.flush();
+        assert_eq!((fixture.port.take_sent(), fixture.disk.messages.len()), (delivered(7, 5, 1), 0));
+        assert_eq!(fixture.receive(&config, 8), [(NodeId(8), Message::Empty)]);
     }
 
     #[test]
     fn acknowledging_before_the_write_loses_the_message_in_a_crash() {
-        let mut bench = bench();
-        let manner = Manner { answers: Answers::BeforeDisk, ..MANNER };
-        assert_eq!(bench.broker.put(&mut bench.desk, &manner, 5, PRODUCER, 5), Outcome::Accepted(5, PRODUCER, 5));
-        bench.broker = Broker::boot(&bench.disk, Time::ZERO);
-        assert!(!bench.disk.carries(5) && !bench.broker.carries(5));
+        let mut fixture = fixture();
+        let config = BrokerConfig { answers: AckPolicy::BeforeDisk, ..CONFIG };
+        assert_eq!(fixture.broker.put(&mut fixture.port, &config, 5, PRODUCER, 5), Outcome::Accepted(5, PRODUCER, 5));
+        fixture.broker = Broker::boot(&fixture.disk, Time::ZERO);
+        assert!(!fixture.disk.carries(5) && !fixture.broker.carries(5));
     }
 }

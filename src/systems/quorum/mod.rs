@@ -4,7 +4,7 @@ mod node;
 pub mod protocol;
 mod state;
 
-use crate::model::{Kind, System};
+use crate::model::{KindInfo, System};
 
 pub(super) const SYSTEM: System =
-    System { components: &[(29, Kind::of::<node::QuorumNode>())], checks: &[], view: state::VIEW };
+    System { components: &[(29, KindInfo::of::<node::QuorumNode>())], checks: &[], view: state::VIEW };

@@ -3,14 +3,14 @@
 use std::rc::Rc;
 
 use crate::common::{health, kv};
-use crate::model::{Fact, Family, Glyph, Message, Metric, Placeable};
-use crate::sim::{Component, Context, Lift, Look, Machine, Micros, NodeId, Work};
+use crate::model::{ComponentKind, Event, Family, Glyph, Message, Metric};
+use crate::sim::{Appearance, Component, Context, Machine, Micros, NodeId, PortAdapter, Work};
 
-use super::protocol::{self, Node, Outcome, Repair, Rules, Store, Timer as QuorumTimer, Version, Versions};
+use super::protocol::{self, Node, NodeConfig, Output, RepairPolicy, Store, Timer as QuorumTimer, Version, Versioning};
 
 crate::choice! {
     /// The nodes that count toward a quorum.
-    pub enum Quorum {
+    pub enum QuorumKind {
         /// Only the key's N replicas count toward a quorum.
         Strict = "strict",
         /// Substitutes for unreachable replicas also count, so quorums may not overlap even if R + W > N.
@@ -20,7 +20,7 @@ crate::choice! {
 
 crate::choice! {
     /// The nodes that form the hash ring.
-    pub enum Members {
+    pub enum RingMembership {
         /// The ring consists of this node and every node connected to it.
         All = "all",
         /// The ring consists of the nodes in this node's group.
@@ -40,15 +40,15 @@ crate::config! {
         /// The write quorum W: the number of acknowledgments a write waits for.
         w: u32 = 2, in 1, 64, "";
         /// The method that determines which of two values is newer.
-        versions: Versions = Versions::Number, in 0, 0, "";
+        versions: Versioning = Versioning::Number, in 0, 0, "";
         /// Write-back of a read's result to a write quorum before replying, which linearizability requires.
         read_back: bool = true, in 0, 1, "";
         /// The nodes that count toward a quorum: only the key's replicas, or also their substitutes.
-        quorum: Quorum = Quorum::Strict, in 0, 0, "";
+        quorum: QuorumKind = QuorumKind::Strict, in 0, 0, "";
         /// Storage of the writes that an unreachable replica missed, for delivery when it returns.
         handoff: bool = true, in 0, 1, "";
         /// The mechanisms that update stale replicas.
-        repair: Repair = Repair::Both, in 0, 0, "";
+        repair: RepairPolicy = RepairPolicy::Both, in 0, 0, "";
         /// The number of positions that each node occupies on the hash ring.
         virtual_nodes: u32 = 16, in 1, 1000, "";
         /// The time a coordinator waits for a quorum. It suspects replicas that are silent for half of this time.
@@ -57,7 +57,7 @@ crate::config! {
         beat: Micros = Micros::ms(500), in 0.01, 60.0, "";
         later:
         /// The nodes that form the hash ring. Use own-group for storage nodes and other-groups for pure coordinators.
-        ring: Members = Members::All, in 0, 0, "";
+        ring: RingMembership = RingMembership::All, in 0, 0, "";
     }
 }
 
@@ -65,17 +65,17 @@ crate::config! {
 #[derive(Clone, Debug, Hash)]
 pub struct QuorumNode {
     pub(super) node: Node,
-    answered: u64,
+    replies_sent: u64,
 }
 
-fn rules(config: &QuorumConfig) -> Rules {
-    Rules {
+fn protocol_config(config: &QuorumConfig) -> NodeConfig {
+    NodeConfig {
         n: config.n as usize,
         r: config.r as usize,
         w: config.w as usize,
         versions: config.versions,
         read_back: config.read_back,
-        sloppy: config.quorum == Quorum::Sloppy,
+        sloppy: config.quorum == QuorumKind::Sloppy,
         handoff: config.handoff,
         repair: config.repair,
         virtual_nodes: config.virtual_nodes,
@@ -85,56 +85,57 @@ fn rules(config: &QuorumConfig) -> Rules {
 
 fn port<'c, 'a>(
     cx: &'c mut Context<'a, QuorumNode>,
-) -> Lift<'c, 'a, QuorumNode, protocol::Message, QuorumTimer, protocol::Write> {
-    Lift { cx, message: Message::Quorum, timer: |timer| timer, write: |write| write }
+) -> PortAdapter<'c, 'a, QuorumNode, protocol::Message, QuorumTimer, protocol::Write> {
+    PortAdapter { cx, message: Message::Quorum, timer: |timer| timer, write: |write| write }
 }
 
 impl QuorumNode {
     /// Updates the ring from this node and its quorum peers, filtered by group, and returns the configuration.
-    fn join(&mut self, cx: &Context<Self>) -> Rules {
-        let rules = rules(cx.config());
+    fn update_ring(&mut self, cx: &Context<Self>) -> NodeConfig {
+        let config = protocol_config(cx.config());
         let is_member = |template: u32| match cx.config().ring {
-            Members::All => true,
-            Members::Own => template == cx.template(),
-            Members::Others => template != cx.template(),
+            RingMembership::All => true,
+            RingMembership::Own => template == cx.template(),
+            RingMembership::Others => template != cx.template(),
         };
         let nodes = cx.peers().iter().filter(|peer| peer.kind == QuorumNode::KIND).map(|peer| (peer.id, peer.template));
-        let all = nodes.chain([(cx.id(), cx.template())]);
-        let mut members: Vec<NodeId> = all.filter(|(_, template)| is_member(*template)).map(|(id, _)| id).collect();
+        let candidates = nodes.chain([(cx.id(), cx.template())]);
+        let mut members: Vec<NodeId> =
+            candidates.filter(|(_, template)| is_member(*template)).map(|(id, _)| id).collect();
         members.sort_unstable();
-        self.node.join(&members, &rules);
-        rules
+        self.node.set_members(&members, &config);
+        config
     }
 
-    fn kept(&self, cx: &mut Context<Self>, key: u32, rules: &Rules) {
-        let homes: Rc<[NodeId]> = self.node.homes(key, rules).into();
-        if homes.contains(&cx.id()) {
-            let told = Rc::from(format_versions(self.node.store().get(key)));
-            let (key, mark) = (u64::from(key), self.node.mark(key));
-            cx.fact(Fact::Kept { key, mark, told, homes, through: Rc::from([]) });
+    fn emit_stored_value(&self, cx: &mut Context<Self>, key: u32, config: &NodeConfig) {
+        let replicas: Rc<[NodeId]> = self.node.preference_list(key, config).into();
+        if replicas.contains(&cx.id()) {
+            let text = Rc::from(format_versions(self.node.store().get(key)));
+            let (key, digest) = (u64::from(key), self.node.digest(key));
+            cx.emit(Event::Kept { key, mark: digest, told: text, homes: replicas, through: Rc::from([]) });
         }
     }
 
-    fn emit_outcome(&mut self, cx: &mut Context<Self>, outcome: Outcome, rules: &Rules) {
-        for key in outcome.kept {
-            self.kept(cx, key, rules);
+    fn flush_output(&mut self, cx: &mut Context<Self>, output: Output, config: &NodeConfig) {
+        for key in output.kept {
+            self.emit_stored_value(cx, key, config);
         }
-        for node in outcome.suspected {
-            cx.fact(Fact::Suspected { node });
+        for node in output.suspected {
+            cx.emit(Event::Suspected { node });
         }
         for (name, count) in
-            [("siblings", outcome.siblings), ("read repairs", outcome.repaired), ("hints handed over", outcome.handed)]
+            [("siblings", output.siblings), ("read repairs", output.repaired), ("hints handed over", output.handed)]
         {
             for _ in 0..count {
                 cx.measure(name, 1);
             }
         }
-        for (client, answer) in outcome.answers {
-            self.answered += 1;
-            if let kv::Message::Unable { .. } = answer {
+        for (client, reply) in output.answers {
+            self.replies_sent += 1;
+            if let kv::Message::Unable { .. } = reply {
                 cx.measure("unavailable", 1);
             }
-            cx.send(client, answer.into());
+            cx.send(client, reply.into());
         }
     }
 }
@@ -151,55 +152,56 @@ impl Component for QuorumNode {
 
     fn boot(cx: &mut Context<Self>, disk: &Store) -> Self {
         let node = Node::boot(&mut port(cx), disk);
-        let mut booted = QuorumNode { node, answered: 0 };
-        let rules = booted.join(cx);
+        let mut component = QuorumNode { node, replies_sent: 0 };
+        let config = component.update_ring(cx);
         let keys: Vec<u32> = disk.iter().map(|(key, _)| key).collect();
         for key in keys {
-            booted.kept(cx, key, &rules);
+            component.emit_stored_value(cx, key, &config);
         }
         cx.set(QuorumTimer::Beat, cx.config().beat);
-        booted
+        component
     }
 
     fn on_message(&mut self, cx: &mut Context<Self>, from: NodeId, message: Message) {
-        let rules = self.join(cx);
-        let outcome = match message {
+        let config = self.update_ring(cx);
+        let output = match message {
             Message::Kv(kv::Message::Ask { number, key, op }) => {
-                self.node.ask(&mut port(cx), from, number, key, op, &rules)
+                self.node.on_client_request(&mut port(cx), from, number, key, op, &config)
             }
-            Message::Quorum(message) => self.node.on_message(&mut port(cx), from, message, &rules),
+            Message::Quorum(message) => self.node.on_message(&mut port(cx), from, message, &config),
             Message::Health(health::Message::Ping { round }) => {
                 return cx.send(from, health::Message::Pong { round }.into());
             }
-            other => return crate::common::not_understood(cx, from, &other),
+            other => return crate::common::log_unexpected_message(cx, from, &other),
         };
-        self.emit_outcome(cx, outcome, &rules);
+        self.flush_output(cx, output, &config);
     }
 
     fn on_timer(&mut self, cx: &mut Context<Self>, timer: QuorumTimer) {
-        let rules = self.join(cx);
+        let config = self.update_ring(cx);
         if timer == QuorumTimer::Beat {
             cx.set(QuorumTimer::Beat, cx.config().beat);
         }
-        let outcome = self.node.on_timer(&mut port(cx), timer, &rules);
-        self.emit_outcome(cx, outcome, &rules);
+        let output = self.node.on_timer(&mut port(cx), timer, &config);
+        self.flush_output(cx, output, &config);
     }
 
-    fn look(&self, config: &QuorumConfig) -> Look {
+    fn look(&self, config: &QuorumConfig) -> Appearance {
         let suspected: Vec<String> = self.node.suspected().map(NodeId::to_string).collect();
         let store = self.node.store();
         let mut lines = vec![
             ("N, R, W", tr!("{}, {}, {}", config.n, config.r, config.w)),
             ("suspects", if suspected.is_empty() { "none".to_owned() } else { suspected.join(" ") }),
-            ("requests in flight", self.node.open().to_string()),
-            ("replies", self.answered.to_string()),
+            ("requests in flight", self.node.operations_in_flight().to_string()),
+            ("replies", self.replies_sent.to_string()),
             ("keys", store.iter().count().to_string()),
             ("hints", store.hints().count().to_string()),
         ];
         lines.extend(store.hints().take(4).map(|(to, key, _)| ("hint", tr!("key {key} for {to}"))));
-        lines.extend(store.iter().take(8).map(|(key, held)| ("value", tr!("{key}: {}", format_versions(held)))));
+        lines
+            .extend(store.iter().take(8).map(|(key, versions)| ("value", tr!("{key}: {}", format_versions(versions)))));
         let role = if store.hints().next().is_some() { "keeps hints" } else { "node" };
-        Look { role: role.into(), star: false, ready: true, lines, log: Vec::new() }
+        Appearance { role: role.into(), star: false, ready: true, lines, log: Vec::new() }
     }
 
     fn timer_name(timer: &QuorumTimer) -> &'static str {
@@ -226,7 +228,7 @@ impl Component for QuorumNode {
     }
 }
 
-impl Placeable for QuorumNode {
+impl ComponentKind for QuorumNode {
     const KIND: &'static str = "quorum-node";
     const TITLE: &'static str = "Quorum node";
     const ABOUT: &'static str = "Stores part of a hash ring. Writes wait for W of a key's N replicas, and reads for R.";

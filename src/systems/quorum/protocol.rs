@@ -22,20 +22,20 @@ use std::hash::{Hash, Hasher};
 use std::rc::Rc;
 
 use crate::common::kv::{self, Op};
-use crate::common::ring::Ring;
-use crate::sim::{Digest, Disk, Micros, NodeId, Port, Table};
+use crate::common::ring::HashRing;
+use crate::sim::{Digest, Disk, Micros, NodeId, Port, SortedMap};
 
 mod coordinator;
+mod messages;
 mod store;
-mod wire;
 
 #[cfg(test)]
 mod tests;
 
+pub use messages::Message;
 pub use store::{Stamp, Store, Version, Write};
-pub use wire::Message;
 
-use coordinator::Open;
+use coordinator::Operation;
 #[cfg(test)]
 use store::merge;
 
@@ -46,19 +46,19 @@ pub const MAX_SIBLINGS: usize = 16;
 /// The maximum number of hints on a node. Further hints are dropped; no checked property depends on them.
 pub const MAX_HINTS: usize = 65_536;
 /// The maximum number of operations that a node coordinates at once. Further ones are rejected.
-pub const MAX_OPEN: usize = 1_024;
+pub const MAX_IN_FLIGHT: usize = 1_024;
 /// The maximum number of clients whose last request is remembered. Duplicates from further clients go undetected.
 pub const MAX_CLIENTS: usize = 4_096;
 /// The maximum number of hints handed off per repair interval.
 const MAX_HANDOFFS: usize = 64;
 /// The maximum number of keys compared per repair interval.
-const SUMMARY: usize = 1_024;
+const MAX_SUMMARY_KEYS: usize = 1_024;
 /// The range of operation IDs reserved for each incarnation, larger than any incarnation can use.
 const IDS_PER_INCARNATION: u64 = 1 << 32;
 
 crate::choice! {
     /// The method that determines which of two values is newer.
-    pub enum Versions {
+    pub enum Versioning {
         /// The highest timestamp from a coordinator's clock wins, so clock skew can discard acknowledged writes.
         Clock = "clock",
         /// A write first reads a quorum, then uses a version number above the highest that it found.
@@ -70,7 +70,7 @@ crate::choice! {
 
 crate::choice! {
     /// The mechanisms that update stale replicas.
-    pub enum Repair {
+    pub enum RepairPolicy {
         /// Both read repair and anti-entropy update stale replicas.
         Both = "both",
         /// A read updates the stale replicas that it finds.
@@ -84,7 +84,7 @@ crate::choice! {
 
 /// A node's configuration.
 #[derive(Clone, Copy, Debug)]
-pub struct Rules {
+pub struct NodeConfig {
     /// The number of replicas per key.
     pub n: usize,
     /// The read quorum size.
@@ -92,7 +92,7 @@ pub struct Rules {
     /// The write quorum size.
     pub w: usize,
     /// How the versions of a key are ordered.
-    pub versions: Versions,
+    pub versions: Versioning,
     /// Whether a read writes its result back before replying.
     pub read_back: bool,
     /// Whether nodes further along the ring replace suspected replicas and count toward the quorum.
@@ -100,7 +100,7 @@ pub struct Rules {
     /// Whether a write that a replica missed is stored for it as a hint.
     pub handoff: bool,
     /// How stale replicas catch up.
-    pub repair: Repair,
+    pub repair: RepairPolicy,
     /// The number of ring positions per node.
     pub virtual_nodes: u32,
     /// The request timeout. A replica that has not replied after half of it is suspected.
@@ -109,14 +109,11 @@ pub struct Rules {
 
 /// The acknowledgment to send once a write is durable.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
-pub enum Then {
+pub enum Acknowledgment {
     /// Sends no acknowledgment.
     Nobody,
     /// Sends `Stored` to the operation's coordinator, which may be this node.
-    Stored {
-        id: u64,
-        to: NodeId,
-    },
+    Stored { id: u64, to: NodeId },
     /// Sends `HandedOff` to the node that holds the hint.
     HandedOff {
         to: NodeId,
@@ -135,14 +132,14 @@ pub enum Timer {
     /// The request timeout of an operation.
     Overdue(u64),
     /// A write is durable.
-    Written(Write, Then),
+    Written(Write, Acknowledgment),
     /// The repair interval: pings suspected nodes, hands off hints and runs anti-entropy.
     Beat,
 }
 
 /// The outputs of a handler, for the host to deliver.
 #[derive(Clone, Debug, Default, PartialEq)]
-pub struct Outcome {
+pub struct Output {
     /// Replies to clients.
     pub answers: Vec<(NodeId, kv::Message)>,
     /// Keys whose durable versions changed.
@@ -161,25 +158,25 @@ pub struct Outcome {
 #[derive(Clone, Debug, Hash)]
 pub struct Node {
     /// The state on disk.
-    settled: Store,
+    durable: Store,
     /// The state including writes in flight to the disk.
-    next: Store,
+    pending: Store,
     /// The last operation ID, unique across incarnations.
-    number: u64,
+    last_id: u64,
     ready: bool,
     /// Each client's last request number, for deduplication.
-    asked: Table<NodeId, u64>,
+    last_requests: SortedMap<NodeId, u64>,
     /// The highest version number that this node has assigned.
     last_stamp: u64,
-    pub(super) open: Table<u64, Open>,
-    suspected: Table<NodeId, ()>,
+    pub(super) operations: SortedMap<u64, Operation>,
+    suspected: SortedMap<NodeId, ()>,
     /// Acknowledgments that wait for an equivalent write already in flight to the disk.
-    awaited: Vec<(Write, Then)>,
+    deferred_acks: Vec<(Write, Acknowledgment)>,
     /// The key at which the next anti-entropy round starts.
     cursor: u32,
     members: Rc<[NodeId]>,
-    places: u32,
-    pub(super) ring: Ring,
+    virtual_nodes: u32,
+    pub(super) ring: HashRing,
 }
 
 impl Node {
@@ -189,209 +186,219 @@ impl Node {
         P: Port<Message = Message, Timer = Timer, Write = Write>,
     {
         // The node coordinates nothing until its incarnation number is durable.
-        let life = disk.life + 1;
-        port.persist(Write::Life(life), Some(Timer::Ready));
+        let incarnation = disk.life + 1;
+        port.persist(Write::Life(incarnation), Some(Timer::Ready));
         Node {
-            settled: disk.clone(),
-            next: disk.clone(),
-            number: life * IDS_PER_INCARNATION,
+            durable: disk.clone(),
+            pending: disk.clone(),
+            last_id: incarnation * IDS_PER_INCARNATION,
             ready: false,
-            asked: Table::new(),
+            last_requests: SortedMap::new(),
             last_stamp: 0,
-            open: Table::new(),
-            suspected: Table::new(),
-            awaited: Vec::new(),
+            operations: SortedMap::new(),
+            suspected: SortedMap::new(),
+            deferred_acks: Vec::new(),
             cursor: 0,
             members: Rc::from([]),
-            places: 0,
-            ring: Ring::default(),
+            virtual_nodes: 0,
+            ring: HashRing::default(),
         }
     }
 
     /// Sets the ring's members, which must be in ascending order.
-    pub fn join(&mut self, members: &[NodeId], rules: &Rules) {
-        if self.members[..] != *members || self.places != rules.virtual_nodes {
-            (self.members, self.places) = (Rc::from(members), rules.virtual_nodes);
-            self.ring = Ring::new(members, rules.virtual_nodes);
+    pub fn set_members(&mut self, members: &[NodeId], config: &NodeConfig) {
+        if self.members[..] != *members || self.virtual_nodes != config.virtual_nodes {
+            (self.members, self.virtual_nodes) = (Rc::from(members), config.virtual_nodes);
+            self.ring = HashRing::new(members, config.virtual_nodes);
         }
     }
 
     /// Returns the durable state.
     pub fn store(&self) -> &Store {
-        &self.settled
+        &self.durable
     }
     /// Returns the nodes suspected of having failed.
     pub fn suspected(&self) -> impl Iterator<Item = &NodeId> {
         self.suspected.keys()
     }
     /// Returns the number of operations that this node is coordinating.
-    pub fn open(&self) -> usize {
-        self.open.len()
+    pub fn operations_in_flight(&self) -> usize {
+        self.operations.len()
     }
     /// Returns the N replicas of `key`, in ring order.
-    pub fn homes(&self, key: u32, rules: &Rules) -> Vec<NodeId> {
-        self.ring.preference(u64::from(key), rules.n)
+    pub fn preference_list(&self, key: u32, config: &NodeConfig) -> Vec<NodeId> {
+        self.ring.preference(u64::from(key), config.n)
     }
     /// Returns a digest of the durable versions of `key`.
-    pub fn mark(&self, key: u32) -> u64 {
-        mark(self.settled.get(key))
+    pub fn digest(&self, key: u32) -> u64 {
+        digest(self.durable.get(key))
     }
 
     /// Handles a client request.
-    pub fn ask<P>(&mut self, port: &mut P, from: NodeId, number: u64, key: u32, op: Op, rules: &Rules) -> Outcome
+    pub fn on_client_request<P>(
+        &mut self,
+        port: &mut P,
+        from: NodeId,
+        number: u64,
+        key: u32,
+        op: Op,
+        config: &NodeConfig,
+    ) -> Output
     where
         P: Port<Message = Message, Timer = Timer, Write = Write>,
     {
-        let mut outcome = Outcome::default();
-        if self.asked.get(&from).is_some_and(|last| *last >= number) {
-            return outcome;
+        let mut output = Output::default();
+        if self.last_requests.get(&from).is_some_and(|last| *last >= number) {
+            return output;
         }
-        if self.asked.len() < MAX_CLIENTS || self.asked.contains_key(&from) {
-            self.asked.insert(from, number);
+        if self.last_requests.len() < MAX_CLIENTS || self.last_requests.contains_key(&from) {
+            self.last_requests.insert(from, number);
         }
         // A read-modify-write needs consensus on an order, which quorums do not provide.
-        let cannot = matches!(op, Op::Cas(..) | Op::Add(_));
-        if cannot || !self.ready || self.open.len() >= MAX_OPEN {
-            outcome.answers.push((from, kv::Message::Unable { number, perhaps: false }));
-            return outcome;
+        let is_unsupported = matches!(op, Op::Cas(..) | Op::Add(_));
+        if is_unsupported || !self.ready || self.operations.len() >= MAX_IN_FLIGHT {
+            output.answers.push((from, kv::Message::Unable { number, perhaps: false }));
+            return output;
         }
-        self.begin(port, Open::new(from, number, key, op), rules, &mut outcome);
-        outcome
+        self.start_operation(port, Operation::new(from, number, key, op), config, &mut output);
+        output
     }
 
     /// Handles a message from another node.
-    pub fn on_message<P>(&mut self, port: &mut P, from: NodeId, message: Message, rules: &Rules) -> Outcome
+    pub fn on_message<P>(&mut self, port: &mut P, from: NodeId, message: Message, config: &NodeConfig) -> Output
     where
         P: Port<Message = Message, Timer = Timer, Write = Write>,
     {
-        let mut outcome = Outcome::default();
+        let mut output = Output::default();
         if self.suspected.remove(&from).is_some() {
             port.note(tr!("no longer suspects {from}"));
         }
         match message {
             Message::Put { id, key, versions, hint } => {
-                let then = if id > 0 { Then::Stored { id, to: from } } else { Then::Nobody };
-                self.put(port, key, versions, hint, then);
+                let ack = if id > 0 { Acknowledgment::Stored { id, to: from } } else { Acknowledgment::Nobody };
+                self.put(port, key, versions, hint, ack);
             }
-            Message::Stored { id, .. } => self.stored(port, from, id, rules, &mut outcome),
+            Message::Stored { id, .. } => self.on_stored(port, from, id, config, &mut output),
             Message::Get { id, key } => {
-                let versions = self.settled.all(key);
+                let versions = self.durable.get_with_hints(key);
                 port.send(from, Message::Versions { id, key, versions });
             }
-            Message::Versions { id, versions, .. } => self.found(port, from, id, versions, rules, &mut outcome),
+            Message::Versions { id, versions, .. } => self.on_versions(port, from, id, versions, config, &mut output),
             Message::Handoff { key, versions } => {
-                let mark = mark(&versions);
-                self.put(port, key, versions, None, Then::HandedOff { to: from, mark });
+                let digest = digest(&versions);
+                self.put(port, key, versions, None, Acknowledgment::HandedOff { to: from, mark: digest });
             }
-            Message::HandedOff { key, mark } => {
-                let write = Write::Unhint { to: from, key, mark };
-                if !self.next.has(&write) {
-                    outcome.handed += 1;
-                    self.write(port, write, Then::Nobody);
+            Message::HandedOff { key, mark: digest } => {
+                let write = Write::Unhint { to: from, key, mark: digest };
+                if !self.pending.has(&write) {
+                    output.handed += 1;
+                    self.persist(port, write, Acknowledgment::Nobody);
                 }
             }
-            Message::Summary { first, last, entries } => self.compare(port, from, (first, last), &entries, rules),
-            Message::Exchange { key, versions, back } => {
-                self.put(port, key, versions.clone(), None, Then::Nobody);
-                let own = self.next.all(key);
-                if back && mark(&own) != mark(&versions) {
-                    port.send(from, Message::Exchange { key, versions: own, back: false });
+            Message::Summary { first, last, entries } => self.on_summary(port, from, (first, last), &entries, config),
+            Message::Exchange { key, versions, back: wants_reply } => {
+                self.put(port, key, versions.clone(), None, Acknowledgment::Nobody);
+                let local = self.pending.get_with_hints(key);
+                if wants_reply && digest(&local) != digest(&versions) {
+                    port.send(from, Message::Exchange { key, versions: local, back: false });
                 }
             }
             Message::Ping => port.send(from, Message::Pong),
             Message::Pong => {}
         }
-        outcome
+        output
     }
 
     /// Handles an expired timer or a completed disk write.
-    pub fn on_timer<P>(&mut self, port: &mut P, timer: Timer, rules: &Rules) -> Outcome
+    pub fn on_timer<P>(&mut self, port: &mut P, timer: Timer, config: &NodeConfig) -> Output
     where
         P: Port<Message = Message, Timer = Timer, Write = Write>,
     {
-        let mut outcome = Outcome::default();
+        let mut output = Output::default();
         match timer {
             Timer::Ready => self.ready = true,
-            Timer::Patience(id) => self.on_replica_timeout(port, id, rules, &mut outcome),
-            Timer::Overdue(id) => self.on_request_timeout(port, id, rules, &mut outcome),
-            Timer::Written(write, then) => {
+            Timer::Patience(id) => self.on_replica_timeout(port, id, config, &mut output),
+            Timer::Overdue(id) => self.on_request_timeout(port, id, config, &mut output),
+            Timer::Written(write, ack) => {
                 let key = if let Write::Merge { key, .. } = &write { Some(*key) } else { None };
-                let before = key.map(|key| self.mark(key));
-                self.settled.apply(write);
-                outcome.kept.extend(key.filter(|key| before != Some(self.mark(*key))));
-                let (ready, wait) = self.awaited.drain(..).partition(|(write, _)| self.settled.has(write));
-                self.awaited = wait;
-                let ready: Vec<(Write, Then)> = ready;
-                for (key, then) in ready.iter().map(|(write, then)| (write.key(), *then)).chain([(key, then)]) {
-                    match then {
-                        Then::Stored { id, to } if to == port.id() => self.stored(port, to, id, rules, &mut outcome),
-                        then => self.acknowledge_write(port, then, key.unwrap_or(0)),
+                let before = key.map(|key| self.digest(key));
+                self.durable.apply(write);
+                output.kept.extend(key.filter(|key| before != Some(self.digest(*key))));
+                let (ready, waiting) = self.deferred_acks.drain(..).partition(|(write, _)| self.durable.has(write));
+                self.deferred_acks = waiting;
+                let ready: Vec<(Write, Acknowledgment)> = ready;
+                for (key, ack) in ready.iter().map(|(write, ack)| (write.key(), *ack)).chain([(key, ack)]) {
+                    match ack {
+                        Acknowledgment::Stored { id, to } if to == port.id() => {
+                            self.on_stored(port, to, id, config, &mut output)
+                        }
+                        ack => self.acknowledge_write(port, ack, key.unwrap_or(0)),
                     }
                 }
             }
-            Timer::Beat => self.beat(port, rules),
+            Timer::Beat => self.run_repair(port, config),
         }
-        outcome
+        output
     }
 
     /// Stores versions, either as a replica or as a hint for another node.
-    fn put<P>(&mut self, port: &mut P, key: u32, versions: Rc<[Version]>, hint: Option<NodeId>, then: Then)
+    fn put<P>(&mut self, port: &mut P, key: u32, versions: Rc<[Version]>, hint: Option<NodeId>, ack: Acknowledgment)
     where
         P: Port<Message = Message, Timer = Timer, Write = Write>,
     {
-        let write = Write::of(key, versions, hint);
+        let write = Write::for_versions(key, versions, hint);
         // Skip a write that is already durable or in flight. Otherwise, repeated repairs of the same value could keep a
         // slow disk busy forever.
-        if self.settled.has(&write) {
-            self.acknowledge_write(port, then, key);
-        } else if !self.next.has(&write) {
-            if self.next.takes(&write) {
-                self.write(port, write, then);
+        if self.durable.has(&write) {
+            self.acknowledge_write(port, ack, key);
+        } else if !self.pending.has(&write) {
+            if self.pending.has_capacity_for(&write) {
+                self.persist(port, write, ack);
             }
-        } else if then != Then::Nobody && self.awaited.len() < MAX_OPEN {
-            self.awaited.push((write, then));
+        } else if ack != Acknowledgment::Nobody && self.deferred_acks.len() < MAX_IN_FLIGHT {
+            self.deferred_acks.push((write, ack));
         }
     }
 
     /// Acknowledges a durable write to another node.
-    fn acknowledge_write<P>(&self, port: &mut P, then: Then, key: u32)
+    fn acknowledge_write<P>(&self, port: &mut P, ack: Acknowledgment, key: u32)
     where
         P: Port<Message = Message, Timer = Timer, Write = Write>,
     {
-        match then {
-            Then::Nobody => {}
-            Then::Stored { id, to } => port.send(to, Message::Stored { id }),
-            Then::HandedOff { to, mark } => port.send(to, Message::HandedOff { key, mark }),
+        match ack {
+            Acknowledgment::Nobody => {}
+            Acknowledgment::Stored { id, to } => port.send(to, Message::Stored { id }),
+            Acknowledgment::HandedOff { to, mark: digest } => port.send(to, Message::HandedOff { key, mark: digest }),
         }
     }
 
-    fn write<P>(&mut self, port: &mut P, write: Write, then: Then)
+    fn persist<P>(&mut self, port: &mut P, write: Write, ack: Acknowledgment)
     where
         P: Port<Message = Message, Timer = Timer, Write = Write>,
     {
-        self.next.apply(write.clone());
-        port.persist(write.clone(), Some(Timer::Written(write, then)));
+        self.pending.apply(write.clone());
+        port.persist(write.clone(), Some(Timer::Written(write, ack)));
     }
 
     /// Pings suspected nodes, hands off hints to the others, and starts anti-entropy with a random node.
-    fn beat<P>(&mut self, port: &mut P, rules: &Rules)
+    fn run_repair<P>(&mut self, port: &mut P, config: &NodeConfig)
     where
         P: Port<Message = Message, Timer = Timer, Write = Write>,
     {
         for node in self.suspected.keys() {
             port.send(*node, Message::Ping);
         }
-        let hints = self.settled.hints().filter(|(to, _, _)| !self.suspected.contains_key(to));
+        let hints = self.durable.hints().filter(|(to, _, _)| !self.suspected.contains_key(to));
         for (to, key, versions) in hints.take(MAX_HANDOFFS) {
             port.send(to, Message::Handoff { key, versions: versions.clone() });
         }
         // Always consume one random number, so that the configuration does not shift the stream.
-        let drawn = port.rng().bits();
-        let others: Vec<NodeId> = self.members.iter().copied().filter(|node| *node != port.id()).collect();
-        let exchanges = matches!(rules.repair, Repair::Both | Repair::Exchange);
-        if exchanges && !others.is_empty() {
-            let other = others[(drawn % others.len() as u64) as usize];
-            let (message, next) = self.summary(other, rules);
+        let random = port.rng().bits();
+        let peers: Vec<NodeId> = self.members.iter().copied().filter(|node| *node != port.id()).collect();
+        let runs_anti_entropy = matches!(config.repair, RepairPolicy::Both | RepairPolicy::Exchange);
+        if runs_anti_entropy && !peers.is_empty() {
+            let other = peers[(random % peers.len() as u64) as usize];
+            let (message, next) = self.summary(other, config);
             self.cursor = next;
             if !self.suspected.contains_key(&other) {
                 port.send(other, message);
@@ -400,39 +407,45 @@ impl Node {
     }
 
     /// Returns the digests of the keys that `other` replicates, starting at the cursor, and the next cursor.
-    fn summary(&self, other: NodeId, rules: &Rules) -> (Message, u32) {
+    fn summary(&self, other: NodeId, config: &NodeConfig) -> (Message, u32) {
         let first = self.cursor;
         let mut entries = Vec::new();
         let mut last = u32::MAX;
-        for (key, versions) in self.settled.iter().filter(|(key, _)| *key >= first) {
-            if entries.len() >= SUMMARY {
+        for (key, versions) in self.durable.iter().filter(|(key, _)| *key >= first) {
+            if entries.len() >= MAX_SUMMARY_KEYS {
                 last = key - 1;
                 break;
             }
-            if self.homes(key, rules).contains(&other) {
-                entries.push((key, mark(versions)));
+            if self.preference_list(key, config).contains(&other) {
+                entries.push((key, digest(versions)));
             }
         }
         (Message::Summary { first, last, entries: entries.into() }, last.wrapping_add(1))
     }
 
     /// Sends the versions that the peer lacks or that differ, and requests the peer's own for each key that it has.
-    fn compare<P>(&self, port: &mut P, from: NodeId, (first, last): (u32, u32), theirs: &[(u32, u64)], rules: &Rules)
-    where
+    fn on_summary<P>(
+        &self,
+        port: &mut P,
+        from: NodeId,
+        (first, last): (u32, u32),
+        remote: &[(u32, u64)],
+        config: &NodeConfig,
+    ) where
         P: Port<Message = Message, Timer = Timer, Write = Write>,
     {
         let me = port.id();
-        let mut budget = SUMMARY;
-        for (key, mark) in theirs.iter().filter(|(key, _)| self.homes(*key, rules).contains(&me)) {
-            if *mark != self.mark(*key) && budget > 0 {
+        let mut budget = MAX_SUMMARY_KEYS;
+        for (key, digest) in remote.iter().filter(|(key, _)| self.preference_list(*key, config).contains(&me)) {
+            if *digest != self.digest(*key) && budget > 0 {
                 budget -= 1;
-                let versions = self.settled.get(*key).into();
+                let versions = self.durable.get(*key).into();
                 port.send(from, Message::Exchange { key: *key, versions, back: true });
             }
         }
-        for (key, versions) in self.settled.iter().filter(|(key, _)| (first..=last).contains(key)) {
-            let known = theirs.binary_search_by_key(&key, |(other, _)| *other).is_ok();
-            if !known && budget > 0 && self.homes(key, rules).contains(&from) {
+        for (key, versions) in self.durable.iter().filter(|(key, _)| (first..=last).contains(key)) {
+            let is_listed = remote.binary_search_by_key(&key, |(other, _)| *other).is_ok();
+            if !is_listed && budget > 0 && self.preference_list(key, config).contains(&from) {
                 budget -= 1;
                 port.send(from, Message::Exchange { key, versions: versions.into(), back: false });
             }
@@ -441,7 +454,7 @@ impl Node {
 }
 
 /// Returns a digest of a key's versions.
-pub fn mark(versions: &[Version]) -> u64 {
+pub fn digest(versions: &[Version]) -> u64 {
     let mut digest = Digest::default();
     versions.hash(&mut digest);
     digest.finish()

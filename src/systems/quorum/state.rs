@@ -1,10 +1,10 @@
 //! The state view of a Dynamo-style store: a key's replicas on the ring, and its read and write quorums.
 
 use crate::common::kv::Op;
-use crate::common::ring::{mixed, turn};
+use crate::common::ring::{hash_key, to_turn_fraction};
 use crate::model::Node;
 use crate::model::state::{Badge, Chip, Fill, Grid, Hue, Instance, Panel, Rank, Ring, Row, Scope, StateView, Widget};
-use crate::sim::{NodeId, Table, Time};
+use crate::sim::{NodeId, SortedMap, Time};
 
 use super::node::QuorumNode;
 use super::protocol::Version;
@@ -12,7 +12,7 @@ use super::protocol::Version;
 pub(super) const VIEW: StateView = StateView { panels, badge };
 
 /// The number of keys that are shown.
-const MAX_KEYS: usize = 6;
+const DISPLAYED_KEYS: usize = 6;
 
 fn newest(versions: &[Version]) -> Option<(u64, NodeId, u64)> {
     versions.iter().map(|version| (version.stamp.time, version.stamp.node, version.stamp.id)).max()
@@ -23,34 +23,35 @@ fn panels(scope: &Scope) -> Vec<Panel> {
     let running = || nodes.iter().filter_map(|node| Some((node, &node.state?.node)));
     let Some((first, coordinator)) = running().next() else { return Vec::new() };
     let (n, r, w) = (first.config.n, first.config.r, first.config.w);
-    let homes = |key: u32| coordinator.ring.preference(u64::from(key), n as usize);
-    let keys: Table<u32, ()> = nodes.iter().flat_map(|node| node.disk.iter()).map(|(key, _)| (key, ())).collect();
-    let keys: Vec<u32> = keys.keys().copied().take(MAX_KEYS).collect();
-    let mut reads = running().flat_map(|(_, node)| node.open.values()).filter(|open| open.op == Op::Read);
-    let read = reads.find(|open| open.targets.iter().any(|target| target.found.is_some()));
+    let replicas_of = |key: u32| coordinator.ring.preference(u64::from(key), n as usize);
+    let keys: SortedMap<u32, ()> = nodes.iter().flat_map(|node| node.disk.iter()).map(|(key, _)| (key, ())).collect();
+    let keys: Vec<u32> = keys.keys().copied().take(DISPLAYED_KEYS).collect();
+    let mut reads =
+        running().flat_map(|(_, node)| node.operations.values()).filter(|operation| operation.op == Op::Read);
+    let read = reads.find(|operation| operation.targets.iter().any(|target| target.digest.is_some()));
 
     let row = |node: &Instance<QuorumNode>| {
         let cell = |key: &u32| {
-            if let Some((home, ..)) = node.disk.hints().find(|(_, hinted, _)| hinted == key) {
-                return Some(Chip::dashed(tr!("hint for {}", scope.ordinal(home)), Hue::Caution).or("hint"));
+            if let Some((replica, ..)) = node.disk.hints().find(|(_, hinted, _)| hinted == key) {
+                return Some(Chip::dashed(tr!("hint for {}", scope.ordinal(replica)), Hue::Caution).with_short("hint"));
             }
-            let own = node.disk.get(*key);
+            let versions = node.disk.get(*key);
             let latest = nodes.iter().filter_map(|other| newest(other.disk.get(*key))).max();
-            homes(*key).contains(&node.id).then(|| match own {
-                [_, _, ..] => Chip::solid(tr!("{} siblings", own.len()), Hue::Caution).or(own.len()),
-                [version] if newest(own) == latest => Chip::solid(version.value, Hue::Good).or("new"),
+            replicas_of(*key).contains(&node.id).then(|| match versions {
+                [_, _, ..] => Chip::solid(tr!("{} siblings", versions.len()), Hue::Caution).with_short(versions.len()),
+                [version] if newest(versions) == latest => Chip::solid(version.value, Hue::Good).with_short("new"),
                 _ => Chip::dashed("stale", Hue::Bad),
             })
         };
         let target = read.and_then(|read| Some((read.key, read.targets.iter().find(|target| target.node == node.id)?)));
-        let in_read = target.map(|(key, target)| match target.found {
-            Some(_) => Chip::light(tr!("read k{key}"), Hue::Series(0)).or(format!("k{key}")),
+        let in_read = target.map(|(key, target)| match target.digest {
+            Some(_) => Chip::light(tr!("read k{key}"), Hue::Series(0)).with_short(format!("k{key}")),
             None => Chip::dashed("queried", Hue::Series(0)),
         });
         Row::new(scope.label(node.id), keys.iter().map(cell).chain([in_read]))
     };
     let columns = keys.iter().map(|key| format!("k{key}")).chain(["R set".to_owned()]);
-    let values = Grid::table(columns, scope.by_side(nodes.iter().map(row).collect()));
+    let values = Grid::table(columns, scope.group_by_side(nodes.iter().map(row).collect()));
     let overlap =
         if r + w > n { "R + W > N, so quorums overlap" } else { "R + W is at most N, so a read can be stale" };
 
@@ -59,7 +60,7 @@ fn panels(scope: &Scope) -> Vec<Panel> {
         Chip::new(text, Hue::nth(index), if scope.label(id).down { Fill::Dashed } else { Fill::Solid })
     };
     let focus = keys.first().copied().unwrap_or(0);
-    let replicas: Vec<&str> = homes(focus).into_iter().map(|id| scope.ordinal(id)).collect();
+    let replicas: Vec<&str> = replicas_of(focus).into_iter().map(|id| scope.ordinal(id)).collect();
     let token = |(at, id): (f32, NodeId)| match chip(id, scope.ordinal(id)) {
         chip if chip.fill == Fill::Solid && !replicas.contains(&&*chip.text) => {
             (at, Chip { fill: Fill::Light, ..chip })
@@ -69,12 +70,17 @@ fn panels(scope: &Scope) -> Vec<Panel> {
     let ring = Ring {
         arcs: coordinator.ring.tokens().map(token).collect(),
         keys: (keys.iter())
-            .filter_map(|key| Some((turn(mixed(u64::from(*key))), chip(*homes(*key).first()?, &format!("k{key}")))))
+            .filter_map(|key| {
+                Some((
+                    to_turn_fraction(hash_key(u64::from(*key))),
+                    chip(*replicas_of(*key).first()?, &format!("k{key}")),
+                ))
+            })
             .collect(),
         center: vec![tr!("k{focus} is on nodes"), replicas.join(", ")],
     };
     // In a larger system the store is one part among several.
-    let rank = if scope.has("generator") { Rank::Detail } else { Rank::Main };
+    let rank = if scope.has_kind("generator") { Rank::Detail } else { Rank::Main };
     vec![
         Panel::new(rank, tr!("Quorum replicas: N = {n}, R = {r}, W = {w}"), overlap, values),
         Panel::new(

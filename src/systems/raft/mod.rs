@@ -3,10 +3,10 @@
 mod check;
 mod node;
 pub mod protocol;
-mod runs;
+mod run_length;
 pub(super) mod state;
 
-use crate::model::{Kind, System};
+use crate::model::{KindInfo, System};
 
 pub(super) const SYSTEM: System =
-    System { components: &[(16, Kind::of::<node::RaftNode>())], checks: &[check::CHECK], view: state::VIEW };
+    System { components: &[(16, KindInfo::of::<node::RaftNode>())], checks: &[check::CHECK], view: state::VIEW };

@@ -3,23 +3,27 @@
 //! The servers linked together in the first second of a run form the initial cluster. A server added later retries
 //! AddServer until it is a member. The `wish` setting makes a server request leadership or leave the cluster.
 
-use crate::common::board::{Asked, Placed};
-use crate::common::{FOUNDING, health, kv};
-use crate::model::{Fact, Family, Glyph, Message, Metric, Placeable};
-use crate::sim::{Cell, Component, Context, Item, Lift, Look, Machine, Micros, NodeId, Scale, Work};
+use crate::common::chat_store::{AppendRequest, AppendResult};
+use crate::common::{BOOTSTRAP_DEADLINE, health, kv};
+use crate::model::{ComponentKind, Event, Family, Glyph, Message, Metric};
+use crate::sim::{
+    Appearance, Component, Context, ItemId, LogCell, Machine, MemoryUsage, Micros, NodeId, PortAdapter, Work,
+};
 use crate::systems::chat::primary_backup::Message as History;
 
-use super::protocol::{self, Message as Raft, Mistake, News, Question, Reads, Role, Rules, Server, Store, Write};
+use super::protocol::{
+    self, InjectedBug, Message as Raft, Output, RaftConfig, ReadMode, ReadQuery, Role, Server, Store, Write,
+};
 
 /// Number of recent entries that the inspector shows.
-const CELLS: u64 = 8;
+const DISPLAYED_ENTRIES: u64 = 8;
 /// Retry interval for AddServer and RemoveServer requests.
-pub const ASKS: Micros = Micros::ms(250);
+pub const MEMBERSHIP_RETRY_INTERVAL: Micros = Micros::ms(250);
 
 crate::choice! {
     /// An administrative command for one server.
     #[derive(Default)]
-    pub enum Wish {
+    pub enum AdminCommand {
         /// The server stays in the cluster, or joins it if it is not yet a member.
         #[default]
         Stay = "stay",
@@ -43,21 +47,21 @@ crate::config! { /// Settings of a Raft server.
         /// Quorum check: a leader steps down if no majority responds within the maximum election timeout.
         check_quorum: bool = true, in 0, 0, "";
         /// Method by which the leader serves reads.
-        reads: Reads = Reads::Index, in 0, 0, "";
+        reads: ReadMode = ReadMode::Index, in 0, 0, "";
         /// Maximum number of log entries in one AppendEntries message.
         batch: u32 = 64, in 1, 1024, "";
         /// Number of applied entries after which the server replaces them with a snapshot.
         compaction: u32 = 100, in 1, 4096, "";
         /// Administrative command for this server: transfer leadership to it, or remove it from the cluster.
-        wish: Wish = Wish::Stay, in 0, 0, "";
+        wish: AdminCommand = AdminCommand::Stay, in 0, 0, "";
         /// Injected bug that disables one of Raft's safety rules.
-        mistake: Mistake = Mistake::None, in 0, 0, "";
+        mistake: InjectedBug = InjectedBug::None, in 0, 0, "";
     }
 }
 
 impl RaftNodeConfig {
-    fn rules(&self) -> Rules {
-        Rules {
+    fn protocol_config(&self) -> RaftConfig {
+        RaftConfig {
             election_min: self.election_min,
             election_max: self.election_max,
             heartbeat: self.heartbeat,
@@ -73,7 +77,7 @@ impl RaftNodeConfig {
 
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub enum Timer {
-    Ask,
+    MembershipRetry,
     Raft(protocol::Timer),
 }
 
@@ -85,65 +89,66 @@ pub struct RaftNode {
     requests_sent: u64,
 }
 
-fn port<'c, 'a>(cx: &'c mut Context<'a, RaftNode>) -> Lift<'c, 'a, RaftNode, Raft, protocol::Timer, Write> {
-    Lift { cx, message: Message::Raft, timer: Timer::Raft, write: |write| write }
+fn port<'c, 'a>(cx: &'c mut Context<'a, RaftNode>) -> PortAdapter<'c, 'a, RaftNode, Raft, protocol::Timer, Write> {
+    PortAdapter { cx, message: Message::Raft, timer: Timer::Raft, write: |write| write }
 }
 
 impl RaftNode {
     /// Records the protocol's output events and replies to clients.
-    fn flush_events(&mut self, cx: &mut Context<Self>) {
-        for news in self.server.news() {
-            match news {
-                News::Elected { term } => {
+    fn flush_outputs(&mut self, cx: &mut Context<Self>) {
+        for output in self.server.take_outputs() {
+            match output {
+                Output::Elected { term } => {
                     cx.measure("elections", 1);
-                    cx.fact(Fact::Elected { term });
+                    cx.emit(Event::Elected { term });
                 }
-                News::Appended { term, index, entries } => cx.fact(Fact::Appended { term, index, entries }),
-                News::Restored { index, term, entries } => cx.fact(Fact::Restored { index, term, entries }),
-                News::Applied { index, term } => cx.fact(Fact::Applied { index, term }),
-                News::Answer { client, message } => cx.send(client, message.into()),
-                News::Placed(Placed { asker, conversation, item, place }) => {
-                    cx.fact(Fact::Stored { item, conversation, place });
-                    cx.send(asker, History::Appended { conversation, item, place }.into());
+                Output::Appended { term, index, entries } => cx.emit(Event::Appended { term, index, entries }),
+                Output::Restored { index, term, entries } => cx.emit(Event::Restored { index, term, entries }),
+                Output::Applied { index, term } => cx.emit(Event::Applied { index, term }),
+                Output::Answer { client, message } => cx.send(client, message.into()),
+                Output::Placed(AppendResult { asker: client, conversation, item, place: position }) => {
+                    cx.emit(Event::Stored { item, conversation, place: position });
+                    cx.send(client, History::Appended { conversation, item, place: position }.into());
                 }
-                News::Page { asker, reader, conversation, page } => {
-                    cx.send(asker, History::Entries { conversation, reader, page }.into());
+                Output::Page { asker: client, reader, conversation, page } => {
+                    cx.send(client, History::Entries { conversation, reader, page }.into());
                 }
-                News::Full(asker) => cx.send(asker, History::Busy.into()),
-                News::Elsewhere(asker) => {
+                Output::Full(client) => cx.send(client, History::Busy.into()),
+                Output::Elsewhere(client) => {
                     let primary = self.server.leader().filter(|leader| *leader != cx.id());
-                    cx.send(asker, History::NotPrimary { primary }.into());
+                    cx.send(client, History::NotPrimary { primary }.into());
                 }
             }
         }
     }
 
     /// Requests to join or leave, and retries until the membership matches the `wish` setting.
-    fn wish(&mut self, cx: &mut Context<Self>) {
+    fn reconcile_membership(&mut self, cx: &mut Context<Self>) {
         let me = self.server.me();
-        let leave = cx.config().wish == Wish::Leave;
-        if self.server.is_member() != leave {
+        let should_leave = cx.config().wish == AdminCommand::Leave;
+        if self.server.is_member() != should_leave {
             return;
         }
-        let others: Vec<NodeId> = cx.peers_of("raft-node").collect();
+        let peers: Vec<NodeId> = cx.peers_of("raft-node").collect();
         self.requests_sent += 1;
-        let turn = others.get((self.requests_sent % others.len().max(1) as u64) as usize).copied();
-        let message = if leave { Raft::RemoveServer { server: me.node } } else { Raft::AddServer { server: me } };
-        match self.server.leader().filter(|leader| others.contains(leader)) {
+        let next_peer = peers.get((self.requests_sent % peers.len().max(1) as u64) as usize).copied();
+        let message =
+            if should_leave { Raft::RemoveServer { server: me.node } } else { Raft::AddServer { server: me } };
+        match self.server.leader().filter(|leader| peers.contains(leader)) {
             // A leader handles its own removal locally.
-            None if leave && self.server.leader() == Some(me.node) => {
-                let rules = cx.config().rules();
-                self.server.on_message(&mut port(cx), &rules, me.node, message);
-                self.flush_events(cx);
+            None if should_leave && self.server.leader() == Some(me.node) => {
+                let config = cx.config().protocol_config();
+                self.server.on_message(&mut port(cx), &config, me.node, message);
+                self.flush_outputs(cx);
             }
-            Some(leader) if leave => cx.send(leader, message.into()),
+            Some(leader) if should_leave => cx.send(leader, message.into()),
             leader => {
-                if let Some(other) = leader.or(turn) {
-                    cx.send(other, message.into());
+                if let Some(target) = leader.or(next_peer) {
+                    cx.send(target, message.into());
                 }
             }
         }
-        cx.set(Timer::Ask, ASKS);
+        cx.set(Timer::MembershipRetry, MEMBERSHIP_RETRY_INTERVAL);
     }
 }
 
@@ -155,66 +160,66 @@ impl Component for RaftNode {
 
     fn boot(cx: &mut Context<Self>, disk: &Store) -> Self {
         let mut founders: Vec<NodeId> = Vec::new();
-        if !disk.used && cx.now() <= FOUNDING {
+        if !disk.used && cx.now() <= BOOTSTRAP_DEADLINE {
             founders.extend(cx.peers_of("raft-node").take(protocol::MAX_MEMBERS - 1));
             founders.push(cx.id());
             founders.sort_unstable();
         }
-        let rules = cx.config().rules();
-        let server = Server::boot(&mut port(cx), &rules, disk, &founders);
+        let config = cx.config().protocol_config();
+        let server = Server::boot(&mut port(cx), &config, disk, &founders);
         let mut node = RaftNode { server, requests_sent: 0 };
-        node.flush_events(cx);
-        node.wish(cx);
+        node.flush_outputs(cx);
+        node.reconcile_membership(cx);
         node
     }
 
     fn on_message(&mut self, cx: &mut Context<Self>, from: NodeId, message: Message) {
-        let rules = cx.config().rules();
+        let config = cx.config().protocol_config();
         match message {
-            Message::Raft(message) => self.server.on_message(&mut port(cx), &rules, from, message),
+            Message::Raft(message) => self.server.on_message(&mut port(cx), &config, from, message),
             Message::Kv(kv::Message::Ask { number, key, op }) => {
-                self.server.ask(&mut port(cx), &rules, from, number, key, op);
+                self.server.on_client_request(&mut port(cx), &config, from, number, key, op);
             }
             Message::History(History::Append { conversation, post, floor }) => {
-                self.server.post(&mut port(cx), &rules, Asked { asker: from, conversation, post, floor });
+                self.server.post(&mut port(cx), &config, AppendRequest { asker: from, conversation, post, floor });
             }
             Message::History(History::Read { conversation, reader, after }) => {
-                let question = Question::Page { reader, conversation, after };
-                self.server.page(&mut port(cx), &rules, from, question);
+                let query = ReadQuery::Page { reader, conversation, after };
+                self.server.page(&mut port(cx), &config, from, query);
             }
             Message::Health(health::Message::Ping { round }) => cx.send(from, health::Message::Pong { round }.into()),
-            other => crate::common::not_understood(cx, from, &other),
+            other => crate::common::log_unexpected_message(cx, from, &other),
         }
-        self.flush_events(cx);
+        self.flush_outputs(cx);
     }
 
     fn on_timer(&mut self, cx: &mut Context<Self>, timer: Timer) {
         match timer {
-            Timer::Ask => self.wish(cx),
+            Timer::MembershipRetry => self.reconcile_membership(cx),
             Timer::Raft(timer) => {
-                let rules = cx.config().rules();
-                self.server.on_timer(&mut port(cx), &rules, timer);
-                self.flush_events(cx);
+                let config = cx.config().protocol_config();
+                self.server.on_timer(&mut port(cx), &config, timer);
+                self.flush_outputs(cx);
             }
         }
     }
 
     fn on_dial(&mut self, cx: &mut Context<Self>) {
         let me = self.server.me().node;
-        if cx.config().wish == Wish::Lead {
+        if cx.config().wish == AdminCommand::Lead {
             match self.server.leader() {
                 Some(leader) if leader != me => cx.send(leader, Raft::TransferLeadership { server: me }.into()),
                 Some(_) => {}
                 None => cx.note("cannot request a leadership transfer: no known leader"),
             }
         }
-        self.wish(cx);
+        self.reconcile_membership(cx);
     }
 
-    fn look(&self, config: &RaftNodeConfig) -> Look {
+    fn look(&self, config: &RaftNodeConfig) -> Appearance {
         let server = &self.server;
         let role = match server.role() {
-            Role::Follower if !server.is_member() && config.wish == Wish::Leave => "left",
+            Role::Follower if !server.is_member() && config.wish == AdminCommand::Leave => "left",
             Role::Follower if !server.is_member() => "waits to be added",
             Role::Follower => "follower",
             Role::PreCandidate { .. } => "pre-candidate",
@@ -244,8 +249,8 @@ impl Component for RaftNode {
             Role::PreCandidate { votes } => lines.push(("pre-votes", votes.len().to_string())),
             Role::Candidate { votes, .. } => lines.push(("votes", votes.len().to_string())),
             Role::Leader(leader) => {
-                for (other, progress) in leader.others.iter() {
-                    let text = tr!("{other}: nextIndex {}, matchIndex {}", progress.next, progress.matched);
+                for (peer, progress) in leader.others.iter() {
+                    let text = tr!("{peer}: nextIndex {}, matchIndex {}", progress.next, progress.matched);
                     lines.push(("replicates to", text));
                 }
                 if let Some(transfer) = &leader.transfer {
@@ -255,20 +260,20 @@ impl Component for RaftNode {
             }
             Role::Follower => {}
         }
-        let first = log.last().saturating_sub(CELLS).max(snapshot.index) + 1;
+        let first = log.last().saturating_sub(DISPLAYED_ENTRIES).max(snapshot.index) + 1;
         let cell = |index: u64| {
             let entry = log.get(index)?;
             let text = tr!("{index} t{} {}", entry.term, entry.command.short());
-            Some(Cell { text, settled: index <= commit })
+            Some(LogCell { text, settled: index <= commit })
         };
         let star = matches!(server.role(), Role::Leader(_));
         let ready = server.is_member() && server.leader().is_some();
-        Look { role: role.into(), star, ready, lines, log: (first..=log.last()).filter_map(cell).collect() }
+        Appearance { role: role.into(), star, ready, lines, log: (first..=log.last()).filter_map(cell).collect() }
     }
 
     fn timer_name(timer: &Timer) -> &'static str {
         match timer {
-            Timer::Ask => "membership retry",
+            Timer::MembershipRetry => "membership retry",
             Timer::Raft(protocol::Timer::Election) => "election timeout",
             Timer::Raft(protocol::Timer::Heartbeat) => "heartbeat",
             Timer::Raft(protocol::Timer::Transfer) => "leadership transfer timeout",
@@ -284,17 +289,17 @@ impl Component for RaftNode {
         }
     }
 
-    fn carries(&self, item: Item) -> bool {
+    fn carries(&self, item: ItemId) -> bool {
         self.server.carries(item)
     }
 
-    fn weigh(&self, disk: &Store, scale: &mut Scale) {
+    fn weigh(&self, disk: &Store, scale: &mut MemoryUsage) {
         self.server.weigh(scale);
         disk.log.weigh(scale);
     }
 }
 
-impl Placeable for RaftNode {
+impl ComponentKind for RaftNode {
     const KIND: &'static str = "raft-node";
     const TITLE: &'static str = "Raft server";
     const ABOUT: &'static str =

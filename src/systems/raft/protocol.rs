@@ -31,39 +31,39 @@
 use std::collections::VecDeque;
 use std::rc::Rc;
 
-use crate::common::board::Placed;
+use crate::common::chat_store::AppendResult;
 use crate::common::kv;
 use crate::common::post::Page;
-use crate::common::state_machine::{Command, Effect, Machine, Member};
-use crate::sim::{Micros, NodeId, Port, Scale, Table, Time};
+use crate::common::state_machine::{Command, Effect, Member, StateMachine};
+use crate::sim::{MemoryUsage, Micros, NodeId, Port, SortedMap, Time};
 
+mod bug;
+mod chat;
 mod election;
 mod entry;
-mod history;
 mod leader;
 mod log;
 mod membership;
-mod mistake;
+mod messages;
 mod replication;
-mod wire;
 
 #[cfg(test)]
 mod tests;
 
+pub use bug::InjectedBug;
 pub use entry::Entry;
-pub use leader::{Leader, Progress, Question};
+pub use leader::{Leader, Progress, ReadQuery};
 pub use log::{Log, Snapshot};
-pub use mistake::Mistake;
-pub use wire::{Message, Store, Write};
+pub use messages::{Message, Store, Write};
 
 /// Maximum size of a configuration. As many servers again may be catching up. Further servers are not added.
 pub const MAX_MEMBERS: usize = 32;
 /// Maximum number of uncommitted entries at a leader. Further commands are rejected.
 pub const MAX_UNCOMMITTED: u64 = 1_024;
 /// Maximum number of reads waiting for confirmation. Further reads are rejected.
-pub const MAX_READS: usize = 1_024;
+pub const MAX_PENDING_READS: usize = 1_024;
 /// Maximum number of replies waiting for the disk. Further replies are dropped, as if lost in the network.
-pub const MAX_WAITING: usize = 1_024;
+pub const MAX_DEFERRED: usize = 1_024;
 /// Number of rounds whose start time a leader retains. A lease from an older round is invalid.
 pub const MAX_ROUNDS: usize = 64;
 /// The fraction of a lease that is used, in thousandths, to allow for clock drift.
@@ -72,7 +72,7 @@ pub const LEASE_PERMILLE: u64 = 900;
 crate::choice! {
     /// The method by which a leader serves reads.
     #[derive(Default)]
-    pub enum Reads {
+    pub enum ReadMode {
         /// The leader commits each read to the log, like a write (Raft paper, §8).
         Log = "log",
         /// The leader confirms its leadership with a round of heartbeats, then reads its own state (thesis §6.4).
@@ -87,7 +87,7 @@ crate::choice! {
 
 /// A server's configuration.
 #[derive(Clone, Copy, Debug, PartialEq)]
-pub struct Rules {
+pub struct RaftConfig {
     /// Minimum election timeout.
     pub election_min: Micros,
     /// Maximum election timeout.
@@ -99,13 +99,13 @@ pub struct Rules {
     /// Whether a leader steps down when it receives no replies from a majority.
     pub check_quorum: bool,
     /// How reads are answered.
-    pub reads: Reads,
+    pub reads: ReadMode,
     /// Maximum number of entries per message.
     pub batch: u32,
     /// Number of applied entries that triggers a snapshot.
     pub compaction: u32,
     /// The injected bug, if any.
-    pub mistake: Mistake,
+    pub mistake: InjectedBug,
 }
 
 /// A server's timers.
@@ -143,7 +143,7 @@ pub enum Role {
 
 /// An output event for the host component to record or deliver.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
-pub enum News {
+pub enum Output {
     /// This server became the leader.
     Elected { term: u64 },
     /// Entries were written to the log, replacing everything from `index` on.
@@ -174,7 +174,7 @@ pub enum News {
     /// A reply to a client.
     Answer { client: NodeId, message: kv::Message },
     /// A chat message is committed to its conversation.
-    Placed(Placed),
+    Placed(AppendResult),
     /// The reply to a chat history read.
     Page { asker: NodeId, reader: NodeId, conversation: u32, page: Page },
     /// This node's request was rejected for lack of capacity and had no effect.
@@ -185,11 +185,11 @@ pub enum News {
 
 /// An action deferred until earlier writes are durable.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
-enum Waiting {
+enum DeferredAction {
     /// Send a message, if the term is still current.
     Send { to: NodeId, message: Message, term: u64 },
     /// Mark the log as durable up to this index.
-    Stored { index: u64 },
+    MarkPersisted { index: u64 },
     /// Request votes in this term, now that the server's own vote is durable.
     Campaign { term: u64 },
 }
@@ -201,30 +201,30 @@ pub struct Server {
     /// currentTerm.
     term: u64,
     /// votedFor.
-    vote: Option<NodeId>,
+    voted_for: Option<NodeId>,
     log: Log,
     role: Role,
     /// The leader of the current term, if known.
     leader: Option<NodeId>,
     /// When the last message from the current leader arrived. Initialized to the startup time.
-    heard: Time,
+    last_leader_contact: Time,
     /// commitIndex and lastApplied: committed entries are applied immediately.
-    commit: u64,
-    machine: Rc<Machine>,
+    commit_index: u64,
+    machine: Rc<StateMachine>,
     /// The configurations in the log and the indices of their entries, ascending; the snapshot's is the first.
     configurations: Vec<(u64, Rc<[Member]>)>,
     /// The request number and term of each client's last command that this server appended as leader. These commands
     /// may still commit, so they cannot be reported as failed.
-    taken: Table<NodeId, (u64, u64)>,
+    appended_requests: SortedMap<NodeId, (u64, u64)>,
     /// Whether currentTerm or votedFor changed since they were last written.
-    unsaved: bool,
-    writes: u64,
-    written: u64,
+    hard_state_dirty: bool,
+    writes_issued: u64,
+    writes_completed: u64,
     /// The highest log index that is on disk.
-    stored: u64,
-    waiting: VecDeque<(u64, Waiting)>,
+    persisted_index: u64,
+    deferred: VecDeque<(u64, DeferredAction)>,
     /// Output events that the host has not yet taken.
-    news: Vec<News>,
+    outputs: Vec<Output>,
 }
 
 /// The port that a server needs.
@@ -234,46 +234,46 @@ impl<P: Port<Message = Message, Timer = Timer, Write = Write>> RaftPort for P {}
 impl Server {
     /// Starts or restarts from the disk. On an empty disk, `founders` is the initial configuration. Without founders,
     /// the server has no configuration and waits to be added.
-    pub fn boot<P: RaftPort>(port: &mut P, rules: &Rules, store: &Store, founders: &[NodeId]) -> Server {
-        let first: Rc<[Member]> = founders.iter().map(|node| Member { node: *node, life: 0 }).collect();
+    pub fn boot<P: RaftPort>(port: &mut P, config: &RaftConfig, store: &Store, founders: &[NodeId]) -> Server {
+        let initial_members: Rc<[Member]> = founders.iter().map(|node| Member { node: *node, life: 0 }).collect();
         // A random incarnation distinguishes a new server's disk from any disk that it had before.
-        let life = if founders.is_empty() { port.rng().bits() | 1 } else { 0 };
-        let (life, log) = if store.used {
+        let incarnation = if founders.is_empty() { port.rng().bits() | 1 } else { 0 };
+        let (incarnation, log) = if store.used {
             (store.life, store.log.clone())
         } else {
-            let snapshot = Snapshot { members: first.clone(), ..Snapshot::default() };
-            (life, Log::new(Rc::new(snapshot), Vec::new()))
+            let snapshot = Snapshot { members: initial_members.clone(), ..Snapshot::default() };
+            (incarnation, Log::new(Rc::new(snapshot), Vec::new()))
         };
         let snapshot = log.snapshot().clone();
         let mut server = Server {
-            me: Member { node: port.id(), life },
+            me: Member { node: port.id(), life: incarnation },
             term: store.term,
-            vote: store.vote,
+            voted_for: store.vote,
             role: Role::Follower,
             leader: None,
-            heard: port.now(),
-            commit: snapshot.index,
+            last_leader_contact: port.now(),
+            commit_index: snapshot.index,
             machine: snapshot.machine.clone(),
             configurations: Vec::new(),
-            taken: Table::new(),
-            unsaved: false,
-            writes: 0,
-            written: 0,
-            stored: log.last(),
-            waiting: VecDeque::new(),
-            news: Vec::new(),
+            appended_requests: SortedMap::new(),
+            hard_state_dirty: false,
+            writes_issued: 0,
+            writes_completed: 0,
+            persisted_index: log.last(),
+            deferred: VecDeque::new(),
+            outputs: Vec::new(),
             log,
         };
         if !store.used {
-            server.write(port, Write::Begin { life, founders: first });
+            server.persist(port, Write::Begin { life: incarnation, founders: initial_members });
         }
-        server.restored();
-        for entry in server.log.from(0, usize::MAX) {
-            if let Some((client, number)) = wire::client_request(&entry.command) {
-                server.taken.insert(client, (number, entry.term));
+        server.on_log_restored();
+        for entry in server.log.entries_from(0, usize::MAX) {
+            if let Some((client, number)) = messages::client_request(&entry.command) {
+                server.appended_requests.insert(client, (number, entry.term));
             }
         }
-        server.reset_election_timer(port, rules);
+        server.reset_election_timer(port, config);
         server
     }
 
@@ -286,7 +286,7 @@ impl Server {
     }
     /// votedFor.
     pub fn vote(&self) -> Option<NodeId> {
-        self.vote
+        self.voted_for
     }
     /// Returns the leader of the current term, if known.
     pub fn leader(&self) -> Option<NodeId> {
@@ -294,16 +294,16 @@ impl Server {
     }
     /// commitIndex.
     pub fn commit(&self) -> u64 {
-        self.commit
+        self.commit_index
     }
     pub fn log(&self) -> &Log {
         &self.log
     }
     /// Returns the highest log index that is on disk.
     pub fn stored(&self) -> u64 {
-        self.stored
+        self.persisted_index
     }
-    pub fn machine(&self) -> &Machine {
+    pub fn machine(&self) -> &StateMachine {
         &self.machine
     }
     /// Returns this server's ID and incarnation.
@@ -319,74 +319,96 @@ impl Server {
         self.members().contains(&self.me)
     }
     /// Adds the memory used by the log and the state machine to `scale`.
-    pub fn weigh(&self, scale: &mut Scale) {
-        self.machine.weigh(scale);
+    pub fn weigh(&self, scale: &mut MemoryUsage) {
+        self.machine.add_memory_usage(scale);
         self.log.weigh(scale);
     }
     /// Takes the output events produced since the last call.
-    pub fn news(&mut self) -> Vec<News> {
-        std::mem::take(&mut self.news)
+    pub fn take_outputs(&mut self) -> Vec<Output> {
+        std::mem::take(&mut self.outputs)
     }
 
     /// Handles a message from another server.
-    pub fn on_message<P: RaftPort>(&mut self, port: &mut P, rules: &Rules, from: NodeId, message: Message) {
-        if !self.is_disruption(port.now(), rules, &message)
+    pub fn on_message<P: RaftPort>(&mut self, port: &mut P, config: &RaftConfig, from: NodeId, message: Message) {
+        if !self.is_disruptive_vote_request(port.now(), config, &message)
             && let Some(term) = message.term()
             && term > self.term
         {
-            self.follow(port, rules, term, None);
+            self.become_follower(port, config, term, None);
         }
         match message {
             Message::RequestVote { pre: true, term, last_log_index, last_log_term, .. } => {
-                self.on_pre_vote(port, rules, from, term, (last_log_term, last_log_index));
+                self.on_pre_vote(port, config, from, term, (last_log_term, last_log_index));
             }
             Message::RequestVote { term, last_log_index, last_log_term, .. } => {
-                self.on_request_vote(port, rules, from, term, (last_log_term, last_log_index));
+                self.on_request_vote(port, config, from, term, (last_log_term, last_log_index));
             }
             Message::RequestVoteReply { term, vote_granted, pre } => {
-                self.on_vote(port, rules, from, term, vote_granted, pre);
+                self.on_vote_reply(port, config, from, term, vote_granted, pre);
             }
             Message::AppendEntries { term, prev_log_index, prev_log_term, entries, leader_commit, round } => {
-                if self.accept_leader(port, rules, from, term, round) {
-                    self.on_append(port, rules, from, (prev_log_index, prev_log_term), &entries, leader_commit, round);
+                if self.accept_leader(port, config, from, term, round) {
+                    self.on_append_entries(
+                        port,
+                        config,
+                        from,
+                        (prev_log_index, prev_log_term),
+                        &entries,
+                        leader_commit,
+                        round,
+                    );
                 }
             }
             Message::InstallSnapshot { term, snapshot, round } => {
-                if self.accept_leader(port, rules, from, term, round) {
-                    self.on_install(port, rules, from, snapshot, round);
+                if self.accept_leader(port, config, from, term, round) {
+                    self.on_install_snapshot(port, config, from, snapshot, round);
                 }
             }
             Message::AppendEntriesReply { term, success, index, conflict_term, round, .. } => {
                 if term == self.term {
-                    self.on_append_reply(port, rules, from, success.then_some(()).ok_or(conflict_term), index, round);
+                    self.on_append_entries_reply(
+                        port,
+                        config,
+                        from,
+                        success.then_some(()).ok_or(conflict_term),
+                        index,
+                        round,
+                    );
                 }
             }
             Message::TimeoutNow { term } => {
                 if term == self.term && self.is_member() && !matches!(self.role, Role::Leader(_)) {
                     port.note(tr!("starts an election immediately: {from} is transferring leadership"));
-                    self.stand(port, rules, true);
+                    self.become_candidate(port, config, true);
                 }
             }
-            Message::AddServer { server } => self.on_add_server(port, rules, from, server),
-            Message::RemoveServer { server } => self.on_remove_server(port, rules, from, server),
-            Message::TransferLeadership { server } => self.on_transfer(port, rules, from, server),
+            Message::AddServer { server } => self.on_add_server(port, config, from, server),
+            Message::RemoveServer { server } => self.on_remove_server(port, config, from, server),
+            Message::TransferLeadership { server } => self.on_transfer(port, config, from, server),
         }
-        self.save(port, rules);
+        self.persist_hard_state(port, config);
     }
 
     /// Handles an expired timer.
-    pub fn on_timer<P: RaftPort>(&mut self, port: &mut P, rules: &Rules, timer: Timer) {
+    pub fn on_timer<P: RaftPort>(&mut self, port: &mut P, config: &RaftConfig, timer: Timer) {
         match timer {
-            Timer::Election => self.on_election_timeout(port, rules),
-            Timer::Heartbeat => self.on_heartbeat(port, rules),
+            Timer::Election => self.on_election_timeout(port, config),
+            Timer::Heartbeat => self.on_heartbeat(port, config),
             Timer::Transfer => self.on_transfer_timeout(port),
-            Timer::Written(number) => self.on_written(port, rules, number),
+            Timer::Written(number) => self.on_written(port, config, number),
         }
-        self.save(port, rules);
+        self.persist_hard_state(port, config);
     }
 
     /// Follows the sender and returns `true` if its term is current. Otherwise replies with the newer term.
-    fn accept_leader<P: RaftPort>(&mut self, port: &mut P, rules: &Rules, from: NodeId, term: u64, round: u64) -> bool {
+    fn accept_leader<P: RaftPort>(
+        &mut self,
+        port: &mut P,
+        config: &RaftConfig,
+        from: NodeId,
+        term: u64,
+        round: u64,
+    ) -> bool {
         if term < self.term {
             let (term, index) = (self.term, self.log.last());
             let reply =
@@ -394,25 +416,25 @@ impl Server {
             port.send(from, reply);
             return false;
         }
-        self.follow(port, rules, term, Some(from));
-        self.heard = port.now();
+        self.become_follower(port, config, term, Some(from));
+        self.last_leader_contact = port.now();
         true
     }
 
     /// Adopts `term` if it is newer, and follows `leader` if one is known.
-    fn follow<P: RaftPort>(&mut self, port: &mut P, rules: &Rules, term: u64, leader: Option<NodeId>) {
+    fn become_follower<P: RaftPort>(&mut self, port: &mut P, config: &RaftConfig, term: u64, leader: Option<NodeId>) {
         if term > self.term {
-            (self.term, self.vote, self.unsaved) = (term, None, true);
+            (self.term, self.voted_for, self.hard_state_dirty) = (term, None, true);
         }
         self.leader = leader;
-        self.step_down(port, rules);
+        self.step_down(port, config);
         if leader.is_some() {
-            self.reset_election_timer(port, rules);
+            self.reset_election_timer(port, config);
         }
     }
 
     /// Becomes a follower. A former leader cancels its timers and redirects pending reads.
-    fn step_down<P: RaftPort>(&mut self, port: &mut P, rules: &Rules) {
+    fn step_down<P: RaftPort>(&mut self, port: &mut P, config: &RaftConfig) {
         if let Role::Leader(leader) = std::mem::replace(&mut self.role, Role::Follower) {
             port.note(tr!("steps down as leader; the current term is {}", self.term));
             port.cancel(&Timer::Heartbeat);
@@ -420,149 +442,150 @@ impl Server {
             for read in leader.reads {
                 self.redirect_read(read);
             }
-            self.reset_election_timer(port, rules);
+            self.reset_election_timer(port, config);
         }
     }
 
     /// Resets the election timer to a new random timeout (§5.2).
-    fn reset_election_timer<P: RaftPort>(&mut self, port: &mut P, rules: &Rules) {
-        let spread = rules.election_max.0.saturating_sub(rules.election_min.0);
-        let span = rules.election_min.0 + port.rng().below(spread + 1);
-        port.set(Timer::Election, Micros(span));
+    fn reset_election_timer<P: RaftPort>(&mut self, port: &mut P, config: &RaftConfig) {
+        let jitter = config.election_max.0.saturating_sub(config.election_min.0);
+        let timeout = config.election_min.0 + port.rng().below(jitter + 1);
+        port.set(Timer::Election, Micros(timeout));
     }
 
-    fn answer(&mut self, client: NodeId, message: kv::Message) {
-        self.news.push(News::Answer { client, message });
+    fn reply(&mut self, client: NodeId, message: kv::Message) {
+        self.outputs.push(Output::Answer { client, message });
     }
 
     /// Returns the quorum size of the latest configuration.
-    fn majority(&self, rules: &Rules) -> usize {
+    fn majority(&self, config: &RaftConfig) -> usize {
         let members = self.members().len();
-        if rules.mistake == Mistake::Half { (members / 2).max(1) } else { members / 2 + 1 }
+        if config.mistake == InjectedBug::Half { (members / 2).max(1) } else { members / 2 + 1 }
     }
 
     /// Sends a message once all earlier writes are durable.
-    fn send_when_durable<P: RaftPort>(&mut self, port: &mut P, rules: &Rules, to: NodeId, message: Message) {
-        self.save(port, rules);
+    fn send_when_durable<P: RaftPort>(&mut self, port: &mut P, config: &RaftConfig, to: NodeId, message: Message) {
+        self.persist_hard_state(port, config);
         let term = self.term;
-        self.when_written(port, rules, Waiting::Send { to, message, term });
+        self.defer_until_durable(port, config, DeferredAction::Send { to, message, term });
     }
 
-    fn when_written<P: RaftPort>(&mut self, port: &mut P, rules: &Rules, what: Waiting) {
-        if self.written == self.writes {
-            self.run_deferred(port, rules, what);
-        } else if self.waiting.len() < MAX_WAITING || !matches!(what, Waiting::Send { .. }) {
-            self.waiting.push_back((self.writes, what));
+    fn defer_until_durable<P: RaftPort>(&mut self, port: &mut P, config: &RaftConfig, action: DeferredAction) {
+        if self.writes_completed == self.writes_issued {
+            self.run_deferred(port, config, action);
+        } else if self.deferred.len() < MAX_DEFERRED || !matches!(action, DeferredAction::Send { .. }) {
+            self.deferred.push_back((self.writes_issued, action));
         }
     }
 
-    fn write<P: RaftPort>(&mut self, port: &mut P, write: Write) {
-        self.writes += 1;
-        port.persist(write, Some(Timer::Written(self.writes)));
+    fn persist<P: RaftPort>(&mut self, port: &mut P, write: Write) {
+        self.writes_issued += 1;
+        port.persist(write, Some(Timer::Written(self.writes_issued)));
     }
 
     /// Writes currentTerm and votedFor, if they have changed.
-    fn save<P: RaftPort>(&mut self, port: &mut P, rules: &Rules) {
-        if std::mem::take(&mut self.unsaved) {
-            let vote = self.vote.filter(|_| rules.mistake != Mistake::VoteForgotten);
+    fn persist_hard_state<P: RaftPort>(&mut self, port: &mut P, config: &RaftConfig) {
+        if std::mem::take(&mut self.hard_state_dirty) {
+            let vote = self.voted_for.filter(|_| config.mistake != InjectedBug::VoteForgotten);
             let term = self.term;
-            self.write(port, Write::Vote { term, vote });
+            self.persist(port, Write::Vote { term, vote });
         }
     }
 
-    fn on_written<P: RaftPort>(&mut self, port: &mut P, rules: &Rules, number: u64) {
-        self.written = self.written.max(number);
-        while self.waiting.front().is_some_and(|(number, _)| *number <= self.written) {
-            let Some((_, what)) = self.waiting.pop_front() else { break };
-            self.run_deferred(port, rules, what);
+    fn on_written<P: RaftPort>(&mut self, port: &mut P, config: &RaftConfig, number: u64) {
+        self.writes_completed = self.writes_completed.max(number);
+        while self.deferred.front().is_some_and(|(number, _)| *number <= self.writes_completed) {
+            let Some((_, action)) = self.deferred.pop_front() else { break };
+            self.run_deferred(port, config, action);
         }
     }
 
-    fn run_deferred<P: RaftPort>(&mut self, port: &mut P, rules: &Rules, what: Waiting) {
-        match what {
+    fn run_deferred<P: RaftPort>(&mut self, port: &mut P, config: &RaftConfig, action: DeferredAction) {
+        match action {
             // A message from an earlier term would be ignored anyway.
-            Waiting::Send { to, message, term } if term == self.term => port.send(to, message),
-            Waiting::Send { .. } => {}
-            Waiting::Stored { index } => {
-                self.stored = self.stored.max(index);
-                self.advance_commit(port, rules);
+            DeferredAction::Send { to, message, term } if term == self.term => port.send(to, message),
+            DeferredAction::Send { .. } => {}
+            DeferredAction::MarkPersisted { index } => {
+                self.persisted_index = self.persisted_index.max(index);
+                self.advance_commit(port, config);
             }
-            Waiting::Campaign { term } => self.campaign(port, rules, term),
+            DeferredAction::Campaign { term } => self.campaign(port, config, term),
         }
     }
 
     /// Writes entries to the log and the disk, replacing everything from `index` on.
-    fn put<P: RaftPort>(&mut self, port: &mut P, rules: &Rules, index: u64, entries: &[Entry]) {
-        self.save(port, rules);
+    fn write_entries<P: RaftPort>(&mut self, port: &mut P, config: &RaftConfig, index: u64, entries: &[Entry]) {
+        self.persist_hard_state(port, config);
         // Durable entries and pending writes from `index` on are about to be overwritten.
-        let before = index - 1;
-        self.stored = self.stored.min(before);
-        for (_, waiting) in &mut self.waiting {
-            if let Waiting::Stored { index } = waiting {
-                *index = (*index).min(before);
+        let prev_index = index - 1;
+        self.persisted_index = self.persisted_index.min(prev_index);
+        for (_, action) in &mut self.deferred {
+            if let DeferredAction::MarkPersisted { index } = action {
+                *index = (*index).min(prev_index);
             }
         }
-        self.configurations.retain(|(at, _)| *at < index || *at == self.log.snapshot().index);
+        self.configurations
+            .retain(|(entry_index, _)| *entry_index < index || *entry_index == self.log.snapshot().index);
         self.log.put(index, entries);
-        for (at, entry) in (index..).zip(entries) {
+        for (entry_index, entry) in (index..).zip(entries) {
             if let Command::Configuration(members) = &entry.command {
-                self.configurations.push((at, members.clone()));
+                self.configurations.push((entry_index, members.clone()));
             }
         }
-        self.write(port, Write::Entries { index, entries: Rc::from(entries) });
+        self.persist(port, Write::Entries { index, entries: Rc::from(entries) });
         let stamps = entries.iter().map(Entry::stamp).collect();
-        self.news.push(News::Appended { term: self.term, index, entries: stamps });
+        self.outputs.push(Output::Appended { term: self.term, index, entries: stamps });
         let index = self.log.last();
-        self.when_written(port, rules, Waiting::Stored { index });
+        self.defer_until_durable(port, config, DeferredAction::MarkPersisted { index });
     }
 
     /// Rebuilds the configurations from the log and emits `Restored`.
-    fn restored(&mut self) {
+    fn on_log_restored(&mut self) {
         let snapshot = self.log.snapshot();
         self.configurations = vec![(snapshot.index, snapshot.members.clone())];
-        let entries = self.log.from(0, usize::MAX);
-        for (at, entry) in (snapshot.index + 1..).zip(entries) {
+        let entries = self.log.entries_from(0, usize::MAX);
+        for (entry_index, entry) in (snapshot.index + 1..).zip(entries) {
             if let Command::Configuration(members) = &entry.command {
-                self.configurations.push((at, members.clone()));
+                self.configurations.push((entry_index, members.clone()));
             }
         }
         let entries = entries.iter().map(Entry::stamp).collect();
-        self.news.push(News::Restored { index: snapshot.index, term: snapshot.term, entries });
+        self.outputs.push(Output::Restored { index: snapshot.index, term: snapshot.term, entries });
     }
 
     /// Applies all entries up to `commit`, and compacts the log once enough have been applied.
-    fn apply<P: RaftPort>(&mut self, port: &mut P, rules: &Rules, commit: u64) {
-        if commit <= self.commit {
+    fn commit_to<P: RaftPort>(&mut self, port: &mut P, config: &RaftConfig, commit: u64) {
+        if commit <= self.commit_index {
             return;
         }
-        let leads = matches!(self.role, Role::Leader(_));
-        for index in self.commit + 1..=commit {
+        let is_leader = matches!(self.role, Role::Leader(_));
+        for index in self.commit_index + 1..=commit {
             let Some(entry) = self.log.get(index) else { break };
             let effects = Rc::make_mut(&mut self.machine).apply(&entry.command);
-            self.commit = index;
+            self.commit_index = index;
             // A leader replies only for entries of its own term; other clients retry. It reports every chat post.
             let should_reply =
-                |effect: &Effect| leads && (entry.term == self.term || matches!(effect, Effect::Placed(_)));
-            self.news.extend(effects.into_iter().filter(should_reply).map(News::from));
+                |effect: &Effect| is_leader && (entry.term == self.term || matches!(effect, Effect::Placed(_)));
+            self.outputs.extend(effects.into_iter().filter(should_reply).map(Output::from));
         }
-        self.news.push(News::Applied { index: self.commit, term: self.term });
-        let snapshot = self.log.snapshot().index;
-        if self.commit - snapshot >= u64::from(rules.compaction) {
-            self.compact(port, rules);
+        self.outputs.push(Output::Applied { index: self.commit_index, term: self.term });
+        let snapshot_index = self.log.snapshot().index;
+        if self.commit_index - snapshot_index >= u64::from(config.compaction) {
+            self.compact(port, config);
         }
     }
 
     #[cold]
-    fn compact<P: RaftPort>(&mut self, port: &mut P, rules: &Rules) {
-        let index = self.commit;
+    fn compact<P: RaftPort>(&mut self, port: &mut P, config: &RaftConfig) {
+        let index = self.commit_index;
         let Some(term) = self.log.term(index) else { return };
-        let place = self.configurations.iter().rposition(|(at, _)| *at <= index).unwrap_or(0);
-        let members = self.configurations[place].1.clone();
-        self.configurations.drain(..place);
+        let position = self.configurations.iter().rposition(|(entry_index, _)| *entry_index <= index).unwrap_or(0);
+        let members = self.configurations[position].1.clone();
+        self.configurations.drain(..position);
         self.configurations[0].0 = index;
         let snapshot = Rc::new(Snapshot { index, term, members, machine: self.machine.clone() });
         self.log.install(snapshot.clone());
-        self.write(port, Write::Snapshot(snapshot));
-        self.when_written(port, rules, Waiting::Stored { index });
+        self.persist(port, Write::Snapshot(snapshot));
+        self.defer_until_durable(port, config, DeferredAction::MarkPersisted { index });
     }
 }

@@ -1,10 +1,10 @@
 //! The state view of Raft: the replicated logs side by side.
 
-use crate::common::panels::{command, log_matrix, log_window};
+use crate::common::panels::{command_label, log_matrix, log_window};
 use crate::common::post::Post;
-use crate::model::state::{Badge, Chip, Fill, HISTORY, Hue, Instance, Panel, Rank, Scope, StateView};
-use crate::model::{Message, Node, What};
-use crate::sim::{Table, Time};
+use crate::model::state::{Badge, Chip, Fill, Hue, Instance, LOG_WINDOW_DURATION, Panel, Rank, Scope, StateView};
+use crate::model::{Message, Node, RecordKind};
+use crate::sim::{SortedMap, Time};
 
 use super::node::RaftNode;
 use super::protocol::{Entry, Message as Raft, Role};
@@ -25,10 +25,14 @@ fn panels(scope: &Scope) -> Vec<Panel> {
         let commit = server.map_or(snapshot, |server| server.commit());
         let cell = |index: u64| {
             let Some(entry) = log.get(index).or(compacted.get(&index).copied().filter(|_| index <= snapshot)) else {
-                return (index, Chip::light("snapshot", Hue::Plain).or("snap"));
+                return (index, Chip::light("snapshot", Hue::Plain).with_short("snap"));
             };
             let fill = if index <= commit { Fill::Solid } else { Fill::Dashed };
-            (index, Chip::new(command(&entry.command), term_hue(entry.term), fill).or(format!("t{}", entry.term)))
+            (
+                index,
+                Chip::new(command_label(&entry.command), term_hue(entry.term), fill)
+                    .with_short(format!("t{}", entry.term)),
+            )
         };
         let mut label = scope.label(raft.id);
         if let Some(server) = server {
@@ -45,16 +49,17 @@ fn panels(scope: &Scope) -> Vec<Panel> {
 }
 
 /// Returns the highest-term entry recently sent for each index. For a compacted index, that is the committed entry.
-fn recently_sent<'a>(scope: &Scope<'a>) -> Table<u64, &'a Entry> {
-    let mut sent: Table<u64, &Entry> = Table::new();
-    for record in scope.records(HISTORY) {
-        if let What::Sent { message: Message::Raft(Raft::AppendEntries { prev_log_index, entries, .. }), .. } =
-            &record.what
+fn recently_sent<'a>(scope: &Scope<'a>) -> SortedMap<u64, &'a Entry> {
+    let mut sent: SortedMap<u64, &Entry> = SortedMap::new();
+    for record in scope.records(LOG_WINDOW_DURATION) {
+        if let RecordKind::Sent {
+            message: Message::Raft(Raft::AppendEntries { prev_log_index, entries, .. }), ..
+        } = &record.what
         {
             for (index, entry) in (prev_log_index + 1..).zip(entries.iter()) {
-                let known = sent.or_insert_with(index, || entry);
-                if entry.term > known.term {
-                    *known = entry;
+                let latest = sent.or_insert_with(index, || entry);
+                if entry.term > latest.term {
+                    *latest = entry;
                 }
             }
         }
@@ -64,17 +69,17 @@ fn recently_sent<'a>(scope: &Scope<'a>) -> Table<u64, &'a Entry> {
 
 fn badge(node: &Node, _: Time) -> Option<Badge> {
     let server = &node.component::<RaftNode>()?.0?.server;
-    let leads = matches!(server.role(), Role::Leader(_));
-    let badge = Badge::value(tr!("term {}", server.term())).colored(term_hue(server.term()), leads);
+    let is_leader = matches!(server.role(), Role::Leader(_));
+    let badge = Badge::value(tr!("term {}", server.term())).colored(term_hue(server.term()), is_leader);
     Some(Badge { timer: "election timeout", ..badge })
 }
 
 /// Returns the value that a Raft server has applied for a key.
-pub(in crate::systems) fn read(node: &Node, key: u32) -> Option<u64> {
+pub(in crate::systems) fn applied_value(node: &Node, key: u32) -> Option<u64> {
     Some(node.component::<RaftNode>()?.0?.server.machine().read(key).unwrap_or(0))
 }
 
 /// Returns the chat message that a Raft server has applied at a position of a conversation.
-pub(in crate::systems) fn post(node: &Node, conversation: u32, position: u64) -> Option<&Post> {
+pub(in crate::systems) fn applied_post(node: &Node, conversation: u32, position: u64) -> Option<&Post> {
     node.component::<RaftNode>()?.0?.server.machine().board().logs().get(conversation)?.get(position)
 }

@@ -5,12 +5,12 @@ mod script;
 
 use std::rc::Rc;
 
-use crate::model::{Family, Form, Glyph, Message, Metric, Placeable, Step};
-use crate::sim::{Component, Context, Look, Micros, NodeId, Work};
+use crate::model::{ComponentKind, Family, Glyph, Message, MessageRole, Metric, OpPhase};
+use crate::sim::{Appearance, Component, Context, Micros, NodeId, Work};
 
 use super::protocol::Message as Said;
 
-pub use script::{Deed, End, Operation, Script};
+pub use script::{CallOutcome, Operation, Script, ScriptEvent};
 
 crate::config! {
     /// Settings of a recorded process.
@@ -29,109 +29,116 @@ pub enum Timer {
 }
 
 #[derive(Clone, Debug, Hash)]
-pub struct Recorded {
+pub struct RecordedProcess {
     /// The script index of the next event.
-    next: u32,
+    next_index: u32,
 }
 
-impl Recorded {
-    fn wait(&self, cx: &mut Context<Self>) {
-        if let Some((at, _)) = cx.config().script.deeds().get(self.next as usize) {
+impl RecordedProcess {
+    fn schedule_next(&self, cx: &mut Context<Self>) {
+        if let Some((at, _)) = cx.config().script.events().get(self.next_index as usize) {
             cx.set(Timer::Next, at.since(cx.now()));
         }
     }
 
-    fn act(cx: &mut Context<Self>, number: u32, deed: &Deed) {
-        match deed {
-            Deed::Note(text) => cx.note(text.clone()),
-            Deed::Tell { to, takes, text } => {
+    fn replay(cx: &mut Context<Self>, index: u32, event: &ScriptEvent) {
+        match event {
+            ScriptEvent::Note(text) => cx.note(text.clone()),
+            ScriptEvent::Tell { to, takes: latency, text } => {
                 let to = cx.peers().iter().find(|peer| peer.template == *to).map(|peer| peer.id);
-                let said = Said { text: text.clone(), form: Form::Beat, takes: *takes, number, answer: None };
+                let message =
+                    Said { text: text.clone(), form: MessageRole::Beat, takes: *latency, number: index, answer: None };
                 if let Some(to) = to {
-                    cx.send(to, said.into());
+                    cx.send(to, message.into());
                 }
             }
-            Deed::Call { took, end, text, came, operation } => {
+            ScriptEvent::Call { took: duration, end: outcome, text, came: reply_text, operation } => {
                 if let Some(operation) = operation {
-                    cx.fact(operation.fact(Step::Invoke));
+                    cx.emit(operation.to_event(OpPhase::Invoke));
                 }
                 // The recording does not say when the call took effect, so show it halfway between call and return.
-                let there = Micros(took.0 / 2);
-                let form = if *end == End::Ok { Form::Accept } else { Form::Refuse };
-                let back = Micros(took.0 - there.0);
-                let answer = Said { text: came.clone(), form, takes: back, number, answer: None };
-                let answered = matches!(end, End::Ok | End::Fail).then(|| Rc::new(answer));
-                if *end == End::Info {
-                    cx.set(Timer::GaveUp(number), *took);
+                let request_latency = Micros(duration.0 / 2);
+                let form = if *outcome == CallOutcome::Ok { MessageRole::Accept } else { MessageRole::Refuse };
+                let reply_latency = Micros(duration.0 - request_latency.0);
+                let reply = Said { text: reply_text.clone(), form, takes: reply_latency, number: index, answer: None };
+                let reply = matches!(outcome, CallOutcome::Ok | CallOutcome::Fail).then(|| Rc::new(reply));
+                if *outcome == CallOutcome::Info {
+                    cx.set(Timer::GaveUp(index), *duration);
                 }
-                let asked = cx.peers().first().map(|peer| peer.id);
-                if let Some(asked) = asked {
+                let server = cx.peers().first().map(|peer| peer.id);
+                if let Some(server) = server {
                     let text = text.clone();
-                    cx.send(asked, Said { text, form: Form::Request, takes: there, number, answer: answered }.into());
+                    cx.send(
+                        server,
+                        Said { text, form: MessageRole::Request, takes: request_latency, number: index, answer: reply }
+                            .into(),
+                    );
                 }
             }
         }
     }
 
     /// Records the outcome of a call in the history.
-    fn over(cx: &mut Context<Self>, number: u32, step: Step) {
-        let deeds = cx.config().script.deeds();
-        if let Some((_, Deed::Call { operation: Some(operation), .. })) = deeds.get(number as usize) {
-            cx.fact(operation.fact(step));
+    fn complete_call(cx: &mut Context<Self>, index: u32, step: OpPhase) {
+        let events = cx.config().script.events();
+        if let Some((_, ScriptEvent::Call { operation: Some(operation), .. })) = events.get(index as usize) {
+            cx.emit(operation.to_event(step));
         }
     }
 }
 
-impl Component for Recorded {
+impl Component for RecordedProcess {
     type Message = Message;
     type Config = RecordedConfig;
     type Disk = ();
     type Timer = Timer;
 
     fn boot(cx: &mut Context<Self>, (): &()) -> Self {
-        let recorded = Recorded { next: 0 };
-        recorded.wait(cx);
-        recorded
+        let process = RecordedProcess { next_index: 0 };
+        process.schedule_next(cx);
+        process
     }
 
     fn on_message(&mut self, cx: &mut Context<Self>, from: NodeId, message: Message) {
-        let Message::Recorded(said) = message else { return crate::common::not_understood(cx, from, &message) };
-        match said.form {
-            Form::Request => {
-                if let Some(answer) = said.answer {
-                    cx.send(from, Message::Recorded((*answer).clone()));
+        let Message::Recorded(message) = message else {
+            return crate::common::log_unexpected_message(cx, from, &message);
+        };
+        match message.form {
+            MessageRole::Request => {
+                if let Some(reply) = message.answer {
+                    cx.send(from, Message::Recorded((*reply).clone()));
                 }
             }
-            Form::Accept => Recorded::over(cx, said.number, Step::Ok),
-            Form::Refuse => Recorded::over(cx, said.number, Step::Fail),
+            MessageRole::Accept => RecordedProcess::complete_call(cx, message.number, OpPhase::Ok),
+            MessageRole::Refuse => RecordedProcess::complete_call(cx, message.number, OpPhase::Fail),
             // The receiver's own script contains its reaction.
-            Form::Reply | Form::Beat => {}
+            MessageRole::Reply | MessageRole::Beat => {}
         }
     }
 
     fn on_timer(&mut self, cx: &mut Context<Self>, timer: Timer) {
         match timer {
             Timer::Next => {
-                let deeds = cx.config().script.deeds();
-                while let Some((_, deed)) = deeds.get(self.next as usize).filter(|(at, _)| *at <= cx.now()) {
-                    Recorded::act(cx, self.next, deed);
-                    self.next += 1;
+                let events = cx.config().script.events();
+                while let Some((_, event)) = events.get(self.next_index as usize).filter(|(at, _)| *at <= cx.now()) {
+                    RecordedProcess::replay(cx, self.next_index, event);
+                    self.next_index += 1;
                 }
-                self.wait(cx);
+                self.schedule_next(cx);
             }
-            Timer::GaveUp(number) => Recorded::over(cx, number, Step::Info),
+            Timer::GaveUp(index) => RecordedProcess::complete_call(cx, index, OpPhase::Info),
         }
     }
 
-    fn look(&self, config: &RecordedConfig) -> Look {
-        let deeds = config.script.deeds();
-        let (done, all) = (self.next as usize, deeds.len());
-        let mut lines = vec![("events replayed", tr!("{done} of {all}"))];
-        let last = deeds[..done.min(all)].last().map(|(_, deed)| deed.text());
+    fn look(&self, config: &RecordedConfig) -> Appearance {
+        let events = config.script.events();
+        let (replayed, total) = (self.next_index as usize, events.len());
+        let mut lines = vec![("events replayed", tr!("{replayed} of {total}"))];
+        let last = events[..replayed.min(total)].last().map(|(_, event)| event.text());
         if let Some(last) = last.filter(|last| !last.is_empty()) {
             lines.push(("last event", last.to_string()));
         }
-        Look { role: "recorded".into(), ready: true, lines, ..Look::default() }
+        Appearance { role: "recorded".into(), ready: true, lines, ..Appearance::default() }
     }
 
     fn timer_name(timer: &Timer) -> &'static str {
@@ -146,7 +153,7 @@ impl Component for Recorded {
     }
 }
 
-impl Placeable for Recorded {
+impl ComponentKind for RecordedProcess {
     const KIND: &'static str = "recorded";
     const TITLE: &'static str = "Recorded process";
     const ABOUT: &'static str = "Replays the events of one process from an imported recording.";

@@ -2,7 +2,7 @@
 
 use std::rc::Rc;
 
-use crate::model::{Family, Form, Wire};
+use crate::model::{Family, MessageRole, WireMessage};
 use crate::sim::Micros;
 
 /// A recorded message, request or reply.
@@ -11,7 +11,7 @@ pub struct Message {
     /// The content, if the recording has it.
     pub text: Rc<str>,
     /// Whether this is a request, a successful reply, a failure or a one-way message.
-    pub form: Form,
+    pub form: MessageRole,
     /// The recorded latency.
     pub takes: Micros,
     /// The index of the originating event in the caller's script.
@@ -20,17 +20,17 @@ pub struct Message {
     pub answer: Option<Rc<Message>>,
 }
 
-impl Wire for Message {
+impl WireMessage for Message {
     const FAMILY: Family = Family::Work;
     fn name(&self) -> &'static str {
         match self.form {
-            Form::Request => "Call",
-            Form::Accept => "Ok",
-            Form::Refuse => "Fail",
-            Form::Reply | Form::Beat => "Message",
+            MessageRole::Request => "Call",
+            MessageRole::Accept => "Ok",
+            MessageRole::Refuse => "Fail",
+            MessageRole::Reply | MessageRole::Beat => "Message",
         }
     }
-    fn form(&self) -> Form {
+    fn form(&self) -> MessageRole {
         self.form
     }
     fn takes(&self) -> Option<Micros> {

@@ -5,17 +5,17 @@
 
 use std::rc::Rc;
 
-use crate::common::checking::{trouble, unsettles};
-use crate::model::{Check, CheckKind, Doubt, Fact, Limit, Record, Violation, What, World};
-use crate::sim::{Micros, NodeId, RecordId, Scale, Table, Time};
+use crate::common::check_support::{has_fault, is_disruption_or_loss};
+use crate::model::{Check, CheckKind, Event, Inconclusive, LimitTracker, Record, RecordKind, Violation, World};
+use crate::sim::{MemoryUsage, Micros, NodeId, RecordId, SortedMap, Time};
 
-use super::protocol::{Saga, Told};
+use super::protocol::{SagaEvent, SagaId};
 
 const NAME: &str = "saga";
-const PROMISE: &str = "Within 20 s after the last failure ends, every saga either completes all steps or compensates \
+const PROPERTY: &str = "Within 20 s after the last failure ends, every saga either completes all steps or compensates \
     each completed step exactly once, in reverse order. Money is conserved.";
 /// Maximum number of sagas tracked. The oldest finished saga is evicted first.
-pub const WATCHED: usize = 512;
+pub const MAX_TRACKED: usize = 512;
 /// How long after the end of the last failure a saga must have ended.
 pub const ENDED_WITHIN: Micros = Micros::secs(20);
 /// The interval between checks for overdue sagas.
@@ -23,149 +23,176 @@ const CHECK_INTERVAL: Micros = Micros::secs(1);
 
 /// The observed state of a saga.
 #[derive(Clone, Debug)]
-struct Seen {
+struct ObservedSaga {
     steps: u32,
-    begun: Time,
+    started_at: Time,
     record: RecordId,
     /// The services with a committed, uncompensated step, in commit order.
-    done: Vec<NodeId>,
+    committed: Vec<NodeId>,
     /// The services that have compensated their step.
-    undone: Vec<NodeId>,
-    sum: i64,
+    compensated: Vec<NodeId>,
+    net_change: i64,
     ended: bool,
     /// Whether a violation has already been reported for this saga.
-    told: bool,
+    reported: bool,
 }
 
 #[derive(Clone, Debug)]
-struct Sagas {
-    seen: Table<Saga, Rc<Seen>>,
+struct SagaCheck {
+    sagas: SortedMap<SagaId, Rc<ObservedSaga>>,
     /// The time of the last failure or repair.
     last_fault: Time,
     next_check: Time,
-    limit: Limit,
+    limit: LimitTracker,
 }
 
-impl Sagas {
-    fn told(&mut self, record: &Record, told: &Told, world: &World) -> Option<Violation> {
-        if let Told::Began { saga, steps } = told {
-            if self.seen.len() >= WATCHED {
-                let over = self.seen.iter().filter(|(_, seen)| seen.ended || seen.told);
-                let oldest = over.min_by_key(|(_, seen)| seen.record).map(|(saga, _)| *saga);
-                self.limit.reached(oldest.is_none(), record.at);
-                self.seen.remove(&oldest?);
+impl SagaCheck {
+    fn on_event(&mut self, record: &Record, event: &SagaEvent, world: &World) -> Option<Violation> {
+        if let SagaEvent::Began { saga, steps } = event {
+            if self.sagas.len() >= MAX_TRACKED {
+                let finished = self.sagas.iter().filter(|(_, observed)| observed.ended || observed.reported);
+                let oldest = finished.min_by_key(|(_, observed)| observed.record).map(|(saga, _)| *saga);
+                self.limit.mark_if_full(oldest.is_none(), record.at);
+                self.sagas.remove(&oldest?);
             }
-            let (begun, record, steps) = (record.at, record.id, *steps);
-            let (done, undone) = (Vec::new(), Vec::new());
-            self.seen
-                .insert(*saga, Rc::new(Seen { steps, begun, record, done, undone, sum: 0, ended: false, told: false }));
+            let (started_at, record, steps) = (record.at, record.id, *steps);
+            let (committed, compensated) = (Vec::new(), Vec::new());
+            self.sagas.insert(
+                *saga,
+                Rc::new(ObservedSaga {
+                    steps,
+                    started_at,
+                    record,
+                    committed,
+                    compensated,
+                    net_change: 0,
+                    ended: false,
+                    reported: false,
+                }),
+            );
             return None;
         }
-        let (Told::Did { saga, .. } | Told::Declined { saga } | Told::Undid { saga, .. } | Told::Ended { saga, .. }) =
-            told
+        let (SagaEvent::Did { saga, .. }
+        | SagaEvent::Declined { saga }
+        | SagaEvent::Undid { saga, .. }
+        | SagaEvent::Ended { saga, .. }) = event
         else {
             return None;
         };
-        let seen = Rc::make_mut(self.seen.get_mut(saga)?);
-        let (node, me) = (record.node, world.name(record.node));
-        let problem = match told {
-            Told::Did { change, .. } => {
-                let again = seen.done.contains(&node) || seen.undone.contains(&node);
-                seen.done.push(node);
-                seen.sum += change;
-                again.then(|| tr!("{me} executes its step of {saga} twice"))
+        let observed = Rc::make_mut(self.sagas.get_mut(saga)?);
+        let (node, node_name) = (record.node, world.name(record.node));
+        let problem = match event {
+            SagaEvent::Did { change, .. } => {
+                let is_repeat = observed.committed.contains(&node) || observed.compensated.contains(&node);
+                observed.committed.push(node);
+                observed.net_change += change;
+                is_repeat.then(|| tr!("{node_name} executes its step of {saga} twice"))
             }
-            Told::Undid { change, .. } => {
-                seen.sum += change;
-                let last = seen.done.last().copied();
-                let index = seen.done.iter().position(|other| *other == node);
-                index.map(|index| seen.done.remove(index));
-                let twice = seen.undone.contains(&node);
-                seen.undone.push(node);
+            SagaEvent::Undid { change, .. } => {
+                observed.net_change += change;
+                let last = observed.committed.last().copied();
+                let index = observed.committed.iter().position(|other| *other == node);
+                index.map(|index| observed.committed.remove(index));
+                let is_repeat = observed.compensated.contains(&node);
+                observed.compensated.push(node);
                 match last {
-                    _ if twice => Some(tr!("{me} compensates its step of {saga} twice, applying {change:+} again")),
+                    _ if is_repeat => {
+                        Some(tr!("{node_name} compensates its step of {saga} twice, applying {change:+} again"))
+                    }
                     Some(last) if last != node => {
-                        Some(tr!("{me} compensates {saga} before the later step at {}", world.name(last)))
+                        Some(tr!("{node_name} compensates {saga} before the later step at {}", world.name(last)))
                     }
                     _ => None,
                 }
             }
-            Told::Ended { whole, .. } => {
-                seen.ended = true;
-                match whole {
-                    true if seen.done.len() != seen.steps as usize => {
-                        Some(tr!("{saga} completes with only {} of {} steps done", seen.done.len(), seen.steps))
+            SagaEvent::Ended { whole: completed, .. } => {
+                observed.ended = true;
+                match completed {
+                    true if observed.committed.len() != observed.steps as usize => Some(tr!(
+                        "{saga} completes with only {} of {} steps done",
+                        observed.committed.len(),
+                        observed.steps
+                    )),
+                    false if !observed.committed.is_empty() => {
+                        Some(tr!("{saga} ends with the step at {} not compensated", world.name(observed.committed[0])))
                     }
-                    false if !seen.done.is_empty() => {
-                        Some(tr!("{saga} ends with the step at {} not compensated", world.name(seen.done[0])))
+                    _ if observed.net_change != 0 => {
+                        Some(tr!("money: {saga} changes the total balance by {}", observed.net_change))
                     }
-                    _ if seen.sum != 0 => Some(tr!("money: {saga} changes the total balance by {}", seen.sum)),
                     _ => None,
                 }
             }
             _ => None,
         };
-        let told = problem.filter(|_| !seen.told)?;
-        seen.told = true;
-        Some(violation(record.at, record.id, node, &world.named(&told), seen))
+        let event = problem.filter(|_| !observed.reported)?;
+        observed.reported = true;
+        Some(violation(record.at, record.id, node, &world.expand_names(&event), observed))
     }
 }
 
-fn violation(at: Time, record: RecordId, node: NodeId, what: &str, seen: &Seen) -> Violation {
-    let mut evidence = vec![seen.record, record];
+fn violation(at: Time, record: RecordId, node: NodeId, description: &str, observed: &ObservedSaga) -> Violation {
+    let mut evidence = vec![observed.record, record];
     evidence.dedup();
-    Violation { check: Rc::from(NAME), at, record, node, told: Rc::from(what), evidence }
+    Violation { check: Rc::from(NAME), at, record, node, told: Rc::from(description), evidence }
 }
 
-impl Check for Sagas {
+impl Check for SagaCheck {
     fn name(&self) -> &str {
         NAME
     }
     fn promise(&self) -> &str {
-        PROMISE
+        PROPERTY
     }
     fn events(&self) -> &'static [&'static str] {
         &["saga-began"]
     }
-    fn observe(&mut self, record: &Record, world: &World, found: &mut Vec<Violation>) {
+    fn observe(&mut self, record: &Record, world: &World, violations: &mut Vec<Violation>) {
         match &record.what {
-            What::Fact(Fact::Saga(told)) => found.extend(self.told(record, told, world)),
-            what if unsettles(what) => self.last_fault = record.at,
+            RecordKind::Fact(Event::Saga(event)) => violations.extend(self.on_event(record, event, world)),
+            kind if is_disruption_or_loss(kind) => self.last_fault = record.at,
             _ => {}
         }
     }
     fn due(&self) -> Option<Time> {
         Some(self.next_check)
     }
-    fn on_due(&mut self, world: &World, found: &mut Vec<Violation>) {
+    fn on_due(&mut self, world: &World, violations: &mut Vec<Violation>) {
         let now = world.now();
         self.next_check = now + CHECK_INTERVAL;
         let last_fault = self.last_fault;
-        let late = |seen: &Seen| !seen.ended && !seen.told && now.since(seen.begun.max(last_fault)) > ENDED_WITHIN;
-        if !self.seen.values().any(|seen| late(seen)) {
+        let is_overdue = |observed: &ObservedSaga| {
+            !observed.ended && !observed.reported && now.since(observed.started_at.max(last_fault)) > ENDED_WITHIN
+        };
+        if !self.sagas.values().any(|observed| is_overdue(observed)) {
             return;
         }
-        if trouble(world) {
+        if has_fault(world) {
             self.last_fault = now;
             return;
         }
-        for (saga, seen) in self.seen.iter_mut().filter(|(_, seen)| late(seen)) {
-            let seen = Rc::make_mut(seen);
-            seen.told = true;
-            let of = (seen.done.len(), seen.steps);
-            let told = tr!(
+        for (saga, observed) in self.sagas.iter_mut().filter(|(_, observed)| is_overdue(observed)) {
+            let observed = Rc::make_mut(observed);
+            observed.reported = true;
+            let progress = (observed.committed.len(), observed.steps);
+            let description = tr!(
                 "{saga} has not ended within {ENDED_WITHIN} after the last failure: {} of {} steps are done",
-                of.0,
-                of.1
+                progress.0,
+                progress.1
             );
-            found.push(violation(now, seen.record, saga.coordinator, &world.named(&told), seen));
+            violations.push(violation(
+                now,
+                observed.record,
+                saga.coordinator,
+                &world.expand_names(&description),
+                observed,
+            ));
         }
     }
-    fn doubt(&self) -> Option<Doubt> {
+    fn doubt(&self) -> Option<Inconclusive> {
         self.limit.0
     }
-    fn weigh(&self, scale: &mut Scale) {
-        scale.own(1_000 + self.seen.len() * 200);
+    fn weigh(&self, scale: &mut MemoryUsage) {
+        scale.add_exclusive(1_000 + self.sagas.len() * 200);
     }
     fn clone_box(&self) -> Box<dyn Check> {
         Box::new(self.clone())
@@ -173,13 +200,13 @@ impl Check for Sagas {
 }
 
 pub(super) const CHECK: CheckKind =
-    CheckKind { name: NAME, brief: "every saga completes or is compensated", promise: PROMISE, make };
+    CheckKind { name: NAME, brief: "every saga completes or is compensated", promise: PROPERTY, make: new_check };
 
-fn make() -> Box<dyn Check> {
-    Box::new(Sagas {
-        seen: Table::new(),
+fn new_check() -> Box<dyn Check> {
+    Box::new(SagaCheck {
+        sagas: SortedMap::new(),
         last_fault: Time::ZERO,
         next_check: Time(CHECK_INTERVAL.0),
-        limit: Limit::default(),
+        limit: LimitTracker::default(),
     })
 }

@@ -1,14 +1,14 @@
 //! A [saga](super::protocol) orchestrator component: calls each linked service to execute or compensate its step.
 
-use crate::model::{Fact, Family, Glyph, Message, Metric, Placeable};
-use crate::sim::{Component, Context, Dist, Lift, Look, Machine, Micros, NodeId, Table, Time, Work};
+use crate::model::{ComponentKind, Event, Family, Glyph, Message, Metric};
+use crate::sim::{Appearance, Component, Context, Dist, Machine, Micros, NodeId, PortAdapter, SortedMap, Time, Work};
 
-use super::protocol::{Coordinator, Line, Log, Message as Saga, Rules, Timer as SagaTimer, Told};
+use super::protocol::{Coordinator, CoordinatorConfig, Log, LogRecord, Message as Saga, SagaEvent, Timer as SagaTimer};
 use super::service::SagaService;
 
 crate::choice! {
     /// The order in which the orchestrator calls the services.
-    pub enum Order {
+    pub enum StepOrder {
         /// Steps run in the order in which the scenario lists the services.
         Listed = "as-listed",
         /// Steps run in reverse order, starting with the last service listed.
@@ -18,7 +18,7 @@ crate::choice! {
 
 crate::choice! {
     /// Where the saga log is stored.
-    pub enum Keeps {
+    pub enum LogStorage {
         /// The orchestrator writes its progress to disk before each step.
         Disk = "disk",
         /// Injected bug: progress is kept only in memory, so a crash leaves sagas half done.
@@ -32,9 +32,9 @@ crate::config! {
         /// Mean number of sagas started per second, or 0 for none.
         rate: f64 = 1.0, in 0.0, 1000.0, "1/s";
         /// Order of the steps, in which a step that cannot be compensated must come last.
-        order: Order = Order::Listed, in 0, 0, "";
+        order: StepOrder = StepOrder::Listed, in 0, 0, "";
         /// Location of the saga log, where memory is an injected bug.
-        keeps: Keeps = Keeps::Disk, in 0, 0, "";
+        keeps: LogStorage = LogStorage::Disk, in 0, 0, "";
         /// Time to wait for a reply before retrying a step or compensation.
         again: Micros = Micros::secs(1), in 0.01, 600.0, "";
     }
@@ -42,7 +42,7 @@ crate::config! {
 
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub enum Timer {
-    Next,
+    NextSaga,
     Saga(SagaTimer),
 }
 
@@ -50,17 +50,19 @@ pub enum Timer {
 #[derive(Clone, Debug, Hash)]
 pub struct SagaCoordinator {
     pub(super) coordinator: Coordinator,
-    since: Table<u64, Time>,
-    whole: u64,
-    undone: u64,
+    started_at: SortedMap<u64, Time>,
+    completed: u64,
+    compensated: u64,
 }
 
-fn port<'c, 'a>(cx: &'c mut Context<'a, SagaCoordinator>) -> Lift<'c, 'a, SagaCoordinator, Saga, SagaTimer, Line> {
-    Lift { cx, message: Message::Saga, timer: Timer::Saga, write: |write| write }
+fn port<'c, 'a>(
+    cx: &'c mut Context<'a, SagaCoordinator>,
+) -> PortAdapter<'c, 'a, SagaCoordinator, Saga, SagaTimer, LogRecord> {
+    PortAdapter { cx, message: Message::Saga, timer: Timer::Saga, write: |write| write }
 }
 
-fn rules(config: &SagaCoordinatorConfig) -> Rules {
-    Rules { logs: config.keeps == Keeps::Disk, again: config.again }
+fn protocol_config(config: &SagaCoordinatorConfig) -> CoordinatorConfig {
+    CoordinatorConfig { logs: config.keeps == LogStorage::Disk, again: config.again }
 }
 
 fn services(cx: &Context<SagaCoordinator>) -> Vec<NodeId> {
@@ -73,35 +75,38 @@ impl SagaCoordinator {
         let unit = cx.load_rng().unit();
         let rate = cx.config().rate;
         if rate > 0.0 {
-            cx.set(Timer::Next, Micros::from_f64(-libm::log(1.0 - unit) / rate * 1e6));
+            cx.set(Timer::NextSaga, Micros::from_f64(-libm::log(1.0 - unit) / rate * 1e6));
         } else {
-            cx.cancel(&Timer::Next);
+            cx.cancel(&Timer::NextSaga);
         }
     }
 
-    fn flush_events(&mut self, cx: &mut Context<Self>) {
-        for told in std::mem::take(&mut self.coordinator.told) {
-            match &told {
-                Told::Began { saga, .. } => {
-                    self.since.insert(saga.number, cx.now());
+    fn flush_outputs(&mut self, cx: &mut Context<Self>) {
+        for event in std::mem::take(&mut self.coordinator.told) {
+            match &event {
+                SagaEvent::Began { saga, .. } => {
+                    self.started_at.insert(saga.number, cx.now());
                     cx.measure("sagas begun", 1);
                 }
-                Told::Ended { saga, whole } => {
-                    if *whole {
-                        self.whole += 1;
+                SagaEvent::Ended { saga, whole: completed } => {
+                    if *completed {
+                        self.completed += 1;
                         cx.measure("sagas done", 1);
                     } else {
-                        self.undone += 1;
+                        self.compensated += 1;
                         cx.measure("sagas undone", 1);
                     }
-                    if let Some(since) = self.since.remove(&saga.number) {
-                        let took = cx.now().since(since).0;
-                        cx.measure(if *whole { "time of a whole saga" } else { "time of an undone saga" }, took);
+                    if let Some(started_at) = self.started_at.remove(&saga.number) {
+                        let duration = cx.now().since(started_at).0;
+                        cx.measure(
+                            if *completed { "time of a whole saga" } else { "time of an undone saga" },
+                            duration,
+                        );
                     }
                 }
                 _ => {}
             }
-            cx.fact(Fact::Saga(told));
+            cx.emit(Event::Saga(event));
         }
     }
 }
@@ -113,59 +118,59 @@ impl Component for SagaCoordinator {
     type Timer = Timer;
 
     fn boot(cx: &mut Context<Self>, disk: &Log) -> Self {
-        let (services, rules) = (services(cx), rules(cx.config()));
-        let coordinator = Coordinator::boot(&mut port(cx), disk, &services, &rules);
+        let (services, config) = (services(cx), protocol_config(cx.config()));
+        let coordinator = Coordinator::boot(&mut port(cx), disk, &services, &config);
         SagaCoordinator::schedule_next(cx);
-        SagaCoordinator { coordinator, since: Table::new(), whole: 0, undone: 0 }
+        SagaCoordinator { coordinator, started_at: SortedMap::new(), completed: 0, compensated: 0 }
     }
 
     fn on_message(&mut self, cx: &mut Context<Self>, from: NodeId, message: Message) {
-        let (services, rules) = (services(cx), rules(cx.config()));
+        let (services, config) = (services(cx), protocol_config(cx.config()));
         match message {
-            Message::Saga(message) => self.coordinator.on_message(&mut port(cx), from, message, &services, &rules),
-            other => return crate::common::not_understood(cx, from, &other),
+            Message::Saga(message) => self.coordinator.on_message(&mut port(cx), from, message, &services, &config),
+            other => return crate::common::log_unexpected_message(cx, from, &other),
         }
-        self.flush_events(cx);
+        self.flush_outputs(cx);
     }
 
     fn on_timer(&mut self, cx: &mut Context<Self>, timer: Timer) {
-        let (services, rules) = (services(cx), rules(cx.config()));
+        let (services, config) = (services(cx), protocol_config(cx.config()));
         match timer {
-            Timer::Next => {
-                let reversed = cx.config().order == Order::Reversed;
-                if !self.coordinator.begin(&mut port(cx), &services, reversed, &rules) {
+            Timer::NextSaga => {
+                let reversed = cx.config().order == StepOrder::Reversed;
+                if !self.coordinator.begin(&mut port(cx), &services, reversed, &config) {
                     cx.measure("sagas not begun", 1);
                 }
                 SagaCoordinator::schedule_next(cx);
             }
-            Timer::Saga(timer) => self.coordinator.on_timer(&mut port(cx), timer, &services, &rules),
+            Timer::Saga(timer) => self.coordinator.on_timer(&mut port(cx), timer, &services, &config),
         }
-        self.flush_events(cx);
+        self.flush_outputs(cx);
     }
 
     fn on_dial(&mut self, cx: &mut Context<Self>) {
         SagaCoordinator::schedule_next(cx);
     }
 
-    fn look(&self, _: &SagaCoordinatorConfig) -> Look {
+    fn look(&self, _: &SagaCoordinatorConfig) -> Appearance {
         let open = self.coordinator.open();
-        let back = open.values().filter(|entry| entry.undoing).count();
+        let compensating = open.values().filter(|progress| progress.undoing).count();
         let mut lines = vec![
             ("in progress", open.len().to_string()),
-            ("compensating", back.to_string()),
-            ("completed", self.whole.to_string()),
-            ("compensated", self.undone.to_string()),
+            ("compensating", compensating.to_string()),
+            ("completed", self.completed.to_string()),
+            ("compensated", self.compensated.to_string()),
         ];
-        lines.extend(open.iter().take(8).map(|(number, entry)| {
-            let way = if entry.undoing { "left to compensate" } else { "done" };
-            ("saga", tr!("{number}: {} of {} steps {way}", entry.done, entry.steps))
+        lines.extend(open.iter().take(8).map(|(number, progress)| {
+            let status = if progress.undoing { "left to compensate" } else { "done" };
+            ("saga", tr!("{number}: {} of {} steps {status}", progress.done, progress.steps))
         }));
-        Look { role: "coordinates".into(), star: false, ready: true, lines, log: Vec::new() }
+        Appearance { role: "coordinates".into(), star: false, ready: true, lines, log: Vec::new() }
     }
 
     fn timer_name(timer: &Timer) -> &'static str {
         match timer {
-            Timer::Next => "next saga",
+            Timer::NextSaga => "next saga",
             Timer::Saga(SagaTimer::Written(_)) => "written",
             Timer::Saga(SagaTimer::Again(_)) => "retry",
         }
@@ -176,7 +181,7 @@ impl Component for SagaCoordinator {
     }
 }
 
-impl Placeable for SagaCoordinator {
+impl ComponentKind for SagaCoordinator {
     const KIND: &'static str = "saga-coordinator";
     const TITLE: &'static str = "Saga orchestrator";
     const ABOUT: &'static str =

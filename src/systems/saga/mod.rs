@@ -6,10 +6,10 @@ pub mod protocol;
 mod service;
 mod state;
 
-use crate::model::{Kind, System};
+use crate::model::{KindInfo, System};
 
 pub(super) const SYSTEM: System = System {
-    components: &[(39, Kind::of::<coordinator::SagaCoordinator>()), (40, Kind::of::<service::SagaService>())],
+    components: &[(39, KindInfo::of::<coordinator::SagaCoordinator>()), (40, KindInfo::of::<service::SagaService>())],
     checks: &[check::CHECK],
     view: state::VIEW,
 };

@@ -23,23 +23,23 @@
 
 use std::fmt;
 
-use crate::model::{Family, Form, Wire};
-use crate::sim::{Disk, Micros, NodeId, Port, Table};
+use crate::model::{Family, MessageRole, WireMessage};
+use crate::sim::{Disk, Micros, NodeId, Port, SortedMap};
 
 /// Maximum number of sagas in progress per coordinator. Further sagas are not started.
-pub const OPEN: usize = 256;
+pub const MAX_OPEN: usize = 256;
 /// Number of sagas whose outcome a service retains. The oldest are dropped.
-pub const REMEMBERED: usize = 1_024;
+pub const MAX_RETAINED_OUTCOMES: usize = 1_024;
 
 /// A saga ID.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, PartialOrd, Ord)]
-pub struct Saga {
+pub struct SagaId {
     /// Unique per coordinator, across restarts.
     pub number: u64,
     pub coordinator: NodeId,
 }
 
-impl fmt::Display for Saga {
+impl fmt::Display for SagaId {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         write!(f, "saga {} of {}", self.number, self.coordinator)
     }
@@ -49,20 +49,20 @@ impl fmt::Display for Saga {
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
 pub enum Message {
     /// Requests that the service execute its step.
-    Do(Saga),
+    Do(SagaId),
     /// The step is committed.
-    Done(Saga),
+    Done(SagaId),
     /// The step was not executed and never will be.
-    Declined(Saga),
+    Declined(SagaId),
     /// Requests that the service compensate its step.
-    Undo(Saga),
+    Undo(SagaId),
     /// The step is compensated, or was never executed and never will be.
-    Undone(Saga),
+    Undone(SagaId),
     /// The step is committed and cannot be compensated.
-    Final(Saga),
+    Final(SagaId),
 }
 
-impl Wire for Message {
+impl WireMessage for Message {
     const FAMILY: Family = Family::Work;
     fn name(&self) -> &'static str {
         match self {
@@ -74,11 +74,11 @@ impl Wire for Message {
             Message::Final(_) => "Final",
         }
     }
-    fn form(&self) -> Form {
+    fn form(&self) -> MessageRole {
         match self {
-            Message::Do(_) | Message::Undo(_) => Form::Request,
-            Message::Done(_) | Message::Undone(_) => Form::Accept,
-            Message::Declined(_) | Message::Final(_) => Form::Refuse,
+            Message::Do(_) | Message::Undo(_) => MessageRole::Request,
+            Message::Done(_) | Message::Undone(_) => MessageRole::Accept,
+            Message::Declined(_) | Message::Final(_) => MessageRole::Refuse,
         }
     }
     fn fields(&self) -> Vec<(&'static str, String)> {
@@ -94,65 +94,65 @@ impl Wire for Message {
 
 /// A saga event, for the checks and the event log.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
-pub enum Told {
+pub enum SagaEvent {
     /// A coordinator started a saga.
     Began {
-        saga: Saga,
+        saga: SagaId,
         /// Number of steps.
         steps: u32,
     },
     /// A service committed its step.
     Did {
-        saga: Saga,
+        saga: SagaId,
         /// The change to the service's balance.
         change: i64,
     },
     /// A service has declined its step.
-    Declined { saga: Saga },
+    Declined { saga: SagaId },
     /// A service compensated its step.
     Undid {
-        saga: Saga,
+        saga: SagaId,
         /// The change to the service's balance.
         change: i64,
     },
     /// A coordinator ended a saga.
     Ended {
-        saga: Saga,
+        saga: SagaId,
         /// Whether the saga completed, as opposed to being rolled back.
         whole: bool,
     },
 }
 
-impl Told {
+impl SagaEvent {
     /// Every value that [`name`](Self::name) returns.
     pub(crate) const NAMES: &[&str] = &["saga-began", "did", "declined", "undid", "saga-ended"];
 
     /// Returns the event's name in conditions.
     pub fn name(&self) -> &'static str {
         match self {
-            Told::Began { .. } => "saga-began",
-            Told::Did { .. } => "did",
-            Told::Declined { .. } => "declined",
-            Told::Undid { .. } => "undid",
-            Told::Ended { .. } => "saga-ended",
+            SagaEvent::Began { .. } => "saga-began",
+            SagaEvent::Did { .. } => "did",
+            SagaEvent::Declined { .. } => "declined",
+            SagaEvent::Undid { .. } => "undid",
+            SagaEvent::Ended { .. } => "saga-ended",
         }
     }
     /// Describes the event, with the node as the implied subject.
     pub fn sentence(&self) -> String {
         match self {
-            Told::Began { saga, steps } => tr!("starts {saga} with {steps} steps"),
-            Told::Did { saga, change } => tr!("commits its step of {saga}: {change:+}"),
-            Told::Declined { saga } => tr!("declines its step of {saga}"),
-            Told::Undid { saga, change } => tr!("compensates its step of {saga}: {change:+}"),
-            Told::Ended { saga, whole: true } => tr!("completes {saga}"),
-            Told::Ended { saga, whole: false } => tr!("finishes rolling back {saga}"),
+            SagaEvent::Began { saga, steps } => tr!("starts {saga} with {steps} steps"),
+            SagaEvent::Did { saga, change } => tr!("commits its step of {saga}: {change:+}"),
+            SagaEvent::Declined { saga } => tr!("declines its step of {saga}"),
+            SagaEvent::Undid { saga, change } => tr!("compensates its step of {saga}: {change:+}"),
+            SagaEvent::Ended { saga, whole: true } => tr!("completes {saga}"),
+            SagaEvent::Ended { saga, whole: false } => tr!("finishes rolling back {saga}"),
         }
     }
 }
 
 /// A saga's progress at its coordinator.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
-pub struct Entry {
+pub struct Progress {
     /// Total number of steps.
     pub steps: u32,
     /// Number of steps that are committed and not compensated.
@@ -169,19 +169,19 @@ pub struct Log {
     /// The number of the last saga.
     pub last: u64,
     /// The sagas in progress.
-    pub open: Table<u64, Entry>,
+    pub open: SortedMap<u64, Progress>,
 }
 
 /// A log record: a saga's number and its progress, or `None` once it has ended.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
-pub struct Line(pub u64, pub Option<Entry>);
+pub struct LogRecord(pub u64, pub Option<Progress>);
 
 impl Disk for Log {
-    type Write = Line;
-    fn apply(&mut self, Line(number, entry): Line) {
+    type Write = LogRecord;
+    fn apply(&mut self, LogRecord(number, progress): LogRecord) {
         self.last = self.last.max(number);
-        match entry {
-            Some(entry) => self.open.insert(number, entry),
+        match progress {
+            Some(progress) => self.open.insert(number, progress),
             None => drop(self.open.remove(&number)),
         }
     }
@@ -198,7 +198,7 @@ pub enum Timer {
 
 /// A coordinator's configuration.
 #[derive(Clone, Copy, Debug)]
-pub struct Rules {
+pub struct CoordinatorConfig {
     /// Whether progress is logged before each step.
     pub logs: bool,
     /// Retry interval.
@@ -209,120 +209,148 @@ pub struct Rules {
 #[derive(Clone, Debug, Hash)]
 pub struct Coordinator {
     me: NodeId,
-    last: u64,
-    open: Table<u64, Entry>,
+    last_number: u64,
+    open: SortedMap<u64, Progress>,
     /// Output events for the host component to record. Empty between handlers.
-    pub told: Vec<Told>,
+    pub told: Vec<SagaEvent>,
 }
 
 /// The port that a coordinator needs.
-pub trait Host: Port<Message = Message, Timer = Timer, Write = Line> {}
-impl<P: Port<Message = Message, Timer = Timer, Write = Line>> Host for P {}
+pub trait SagaPort: Port<Message = Message, Timer = Timer, Write = LogRecord> {}
+impl<P: Port<Message = Message, Timer = Timer, Write = LogRecord>> SagaPort for P {}
 
 impl Coordinator {
     /// Starts or restarts, and resumes the open sagas in the log.
-    pub fn boot<P: Host>(port: &mut P, log: &Log, services: &[NodeId], rules: &Rules) -> Coordinator {
-        let coordinator = Coordinator { me: port.id(), last: log.last, open: log.open.clone(), told: Vec::new() };
+    pub fn boot<P: SagaPort>(port: &mut P, log: &Log, services: &[NodeId], config: &CoordinatorConfig) -> Coordinator {
+        let coordinator =
+            Coordinator { me: port.id(), last_number: log.last, open: log.open.clone(), told: Vec::new() };
         for number in log.open.keys() {
-            coordinator.send_next(port, *number, services, rules);
+            coordinator.send_next(port, *number, services, config);
         }
         coordinator
     }
     /// Returns the sagas in progress.
-    pub fn open(&self) -> &Table<u64, Entry> {
+    pub fn open(&self) -> &SortedMap<u64, Progress> {
         &self.open
     }
-    fn saga(&self, number: u64) -> Saga {
-        Saga { number, coordinator: self.me }
+    fn saga(&self, number: u64) -> SagaId {
+        SagaId { number, coordinator: self.me }
     }
 
     /// Starts a saga over `services`. Returns `false` if there are no services or too many open sagas.
-    pub fn begin<P: Host>(&mut self, port: &mut P, services: &[NodeId], reversed: bool, rules: &Rules) -> bool {
-        if services.is_empty() || self.open.len() >= OPEN {
+    pub fn begin<P: SagaPort>(
+        &mut self,
+        port: &mut P,
+        services: &[NodeId],
+        reversed: bool,
+        config: &CoordinatorConfig,
+    ) -> bool {
+        if services.is_empty() || self.open.len() >= MAX_OPEN {
             return false;
         }
         // Without a log, numbers would repeat after a restart, so derive them from the clock.
-        self.last = if rules.logs { self.last + 1 } else { (self.last + 1).max(port.now().0) };
+        self.last_number = if config.logs { self.last_number + 1 } else { (self.last_number + 1).max(port.now().0) };
         let steps = services.len() as u32;
-        self.told.push(Told::Began { saga: self.saga(self.last), steps });
-        self.write(port, self.last, Entry { steps, done: 0, undoing: false, reversed }, services, rules);
+        self.told.push(SagaEvent::Began { saga: self.saga(self.last_number), steps });
+        self.record_progress(
+            port,
+            self.last_number,
+            Progress { steps, done: 0, undoing: false, reversed },
+            services,
+            config,
+        );
         true
     }
 
-    fn write<P: Host>(&mut self, port: &mut P, number: u64, entry: Entry, services: &[NodeId], rules: &Rules) {
-        self.open.insert(number, entry);
-        if rules.logs {
-            port.persist(Line(number, Some(entry)), Some(Timer::Written(number)));
+    fn record_progress<P: SagaPort>(
+        &mut self,
+        port: &mut P,
+        number: u64,
+        progress: Progress,
+        services: &[NodeId],
+        config: &CoordinatorConfig,
+    ) {
+        self.open.insert(number, progress);
+        if config.logs {
+            port.persist(LogRecord(number, Some(progress)), Some(Timer::Written(number)));
         } else {
-            self.send_next(port, number, services, rules);
+            self.send_next(port, number, services, config);
         }
     }
 
     /// Returns the service to call next.
-    fn next(entry: &Entry, services: &[NodeId]) -> Option<NodeId> {
-        let step = if entry.undoing { entry.done.checked_sub(1)? } else { entry.done };
-        let index = if entry.reversed { (entry.steps - 1).checked_sub(step)? } else { step };
+    fn next_service(progress: &Progress, services: &[NodeId]) -> Option<NodeId> {
+        let step = if progress.undoing { progress.done.checked_sub(1)? } else { progress.done };
+        let index = if progress.reversed { (progress.steps - 1).checked_sub(step)? } else { step };
         services.get(index as usize).copied()
     }
 
-    fn send_next<P: Host>(&self, port: &mut P, number: u64, services: &[NodeId], rules: &Rules) {
-        let Some(entry) = self.open.get(&number) else { return };
-        if let Some(service) = Coordinator::next(entry, services) {
+    fn send_next<P: SagaPort>(&self, port: &mut P, number: u64, services: &[NodeId], config: &CoordinatorConfig) {
+        let Some(progress) = self.open.get(&number) else { return };
+        if let Some(service) = Coordinator::next_service(progress, services) {
             let saga = self.saga(number);
-            port.send(service, if entry.undoing { Message::Undo(saga) } else { Message::Do(saga) });
+            port.send(service, if progress.undoing { Message::Undo(saga) } else { Message::Do(saga) });
         }
-        port.set(Timer::Again(number), rules.again);
+        port.set(Timer::Again(number), config.again);
     }
 
     /// Handles a service's reply.
-    pub fn on_message<P: Host>(
+    pub fn on_message<P: SagaPort>(
         &mut self,
         port: &mut P,
         from: NodeId,
         message: Message,
         services: &[NodeId],
-        rules: &Rules,
+        config: &CoordinatorConfig,
     ) {
         let (Message::Done(saga) | Message::Declined(saga) | Message::Undone(saga) | Message::Final(saga)) = message
         else {
             return;
         };
-        let Some(entry) = self.open.get(&saga.number).copied().filter(|_| saga.coordinator == self.me) else { return };
-        if Coordinator::next(&entry, services) != Some(from) {
+        let Some(progress) = self.open.get(&saga.number).copied().filter(|_| saga.coordinator == self.me) else {
+            return;
+        };
+        if Coordinator::next_service(&progress, services) != Some(from) {
             return;
         }
-        let entry = match (message, entry.undoing) {
-            (Message::Done(_), false) => Entry { done: entry.done + 1, ..entry },
-            (Message::Declined(_), false) => Entry { undoing: true, ..entry },
-            (Message::Undone(_), true) => Entry { done: entry.done - 1, ..entry },
+        let progress = match (message, progress.undoing) {
+            (Message::Done(_), false) => Progress { done: progress.done + 1, ..progress },
+            (Message::Declined(_), false) => Progress { undoing: true, ..progress },
+            (Message::Undone(_), true) => Progress { done: progress.done - 1, ..progress },
             // Skip a step that cannot be compensated.
-            (Message::Final(_), true) => Entry { done: entry.done - 1, ..entry },
+            (Message::Final(_), true) => Progress { done: progress.done - 1, ..progress },
             _ => return,
         };
-        let whole = !entry.undoing && entry.done == entry.steps;
-        if whole || entry.undoing && entry.done == 0 {
+        let completed = !progress.undoing && progress.done == progress.steps;
+        if completed || progress.undoing && progress.done == 0 {
             self.open.remove(&saga.number);
             port.cancel(&Timer::Again(saga.number));
-            self.told.push(Told::Ended { saga, whole });
-            if rules.logs {
-                port.persist(Line(saga.number, None), None);
+            self.told.push(SagaEvent::Ended { saga, whole: completed });
+            if config.logs {
+                port.persist(LogRecord(saga.number, None), None);
             }
         } else {
-            self.write(port, saga.number, entry, services, rules);
+            self.record_progress(port, saga.number, progress, services, config);
         }
     }
 
     /// Handles an expired timer or a completed write.
-    pub fn on_timer<P: Host>(&mut self, port: &mut P, timer: Timer, services: &[NodeId], rules: &Rules) {
+    pub fn on_timer<P: SagaPort>(
+        &mut self,
+        port: &mut P,
+        timer: Timer,
+        services: &[NodeId],
+        config: &CoordinatorConfig,
+    ) {
         let (Timer::Written(number) | Timer::Again(number)) = timer;
-        self.send_next(port, number, services, rules);
+        self.send_next(port, number, services, config);
     }
 }
 
 crate::choice! {
     /// How a service handles compensation requests.
     #[derive(Default)]
-    pub enum Undoes {
+    pub enum CompensationPolicy {
         /// The service compensates a step once and ignores duplicate requests.
         #[default]
         Once = "once",
@@ -335,7 +363,7 @@ crate::choice! {
 
 /// The outcome of a step at its service.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
-pub enum Came {
+pub enum StepOutcome {
     /// Committed.
     Done,
     Declined,
@@ -345,57 +373,69 @@ pub enum Came {
 
 /// A service's disk.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Hash)]
-pub struct Book {
+pub struct Ledger {
     /// The outcomes of recent sagas.
-    pub came: Table<Saga, Came>,
+    pub came: SortedMap<SagaId, StepOutcome>,
     /// The sum of all changes.
     pub balance: i64,
 }
 
 /// A service's disk write: a saga, its outcome and the change to the balance.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
-pub struct Booking(pub Saga, pub Came, pub i64);
+pub struct LedgerWrite(pub SagaId, pub StepOutcome, pub i64);
 
-impl Disk for Book {
-    type Write = Booking;
-    fn apply(&mut self, Booking(saga, came, change): Booking) {
-        if self.came.len() >= REMEMBERED && !self.came.contains_key(&saga) {
+impl Disk for Ledger {
+    type Write = LedgerWrite;
+    fn apply(&mut self, LedgerWrite(saga, outcome, change): LedgerWrite) {
+        if self.came.len() >= MAX_RETAINED_OUTCOMES && !self.came.contains_key(&saga) {
             let oldest = self.came.keys().next().copied();
             oldest.and_then(|oldest| self.came.remove(&oldest));
         }
-        self.came.insert(saga, came);
+        self.came.insert(saga, outcome);
         self.balance += change;
     }
 }
 
 /// A service's action in response to a request.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Deed {
+pub enum ServiceAction {
     /// Reply without changing state.
     Answer(Message),
     /// Persist the write, then reply.
-    Write(Booking, Message),
+    Write(LedgerWrite, Message),
 }
 
-impl Book {
+impl Ledger {
     /// Returns the action for a request. `gain` is the step's balance change, and `declines` rejects a new step.
-    pub fn asked(&self, message: Message, gain: i64, declines: bool, undoes: Undoes) -> Option<Deed> {
-        let came = |saga: &Saga| self.came.get(saga).copied();
+    pub fn handle_request(
+        &self,
+        message: Message,
+        gain: i64,
+        declines: bool,
+        policy: CompensationPolicy,
+    ) -> Option<ServiceAction> {
+        let outcome_of = |saga: &SagaId| self.came.get(saga).copied();
         Some(match message {
-            Message::Do(saga) => match came(&saga) {
-                Some(Came::Done) => Deed::Answer(Message::Done(saga)),
-                Some(_) => Deed::Answer(Message::Declined(saga)),
-                None if declines => Deed::Write(Booking(saga, Came::Declined, 0), Message::Declined(saga)),
-                None => Deed::Write(Booking(saga, Came::Done, gain), Message::Done(saga)),
-            },
-            Message::Undo(saga) => match came(&saga) {
-                Some(Came::Done) if undoes == Undoes::Never => Deed::Answer(Message::Final(saga)),
-                Some(Came::Done) => Deed::Write(Booking(saga, Came::Undone, -gain), Message::Undone(saga)),
-                Some(Came::Undone) if undoes == Undoes::EachTime => {
-                    Deed::Write(Booking(saga, Came::Undone, -gain), Message::Undone(saga))
+            Message::Do(saga) => match outcome_of(&saga) {
+                Some(StepOutcome::Done) => ServiceAction::Answer(Message::Done(saga)),
+                Some(_) => ServiceAction::Answer(Message::Declined(saga)),
+                None if declines => {
+                    ServiceAction::Write(LedgerWrite(saga, StepOutcome::Declined, 0), Message::Declined(saga))
                 }
-                Some(_) => Deed::Answer(Message::Undone(saga)),
-                None => Deed::Write(Booking(saga, Came::Undone, 0), Message::Undone(saga)),
+                None => ServiceAction::Write(LedgerWrite(saga, StepOutcome::Done, gain), Message::Done(saga)),
+            },
+            Message::Undo(saga) => match outcome_of(&saga) {
+                Some(StepOutcome::Done) if policy == CompensationPolicy::Never => {
+                    ServiceAction::Answer(Message::Final(saga))
+                }
+                Some(StepOutcome::Done) => {
+                    ServiceAction::Write(LedgerWrite(saga, StepOutcome::Undone, -gain), Message::Undone(saga))
+                }
+                Some(StepOutcome::Undone) if policy == CompensationPolicy::EachTime => {
+                    ServiceAction::Write(LedgerWrite(saga, StepOutcome::Undone, -gain), Message::Undone(saga))
+                }
+                Some(_) => ServiceAction::Answer(Message::Undone(saga)),
+                None => ServiceAction::Write(LedgerWrite(saga, StepOutcome::Undone, 0), Message::Undone(saga)),
             },
             _ => return None,
         })
@@ -405,70 +445,70 @@ impl Book {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::common::testing::Desk;
+    use crate::common::testing::MockPort;
 
     const SERVICES: [NodeId; 3] = [NodeId(1), NodeId(2), NodeId(3)];
-    const RULES: Rules = Rules { logs: true, again: Micros::ms(500) };
+    const CONFIG: CoordinatorConfig = CoordinatorConfig { logs: true, again: Micros::ms(500) };
 
     struct Harness {
         coordinator: Coordinator,
-        desk: Desk<Message, Timer, Line>,
+        port: MockPort<Message, Timer, LogRecord>,
         log: Log,
-        books: [Book; 3],
+        ledgers: [Ledger; 3],
         declines: [bool; 3],
-        undoes: Undoes,
-        lines: Vec<String>,
+        policy: CompensationPolicy,
+        trace: Vec<String>,
     }
 
     impl Harness {
         fn new() -> Harness {
-            let (mut desk, log) = (Desk::new(0), Log::default());
-            let coordinator = Coordinator::boot(&mut desk, &log, &SERVICES, &RULES);
-            let (books, lines) = (Default::default(), Vec::new());
-            Harness { coordinator, desk, log, books, declines: [false; 3], undoes: Undoes::Once, lines }
+            let (mut port, log) = (MockPort::new(0), Log::default());
+            let coordinator = Coordinator::boot(&mut port, &log, &SERVICES, &CONFIG);
+            let (ledgers, trace) = (Default::default(), Vec::new());
+            Harness { coordinator, port, log, ledgers, declines: [false; 3], policy: CompensationPolicy::Once, trace }
         }
         /// Delivers a bounded number of requests to the services, and their replies to the coordinator.
-        fn settle(&mut self, mut most: usize) {
+        fn settle(&mut self, mut max_requests: usize) {
             loop {
-                let writes = std::mem::take(&mut self.desk.writes);
+                let writes = std::mem::take(&mut self.port.writes);
                 for (line, done) in &writes {
                     self.log.apply(*line);
                     if let Some(timer) = done {
-                        self.coordinator.on_timer(&mut self.desk, *timer, &SERVICES, &RULES);
+                        self.coordinator.on_timer(&mut self.port, *timer, &SERVICES, &CONFIG);
                     }
                 }
-                let sent = self.desk.sent();
-                if sent.is_empty() && writes.is_empty() || most == 0 {
+                let sent = self.port.take_sent();
+                if sent.is_empty() && writes.is_empty() || max_requests == 0 {
                     return;
                 }
                 for (to, message) in sent {
-                    most = most.saturating_sub(1);
+                    max_requests = max_requests.saturating_sub(1);
                     let index = to.0 as usize - 1;
-                    let deed = self.books[index].asked(message, 10, self.declines[index], self.undoes);
-                    let answer = match deed.expect("a question") {
-                        Deed::Answer(answer) => answer,
-                        Deed::Write(booking, answer) => {
-                            self.books[index].apply(booking);
-                            answer
+                    let action = self.ledgers[index].handle_request(message, 10, self.declines[index], self.policy);
+                    let reply = match action.expect("a question") {
+                        ServiceAction::Answer(reply) => reply,
+                        ServiceAction::Write(write, reply) => {
+                            self.ledgers[index].apply(write);
+                            reply
                         }
                     };
-                    self.lines.push(format!("{} {to} {}", message.name(), answer.name()));
-                    self.coordinator.on_message(&mut self.desk, to, answer, &SERVICES, &RULES);
+                    self.trace.push(format!("{} {to} {}", message.name(), reply.name()));
+                    self.coordinator.on_message(&mut self.port, to, reply, &SERVICES, &CONFIG);
                 }
             }
         }
         fn balances(&self) -> [i64; 3] {
-            [0, 1, 2].map(|index| self.books[index].balance)
+            [0, 1, 2].map(|index| self.ledgers[index].balance)
         }
     }
 
     #[test]
-    fn all_steps_are_done_one_after_another() {
+    fn steps_execute_in_order() {
         let mut harness = Harness::new();
-        assert!(harness.coordinator.begin(&mut harness.desk, &SERVICES, false, &RULES));
-        assert!(harness.desk.sent().is_empty(), "progress is logged before the first step");
+        assert!(harness.coordinator.begin(&mut harness.port, &SERVICES, false, &CONFIG));
+        assert!(harness.port.take_sent().is_empty(), "progress is logged before the first step");
         harness.settle(9);
-        assert_eq!(harness.lines, ["Do @1 Done", "Do @2 Done", "Do @3 Done"]);
+        assert_eq!(harness.trace, ["Do @1 Done", "Do @2 Done", "Do @3 Done"]);
         assert!(harness.log.open.is_empty() && harness.coordinator.open().is_empty());
         assert_eq!(harness.balances(), [10; 3]);
     }
@@ -477,44 +517,53 @@ mod tests {
     fn a_declined_step_compensates_earlier_steps_in_reverse() {
         let mut harness = Harness::new();
         harness.declines[2] = true;
-        harness.coordinator.begin(&mut harness.desk, &SERVICES, false, &RULES);
+        harness.coordinator.begin(&mut harness.port, &SERVICES, false, &CONFIG);
         harness.settle(9);
-        assert_eq!(harness.lines, ["Do @1 Done", "Do @2 Done", "Do @3 Declined", "Undo @2 Undone", "Undo @1 Undone"]);
+        assert_eq!(harness.trace, ["Do @1 Done", "Do @2 Done", "Do @3 Declined", "Undo @2 Undone", "Undo @1 Undone"]);
         assert_eq!(harness.balances(), [0; 3]);
-        assert!(matches!(harness.coordinator.told[..], [Told::Began { .. }, Told::Ended { whole: false, .. }]));
+        assert!(matches!(
+            harness.coordinator.told[..],
+            [SagaEvent::Began { .. }, SagaEvent::Ended { whole: false, .. }]
+        ));
     }
 
     #[test]
     fn a_restarted_coordinator_resumes_without_repeating_steps() {
-        for questions in 0..6 {
+        for requests in 0..6 {
             let mut harness = Harness::new();
             harness.declines[2] = true;
-            harness.coordinator.begin(&mut harness.desk, &SERVICES, false, &RULES);
-            harness.settle(questions);
-            harness.desk.writes.clear();
-            harness.desk.sent();
-            harness.coordinator = Coordinator::boot(&mut harness.desk, &harness.log, &SERVICES, &RULES);
+            harness.coordinator.begin(&mut harness.port, &SERVICES, false, &CONFIG);
+            harness.settle(requests);
+            harness.port.writes.clear();
+            harness.port.take_sent();
+            harness.coordinator = Coordinator::boot(&mut harness.port, &harness.log, &SERVICES, &CONFIG);
             harness.settle(20);
-            assert_eq!((harness.balances(), harness.log.open.len()), ([0; 3], 0), "{questions}: {:?}", harness.lines);
+            assert_eq!((harness.balances(), harness.log.open.len()), ([0; 3], 0), "{requests}: {:?}", harness.trace);
         }
     }
 
     #[test]
-    fn a_compensation_may_come_twice_and_before_its_step() {
-        let saga = Saga { number: 1, coordinator: NodeId(0) };
-        for (undoes, expected) in [(Undoes::Once, 0), (Undoes::EachTime, -10), (Undoes::Never, 10)] {
-            let mut book = Book::default();
+    fn duplicate_and_early_compensations_follow_the_policy() {
+        let saga = SagaId { number: 1, coordinator: NodeId(0) };
+        for (policy, expected) in
+            [(CompensationPolicy::Once, 0), (CompensationPolicy::EachTime, -10), (CompensationPolicy::Never, 10)]
+        {
+            let mut ledger = Ledger::default();
             for message in [Message::Do(saga), Message::Do(saga), Message::Undo(saga), Message::Undo(saga)] {
-                if let Some(Deed::Write(booking, _)) = book.asked(message, 10, false, undoes) {
-                    book.apply(booking);
+                if let Some(ServiceAction::Write(write, _)) = ledger.handle_request(message, 10, false, policy) {
+                    ledger.apply(write);
                 }
             }
-            assert_eq!(book.balance, expected, "{undoes:?}");
+            assert_eq!(ledger.balance, expected, "{policy:?}");
         }
-        let mut book = Book::default();
-        let Some(Deed::Write(booking, _)) = book.asked(Message::Undo(saga), 10, false, Undoes::Once) else { panic!() };
-        book.apply(booking);
-        let late = book.asked(Message::Do(saga), 10, false, Undoes::Once);
-        assert_eq!(late, Some(Deed::Answer(Message::Declined(saga))));
+        let mut ledger = Ledger::default();
+        let Some(ServiceAction::Write(write, _)) =
+            ledger.handle_request(Message::Undo(saga), 10, false, CompensationPolicy::Once)
+        else {
+            panic!()
+        };
+        ledger.apply(write);
+        let late = ledger.handle_request(Message::Do(saga), 10, false, CompensationPolicy::Once);
+        assert_eq!(late, Some(ServiceAction::Answer(Message::Declined(saga))));
     }
 }

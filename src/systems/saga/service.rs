@@ -1,12 +1,14 @@
 //! A service component that executes and compensates one step of each [saga](super::protocol), such as booking a room.
 
-use crate::model::{Fact, Family, Glyph, Message, Metric, Placeable};
-use crate::sim::{Component, Context, Look, Machine, NodeId, Table, Time, Work};
+use crate::model::{ComponentKind, Event, Family, Glyph, Message, Metric};
+use crate::sim::{Appearance, Component, Context, Machine, NodeId, SortedMap, Time, Work};
 
-use super::protocol::{Book, Booking, Came, Deed, Message as Saga, Saga as Which, Told, Undoes};
+use super::protocol::{
+    CompensationPolicy, Ledger, LedgerWrite, Message as Saga, SagaEvent, SagaId as Which, ServiceAction, StepOutcome,
+};
 
 /// Maximum number of steps whose commit time is retained for the `held in vain` metric.
-const TIMED: usize = 1_024;
+const MAX_TIMED_STEPS: usize = 1_024;
 
 crate::config! {
     /// Settings of a saga service.
@@ -18,7 +20,7 @@ crate::config! {
         /// Fraction of new steps that the service declines, from 0 to 1.
         declines: f64 = 0.1, in 0.0, 1.0, "";
         /// Handling of compensation requests, where not-idempotent is an injected bug.
-        undoes: Undoes = Undoes::Once, in 0, 0, "";
+        undoes: CompensationPolicy = CompensationPolicy::Once, in 0, 0, "";
     }
 }
 
@@ -26,85 +28,86 @@ crate::config! {
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub enum Timer {
     /// A write is durable. Holds the write, the node to reply to, and the reply.
-    Written(Booking, NodeId, Saga),
+    Written(LedgerWrite, NodeId, Saga),
 }
 
 /// A saga service.
 #[derive(Clone, Debug, Hash)]
 pub struct SagaService {
-    book: Book,
+    ledger: Ledger,
     /// The sagas with a write in flight. Retries are ignored, since the reply is sent when the write completes.
-    writing: Table<Which, ()>,
-    since: Table<Which, Time>,
+    writing: SortedMap<Which, ()>,
+    committed_at: SortedMap<Which, Time>,
 }
 
 impl Component for SagaService {
     type Message = Message;
     type Config = SagaServiceConfig;
-    type Disk = Book;
+    type Disk = Ledger;
     type Timer = Timer;
 
-    fn boot(_: &mut Context<Self>, disk: &Book) -> Self {
-        SagaService { book: disk.clone(), writing: Table::new(), since: Table::new() }
+    fn boot(_: &mut Context<Self>, disk: &Ledger) -> Self {
+        SagaService { ledger: disk.clone(), writing: SortedMap::new(), committed_at: SortedMap::new() }
     }
 
     fn on_message(&mut self, cx: &mut Context<Self>, from: NodeId, message: Message) {
-        let Message::Saga(question) = message else { return crate::common::not_understood(cx, from, &message) };
-        let (Saga::Do(saga) | Saga::Undo(saga)) = question else { return };
+        let Message::Saga(request) = message else { return crate::common::log_unexpected_message(cx, from, &message) };
+        let (Saga::Do(saga) | Saga::Undo(saga)) = request else { return };
         // Always consumes one random number.
         let declines = cx.rng().unit() < cx.config().declines;
         if self.writing.contains_key(&saga) {
             return;
         }
         let gain = i64::from(cx.config().gains) - i64::from(cx.config().pays);
-        match self.book.asked(question, gain, declines, cx.config().undoes) {
-            Some(Deed::Answer(answer)) => cx.send(from, answer.into()),
-            Some(Deed::Write(booking, answer)) => {
+        match self.ledger.handle_request(request, gain, declines, cx.config().undoes) {
+            Some(ServiceAction::Answer(reply)) => cx.send(from, reply.into()),
+            Some(ServiceAction::Write(write, reply)) => {
                 self.writing.insert(saga, ());
-                cx.persist(booking, Some(Timer::Written(booking, from, answer)));
+                cx.persist(write, Some(Timer::Written(write, from, reply)));
             }
             None => {}
         }
     }
 
-    fn on_timer(&mut self, cx: &mut Context<Self>, Timer::Written(booking, to, answer): Timer) {
+    fn on_timer(&mut self, cx: &mut Context<Self>, Timer::Written(write, to, reply): Timer) {
         use crate::sim::Disk;
-        let Booking(saga, came, change) = booking;
+        let LedgerWrite(saga, outcome, change) = write;
         self.writing.remove(&saga);
-        self.book.apply(booking);
-        match came {
-            Came::Done => {
-                if self.since.len() < TIMED {
-                    self.since.insert(saga, cx.now());
+        self.ledger.apply(write);
+        match outcome {
+            StepOutcome::Done => {
+                if self.committed_at.len() < MAX_TIMED_STEPS {
+                    self.committed_at.insert(saga, cx.now());
                 }
                 cx.measure("steps done", 1);
-                cx.fact(Fact::Saga(Told::Did { saga, change }));
+                cx.emit(Event::Saga(SagaEvent::Did { saga, change }));
             }
-            Came::Declined => {
+            StepOutcome::Declined => {
                 cx.measure("steps declined", 1);
-                cx.fact(Fact::Saga(Told::Declined { saga }));
+                cx.emit(Event::Saga(SagaEvent::Declined { saga }));
             }
-            Came::Undone if change != 0 => {
+            StepOutcome::Undone if change != 0 => {
                 cx.measure("steps undone", 1);
-                if let Some(since) = self.since.remove(&saga) {
-                    cx.measure("held in vain", cx.now().since(since).0);
+                if let Some(committed_at) = self.committed_at.remove(&saga) {
+                    cx.measure("held in vain", cx.now().since(committed_at).0);
                 }
-                cx.fact(Fact::Saga(Told::Undid { saga, change }));
+                cx.emit(Event::Saga(SagaEvent::Undid { saga, change }));
             }
-            Came::Undone => {}
+            StepOutcome::Undone => {}
         }
-        cx.send(to, answer.into());
+        cx.send(to, reply.into());
     }
 
-    fn look(&self, _: &SagaServiceConfig) -> Look {
-        let count = |came: Came| self.book.came.values().filter(|other| **other == came).count().to_string();
+    fn look(&self, _: &SagaServiceConfig) -> Appearance {
+        let count =
+            |outcome: StepOutcome| self.ledger.came.values().filter(|other| **other == outcome).count().to_string();
         let lines = vec![
-            ("balance", self.book.balance.to_string()),
-            ("recently completed", count(Came::Done)),
-            ("recently declined", count(Came::Declined)),
-            ("recently compensated", count(Came::Undone)),
+            ("balance", self.ledger.balance.to_string()),
+            ("recently completed", count(StepOutcome::Done)),
+            ("recently declined", count(StepOutcome::Declined)),
+            ("recently compensated", count(StepOutcome::Undone)),
         ];
-        Look { role: "serves".into(), star: false, ready: true, lines, log: Vec::new() }
+        Appearance { role: "serves".into(), star: false, ready: true, lines, log: Vec::new() }
     }
 
     fn timer_name(_: &Timer) -> &'static str {
@@ -116,7 +119,7 @@ impl Component for SagaService {
     }
 }
 
-impl Placeable for SagaService {
+impl ComponentKind for SagaService {
     const KIND: &'static str = "saga-service";
     const TITLE: &'static str = "Saga service";
     const ABOUT: &'static str = "Commits or declines one step of a saga, and compensates that step on request.";

@@ -2,15 +2,15 @@
 
 use crate::model::Node;
 use crate::model::state::{Badge, Chip, Grid, Hue, Instance, Label, Panel, Rank, Row, Scope, StateView};
-use crate::sim::{Table, Time};
+use crate::sim::{SortedMap, Time};
 
 use super::coordinator::SagaCoordinator;
-use super::protocol::{Came, Saga};
+use super::protocol::{SagaId, StepOutcome};
 use super::service::SagaService;
 
 pub(super) const VIEW: StateView = StateView { panels, badge };
 
-const SHOWN: usize = 7;
+const DISPLAYED_SAGAS: usize = 7;
 
 fn panels(scope: &Scope) -> Vec<Panel> {
     let (coordinators, services) = (scope.all::<SagaCoordinator>(), scope.all::<SagaService>());
@@ -18,29 +18,30 @@ fn panels(scope: &Scope) -> Vec<Panel> {
     let open = coordinator.state.map_or(&coordinator.disk.open, |state| state.coordinator.open());
     let known =
         services.iter().flat_map(|service| service.disk.came.keys()).filter(|saga| saga.coordinator == coordinator.id);
-    let numbers: Table<u64, ()> =
+    let numbers: SortedMap<u64, ()> =
         known.map(|saga| saga.number).chain(open.keys().copied()).map(|number| (number, ())).collect();
     let row = |number: &u64| {
-        let saga = Saga { number: *number, coordinator: coordinator.id };
-        let steps: Vec<Option<Came>> = services.iter().map(|service| service.disk.came.get(&saga).copied()).collect();
+        let saga = SagaId { number: *number, coordinator: coordinator.id };
+        let steps: Vec<Option<StepOutcome>> =
+            services.iter().map(|service| service.disk.came.get(&saga).copied()).collect();
         let (note, hue) = match open.get(number) {
-            Some(entry) if entry.undoing => ("compensating", Hue::Caution),
+            Some(progress) if progress.undoing => ("compensating", Hue::Caution),
             Some(_) => ("running", Hue::Series(0)),
-            None if steps.iter().all(|step| *step == Some(Came::Done)) => ("completed", Hue::Good),
-            None if steps.contains(&Some(Came::Done)) => ("half done", Hue::Bad),
+            None if steps.iter().all(|step| *step == Some(StepOutcome::Done)) => ("completed", Hue::Good),
+            None if steps.contains(&Some(StepOutcome::Done)) => ("half done", Hue::Bad),
             None => ("rolled back", Hue::Plain),
         };
-        let cell = |(step, service): (&Option<Came>, &Instance<SagaService>)| match step {
-            Some(Came::Done) => Some(Chip::solid("done", Hue::Good)),
-            Some(Came::Declined) => Some(Chip::solid("declined", Hue::Bad)),
-            Some(Came::Undone) => Some(Chip::light("compensated", Hue::Caution).or("undone")),
+        let cell = |(step, service): (&Option<StepOutcome>, &Instance<SagaService>)| match step {
+            Some(StepOutcome::Done) => Some(Chip::solid("done", Hue::Good)),
+            Some(StepOutcome::Declined) => Some(Chip::solid("declined", Hue::Bad)),
+            Some(StepOutcome::Undone) => Some(Chip::light("compensated", Hue::Caution).with_short("undone")),
             None if !open.contains_key(number) => None,
             None if scope.label(service.id).down => Some(Chip::dashed("down", Hue::Bad)),
             None => Some(Chip::dashed("pending", Hue::Plain)),
         };
         Row::new(Label::new(tr!("saga {number}")).note(note, hue), steps.iter().zip(&services).map(cell))
     };
-    let rows = numbers.keys().skip(numbers.len().saturating_sub(SHOWN)).map(row);
+    let rows = numbers.keys().skip(numbers.len().saturating_sub(DISPLAYED_SAGAS)).map(row);
     let mut rows: Vec<Row> = rows.collect();
     if rows.is_empty() {
         rows.push(Row::new(scope.label(coordinator.id), [None]));

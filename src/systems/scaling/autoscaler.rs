@@ -6,10 +6,10 @@
 
 use std::rc::Rc;
 
-use crate::model::{Family, Glyph, Message, Metric, Placeable};
-use crate::sim::{Component, Context, Look, Micros, NodeId, Work};
+use crate::model::{ComponentKind, Family, Glyph, Message, Metric};
+use crate::sim::{Appearance, Component, Context, Micros, NodeId, Work};
 
-use super::protocol::{Aim, Decision, MAX_DRAINING, Message as Scaling, Scaler};
+use super::protocol::{MAX_DRAINING, Message as Scaling, Scaler, ScalingDecision, ScalingPolicy};
 
 crate::config! {
     /// Settings of an autoscaler.
@@ -36,7 +36,7 @@ crate::config! {
 
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub enum Timer {
-    Look,
+    Poll,
 }
 
 #[derive(Clone, Debug, Default, Hash)]
@@ -46,66 +46,66 @@ pub struct Autoscaler {
     pub(super) draining: Vec<NodeId>,
     /// The group from which servers are launched, once a member has been seen.
     pub(super) template: Option<u32>,
-    started: u64,
-    ended: u64,
-    pub(super) under_way: u32,
+    launched: u64,
+    terminated: u64,
+    pub(super) in_flight: u32,
 }
 
-fn aim(config: &AutoscalerConfig) -> Aim {
+fn policy(config: &AutoscalerConfig) -> ScalingPolicy {
     let AutoscalerConfig { target, least, most, cooldown, stabilization, .. } = *config;
-    Aim { target: (target * 1000.0 + 0.5) as u64, least, most, cooldown, stabilization }
+    ScalingPolicy { target: (target * 1000.0 + 0.5) as u64, least, most, cooldown, stabilization }
 }
 
 impl Autoscaler {
     /// Returns the servers that are not draining.
     fn servers(&self, cx: &Context<Self>) -> Vec<NodeId> {
-        let of = |peer: &&crate::sim::Peer| Some(peer.template) == self.template;
-        let all = cx.peers().iter().filter(of).map(|peer| peer.id);
-        all.filter(|id| !self.draining.contains(id)).collect()
+        let in_group = |peer: &&crate::sim::Peer| Some(peer.template) == self.template;
+        let members = cx.peers().iter().filter(in_group).map(|peer| peer.id);
+        members.filter(|id| !self.draining.contains(id)).collect()
     }
 
     fn poll_load(&mut self, cx: &mut Context<Self>) {
-        let kinds = [crate::systems::traffic::Server::KIND, super::machine::Host::KIND];
-        let server = |peer: &&crate::sim::Peer| kinds.contains(&peer.kind);
-        self.template = self.template.or(cx.peers().iter().find(server).map(|peer| peer.template));
+        let kinds = [crate::systems::traffic::Server::KIND, super::machine::MulticoreMachine::KIND];
+        let is_server = |peer: &&crate::sim::Peer| kinds.contains(&peer.kind);
+        self.template = self.template.or(cx.peers().iter().find(is_server).map(|peer| peer.template));
         self.draining.retain(|id| cx.peers().iter().any(|peer| peer.id == *id));
-        if let Some(dispatcher) = cx.peers_of(crate::systems::traffic::Dispatcher::KIND).next() {
-            cx.send(dispatcher, Scaling::Ask { draining: Rc::from(&*self.draining) }.into());
+        if let Some(balancer) = cx.peers_of(crate::systems::traffic::LoadBalancer::KIND).next() {
+            cx.send(balancer, Scaling::Ask { draining: Rc::from(&*self.draining) }.into());
         }
-        cx.set(Timer::Look, cx.config().every);
+        cx.set(Timer::Poll, cx.config().every);
     }
 
-    fn end(&mut self, cx: &mut Context<Self>, server: NodeId) {
-        self.ended += 1;
+    fn terminate(&mut self, cx: &mut Context<Self>, server: NodeId) {
+        self.terminated += 1;
         cx.note(tr!("terminates {server}"));
         cx.terminate(server);
     }
 
     /// Terminates a drained server, unless it has been returned to service.
-    fn drained(&mut self, cx: &mut Context<Self>, server: NodeId) {
-        if let Some(place) = self.draining.iter().position(|draining| *draining == server) {
-            self.draining.remove(place);
-            self.end(cx, server);
+    fn on_drained(&mut self, cx: &mut Context<Self>, server: NodeId) {
+        if let Some(index) = self.draining.iter().position(|draining| *draining == server) {
+            self.draining.remove(index);
+            self.terminate(cx, server);
         }
     }
 
-    fn decide(&mut self, cx: &mut Context<Self>, under_way: u32) {
+    fn decide(&mut self, cx: &mut Context<Self>, in_flight: u32) {
         let servers = self.servers(cx);
-        let (decision, turned) = self.scaler.decide(&aim(cx.config()), cx.now(), servers.len() as u32, under_way);
-        if turned {
+        let (decision, reversed) = self.scaler.decide(&policy(cx.config()), cx.now(), servers.len() as u32, in_flight);
+        if reversed {
             cx.measure("turns", 1);
         }
         match decision {
-            Decision::Stay => {}
-            Decision::Out(more) => self.out(cx, more, under_way),
-            Decision::In => {
+            ScalingDecision::Stay => {}
+            ScalingDecision::Out(count) => self.scale_out(cx, count, in_flight),
+            ScalingDecision::In => {
                 let Some(last) = servers.last().copied() else { return };
                 cx.measure("scaled in", 1);
                 if !cx.config().drain {
-                    return self.end(cx, last);
+                    return self.terminate(cx, last);
                 }
                 if self.draining.len() < MAX_DRAINING {
-                    cx.note(tr!("{under_way} in flight: starts draining {last}"));
+                    cx.note(tr!("{in_flight} in flight: starts draining {last}"));
                     self.draining.push(last);
                 }
             }
@@ -113,14 +113,14 @@ impl Autoscaler {
     }
 
     /// Scales out. Returns draining servers to service before it launches new ones.
-    fn out(&mut self, cx: &mut Context<Self>, more: u32, under_way: u32) {
+    fn scale_out(&mut self, cx: &mut Context<Self>, count: u32, in_flight: u32) {
         cx.measure("scaled out", 1);
-        for _ in 0..more {
-            if let Some(stays) = self.draining.pop() {
-                cx.note(tr!("{under_way} in flight: returns {stays} to service"));
+        for _ in 0..count {
+            if let Some(restored) = self.draining.pop() {
+                cx.note(tr!("{in_flight} in flight: returns {restored} to service"));
             } else if let Some(template) = self.template {
-                self.started += 1;
-                cx.note(tr!("{under_way} in flight: launches a server"));
+                self.launched += 1;
+                cx.note(tr!("{in_flight} in flight: launches a server"));
                 cx.spawn(template);
             }
         }
@@ -140,39 +140,39 @@ impl Component for Autoscaler {
     }
 
     fn on_message(&mut self, cx: &mut Context<Self>, from: NodeId, message: Message) {
-        let (under_way, idle) = match message {
-            Message::Scaling(Scaling::Load { under_way, idle }) => (under_way, idle),
-            Message::Scaling(Scaling::Gone) => return self.drained(cx, from),
+        let (in_flight, idle) = match message {
+            Message::Scaling(Scaling::Load { under_way: in_flight, idle }) => (in_flight, idle),
+            Message::Scaling(Scaling::Gone) => return self.on_drained(cx, from),
             Message::Scaling(_) => return,
-            other => return crate::common::not_understood(cx, from, &other),
+            other => return crate::common::log_unexpected_message(cx, from, &other),
         };
-        self.under_way = under_way;
+        self.in_flight = in_flight;
         for server in idle.iter() {
             // With `handover`, `Leave` is resent at every poll until the server replies with `Gone`.
             if !cx.config().handover {
-                self.drained(cx, *server);
+                self.on_drained(cx, *server);
             } else if self.draining.contains(server) {
                 cx.send(*server, Scaling::Leave.into());
             }
         }
-        self.decide(cx, under_way);
+        self.decide(cx, in_flight);
     }
 
-    fn on_timer(&mut self, cx: &mut Context<Self>, Timer::Look: Timer) {
+    fn on_timer(&mut self, cx: &mut Context<Self>, Timer::Poll: Timer) {
         self.poll_load(cx);
     }
 
-    fn look(&self, _: &AutoscalerConfig) -> Look {
+    fn look(&self, _: &AutoscalerConfig) -> Appearance {
         let lines = vec![
-            ("requests in flight", self.under_way.to_string()),
+            ("requests in flight", self.in_flight.to_string()),
             ("draining", self.draining.len().to_string()),
-            ("launched", self.started.to_string()),
-            ("terminated", self.ended.to_string()),
+            ("launched", self.launched.to_string()),
+            ("terminated", self.terminated.to_string()),
         ];
-        Look { role: "autoscaler".into(), ready: true, lines, ..Look::default() }
+        Appearance { role: "autoscaler".into(), ready: true, lines, ..Appearance::default() }
     }
 
-    fn timer_name(Timer::Look: &Timer) -> &'static str {
+    fn timer_name(Timer::Poll: &Timer) -> &'static str {
         "poll load"
     }
 
@@ -181,7 +181,7 @@ impl Component for Autoscaler {
     }
 }
 
-impl Placeable for Autoscaler {
+impl ComponentKind for Autoscaler {
     const KIND: &'static str = "autoscaler";
     const TITLE: &'static str = "Autoscaler";
     const ABOUT: &'static str = "Adds and removes servers to keep in-flight requests per server near a target.";

@@ -22,8 +22,8 @@
 use std::collections::VecDeque;
 use std::rc::Rc;
 
-use crate::model::{Family, Form, Wire};
-use crate::sim::{Disk, Micros, NodeId, Port, Table, Time};
+use crate::model::{Family, MessageRole, WireMessage};
+use crate::sim::{Disk, Micros, NodeId, Port, SortedMap, Time};
 
 /// The maximum number of queued changes. Further changes are dropped, and their cores retry.
 pub const MAX_CHANGES: usize = 4_096;
@@ -32,9 +32,9 @@ pub const MAX_SESSIONS: usize = 16_384;
 /// The maximum number of copies that are updated for one change.
 pub const MAX_COPIES: usize = 1_024;
 /// The timeout for a machine's reply.
-pub const PATIENCE: Micros = Micros::ms(250);
+pub const REPLY_TIMEOUT: Micros = Micros::ms(250);
 /// The number of unanswered recalls after which a session counts as lost, even though its owner still exists.
-pub const RECALLS: u32 = 16;
+pub const MAX_RECALLS: u32 = 16;
 
 /// A core's request to change the shared state.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
@@ -98,7 +98,7 @@ pub enum Message {
     Parked,
 }
 
-impl Wire for Message {
+impl WireMessage for Message {
     const FAMILY: Family = Family::Storage;
     fn name(&self) -> &'static str {
         match self {
@@ -113,14 +113,14 @@ impl Wire for Message {
             Message::Parked => "Parked",
         }
     }
-    fn form(&self) -> Form {
+    fn form(&self) -> MessageRole {
         match self {
-            Message::Join { .. } => Form::Beat,
+            Message::Join { .. } => MessageRole::Beat,
             Message::Change(_) | Message::Update { .. } | Message::Recall { .. } | Message::Park { .. } => {
-                Form::Request
+                MessageRole::Request
             }
             Message::Changed { .. } | Message::Updated { .. } | Message::Returned { .. } | Message::Parked => {
-                Form::Reply
+                MessageRole::Reply
             }
         }
     }
@@ -160,9 +160,9 @@ pub enum Timer {
 #[derive(Clone, Debug, Default, PartialEq, Eq, Hash)]
 pub struct Sessions {
     /// The length of each parked session, by user.
-    pub parked: Table<u64, u64>,
+    pub parked: SortedMap<u64, u64>,
     /// The machine and incarnation that own each session, by user.
-    pub homes: Table<u64, (NodeId, Time)>,
+    pub homes: SortedMap<u64, (NodeId, Time)>,
 }
 
 /// A write to the directory's disk.
@@ -178,10 +178,10 @@ impl Disk for Sessions {
     type Write = Write;
     fn apply(&mut self, write: Write) {
         match write {
-            Write::Home(key, node, life) => {
+            Write::Home(key, node, incarnation) => {
                 self.parked.remove(&key);
                 if self.homes.len() < MAX_SESSIONS || self.homes.contains_key(&key) {
-                    self.homes.insert(key, (node, life));
+                    self.homes.insert(key, (node, incarnation));
                 }
             }
             Write::Park(sessions) => {
@@ -198,8 +198,8 @@ impl Disk for Sessions {
 
 /// The phase of the change at the head of the queue.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
-enum Step {
-    Making,
+enum Phase {
+    Applying,
     /// Recalling the session from its owner.
     Recalling,
     /// Updating the copies. Holds the remaining ones, with the next one last.
@@ -208,7 +208,7 @@ enum Step {
 
 /// An event that the directory outputs for metrics.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
-pub enum Told {
+pub enum DirectoryEvent {
     /// A change has completed.
     Changed,
     /// This user's session was lost with the machine that held it.
@@ -220,20 +220,20 @@ pub enum Told {
 #[derive(Clone, Debug, Default, Hash)]
 pub struct Directory {
     /// The number of cached copies on each machine.
-    pub copies: Table<NodeId, u32>,
+    pub copies: SortedMap<NodeId, u32>,
     sessions: Sessions,
     queue: VecDeque<(NodeId, Change)>,
-    step: Option<Step>,
+    phase: Option<Phase>,
     /// The length of the session that was fetched for the current change.
-    found: u64,
+    fetched_session: u64,
     round: u64,
     /// The recipient of the latest `Update` or `Recall`.
-    asked: NodeId,
+    awaited_machine: NodeId,
     recalls: u32,
     /// The machines that currently exist.
-    there: Vec<NodeId>,
+    machines: Vec<NodeId>,
     /// The events that the host has not yet consumed.
-    pub told: Vec<Told>,
+    pub told: Vec<DirectoryEvent>,
 }
 
 impl Directory {
@@ -243,7 +243,7 @@ impl Directory {
     }
 
     /// Returns the number of queued changes, including the one in progress.
-    pub fn waiting(&self) -> usize {
+    pub fn queue_len(&self) -> usize {
         self.queue.len()
     }
 
@@ -253,15 +253,15 @@ impl Directory {
     }
 
     /// Sets the machines that exist, and forgets the copies of all others.
-    pub fn know(&mut self, there: impl Iterator<Item = NodeId> + Clone) {
-        if self.there.iter().copied().eq(there.clone()) {
+    pub fn set_machines(&mut self, machines: impl Iterator<Item = NodeId> + Clone) {
+        if self.machines.iter().copied().eq(machines.clone()) {
             return;
         }
-        self.there = there.collect();
-        let there = &self.there;
-        self.copies.retain(|node, _| there.contains(node));
-        if let Some(Step::Updating(left)) = &mut self.step {
-            left.retain(|node| there.contains(node));
+        self.machines = machines.collect();
+        let machines = &self.machines;
+        self.copies.retain(|node, _| machines.contains(node));
+        if let Some(Phase::Updating(remaining)) = &mut self.phase {
+            remaining.retain(|node| machines.contains(node));
         }
     }
 
@@ -272,23 +272,23 @@ impl Directory {
         match message {
             Message::Join { cores } => self.copies.insert(from, cores),
             Message::Change(change) => {
-                let there = |(node, other): &(NodeId, Change)| *node == from && other.number == change.number;
-                if self.queue.len() < MAX_CHANGES && !self.queue.iter().any(there) {
+                let is_duplicate = |(node, other): &(NodeId, Change)| *node == from && other.number == change.number;
+                if self.queue.len() < MAX_CHANGES && !self.queue.iter().any(is_duplicate) {
                     self.queue.push_back((from, change));
-                    self.begin(port);
+                    self.start_next_change(port);
                 }
             }
-            Message::Updated { round } if round == self.round && matches!(self.step, Some(Step::Updating(_))) => {
+            Message::Updated { round } if round == self.round && matches!(self.phase, Some(Phase::Updating(_))) => {
                 self.update_next_copy(port);
             }
-            Message::Returned { round, session } if round == self.round && self.step == Some(Step::Recalling) => {
-                self.returned(port, session);
+            Message::Returned { round, session } if round == self.round && self.phase == Some(Phase::Recalling) => {
+                self.finish_recall(port, session);
             }
             Message::Park { sessions } => {
                 // The machine has no copies until it joins again.
                 self.copies.remove(&from);
-                if let Some(Step::Updating(left)) = &mut self.step {
-                    left.retain(|node| *node != from);
+                if let Some(Phase::Updating(remaining)) = &mut self.phase {
+                    remaining.retain(|node| *node != from);
                 }
                 let write = Write::Park(sessions);
                 self.sessions.apply(write.clone());
@@ -303,20 +303,22 @@ impl Directory {
     where
         P: Port<Message = Message, Timer = Timer, Write = Write>,
     {
-        match (timer, &self.step) {
+        match (timer, &self.phase) {
             (Timer::Parked(node), _) => port.send(node, Message::Parked),
-            (Timer::Made, Some(Step::Making)) => self.find(port),
+            (Timer::Made, Some(Phase::Applying)) => self.locate_session(port),
             // The owner may only be paused.
-            (Timer::Silent, Some(Step::Recalling)) if self.recalls < RECALLS && self.there.contains(&self.asked) => {
-                self.recall(port);
+            (Timer::Silent, Some(Phase::Recalling))
+                if self.recalls < MAX_RECALLS && self.machines.contains(&self.awaited_machine) =>
+            {
+                self.send_recall(port);
             }
-            (Timer::Silent, Some(Step::Recalling)) => self.returned(port, None),
-            (Timer::Silent, Some(Step::Updating(_))) => {
+            (Timer::Silent, Some(Phase::Recalling)) => self.finish_recall(port, None),
+            (Timer::Silent, Some(Phase::Updating(_))) => {
                 // The machine's copies may now be stale. Exclude it until it joins again.
-                let silent = self.asked;
-                self.copies.retain(|node, _| *node != silent);
-                if let Some(Step::Updating(left)) = &mut self.step {
-                    left.retain(|node| *node != silent);
+                let unresponsive = self.awaited_machine;
+                self.copies.retain(|node, _| *node != unresponsive);
+                if let Some(Phase::Updating(remaining)) = &mut self.phase {
+                    remaining.retain(|node| *node != unresponsive);
                 }
                 self.update_next_copy(port);
             }
@@ -324,73 +326,73 @@ impl Directory {
         }
     }
 
-    fn begin<P>(&mut self, port: &mut P)
+    fn start_next_change<P>(&mut self, port: &mut P)
     where
         P: Port<Message = Message, Timer = Timer, Write = Write>,
     {
-        if self.step.is_none()
+        if self.phase.is_none()
             && let Some((_, change)) = self.queue.front()
         {
-            self.step = Some(Step::Making);
+            self.phase = Some(Phase::Applying);
             port.set(Timer::Made, change.takes);
         }
     }
 
     /// Locates the current change's session, which must move to the requesting machine.
-    fn find<P>(&mut self, port: &mut P)
+    fn locate_session<P>(&mut self, port: &mut P)
     where
         P: Port<Message = Message, Timer = Timer, Write = Write>,
     {
         let Some((from, change)) = self.queue.front().copied() else { return };
-        self.found = 0;
+        self.fetched_session = 0;
         if change.held {
-            return self.spread(port);
+            return self.start_updates(port);
         }
         if let Some(length) = self.sessions.parked.get(&change.key).copied() {
-            self.found = length;
-            self.told.push(Told::Moved);
-            return self.spread(port);
+            self.fetched_session = length;
+            self.told.push(DirectoryEvent::Moved);
+            return self.start_updates(port);
         }
         match self.sessions.homes.get(&change.key).copied() {
-            None => self.spread(port),
+            None => self.start_updates(port),
             // An earlier change is already moving the session to this machine.
-            Some(home) if home == (from, change.life) => self.spread(port),
+            Some(owner) if owner == (from, change.life) => self.start_updates(port),
             // The owner has restarted or been terminated, so the session is lost.
-            Some((home, _)) if home == from || !self.there.contains(&home) => self.returned(port, None),
-            Some((home, _)) => {
+            Some((owner, _)) if owner == from || !self.machines.contains(&owner) => self.finish_recall(port, None),
+            Some((owner, _)) => {
                 self.round += 1;
-                self.step = Some(Step::Recalling);
+                self.phase = Some(Phase::Recalling);
                 self.recalls = 0;
-                self.asked = home;
-                self.recall(port);
+                self.awaited_machine = owner;
+                self.send_recall(port);
             }
         }
     }
 
     /// Sends a `Recall` to the session's owner. Retries keep the round number, so a reply to any attempt counts.
-    fn recall<P>(&mut self, port: &mut P)
+    fn send_recall<P>(&mut self, port: &mut P)
     where
         P: Port<Message = Message, Timer = Timer, Write = Write>,
     {
         let Some((_, change)) = self.queue.front() else { return };
         self.recalls += 1;
-        port.send(self.asked, Message::Recall { round: self.round, key: change.key });
-        port.set(Timer::Silent, PATIENCE);
+        port.send(self.awaited_machine, Message::Recall { round: self.round, key: change.key });
+        port.set(Timer::Silent, REPLY_TIMEOUT);
     }
 
-    fn returned<P>(&mut self, port: &mut P, session: Option<u64>)
+    fn finish_recall<P>(&mut self, port: &mut P, session: Option<u64>)
     where
         P: Port<Message = Message, Timer = Timer, Write = Write>,
     {
         port.cancel(&Timer::Silent);
         let key = self.queue.front().map_or(0, |(_, change)| change.key);
-        self.told.push(session.map_or(Told::Lost(key), |_| Told::Moved));
-        self.found = session.unwrap_or(0);
-        self.spread(port);
+        self.told.push(session.map_or(DirectoryEvent::Lost(key), |_| DirectoryEvent::Moved));
+        self.fetched_session = session.unwrap_or(0);
+        self.start_updates(port);
     }
 
     /// Starts updating all other copies.
-    fn spread<P>(&mut self, port: &mut P)
+    fn start_updates<P>(&mut self, port: &mut P)
     where
         P: Port<Message = Message, Timer = Timer, Write = Write>,
     {
@@ -402,7 +404,7 @@ impl Directory {
         };
         let copies =
             if change.shared { self.copies.iter().rev().flat_map(others).take(MAX_COPIES).collect() } else { vec![] };
-        self.step = Some(Step::Updating(copies));
+        self.phase = Some(Phase::Updating(copies));
         self.update_next_copy(port);
     }
 
@@ -410,60 +412,60 @@ impl Directory {
     where
         P: Port<Message = Message, Timer = Timer, Write = Write>,
     {
-        let Some(Step::Updating(left)) = &mut self.step else { return };
-        if let Some(node) = left.pop() {
+        let Some(Phase::Updating(remaining)) = &mut self.phase else { return };
+        if let Some(node) = remaining.pop() {
             self.round += 1;
-            self.asked = node;
+            self.awaited_machine = node;
             port.send(node, Message::Update { round: self.round });
-            return port.set(Timer::Silent, PATIENCE);
+            return port.set(Timer::Silent, REPLY_TIMEOUT);
         }
         port.cancel(&Timer::Silent);
-        self.step = None;
+        self.phase = None;
         let Some((from, change)) = self.queue.pop_front() else { return };
         if self.sessions.homes.get(&change.key) != Some(&(from, change.life)) {
             let write = Write::Home(change.key, from, change.life);
             self.sessions.apply(write.clone());
             port.persist(write, None);
         }
-        self.told.push(Told::Changed);
-        port.send(from, Message::Changed { number: change.number, session: self.found });
-        self.begin(port);
+        self.told.push(DirectoryEvent::Changed);
+        port.send(from, Message::Changed { number: change.number, session: self.fetched_session });
+        self.start_next_change(port);
     }
 }
 
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::common::testing::Desk;
+    use crate::common::testing::MockPort;
 
     const MACHINES: [NodeId; 3] = [NodeId(1), NodeId(2), NodeId(3)];
 
     fn change(number: u64, key: u64, held: bool) -> Message {
-        let life = Time(number);
-        Message::Change(Change { number, takes: Micros::ms(10), key, held, life, shared: true })
+        let incarnation = Time(number);
+        Message::Change(Change { number, takes: Micros::ms(10), key, held, life: incarnation, shared: true })
     }
 
-    fn ready(desk: &mut Desk<Message, Timer, Write>) -> Directory {
+    fn joined_directory(port: &mut MockPort<Message, Timer, Write>) -> Directory {
         let mut directory = Directory::boot(&Sessions::default());
-        directory.know(MACHINES.into_iter());
+        directory.set_machines(MACHINES.into_iter());
         for node in MACHINES {
-            directory.on_message(desk, node, Message::Join { cores: 1 });
+            directory.on_message(port, node, Message::Join { cores: 1 });
         }
         directory
     }
 
     /// Acknowledges updates until none remain, and returns the recipient and name of each message sent.
-    fn answered(directory: &mut Directory, desk: &mut Desk<Message, Timer, Write>) -> Vec<String> {
-        let mut said = Vec::new();
+    fn ack_updates(directory: &mut Directory, port: &mut MockPort<Message, Timer, Write>) -> Vec<String> {
+        let mut transcript = Vec::new();
         loop {
-            let sent = desk.sent();
+            let sent = port.take_sent();
             if sent.is_empty() {
-                return said;
+                return transcript;
             }
             for (to, message) in sent {
-                said.push(format!("{to} {}", message.name()));
+                transcript.push(format!("{to} {}", message.name()));
                 if let Message::Update { round } = message {
-                    directory.on_message(desk, to, Message::Updated { round });
+                    directory.on_message(port, to, Message::Updated { round });
                 }
             }
         }
@@ -471,55 +473,61 @@ mod tests {
 
     #[test]
     fn changes_complete_in_order_after_all_copies_are_updated() {
-        let mut desk = Desk::new(9);
-        let mut directory = ready(&mut desk);
-        directory.on_message(&mut desk, MACHINES[0], change(1, 7, true));
-        directory.on_message(&mut desk, MACHINES[1], change(1, 8, true));
-        assert_eq!(desk.sent(), [], "the change is still being applied");
-        directory.on_timer(&mut desk, Timer::Made);
-        assert_eq!(answered(&mut directory, &mut desk), ["@2 Update", "@3 Update", "@1 Changed"]);
-        directory.on_timer(&mut desk, Timer::Made);
-        assert_eq!(answered(&mut directory, &mut desk), ["@1 Update", "@3 Update", "@2 Changed"]);
-        assert_eq!(directory.waiting(), 0);
+        let mut port = MockPort::new(9);
+        let mut directory = joined_directory(&mut port);
+        directory.on_message(&mut port, MACHINES[0], change(1, 7, true));
+        directory.on_message(&mut port, MACHINES[1], change(1, 8, true));
+        assert_eq!(port.take_sent(), [], "the change is still being applied");
+        directory.on_timer(&mut port, Timer::Made);
+        assert_eq!(ack_updates(&mut directory, &mut port), ["@2 Update", "@3 Update", "@1 Changed"]);
+        directory.on_timer(&mut port, Timer::Made);
+        assert_eq!(ack_updates(&mut directory, &mut port), ["@1 Update", "@3 Update", "@2 Changed"]);
+        assert_eq!(directory.queue_len(), 0);
     }
 
     #[test]
     fn unresponsive_copies_time_out() {
-        let mut desk = Desk::new(9);
-        let mut directory = ready(&mut desk);
-        directory.on_message(&mut desk, MACHINES[0], change(1, 7, true));
-        directory.on_timer(&mut desk, Timer::Made);
+        let mut port = MockPort::new(9);
+        let mut directory = joined_directory(&mut port);
+        directory.on_message(&mut port, MACHINES[0], change(1, 7, true));
+        directory.on_timer(&mut port, Timer::Made);
         for _ in 0..2 {
-            assert_eq!(desk.sent().len(), 1);
-            directory.on_timer(&mut desk, Timer::Silent);
+            assert_eq!(port.take_sent().len(), 1);
+            directory.on_timer(&mut port, Timer::Silent);
         }
-        assert!(matches!(desk.sent()[..], [(NodeId(1), Message::Changed { number: 1, .. })]));
+        assert!(matches!(port.take_sent()[..], [(NodeId(1), Message::Changed { number: 1, .. })]));
     }
 
     #[test]
     fn session_is_recalled_or_unparked_or_else_lost() {
-        let mut desk = Desk::new(9);
-        let mut directory = ready(&mut desk);
-        let mut asked = |from: NodeId, number: u64, answer: Option<Option<u64>>| {
-            directory.on_message(&mut desk, from, change(number, 7, false));
-            directory.on_timer(&mut desk, Timer::Made);
-            if let Some(session) = answer {
-                let Some((_, Message::Recall { round, key: 7 })) = desk.sent().pop() else { panic!("expected a Recall") };
-                directory.on_message(&mut desk, MACHINES[0], Message::Returned { round, session });
+        let mut port = MockPort::new(9);
+        let mut directory = joined_directory(&mut port);
+        let mut request_change = |from: NodeId, number: u64, recall_reply: Option<Option<u64>>| {
+            directory.on_message(&mut port, from, change(number, 7, false));
+            directory.on_timer(&mut port, Timer::Made);
+            if let Some(session) = recall_reply {
+                let Some((_, Message::Recall { round, key: 7 })) = port.take_sent().pop() else {
+                    panic!("expected a Recall")
+                };
+                directory.on_message(&mut port, MACHINES[0], Message::Returned { round, session });
             }
-            answered(&mut directory, &mut desk);
+            ack_updates(&mut directory, &mut port);
             std::mem::take(&mut directory.told)
         };
-        assert_eq!(asked(MACHINES[0], 1, None), [Told::Changed], "new session");
-        assert_eq!(asked(MACHINES[1], 1, Some(Some(4))), [Told::Moved, Told::Changed]);
-        assert_eq!(asked(MACHINES[1], 2, None), [Told::Lost(7), Told::Changed], "the owner has restarted");
-        directory.on_message(&mut desk, MACHINES[1], Message::Park { sessions: [(7, 5)].into() });
-        directory.on_timer(&mut desk, Timer::Parked(MACHINES[1]));
-        assert_eq!(desk.sent(), [(MACHINES[1], Message::Parked)]);
-        directory.on_message(&mut desk, MACHINES[2], change(1, 7, false));
-        directory.on_timer(&mut desk, Timer::Made);
-        answered(&mut directory, &mut desk);
-        assert_eq!(directory.told, [Told::Moved, Told::Changed]);
-        assert_eq!(directory.found, 5);
+        assert_eq!(request_change(MACHINES[0], 1, None), [DirectoryEvent::Changed], "new session");
+        assert_eq!(request_change(MACHINES[1], 1, Some(Some(4))), [DirectoryEvent::Moved, DirectoryEvent::Changed]);
+        assert_eq!(
+            request_change(MACHINES[1], 2, None),
+            [DirectoryEvent::Lost(7), DirectoryEvent::Changed],
+            "the owner has restarted"
+        );
+        directory.on_message(&mut port, MACHINES[1], Message::Park { sessions: [(7, 5)].into() });
+        directory.on_timer(&mut port, Timer::Parked(MACHINES[1]));
+        assert_eq!(port.take_sent(), [(MACHINES[1], Message::Parked)]);
+        directory.on_message(&mut port, MACHINES[2], change(1, 7, false));
+        directory.on_timer(&mut port, Timer::Made);
+        ack_updates(&mut directory, &mut port);
+        assert_eq!(directory.told, [DirectoryEvent::Moved, DirectoryEvent::Changed]);
+        assert_eq!(directory.fetched_session, 5);
     }
 }

@@ -8,8 +8,8 @@
 use std::collections::VecDeque;
 
 use crate::common::request::Message as Request;
-use crate::model::{Family, Glyph, Message, Metric, Placeable};
-use crate::sim::{Component, Context, Look, Machine, Micros, NodeId, Table, Time, Work};
+use crate::model::{ComponentKind, Family, Glyph, Message, Metric};
+use crate::sim::{Appearance, Component, Context, Machine, Micros, NodeId, SortedMap, Time, Work};
 
 use super::coherence::{Change, Message as Coherence};
 use super::protocol::Message as Scaling;
@@ -26,7 +26,7 @@ const COLD_START_FROM: Time = Time(1_000_000);
 
 crate::choice! {
     /// The distribution of service times.
-    pub enum Spread {
+    pub enum ServiceTimeDist {
         /// Service times are exponentially distributed around the mean.
         Exponential = "exponential",
         /// Every request has the same service time.
@@ -36,13 +36,13 @@ crate::choice! {
 
 crate::config! {
     /// Settings of a machine.
-    pub struct HostConfig {
+    pub struct MachineConfig {
         /// Number of CPU cores. All cores serve one queue.
         cores: u32 = 1, in 1, 256, "";
         /// Mean service time of a request, including its update to the shared state.
         work: Micros = Micros::ms(200), in 0.001, 3600, "";
         /// Distribution of the service time.
-        spread: Spread = Spread::Exponential, in 0, 0, "";
+        spread: ServiceTimeDist = ServiceTimeDist::Exponential, in 0, 0, "";
         /// Fraction of each request that updates the shared state, one core at a time. 0 means shared-nothing.
         share: f64 = 0.05, in 0.0, 1.0, "";
         /// Cold start: the time from boot until the machine accepts requests. 0 means immediately.
@@ -54,14 +54,14 @@ crate::config! {
 
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub enum Timer {
-    Warm,
+    WarmedUp,
     /// This core has finished the parallel part of its request.
-    Own(u32),
+    ParallelWorkDone(u32),
     /// This core's change is still unacknowledged and must be retried.
-    Again(u32),
+    RetryChange(u32),
     /// The downtime of a resize has ended.
     Resized,
-    Beat,
+    Heartbeat,
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
@@ -69,115 +69,116 @@ pub(super) struct Job {
     from: NodeId,
     attempt: u64,
     key: u64,
-    came: Time,
+    arrived_at: Time,
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
-pub(super) struct Busy {
+pub(super) struct BusyCore {
     job: Job,
     /// The change sent to the directory, once the parallel part is done.
     change: Option<Change>,
     /// The time needed to apply that change.
-    takes: Micros,
+    serial_time: Micros,
 }
 
 #[derive(Clone, Debug, Hash)]
-pub struct Host {
+pub struct MulticoreMachine {
     pub(super) waiting: VecDeque<Job>,
-    pub(super) cores: Vec<Option<Busy>>,
-    sessions: Table<u64, u64>,
+    pub(super) cores: Vec<Option<BusyCore>>,
+    sessions: SortedMap<u64, u64>,
     pub(super) warm: bool,
     pub(super) resizing: bool,
     /// The autoscaler that told this machine to leave. A new request clears it.
-    leaves: Option<NodeId>,
-    life: Time,
-    number: u64,
+    leave_requested_by: Option<NodeId>,
+    incarnation: Time,
+    last_change: u64,
     served: u64,
 }
 
-fn directory(cx: &Context<Host>) -> Option<NodeId> {
-    cx.peers_of(super::directory::SharedState::KIND).next()
+fn directory(cx: &Context<MulticoreMachine>) -> Option<NodeId> {
+    cx.peers_of(super::shared_state::SharedState::KIND).next()
 }
 
-impl Host {
-    fn join(&self, cx: &mut Context<Self>) {
-        if let Some(directory) = directory(cx).filter(|_| self.leaves.is_none()) {
+impl MulticoreMachine {
+    fn join_directory(&self, cx: &mut Context<Self>) {
+        if let Some(directory) = directory(cx).filter(|_| self.leave_requested_by.is_none()) {
             cx.send(directory, Coherence::Join { cores: cx.config().cores }.into());
         }
     }
 
-    fn announce(cx: &mut Context<Self>) {
-        let own = cx.template();
-        for peer in cx.peers().iter().filter(|peer| peer.template < own) {
+    fn announce_ready(cx: &mut Context<Self>) {
+        let own_group = cx.template();
+        for peer in cx.peers().iter().filter(|peer| peer.template < own_group) {
             cx.send(peer.id, Scaling::Ready.into());
         }
     }
 
     /// Assigns waiting requests to idle cores.
-    fn start(&mut self, cx: &mut Context<Self>) {
-        let wanted = cx.config().cores as usize;
+    fn schedule_jobs(&mut self, cx: &mut Context<Self>) {
+        let target_cores = cx.config().cores as usize;
         // When shrinking, a surplus core first finishes its request.
-        while self.cores.len() > wanted && self.cores.last().is_some_and(Option::is_none) {
+        while self.cores.len() > target_cores && self.cores.last().is_some_and(Option::is_none) {
             self.cores.pop();
         }
-        self.cores.resize(self.cores.len().max(wanted), None);
+        self.cores.resize(self.cores.len().max(target_cores), None);
         if self.resizing || !self.warm {
             return;
         }
-        for core in 0..wanted {
+        for core in 0..target_cores {
             if self.cores[core].is_some() {
                 continue;
             }
             let Some(job) = self.waiting.pop_front() else { return };
-            cx.measure("waited for a core", cx.now().since(job.came).0);
+            cx.measure("waited for a core", cx.now().since(job.arrived_at).0);
             let config = cx.config();
-            let drawn = -libm::log(1.0 - cx.rng().unit());
-            let about = if config.spread == Spread::Exponential { drawn } else { 1.0 };
-            let work = config.work.0 as f64 * about;
-            let takes = Micros::from_f64(work * config.share);
-            self.cores[core] = Some(Busy { job, change: None, takes });
-            cx.set(Timer::Own(core as u32), Micros::from_f64(work * (1.0 - config.share)));
+            let exponential = -libm::log(1.0 - cx.rng().unit());
+            let factor = if config.spread == ServiceTimeDist::Exponential { exponential } else { 1.0 };
+            let work = config.work.0 as f64 * factor;
+            let serial_time = Micros::from_f64(work * config.share);
+            self.cores[core] = Some(BusyCore { job, change: None, serial_time });
+            cx.set(Timer::ParallelWorkDone(core as u32), Micros::from_f64(work * (1.0 - config.share)));
         }
     }
 
     /// Sends a core's change to the directory, which also fetches the session. Finishes at once if neither is needed.
-    fn change(&mut self, cx: &mut Context<Self>, core: u32) {
+    fn send_change(&mut self, cx: &mut Context<Self>, core: u32) {
         let Some(Some(busy)) = self.cores.get_mut(core as usize) else { return };
         let key = busy.job.key;
         // A change that was already applied and only lacks its session takes no time and updates no copies.
-        let again = busy.change.is_some();
-        if again {
-            busy.takes = Micros::ZERO;
+        let is_refetch = busy.change.is_some();
+        if is_refetch {
+            busy.serial_time = Micros::ZERO;
         }
-        let (held, shared) = (self.sessions.contains_key(&key), cx.config().share > 0.0 && !again);
+        let (held, shared) = (self.sessions.contains_key(&key), cx.config().share > 0.0 && !is_refetch);
         let directory = directory(cx).filter(|_| shared || !held);
         let Some(directory) = directory else { return self.finish(cx, core, 0) };
-        self.number += 1;
-        let change = Change { number: self.number, takes: busy.takes, key, held, life: self.life, shared };
+        self.last_change += 1;
+        let change =
+            Change { number: self.last_change, takes: busy.serial_time, key, held, life: self.incarnation, shared };
         busy.change = Some(change);
         cx.send(directory, Coherence::Change(change).into());
-        cx.set(Timer::Again(core), RETRY_INTERVAL);
+        cx.set(Timer::RetryChange(core), RETRY_INTERVAL);
     }
 
-    fn finish(&mut self, cx: &mut Context<Self>, core: u32, found: u64) {
-        let Some(Busy { job, .. }) = self.cores.get_mut(core as usize).and_then(Option::take) else { return };
+    fn finish(&mut self, cx: &mut Context<Self>, core: u32, session_length: u64) {
+        let Some(BusyCore { job, .. }) = self.cores.get_mut(core as usize).and_then(Option::take) else { return };
         if self.sessions.len() < MAX_SESSIONS || self.sessions.contains_key(&job.key) {
-            *self.sessions.or_insert_with(job.key, || found) += 1;
+            *self.sessions.or_insert_with(job.key, || session_length) += 1;
         }
         self.served += 1;
         cx.send(job.from, Request::Response { attempt: job.attempt }.into());
-        self.start(cx);
+        self.schedule_jobs(cx);
     }
 
-    fn busy(&self) -> usize {
+    fn busy_cores(&self) -> usize {
         self.cores.iter().flatten().count()
     }
 
     /// Parks the sessions before termination, so that none is lost. Does nothing while a core is busy.
-    fn leave(&mut self, cx: &mut Context<Self>, from: NodeId) {
+    fn on_leave(&mut self, cx: &mut Context<Self>, from: NodeId) {
         match directory(cx) {
-            Some(directory) if self.busy() == 0 => {
-                self.leaves = Some(from);
+            Some(directory) if self.busy_cores() == 0 => {
+                self.leave_requested_by = Some(from);
                 let sessions = self.sessions.iter().map(|(key, length)| (*key, *length)).collect();
                 cx.send(directory, Coherence::Park { sessions }.into());
             }
@@ -186,16 +187,18 @@ impl Host {
         }
     }
 
-    fn shared(&mut self, cx: &mut Context<Self>, from: NodeId, message: Coherence) {
+    fn on_coherence(&mut self, cx: &mut Context<Self>, from: NodeId, message: Coherence) {
         match message {
             Coherence::Changed { number, session } => {
-                let of = |busy: &Option<Busy>| busy.and_then(|busy| busy.change).is_some_and(|it| it.number == number);
-                let Some(core) = self.cores.iter().position(of) else { return };
-                cx.cancel(&Timer::Again(core as u32));
-                let of = self.cores[core].and_then(|busy| busy.change.map(|change| (change.held, change.key)));
-                if of.is_some_and(|(held, key)| held && !self.sessions.contains_key(&key)) {
+                let request = |busy: &Option<BusyCore>| {
+                    busy.and_then(|busy| busy.change).is_some_and(|change| change.number == number)
+                };
+                let Some(core) = self.cores.iter().position(request) else { return };
+                cx.cancel(&Timer::RetryChange(core as u32));
+                let request = self.cores[core].and_then(|busy| busy.change.map(|change| (change.held, change.key)));
+                if request.is_some_and(|(held, key)| held && !self.sessions.contains_key(&key)) {
                     // The session was recalled to another machine in the meantime.
-                    return self.change(cx, core as u32);
+                    return self.send_change(cx, core as u32);
                 }
                 self.finish(cx, core as u32, session);
             }
@@ -205,36 +208,36 @@ impl Host {
                 cx.send(from, Coherence::Returned { round, session }.into());
             }
             Coherence::Parked => {
-                if let Some(who) = self.leaves {
+                if let Some(autoscaler) = self.leave_requested_by {
                     self.sessions.clear();
-                    cx.send(who, Scaling::Gone.into());
+                    cx.send(autoscaler, Scaling::Gone.into());
                 }
             }
-            other => crate::common::not_understood(cx, from, &other.into()),
+            other => crate::common::log_unexpected_message(cx, from, &other.into()),
         }
     }
 }
 
-impl Component for Host {
+impl Component for MulticoreMachine {
     type Message = Message;
-    type Config = HostConfig;
+    type Config = MachineConfig;
     type Disk = ();
     type Timer = Timer;
 
     fn boot(cx: &mut Context<Self>, (): &()) -> Self {
         // Machines of the initial deployment are already warm.
         let cold = cx.now() >= COLD_START_FROM;
-        cx.set(Timer::Warm, if cold { cx.config().warm } else { Micros::ZERO });
-        let (waiting, cores, sessions) = (VecDeque::new(), Vec::new(), Table::new());
-        Host {
+        cx.set(Timer::WarmedUp, if cold { cx.config().warm } else { Micros::ZERO });
+        let (waiting, cores, sessions) = (VecDeque::new(), Vec::new(), SortedMap::new());
+        MulticoreMachine {
             waiting,
             cores,
             sessions,
             warm: false,
             resizing: false,
-            leaves: None,
-            life: cx.now(),
-            number: cx.now().0,
+            leave_requested_by: None,
+            incarnation: cx.now(),
+            last_change: cx.now().0,
             served: 0,
         }
     }
@@ -244,73 +247,73 @@ impl Component for Host {
             Message::Request(Request::Cancel { attempt }) => {
                 self.waiting.retain(|job| (job.from, job.attempt) != (from, attempt));
             }
-            Message::Request(Request::Request { attempt, about }) => {
+            Message::Request(Request::Request { attempt, about: info }) => {
                 if !self.warm || self.waiting.len() >= MAX_WAITING {
                     return cx.send(from, Request::Refused { attempt }.into());
                 }
-                if self.leaves.take().is_some() {
+                if self.leave_requested_by.take().is_some() {
                     // The sessions are parked, so they must be fetched again.
                     self.sessions.clear();
-                    self.join(cx);
+                    self.join_directory(cx);
                 }
-                self.waiting.push_back(Job { from, attempt, key: about.key, came: cx.now() });
-                self.start(cx);
+                self.waiting.push_back(Job { from, attempt, key: info.key, arrived_at: cx.now() });
+                self.schedule_jobs(cx);
             }
             Message::Request(_) => {}
             Message::Scaling(Scaling::Hello) if self.warm => cx.send(from, Scaling::Ready.into()),
-            Message::Scaling(Scaling::Leave) => self.leave(cx, from),
+            Message::Scaling(Scaling::Leave) => self.on_leave(cx, from),
             Message::Scaling(_) => {}
-            Message::Coherence(message) => self.shared(cx, from, message),
-            other => crate::common::not_understood(cx, from, &other),
+            Message::Coherence(message) => self.on_coherence(cx, from, message),
+            other => crate::common::log_unexpected_message(cx, from, &other),
         }
     }
 
     fn on_timer(&mut self, cx: &mut Context<Self>, timer: Timer) {
         match timer {
-            Timer::Warm => {
+            Timer::WarmedUp => {
                 self.warm = true;
-                self.join(cx);
-                Host::announce(cx);
-                cx.set(Timer::Beat, HEARTBEAT_INTERVAL);
-                self.start(cx);
+                self.join_directory(cx);
+                MulticoreMachine::announce_ready(cx);
+                cx.set(Timer::Heartbeat, HEARTBEAT_INTERVAL);
+                self.schedule_jobs(cx);
             }
-            Timer::Own(core) => self.change(cx, core),
-            Timer::Again(core) => {
+            Timer::ParallelWorkDone(core) => self.send_change(cx, core),
+            Timer::RetryChange(core) => {
                 let change = self.cores.get(core as usize).copied().flatten().and_then(|busy| busy.change);
                 if let (Some(change), Some(directory)) = (change, directory(cx)) {
                     cx.send(directory, Coherence::Change(change).into());
-                    cx.set(Timer::Again(core), RETRY_INTERVAL);
+                    cx.set(Timer::RetryChange(core), RETRY_INTERVAL);
                 }
             }
             Timer::Resized => {
                 self.resizing = false;
-                self.join(cx);
-                self.start(cx);
+                self.join_directory(cx);
+                self.schedule_jobs(cx);
             }
-            Timer::Beat => {
-                self.join(cx);
-                cx.set(Timer::Beat, HEARTBEAT_INTERVAL);
+            Timer::Heartbeat => {
+                self.join_directory(cx);
+                cx.set(Timer::Heartbeat, HEARTBEAT_INTERVAL);
             }
         }
     }
 
     fn on_dial(&mut self, cx: &mut Context<Self>) {
-        let (wanted, there) = (cx.config().cores as usize, self.cores.len());
-        if !self.warm || wanted == there {
+        let (target_cores, current_cores) = (cx.config().cores as usize, self.cores.len());
+        if !self.warm || target_cores == current_cores {
             return;
         }
-        if there > 0 && cx.config().resize.0 > 0 {
-            cx.note(tr!("resizes from {there} to {wanted} cores"));
+        if current_cores > 0 && cx.config().resize.0 > 0 {
+            cx.note(tr!("resizes from {current_cores} to {target_cores} cores"));
             self.resizing = true;
             return cx.set(Timer::Resized, cx.config().resize);
         }
-        self.join(cx);
-        self.start(cx);
+        self.join_directory(cx);
+        self.schedule_jobs(cx);
     }
 
-    fn look(&self, config: &HostConfig) -> Look {
+    fn look(&self, config: &MachineConfig) -> Appearance {
         let lines = vec![
-            ("cores", tr!("{}, {} busy", config.cores, self.busy())),
+            ("cores", tr!("{}, {} busy", config.cores, self.busy_cores())),
             ("queued", self.waiting.len().to_string()),
             ("sessions", self.sessions.len().to_string()),
             ("served", self.served.to_string()),
@@ -320,16 +323,16 @@ impl Component for Host {
             () if self.resizing => "changes its size",
             () => "serves",
         };
-        Look { role: role.into(), ready: self.warm && !self.resizing, lines, ..Look::default() }
+        Appearance { role: role.into(), ready: self.warm && !self.resizing, lines, ..Appearance::default() }
     }
 
     fn timer_name(timer: &Timer) -> &'static str {
         match timer {
-            Timer::Warm => "warm-up",
-            Timer::Own(_) => "parallel work done",
-            Timer::Again(_) => "update retry",
+            Timer::WarmedUp => "warm-up",
+            Timer::ParallelWorkDone(_) => "parallel work done",
+            Timer::RetryChange(_) => "update retry",
             Timer::Resized => "resize",
-            Timer::Beat => "heartbeat",
+            Timer::Heartbeat => "heartbeat",
         }
     }
 
@@ -338,7 +341,7 @@ impl Component for Host {
     }
 }
 
-impl Placeable for Host {
+impl ComponentKind for MulticoreMachine {
     const KIND: &'static str = "machine";
     const TITLE: &'static str = "Machine";
     const ABOUT: &'static str =

@@ -2,20 +2,20 @@
 
 mod autoscaler;
 pub mod coherence;
-mod directory;
 mod machine;
 pub mod protocol;
+mod shared_state;
 mod state;
 
-pub(super) use machine::Host;
+pub(super) use machine::MulticoreMachine;
 
-use crate::model::{Kind, System};
+use crate::model::{KindInfo, System};
 
 pub(super) const SYSTEM: System = System {
     components: &[
-        (20, Kind::of::<autoscaler::Autoscaler>()),
-        (66, Kind::of::<Host>()),
-        (67, Kind::of::<directory::SharedState>()),
+        (20, KindInfo::of::<autoscaler::Autoscaler>()),
+        (66, KindInfo::of::<MulticoreMachine>()),
+        (67, KindInfo::of::<shared_state::SharedState>()),
     ],
     checks: &[],
     view: state::VIEW,

@@ -6,8 +6,8 @@
 
 use std::rc::Rc;
 
-use crate::model::{Family, Form, Wire};
-use crate::sim::{Later, Micros, NodeId, Time};
+use crate::model::{Family, MessageRole, WireMessage};
+use crate::sim::{Micros, NodeId, SkipIfDefault, Time};
 
 /// The maximum number of servers that drain at once.
 pub const MAX_DRAINING: usize = 1_024;
@@ -39,7 +39,7 @@ pub enum Message {
     Gone,
 }
 
-impl Wire for Message {
+impl WireMessage for Message {
     const FAMILY: Family = Family::Control;
     fn name(&self) -> &'static str {
         match self {
@@ -51,11 +51,11 @@ impl Wire for Message {
             Message::Gone => "Gone",
         }
     }
-    fn form(&self) -> Form {
+    fn form(&self) -> MessageRole {
         match self {
-            Message::Hello | Message::Ready => Form::Beat,
-            Message::Ask { .. } | Message::Leave => Form::Request,
-            Message::Load { .. } | Message::Gone => Form::Reply,
+            Message::Hello | Message::Ready => MessageRole::Beat,
+            Message::Ask { .. } | Message::Leave => MessageRole::Request,
+            Message::Load { .. } | Message::Gone => MessageRole::Reply,
         }
     }
     fn fields(&self) -> Vec<(&'static str, String)> {
@@ -64,8 +64,8 @@ impl Wire for Message {
             Message::Hello | Message::Ready | Message::Leave | Message::Gone => Vec::new(),
             Message::Ask { draining } if draining.is_empty() => Vec::new(),
             Message::Ask { draining } => vec![("draining", list(draining))],
-            Message::Load { under_way, idle } => {
-                let mut fields = vec![("under way", under_way.to_string())];
+            Message::Load { under_way: in_flight, idle } => {
+                let mut fields = vec![("under way", in_flight.to_string())];
                 if !idle.is_empty() {
                     fields.push(("idle", list(idle)));
                 }
@@ -76,7 +76,7 @@ impl Wire for Message {
 }
 
 #[derive(Clone, Copy, Debug)]
-pub struct Aim {
+pub struct ScalingPolicy {
     /// The target number of requests in flight per server, in thousandths.
     pub target: u64,
     /// The minimum number of servers.
@@ -90,7 +90,7 @@ pub struct Aim {
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Decision {
+pub enum ScalingDecision {
     Stay,
     /// Add this many servers.
     Out(u32),
@@ -102,37 +102,48 @@ pub enum Decision {
 #[derive(Clone, Debug, Default, PartialEq, Eq, Hash)]
 pub struct Scaler {
     /// The time of the last scaling action, and whether it scaled out.
-    acted: Option<(Time, bool)>,
+    last_action: Option<(Time, bool)>,
     /// Recent recommendations with their expiry times, for a sliding-window maximum. Counts descend and times ascend.
-    recommendations: Later<Vec<(u32, Time)>>,
+    recommendations: SkipIfDefault<Vec<(u32, Time)>>,
 }
 
 impl Scaler {
     /// Returns the decision and whether it reverses the previous action. `servers` includes those still starting.
-    pub fn decide(&mut self, aim: &Aim, now: Time, servers: u32, under_way: u32) -> (Decision, bool) {
-        let load = u64::from(under_way) * 1000;
-        let wanted = load.div_ceil(aim.target.max(1)).clamp(u64::from(aim.least), u64::from(aim.most.max(aim.least)));
-        let wanted = wanted as u32;
+    pub fn decide(
+        &mut self,
+        policy: &ScalingPolicy,
+        now: Time,
+        servers: u32,
+        in_flight: u32,
+    ) -> (ScalingDecision, bool) {
+        let load = u64::from(in_flight) * 1000;
+        let desired = load
+            .div_ceil(policy.target.max(1))
+            .clamp(u64::from(policy.least), u64::from(policy.most.max(policy.least)));
+        let desired = desired as u32;
         // Tolerate a deviation of 10%, unless the server count is outside its limits.
-        let should = aim.target * u64::from(servers);
-        let near = load.abs_diff(should) * 10 <= should && (aim.least..=aim.most).contains(&servers);
-        let cooling = self.acted.is_some_and(|(at, _)| now.since(at) < aim.cooldown);
-        let (advised, recommendations) = (if near { servers } else { wanted }, &mut self.recommendations.0);
-        recommendations.retain(|(count, until)| *count > advised && *until > now);
-        if aim.stabilization > Micros::ZERO {
-            recommendations.push((advised, now + aim.stabilization));
+        let capacity = policy.target * u64::from(servers);
+        let within_tolerance =
+            load.abs_diff(capacity) * 10 <= capacity && (policy.least..=policy.most).contains(&servers);
+        let in_cooldown = self.last_action.is_some_and(|(at, _)| now.since(at) < policy.cooldown);
+        let (recommended, recommendations) =
+            (if within_tolerance { servers } else { desired }, &mut self.recommendations.0);
+        recommendations.retain(|(count, expires_at)| *count > recommended && *expires_at > now);
+        if policy.stabilization > Micros::ZERO {
+            recommendations.push((recommended, now + policy.stabilization));
         }
-        let lull = wanted < servers
-            && servers <= aim.most
-            && recommendations.first().is_some_and(|(most, _)| *most >= servers);
-        if wanted == servers || near || cooling || lull {
-            return (Decision::Stay, false);
+        let stabilizing = desired < servers
+            && servers <= policy.most
+            && recommendations.first().is_some_and(|(peak, _)| *peak >= servers);
+        if desired == servers || within_tolerance || in_cooldown || stabilizing {
+            return (ScalingDecision::Stay, false);
         }
-        let out = wanted > servers;
-        let turned = self.acted.is_some_and(|(_, before)| before != out);
-        self.acted = Some((now, out));
-        let decision = if out { Decision::Out((wanted - servers).min(MAX_STEP)) } else { Decision::In };
-        (decision, turned)
+        let scale_out = desired > servers;
+        let reversed = self.last_action.is_some_and(|(_, was_scale_out)| was_scale_out != scale_out);
+        self.last_action = Some((now, scale_out));
+        let decision =
+            if scale_out { ScalingDecision::Out((desired - servers).min(MAX_STEP)) } else { ScalingDecision::In };
+        (decision, reversed)
     }
 }
 
@@ -140,63 +151,66 @@ impl Scaler {
 mod tests {
     use super::*;
 
-    const AIM: Aim = Aim { target: 2_000, least: 2, most: 10, cooldown: Micros::secs(10), stabilization: Micros::ZERO };
+    const POLICY: ScalingPolicy =
+        ScalingPolicy { target: 2_000, least: 2, most: 10, cooldown: Micros::secs(10), stabilization: Micros::ZERO };
 
     fn at(seconds: u64) -> Time {
         Time(seconds * 1_000_000)
     }
 
     #[test]
-    fn a_lull_that_is_shorter_than_the_window_ends_no_server() {
-        for (window, goes_at) in [(0, 1), (3, 6)] {
-            let (aim, mut scaler) = (Aim { stabilization: Micros::secs(window), ..AIM }, Scaler::default());
-            let mut looks = (0..).zip([8, 2, 2, 8, 2, 2, 2, 2]);
-            let goes = looks.position(|(second, load)| scaler.decide(&aim, at(second), 4, load).0 == Decision::In);
-            assert_eq!(goes, Some(goes_at));
+    fn stabilization_window_ignores_short_dips() {
+        for (window, expected) in [(0, 1), (3, 6)] {
+            let (policy, mut scaler) =
+                (ScalingPolicy { stabilization: Micros::secs(window), ..POLICY }, Scaler::default());
+            let mut polls = (0..).zip([8, 2, 2, 8, 2, 2, 2, 2]);
+            let scale_in_at =
+                polls.position(|(second, load)| scaler.decide(&policy, at(second), 4, load).0 == ScalingDecision::In);
+            assert_eq!(scale_in_at, Some(expected));
         }
     }
 
     #[test]
-    fn no_fewer_stay_than_the_most_that_were_wanted_within_the_window() {
-        let (aim, mut scaler) =
-            (Aim { stabilization: Micros::secs(3), cooldown: Micros::ZERO, ..AIM }, Scaler::default());
+    fn scale_in_stops_at_the_window_maximum() {
+        let (policy, mut scaler) =
+            (ScalingPolicy { stabilization: Micros::secs(3), cooldown: Micros::ZERO, ..POLICY }, Scaler::default());
         let mut servers = 4;
-        let after = (0..).zip([8, 6, 6, 2, 2, 2]).map(|(second, load)| {
-            servers -= u32::from(scaler.decide(&aim, at(second), servers, load).0 == Decision::In);
+        let counts = (0..).zip([8, 6, 6, 2, 2, 2]).map(|(second, load)| {
+            servers -= u32::from(scaler.decide(&policy, at(second), servers, load).0 == ScalingDecision::In);
             servers
         });
-        assert_eq!(after.collect::<Vec<_>>(), [4, 4, 4, 3, 3, 2]);
+        assert_eq!(counts.collect::<Vec<_>>(), [4, 4, 4, 3, 3, 2]);
     }
 
     #[test]
     fn scales_out_to_the_target_and_in_by_one() {
         // Servers, requests in flight and the expected decision.
         let cases = [
-            (4, 8, Decision::Stay),
-            (4, 9, Decision::Out(1)),
-            (4, 13, Decision::Out(3)),
-            (10, 21, Decision::Stay),
-            (10, 23, Decision::Stay),
-            (4, 1_000, Decision::Out(6)),
-            (4, 5, Decision::In),
-            (2, 0, Decision::Stay),
-            (1, 0, Decision::Out(1)),
-            (12, 24, Decision::In),
+            (4, 8, ScalingDecision::Stay),
+            (4, 9, ScalingDecision::Out(1)),
+            (4, 13, ScalingDecision::Out(3)),
+            (10, 21, ScalingDecision::Stay),
+            (10, 23, ScalingDecision::Stay),
+            (4, 1_000, ScalingDecision::Out(6)),
+            (4, 5, ScalingDecision::In),
+            (2, 0, ScalingDecision::Stay),
+            (1, 0, ScalingDecision::Out(1)),
+            (12, 24, ScalingDecision::In),
         ];
-        for (servers, under_way, expected) in cases {
-            let decided = Scaler::default().decide(&AIM, at(1), servers, under_way);
-            assert_eq!(decided, (expected, false), "{servers} servers, {under_way} in flight");
+        for (servers, in_flight, expected) in cases {
+            let decision = Scaler::default().decide(&POLICY, at(1), servers, in_flight);
+            assert_eq!(decision, (expected, false), "{servers} servers, {in_flight} in flight");
         }
     }
 
     #[test]
     fn cooldown_blocks_further_scaling() {
         let mut scaler = Scaler::default();
-        assert_eq!(scaler.decide(&AIM, at(1), 4, 20), (Decision::Out(6), false));
-        assert_eq!(scaler.decide(&AIM, at(5), 4, 40), (Decision::Stay, false));
-        assert_eq!(scaler.decide(&AIM, at(11), 10, 4), (Decision::In, true));
-        let restless = Aim { cooldown: Micros::ZERO, ..AIM };
-        assert_eq!(scaler.decide(&restless, at(12), 9, 40), (Decision::Out(1), true));
-        assert_eq!(scaler.decide(&restless, at(12), 10, 4), (Decision::In, true));
+        assert_eq!(scaler.decide(&POLICY, at(1), 4, 20), (ScalingDecision::Out(6), false));
+        assert_eq!(scaler.decide(&POLICY, at(5), 4, 40), (ScalingDecision::Stay, false));
+        assert_eq!(scaler.decide(&POLICY, at(11), 10, 4), (ScalingDecision::In, true));
+        let no_cooldown = ScalingPolicy { cooldown: Micros::ZERO, ..POLICY };
+        assert_eq!(scaler.decide(&no_cooldown, at(12), 9, 40), (ScalingDecision::Out(1), true));
+        assert_eq!(scaler.decide(&no_cooldown, at(12), 10, 4), (ScalingDecision::In, true));
     }
 }

@@ -5,7 +5,7 @@ use crate::model::state::{Badge, Chip, Fill, Grid, Hue, Instance, Label, Panel, 
 use crate::sim::{NodeId, Status, Time};
 
 use super::autoscaler::Autoscaler;
-use super::machine::Host;
+use super::machine::MulticoreMachine;
 
 pub(super) const VIEW: StateView = StateView { panels, badge };
 
@@ -13,13 +13,13 @@ pub(super) const VIEW: StateView = StateView { panels, badge };
 const MAX_LISTED: usize = 32;
 
 fn panels(scope: &Scope) -> Vec<Panel> {
-    let machines = machines(scope);
-    let autoscaler = scope.all::<Autoscaler>().first().map(|autoscaler| instances(scope, autoscaler));
+    let machines = machines_panel(scope);
+    let autoscaler = scope.all::<Autoscaler>().first().map(|autoscaler| instances_panel(scope, autoscaler));
     [machines].into_iter().chain(autoscaler).collect()
 }
 
-fn machines(scope: &Scope) -> Panel {
-    let row = |machine: Instance<Host>| {
+fn machines_panel(scope: &Scope) -> Panel {
+    let row = |machine: Instance<MulticoreMachine>| {
         let label = scope.label(machine.id);
         let Some(state) = machine.state else { return Row::new(label, [None]) };
         let busy = state.cores.iter().flatten().count();
@@ -33,7 +33,7 @@ fn machines(scope: &Scope) -> Panel {
         };
         Row::new(label.note(note, hue), cores.chain(waiting).take(MAX_LISTED))
     };
-    let rows = scope.all::<Host>().into_iter().map(row).collect();
+    let rows = scope.all::<MulticoreMachine>().into_iter().map(row).collect();
     Panel::new(
         Rank::Overview,
         "Scaling up and scaling out",
@@ -42,15 +42,19 @@ fn machines(scope: &Scope) -> Panel {
     )
 }
 
-fn instances(scope: &Scope, autoscaler: &Instance<Autoscaler>) -> Panel {
+fn instances_panel(scope: &Scope, autoscaler: &Instance<Autoscaler>) -> Panel {
     let group = autoscaler.state.and_then(|state| state.template);
     let members = group.map_or(&[][..], |group| scope.world.members(group as usize));
     let draining = autoscaler.state.map_or(&[][..], |state| &state.draining);
     let status = |id: &NodeId| scope.world.node(*id).map(|node| node.status);
-    let row = |name: &str, hue, fill, is: &dyn Fn(&NodeId) -> bool| {
+    let row = |name: &str, hue, fill, predicate: &dyn Fn(&NodeId) -> bool| {
         Row::new(
             Label::new(name),
-            members.iter().filter(|id| is(id)).take(MAX_LISTED).map(|id| Chip::new(scope.ordinal(*id), hue, fill)),
+            members
+                .iter()
+                .filter(|id| predicate(id))
+                .take(MAX_LISTED)
+                .map(|id| Chip::new(scope.ordinal(*id), hue, fill)),
         )
     };
     let rows = vec![
@@ -58,12 +62,12 @@ fn instances(scope: &Scope, autoscaler: &Instance<Autoscaler>) -> Panel {
         row("serving", Hue::Good, Fill::Solid, &|id| status(id) == Some(Status::Up) && !draining.contains(id)),
         row("draining", Hue::Plain, Fill::Light, &|id| draining.contains(id)),
     ];
-    let (config, in_flight) = (autoscaler.config, autoscaler.state.map_or(0, |state| state.under_way));
+    let (config, in_flight) = (autoscaler.config, autoscaler.state.map_or(0, |state| state.in_flight));
     let note = tr!("{in_flight} requests in flight · {} to {} instances", config.least, config.most);
     Panel::new(Rank::Overview, tr!("Autoscaler: {} instances", members.len()), note, Grid::lists(rows))
 }
 
 fn badge(node: &Node, _: Time) -> Option<Badge> {
-    let (machine, config, _) = node.component::<Host>()?;
+    let (machine, config, _) = node.component::<MulticoreMachine>()?;
     Some(Badge::value(format!("{}/{}", machine?.cores.iter().flatten().count(), config.cores)))
 }

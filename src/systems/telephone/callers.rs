@@ -1,16 +1,16 @@
 //! The subscribers of all exchanges, who call each other at random, talk and hang up. Mass calls go to a single number
 //! at the last exchange, which has a few operators.
 
-use crate::model::{Fact, Family, Glyph, Message, Metric, Placeable};
-use crate::sim::{Component, Context, Look, Micros, NodeId, Table, Work};
+use crate::model::{ComponentKind, Event, Family, Glyph, Message, Metric};
+use crate::sim::{Appearance, Component, Context, Micros, NodeId, SortedMap, Work};
 
 use super::exchange::Exchange;
-use super::protocol::{Cause, Line, Told};
+use super::protocol::{CallEvent, Cause, Q931Message};
 
 /// The maximum number of concurrent calls. Further ones are not attempted.
 pub const MAX_CALLS: usize = 20_000;
 /// The size of each node's range of call IDs.
-const NUMBERS: u64 = 1_000_000_000;
+const CALL_IDS_PER_NODE: u64 = 1_000_000_000;
 
 crate::config! {
     /// Settings of the callers.
@@ -35,91 +35,93 @@ crate::config! {
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub enum Timer {
     /// Starts the next call, which is a mass call if the flag is set.
-    Arrive(bool),
+    NextCall(bool),
     /// The callee answers.
-    Ring(u64),
+    Answer(u64),
     /// The caller ends the conversation.
-    Talked(u64),
+    HangUp(u64),
     /// The call setup times out, or an unacknowledged DISCONNECT is retried.
-    Patience(u64),
+    Timeout(u64),
     /// The callee hangs up after so long that the caller must be gone.
-    Silent(u64),
+    CalleeTimeout(u64),
 }
 
 /// The state of an outgoing call.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
-enum Stage {
-    Waiting,
-    Talking,
-    Ending(Cause),
+enum CallState {
+    Connecting,
+    Connected,
+    Disconnecting(Cause),
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
 struct OutgoingCall {
     exchange: NodeId,
-    show: bool,
-    talk: Micros,
-    stage: Stage,
+    mass_call: bool,
+    duration: Micros,
+    state: CallState,
 }
 
 #[derive(Clone, Debug, Hash)]
 pub struct Callers {
-    last: u64,
-    outgoing: Table<u64, OutgoingCall>,
+    calls_placed: u64,
+    outgoing: SortedMap<u64, OutgoingCall>,
     /// The incoming calls, each with its exchange and whether it occupies an operator.
-    incoming: Table<u64, (NodeId, bool)>,
+    incoming: SortedMap<u64, (NodeId, bool)>,
     connected: u64,
     failed: u64,
 }
 
-fn exponential(unit: f64, mean: f64) -> Micros {
-    Micros::from_f64(-libm::log(1.0 - unit) * mean)
+fn exponential(uniform: f64, mean: f64) -> Micros {
+    Micros::from_f64(-libm::log(1.0 - uniform) * mean)
 }
 
 impl Callers {
-    fn next(cx: &mut Context<Self>, show: bool) {
-        let unit = cx.load_rng().unit();
-        let rate = if show { cx.config().mass } else { cx.config().rate };
+    fn schedule_next_call(cx: &mut Context<Self>, mass_call: bool) {
+        let uniform = cx.load_rng().unit();
+        let rate = if mass_call { cx.config().mass } else { cx.config().rate };
         if rate > 0.0 {
-            cx.set(Timer::Arrive(show), exponential(unit, 1e6 / rate));
+            cx.set(Timer::NextCall(mass_call), exponential(uniform, 1e6 / rate));
         } else {
-            cx.cancel(&Timer::Arrive(show));
+            cx.cancel(&Timer::NextCall(mass_call));
         }
     }
 
     /// Places a call to a subscriber at another exchange.
-    fn call(&mut self, cx: &mut Context<Self>, show: bool) {
+    fn place_call(&mut self, cx: &mut Context<Self>, mass_call: bool) {
         let exchanges: Vec<NodeId> = cx.peers_of(Exchange::KIND).collect();
-        let (unit, one, other) = (cx.load_rng().unit(), cx.load_rng().bits(), cx.load_rng().bits());
+        let (uniform, destination_bits, origin_bits) =
+            (cx.load_rng().unit(), cx.load_rng().bits(), cx.load_rng().bits());
         let count = exchanges.len() as u64;
         if count < 2 || self.outgoing.len() >= MAX_CALLS {
             return;
         }
-        let area = if show { count - 1 } else { one % count };
-        let exchange = exchanges[((area + 1 + other % (count - 1)) % count) as usize];
-        self.last += 1;
-        let call = u64::from(cx.id().0) * NUMBERS + self.last;
-        let talk = exponential(unit, cx.config().talk.0 as f64);
-        self.outgoing.insert(call, OutgoingCall { exchange, show, talk, stage: Stage::Waiting });
-        cx.measure(if show { "mass calls" } else { "calls" }, 1);
-        cx.send(exchange, Line::Setup { call, area: area as u32, show }.into());
-        cx.set(Timer::Patience(call), cx.config().patience);
+        let area = if mass_call { count - 1 } else { destination_bits % count };
+        let exchange = exchanges[((area + 1 + origin_bits % (count - 1)) % count) as usize];
+        self.calls_placed += 1;
+        let call = u64::from(cx.id().0) * CALL_IDS_PER_NODE + self.calls_placed;
+        let duration = exponential(uniform, cx.config().talk.0 as f64);
+        self.outgoing.insert(call, OutgoingCall { exchange, mass_call, duration, state: CallState::Connecting });
+        cx.measure(if mass_call { "mass calls" } else { "calls" }, 1);
+        cx.send(exchange, Q931Message::Setup { call, area: area as u32, show: mass_call }.into());
+        cx.set(Timer::Timeout(call), cx.config().patience);
     }
 
     /// Ends a call on the caller's side and records its outcome.
-    fn over(&mut self, cx: &mut Context<Self>, call: u64, cause: Cause) {
+    fn end_outgoing(&mut self, cx: &mut Context<Self>, call: u64, cause: Cause) {
         let Some(outgoing) = self.outgoing.remove(&call) else { return };
-        for timer in [Timer::Talked(call), Timer::Patience(call)] {
+        for timer in [Timer::HangUp(call), Timer::Timeout(call)] {
             cx.cancel(&timer);
         }
-        let cause = if let Stage::Ending(why) = outgoing.stage { why } else { cause };
-        let talked = outgoing.stage == Stage::Talking || outgoing.stage == Stage::Ending(Cause::Normal);
-        if !talked {
+        let cause = if let CallState::Disconnecting(local_cause) = outgoing.state { local_cause } else { cause };
+        let was_connected =
+            outgoing.state == CallState::Connected || outgoing.state == CallState::Disconnecting(Cause::Normal);
+        if !was_connected {
             self.failed += 1;
         }
-        cx.fact(Fact::Telephone(Told::Over { call }));
-        let name = match (cause, outgoing.show) {
-            _ if talked => return,
+        cx.emit(Event::Telephone(CallEvent::Over { call }));
+        let metric = match (cause, outgoing.mass_call) {
+            _ if was_connected => return,
             (Cause::NoCircuit, false) => "blocked",
             (Cause::NoCircuit, true) => "mass blocked",
             (Cause::Busy, false) => "busy",
@@ -129,33 +131,33 @@ impl Callers {
             (Cause::Normal | Cause::Unreachable, false) => "failed",
             (Cause::Normal | Cause::Unreachable, true) => "mass failed",
         };
-        cx.measure(name, 1);
+        cx.measure(metric, 1);
     }
 
     /// Sends DISCONNECT and retries until the exchange releases the call.
     fn hang_up(&mut self, cx: &mut Context<Self>, call: u64, cause: Cause) {
         let Some(outgoing) = self.outgoing.get_mut(&call) else { return };
-        if !matches!(outgoing.stage, Stage::Ending(_)) {
-            outgoing.stage = Stage::Ending(cause);
+        if !matches!(outgoing.state, CallState::Disconnecting(_)) {
+            outgoing.state = CallState::Disconnecting(cause);
         }
-        cx.send(outgoing.exchange, Line::Disconnect { call, cause }.into());
-        cx.set(Timer::Patience(call), cx.config().again);
+        cx.send(outgoing.exchange, Q931Message::Disconnect { call, cause }.into());
+        cx.set(Timer::Timeout(call), cx.config().again);
     }
 
-    fn rings(&mut self, cx: &mut Context<Self>, from: NodeId, call: u64, show: bool) {
-        let busy = self.incoming.values().filter(|(_, show)| *show).count();
-        if show && busy >= cx.config().operators as usize {
-            return cx.send(from, Line::Disconnect { call, cause: Cause::Busy }.into());
+    fn on_setup(&mut self, cx: &mut Context<Self>, from: NodeId, call: u64, mass_call: bool) {
+        let busy_operators = self.incoming.values().filter(|(_, mass_call)| *mass_call).count();
+        if mass_call && busy_operators >= cx.config().operators as usize {
+            return cx.send(from, Q931Message::Disconnect { call, cause: Cause::Busy }.into());
         }
-        self.incoming.insert(call, (from, show));
-        cx.send(from, Line::Alerting { call }.into());
-        cx.set(Timer::Ring(call), cx.config().ring);
+        self.incoming.insert(call, (from, mass_call));
+        cx.send(from, Q931Message::Alerting { call }.into());
+        cx.set(Timer::Answer(call), cx.config().ring);
     }
 
-    fn leave(&mut self, cx: &mut Context<Self>, call: u64) {
+    fn end_incoming(&mut self, cx: &mut Context<Self>, call: u64) {
         self.incoming.remove(&call);
-        cx.cancel(&Timer::Ring(call));
-        cx.cancel(&Timer::Silent(call));
+        cx.cancel(&Timer::Answer(call));
+        cx.cancel(&Timer::CalleeTimeout(call));
     }
 }
 
@@ -166,46 +168,47 @@ impl Component for Callers {
     type Timer = Timer;
 
     fn boot(cx: &mut Context<Self>, (): &()) -> Self {
-        Callers::next(cx, false);
-        Callers::next(cx, true);
-        Callers { last: 0, outgoing: Table::new(), incoming: Table::new(), connected: 0, failed: 0 }
+        Callers::schedule_next_call(cx, false);
+        Callers::schedule_next_call(cx, true);
+        Callers { calls_placed: 0, outgoing: SortedMap::new(), incoming: SortedMap::new(), connected: 0, failed: 0 }
     }
 
     fn on_message(&mut self, cx: &mut Context<Self>, from: NodeId, message: Message) {
-        let line = match message {
-            Message::Line(line) => line,
-            other => return crate::common::not_understood(cx, from, &other),
+        let signal = match message {
+            Message::Line(signal) => signal,
+            other => return crate::common::log_unexpected_message(cx, from, &other),
         };
-        match line {
-            Line::Setup { call, show, .. } => self.rings(cx, from, call, show),
-            Line::Alerting { .. } | Line::Disconnect { .. } => {}
-            Line::Connect { call } => {
-                let Some(outgoing) = self.outgoing.get_mut(&call).filter(|outgoing| outgoing.stage == Stage::Waiting)
+        match signal {
+            Q931Message::Setup { call, show: mass_call, .. } => self.on_setup(cx, from, call, mass_call),
+            Q931Message::Alerting { .. } | Q931Message::Disconnect { .. } => {}
+            Q931Message::Connect { call } => {
+                let Some(outgoing) =
+                    self.outgoing.get_mut(&call).filter(|outgoing| outgoing.state == CallState::Connecting)
                 else {
                     return;
                 };
-                outgoing.stage = Stage::Talking;
+                outgoing.state = CallState::Connected;
                 self.connected += 1;
-                cx.measure(if outgoing.show { "mass connected" } else { "connected" }, 1);
-                cx.cancel(&Timer::Patience(call));
-                cx.set(Timer::Talked(call), outgoing.talk);
+                cx.measure(if outgoing.mass_call { "mass connected" } else { "connected" }, 1);
+                cx.cancel(&Timer::Timeout(call));
+                cx.set(Timer::HangUp(call), outgoing.duration);
             }
-            Line::Release { call, cause } => {
+            Q931Message::Release { call, cause } => {
                 // The caller and the callee are at different exchanges, so the sender identifies the side.
                 if self.outgoing.get(&call).is_some_and(|outgoing| outgoing.exchange == from) {
-                    self.over(cx, call, cause);
+                    self.end_outgoing(cx, call, cause);
                 } else if self.incoming.get(&call).is_some_and(|(exchange, _)| *exchange == from) {
-                    self.leave(cx, call);
+                    self.end_incoming(cx, call);
                 }
             }
-            Line::Restart => {
+            Q931Message::Restart => {
                 let outgoing = self.outgoing.iter().filter(|(_, outgoing)| outgoing.exchange == from);
                 for call in outgoing.map(|(call, _)| *call).collect::<Vec<u64>>() {
-                    self.over(cx, call, Cause::Unreachable);
+                    self.end_outgoing(cx, call, Cause::Unreachable);
                 }
                 let incoming = self.incoming.iter().filter(|(_, (exchange, _))| *exchange == from);
                 for call in incoming.map(|(call, _)| *call).collect::<Vec<u64>>() {
-                    self.leave(cx, call);
+                    self.end_incoming(cx, call);
                 }
             }
         }
@@ -213,52 +216,52 @@ impl Component for Callers {
 
     fn on_timer(&mut self, cx: &mut Context<Self>, timer: Timer) {
         match timer {
-            Timer::Arrive(show) => {
-                Callers::next(cx, show);
-                self.call(cx, show);
+            Timer::NextCall(mass_call) => {
+                Callers::schedule_next_call(cx, mass_call);
+                self.place_call(cx, mass_call);
             }
-            Timer::Ring(call) => {
+            Timer::Answer(call) => {
                 if let Some((exchange, _)) = self.incoming.get(&call) {
-                    cx.send(*exchange, Line::Connect { call }.into());
-                    cx.set(Timer::Silent(call), Micros(cx.config().talk.0 * 12));
+                    cx.send(*exchange, Q931Message::Connect { call }.into());
+                    cx.set(Timer::CalleeTimeout(call), Micros(cx.config().talk.0 * 12));
                 }
             }
-            Timer::Silent(call) => {
+            Timer::CalleeTimeout(call) => {
                 if let Some((exchange, _)) = self.incoming.get(&call).copied() {
-                    self.leave(cx, call);
-                    cx.send(exchange, Line::Disconnect { call, cause: Cause::Normal }.into());
+                    self.end_incoming(cx, call);
+                    cx.send(exchange, Q931Message::Disconnect { call, cause: Cause::Normal }.into());
                 }
             }
-            Timer::Talked(call) => self.hang_up(cx, call, Cause::Normal),
-            Timer::Patience(call) => self.hang_up(cx, call, Cause::Unreachable),
+            Timer::HangUp(call) => self.hang_up(cx, call, Cause::Normal),
+            Timer::Timeout(call) => self.hang_up(cx, call, Cause::Unreachable),
         }
     }
 
     fn on_dial(&mut self, cx: &mut Context<Self>) {
         // Interarrival times are memoryless, so they can be resampled at the new rates.
-        Callers::next(cx, false);
-        Callers::next(cx, true);
+        Callers::schedule_next_call(cx, false);
+        Callers::schedule_next_call(cx, true);
     }
 
-    fn look(&self, _: &CallersConfig) -> Look {
-        let talking = self.outgoing.values().filter(|outgoing| outgoing.stage == Stage::Talking).count();
+    fn look(&self, _: &CallersConfig) -> Appearance {
+        let active = self.outgoing.values().filter(|outgoing| outgoing.state == CallState::Connected).count();
         let lines = [
-            ("calls attempted", self.last),
+            ("calls attempted", self.calls_placed),
             ("connected", self.connected),
             ("not connected", self.failed),
-            ("in progress", talking as u64),
+            ("in progress", active as u64),
         ];
         let lines = lines.map(|(name, count)| (name, count.to_string())).to_vec();
-        Look { role: tr!("{talking} active calls").into(), ready: true, lines, ..Look::default() }
+        Appearance { role: tr!("{active} active calls").into(), ready: true, lines, ..Appearance::default() }
     }
 
     fn timer_name(timer: &Timer) -> &'static str {
         match timer {
-            Timer::Arrive(_) => "next call",
-            Timer::Ring(_) => "answer",
-            Timer::Talked(_) => "end of call",
-            Timer::Patience(_) => "call timeout",
-            Timer::Silent(_) => "inactivity timeout",
+            Timer::NextCall(_) => "next call",
+            Timer::Answer(_) => "answer",
+            Timer::HangUp(_) => "end of call",
+            Timer::Timeout(_) => "call timeout",
+            Timer::CalleeTimeout(_) => "inactivity timeout",
         }
     }
 
@@ -267,7 +270,7 @@ impl Component for Callers {
     }
 }
 
-impl Placeable for Callers {
+impl ComponentKind for Callers {
     const KIND: &'static str = "callers";
     const TITLE: &'static str = "Callers";
     const ABOUT: &'static str =

@@ -2,47 +2,48 @@
 
 use std::rc::Rc;
 
-use crate::model::{Check, CheckKind, Doubt, Fact, Limit, Record, Violation, What, World};
-use crate::sim::{Micros, NodeId, RecordId, Scale, Status, Table, Time};
+use crate::model::{Check, CheckKind, Event, Inconclusive, LimitTracker, Record, RecordKind, Violation, World};
+use crate::sim::{MemoryUsage, Micros, NodeId, RecordId, SortedMap, Status, Time};
 
-use super::protocol::Told;
+use super::protocol::CallEvent;
 
 const NAME: &str = "circuits";
-const PROMISE: &str =
+const PROPERTY: &str =
     "A circuit carries at most 1 call and is released within 25 s after the call ends or the last fault clears.";
 /// The time that an exchange has to release a circuit.
-pub const WITHIN: Micros = Micros::secs(25);
-const EVERY: Micros = Micros::secs(1);
+pub const RELEASE_DEADLINE: Micros = Micros::secs(25);
+const CHECK_INTERVAL: Micros = Micros::secs(1);
 /// The maximum number of circuits tracked, and of ended calls. Beyond it, the check is inconclusive.
-pub const WATCHED: usize = 65_536;
+pub const MAX_TRACKED: usize = 65_536;
 
 /// One end of a circuit: the exchange, its peer and the circuit identification code.
-type End = (NodeId, NodeId, u32);
+type CircuitEnd = (NodeId, NodeId, u32);
 
 /// The state of a circuit end that is in use.
 #[derive(Clone, Copy, Debug)]
-struct Held {
+struct Seizure {
     call: u64,
     record: RecordId,
     /// Whether ACM has been sent or received on the circuit.
-    through: bool,
+    connected: bool,
 }
 
 #[derive(Clone, Debug)]
-struct Circuits {
-    held: Table<End, Held>,
-    over: Table<u64, (Time, RecordId)>,
+struct CircuitCheck {
+    seizures: SortedMap<CircuitEnd, Seizure>,
+    ended_calls: SortedMap<u64, (Time, RecordId)>,
     last_fault: Time,
-    due: Time,
-    limit: Limit,
+    next_check: Time,
+    limit: LimitTracker,
 }
 
-impl Circuits {
-    fn through(&mut self, record: &Record, peer: NodeId, cic: u32, call: u64, world: &World) -> Option<Violation> {
-        let held = Held { call, record: record.id, through: true };
-        self.hold(record.at, (record.node, peer, cic), held);
-        let other = self.held.get(&(peer, record.node, cic)).filter(|other| other.through && other.call != call)?;
-        let told = tr!(
+impl CircuitCheck {
+    fn on_connected(&mut self, record: &Record, peer: NodeId, cic: u32, call: u64, world: &World) -> Option<Violation> {
+        let seizure = Seizure { call, record: record.id, connected: true };
+        self.record_seizure(record.at, (record.node, peer, cic), seizure);
+        let other =
+            self.seizures.get(&(peer, record.node, cic)).filter(|other| other.connected && other.call != call)?;
+        let description = tr!(
             "circuit {cic} between {} and {} carries both call {call} and call {}",
             world.name(record.node),
             world.name(peer),
@@ -50,60 +51,68 @@ impl Circuits {
         );
         let evidence = vec![other.record, record.id];
         let (at, record, node) = (record.at, record.id, record.node);
-        Some(Violation { check: Rc::from(NAME), at, record, node, told: Rc::from(told), evidence })
+        Some(Violation { check: Rc::from(NAME), at, record, node, told: Rc::from(description), evidence })
     }
 
-    fn hold(&mut self, at: Time, end: End, held: Held) {
-        if !self.limit.reached(self.held.len() >= WATCHED && !self.held.contains_key(&end), at) {
-            self.held.insert(end, held);
+    fn record_seizure(&mut self, at: Time, end: CircuitEnd, seizure: Seizure) {
+        if !self.limit.mark_if_full(self.seizures.len() >= MAX_TRACKED && !self.seizures.contains_key(&end), at) {
+            self.seizures.insert(end, seizure);
         }
     }
 
     /// Records the end of a call if a circuit is still held for it.
-    fn over(&mut self, call: u64, at: Time, record: RecordId) {
-        if self.held.values().any(|held| held.call == call) && !self.limit.reached(self.over.len() >= WATCHED, at) {
-            self.over.insert(call, (at, record));
+    fn on_call_ended(&mut self, call: u64, at: Time, record: RecordId) {
+        if self.seizures.values().any(|seizure| seizure.call == call)
+            && !self.limit.mark_if_full(self.ended_calls.len() >= MAX_TRACKED, at)
+        {
+            self.ended_calls.insert(call, (at, record));
         }
     }
 }
 
-impl Check for Circuits {
+impl Check for CircuitCheck {
     fn name(&self) -> &str {
         NAME
     }
     fn promise(&self) -> &str {
-        PROMISE
+        PROPERTY
     }
     fn events(&self) -> &'static [&'static str] {
         &["seized"]
     }
-    fn observe(&mut self, record: &Record, world: &World, found: &mut Vec<Violation>) {
+    fn observe(&mut self, record: &Record, world: &World, violations: &mut Vec<Violation>) {
         match &record.what {
-            What::Fact(Fact::Telephone(told)) => match *told {
-                Told::Seized { peer, cic, call } => {
-                    self.hold(record.at, (record.node, peer, cic), Held { call, record: record.id, through: false });
+            RecordKind::Fact(Event::Telephone(event)) => match *event {
+                CallEvent::Seized { peer, cic, call } => {
+                    self.record_seizure(
+                        record.at,
+                        (record.node, peer, cic),
+                        Seizure { call, record: record.id, connected: false },
+                    );
                 }
-                Told::Through { peer, cic, call } => found.extend(self.through(record, peer, cic, call, world)),
-                Told::Freed { peer, cic, .. } => {
-                    self.held.remove(&(record.node, peer, cic));
+                CallEvent::Through { peer, cic, call } => {
+                    violations.extend(self.on_connected(record, peer, cic, call, world))
                 }
-                Told::Over { call } => self.over(call, record.at, record.id),
+                CallEvent::Freed { peer, cic, .. } => {
+                    self.seizures.remove(&(record.node, peer, cic));
+                }
+                CallEvent::Over { call } => self.on_call_ended(call, record.at, record.id),
                 _ => {}
             },
-            What::Crashed { .. } => {
+            RecordKind::Crashed { .. } => {
                 self.last_fault = record.at;
-                self.held.retain(|(node, ..), _| *node != record.node);
+                self.seizures.retain(|(node, ..), _| *node != record.node);
             }
-            What::Lost { .. } => self.last_fault = record.at,
+            RecordKind::Lost { .. } => self.last_fault = record.at,
             _ => {}
         }
     }
     fn due(&self) -> Option<Time> {
-        Some(self.due)
+        Some(self.next_check)
     }
-    fn on_due(&mut self, world: &World, found: &mut Vec<Violation>) {
+    fn on_due(&mut self, world: &World, violations: &mut Vec<Violation>) {
         let now = world.now();
-        self.due = now + EVERY;
+        self.next_check = now + CHECK_INTERVAL;
         let healthy = world
             .nodes()
             .all(|(_, node)| node.status == Status::Up && node.links.iter().all(|link| !link.cut && !link.held));
@@ -111,34 +120,35 @@ impl Check for Circuits {
             self.last_fault = now;
         }
         let last_fault = self.last_fault;
-        let late =
-            |call: &u64| self.over.get(call).filter(|(at, _)| now.since((*at).max(last_fault)) > WITHIN).copied();
+        let overdue = |call: &u64| {
+            self.ended_calls.get(call).filter(|(at, _)| now.since((*at).max(last_fault)) > RELEASE_DEADLINE).copied()
+        };
         let mut reported = Vec::new();
-        for ((node, peer, cic), held) in self.held.iter() {
-            let Some((at, over)) = late(&held.call) else { continue };
+        for ((node, peer, cic), seizure) in self.seizures.iter() {
+            let Some((at, end_record)) = overdue(&seizure.call) else { continue };
             reported.push((*node, *peer, *cic));
-            let told = tr!(
+            let description = tr!(
                 "{} still holds circuit {cic} to {} for call {}, which ended {} s ago",
                 world.name(*node),
                 world.name(*peer),
-                held.call,
+                seizure.call,
                 now.since(at).0 / 1_000_000
             );
-            let evidence = vec![held.record, over];
-            let (check, told) = (Rc::from(NAME), Rc::from(told));
-            found.push(Violation { check, at: now, record: over, node: *node, told, evidence });
+            let evidence = vec![seizure.record, end_record];
+            let (check, description) = (Rc::from(NAME), Rc::from(description));
+            violations.push(Violation { check, at: now, record: end_record, node: *node, told: description, evidence });
         }
         // Report each leaked circuit once.
-        self.held.retain(|end, _| !reported.contains(end));
-        let held = &self.held;
-        let open: Vec<u64> = held.values().map(|held| held.call).collect();
-        self.over.retain(|call, _| open.contains(call));
+        self.seizures.retain(|end, _| !reported.contains(end));
+        let seizure = &self.seizures;
+        let active_calls: Vec<u64> = seizure.values().map(|seizure| seizure.call).collect();
+        self.ended_calls.retain(|call, _| active_calls.contains(call));
     }
-    fn doubt(&self) -> Option<Doubt> {
+    fn doubt(&self) -> Option<Inconclusive> {
         self.limit.0
     }
-    fn weigh(&self, scale: &mut Scale) {
-        scale.own(500 + self.held.bytes() + self.over.bytes());
+    fn weigh(&self, scale: &mut MemoryUsage) {
+        scale.add_exclusive(500 + self.seizures.bytes() + self.ended_calls.bytes());
     }
     fn clone_box(&self) -> Box<dyn Check> {
         Box::new(self.clone())
@@ -146,14 +156,14 @@ impl Check for Circuits {
 }
 
 pub(super) const CHECK: CheckKind =
-    CheckKind { name: NAME, brief: "no shared or leaked circuits", promise: PROMISE, make };
+    CheckKind { name: NAME, brief: "no shared or leaked circuits", promise: PROPERTY, make };
 
 fn make() -> Box<dyn Check> {
-    Box::new(Circuits {
-        held: Table::new(),
-        over: Table::new(),
+    Box::new(CircuitCheck {
+        seizures: SortedMap::new(),
+        ended_calls: SortedMap::new(),
         last_fault: Time::ZERO,
-        due: Time::ZERO + EVERY,
-        limit: Limit::default(),
+        next_check: Time::ZERO + CHECK_INTERVAL,
+        limit: LimitTracker::default(),
     })
 }

@@ -1,14 +1,14 @@
 //! A telephone exchange, which routes its subscribers' calls over circuits to the destination exchange.
 
-use crate::model::{Fact, Family, Glyph, Message, Metric, Placeable};
-use crate::sim::{Component, Context, Dist, Lift, Look, Machine, Micros, NodeId};
+use crate::model::{ComponentKind, Event, Family, Glyph, Message, Metric};
+use crate::sim::{Appearance, Component, Context, Dist, Machine, Micros, NodeId, PortAdapter};
 
 use super::callers::Callers;
-use super::protocol::{self, Manner, Signal, Told};
+use super::protocol::{self, CallEvent, ExchangePolicy, Signal};
 
 crate::choice! {
     /// A bug injected into the signaling protocol.
-    pub enum Slip {
+    pub enum SignalingBug {
         /// The exchange follows the signaling protocol correctly.
         None = "none",
         /// Injected bug: the exchange never retransmits REL, so a lost REL leaks the circuit.
@@ -32,7 +32,7 @@ crate::config! {
         /// Minimum interval between admitted calls to the mass-calling number; 0 disables call gapping.
         gap: Micros = Micros::ZERO, in 0, 600, "";
         /// Bug injected into the signaling protocol.
-        mistake: Slip = Slip::None, in 0, 0, "";
+        mistake: SignalingBug = SignalingBug::None, in 0, 0, "";
     }
 }
 
@@ -42,39 +42,39 @@ pub struct Exchange {
     pub(super) switch: protocol::Exchange,
 }
 
-fn port<'c, 'a>(cx: &'c mut Context<'a, Exchange>) -> Lift<'c, 'a, Exchange, Signal, protocol::Timer, ()> {
+fn port<'c, 'a>(cx: &'c mut Context<'a, Exchange>) -> PortAdapter<'c, 'a, Exchange, Signal, protocol::Timer, ()> {
     let message = |signal| match signal {
         Signal::Trunk(trunk) => Message::Trunk(trunk),
         Signal::Line(line) => Message::Line(line),
     };
-    Lift { cx, message, timer: |timer| timer, write: |()| () }
+    PortAdapter { cx, message, timer: |timer| timer, write: |()| () }
 }
 
-fn policy(config: &ExchangeConfig) -> Manner {
-    Manner {
+fn policy(config: &ExchangeConfig) -> ExchangePolicy {
+    ExchangePolicy {
         circuits: config.circuits,
         detours: config.detours,
         reserve: config.reserve,
         gap: config.gap,
-        repeats: config.mistake != Slip::ReleaseOnce,
-        yields: config.mistake != Slip::NobodyYields,
-        resets: config.mistake != Slip::NoReset,
+        repeats: config.mistake != SignalingBug::ReleaseOnce,
+        yields: config.mistake != SignalingBug::NobodyYields,
+        resets: config.mistake != SignalingBug::NoReset,
     }
 }
 
 impl Exchange {
     fn discover_peers(&mut self, cx: &Context<Self>) {
-        self.switch.know(cx.peers_of(Exchange::KIND), cx.peers_of(Callers::KIND).last());
+        self.switch.set_peers(cx.peers_of(Exchange::KIND), cx.peers_of(Callers::KIND).last());
     }
 
     fn report_events(&mut self, cx: &mut Context<Self>) {
-        for told in std::mem::take(&mut self.switch.told) {
-            match told {
-                Told::Detoured { .. } => cx.measure("detours", 1),
-                Told::DualSeizure { .. } => cx.measure("dual seizures", 1),
+        for event in std::mem::take(&mut self.switch.told) {
+            match event {
+                CallEvent::Detoured { .. } => cx.measure("detours", 1),
+                CallEvent::DualSeizure { .. } => cx.measure("dual seizures", 1),
                 _ => {}
             }
-            cx.fact(Fact::Telephone(told));
+            cx.emit(Event::Telephone(event));
         }
     }
 }
@@ -99,7 +99,7 @@ impl Component for Exchange {
         match message {
             Message::Trunk(trunk) => self.switch.on_trunk(&mut port(cx), &policy, from, trunk),
             Message::Line(line) => self.switch.on_line(&mut port(cx), &policy, from, line),
-            other => crate::common::not_understood(cx, from, &other),
+            other => crate::common::log_unexpected_message(cx, from, &other),
         }
         self.report_events(cx);
     }
@@ -110,13 +110,13 @@ impl Component for Exchange {
         self.report_events(cx);
     }
 
-    fn look(&self, config: &ExchangeConfig) -> Look {
+    fn look(&self, config: &ExchangeConfig) -> Appearance {
         let groups: Vec<(NodeId, usize)> = self.switch.neighbours().map(|to| (to, self.switch.busy(to))).collect();
         let busy: usize = groups.iter().map(|(_, busy)| busy).sum();
-        let all = groups.len() * config.circuits as usize;
+        let total = groups.len() * config.circuits as usize;
         let mut lines = vec![("calls", self.switch.calls().to_string())];
         lines.extend(groups.iter().map(|(to, busy)| ("circuits in use", tr!("{busy} of {} to {to}", config.circuits))));
-        Look { role: tr!("{busy} of {all} in use").into(), ready: busy < all, lines, ..Look::default() }
+        Appearance { role: tr!("{busy} of {total} in use").into(), ready: busy < total, lines, ..Appearance::default() }
     }
 
     fn timer_name(timer: &protocol::Timer) -> &'static str {
@@ -124,7 +124,7 @@ impl Component for Exchange {
     }
 }
 
-impl Placeable for Exchange {
+impl ComponentKind for Exchange {
     const KIND: &'static str = "exchange";
     const TITLE: &'static str = "Telephone exchange";
     const ABOUT: &'static str =

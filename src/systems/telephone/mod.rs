@@ -8,10 +8,10 @@ mod exchange;
 pub mod protocol;
 mod state;
 
-use crate::model::{Kind, System};
+use crate::model::{KindInfo, System};
 
 pub(super) const SYSTEM: System = System {
-    components: &[(50, Kind::of::<callers::Callers>()), (51, Kind::of::<exchange::Exchange>())],
+    components: &[(50, KindInfo::of::<callers::Callers>()), (51, KindInfo::of::<exchange::Exchange>())],
     checks: &[check::CHECK],
     view: state::VIEW,
 };

@@ -21,14 +21,14 @@
 //! Simplifications: the exchanges are fully meshed, all digits arrive at once, IAM needs no continuity check, and
 //! timers have the shortest values that the standard allows.
 
-use crate::model::{Family, Form, Wire};
-use crate::sim::{Micros, NodeId, Port, Table, Time};
+use crate::model::{Family, MessageRole, WireMessage};
+use crate::sim::{Micros, NodeId, Port, SortedMap, Time};
 
-mod told;
-mod wire;
+mod event;
+mod messages;
 
-pub use told::Told;
-pub use wire::{Cause, Line, Trunk};
+pub use event::CallEvent;
+pub use messages::{Cause, IsupMessage, Q931Message};
 
 /// The maximum number of circuits between two exchanges. Further ones are ignored.
 pub const MAX_CIRCUITS: u32 = 500;
@@ -67,14 +67,14 @@ impl Timer {
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub enum Signal {
     /// To another exchange.
-    Trunk(Trunk),
+    Trunk(IsupMessage),
     /// To telephones.
-    Line(Line),
+    Line(Q931Message),
 }
 
 /// The configuration of an exchange.
 #[derive(Clone, Copy, Debug)]
-pub struct Manner {
+pub struct ExchangePolicy {
     /// The number of circuits to each other exchange.
     pub circuits: u32,
     /// The number of alternate routes that a call may try.
@@ -93,13 +93,13 @@ pub struct Manner {
 
 /// The state of a busy circuit at this end.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
-enum Use {
+enum CircuitState {
     /// IAM was sent.
     Seized,
     /// IAM was received.
     Incoming,
     /// ACM was sent or received.
-    Through,
+    Connected,
     /// REL was sent.
     Releasing,
 }
@@ -107,13 +107,13 @@ enum Use {
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
 struct Circuit {
     call: u64,
-    used: Use,
+    state: CircuitState,
 }
 
 /// The busy circuits to one other exchange.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Hash)]
-struct Group {
-    busy: Table<u32, Circuit>,
+struct CircuitGroup {
+    busy: SortedMap<u32, Circuit>,
     /// Whether GRS is unacknowledged, in which case no circuit may be seized.
     resetting: bool,
 }
@@ -122,7 +122,7 @@ struct Group {
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
 enum Leg {
     /// A telephone.
-    Line(NodeId),
+    Q931Message(NodeId),
     /// A circuit to another exchange.
     Circuit(NodeId, u32),
 }
@@ -134,9 +134,9 @@ struct Call {
     /// The index of the destination exchange.
     area: u32,
     /// Whether this is a mass call.
-    show: bool,
+    mass_call: bool,
     /// Whether the call arrived on an alternate route and must be forwarded directly.
-    detour: bool,
+    is_transit: bool,
     /// The exchanges that have already been tried.
     tried: Vec<NodeId>,
 }
@@ -144,19 +144,19 @@ struct Call {
 /// The call-control state of an exchange.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Hash)]
 pub struct Exchange {
-    groups: Table<NodeId, Group>,
-    calls: Table<u64, Call>,
+    groups: SortedMap<NodeId, CircuitGroup>,
+    calls: SortedMap<u64, Call>,
     /// Mass calls are rejected until this time.
-    gap: Time,
+    gap_until: Time,
     /// The node that simulates this exchange's telephones.
-    lines: Option<NodeId>,
+    subscribers: Option<NodeId>,
     /// Pending events, which the hosting component drains.
-    pub told: Vec<Told>,
+    pub told: Vec<CallEvent>,
 }
 
 /// The port through which an exchange sends messages and sets timers.
-pub trait Switch: Port<Message = Signal, Timer = Timer, Write = ()> {}
-impl<P: Port<Message = Signal, Timer = Timer, Write = ()>> Switch for P {}
+pub trait ExchangePort: Port<Message = Signal, Timer = Timer, Write = ()> {}
+impl<P: Port<Message = Signal, Timer = Timer, Write = ()>> ExchangePort for P {}
 
 /// Returns whether `me` wins a dual seizure of circuit `cic` to `other`.
 pub fn controls(me: NodeId, other: NodeId, cic: u32) -> bool {
@@ -165,36 +165,36 @@ pub fn controls(me: NodeId, other: NodeId, cic: u32) -> bool {
 
 impl Exchange {
     /// Adds neighboring exchanges and sets the subscribers' node.
-    pub fn know(&mut self, neighbours: impl Iterator<Item = NodeId>, lines: Option<NodeId>) {
-        for neighbour in neighbours {
-            self.groups.or_default(neighbour);
+    pub fn set_peers(&mut self, neighbors: impl Iterator<Item = NodeId>, subscribers: Option<NodeId>) {
+        for neighbor in neighbors {
+            self.groups.or_default(neighbor);
         }
-        self.lines = lines;
+        self.subscribers = subscribers;
     }
 
     /// Announces a restart to the subscribers and resets all circuit groups, if resets are enabled.
-    pub fn start(&mut self, port: &mut impl Switch, policy: &Manner) {
+    pub fn start(&mut self, port: &mut impl ExchangePort, policy: &ExchangePolicy) {
         if !policy.resets {
             return;
         }
-        if let Some(lines) = self.lines {
-            port.send(lines, Signal::Line(Line::Restart));
+        if let Some(subscribers) = self.subscribers {
+            port.send(subscribers, Signal::Line(Q931Message::Restart));
         }
-        let neighbours: Vec<NodeId> = self.groups.keys().copied().collect();
-        for neighbour in neighbours {
-            self.reset(port, neighbour);
+        let neighbors: Vec<NodeId> = self.groups.keys().copied().collect();
+        for neighbor in neighbors {
+            self.reset_group(port, neighbor);
         }
     }
 
-    fn reset(&mut self, port: &mut impl Switch, neighbour: NodeId) {
-        self.groups.or_default(neighbour).resetting = true;
-        port.send(neighbour, Signal::Trunk(Trunk::Grs));
-        port.set(Timer::T22(neighbour), T22);
+    fn reset_group(&mut self, port: &mut impl ExchangePort, neighbor: NodeId) {
+        self.groups.or_default(neighbor).resetting = true;
+        port.send(neighbor, Signal::Trunk(IsupMessage::Grs));
+        port.set(Timer::T22(neighbor), T22);
     }
 
-    /// Returns the number of busy circuits to `neighbour`.
-    pub fn busy(&self, neighbour: NodeId) -> usize {
-        self.groups.get(&neighbour).map_or(0, |group| group.busy.len())
+    /// Returns the number of busy circuits to `neighbor`.
+    pub fn busy(&self, neighbor: NodeId) -> usize {
+        self.groups.get(&neighbor).map_or(0, |group| group.busy.len())
     }
     /// Returns the neighboring exchanges.
     pub fn neighbours(&self) -> impl Iterator<Item = NodeId> {
@@ -206,134 +206,154 @@ impl Exchange {
     }
 
     /// Handles a Q.931 message from a telephone.
-    pub fn on_line(&mut self, port: &mut impl Switch, policy: &Manner, from: NodeId, message: Line) {
+    pub fn on_line(
+        &mut self,
+        port: &mut impl ExchangePort,
+        policy: &ExchangePolicy,
+        from: NodeId,
+        message: Q931Message,
+    ) {
         match message {
-            Line::Setup { call, area, show } => {
+            Q931Message::Setup { call, area, show: mass_call } => {
                 let now = port.now();
-                if show && policy.gap > Micros::ZERO && now < self.gap {
-                    self.told.push(Told::Gapped { call });
-                    return port.send(from, Signal::Line(Line::Release { call, cause: Cause::Congestion }));
+                if mass_call && policy.gap > Micros::ZERO && now < self.gap_until {
+                    self.told.push(CallEvent::Gapped { call });
+                    return port.send(from, Signal::Line(Q931Message::Release { call, cause: Cause::Congestion }));
                 }
-                if show {
-                    self.gap = now + policy.gap;
+                if mass_call {
+                    self.gap_until = now + policy.gap;
                 }
                 if self.calls.len() >= MAX_CALLS || self.calls.contains_key(&call) {
-                    return port.send(from, Signal::Line(Line::Release { call, cause: Cause::Congestion }));
+                    return port.send(from, Signal::Line(Q931Message::Release { call, cause: Cause::Congestion }));
                 }
                 let (to, tried) = (None, Vec::new());
-                self.calls.insert(call, Call { from: Leg::Line(from), to, area, show, detour: false, tried });
+                self.calls
+                    .insert(call, Call { from: Leg::Q931Message(from), to, area, mass_call, is_transit: false, tried });
                 self.route(port, policy, call);
             }
-            Line::Alerting { call } => self.rings(port, call),
-            Line::Connect { call } => self.answered(port, call),
-            Line::Disconnect { call, cause } => {
-                port.send(from, Signal::Line(Line::Release { call, cause }));
-                self.clear(port, policy, call, cause, Some(Leg::Line(from)));
+            Q931Message::Alerting { call } => self.signal_alerting(port, call),
+            Q931Message::Connect { call } => self.signal_answer(port, call),
+            Q931Message::Disconnect { call, cause } => {
+                port.send(from, Signal::Line(Q931Message::Release { call, cause }));
+                self.clear_call(port, policy, call, cause, Some(Leg::Q931Message(from)));
             }
-            Line::Release { .. } | Line::Restart => {}
+            Q931Message::Release { .. } | Q931Message::Restart => {}
         }
     }
 
     /// Handles an ISUP message from another exchange.
-    pub fn on_trunk(&mut self, port: &mut impl Switch, policy: &Manner, from: NodeId, message: Trunk) {
+    pub fn on_trunk(
+        &mut self,
+        port: &mut impl ExchangePort,
+        policy: &ExchangePolicy,
+        from: NodeId,
+        message: IsupMessage,
+    ) {
         match message {
             // The sender drops this call when it receives the reset.
-            Trunk::Iam { .. } if self.groups.or_default(from).resetting => {}
-            Trunk::Iam { cic, call, area, show, detour } => {
+            IsupMessage::Iam { .. } if self.groups.or_default(from).resetting => {}
+            IsupMessage::Iam { cic, call, area, show: mass_call, detour } => {
                 let mut yielded = None;
                 match self.circuit(from, cic) {
                     None => {}
                     // Dual seizure.
-                    Some(own) if own.used == Use::Seized && controls(port.id(), from, cic) && policy.yields => return,
-                    Some(own) if own.used == Use::Seized => {
+                    Some(local)
+                        if local.state == CircuitState::Seized && controls(port.id(), from, cic) && policy.yields =>
+                    {
+                        return;
+                    }
+                    Some(local) if local.state == CircuitState::Seized => {
                         port.cancel(&Timer::T7(from, cic));
-                        self.told.push(Told::DualSeizure { peer: from, cic, call: own.call });
+                        self.told.push(CallEvent::DualSeizure { peer: from, cic, call: local.call });
                         if policy.yields {
                             self.free(from, cic);
-                            if let Some(known) = self.calls.get_mut(&own.call) {
-                                known.tried.retain(|by| *by != from);
+                            if let Some(state) = self.calls.get_mut(&local.call) {
+                                state.tried.retain(|hop| *hop != from);
                             }
-                            yielded = Some(own.call);
+                            yielded = Some(local.call);
                         }
                     }
-                    Some(_) => return port.send(from, Signal::Trunk(Trunk::Rel { cic, cause: Cause::NoCircuit })),
+                    Some(_) => {
+                        return port.send(from, Signal::Trunk(IsupMessage::Rel { cic, cause: Cause::NoCircuit }));
+                    }
                 }
-                self.take(from, cic, call, Use::Incoming);
+                self.seize(from, cic, call, CircuitState::Incoming);
                 let (from, to, tried) = (Leg::Circuit(from, cic), None, vec![from]);
-                self.calls.insert(call, Call { from, to, area, show, detour, tried });
+                self.calls.insert(call, Call { from, to, area, mass_call, is_transit: detour, tried });
                 self.route(port, policy, call);
                 // The peer won the circuit, so reroute the local call.
-                if let Some(own) = yielded {
-                    self.reroute(port, policy, own);
+                if let Some(local) = yielded {
+                    self.reroute(port, policy, local);
                 }
             }
-            Trunk::Acm { cic } => {
+            IsupMessage::Acm { cic } => {
                 port.cancel(&Timer::T7(from, cic));
-                if let Some(call) = self.through(from, cic) {
-                    self.rings(port, call);
+                if let Some(call) = self.connect(from, cic) {
+                    self.signal_alerting(port, call);
                 }
             }
-            Trunk::Anm { cic } => {
+            IsupMessage::Anm { cic } => {
                 if let Some(circuit) = self.circuit(from, cic) {
-                    self.answered(port, circuit.call);
+                    self.signal_answer(port, circuit.call);
                 }
             }
-            Trunk::Rel { cic, cause } => {
-                port.send(from, Signal::Trunk(Trunk::Rlc { cic }));
+            IsupMessage::Rel { cic, cause } => {
+                port.send(from, Signal::Trunk(IsupMessage::Rlc { cic }));
                 let Some(circuit) = self.circuit(from, cic) else { return };
                 // Both ends are releasing. The circuit becomes idle here when the peer's RLC arrives.
-                if circuit.used == Use::Releasing {
+                if circuit.state == CircuitState::Releasing {
                     return;
                 }
                 port.cancel(&Timer::T7(from, cic));
                 self.free(from, cic);
                 let leg = Leg::Circuit(from, cic);
-                let begun = self.calls.get(&circuit.call);
-                let sent = begun.is_some_and(|call| call.to == Some(leg) && matches!(call.from, Leg::Line(_)));
-                if sent && cause == Cause::NoCircuit {
+                let state = self.calls.get(&circuit.call);
+                let originated_here =
+                    state.is_some_and(|call| call.to == Some(leg) && matches!(call.from, Leg::Q931Message(_)));
+                if originated_here && cause == Cause::NoCircuit {
                     self.reroute(port, policy, circuit.call);
                 } else {
-                    self.clear(port, policy, circuit.call, cause, Some(leg));
+                    self.clear_call(port, policy, circuit.call, cause, Some(leg));
                 }
             }
-            Trunk::Rlc { cic } => {
+            IsupMessage::Rlc { cic } => {
                 port.cancel(&Timer::T1(from, cic));
                 match self.circuit(from, cic) {
-                    Some(circuit) if circuit.used == Use::Releasing => self.free(from, cic),
+                    Some(circuit) if circuit.state == CircuitState::Releasing => self.free(from, cic),
                     // The peer considers the circuit idle because a retransmitted REL arrived late (2.9.5.1).
                     Some(circuit) => {
-                        self.clear(port, policy, circuit.call, Cause::Unreachable, Some(Leg::Circuit(from, cic)));
+                        self.clear_call(port, policy, circuit.call, Cause::Unreachable, Some(Leg::Circuit(from, cic)));
                         self.release(port, policy, from, cic, Cause::Unreachable);
                     }
                     None => {}
                 }
             }
-            Trunk::Grs => {
-                self.drop_group(port, policy, from);
-                port.send(from, Signal::Trunk(Trunk::Gra));
+            IsupMessage::Grs => {
+                self.clear_group(port, policy, from);
+                port.send(from, Signal::Trunk(IsupMessage::Gra));
             }
-            Trunk::Gra => {
+            IsupMessage::Gra => {
                 port.cancel(&Timer::T22(from));
                 self.groups.or_default(from).resetting = false;
             }
         }
     }
 
-    pub fn on_timer(&mut self, port: &mut impl Switch, policy: &Manner, timer: Timer) {
+    pub fn on_timer(&mut self, port: &mut impl ExchangePort, policy: &ExchangePolicy, timer: Timer) {
         match timer {
             Timer::T1(peer, cic) => {
-                if self.circuit(peer, cic).is_some_and(|circuit| circuit.used == Use::Releasing) {
+                if self.circuit(peer, cic).is_some_and(|circuit| circuit.state == CircuitState::Releasing) {
                     self.release(port, policy, peer, cic, Cause::Normal);
                 }
             }
             Timer::T7(peer, cic) => {
-                if let Some(circuit) = self.circuit(peer, cic).filter(|circuit| circuit.used == Use::Seized) {
-                    self.clear(port, policy, circuit.call, Cause::Unreachable, None);
+                if let Some(circuit) = self.circuit(peer, cic).filter(|circuit| circuit.state == CircuitState::Seized) {
+                    self.clear_call(port, policy, circuit.call, Cause::Unreachable, None);
                 }
             }
             Timer::T22(peer) => {
                 if self.groups.or_default(peer).resetting {
-                    self.reset(port, peer);
+                    self.reset_group(port, peer);
                 }
             }
         }
@@ -343,124 +363,138 @@ impl Exchange {
         self.groups.get(&peer)?.busy.get(&cic).copied()
     }
 
-    fn take(&mut self, peer: NodeId, cic: u32, call: u64, used: Use) {
-        self.groups.or_default(peer).busy.insert(cic, Circuit { call, used });
-        self.told.push(Told::Seized { peer, cic, call });
+    fn seize(&mut self, peer: NodeId, cic: u32, call: u64, state: CircuitState) {
+        self.groups.or_default(peer).busy.insert(cic, Circuit { call, state });
+        self.told.push(CallEvent::Seized { peer, cic, call });
     }
 
     fn free(&mut self, peer: NodeId, cic: u32) {
         if let Some(circuit) = self.groups.or_default(peer).busy.remove(&cic) {
-            self.told.push(Told::Freed { peer, cic, call: circuit.call });
+            self.told.push(CallEvent::Freed { peer, cic, call: circuit.call });
         }
     }
 
     /// Marks a circuit as connected by ACM and returns its call.
-    fn through(&mut self, peer: NodeId, cic: u32) -> Option<u64> {
+    fn connect(&mut self, peer: NodeId, cic: u32) -> Option<u64> {
         let circuit = self.groups.get_mut(&peer)?.busy.get_mut(&cic)?;
-        if circuit.used == Use::Releasing {
+        if circuit.state == CircuitState::Releasing {
             return None;
         }
-        circuit.used = Use::Through;
+        circuit.state = CircuitState::Connected;
         let call = circuit.call;
-        self.told.push(Told::Through { peer, cic, call });
+        self.told.push(CallEvent::Through { peer, cic, call });
         Some(call)
     }
 
     /// Notifies the caller's side that the callee is ringing.
-    fn rings(&mut self, port: &mut impl Switch, call: u64) {
-        match self.calls.get(&call).map(|known| known.from) {
-            Some(Leg::Line(line)) => port.send(line, Signal::Line(Line::Alerting { call })),
+    fn signal_alerting(&mut self, port: &mut impl ExchangePort, call: u64) {
+        match self.calls.get(&call).map(|state| state.from) {
+            Some(Leg::Q931Message(line)) => port.send(line, Signal::Line(Q931Message::Alerting { call })),
             Some(Leg::Circuit(peer, cic)) => {
-                let through = self.through(peer, cic);
-                through.into_iter().for_each(|_| port.send(peer, Signal::Trunk(Trunk::Acm { cic })));
+                let connected = self.connect(peer, cic);
+                connected.into_iter().for_each(|_| port.send(peer, Signal::Trunk(IsupMessage::Acm { cic })));
             }
             None => {}
         }
     }
 
-    fn answered(&mut self, port: &mut impl Switch, call: u64) {
-        match self.calls.get(&call).map(|known| known.from) {
-            Some(Leg::Line(line)) => port.send(line, Signal::Line(Line::Connect { call })),
-            Some(Leg::Circuit(peer, cic)) => port.send(peer, Signal::Trunk(Trunk::Anm { cic })),
+    fn signal_answer(&mut self, port: &mut impl ExchangePort, call: u64) {
+        match self.calls.get(&call).map(|state| state.from) {
+            Some(Leg::Q931Message(line)) => port.send(line, Signal::Line(Q931Message::Connect { call })),
+            Some(Leg::Circuit(peer, cic)) => port.send(peer, Signal::Trunk(IsupMessage::Anm { cic })),
             None => {}
         }
     }
 
     /// Reroutes a call that has lost its outgoing leg.
-    fn reroute(&mut self, port: &mut impl Switch, policy: &Manner, call: u64) {
-        if let Some(known) = self.calls.get_mut(&call) {
-            known.to = None;
+    fn reroute(&mut self, port: &mut impl ExchangePort, policy: &ExchangePolicy, call: u64) {
+        if let Some(state) = self.calls.get_mut(&call) {
+            state.to = None;
             self.route(port, policy, call);
         }
     }
 
     /// Forwards a call to the callee or to the next exchange.
-    fn route(&mut self, port: &mut impl Switch, policy: &Manner, call: u64) {
-        let Some(known) = self.calls.get(&call).cloned() else { return };
+    fn route(&mut self, port: &mut impl ExchangePort, policy: &ExchangePolicy, call: u64) {
+        let Some(state) = self.calls.get(&call).cloned() else { return };
         let mut areas: Vec<NodeId> = self.groups.keys().copied().chain([port.id()]).collect();
         areas.sort_unstable();
-        let home = areas[known.area as usize % areas.len()];
+        let destination = areas[state.area as usize % areas.len()];
         // Sample before branching, so that every path consumes the same random numbers.
-        let turn = port.rng().below(areas.len() as u64) as usize;
-        if home == port.id() {
-            let Some(line) = self.lines else { return self.clear(port, policy, call, Cause::Unreachable, None) };
-            port.send(line, Signal::Line(Line::Setup { call, area: known.area, show: known.show }));
-            return self.goes_to(call, Leg::Line(line));
+        let rotation = port.rng().below(areas.len() as u64) as usize;
+        if destination == port.id() {
+            let Some(line) = self.subscribers else {
+                return self.clear_call(port, policy, call, Cause::Unreachable, None);
+            };
+            port.send(line, Signal::Line(Q931Message::Setup { call, area: state.area, show: state.mass_call }));
+            return self.set_outgoing_leg(call, Leg::Q931Message(line));
         }
-        let first = if known.tried.contains(&home) { None } else { Some(home) };
-        let detours = areas.iter().cycle().skip(turn).take(areas.len()).copied();
-        let fresh = |by: &NodeId| *by != home && *by != port.id() && !known.tried.contains(by);
-        let left = (policy.detours as usize).saturating_sub(known.tried.iter().filter(|by| **by != home).count());
-        let left = if known.detour || !matches!(known.from, Leg::Line(_)) { 0 } else { left };
-        let next_hops: Vec<NodeId> = first.into_iter().chain(detours.filter(fresh).take(left)).collect();
-        for by in next_hops {
-            if let Some(known) = self.calls.get_mut(&call) {
-                known.tried.push(by);
+        let direct = if state.tried.contains(&destination) { None } else { Some(destination) };
+        let detours = areas.iter().cycle().skip(rotation).take(areas.len()).copied();
+        let is_untried = |hop: &NodeId| *hop != destination && *hop != port.id() && !state.tried.contains(hop);
+        let detours_left =
+            (policy.detours as usize).saturating_sub(state.tried.iter().filter(|hop| **hop != destination).count());
+        let detours_left =
+            if state.is_transit || !matches!(state.from, Leg::Q931Message(_)) { 0 } else { detours_left };
+        let next_hops: Vec<NodeId> = direct.into_iter().chain(detours.filter(is_untried).take(detours_left)).collect();
+        for hop in next_hops {
+            if let Some(state) = self.calls.get_mut(&call) {
+                state.tried.push(hop);
             }
-            let detour = known.detour || by != home;
+            let detour = state.is_transit || hop != destination;
             let reserved = if detour { policy.reserve } else { 0 };
-            if let Some(cic) = self.idle(port.id(), by, policy.circuits, reserved) {
-                self.take(by, cic, call, Use::Seized);
-                self.goes_to(call, Leg::Circuit(by, cic));
-                if by != home {
-                    self.told.push(Told::Detoured { call, by });
+            if let Some(cic) = self.find_idle_circuit(port.id(), hop, policy.circuits, reserved) {
+                self.seize(hop, cic, call, CircuitState::Seized);
+                self.set_outgoing_leg(call, Leg::Circuit(hop, cic));
+                if hop != destination {
+                    self.told.push(CallEvent::Detoured { call, by: hop });
                 }
-                let (area, show) = (known.area, known.show);
-                port.send(by, Signal::Trunk(Trunk::Iam { cic, call, area, show, detour: by != home }));
-                return port.set(Timer::T7(by, cic), T7);
+                let (area, mass_call) = (state.area, state.mass_call);
+                port.send(
+                    hop,
+                    Signal::Trunk(IsupMessage::Iam { cic, call, area, show: mass_call, detour: hop != destination }),
+                );
+                return port.set(Timer::T7(hop, cic), T7);
             }
         }
-        self.clear(port, policy, call, Cause::NoCircuit, None);
+        self.clear_call(port, policy, call, Cause::NoCircuit, None);
     }
 
-    fn goes_to(&mut self, call: u64, leg: Leg) {
-        if let Some(known) = self.calls.get_mut(&call) {
-            known.to = Some(leg);
+    fn set_outgoing_leg(&mut self, call: u64, leg: Leg) {
+        if let Some(state) = self.calls.get_mut(&call) {
+            state.to = Some(leg);
         }
     }
 
     /// Returns an idle circuit if more than `reserved` are idle. Prefers the lowest one that this exchange controls, and
     /// otherwise takes the highest, which the peer would pick last.
-    fn idle(&self, me: NodeId, to: NodeId, circuits: u32, reserved: u32) -> Option<u32> {
+    fn find_idle_circuit(&self, me: NodeId, to: NodeId, circuits: u32, reserved: u32) -> Option<u32> {
         let group = self.groups.get(&to).filter(|group| !group.resetting)?;
-        let idle = |cic: &u32| !group.busy.contains_key(cic);
-        let all = 1..=circuits.min(MAX_CIRCUITS);
-        if all.clone().filter(idle).count() as u32 <= reserved {
+        let is_idle = |cic: &u32| !group.busy.contains_key(cic);
+        let cics = 1..=circuits.min(MAX_CIRCUITS);
+        if cics.clone().filter(is_idle).count() as u32 <= reserved {
             return None;
         }
-        let own = all.clone().filter(idle).find(|cic| controls(me, to, *cic));
-        own.or_else(|| all.rev().find(idle))
+        let controlled = cics.clone().filter(is_idle).find(|cic| controls(me, to, *cic));
+        controlled.or_else(|| cics.rev().find(is_idle))
     }
 
     /// Ends a call and releases every leg except the one that ended it.
-    fn clear(&mut self, port: &mut impl Switch, policy: &Manner, call: u64, cause: Cause, by: Option<Leg>) {
-        let Some(known) = self.calls.remove(&call) else { return };
-        for leg in [Some(known.from), known.to].into_iter().flatten().filter(|leg| Some(*leg) != by) {
+    fn clear_call(
+        &mut self,
+        port: &mut impl ExchangePort,
+        policy: &ExchangePolicy,
+        call: u64,
+        cause: Cause,
+        initiator: Option<Leg>,
+    ) {
+        let Some(state) = self.calls.remove(&call) else { return };
+        for leg in [Some(state.from), state.to].into_iter().flatten().filter(|leg| Some(*leg) != initiator) {
             match leg {
-                Leg::Line(line) => port.send(line, Signal::Line(Line::Release { call, cause })),
+                Leg::Q931Message(line) => port.send(line, Signal::Line(Q931Message::Release { call, cause })),
                 Leg::Circuit(peer, cic) => {
-                    let still = self.circuit(peer, cic).is_some_and(|circuit| circuit.call == call);
-                    if still {
+                    let owns_circuit = self.circuit(peer, cic).is_some_and(|circuit| circuit.call == call);
+                    if owns_circuit {
                         self.release(port, policy, peer, cic, cause);
                     }
                 }
@@ -468,27 +502,27 @@ impl Exchange {
         }
     }
 
-    fn release(&mut self, port: &mut impl Switch, policy: &Manner, peer: NodeId, cic: u32, cause: Cause) {
+    fn release(&mut self, port: &mut impl ExchangePort, policy: &ExchangePolicy, peer: NodeId, cic: u32, cause: Cause) {
         let group = self.groups.or_default(peer);
         if let Some(circuit) = group.busy.get_mut(&cic) {
-            circuit.used = Use::Releasing;
+            circuit.state = CircuitState::Releasing;
         }
         port.cancel(&Timer::T7(peer, cic));
-        port.send(peer, Signal::Trunk(Trunk::Rel { cic, cause }));
+        port.send(peer, Signal::Trunk(IsupMessage::Rel { cic, cause }));
         if policy.repeats {
             port.set(Timer::T1(peer, cic), T1);
         }
     }
 
     /// Clears all calls on the circuits to a peer that has restarted.
-    fn drop_group(&mut self, port: &mut impl Switch, policy: &Manner, peer: NodeId) {
+    fn clear_group(&mut self, port: &mut impl ExchangePort, policy: &ExchangePolicy, peer: NodeId) {
         let busy: Vec<(u32, u64)> =
             self.groups.or_default(peer).busy.iter().map(|(cic, circuit)| (*cic, circuit.call)).collect();
         for (cic, call) in busy {
             port.cancel(&Timer::T1(peer, cic));
             port.cancel(&Timer::T7(peer, cic));
             self.free(peer, cic);
-            self.clear(port, policy, call, Cause::Unreachable, Some(Leg::Circuit(peer, cic)));
+            self.clear_call(port, policy, call, Cause::Unreachable, Some(Leg::Circuit(peer, cic)));
         }
     }
 }

@@ -1,6 +1,8 @@
 //! The state view of a telephone network: the busy circuits of each trunk.
 
-use crate::model::state::{Chip, Diagram, Hue, Marker, Panel, Rank, Scope, Shape, StateView, Widget, on_circle, ratio};
+use crate::model::state::{
+    Chip, Diagram, Hue, Marker, Panel, Rank, Scope, Shape, StateView, Widget, point_on_circle, ratio,
+};
 
 use super::exchange::Exchange;
 
@@ -8,8 +10,8 @@ pub(super) const VIEW: StateView = StateView { panels, ..StateView::NONE };
 
 fn panels(scope: &Scope) -> Vec<Panel> {
     let exchanges = scope.all::<Exchange>();
-    let at = |index: usize| {
-        let (x, y) = on_circle(index as f32 / exchanges.len() as f32);
+    let position = |index: usize| {
+        let (x, y) = point_on_circle(index as f32 / exchanges.len() as f32);
         (0.5 + 0.42 * x, 0.52 + 0.46 * y)
     };
     let (mut shapes, mut markers) = (Vec::new(), Vec::new());
@@ -19,19 +21,20 @@ fn panels(scope: &Scope) -> Vec<Panel> {
         } else {
             Chip::dashed("down", Hue::Bad)
         };
-        markers.push(Marker::new(at(index), chip.or(scope.ordinal(exchange.id))).of(exchange.id, ""));
+        markers
+            .push(Marker::new(position(index), chip.with_short(scope.ordinal(exchange.id))).for_node(exchange.id, ""));
     }
     for (a, exchange) in exchanges.iter().enumerate() {
         for (b, other) in exchanges.iter().enumerate().skip(a + 1) {
             let Some(link) = exchange.node.link(other.id) else { continue };
             let (Some(state), Some(_), false) = (exchange.state, other.state, link.cut) else {
-                shapes.push(Shape::dashed(at(a), at(b), Hue::Bad));
+                shapes.push(Shape::dashed(position(a), position(b), Hue::Bad));
                 continue;
             };
             let (busy, circuits) = (state.switch.busy(other.id) as u64, u64::from(exchange.config.circuits));
-            let hue = Hue::Series(0).unless(busy >= circuits);
-            shapes.push(Shape::line(at(a), at(b), hue, 0.6 + 6.0 * ratio(busy, circuits)));
-            let middle = ((at(a).0 + at(b).0) / 2.0, (at(a).1 + at(b).1) / 2.0);
+            let hue = Hue::Series(0).bad_if(busy >= circuits);
+            shapes.push(Shape::line(position(a), position(b), hue, 0.6 + 6.0 * ratio(busy, circuits)));
+            let middle = ((position(a).0 + position(b).0) / 2.0, (position(a).1 + position(b).1) / 2.0);
             markers.push(Marker::new(middle, Chip::light(format!("{busy}/{circuits}"), hue)));
         }
     }

@@ -12,7 +12,7 @@
 //! A hit is never older than the TTL, plus the grace period if stale entries are served. Age counts from the start of
 //! the load, because the backend may have changed at any time since then.
 
-use crate::sim::{Micros, NodeId, Stream, Table, Time};
+use crate::sim::{Micros, NodeId, RngStream, SortedMap, Time};
 
 /// The maximum number of entries in a cache.
 pub const MAX_ENTRIES: u32 = 100_000;
@@ -21,7 +21,7 @@ pub const MAX_WAITING: usize = 10_000;
 
 crate::choice! {
     /// A defense against cache stampedes.
-    pub enum Protection {
+    pub enum StampedeProtection {
         /// Every miss starts its own load, so a hot key causes a stampede when it expires.
         None = "none",
         /// The first miss loads the key, and concurrent misses wait for that load (request coalescing).
@@ -34,7 +34,7 @@ crate::choice! {
 }
 
 #[derive(Clone, Copy, Debug)]
-pub struct Manner {
+pub struct CachePolicy {
     pub ttl: Micros,
     /// How long after expiry a stale entry may be served.
     pub grace: Micros,
@@ -42,16 +42,16 @@ pub struct Manner {
     pub size: u32,
     /// XFetch's β, in thousandths. Larger values reload earlier.
     pub beta: u64,
-    pub protection: Protection,
+    pub protection: StampedeProtection,
 }
 
 #[derive(Clone, Copy, Debug, Hash)]
 pub(super) struct Entry {
     /// When the entry's load started.
-    pub(super) since: Time,
-    took: Micros,
+    pub(super) load_started_at: Time,
+    load_time: Micros,
     /// The logical time of the last use, for LRU eviction.
-    used: u64,
+    last_used: u64,
 }
 
 /// The sender of a waiting request, and its attempt ID.
@@ -60,13 +60,13 @@ pub type Waiter = (NodeId, u64);
 #[derive(Clone, Debug, Hash)]
 pub(super) struct Load {
     pub(super) key: u64,
-    begun: Time,
-    pub(super) waiting: Vec<Waiter>,
+    started_at: Time,
+    pub(super) waiters: Vec<Waiter>,
 }
 
 /// The result of a lookup.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Answer {
+pub enum Lookup {
     /// A hit, with the entry's age and the number of a background load that the caller must start, if any.
     Hit(Micros, Option<u64>),
     /// A miss that waits for a load in flight.
@@ -79,15 +79,15 @@ pub enum Answer {
 
 #[derive(Clone, Debug, Default, Hash)]
 pub struct Cache {
-    pub(super) entries: Table<u64, Entry>,
+    pub(super) entries: SortedMap<u64, Entry>,
     /// Keys by the logical time of their last use.
-    order: Table<u64, u64>,
+    lru: SortedMap<u64, u64>,
     clock: u64,
     /// Loads in flight, by number.
-    pub(super) loads: Table<u64, Load>,
+    pub(super) loads: SortedMap<u64, Load>,
     /// The numbers of the loads in flight for each key.
-    pub(super) of_key: Table<u64, Vec<u64>>,
-    last: u64,
+    pub(super) loads_by_key: SortedMap<u64, Vec<u64>>,
+    last_load: u64,
 }
 
 impl Cache {
@@ -97,207 +97,223 @@ impl Cache {
     }
 
     /// Looks up a key. Consumes exactly one random number, whatever the result.
-    pub fn ask(&mut self, manner: &Manner, key: u64, waiter: Waiter, now: Time, rng: &mut Stream) -> Answer {
-        let drawn = rng.unit();
-        let in_flight = self.of_key.get(&key).map_or(0, Vec::len) as u64;
-        let Some(entry) = self.entries.get(&key).copied() else { return self.miss(manner, key, waiter, now) };
-        let age = now.since(entry.since);
-        if age < manner.ttl {
+    pub fn lookup(&mut self, policy: &CachePolicy, key: u64, waiter: Waiter, now: Time, rng: &mut RngStream) -> Lookup {
+        let uniform = rng.unit();
+        let in_flight = self.loads_by_key.get(&key).map_or(0, Vec::len) as u64;
+        let Some(entry) = self.entries.get(&key).copied() else { return self.miss(policy, key, waiter, now) };
+        let age = now.since(entry.load_started_at);
+        if age < policy.ttl {
             self.touch(key);
-            let early = manner.protection == Protection::Early
-                && age + early_expiry_margin(manner, entry.took, drawn) >= manner.ttl;
+            let early = policy.protection == StampedeProtection::Early
+                && age + early_expiry_margin(policy, entry.load_time, uniform) >= policy.ttl;
             // At most one early load per key is in flight.
             return if early && in_flight == 0 {
-                Answer::Hit(age, Some(self.begin(key, now, Vec::new())))
+                Lookup::Hit(age, Some(self.start_load(key, now, Vec::new())))
             } else {
-                Answer::Hit(age, None)
+                Lookup::Hit(age, None)
             };
         }
-        if manner.protection == Protection::Stale && age < manner.ttl + manner.grace {
+        if policy.protection == StampedeProtection::Stale && age < policy.ttl + policy.grace {
             self.touch(key);
-            let load = (in_flight == 0).then(|| self.begin(key, now, Vec::new()));
-            return Answer::Hit(age, load);
+            let load = (in_flight == 0).then(|| self.start_load(key, now, Vec::new()));
+            return Lookup::Hit(age, load);
         }
-        self.miss(manner, key, waiter, now)
+        self.miss(policy, key, waiter, now)
     }
 
     /// Returns the age of a key's entry if it has not expired. For callers that load missing keys themselves.
-    pub fn get(&mut self, manner: &Manner, key: u64, now: Time) -> Option<Micros> {
-        let age = self.entries.get(&key).map(|entry| now.since(entry.since)).filter(|age| *age < manner.ttl)?;
+    pub fn get(&mut self, policy: &CachePolicy, key: u64, now: Time) -> Option<Micros> {
+        let age =
+            self.entries.get(&key).map(|entry| now.since(entry.load_started_at)).filter(|age| *age < policy.ttl)?;
         self.touch(key);
         Some(age)
     }
 
     /// Stores a key that a caller has loaded.
-    pub fn put(&mut self, manner: &Manner, key: u64, now: Time) {
-        let load = self.begin(key, now, Vec::new());
-        self.loaded(manner, load, now, true);
+    pub fn put(&mut self, policy: &CachePolicy, key: u64, now: Time) {
+        let load = self.start_load(key, now, Vec::new());
+        self.finish_load(policy, load, now, true);
     }
 
-    fn miss(&mut self, manner: &Manner, key: u64, waiter: Waiter, now: Time) -> Answer {
-        let together = matches!(manner.protection, Protection::SingleFlight | Protection::Stale);
-        let load = self.of_key.get(&key).and_then(|loads| loads.first()).copied().filter(|_| together);
+    fn miss(&mut self, policy: &CachePolicy, key: u64, waiter: Waiter, now: Time) -> Lookup {
+        let coalesce = matches!(policy.protection, StampedeProtection::SingleFlight | StampedeProtection::Stale);
+        let load = self.loads_by_key.get(&key).and_then(|loads| loads.first()).copied().filter(|_| coalesce);
         if let Some(load) = load.and_then(|load| self.loads.get_mut(&load)) {
-            if load.waiting.len() >= MAX_WAITING {
-                return Answer::Full;
+            if load.waiters.len() >= MAX_WAITING {
+                return Lookup::Full;
             }
-            load.waiting.push(waiter);
-            return Answer::Waits;
+            load.waiters.push(waiter);
+            return Lookup::Waits;
         }
-        let load = self.begin(key, now, vec![waiter]);
-        Answer::Load(load, self.of_key.get(&key).map_or(0, Vec::len) as u64)
+        let load = self.start_load(key, now, vec![waiter]);
+        Lookup::Load(load, self.loads_by_key.get(&key).map_or(0, Vec::len) as u64)
     }
 
-    fn begin(&mut self, key: u64, now: Time, waiting: Vec<Waiter>) -> u64 {
-        self.last += 1;
-        self.loads.insert(self.last, Load { key, begun: now, waiting });
-        self.of_key.or_default(key).push(self.last);
-        self.last
+    fn start_load(&mut self, key: u64, now: Time, waiters: Vec<Waiter>) -> u64 {
+        self.last_load += 1;
+        self.loads.insert(self.last_load, Load { key, started_at: now, waiters });
+        self.loads_by_key.or_default(key).push(self.last_load);
+        self.last_load
     }
 
     /// Ends a load and caches the result if it succeeded. Returns the waiting requests and the age of the result.
-    pub fn loaded(&mut self, manner: &Manner, load: u64, now: Time, done: bool) -> (Vec<Waiter>, Micros) {
-        let Some(Load { key, begun, waiting }) = self.loads.remove(&load) else { return (Vec::new(), Micros::ZERO) };
-        if let Some(others) = self.of_key.get_mut(&key) {
+    pub fn finish_load(
+        &mut self,
+        policy: &CachePolicy,
+        load: u64,
+        now: Time,
+        succeeded: bool,
+    ) -> (Vec<Waiter>, Micros) {
+        let Some(Load { key, started_at, waiters }) = self.loads.remove(&load) else {
+            return (Vec::new(), Micros::ZERO);
+        };
+        if let Some(others) = self.loads_by_key.get_mut(&key) {
             others.retain(|other| *other != load);
             if others.is_empty() {
-                self.of_key.remove(&key);
+                self.loads_by_key.remove(&key);
             }
         }
-        let took = now.since(begun);
+        let load_time = now.since(started_at);
         // A load that started later may have finished first. Its result is newer, so keep it.
-        if done && self.entries.get(&key).is_none_or(|entry| entry.since <= begun) {
+        if succeeded && self.entries.get(&key).is_none_or(|entry| entry.load_started_at <= started_at) {
             self.touch(key);
-            let used = self.clock;
-            self.entries.insert(key, Entry { since: begun, took, used });
-            self.evict(manner.size);
+            let last_used = self.clock;
+            self.entries.insert(key, Entry { load_started_at: started_at, load_time, last_used });
+            self.evict(policy.size);
         }
-        (waiting, took)
+        (waiters, load_time)
     }
 
     fn touch(&mut self, key: u64) {
         self.clock += 1;
         if let Some(entry) = self.entries.get_mut(&key) {
-            self.order.remove(&entry.used);
-            entry.used = self.clock;
+            self.lru.remove(&entry.last_used);
+            entry.last_used = self.clock;
         }
-        self.order.insert(self.clock, key);
+        self.lru.insert(self.clock, key);
     }
 
     fn evict(&mut self, size: u32) {
         while self.entries.len() > size.clamp(1, MAX_ENTRIES) as usize {
-            let Some((used, key)) = self.order.iter().next().map(|(used, key)| (*used, *key)) else { return };
-            self.order.remove(&used);
+            let Some((last_used, key)) = self.lru.iter().next().map(|(last_used, key)| (*last_used, *key)) else {
+                return;
+            };
+            self.lru.remove(&last_used);
             self.entries.remove(&key);
         }
     }
 }
 
 /// Returns how long before its expiry an entry counts as expired: −Δ·β·ln(u) for load time Δ and u uniform in (0, 1].
-fn early_expiry_margin(manner: &Manner, took: Micros, drawn: f64) -> Micros {
-    Micros::from_f64(took.0 as f64 * manner.beta as f64 / 1000.0 * -libm::log(1.0 - drawn))
+fn early_expiry_margin(policy: &CachePolicy, load_time: Micros, uniform: f64) -> Micros {
+    Micros::from_f64(load_time.0 as f64 * policy.beta as f64 / 1000.0 * -libm::log(1.0 - uniform))
 }
 
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::sim::Purpose;
+    use crate::sim::RngPurpose;
 
-    const MANNER: Manner =
-        Manner { ttl: Micros::secs(10), grace: Micros::secs(5), size: 2, beta: 1_000, protection: Protection::None };
+    const POLICY: CachePolicy = CachePolicy {
+        ttl: Micros::secs(10),
+        grace: Micros::secs(5),
+        size: 2,
+        beta: 1_000,
+        protection: StampedeProtection::None,
+    };
 
-    fn with(protection: Protection) -> Manner {
-        Manner { protection, ..MANNER }
+    fn policy_with(protection: StampedeProtection) -> CachePolicy {
+        CachePolicy { protection, ..POLICY }
     }
 
-    struct Bench(Cache, Stream);
+    struct Harness(Cache, RngStream);
 
-    fn bench() -> Bench {
-        Bench(Cache::default(), Stream::new(4, Purpose::Faults))
+    fn harness() -> Harness {
+        Harness(Cache::default(), RngStream::new(4, RngPurpose::Faults))
     }
 
     fn at(millis: u64) -> Time {
         Time(millis * 1_000)
     }
 
-    impl Bench {
-        fn ask(&mut self, manner: &Manner, key: u64, millis: u64) -> Answer {
-            self.0.ask(manner, key, (NodeId(1), millis), at(millis), &mut self.1)
+    impl Harness {
+        fn lookup(&mut self, policy: &CachePolicy, key: u64, millis: u64) -> Lookup {
+            self.0.lookup(policy, key, (NodeId(1), millis), at(millis), &mut self.1)
         }
         /// Loads a key, which takes 1 s.
-        fn fill(&mut self, manner: &Manner, key: u64, millis: u64) {
-            let Answer::Load(load, _) = self.ask(manner, key, millis) else { panic!("expected a miss") };
-            self.0.loaded(manner, load, at(millis + 1_000), true);
+        fn fill(&mut self, policy: &CachePolicy, key: u64, millis: u64) {
+            let Lookup::Load(load, _) = self.lookup(policy, key, millis) else { panic!("expected a miss") };
+            self.0.finish_load(policy, load, at(millis + 1_000), true);
         }
     }
 
     #[test]
     fn single_flight_coalesces_concurrent_misses() {
-        let mut all = bench();
-        let none = with(Protection::None);
-        assert_eq!(all.ask(&none, 7, 0), Answer::Load(1, 1));
-        assert_eq!(all.ask(&none, 7, 10), Answer::Load(2, 2));
-        assert_eq!(all.0.loaded(&none, 1, at(300), true), (vec![(NodeId(1), 0)], Micros::ms(300)));
-        assert_eq!(all.ask(&none, 7, 9_999), Answer::Hit(Micros::ms(9_999), None));
+        let mut unprotected = harness();
+        let none = policy_with(StampedeProtection::None);
+        assert_eq!(unprotected.lookup(&none, 7, 0), Lookup::Load(1, 1));
+        assert_eq!(unprotected.lookup(&none, 7, 10), Lookup::Load(2, 2));
+        assert_eq!(unprotected.0.finish_load(&none, 1, at(300), true), (vec![(NodeId(1), 0)], Micros::ms(300)));
+        assert_eq!(unprotected.lookup(&none, 7, 9_999), Lookup::Hit(Micros::ms(9_999), None));
         // The second load started later, so its result is newer.
-        all.0.loaded(&none, 2, at(9_999), true);
-        assert_eq!(all.ask(&none, 7, 10_009), Answer::Hit(Micros::ms(9_999), None));
-        assert_eq!(all.ask(&none, 7, 10_010), Answer::Load(3, 1));
+        unprotected.0.finish_load(&none, 2, at(9_999), true);
+        assert_eq!(unprotected.lookup(&none, 7, 10_009), Lookup::Hit(Micros::ms(9_999), None));
+        assert_eq!(unprotected.lookup(&none, 7, 10_010), Lookup::Load(3, 1));
 
-        let mut one = bench();
-        let single = with(Protection::SingleFlight);
-        assert_eq!(one.ask(&single, 7, 0), Answer::Load(1, 1));
-        assert_eq!(one.ask(&single, 7, 10), Answer::Waits);
-        assert_eq!(one.ask(&single, 8, 10), Answer::Load(2, 1));
-        let (told, _) = one.0.loaded(&single, 1, at(300), true);
-        assert_eq!(told, [(NodeId(1), 0), (NodeId(1), 10)]);
+        let mut coalescing = harness();
+        let single = policy_with(StampedeProtection::SingleFlight);
+        assert_eq!(coalescing.lookup(&single, 7, 0), Lookup::Load(1, 1));
+        assert_eq!(coalescing.lookup(&single, 7, 10), Lookup::Waits);
+        assert_eq!(coalescing.lookup(&single, 8, 10), Lookup::Load(2, 1));
+        let (waiters, _) = coalescing.0.finish_load(&single, 1, at(300), true);
+        assert_eq!(waiters, [(NodeId(1), 0), (NodeId(1), 10)]);
     }
 
     #[test]
     fn stale_entry_is_served_during_the_grace_period() {
-        let mut bench = bench();
-        let stale = with(Protection::Stale);
-        bench.fill(&stale, 7, 0);
-        assert_eq!(bench.ask(&stale, 7, 12_000), Answer::Hit(Micros::ms(12_000), Some(2)));
-        assert_eq!(bench.ask(&stale, 7, 12_001), Answer::Hit(Micros::ms(12_001), None));
-        assert_eq!(bench.ask(&stale, 7, 15_000), Answer::Waits, "past the grace period, with a load in flight");
-        let (told, _) = bench.0.loaded(&stale, 2, at(15_100), true);
-        assert_eq!(told, [(NodeId(1), 15_000)]);
-        assert_eq!(bench.ask(&stale, 7, 15_200), Answer::Hit(Micros::ms(3_200), None));
+        let mut harness = harness();
+        let stale = policy_with(StampedeProtection::Stale);
+        harness.fill(&stale, 7, 0);
+        assert_eq!(harness.lookup(&stale, 7, 12_000), Lookup::Hit(Micros::ms(12_000), Some(2)));
+        assert_eq!(harness.lookup(&stale, 7, 12_001), Lookup::Hit(Micros::ms(12_001), None));
+        assert_eq!(harness.lookup(&stale, 7, 15_000), Lookup::Waits, "past the grace period, with a load in flight");
+        let (waiters, _) = harness.0.finish_load(&stale, 2, at(15_100), true);
+        assert_eq!(waiters, [(NodeId(1), 15_000)]);
+        assert_eq!(harness.lookup(&stale, 7, 15_200), Lookup::Hit(Micros::ms(3_200), None));
     }
 
     #[test]
-    fn early_loads_come_as_often_as_the_paper_says() {
+    fn early_refresh_probability_matches_xfetch() {
         // The load took 1 s and the entry has 2 s left, so it counts as expired if −ln(u) ≥ 2, with probability
         // e⁻² = 0.1353. Of 4,000 trials, expect 541 ± 4 standard deviations of 21.6.
         let early = (0..4_000)
             .filter(|seed| {
-                let mut bench = Bench(Cache::default(), Stream::new(*seed, Purpose::Faults));
-                bench.fill(&with(Protection::Early), 7, 0);
-                matches!(bench.ask(&with(Protection::Early), 7, 8_000), Answer::Hit(_, Some(_)))
+                let mut harness = Harness(Cache::default(), RngStream::new(*seed, RngPurpose::Faults));
+                harness.fill(&policy_with(StampedeProtection::Early), 7, 0);
+                matches!(harness.lookup(&policy_with(StampedeProtection::Early), 7, 8_000), Lookup::Hit(_, Some(_)))
             })
             .count();
         assert!(early.abs_diff(541) < 87, "{early}");
         // No second load starts while one is in flight.
-        let mut bench = bench();
-        let eager = Manner { beta: 1_000_000, ..with(Protection::Early) };
-        bench.fill(&eager, 7, 0);
-        assert!(matches!(bench.ask(&eager, 7, 2_000), Answer::Hit(_, Some(_))));
-        assert!(matches!(bench.ask(&eager, 7, 2_001), Answer::Hit(_, None)));
+        let mut harness = harness();
+        let eager = CachePolicy { beta: 1_000_000, ..policy_with(StampedeProtection::Early) };
+        harness.fill(&eager, 7, 0);
+        assert!(matches!(harness.lookup(&eager, 7, 2_000), Lookup::Hit(_, Some(_))));
+        assert!(matches!(harness.lookup(&eager, 7, 2_001), Lookup::Hit(_, None)));
     }
 
     #[test]
     fn lru_entry_is_evicted_and_failed_load_is_not_cached() {
-        let mut bench = bench();
-        bench.fill(&MANNER, 1, 0);
-        bench.fill(&MANNER, 2, 0);
-        assert!(matches!(bench.ask(&MANNER, 1, 2_000), Answer::Hit(..)));
-        bench.fill(&MANNER, 3, 2_000);
-        assert!(matches!(bench.ask(&MANNER, 1, 4_000), Answer::Hit(..)));
-        assert_eq!((bench.0.counts(), bench.0.order.len()), ((2, 0), 2));
-        let Answer::Load(load, 1) = bench.ask(&MANNER, 2, 4_000) else { panic!("key 2 must be evicted") };
-        bench.0.loaded(&MANNER, load, at(4_100), false);
-        assert!(matches!(bench.ask(&MANNER, 2, 4_200), Answer::Load(..)));
-        assert_eq!(bench.0.counts(), (2, 1));
+        let mut harness = harness();
+        harness.fill(&POLICY, 1, 0);
+        harness.fill(&POLICY, 2, 0);
+        assert!(matches!(harness.lookup(&POLICY, 1, 2_000), Lookup::Hit(..)));
+        harness.fill(&POLICY, 3, 2_000);
+        assert!(matches!(harness.lookup(&POLICY, 1, 4_000), Lookup::Hit(..)));
+        assert_eq!((harness.0.counts(), harness.0.lru.len()), ((2, 0), 2));
+        let Lookup::Load(load, 1) = harness.lookup(&POLICY, 2, 4_000) else { panic!("key 2 must be evicted") };
+        harness.0.finish_load(&POLICY, load, at(4_100), false);
+        assert!(matches!(harness.lookup(&POLICY, 2, 4_200), Lookup::Load(..)));
+        assert_eq!(harness.0.counts(), (2, 1));
     }
 }

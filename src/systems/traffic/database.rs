@@ -7,12 +7,14 @@
 //! Only load and availability are modeled: there is no data, and therefore no replication lag and no lost write. The
 //! `replication` scenario shows those.
 
-use crate::common::calls::{self, Calling, Calls, Manner, Outcome};
-use crate::common::choosing::{Choosing, Policy};
-use crate::common::request::{About, Message as Request};
-use crate::model::{Family, Glyph, Message, Placeable};
-use crate::sim::{Component, Context, Dist, Lift, Look, Machine, Micros, NodeId, Port, Stream, Time, Turn, Work};
-use crate::systems::election::protocol::{self as election, Desk, Elector, News, Rules};
+use crate::common::balancing::{BalancingConfig, BalancingPolicy};
+use crate::common::request::{Message as Request, RequestMeta};
+use crate::common::rpc::{self, CallOutcome, CallPolicy, RpcClient, RpcConfig};
+use crate::model::{ComponentKind, Family, Glyph, Message};
+use crate::sim::{
+    Appearance, Component, Context, Dist, Machine, Micros, NodeId, Port, PortAdapter, QueueState, RngStream, Time, Work,
+};
+use crate::systems::election::protocol::{self as election, ElectionConfig, Elector, HandlerEnv, Output};
 
 /// The largest group. Its nodes form a full mesh without a link in the document.
 pub const MAX_REPLICAS: u32 = 16;
@@ -33,7 +35,7 @@ crate::config! {
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub enum Timer {
     Election(election::Timer),
-    Forward(calls::Timer),
+    Forward(rpc::Timer),
 }
 
 #[derive(Clone, Debug, Hash)]
@@ -41,47 +43,50 @@ pub struct Database {
     id: NodeId,
     /// `None` for a node without replicas, which is always the primary.
     elector: Option<Elector>,
-    forwards: Calls,
+    forwards: RpcClient,
     /// The sender and attempt ID of each forwarded write, by call ID.
-    senders: crate::sim::Table<u64, (NodeId, u64)>,
+    forwarded_by: crate::sim::SortedMap<u64, (NodeId, u64)>,
     last_forward: u64,
     reads: u64,
     writes: u64,
 }
 
 /// Converts between a node's ID and its election ID. The highest election ID wins, and that should be the first node.
-fn mirror(id: NodeId) -> NodeId {
+fn mirror_id(id: NodeId) -> NodeId {
     NodeId(u32::MAX / 2 - id.0)
 }
 
 fn replicas<'a>(cx: &Context<'a, Database>) -> impl Iterator<Item = NodeId> + use<'a> {
-    let own = cx.template();
-    cx.peers().iter().filter(move |peer| peer.template == own).map(|peer| peer.id)
+    let own_group = cx.template();
+    cx.peers().iter().filter(move |peer| peer.template == own_group).map(|peer| peer.id)
 }
 
-fn with_election<T>(cx: &mut Context<Database>, action: impl FnOnce(&mut Desk<'_, ElectionPort<'_, '_>>) -> T) -> T {
-    let mut members: Vec<NodeId> = replicas(cx).chain([cx.id()]).map(mirror).collect();
+fn with_election<T>(
+    cx: &mut Context<Database>,
+    action: impl FnOnce(&mut HandlerEnv<'_, ElectionPort<'_, '_>>) -> T,
+) -> T {
+    let mut members: Vec<NodeId> = replicas(cx).chain([cx.id()]).map(mirror_id).collect();
     members.sort_unstable();
-    let patience = cx.config().failover_time;
-    let rules = Rules {
+    let timeout = cx.config().failover_time;
+    let config = ElectionConfig {
         algorithm: election::Algorithm::Bully,
-        beat: Micros(patience.0 / 5),
-        patience,
-        timeout: Micros(patience.0 / 10),
+        beat: Micros(timeout.0 / 5),
+        patience: timeout,
+        timeout: Micros(timeout.0 / 10),
         direction: election::Direction::default(),
         shuffle: 0,
-        mistake: election::Mistake::None,
+        mistake: election::InjectedBug::None,
     };
-    action(&mut Desk { port: &mut ElectionPort(cx), rules: &rules, members: &members })
+    action(&mut HandlerEnv { port: &mut ElectionPort(cx), rules: &config, members: &members })
 }
 
-fn join_election(desk: &mut Desk<'_, ElectionPort<'_, '_>>) -> Elector {
-    Elector::boot(desk)
+fn join_election(env: &mut HandlerEnv<'_, ElectionPort<'_, '_>>) -> Elector {
+    Elector::boot(env)
 }
 
 impl Database {
     fn primary(&self) -> Option<NodeId> {
-        self.elector.as_ref().map_or(Some(self.id), |elector| elector.coordinator().map(mirror))
+        self.elector.as_ref().map_or(Some(self.id), |elector| elector.coordinator().map(mirror_id))
     }
 
     fn is_primary(&self) -> bool {
@@ -89,14 +94,14 @@ impl Database {
     }
 
     fn report_election(&mut self, cx: &mut Context<Self>) {
-        if self.elector.iter_mut().flat_map(Elector::news).any(|news| matches!(news, News::Won(_))) {
+        if self.elector.iter_mut().flat_map(Elector::take_outputs).any(|output| matches!(output, Output::Won(_))) {
             cx.note("becomes the primary");
         }
     }
 
-    fn execute(&mut self, cx: &mut Context<Self>, from: NodeId, attempt: u64, about: About) {
-        if !about.write.0 || self.is_primary() {
-            *(if about.write.0 { &mut self.writes } else { &mut self.reads }) += 1;
+    fn execute(&mut self, cx: &mut Context<Self>, from: NodeId, attempt: u64, info: RequestMeta) {
+        if !info.write.0 || self.is_primary() {
+            *(if info.write.0 { &mut self.writes } else { &mut self.reads }) += 1;
             return cx.send(from, Request::Response { attempt }.into());
         }
         // A write is forwarded at most once, so nodes that disagree about the primary cannot pass it around.
@@ -104,27 +109,28 @@ impl Database {
             return cx.send(from, Request::Refused { attempt }.into());
         };
         self.last_forward += 1;
-        let number = self.last_forward;
-        self.senders.insert(number, (from, attempt));
-        self.forward(cx, |calls, port, manner| calls.start(port, manner, number, about, Some(primary)));
+        let call_id = self.last_forward;
+        self.forwarded_by.insert(call_id, (from, attempt));
+        self.with_forwards(cx, |calls, port, policy| calls.start(port, policy, call_id, info, Some(primary)));
     }
 
     /// Acts on the forwarded writes, and relays the result of one that ends.
-    fn forward(
+    fn with_forwards(
         &mut self,
         cx: &mut Context<Self>,
-        action: impl FnOnce(&mut Calls, &mut calls::Host, &Manner) -> Outcome,
+        action: impl FnOnce(&mut RpcClient, &mut rpc::RpcPort, &CallPolicy) -> CallOutcome,
     ) {
         let (choosing, calling) =
-            (Choosing::default(), Calling { timeout: cx.config().failover_time, ..Calling::default() });
-        let mut port = Lift { cx, message: Message::Request, timer: Timer::Forward, write: |()| () };
-        let (number, succeeded) =
-            match action(&mut self.forwards, &mut port, &Manner::new(Policy::Random, &choosing, &calling)) {
-                Outcome::Answered(number) => (number, true),
-                Outcome::Refused(number) | Outcome::Expired(number) => (number, false),
+            (BalancingConfig::default(), RpcConfig { timeout: cx.config().failover_time, ..RpcConfig::default() });
+        let mut port = PortAdapter { cx, message: Message::Request, timer: Timer::Forward, write: |()| () };
+        let (call_id, succeeded) =
+            match action(&mut self.forwards, &mut port, &CallPolicy::new(BalancingPolicy::Random, &choosing, &calling))
+            {
+                CallOutcome::Answered(call_id) => (call_id, true),
+                CallOutcome::Refused(call_id) | CallOutcome::Expired(call_id) => (call_id, false),
                 _ => return,
             };
-        if let Some((to, attempt)) = self.senders.remove(&number) {
+        if let Some((to, attempt)) = self.forwarded_by.remove(&call_id) {
             cx.send(to, if succeeded { Request::Response { attempt } } else { Request::Refused { attempt } }.into());
         }
     }
@@ -138,35 +144,38 @@ impl Component for Database {
 
     fn boot(cx: &mut Context<Self>, (): &()) -> Self {
         let elector = replicas(cx).next().map(|_| with_election(cx, join_election));
-        let (forwards, senders) = Default::default();
-        let mut database = Database { id: cx.id(), elector, forwards, senders, last_forward: 0, reads: 0, writes: 0 };
+        let (forwards, forwarded_by) = Default::default();
+        let mut database =
+            Database { id: cx.id(), elector, forwards, forwarded_by, last_forward: 0, reads: 0, writes: 0 };
         database.report_election(cx);
         database
     }
 
     fn on_message(&mut self, cx: &mut Context<Self>, from: NodeId, message: Message) {
         match message {
-            Message::Request(Request::Request { attempt, about }) => self.execute(cx, from, attempt, about),
+            Message::Request(Request::Request { attempt, about: info }) => self.execute(cx, from, attempt, info),
             Message::Request(Request::Cancel { attempt }) => cx.abandon(from, attempt),
             Message::Request(response) => {
-                self.forward(cx, |calls, port, manner| calls.on_message(port, manner, &response))
+                self.with_forwards(cx, |calls, port, policy| calls.on_message(port, policy, &response))
             }
             Message::Election(message) => {
-                with_election(cx, |desk| {
+                with_election(cx, |env| {
                     // The first replica may have been added after this node started.
-                    self.elector.get_or_insert_with(|| join_election(desk)).on_message(desk, mirror(from), message);
+                    self.elector.get_or_insert_with(|| join_election(env)).on_message(env, mirror_id(from), message);
                 });
                 self.report_election(cx);
             }
-            other => crate::common::not_understood(cx, from, &other),
+            other => crate::common::log_unexpected_message(cx, from, &other),
         }
     }
 
     fn on_timer(&mut self, cx: &mut Context<Self>, timer: Timer) {
         match (timer, &mut self.elector) {
-            (Timer::Forward(timer), _) => self.forward(cx, |calls, port, manner| calls.on_timer(port, manner, timer)),
+            (Timer::Forward(timer), _) => {
+                self.with_forwards(cx, |calls, port, policy| calls.on_timer(port, policy, timer))
+            }
             (Timer::Election(timer), Some(elector)) => {
-                with_election(cx, |desk| elector.on_timer(desk, timer));
+                with_election(cx, |env| elector.on_timer(env, timer));
                 self.report_election(cx);
             }
             (Timer::Election(_), None) => {}
@@ -181,20 +190,22 @@ impl Component for Database {
 
     fn work(&self, message: &Message) -> Work {
         match message {
-            Message::Request(Request::Request { about, .. }) if !about.write.0 || self.is_primary() => Work::Service,
+            Message::Request(Request::Request { about: info, .. }) if !info.write.0 || self.is_primary() => {
+                Work::Service
+            }
             _ => Work::None,
         }
     }
 
-    fn turn(&mut self, config: &DatabaseConfig, _: &Turn, message: &Message) -> Work {
+    fn turn(&mut self, config: &DatabaseConfig, _: &QueueState, message: &Message) -> Work {
         self.work(message).contended(config.contention, config.coherency)
     }
 
-    fn look(&self, _: &DatabaseConfig) -> Look {
+    fn look(&self, _: &DatabaseConfig) -> Appearance {
         let lines = vec![("reads", self.reads.to_string()), ("writes", self.writes.to_string())];
         let role = if self.is_primary() { "primary" } else { "replica" };
         let star = self.is_primary() && self.elector.is_some();
-        Look { role: role.into(), star, ready: true, lines, ..Look::default() }
+        Appearance { role: role.into(), star, ready: true, lines, ..Appearance::default() }
     }
 
     fn timer_name(timer: &Timer) -> &'static str {
@@ -206,7 +217,7 @@ impl Component for Database {
     }
 }
 
-impl Placeable for Database {
+impl ComponentKind for Database {
     const KIND: &'static str = "sql-database";
     const TITLE: &'static str = "SQL database";
     const ABOUT: &'static str = "Runs queries on a connection pool. The first node is the primary, and the others are read replicas that can take over.";
@@ -225,7 +236,7 @@ impl Placeable for Database {
     }
 }
 
-/// The election's view of the node, with [mirrored](mirror) IDs.
+/// The election's view of the node, with [mirrored](mirror_id) IDs.
 struct ElectionPort<'c, 'a>(&'c mut Context<'a, Database>);
 
 impl Port for ElectionPort<'_, '_> {
@@ -234,19 +245,19 @@ impl Port for ElectionPort<'_, '_> {
     type Write = ();
 
     fn id(&self) -> NodeId {
-        mirror(self.0.id())
+        mirror_id(self.0.id())
     }
     fn now(&self) -> Time {
         self.0.now()
     }
-    fn rng(&mut self) -> &mut Stream {
+    fn rng(&mut self) -> &mut RngStream {
         self.0.rng()
     }
     fn send(&mut self, to: NodeId, message: election::Message) {
-        self.0.send(mirror(to), Message::Election(message));
+        self.0.send(mirror_id(to), Message::Election(message));
     }
-    fn set(&mut self, timer: election::Timer, span: Micros) {
-        self.0.set(Timer::Election(timer), span);
+    fn set(&mut self, timer: election::Timer, delay: Micros) {
+        self.0.set(Timer::Election(timer), delay);
     }
     fn cancel(&mut self, timer: &election::Timer) {
         self.0.cancel(&Timer::Election(timer.clone()));

@@ -6,17 +6,20 @@
 //! Each request is counted once on arrival (`arrivals`) and once on departure, with its time in the system: completed
 //! (`sojourn`), `refused` or `abandoned`. Arrivals therefore equal departures plus the requests in flight.
 
-use crate::common::calls::{self, Calling, Calls, Manner, Outcome};
-use crate::common::choosing::{Choosing, Policy};
-use crate::common::request::{self, About, Message as Request};
-use crate::model::{Family, Glyph, Message, Metric, Placeable};
-use crate::sim::{Component, Context, Later, Law, Lift, Look, Micros, NodeId, Stream, Table, Time, Work, often};
+use crate::common::balancing::{BalancingConfig, BalancingPolicy};
+use crate::common::request::{self, Message as Request, RequestMeta};
+use crate::common::rpc::{self, CallOutcome, CallPolicy, RpcClient, RpcConfig};
+use crate::model::{ComponentKind, Family, Glyph, Message, Metric};
+use crate::sim::{
+    Appearance, Component, Context, Micros, NodeId, OptionalDist, PortAdapter, RngStream, SkipIfDefault, SortedMap,
+    Time, Work, short_branch_probability,
+};
 
-use super::shape::{Profile, Shape};
+use super::rate_profile::{RateProfile, RateShape};
 
 crate::choice! {
     /// The distribution of interarrival times or think times around their mean.
-    pub enum Spacing {
+    pub enum ArrivalProcess {
         /// Intervals are exponentially distributed, as with many independent clients (a Poisson process).
         Poisson = "poisson",
         /// Every interval has the same length.
@@ -31,7 +34,7 @@ crate::choice! {
 
 crate::choice! {
     /// The distribution of requests over keys.
-    pub enum Keys {
+    pub enum KeyDistribution {
         /// Every key is equally likely.
         Even = "even",
         /// Keys are requested in order, starting from 0.
@@ -43,11 +46,11 @@ crate::choice! {
 
 crate::config! {
     /// The settings of a load generator.
-    pub struct GeneratorConfig {
+    pub struct LoadGeneratorConfig {
         /// The mean number of requests per second. Ignored if `users` is above 0.
         rate: f64 = 10.0, in 0.0, 100000.0, "1/s";
         /// The arrival process, which sets how interarrival times or think times vary.
-        spacing: Spacing = Spacing::Poisson, in 0, 0, "";
+        spacing: ArrivalProcess = ArrivalProcess::Poisson, in 0, 0, "";
         /// The squared coefficient of variation of bursty arrivals. Poisson arrivals have 1.
         cv2: f64 = 4.0, in 0.01, 1000.0, "";
         /// The number of requests that arrive together.
@@ -66,22 +69,22 @@ crate::config! {
         /// The number of distinct keys.
         keys: u32 = 1_000_000, in 1, 4000000000.0, "";
         /// The distribution of requests over keys.
-        about: Keys = Keys::Even, in 0, 0, "";
+        about: KeyDistribution = KeyDistribution::Even, in 0, 0, "";
         /// The priority class of the requests. Servers with a priority queue serve class 0 first.
         class: u32 = 0, in 0, 9, "";
         /// The load balancing policy for choosing a server.
-        choice: Policy = Policy::Random, in 0, 0, "";
+        choice: BalancingPolicy = BalancingPolicy::Random, in 0, 0, "";
         later:
         /// Whether to also record response times and failures separately for this priority class.
         apart: bool = false, in 0, 0, "";
         /// A custom distribution of interarrival times or think times. It overrides `arrivals` and the mean interval.
-        gap: Law = Law(None), in 0, 0, "";
+        gap: OptionalDist = OptionalDist(None), in 0, 0, "";
         /// The distribution of each request's service time. It overrides the service time of the server.
-        work: Law = Law(None), in 0, 0, "";
+        work: OptionalDist = OptionalDist(None), in 0, 0, "";
         /// The distribution of each request's deadline, measured from its arrival.
-        patience: Law = Law(None), in 0, 0, "";
+        patience: OptionalDist = OptionalDist(None), in 0, 0, "";
         /// The request rate over time. Ignored if `users` is above 0.
-        shape: Shape = Shape::Steady, in 0, 0, "";
+        shape: RateShape = RateShape::Steady, in 0, 0, "";
         /// The mean number of requests per second at the top of a ramp or during a spike.
         peak_rate: f64 = 500.0, in 0.0, 100000.0, "1/s";
         /// The time at which a ramp or a spike begins.
@@ -91,8 +94,8 @@ crate::config! {
         /// The fraction of requests, from 0 to 1, that are writes. Caches and read replicas cannot serve them.
         write_fraction: f64 = 0.0, in 0.0, 1.0, "";
     }
-    with choosing: Choosing;
-    with calling: Calling;
+    with choosing: BalancingConfig;
+    with calling: RpcConfig;
 }
 
 /// Defines the metrics, with one pair per request class.
@@ -123,210 +126,220 @@ metrics_by_class!(0, 1, 2, 3, 4, 5, 6, 7, 8, 9);
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub enum Timer {
     /// The next batch of requests is due.
-    Arrive,
+    Arrival,
     /// This user's think time has ended.
-    Thought(u32),
-    Call(calls::Timer),
+    ThinkTime(u32),
+    Call(rpc::Timer),
 }
 
 #[derive(Clone, Debug, Hash)]
-pub(super) struct Open {
-    pub(super) since: Time,
+pub(super) struct PendingRequest {
+    pub(super) sent_at: Time,
     /// The user that waits for this request, in a closed loop.
     user: Option<u32>,
 }
 
 #[derive(Clone, Debug, Hash)]
-pub struct Generator {
-    pub(super) calls: Calls,
-    pub(super) open: Table<u64, Open>,
-    made: u64,
-    answered: u64,
+pub struct LoadGenerator {
+    pub(super) calls: RpcClient,
+    pub(super) in_flight: SortedMap<u64, PendingRequest>,
+    arrivals: u64,
+    completed: u64,
     refused: u64,
     abandoned: u64,
 }
 
-fn port<'c, 'a>(cx: &'c mut Context<'a, Generator>) -> Lift<'c, 'a, Generator, request::Message, calls::Timer, ()> {
-    Lift { cx, message: Message::Request, timer: Timer::Call, write: |()| () }
+fn port<'c, 'a>(
+    cx: &'c mut Context<'a, LoadGenerator>,
+) -> PortAdapter<'c, 'a, LoadGenerator, request::Message, rpc::Timer, ()> {
+    PortAdapter { cx, message: Message::Request, timer: Timer::Call, write: |()| () }
 }
 
-fn manner(config: &GeneratorConfig) -> Manner<'_> {
-    Manner::new(config.choice, &config.choosing, &config.calling)
+fn call_policy(config: &LoadGeneratorConfig) -> CallPolicy<'_> {
+    CallPolicy::new(config.choice, &config.choosing, &config.calling)
 }
 
 /// Returns whether a link of the generator is a call. Only then does it report `throughput` and `error rate`, because
 /// every sample enters the digest.
-fn has_calls(cx: &Context<Generator>) -> bool {
+fn has_calls(cx: &Context<LoadGenerator>) -> bool {
     !cx.templates()[cx.template() as usize].calls.is_empty()
 }
 
 /// Samples an interval with mean 1. Consumes exactly two random numbers from the stream, whatever the spacing.
-fn sample_unit_interval(spacing: Spacing, cv2: f64, rng: &mut Stream) -> f64 {
-    let (u, mut rest) = (rng.unit(), rng.fork());
+fn sample_unit_interval(spacing: ArrivalProcess, cv2: f64, rng: &mut RngStream) -> f64 {
+    let (u, mut forked) = (rng.unit(), rng.fork());
     let exponential = |u: f64| -libm::log(1.0 - u);
     match spacing {
-        Spacing::Poisson => exponential(u),
-        Spacing::Regular => 1.0,
-        Spacing::Uniform => 2.0 * u,
-        Spacing::Varied if cv2 > 1.0 => {
+        ArrivalProcess::Poisson => exponential(u),
+        ArrivalProcess::Regular => 1.0,
+        ArrivalProcess::Uniform => 2.0 * u,
+        ArrivalProcess::Varied if cv2 > 1.0 => {
             // Hyperexponential with balanced means: each branch contributes half of the mean.
-            let often = often(cv2);
-            exponential(u) / (2.0 * if rest.unit() < often { often } else { 1.0 - often })
+            let p_common = short_branch_probability(cv2);
+            exponential(u) / (2.0 * if forked.unit() < p_common { p_common } else { 1.0 - p_common })
         }
-        Spacing::Varied => {
+        ArrivalProcess::Varied => {
             // A mixture of Erlang distributions with k and k − 1 phases of the same mean.
             let max_phases = libm::ceil(1.0 / cv2);
-            let fewer = (max_phases * cv2 - (max_phases * (1.0 + cv2) - max_phases * max_phases * cv2).max(0.0).sqrt())
+            let p_fewer = (max_phases * cv2
+                - (max_phases * (1.0 + cv2) - max_phases * max_phases * cv2).max(0.0).sqrt())
                 / (1.0 + cv2);
             // If `cv2` is 1/k, this is a pure Erlang distribution.
-            let fewer = if fewer < 1e-9 { 0.0 } else { fewer };
-            let less = fewer > 0.0 && rest.unit() < fewer;
-            let phases = max_phases as u32 - u32::from(less);
-            (0..phases).map(|_| exponential(rest.unit())).sum::<f64>() / (max_phases - fewer)
+            let p_fewer = if p_fewer < 1e-9 { 0.0 } else { p_fewer };
+            let use_fewer = p_fewer > 0.0 && forked.unit() < p_fewer;
+            let phases = max_phases as u32 - u32::from(use_fewer);
+            (0..phases).map(|_| exponential(forked.unit())).sum::<f64>() / (max_phases - p_fewer)
         }
     }
 }
 
-impl Generator {
+impl LoadGenerator {
     /// Refreshes the set of targets. A generator has no callers, so every neighbor that serves requests is a target.
     fn refresh_backends(&mut self, cx: &Context<Self>) {
-        self.calls.chooser.know(super::serving(cx.peers()).map(|peer| peer.id));
+        self.calls.chooser.set_servers(super::serving_peers(cx.peers()).map(|peer| peer.id));
     }
 
     /// Sets the timer of the next arrival, or of a user's next request.
-    fn next(&mut self, cx: &mut Context<Self>, timer: Timer) {
+    fn schedule_next(&mut self, cx: &mut Context<Self>, timer: Timer) {
         let config = cx.config();
-        let about = sample_unit_interval(config.spacing, config.cv2, cx.load_rng());
-        let user = matches!(timer, Timer::Thought(_));
-        let mean = if user { config.think.0 as f64 } else { 1e6 * f64::from(config.batch) / config.rate };
-        let drawn = config.gap.sample(cx.load_rng());
-        if !user && config.shape != Shape::Steady {
-            let GeneratorConfig {
-                shape, rate: base, peak_rate: peak, peak_start: start, peak_duration: duration, ..
+        let unit_interval = sample_unit_interval(config.spacing, config.cv2, cx.load_rng());
+        let is_think_time = matches!(timer, Timer::ThinkTime(_));
+        let mean = if is_think_time { config.think.0 as f64 } else { 1e6 * f64::from(config.batch) / config.rate };
+        let custom_gap = config.gap.sample(cx.load_rng());
+        if !is_think_time && config.shape != RateShape::Steady {
+            let LoadGeneratorConfig {
+                shape,
+                rate: base,
+                peak_rate: peak,
+                peak_start: start,
+                peak_duration: duration,
+                ..
             } = *config;
-            match (Profile { shape, base, peak, start, duration }).time_for(cx.now(), about * f64::from(config.batch)) {
-                Some(gap) => cx.set(timer, drawn.unwrap_or(gap)),
+            match (RateProfile { shape, base, peak, start, duration })
+                .time_for(cx.now(), unit_interval * f64::from(config.batch))
+            {
+                Some(gap) => cx.set(timer, custom_gap.unwrap_or(gap)),
                 None => cx.cancel(&timer),
             }
-        } else if user || config.rate > 0.0 {
-            cx.set(timer, drawn.unwrap_or_else(|| Micros::from_f64(about * mean)));
+        } else if is_think_time || config.rate > 0.0 {
+            cx.set(timer, custom_gap.unwrap_or_else(|| Micros::from_f64(unit_interval * mean)));
         }
     }
 
     fn is_finished(&self, cx: &Context<Self>) -> bool {
         let config = cx.config();
-        let enough = config.limit > 0 && self.made >= u64::from(config.limit);
-        enough || config.stop.0 > 0 && cx.now() > Time(config.stop.0)
+        let reached_limit = config.limit > 0 && self.arrivals >= u64::from(config.limit);
+        reached_limit || config.stop.0 > 0 && cx.now() > Time(config.stop.0)
     }
 
     fn send_request(&mut self, cx: &mut Context<Self>, user: Option<u32>) {
         let config = cx.config();
         // All key distributions use the same random number.
-        let unit = cx.load_rng().clone().unit();
-        let drawn = cx.load_rng().below(u64::from(config.keys));
+        let uniform = cx.load_rng().clone().unit();
+        let random_key = cx.load_rng().below(u64::from(config.keys));
         if self.is_finished(cx) {
             return;
         }
         self.refresh_backends(cx);
-        self.made += 1;
-        let number = self.made;
+        self.arrivals += 1;
+        let request_id = self.arrivals;
         let key = match config.about {
-            Keys::Even => drawn,
-            Keys::InTurn => (number - 1) % u64::from(config.keys),
-            Keys::Popular => {
-                (libm::pow(f64::from(config.keys) + 1.0, unit) as u64).clamp(1, u64::from(config.keys)) - 1
+            KeyDistribution::Even => random_key,
+            KeyDistribution::InTurn => (request_id - 1) % u64::from(config.keys),
+            KeyDistribution::Popular => {
+                (libm::pow(f64::from(config.keys) + 1.0, uniform) as u64).clamp(1, u64::from(config.keys)) - 1
             }
         };
         cx.measure("arrivals", 1);
-        self.open.insert(number, Open { since: cx.now(), user });
-        let work = Later(config.work.sample(cx.load_rng()));
-        let deadline = Later(config.patience.sample(cx.load_rng()).map(|patience| cx.now() + patience));
-        let write = Later(config.write_fraction > 0.0 && cx.load_rng().unit() < config.write_fraction);
-        let about = About { key, class: config.class, deadline, work, tied: Later(false), write };
-        let outcome = self.calls.start(&mut port(cx), &manner(config), number, about, None);
+        self.in_flight.insert(request_id, PendingRequest { sent_at: cx.now(), user });
+        let work = SkipIfDefault(config.work.sample(cx.load_rng()));
+        let deadline = SkipIfDefault(config.patience.sample(cx.load_rng()).map(|timeout| cx.now() + timeout));
+        let write = SkipIfDefault(config.write_fraction > 0.0 && cx.load_rng().unit() < config.write_fraction);
+        let info = RequestMeta { key, class: config.class, deadline, work, tied: SkipIfDefault(false), write };
+        let outcome = self.calls.start(&mut port(cx), &call_policy(config), request_id, info, None);
         self.handle_outcome(cx, outcome);
     }
 
-    fn handle_outcome(&mut self, cx: &mut Context<Self>, outcome: Outcome) {
-        let (number, count, measure) = match outcome {
-            Outcome::Nothing | Outcome::Begun(_) => return,
-            Outcome::Late => return cx.measure("late answers", 1),
-            Outcome::Retried => return cx.measure("retries", 1),
-            Outcome::Hedged => return cx.measure("hedges", 1),
-            Outcome::Answered(number) => (number, &mut self.answered, "sojourn"),
-            Outcome::Refused(number) => (number, &mut self.refused, "refused"),
-            Outcome::Expired(number) => (number, &mut self.abandoned, "abandoned"),
+    fn handle_outcome(&mut self, cx: &mut Context<Self>, outcome: CallOutcome) {
+        let (request_id, count, metric) = match outcome {
+            CallOutcome::Nothing | CallOutcome::Begun(_) => return,
+            CallOutcome::Late => return cx.measure("late answers", 1),
+            CallOutcome::Retried => return cx.measure("retries", 1),
+            CallOutcome::Hedged => return cx.measure("hedges", 1),
+            CallOutcome::Answered(request_id) => (request_id, &mut self.completed, "sojourn"),
+            CallOutcome::Refused(request_id) => (request_id, &mut self.refused, "refused"),
+            CallOutcome::Expired(request_id) => (request_id, &mut self.abandoned, "abandoned"),
         };
         *count += 1;
-        let Some(open) = self.open.remove(&number) else { return };
-        let took = cx.now().since(open.since).0;
-        cx.measure(measure, took);
+        let Some(request) = self.in_flight.remove(&request_id) else { return };
+        let elapsed = cx.now().since(request.sent_at).0;
+        cx.measure(metric, elapsed);
         if has_calls(cx) {
-            cx.measure("error rate", if measure == "sojourn" { 0 } else { 100 });
+            cx.measure("error rate", if metric == "sojourn" { 0 } else { 100 });
         }
         if cx.config().apart {
-            let names = if measure == "sojourn" { SOJOURN } else { FAILED };
-            names.get(cx.config().class as usize).into_iter().for_each(|name| cx.measure(name, took));
+            let names = if metric == "sojourn" { SOJOURN } else { FAILED };
+            names.get(cx.config().class as usize).into_iter().for_each(|name| cx.measure(name, elapsed));
         }
-        if let Some(user) = open.user {
-            self.next(cx, Timer::Thought(user));
+        if let Some(user) = request.user {
+            self.schedule_next(cx, Timer::ThinkTime(user));
         }
     }
 }
 
-impl Component for Generator {
+impl Component for LoadGenerator {
     type Message = Message;
-    type Config = GeneratorConfig;
+    type Config = LoadGeneratorConfig;
     type Disk = ();
     type Timer = Timer;
 
     fn boot(cx: &mut Context<Self>, (): &()) -> Self {
-        let (calls, open) = (Calls::default(), Table::new());
-        let mut generator = Generator { calls, open, made: 0, answered: 0, refused: 0, abandoned: 0 };
+        let (calls, in_flight) = (RpcClient::default(), SortedMap::new());
+        let mut generator = LoadGenerator { calls, in_flight, arrivals: 0, completed: 0, refused: 0, abandoned: 0 };
         if cx.now() < Time(cx.config().start.0) {
-            cx.set(Timer::Arrive, Time(cx.config().start.0).since(cx.now()));
+            cx.set(Timer::Arrival, Time(cx.config().start.0).since(cx.now()));
         } else {
-            generator.begin(cx);
+            generator.start(cx);
         }
         generator
     }
 
     fn on_message(&mut self, cx: &mut Context<Self>, from: NodeId, message: Message) {
-        let answer = match message {
+        let response = match message {
             Message::Request(Request::Weight { weight }) => {
                 self.refresh_backends(cx);
-                return self.calls.chooser.weigh(from, weight);
+                return self.calls.chooser.set_weight(from, weight);
             }
-            Message::Request(answer @ (Request::Response { .. } | Request::Miss { .. })) => {
+            Message::Request(response @ (Request::Response { .. } | Request::Miss { .. })) => {
                 if has_calls(cx) {
                     cx.measure("throughput", 1);
                 }
-                answer
+                response
             }
-            Message::Request(answer @ (Request::Refused { .. } | Request::Begun { .. })) => answer,
-            other => return crate::common::not_understood(cx, from, &other),
+            Message::Request(response @ (Request::Refused { .. } | Request::Begun { .. })) => response,
+            other => return crate::common::log_unexpected_message(cx, from, &other),
         };
-        let manner = manner(cx.config());
-        let outcome = self.calls.on_message(&mut port(cx), &manner, &answer);
+        let policy = call_policy(cx.config());
+        let outcome = self.calls.on_message(&mut port(cx), &policy, &response);
         self.handle_outcome(cx, outcome);
     }
 
     fn on_timer(&mut self, cx: &mut Context<Self>, timer: Timer) {
         match timer {
-            Timer::Arrive if cx.config().population > 0 => self.begin(cx),
-            Timer::Arrive => {
+            Timer::Arrival if cx.config().population > 0 => self.start(cx),
+            Timer::Arrival => {
                 if !self.is_finished(cx) {
-                    self.next(cx, Timer::Arrive);
+                    self.schedule_next(cx, Timer::Arrival);
                 }
                 for _ in 0..cx.config().batch {
                     self.send_request(cx, None);
                 }
             }
-            Timer::Thought(user) => self.send_request(cx, Some(user)),
+            Timer::ThinkTime(user) => self.send_request(cx, Some(user)),
             Timer::Call(timer) => {
                 self.refresh_backends(cx);
-                let manner = manner(cx.config());
-                let outcome = self.calls.on_timer(&mut port(cx), &manner, timer);
+                let policy = call_policy(cx.config());
+                let outcome = self.calls.on_timer(&mut port(cx), &policy, timer);
                 self.handle_outcome(cx, outcome);
             }
         }
@@ -334,32 +347,32 @@ impl Component for Generator {
 
     fn on_dial(&mut self, cx: &mut Context<Self>) {
         // Resample the next arrival at the new rate. This is exact for Poisson arrivals and approximate otherwise.
-        let begun = cx.now() >= Time(cx.config().start.0);
-        if cx.config().population == 0 && begun {
-            self.next(cx, Timer::Arrive);
-            if cx.config().rate == 0.0 && cx.config().shape == Shape::Steady {
-                cx.cancel(&Timer::Arrive);
+        let has_started = cx.now() >= Time(cx.config().start.0);
+        if cx.config().population == 0 && has_started {
+            self.schedule_next(cx, Timer::Arrival);
+            if cx.config().rate == 0.0 && cx.config().shape == RateShape::Steady {
+                cx.cancel(&Timer::Arrival);
             }
         }
     }
 
-    fn look(&self, _: &GeneratorConfig) -> Look {
+    fn look(&self, _: &LoadGeneratorConfig) -> Appearance {
         let lines = [
-            ("arrivals", self.made),
-            ("completed", self.answered),
+            ("arrivals", self.arrivals),
+            ("completed", self.completed),
             ("refused", self.refused),
             ("timed out", self.abandoned),
-            ("in the system", self.open.len() as u64),
+            ("in the system", self.in_flight.len() as u64),
         ];
         let mut lines = lines.map(|(name, count)| (name, count.to_string())).to_vec();
-        lines.extend(super::trouble(&self.calls));
-        Look { role: "generator".into(), ready: true, lines, ..Look::default() }
+        lines.extend(super::backpressure_lines(&self.calls));
+        Appearance { role: "generator".into(), ready: true, lines, ..Appearance::default() }
     }
 
     fn timer_name(timer: &Timer) -> &'static str {
         match timer {
-            Timer::Arrive => "arrival",
-            Timer::Thought(_) => "think time",
+            Timer::Arrival => "arrival",
+            Timer::ThinkTime(_) => "think time",
             Timer::Call(timer) => timer.name(),
         }
     }
@@ -369,19 +382,19 @@ impl Component for Generator {
     }
 }
 
-impl Generator {
+impl LoadGenerator {
     /// Schedules the first arrival, or starts every user's first think time.
-    fn begin(&mut self, cx: &mut Context<Self>) {
+    fn start(&mut self, cx: &mut Context<Self>) {
         if cx.config().population == 0 {
-            return self.next(cx, Timer::Arrive);
+            return self.schedule_next(cx, Timer::Arrival);
         }
         for user in 0..cx.config().population {
-            self.next(cx, Timer::Thought(user));
+            self.schedule_next(cx, Timer::ThinkTime(user));
         }
     }
 }
 
-impl Placeable for Generator {
+impl ComponentKind for LoadGenerator {
     const KIND: &'static str = "generator";
     const TITLE: &'static str = "Load generator";
     const ABOUT: &'static str =

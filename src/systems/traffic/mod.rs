@@ -4,35 +4,37 @@ mod cache;
 pub mod caching;
 mod database;
 pub(crate) mod dependencies;
-mod dispatcher;
 mod generator;
+mod load_balancer;
+mod rate_profile;
 mod server;
-mod shape;
 mod state;
 mod wiring;
 
-pub(crate) use wiring::{MAX_REPLICAS, call_names, calls, can_call, has_call_settings, is_replicated, why_cannot_call};
-pub use wiring::{SERVES, delegates};
-use wiring::{behind, blocked_since, callers, serving, trouble};
+pub(crate) use wiring::{
+    MAX_REPLICAS, call_settings_kind, can_call, has_call, has_call_settings, is_replicated, why_cannot_call,
+};
+pub use wiring::{SERVING_KINDS, needs_backend};
+use wiring::{backends, backpressure_lines, blocked_since, callers, serving_peers};
 
 pub(crate) use dependencies::CallConfig;
-pub(crate) use state::{SATURATED, bottleneck};
+pub(crate) use state::{SATURATION_THRESHOLD, bottleneck};
 
-pub(super) use dispatcher::Dispatcher;
+pub(super) use load_balancer::LoadBalancer;
 pub(super) use server::Server;
 
-use crate::model::{Kind, System};
+use crate::model::{KindInfo, System};
 
 pub(super) const SYSTEM: System = System {
     components: &[
-        (6, Kind::of::<generator::Generator>()),
-        (7, Kind::of::<Dispatcher>()),
-        (8, Kind::of::<Server>()),
-        (21, Kind::of::<cache::Cache>()),
-        (73, Kind::of::<database::Database>()),
+        (6, KindInfo::of::<generator::LoadGenerator>()),
+        (7, KindInfo::of::<LoadBalancer>()),
+        (8, KindInfo::of::<Server>()),
+        (21, KindInfo::of::<cache::Cache>()),
+        (73, KindInfo::of::<database::Database>()),
         (
             74,
-            Kind::of::<Dispatcher>().variant(
+            KindInfo::of::<LoadBalancer>().variant(
                 wiring::RATE_LIMITER,
                 "Rate limiter",
                 "Admits requests at a fixed average rate with a token bucket, and rejects the rest.",
@@ -40,7 +42,7 @@ pub(super) const SYSTEM: System = System {
         ),
         (
             75,
-            Kind::of::<Server>().variant(
+            KindInfo::of::<Server>().variant(
                 wiring::EXTERNAL_API,
                 "External API",
                 "A third-party service with its own latency, concurrency limit and error rate.",

@@ -13,18 +13,19 @@
 
 use std::hash::{Hash, Hasher};
 
-use crate::common::calls::{self, Calling, Calls, Manner, Outcome};
-use crate::common::choosing::{Choosing, Policy};
-use crate::common::request::{self, About, Message as Request};
-use crate::model::{Fact, Family, Glyph, Message, Metric, Placeable};
+use crate::common::balancing::{BalancingConfig, BalancingPolicy};
+use crate::common::request::{self, Message as Request, RequestMeta};
+use crate::common::rpc::{self, CallOutcome, CallPolicy, RpcClient, RpcConfig};
+use crate::model::{ComponentKind, Event, Family, Glyph, Message, Metric};
 use crate::sim::{
-    Component, Context, Discipline, Dist, Later, Lift, Look, Machine, Micros, NodeId, Shares, Table, Time, Turn, Work,
+    Appearance, Component, Context, Discipline, Dist, Machine, Micros, NodeId, PortAdapter, QueueState, Shares,
+    SkipIfDefault, SortedMap, Time, Work,
 };
-use crate::systems::operations::protocol::Told;
-use crate::systems::operations::telemetry::{Figures, Message as Telemetry, is_sampled};
+use crate::systems::operations::protocol::OperationsEvent;
+use crate::systems::operations::telemetry::{Message as Telemetry, RequestCounters, is_sampled};
 use crate::systems::scaling::protocol::Message as Scaling;
 
-use super::dependencies::{self, CallOrder, Caller, Dependencies, Finished};
+use super::dependencies::{self, CallOrder, Caller, Dependencies, FinishedTask};
 
 crate::config! {
     /// The settings of a server.
@@ -38,7 +39,7 @@ crate::config! {
         /// The server's relative share of the requests under a weighted load balancing policy.
         weight: u32 = 1, in 0, 1000, "";
         /// The load balancing policy for choosing backends.
-        choice: Policy = Policy::Random, in 0, 0, "";
+        choice: BalancingPolicy = BalancingPolicy::Random, in 0, 0, "";
         later:
         /// Whether to drop requests whose deadline has passed instead of processing them.
         heed: bool = true, in 0, 0, "";
@@ -73,14 +74,14 @@ crate::config! {
         /// once there are more than about 1/√κ of them.
         coherency: f64 = 0.0, in 0.0, 1.0, "";
     }
-    with choosing: Choosing;
-    with calling: Calling;
+    with choosing: BalancingConfig;
+    with calling: RpcConfig;
 }
 
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Timer {
     /// A timer of a call to a backend.
-    Call(calls::Timer),
+    Call(rpc::Timer),
     Dependency(dependencies::Timer),
 }
 
@@ -95,7 +96,7 @@ impl Hash for Timer {
 }
 
 impl Caller for Server {
-    fn wrap(timer: dependencies::Timer) -> Timer {
+    fn wrap_timer(timer: dependencies::Timer) -> Timer {
         Timer::Dependency(timer)
     }
 }
@@ -105,249 +106,272 @@ impl Caller for Server {
 struct FanOut {
     from: NodeId,
     attempt: u64,
-    since: Time,
-    wanted: u32,
+    started_at: Time,
+    responses_needed: u32,
     /// The calls in flight.
     legs: Vec<u64>,
     /// The tied calls that a backend has started to serve.
-    begun: Later<Vec<u64>>,
+    started_legs: SkipIfDefault<Vec<u64>>,
     /// The request's key, if a monitor has instrumented this server.
-    key: Later<Option<u64>>,
+    key: SkipIfDefault<Option<u64>>,
 }
 
 /// The telemetry that a monitor has requested, and whether the server's injected bug has been fixed.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Hash)]
-struct Watched {
-    by: Option<NodeId>,
-    logs: bool,
-    spans: u32,
+struct Instrumentation {
+    monitor: Option<NodeId>,
+    log_errors: bool,
+    trace_permille: u32,
     is_fixed: bool,
 }
 
 #[derive(Clone, Debug, Hash)]
 pub struct Server {
-    pub(super) calls: Calls,
-    gathering: Table<u64, FanOut>,
+    pub(super) calls: RpcClient,
+    fan_outs: SortedMap<u64, FanOut>,
     /// The request that each call belongs to.
-    legs: Table<u64, u64>,
-    last: u64,
+    request_of_leg: SortedMap<u64, u64>,
+    last_id: u64,
     served: u64,
     refused: u64,
     /// When the queue was last observed to be empty.
-    empty: Later<Time>,
-    watched: Later<Watched>,
+    queue_empty_at: SkipIfDefault<Time>,
+    instrumentation: SkipIfDefault<Instrumentation>,
     pub(super) dependencies: Dependencies,
 }
 
-fn port<'c, 'a>(cx: &'c mut Context<'a, Server>) -> Lift<'c, 'a, Server, request::Message, calls::Timer, ()> {
-    Lift { cx, message: Message::Request, timer: Timer::Call, write: |()| () }
+fn port<'c, 'a>(cx: &'c mut Context<'a, Server>) -> PortAdapter<'c, 'a, Server, request::Message, rpc::Timer, ()> {
+    PortAdapter { cx, message: Message::Request, timer: Timer::Call, write: |()| () }
 }
 
-fn manner(config: &ServerConfig) -> Manner<'_> {
-    Manner::new(config.choice, &config.choosing, &config.calling)
+fn call_policy(config: &ServerConfig) -> CallPolicy<'_> {
+    CallPolicy::new(config.choice, &config.choosing, &config.calling)
 }
 
 impl Server {
     /// Sends the monitor an error log and a trace span for a finished request, if it has requested them.
-    fn report(&self, cx: &mut Context<Self>, parent: NodeId, key: u64, since: Time, done: bool) {
-        let Watched { by: Some(by), logs, spans, .. } = self.watched.0 else { return };
-        if logs && !done {
-            cx.send(by, Telemetry::Failed { key }.into());
+    fn send_telemetry(&self, cx: &mut Context<Self>, parent: NodeId, key: u64, started_at: Time, succeeded: bool) {
+        let Instrumentation { monitor: Some(monitor), log_errors, trace_permille, .. } = self.instrumentation.0 else {
+            return;
+        };
+        if log_errors && !succeeded {
+            cx.send(monitor, Telemetry::Failed { key }.into());
         }
-        if is_sampled(key, spans) {
-            let took = cx.now().since(since);
-            cx.send(by, Telemetry::Span { key, parent, failed: !done, took }.into());
+        if is_sampled(key, trace_permille) {
+            let elapsed = cx.now().since(started_at);
+            cx.send(monitor, Telemetry::Span { key, parent, failed: !succeeded, took: elapsed }.into());
         }
     }
 
     /// Handles a telemetry message from a monitor or a deployer.
     fn on_telemetry(&mut self, cx: &mut Context<Self>, from: NodeId, message: Telemetry) {
-        let wrong = cx.config().fails > 0.0 && !self.watched.0.is_fixed;
+        let faulty = cx.config().fails > 0.0 && !self.instrumentation.0.is_fixed;
         match message {
             Telemetry::Scrape => {
-                let figures = Figures { served: self.served, failed: self.refused };
-                let (asks, onward) = (cx.config().fanout > 0, &cx.config().onward.0);
-                let asks = match onward.is_empty() {
-                    true => super::behind(cx).filter(|_| asks).collect(),
+                let counters = RequestCounters { served: self.served, failed: self.refused };
+                let (callees, onward) = (cx.config().fanout > 0, &cx.config().onward.0);
+                let callees = match onward.is_empty() {
+                    true => super::backends(cx).filter(|_| callees).collect(),
                     false => onward.keys().flat_map(|group| Server::members(cx, group)).collect(),
                 };
-                cx.send(from, Telemetry::Figures { figures, asks }.into());
+                cx.send(from, Telemetry::Figures { figures: counters, asks: callees }.into());
             }
-            Telemetry::Instrument { logs, spans } => {
-                self.watched.0 = Watched { by: Some(from), logs, spans, ..self.watched.0 };
+            Telemetry::Instrument { logs: log_errors, spans: trace_permille } => {
+                self.instrumentation.0 =
+                    Instrumentation { monitor: Some(from), log_errors, trace_permille, ..self.instrumentation.0 };
             }
-            Telemetry::Examine => cx.send(from, Telemetry::Examined { wrong }.into()),
+            Telemetry::Examine => cx.send(from, Telemetry::Examined { wrong: faulty }.into()),
             Telemetry::Blame => {
-                cx.fact(Fact::Operations(Told::Blamed { wrong }));
-                self.watched.0.is_fixed |= wrong;
+                cx.emit(Event::Operations(OperationsEvent::Blamed { wrong: faulty }));
+                self.instrumentation.0.is_fixed |= faulty;
             }
-            other => crate::common::not_understood(cx, from, &other.into()),
+            other => crate::common::log_unexpected_message(cx, from, &other.into()),
         }
     }
 
-    fn answer(&mut self, cx: &mut Context<Self>, to: NodeId, attempt: u64, done: bool) {
-        *(if done { &mut self.served } else { &mut self.refused }) += 1;
-        let answer = if done { Request::Response { attempt } } else { Request::Refused { attempt } };
-        cx.send(to, answer.into());
+    fn respond(&mut self, cx: &mut Context<Self>, to: NodeId, attempt: u64, succeeded: bool) {
+        *(if succeeded { &mut self.served } else { &mut self.refused }) += 1;
+        let response = if succeeded { Request::Response { attempt } } else { Request::Refused { attempt } };
+        cx.send(to, response.into());
     }
 
     /// Returns whether the injected bug fails this request.
     fn injects_failure(&self, cx: &mut Context<Self>) -> bool {
-        let fails = cx.config().fails;
-        if fails == 0.0 || self.watched.0.is_fixed {
+        let failure_rate = cx.config().fails;
+        if failure_rate == 0.0 || self.instrumentation.0.is_fixed {
             return false;
         }
         cx.measure("met a mistake", 1);
-        cx.rng().unit() < fails
+        cx.rng().unit() < failure_rate
     }
 
     /// Returns the nodes of a group to which a request can be routed. For the server's own group, that is only itself.
     fn members(cx: &Context<Self>, group: &str) -> Vec<NodeId> {
         match cx.group(group) {
-            Some(own) if own == cx.template() => vec![cx.id()],
-            group => {
-                super::serving(cx.peers()).filter(|peer| Some(peer.template) == group).map(|peer| peer.id).collect()
-            }
+            Some(own_group) if own_group == cx.template() => vec![cx.id()],
+            group => super::serving_peers(cx.peers())
+                .filter(|peer| Some(peer.template) == group)
+                .map(|peer| peer.id)
+                .collect(),
         }
     }
 
     /// Refreshes the set of backends: the groups in `onward`, or else a prefix of the downstream neighbors.
-    fn know(&mut self, cx: &Context<Self>, uses: usize) {
+    fn refresh_backends(&mut self, cx: &Context<Self>, max_backends: usize) {
         let onward = &cx.config().onward.0;
         if onward.is_empty() {
-            self.calls.chooser.know(super::behind(cx).take(uses));
+            self.calls.chooser.set_servers(super::backends(cx).take(max_backends));
             return;
         }
-        let mut all: Vec<NodeId> = onward.keys().flat_map(|group| Server::members(cx, group)).collect();
-        all.sort_unstable();
-        self.calls.chooser.know(all.into_iter());
+        let mut backends: Vec<NodeId> = onward.keys().flat_map(|group| Server::members(cx, group)).collect();
+        backends.sort_unstable();
+        self.calls.chooser.set_servers(backends.into_iter());
     }
 
     /// Continues a served request: calls dependencies or backends, routes it according to `onward`, or responds.
-    fn pass_on(&mut self, cx: &mut Context<Self>, from: NodeId, attempt: u64, about: About) {
+    fn on_served(&mut self, cx: &mut Context<Self>, from: NodeId, attempt: u64, info: RequestMeta) {
         let config = cx.config();
         if !self.dependencies.is_empty() {
-            let finished = self.dependencies.start(cx, (from, attempt), about, config.call_order);
+            let finished = self.dependencies.start(cx, (from, attempt), info, config.call_order);
             return self.complete(cx, finished);
         }
-        let goes = if config.onward.0.is_empty() { None } else { Some(config.onward.at(cx.rng().unit())) };
-        let asks = config.fanout.max(config.parts) > 0;
+        let route = if config.onward.0.is_empty() { None } else { Some(config.onward.group_at(cx.rng().unit())) };
+        let calls_backends = config.fanout.max(config.parts) > 0;
         // The request's service time applies only to this station.
-        let rest = About { work: Later(None), ..about };
-        match goes {
+        let downstream_info = RequestMeta { work: SkipIfDefault(None), ..info };
+        match route {
             Some(Some(group)) => match &Server::members(cx, group)[..] {
-                [] => self.answer(cx, from, attempt, false),
-                among => self.gather(cx, from, attempt, rest, among),
+                [] => self.respond(cx, from, attempt, false),
+                candidates => self.start_fan_out(cx, from, attempt, downstream_info, candidates),
             },
-            None if asks => self.gather(cx, from, attempt, rest, &[]),
+            None if calls_backends => self.start_fan_out(cx, from, attempt, downstream_info, &[]),
             None | Some(None) => {
-                self.report(cx, from, about.key, cx.now(), true);
-                self.answer(cx, from, attempt, true);
+                self.send_telemetry(cx, from, info.key, cx.now(), true);
+                self.respond(cx, from, attempt, true);
             }
         }
     }
 
     /// Responds to a request that is no longer waiting for dependencies, and updates the thread pool.
-    fn complete(&mut self, cx: &mut Context<Self>, finished: Finished) {
+    fn complete(&mut self, cx: &mut Context<Self>, finished: FinishedTask) {
         let blocking = cx.config().blocking;
         if let Some((task, succeeded)) = finished {
             let (from, attempt) = task.origin;
             if blocking {
-                cx.measure("blocked time", cx.now().since(task.since).0);
+                cx.measure("blocked time", cx.now().since(task.started_at).0);
             }
-            self.report(cx, from, task.about.key, task.since, succeeded);
-            self.answer(cx, from, attempt, succeeded);
+            self.send_telemetry(cx, from, task.info.key, task.started_at, succeeded);
+            self.respond(cx, from, attempt, succeeded);
         }
-        cx.block(if blocking { self.dependencies.waiting() } else { 0 });
+        cx.block(if blocking { self.dependencies.waiting_count() } else { 0 });
     }
 
     /// Calls the backends in parallel. An empty candidate list allows all backends.
-    fn gather(&mut self, cx: &mut Context<Self>, from: NodeId, attempt: u64, about: About, among: &[NodeId]) {
-        let mut manner = manner(cx.config());
-        manner.rule.among = among;
-        let uses = if cx.config().uses == 0 { usize::MAX } else { cx.config().uses as usize };
-        self.know(cx, uses);
-        let (there, fanout) = match among.len() {
+    fn start_fan_out(
+        &mut self,
+        cx: &mut Context<Self>,
+        from: NodeId,
+        attempt: u64,
+        info: RequestMeta,
+        candidates: &[NodeId],
+    ) {
+        let mut policy = call_policy(cx.config());
+        policy.rule.among = candidates;
+        let max_backends = if cx.config().uses == 0 { usize::MAX } else { cx.config().uses as usize };
+        self.refresh_backends(cx, max_backends);
+        let (available, fanout) = match candidates.len() {
             0 => (self.calls.chooser.len(), cx.config().fanout),
-            some => (some, cx.config().fanout.max(1)),
+            count => (count, cx.config().fanout.max(1)),
         };
         let parts = cx.config().parts as usize;
-        let width = if parts > 0 && there > 0 { parts } else { (fanout as usize).min(there) };
+        let width = if parts > 0 && available > 0 { parts } else { (fanout as usize).min(available) };
         let quorum = cx.config().quorum;
-        let wanted = if quorum == 0 { width as u32 } else { quorum };
-        if width == 0 || wanted as usize > width {
-            return self.answer(cx, from, attempt, false);
+        let responses_needed = if quorum == 0 { width as u32 } else { quorum };
+        if width == 0 || responses_needed as usize > width {
+            return self.respond(cx, from, attempt, false);
         }
         let mut targets: Vec<Option<NodeId>> = Vec::new();
         if parts > 0 {
             targets.resize(parts, None);
-        } else if width == there {
-            targets.extend(self.calls.chooser.servers().filter(|id| among.is_empty() || among.contains(id)).map(Some));
+        } else if width == available {
+            targets.extend(
+                self.calls.chooser.servers().filter(|id| candidates.is_empty() || candidates.contains(id)).map(Some),
+            );
         } else if width == 1 {
             targets.push(None);
         } else {
-            let (mut asked, now) = (Vec::new(), cx.now());
+            let (mut chosen, now) = (Vec::new(), cx.now());
             for _ in 0..width {
-                asked.extend(self.calls.chooser.choose(manner.rule, about.key, &asked, now, cx.rng()));
+                chosen.extend(self.calls.chooser.choose(policy.rule, info.key, &chosen, now, cx.rng()));
             }
-            targets.extend(asked.into_iter().map(Some));
+            targets.extend(chosen.into_iter().map(Some));
         }
-        self.last += 1;
-        let request = self.last;
-        let legs: Vec<u64> = (1..=targets.len() as u64).map(|leg| self.last + leg).collect();
-        self.last += legs.len() as u64;
-        let since = cx.now();
-        let key = Later(self.watched.0.by.map(|_| about.key));
-        self.gathering
-            .insert(request, FanOut { from, attempt, since, wanted, legs: legs.clone(), begun: Later::default(), key });
+        self.last_id += 1;
+        let request = self.last_id;
+        let legs: Vec<u64> = (1..=targets.len() as u64).map(|leg| self.last_id + leg).collect();
+        self.last_id += legs.len() as u64;
+        let started_at = cx.now();
+        let key = SkipIfDefault(self.instrumentation.0.monitor.map(|_| info.key));
+        self.fan_outs.insert(
+            request,
+            FanOut {
+                from,
+                attempt,
+                started_at,
+                responses_needed,
+                legs: legs.clone(),
+                started_legs: SkipIfDefault::default(),
+                key,
+            },
+        );
         for (leg, to) in legs.into_iter().zip(targets) {
-            self.legs.insert(leg, request);
-            let outcome = self.calls.start(&mut port(cx), &manner, leg, about, to);
+            self.request_of_leg.insert(leg, request);
+            let outcome = self.calls.start(&mut port(cx), &policy, leg, info, to);
             self.handle_outcome(cx, outcome);
         }
     }
 
-    fn handle_outcome(&mut self, cx: &mut Context<Self>, outcome: Outcome) {
+    fn handle_outcome(&mut self, cx: &mut Context<Self>, outcome: CallOutcome) {
         let (leg, answered) = match outcome {
-            Outcome::Nothing => return,
-            Outcome::Late => return cx.measure("late answers", 1),
-            Outcome::Retried => return cx.measure("retries", 1),
-            Outcome::Hedged => return cx.measure("hedges", 1),
-            Outcome::Begun(leg) => return self.begun(cx, leg),
-            Outcome::Answered(leg) => (leg, true),
-            Outcome::Refused(leg) | Outcome::Expired(leg) => (leg, false),
+            CallOutcome::Nothing => return,
+            CallOutcome::Late => return cx.measure("late answers", 1),
+            CallOutcome::Retried => return cx.measure("retries", 1),
+            CallOutcome::Hedged => return cx.measure("hedges", 1),
+            CallOutcome::Begun(leg) => return self.on_leg_started(cx, leg),
+            CallOutcome::Answered(leg) => (leg, true),
+            CallOutcome::Refused(leg) | CallOutcome::Expired(leg) => (leg, false),
         };
-        let Some(request) = self.legs.remove(&leg) else { return };
-        let Some(gathering) = self.gathering.get_mut(&request) else { return };
-        gathering.legs.retain(|other| *other != leg);
-        gathering.begun.0.retain(|other| *other != leg);
-        gathering.wanted -= u32::from(answered);
-        let done = gathering.wanted == 0;
-        if !done && gathering.wanted as usize <= gathering.legs.len() {
+        let Some(request) = self.request_of_leg.remove(&leg) else { return };
+        let Some(fan_out) = self.fan_outs.get_mut(&request) else { return };
+        fan_out.legs.retain(|other| *other != leg);
+        fan_out.started_legs.0.retain(|other| *other != leg);
+        fan_out.responses_needed -= u32::from(answered);
+        let succeeded = fan_out.responses_needed == 0;
+        if !succeeded && fan_out.responses_needed as usize <= fan_out.legs.len() {
             return;
         }
-        let Some(gathering) = self.gathering.remove(&request) else { return };
-        self.abandon_calls(cx, gathering.legs);
-        if done {
-            cx.measure("gathered", cx.now().since(gathering.since).0);
+        let Some(fan_out) = self.fan_outs.remove(&request) else { return };
+        self.abandon_calls(cx, fan_out.legs);
+        if succeeded {
+            cx.measure("gathered", cx.now().since(fan_out.started_at).0);
         }
-        if let Some(key) = gathering.key.0 {
-            self.report(cx, gathering.from, key, gathering.since, done);
+        if let Some(key) = fan_out.key.0 {
+            self.send_telemetry(cx, fan_out.from, key, fan_out.started_at, succeeded);
         }
-        self.answer(cx, gathering.from, gathering.attempt, done);
+        self.respond(cx, fan_out.from, fan_out.attempt, succeeded);
     }
 
     /// Records that a backend has started a tied call. Once enough calls have started, cancels the others.
-    fn begun(&mut self, cx: &mut Context<Self>, leg: u64) {
-        let request = self.legs.get(&leg).copied();
-        let Some(gathering) = request.and_then(|request| self.gathering.get_mut(&request)) else { return };
-        let begun = &mut gathering.begun.0;
-        if !begun.contains(&leg) {
-            begun.push(leg);
+    fn on_leg_started(&mut self, cx: &mut Context<Self>, leg: u64) {
+        let request = self.request_of_leg.get(&leg).copied();
+        let Some(fan_out) = request.and_then(|request| self.fan_outs.get_mut(&request)) else { return };
+        let started = &mut fan_out.started_legs.0;
+        if !started.contains(&leg) {
+            started.push(leg);
         }
-        if begun.len() >= gathering.wanted as usize {
-            let (legs, others) = std::mem::take(&mut gathering.legs).into_iter().partition(|leg| begun.contains(leg));
-            gathering.legs = legs;
+        if started.len() >= fan_out.responses_needed as usize {
+            let (legs, others) = std::mem::take(&mut fan_out.legs).into_iter().partition(|leg| started.contains(leg));
+            fan_out.legs = legs;
             self.abandon_calls(cx, others);
         }
     }
@@ -358,19 +382,19 @@ impl Server {
         if let Some(task) = self.dependencies.cancel(cx, |origin| origin == (from, attempt)) {
             self.complete(cx, Some((task, false)));
         }
-        let meant = |gathering: &FanOut| (gathering.from, gathering.attempt) == (from, attempt);
-        let request = self.gathering.iter().find(|(_, gathering)| meant(gathering)).map(|(request, _)| *request);
-        if let Some(gathering) = request.and_then(|request| self.gathering.remove(&request)) {
-            self.abandon_calls(cx, gathering.legs);
+        let is_match = |fan_out: &FanOut| (fan_out.from, fan_out.attempt) == (from, attempt);
+        let request = self.fan_outs.iter().find(|(_, fan_out)| is_match(fan_out)).map(|(request, _)| *request);
+        if let Some(fan_out) = request.and_then(|request| self.fan_outs.remove(&request)) {
+            self.abandon_calls(cx, fan_out.legs);
         }
     }
 
     /// Abandons calls whose responses are no longer needed.
     fn abandon_calls(&mut self, cx: &mut Context<Self>, legs: Vec<u64>) {
-        let manner = manner(cx.config());
+        let policy = call_policy(cx.config());
         for leg in legs {
-            self.legs.remove(&leg);
-            self.calls.give_up(&mut port(cx), &manner, leg);
+            self.request_of_leg.remove(&leg);
+            self.calls.give_up(&mut port(cx), &policy, leg);
         }
     }
 
@@ -398,18 +422,18 @@ impl Component for Server {
                 cx.send(caller, Scaling::Ready.into());
             }
         }
-        let (gathering, legs) = (Table::new(), Table::new());
-        let (empty, watched) = (Later::default(), Later::default());
+        let (fan_outs, legs) = (SortedMap::new(), SortedMap::new());
+        let (queue_empty_at, instrumentation) = (SkipIfDefault::default(), SkipIfDefault::default());
         let dependencies = Dependencies::new(cx, &cx.config().choosing, &cx.config().calling);
         Server {
-            calls: Calls::default(),
-            gathering,
-            legs,
-            last: 0,
+            calls: RpcClient::default(),
+            fan_outs,
+            request_of_leg: legs,
+            last_id: 0,
             served: 0,
             refused: 0,
-            empty,
-            watched,
+            queue_empty_at,
+            instrumentation,
             dependencies,
         }
     }
@@ -419,20 +443,20 @@ impl Component for Server {
             let finished = self.dependencies.on_message(cx, index, from, response);
             return self.complete(cx, finished);
         }
-        let answer = match message {
-            Message::Request(Request::Request { attempt, about }) => {
+        let response = match message {
+            Message::Request(Request::Request { attempt, about: info }) => {
                 if self.injects_failure(cx) {
-                    self.report(cx, from, about.key, cx.now(), false);
-                    return self.answer(cx, from, attempt, false);
+                    self.send_telemetry(cx, from, info.key, cx.now(), false);
+                    return self.respond(cx, from, attempt, false);
                 }
-                return self.pass_on(cx, from, attempt, about);
+                return self.on_served(cx, from, attempt, info);
             }
             Message::Request(Request::Cancel { attempt }) => return self.cancel_request(cx, from, attempt),
             Message::Request(Request::Weight { weight }) => {
-                self.know(cx, usize::MAX);
-                return self.calls.chooser.weigh(from, weight);
+                self.refresh_backends(cx, usize::MAX);
+                return self.calls.chooser.set_weight(from, weight);
             }
-            Message::Request(answer) => answer,
+            Message::Request(response) => response,
             Message::Scaling(Scaling::Hello) => {
                 if cx.config().announce {
                     cx.send(from, Scaling::Ready.into());
@@ -442,18 +466,18 @@ impl Component for Server {
             // A backend's announcement, which only load balancers use.
             Message::Scaling(_) => return,
             Message::Telemetry(message) => return self.on_telemetry(cx, from, message),
-            other => return crate::common::not_understood(cx, from, &other),
+            other => return crate::common::log_unexpected_message(cx, from, &other),
         };
-        let manner = manner(cx.config());
-        let outcome = self.calls.on_message(&mut port(cx), &manner, &answer);
+        let policy = call_policy(cx.config());
+        let outcome = self.calls.on_message(&mut port(cx), &policy, &response);
         self.handle_outcome(cx, outcome);
     }
 
     fn on_timer(&mut self, cx: &mut Context<Self>, timer: Timer) {
         match timer {
             Timer::Call(timer) => {
-                let manner = manner(cx.config());
-                let outcome = self.calls.on_timer(&mut port(cx), &manner, timer);
+                let policy = call_policy(cx.config());
+                let outcome = self.calls.on_timer(&mut port(cx), &policy, timer);
                 self.handle_outcome(cx, outcome);
             }
             Timer::Dependency(timer) => {
@@ -473,21 +497,27 @@ impl Component for Server {
         if let Message::Request(Request::Request { attempt, .. }) = message
             && cx.config().refuse
         {
-            self.answer(cx, from, *attempt, false);
+            self.respond(cx, from, *attempt, false);
         }
     }
 
-    fn turn(&mut self, config: &ServerConfig, turn: &Turn, message: &Message) -> Work {
+    fn turn(&mut self, config: &ServerConfig, turn: &QueueState, message: &Message) -> Work {
         let work = self.work(message);
-        let Message::Request(Request::Request { about: About { deadline, .. }, .. }) = message else { return work };
+        let Message::Request(Request::Request { about: RequestMeta { deadline, .. }, .. }) = message else {
+            return work;
+        };
         if config.target.0 > 0 && turn.waiting == 0 {
-            self.empty.0 = turn.now;
+            self.queue_empty_at.0 = turn.now;
         }
-        let late = config.heed && deadline.0.is_some_and(|deadline| deadline <= turn.now);
-        let crowded = config.longest > 0 && turn.waited.is_none() && turn.waiting >= config.longest;
-        let standing = config.target.0 > 0 && turn.now.since(self.empty.0) > config.interval;
-        let stale = standing && turn.waited.is_some_and(|waited| waited > config.target);
-        if late || crowded || stale { Work::Shed } else { work.contended(config.contention, config.coherency) }
+        let is_expired = config.heed && deadline.0.is_some_and(|deadline| deadline <= turn.now);
+        let queue_too_long = config.longest > 0 && turn.waited.is_none() && turn.waiting >= config.longest;
+        let has_standing_queue = config.target.0 > 0 && turn.now.since(self.queue_empty_at.0) > config.interval;
+        let over_target = has_standing_queue && turn.waited.is_some_and(|waited| waited > config.target);
+        if is_expired || queue_too_long || over_target {
+            Work::Shed
+        } else {
+            work.contended(config.contention, config.coherency)
+        }
     }
 
     fn order(&self, config: &ServerConfig, waiting: u32) -> Option<Discipline> {
@@ -495,29 +525,29 @@ impl Component for Server {
     }
 
     fn on_shed(&mut self, cx: &mut Context<Self>, from: NodeId, message: &Message) {
-        let Message::Request(Request::Request { attempt, about }) = message else { return };
-        let late = about.deadline.0.is_some_and(|deadline| deadline <= cx.now());
-        cx.measure(if late { "too late" } else { "shed" }, 1);
+        let Message::Request(Request::Request { attempt, about: info }) = message else { return };
+        let is_expired = info.deadline.0.is_some_and(|deadline| deadline <= cx.now());
+        cx.measure(if is_expired { "too late" } else { "shed" }, 1);
         if cx.config().refuse {
-            self.answer(cx, from, *attempt, false);
+            self.respond(cx, from, *attempt, false);
         }
     }
 
     fn on_dial(&mut self, cx: &mut Context<Self>) {
-        self.watched.0.is_fixed = false;
+        self.instrumentation.0.is_fixed = false;
         self.dependencies.reconfigure(cx, &cx.config().choosing, &cx.config().calling);
         self.complete(cx, None);
         Server::announce_weight(cx);
     }
 
-    fn look(&self, _: &ServerConfig) -> Look {
+    fn look(&self, _: &ServerConfig) -> Appearance {
         let mut lines = vec![("served", self.served.to_string()), ("refused", self.refused.to_string())];
-        let awaiting = self.gathering.len() + self.dependencies.waiting() as usize;
+        let awaiting = self.fan_outs.len() + self.dependencies.waiting_count() as usize;
         if awaiting > 0 {
             lines.push(("awaiting backends", awaiting.to_string()));
         }
-        lines.extend(super::trouble(&self.calls));
-        Look { role: "server".into(), ready: true, lines, ..Look::default() }
+        lines.extend(super::backpressure_lines(&self.calls));
+        Appearance { role: "server".into(), ready: true, lines, ..Appearance::default() }
     }
 
     fn timer_name(timer: &Timer) -> &'static str {
@@ -529,13 +559,13 @@ impl Component for Server {
 
     fn work(&self, message: &Message) -> Work {
         match message {
-            Message::Request(Request::Request { about, .. }) => about.work.0.map_or(Work::Service, Work::Exactly),
+            Message::Request(Request::Request { about: info, .. }) => info.work.0.map_or(Work::Service, Work::Exactly),
             _ => Work::None,
         }
     }
 }
 
-impl Placeable for Server {
+impl ComponentKind for Server {
     const KIND: &'static str = "server";
     const TITLE: &'static str = "Server";
     const ABOUT: &'static str = "Queues and processes requests, and can call backend servers before it responds.";

@@ -6,23 +6,23 @@ mod tasks;
 mod utilization;
 mod zones;
 
-pub(crate) use utilization::{SATURATED, bottleneck};
+pub(crate) use utilization::{SATURATION_THRESHOLD, bottleneck};
 
 use crate::model::Node;
-use crate::model::state::{Badge, Hue, Panel, Rank, Scope, StateView, percent, ratio};
-use crate::sim::{Plain, Time};
+use crate::model::state::{Badge, Hue, Panel, Rank, Scope, StateView, format_percent, ratio};
+use crate::sim::{PlainNumber, Time};
 
 use super::cache::Cache;
 use super::database::Database;
-use super::dispatcher::Dispatcher;
-use super::generator::Generator;
+use super::generator::LoadGenerator;
+use super::load_balancer::LoadBalancer;
 use super::server::Server;
 
 pub(super) const VIEW: StateView = StateView { panels, badge };
 
 fn panels(scope: &Scope) -> Vec<Panel> {
     if scope.world.has_calls() {
-        return vec![utilization::panel(scope), load::goodput(scope, Rank::Overview, true)];
+        return vec![utilization::panel(scope), load::goodput_panel(scope, Rank::Overview, true)];
     }
     let servers = scope.all::<Server>();
     let mut panels = caches::panels(scope);
@@ -33,22 +33,22 @@ fn panels(scope: &Scope) -> Vec<Panel> {
 }
 
 fn badge(node: &Node, now: Time) -> Option<Badge> {
-    let open_breakers = |calls: &crate::common::calls::Calls| match calls.chooser.open() {
+    let open_breakers = |calls: &crate::common::rpc::RpcClient| match calls.chooser.open() {
         0 => Badge::default(),
         open => Badge::default().caption(tr!("breakers open: {open}")).colored(Hue::Bad, false),
     };
-    if let Some((generator, ..)) = node.component::<Generator>() {
-        let oldest = generator?.open.values().next();
-        return Some(Badge { waiting: oldest.map(|open| now.since(open.since)), ..open_breakers(&generator?.calls) });
+    if let Some((generator, ..)) = node.component::<LoadGenerator>() {
+        let oldest = generator?.in_flight.values().next();
+        return Some(Badge { waiting: oldest.map(|open| now.since(open.sent_at)), ..open_breakers(&generator?.calls) });
     }
-    if let Some((dispatcher, config, _)) = node.component::<Dispatcher>() {
-        let badge = open_breakers(&dispatcher?.calls);
+    if let Some((balancer, config, _)) = node.component::<LoadBalancer>() {
+        let badge = open_breakers(&balancer?.calls);
         let is_limiter = node.kind == super::wiring::RATE_LIMITER && badge.caption.is_none();
-        return Some(if is_limiter { badge.caption(tr!("limit {}/s", Plain(config.limit))) } else { badge });
+        return Some(if is_limiter { badge.caption(tr!("limit {}/s", PlainNumber(config.limit))) } else { badge });
     }
     if let Some((cache, ..)) = node.component::<Cache>() {
         let Cache { hits, misses, .. } = cache?;
-        return Some(Badge::default().caption(tr!("{} hits", percent(ratio(*hits, hits + misses)))));
+        return Some(Badge::default().caption(tr!("{} hits", format_percent(ratio(*hits, hits + misses)))));
     }
     let (waiting, busy) = (node.waiting(), node.occupancy().busy());
     let hue = if waiting >= load::LONG_QUEUE { Hue::Bad } else { Hue::Caution };

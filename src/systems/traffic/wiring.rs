@@ -1,64 +1,73 @@
 //! Which neighbors of a component serve its requests.
 
-use crate::common::calls::Calls;
-use crate::model::{Kind, Message, Node, Placeable, Settings};
+use crate::common::rpc::RpcClient;
+use crate::model::{ComponentKind, KindInfo, Message, Node, Settings};
 use crate::sim::{Component, Context, NodeId, Peer, Template, Time, Value};
 use crate::systems::queue::{Consumer, Queue};
-use crate::systems::scaling::Host;
+use crate::systems::scaling::MulticoreMachine;
 
 use super::cache::Cache;
 use super::database::Database;
 pub(crate) use super::database::MAX_REPLICAS;
-use super::dispatcher::Dispatcher;
-use super::generator::Generator;
+use super::generator::LoadGenerator;
+use super::load_balancer::LoadBalancer;
 use super::server::Server;
 
 pub(super) const RATE_LIMITER: &str = "rate-limiter";
 pub(super) const EXTERNAL_API: &str = "external-api";
 
 /// The component kinds that serve requests.
-pub const SERVES: &[&str] =
-    &[Server::KIND, Dispatcher::KIND, Queue::KIND, Cache::KIND, Host::KIND, Database::KIND, RATE_LIMITER, EXTERNAL_API];
+pub const SERVING_KINDS: &[&str] = &[
+    Server::KIND,
+    LoadBalancer::KIND,
+    Queue::KIND,
+    Cache::KIND,
+    MulticoreMachine::KIND,
+    Database::KIND,
+    RATE_LIMITER,
+    EXTERNAL_API,
+];
 
 /// Returns whether the document declares a call from one group to another.
-pub(crate) fn calls(templates: &[Template<Message>], from: u32, to: u32) -> bool {
+pub(crate) fn has_call(templates: &[Template<Message>], from: u32, to: u32) -> bool {
     templates[from as usize].calls.iter().any(|(callee, _)| *callee == to)
 }
 
 /// Returns whether requests go from one group to another. Over a link that is not a call, they go to the later group.
 fn sends_to(templates: &[Template<Message>], from: u32, to: u32) -> bool {
-    if to > from { !calls(templates, to, from) } else { calls(templates, from, to) }
+    if to > from { !has_call(templates, to, from) } else { has_call(templates, from, to) }
 }
 
 /// Returns the neighbors to which a node sends requests.
-pub(super) fn behind<'a, C: Component<Message = Message>>(
+pub(super) fn backends<'a, C: Component<Message = Message>>(
     cx: &Context<'a, C>,
 ) -> impl Iterator<Item = NodeId> + Clone + use<'a, C> {
-    let (templates, own) = (cx.templates(), cx.template());
-    serving(cx.peers()).filter(move |peer| sends_to(templates, own, peer.template)).map(|peer| peer.id)
+    let (templates, own_group) = (cx.templates(), cx.template());
+    serving_peers(cx.peers()).filter(move |peer| sends_to(templates, own_group, peer.template)).map(|peer| peer.id)
 }
 
 /// Returns the neighbors from which a node may receive requests.
 pub(super) fn callers<'a, C: Component<Message = Message>>(
     cx: &Context<'a, C>,
 ) -> impl Iterator<Item = NodeId> + use<'a, C> {
-    let (templates, own) = (cx.templates(), cx.template());
-    cx.peers().iter().filter(move |peer| sends_to(templates, peer.template, own)).map(|peer| peer.id)
+    let (templates, own_group) = (cx.templates(), cx.template());
+    cx.peers().iter().filter(move |peer| sends_to(templates, peer.template, own_group)).map(|peer| peer.id)
 }
 
 /// Returns whether a kind can be the caller of a call.
-pub(crate) fn can_call(kind: &Kind) -> bool {
-    has_call_settings(kind) || matches!(kind.component, Generator::KIND | Dispatcher::KIND | Cache::KIND | Queue::KIND)
+pub(crate) fn can_call(kind: &KindInfo) -> bool {
+    has_call_settings(kind)
+        || matches!(kind.component, LoadGenerator::KIND | LoadBalancer::KIND | Cache::KIND | Queue::KIND)
 }
 
 /// Returns whether each call of a kind has its own settings. Other kinds balance over all their callees as one pool.
-pub(crate) fn has_call_settings(kind: &Kind) -> bool {
+pub(crate) fn has_call_settings(kind: &KindInfo) -> bool {
     matches!(kind.component, Server::KIND | Consumer::KIND)
 }
 
 /// Returns the kind whose standard setting names also apply to a call.
-pub(crate) fn call_names() -> &'static Kind {
-    &const { Kind::of::<Server>() }
+pub(crate) fn call_settings_kind() -> &'static KindInfo {
+    &const { KindInfo::of::<Server>() }
 }
 
 /// Returns whether the nodes of a group are linked to each other even if the document has no such link.
@@ -67,15 +76,15 @@ pub(crate) fn is_replicated(kind: &str) -> bool {
 }
 
 /// Returns why one kind cannot call another, if it cannot.
-pub(crate) fn why_cannot_call(from: &Kind, to: &Kind) -> Option<&'static str> {
+pub(crate) fn why_cannot_call(from: &KindInfo, to: &KindInfo) -> Option<&'static str> {
     match (from.name, to.name) {
         (Queue::KIND, Consumer::KIND) => None,
-        (_, Generator::KIND) => Some("clients only send requests"),
+        (_, LoadGenerator::KIND) => Some("clients only send requests"),
         (Queue::KIND, _) => Some("a queue delivers only to workers"),
         (_, Consumer::KIND) => Some("a worker takes its jobs from a queue, so put a queue in between"),
         (Database::KIND, _) => Some("a database only answers queries"),
         _ if !can_call(from) => Some("the caller has its own protocol and sends no requests"),
-        _ if !SERVES.contains(&to.name) => Some("the callee has its own protocol and serves no requests"),
+        _ if !SERVING_KINDS.contains(&to.name) => Some("the callee has its own protocol and serves no requests"),
         _ => None,
     }
 }
@@ -88,23 +97,25 @@ pub(super) fn blocked_since(node: &Node) -> impl Iterator<Item = Time> {
 }
 
 /// Returns whether a component of this kind and with these settings needs a backend to serve requests.
-pub fn delegates(kind: &str, settings: &Settings) -> bool {
-    let some = |field: &str| matches!(settings.get(field), Some(Value::Number(number)) if *number > 0.0);
+pub fn needs_backend(kind: &str, settings: &Settings) -> bool {
+    let is_positive = |field: &str| matches!(settings.get(field), Some(Value::Number(number)) if *number > 0.0);
     match kind {
-        Dispatcher::KIND | Cache::KIND | RATE_LIMITER => true,
+        LoadBalancer::KIND | Cache::KIND | RATE_LIMITER => true,
         // A server with `onward` names its targets explicitly.
-        Server::KIND | EXTERNAL_API => (some("fanout") || some("parts")) && !settings.contains_key("onward"),
+        Server::KIND | EXTERNAL_API => {
+            (is_positive("fanout") || is_positive("parts")) && !settings.contains_key("onward")
+        }
         _ => false,
     }
 }
 
 /// Returns the peers that serve requests.
-pub(super) fn serving(peers: &[Peer]) -> impl Iterator<Item = &Peer> + Clone {
-    peers.iter().filter(|peer| SERVES.contains(&peer.kind))
+pub(super) fn serving_peers(peers: &[Peer]) -> impl Iterator<Item = &Peer> + Clone {
+    peers.iter().filter(|peer| SERVING_KINDS.contains(&peer.kind))
 }
 
 /// Returns inspector lines for held requests and open circuit breakers, if there are any.
-pub(super) fn trouble(calls: &Calls) -> impl Iterator<Item = (&'static str, String)> {
-    let lines = [("pending requests", calls.held()), ("breakers open", calls.chooser.open())];
+pub(super) fn backpressure_lines(calls: &RpcClient) -> impl Iterator<Item = (&'static str, String)> {
+    let lines = [("pending requests", calls.queued()), ("breakers open", calls.chooser.open())];
     lines.into_iter().filter(|(_, count)| *count > 0).map(|(name, count)| (name, count.to_string()))
 }

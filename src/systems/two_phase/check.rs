@@ -14,18 +14,20 @@
 
 use std::rc::Rc;
 
-use crate::common::checking::{trouble, unsettles};
-use crate::model::{Check, CheckKind, Doubt, Fact, Limit, Message, Record, Violation, What, World};
-use crate::sim::{COUNTS, Micros, NodeId, RecordId, Scale, Table, Time};
+use crate::common::check_support::{has_fault, is_disruption_or_loss};
+use crate::model::{
+    Check, CheckKind, Event, Inconclusive, LimitTracker, Message, Record, RecordKind, Violation, World,
+};
+use crate::sim::{MemoryUsage, Micros, NodeId, RC_HEADER_BYTES, RecordId, SortedMap, Time};
 
-use super::protocol::{Message as Commit, Step, Told, Tx};
+use super::protocol::{Message as Commit, Step, TwoPhaseEvent, TxId};
 
 const NAME: &str = "atomic-commit";
-const PROMISE: &str = "All nodes in a transaction reach the same decision and never reverse it, commit only if every \
+const PROPERTY: &str = "All nodes in a transaction reach the same decision and never reverse it, commit only if every \
     participant voted Yes, and decide within 30 s after the last failure ends (AC1 to AC5). Money is conserved.";
 /// Maximum number of transactions tracked. Fully decided ones are evicted first. If all are open, new ones are not
 /// tracked and the verdict is inconclusive.
-pub const WATCHED: usize = 512;
+pub const MAX_TRACKED: usize = 512;
 /// How long after the last failure ends all participants must have decided.
 pub const DECIDED_WITHIN: Micros = Micros::secs(30);
 /// The interval between checks of AC5.
@@ -42,205 +44,241 @@ struct Decision {
 
 /// The observed state of a transaction.
 #[derive(Clone, Debug)]
-struct Seen {
+struct ObservedTx {
     participants: Rc<[NodeId]>,
-    begun: Time,
+    started_at: Time,
     record: RecordId,
-    yes: Vec<(NodeId, RecordId)>,
+    yes_votes: Vec<(NodeId, RecordId)>,
     /// The participants whose Yes reached the coordinator in time.
-    arrived: Vec<NodeId>,
+    votes_received: Vec<NodeId>,
     /// Whether the coordinator timed out waiting for votes.
-    gave_up: bool,
+    timed_out: bool,
     decisions: Vec<Decision>,
     /// Whether an AC5 violation has already been reported.
-    late: bool,
+    reported_late: bool,
 }
 
-impl Seen {
-    fn decided(&self, node: NodeId) -> Option<&Decision> {
+impl ObservedTx {
+    fn decision_of(&self, node: NodeId) -> Option<&Decision> {
         self.decisions.iter().find(|decision| decision.node == node)
     }
     /// Returns an undecided participant that must decide, because it voted Yes or the decision is Commit. A participant
     /// that never received the transaction, or voted No, has no such obligation.
-    fn open(&self) -> Option<NodeId> {
+    fn undecided_participant(&self) -> Option<NodeId> {
         let commit = self.decisions.iter().any(|decision| decision.commit);
-        let owes = |node: &NodeId| commit || self.yes.iter().any(|(who, _)| who == node);
-        self.participants.iter().copied().find(|node| owes(node) && self.decided(*node).is_none())
+        let must_decide = |node: &NodeId| commit || self.yes_votes.iter().any(|(voter, _)| voter == node);
+        self.participants.iter().copied().find(|node| must_decide(node) && self.decision_of(*node).is_none())
     }
     fn evidence(&self, last: RecordId) -> Vec<RecordId> {
-        let votes = self.yes.iter().map(|(_, record)| *record);
+        let votes = self.yes_votes.iter().map(|(_, record)| *record);
         let decisions = self.decisions.iter().map(|decision| decision.record);
-        let mut all: Vec<RecordId> = std::iter::once(self.record).chain(votes).chain(decisions).chain([last]).collect();
-        all.sort_unstable();
-        all.dedup();
-        all
+        let mut records: Vec<RecordId> =
+            std::iter::once(self.record).chain(votes).chain(decisions).chain([last]).collect();
+        records.sort_unstable();
+        records.dedup();
+        records
     }
 }
 
 #[derive(Clone, Debug)]
-struct AtomicCommit {
-    seen: Table<Tx, Rc<Seen>>,
+struct AtomicCommitCheck {
+    transactions: SortedMap<TxId, Rc<ObservedTx>>,
     /// The time of the last failure or repair.
     last_fault: Time,
     next_check: Time,
-    limit: Limit,
+    limit: LimitTracker,
 }
 
-fn word(commit: bool) -> &'static str {
+fn decision_name(commit: bool) -> &'static str {
     if commit { "Commit" } else { "Abort" }
 }
 
-impl AtomicCommit {
-    fn told(&mut self, record: &Record, told: &Told, world: &World, found: &mut Vec<Violation>) {
-        if let Step::Began { participants } = &told.step {
-            return self.begin(record, told.tx, participants.clone());
+impl AtomicCommitCheck {
+    fn on_event(&mut self, record: &Record, event: &TwoPhaseEvent, world: &World, violations: &mut Vec<Violation>) {
+        if let Step::Began { participants } = &event.step {
+            return self.begin(record, event.tx, participants.clone());
         }
         let last_fault = self.last_fault;
-        let Some(seen) = self.seen.get_mut(&told.tx) else { return };
-        let seen = Rc::make_mut(seen);
-        match told.step {
-            Step::Voted { yes: true } => seen.yes.push((record.node, record.id)),
-            Step::GaveUp => seen.gave_up = true,
+        let Some(observed) = self.transactions.get_mut(&event.tx) else { return };
+        let observed = Rc::make_mut(observed);
+        match event.step {
+            Step::Voted { yes: true } => observed.yes_votes.push((record.node, record.id)),
+            Step::GaveUp => observed.timed_out = true,
             Step::Decided { commit, change, .. } => {
                 let decision = Decision { node: record.node, commit, change, record: record.id };
-                let problem = check_decision(seen, decision, told.tx, last_fault, world);
-                if seen.decided(record.node).is_none() {
-                    seen.decisions.push(decision);
+                let problem = check_decision(observed, decision, event.tx, last_fault, world);
+                if observed.decision_of(record.node).is_none() {
+                    observed.decisions.push(decision);
                 }
-                found.extend(problem.map(|what| violation(record.at, record.id, record.node, &what, seen)));
+                violations.extend(
+                    problem.map(|description| violation(record.at, record.id, record.node, &description, observed)),
+                );
             }
             Step::Ended => {
-                let problem = conserved(seen, told.tx, world);
-                found.extend(problem.map(|what| violation(record.at, record.id, record.node, &what, seen)));
+                let problem = check_conservation(observed, event.tx, world);
+                violations.extend(
+                    problem.map(|description| violation(record.at, record.id, record.node, &description, observed)),
+                );
             }
             _ => {}
         }
     }
 
-    fn begin(&mut self, record: &Record, tx: Tx, participants: Rc<[NodeId]>) {
-        if self.seen.len() >= WATCHED {
-            let done = self.seen.iter().filter(|(_, seen)| seen.open().is_none());
-            let oldest = done.min_by_key(|(_, seen)| seen.record).map(|(tx, _)| *tx);
-            self.limit.reached(oldest.is_none(), record.at);
+    fn begin(&mut self, record: &Record, tx: TxId, participants: Rc<[NodeId]>) {
+        if self.transactions.len() >= MAX_TRACKED {
+            let finished = self.transactions.iter().filter(|(_, observed)| observed.undecided_participant().is_none());
+            let oldest = finished.min_by_key(|(_, observed)| observed.record).map(|(tx, _)| *tx);
+            self.limit.mark_if_full(oldest.is_none(), record.at);
             let Some(oldest) = oldest else { return };
-            self.seen.remove(&oldest);
+            self.transactions.remove(&oldest);
         }
-        let (begun, record) = (record.at, record.id);
-        let (yes, arrived, gave_up, decisions) = (Vec::new(), Vec::new(), false, Vec::new());
-        let seen = Seen { participants, begun, record, yes, arrived, gave_up, decisions, late: false };
-        self.seen.insert(tx, Rc::new(seen));
+        let (started_at, record) = (record.at, record.id);
+        let (yes_votes, votes_received, timed_out, decisions) = (Vec::new(), Vec::new(), false, Vec::new());
+        let observed = ObservedTx {
+            participants,
+            started_at,
+            record,
+            yes_votes,
+            votes_received,
+            timed_out,
+            decisions,
+            reported_late: false,
+        };
+        self.transactions.insert(tx, Rc::new(observed));
     }
 }
 
 /// Describes the violation that a decision causes, if any.
-fn check_decision(seen: &Seen, decision: Decision, tx: Tx, last_fault: Time, world: &World) -> Option<String> {
+fn check_decision(
+    observed: &ObservedTx,
+    decision: Decision,
+    tx: TxId,
+    last_fault: Time,
+    world: &World,
+) -> Option<String> {
     let Decision { node, commit, change, .. } = decision;
-    let (me, called, decides) = (world.name(node), world.named(&tx.to_string()), word(commit));
-    if let Some(before) = seen.decided(node) {
-        if before.commit != commit {
-            return Some(tr!("AC2: {me} decides {} on {called}, then changes to {decides}", word(before.commit)));
+    let (node_name, tx_name, decision_text) =
+        (world.name(node), world.expand_names(&tx.to_string()), decision_name(commit));
+    if let Some(earlier) = observed.decision_of(node) {
+        if earlier.commit != commit {
+            return Some(tr!(
+                "AC2: {node_name} decides {} on {tx_name}, then changes to {decision_text}",
+                decision_name(earlier.commit)
+            ));
         }
         if commit && change != 0 {
-            return Some(tr!("money: {me} commits {called} twice, applying a change of {change} again"));
+            return Some(tr!("money: {node_name} commits {tx_name} twice, applying a change of {change} again"));
         }
     }
-    if let Some(other) = seen.decisions.iter().find(|other| other.commit != commit) {
-        let (who, what) = (world.name(other.node), word(other.commit));
-        return Some(tr!("AC1: {me} decides {decides} on {called}, but {who} has decided {what}"));
+    if let Some(other) = observed.decisions.iter().find(|other| other.commit != commit) {
+        let (voter, other_decision) = (world.name(other.node), decision_name(other.commit));
+        return Some(tr!(
+            "AC1: {node_name} decides {decision_text} on {tx_name}, but {voter} has decided {other_decision}"
+        ));
     }
-    let voted = |node: &NodeId| seen.yes.iter().any(|(who, _)| who == node);
-    if commit && let Some(other) = seen.participants.iter().find(|node| !voted(node)) {
-        return Some(tr!("AC3: {me} decides Commit on {called}, but {} has not voted Yes", world.name(*other)));
+    let has_voted_yes = |node: &NodeId| observed.yes_votes.iter().any(|(voter, _)| voter == node);
+    if commit && let Some(other) = observed.participants.iter().find(|node| !has_voted_yes(node)) {
+        return Some(tr!("AC3: {node_name} decides Commit on {tx_name}, but {} has not voted Yes", world.name(*other)));
     }
-    let all = seen.participants.iter().all(|node| seen.arrived.contains(node));
-    if !commit && node == tx.coordinator && all && last_fault <= seen.begun && !trouble(world) {
-        return Some(tr!("AC4: {me} aborts {called}, although all votes were Yes and nothing failed"));
+    let all_votes_received = observed.participants.iter().all(|node| observed.votes_received.contains(node));
+    if !commit && node == tx.coordinator && all_votes_received && last_fault <= observed.started_at && !has_fault(world)
+    {
+        return Some(tr!("AC4: {node_name} aborts {tx_name}, although all votes were Yes and nothing failed"));
     }
     None
 }
 
 /// Checks that a fully acknowledged transaction conserved money, and describes any violation.
-fn conserved(seen: &Seen, tx: Tx, world: &World) -> Option<String> {
-    let commit = seen.decided(tx.coordinator).is_some_and(|decision| decision.commit);
-    let called = world.named(&tx.to_string());
-    let parts = seen.participants.iter().filter(|_| commit);
-    if let Some(other) = parts.clone().find(|node| seen.decided(**node).is_none()) {
+fn check_conservation(observed: &ObservedTx, tx: TxId, world: &World) -> Option<String> {
+    let commit = observed.decision_of(tx.coordinator).is_some_and(|decision| decision.commit);
+    let tx_name = world.expand_names(&tx.to_string());
+    let committers = observed.participants.iter().filter(|_| commit);
+    if let Some(other) = committers.clone().find(|node| observed.decision_of(**node).is_none()) {
         let other = world.name(*other);
-        return Some(tr!("money: {other} acknowledged the commit of {called} without applying its change"));
+        return Some(tr!("money: {other} acknowledged the commit of {tx_name} without applying its change"));
     }
-    let sum: i64 = parts.filter_map(|node| seen.decided(*node)).map(|decision| decision.change).sum();
-    (sum != 0).then(|| tr!("money: {called} changes the total balance by {sum}"))
+    let sum: i64 = committers.filter_map(|node| observed.decision_of(*node)).map(|decision| decision.change).sum();
+    (sum != 0).then(|| tr!("money: {tx_name} changes the total balance by {sum}"))
 }
 
-fn violation(at: Time, record: RecordId, node: NodeId, what: &str, seen: &Seen) -> Violation {
-    let (check, told) = (Rc::from(NAME), Rc::from(what));
-    Violation { check, at, record, node, told, evidence: seen.evidence(record) }
+fn violation(at: Time, record: RecordId, node: NodeId, description: &str, observed: &ObservedTx) -> Violation {
+    let (check, description) = (Rc::from(NAME), Rc::from(description));
+    Violation { check, at, record, node, told: description, evidence: observed.evidence(record) }
 }
 
 /// Returns whether a transaction can finish: all its nodes exist and are linked to the coordinator.
-fn can_end(tx: Tx, seen: &Seen, world: &World) -> bool {
+fn can_finish(tx: TxId, observed: &ObservedTx, world: &World) -> bool {
     let Some(coordinator) = world.node(tx.coordinator) else { return false };
-    seen.participants.iter().all(|node| world.node(*node).is_some() && coordinator.link(*node).is_some())
+    observed.participants.iter().all(|node| world.node(*node).is_some() && coordinator.link(*node).is_some())
 }
 
-impl Check for AtomicCommit {
+impl Check for AtomicCommitCheck {
     fn name(&self) -> &str {
         NAME
     }
     fn promise(&self) -> &str {
-        PROMISE
+        PROPERTY
     }
     fn events(&self) -> &'static [&'static str] {
         &["tx-began"]
     }
-    fn observe(&mut self, record: &Record, world: &World, found: &mut Vec<Violation>) {
+    fn observe(&mut self, record: &Record, world: &World, violations: &mut Vec<Violation>) {
         match &record.what {
-            What::Fact(Fact::Transaction(told)) => self.told(record, told, world, found),
-            What::Arrived { from, message: Message::Commit(Commit::Yes { tx }), .. }
+            RecordKind::Fact(Event::Transaction(event)) => self.on_event(record, event, world, violations),
+            RecordKind::Arrived { from, message: Message::Commit(Commit::Yes { tx }), .. }
                 if tx.coordinator == record.node =>
             {
-                if let Some(seen) = self.seen.get_mut(tx) {
-                    let seen = Rc::make_mut(seen);
-                    seen.arrived.extend((!seen.gave_up).then_some(*from));
+                if let Some(observed) = self.transactions.get_mut(tx) {
+                    let observed = Rc::make_mut(observed);
+                    observed.votes_received.extend((!observed.timed_out).then_some(*from));
                 }
             }
-            what if unsettles(what) => self.last_fault = record.at,
+            kind if is_disruption_or_loss(kind) => self.last_fault = record.at,
             _ => {}
         }
     }
     fn due(&self) -> Option<Time> {
         Some(self.next_check)
     }
-    fn on_due(&mut self, world: &World, found: &mut Vec<Violation>) {
+    fn on_due(&mut self, world: &World, violations: &mut Vec<Violation>) {
         self.next_check = world.now() + CHECK_INTERVAL;
-        let late = |last_fault: Time, seen: &Seen| world.now().since(seen.begun.max(last_fault)) > DECIDED_WITHIN;
+        let is_overdue = |last_fault: Time, observed: &ObservedTx| {
+            world.now().since(observed.started_at.max(last_fault)) > DECIDED_WITHIN
+        };
         let last_fault = self.last_fault;
-        if !self.seen.values().any(|seen| !seen.late && late(last_fault, seen) && seen.open().is_some()) {
+        if !self.transactions.values().any(|observed| {
+            !observed.reported_late && is_overdue(last_fault, observed) && observed.undecided_participant().is_some()
+        }) {
             return;
         }
-        if trouble(world) {
+        if has_fault(world) {
             self.last_fault = world.now();
             return;
         }
-        for (tx, seen) in self.seen.iter_mut() {
-            let open = seen.open().filter(|_| !seen.late && late(last_fault, seen) && can_end(*tx, seen, world));
-            let Some(node) = open else { continue };
-            let seen = Rc::make_mut(seen);
-            seen.late = true;
-            let (who, called) = (world.name(node), world.named(&tx.to_string()));
-            let told = tr!("AC5: {who} has not decided {called} within {DECIDED_WITHIN} after the last failure");
-            found.push(violation(world.now(), seen.record, node, &told, seen));
+        for (tx, observed) in self.transactions.iter_mut() {
+            let undecided = observed.undecided_participant().filter(|_| {
+                !observed.reported_late && is_overdue(last_fault, observed) && can_finish(*tx, observed, world)
+            });
+            let Some(node) = undecided else { continue };
+            let observed = Rc::make_mut(observed);
+            observed.reported_late = true;
+            let (node_name, tx_name) = (world.name(node), world.expand_names(&tx.to_string()));
+            let description =
+                tr!("AC5: {node_name} has not decided {tx_name} within {DECIDED_WITHIN} after the last failure");
+            violations.push(violation(world.now(), observed.record, node, &description, observed));
         }
     }
-    fn doubt(&self) -> Option<Doubt> {
+    fn doubt(&self) -> Option<Inconclusive> {
         self.limit.0
     }
-    fn weigh(&self, scale: &mut Scale) {
-        scale.own(self.seen.bytes());
-        for seen in self.seen.values() {
-            let lists = size_of_val(&*seen.yes) + size_of_val(&*seen.arrived) + size_of_val(&*seen.decisions);
-            let bytes = COUNTS + size_of::<Seen>() + size_of_val(&*seen.participants) + 2 * lists;
-            scale.shared(Rc::as_ptr(seen).addr(), bytes);
+    fn weigh(&self, scale: &mut MemoryUsage) {
+        scale.add_exclusive(self.transactions.bytes());
+        for observed in self.transactions.values() {
+            let lists = size_of_val(&*observed.yes_votes)
+                + size_of_val(&*observed.votes_received)
+                + size_of_val(&*observed.decisions);
+            let bytes = RC_HEADER_BYTES + size_of::<ObservedTx>() + size_of_val(&*observed.participants) + 2 * lists;
+            scale.add_shared(Rc::as_ptr(observed).addr(), bytes);
         }
     }
     fn clone_box(&self) -> Box<dyn Check> {
@@ -249,13 +287,13 @@ impl Check for AtomicCommit {
 }
 
 pub(super) const CHECK: CheckKind =
-    CheckKind { name: NAME, brief: "all participants commit or all abort", promise: PROMISE, make };
+    CheckKind { name: NAME, brief: "all participants commit or all abort", promise: PROPERTY, make: new_check };
 
-fn make() -> Box<dyn Check> {
-    Box::new(AtomicCommit {
-        seen: Table::new(),
+fn new_check() -> Box<dyn Check> {
+    Box::new(AtomicCommitCheck {
+        transactions: SortedMap::new(),
         last_fault: Time::ZERO,
         next_check: Time(CHECK_INTERVAL.0),
-        limit: Limit::default(),
+        limit: LimitTracker::default(),
     })
 }

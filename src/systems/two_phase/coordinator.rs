@@ -2,17 +2,17 @@
 //! [two-phase commit](super::protocol).
 
 use crate::common::health;
-use crate::model::{Fact, Family, Glyph, Message, Metric, Placeable};
-use crate::sim::{Component, Context, Dist, Lift, Look, Machine, Micros, NodeId, Work};
+use crate::model::{ComponentKind, Event, Family, Glyph, Message, Metric};
+use crate::sim::{Appearance, Component, Context, Dist, Machine, Micros, NodeId, PortAdapter, Work};
 
 use super::participant::TxParticipant;
 use super::protocol::{
-    Change, Coordinator, CoordinatorLog, CoordinatorRules, CoordinatorTimer, CoordinatorWrite, Log, Message as Commit,
-    Presume, Step,
+    Change, Coordinator, CoordinatorConfig, CoordinatorLog, CoordinatorTimer, CoordinatorWrite, LogMode,
+    Message as Commit, Presumption, Step,
 };
 
 /// Maximum number of participants in a transfer.
-const MAX_PARTIES: u32 = 16;
+const MAX_PARTICIPANTS: u32 = 16;
 
 crate::config! {
     /// Settings of a two-phase commit coordinator.
@@ -20,15 +20,15 @@ crate::config! {
         /// Transfers started per second, or 0 for none.
         rate: f64 = 2.0, in 0.0, 1000.0, "1/s";
         /// Number of participants per transfer: the first pays each of the others.
-        parties: u32 = 2, in 1, MAX_PARTIES, "";
+        parties: u32 = 2, in 1, MAX_PARTICIPANTS, "";
         /// Number of accounts per participant that transfers choose from.
         accounts: u32 = 8, in 1, 1000, "";
         /// Amount that each payee receives.
         amount: u32 = 10, in 0, 1000000, "";
         /// Protocol variant: presumed nothing, or presumed abort, which makes aborts cheaper.
-        presume: Presume = Presume::Nothing, in 0, 0, "";
+        presume: Presumption = Presumption::Nothing, in 0, 0, "";
         /// Durability of the decision before it is sent, where not-forced is an injected bug.
-        decision: Log = Log::Forced, in 0, 0, "";
+        decision: LogMode = LogMode::Forced, in 0, 0, "";
         /// Time to wait for votes before aborting.
         timeout: Micros = Micros::secs(1), in 0.001, 600.0, "";
         /// Time between retransmissions of a decision to participants that have not acknowledged it.
@@ -38,7 +38,7 @@ crate::config! {
 
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub enum Timer {
-    Next,
+    NextTransfer,
     Protocol(CoordinatorTimer),
 }
 
@@ -52,12 +52,12 @@ pub struct TxCoordinator {
 
 fn port<'c, 'a>(
     cx: &'c mut Context<'a, TxCoordinator>,
-) -> Lift<'c, 'a, TxCoordinator, Commit, CoordinatorTimer, CoordinatorWrite> {
-    Lift { cx, message: Message::Commit, timer: Timer::Protocol, write: |write| write }
+) -> PortAdapter<'c, 'a, TxCoordinator, Commit, CoordinatorTimer, CoordinatorWrite> {
+    PortAdapter { cx, message: Message::Commit, timer: Timer::Protocol, write: |write| write }
 }
 
-fn rules(config: &TxCoordinatorConfig) -> CoordinatorRules {
-    CoordinatorRules { presume: config.presume, log: config.decision, patience: config.timeout, again: config.again }
+fn protocol_config(config: &TxCoordinatorConfig) -> CoordinatorConfig {
+    CoordinatorConfig { presume: config.presume, log: config.decision, patience: config.timeout, again: config.again }
 }
 
 impl TxCoordinator {
@@ -66,48 +66,49 @@ impl TxCoordinator {
         let unit = cx.load_rng().unit();
         let rate = cx.config().rate;
         if rate > 0.0 {
-            cx.set(Timer::Next, Micros::from_f64(-libm::log(1.0 - unit) / rate * 1e6));
+            cx.set(Timer::NextTransfer, Micros::from_f64(-libm::log(1.0 - unit) / rate * 1e6));
         } else {
-            cx.cancel(&Timer::Next);
+            cx.cancel(&Timer::NextTransfer);
         }
     }
 
     /// Begins a transfer between random accounts. The random numbers consumed do not depend on the number of peers.
-    fn begin(&mut self, cx: &mut Context<Self>) {
+    fn begin_transfer(&mut self, cx: &mut Context<Self>) {
         let config = cx.config();
         let mut banks: Vec<NodeId> = cx.peers_of(TxParticipant::KIND).collect();
         let mut changes: Vec<Change> = Vec::new();
         for index in 0..config.parties as usize {
-            let left = banks.len().saturating_sub(index) as u64;
-            let (bank, account) = (cx.load_rng().below(left.max(1)), cx.load_rng().below(u64::from(config.accounts)));
-            if left > 0 {
+            let remaining = banks.len().saturating_sub(index) as u64;
+            let (bank, account) =
+                (cx.load_rng().below(remaining.max(1)), cx.load_rng().below(u64::from(config.accounts)));
+            if remaining > 0 {
                 banks.swap(index, index + bank as usize);
                 changes.push(Change { at: banks[index], account: account as u32, amount: i64::from(config.amount) });
             }
         }
-        let paid = changes.len() as i64 - 1;
+        let payees = changes.len() as i64 - 1;
         if let Some(first) = changes.first_mut() {
-            first.amount *= -paid;
-            self.protocol.begin(&mut port(cx), &rules(config), &changes);
+            first.amount *= -payees;
+            self.protocol.begin(&mut port(cx), &protocol_config(config), &changes);
         }
         TxCoordinator::schedule_next(cx);
     }
 
     /// Records the protocol's output events and metrics.
-    fn flush_events(&mut self, cx: &mut Context<Self>) {
-        let news = std::mem::take(&mut self.protocol.news);
-        for _ in 0..news.forced {
+    fn flush_outputs(&mut self, cx: &mut Context<Self>) {
+        let output = std::mem::take(&mut self.protocol.news);
+        for _ in 0..output.forced {
             cx.measure("forced writes", 1);
         }
-        for told in news.told {
-            if let Step::Decided { commit, after, .. } = told.step {
+        for event in output.told {
+            if let Step::Decided { commit, after: elapsed, .. } = event.step {
                 let (name, count) =
                     if commit { ("committed", &mut self.committed) } else { ("aborted", &mut self.aborted) };
                 *count += 1;
                 cx.measure(name, 1);
-                cx.measure(if commit { "commit" } else { "abort" }, after);
+                cx.measure(if commit { "commit" } else { "abort" }, elapsed);
             }
-            cx.fact(Fact::Transaction(told));
+            cx.emit(Event::Transaction(event));
         }
     }
 }
@@ -120,9 +121,9 @@ impl Component for TxCoordinator {
 
     fn boot(cx: &mut Context<Self>, disk: &CoordinatorLog) -> Self {
         let mut coordinator = TxCoordinator { protocol: Coordinator::boot(disk, cx.now()), committed: 0, aborted: 0 };
-        let rules = rules(cx.config());
-        coordinator.protocol.start(&mut port(cx), &rules);
-        coordinator.flush_events(cx);
+        let config = protocol_config(cx.config());
+        coordinator.protocol.start(&mut port(cx), &config);
+        coordinator.flush_outputs(cx);
         TxCoordinator::schedule_next(cx);
         coordinator
     }
@@ -130,49 +131,49 @@ impl Component for TxCoordinator {
     fn on_message(&mut self, cx: &mut Context<Self>, from: NodeId, message: Message) {
         match message {
             Message::Commit(message) => {
-                let rules = rules(cx.config());
-                self.protocol.on_message(&mut port(cx), &rules, from, &message);
-                self.flush_events(cx);
+                let config = protocol_config(cx.config());
+                self.protocol.on_message(&mut port(cx), &config, from, &message);
+                self.flush_outputs(cx);
             }
             Message::Health(health::Message::Ping { round }) => cx.send(from, health::Message::Pong { round }.into()),
-            other => crate::common::not_understood(cx, from, &other),
+            other => crate::common::log_unexpected_message(cx, from, &other),
         }
     }
 
     fn on_timer(&mut self, cx: &mut Context<Self>, timer: Timer) {
         match timer {
-            Timer::Next => self.begin(cx),
+            Timer::NextTransfer => self.begin_transfer(cx),
             Timer::Protocol(timer) => {
-                let rules = rules(cx.config());
-                self.protocol.on_timer(&mut port(cx), &rules, timer);
+                let config = protocol_config(cx.config());
+                self.protocol.on_timer(&mut port(cx), &config, timer);
             }
         }
-        self.flush_events(cx);
+        self.flush_outputs(cx);
     }
 
     fn on_dial(&mut self, cx: &mut Context<Self>) {
         TxCoordinator::schedule_next(cx);
     }
 
-    fn look(&self, _: &TxCoordinatorConfig) -> Look {
-        let (voting, telling) = (self.protocol.voting(), self.protocol.telling());
+    fn look(&self, _: &TxCoordinatorConfig) -> Appearance {
+        let (voting, notifying) = (self.protocol.voting(), self.protocol.notifying());
         let lines = vec![
             ("awaiting votes", voting.to_string()),
-            ("awaiting acknowledgments", telling.to_string()),
+            ("awaiting acknowledgments", notifying.to_string()),
             ("committed", self.committed.to_string()),
             ("aborted", self.aborted.to_string()),
         ];
-        let role = match (voting, telling) {
+        let role = match (voting, notifying) {
             (0, 0) => "idle",
             (0, _) => "phase two",
             _ => "phase one",
         };
-        Look { role: role.into(), ready: true, lines, ..Look::default() }
+        Appearance { role: role.into(), ready: true, lines, ..Appearance::default() }
     }
 
     fn timer_name(timer: &Timer) -> &'static str {
         match timer {
-            Timer::Next => "next transfer",
+            Timer::NextTransfer => "next transfer",
             Timer::Protocol(CoordinatorTimer::Ready) => "ready",
             Timer::Protocol(CoordinatorTimer::Votes(_)) => "vote timeout",
             Timer::Protocol(CoordinatorTimer::Decided(_)) => "decision written",
@@ -185,7 +186,7 @@ impl Component for TxCoordinator {
     }
 }
 
-impl Placeable for TxCoordinator {
+impl ComponentKind for TxCoordinator {
     const KIND: &'static str = "tx-coordinator";
     const TITLE: &'static str = "2PC coordinator";
     const ABOUT: &'static str = "Transfers money between accounts at several participants using two-phase commit.";

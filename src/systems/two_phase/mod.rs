@@ -6,10 +6,13 @@ mod participant;
 pub mod protocol;
 mod state;
 
-use crate::model::{Kind, System};
+use crate::model::{KindInfo, System};
 
 pub(super) const SYSTEM: System = System {
-    components: &[(14, Kind::of::<coordinator::TxCoordinator>()), (15, Kind::of::<participant::TxParticipant>())],
+    components: &[
+        (14, KindInfo::of::<coordinator::TxCoordinator>()),
+        (15, KindInfo::of::<participant::TxParticipant>()),
+    ],
     checks: &[check::CHECK],
     view: state::VIEW,
 };

@@ -1,16 +1,16 @@
 //! A participant component for [two-phase commit](super::protocol): stores accounts, locks them, and votes.
 
 use crate::common::health;
-use crate::model::{Fact, Family, Glyph, Message, Metric, Placeable};
-use crate::sim::{Cell, Component, Context, Dist, Lift, Look, Machine, Micros, NodeId, Work};
+use crate::model::{ComponentKind, Event, Family, Glyph, Message, Metric};
+use crate::sim::{Appearance, Component, Context, Dist, LogCell, Machine, Micros, NodeId, PortAdapter, Work};
 
 use super::protocol::{
-    InDoubt, Log, Message as Commit, Participant, ParticipantLog, ParticipantRules, ParticipantTimer, ParticipantWrite,
-    Step,
+    InDoubtPolicy, LogMode, Message as Commit, Participant, ParticipantConfig, ParticipantLog, ParticipantTimer,
+    ParticipantWrite, Step,
 };
 
 /// Number of accounts that the inspector shows.
-const CELLS: u32 = 8;
+const DISPLAYED_ACCOUNTS: u32 = 8;
 
 crate::config! {
     /// Settings of a two-phase commit participant.
@@ -20,9 +20,9 @@ crate::config! {
         /// Initial balance of each account.
         opening: u32 = 100, in 0, 1000000000, "";
         /// Durability of a Yes vote before it is sent, where not-forced is an injected bug.
-        vote: Log = Log::Forced, in 0, 0, "";
+        vote: LogMode = LogMode::Forced, in 0, 0, "";
         /// Action after voting Yes and receiving no decision, where heuristic-abort is an injected bug.
-        in_doubt: InDoubt = InDoubt::AskCoordinator, in 0, 0, "";
+        in_doubt: InDoubtPolicy = InDoubtPolicy::AskCoordinator, in 0, 0, "";
         /// Time to wait for a decision before requesting it, and between repeated requests.
         timeout: Micros = Micros::ms(1500), in 0.001, 600.0, "";
     }
@@ -42,12 +42,12 @@ pub struct TxParticipant {
 
 fn port<'c, 'a>(
     cx: &'c mut Context<'a, TxParticipant>,
-) -> Lift<'c, 'a, TxParticipant, Commit, ParticipantTimer, ParticipantWrite> {
-    Lift { cx, message: Message::Commit, timer: Timer, write: |write| write }
+) -> PortAdapter<'c, 'a, TxParticipant, Commit, ParticipantTimer, ParticipantWrite> {
+    PortAdapter { cx, message: Message::Commit, timer: Timer, write: |write| write }
 }
 
-fn rules(config: &TxParticipantConfig) -> ParticipantRules {
-    ParticipantRules {
+fn protocol_config(config: &TxParticipantConfig) -> ParticipantConfig {
+    ParticipantConfig {
         accounts: config.accounts,
         opening: config.opening,
         log: config.vote,
@@ -58,21 +58,21 @@ fn rules(config: &TxParticipantConfig) -> ParticipantRules {
 
 impl TxParticipant {
     /// Records the protocol's output events and metrics.
-    fn flush_events(&mut self, cx: &mut Context<Self>) {
-        let news = std::mem::take(&mut self.protocol.news);
-        for _ in 0..news.forced {
+    fn flush_outputs(&mut self, cx: &mut Context<Self>) {
+        let output = std::mem::take(&mut self.protocol.news);
+        for _ in 0..output.forced {
             cx.measure("forced writes", 1);
         }
-        for told in news.told {
-            match told.step {
-                Step::Decided { commit, after, .. } => {
+        for event in output.told {
+            match event.step {
+                Step::Decided { commit, after: elapsed, .. } => {
                     *(if commit { &mut self.committed } else { &mut self.aborted }) += 1;
-                    cx.measure("locked", after);
+                    cx.measure("locked", elapsed);
                 }
                 Step::Voted { yes: false } => cx.measure("refused", 1),
                 _ => {}
             }
-            cx.fact(Fact::Transaction(told));
+            cx.emit(Event::Transaction(event));
         }
     }
 }
@@ -85,40 +85,40 @@ impl Component for TxParticipant {
 
     fn boot(cx: &mut Context<Self>, disk: &ParticipantLog) -> Self {
         let mut participant = TxParticipant { protocol: Participant::boot(disk, cx.now()), committed: 0, aborted: 0 };
-        let rules = rules(cx.config());
-        participant.protocol.start(&mut port(cx), &rules);
-        participant.flush_events(cx);
+        let config = protocol_config(cx.config());
+        participant.protocol.start(&mut port(cx), &config);
+        participant.flush_outputs(cx);
         participant
     }
 
     fn on_message(&mut self, cx: &mut Context<Self>, from: NodeId, message: Message) {
         match message {
             Message::Commit(message) => {
-                let rules = rules(cx.config());
-                self.protocol.on_message(&mut port(cx), &rules, from, message);
-                self.flush_events(cx);
+                let config = protocol_config(cx.config());
+                self.protocol.on_message(&mut port(cx), &config, from, message);
+                self.flush_outputs(cx);
             }
             Message::Health(health::Message::Ping { round }) => cx.send(from, health::Message::Pong { round }.into()),
-            other => crate::common::not_understood(cx, from, &other),
+            other => crate::common::log_unexpected_message(cx, from, &other),
         }
     }
 
     fn on_timer(&mut self, cx: &mut Context<Self>, Timer(timer): Timer) {
-        let rules = rules(cx.config());
-        self.protocol.on_timer(&mut port(cx), &rules, timer);
+        let config = protocol_config(cx.config());
+        self.protocol.on_timer(&mut port(cx), &config, timer);
         // A blocked transaction may never release its locks, so each timeout reports their age.
         if let ParticipantTimer::Unheard(tx) = timer
             && let Some(since) = self.protocol.locked_since(tx)
         {
             cx.measure("locked", cx.now().since(since).0);
         }
-        self.flush_events(cx);
+        self.flush_outputs(cx);
     }
 
-    fn look(&self, config: &TxParticipantConfig) -> Look {
-        let rules = rules(config);
+    fn look(&self, config: &TxParticipantConfig) -> Appearance {
+        let protocol_config = protocol_config(config);
         let mut lines = vec![
-            ("total balance", self.protocol.total(&rules).to_string()),
+            ("total balance", self.protocol.total(&protocol_config).to_string()),
             ("prepared transactions", self.protocol.prepared().to_string()),
             ("committed", self.committed.to_string()),
             ("aborted", self.aborted.to_string()),
@@ -130,12 +130,12 @@ impl Component for TxParticipant {
             () => "ready",
         };
         let locked = self.protocol.locks();
-        let cell = |account: u32| Cell {
-            text: tr!("{account}: {}", self.protocol.balance(&rules, account)),
+        let cell = |account: u32| LogCell {
+            text: tr!("{account}: {}", self.protocol.balance(&protocol_config, account)),
             settled: !locked.contains(&account),
         };
-        let log = (0..config.accounts.min(CELLS)).map(cell).collect();
-        Look { role: role.into(), star: false, ready: true, lines, log }
+        let log = (0..config.accounts.min(DISPLAYED_ACCOUNTS)).map(cell).collect();
+        Appearance { role: role.into(), star: false, ready: true, lines, log }
     }
 
     fn timer_name(Timer(timer): &Timer) -> &'static str {
@@ -155,7 +155,7 @@ impl Component for TxParticipant {
     }
 }
 
-impl Placeable for TxParticipant {
+impl ComponentKind for TxParticipant {
     const KIND: &'static str = "tx-participant";
     const TITLE: &'static str = "2PC participant";
     const ABOUT: &'static str =

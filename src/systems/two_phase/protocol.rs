@@ -12,7 +12,7 @@
 //!
 //! - VOTE-REQ carries the account changes, so a participant has no earlier phase in which to wait. It votes No if an
 //!   account is locked or has insufficient funds, so no transaction waits for a lock and there are no deadlocks.
-//! - A participant retains only its last [`KEPT`] decisions. For older transactions it ignores decision requests and
+//! - A participant retains only its last [`MAX_RETAINED_DECISIONS`] decisions. For older transactions it ignores decision requests and
 //!   votes No, which cannot change the outcome.
 
 mod coordinator;
@@ -20,25 +20,25 @@ mod participant;
 #[cfg(test)]
 mod tests;
 
-pub use coordinator::{Coordinator, CoordinatorLog, CoordinatorRules, CoordinatorTimer, CoordinatorWrite};
-pub use participant::{Participant, ParticipantLog, ParticipantRules, ParticipantTimer, ParticipantWrite};
+pub use coordinator::{Coordinator, CoordinatorConfig, CoordinatorLog, CoordinatorTimer, CoordinatorWrite};
+pub use participant::{Participant, ParticipantConfig, ParticipantLog, ParticipantTimer, ParticipantWrite};
 
 use std::rc::Rc;
 
-use crate::model::{Family, Form, Wire};
+use crate::model::{Family, MessageRole, WireMessage};
 use crate::sim::NodeId;
 
 /// Maximum number of open transactions per node. Beyond it, a coordinator begins none and a participant votes No.
 pub const MAX_OPEN: usize = 1_024;
 /// How many of its last decisions a participant remembers. It does not answer queries about older ones.
-pub const KEPT: usize = 4_096;
+pub const MAX_RETAINED_DECISIONS: usize = 4_096;
 /// The range of transaction numbers for each coordinator incarnation. A coordinator that exhausts its range begins no
 /// more transactions until it restarts.
-pub const A_LIFE: u64 = 10_000_000;
+pub const IDS_PER_INCARNATION: u64 = 10_000_000;
 
 crate::choice! {
     /// The outcome presumed for a transaction that has no log record.
-    pub enum Presume {
+    pub enum Presumption {
         /// Presumed nothing: aborts are forced to disk and acknowledged, just like commits.
         Nothing = "nothing",
         /// Presumed abort: aborts are neither forced to disk nor acknowledged.
@@ -48,7 +48,7 @@ crate::choice! {
 
 crate::choice! {
     /// Whether a log record reaches disk before the corresponding message is sent.
-    pub enum Log {
+    pub enum LogMode {
         /// The node waits for the log record to reach disk before it sends the message.
         Forced = "forced",
         /// Injected bug: the node sends the message first, so a crash can lose the log record.
@@ -58,7 +58,7 @@ crate::choice! {
 
 crate::choice! {
     /// The action of a participant that voted Yes and has not received the decision.
-    pub enum InDoubt {
+    pub enum InDoubtPolicy {
         /// The participant keeps requesting the decision from the coordinator.
         AskCoordinator = "ask-coordinator",
         /// The participant also queries the other participants (the cooperative termination protocol).
@@ -70,13 +70,13 @@ crate::choice! {
 
 /// A transaction ID.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
-pub struct Tx {
+pub struct TxId {
     pub coordinator: NodeId,
     /// Unique per coordinator.
     pub number: u64,
 }
 
-impl std::fmt::Display for Tx {
+impl std::fmt::Display for TxId {
     fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
         write!(f, "T{} of {}", self.number, self.coordinator)
     }
@@ -94,20 +94,20 @@ pub struct Change {
 
 /// The description of a transaction that every participant receives.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
-pub struct Terms {
+pub struct TxSpec {
     /// In ascending order.
     pub participants: Rc<[NodeId]>,
     pub changes: Rc<[Change]>,
     /// The outcome presumed when the coordinator has no record.
-    pub presume: Presume,
+    pub presume: Presumption,
 }
 
-impl Terms {
-    pub fn new(changes: &[Change], presume: Presume) -> Terms {
+impl TxSpec {
+    pub fn new(changes: &[Change], presume: Presumption) -> TxSpec {
         let mut participants: Vec<NodeId> = changes.iter().map(|change| change.at).collect();
         participants.sort_unstable();
         participants.dedup();
-        Terms { participants: participants.into(), changes: changes.into(), presume }
+        TxSpec { participants: participants.into(), changes: changes.into(), presume }
     }
     /// Returns the changes at one participant.
     pub fn at(&self, participant: NodeId) -> impl Iterator<Item = &Change> {
@@ -119,28 +119,28 @@ impl Terms {
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub enum Message {
     /// Requests that a participant prepare its changes and vote.
-    VoteReq { tx: Tx, terms: Terms },
+    VoteReq { tx: TxId, terms: TxSpec },
     /// The participant is prepared, and can no longer abort unilaterally.
-    Yes { tx: Tx },
+    Yes { tx: TxId },
     /// The participant has aborted.
-    No { tx: Tx },
+    No { tx: TxId },
     /// The decision is to commit.
-    Commit { tx: Tx },
+    Commit { tx: TxId },
     /// The decision is to abort.
     Abort {
-        tx: Tx,
+        tx: TxId,
         /// Whether the coordinator expects an acknowledgment.
         ack: bool,
     },
     /// The decision is durable at the participant.
-    Ack { tx: Tx },
+    Ack { tx: TxId },
     /// An in-doubt participant requests the decision.
-    DecisionReq { tx: Tx },
+    DecisionReq { tx: TxId },
 }
 
 impl Message {
     /// Returns the message's transaction.
-    pub fn tx(&self) -> Tx {
+    pub fn tx(&self) -> TxId {
         match self {
             Message::VoteReq { tx, .. }
             | Message::Yes { tx }
@@ -153,7 +153,7 @@ impl Message {
     }
 }
 
-impl Wire for Message {
+impl WireMessage for Message {
     const FAMILY: Family = Family::Storage;
     fn name(&self) -> &'static str {
         match self {
@@ -166,28 +166,28 @@ impl Wire for Message {
             Message::DecisionReq { .. } => "DecisionReq",
         }
     }
-    fn form(&self) -> Form {
+    fn form(&self) -> MessageRole {
         match self {
-            Message::VoteReq { .. } | Message::DecisionReq { .. } => Form::Request,
-            Message::Yes { .. } | Message::Commit { .. } => Form::Accept,
-            Message::No { .. } | Message::Abort { .. } => Form::Refuse,
-            Message::Ack { .. } => Form::Reply,
+            Message::VoteReq { .. } | Message::DecisionReq { .. } => MessageRole::Request,
+            Message::Yes { .. } | Message::Commit { .. } => MessageRole::Accept,
+            Message::No { .. } | Message::Abort { .. } => MessageRole::Refuse,
+            Message::Ack { .. } => MessageRole::Reply,
         }
     }
     fn bytes(&self) -> u32 {
         match self {
-            Message::VoteReq { terms, .. } => 32 + 16 * terms.changes.len() as u32,
+            Message::VoteReq { terms: spec, .. } => 32 + 16 * spec.changes.len() as u32,
             _ => 32,
         }
     }
     fn fields(&self) -> Vec<(&'static str, String)> {
         let mut fields = vec![("transaction", self.tx().to_string())];
-        if let Message::VoteReq { terms, .. } = self {
+        if let Message::VoteReq { terms: spec, .. } = self {
             let change = |change: &Change| {
                 let sign = if change.amount < 0 { "−" } else { "+" };
                 tr!("{} account {} {sign}{}", change.at, change.account, change.amount.unsigned_abs())
             };
-            fields.push(("changes", terms.changes.iter().map(change).collect::<Vec<_>>().join(", ")));
+            fields.push(("changes", spec.changes.iter().map(change).collect::<Vec<_>>().join(", ")));
         }
         fields
     }
@@ -201,8 +201,8 @@ impl Wire for Message {
 
 /// A transaction event, for the checks and the event log.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
-pub struct Told {
-    pub tx: Tx,
+pub struct TwoPhaseEvent {
+    pub tx: TxId,
     pub step: Step,
 }
 
@@ -229,7 +229,7 @@ pub enum Step {
     Ended,
 }
 
-impl Told {
+impl TwoPhaseEvent {
     /// Every value that [`name`](Self::name) returns.
     pub(crate) const NAMES: &[&str] =
         &["tx-began", "voted-yes", "voted-no", "in-doubt", "votes-late", "tx-committed", "tx-aborted", "tx-ended"];
@@ -265,15 +265,15 @@ impl Told {
 
 /// A handler's output, for the host component to record. Empty between handlers.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Hash)]
-pub struct News {
+pub struct Output {
     /// The events, in order.
-    pub told: Vec<Told>,
+    pub told: Vec<TwoPhaseEvent>,
     /// Number of forced (synchronous) writes.
     pub forced: u64,
 }
 
-impl News {
-    fn tell(&mut self, tx: Tx, step: Step) {
-        self.told.push(Told { tx, step });
+impl Output {
+    fn emit(&mut self, tx: TxId, step: Step) {
+        self.told.push(TwoPhaseEvent { tx, step });
     }
 }

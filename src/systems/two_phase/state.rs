@@ -1,7 +1,7 @@
 //! The state view of two-phase commit: the phase of each coordinator and participant over time.
 
 use crate::model::state::{Badge, Chip, Hue, Panel, Rank, Scope, Span, StateView, Widget};
-use crate::model::{Fact, Node};
+use crate::model::{Event, Node};
 use crate::sim::{Micros, NodeId, Time};
 
 use super::coordinator::TxCoordinator;
@@ -13,13 +13,13 @@ pub(super) const VIEW: StateView = StateView { panels, badge };
 const WINDOW: Micros = Micros::secs(4);
 
 /// Returns a node's finished phases, each followed by its decision.
-fn finished(scope: &Scope, id: NodeId, phase: &Chip) -> Vec<Span> {
+fn finished_spans(scope: &Scope, id: NodeId, phase: &Chip) -> Vec<Span> {
     let (mut spans, mut decisions) = (Vec::new(), Vec::new());
-    for (at, _, fact) in scope.events().filter(|(_, node, _)| *node == id) {
-        if let Fact::Transaction(event) = fact
-            && let Step::Decided { commit, after, .. } = event.step
+    for (at, _, emitted) in scope.events().filter(|(_, node, _)| *node == id) {
+        if let Event::Transaction(event) = emitted
+            && let Step::Decided { commit, after: elapsed, .. } = event.step
         {
-            spans.push(Span::new(Time(at.0.saturating_sub(after)), at, phase.clone()));
+            spans.push(Span::new(Time(at.0.saturating_sub(elapsed)), at, phase.clone()));
             decisions
                 .push(Span::event(at, if commit { Chip::solid("C", Hue::Good) } else { Chip::solid("A", Hue::Plain) }));
         }
@@ -31,20 +31,20 @@ fn panels(scope: &Scope) -> Vec<Panel> {
     let (voting, prepared) = (Chip::light("voting", Hue::Series(0)), Chip::light("prepared", Hue::Caution));
     let mut lanes = Vec::new();
     for coordinator in scope.all::<TxCoordinator>() {
-        let mut spans = finished(scope, coordinator.id, &voting);
+        let mut spans = finished_spans(scope, coordinator.id, &voting);
         let undecided = coordinator.state.into_iter().flat_map(|state| state.protocol.undecided_since());
         spans.extend(undecided.map(|since| Span::new(since, scope.now(), voting.clone())));
         lanes.push(scope.lane(scope.label(coordinator.id), spans));
     }
     for participant in scope.all::<TxParticipant>() {
-        let mut spans = finished(scope, participant.id, &prepared);
+        let mut spans = finished_spans(scope, participant.id, &prepared);
         let mut label = scope.label(participant.id);
         if let Some(protocol) = participant.state.map(|state| &state.protocol) {
             let open = |in_doubt: bool| protocol.prepared.values().filter(move |open| open.in_doubt == in_doubt);
-            let blocked = Chip::solid("in doubt: blocked, locks held", Hue::Bad).or("blocked");
+            let blocked = Chip::solid("in doubt: blocked, locks held", Hue::Bad).with_short("blocked");
             spans.extend(open(false).map(|open| Span::new(open.since, scope.now(), prepared.clone())));
             spans.extend(open(true).map(|open| open.since).min().map(|since| Span::new(since, scope.now(), blocked)));
-            label = label.note(tr!("{} locked", protocol.locks().len()), Hue::Plain.unless(open(true).count() > 0));
+            label = label.note(tr!("{} locked", protocol.locks().len()), Hue::Plain.bad_if(open(true).count() > 0));
         }
         lanes.push(scope.lane(label, spans));
     }
@@ -57,6 +57,6 @@ fn badge(node: &Node, _: Time) -> Option<Badge> {
     let blocked = protocol.in_doubt().next().is_some();
     Some(
         Badge::default()
-            .colored(if protocol.prepared() > 0 { Hue::Caution.unless(blocked) } else { Hue::Series(3) }, blocked),
+            .colored(if protocol.prepared() > 0 { Hue::Caution.bad_if(blocked) } else { Hue::Series(3) }, blocked),
     )
 }

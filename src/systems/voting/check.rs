@@ -7,96 +7,101 @@
 
 use std::rc::Rc;
 
-use crate::model::{Check, CheckKind, Fact, Record, Violation, What, World};
-use crate::sim::{RecordId, Scale, Table};
+use crate::model::{Check, CheckKind, Event, Record, RecordKind, Violation, World};
+use crate::sim::{MemoryUsage, RecordId, SortedMap};
 
-use super::lying::{self, Liars};
-use super::protocol::Told;
+use super::check_state::{self, ByzantineNodes};
+use super::protocol::VoteEvent;
 
 const NAME: &str = "voted";
-const PROMISE: &str =
+const PROPERTY: &str =
     "While fewer than half of the inputs are faulty or missing, the output lies between two correct sensor readings.";
-pub const ROUNDS: usize = 64;
+pub const MAX_TRACKED_ROUNDS: usize = 64;
 
 #[derive(Clone, Debug, Default)]
-struct Round {
+struct RoundObservations {
     /// The readings of correct sensors, with their records.
-    honest: Vec<(i64, RecordId)>,
-    liars: u32,
+    correct_readings: Vec<(i64, RecordId)>,
+    faulty_sensors: u32,
     /// The maximum number of inputs that any voter missed.
     missing: u32,
-    of: u32,
+    total_inputs: u32,
 }
 
 #[derive(Clone, Debug, Default)]
-struct Voted {
-    rounds: Table<u64, Rc<Round>>,
-    liars: Liars,
+struct VotingCheck {
+    rounds: SortedMap<u64, Rc<RoundObservations>>,
+    byzantine: ByzantineNodes,
 }
 
-impl Voted {
-    fn round(&mut self, number: u64) -> Option<&mut Round> {
-        lying::round(&mut self.rounds, number, ROUNDS)
+impl VotingCheck {
+    fn round_mut(&mut self, number: u64) -> Option<&mut RoundObservations> {
+        check_state::round_mut(&mut self.rounds, number, MAX_TRACKED_ROUNDS)
     }
 
-    fn acted(&mut self, record: &Record, number: u64, value: i64, world: &World) -> Option<Violation> {
-        let byzantine = self.liars.count(world);
+    fn check_output(&mut self, record: &Record, number: u64, value: i64, world: &World) -> Option<Violation> {
+        let byzantine = self.byzantine.count(world);
         let round = self.rounds.get(&number)?;
-        let faulty = round.liars + round.missing + byzantine;
-        if 2 * faulty >= round.of {
+        let faulty = round.faulty_sensors + round.missing + byzantine;
+        if 2 * faulty >= round.total_inputs {
             return None;
         }
-        let low = round.honest.iter().map(|(reading, _)| *reading).min()?;
-        let high = round.honest.iter().map(|(reading, _)| *reading).max()?;
+        let low = round.correct_readings.iter().map(|(reading, _)| *reading).min()?;
+        let high = round.correct_readings.iter().map(|(reading, _)| *reading).max()?;
         if (low..=high).contains(&value) {
             return None;
         }
-        let me = world.name(record.node);
-        let told = tr!(
-            "{me} outputs {value} in round {number}, but correct sensors read {low} to {high}; \
+        let voter = world.name(record.node);
+        let description = tr!(
+            "{voter} outputs {value} in round {number}, but correct sensors read {low} to {high}; \
              {faulty} of {} inputs were faulty",
-            round.of
+            round.total_inputs
         );
-        let mut evidence: Vec<RecordId> = round.honest.iter().map(|(_, record)| *record).collect();
+        let mut evidence: Vec<RecordId> = round.correct_readings.iter().map(|(_, record)| *record).collect();
         evidence.push(record.id);
         let (at, record, node) = (record.at, record.id, record.node);
-        Some(Violation { check: Rc::from(NAME), at, record, node, told: Rc::from(told), evidence })
+        Some(Violation { check: Rc::from(NAME), at, record, node, told: Rc::from(description), evidence })
     }
 }
 
-impl Check for Voted {
+impl Check for VotingCheck {
     fn name(&self) -> &str {
         NAME
     }
     fn promise(&self) -> &str {
-        PROMISE
+        PROPERTY
     }
     fn events(&self) -> &'static [&'static str] {
         &["acted"]
     }
-    fn observe(&mut self, record: &Record, world: &World, found: &mut Vec<Violation>) {
+    fn observe(&mut self, record: &Record, world: &World, violations: &mut Vec<Violation>) {
         match &record.what {
-            What::Spoilt { .. } => self.liars.spoilt(record),
-            What::Fact(Fact::Vote(Told::Sensed { round, reading, said })) => {
-                let Some(round) = self.round(*round) else { return };
-                if reading == said {
-                    round.honest.push((*reading, record.id));
+            RecordKind::Spoilt { .. } => self.byzantine.record_corruption(record),
+            RecordKind::Fact(Event::Vote(VoteEvent::Sensed { round, reading, said: reported })) => {
+                let Some(round) = self.round_mut(*round) else { return };
+                if reading == reported {
+                    round.correct_readings.push((*reading, record.id));
                 } else {
-                    round.liars += 1;
+                    round.faulty_sensors += 1;
                 }
             }
-            What::Fact(Fact::Vote(Told::Heard { round, missing, of })) => {
-                let Some(round) = self.round(*round) else { return };
-                (round.missing, round.of) = (round.missing.max(*missing), round.of.max(*of));
+            RecordKind::Fact(Event::Vote(VoteEvent::Heard { round, missing, of: expected })) => {
+                let Some(round) = self.round_mut(*round) else { return };
+                (round.missing, round.total_inputs) = (round.missing.max(*missing), round.total_inputs.max(*expected));
             }
-            What::Fact(Fact::Vote(Told::Acted { round, value: Some(value) })) => {
-                found.extend(self.acted(record, *round, *value, world));
+            RecordKind::Fact(Event::Vote(VoteEvent::Acted { round, value: Some(value) })) => {
+                violations.extend(self.check_output(record, *round, *value, world));
             }
             _ => {}
         }
     }
-    fn weigh(&self, scale: &mut Scale) {
-        lying::weigh(&self.rounds, &self.liars, |round| round.honest.capacity() * size_of::<(i64, RecordId)>(), scale);
+    fn weigh(&self, scale: &mut MemoryUsage) {
+        check_state::report_size(
+            &self.rounds,
+            &self.byzantine,
+            |round| round.correct_readings.capacity() * size_of::<(i64, RecordId)>(),
+            scale,
+        );
     }
     fn clone_box(&self) -> Box<dyn Check> {
         Box::new(self.clone())
@@ -104,8 +109,8 @@ impl Check for Voted {
 }
 
 pub(super) const CHECK: CheckKind =
-    CheckKind { name: NAME, brief: "output matches correct sensors", promise: PROMISE, make };
+    CheckKind { name: NAME, brief: "output matches correct sensors", promise: PROPERTY, make };
 
 fn make() -> Box<dyn Check> {
-    Box::new(Voted::default())
+    Box::new(VotingCheck::default())
 }

@@ -3,19 +3,19 @@
 //! The check verifies that the output lies between two correct readings while fewer than half of the inputs are faulty.
 
 mod check;
-pub(super) mod lying;
+pub(super) mod check_state;
 pub mod protocol;
 mod sensor;
 pub(super) mod state;
 mod voter;
 
 pub(super) use sensor::Sensor;
-pub(super) use voter::Designs;
+pub(super) use voter::SoftwareDiversity;
 
-use crate::model::{Kind, System};
+use crate::model::{KindInfo, System};
 
 pub(super) const SYSTEM: System = System {
-    components: &[(26, Kind::of::<Sensor>()), (27, Kind::of::<voter::Voter>())],
+    components: &[(26, KindInfo::of::<Sensor>()), (27, KindInfo::of::<voter::Voter>())],
     checks: &[check::CHECK],
     view: state::VIEW,
 };

@@ -11,8 +11,8 @@
 //! sensors, which never agree exactly. A median has no such requirement: if fewer than half of the inputs are faulty,
 //! it lies between two correct ones. A single faulty input can shift a mean arbitrarily.
 
-use crate::model::{Family, Form, Wire};
-use crate::sim::{NodeId, Table};
+use crate::model::{Family, MessageRole, WireMessage};
+use crate::sim::{NodeId, SortedMap};
 
 /// The maximum number of inputs per voter. Further ones are ignored.
 pub const MAX_INPUTS: usize = 64;
@@ -21,7 +21,7 @@ pub const MAX_ROUNDS: usize = 16;
 
 crate::choice! {
     /// How a voter selects its output.
-    pub enum Rule {
+    pub enum VotingRule {
         /// The voter outputs the value on which more than half of all inputs agree exactly, or nothing.
         Exact = "exact-majority",
         /// The voter outputs the middle value, or the mean of the two middle values for an even number of inputs.
@@ -41,13 +41,13 @@ pub struct Sample {
     pub value: i64,
 }
 
-impl Wire for Sample {
+impl WireMessage for Sample {
     const FAMILY: Family = Family::Work;
     fn name(&self) -> &'static str {
         "Sample"
     }
-    fn form(&self) -> Form {
-        Form::Request
+    fn form(&self) -> MessageRole {
+        MessageRole::Request
     }
     fn bytes(&self) -> u32 {
         24
@@ -57,15 +57,15 @@ impl Wire for Sample {
     }
     fn spoil(&mut self, random: u64) -> bool {
         // Shift the value up or down by a large random amount.
-        let far = 1_000 + (random % 9_000) as i64;
-        self.value = self.value.saturating_add(if random & 1 == 0 { far } else { -far });
+        let offset = 1_000 + (random % 9_000) as i64;
+        self.value = self.value.saturating_add(if random & 1 == 0 { offset } else { -offset });
         true
     }
 }
 
 /// A voting event, for the checks and the log.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
-pub enum Told {
+pub enum VoteEvent {
     /// A sensor took a sample.
     Sensed {
         round: u64,
@@ -90,35 +90,41 @@ pub enum Told {
     },
 }
 
-impl Told {
+impl VoteEvent {
     /// Every value that [`name`](Self::name) returns.
     pub(crate) const NAMES: &[&str] = &["sensed", "heard", "acted"];
 
     /// Returns the event's name in conditions.
     pub fn name(&self) -> &'static str {
         match self {
-            Told::Sensed { .. } => "sensed",
-            Told::Heard { .. } => "heard",
-            Told::Acted { .. } => "acted",
+            VoteEvent::Sensed { .. } => "sensed",
+            VoteEvent::Heard { .. } => "heard",
+            VoteEvent::Acted { .. } => "acted",
         }
     }
     /// Describes the event, with the node as the implied subject.
     pub fn sentence(&self) -> String {
         match self {
-            Told::Sensed { round, reading, said } if reading == said => tr!("measures {reading} in round {round}"),
-            Told::Sensed { round, reading, said } => tr!("measures {reading} in round {round} but reports {said}"),
-            Told::Heard { round, missing: 0, .. } => tr!("received all inputs in round {round}"),
-            Told::Heard { round, missing, of } => tr!("is missing {missing} of {of} inputs in round {round}"),
-            Told::Acted { round, value: Some(value) } => tr!("outputs {value} in round {round}"),
-            Told::Acted { round, value: None } => tr!("has no majority in round {round}"),
+            VoteEvent::Sensed { round, reading, said: reported } if reading == reported => {
+                tr!("measures {reading} in round {round}")
+            }
+            VoteEvent::Sensed { round, reading, said: reported } => {
+                tr!("measures {reading} in round {round} but reports {reported}")
+            }
+            VoteEvent::Heard { round, missing: 0, .. } => tr!("received all inputs in round {round}"),
+            VoteEvent::Heard { round, missing, of: expected } => {
+                tr!("is missing {missing} of {expected} inputs in round {round}")
+            }
+            VoteEvent::Acted { round, value: Some(value) } => tr!("outputs {value} in round {round}"),
+            VoteEvent::Acted { round, value: None } => tr!("has no majority in round {round}"),
         }
     }
 }
 
-/// Returns the value reported by more than half of `of` inputs.
-pub fn majority(values: &[i64], of: usize) -> Option<i64> {
+/// Returns the value reported by more than half of `expected` inputs.
+pub fn majority(values: &[i64], expected: usize) -> Option<i64> {
     let count = |value: i64| values.iter().filter(|other| **other == value).count();
-    values.iter().copied().find(|value| 2 * count(*value) > of)
+    values.iter().copied().find(|value| 2 * count(*value) > expected)
 }
 
 /// Returns the median. For an even count, this is the mean of the two middle values, rounded down.
@@ -149,73 +155,74 @@ pub struct Tolerance {
 /// Mid-value select: the median of the inputs still in use. An input that deviates for too long while the majority
 /// agrees is excluded permanently.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Hash)]
-pub struct MidValue {
+pub struct MidValueSelector {
     /// The number of consecutive rounds for which each input has deviated.
-    off: Table<NodeId, u32>,
-    out: Vec<NodeId>,
+    deviating_rounds: SortedMap<NodeId, u32>,
+    excluded: Vec<NodeId>,
 }
 
-impl MidValue {
-    pub fn out(&self) -> &[NodeId] {
-        &self.out
+impl MidValueSelector {
+    pub fn excluded(&self) -> &[NodeId] {
+        &self.excluded
     }
     /// Selects a round's value. Returns `None` if only two inputs remain and they disagree, since either could be
     /// wrong.
     pub fn select(&mut self, inputs: &[(NodeId, i64)], tolerance: Tolerance) -> Option<i64> {
-        let in_use: Vec<(NodeId, i64)> = inputs.iter().copied().filter(|(who, _)| !self.out.contains(who)).collect();
+        let in_use: Vec<(NodeId, i64)> =
+            inputs.iter().copied().filter(|(input, _)| !self.excluded.contains(input)).collect();
         let values: Vec<i64> = in_use.iter().map(|(_, value)| *value).collect();
         let selected = median(&values)?;
-        let far = |value: i64| value.abs_diff(selected) > tolerance.apart.unsigned_abs();
-        if let [one, other] = values[..]
-            && one.abs_diff(other) > tolerance.apart.unsigned_abs()
+        let deviates = |value: i64| value.abs_diff(selected) > tolerance.apart.unsigned_abs();
+        if let [a, b] = values[..]
+            && a.abs_diff(b) > tolerance.apart.unsigned_abs()
         {
             return None;
         }
         // The faulty inputs can be identified only if a majority is close to the selected value.
-        let has_majority = 2 * values.iter().filter(|value| far(**value)).count() < values.len();
-        for (who, value) in in_use.iter().filter(|_| has_majority) {
-            if !far(*value) {
-                self.off.remove(who);
+        let has_majority = 2 * values.iter().filter(|value| deviates(**value)).count() < values.len();
+        for (input, value) in in_use.iter().filter(|_| has_majority) {
+            if !deviates(*value) {
+                self.deviating_rounds.remove(input);
                 continue;
             }
-            let off = self.off.or_default(*who);
-            *off += 1;
-            if *off > tolerance.rounds {
-                self.out.push(*who);
-                self.off.remove(who);
+            let rounds = self.deviating_rounds.or_default(*input);
+            *rounds += 1;
+            if *rounds > tolerance.rounds {
+                self.excluded.push(*input);
+                self.deviating_rounds.remove(input);
             }
         }
         Some(selected)
     }
 }
 
-/// Selects a round's output. `of` is the expected number of inputs.
+/// Selects a round's output. `expected` is the expected number of inputs.
 pub fn vote(
-    rule: Rule,
+    rule: VotingRule,
     inputs: &[(NodeId, i64)],
-    of: usize,
-    state: &mut MidValue,
+    expected: usize,
+    state: &mut MidValueSelector,
     tolerance: Tolerance,
 ) -> Option<i64> {
     let values: Vec<i64> = inputs.iter().map(|(_, value)| *value).collect();
     match rule {
-        Rule::Exact => majority(&values, of),
-        Rule::Median => median(&values),
-        Rule::MidValue => state.select(inputs, tolerance),
-        Rule::Mean => mean(&values),
+        VotingRule::Exact => majority(&values, expected),
+        VotingRule::Median => median(&values),
+        VotingRule::MidValue => state.select(inputs, tolerance),
+        VotingRule::Mean => mean(&values),
     }
 }
 
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::sim::{Purpose, Stream};
+    use crate::sim::{RngPurpose, RngStream};
 
     #[test]
-    fn one_liar_of_three_moves_a_mean_and_no_median_or_majority() {
-        for lie in [i64::MIN, -1, 0, 99, 101, i64::MAX] {
-            let heard = [100, lie, 100];
-            assert_eq!((majority(&heard, 3), median(&heard)), (Some(100), Some(100)));
+    fn median_and_majority_mask_one_fault_but_mean_does_not() {
+        for faulty in [i64::MIN, -1, 0, 99, 101, i64::MAX] {
+            let samples = [100, faulty, 100];
+            assert_eq!((majority(&samples, 3), median(&samples)), (Some(100), Some(100)));
         }
         assert_eq!(mean(&[100, 100, 400]), Some(200));
         assert_eq!(majority(&[100, 101, 102], 3), None, "correct sensors never agree exactly");
@@ -228,32 +235,35 @@ mod tests {
     }
 
     #[test]
-    fn with_fewer_than_half_lying_a_median_lies_between_two_honest_inputs() {
-        let mut random = Stream::new(1, Purpose::Faults);
+    fn median_is_bounded_by_correct_inputs() {
+        let mut rng = RngStream::new(1, RngPurpose::Faults);
         for round in 0..2_000u64 {
-            let n = 1 + 2 * random.below(5) as usize;
-            let liars = random.below(n as u64 / 2 + 1) as usize;
-            let mut heard: Vec<i64> = (0..n - liars).map(|_| 1_000 + random.below(20) as i64).collect();
-            let (low, high) = (*heard.iter().min().expect("there is at least one input"), *heard.iter().max().expect("there is at least one input"));
-            heard.extend((0..liars).map(|_| random.bits() as i64));
-            let median = median(&heard).expect("there is at least one input");
-            assert!((low..=high).contains(&median), "round {round}: {median} of {heard:?}");
+            let n = 1 + 2 * rng.below(5) as usize;
+            let faulty = rng.below(n as u64 / 2 + 1) as usize;
+            let mut samples: Vec<i64> = (0..n - faulty).map(|_| 1_000 + rng.below(20) as i64).collect();
+            let (low, high) = (
+                *samples.iter().min().expect("there is at least one input"),
+                *samples.iter().max().expect("there is at least one input"),
+            );
+            samples.extend((0..faulty).map(|_| rng.bits() as i64));
+            let median = median(&samples).expect("there is at least one input");
+            assert!((low..=high).contains(&median), "round {round}: {median} of {samples:?}");
         }
     }
 
     #[test]
     fn mid_value_select_excludes_persistent_outliers() {
-        let (mut state, tolerance) = (MidValue::default(), Tolerance { apart: 10, rounds: 2 });
+        let (mut state, tolerance) = (MidValueSelector::default(), Tolerance { apart: 10, rounds: 2 });
         let round = |a, b, c| [(NodeId(1), a), (NodeId(2), b), (NodeId(3), c)];
         for _ in 0..2 {
             assert_eq!(state.select(&round(100, 500, 104), tolerance), Some(104));
-            assert_eq!(state.out(), []);
+            assert_eq!(state.excluded(), []);
         }
         assert_eq!(state.select(&round(100, 105, 104), tolerance), Some(104), "the input has recovered");
         for _ in 0..3 {
             state.select(&round(100, 500, 104), tolerance);
         }
-        assert_eq!(state.out(), [NodeId(2)]);
+        assert_eq!(state.excluded(), [NodeId(2)]);
         assert_eq!(state.select(&round(100, 500, 104), tolerance), Some(102), "the mean of the remaining two");
         assert_eq!(state.select(&round(100, 100, 300), tolerance), None, "the remaining two disagree");
     }
@@ -262,29 +272,32 @@ mod tests {
     /// wrong inputs never agree. Enumerates every pattern of correct and wrong inputs.
     fn reliability(n: u32, r: f64) -> f64 {
         let pattern = |pattern: u32| {
-            let right = |index: u32| pattern >> index & 1 == 1;
-            let heard: Vec<i64> = (0..n).map(|index| if right(index) { 0 } else { i64::from(index) + 1 }).collect();
-            let weight: f64 = (0..n).map(|index| if right(index) { r } else { 1.0 - r }).product();
-            if majority(&heard, n as usize) == Some(0) { weight } else { 0.0 }
+            let is_correct = |index: u32| pattern >> index & 1 == 1;
+            let samples: Vec<i64> =
+                (0..n).map(|index| if is_correct(index) { 0 } else { i64::from(index) + 1 }).collect();
+            let weight: f64 = (0..n).map(|index| if is_correct(index) { r } else { 1.0 - r }).product();
+            if majority(&samples, n as usize) == Some(0) { weight } else { 0.0 }
         };
         (0..1 << n).map(pattern).sum()
     }
 
     #[test]
-    fn the_published_reliabilities() {
-        let near = |found: f64, right: f64| assert!((found - right).abs() < 1e-10, "expected {right}, got {found}");
-        near(reliability(3, 0.9), 0.972);
-        near(reliability(5, 0.99), 0.9999901494);
+    fn reliability_matches_published_values() {
+        let assert_near = |actual: f64, expected: f64| {
+            assert!((actual - expected).abs() < 1e-10, "expected {expected}, got {actual}")
+        };
+        assert_near(reliability(3, 0.9), 0.972);
+        assert_near(reliability(5, 0.99), 0.9999901494);
         for r in [0.0, 0.3, 0.5, 0.77, 1.0] {
-            near(reliability(3, r), 3.0 * r * r - 2.0 * r * r * r);
+            assert_near(reliability(3, r), 3.0 * r * r - 2.0 * r * r * r);
         }
         // For exponential lifetimes of mean 1, three modules are as reliable as one at t = ln 2, and worse after that.
-        let (three, one) = (|t: f64| reliability(3, libm::exp(-t)), |t: f64| libm::exp(-t));
-        near(three(core::f64::consts::LN_2), 0.5);
-        assert!(three(0.69) > one(0.69) && three(0.70) < one(0.70));
+        let (triplex, simplex) = (|t: f64| reliability(3, libm::exp(-t)), |t: f64| libm::exp(-t));
+        assert_near(triplex(core::f64::consts::LN_2), 0.5);
+        assert!(triplex(0.69) > simplex(0.69) && triplex(0.70) < simplex(0.70));
         // The mean lifetime of the triple is the integral of its reliability: 5/6.
         let step = 1e-2;
-        let mean: f64 = (0..4_000).map(|index| three((f64::from(index) + 0.5) * step) * step).sum();
+        let mean: f64 = (0..4_000).map(|index| triplex((f64::from(index) + 0.5) * step) * step).sum();
         assert!((mean - 5.0 / 6.0).abs() < 1e-4, "{mean}");
     }
 }

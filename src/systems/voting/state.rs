@@ -3,65 +3,65 @@
 use crate::model::state::{
     Badge, Chip, Diagram, Fill, Hue, Instance, Marker, Panel, Rank, Scope, Series, Shape, StateView, Widget,
 };
-use crate::model::{Fact, Node};
+use crate::model::{Event, Node};
 use crate::sim::FieldType;
 use crate::sim::{NodeId, Time};
 
-use super::protocol::{Told, median};
+use super::protocol::{VoteEvent, median};
 use super::sensor::Sensor;
 use super::voter::Voter;
 
 pub(super) const VIEW: StateView = StateView { panels, badge };
 
 /// One unit's output in a stage of voting.
-pub(in crate::systems) struct Output {
+pub(in crate::systems) struct LaneOutput {
     pub node: NodeId,
     pub value: Option<i64>,
 }
 
-pub(in crate::systems) fn readings(scope: &Scope) -> Vec<Output> {
+pub(in crate::systems) fn readings(scope: &Scope) -> Vec<LaneOutput> {
     scope
         .all::<Sensor>()
         .iter()
-        .map(|sensor| Output { node: sensor.id, value: sensor.state.map(|state| state.said) })
+        .map(|sensor| LaneOutput { node: sensor.id, value: sensor.state.map(|state| state.reported) })
         .collect()
 }
 
 /// Draws stages from left to right. A value further than `tolerance` from its stage's median is marked as outvoted.
-pub(in crate::systems) fn stages(
+pub(in crate::systems) fn stages_diagram(
     scope: &Scope,
-    stages: &[Vec<Output>],
+    stages: &[Vec<LaneOutput>],
     tolerance: u64,
     format: fn(i64) -> String,
 ) -> Widget {
-    let at = |stage: usize, lane: usize| {
+    let position = |stage: usize, lane: usize| {
         ((stage as f32 + 0.5) / stages.len() as f32, (lane as f32 + 0.35) / stages[stage].len() as f32)
     };
     let (mut shapes, mut markers) = (Vec::new(), Vec::new());
     for (index, stage) in stages.iter().enumerate() {
-        let live = |output: &Output| output.value.filter(|_| !scope.label(output.node).down);
-        let middle = median(&stage.iter().filter_map(live).collect::<Vec<_>>()).unwrap_or(0);
+        let live = |output: &LaneOutput| output.value.filter(|_| !scope.label(output.node).down);
+        let stage_median = median(&stage.iter().filter_map(live).collect::<Vec<_>>()).unwrap_or(0);
         for (lane, output) in stage.iter().enumerate() {
             let label = scope.label(output.node);
             let chip = match live(output) {
                 None => Chip::dashed(if label.down { &label.note } else { "no output" }, Hue::Bad),
-                Some(value) if value.abs_diff(middle) > tolerance => Chip::solid(format(value), Hue::Bad),
+                Some(value) if value.abs_diff(stage_median) > tolerance => Chip::solid(format(value), Hue::Bad),
                 Some(value) => {
                     Chip::new(format(value), Hue::Good, if stage.len() == 1 { Fill::Solid } else { Fill::Light })
                 }
             };
-            let linked = |next: &Output| {
+            let linked = |next: &LaneOutput| {
                 scope.world.node(output.node).and_then(|node| node.link(next.node)).is_some_and(|link| !link.cut)
             };
             for (next, _) in stages.get(index + 1).into_iter().flatten().enumerate().filter(|(_, next)| linked(next)) {
-                let (from, to) = (at(index, lane), at(index + 1, next));
+                let (from, to) = (position(index, lane), position(index + 1, next));
                 shapes.push(if chip.hue == Hue::Bad {
                     Shape::dashed(from, to, Hue::Bad)
                 } else {
                     Shape::line(from, to, Hue::Good, 1.0)
                 });
             }
-            markers.push(Marker::new(at(index, lane), chip).of(output.node, label.text));
+            markers.push(Marker::new(position(index, lane), chip).for_node(output.node, label.text));
         }
     }
     Widget::Diagram(Diagram { aspect: (1.8, 3.2), shapes, markers })
@@ -70,24 +70,26 @@ pub(in crate::systems) fn stages(
 fn panels(scope: &Scope) -> Vec<Panel> {
     let voters = scope.all::<Voter>();
     let Some(first) = voters.first() else { return Vec::new() };
-    let output = |voter: &Instance<Voter>| Output { node: voter.id, value: voter.state.and_then(|state| state.value) };
+    let output =
+        |voter: &Instance<Voter>| LaneOutput { node: voter.id, value: voter.state.and_then(|state| state.output) };
     let groups =
         voters.chunk_by(|a, b| a.node.template == b.node.template).map(|group| group.iter().map(output).collect());
-    let all: Vec<Vec<Output>> = [readings(scope)].into_iter().chain(groups).filter(|stage| !stage.is_empty()).collect();
-    let diagram = stages(scope, &all, u64::from(first.config.apart), |value| value.to_string());
-    let series = |name: &str, hue, joined, pick: &dyn Fn(NodeId, &Told) -> Option<i64>| {
-        let point = |(at, node, fact): (Time, NodeId, &Fact)| {
-            if let Fact::Vote(event) = fact { Some((at, pick(node, event)? as f64)) } else { None }
+    let stage_outputs: Vec<Vec<LaneOutput>> =
+        [readings(scope)].into_iter().chain(groups).filter(|stage| !stage.is_empty()).collect();
+    let diagram = stages_diagram(scope, &stage_outputs, u64::from(first.config.apart), |value| value.to_string());
+    let series = |name: &str, hue, joined, pick: &dyn Fn(NodeId, &VoteEvent) -> Option<i64>| {
+        let point = |(position, node, event): (Time, NodeId, &Event)| {
+            if let Event::Vote(event) = event { Some((position, pick(node, event)? as f64)) } else { None }
         };
         Series { name: name.to_owned(), hue, points: scope.events().filter_map(point).collect(), joined }
     };
     let last = voters.last().map(|voter| voter.id);
     let history = vec![
         series("sensors", Hue::Caution, false, &|_, event| {
-            if let Told::Sensed { said, .. } = event { Some(*said) } else { None }
+            if let VoteEvent::Sensed { said: reported, .. } = event { Some(*reported) } else { None }
         }),
         series("output", Hue::Good, true, &|node, event| {
-            if let Told::Acted { value, .. } = event { value.filter(|_| Some(node) == last) } else { None }
+            if let VoteEvent::Acted { value, .. } = event { value.filter(|_| Some(node) == last) } else { None }
         }),
     ];
     let note = tr!("Rule: {} · red: outvoted", first.config.rule.to_value());

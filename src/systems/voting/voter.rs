@@ -5,18 +5,18 @@
 //! Its software can have a design flaw above some value. With identical programs, every voter has the flaw. With
 //! dissimilar programs, 1 in 3 does.
 
-use crate::model::{Fact, Family, Glyph, Message, Metric, Placeable};
-use crate::sim::{Component, Context, Dist, Look, Machine, Micros, NodeId, Table};
+use crate::model::{ComponentKind, Event, Family, Glyph, Message, Metric};
+use crate::sim::{Appearance, Component, Context, Dist, Machine, Micros, NodeId, SortedMap};
 
-use super::protocol::{MAX_INPUTS, MAX_ROUNDS, MidValue, Rule, Sample, Told, Tolerance, vote};
+use super::protocol::{MAX_INPUTS, MAX_ROUNDS, MidValueSelector, Sample, Tolerance, VoteEvent, VotingRule, vote};
 use super::sensor::Sensor;
 
 /// The error in a flawed program's output.
-const FLAW: i64 = 4_096;
+const FLAW_OFFSET: i64 = 4_096;
 
 crate::choice! {
     /// Software diversity within a group of voters.
-    pub enum Designs {
+    pub enum SoftwareDiversity {
         /// All replicas run the same program, so a software bug affects all of them.
         Alike = "alike",
         /// The replicas run three independently written programs, so a software bug affects one in three.
@@ -28,7 +28,7 @@ crate::config! {
     /// Settings of a voter.
     pub struct VoterConfig {
         /// Voting rule that selects the output. The mean does not mask faults.
-        rule: Rule = Rule::Median, in 0, 0, "";
+        rule: VotingRule = VotingRule::Median, in 0, 0, "";
         /// Time to wait for the remaining samples after the first sample of a round arrives.
         window: Micros = Micros::ms(200), in 0.0, 3600, "";
         /// Maximum deviation of an input from the median under mid-value-select.
@@ -36,7 +36,7 @@ crate::config! {
         /// Consecutive rounds for which an input may exceed the tolerance before mid-value-select excludes it.
         strikes: u32 = 3, in 0, 1000, "";
         /// Software diversity of the voters in this group. Identical programs share their bugs.
-        designs: Designs = Designs::Alike, in 0, 0, "";
+        designs: SoftwareDiversity = SoftwareDiversity::Alike, in 0, 0, "";
         /// Value above which an injected software bug produces a wrong output; 0 disables the bug.
         flaw_above: u32 = 0, in 0, 1000000, "";
     }
@@ -48,25 +48,25 @@ pub struct Timer(u64);
 
 #[derive(Clone, Debug, Hash)]
 pub struct Voter {
-    rounds: Table<u64, Vec<(NodeId, i64)>>,
+    rounds: SortedMap<u64, Vec<(NodeId, i64)>>,
     /// The latest closed round.
-    closed: Option<u64>,
-    monitor: MidValue,
-    pub(super) value: Option<i64>,
+    last_closed: Option<u64>,
+    monitor: MidValueSelector,
+    pub(super) output: Option<i64>,
     rounds_without_output: u64,
 }
 
 impl Voter {
     fn inputs<'a>(cx: &Context<'a, Self>) -> impl Iterator<Item = NodeId> + use<'a> {
-        let own = cx.template();
-        let speaks = |kind: &str| matches!(kind, Sensor::KIND | Voter::KIND);
-        let before = cx.peers().iter().filter(move |peer| peer.template < own && speaks(peer.kind));
-        before.map(|peer| peer.id).take(MAX_INPUTS)
+        let own_group = cx.template();
+        let is_source = |kind: &str| matches!(kind, Sensor::KIND | Voter::KIND);
+        let upstream = cx.peers().iter().filter(move |peer| peer.template < own_group && is_source(peer.kind));
+        upstream.map(|peer| peer.id).take(MAX_INPUTS)
     }
 
     fn on_sample(&mut self, cx: &mut Context<Self>, from: NodeId, sample: &Sample) {
         let round = sample.round;
-        if self.closed.is_some_and(|closed| round <= closed) || !Voter::inputs(cx).any(|input| input == from) {
+        if self.last_closed.is_some_and(|closed| round <= closed) || !Voter::inputs(cx).any(|input| input == from) {
             return;
         }
         if !self.rounds.contains_key(&round) {
@@ -78,48 +78,48 @@ impl Voter {
             self.rounds.insert(round, Vec::new());
             cx.set(Timer(round), cx.config().window);
         }
-        let heard = self.rounds.or_default(round);
-        if heard.iter().all(|(who, _)| *who != from) {
-            heard.push((from, sample.value));
+        let samples = self.rounds.or_default(round);
+        if samples.iter().all(|(input, _)| *input != from) {
+            samples.push((from, sample.value));
         }
-        if heard.len() == Voter::inputs(cx).count() {
-            self.close(cx, round);
+        if samples.len() == Voter::inputs(cx).count() {
+            self.close_round(cx, round);
         }
     }
 
     /// Closes a round and votes if more than half of the inputs arrived.
-    fn close(&mut self, cx: &mut Context<Self>, round: u64) {
-        let Some(mut heard) = self.rounds.remove(&round) else { return };
+    fn close_round(&mut self, cx: &mut Context<Self>, round: u64) {
+        let Some(mut samples) = self.rounds.remove(&round) else { return };
         cx.cancel(&Timer(round));
-        let (config, of) = (cx.config(), Voter::inputs(cx).count());
+        let (config, expected) = (cx.config(), Voter::inputs(cx).count());
         // Without a majority, do not mark the round as closed: an input with a fast clock must not shut out the others.
-        if 2 * heard.len() <= of {
+        if 2 * samples.len() <= expected {
             self.rounds_without_output += 1;
             return cx.measure("no output", 1);
         }
-        self.closed = self.closed.max(Some(round));
-        heard.sort_unstable();
-        let missing = of.saturating_sub(heard.len()) as u32;
-        cx.fact(Fact::Vote(Told::Heard { round, missing, of: of as u32 }));
+        self.last_closed = self.last_closed.max(Some(round));
+        samples.sort_unstable();
+        let missing = expected.saturating_sub(samples.len()) as u32;
+        cx.emit(Event::Vote(VoteEvent::Heard { round, missing, of: expected as u32 }));
         let tolerance = Tolerance { apart: i64::from(config.apart), rounds: config.strikes };
-        let chosen = vote(config.rule, &heard, of, &mut self.monitor, tolerance);
-        let flawed = config.designs == Designs::Alike || cx.id().0.is_multiple_of(3);
-        let flaw = |value: i64| flawed && config.flaw_above > 0 && value > i64::from(config.flaw_above);
-        self.value = chosen.map(|value| if flaw(value) { value - FLAW } else { value });
+        let selected = vote(config.rule, &samples, expected, &mut self.monitor, tolerance);
+        let has_flaw = config.designs == SoftwareDiversity::Alike || cx.id().0.is_multiple_of(3);
+        let triggers_flaw = |value: i64| has_flaw && config.flaw_above > 0 && value > i64::from(config.flaw_above);
+        self.output = selected.map(|value| if triggers_flaw(value) { value - FLAW_OFFSET } else { value });
         self.send_output(cx, round);
     }
 
     fn send_output(&mut self, cx: &mut Context<Self>, round: u64) {
-        let own = cx.template();
+        let own_group = cx.template();
         let mut downstream =
-            cx.peers().iter().filter(|peer| peer.template > own && peer.kind == Voter::KIND).peekable();
+            cx.peers().iter().filter(|peer| peer.template > own_group && peer.kind == Voter::KIND).peekable();
         if downstream.peek().is_none() {
             cx.measure("rounds", 1);
-            cx.measure(if self.value.is_some() { "acted" } else { "no output" }, 1);
-            cx.fact(Fact::Vote(Told::Acted { round, value: self.value }));
+            cx.measure(if self.output.is_some() { "acted" } else { "no output" }, 1);
+            cx.emit(Event::Vote(VoteEvent::Acted { round, value: self.output }));
         }
-        self.rounds_without_output += u64::from(self.value.is_none());
-        if let Some(value) = self.value {
+        self.rounds_without_output += u64::from(self.output.is_none());
+        if let Some(value) = self.output {
             for peer in downstream {
                 cx.send(peer.id, Sample { round, value }.into());
             }
@@ -135,10 +135,10 @@ impl Component for Voter {
 
     fn boot(_: &mut Context<Self>, (): &()) -> Self {
         Voter {
-            rounds: Table::new(),
-            closed: None,
-            monitor: MidValue::default(),
-            value: None,
+            rounds: SortedMap::new(),
+            last_closed: None,
+            monitor: MidValueSelector::default(),
+            output: None,
             rounds_without_output: 0,
         }
     }
@@ -146,22 +146,22 @@ impl Component for Voter {
     fn on_message(&mut self, cx: &mut Context<Self>, from: NodeId, message: Message) {
         match message {
             Message::Sample(sample) => self.on_sample(cx, from, &sample),
-            other => crate::common::not_understood(cx, from, &other),
+            other => crate::common::log_unexpected_message(cx, from, &other),
         }
     }
 
     fn on_timer(&mut self, cx: &mut Context<Self>, Timer(round): Timer) {
-        self.close(cx, round);
+        self.close_round(cx, round);
     }
 
-    fn look(&self, _: &VoterConfig) -> Look {
+    fn look(&self, _: &VoterConfig) -> Appearance {
         let mut lines = vec![
-            ("output", self.value.map_or("none".to_owned(), |value| value.to_string())),
+            ("output", self.output.map_or("none".to_owned(), |value| value.to_string())),
             ("rounds without an output", self.rounds_without_output.to_string()),
         ];
-        lines.extend(self.monitor.out().iter().map(|who| ("excluded", who.to_string())));
-        let role = self.value.map_or("voting".to_owned(), |value| tr!("output {value}"));
-        Look { role: role.into(), ready: true, lines, ..Look::default() }
+        lines.extend(self.monitor.excluded().iter().map(|input| ("excluded", input.to_string())));
+        let role = self.output.map_or("voting".to_owned(), |value| tr!("output {value}"));
+        Appearance { role: role.into(), ready: true, lines, ..Appearance::default() }
     }
 
     fn timer_name(_: &Timer) -> &'static str {
@@ -169,7 +169,7 @@ impl Component for Voter {
     }
 }
 
-impl Placeable for Voter {
+impl ComponentKind for Voter {
     const KIND: &'static str = "voter";
     const TITLE: &'static str = "Voter";
     const ABOUT: &'static str = "Selects one value from redundant inputs and forwards it or uses it as the output.";

@@ -5,25 +5,25 @@ use std::borrow::Cow;
 
 use serde::Serialize;
 
-use crate::model::{Form, Record, What};
+use crate::model::{MessageRole, Record, RecordKind};
 use crate::sim::{MAX_NODES, NodeId, Payload, RecordId, Time};
 
-use super::super::load::levels;
+use super::super::load::queue_lengths;
 use super::super::spans::Span;
-use super::Stretch;
+use super::ExportInput;
 use super::json::{ArrayStyle, to_line};
 
 /// The thread for instantaneous events.
-const EVENTS: u32 = 0;
+const EVENT_THREAD: u32 = 0;
 /// The base of core thread IDs. It is above all process IDs, because Perfetto maps thread 0 to its process's ID.
-const CORES: u32 = MAX_NODES as u32;
+const CORE_THREAD_BASE: u32 = MAX_NODES as u32;
 
 #[derive(Serialize)]
 #[serde(rename_all = "camelCase")]
 struct TraceFile<'a> {
     display_time_unit: &'static str,
     other_data: RunInfo<'a>,
-    trace_events: Vec<Event>,
+    trace_events: Vec<TraceEvent>,
 }
 
 #[derive(Serialize)]
@@ -35,7 +35,7 @@ struct RunInfo<'a> {
 
 /// A trace event. The field names are those of Chrome's Trace Event Format.
 #[derive(Default, Serialize)]
-struct Event {
+struct TraceEvent {
     /// The sort key: the time and turn (`None` for metadata), then the order of creation. Perfetto processes events
     /// with equal timestamps in file order, so a cause must precede its effect.
     #[serde(skip)]
@@ -61,9 +61,9 @@ struct Event {
     args: Option<Args>,
 }
 
-impl Event {
-    fn named(name: impl Into<Cow<'static, str>>, category: &'static str) -> Event {
-        Event { name: Some(name.into()), cat: Some(category), ..Event::default() }
+impl TraceEvent {
+    fn named(name: impl Into<Cow<'static, str>>, category: &'static str) -> TraceEvent {
+        TraceEvent { name: Some(name.into()), cat: Some(category), ..TraceEvent::default() }
     }
 }
 
@@ -85,252 +85,272 @@ enum Args {
 
 /// Collects the trace events.
 struct EventBuilder<'a, 'b> {
-    stretch: &'a Stretch<'b>,
-    events: Vec<Event>,
+    input: &'a ExportInput<'b>,
+    events: Vec<TraceEvent>,
     /// The record that orders the next event among those with the same timestamp.
-    turn: RecordId,
+    tiebreak: RecordId,
 }
 
 /// The turn for the start of a service: last in its timestamp, after its core is freed and its message has arrived.
-const LAST: RecordId = RecordId(u64::MAX);
+const LAST_TIEBREAK: RecordId = RecordId(u64::MAX);
 
 /// Returns the file `{"traceEvents": […], …}`. Times are microseconds of simulated time.
-pub fn chrome(stretch: &Stretch) -> String {
-    let mut builder = EventBuilder { stretch, events: Vec::new(), turn: LAST };
-    builder.slices();
-    builder.requests();
-    builder.counters();
-    builder.names();
+pub fn chrome(input: &ExportInput) -> String {
+    let mut builder = EventBuilder { input, events: Vec::new(), tiebreak: LAST_TIEBREAK };
+    builder.emit_slices();
+    builder.emit_requests();
+    builder.emit_counters();
+    builder.emit_track_names();
     builder.events.sort_unstable_by_key(|event| event.key);
-    let (seed, until) = (stretch.world.seed().to_string(), stretch.world.now().to_string());
-    let other_data = RunInfo { scenario: stretch.title, seed, until };
+    let (seed, until) = (input.world.seed().to_string(), input.world.now().to_string());
+    let other_data = RunInfo { scenario: input.title, seed, until };
     to_line(&TraceFile { display_time_unit: "ms", other_data, trace_events: builder.events }, &[ArrayStyle::Lines])
 }
 
 impl EventBuilder<'_, '_> {
-    fn put(&mut self, phase: &'static str, (node, thread): (NodeId, u32), at: Time, event: Event) {
-        let key = (Some((at, self.turn)), self.events.len());
-        self.events.push(Event { key, ph: phase, pid: node.0 + 1, tid: thread, ts: Some(at.0), ..event });
+    fn emit(&mut self, phase: &'static str, (node, thread): (NodeId, u32), at: Time, event: TraceEvent) {
+        let key = (Some((at, self.tiebreak)), self.events.len());
+        self.events.push(TraceEvent { key, ph: phase, pid: node.0 + 1, tid: thread, ts: Some(at.0), ..event });
     }
 
     /// Emits a slice for each record that ran a handler, with its incoming and outgoing flows.
-    fn slices(&mut self) {
-        let stretch = self.stretch;
-        let records = stretch.course.records();
-        let lanes = lanes(records);
+    fn emit_slices(&mut self) {
+        let input = self.input;
+        let records = input.graph.records();
+        let threads = assign_core_threads(records);
         // Pairs of cause and effect, sorted by cause.
         let mut effects: Vec<(u32, u32)> =
-            (0..records.len()).filter_map(|place| Some((stretch.course.cause(place)? as u32, place as u32))).collect();
+            (0..records.len()).filter_map(|index| Some((input.graph.cause(index)? as u32, index as u32))).collect();
         effects.sort_unstable();
-        let of = |place: usize| {
-            let first = effects.partition_point(|(cause, _)| (*cause as usize) < place);
-            effects[first..].iter().take_while(move |(cause, _)| *cause as usize == place).map(|(_, effect)| *effect)
+        let effects_of = |index: usize| {
+            let first = effects.partition_point(|(cause, _)| (*cause as usize) < index);
+            effects[first..].iter().take_while(move |(cause, _)| *cause as usize == index).map(|(_, effect)| *effect)
         };
-        for (place, record) in records.iter().enumerate() {
-            let sent: Vec<&Record> = of(place)
+        for (index, record) in records.iter().enumerate() {
+            let sent: Vec<&Record> = effects_of(index)
                 .map(|effect| records[effect as usize])
-                .filter(|effect| matches!(effect.what, What::Sent { .. }) && effect.at >= stretch.from)
+                .filter(|effect| matches!(effect.what, RecordKind::Sent { .. }) && effect.at >= input.from)
                 .collect();
             // A node that was paused at the start of the interval may answer messages that arrived before it.
-            if record.at < stretch.from {
-                self.apart(super::super::kind_word(&record.what), &sent);
+            if record.at < input.from {
+                self.emit_detached_sends(super::super::kind_name(&record.what), &sent);
                 continue;
             }
-            if matches!(record.what, What::Sent { .. }) && stretch.course.cause(place).is_none() {
-                self.apart("sent", &[record]);
+            if matches!(record.what, RecordKind::Sent { .. }) && input.graph.cause(index).is_none() {
+                self.emit_detached_sends("sent", &[record]);
             }
-            let served = || of(place).any(|effect| matches!(records[effect as usize].what, What::Served { .. }));
-            self.turn = record.id;
+            let is_served =
+                || effects_of(index).any(|effect| matches!(records[effect as usize].what, RecordKind::Served { .. }));
+            self.tiebreak = record.id;
             match &record.what {
-                What::Served { name, .. } => {
-                    let begun = began(record).unwrap_or(record.at);
-                    let came = stretch.course.cause(place).map(|arrived| records[arrived]);
-                    let core = (record.node, lanes[place]);
-                    self.turn = if begun < record.at { LAST } else { record.id };
-                    self.put("B", core, begun, Event::named(*name, "service"));
-                    came.into_iter().for_each(|came| self.flow_end(came, core, begun));
-                    self.turn = record.id;
-                    sent.iter().for_each(|sent| self.flow_start(sent, core));
-                    self.put("E", core, record.at, Event::default());
+                RecordKind::Served { name, .. } => {
+                    let start = service_start(record).unwrap_or(record.at);
+                    let arrival = input.graph.cause(index).map(|arrived| records[arrived]);
+                    let core = (record.node, threads[index]);
+                    self.tiebreak = if start < record.at { LAST_TIEBREAK } else { record.id };
+                    self.emit("B", core, start, TraceEvent::named(*name, "service"));
+                    arrival.into_iter().for_each(|arrival| self.emit_flow_end(arrival, core, start));
+                    self.tiebreak = record.id;
+                    sent.iter().for_each(|sent| self.emit_flow_start(sent, core));
+                    self.emit("E", core, record.at, TraceEvent::default());
                 }
                 // The flow of a message that is served later ends at its service slice instead.
-                What::Arrived { message, .. } if !served() => self.instant(record, message.name(), Some(record), &sent),
-                What::Lost { why, message, .. } => {
-                    let reason = crate::model::names::Vocabulary::Metric.standard(why.word());
-                    self.lost(record, format!("{} lost: {reason}", message.name()));
-                    self.apart(message.name(), &sent);
+                RecordKind::Arrived { message, .. } if !is_served() => {
+                    self.emit_instant(record, message.name(), Some(record), &sent)
                 }
-                What::Crashed { .. } | What::Booted | What::Removed { .. } | What::Paused | What::Resumed
+                RecordKind::Lost { why: reason, message, .. } => {
+                    let reason = crate::model::names::Vocabulary::Metric.standard(reason.label());
+                    self.emit_loss(record, format!("{} lost: {reason}", message.name()));
+                    self.emit_detached_sends(message.name(), &sent);
+                }
+                RecordKind::Crashed { .. }
+                | RecordKind::Booted
+                | RecordKind::Removed { .. }
+                | RecordKind::Paused
+                | RecordKind::Resumed
                     if sent.is_empty() =>
                 {
-                    let word = super::super::kind_word(&record.what);
-                    self.put(
+                    let name = super::super::kind_name(&record.what);
+                    self.emit(
                         "i",
-                        (record.node, EVENTS),
+                        (record.node, EVENT_THREAD),
                         record.at,
-                        Event { s: Some("p"), ..Event::named(word, "node") },
+                        TraceEvent { s: Some("p"), ..TraceEvent::named(name, "node") },
                     );
                 }
                 // No handler sends a duplicate, so it gets its own slice.
-                What::Duplicated { message, .. } => self.instant(record, message.name(), None, &[record]),
+                RecordKind::Duplicated { message, .. } => self.emit_instant(record, message.name(), None, &[record]),
                 _ if !sent.is_empty() => {
                     let name = match &record.what {
-                        What::Timer { name } => name,
-                        other => super::super::kind_word(other),
+                        RecordKind::Timer { name } => name,
+                        other => super::super::kind_name(other),
                     };
-                    self.instant(record, name, None, &sent);
+                    self.emit_instant(record, name, None, &sent);
                 }
                 _ => {}
             }
         }
-        self.turn = LAST;
+        self.tiebreak = LAST_TIEBREAK;
         self.mark_in_flight();
     }
 
     /// Emits a zero-length slice, and a second one for messages that were sent later, as by a paused node.
-    fn instant(&mut self, record: &Record, name: &'static str, came: Option<&Record>, sent: &[&Record]) {
-        let events = (record.node, EVENTS);
+    fn emit_instant(&mut self, record: &Record, name: &'static str, arrival: Option<&Record>, sent: &[&Record]) {
+        let track = (record.node, EVENT_THREAD);
         let (sent, later): (Vec<&Record>, Vec<&Record>) = sent.iter().partition(|sent| sent.at == record.at);
-        self.put("B", events, record.at, Event::named(name, "event"));
-        came.into_iter().for_each(|came| self.flow_end(came, events, record.at));
-        sent.iter().for_each(|sent| self.flow_start(sent, events));
-        self.put("E", events, record.at, Event::default());
-        self.apart(name, &later);
+        self.emit("B", track, record.at, TraceEvent::named(name, "event"));
+        arrival.into_iter().for_each(|arrival| self.emit_flow_end(arrival, track, record.at));
+        sent.iter().for_each(|sent| self.emit_flow_start(sent, track));
+        self.emit("E", track, record.at, TraceEvent::default());
+        self.emit_detached_sends(name, &later);
     }
 
     /// Emits a slice for messages sent later than their cause or on another node, such as a full inbox's rejection.
-    fn apart(&mut self, name: &'static str, sent: &[&Record]) {
+    fn emit_detached_sends(&mut self, name: &'static str, sent: &[&Record]) {
         if let Some(first) = sent.first() {
-            self.turn = first.id;
-            self.instant(first, name, None, sent);
+            self.tiebreak = first.id;
+            self.emit_instant(first, name, None, sent);
         }
     }
 
-    fn flow_start(&mut self, sent: &Record, from: (NodeId, u32)) {
-        let (What::Sent { message, .. } | What::Duplicated { message, .. }) = &sent.what else { return };
-        let event = Event { id: Some(Id::Flow(sent.id.0)), ..Event::named(message.name(), "message") };
-        self.put("s", from, sent.at, event);
+    fn emit_flow_start(&mut self, sent: &Record, from: (NodeId, u32)) {
+        let (RecordKind::Sent { message, .. } | RecordKind::Duplicated { message, .. }) = &sent.what else { return };
+        let event = TraceEvent { id: Some(Id::Flow(sent.id.0)), ..TraceEvent::named(message.name(), "message") };
+        self.emit("s", from, sent.at, event);
     }
 
     /// Ends the flow of a message, if it was sent within the interval.
-    fn flow_end(&mut self, came: &Record, to: (NodeId, u32), at: Time) {
-        let What::Arrived { message, .. } = &came.what else { return };
-        if !self.left_within(came.cause) {
+    fn emit_flow_end(&mut self, arrival: &Record, to: (NodeId, u32), at: Time) {
+        let RecordKind::Arrived { message, .. } = &arrival.what else { return };
+        if !self.was_sent_in_interval(arrival.cause) {
             return;
         }
-        let event =
-            Event { id: Some(Id::Flow(came.cause.0)), bp: Some("e"), ..Event::named(message.name(), "message") };
-        self.put("f", to, at, event);
+        let event = TraceEvent {
+            id: Some(Id::Flow(arrival.cause.0)),
+            bp: Some("e"),
+            ..TraceEvent::named(message.name(), "message")
+        };
+        self.emit("f", to, at, event);
     }
 
     /// Returns whether `sent` is a send record within the interval.
-    fn left_within(&self, sent: RecordId) -> bool {
-        let sent = self.stretch.course.get(sent).filter(|sent| sent.at >= self.stretch.from);
-        sent.is_some_and(|sent| matches!(sent.what, What::Sent { .. } | What::Duplicated { .. }))
+    fn was_sent_in_interval(&self, sent: RecordId) -> bool {
+        let sent = self.input.graph.get(sent).filter(|sent| sent.at >= self.input.from);
+        sent.is_some_and(|sent| matches!(sent.what, RecordKind::Sent { .. } | RecordKind::Duplicated { .. }))
     }
 
     /// Marks a lost message. `args.message` is its flow ID, if it has a flow.
-    fn lost(&mut self, record: &Record, name: String) {
-        let args = if self.left_within(record.cause) { Args::Flow { message: record.cause.0 } } else { Args::Empty {} };
-        let event = Event { s: Some("t"), args: Some(args), ..Event::named(name, "lost") };
-        self.put("i", (record.node, EVENTS), record.at, event);
+    fn emit_loss(&mut self, record: &Record, name: String) {
+        let args = if self.was_sent_in_interval(record.cause) {
+            Args::Flow { message: record.cause.0 }
+        } else {
+            Args::Empty {}
+        };
+        let event = TraceEvent { s: Some("t"), args: Some(args), ..TraceEvent::named(name, "lost") };
+        self.emit("i", (record.node, EVENT_THREAD), record.at, event);
     }
 
     /// Marks the messages that are still in flight at the end of the interval, whose flows have no end.
     fn mark_in_flight(&mut self) {
-        let now = self.stretch.world.now();
-        for flight in self.stretch.world.flights().filter(|flight| self.stretch.course.get(flight.record).is_some()) {
-            if !self.left_within(flight.record) {
+        let now = self.input.world.now();
+        for flight in self.input.world.flights().filter(|flight| self.input.graph.get(flight.record).is_some()) {
+            if !self.was_sent_in_interval(flight.record) {
                 continue;
             }
             let name = format!("{} in flight", flight.message.name());
             let args = Args::Flow { message: flight.record.0 };
-            let event = Event { s: Some("t"), args: Some(args), ..Event::named(name, "under way") };
-            self.put("i", (flight.from, EVENTS), now, event);
+            let event = TraceEvent { s: Some("t"), args: Some(args), ..TraceEvent::named(name, "under way") };
+            self.emit("i", (flight.from, EVENT_THREAD), now, event);
         }
     }
 
     /// Emits an asynchronous slice for each trace that contains a request, from its root to the end of its last span.
-    fn requests(&mut self) {
-        let spans = &self.stretch.spans;
+    fn emit_requests(&mut self) {
+        let spans = &self.input.spans;
         let mut ends: Vec<Option<(Time, bool)>> = vec![None; spans.len()];
         for span in spans {
             let end = ends[span.root as usize].get_or_insert((span.end, false));
-            let asks = matches!(span.form, Some(Form::Request));
-            *end = (end.0.max(span.end), end.1 || asks);
+            let has_request = matches!(span.form, Some(MessageRole::Request));
+            *end = (end.0.max(span.end), end.1 || has_request);
         }
-        let whole = |(place, end): (usize, &Option<(Time, bool)>)| Some((place, end.filter(|(_, asks)| *asks)?.0));
-        let found: Vec<(usize, Time)> = ends.iter().enumerate().filter_map(whole).collect();
-        for (place, end) in found {
-            let root: &Span = &spans[place];
-            if end < self.stretch.from {
+        let request_end = |(index, end): (usize, &Option<(Time, bool)>)| {
+            Some((index, end.filter(|(_, has_request)| *has_request)?.0))
+        };
+        let requests: Vec<(usize, Time)> = ends.iter().enumerate().filter_map(request_end).collect();
+        for (index, end) in requests {
+            let root: &Span = &spans[index];
+            if end < self.input.from {
                 continue;
             }
             for (phase, at) in [("b", root.sent), ("e", end)] {
                 let id = Id::Request(format!("0x{:x}", root.record.0));
-                let event = Event { id: Some(id), ..Event::named(root.name, "request") };
-                self.put(phase, (root.node, EVENTS), at, event);
+                let event = TraceEvent { id: Some(id), ..TraceEvent::named(root.name, "request") };
+                self.emit(phase, (root.node, EVENT_THREAD), at, event);
             }
         }
     }
 
-    fn counters(&mut self) {
-        for level in levels(self.stretch.course.records(), self.stretch.world, self.stretch.from) {
+    fn emit_counters(&mut self) {
+        for level in queue_lengths(self.input.graph.records(), self.input.world, self.input.from) {
             let args = Args::Counter { messages: level.waiting };
-            let event = Event { name: Some("waiting".into()), args: Some(args), ..Event::default() };
-            self.put("C", (level.node, EVENTS), level.at, event);
+            let event = TraceEvent { name: Some("waiting".into()), args: Some(args), ..TraceEvent::default() };
+            self.emit("C", (level.node, EVENT_THREAD), level.at, event);
         }
     }
 
     /// Emits the process and thread names, which sort before all other events.
-    fn names(&mut self) {
+    fn emit_track_names(&mut self) {
         let mut tracks: Vec<(u32, u32)> = self.events.iter().map(|event| (event.pid, event.tid)).collect();
         tracks.sort_unstable();
         tracks.dedup();
         let mut last = 0;
         for (process, thread) in tracks {
-            let mut named = |kind: &'static str, name: &str| {
-                self.events.push(Event {
+            let mut emit_name = |kind: &'static str, name: &str| {
+                self.events.push(TraceEvent {
                     key: (None, self.events.len()),
                     ph: "M",
                     pid: process,
                     tid: thread,
                     name: Some(kind.into()),
                     args: Some(Args::Name { name: name.to_owned() }),
-                    ..Event::default()
+                    ..TraceEvent::default()
                 });
             };
             if process != last {
                 last = process;
-                let name = self.stretch.world.name(NodeId(process - 1));
-                named("process_name", name);
+                let name = self.input.world.name(NodeId(process - 1));
+                emit_name("process_name", name);
             }
-            let name = if thread == EVENTS { "events".to_owned() } else { format!("core {}", thread - CORES) };
-            named("thread_name", &name);
+            let name = if thread == EVENT_THREAD {
+                "events".to_owned()
+            } else {
+                format!("core {}", thread - CORE_THREAD_BASE)
+            };
+            emit_name("thread_name", &name);
         }
     }
 }
 
 /// Returns the start time of the service that ends with `record`, assuming that it was not interrupted.
-fn began(record: &Record) -> Option<Time> {
-    let What::Served { took, .. } = record.what else { return None };
+fn service_start(record: &Record) -> Option<Time> {
+    let RecordKind::Served { took, .. } = record.what else { return None };
     Some(Time(record.at.0.saturating_sub(took.0)))
 }
 
 /// Returns, for each record, the thread of the service that ends there. Threads are assigned in order of start time, so
 /// their number equals the peak concurrency.
-fn lanes(records: &[&Record]) -> Vec<u32> {
-    let service = |(place, record): (usize, &&Record)| Some((record.node, began(record)?, place));
+fn assign_core_threads(records: &[&Record]) -> Vec<u32> {
+    let service = |(index, record): (usize, &&Record)| Some((record.node, service_start(record)?, index));
     let mut services: Vec<(NodeId, Time, usize)> = records.iter().enumerate().filter_map(service).collect();
     services.sort_unstable();
-    let mut lanes = vec![EVENTS; records.len()];
-    for of_node in services.chunk_by(|one, other| one.0 == other.0) {
-        let mut free: Vec<Time> = Vec::new();
-        for (_, begun, place) in of_node {
-            let lane = free.iter().position(|end| end <= begun).unwrap_or(free.len());
-            free.resize(free.len().max(lane + 1), Time::ZERO);
-            (free[lane], lanes[*place]) = (records[*place].at, CORES + lane as u32 + 1);
+    let mut threads = vec![EVENT_THREAD; records.len()];
+    for node_services in services.chunk_by(|service, other| service.0 == other.0) {
+        let mut free_at: Vec<Time> = Vec::new();
+        for (_, start, index) in node_services {
+            let core = free_at.iter().position(|end| end <= start).unwrap_or(free_at.len());
+            free_at.resize(free_at.len().max(core + 1), Time::ZERO);
+            (free_at[core], threads[*index]) = (records[*index].at, CORE_THREAD_BASE + core as u32 + 1);
         }
     }
-    lanes
+    threads
 }

@@ -19,24 +19,24 @@ pub(super) enum ArrayStyle {
 /// Serializes `value`, followed by a line break. `styles[n]` applies to arrays nested in `n` other arrays; deeper arrays
 /// and all objects are compact.
 pub(super) fn to_line(value: &impl Serialize, styles: &'static [ArrayStyle]) -> String {
-    let mut serializer = Serializer::with_formatter(Vec::new(), Layout { styles, depth: 0 });
+    let mut serializer = Serializer::with_formatter(Vec::new(), ArrayFormatter { styles, depth: 0 });
     value.serialize(&mut serializer).expect("exports have only string keys and are written to memory");
     String::from_utf8(serializer.into_inner()).expect("JSON is UTF-8") + "\n"
 }
 
-struct Layout {
+struct ArrayFormatter {
     styles: &'static [ArrayStyle],
     /// The number of open arrays.
     depth: usize,
 }
 
-impl Layout {
+impl ArrayFormatter {
     fn style(&self) -> ArrayStyle {
         self.styles.get(self.depth - 1).copied().unwrap_or(ArrayStyle::Compact)
     }
 }
 
-impl Formatter for Layout {
+impl Formatter for ArrayFormatter {
     fn begin_array<W: ?Sized + io::Write>(&mut self, writer: &mut W) -> io::Result<()> {
         self.depth += 1;
         writer.write_all(b"[")

@@ -2,17 +2,17 @@
 
 use serde::ser::{Serialize, SerializeMap, Serializer};
 
-use crate::model::{Datum, Fact, Message, Record, What, World};
+use crate::model::{Event, Message, OpValue, Record, RecordKind, World};
 use crate::sim::Payload;
 
-use super::super::words::{kind_word, sentence};
-use super::Stretch;
+use super::super::describe::{describe_record, kind_name};
+use super::ExportInput;
 use super::json::{ArrayStyle, Entries, to_line};
 
 /// Returns the JSON Lines file.
-pub fn jsonl(stretch: &Stretch) -> String {
-    let records = stretch.course.records().iter().filter(|record| record.at >= stretch.from);
-    records.map(|record| to_line(&Line { record, world: stretch.world }, &[ArrayStyle::Spaced])).collect()
+pub fn jsonl(input: &ExportInput) -> String {
+    let records = input.graph.records().iter().filter(|record| record.at >= input.from);
+    records.map(|record| to_line(&Line { record, world: input.world }, &[ArrayStyle::Spaced])).collect()
 }
 
 /// A record, with the world that names its nodes.
@@ -29,65 +29,65 @@ impl Serialize for Line<'_> {
         map.serialize_entry("at_us", &record.at.0)?;
         map.serialize_entry("cause", &record.cause.0)?;
         map.serialize_entry("node", world.name(record.node))?;
-        map.serialize_entry("kind", kind_word(&record.what))?;
-        event_entries(&mut map, &record.what, world)?;
-        map.serialize_entry("text", &sentence(record, world))?;
+        map.serialize_entry("kind", kind_name(&record.what))?;
+        record_entries(&mut map, &record.what, world)?;
+        map.serialize_entry("text", &describe_record(record, world))?;
         map.end()
     }
 }
 
 /// An operation's value as `null`, a number or an array.
-struct OperationValue<'a>(&'a Datum);
+struct OperationValue<'a>(&'a OpValue);
 
 impl Serialize for OperationValue<'_> {
     fn serialize<S: Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error> {
         match self.0 {
-            Datum::Nothing => serializer.serialize_none(),
-            Datum::Number(number) => number.serialize(serializer),
-            Datum::Pair(from, to) => [*from, *to][..].serialize(serializer),
-            Datum::List(items) => items[..].serialize(serializer),
+            OpValue::Nothing => serializer.serialize_none(),
+            OpValue::Number(number) => number.serialize(serializer),
+            OpValue::Pair(from, to) => [*from, *to][..].serialize(serializer),
+            OpValue::List(items) => items[..].serialize(serializer),
         }
     }
 }
 
-fn event_entries<M: SerializeMap>(map: &mut M, what: &What, world: &World) -> Result<(), M::Error> {
+fn record_entries<M: SerializeMap>(map: &mut M, kind: &RecordKind, world: &World) -> Result<(), M::Error> {
     let name = |id| world.name(id);
-    match what {
-        What::Crashed { disk_lost } => map.serialize_entry("disk_lost", disk_lost)?,
-        What::Slowed { permille } => map.serialize_entry("permille", permille)?,
-        What::Dialled { field, value } => {
+    match kind {
+        RecordKind::Crashed { disk_lost } => map.serialize_entry("disk_lost", disk_lost)?,
+        RecordKind::Slowed { permille } => map.serialize_entry("permille", permille)?,
+        RecordKind::Dialled { field, value } => {
             map.serialize_entry("field", field)?;
             map.serialize_entry("value", &value.to_string())?;
         }
-        What::Sent { to, message, due } | What::Duplicated { to, message, due, .. } => {
+        RecordKind::Sent { to, message, due } | RecordKind::Duplicated { to, message, due, .. } => {
             map.serialize_entry("to", name(*to))?;
             map.serialize_entry("due_us", &due.0)?;
             message_entries(map, message, world)?;
         }
-        What::Arrived { from, message, waiting } => {
+        RecordKind::Arrived { from, message, waiting } => {
             map.serialize_entry("from", name(*from))?;
             map.serialize_entry("waiting", waiting)?;
             message_entries(map, message, world)?;
         }
-        What::Served { from, name: message, waited, took } => {
+        RecordKind::Served { from, name: message, waited, took } => {
             map.serialize_entry("from", name(*from))?;
             map.serialize_entry("message", message)?;
             map.serialize_entry("waited_us", &waited.0)?;
             map.serialize_entry("took_us", &took.0)?;
         }
-        What::Lost { to, message, why } => {
+        RecordKind::Lost { to, message, why: reason } => {
             map.serialize_entry("to", name(*to))?;
-            map.serialize_entry("why", why.word())?;
+            map.serialize_entry("why", reason.label())?;
             message_entries(map, message, world)?;
         }
-        What::Timer { name } => map.serialize_entry("timer", name)?,
-        What::Written { of } => map.serialize_entry("of", &of.0)?,
-        What::Note(line) => map.serialize_entry("note", &world.named(line))?,
-        What::Measure { name, value } => {
+        RecordKind::Timer { name } => map.serialize_entry("timer", name)?,
+        RecordKind::Written { of } => map.serialize_entry("of", &of.0)?,
+        RecordKind::Note(line) => map.serialize_entry("note", &world.expand_names(line))?,
+        RecordKind::Measure { name, value } => {
             map.serialize_entry("measure", name)?;
             map.serialize_entry("value", value)?;
         }
-        What::Fact(fact) => fact_entries(map, fact, world)?,
+        RecordKind::Fact(event) => event_entries(map, event, world)?,
         other => {
             if let Some(to) = other.link_to() {
                 map.serialize_entry("to", name(to))?;
@@ -100,26 +100,26 @@ fn event_entries<M: SerializeMap>(map: &mut M, what: &What, world: &World) -> Re
 fn message_entries<M: SerializeMap>(map: &mut M, message: &Message, world: &World) -> Result<(), M::Error> {
     map.serialize_entry("message", message.name())?;
     map.serialize_entry("bytes", &message.bytes())?;
-    let fields = message.exported_fields().into_iter().map(|(name, value)| (name, world.named(&value)));
+    let fields = message.exported_fields().into_iter().map(|(name, value)| (name, world.expand_names(&value)));
     map.serialize_entry("fields", &Entries(fields.collect()))
 }
 
-fn fact_entries<M: SerializeMap>(map: &mut M, fact: &Fact, world: &World) -> Result<(), M::Error> {
-    match fact {
-        Fact::Accepted { item, conversation, .. } => {
+fn event_entries<M: SerializeMap>(map: &mut M, event: &Event, world: &World) -> Result<(), M::Error> {
+    match event {
+        Event::Accepted { item, conversation, .. } => {
             map.serialize_entry("item", item)?;
             map.serialize_entry("conversation", conversation)?;
         }
-        Fact::Stored { item, conversation, place } | Fact::Shown { item, conversation, place, .. } => {
+        Event::Stored { item, conversation, place: seq } | Event::Shown { item, conversation, place: seq, .. } => {
             map.serialize_entry("item", item)?;
             map.serialize_entry("conversation", conversation)?;
-            map.serialize_entry("place", place)?;
+            map.serialize_entry("place", seq)?;
         }
-        Fact::Joined { conversation, place } => {
+        Event::Joined { conversation, place: seq } => {
             map.serialize_entry("conversation", conversation)?;
-            map.serialize_entry("place", place)?;
+            map.serialize_entry("place", seq)?;
         }
-        Fact::Operation { process, op, key, value, result, .. } => {
+        Event::Operation { process, op, key, value, result, .. } => {
             map.serialize_entry("process", process)?;
             map.serialize_entry("op", op)?;
             if let Some(key) = key {
@@ -132,54 +132,54 @@ fn fact_entries<M: SerializeMap>(map: &mut M, fact: &Fact, world: &World) -> Res
                 map.serialize_entry("result", result)?;
             }
         }
-        Fact::Books(ledger) => {
-            for what in crate::systems::body::protocol::SUBSTANCES {
-                map.serialize_entry(what.word(), &ledger.holds.get(what))?;
+        Event::Books(ledger) => {
+            for substance in crate::systems::body::protocol::SUBSTANCES {
+                map.serialize_entry(substance.name(), &ledger.holds.get(substance))?;
             }
         }
-        Fact::Transaction(told) => map.serialize_entry("transaction", &world.named(&told.tx.to_string()))?,
-        Fact::Elected { term } => map.serialize_entry("term", term)?,
-        Fact::Appended { term, index, entries } | Fact::Restored { term, index, entries } => {
+        Event::Transaction(event) => map.serialize_entry("transaction", &world.expand_names(&event.tx.to_string()))?,
+        Event::Elected { term } => map.serialize_entry("term", term)?,
+        Event::Appended { term, index, entries } | Event::Restored { term, index, entries } => {
             map.serialize_entry("term", term)?;
             map.serialize_entry("index", index)?;
             map.serialize_entry("entries", &entries.len())?;
         }
-        Fact::Applied { term, index } => {
+        Event::Applied { term, index } => {
             map.serialize_entry("term", term)?;
             map.serialize_entry("index", index)?;
         }
-        Fact::Enqueued { item } | Fact::Worked { item } => map.serialize_entry("item", item)?,
-        Fact::Kept { key, told, .. } => {
+        Event::Enqueued { item } | Event::Worked { item } => map.serialize_entry("item", item)?,
+        Event::Kept { key, told: event, .. } => {
             map.serialize_entry("key", key)?;
-            map.serialize_entry("told", told)?;
+            map.serialize_entry("told", event)?;
         }
-        Fact::Serves { view, .. } => map.serialize_entry("view", view)?,
-        Fact::Answered { view, key, .. } => {
+        Event::Serves { view, .. } => map.serialize_entry("view", view)?,
+        Event::Answered { view, key, .. } => {
             map.serialize_entry("view", view)?;
             map.serialize_entry("key", key)?;
         }
-        Fact::Updated { number, update, .. } => {
+        Event::Updated { number, update, .. } => {
             map.serialize_entry("number", number)?;
             map.serialize_entry("update", &update.to_string())?;
         }
-        Fact::Merged { shown, .. } => {
+        Event::Merged { shown, .. } => {
             map.serialize_entry("counter", &shown.counter)?;
             map.serialize_entry("stock", &shown.stock)?;
         }
-        Fact::Copied { from: node } | Fact::Suspected { node } | Fact::Replacing { node } => {
+        Event::Copied { from: node } | Event::Suspected { node } | Event::Replacing { node } => {
             map.serialize_entry("about", world.name(*node))?
         }
-        Fact::Listed { nodes } => map.serialize_entry("count", &nodes.len())?,
-        Fact::Believes { node, standing, incarnation, from } => {
+        Event::Listed { nodes } => map.serialize_entry("count", &nodes.len())?,
+        Event::Believes { node, standing, incarnation, from } => {
             map.serialize_entry("about", world.name(*node))?;
-            map.serialize_entry("standing", standing.word())?;
+            map.serialize_entry("standing", standing.label())?;
             map.serialize_entry("incarnation", &incarnation.to_string())?;
             if let Some(from) = from {
                 map.serialize_entry("from", world.name(*from))?;
             }
         }
-        Fact::Incarnated { incarnation } => map.serialize_entry("incarnation", &incarnation.to_string())?,
-        _ => map.serialize_entry("told", &world.named(&fact.sentence().unwrap_or_default()))?,
+        Event::Incarnated { incarnation } => map.serialize_entry("incarnation", &incarnation.to_string())?,
+        _ => map.serialize_entry("told", &world.expand_names(&event.sentence().unwrap_or_default()))?,
     }
     Ok(())
 }

@@ -19,15 +19,18 @@ use crate::model::{Record, World};
 use crate::sim::{Micros, RecordId, Time};
 
 use super::Metrics;
-use super::course::Course;
+use super::causal_graph::CausalGraph;
 use super::spans::{Span, spans};
 
+#[doc(hidden)]
+pub use crate::compat::trace_export::*;
+
 /// How far the records should reach back before the exported interval, so that requests in progress are complete.
-pub const LEAD: Micros = Micros::secs(3);
+pub const LEAD_IN: Micros = Micros::secs(3);
 
 /// An interval to export: records in ID order, and the state of the run after the last of them.
-pub struct Stretch<'a> {
-    course: Course<'a>,
+pub struct ExportInput<'a> {
+    graph: CausalGraph<'a>,
     spans: Vec<Span>,
     /// The world after the last record.
     world: &'a World,
@@ -39,7 +42,7 @@ pub struct Stretch<'a> {
     from: Time,
 }
 
-impl<'a> Stretch<'a> {
+impl<'a> ExportInput<'a> {
     /// Creates the interval that starts at `from`. The records may start earlier.
     pub fn new(
         records: &'a [Record],
@@ -47,27 +50,27 @@ impl<'a> Stretch<'a> {
         metrics: &'a Metrics,
         title: &'a str,
         from: Time,
-    ) -> Stretch<'a> {
-        let course = Course::new(records.iter());
-        let mut spans = spans(&course);
-        extend_open_spans(&mut spans, &course, world);
-        Stretch { course, spans, world, metrics, title, from }
+    ) -> ExportInput<'a> {
+        let graph = CausalGraph::new(records.iter());
+        let mut spans = spans(&graph);
+        extend_open_spans(&mut spans, &graph, world);
+        ExportInput { graph, spans, world, metrics, title, from }
     }
 }
 
 /// Extends the spans of messages that are still in flight, queued or in service to the current time.
-fn extend_open_spans(spans: &mut [Span], course: &Course, world: &World) {
+fn extend_open_spans(spans: &mut [Span], graph: &CausalGraph, world: &World) {
     let now = world.now();
-    let place = |spans: &[Span], sent: RecordId| spans.binary_search_by_key(&sent, |span| span.record).ok();
+    let find_span = |spans: &[Span], sent: RecordId| spans.binary_search_by_key(&sent, |span| span.record).ok();
     for flight in world.flights() {
-        if let Some(place) = place(spans, flight.record) {
-            spans[place].end = now;
+        if let Some(find_span) = find_span(spans, flight.record) {
+            spans[find_span].end = now;
         }
     }
-    for kept in world.nodes().flat_map(|(_, node)| node.inbox().chain(node.serving())) {
-        if let Some(place) = course.get(kept.record).and_then(|arrival| place(spans, arrival.cause)) {
-            let (span, begun) = (&mut spans[place], kept.started.unwrap_or(now));
-            (span.end, span.waited, span.served) = (now, begun.since(kept.arrived), now.since(begun));
+    for job in world.nodes().flat_map(|(_, node)| node.inbox().chain(node.serving())) {
+        if let Some(find_span) = graph.get(job.record).and_then(|arrival| find_span(spans, arrival.cause)) {
+            let (span, start) = (&mut spans[find_span], job.started.unwrap_or(now));
+            (span.end, span.waited, span.served) = (now, start.since(job.arrived), now.since(start));
         }
     }
 }

@@ -3,11 +3,11 @@
 
 use serde::Serialize;
 
-use crate::model::Form;
+use crate::model::MessageRole;
 use crate::sim::{NodeId, RecordId, Time};
 
 use super::super::spans::Span;
-use super::Stretch;
+use super::ExportInput;
 use super::json::ArrayStyle::{Compact, Lines};
 use super::json::to_line;
 
@@ -101,29 +101,29 @@ impl KeyValue {
 }
 
 /// The whole file: `{"resourceSpans": […]}`.
-pub fn otlp(stretch: &Stretch) -> String {
-    otlp_at(stretch, EPOCH)
+pub fn otlp(input: &ExportInput) -> String {
+    otlp_at(input, EPOCH)
 }
 
 /// Like [`otlp`], for a run that begins at `epoch`, in seconds of Unix time.
-pub fn otlp_at(stretch: &Stretch, epoch: u64) -> String {
-    let spans = &stretch.spans;
+pub fn otlp_at(input: &ExportInput, epoch: u64) -> String {
+    let spans = &input.spans;
     // A trace is exported whole if any of its spans reaches into the interval.
-    let mut wanted = vec![false; spans.len()];
-    spans.iter().for_each(|span| wanted[span.root as usize] |= span.end >= stretch.from);
+    let mut is_exported = vec![false; spans.len()];
+    spans.iter().for_each(|span| is_exported[span.root as usize] |= span.end >= input.from);
     let mut nodes: Vec<NodeId> = spans.iter().flat_map(|span| [span.node, span.from]).collect();
     nodes.sort_unstable();
     nodes.dedup();
     let mut resource_spans = Vec::new();
     for node in nodes {
         let mut on_node = Vec::new();
-        for span in spans.iter().filter(|span| wanted[span.root as usize]) {
+        for span in spans.iter().filter(|span| is_exported[span.root as usize]) {
             if let Some(answered) = span.answered.filter(|_| span.from == node) {
                 let id = span.record.0 | CLIENT_BIT;
-                on_node.push(bare_span(stretch, span, id, parent_id(stretch, span), CLIENT, (span.sent, answered)));
+                on_node.push(bare_span(input, span, id, parent_id(input, span), CLIENT, (span.sent, answered)));
             }
             if span.node == node {
-                on_node.push(handler_span(stretch, span));
+                on_node.push(handler_span(input, span));
             }
         }
         for span in &mut on_node {
@@ -132,8 +132,8 @@ pub fn otlp_at(stretch: &Stretch, epoch: u64) -> String {
         }
         if !on_node.is_empty() {
             let attributes = vec![
-                KeyValue::string("service.name", stretch.world.group(node)),
-                KeyValue::string("service.instance.id", stretch.world.name(node)),
+                KeyValue::string("service.name", input.world.group(node)),
+                KeyValue::string("service.instance.id", input.world.name(node)),
             ];
             let scope_spans = vec![ScopeSpans { scope: Scope { name: "faultline" }, spans: on_node }];
             resource_spans.push(ResourceSpans { resource: Resource { attributes }, scope_spans });
@@ -143,19 +143,19 @@ pub fn otlp_at(stretch: &Stretch, epoch: u64) -> String {
 }
 
 /// Builds the span of the node that handled a message or started a trace.
-fn handler_span(stretch: &Stretch, span: &Span) -> OtlpSpan {
+fn handler_span(input: &ExportInput, span: &Span) -> OtlpSpan {
     let kind = match span.form {
         None => INTERNAL,
         Some(_) if span.answered.is_some() => SERVER,
         Some(_) => CONSUMER,
     };
-    let parent = if span.answered.is_some() { Some(span.record.0 | CLIENT_BIT) } else { parent_id(stretch, span) };
+    let parent = if span.answered.is_some() { Some(span.record.0 | CLIENT_BIT) } else { parent_id(input, span) };
     let start = span.arrived.unwrap_or(span.sent);
     let mut attributes = vec![KeyValue::int("faultline.record", span.record.0)];
-    if !span.begins() {
+    if !span.is_root() {
         attributes.extend([
-            KeyValue::string("faultline.from", stretch.world.name(span.from)),
-            KeyValue::string("faultline.form", form_word(span.form)),
+            KeyValue::string("faultline.from", input.world.name(span.from)),
+            KeyValue::string("faultline.form", form_name(span.form)),
             KeyValue::int("messaging.message.body.size", u64::from(span.bytes)),
         ]);
     }
@@ -165,30 +165,26 @@ fn handler_span(stretch: &Stretch, span: &Span) -> OtlpSpan {
         KeyValue::int("faultline.service_us", span.served.0),
         KeyValue::int("faultline.disk_us", span.stored.0),
     ]);
-    let status = span.lost.map(|why| Status { code: STATUS_ERROR, message: why.word() });
-    OtlpSpan {
-        attributes,
-        status,
-        ..bare_span(stretch, span, span.record.0, parent, kind, (start, span.end.max(start)))
-    }
+    let status = span.lost.map(|reason| Status { code: STATUS_ERROR, message: reason.label() });
+    OtlpSpan { attributes, status, ..bare_span(input, span, span.record.0, parent, kind, (start, span.end.max(start))) }
 }
 
-fn parent_id(stretch: &Stretch, span: &Span) -> Option<u64> {
-    span.parent.map(|parent| stretch.spans[parent as usize].record.0)
+fn parent_id(input: &ExportInput, span: &Span) -> Option<u64> {
+    span.parent.map(|parent| input.spans[parent as usize].record.0)
 }
 
 /// Builds a span without attributes or status.
 fn bare_span(
-    stretch: &Stretch,
+    input: &ExportInput,
     span: &Span,
     id: u64,
     parent: Option<u64>,
     kind: u32,
     (start, end): (Time, Time),
 ) -> OtlpSpan {
-    let RecordId(root) = stretch.spans[span.root as usize].record;
+    let RecordId(root) = input.spans[span.root as usize].record;
     OtlpSpan {
-        trace_id: format!("{:016x}{root:016x}", stretch.world.seed()),
+        trace_id: format!("{:016x}{root:016x}", input.world.seed()),
         span_id: format!("{id:016x}"),
         parent_span_id: parent.map(|parent| format!("{parent:016x}")),
         name: span.name,
@@ -209,13 +205,13 @@ impl Serialize for Nanos {
     }
 }
 
-fn form_word(form: Option<Form>) -> &'static str {
+fn form_name(form: Option<MessageRole>) -> &'static str {
     match form {
-        Some(Form::Request) => "request",
-        Some(Form::Reply) => "reply",
-        Some(Form::Accept) => "accept",
-        Some(Form::Refuse) => "refuse",
-        Some(Form::Beat) => "beat",
+        Some(MessageRole::Request) => "request",
+        Some(MessageRole::Reply) => "reply",
+        Some(MessageRole::Accept) => "accept",
+        Some(MessageRole::Refuse) => "refuse",
+        Some(MessageRole::Beat) => "beat",
         None => "",
     }
 }

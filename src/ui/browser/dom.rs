@@ -9,7 +9,7 @@ use web_sys::{
 use yew::{NodeRef, TargetCast};
 
 /// Pixels per line, for wheels that scroll by lines.
-const WHEEL_LINE: f64 = 24.0;
+const WHEEL_LINE_HEIGHT: f64 = 24.0;
 
 /// Focuses an element without scrolling, which in an embed would move the host page.
 pub fn focus(element: &HtmlElement) {
@@ -35,7 +35,7 @@ pub fn matches(element: &Element, selector: &str) -> bool {
 }
 
 /// Returns whether the event's target or one of its ancestors matches `selector`.
-pub fn targets(event: &Event, selector: &str) -> bool {
+pub fn target_matches(event: &Event, selector: &str) -> bool {
     event.target_dyn_into::<Element>().is_some_and(|target| matches!(target.closest(selector), Ok(Some(_))))
 }
 
@@ -84,7 +84,7 @@ pub fn is_primary_button_down(event: &MouseEvent) -> bool {
 
 /// Returns the vertical scroll distance in pixels.
 pub fn wheel_delta(event: &WheelEvent) -> f64 {
-    event.delta_y() * if event.delta_mode() == WheelEvent::DOM_DELTA_PIXEL { 1.0 } else { WHEEL_LINE }
+    event.delta_y() * if event.delta_mode() == WheelEvent::DOM_DELTA_PIXEL { 1.0 } else { WHEEL_LINE_HEIGHT }
 }
 
 /// Returns the pointer's position in the viewport.

@@ -9,7 +9,7 @@ use js_sys::{Array, Object, Reflect};
 use wasm_bindgen::{JsCast, JsValue};
 use web_sys::{CanvasRenderingContext2d, HtmlCanvasElement};
 
-use crate::scene::{Anchor, Dash, Dot, Ink, Item, Layer, Mark, Outline, Pen, Point, Text, Theme};
+use crate::scene::{Anchor, ColorRole, Dash, Dot, Item, Layer, Mark, Outline, Pen, Point, Text, Theme};
 use crate::sim::fixed;
 use crate::ui::i18n::Language;
 
@@ -19,8 +19,8 @@ pub struct Brush {
     pub cx: CanvasRenderingContext2d,
     theme: Theme,
     language: Language,
-    fill: Option<Ink>,
-    stroke: Option<Ink>,
+    fill: Option<ColorRole>,
+    stroke: Option<ColorRole>,
     width: f32,
     dash: Dash,
     alpha: u8,
@@ -62,17 +62,17 @@ impl Brush {
         self.set_alpha(255);
     }
 
-    pub fn set_fill(&mut self, ink: Ink) {
-        if self.fill != Some(ink) {
-            self.fill = Some(ink);
-            self.cx.set_fill_style_str(&self.theme.rgba(ink).css());
+    pub fn set_fill(&mut self, color: ColorRole) {
+        if self.fill != Some(color) {
+            self.fill = Some(color);
+            self.cx.set_fill_style_str(&self.theme.rgba(color).css());
         }
     }
 
-    fn set_stroke(&mut self, ink: Ink) {
-        if self.stroke != Some(ink) {
-            self.stroke = Some(ink);
-            self.cx.set_stroke_style_str(&self.theme.rgba(ink).css());
+    fn set_stroke(&mut self, color: ColorRole) {
+        if self.stroke != Some(color) {
+            self.stroke = Some(color);
+            self.cx.set_stroke_style_str(&self.theme.rgba(color).css());
         }
     }
 
@@ -106,7 +106,7 @@ impl Brush {
         self.set_alpha(pen.alpha);
     }
 
-    pub fn layer(&mut self, layer: &Layer) {
+    pub fn draw_layer(&mut self, layer: &Layer) {
         for item in &layer.items {
             match *item {
                 Item::Line { from, to, pen } => {
@@ -129,7 +129,7 @@ impl Brush {
                     layer.points_of(start, len).iter().for_each(|point| self.line_to(*point));
                     self.cx.stroke();
                 }
-                Item::Shape { outline, fill, pen } => self.shape(outline, &layer.points, fill, pen),
+                Item::Shape { outline, fill, pen } => self.draw_shape(outline, &layer.points, fill, pen),
                 Item::Arc { at, radius, turn, pen } => {
                     self.set_pen(pen);
                     self.cx.begin_path();
@@ -141,7 +141,7 @@ impl Brush {
         }
         self.set_dash(Dash::Solid);
         for text in &layer.texts {
-            self.text(text);
+            self.draw_text(text);
         }
         self.set_alpha(255);
     }
@@ -159,11 +159,11 @@ impl Brush {
         let _ = self.cx.arc(f64::from(at.x), f64::from(at.y), f64::from(radius.max(0.0)), from, to);
     }
 
-    fn shape(&mut self, outline: Outline, points: &[Point], fill: Option<Ink>, pen: Option<Pen>) {
+    fn draw_shape(&mut self, outline: Outline, points: &[Point], fill: Option<ColorRole>, pen: Option<Pen>) {
         self.cx.begin_path();
-        self.outline(outline, points);
-        if let Some(ink) = fill {
-            self.set_fill(ink);
+        self.trace_outline(outline, points);
+        if let Some(color) = fill {
+            self.set_fill(color);
             self.set_alpha(pen.map_or(255, |pen| pen.alpha.max(200)));
             self.cx.fill();
         }
@@ -178,7 +178,7 @@ impl Brush {
         }
     }
 
-    fn outline(&self, outline: Outline, points: &[Point]) {
+    fn trace_outline(&self, outline: Outline, points: &[Point]) {
         match outline {
             Outline::Circle { at, radius } => self.arc(at, radius, 0.0, TAU),
             Outline::Rect { at, width, height, radius } => {
@@ -205,7 +205,7 @@ impl Brush {
         let _ = self.cx.ellipse(x, y, f64::from(half_width), f64::from(half_height), 0.0, from, to);
     }
 
-    fn text(&mut self, text: &Text) {
+    fn draw_text(&mut self, text: &Text) {
         if self.font != (text.size, text.weight) {
             self.font = (text.size, text.weight);
             self.cx.set_font(&format!("{} {}px {FONT}", text.weight, fixed(f64::from(text.size), 2)));
@@ -222,7 +222,7 @@ impl Brush {
         self.set_alpha(text.alpha);
         let label = self.language.translate(&text.text);
         if text.halo {
-            self.set_stroke(Ink::Paper);
+            self.set_stroke(ColorRole::Paper);
             self.set_width(3.0);
             let _ = self.cx.stroke_text(&label, x, y);
         }
@@ -231,49 +231,49 @@ impl Brush {
     }
 
     /// Draws dots with one path per color: tails, then bodies, then symbols.
-    pub fn dots(&mut self, dots: &[Dot]) {
-        let mut inks: Vec<Ink> = Vec::new();
+    pub fn draw_dots(&mut self, dots: &[Dot]) {
+        let mut colors: Vec<ColorRole> = Vec::new();
         for dot in dots {
-            if !inks.contains(&dot.ink) {
-                inks.push(dot.ink);
+            if !colors.contains(&dot.ink) {
+                colors.push(dot.ink);
             }
         }
-        for ink in inks {
-            let of = || dots.iter().filter(move |dot| dot.ink == ink);
-            self.tails(of(), ink);
-            self.set_fill(ink);
+        for color in colors {
+            let with_color = || dots.iter().filter(move |dot| dot.ink == color);
+            self.draw_tails(with_color(), color);
+            self.set_fill(color);
             self.set_alpha(255);
             self.cx.begin_path();
-            for dot in of().filter(|dot| !dot.hollow) {
+            for dot in with_color().filter(|dot| !dot.hollow) {
                 self.cx.move_to(f64::from(dot.x + dot.radius), f64::from(dot.y));
                 self.arc(Point::new(dot.x, dot.y), dot.radius, 0.0, TAU);
             }
             self.cx.fill();
-            self.rings(of().filter(|dot| dot.hollow), ink);
+            self.draw_rings(with_color().filter(|dot| dot.hollow), color);
         }
-        self.symbols(dots);
+        self.draw_symbols(dots);
     }
 
-    fn tails<'a>(&mut self, dots: impl Iterator<Item = &'a Dot> + Clone, ink: Ink) {
-        self.set_stroke(ink);
+    fn draw_tails<'a>(&mut self, dots: impl Iterator<Item = &'a Dot> + Clone, color: ColorRole) {
+        self.set_stroke(color);
         self.set_dash(Dash::Solid);
         // Two overlapping strokes look like a gradient and cost far less.
-        for (reach, alpha) in [(1.0, 45), (0.5, 70)] {
+        for (length, alpha) in [(1.0, 45), (0.5, 70)] {
             self.set_alpha(alpha);
             self.cx.begin_path();
             for dot in dots.clone().filter(|dot| dot.tail > 0.0) {
                 self.set_width(dot.radius * 1.3);
                 let at = Point::new(dot.x, dot.y);
                 self.move_to(at);
-                self.line_to(at.towards(dot.dx, dot.dy, -dot.tail * reach));
+                self.line_to(at.offset(dot.dx, dot.dy, -dot.tail * length));
             }
             self.cx.stroke();
         }
     }
 
-    fn rings<'a>(&mut self, dots: impl Iterator<Item = &'a Dot>, ink: Ink) {
-        self.set_fill(Ink::Paper);
-        self.set_stroke(ink);
+    fn draw_rings<'a>(&mut self, dots: impl Iterator<Item = &'a Dot>, color: ColorRole) {
+        self.set_fill(ColorRole::Paper);
+        self.set_stroke(color);
         self.set_width(1.75);
         self.cx.begin_path();
         for dot in dots {
@@ -284,22 +284,22 @@ impl Brush {
         self.cx.stroke();
     }
 
-    fn symbols(&mut self, dots: &[Dot]) {
+    fn draw_symbols(&mut self, dots: &[Dot]) {
         self.set_alpha(255);
         for dot in dots.iter().filter(|dot| dot.mark != Mark::None || dot.arrow) {
             let at = Point::new(dot.x, dot.y);
             if dot.arrow {
                 self.set_fill(dot.ink);
-                let tip = at.towards(dot.dx, dot.dy, dot.radius + 7.0);
-                let base = at.towards(dot.dx, dot.dy, dot.radius + 2.0);
+                let tip = at.offset(dot.dx, dot.dy, dot.radius + 7.0);
+                let base = at.offset(dot.dx, dot.dy, dot.radius + 2.0);
                 self.cx.begin_path();
                 self.move_to(tip);
-                self.line_to(base.towards(-dot.dy, dot.dx, 3.2));
-                self.line_to(base.towards(-dot.dy, dot.dx, -3.2));
+                self.line_to(base.offset(-dot.dy, dot.dx, 3.2));
+                self.line_to(base.offset(-dot.dy, dot.dx, -3.2));
                 self.cx.fill();
             }
             if dot.mark != Mark::None {
-                self.set_pen(Pen::new(if dot.hollow { dot.ink } else { Ink::Paper }, 1.4));
+                self.set_pen(Pen::new(if dot.hollow { dot.ink } else { ColorRole::Paper }, 1.4));
                 let half = dot.radius * 0.5;
                 self.cx.begin_path();
                 self.move_to(Point::new(at.x - half, at.y));

@@ -6,13 +6,13 @@ use js_sys::{Array, Uint8Array};
 use wasm_bindgen::prelude::*;
 use web_sys::HtmlCanvasElement;
 
-use crate::player::{Film, Player, Shot};
-use crate::scene::gif::{Gif, Trial};
+use crate::player::{Animation, AnimationSpec, Player};
+use crate::scene::gif::{FrameSamples, GifEncoder};
 use crate::scene::{DisplayList, Theme};
 use crate::sim::{Micros, Time};
 use crate::ui::browser::dom::create_canvas;
 use crate::ui::i18n::Language;
-use crate::views::Kind;
+use crate::views::ViewKind;
 
 use super::painter::Painter;
 
@@ -39,9 +39,9 @@ pub enum AnimationFormat {
 }
 
 /// Returns a PNG data URL of a linked view, or of the stage if `view` is `None`.
-pub fn png(player: &mut Player, view: Option<Kind>, language: Language) -> Option<String> {
+pub fn png(player: &mut Player, view: Option<ViewKind>, language: Language) -> Option<String> {
     let mut list = DisplayList::default();
-    let viewport = player.picture(view, &mut list);
+    let viewport = player.draw_image(view, &mut list);
     let canvas = create_canvas()?;
     let mut painter = Painter::new(&canvas)?;
     painter.resize(viewport.width, viewport.height, PNG_SCALE);
@@ -55,7 +55,7 @@ pub fn png(player: &mut Player, view: Option<Kind>, language: Language) -> Optio
 /// A message for the user if the interval is invalid or the browser cannot record.
 pub fn start_animation(
     player: &Player,
-    view: Option<Kind>,
+    view: Option<ViewKind>,
     (from, to): (&str, &str),
     format: AnimationFormat,
     language: Language,
@@ -73,8 +73,8 @@ pub fn start_animation(
         AnimationFormat::Gif => (20, "gif"),
         AnimationFormat::WebM => (30, "webm"),
     };
-    let film = player.film(Shot { from, to, rate, view, size })?;
-    let frames = film.frames();
+    let animation = player.animation(AnimationSpec { from, to, rate, view, size })?;
+    let frames = animation.frames();
 
     let unsupported = || "This browser cannot export animations.".to_owned();
     let canvas = create_canvas().ok_or_else(unsupported)?;
@@ -82,9 +82,9 @@ pub fn start_animation(
     painter.resize(size.0, size.1, 1.0);
     let is_gif = format == AnimationFormat::Gif;
     let mut recorder = Recorder {
-        samples: if is_gif { film.samples() } else { Vec::new() },
-        trial: is_gif.then(|| Trial::new((size.0 as u16, size.1 as u16), rate)),
-        film,
+        samples: if is_gif { animation.samples() } else { Vec::new() },
+        sampler: is_gif.then(|| FrameSamples::new((size.0 as u16, size.1 as u16), rate)),
+        animation,
         painter,
         theme: player.view().theme,
         language,
@@ -109,15 +109,15 @@ pub fn parse_seconds(text: &str) -> Result<Option<Time>, String> {
 }
 
 struct Recorder {
-    film: Film,
+    animation: Animation,
     painter: Painter,
     theme: Theme,
     language: Language,
     /// The frames still to be sampled for a GIF's palette and size estimate.
     samples: Vec<u32>,
-    trial: Option<Trial>,
+    sampler: Option<FrameSamples>,
     /// `None` while sampling, and for a video, which JavaScript encodes from the canvas.
-    gif: Option<Gif>,
+    gif: Option<GifEncoder>,
     /// Zero while unknown.
     estimated_bytes: usize,
     frames_done: u32,
@@ -127,18 +127,18 @@ impl Recorder {
     /// Paints at most one frame and returns `[frames done, estimated bytes]`. After the last frame, returns the GIF's
     /// bytes, or `null` for a video. Returns `None` if the browser blocks reading pixels.
     fn step(&mut self) -> Option<JsValue> {
-        if self.frames_done == self.film.frames() {
+        if self.frames_done == self.animation.frames() {
             return match self.gif.take() {
                 Some(gif) => Some(Uint8Array::from(&gif.finish().ok()?[..]).into()),
                 None => Some(JsValue::NULL),
             };
         }
         let sample = self.samples.first().copied();
-        if let Some(list) = self.film.draw(sample.unwrap_or(self.frames_done)) {
+        if let Some(list) = self.animation.draw(sample.unwrap_or(self.frames_done)) {
             self.painter.paint(list, self.theme, self.language);
-            match (sample, &mut self.trial, &mut self.gif) {
-                (Some(_), Some(trial), _) => {
-                    trial.add(self.painter.pixels()?);
+            match (sample, &mut self.sampler, &mut self.gif) {
+                (Some(_), Some(sampler), _) => {
+                    sampler.add(self.painter.pixels()?);
                     self.samples.remove(0);
                 }
                 (_, _, Some(gif)) => {
@@ -147,8 +147,8 @@ impl Recorder {
                 }
                 _ => self.frames_done += 1,
             }
-            if let Some(trial) = self.trial.take_if(|_| self.samples.is_empty()) {
-                let (gif, estimated_bytes) = trial.begin(self.film.frames()).ok()?;
+            if let Some(sampler) = self.sampler.take_if(|_| self.samples.is_empty()) {
+                let (gif, estimated_bytes) = sampler.begin(self.animation.frames()).ok()?;
                 (self.gif, self.estimated_bytes) = (Some(gif), estimated_bytes);
             }
         }

@@ -2,7 +2,7 @@
 
 use web_sys::{HtmlCanvasElement, ImageData};
 
-use crate::scene::{DisplayList, Ink, Theme};
+use crate::scene::{ColorRole, DisplayList, Theme};
 use crate::ui::browser::dom::create_canvas;
 use crate::ui::i18n::Language;
 
@@ -67,13 +67,13 @@ impl Painter {
         if self.background_key != key {
             (self.background_key, self.raster) = (key, None);
             self.background_brush.begin(theme, language, self.ratio);
-            self.background_brush.set_fill(Ink::Paper);
+            self.background_brush.set_fill(ColorRole::Paper);
             self.background_brush.cx.fill_rect(0.0, 0.0, width, height);
-            self.background_brush.layer(&list.ground);
+            self.background_brush.draw_layer(&list.ground);
         }
         self.brush.begin(theme, language, self.ratio);
         if list.dots.len() > MAX_PATH_DOTS && self.rasterize(list, theme).is_some() {
-            self.brush.layer(&list.live);
+            self.brush.draw_layer(&list.live);
         } else {
             // This fails only for an empty canvas.
             let _ = self.brush.cx.draw_image_with_html_canvas_element_and_dw_and_dh(
@@ -83,15 +83,15 @@ impl Painter {
                 width,
                 height,
             );
-            self.brush.layer(&list.live);
-            self.brush.dots(&list.dots);
+            self.brush.draw_layer(&list.live);
+            self.brush.draw_dots(&list.dots);
         }
-        self.brush.layer(&list.over);
+        self.brush.draw_layer(&list.over);
     }
 
     /// Returns the painted image as RGBA bytes, or `None` if the browser blocks reading pixels.
     pub fn pixels(&self) -> Option<Vec<u8>> {
-        Some(self.read(&self.brush)?.data().0)
+        Some(self.read_pixels(&self.brush)?.data().0)
     }
 
     fn allocate(&mut self, width: u32, height: u32) {
@@ -102,14 +102,14 @@ impl Painter {
         }
     }
 
-    fn read(&self, brush: &Brush) -> Option<ImageData> {
+    fn read_pixels(&self, brush: &Brush) -> Option<ImageData> {
         brush.cx.get_image_data(0.0, 0.0, f64::from(self.canvas.width()), f64::from(self.canvas.height())).ok()
     }
 
     /// Paints the background and the dots as one image. Returns `None` if the browser blocks reading pixels.
     fn rasterize(&mut self, list: &DisplayList, theme: Theme) -> Option<()> {
         if self.raster.is_none() {
-            self.raster = self.read(&self.background_brush).map(Raster::new);
+            self.raster = self.read_pixels(&self.background_brush).map(Raster::new);
         }
         let image = self.raster.as_mut()?.render(&list.dots, theme, self.ratio as f32).ok()?;
         self.brush.cx.put_image_data(&image, 0.0, 0.0).ok()

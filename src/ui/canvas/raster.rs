@@ -3,10 +3,10 @@
 use wasm_bindgen::{Clamped, JsValue};
 use web_sys::ImageData;
 
-use crate::scene::{Dot, Ink, Rgba, Theme};
+use crate::scene::{ColorRole, Dot, Rgba, Theme};
 
 /// Above this count, dots are small and translucent, so that their density shows.
-const DENSE_DOTS: usize = 20_000;
+const DENSE_DOT_COUNT: usize = 20_000;
 
 /// RGBA buffers, in device pixels.
 pub struct Raster {
@@ -31,16 +31,16 @@ impl Raster {
 
     /// Draws each dot as a square without corners. Replies are hollow.
     fn draw_dots(&mut self, dots: &[Dot], theme: Theme, ratio: f32) {
-        let solid = |ink: Ink| {
-            let Rgba { r, g, b, .. } = theme.rgba(ink);
+        let solid = |role: ColorRole| {
+            let Rgba { r, g, b, .. } = theme.rgba(role);
             [r, g, b, 255]
         };
-        let paper = solid(Ink::Paper);
-        let (mut ink, mut color) = (Ink::Paper, paper);
-        let dense = dots.len() > DENSE_DOTS;
+        let background = solid(ColorRole::Paper);
+        let (mut role, mut color) = (ColorRole::Paper, background);
+        let dense = dots.len() > DENSE_DOT_COUNT;
         for dot in dots {
-            if dot.ink != ink {
-                (ink, color) = (dot.ink, solid(dot.ink));
+            if dot.ink != role {
+                (role, color) = (dot.ink, solid(dot.ink));
             }
             if dense {
                 let side = (ratio * 2.0) as usize;
@@ -58,7 +58,7 @@ impl Raster {
             if dot.hollow && side > 2 {
                 let rim = (side / 3).max(1);
                 for row in rim..side - rim {
-                    self.fill_row(top + row, left + rim, left + side - rim, paper);
+                    self.fill_row(top + row, left + rim, left + side - rim, background);
                 }
             }
         }

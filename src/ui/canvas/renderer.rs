@@ -13,7 +13,7 @@ use crate::scene::{DisplayList, Hit, Point, Target};
 use crate::sim::NodeId;
 use crate::ui::i18n::Language;
 use crate::ui::session::{Event, Session, Subscription};
-use crate::views::Kind;
+use crate::views::ViewKind;
 
 use super::painter::Painter;
 use super::surface::Surface;
@@ -23,7 +23,7 @@ const PAGE_UPDATE_INTERVAL: f64 = 200.0;
 const EMBED_UPDATE_INTERVAL: f64 = 400.0;
 
 /// Milliseconds between repaints of the state view during playback. Its contents change in steps.
-const STATE_INTERVAL: f64 = 60.0;
+const STATE_REPAINT_INTERVAL: f64 = 60.0;
 
 /// Milliseconds that an embed waits between frames. About 30 frames per second halves its cost to the host page.
 const EMBED_FRAME_DELAY: u32 = 28;
@@ -113,7 +113,7 @@ impl Renderer {
         }
     }
 
-    pub fn attach_view(&self, kind: Kind, canvas: HtmlCanvasElement) {
+    pub fn attach_view(&self, kind: ViewKind, canvas: HtmlCanvasElement) {
         self.views.borrow_mut().extend(Surface::new(kind, canvas));
         self.request_frame();
     }
@@ -140,7 +140,7 @@ impl Renderer {
     /// Returns what is at `point` on the stage. With `skip_messages`, only nodes and links count.
     pub fn hit_stage(&self, point: Point, touch: bool, skip_messages: bool) -> Option<Target> {
         let list = self.stage_list.borrow();
-        if skip_messages { list.standing(point.x, point.y, touch) } else { list.hit(point.x, point.y, touch) }
+        if skip_messages { list.hit_node_or_link(point.x, point.y, touch) } else { list.hit(point.x, point.y, touch) }
     }
 
     pub fn handle_at(&self, point: Point, touch: bool) -> Option<NodeId> {
@@ -151,12 +151,12 @@ impl Renderer {
         self.stage_list.borrow().is_on_boundary(point, touch)
     }
 
-    pub fn hit_view(&self, kind: Kind, point: Point, touch: bool) -> Option<Target> {
+    pub fn hit_view(&self, kind: ViewKind, point: Point, touch: bool) -> Option<Target> {
         self.views.borrow().iter().find(|view| view.kind == kind)?.list.hit(point.x, point.y, touch)
     }
 
     /// Returns the hit areas of a view as last drawn.
-    pub fn view_hits(&self, kind: Kind) -> Vec<Hit> {
+    pub fn view_hits(&self, kind: ViewKind) -> Vec<Hit> {
         self.views.borrow().iter().find(|view| view.kind == kind).map(|view| view.list.hits.clone()).unwrap_or_default()
     }
 
@@ -185,9 +185,9 @@ impl Renderer {
     /// Returns whether any view's hit areas changed.
     fn paint_views(&self, with_state: bool) -> bool {
         let mut changed = false;
-        for view in self.views.borrow_mut().iter_mut().filter(|view| with_state || view.kind != Kind::State) {
+        for view in self.views.borrow_mut().iter_mut().filter(|view| with_state || view.kind != ViewKind::State) {
             let hits_changed = self.session.with_player_mut(|player| view.draw(player, self.language.get()));
-            changed |= hits_changed && view.kind != Kind::Pinned;
+            changed |= hits_changed && view.kind != ViewKind::Pinned;
         }
         changed
     }
@@ -203,7 +203,7 @@ impl Renderer {
         if self.invalidated.take() {
             mark_painted();
         }
-        let with_state = !running || timestamp - self.last_state_paint.get() >= STATE_INTERVAL;
+        let with_state = !running || timestamp - self.last_state_paint.get() >= STATE_REPAINT_INTERVAL;
         if with_state {
             self.last_state_paint.set(timestamp);
         }

@@ -6,12 +6,12 @@ use crate::player::Player;
 use crate::scene::DisplayList;
 use crate::ui::browser::dom;
 use crate::ui::i18n::Language;
-use crate::views::Kind;
+use crate::views::ViewKind;
 
 use super::painter::Painter;
 
 pub struct Surface {
-    pub kind: Kind,
+    pub kind: ViewKind,
     pub list: DisplayList,
     canvas: HtmlCanvasElement,
     painter: Painter,
@@ -20,7 +20,7 @@ pub struct Surface {
 }
 
 impl Surface {
-    pub fn new(kind: Kind, canvas: HtmlCanvasElement) -> Option<Self> {
+    pub fn new(kind: ViewKind, canvas: HtmlCanvasElement) -> Option<Self> {
         let painter = Painter::new(&canvas)?;
         Some(Self { kind, list: DisplayList::default(), canvas, painter, size: (0.0, 0.0, 0.0) })
     }

@@ -2,22 +2,22 @@
 
 use yew::prelude::*;
 
-use crate::player::{Action, Comparing, ComparisonRow, comparison, vitals};
+use crate::player::{Action, CompareAction, ComparisonRow, comparison, scenario_charts};
 use crate::ui::hooks::{use_language, use_session, use_view_canvas};
-use crate::views::Kind;
+use crate::views::ViewKind;
 
 use super::details::Chart;
 use super::widgets::Button;
 
 /// The number of charts above the table.
-const CHARTS: usize = 2;
+const MAX_CHARTS: usize = 2;
 /// The number of changes that are listed.
 const MAX_CHANGES: usize = 4;
 
 #[component]
 pub fn PinnedRun() -> Html {
     let lang = use_language();
-    let canvas = use_view_canvas(Kind::Pinned);
+    let canvas = use_view_canvas(ViewKind::Pinned);
 
     html! {
         <div class="pinned-run surface">
@@ -65,11 +65,11 @@ pub fn Comparison(ComparisonProps { class, embed }: &ComparisonProps) -> Html {
                     }
                 </p>
                 if !embed {
-                    <Button class="icon" text="×" label="End the comparison" onclick={session.callback(Action::Compare(Comparing::Unpin))} />
+                    <Button class="icon" text="×" label="End the comparison" onclick={session.callback(Action::Compare(CompareAction::Unpin))} />
                 }
             </header>
             <div class="overlaid">
-                for model in vitals(&player).into_iter().take(CHARTS) { <Chart {model} /> }
+                for model in scenario_charts(&player).into_iter().take(MAX_CHARTS) { <Chart {model} /> }
             </div>
             <table>
                 <thead>

@@ -50,7 +50,7 @@ pub fn EmbedPage(EmbedPageProps { controls, caption }: &EmbedPageProps) -> Html 
             if *controls != Controls::Hidden { <Timeline compact=true /> }
             <figcaption>
                 <span>{ lang.text(caption.as_ref().unwrap_or(&timeline.document().summary)) }</span>
-                if timeline.run().broken() > 0 { <Verdict /> }
+                if timeline.run().violation_count() > 0 { <Verdict /> }
                 <OpenInApp />
             </figcaption>
             <Overlays />

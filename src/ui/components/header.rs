@@ -5,8 +5,8 @@ use std::rc::Rc;
 use web_sys::HtmlSelectElement;
 use yew::prelude::*;
 
-use crate::editor::Editing;
-use crate::player::{Action, Comparing};
+use crate::editor::EditCommand;
+use crate::player::{Action, CompareAction};
 use crate::scenario::{SHELVES, title, titles};
 use crate::ui::hooks::{
     LayoutAction, MenuKind, Overlay, Panel, Tab, use_language, use_layout, use_overlay, use_session, use_session_handle,
@@ -27,11 +27,11 @@ pub fn Header() -> Html {
     let can_search = !document.checks.is_empty() && !document.is_recording();
     let find_failure = session.callback(Action::Hunt);
     let comparing = session.player().pinned().is_some();
-    let compare = session.callback(Action::Compare(if comparing { Comparing::Unpin } else { Comparing::Pin }));
+    let compare = session.callback(Action::Compare(if comparing { CompareAction::Unpin } else { CompareAction::Pin }));
     let open_editor = {
         let layout = layout.dispatcher();
         move |_| {
-            session.dispatch(Action::Edit(Rc::new(Editing::Begin)));
+            session.dispatch(Action::Edit(Rc::new(EditCommand::Begin)));
             layout.dispatch(LayoutAction::ShowTab(Tab::Lesson));
         }
     };

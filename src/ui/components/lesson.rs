@@ -2,7 +2,7 @@
 
 use yew::prelude::*;
 
-use crate::player::{Action, Comparing, StepModel, TaskModel, step_comparison, step_dials, steps};
+use crate::player::{Action, CompareAction, StepModel, TaskModel, step_comparison, step_parameters, steps};
 use crate::scenario::{in_order, paper, title};
 use crate::ui::hooks::{LayoutAction, use_language, use_layout, use_session, use_session_handle};
 
@@ -16,7 +16,7 @@ pub fn Lesson() -> Html {
     let player = session.player();
     let document = player.timeline().document();
     let (steps, index) = (steps(&player), player.lesson_step());
-    let parameters = step_dials(&player);
+    let parameters = step_parameters(&player);
 
     html! {
         <div class="lesson-body" aria-live="polite">
@@ -35,7 +35,7 @@ pub fn Lesson() -> Html {
                         id="compare-step"
                         class="show"
                         text={tr!("Compare side by side: {variant}")}
-                        onclick={session.callback(Action::Compare(Comparing::Lesson))}
+                        onclick={session.callback(Action::Compare(CompareAction::Lesson))}
                     />
                 }
                 if !parameters.is_empty() {
@@ -47,15 +47,15 @@ pub fn Lesson() -> Html {
                         id="hands-free"
                         text="▶ Autoplay"
                         title="Play the lesson and perform its tasks automatically"
-                        pressed={player.lectures()}
-                        onclick={session.callback(Action::Lecture(!player.lectures()))}
+                        pressed={player.is_autoplaying()}
+                        onclick={session.callback(Action::Lecture(!player.is_autoplaying()))}
                     />
                     <Button
                         id="lecture"
                         text="Large type"
                         title="Large type for a projector (L)"
-                        pressed={layout.lecture}
-                        onclick={layout.dispatcher().to_callback().reform(|_| LayoutAction::ToggleLecture)}
+                        pressed={layout.large_type}
+                        onclick={layout.dispatcher().to_callback().reform(|_| LayoutAction::ToggleLargeType)}
                     />
                 </p>
             } else {

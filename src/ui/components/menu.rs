@@ -4,10 +4,10 @@ use std::rc::Rc;
 
 use yew::prelude::*;
 
-use crate::editor::Editing;
-use crate::player::{self, Action, Comparing, Entry, Player};
+use crate::editor::EditCommand;
+use crate::player::{self, Action, CompareAction, MenuEntry, Player};
 use crate::scene::Theme;
-use crate::sim::{Purpose, Stream};
+use crate::sim::{RngPurpose, RngStream};
 use crate::ui::browser::dom;
 use crate::ui::hooks::{
     LayoutAction, MenuAnchor, MenuKind, Overlay, Tab, use_language, use_layout, use_overlay, use_session,
@@ -64,8 +64,8 @@ pub fn Menu(&MenuProps { kind, anchor }: &MenuProps) -> Html {
     let entries = entries(kind, &session.player());
     let groups = group_names(entries.iter().map(|(entry, _)| entry));
     let items = |group: &str| -> Html {
-        let item = |(entry, description): &(Entry, &str)| {
-            let action = entry.chosen();
+        let item = |(entry, description): &(MenuEntry, &str)| {
+            let action = entry.action_or_notice();
             html! {
                 <button
                     role="menuitem"
@@ -86,7 +86,8 @@ pub fn Menu(&MenuProps { kind, anchor }: &MenuProps) -> Html {
         expanded.setter().to_callback().reform(move |()| next.clone())
     };
 
-    let shortcuts: Vec<_> = entries.iter().filter_map(|(entry, _)| Some((entry.key?, entry.chosen()))).collect();
+    let shortcuts: Vec<_> =
+        entries.iter().filter_map(|(entry, _)| Some((entry.key?, entry.action_or_notice()))).collect();
     let onkeydown = {
         let (overlay, menu, choose) = (overlay.clone(), menu.clone(), choose.clone());
         move |event: KeyboardEvent| {
@@ -158,7 +159,7 @@ fn MoreItems(MoreItemsProps { on_choose }: &MoreItemsProps) -> Html {
 
     let seed = player.timeline().seed();
     // Deriving the next seed from this one keeps a sequence of clicks reproducible.
-    let next_seed = Stream::new(seed, Purpose::Faults).bits() & 0xffff;
+    let next_seed = RngStream::new(seed, RngPurpose::Faults).bits() & 0xffff;
     let (theme_label, other_theme) = match player.view().theme {
         Theme::Dark => ("Light theme", Theme::Light),
         Theme::Light => ("Dark theme", Theme::Dark),
@@ -166,7 +167,7 @@ fn MoreItems(MoreItemsProps { on_choose }: &MoreItemsProps) -> Html {
     let choose = |action: Action| on_choose.reform(move |_| action.clone());
     let open_editor = on_choose.reform(move |_| {
         layout.dispatch(LayoutAction::ShowTab(Tab::Lesson));
-        Action::Edit(Rc::new(Editing::Begin))
+        Action::Edit(Rc::new(EditCommand::Begin))
     });
     let item = |id: &'static str, label: &str, title: &str, hint: &str, onclick: Callback<MouseEvent>| {
         html! {
@@ -197,7 +198,7 @@ fn MoreItems(MoreItemsProps { on_choose }: &MoreItemsProps) -> Html {
             if player.pinned().is_some() { "Pin this run as A" } else { "Compare" },
             "Pin this run as A, then change something to see B beside it",
             "",
-            choose(Action::Compare(Comparing::Pin)),
+            choose(Action::Compare(CompareAction::Pin)),
         ),
         item("theme", theme_label, "Switch the color theme", "", choose(Action::Theme(other_theme))),
         item("language", "Language", "Language", "文", overlay.open_callback(Overlay::Languages)),
@@ -216,10 +217,10 @@ fn MoreItems(MoreItemsProps { on_choose }: &MoreItemsProps) -> Html {
 }
 
 /// Returns the menu's entries, each with a description.
-fn entries(kind: MenuKind, player: &Player) -> Vec<(Entry, &'static str)> {
+fn entries(kind: MenuKind, player: &Player) -> Vec<(MenuEntry, &'static str)> {
     let entries = match kind {
         MenuKind::Palette => return player::palette(player.timeline().document()),
-        MenuKind::Arrange => player::arrangements(player),
+        MenuKind::Arrange => player::layout_menu(player),
         MenuKind::Target(target) => player::menu(player, target),
         MenuKind::More => Vec::new(),
     };
@@ -227,9 +228,9 @@ fn entries(kind: MenuKind, player: &Player) -> Vec<(Entry, &'static str)> {
 }
 
 /// Returns the distinct group names, in order of first appearance.
-pub fn group_names<'a>(entries: impl IntoIterator<Item = &'a Entry>) -> Vec<&'a str> {
+pub fn group_names<'a>(entries: impl IntoIterator<Item = &'a MenuEntry>) -> Vec<&'a str> {
     let mut names = Vec::new();
-    for Entry { group, .. } in entries {
+    for MenuEntry { group, .. } in entries {
         if !group.is_empty() && !names.contains(&group.as_str()) {
             names.push(group.as_str());
         }

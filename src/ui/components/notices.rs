@@ -2,7 +2,7 @@
 
 use yew::prelude::*;
 
-use crate::player::{Action, Tone};
+use crate::player::{Action, Severity};
 use crate::ui::hooks::{use_language, use_session};
 
 use super::widgets::Button;
@@ -29,10 +29,10 @@ pub fn Notices() -> Html {
     }
 }
 
-fn tone_class(tone: Tone) -> &'static str {
-    match tone {
-        Tone::Quiet => "quiet",
-        Tone::Good => "good",
-        Tone::Warn => "warn",
+fn tone_class(severity: Severity) -> &'static str {
+    match severity {
+        Severity::Quiet => "quiet",
+        Severity::Good => "good",
+        Severity::Warn => "warn",
     }
 }

@@ -44,7 +44,7 @@ pub fn Page() -> Html {
         comparing.then_some("comparing"),
         (!editing && !layout.lesson_open).then_some("no-lesson"),
         (!layout.details_open).then_some("no-side"),
-        layout.lecture.then_some("lecture"),
+        layout.large_type.then_some("lecture"),
     );
 
     html! {

@@ -4,9 +4,9 @@ use yew::prelude::*;
 
 use crate::model::state::{Control, Panel};
 use crate::player::Action;
-use crate::scenario::Act;
+use crate::scenario::SimAction;
 use crate::ui::hooks::{use_language, use_session, use_view_canvas, use_view_input};
-use crate::views::Kind;
+use crate::views::ViewKind;
 
 use super::widgets::Button;
 
@@ -29,8 +29,8 @@ pub fn StateView(StateViewProps { class }: &StateViewProps) -> Html {
 
     let button = |control: &Control| {
         let node = player.timeline().run().world.name(control.node).to_owned();
-        let act = Act::Set { node, field: control.field.to_owned(), value: control.value.clone() };
-        html! { <Button text={control.label} onclick={session.callback(Action::Act(act))} /> }
+        let action = SimAction::Set { node, field: control.field.to_owned(), value: control.value.clone() };
+        html! { <Button text={control.label} onclick={session.callback(Action::Act(action))} /> }
     };
     let description = |panel: &Panel| {
         let line = |phrases: &Vec<String>| {
@@ -56,8 +56,8 @@ pub fn StateView(StateViewProps { class }: &StateViewProps) -> Html {
 
 #[component]
 fn StateCanvas() -> Html {
-    let canvas = use_view_canvas(Kind::State);
-    let input = use_view_input(Kind::State, &canvas);
+    let canvas = use_view_canvas(ViewKind::State);
+    let input = use_view_input(ViewKind::State, &canvas);
 
     html! {
         <div class="surface">

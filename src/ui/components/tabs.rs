@@ -2,9 +2,9 @@
 
 use yew::prelude::*;
 
-use crate::player::{Action, Looking};
+use crate::player::{Action, ViewAction};
 use crate::ui::hooks::{LayoutAction, Tab, use_language, use_layout, use_renderer, use_session_handle};
-use crate::views::Kind;
+use crate::views::ViewKind;
 
 const TABS: [(Tab, &str); 6] = [
     (Tab::Lesson, "Lesson"),
@@ -30,7 +30,7 @@ pub fn Tabs() -> Html {
         let layout = layout.dispatcher();
         move |tab| {
             if tab == Tab::Views && session.player().views().is_empty() {
-                session.dispatch(Action::Look(Looking::Open(Kind::SpaceTime)));
+                session.dispatch(Action::Look(ViewAction::Open(ViewKind::SpaceTime)));
             }
             layout.dispatch(LayoutAction::ShowTab(tab));
         }

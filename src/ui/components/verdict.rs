@@ -2,7 +2,7 @@
 
 use yew::prelude::*;
 
-use crate::model::Judged;
+use crate::model::OverallVerdict;
 use crate::player::{Action, verdict};
 use crate::ui::hooks::{LayoutAction, use_language, use_layout, use_session};
 
@@ -18,17 +18,17 @@ pub fn Verdict() -> Html {
     let player = session.player();
     let Some((outcome, summary)) = verdict(player.timeline().document(), &player) else { return Html::default() };
 
-    let next = player.next_broken().map(|(index, _)| index);
+    let next = player.next_violation().map(|(index, _)| index);
     let title = match next.and_then(|index| player.timeline().run().violations().get(index)) {
         Some(violation) => tr!("{}. Click to jump to the violation.", violation.told),
-        None if outcome == Judged::Unknown => "Click to see why.".to_owned(),
+        None if outcome == OverallVerdict::Unknown => "Click to see why.".to_owned(),
         None => "Properties are checked after every event.".to_owned(),
     };
     let (class, symbol) = match outcome {
-        Judged::Holds => ("well", "✓ "),
-        Judged::Unknown if player.timeline().run().judged() == Judged::Holds => ("unknown", "○ "),
-        Judged::Unknown => ("unknown", "? "),
-        Judged::Broken => ("broken", "✗ "),
+        OverallVerdict::Holds => ("well", "✓ "),
+        OverallVerdict::Unknown if player.timeline().run().outcome() == OverallVerdict::Holds => ("unknown", "○ "),
+        OverallVerdict::Unknown => ("unknown", "? "),
+        OverallVerdict::Broken => ("broken", "✗ "),
     };
     let onclick = match next {
         Some(index) => session.callback(Action::Show(index)),

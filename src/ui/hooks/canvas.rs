@@ -14,7 +14,7 @@ use crate::ui::browser::dom;
 use crate::ui::browser::observers::{SizeObserver, ViewportObserver};
 use crate::ui::canvas::Renderer;
 use crate::ui::session::{Event, Session};
-use crate::views::Kind;
+use crate::views::ViewKind;
 
 use super::session::use_session_handle;
 
@@ -62,7 +62,7 @@ pub fn use_stage_canvas(canvas: &NodeRef, embed: bool, has_toolbar: bool) {
 
 /// Paints a linked view on the canvas that gets the returned reference.
 #[hook]
-pub fn use_view_canvas(kind: Kind) -> NodeRef {
+pub fn use_view_canvas(kind: ViewKind) -> NodeRef {
     let canvas = use_node_ref();
     let renderer = use_renderer();
     use_effect_with((canvas.clone(), kind), move |(canvas, kind)| {

@@ -3,7 +3,7 @@
 use yew::platform::spawn_local;
 use yew::prelude::*;
 
-use crate::player::Tone;
+use crate::player::Severity;
 use crate::ui::browser::clipboard;
 
 use super::session::use_session_handle;
@@ -16,9 +16,9 @@ pub fn use_copy() -> Callback<String> {
         let session = session.clone();
         spawn_local(async move {
             if clipboard::copy(&text).await {
-                session.notify(Tone::Good, "Copied.");
+                session.notify(Severity::Good, "Copied.");
             } else {
-                session.notify(Tone::Warn, "The browser blocked access to the clipboard.");
+                session.notify(Severity::Warn, "The browser blocked access to the clipboard.");
             }
         });
     })

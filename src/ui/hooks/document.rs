@@ -5,7 +5,7 @@ use wasm_bindgen::JsCast;
 use web_sys::HtmlElement;
 use yew::prelude::*;
 
-use crate::scenario::OPENING;
+use crate::scenario::DEFAULT_SCENARIO;
 use crate::scene::Theme;
 use crate::ui::browser::url;
 
@@ -31,7 +31,7 @@ pub fn use_document_title() {
     let session = use_session();
     let lang = use_language();
     let scenario = session.player().timeline().document().clone();
-    let is_home = scenario.name == OPENING && url::fragment().is_empty();
+    let is_home = scenario.name == DEFAULT_SCENARIO && url::fragment().is_empty();
     use_effect_with((scenario.title.clone(), is_home, lang), move |(title, ..)| {
         if is_home {
             document().set_title(&lang.translate(HOME_TITLE));

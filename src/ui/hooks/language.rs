@@ -3,7 +3,7 @@
 use yew::platform::spawn_local;
 use yew::prelude::*;
 
-use crate::player::{Action, Tone};
+use crate::player::{Action, Severity};
 use crate::ui::i18n::Language;
 
 use super::canvas::use_renderer;
@@ -49,7 +49,7 @@ pub fn use_language_switch() -> Callback<Language> {
                     current.set(language);
                     session.dispatch(Action::Resimulate);
                 }
-                Err(_) => session.notify(Tone::Warn, "The translation could not be loaded."),
+                Err(_) => session.notify(Severity::Warn, "The translation could not be loaded."),
             }
         });
     })

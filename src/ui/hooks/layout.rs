@@ -43,7 +43,7 @@ pub struct Layout {
     pub details_open: bool,
     pub properties_open: bool,
     /// Large type, without the details panel.
-    pub lecture: bool,
+    pub large_type: bool,
     pub tab: Tab,
     /// Whether the selection changed while the lesson's tab stayed open.
     pub selection_unread: bool,
@@ -54,7 +54,7 @@ pub struct Layout {
 #[derive(Clone, Copy, Debug)]
 pub enum LayoutAction {
     Toggle(Panel),
-    ToggleLecture,
+    ToggleLargeType,
     ShowTab(Tab),
     ShowCurrentTask,
     ShowProperties,
@@ -76,7 +76,7 @@ impl Default for Layout {
             state_open: true,
             details_open: true,
             properties_open: false,
-            lecture: false,
+            large_type: false,
             tab: Tab::State,
             selection_unread: false,
             scroll: None,
@@ -110,7 +110,7 @@ impl Reducible for Layout {
             LayoutAction::Toggle(Panel::State) => next.state_open = !self.state_open,
             LayoutAction::Toggle(Panel::Details) => next.details_open = !self.details_open,
             LayoutAction::Toggle(Panel::Properties) => next.properties_open = !self.properties_open,
-            LayoutAction::ToggleLecture => next.lecture = !self.lecture,
+            LayoutAction::ToggleLargeType => next.large_type = !self.large_type,
             LayoutAction::ShowTab(tab) => next.show(tab, (tab != self.tab).then_some(ScrollTarget::DetailsTop)),
             LayoutAction::ShowCurrentTask => next.show(Tab::Lesson, Some(ScrollTarget::CurrentTask)),
             LayoutAction::ShowProperties => {

@@ -123,7 +123,7 @@ impl OverlayHandle {
     /// Selects a context menu's target. A node that is part of a multiple selection keeps that selection.
     fn select(&self, target: Target) {
         match target {
-            Target::Node(id) if self.session.player().chosen().contains(&id) => {}
+            Target::Node(id) if self.session.player().selected_nodes().contains(&id) => {}
             Target::Node(_) => self.session.dispatch(Action::Select(None)),
             // Returning the focus to a node's button would select that node instead.
             _ => drop(self.opener.borrow_mut().take_if(|opener| dom::matches(opener, ".stage .unseen *"))),

@@ -4,7 +4,7 @@ use std::rc::Rc;
 
 use yew::prelude::*;
 
-use crate::editor::Editing;
+use crate::editor::EditCommand;
 use crate::player::Action;
 use crate::ui::session::{Event, Session};
 
@@ -61,6 +61,6 @@ pub fn use_session_handle() -> Session {
 
 /// Returns a callback that sends an edit to the scenario editor.
 #[hook]
-pub fn use_edit() -> Callback<Editing> {
+pub fn use_edit() -> Callback<EditCommand> {
     use_session_handle().callback_with(|editing| Action::Edit(Rc::new(editing)))
 }

@@ -6,7 +6,7 @@ use std::rc::Rc;
 use web_sys::{Element, HtmlCanvasElement};
 use yew::prelude::*;
 
-use crate::editor::Editing;
+use crate::editor::EditCommand;
 use crate::player::{Action, key_action};
 use crate::scene::Target;
 use crate::ui::browser::dom;
@@ -72,11 +72,11 @@ impl Shortcuts {
         if event.default_prevented() {
             return false;
         }
-        if (event.ctrl_key() || event.meta_key()) && !dom::targets(event, "input, textarea") {
+        if (event.ctrl_key() || event.meta_key()) && !dom::target_matches(event, "input, textarea") {
             let designing = self.session.player().is_designing();
             match key.as_str() {
-                "z" if designing => self.edit(Editing::Undo),
-                "Z" | "y" if designing => self.edit(Editing::Redo),
+                "z" if designing => self.edit(EditCommand::Undo),
+                "Z" | "y" if designing => self.edit(EditCommand::Redo),
                 "z" => self.session.dispatch(Action::Undo),
                 "Z" | "y" => self.session.dispatch(Action::Redo),
                 _ => return false,
@@ -86,20 +86,20 @@ impl Shortcuts {
         !dom::has_modifier(event) && !self.belongs_to_target(event, &key) && self.run(event, &key)
     }
 
-    fn edit(&self, edit: Editing) {
+    fn edit(&self, edit: EditCommand) {
         self.session.dispatch(Action::Edit(Rc::new(edit)));
     }
 
     fn belongs_to_target(&self, event: &KeyboardEvent, key: &str) -> bool {
         // A parameter's slider gives up Page Up and Page Down, which a presenter's remote sends to turn the lesson's
         // page.
-        if dom::targets(event, "aside [type=range]") {
+        if dom::target_matches(event, "aside [type=range]") {
             return key.starts_with("Arrow") || matches!(key, "Home" | "End");
         }
         // The nodes' hidden buttons stand in for the canvas.
-        let is_button = dom::targets(event, ACTIVATABLE) && !dom::targets(event, ".stage .unseen");
+        let is_button = dom::target_matches(event, ACTIVATABLE) && !dom::target_matches(event, ".stage .unseen");
         let was_clicked = *self.clicked.borrow() == event.target_dyn_into();
-        dom::targets(event, TAKES_ALL_KEYS) || is_button && (key == "Enter" || key == " " && !was_clicked)
+        dom::target_matches(event, TAKES_ALL_KEYS) || is_button && (key == "Enter" || key == " " && !was_clicked)
     }
 
     fn run(&self, event: &KeyboardEvent, key: &str) -> bool {
@@ -111,11 +111,11 @@ impl Shortcuts {
         match key {
             "?" => self.overlay.open(Overlay::Help),
             "B" => self.overlay.open(Overlay::Breakpoints),
-            "L" => self.layout.dispatch(LayoutAction::ToggleLecture),
+            "L" => self.layout.dispatch(LayoutAction::ToggleLargeType),
             "PageDown" => self.session.dispatch(Action::Step(step + 1)),
             "PageUp" => self.session.dispatch(Action::Step(step.saturating_sub(1))),
             "Delete" | "Backspace" if self.session.player().is_designing() => {
-                let removal = self.session.player().removal();
+                let removal = self.session.player().remove_edit();
                 removal.into_iter().for_each(|edit| self.edit(edit));
             }
             "Escape" if self.overlay.current().is_some() => self.overlay.close(),
@@ -139,7 +139,7 @@ impl Shortcuts {
             return;
         };
         let node = match selected {
-            Some(Target::Node(id)) => self.session.player().place_of(id),
+            Some(Target::Node(id)) => self.session.player().node_position(id),
             _ => None,
         };
         let (bounds, scale) = (canvas.get_bounding_client_rect(), dom::css_scale(&canvas));

@@ -5,8 +5,8 @@ use std::rc::Rc;
 
 use yew::prelude::*;
 
-use crate::player::{Action, Choosing, Tone, key_action};
-use crate::scenario::Act;
+use crate::player::{Action, SelectionAction, Severity, key_action};
+use crate::scenario::SimAction;
 use crate::scene::{Icon, Target};
 use crate::sim::NodeId;
 use crate::ui::session::Session;
@@ -77,7 +77,9 @@ impl StageHandle {
         let selected = self.session.player().view().selected;
         match selected {
             Some(Target::Node(id)) => self.session.dispatch(Action::Wire(Some(id))),
-            _ => self.session.notify(Tone::Quiet, "Select a node first. Then choose Connect and click the other node."),
+            _ => self
+                .session
+                .notify(Severity::Quiet, "Select a node first. Then choose Connect and click the other node."),
         }
     }
 
@@ -92,7 +94,7 @@ impl StageHandle {
             (target, None, _) => {
                 self.clicked.set(target);
                 if !self.session.player().view().also.is_empty() {
-                    self.session.dispatch(Action::Choose(Choosing::Only));
+                    self.session.dispatch(Action::Choose(SelectionAction::Only));
                 }
                 self.session.dispatch(Action::Select(target));
             }
@@ -105,11 +107,11 @@ impl StageHandle {
 
     fn connect(&self, from: NodeId, to: NodeId) {
         if self.session.player().is_designing() {
-            let edit = self.session.player().connection(from, to);
+            let edit = self.session.player().connect_edit(from, to);
             return self.session.dispatch(edit.map_or(Action::Wire(None), |edit| Action::Edit(Rc::new(edit))));
         }
         let name = |id| self.session.player().timeline().run().world.name(id).to_owned();
-        self.session.dispatch(Action::Act(Act::Wire { between: (name(from), name(to)) }));
+        self.session.dispatch(Action::Act(SimAction::Wire { between: (name(from), name(to)) }));
     }
 
     fn apply(&self, tool: Tool, target: Target) {

@@ -6,8 +6,8 @@ use std::rc::Rc;
 use gloo::timers::callback::Timeout;
 use yew::prelude::*;
 
-use crate::player::{Action, Choosing};
-use crate::scenario::Act;
+use crate::player::{Action, SelectionAction};
+use crate::scenario::SimAction;
 use crate::scene::{Point, Target};
 use crate::ui::browser::dom;
 use crate::ui::canvas::Renderer;
@@ -133,7 +133,7 @@ impl StageInput {
                 _ if self.stage.draws_partition() => Action::Divider(Some((gesture.start, point))),
                 Some(Target::Node(id)) if designing => Action::MoveGroup(id, point),
                 Some(Target::Node(id)) => Action::Move(id, point.x, point.y),
-                _ if gesture.multi_select => Action::Choose(Choosing::Drawn(gesture.start, point)),
+                _ if gesture.multi_select => Action::Choose(SelectionAction::Drawn(gesture.start, point)),
                 // One finger on an embed scrolls the host page.
                 _ if touch && self.embed => return,
                 _ => Action::Pan(point.x - previous.x, point.y - previous.y),
@@ -158,8 +158,8 @@ impl StageInput {
         let on_boundary = self.renderer.is_on_boundary(position(event), dom::is_touch(event));
         match target {
             _ if !is_click => {}
-            None | Some(Target::Link(..)) if on_boundary => self.session.dispatch(Action::Act(Act::HealAll {})),
-            Some(Target::Node(id)) if multi_select => self.session.dispatch(Action::Choose(Choosing::Also(id))),
+            None | Some(Target::Link(..)) if on_boundary => self.session.dispatch(Action::Act(SimAction::HealAll {})),
+            Some(Target::Node(id)) if multi_select => self.session.dispatch(Action::Choose(SelectionAction::Also(id))),
             target => self.stage.click(target),
         }
     }
@@ -173,7 +173,7 @@ impl StageInput {
             _ if draws_arrow && !dragging => {}
             _ if draws_arrow => self.stage.click(self.hit(point, true)),
             Some(Target::Node(id)) if dragging && !opened_menu && self.session.player().is_designing() => {
-                let edit = self.session.player().drop_of(id, point);
+                let edit = self.session.player().drop_edit(id, point);
                 self.session.dispatch(Action::Edit(Rc::new(edit)));
             }
             _ => return false,
@@ -197,7 +197,7 @@ impl StageInput {
             self.session.dispatch_to_canvas(Action::Divider(None));
         }
         if ends_box_selection {
-            self.session.dispatch(Action::Choose(Choosing::Enough));
+            self.session.dispatch(Action::Choose(SelectionAction::Enough));
         }
     }
 

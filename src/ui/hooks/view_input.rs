@@ -5,13 +5,13 @@ use std::rc::Rc;
 
 use yew::prelude::*;
 
-use crate::player::{Action, Charting, Looking, Tracing, charts_key, trace_key, view_key};
+use crate::player::{Action, ChartAction, TraceAction, ViewAction, charts_key, space_time_key, trace_key};
 use crate::scene::{Point, Target};
 use crate::sim::RecordId;
 use crate::ui::browser::dom;
 use crate::ui::canvas::Renderer;
 use crate::ui::session::Session;
-use crate::views::Kind;
+use crate::views::ViewKind;
 
 use super::canvas::use_renderer;
 use super::overlay::{MenuAnchor, MenuKind, Overlay, OverlayHandle, use_overlay};
@@ -39,7 +39,7 @@ pub struct ViewHandlers {
 }
 
 #[hook]
-pub fn use_view_input(kind: Kind, canvas: &NodeRef) -> ViewHandlers {
+pub fn use_view_input(kind: ViewKind, canvas: &NodeRef) -> ViewHandlers {
     let input = Rc::new(ViewInput {
         kind,
         canvas: canvas.clone(),
@@ -48,11 +48,11 @@ pub fn use_view_input(kind: Kind, canvas: &NodeRef) -> ViewHandlers {
         overlay: use_overlay(),
         press: use_ref(Cell::default),
     });
-    if kind == Kind::State {
+    if kind == ViewKind::State {
         return ViewHandlers { onclick: Some(bind(&input, ViewInput::on_state_click)), ..ViewHandlers::default() };
     }
     let onkeydown = Some(bind(&input, ViewInput::on_key));
-    if kind == Kind::Charts {
+    if kind == ViewKind::Charts {
         let point = bind(&input, |input, event: &PointerEvent| input.point_at(Some(position(event))));
         return ViewHandlers {
             onpointerdown: Some(point.clone()),
@@ -89,7 +89,7 @@ struct Press {
 }
 
 struct ViewInput {
-    kind: Kind,
+    kind: ViewKind,
     canvas: NodeRef,
     session: Session,
     renderer: Rc<Renderer>,
@@ -107,7 +107,7 @@ impl ViewInput {
         let (point, touch) = (position(event), dom::is_touch(event));
         let target = self.renderer.hit_view(self.kind, point, touch);
         // A finger grabs only the selected message, so that scrolling cannot change the run by accident.
-        let can_grab = self.kind == Kind::SpaceTime && (!touch || self.session.player().view().selected == target);
+        let can_grab = self.kind == ViewKind::SpaceTime && (!touch || self.session.player().view().selected == target);
         let grabbed = match target {
             Some(Target::Flight(record)) if can_grab && self.is_near_arrival(record, point.x) => Some(record),
             _ => None,
@@ -126,14 +126,16 @@ impl ViewInput {
         press.dragging |= is_drag(press.start, point);
         match (press.grabbed, self.kind) {
             _ if !press.dragging => {}
-            (Some(record), _) => self.look(Looking::Drag(record, point.x)),
-            (None, Kind::Trace) => self.look(Looking::Trace(Tracing::Pan(point.x - previous.x))),
+            (Some(record), _) => self.dispatch_view_action(ViewAction::Drag(record, point.x)),
+            (None, ViewKind::Trace) => {
+                self.dispatch_view_action(ViewAction::Trace(TraceAction::Pan(point.x - previous.x)))
+            }
             (None, _) => {
                 // The diagram scrolls by whole lifelines. The remainder carries over to the next move.
                 let rows = ((previous.y - point.y) / ROW_HEIGHT) as i32;
                 press.last.y = previous.y - rows as f32 * ROW_HEIGHT;
-                self.look(Looking::Scroll(rows));
-                self.look(Looking::Pan(point.x - previous.x));
+                self.dispatch_view_action(ViewAction::Scroll(rows));
+                self.dispatch_view_action(ViewAction::Pan(point.x - previous.x));
             }
         }
         self.press.set(Some(press));
@@ -143,12 +145,12 @@ impl ViewInput {
         let Some(press) = self.press.take().filter(|press| press.pointer == event.pointer_id()) else { return };
         if press.dragging {
             if press.grabbed.is_some() {
-                self.session.dispatch(Action::Look(Looking::Drop));
+                self.session.dispatch(Action::Look(ViewAction::Drop));
             }
         } else if press.target.is_some() {
             self.session.dispatch(Action::Select(press.target));
-        } else if self.kind == Kind::SpaceTime {
-            let Some(time) = self.session.player().instant_at(press.start.x) else { return };
+        } else if self.kind == ViewKind::SpaceTime {
+            let Some(time) = self.session.player().diagram_time_at(press.start.x) else { return };
             self.session.go_to(time, None);
         }
     }
@@ -165,7 +167,7 @@ impl ViewInput {
     }
 
     fn on_chart_click(&self, event: &MouseEvent) {
-        let Some(time) = self.session.player().charted_at(position(event)) else { return };
+        let Some(time) = self.session.player().chart_time_at(position(event)) else { return };
         self.session.go_to(time, None);
     }
 
@@ -179,19 +181,19 @@ impl ViewInput {
     /// The wheel zooms the time axis. With Shift, or over the trace's request list, it scrolls.
     fn on_wheel(&self, event: &WheelEvent) {
         // Without Ctrl, the wheel scrolls an embed's host page.
-        if !event.ctrl_key() && dom::targets(event, ".embed-figure") {
+        if !event.ctrl_key() && dom::target_matches(event, ".embed-figure") {
             return;
         }
         let delta = dom::wheel_delta(event);
         let step = if delta + event.delta_x() > 0.0 { 1 } else { -1 };
         let (factor, x) = (libm::exp(delta / 500.0).clamp(0.5, 2.0), position(event).x);
-        let over_list = x < self.session.player().traced().list;
-        self.look(match (self.kind, event.shift_key()) {
-            (Kind::Trace, _) if over_list => Looking::Trace(Tracing::List(step)),
-            (Kind::Trace, true) => Looking::Trace(Tracing::Scroll(step)),
-            (Kind::Trace, false) => Looking::Trace(Tracing::Zoom(factor, Some(x))),
-            (_, true) => Looking::Scroll(step),
-            (_, false) => Looking::Zoom(factor),
+        let over_list = x < self.session.player().trace_layout().list;
+        self.dispatch_view_action(match (self.kind, event.shift_key()) {
+            (ViewKind::Trace, _) if over_list => ViewAction::Trace(TraceAction::List(step)),
+            (ViewKind::Trace, true) => ViewAction::Trace(TraceAction::Scroll(step)),
+            (ViewKind::Trace, false) => ViewAction::Trace(TraceAction::Zoom(factor, Some(x))),
+            (_, true) => ViewAction::Scroll(step),
+            (_, false) => ViewAction::Zoom(factor),
         });
     }
 
@@ -200,15 +202,15 @@ impl ViewInput {
             return;
         }
         let (key, shift) = (event.key(), event.shift_key());
-        let pointed_at = self.session.player().instant();
-        if let (Kind::Charts, "Enter", Some(time)) = (self.kind, key.as_str(), pointed_at) {
+        let pointed_at = self.session.player().hovered_time();
+        if let (ViewKind::Charts, "Enter", Some(time)) = (self.kind, key.as_str(), pointed_at) {
             dom::consume(event);
             return self.session.go_to(time, None);
         }
         let action = match self.kind {
-            Kind::Charts => charts_key(&key),
-            Kind::Trace => trace_key(&key, shift),
-            _ => view_key(&self.session.player(), &key, shift),
+            ViewKind::Charts => charts_key(&key),
+            ViewKind::Trace => trace_key(&key, shift),
+            _ => space_time_key(&self.session.player(), &key, shift),
         };
         if let Some(action) = action {
             dom::consume(event);
@@ -216,15 +218,15 @@ impl ViewInput {
         }
     }
 
-    fn look(&self, looking: Looking) {
-        self.session.dispatch_to_canvas(Action::Look(looking));
+    fn dispatch_view_action(&self, action: ViewAction) {
+        self.session.dispatch_to_canvas(Action::Look(action));
     }
 
     fn point_at(&self, point: Option<Point>) {
-        self.look(match self.kind {
-            Kind::Trace => Looking::Trace(Tracing::Point(point)),
-            Kind::Charts => Looking::Chart(Charting::Point(point)),
-            _ => Looking::Point(point),
+        self.dispatch_view_action(match self.kind {
+            ViewKind::Trace => ViewAction::Trace(TraceAction::Point(point)),
+            ViewKind::Charts => ViewAction::Chart(ChartAction::Point(point)),
+            _ => ViewAction::Point(point),
         });
     }
 
@@ -233,6 +235,6 @@ impl ViewInput {
         let timeline = player.timeline();
         let due = timeline.run().world.flight(record).map(|flight| flight.due);
         let arrived = || timeline.log().iter().rev().find(|later| later.cause == record).map(|later| later.at);
-        due.or_else(arrived).is_some_and(|time| (player.place_in_time(time) - x).abs() <= GRAB_DISTANCE)
+        due.or_else(arrived).is_some_and(|time| (player.diagram_x_of(time) - x).abs() <= GRAB_DISTANCE)
     }
 }

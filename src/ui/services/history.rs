@@ -15,7 +15,7 @@ use gloo::storage::SessionStorage;
 use gloo::utils::{history, window};
 use yew::platform::spawn_local;
 
-use crate::link::{self, Shown};
+use crate::link::{self, ViewState};
 use crate::scenario::Document;
 use crate::timeline::{Cursor, Moment};
 use crate::ui::browser::storage::OptionalStorage;
@@ -155,7 +155,7 @@ impl Tracker {
         // The user may have moved on during a fetch.
         if self.id.get() == id && self.loading.take() {
             self.document.replace(opened.timeline().document().clone());
-            self.session.update(|player| player.become_player(opened));
+            self.session.update(|player| player.replace_with(opened));
         }
     }
 }
@@ -202,5 +202,5 @@ fn scenario_url(document: Rc<Document>) -> String {
     let mut query = url::query_pairs();
     query.retain(|pair| !pair.starts_with("src="));
     let page = if query.is_empty() { url::base() } else { format!("{}?{}", url::base(), query.join("&")) };
-    link::address(&page, &link::write(&moment, &Shown::default()).fragment)
+    link::address(&page, &link::write(&moment, &ViewState::default()).fragment)
 }

@@ -11,7 +11,7 @@ use web_sys::{
     RequestInit, Url,
 };
 
-use crate::player::{Fetched, Player};
+use crate::player::{FetchResult, Player};
 use crate::scenario::input::decode;
 use crate::ui::browser::url;
 
@@ -63,7 +63,8 @@ pub async fn open_url(quiet: bool) -> Player {
     let Some(source) = url::query_param("src") else { return open_link(&fragment, quiet) };
     let result = fetch(&source).await.map_err(|error| error.message());
     let response = result.as_ref().map(|(host, text)| (host.as_str(), text.as_str())).map_err(String::as_str);
-    Player::from_fetched(&Fetched { response, fragment: &fragment }, quiet).expect("the built-in scenarios are valid")
+    Player::from_fetched(&FetchResult { response, fragment: &fragment }, quiet)
+        .expect("the built-in scenarios are valid")
 }
 
 /// Returns the host that answered and the document, without sending cookies or a referrer.

@@ -3,7 +3,7 @@
 use gloo::events::EventListener;
 use gloo::utils::window;
 
-use crate::player::{Action, Tone};
+use crate::player::{Action, Severity};
 use crate::scene::Theme;
 use crate::ui::session::Session;
 use crate::ui::settings::Settings;
@@ -21,7 +21,7 @@ pub fn follow(session: &Session, settings: &Settings) -> Vec<EventListener> {
     let reduced_motion = session.player().view().reduced_motion;
     if reduced_motion && !settings.embed && session.player().playing() {
         let message = "Playback is paused because your system prefers reduced motion. Press the space bar to play.";
-        session.notify(Tone::Quiet, message);
+        session.notify(Severity::Quiet, message);
     }
     if reduced_motion || settings.embed && !settings.autoplay {
         session.dispatch(Action::Pause);

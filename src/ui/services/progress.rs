@@ -19,7 +19,7 @@ pub fn track(session: &Session) -> Subscription {
             return;
         }
         let player = handle.player();
-        let progress = (player.timeline().document().name.clone(), player.learnt());
+        let progress = (player.timeline().document().name.clone(), player.completed_task_count());
         if *recorded.borrow() != progress {
             record(&progress.0, progress.1);
             recorded.replace(progress);

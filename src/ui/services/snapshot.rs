@@ -13,14 +13,14 @@ pub struct Snapshot(String);
 
 impl Snapshot {
     pub fn capture(session: &Session) -> Self {
-        Self(format!("{} {}", session.fragment(), session.player().ticks()))
+        Self(format!("{} {}", session.fragment(), session.player().serialize_progress()))
     }
 
     pub fn restore(&self) -> Player {
         let (fragment, tasks) = self.0.split_once(' ').unwrap_or((&self.0, ""));
         let mut player = open_link(fragment, true);
         if !tasks.is_empty() {
-            player.tick_again(tasks);
+            player.restore_progress(tasks);
         }
         player
     }

@@ -1,5 +1,5 @@
 //! Generic checks: linearizability and the properties that documents define.
 
-mod linear;
-mod promises;
+mod linearizability;
+mod properties;
 mod stores;

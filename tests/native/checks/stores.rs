@@ -2,8 +2,8 @@
 
 use std::rc::Rc;
 
-use faultline::model::{Fact, Record, Step, What};
-use faultline::scenario::{Act, Document, Run};
+use faultline::model::{Event, OpPhase, Record, RecordKind};
+use faultline::scenario::{Document, Run, SimAction};
 use faultline::sim::{Time, Value};
 use faultline::timeline::{Cursor, Timeline};
 
@@ -17,34 +17,35 @@ fn document(stores: u32, client: &str, store: &str) -> Document {
             {{"between": ["stores", "stores"]}}],
         "checks": ["messages", {{"linearizable": {{"name": "one-copy", "model": "kv", "every": "2s"}}}}]}}"#
     );
-    Document::from_json(&text).unwrap_or_else(|found| panic!("{found:?}"))
+    Document::from_json(&text).unwrap_or_else(|problems| panic!("{problems:?}"))
 }
 
 const CLIENT: &str = r#"{"rate": 30, "timeout": "150ms"}"#;
 
-fn steps(records: &[Record], of: Step) -> usize {
-    let is = |record: &&Record| matches!(&record.what, What::Fact(Fact::Operation { step, .. }) if *step == of);
-    records.iter().filter(is).count()
+fn count_steps(records: &[Record], wanted: OpPhase) -> usize {
+    let is_match =
+        |record: &&Record| matches!(&record.what, RecordKind::Fact(Event::Operation { step, .. }) if *step == wanted);
+    records.iter().filter(is_match).count()
 }
 
 /// Runs 20 s in which the stores and a client crash and restart, and a link is temporarily cut.
-fn troubled(document: Document, seed: u64) -> (Run, Vec<Record>) {
+fn run_with_faults(document: Document, seed: u64) -> (Run, Vec<Record>) {
     let mut run = Run::new(Rc::new(document), seed).expect("it has no problems");
     let mut records = Vec::new();
     let node = |name: &str| name.to_owned();
     for round in 0..5 {
         let pair = (node("client-2"), node("stores"));
-        let acts = [
-            (1, Act::Kill { node: node("store-1"), disk: false }),
-            (2, Act::Restart { node: node("store-1") }),
-            (2, Act::Kill { node: node("client-1"), disk: false }),
-            (3, Act::Restart { node: node("client-1") }),
-            (3, Act::Cut { between: pair.clone(), one_way: round % 2 == 0 }),
-            (4, Act::Heal { between: pair, one_way: false }),
+        let actions = [
+            (1, SimAction::Kill { node: node("store-1"), disk: false }),
+            (2, SimAction::Restart { node: node("store-1") }),
+            (2, SimAction::Kill { node: node("client-1"), disk: false }),
+            (3, SimAction::Restart { node: node("client-1") }),
+            (3, SimAction::Cut { between: pair.clone(), one_way: round % 2 == 0 }),
+            (4, SimAction::Heal { between: pair, one_way: false }),
         ];
-        for (second, act) in acts {
+        for (second, action) in actions {
             run.run_until(Time((round * 4 + second) * 1_000_000 + round * 1_234), &mut records);
-            run.act(&act, &mut records).unwrap_or_else(|told| panic!("{act:?}: {told}"));
+            run.act(&action, &mut records).unwrap_or_else(|error| panic!("{action:?}: {error}"));
         }
     }
     run.run_until(Time(22_000_000), &mut records);
@@ -54,55 +55,58 @@ fn troubled(document: Document, seed: u64) -> (Run, Vec<Record>) {
 #[test]
 fn single_store_is_linearizable_under_crashes() {
     for seed in 0..6 {
-        let (run, records) = troubled(document(1, CLIENT, "{}"), seed);
+        let (run, records) = run_with_faults(document(1, CLIENT, "{}"), seed);
         assert_eq!(run.violations()[..], []);
-        let (called, done) = (steps(&records, Step::Invoke), steps(&records, Step::Ok));
-        assert!(done > 800 && called < done + steps(&records, Step::Info) + 20, "{done} of {called}");
-        assert!(steps(&records, Step::Info) > 20, "some operations time out");
+        let (invoked, completed) = (count_steps(&records, OpPhase::Invoke), count_steps(&records, OpPhase::Ok));
+        assert!(
+            completed > 800 && invoked < completed + count_steps(&records, OpPhase::Info) + 20,
+            "{completed} of {invoked}"
+        );
+        assert!(count_steps(&records, OpPhase::Info) > 20, "some operations time out");
     }
 }
 
 #[test]
 fn acknowledging_before_fsync_violates_linearizability() {
-    let found = (0..6).filter(|seed| {
-        let (run, _) = troubled(document(1, CLIENT, r#"{"answer": "before-disk"}"#), *seed);
-        assert!(run.violations().iter().all(|broken| &*broken.check == "one-copy"));
-        run.broken() > 0
+    let violating_seeds = (0..6).filter(|seed| {
+        let (run, _) = run_with_faults(document(1, CLIENT, r#"{"answer": "before-disk"}"#), *seed);
+        assert!(run.violations().iter().all(|violation| &*violation.check == "one-copy"));
+        run.violation_count() > 0
     });
-    let found = found.count();
-    assert!(found >= 3, "a crash must fall between the response and the fsync: {found} of 6 seeds");
+    let violating_seeds = violating_seeds.count();
+    assert!(violating_seeds >= 3, "a crash must fall between the response and the fsync: {violating_seeds} of 6 seeds");
 }
 
 #[test]
 fn async_replication_violates_linearizability_with_evidence() {
-    let any = r#"{"rate": 30, "timeout": "150ms", "asks": "any"}"#;
-    let mut run = Run::new(Rc::new(document(2, any, "{}")), 1).expect("it has no problems");
+    let client = r#"{"rate": 30, "timeout": "150ms", "asks": "any"}"#;
+    let mut run = Run::new(Rc::new(document(2, client, "{}")), 1).expect("it has no problems");
     let mut records = Vec::new();
     run.run_until(Time(10_000_000), &mut records);
-    let [broken] = &run.violations()[..] else { panic!("{:?}", run.violations()) };
-    assert!(broken.told.starts_with("“one-copy” is not linearizable: key "), "{}", broken.told);
-    assert!(broken.evidence.contains(&broken.record) && broken.evidence.len() >= 3, "{broken:?}");
-    let shown: Vec<&Record> = records.iter().filter(|record| broken.evidence.contains(&record.id)).collect();
-    assert!(shown.iter().all(|record| matches!(record.what, What::Fact(Fact::Operation { .. }))));
-    let last = shown.iter().find(|record| record.id == broken.record).expect("the non-linearizable operation");
-    assert_eq!((last.at, last.node), (broken.at, broken.node));
+    let [violation] = &run.violations()[..] else { panic!("{:?}", run.violations()) };
+    assert!(violation.told.starts_with("“one-copy” is not linearizable: key "), "{}", violation.told);
+    assert!(violation.evidence.contains(&violation.record) && violation.evidence.len() >= 3, "{violation:?}");
+    let evidence: Vec<&Record> = records.iter().filter(|record| violation.evidence.contains(&record.id)).collect();
+    assert!(evidence.iter().all(|record| matches!(record.what, RecordKind::Fact(Event::Operation { .. }))));
+    let last = evidence.iter().find(|record| record.id == violation.record).expect("the non-linearizable operation");
+    assert_eq!((last.at, last.node), (violation.at, violation.node));
     // If all clients use the same store, there is no violation: the others are only replicas.
-    let (run, _) = troubled(document(2, CLIENT, "{}"), 1);
-    let lost = run.violations().iter().all(|broken| &*broken.check == "one-copy");
-    assert!(lost, "{:?}", run.violations());
+    let (run, _) = run_with_faults(document(2, CLIENT, "{}"), 1);
+    let only_linearizability = run.violations().iter().all(|violation| &*violation.check == "one-copy");
+    assert!(only_linearizability, "{:?}", run.violations());
 }
 
 #[test]
 fn the_verdict_survives_time_travel() {
-    let any = r#"{"rate": 30, "timeout": "150ms", "asks": "any"}"#;
-    let document = Rc::new(document(2, any, "{}"));
+    let client = r#"{"rate": 30, "timeout": "150ms", "asks": "any"}"#;
+    let document = Rc::new(document(2, client, "{}"));
     let mut run = Run::new(document.clone(), 1).expect("it has no problems");
     run.run_until(Time(9_000_000), &mut ());
     let mut timeline = Timeline::new(document, 1, Vec::new()).expect("it has no problems");
     for second in [9, 1, 5, 9] {
         timeline.seek(Cursor { at: Time(second * 1_000_000), steps: None });
-        let told = timeline.run().violations();
-        assert_eq!(told.is_empty(), second < 2, "the history is checked at the end of each window");
+        let violations = timeline.run().violations();
+        assert_eq!(violations.is_empty(), second < 2, "the history is checked at the end of each window");
     }
     assert_eq!(timeline.run().violations(), run.violations());
     assert_eq!(timeline.run().digest(), run.digest());
@@ -113,12 +117,12 @@ fn client_parameters_apply_to_the_next_operation() {
     let mut run = Run::new(Rc::new(document(1, r#"{"rate": 0}"#, "{}")), 1).expect("it has no problems");
     let mut records = Vec::new();
     run.run_until(Time(3_000_000), &mut records);
-    assert_eq!(steps(&records, Step::Invoke), 0);
-    let set = |rate: f64| Act::Set { node: "clients".into(), field: "rate".into(), value: Value::Number(rate) };
+    assert_eq!(count_steps(&records, OpPhase::Invoke), 0);
+    let set = |rate: f64| SimAction::Set { node: "clients".into(), field: "rate".into(), value: Value::Number(rate) };
     run.act(&set(20.0), &mut records).expect("it can be set");
     run.run_until(Time(6_000_000), &mut records);
-    let called = steps(&records, Step::Invoke);
-    assert!((200..420).contains(&called), "6 clients × 3 s × up to 20 per second: {called}");
+    let invoked = count_steps(&records, OpPhase::Invoke);
+    assert!((200..420).contains(&invoked), "6 clients × 3 s × up to 20 per second: {invoked}");
 }
 
 #[test]
@@ -127,10 +131,10 @@ fn client_retries_reach_a_live_store() {
         let client = format!(r#"{{"rate": 30, "reads": 1, "timeout": "150ms", "attempts": {attempts}}}"#);
         let mut run = Run::new(Rc::new(document(2, &client, "{}")), 1).expect("it has no problems");
         let mut records = Vec::new();
-        run.act(&Act::Kill { node: "store-1".into(), disk: false }, &mut records).expect("it can be killed");
+        run.act(&SimAction::Kill { node: "store-1".into(), disk: false }, &mut records).expect("it can be killed");
         run.run_until(Time(10_000_000), &mut records);
         assert_eq!(run.violations()[..], []);
-        (steps(&records, Step::Ok), steps(&records, Step::Info))
+        (count_steps(&records, OpPhase::Ok), count_steps(&records, OpPhase::Info))
     };
     assert_eq!(reads(1).0, 0, "without retries, every read goes to the crashed store");
     let (ok, unknown) = reads(3);

@@ -1,35 +1,36 @@
 //! `faultline compare`.
 
-use crate::shared::binary::{Finished, run_in};
+use crate::shared::binary::{CommandResult, run_in};
 
 const DESIGN: &str = "tests/fixtures/architecture.toml";
-const BUDGET: &str = "api to db.call.retry_ratio=0.1";
+const RETRY_BUDGET: &str = "api to db.call.retry_ratio=0.1";
 
-fn faultline(arguments: &[&str]) -> Finished {
+fn faultline(arguments: &[&str]) -> CommandResult {
     run_in(env!("CARGO_MANIFEST_DIR"), arguments)
 }
 
 #[test]
 fn each_side_equals_its_separate_run() {
     let common = ["--set", "api.count=4", "--seed", "9", "--until", "40s", "--json"];
-    let compared = faultline(&[&["compare", DESIGN, "--set-b", BUDGET], &common[..]].concat()).expect(1, &[]).json();
-    assert_eq!(compared["a"], faultline(&[&["run", DESIGN], &common[..]].concat()).json());
-    assert_eq!(compared["b"], faultline(&[&["run", DESIGN, "--set", BUDGET], &common[..]].concat()).json());
-    let goodput = compared["differences"].as_array().unwrap().iter().find(|row| row["name"] == "Goodput").unwrap();
+    let comparison =
+        faultline(&[&["compare", DESIGN, "--set-b", RETRY_BUDGET], &common[..]].concat()).expect(1, &[]).json();
+    assert_eq!(comparison["a"], faultline(&[&["run", DESIGN], &common[..]].concat()).json());
+    assert_eq!(comparison["b"], faultline(&[&["run", DESIGN, "--set", RETRY_BUDGET], &common[..]].concat()).json());
+    let goodput = comparison["differences"].as_array().unwrap().iter().find(|row| row["name"] == "Goodput").unwrap();
     assert!(goodput["change_percent"].as_f64().unwrap() > 10.0, "{goodput}");
 
-    let from_link = faultline(&["compare", compared["link"].as_str().unwrap(), "--json"]).json();
+    let from_link = faultline(&["compare", comparison["link"].as_str().unwrap(), "--json"]).json();
     assert_eq!(
         [&from_link["a"]["digest"], &from_link["b"]["digest"]],
-        [&compared["a"]["digest"], &compared["b"]["digest"]]
+        [&comparison["a"]["digest"], &comparison["b"]["digest"]]
     );
 }
 
 #[test]
 fn two_inputs_are_compared_until_the_same_time() {
-    let compared = faultline(&["compare", "raft", "paxos", "--until", "5s", "--json"]).json();
-    assert_eq!(compared["b"]["digest"], faultline(&["run", "paxos", "--until", "5s", "--json"]).json()["digest"]);
-    let paxos = compared["verdicts"].as_array().unwrap().iter().find(|row| row["name"] == "paxos").unwrap();
+    let comparison = faultline(&["compare", "raft", "paxos", "--until", "5s", "--json"]).json();
+    assert_eq!(comparison["b"]["digest"], faultline(&["run", "paxos", "--until", "5s", "--json"]).json()["digest"]);
+    let paxos = comparison["verdicts"].as_array().unwrap().iter().find(|row| row["name"] == "paxos").unwrap();
     assert_eq!((paxos["a"].as_str(), paxos["b"].as_str()), (None, Some("holds")));
 }
 

@@ -9,30 +9,30 @@ use crate::shared::length::quick_or_long;
 use faultline::model::Record;
 use faultline::scenario::{Document, Run};
 use faultline::sim::Time;
-use faultline::trace::course::Course;
-use faultline::trace::spans::{cost, request, spans};
+use faultline::trace::causal_graph::CausalGraph;
+use faultline::trace::spans::{cost, spans, trace_spans};
 use serde_json::Value;
 
 const FOLDER: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/tests/cost");
 
-fn metered(arguments: &[&str]) -> Output {
+fn run_cost(arguments: &[&str]) -> Output {
     let mut command = Command::new(env!("CARGO_BIN_EXE_faultline"));
     command.arg("cost").args(arguments).output().expect("the binary runs")
 }
 
-fn said(output: &Output) -> String {
+fn output_text(output: &Output) -> String {
     String::from_utf8_lossy(&output.stdout).into_owned() + &String::from_utf8_lossy(&output.stderr)
 }
 
 /// Returns the results of all cases in a file, as JSON.
-fn figures(arguments: &[&str]) -> Vec<Value> {
-    let output = metered(arguments);
-    let sheets: Value = serde_json::from_slice(&output.stdout).unwrap_or_else(|_| panic!("{}", said(&output)));
-    let sheets = sheets.as_array().expect("a list of suites").clone();
-    sheets.iter().flat_map(|sheet| sheet["cases"].as_array().expect("cases").clone()).collect()
+fn measure_cases(arguments: &[&str]) -> Vec<Value> {
+    let output = run_cost(arguments);
+    let suites: Value = serde_json::from_slice(&output.stdout).unwrap_or_else(|_| panic!("{}", output_text(&output)));
+    let suites = suites.as_array().expect("a list of suites").clone();
+    suites.iter().flat_map(|suite| suite["cases"].as_array().expect("cases").clone()).collect()
 }
 
-fn figure(case: &Value, key: &str) -> f64 {
+fn metric(case: &Value, key: &str) -> f64 {
     case["figures"][key].as_f64().unwrap_or_else(|| panic!("{} has {key}: {case}", case["name"]))
 }
 
@@ -41,15 +41,15 @@ fn every_cost_suite_meets_its_expectations() {
     // The suite with five servers repeats the protocols of the one with three, so only `make test-long` has it.
     let paths = std::fs::read_dir(FOLDER).expect(FOLDER).map(|entry| entry.expect("an entry").path());
     let paths = paths.filter(|path| quick_or_long(!path.ends_with("servers-5.toml"), true));
-    let sheets: Vec<String> = paths.map(|path| path.display().to_string()).collect();
-    let output = metered(&sheets.iter().map(String::as_str).chain(["--markdown"]).collect::<Vec<_>>());
-    println!("{}", said(&output));
-    assert!(output.status.success(), "{}", said(&output));
-    let told = said(&output);
+    let suites: Vec<String> = paths.map(|path| path.display().to_string()).collect();
+    let output = run_cost(&suites.iter().map(String::as_str).chain(["--markdown"]).collect::<Vec<_>>());
+    println!("{}", output_text(&output));
+    assert!(output.status.success(), "{}", output_text(&output));
+    let text = output_text(&output);
     for part in ["### Key-value stores, 3 servers", "| Per write | messages |", "| Per read |", "| Idle |"] {
-        assert!(told.contains(part), "{part}: {told}");
+        assert!(text.contains(part), "{part}: {text}");
     }
-    assert!(!told.contains("NaN") && !told.contains("inf"), "{told}");
+    assert!(!text.contains("NaN") && !text.contains("inf"), "{text}");
 }
 
 /// Messages and disk writes per write, as in the papers: with `n` servers, the client's request and response, plus
@@ -57,57 +57,57 @@ fn every_cost_suite_meets_its_expectations() {
 #[test]
 fn message_and_write_counts_match_the_papers() {
     for n in [3.0, 5.0] {
-        let cases = figures(&[&format!("{FOLDER}/servers-{n}.toml"), "--seeds", "2", "--json"]);
+        let cases = measure_cases(&[&format!("{FOLDER}/servers-{n}.toml"), "--seeds", "2", "--json"]);
         let case = |name: &str| {
-            let found = cases.iter().find(|case| case["name"].as_str().is_some_and(|other| other.starts_with(name)));
-            found.unwrap_or_else(|| panic!("no case named {name}"))
+            let matching = cases.iter().find(|case| case["name"].as_str().is_some_and(|other| other.starts_with(name)));
+            matching.unwrap_or_else(|| panic!("no case named {name}"))
         };
         let raft = case("Raft, reads by index");
         // Ongaro and Ousterhout 2014, figure 2: AppendEntries to each of the others, and its reply.
-        assert_eq!(figure(raft, "write.messages"), 2.0 + 2.0 * (n - 1.0));
-        assert_eq!(figure(raft, "write.disk-writes"), n, "every server persists the entry");
+        assert_eq!(metric(raft, "write.messages"), 2.0 + 2.0 * (n - 1.0));
+        assert_eq!(metric(raft, "write.disk-writes"), n, "every server persists the entry");
         // §8: a read exchanges heartbeats with a majority first; they go to everyone.
-        assert_eq!(figure(raft, "read.messages"), 2.0 + 2.0 * (n - 1.0));
-        assert_eq!(figure(raft, "read.disk-writes"), 0.0);
+        assert_eq!(metric(raft, "read.messages"), 2.0 + 2.0 * (n - 1.0));
+        assert_eq!(metric(raft, "read.disk-writes"), 0.0);
         // A heartbeat and its reply for each follower, ten times a second.
-        assert_eq!(figure(raft, "idle.messages"), 20.0 * (n - 1.0));
-        for kept in ["asynchronous", "synchronous"] {
-            let copies = case(&format!("Primary and backups, {kept}"));
+        assert_eq!(metric(raft, "idle.messages"), 20.0 * (n - 1.0));
+        for mode in ["asynchronous", "synchronous"] {
+            let replicated = case(&format!("Primary and backups, {mode}"));
             // A write is occasionally retransmitted to a slow backup, so the count can be slightly higher.
-            let more = figure(copies, "write.messages") - (2.0 + 2.0 * (n - 1.0));
-            assert!((0.0..0.6).contains(&more), "{kept}: {more}");
-            assert_eq!(figure(copies, "write.disk-writes"), n);
-            assert_eq!(figure(copies, "read.messages"), 2.0, "the primary serves reads locally");
+            let excess = metric(replicated, "write.messages") - (2.0 + 2.0 * (n - 1.0));
+            assert!((0.0..0.6).contains(&excess), "{mode}: {excess}");
+            assert_eq!(metric(replicated, "write.disk-writes"), n);
+            assert_eq!(metric(replicated, "read.messages"), 2.0, "the primary serves reads locally");
         }
-        let trips = |name: &str, key: &str| (figure(case(name), key) * 1e6).round() / 1e6;
-        assert_eq!(trips("Raft", "write.round-trips"), 2.0);
-        assert_eq!(trips("Primary and backups, synchronous", "write.round-trips"), 2.0);
-        assert_eq!(trips("Primary and backups, asynchronous", "write.round-trips"), 1.0);
+        let round_trips = |name: &str, key: &str| (metric(case(name), key) * 1e6).round() / 1e6;
+        assert_eq!(round_trips("Raft", "write.round-trips"), 2.0);
+        assert_eq!(round_trips("Primary and backups, synchronous", "write.round-trips"), 2.0);
+        assert_eq!(round_trips("Primary and backups, asynchronous", "write.round-trips"), 1.0);
         // Attiya, Bar-Noy and Dolev 1995: a write queries a quorum, then updates one. The client's round trip is extra.
-        assert_eq!(trips("Quorum, R = ", "write.round-trips"), 3.0);
-        assert_eq!(trips("Quorum, R = ", "read.round-trips"), 2.0);
+        assert_eq!(round_trips("Quorum, R = ", "write.round-trips"), 3.0);
+        assert_eq!(round_trips("Quorum, R = ", "read.round-trips"), 2.0);
     }
 }
 
 #[test]
 fn lease_reads_are_local_and_log_reads_cost_a_write() {
-    let cases = figures(&[&format!("{FOLDER}/servers-3.toml"), "--seeds", "1", "--json", "--only", "Raft"]);
-    let of = |key: &str| cases.iter().map(|case| figure(case, key)).collect::<Vec<_>>();
+    let cases = measure_cases(&[&format!("{FOLDER}/servers-3.toml"), "--seeds", "1", "--json", "--only", "Raft"]);
+    let column = |key: &str| cases.iter().map(|case| metric(case, key)).collect::<Vec<_>>();
     // By index, by lease, through the log.
-    assert_eq!(of("read.messages"), [6.0, 2.0, 6.0]);
-    assert_eq!(of("read.disk-writes"), [0.0, 0.0, 3.0]);
-    assert_eq!(of("read.round-trips"), [2.0, 1.0, 2.0]);
+    assert_eq!(column("read.messages"), [6.0, 2.0, 6.0]);
+    assert_eq!(column("read.disk-writes"), [0.0, 0.0, 3.0]);
+    assert_eq!(column("read.round-trips"), [2.0, 1.0, 2.0]);
 }
 
 /// Mohan, Lindsay and Obermarck 1986: 4N messages; 2N + 1 forced writes, and the end record, which is not forced.
 #[test]
 fn two_phase_commit_cost_matches_the_paper() {
-    let cases = figures(&[&format!("{FOLDER}/transactions.toml"), "--seeds", "2", "--json"]);
+    let cases = measure_cases(&[&format!("{FOLDER}/transactions.toml"), "--seeds", "2", "--json"]);
     assert_eq!(cases.len(), 3);
     for (case, n) in cases.iter().zip([2.0, 2.0, 3.0]) {
-        assert_eq!(figure(case, "write.messages"), 4.0 * n);
-        assert_eq!(figure(case, "write.forced"), 2.0 * n + 1.0);
-        assert_eq!(figure(case, "write.disk-writes"), 2.0 * n + 2.0);
+        assert_eq!(metric(case, "write.messages"), 4.0 * n);
+        assert_eq!(metric(case, "write.forced"), 2.0 * n + 1.0);
+        assert_eq!(metric(case, "write.disk-writes"), 2.0 * n + 2.0);
     }
 }
 
@@ -115,16 +115,16 @@ fn two_phase_commit_cost_matches_the_paper() {
 /// voters acknowledge. With presumed abort, only Yes votes are forced and no participant acknowledges.
 #[test]
 fn presumed_abort_makes_aborts_cheaper() {
-    let cases = figures(&[&format!("{FOLDER}/aborts.toml"), "--seeds", "2", "--json"]);
+    let cases = measure_cases(&[&format!("{FOLDER}/aborts.toml"), "--seeds", "2", "--json"]);
     assert_eq!(cases.len(), 4);
     for (pair, n) in cases.chunks(2).zip([2.0, 3.0]) {
         for (case, messages, forced) in [(&pair[0], 4.0 * n - 2.0, 2.0 * n), (&pair[1], 3.0 * n - 1.0, n - 1.0)] {
             // Occasionally another participant finds its account locked and also votes No.
-            let less = forced - figure(case, "write.forced");
-            assert!((0.0..0.02).contains(&less), "{less}");
+            let shortfall = forced - metric(case, "write.forced");
+            assert!((0.0..0.02).contains(&shortfall), "{shortfall}");
             // A participant that learns of the abort before voting does not vote Yes, so the count can be lower.
-            let less = messages - figure(case, "write.messages");
-            assert!((0.0..0.6).contains(&less), "{less}");
+            let shortfall = messages - metric(case, "write.messages");
+            assert!((0.0..0.6).contains(&shortfall), "{shortfall}");
         }
     }
 }
@@ -133,38 +133,38 @@ fn presumed_abort_makes_aborts_cheaper() {
 /// repeats the request and needs no disk write. A client that uses compare-and-set needs no lock.
 #[test]
 fn lease_costs_3_messages_and_a_write_and_renewal_2_messages() {
-    let cases = figures(&[&format!("{FOLDER}/leases.toml"), "--seeds", "2", "--json"]);
-    let of = |key: &str| cases.iter().map(|case| figure(case, key)).collect::<Vec<_>>();
-    assert_eq!(of("write.messages"), [4.0, 4.0, 7.0, 7.0, 9.0]);
-    assert_eq!(of("write.disk-writes"), [2.0, 2.0, 3.0, 3.0, 3.0]);
+    let cases = measure_cases(&[&format!("{FOLDER}/leases.toml"), "--seeds", "2", "--json"]);
+    let column = |key: &str| cases.iter().map(|case| metric(case, key)).collect::<Vec<_>>();
+    assert_eq!(column("write.messages"), [4.0, 4.0, 7.0, 7.0, 9.0]);
+    assert_eq!(column("write.disk-writes"), [2.0, 2.0, 3.0, 3.0, 3.0]);
     // The lock service is down for 2 s and starts in 0.3 s. It then waits out any 2 s lease that it has forgotten,
     // plus a margin for clock drift.
-    for place in [2, 3] {
-        let recovers = figure(&cases[place], "recover.p50");
-        assert!((4300.0..4500.0).contains(&recovers), "{recovers}");
+    for index in [2, 3] {
+        let recovery_time = metric(&cases[index], "recover.p50");
+        assert!((4300.0..4500.0).contains(&recovery_time), "{recovery_time}");
     }
-    let without = figure(&cases[1], "recover.max");
-    assert!(without < 300.0, "clients that need no lock are unaffected: {without}");
+    let lock_free_recovery = metric(&cases[1], "recover.max");
+    assert!(lock_free_recovery < 300.0, "clients that need no lock are unaffected: {lock_free_recovery}");
 }
 
 /// The 9 messages are Send, Send, Append, Appended, Accepted, Accepted and 3 Delivers. Replication adds AppendEntries
 /// and its reply for each of two followers, or Forward and Forwarded for one backup.
 #[test]
 fn chat_message_costs_9_messages_plus_replication() {
-    let cases = figures(&[&format!("{FOLDER}/chat.toml"), "--seeds", "2", "--json"]);
+    let cases = measure_cases(&[&format!("{FOLDER}/chat.toml"), "--seeds", "2", "--json"]);
     assert_eq!(cases.len(), 2);
     for (case, messages, servers) in [(&cases[0], 9.0 + 4.0, 3.0), (&cases[1], 9.0 + 2.0, 2.0)] {
         // Batching saves a few messages, and clients that fetch a gap in their history add a few.
-        let off = figure(case, "write.messages") - messages;
-        assert!(off.abs() < 0.1, "{off}");
-        let more = figure(case, "write.disk-writes") - 4.0 - servers;
-        assert!(more.abs() < 0.01, "4 client writes, plus one per history server: {more}");
-        let trips = figure(case, "write.round-trips");
-        assert!((4.0..4.05).contains(&trips), "the critical path has 8 messages: {trips}");
+        let difference = metric(case, "write.messages") - messages;
+        assert!(difference.abs() < 0.1, "{difference}");
+        let excess = metric(case, "write.disk-writes") - 4.0 - servers;
+        assert!(excess.abs() < 0.01, "4 client writes, plus one per history server: {excess}");
+        let round_trips = metric(case, "write.round-trips");
+        assert!((4.0..4.05).contains(&round_trips), "the critical path has 8 messages: {round_trips}");
     }
 }
 
-const HEAD: &str = r#"
+const SUITE_HEADER: &str = r#"
 title = "One"
 seeds = 3
 clients = "clients"
@@ -198,48 +198,50 @@ within = "100ms"
 "#;
 
 /// Writes a suite to a temporary file and runs `faultline cost` on it.
-fn sheet(name: &str, text: &str, arguments: &[&str]) -> Output {
+fn run_suite(name: &str, text: &str, arguments: &[&str]) -> Output {
     let folder = std::env::temp_dir().join(format!("faultline-cost-{}-{name}", std::process::id()));
     std::fs::create_dir_all(&folder).expect("a folder");
     let file = folder.join("a.toml");
     std::fs::write(&file, text).expect("it is written");
-    let output = metered(&[&[file.display().to_string().as_str()], arguments].concat());
+    let output = run_cost(&[&[file.display().to_string().as_str()], arguments].concat());
     std::fs::remove_dir_all(&folder).expect("it is removed");
     output
 }
 
-const QUORUM: &str = "[[cases]]\nname = \"a\"\nGROUPS\n[[cases.groups]]\nname = \"servers\"\nkind = \"quorum-node\"\n";
+const QUORUM_CASE: &str =
+    "[[cases]]\nname = \"a\"\nGROUPS\n[[cases.groups]]\nname = \"servers\"\nkind = \"quorum-node\"\n";
 
 #[test]
 fn single_server_is_unavailable_for_its_downtime() {
     // The server is down for 2 s, starts in 0.3 s, and gets a retry within 0.25 s; a client waits at most 0.1 s.
     // So responses are late for 2.2 to 2.5 s of every 6 s, which gives 58 to 64% availability.
-    let text = format!("{HEAD}{QUORUM}count = 1\nconfig = {{ n = 1, r = 1, w = 1, timeout = \"200ms\" }}\n");
-    let output = sheet("lone", &text.replace("GROUPS", ""), &["--json"]);
-    let told: Value = serde_json::from_slice(&output.stdout).unwrap_or_else(|_| panic!("{}", said(&output)));
-    let case = &told[0]["cases"][0];
-    let available = figure(case, "available");
-    assert!((0.57..0.64).contains(&available), "{available}");
-    let (usual, worst) = (figure(case, "recover.p50"), figure(case, "recover.max"));
-    assert!((2300.0..2700.0).contains(&usual) && worst < 3500.0, "{usual} {worst}");
+    let text =
+        format!("{SUITE_HEADER}{QUORUM_CASE}count = 1\nconfig = {{ n = 1, r = 1, w = 1, timeout = \"200ms\" }}\n");
+    let output = run_suite("lone", &text.replace("GROUPS", ""), &["--json"]);
+    let report: Value = serde_json::from_slice(&output.stdout).unwrap_or_else(|_| panic!("{}", output_text(&output)));
+    let case = &report[0]["cases"][0];
+    let availability = metric(case, "available");
+    assert!((0.57..0.64).contains(&availability), "{availability}");
+    let (median, worst) = (metric(case, "recover.p50"), metric(case, "recover.max"));
+    assert!((2300.0..2700.0).contains(&median) && worst < 3500.0, "{median} {worst}");
     // Coordinated omission: clients that send once and wait hide the outage, so most operations were on time.
-    assert!(figure(case, "in-time") > 0.9, "{case}");
+    assert!(metric(case, "in-time") > 0.9, "{case}");
 }
 
 #[test]
 fn waiting_for_all_replicas_blocks_on_a_crashed_one() {
-    let quorum = |w: u32| format!("{QUORUM}config = {{ n = 3, r = 1, w = {w}, timeout = \"200ms\" }}\n");
-    let text = HEAD.to_owned() + &quorum(3) + &quorum(2).replace("\"a\"", "\"b\"");
-    let output = sheet("all", &text.replace("GROUPS", "breaks = []"), &["--json", "--seeds", "2"]);
-    let told: Value = serde_json::from_slice(&output.stdout).unwrap_or_else(|_| panic!("{}", said(&output)));
-    let usual = |place: usize| figure(&told[0]["cases"][place], "recover.p50");
-    assert!(usual(0) > 2000.0 && usual(1) < 500.0, "W = 3: {}, W = 2: {}", usual(0), usual(1));
+    let quorum = |w: u32| format!("{QUORUM_CASE}config = {{ n = 3, r = 1, w = {w}, timeout = \"200ms\" }}\n");
+    let text = SUITE_HEADER.to_owned() + &quorum(3) + &quorum(2).replace("\"a\"", "\"b\"");
+    let output = run_suite("all", &text.replace("GROUPS", "breaks = []"), &["--json", "--seeds", "2"]);
+    let report: Value = serde_json::from_slice(&output.stdout).unwrap_or_else(|_| panic!("{}", output_text(&output)));
+    let median = |index: usize| metric(&report[0]["cases"][index], "recover.p50");
+    assert!(median(0) > 2000.0 && median(1) < 500.0, "W = 3: {}, W = 2: {}", median(0), median(1));
 }
 
 #[test]
 fn cost_exits_1_on_mismatch_and_2_on_invalid_input() {
-    let usual = format!("{HEAD}{QUORUM}config = {{ n = 3, r = 2, w = 2, timeout = \"200ms\" }}\n");
-    for (name, more, status, told) in [
+    let valid = format!("{SUITE_HEADER}{QUORUM_CASE}config = {{ n = 3, r = 2, w = 2, timeout = \"200ms\" }}\n");
+    for (name, extra, status, expected) in [
         ("held", "", 0, "Per write"),
         ("right", "expect = { \"read.messages\" = 8, \"recover.p50\" = [1, 900] }", 0, "Per write"),
         ("wrong", "expect = { \"read.messages\" = 7 }", 1, "read.messages is 8.0000, expected"),
@@ -248,49 +250,49 @@ fn cost_exits_1_on_mismatch_and_2_on_invalid_input() {
         ("unknown", "breaks = [\"regulr\"]", 2, "regular"),
         ("field", "brakes = [\"regular\"]", 2, "unknown field"),
     ] {
-        let output = sheet(name, &usual.replace("GROUPS", more), &["--seeds", "1"]);
-        assert_eq!(output.status.code(), Some(status), "{name}: {}", said(&output));
-        assert!(said(&output).contains(told), "{name}: {}", said(&output));
+        let output = run_suite(name, &valid.replace("GROUPS", extra), &["--seeds", "1"]);
+        assert_eq!(output.status.code(), Some(status), "{name}: {}", output_text(&output));
+        assert!(output_text(&output).contains(expected), "{name}: {}", output_text(&output));
     }
-    for (name, from, to, told) in [
+    for (name, from, to, expected) in [
         ("repair", "repair = \"2s\"", "repair = \"3s\"", "one server is down at a time"),
         ("clients", "clients = \"clients\"", "clients = \"people\"", "there is no group \"people\""),
         ("rate", "rate = 20.0", "rate = 0.0", "rate: expected"),
         ("count", "count = 4\nwithin", "count = 0\nwithin", "count: expected"),
     ] {
-        let output = sheet(name, &usual.replace("GROUPS", "").replace(from, to), &["--seeds", "1"]);
-        assert_eq!(output.status.code(), Some(2), "{name}: {}", said(&output));
-        assert!(said(&output).contains(told), "{name}: {}", said(&output));
+        let output = run_suite(name, &valid.replace("GROUPS", "").replace(from, to), &["--seeds", "1"]);
+        assert_eq!(output.status.code(), Some(2), "{name}: {}", output_text(&output));
+        assert!(output_text(&output).contains(expected), "{name}: {}", output_text(&output));
     }
 }
 
 #[test]
 fn inconclusive_property_does_not_count_as_passing() {
-    let many = r#"[{ eventually = { name = "soon", within = "600s", after = { happened = { what = "sent" } }, holds = { happened = { what = "arrived", count = 500 } } } }]"#;
-    let text = format!("{HEAD}{QUORUM}config = {{ n = 3, r = 2, w = 2, timeout = \"200ms\" }}\n");
-    let output = sheet("limit", &text.replace("GROUPS", "").replace("[\"regular\"]", many), &["--seeds", "1"]);
-    assert_eq!(output.status.code(), Some(1), "{}", said(&output));
-    assert!(said(&output).contains("soon is inconclusive in 1 of 1 seeds"), "{}", said(&output));
+    let checks = r#"[{ eventually = { name = "soon", within = "600s", after = { happened = { what = "sent" } }, holds = { happened = { what = "arrived", count = 500 } } } }]"#;
+    let text = format!("{SUITE_HEADER}{QUORUM_CASE}config = {{ n = 3, r = 2, w = 2, timeout = \"200ms\" }}\n");
+    let output = run_suite("limit", &text.replace("GROUPS", "").replace("[\"regular\"]", checks), &["--seeds", "1"]);
+    assert_eq!(output.status.code(), Some(1), "{}", output_text(&output));
+    assert!(output_text(&output).contains("soon is inconclusive in 1 of 1 seeds"), "{}", output_text(&output));
 }
 
 #[test]
 fn loss_of_acknowledged_writes_is_detected() {
-    let text = format!("{HEAD}{QUORUM}config = {{ n = 3, r = 1, w = 1, timeout = \"200ms\" }}\n")
+    let text = format!("{SUITE_HEADER}{QUORUM_CASE}config = {{ n = 3, r = 1, w = 1, timeout = \"200ms\" }}\n")
         .replace("count = 4", "count = 8");
-    let output = sheet("forgets", &text.replace("GROUPS", ""), &["--seeds", "8"]);
-    assert_eq!(output.status.code(), Some(1), "{}", said(&output));
-    assert!(said(&output).contains("regular was violated in"), "{}", said(&output));
+    let output = run_suite("forgets", &text.replace("GROUPS", ""), &["--seeds", "8"]);
+    assert_eq!(output.status.code(), Some(1), "{}", output_text(&output));
+    assert!(output_text(&output).contains("regular was violated in"), "{}", output_text(&output));
 }
 
 #[test]
 fn same_seeds_give_identical_output() {
-    let once = || metered(&[&format!("{FOLDER}/servers-3.toml"), "--only", "Primary", "--seeds", "2", "--json"]).stdout;
-    let first = once();
-    assert!(!first.is_empty() && first == once(), "{}", String::from_utf8_lossy(&first));
+    let run = || run_cost(&[&format!("{FOLDER}/servers-3.toml"), "--only", "Primary", "--seeds", "2", "--json"]).stdout;
+    let first = run();
+    assert!(!first.is_empty() && first == run(), "{}", String::from_utf8_lossy(&first));
 }
 
 /// A Raft cluster with constant delays and one client that sends one write at a time.
-const ALONE: &str = r#"
+const SINGLE_CLIENT: &str = r#"
 name = "alone"
 title = "Alone"
 [[groups]]
@@ -313,14 +315,15 @@ delay.constant = "5ms"
 
 #[test]
 fn span_counts_match_metered_counts() {
-    let document = Rc::new(Document::from_toml(ALONE).expect("it is right"));
+    let document = Rc::new(Document::from_toml(SINGLE_CLIENT).expect("it is right"));
     let mut run = Run::new(document, 7).expect("it begins");
     let mut records: Vec<Record> = Vec::new();
     run.run_until(Time(20_000_000), &mut records);
-    let spans = spans(&Course::new(records.iter()));
-    let roots = (0..spans.len() as u32).filter(|place| spans[*place as usize].root == *place);
+    let spans = spans(&CausalGraph::new(records.iter()));
+    let roots = (0..spans.len() as u32).filter(|index| spans[*index as usize].root == *index);
     let writes = roots.filter(|root| {
-        let first = request(&spans, *root).into_iter().map(|place| &spans[place as usize]).find(|span| !span.begins());
+        let first =
+            trace_spans(&spans, *root).into_iter().map(|index| &spans[index as usize]).find(|span| !span.is_root());
         first.is_some_and(|span| span.name == "Write")
     });
     // A request first sent to a follower costs more; later ones go to the leader.

@@ -4,27 +4,27 @@ use std::io::Write;
 use std::process::{Command, Stdio};
 use std::rc::Rc;
 
-use faultline::link::{self, Shown};
-use faultline::scenario::{Act, Document, builtin, schema};
+use faultline::link::{self, ViewState};
+use faultline::scenario::{Document, SimAction, builtin, schema};
 use faultline::sim::{Micros, Time, Value};
-use faultline::timeline::{Cursor, Hunt, MAX_RUNS, Moment, Stamped};
+use faultline::timeline::{Cursor, FaultSearch, MAX_RUNS, Moment, TimedAction};
 
-use crate::shared::binary::{Finished, run_in};
+use crate::shared::binary::{CommandResult, run_in};
 
-fn start(document: Document) -> Moment {
+fn initial_moment(document: Document) -> Moment {
     let (seed, document) = (document.seed, Rc::new(document));
     Moment { document, seed, settings: Vec::new(), acts: Vec::new(), cursor: Cursor::default() }
 }
 
-fn sequential(moment: &Moment) -> Hunt {
-    let mut hunt = Hunt::new(moment).expect("a valid scenario");
-    while !hunt.go_on(u64::MAX) {}
-    hunt
+fn search_sequentially(moment: &Moment) -> FaultSearch {
+    let mut search = FaultSearch::new(moment).expect("a valid scenario");
+    while !search.advance(u64::MAX) {}
+    search
 }
 
 /// Runs the command with 1 and 4 threads, checks that both print the same, and returns the exit status and stdout.
-fn parallel(input: &str, stdin: &str) -> (Option<i32>, String) {
-    let [one, four] = ["1", "4"].map(|threads| {
+fn search_in_parallel(input: &str, stdin: &str) -> (Option<i32>, String) {
+    let [single_thread, four_threads] = ["1", "4"].map(|threads| {
         let mut command = Command::new(env!("CARGO_BIN_EXE_faultline"));
         command.args(["hunt", input]).env("RAYON_NUM_THREADS", threads);
         command.stdin(Stdio::piped()).stdout(Stdio::piped()).stderr(Stdio::piped());
@@ -32,30 +32,33 @@ fn parallel(input: &str, stdin: &str) -> (Option<i32>, String) {
         child.stdin.take().expect("piped").write_all(stdin.as_bytes()).expect("the input is read");
         child.wait_with_output().expect("the binary exits")
     });
-    assert_eq!(one, four);
-    assert!(one.stderr.is_empty(), "progress is for terminals only: {one:?}");
-    (one.status.code(), String::from_utf8(one.stdout).expect("UTF-8"))
+    assert_eq!(single_thread, four_threads);
+    assert!(single_thread.stderr.is_empty(), "progress is for terminals only: {single_thread:?}");
+    (single_thread.status.code(), String::from_utf8(single_thread.stdout).expect("UTF-8"))
 }
 
 #[test]
 fn parallel_search_finds_the_same_failure_as_sequential_search() {
     let mut latest_run = 0;
-    for (name, dial, value) in [
+    for (name, parameter, value) in [
         ("chat", "acknowledge", "before-store"),
         ("two-phase-commit", "in-doubt", "abort-alone"),
         ("concurrency", "guard", "lease"),
     ] {
-        let act = Act::Dial { dial: dial.to_owned(), value: Value::text(value) };
-        let moment = Moment { acts: vec![Stamped { at: Time(1_000_000), act }], ..start(builtin(name).expect(name)) };
-        let found = sequential(&moment).found().expect("the injected bug is found");
-        latest_run = latest_run.max(found.run);
+        let action = SimAction::Dial { dial: parameter.to_owned(), value: Value::text(value) };
+        let moment = Moment {
+            acts: vec![TimedAction { at: Time(1_000_000), act: action }],
+            ..initial_moment(builtin(name).expect(name))
+        };
+        let failure = search_sequentially(&moment).counterexample().expect("the injected bug is found");
+        latest_run = latest_run.max(failure.run);
 
-        let (status, printed) = parallel(&link::write(&moment, &Shown::default()).fragment, "");
-        let link = link::write(&found.moment, &Shown { playing: false, ..Shown::default() }).fragment;
+        let (status, stdout) = search_in_parallel(&link::write(&moment, &ViewState::default()).fragment, "");
+        let link = link::write(&failure.moment, &ViewState { playing: false, ..ViewState::default() }).fragment;
         let link = link.replace('~', "%7E");
-        assert_eq!(status, Some(1), "{printed}");
-        assert!(printed.contains(&format!("run {} violates {} at", found.run, found.broken.check)), "{printed}");
-        assert!(printed.ends_with(&format!("{}\n\n{}\n{link}\n", found.broken.told, found.takes())), "{printed}");
+        assert_eq!(status, Some(1), "{stdout}");
+        assert!(stdout.contains(&format!("run {} violates {} at", failure.run, failure.broken.check)), "{stdout}");
+        assert!(stdout.ends_with(&format!("{}\n\n{}\n{link}\n", failure.broken.told, failure.describe())), "{stdout}");
     }
     assert!(latest_run > 1, "at least one search must skip a passing run");
 }
@@ -66,20 +69,20 @@ fn parallel_search_reports_every_run_when_nothing_fails() {
         Document::from_json(r#"{"name":"idle","title":"Idle","checks":["messages"]}"#).expect("a valid document");
     document.length = Micros::secs(1);
     let json = schema::json(&document);
-    let hunt = sequential(&start(document));
-    assert!(hunt.found().is_none() && hunt.runs() == MAX_RUNS);
+    let search = search_sequentially(&initial_moment(document));
+    assert!(search.counterexample().is_none() && search.runs() == MAX_RUNS);
 
-    let (status, printed) = parallel("-", &json);
-    assert_eq!(status, Some(0), "{printed}");
-    assert!(printed.ends_with(&format!(" {}\n", hunt.tried())), "{printed}");
+    let (status, stdout) = search_in_parallel("-", &json);
+    assert_eq!(status, Some(0), "{stdout}");
+    assert!(stdout.ends_with(&format!(" {}\n", search.describe_progress())), "{stdout}");
 }
 
 /// A search whose first violation is not in its first run.
 const SEARCH: [&str; 9] =
     ["hunt", "chat", "--set", "acknowledge=before-store", "--runs", "12", "--until", "20s", "--json"];
 
-fn search(more: &[&str]) -> Finished {
-    run_in(".", &[&SEARCH, more].concat())
+fn search(extra: &[&str]) -> CommandResult {
+    run_in(".", &[&SEARCH, extra].concat())
 }
 
 #[test]
@@ -105,8 +108,8 @@ fn shards_divide_the_runs() {
 #[test]
 #[cfg(unix)]
 fn shards_under_gnu_parallel_find_the_same_first_violation() {
-    let found = Command::new("sh").args(["tools/setup.sh", "where", "parallel"]).output().expect("sh runs");
-    let parallel = String::from_utf8(found.stdout).expect("a path");
+    let lookup = Command::new("sh").args(["tools/setup.sh", "where", "parallel"]).output().expect("sh runs");
+    let parallel = String::from_utf8(lookup.stdout).expect("a path");
     if parallel.trim().is_empty() {
         return eprintln!("skipped: GNU parallel is not installed; run `sh tools/setup.sh parallel`");
     }

@@ -3,18 +3,18 @@
 
 use std::fs;
 
-use crate::shared::binary::{Finished, INPUTS, run_in};
+use crate::shared::binary::{CommandResult, INPUTS, run_in};
 
-fn faultline(arguments: &[&str]) -> Finished {
+fn faultline(arguments: &[&str]) -> CommandResult {
     run_in(INPUTS, arguments)
 }
 
-fn text(name: &str) -> String {
+fn read_input(name: &str) -> String {
     fs::read_to_string(format!("{INPUTS}/{name}")).expect(name)
 }
 
 /// Runs a command on a file with this content, which is appended to the arguments.
-fn on_content(arguments: &[&str], content: impl AsRef<[u8]>) -> Finished {
+fn run_on_content(arguments: &[&str], content: impl AsRef<[u8]>) -> CommandResult {
     let folder = tempfile::tempdir().expect("a folder");
     fs::write(folder.path().join("input"), content).expect("it is written");
     run_in(&folder, &[arguments, &["input"]].concat())
@@ -22,22 +22,25 @@ fn on_content(arguments: &[&str], content: impl AsRef<[u8]>) -> Finished {
 
 #[test]
 fn a_check_of_an_unreported_metric_is_not_checked() {
-    let told = ["no component here reports the metric \"failed\"", "did you mean \"timed out\""];
-    faultline(&["check", "false-green.toml"]).expect(2, &told);
-    let run = faultline(&["run", "false-green.toml", "--json"]).expect(3, &told).json();
+    let expected = ["no component here reports the metric \"failed\"", "did you mean \"timed out\""];
+    faultline(&["check", "false-green.toml"]).expect(2, &expected);
+    let run = faultline(&["run", "false-green.toml", "--json"]).expect(3, &expected).json();
     assert_eq!(run["checks"][0]["verdict"], "not checked");
-    let corrected = text("false-green.toml").replace("\"failed\"", "\"timed out\"");
-    assert_eq!(on_content(&["run", "--json"], corrected).expect(1, &[]).json()["checks"][0]["verdict"], "violated");
+    let corrected = read_input("false-green.toml").replace("\"failed\"", "\"timed out\"");
+    assert_eq!(run_on_content(&["run", "--json"], corrected).expect(1, &[]).json()["checks"][0]["verdict"], "violated");
 }
 
 #[test]
 fn a_skipped_action_is_reported_with_the_nearest_node() {
-    let link = text("act-passed-over.txt");
-    let told = ["\"kill Sender-1\" at 10.000 s was skipped", "did you mean \"sender-1\""];
-    faultline(&["run", &link]).expect(3, &told);
-    faultline(&["report", &link]).expect(3, &told);
-    let skipped = &faultline(&["run", &link, "--json"]).json()["skipped"];
-    assert!(skipped[0]["reason"].as_str().is_some_and(|reason| reason.contains(told[1])), "{skipped}");
+    let link = read_input("act-passed-over.txt");
+    let expected = ["\"kill Sender-1\" at 10.000 s was skipped", "did you mean \"sender-1\""];
+    faultline(&["run", &link]).expect(3, &expected);
+    faultline(&["report", &link]).expect(3, &expected);
+    let skipped_actions = &faultline(&["run", &link, "--json"]).json()["skipped"];
+    assert!(
+        skipped_actions[0]["reason"].as_str().is_some_and(|reason| reason.contains(expected[1])),
+        "{skipped_actions}"
+    );
 }
 
 #[test]
@@ -63,7 +66,7 @@ fn the_initial_value_is_stated_and_can_be_set() {
 
 #[test]
 fn run_and_check_history_agree_on_every_history() {
-    for (file, code, told) in [
+    for (file, code, expected) in [
         ("check-history-refuses.edn", 0, "linearizable"),
         ("comment-first.edn", 0, "linearizable"),
         ("epoch-time.edn", 0, "linearizable"),
@@ -79,8 +82,8 @@ fn run_and_check_history_agree_on_every_history() {
         ("history-bad-op.jsonl", 2, "line 2: process 1 invokes without \"op\""),
         ("history-empty.jsonl", 2, "empty"),
     ] {
-        faultline(&["run", file]).expect(code, &[told]);
-        faultline(&["check-history", file]).expect(code, &[told]);
+        faultline(&["run", file]).expect(code, &[expected]);
+        faultline(&["check-history", file]).expect(code, &[expected]);
     }
     faultline(&["check-history", "--model", "register", "history-empty.jsonl"]).expect(2, &["nothing to check"]);
 }
@@ -89,8 +92,8 @@ fn run_and_check_history_agree_on_every_history() {
 fn a_history_of_an_unknown_model_is_not_checked() {
     let history =
         "{:process 0 :type :invoke :f :txn :value [[:r 1 nil]]}\n{:process 0 :type :ok :f :txn :value [[:r 1 2]]}";
-    assert_eq!(on_content(&["run", "--json"], history).json()["checks"][0]["verdict"], "not checked");
-    assert_ne!(on_content(&["check-history"], history).code, 0);
+    assert_eq!(run_on_content(&["run", "--json"], history).json()["checks"][0]["verdict"], "not checked");
+    assert_ne!(run_on_content(&["check-history"], history).code, 0);
 }
 
 #[test]
@@ -98,8 +101,8 @@ fn a_violation_beyond_the_drawn_part_is_found() {
     let event = |kind: &str, op: &str, value: u32| format!("{{:process 0 :type :{kind} :f :{op} :value {value}}}\n");
     let writes: String = (0..20_000).flat_map(|n| [event("invoke", "write", n), event("ok", "write", n)]).collect();
     let stale_read = event("invoke", "read", 0) + &event("ok", "read", 7);
-    on_content(&["run"], &writes).expect(0, &["holds", "are drawn"]);
-    on_content(&["run"], writes + &stale_read).expect(1, &["lines 40001 to 40002", "only 19999 was possible"]);
+    run_on_content(&["run"], &writes).expect(0, &["holds", "are drawn"]);
+    run_on_content(&["run"], writes + &stale_read).expect(1, &["lines 40001 to 40002", "only 19999 was possible"]);
 }
 
 #[test]
@@ -141,7 +144,7 @@ fn shiviz_logs_keep_all_events_and_messages() {
 fn shiviz_events_keep_their_own_text_and_names() {
     let events = ["lamp: switched on", "lamp: tells the meter", "meter: counts it"];
     faultline(&["trace", "heading-shifts-words.log"]).expect(0, &events);
-    on_content(&["trace"], "服务器 {\"服务器\":1}\n启动\nserveré {\"serveré\":1}\ndémarre\n")
+    run_on_content(&["trace"], "服务器 {\"服务器\":1}\n启动\nserveré {\"serveré\":1}\ndémarre\n")
         .expect(0, &["服务器: 启动", "serveré: démarre"]);
 }
 
@@ -149,7 +152,7 @@ fn shiviz_events_keep_their_own_text_and_names() {
 fn a_shiviz_parser_expression_is_used() {
     let log =
         "(?<event>\\w+) at (?<host>\\w+) -> (?<clock>{.*})\n\nsend at a -> {\"a\":1}\ngot at b -> {\"a\":1,\"b\":1}\n";
-    on_content(&["trace"], log).expect(0, &["a: send", "b: got"]);
+    run_on_content(&["trace"], log).expect(0, &["a: send", "b: got"]);
 }
 
 #[test]
@@ -170,23 +173,23 @@ fn a_diagram_shows_the_whole_recording() {
 #[test]
 fn encodings_and_line_endings_do_not_change_the_result() {
     for file in ["out-file.toml", "only-null-left.edn", "history-array.json", "jepsen-log.log", "lines-swapped.log"] {
-        let clean = text(file);
-        let expected = on_content(&["run"], &clean).stdout;
+        let clean = read_input(file);
+        let expected = run_on_content(&["run"], &clean).stdout;
         let utf16 = |bytes: fn(u16) -> [u8; 2]| format!("\u{feff}{clean}").encode_utf16().flat_map(bytes).collect();
-        let others = [
+        let variants = [
             clean.replace('\n', "\r\n"),
             clean.replace('\n', "\r"),
             format!("\u{feff}{clean}"),
             clean.clone() + "\n\n",
         ];
         for content in
-            others.map(String::into_bytes).into_iter().chain([utf16(u16::to_le_bytes), utf16(u16::to_be_bytes)])
+            variants.map(String::into_bytes).into_iter().chain([utf16(u16::to_le_bytes), utf16(u16::to_be_bytes)])
         {
-            assert_eq!(on_content(&["run"], content).stdout, expected, "{file}");
+            assert_eq!(run_on_content(&["run"], content).stdout, expected, "{file}");
         }
     }
-    let fenced = format!("```toml\n{}```\n", text("out-file.toml"));
-    assert_eq!(on_content(&["run"], fenced).stdout, faultline(&["run", "out-file.toml"]).stdout);
+    let fenced = format!("```toml\n{}```\n", read_input("out-file.toml"));
+    assert_eq!(run_on_content(&["run"], fenced).stdout, faultline(&["run", "out-file.toml"]).stdout);
     assert_eq!(faultline(&["run", "utf16.toml"]).stdout, faultline(&["run", "out-file.toml"]).stdout);
 }
 
@@ -201,8 +204,8 @@ fn durations_are_accepted_as_people_write_them() {
 #[test]
 fn errors_are_in_the_terms_of_the_format() {
     faultline(&["run", "wrong-cause.json"]).expect(2, &["JSON does not allow comments (line 1"]);
-    on_content(&["run"], "time,op\n1,read\n").expect(2, &["unknown format"]);
-    on_content(&["run"], b"\x1f\x8b\x08\x00").expect(2, &["not a text file"]);
+    run_on_content(&["run"], "time,op\n1,read\n").expect(2, &["unknown format"]);
+    run_on_content(&["run"], b"\x1f\x8b\x08\x00").expect(2, &["not a text file"]);
 }
 
 #[test]
@@ -210,7 +213,7 @@ fn links_survive_messengers_and_markdown() {
     let clean = "1~chat.kill~sender-1~5s.at~9s.end";
     let expected = faultline(&["run", clean]).stdout;
     for link in [
-        text("link-mangled.txt"),
+        read_input("link-mangled.txt"),
         clean.replace("sender-1", "sen\nder-1"),
         clean.replace('~', "\\~"),
         clean.replace('~', "%7E"),

@@ -20,19 +20,22 @@ fn cargo() -> Command {
 }
 
 /// Lists the files under `folder`, except for hidden ones and build output.
-fn files(folder: &Path) -> Vec<PathBuf> {
+fn list_files(folder: &Path) -> Vec<PathBuf> {
     let entries = fs::read_dir(folder).expect("a folder").flatten().filter(|entry| {
         let name = entry.file_name().to_string_lossy().into_owned();
         !name.starts_with('.') && !["target", "dist", "node_modules"].contains(&name.as_str())
     });
-    entries.map(|entry| entry.path()).flat_map(|path| if path.is_dir() { files(&path) } else { vec![path] }).collect()
+    entries
+        .map(|entry| entry.path())
+        .flat_map(|path| if path.is_dir() { list_files(&path) } else { vec![path] })
+        .collect()
 }
 
 /// `cargo install --git` asks for a package name if several packages have binaries.
 #[test]
 fn repository_has_exactly_one_binary() {
     let mut binaries = Vec::new();
-    for manifest in files(Path::new(ROOT)).iter().filter(|path| path.ends_with("Cargo.toml")) {
+    for manifest in list_files(Path::new(ROOT)).iter().filter(|path| path.ends_with("Cargo.toml")) {
         let json =
             stdout(cargo().args(["metadata", "--no-deps", "--format-version=1", "--manifest-path"]).arg(manifest));
         let metadata: serde_json::Value = serde_json::from_str(&json).expect("JSON");
@@ -47,7 +50,7 @@ fn repository_has_exactly_one_binary() {
 fn package_contains_every_file_that_is_compiled_in() {
     let list = stdout(cargo().args(["package", "--list", "--allow-dirty"]));
     let packaged: Vec<PathBuf> = list.lines().map(|line| Path::new(ROOT).join(line)).collect();
-    let folders = ["src", "static"].iter().flat_map(|folder| files(&Path::new(ROOT).join(folder)));
+    let folders = ["src", "static"].iter().flat_map(|folder| list_files(&Path::new(ROOT).join(folder)));
     let needed = folders.chain(["build.rs", "Cargo.lock"].map(|file| Path::new(ROOT).join(file)));
     let missing: Vec<_> = needed.filter(|path| !packaged.contains(path)).collect();
     assert!(missing.is_empty(), "{missing:?}");

@@ -2,7 +2,7 @@
 //!
 //! Each page gets a folder with links to `tests` and `static`. A code block with a file name after its language is saved
 //! under that name. Each line of an `sh` block that calls `faultline` must exit
-//! with 0, or with the status in its comment: `# exits with 1`.
+//! with 0, or with the status in its comment: `# exits with_overrides 1`.
 #![cfg(unix)]
 #![expect(clippy::disallowed_methods, reason = "the test reads the manual and runs its commands")]
 
@@ -13,7 +13,7 @@ use std::process::Command;
 const ROOT: &str = env!("CARGO_MANIFEST_DIR");
 
 /// Returns the info string and the text of each fenced block.
-fn blocks(page: &str) -> impl Iterator<Item = (&str, &str)> {
+fn code_blocks(page: &str) -> impl Iterator<Item = (&str, &str)> {
     page.split("\n```").skip(1).step_by(2).filter_map(|block| block.split_once('\n'))
 }
 
@@ -27,14 +27,14 @@ fn run_page(path: &Path) -> usize {
     let search_path = format!("{}:{}", binaries.display(), std::env::var("PATH").unwrap());
     let makefile = fs::read_to_string(Path::new(ROOT).join("Makefile")).unwrap();
     let mut count = 0;
-    for (info, text) in blocks(&fs::read_to_string(path).unwrap()) {
+    for (info, text) in code_blocks(&fs::read_to_string(path).unwrap()) {
         if let Some((_, name)) = info.split_once(' ') {
             fs::write(folder.path().join(name), format!("{text}\n")).unwrap();
         }
         for line in text.replace("\\\n", "").lines().filter(|_| info == "sh") {
             if let Some(target) = line.strip_prefix("make ").and_then(|rest| rest.split(' ').next()) {
                 let mut rules = makefile.lines().filter_map(|line| line.split_once(':'));
-                assert!(rules.any(|(targets, _)| targets.split(' ').any(|known| known == target)), "{line}");
+                assert!(rules.any(|(targets, _)| targets.split(' ').any(|name| name == target)), "{line}");
             } else if line.split([' ', '(']).any(|word| word == "faultline") {
                 let expected = line.split_once("# exits with ").map_or(0, |(_, status)| status[..1].parse().unwrap());
                 let mut shell = Command::new("sh");

@@ -1,9 +1,9 @@
 //! The command line.
 
+mod check_history;
 mod commands;
 mod compare;
 mod cost;
-mod history;
 mod hunt;
 mod inputs;
 mod install;

@@ -9,13 +9,13 @@ use tempfile::TempDir;
 use crate::shared::binary::{INPUTS, run_in};
 
 /// Returns a temporary folder with a scenario in `in.toml`.
-fn folder() -> TempDir {
+fn folder_with_scenario() -> TempDir {
     let folder = tempfile::tempdir().expect("a folder");
     fs::copy(format!("{INPUTS}/out-file.toml"), folder.path().join("in.toml")).expect("it is copied");
     folder
 }
 
-fn names(folder: impl AsRef<Path>) -> Vec<String> {
+fn file_names(folder: impl AsRef<Path>) -> Vec<String> {
     let entries = fs::read_dir(folder).expect("a folder");
     let mut names: Vec<_> = entries.map(|entry| entry.unwrap().file_name().into_string().unwrap()).collect();
     names.sort();
@@ -24,7 +24,7 @@ fn names(folder: impl AsRef<Path>) -> Vec<String> {
 
 #[test]
 fn the_input_is_never_overwritten() {
-    let folder = folder();
+    let folder = folder_with_scenario();
     for command in ["svg", "run", "report", "trace"] {
         run_in(&folder, &[command, "in.toml", "-o", "./in.toml"]).expect(2, &["is the input"]);
     }
@@ -33,39 +33,39 @@ fn the_input_is_never_overwritten() {
 
 #[test]
 fn a_failed_command_leaves_the_old_file() {
-    let folder = folder();
+    let folder = folder_with_scenario();
     fs::write(folder.path().join("old.svg"), "old").unwrap();
     for command in ["svg", "report"] {
         run_in(&folder, &[command, "in.toml", "--set", "nothing=1", "-o", "old.svg"]).expect(2, &["nothing"]);
     }
     assert_eq!(fs::read_to_string(folder.path().join("old.svg")).unwrap(), "old");
-    assert_eq!(names(&folder), ["in.toml", "old.svg"]);
+    assert_eq!(file_names(&folder), ["in.toml", "old.svg"]);
 }
 
 #[test]
 fn the_destination_decides_the_format_and_is_checked_first() {
-    let folder = folder();
+    let folder = folder_with_scenario();
     run_in(&folder, &["svg", "in.toml", "-o", "a.PNG"]).expect(0, &[]);
     assert!(fs::read(folder.path().join("a.PNG")).unwrap().starts_with(b"\x89PNG"));
     run_in(&folder, &["svg", "in.toml", "-o", "a.jpg"]).expect(2, &[".svg or .png"]);
     run_in(&folder, &["run", "chat", "--until", "700h", "-o", "missing/a.txt"]).expect(2, &["no folder missing"]);
-    assert_eq!(names(&folder), ["a.PNG", "in.toml"]);
+    assert_eq!(file_names(&folder), ["a.PNG", "in.toml"]);
 }
 
 #[test]
 fn a_frame_folder_keeps_no_stale_frames() {
-    let folder = folder();
+    let folder = folder_with_scenario();
     let frames = folder.path().join("frames");
-    let film = |to: &str| {
+    let animate = |to: &str| {
         let arguments =
             ["film", "in.toml", "--until", to, "--speed", "1", "--fps", "10", "--width", "200", "-o", "frames/"];
         run_in(&folder, &arguments).expect(0, &[]);
-        names(&frames)
+        file_names(&frames)
     };
-    let short = film("300ms");
+    let short = animate("300ms");
     fs::write(frames.join("notes.txt"), "mine").unwrap();
-    assert!(film("1s").len() > short.len() + 1);
-    assert_eq!(film("300ms"), [short, vec!["notes.txt".to_owned()]].concat());
+    assert!(animate("1s").len() > short.len() + 1);
+    assert_eq!(animate("300ms"), [short, vec!["notes.txt".to_owned()]].concat());
 }
 
 #[test]
@@ -88,22 +88,22 @@ fn printed_links_have_no_tildes_and_still_open() {
 #[test]
 fn control_characters_never_reach_the_terminal() {
     for command in ["check-history", "run", "trace", "report"] {
-        let finished = run_in(INPUTS, &[command, "control-chars.jsonl", "--model", "register"]).expect(1, &[]);
-        let output = finished.stdout + &finished.stderr;
+        let result = run_in(INPUTS, &[command, "control-chars.jsonl", "--model", "register"]).expect(1, &[]);
+        let output = result.stdout + &result.stderr;
         assert!(!output.contains(|c: char| c.is_control() && c != '\n'), "{command}: {output:?}");
     }
 }
 
 #[test]
 fn otlp_spans_can_be_dated_now() {
-    let first_start = |more: &[&str]| {
-        let arguments = [&["export", "chat", "--to", "2s", "--format", "otlp"], more].concat();
+    let first_start = |extra: &[&str]| {
+        let arguments = [&["export", "chat", "--to", "2s", "--format", "otlp"], extra].concat();
         let spans = run_in(INPUTS, &arguments).expect(0, &[]).stdout;
         let digits = spans.split("\"startTimeUnixNano\":\"").nth(1).expect("a span").split('"').next().unwrap();
         digits.parse::<u64>().unwrap() / 1_000_000_000
     };
-    let written = fs::metadata(folder().path()).unwrap().modified().unwrap();
-    let now = written.duration_since(std::time::UNIX_EPOCH).unwrap().as_secs();
+    let modified = fs::metadata(folder_with_scenario().path()).unwrap().modified().unwrap();
+    let now = modified.duration_since(std::time::UNIX_EPOCH).unwrap().as_secs();
     assert!(first_start(&[]) < 1_000_000_000);
     assert!(first_start(&["--epoch", "now"]).abs_diff(now) < 3_600);
 }

@@ -19,12 +19,12 @@ static SITE: LazyLock<PathBuf> = LazyLock::new(|| {
     folder
 });
 
-fn text(path: &Path) -> String {
+fn read(path: &Path) -> String {
     fs::read_to_string(path).unwrap_or_else(|error| panic!("{}: {error}", path.display()))
 }
 
 /// Returns the text between each `start` and the next `end`.
-fn between<'a>(text: &'a str, start: &str, end: &str) -> Vec<&'a str> {
+fn substrings_between<'a>(text: &'a str, start: &str, end: &str) -> Vec<&'a str> {
     text.split(start).skip(1).filter_map(|rest| Some(rest.split_once(end)?.0)).collect()
 }
 
@@ -35,7 +35,7 @@ fn every_scenario_has_its_own_poster_in_both_themes() {
         let title = format!("<title>{}</title>", Escaped(&builtin(name).expect("a scenario").title));
         // The loading screen in style.css has the same backgrounds.
         for (theme, background) in [("light", "#fffdf7"), ("dark", "#10151c")] {
-            let poster = text(&SITE.join(format!("posters/{name}-{theme}.svg")));
+            let poster = read(&SITE.join(format!("posters/{name}-{theme}.svg")));
             assert!(poster.starts_with("<svg ") && poster.trim_end().ends_with("</svg>"), "{name}");
             assert!(poster.contains(&title), "{name}");
             assert!(poster.contains(&format!("<rect width=\"480\" height=\"300\" fill=\"{background}\"/>")), "{name}");
@@ -55,30 +55,30 @@ fn every_scenario_has_a_page_that_embeds_it_and_links_to_its_neighbors() {
     let order: Vec<&str> = in_order().map(|(_, name)| name).collect();
     for (index, name) in order.iter().enumerate() {
         let document = builtin(name).expect("a scenario");
-        let page = text(&SITE.join(format!("s/{name}/index.html")));
-        assert_eq!(between(&page, "<h1>", "</h1>"), [Escaped(&document.title).to_string()]);
+        let page = read(&SITE.join(format!("s/{name}/index.html")));
+        assert_eq!(substrings_between(&page, "<h1>", "</h1>"), [Escaped(&document.title).to_string()]);
         assert!(page.contains(&Escaped(&document.summary).to_string()), "{name}");
         assert!(page.contains(&format!("?embed=1&amp;autoplay=visible#1.{name}\"")), "{name}");
         assert!(page.contains("<ul class=\"try\">"), "{name}: the lesson's tasks are missing");
         let previous = index.checked_sub(1).map(|index| order[index]);
         let next = order.get(index + 1).copied();
-        assert_eq!(between(&page, "class=\"before\" href=\"../", "/"), previous.as_slice());
-        assert_eq!(between(&page, "class=\"after\" href=\"../", "/"), next.as_slice());
+        assert_eq!(substrings_between(&page, "class=\"before\" href=\"../", "/"), previous.as_slice());
+        assert_eq!(substrings_between(&page, "class=\"after\" href=\"../", "/"), next.as_slice());
     }
 }
 
 #[test]
 fn gallery_has_one_card_per_scenario_in_order() {
-    let gallery = text(&SITE.join("gallery.html"));
+    let gallery = read(&SITE.join("gallery.html"));
     let order: Vec<&str> = in_order().map(|(_, name)| name).collect();
-    assert_eq!(between(&gallery, "data-name=\"", "\""), order);
-    assert_eq!(between(&gallery, "<img src=\"posters/", "-light.svg"), order);
-    assert_eq!(between(&gallery, "<a href=\"s/", "/"), order);
+    assert_eq!(substrings_between(&gallery, "data-name=\"", "\""), order);
+    assert_eq!(substrings_between(&gallery, "<img src=\"posters/", "-light.svg"), order);
+    assert_eq!(substrings_between(&gallery, "<a href=\"s/", "/"), order);
 }
 
 #[test]
 fn search_index_has_the_words_of_every_lesson() {
-    let entries: Vec<serde_json::Value> = serde_json::from_str(&text(&SITE.join("search.json"))).expect("JSON");
+    let entries: Vec<serde_json::Value> = serde_json::from_str(&read(&SITE.join("search.json"))).expect("JSON");
     let field = |entry: &serde_json::Value, key: &str| entry[key].as_str().expect(key).trim().to_owned();
     let index: BTreeMap<String, String> =
         entries.iter().map(|entry| (field(entry, "name"), field(entry, "text"))).collect();
@@ -96,8 +96,8 @@ fn order_lists_each_scenario_once_with_concepts_first() {
         names
     };
     assert_eq!(sorted(order.clone()), sorted(builtins().collect()));
-    let ideas = SHELVES.iter().find(|(shelf, _)| *shelf == "Fundamentals").expect("the fundamentals").1;
-    assert_eq!(&order[..ideas.len()], ideas);
+    let fundamentals = SHELVES.iter().find(|(category, _)| *category == "Fundamentals").expect("the fundamentals").1;
+    assert_eq!(&order[..fundamentals.len()], fundamentals);
 }
 
 #[test]
@@ -106,17 +106,17 @@ fn published_pages_have_cards_and_describe_their_embeds() {
     let _ = fs::remove_dir_all(&folder);
     let site = "https://example.org/faultline/";
     let mut command = Command::new(env!("CARGO_BIN_EXE_faultline"));
-    let done = command.arg("site").arg(&folder).args(["--published", site]).output().expect("the binary runs");
-    assert!(done.status.success(), "{}", String::from_utf8_lossy(&done.stderr));
-    let list = text(&folder.join("sitemap.xml"));
+    let output = command.arg("site").arg(&folder).args(["--published", site]).output().expect("the binary runs");
+    assert!(output.status.success(), "{}", String::from_utf8_lossy(&output.stderr));
+    let sitemap = read(&folder.join("sitemap.xml"));
     for name in builtins() {
         let page = folder.join("s").join(name);
         let png = fs::read(page.join("card.png")).expect("a picture");
         assert_eq!((&png[1..4], &png[16..24]), (&b"PNG"[..], &[0, 0, 4, 176, 0, 0, 2, 118][..]), "1200×630");
-        let described: serde_json::Value = serde_json::from_str(&text(&page.join("oembed.json"))).expect("JSON");
-        assert_eq!((&described["type"], &described["version"]), (&"rich".into(), &"1.0".into()));
-        let figure = described["html"].as_str().expect("the embed's HTML");
-        assert!(figure.contains(&format!("src=\"{site}?embed=1#1.{name}\"")), "{figure}");
-        assert!(list.contains(&format!("<loc>{site}s/{name}/</loc>")));
+        let oembed: serde_json::Value = serde_json::from_str(&read(&page.join("oembed.json"))).expect("JSON");
+        assert_eq!((&oembed["type"], &oembed["version"]), (&"rich".into(), &"1.0".into()));
+        let embed_html = oembed["html"].as_str().expect("the embed's HTML");
+        assert!(embed_html.contains(&format!("src=\"{site}?embed=1#1.{name}\"")), "{embed_html}");
+        assert!(sitemap.contains(&format!("<loc>{site}s/{name}/</loc>")));
     }
 }

@@ -15,48 +15,51 @@ fn swarm(arguments: &[&str]) -> Output {
     command.arg("swarm").args(arguments).output().expect("the binary runs")
 }
 
-fn said(output: &Output) -> String {
+fn output_text(output: &Output) -> String {
     String::from_utf8_lossy(&output.stdout).into_owned() + &String::from_utf8_lossy(&output.stderr)
 }
 
-fn sheets() -> Vec<(String, Table)> {
+fn suites() -> Vec<(String, Table)> {
     let entries = std::fs::read_dir(FOLDER).expect(FOLDER);
     let mut paths: Vec<_> = entries.map(|entry| entry.expect("an entry").path()).collect();
     paths.sort();
     let read = |path: std::path::PathBuf| {
         let text = std::fs::read_to_string(&path).expect("it can be read");
-        (path.display().to_string(), toml::from_str(&text).unwrap_or_else(|why| panic!("{}: {why}", path.display())))
+        (
+            path.display().to_string(),
+            toml::from_str(&text).unwrap_or_else(|error| panic!("{}: {error}", path.display())),
+        )
     };
-    paths.into_iter().map(read).filter(|(_, sheet): &(String, Table)| sheet.contains_key("cases")).collect()
+    paths.into_iter().map(read).filter(|(_, suite): &(String, Table)| suite.contains_key("cases")).collect()
 }
 
 #[test]
 fn protocols_hold_and_injected_bugs_are_detected() {
     let output = swarm(&[FOLDER]);
-    println!("{}", said(&output));
-    assert!(output.status.success(), "{}", said(&output));
+    println!("{}", output_text(&output));
+    assert!(output.status.success(), "{}", output_text(&output));
 
     // Each check of each scenario and template is violated by some case. Only a bug in the simulator itself can violate
     // the exempt ones, so other tests feed them forged records.
     let exempt = ["messages", "accounted-for", "flows"];
-    let report = said(&output);
+    let report = output_text(&output);
     let templates =
         templates().iter().map(|template| ("templates", Document::from_json(template.json).expect("valid")));
-    for (sheet, document) in builtins().map(|name| (name, builtin(name).expect(name))).chain(templates) {
-        let section = report.split("\n\n").find(|section| section.contains(&format!(" ({sheet})\n"))).expect(sheet);
+    for (suite, document) in builtins().map(|name| (name, builtin(name).expect(name))).chain(templates) {
+        let section = report.split("\n\n").find(|section| section.contains(&format!(" ({suite})\n"))).expect(suite);
         for check in document.checks.iter().map(CheckRule::name).filter(|name| !exempt.contains(name)) {
-            assert!(section.contains(&format!(": {check}: ")), "no case of {sheet} violates {check}");
+            assert!(section.contains(&format!(": {check}: ")), "no case of {suite} violates {check}");
         }
     }
 }
 
 #[test]
 fn every_suite_has_a_passing_and_a_violating_case() {
-    for (name, sheet) in sheets() {
-        let cases = sheet["cases"].as_array().expect("cases");
-        let breaks = |case: &&Value| case.get("breaks").is_some();
-        assert!(cases.iter().any(|case| breaks(&case)), "{name} has no case with an injected bug");
-        assert!(cases.iter().any(|case| !breaks(&case)), "{name} has no passing case");
+    for (name, suite) in suites() {
+        let cases = suite["cases"].as_array().expect("cases");
+        let expects_violation = |case: &&Value| case.get("breaks").is_some();
+        assert!(cases.iter().any(|case| expects_violation(&case)), "{name} has no case with an injected bug");
+        assert!(cases.iter().any(|case| !expects_violation(&case)), "{name} has no passing case");
     }
 }
 
@@ -67,7 +70,7 @@ fn swarm_exits_1_on_unexpected_verdict_and_2_on_invalid_input() {
     let file = folder.join("a.toml");
     let head = "scenario = \"chat\"\nuntil = \"12s\"\nseeds = 6\n[[plans]]\nfaults = [\"kill\"]\ntargets = [\"senders\"]\n\
                 every = \"3s\"\nrepair = \"3s\"\n[[cases]]\nname = \"one\"\n";
-    for (case, status, told) in [
+    for (case, status, expected) in [
         ("", 0, "holds"),
         ("set = { acknowledge = \"before-store\" }", 1, "FAILED in"),
         ("set = { acknowledge = \"before-store\" }\nbreaks = \"chat\"", 0, "violated as expected"),
@@ -81,8 +84,8 @@ fn swarm_exits_1_on_unexpected_verdict_and_2_on_invalid_input() {
     ] {
         std::fs::write(&file, format!("{head}{case}\n")).expect("it is written");
         let output = swarm(&[&file.display().to_string()]);
-        assert_eq!(output.status.code(), Some(status), "{case}: {}", said(&output));
-        assert!(said(&output).contains(told), "{case}: {}", said(&output));
+        assert_eq!(output.status.code(), Some(status), "{case}: {}", output_text(&output));
+        assert!(output_text(&output).contains(expected), "{case}: {}", output_text(&output));
     }
     std::fs::remove_dir_all(&folder).expect("it is removed");
 }
@@ -92,11 +95,11 @@ fn violation_link_opens_at_the_violation() {
     let folder = std::env::temp_dir().join(format!("faultline-swarm-link-{}", std::process::id()));
     std::fs::create_dir_all(&folder).expect("a folder");
     let file = folder.join("a.toml");
-    let sheet = std::fs::read_to_string(format!("{FOLDER}/chat.toml")).expect("the chat suite");
-    std::fs::write(&file, sheet.replace("breaks = \"chat\"\n", "")).expect("it is written");
-    let told = said(&swarm(&[&file.display().to_string(), "--only", "acknowledges"]));
-    let link = told.lines().map(str::trim).find(|line| line.starts_with("1z")).unwrap_or_else(|| panic!("{told}"));
+    let suite = std::fs::read_to_string(format!("{FOLDER}/chat.toml")).expect("the chat suite");
+    std::fs::write(&file, suite.replace("breaks = \"chat\"\n", "")).expect("it is written");
+    let text = output_text(&swarm(&[&file.display().to_string(), "--only", "acknowledges"]));
+    let link = text.lines().map(str::trim).find(|line| line.starts_with("1z")).unwrap_or_else(|| panic!("{text}"));
     let run = Command::new(env!("CARGO_BIN_EXE_faultline")).args(["run", link]).output().expect("the binary runs");
-    assert_eq!(run.status.code(), Some(1), "the link reproduces the violation: {}", said(&run));
+    assert_eq!(run.status.code(), Some(1), "the link reproduces the violation: {}", output_text(&run));
     std::fs::remove_dir_all(&folder).expect("it is removed");
 }

@@ -1,7 +1,7 @@
 //! Injects each fault into a small chat service and compares the transcript with tests/golden/faults.
 //! `UPDATE_GOLDEN=1 cargo test --test native faults` updates the files; review the diff.
 
-use crate::shared::station::{HOLD, PAUSE, RELEASE, RESUME, asks, station};
+use crate::shared::station::{HOLD, PAUSE, RELEASE, RESUME, client_config, single_server};
 use crate::shared::{binary, golden};
 
 /// One node of each kind, with simple delays: 10 ms per link, 2 ms per write, and no service times.
@@ -71,8 +71,8 @@ delay.constant = "10ms"
 
 /// Returns the transcript of the chat service with these actions applied at a given time.
 #[track_caller]
-fn transcript(at: &str, acts: &str, arguments: &[&str]) -> String {
-    binary::traced(&format!("{CHAT}\n[[cues]]\nat = \"{at}\"\nthen = [{acts}]\n"), arguments)
+fn transcript(at: &str, actions: &str, arguments: &[&str]) -> String {
+    binary::trace(&format!("{CHAT}\n[[cues]]\nat = \"{at}\"\nthen = [{actions}]\n"), arguments)
 }
 
 macro_rules! compare {
@@ -87,56 +87,58 @@ macro_rules! compare {
 
 #[test]
 fn link_duplicates_messages() {
-    let acts = "{ link = { between = [\"person\", \"gateway\"], duplicate = 0.5 } }";
-    compare!("duplicate", transcript("1s", acts, &["--from", "1s", "--until", "2s", "--node", "person-1"]));
+    let actions = "{ link = { between = [\"person\", \"gateway\"], duplicate = 0.5 } }";
+    compare!("duplicate", transcript("1s", actions, &["--from", "1s", "--until", "2s", "--node", "person-1"]));
 }
 
 #[test]
 fn link_reorders_messages() {
-    let acts = "{ link = { between = [\"person\", \"gateway\"], reorder = 0.3, detour = { constant = \"400ms\" } } }";
-    compare!("reorder", transcript("1s", acts, &["--from", "1s", "--until", "3s", "--node", "person-1"]));
+    let actions =
+        "{ link = { between = [\"person\", \"gateway\"], reorder = 0.3, detour = { constant = \"400ms\" } } }";
+    compare!("reorder", transcript("1s", actions, &["--from", "1s", "--until", "3s", "--node", "person-1"]));
 }
 
 #[test]
 fn link_bandwidth_limit_delays_messages() {
-    let acts = "{ link = { between = [\"gateway\", \"sender\"], bandwidth = 200, queue = 150 } }";
-    compare!("bandwidth", transcript("1s", acts, &["--from", "1s", "--until", "4s", "--node", "gateway-1"]));
+    let actions = "{ link = { between = [\"gateway\", \"sender\"], bandwidth = 200, queue = 150 } }";
+    compare!("bandwidth", transcript("1s", actions, &["--from", "1s", "--until", "4s", "--node", "gateway-1"]));
 }
 
 #[test]
 fn actions_apply_to_in_flight_messages() {
     // A client message: sent at 1.344 s, due 10 ms later.
-    let done = |act: &str| transcript("1350ms", act, &["--from", "1340ms", "--until", "1500ms", "--node", "person-1"]);
-    compare!("drop", done("{ drop = { message = 262 } }"));
-    compare!("hurry", done("{ hurry = { message = 262 } }"));
-    compare!("delay", done("{ delay = { message = 262, by = \"40ms\" } }"));
-    compare!("duplicate-one", done("{ duplicate = { message = 262 } }"));
+    let after =
+        |action: &str| transcript("1350ms", action, &["--from", "1340ms", "--until", "1500ms", "--node", "person-1"]);
+    compare!("drop", after("{ drop = { message = 262 } }"));
+    compare!("hurry", after("{ hurry = { message = 262 } }"));
+    compare!("delay", after("{ delay = { message = 262, by = \"40ms\" } }"));
+    compare!("duplicate-one", after("{ duplicate = { message = 262 } }"));
 }
 
 #[test]
 fn clock_offset_shifts_local_time() {
     // Latency is measured across two clocks: the author's and the reader's.
-    let two = CHAT.replace("kind = \"client\"\n", "kind = \"client\"\ncount = 2\n");
-    let cues = "
+    let two_clients = CHAT.replace("kind = \"client\"\n", "kind = \"client\"\ncount = 2\n");
+    let triggers = "
 [[cues]]
 at = \"2s\"
 then = [{ clock = { node = \"person-2\", ahead = \"500ms\" } }]
 ";
     let kinds = ["--kind", "clock-set,measured,shown"];
     let arguments = ["--from", "1500ms", "--until", "2600ms", "--node", "person"];
-    compare!("clock-ahead", binary::traced(&format!("{two}{cues}"), &[&arguments[..], &kinds].concat()));
+    compare!("clock-ahead", binary::trace(&format!("{two_clients}{triggers}"), &[&arguments[..], &kinds].concat()));
 }
 
 #[test]
 fn clock_drift_speeds_up_local_time() {
-    let acts = "{ clock = { node = \"supervisor-1\", drift = 1000000 } }";
+    let actions = "{ clock = { node = \"supervisor-1\", drift = 1000000 } }";
     let arguments = ["--from", "1s", "--until", "2s", "--node", "supervisor-1", "--kind", "clock-set,timer"];
-    compare!("clock-drift", transcript("1300ms", acts, &arguments));
+    compare!("clock-drift", transcript("1300ms", actions, &arguments));
 }
 
 #[test]
 fn full_disk_recovers_after_space_is_freed_and_a_restart() {
-    let cues = "
+    let triggers = "
 [[cues]]
 at = \"1s\"
 then = [{ disk = { node = \"history-1\", full = true } }]
@@ -148,12 +150,12 @@ at = \"2s\"
 then = [{ kill = { node = \"history-1\" } }, { restart = { node = \"history-1\" } }]
 ";
     let arguments = ["--from", "1s", "--until", "3500ms", "--node", "history"];
-    compare!("full-disk", binary::traced(&format!("{CHAT}{cues}"), &arguments));
+    compare!("full-disk", binary::trace(&format!("{CHAT}{triggers}"), &arguments));
 }
 
 #[test]
 fn faulty_disk_loses_acknowledged_writes() {
-    let cues = "
+    let triggers = "
 [[cues]]
 at = \"1s\"
 then = [{ disk = { node = \"person-1\", sync = false } }]
@@ -162,37 +164,37 @@ at = \"2600ms\"
 then = [{ kill = { node = \"person-1\" } }, { restart = { node = \"person-1\" } }]
 ";
     let arguments = ["--from", "1s", "--until", "4s", "--node", "person-1"];
-    compare!("lost-sync", binary::traced(&format!("{CHAT}{cues}"), &arguments));
+    compare!("lost-sync", binary::trace(&format!("{CHAT}{triggers}"), &arguments));
 }
 
 #[test]
 fn high_latency_disk_delays_writes() {
-    let acts = "{ disk = { node = \"history\", latency = { constant = \"150ms\" } } }";
+    let actions = "{ disk = { node = \"history\", latency = { constant = \"150ms\" } } }";
     compare!(
         "slow-disk",
-        transcript("1s", acts, &["--from", "1s", "--until", "2s", "--node", "history", "--node", "sender-1"])
+        transcript("1s", actions, &["--from", "1s", "--until", "2s", "--node", "history", "--node", "sender-1"])
     );
 }
 
 #[test]
 fn gray_failure_drops_work_but_passes_health_checks() {
-    let acts = "{ lie = { node = \"sender-1\", share = 0.5 } }";
+    let actions = "{ lie = { node = \"sender-1\", share = 0.5 } }";
     let kinds = "lying,sent,arrived,lost";
     compare!(
         "lie",
-        transcript("1s", acts, &["--from", "1s", "--until", "2500ms", "--node", "sender-1", "--kind", kinds])
+        transcript("1s", actions, &["--from", "1s", "--until", "2500ms", "--node", "sender-1", "--kind", kinds])
     );
 }
 
 #[test]
 fn byzantine_node_corrupts_its_work() {
-    let acts = "{ lie = { node = \"gateway-1\", share = 0.5, spoil = true } }";
-    compare!("spoil", transcript("1s", acts, &["--from", "1s", "--until", "2500ms", "--node", "gateway-1"]));
+    let actions = "{ lie = { node = \"gateway-1\", share = 0.5, spoil = true } }";
+    compare!("spoil", transcript("1s", actions, &["--from", "1s", "--until", "2500ms", "--node", "gateway-1"]));
 }
 
 #[test]
 fn databases_are_partitioned_and_healed() {
-    let cues = "
+    let triggers = "
 [[cues]]
 at = \"1s\"
 then = [{ partition = { sides = [[\"history-1\", \"sender\"], [\"history-2\", \"supervisor\"]] } }]
@@ -201,12 +203,12 @@ at = \"4s\"
 then = [{ heal-all = {} }]
 ";
     let arguments = ["--from", "1s", "--until", "6s", "--node", "history", "--node", "supervisor-1"];
-    compare!("partition", binary::traced(&format!("{CHAT}{cues}"), &arguments));
+    compare!("partition", binary::trace(&format!("{CHAT}{triggers}"), &arguments));
 }
 
 #[test]
 fn node_is_isolated_and_rejoins() {
-    let cues = "
+    let triggers = "
 [[cues]]
 at = \"1s\"
 then = [{ isolate = { node = \"sender\" } }]
@@ -215,7 +217,7 @@ at = \"1200ms\"
 then = [{ rejoin = { node = \"sender\" } }]
 ";
     let arguments = ["--from", "1s", "--until", "2s", "--node", "sender-1"];
-    compare!("isolate", binary::traced(&format!("{CHAT}{cues}"), &arguments));
+    compare!("isolate", binary::trace(&format!("{CHAT}{triggers}"), &arguments));
 }
 
 #[test]
@@ -225,7 +227,7 @@ fn adding_cores_serves_requests_in_parallel() {
         "kind = \"sender\"\nservice = { constant = \"0s\" }",
         "kind = \"sender\"\ncores = 1\nservice = { constant = \"100ms\" }",
     );
-    let cues = "
+    let triggers = "
 [[cues]]
 at = \"1s\"
 then = [{ set = { node = \"person\", field = \"rate\", value = 20.0 } }]
@@ -234,18 +236,18 @@ at = \"2s\"
 then = [{ cores = { node = \"sender-1\", count = 4 } }]
 ";
     let arguments = ["--from", "1900ms", "--until", "2200ms", "--node", "sender-1", "--kind", "served,scaled,arrived"];
-    compare!("cores", binary::traced(&format!("{slow}{cues}"), &arguments));
+    compare!("cores", binary::trace(&format!("{slow}{triggers}"), &arguments));
 }
 
 /// Two racks, a database in each, and the sender in the first.
-fn racked() -> String {
-    let one = CHAT.replace("name = \"history\"\n", "name = \"history\"\nzones = [\"rack-a\", \"rack-b\"]\n");
-    one.replace("name = \"sender\"\n", "name = \"sender\"\nzones = [\"rack-a\"]\n")
+fn chat_with_racks() -> String {
+    let zoned = CHAT.replace("name = \"history\"\n", "name = \"history\"\nzones = [\"rack-a\", \"rack-b\"]\n");
+    zoned.replace("name = \"sender\"\n", "name = \"sender\"\nzones = [\"rack-a\"]\n")
 }
 
 #[test]
 fn rack_power_loss_crashes_its_nodes() {
-    let cues = "
+    let triggers = "
 [[cues]]
 at = \"1s\"
 then = [{ kill = { node = \"rack-a\" } }]
@@ -254,18 +256,18 @@ at = \"3s\"
 then = [{ restart = { node = \"rack-a\" } }]
 ";
     let arguments = ["--from", "1s", "--until", "4s", "--kind", "crashed,restarted,booted,note,accepted,suspected"];
-    compare!("zone", binary::traced(&format!("{}{cues}", racked()), &arguments));
+    compare!("zone", binary::trace(&format!("{}{triggers}", chat_with_racks()), &arguments));
 }
 
 #[test]
 fn isolated_rack_keeps_working_internally() {
-    let cues = "
+    let triggers = "
 [[cues]]
 at = \"1s\"
 then = [{ isolate = { node = \"rack-a\" } }]
 ";
     let arguments = ["--from", "1s", "--until", "2s", "--node", "sender-1"];
-    compare!("zone-isolated", binary::traced(&format!("{}{cues}", racked()), &arguments));
+    compare!("zone-isolated", binary::trace(&format!("{}{triggers}", chat_with_racks()), &arguments));
 }
 
 #[test]
@@ -282,7 +284,7 @@ round_trip = [\"90ms\", \"0s\"]
 ";
     // Links take 10 ms, plus 45 ms between regions. The primary is in the sender's region and the backup is not.
     let arguments = ["--from", "1300ms", "--until", "1600ms", "--node", "history"];
-    compare!("regions", binary::traced(&format!("{}{regions}", racked()), &arguments));
+    compare!("regions", binary::trace(&format!("{}{regions}", chat_with_racks()), &arguments));
 }
 
 #[test]
@@ -298,7 +300,7 @@ up = \"1s\"
 from = \"1s\"
 ";
     let kinds = "note,crashed,restarted,booted,paused,resumed,disk-full,disk-freed,lying,honest,clock-set,sync-lost,sync-kept,unsynced";
-    compare!("plan", binary::traced(&format!("{CHAT}{plan}"), &["--from", "1s", "--until", "20s", "--kind", kinds]));
+    compare!("plan", binary::trace(&format!("{CHAT}{plan}"), &["--from", "1s", "--until", "20s", "--kind", kinds]));
 }
 
 #[test]
@@ -313,16 +315,16 @@ repair = \"500ms\"
 from = \"1s\"
 ";
     let kinds = "note,cut,healed,relinked";
-    let found = binary::traced(&format!("{CHAT}{plan}"), &["--from", "1s", "--until", "20s", "--kind", kinds]);
-    for word in ["cut-outgoing", "cut-incoming", "slow-links", "lossy-links"] {
-        assert!(found.contains(&format!("bad lines: {word} on sender-")), "{word}: {found}");
+    let output = binary::trace(&format!("{CHAT}{plan}"), &["--from", "1s", "--until", "20s", "--kind", kinds]);
+    for fault in ["cut-outgoing", "cut-incoming", "slow-links", "lossy-links"] {
+        assert!(output.contains(&format!("bad lines: {fault} on sender-")), "{fault}: {output}");
     }
-    compare!("plan-links", found);
+    compare!("plan-links", output);
 }
 
 #[test]
 fn faults_are_visible_on_the_canvas() {
-    let cues = "
+    let triggers = "
 [[cues]]
 at = \"1s\"
 then = [
@@ -335,48 +337,51 @@ then = [
   { partition = { sides = [[\"gateway\"], [\"supervisor\", \"balancer\"]] } },
 ]
 ";
-    let (output, _) = binary::fed(&["svg", "-", "--at", "1200ms"], &format!("{CHAT}{cues}"));
+    let (output, _) = binary::run_with_stdin(&["svg", "-", "--at", "1200ms"], &format!("{CHAT}{triggers}"));
     let picture = String::from_utf8(output.stdout).expect("UTF-8");
-    for said in ["disk full", "fsync ignored", "gray failure"] {
-        assert!(picture.contains(said), "{said}");
+    for label in ["disk full", "fsync ignored", "gray failure"] {
+        assert!(picture.contains(label), "{label}");
     }
     golden::compare("faults/stage.svg", include_str!("../../golden/faults/stage.svg"), &picture);
 }
 
 /// Returns the transcript of a server that gets 4 requests of 300 ms each, one per second.
-fn of_station(cues: &[(u64, &str)]) -> String {
-    binary::traced(&station("", &[asks(4, 1_000, 300)], cues), &["--from", "1s"])
+fn single_server_transcript(triggers: &[(u64, &str)]) -> String {
+    binary::trace(&single_server("", &[client_config(4, 1_000, 300)], triggers), &["--from", "1s"])
 }
 
 #[test]
 fn node_is_crashed_paused_slowed_or_removed() {
-    compare!("crash", of_station(&[(2_200, "{ kill.node = 's' }"), (3_500, "{ restart.node = 's' }")]));
-    compare!("pause", of_station(&[(2_200, PAUSE), (3_500, RESUME)]));
-    compare!("slow", of_station(&[(1_900, "{ slow = { node = 's', factor = 5 } }")]));
-    compare!("replace", of_station(&[(2_200, "{ remove.node = 's' }, { add.what = 's' }")]));
+    compare!("crash", single_server_transcript(&[(2_200, "{ kill.node = 's' }"), (3_500, "{ restart.node = 's' }")]));
+    compare!("pause", single_server_transcript(&[(2_200, PAUSE), (3_500, RESUME)]));
+    compare!("slow", single_server_transcript(&[(1_900, "{ slow = { node = 's', factor = 5 } }")]));
+    compare!("replace", single_server_transcript(&[(2_200, "{ remove.node = 's' }, { add.what = 's' }")]));
 }
 
 #[test]
 fn crash_can_lose_the_disk() {
-    let acts = "{ kill = { node = 'person-1', disk = true } }, { restart.node = 'person-1' }";
-    compare!("lost-disk", transcript("2600ms", acts, &["--from", "2s", "--until", "3500ms", "--node", "person-1"]));
+    let actions = "{ kill = { node = 'person-1', disk = true } }, { restart.node = 'person-1' }";
+    compare!("lost-disk", transcript("2600ms", actions, &["--from", "2s", "--until", "3500ms", "--node", "person-1"]));
 }
 
 #[test]
 fn link_is_cut_held_lossy_or_given_empirical_latency() {
     let heal = (3_500, "{ heal-all = {} }");
-    compare!("cut", of_station(&[(1_900, "{ cut.between = ['a', 's'] }"), heal]));
-    compare!("cut-one-way", of_station(&[(1_900, "{ cut = { between = ['s', 'a'], one_way = true } }"), heal]));
-    compare!("hold", of_station(&[(1_900, HOLD), (3_500, RELEASE)]));
-    compare!("loss", of_station(&[(1_900, "{ link = { between = ['a', 's'], loss = 0.5 } }")]));
-    let measured = "{ link = { between = ['a', 's'], delay.empirical = ['10ms', '20ms', '400ms'] } }";
-    compare!("empirical", of_station(&[(1_900, measured)]));
+    compare!("cut", single_server_transcript(&[(1_900, "{ cut.between = ['a', 's'] }"), heal]));
+    compare!(
+        "cut-one-way",
+        single_server_transcript(&[(1_900, "{ cut = { between = ['s', 'a'], one_way = true } }"), heal])
+    );
+    compare!("hold", single_server_transcript(&[(1_900, HOLD), (3_500, RELEASE)]));
+    compare!("loss", single_server_transcript(&[(1_900, "{ link = { between = ['a', 's'], loss = 0.5 } }")]));
+    let empirical = "{ link = { between = ['a', 's'], delay.empirical = ['10ms', '20ms', '400ms'] } }";
+    compare!("empirical", single_server_transcript(&[(1_900, empirical)]));
 }
 
 #[test]
 fn work_is_preempted_or_canceled() {
-    let told = |machine, askers: &[String]| binary::traced(&station(machine, askers, &[]), &["--from", "1s"]);
-    let (long, short) = (asks(1, 1_000, 2_000), asks(1, 1_500, 300));
-    compare!("preempted", told("discipline = 'shortest-remaining'", &[long.clone(), short.clone()]));
-    compare!("recalled", told("", &[long + ", cancel = true, timeout = '1s'", short]));
+    let run = |machine, clients: &[String]| binary::trace(&single_server(machine, clients, &[]), &["--from", "1s"]);
+    let (long, short) = (client_config(1, 1_000, 2_000), client_config(1, 1_500, 300));
+    compare!("preempted", run("discipline = 'shortest-remaining'", &[long.clone(), short.clone()]));
+    compare!("recalled", run("", &[long + ", cancel = true, timeout = '1s'", short]));
 }

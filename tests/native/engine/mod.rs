@@ -1,8 +1,8 @@
 //! The simulation engine: faults, replay and what is derived from records.
 
 mod clocks;
-mod derived;
-mod dials;
+mod derived_data;
+mod fault_interactions;
 mod faults;
-mod faults_together;
+mod parameters;
 mod replay;

@@ -2,13 +2,13 @@
 
 use std::rc::Rc;
 
-use faultline::model::{Record, What, World, kind};
-use faultline::scenario::{Act, Document, FaultKind, FaultPlan, Run, builtin, builtins};
+use faultline::model::{Record, RecordKind, World, kind};
+use faultline::scenario::{Document, FaultKind, FaultPlan, Run, SimAction, builtin, builtins};
 use faultline::sim::{
-    Choice, Command, Discipline, Dist, MAX_LINKS_A_NODE, Micros, NodeId, Purpose, RecordId, Refusal, Stream, Time,
-    Value, Why,
+    Choice, Command, CommandError, Discipline, Dist, DropReason, MAX_LINKS_PER_NODE, Micros, NodeId, RecordId,
+    RngPurpose, RngStream, Time, Value,
 };
-use faultline::timeline::{Cursor, Moment, Stamped, Timeline};
+use faultline::timeline::{Cursor, Moment, TimedAction, Timeline};
 
 const SEEDS: u64 = 50;
 const UNTIL: Time = Time(6_000_000);
@@ -18,7 +18,7 @@ fn chat() -> Rc<Document> {
 }
 
 /// The chat service in two zones, with fault plans and links that duplicate and reorder.
-fn stormy() -> Rc<Document> {
+fn chat_with_faults() -> Rc<Document> {
     let mut document = builtin("chat").unwrap();
     for group in document.groups.iter_mut().filter(|group| ["senders", "history", "gateways"].contains(&&*group.name)) {
         group.zones = vec!["east".to_owned(), "west".to_owned()];
@@ -48,7 +48,7 @@ fn stormy() -> Rc<Document> {
 }
 
 /// Returns a random action, whose target may not exist.
-fn any_act(luck: &mut Stream) -> Act {
+fn random_action(rng: &mut RngStream) -> SimAction {
     let names = [
         "client-1",
         "gateway-1",
@@ -61,71 +61,71 @@ fn any_act(luck: &mut Stream) -> Act {
         "senders",
         "east",
     ];
-    let mut name = || names[luck.below(names.len() as u64) as usize].to_owned();
+    let mut name = || names[rng.below(names.len() as u64) as usize].to_owned();
     let (node, other) = (name(), name());
     let between = (node.clone(), other.clone());
-    let one_way = luck.below(2) == 0;
-    let share = [0.0, 0.3, 1.0][luck.below(3) as usize];
-    let span = Micros(luck.below(400_000));
+    let one_way = rng.below(2) == 0;
+    let fraction = [0.0, 0.3, 1.0][rng.below(3) as usize];
+    let duration = Micros(rng.below(400_000));
     // Messages are identified by record IDs; some of these are in flight.
-    let message = luck.below(3_000);
-    match luck.below(26) {
-        0 | 1 => Act::Kill { node, disk: one_way },
-        2 => Act::Restart { node },
-        3 => Act::Pause { node },
-        4 => Act::Resume { node },
-        5 => Act::Slow { node, factor: 20.0 },
-        6 => Act::Cut { between, one_way },
-        7 => Act::Heal { between, one_way },
-        8 => Act::Hold { between, one_way },
-        9 => Act::Release { between, one_way },
-        10 => Act::Wire { between },
-        11 => Act::Unwire { between },
-        12 => Act::Remove { node },
-        13 => Act::Add { what: "senders".to_owned(), name: None },
-        14 => Act::Clock { node, ahead: Some(span), behind: None, drift: Some(share * 300_000.0) },
-        15 => Act::Clock { node, ahead: None, behind: Some(span), drift: None },
-        16 => Act::Disk { node, latency: Some(Dist::Constant(span)), full: Some(one_way), sync: None },
-        17 => Act::Disk { node, latency: None, full: None, sync: Some(one_way) },
-        18 => Act::Lie { node, share, spoil: one_way },
-        19 => Act::Cores { node, count: 1 + luck.below(4) as u32 },
-        20 => Act::Partition { sides: vec![vec![node], vec![other, "history-1".to_owned()]] },
-        21 => Act::Isolate { node },
-        22 => Act::Rejoin { node },
-        23 => Act::HealAll {},
-        24 => match luck.below(4) {
-            0 => Act::Drop { message },
-            1 => Act::Hurry { message },
-            2 => Act::Delay { message, by: span },
-            _ => Act::Duplicate { message },
+    let message = rng.below(3_000);
+    match rng.below(26) {
+        0 | 1 => SimAction::Kill { node, disk: one_way },
+        2 => SimAction::Restart { node },
+        3 => SimAction::Pause { node },
+        4 => SimAction::Resume { node },
+        5 => SimAction::Slow { node, factor: 20.0 },
+        6 => SimAction::Cut { between, one_way },
+        7 => SimAction::Heal { between, one_way },
+        8 => SimAction::Hold { between, one_way },
+        9 => SimAction::Release { between, one_way },
+        10 => SimAction::Wire { between },
+        11 => SimAction::Unwire { between },
+        12 => SimAction::Remove { node },
+        13 => SimAction::Add { what: "senders".to_owned(), name: None },
+        14 => SimAction::Clock { node, ahead: Some(duration), behind: None, drift: Some(fraction * 300_000.0) },
+        15 => SimAction::Clock { node, ahead: None, behind: Some(duration), drift: None },
+        16 => SimAction::Disk { node, latency: Some(Dist::Constant(duration)), full: Some(one_way), sync: None },
+        17 => SimAction::Disk { node, latency: None, full: None, sync: Some(one_way) },
+        18 => SimAction::Lie { node, share: fraction, spoil: one_way },
+        19 => SimAction::Cores { node, count: 1 + rng.below(4) as u32 },
+        20 => SimAction::Partition { sides: vec![vec![node], vec![other, "history-1".to_owned()]] },
+        21 => SimAction::Isolate { node },
+        22 => SimAction::Rejoin { node },
+        23 => SimAction::HealAll {},
+        24 => match rng.below(4) {
+            0 => SimAction::Drop { message },
+            1 => SimAction::Hurry { message },
+            2 => SimAction::Delay { message, by: duration },
+            _ => SimAction::Duplicate { message },
         },
         _ => {
-            let (delay, loss, detour) = (Some(Dist::Constant(span)), Some(share * 0.3), None);
-            let (duplicate, reorder) = (Some(share), Some(share));
+            let (delay, loss, detour) = (Some(Dist::Constant(duration)), Some(fraction * 0.3), None);
+            let (duplicate, reorder) = (Some(fraction), Some(fraction));
             let (bandwidth, queue) = (Some(5_000), Some(1_000));
-            Act::Link { between, delay, loss, duplicate, reorder, detour, bandwidth, queue, one_way }
+            SimAction::Link { between, delay, loss, duplicate, reorder, detour, bandwidth, queue, one_way }
         }
     }
 }
 
 /// Returns 12 random actions, sorted by time.
-fn acts(luck: &mut Stream) -> Vec<Stamped> {
-    let mut acts: Vec<Stamped> =
-        (0..12).map(|_| Stamped { at: Time(luck.below(UNTIL.0)), act: any_act(luck) }).collect();
-    acts.sort_by_key(|act| act.at);
-    acts
+fn random_actions(rng: &mut RngStream) -> Vec<TimedAction> {
+    let mut actions: Vec<TimedAction> =
+        (0..12).map(|_| TimedAction { at: Time(rng.below(UNTIL.0)), act: random_action(rng) }).collect();
+    actions.sort_by_key(|action| action.at);
+    actions
 }
 
-fn moment(seed: u64, luck: &mut Stream) -> Moment {
-    let document = if seed.is_multiple_of(2) { chat() } else { stormy() };
-    Moment { document, seed, settings: Vec::new(), acts: acts(luck), cursor: Cursor::default() }
+fn random_moment(seed: u64, rng: &mut RngStream) -> Moment {
+    let document = if seed.is_multiple_of(2) { chat() } else { chat_with_faults() };
+    Moment { document, seed, settings: Vec::new(), acts: random_actions(rng), cursor: Cursor::default() }
 }
 
 fn open(moment: &Moment) -> Timeline {
     Timeline::at_moment(moment.document.clone(), moment).unwrap()
 }
 
-fn at(at: Time) -> Cursor {
+fn cursor_at(at: Time) -> Cursor {
     Cursor { at, steps: None }
 }
 
@@ -136,74 +136,74 @@ fn two_runs_have_the_same_records() {
             let mut run = Run::new(chat(), seed).unwrap();
             let mut records: Vec<Record> = Vec::new();
             run.run_until(Time(UNTIL.0 / 2), &mut records);
-            run.act(&Act::Kill { node: "senders".to_owned(), disk: false }, &mut records).unwrap();
+            run.act(&SimAction::Kill { node: "senders".to_owned(), disk: false }, &mut records).unwrap();
             run.run_until(UNTIL, &mut records);
             (run.digest(), records)
         };
-        let (one, other) = (records(), records());
-        let differs = one.1.iter().zip(&other.1).find(|(a, b)| a != b);
-        assert_eq!(differs, None, "seed {seed}");
-        assert_eq!((one.0, one.1.len()), (other.0, other.1.len()), "seed {seed}");
-        assert!(one.1.len() > 500);
+        let (first, second) = (records(), records());
+        let mismatch = first.1.iter().zip(&second.1).find(|(a, b)| a != b);
+        assert_eq!(mismatch, None, "seed {seed}");
+        assert_eq!((first.0, first.1.len()), (second.0, second.1.len()), "seed {seed}");
+        assert!(first.1.len() > 500);
     }
 }
 
 #[test]
 fn step_size_does_not_affect_the_run() {
     for seed in 0..SEEDS {
-        let mut luck = Stream::new(seed, Purpose::Faults);
-        let moment = moment(seed, &mut luck);
-        let mut straight = open(&moment);
-        assert!(straight.advance(UNTIL, u64::MAX));
-        let expected = (straight.run().digest(), straight.run().steps(), straight.log().len());
-        let found = |timeline: &Timeline| (timeline.run().digest(), timeline.run().steps(), timeline.log().len());
+        let mut rng = RngStream::new(seed, RngPurpose::Faults);
+        let moment = random_moment(seed, &mut rng);
+        let mut direct = open(&moment);
+        assert!(direct.advance(UNTIL, u64::MAX));
+        let expected = (direct.run().digest(), direct.run().steps(), direct.log().len());
+        let summary = |timeline: &Timeline| (timeline.run().digest(), timeline.run().steps(), timeline.log().len());
 
-        let mut pauses: Vec<u64> = (0..1_000).map(|_| luck.below(UNTIL.0)).collect();
+        let mut pauses: Vec<u64> = (0..1_000).map(|_| rng.below(UNTIL.0)).collect();
         pauses.sort_unstable();
         let mut paused = open(&moment);
         for pause in pauses {
             paused.advance(Time(pause), u64::MAX);
         }
         paused.advance(UNTIL, u64::MAX);
-        assert_eq!(found(&paused), expected, "seed {seed}, with 1,000 pauses");
+        assert_eq!(summary(&paused), expected, "seed {seed}, with 1,000 pauses");
 
-        let mut hurried = open(&moment);
-        while !hurried.advance(UNTIL, 1 + luck.below(9)) {}
-        assert_eq!(found(&hurried), expected, "seed {seed}, a few steps at a time");
+        let mut batched = open(&moment);
+        while !batched.advance(UNTIL, 1 + rng.below(9)) {}
+        assert_eq!(summary(&batched), expected, "seed {seed}, a few steps at a time");
 
         let mut stepped = open(&moment);
         while stepped.next_at().is_some_and(|at| at <= UNTIL) {
             assert!(stepped.step());
         }
         stepped.advance(UNTIL, 0);
-        assert_eq!(found(&stepped), expected, "seed {seed}, step by step");
+        assert_eq!(summary(&stepped), expected, "seed {seed}, step by step");
     }
 }
 
 #[test]
 fn seeking_back_and_forth_reaches_the_same_states() {
     for seed in 0..SEEDS {
-        let mut luck = Stream::new(seed, Purpose::Faults);
-        let moment = moment(seed, &mut luck);
-        go_back_and_forth(&moment, &mut luck);
+        let mut rng = RngStream::new(seed, RngPurpose::Faults);
+        let moment = random_moment(seed, &mut rng);
+        assert_seeks_are_repeatable(&moment, &mut rng);
     }
 }
 
-fn go_back_and_forth(moment: &Moment, luck: &mut Stream) {
+fn assert_seeks_are_repeatable(moment: &Moment, rng: &mut RngStream) {
     let mut timeline = open(moment);
-    let mut places: Vec<Time> = (0..12).map(|_| Time(luck.below(UNTIL.0))).collect();
-    places.sort();
-    let digests: Vec<u64> = places
+    let mut times: Vec<Time> = (0..12).map(|_| Time(rng.below(UNTIL.0))).collect();
+    times.sort();
+    let digests: Vec<u64> = times
         .iter()
-        .map(|place| {
-            timeline.seek(at(*place));
+        .map(|time| {
+            timeline.seek(cursor_at(*time));
             timeline.run().digest()
         })
         .collect();
     for _ in 0..24 {
-        let n = luck.below(places.len() as u64) as usize;
-        timeline.seek(at(places[n]));
-        assert_eq!(timeline.run().digest(), digests[n], "seed {}, at {}", moment.seed, places[n]);
+        let index = rng.below(times.len() as u64) as usize;
+        timeline.seek(cursor_at(times[index]));
+        assert_eq!(timeline.run().digest(), digests[index], "seed {}, at {}", moment.seed, times[index]);
     }
 }
 
@@ -212,25 +212,25 @@ fn each_link_direction_keeps_its_unchanged_settings() {
     let mut document = Document::from_toml(include_str!("../../references/redundancy.toml")).expect("it is right");
     document.links[0].back = Some(Dist::Constant(Micros::ms(30)));
     let mut run = Run::new(Rc::new(document), 1).expect("it runs");
-    let ways = |run: &Run| {
-        let [one, other] = ["customers-1", "roots-1"].map(|name| run.world.find(name).expect("it is there"));
-        [(one, other), (other, one)].map(|(from, to)| {
+    let directions = |run: &Run| {
+        let [flag, other] = ["customers-1", "roots-1"].map(|name| run.world.find(name).expect("it is there"));
+        [(flag, other), (other, flag)].map(|(from, to)| {
             let profile = &run.world.node(from).and_then(|node| node.link(to)).expect("they are linked").profile;
             (profile.delay.median(), profile.loss)
         })
     };
-    let link = |delay, loss, one| {
-        let mut act = Act::link("customers", "roots").with(delay, loss);
-        if let Act::Link { one_way, .. } = &mut act {
-            *one_way = one;
+    let link = |delay, loss, flag| {
+        let mut action = SimAction::link("customers", "roots").with_delay_and_loss(delay, loss);
+        if let SimAction::Link { one_way, .. } = &mut action {
+            *one_way = flag;
         }
-        act
+        action
     };
     run.run_until(Time(1_000), &mut ());
     run.act(&link(None, Some(0.5), false), &mut ()).expect("it changes both ways");
-    assert_eq!(ways(&run), [(Micros::ZERO, 0.5), (Micros::ms(30), 0.5)]);
+    assert_eq!(directions(&run), [(Micros::ZERO, 0.5), (Micros::ms(30), 0.5)]);
     run.act(&link(Some(Dist::Constant(Micros::ms(7))), None, true), &mut ()).expect("it changes one way");
-    assert_eq!(ways(&run), [(Micros::ms(7), 0.5), (Micros::ms(30), 0.5)]);
+    assert_eq!(directions(&run), [(Micros::ms(7), 0.5), (Micros::ms(30), 0.5)]);
 }
 
 /// Servers that get requests two at a time, with preemption, cancellation and failures.
@@ -239,28 +239,28 @@ fn preemption_and_cancellation_replay_identically() {
     let document = Document::from_toml(include_str!("../../references/redundancy.toml")).expect("it is right");
     for (discipline, seed) in Discipline::ALL.iter().zip(0..) {
         let mut document = document.clone();
-        document.plans = stormy().plans[..1].to_vec();
+        document.plans = chat_with_faults().plans[..1].to_vec();
         document.groups[0].config.insert("rate".to_owned(), Value::Number(150.0));
         let leaves = &mut document.groups[2];
         (leaves.count, leaves.discipline) = (4, Some(*discipline));
         leaves.service = Some(Dist::Exponential { mean: Micros::ms(30) });
         let (document, settings) = (Rc::new(document), Vec::new());
         let moment = Moment { document, seed, settings, acts: Vec::new(), cursor: Cursor::default() };
-        let mut straight = open(&moment);
-        straight.advance(UNTIL, u64::MAX);
-        let recalled = |record: &&Record| matches!(record.what, What::Lost { why: Why::Recalled, .. });
-        assert!(straight.log().iter().filter(recalled).count() > 100, "{discipline:?}");
-        go_back_and_forth(&moment, &mut Stream::new(seed, Purpose::Faults));
+        let mut direct = open(&moment);
+        direct.advance(UNTIL, u64::MAX);
+        let is_canceled = |record: &&Record| matches!(record.what, RecordKind::Lost { why: DropReason::Recalled, .. });
+        assert!(direct.log().iter().filter(is_canceled).count() > 100, "{discipline:?}");
+        assert_seeks_are_repeatable(&moment, &mut RngStream::new(seed, RngPurpose::Faults));
     }
 }
 
 #[test]
 fn every_step_back_undoes_one_step() {
     for seed in 0..SEEDS / 5 {
-        let mut luck = Stream::new(seed, Purpose::Faults);
-        let moment = moment(seed, &mut luck);
+        let mut rng = RngStream::new(seed, RngPurpose::Faults);
+        let moment = random_moment(seed, &mut rng);
         let mut timeline = open(&moment);
-        timeline.advance(Time(luck.below(UNTIL.0)), u64::MAX);
+        timeline.advance(Time(rng.below(UNTIL.0)), u64::MAX);
         timeline.step();
         let mut digests = Vec::new();
         for _ in 0..40 {
@@ -276,30 +276,30 @@ fn every_step_back_undoes_one_step() {
 
 #[test]
 fn random_actions_mostly_apply_and_clones_stay_identical() {
-    let (mut done, mut fates) = (0, 0);
+    let (mut applied, mut message_actions) = (0, 0);
     for seed in 0..SEEDS {
-        let mut luck = Stream::new(seed, Purpose::Faults);
-        let mut run = Run::new(stormy(), seed).unwrap();
+        let mut rng = RngStream::new(seed, RngPurpose::Faults);
+        let mut run = Run::new(chat_with_faults(), seed).unwrap();
         for step in 0..60 {
             run.run_until(Time(100_000 * step), &mut ());
             // Half of the actions target an in-flight message.
-            let flight = run.world.flights().nth(luck.below(40) as usize).map(|flight| flight.record.0);
-            let act = match flight.filter(|_| luck.below(2) == 0) {
-                Some(message) => match luck.below(4) {
-                    0 => Act::Drop { message },
-                    1 => Act::Hurry { message },
-                    2 => Act::Delay { message, by: Micros::ms(luck.below(500)) },
-                    _ => Act::Duplicate { message },
+            let flight = run.world.flights().nth(rng.below(40) as usize).map(|flight| flight.record.0);
+            let action = match flight.filter(|_| rng.below(2) == 0) {
+                Some(message) => match rng.below(4) {
+                    0 => SimAction::Drop { message },
+                    1 => SimAction::Hurry { message },
+                    2 => SimAction::Delay { message, by: Micros::ms(rng.below(500)) },
+                    _ => SimAction::Duplicate { message },
                 },
-                None => any_act(&mut luck),
+                None => random_action(&mut rng),
             };
-            let fate = act.words().contains('#');
-            let can = act.check(run.document(), &run.world).is_ok();
-            let did = run.act(&act, &mut ()).is_ok();
+            let targets_message = action.describe().contains('#');
+            let is_valid = action.check(run.document(), &run.world).is_ok();
+            let succeeded = run.act(&action, &mut ()).is_ok();
             // Another event in the same microsecond may invalidate the action.
-            assert!(did || !can || run.next_at().is_some(), "{}", act.words());
-            done += u32::from(did);
-            fates += u32::from(did && fate);
+            assert!(succeeded || !is_valid || run.next_at().is_some(), "{}", action.describe());
+            applied += u32::from(succeeded);
+            message_actions += u32::from(succeeded && targets_message);
         }
         let mut clone = run.clone();
         let mut records: (Vec<Record>, Vec<Record>) = Default::default();
@@ -307,36 +307,47 @@ fn random_actions_mostly_apply_and_clones_stay_identical() {
         clone.run_until(Time(9_000_000), &mut records.1);
         assert_eq!((records.0, run.digest()), (records.1, clone.digest()), "seed {seed}");
     }
-    assert!(done > 1_000 && fates > 200, "{done} actions applied, {fates} of them to messages");
+    assert!(
+        applied > 1_000 && message_actions > 200,
+        "{applied} actions applied, {message_actions} of them to messages"
+    );
 }
 
 /// Advances in steps. After each, one run continues untouched, one is snapshotted, and one is restored from that
 /// snapshot. Comparing their records covers state that the digest omits.
-fn leap(document: Rc<Document>, seed: u64, leaps: u64, mut act: impl FnMut() -> Option<Act>) {
+fn assert_snapshots_resume(
+    document: Rc<Document>,
+    seed: u64,
+    rounds: u64,
+    mut action: impl FnMut() -> Option<SimAction>,
+) {
     let name = document.name.clone();
-    let begin = || Run::new(document.clone(), seed).unwrap();
-    let mut runs = [begin(), begin(), begin()];
-    for leap in 1..=leaps {
-        let act = act();
-        let went = runs.each_mut().map(|run| {
+    let start = || Run::new(document.clone(), seed).unwrap();
+    let mut runs = [start(), start(), start()];
+    for round in 1..=rounds {
+        let action = action();
+        let results = runs.each_mut().map(|run| {
             let mut records: Vec<Record> = Vec::new();
-            let done = act.as_ref().map(|act| run.act(act, &mut records));
-            run.run_until(Time(400_000 * leap), &mut records);
-            (done, run.digest(), run.broken(), records)
+            let result = action.as_ref().map(|action| run.act(action, &mut records));
+            run.run_until(Time(400_000 * round), &mut records);
+            (result, run.digest(), run.violation_count(), records)
         });
-        assert!(went[0] == went[1] && went[0] == went[2], "{name}, seed {seed}, round {leap}, after {act:?}");
-        drop(runs[1].kept());
-        runs[2] = runs[2].kept().taken_up();
-        assert_eq!(runs[2].digest(), runs[0].digest(), "{name}, seed {seed}, round {leap}, after {act:?}");
+        assert!(
+            results[0] == results[1] && results[0] == results[2],
+            "{name}, seed {seed}, round {round}, after {action:?}"
+        );
+        drop(runs[1].snapshot());
+        runs[2] = runs[2].snapshot().restore();
+        assert_eq!(runs[2].digest(), runs[0].digest(), "{name}, seed {seed}, round {round}, after {action:?}");
     }
 }
 
 #[test]
 fn snapshot_resumes_identically_under_random_actions() {
     for seed in 0..SEEDS {
-        let mut luck = Stream::new(seed, Purpose::Faults);
-        let document = if seed.is_multiple_of(2) { chat() } else { stormy() };
-        leap(document, seed, 40, || (luck.below(2) == 0).then(|| any_act(&mut luck)));
+        let mut rng = RngStream::new(seed, RngPurpose::Faults);
+        let document = if seed.is_multiple_of(2) { chat() } else { chat_with_faults() };
+        assert_snapshots_resume(document, seed, 40, || (rng.below(2) == 0).then(|| random_action(&mut rng)));
     }
 }
 
@@ -344,34 +355,34 @@ fn snapshot_resumes_identically_under_random_actions() {
 fn snapshot_resumes_identically_in_every_scenario() {
     for name in builtins() {
         let mut document = builtin(name).unwrap();
-        document.plans.push(FaultPlan { every: Micros::secs(2), ..stormy().plans[0].clone() });
-        leap(Rc::new(document), 1, 30, || None);
+        document.plans.push(FaultPlan { every: Micros::secs(2), ..chat_with_faults().plans[0].clone() });
+        assert_snapshots_resume(Rc::new(document), 1, 30, || None);
     }
 }
 
 #[test]
-fn test_duration_covers_enough_activity() {
+fn chat_delivers_messages_within_the_test_duration() {
     // Guards the tests above against a scenario that is idle.
     let mut run = Run::new(chat(), 1).unwrap();
     let mut records: Vec<Record> = Vec::new();
     run.run_until(Time(Micros::secs(6).0), &mut records);
-    assert!(run.metrics.whole("shown").is_some_and(|shown| shown.count > 20));
+    assert!(run.metrics.total("shown").is_some_and(|metric| metric.count > 20));
 }
 
 #[test]
 fn prepending_a_template_does_not_change_digests() {
-    let digest = |before: bool| {
+    let digest = |prepend: bool| {
         let make = |name: &str| {
             let kind = kind(name).unwrap();
             kind.template(name, name, (kind.machine)(), &Default::default()).unwrap()
         };
         let mut templates = vec![make("client"), make("balancer")];
-        if before {
+        if prepend {
             templates.insert(0, make("sender"));
         }
         let mut world = World::new(1, templates);
         for template in [0, 1] {
-            world.place(template + u32::from(before), None, true, RecordId(0), &mut ());
+            world.place(template + u32::from(prepend), None, true, RecordId(0), &mut ());
         }
         world.run_until(Time(3_000_000), &mut ());
         world.digest()
@@ -390,9 +401,12 @@ fn exceeding_the_link_limit_is_an_error() {
         world.command(&command, &mut ())
     };
     world.place(0, None, true, RecordId(0), &mut ());
-    for _ in 0..MAX_LINKS_A_NODE {
+    for _ in 0..MAX_LINKS_PER_NODE {
         wire(&mut world).unwrap();
     }
-    let told = wire(&mut world).unwrap_err();
-    assert!(matches!(&told, Refusal::Impossible(told) if told.contains("client-1 has 10000 links")), "{told:?}");
+    let error = wire(&mut world).unwrap_err();
+    assert!(
+        matches!(&error, CommandError::Impossible(error) if error.contains("client-1 has 10000 links")),
+        "{error:?}"
+    );
 }

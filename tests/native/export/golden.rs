@@ -4,64 +4,65 @@
 use std::process::Command;
 use std::rc::Rc;
 
-use faultline::link::{Shown, write};
-use faultline::scenario::{Act, builtin};
+use faultline::link::{ViewState, write};
+use faultline::scenario::{SimAction, builtin};
 use faultline::sim::{Micros, Time};
-use faultline::timeline::{Cursor, Moment, Stamped};
+use faultline::timeline::{Cursor, Moment, TimedAction};
 
 use crate::shared::golden;
 
 /// Returns the stdout of a command that must succeed.
-fn said(arguments: &[&str]) -> String {
+fn stdout(arguments: &[&str]) -> String {
     let output = Command::new(env!("CARGO_BIN_EXE_faultline")).args(arguments).output().expect("the binary runs");
-    let told = String::from_utf8(output.stderr).expect("UTF-8");
-    assert!(output.status.success() && told.is_empty(), "{arguments:?}: {told}");
+    let stderr = String::from_utf8(output.stderr).expect("UTF-8");
+    assert!(output.status.success() && stderr.is_empty(), "{arguments:?}: {stderr}");
     String::from_utf8(output.stdout).expect("UTF-8")
 }
 
 /// A link to the chat service in which `sender-1` is killed after five seconds.
-fn killed_sender() -> String {
+fn killed_sender_link() -> String {
     let document = Rc::new(builtin("chat").unwrap());
     let at = |seconds| Time(Micros::secs(seconds).0);
-    let kill = Act::Kill { node: "sender-1".to_owned(), disk: false };
+    let kill = SimAction::Kill { node: "sender-1".to_owned(), disk: false };
     let moment = Moment {
         seed: document.seed,
         document,
         settings: Vec::new(),
-        acts: vec![Stamped { at: at(5), act: kill }],
+        acts: vec![TimedAction { at: at(5), act: kill }],
         cursor: Cursor { at: at(9), steps: None },
     };
-    write(&moment, &Shown::default()).fragment
+    write(&moment, &ViewState::default()).fragment
 }
 
 #[test]
 fn chat_startup_matches_golden_transcript() {
-    golden::compare("chat.txt", include_str!("../../golden/chat.txt"), &said(&["trace", "chat", "--until", "3s"]));
+    golden::compare("chat.txt", include_str!("../../golden/chat.txt"), &stdout(&["trace", "chat", "--until", "3s"]));
 }
 
 #[test]
 fn sender_replacement_matches_golden_transcript() {
-    let found = said(&["trace", &killed_sender(), "--from", "4900ms", "--until", "7s"]);
-    golden::compare("chat-killed-sender.txt", include_str!("../../golden/chat-killed-sender.txt"), &found);
+    let actual = stdout(&["trace", &killed_sender_link(), "--from", "4900ms", "--until", "7s"]);
+    golden::compare("chat-killed-sender.txt", include_str!("../../golden/chat-killed-sender.txt"), &actual);
 }
 
 #[test]
 fn chat_matches_golden_svg() {
-    golden::compare("chat.svg", include_str!("../../golden/chat.svg"), &said(&["svg", "chat", "--at", "3s"]));
+    golden::compare("chat.svg", include_str!("../../golden/chat.svg"), &stdout(&["svg", "chat", "--at", "3s"]));
 }
 
 #[test]
 fn killed_sender_matches_dark_narrow_golden_svg() {
-    let found = said(&["svg", &killed_sender(), "--at", "5100ms", "--theme", "dark", "--size", "390x700"]);
-    golden::compare("chat-killed-sender.svg", include_str!("../../golden/chat-killed-sender.svg"), &found);
+    let actual = stdout(&["svg", &killed_sender_link(), "--at", "5100ms", "--theme", "dark", "--size", "390x700"]);
+    golden::compare("chat-killed-sender.svg", include_str!("../../golden/chat-killed-sender.svg"), &actual);
 }
 
 #[test]
 fn killed_sender_matches_golden_space_time_diagram() {
-    let found = said(&["svg", &killed_sender(), "--at", "5800ms", "--view", "space-time", "--size", "1200x420"]);
+    let actual =
+        stdout(&["svg", &killed_sender_link(), "--at", "5800ms", "--view", "space-time", "--size", "1200x420"]);
     golden::compare(
         "chat-killed-sender-space-time.svg",
         include_str!("../../golden/chat-killed-sender-space-time.svg"),
-        &found,
+        &actual,
     );
 }

@@ -1,23 +1,26 @@
 //! Malformed links and documents must open or fail quickly. `make fuzz` tries ten million of them.
-#![expect(clippy::disallowed_methods, reason = "the fuzzer uses threads and reads its input count from the environment")]
+#![expect(
+    clippy::disallowed_methods,
+    reason = "the fuzzer uses threads and reads its input count from the environment"
+)]
 
 use std::panic::{AssertUnwindSafe, catch_unwind};
 use std::thread;
 
 use faultline::link::{self, LinkError};
 use faultline::player::Player;
-use faultline::scenario::{Document, builtin, builtins, hidden, recording, schema};
-use faultline::sim::{Purpose, Stream};
+use faultline::scenario::{Document, builtin, builtins, is_invisible, recording, schema};
+use faultline::sim::{RngPurpose, RngStream};
 
 /// The default number of inputs.
-const FEW: u64 = 10_000;
+const DEFAULT_INPUTS: u64 = 10_000;
 /// The maximum CPU time per input, in milliseconds.
-const SOON: u128 = 100;
+const MAX_MILLIS: u128 = 100;
 /// One in this many inputs that open is also played briefly.
-const PLAYED: u64 = 200;
+const PLAY_ONE_IN: u64 = 200;
 
 /// Replacements for a number, a name or a word.
-const ODD: &[&str] = &[
+const JSON_REPLACEMENTS: &[&str] = &[
     "0",
     "-1",
     "-0",
@@ -61,7 +64,7 @@ const ODD: &[&str] = &[
     "1000000",
 ];
 /// Replacements for a word of a readable link.
-const WORDS: &[&str] = &[
+const LINK_REPLACEMENTS: &[&str] = &[
     "kill",
     "add",
     "partition",
@@ -103,13 +106,13 @@ const WORDS: &[&str] = &[
 ];
 
 /// An input to mutate, split into tokens.
-struct Seed {
-    parts: Vec<String>,
-    kind: Kind,
+struct SeedInput {
+    tokens: Vec<String>,
+    kind: InputKind,
 }
 
 #[derive(Clone, Copy, PartialEq)]
-enum Kind {
+enum InputKind {
     /// A readable link.
     Plain,
     /// The payload of a packed link.
@@ -132,83 +135,84 @@ const RECORDINGS: &[&str] = &[
     "a {\"a\":1}\nasks\nb {\"a\":1,\"b\":1}\nhears\na {\"a\":2,\"b\":1}\nis answered\nc {\"c\":1,\"b\":1,\"a\":1}\nhears too\n",
 ];
 
-fn parts(text: &str, kind: Kind) -> Seed {
-    let ends: &[char] = if kind == Kind::Plain { &['.', '~'] } else { &[',', ':', '[', ']', '{', '}', '=', '\n'] };
-    let mut parts = vec![String::new()];
+fn tokenize(text: &str, kind: InputKind) -> SeedInput {
+    let delimiters: &[char] =
+        if kind == InputKind::Plain { &['.', '~'] } else { &[',', ':', '[', ']', '{', '}', '=', '\n'] };
+    let mut tokens = vec![String::new()];
     for c in text.chars() {
-        if ends.contains(&c) {
-            parts.extend([c.to_string(), String::new()]);
-        } else if let Some(last) = parts.last_mut() {
+        if delimiters.contains(&c) {
+            tokens.extend([c.to_string(), String::new()]);
+        } else if let Some(last) = tokens.last_mut() {
             last.push(c);
         }
     }
-    Seed { parts: parts.into_iter().filter(|part| !part.is_empty()).collect(), kind }
+    SeedInput { tokens: tokens.into_iter().filter(|token| !token.is_empty()).collect(), kind }
 }
 
-fn seeds() -> Vec<Seed> {
+fn seed_inputs() -> Vec<SeedInput> {
     let manual = include_str!("../../../docs/link.md");
     let links = manual.lines().filter_map(|line| line.strip_prefix('#')).filter(|line| line.starts_with('1'));
-    let mut seeds: Vec<Seed> = links.map(|link| parts(link, Kind::Plain)).collect();
-    seeds.push(parts(
+    let mut seeds: Vec<SeedInput> = links.map(|link| tokenize(link, InputKind::Plain)).collect();
+    seeds.push(tokenize(
         "1~chat.r~1.e~1.seed~4f2a.kill~sender-1~5s.from~3s.at~9s.pick~sender-1.view~log.step~2.play.layout~ring\
          .move~sender-1~1~2.camera~sender-1~2_5~3~4.bookmark~4s.course~1~9s.cut~gateways~senders~6s.d~0123456789abcdef.end",
-        Kind::Plain,
+        InputKind::Plain,
     ));
     let packed = manual.split_once("```json").and_then(|(_, rest)| rest.split_once("```")).expect("an example").0;
-    seeds.push(parts(packed, Kind::Packed));
+    seeds.push(tokenize(packed, InputKind::Packed));
     for name in builtins() {
         let json = schema::json(&builtin(name).expect(name));
         // Long documents are mostly lesson text, and the cost of an input grows with its length.
         if json.len() < 11_000 {
-            seeds.push(parts(&json, Kind::Document));
-            seeds.push(parts(&format!("{{\"document\":{json}}}"), Kind::Packed));
+            seeds.push(tokenize(&json, InputKind::Document));
+            seeds.push(tokenize(&format!("{{\"document\":{json}}}"), InputKind::Packed));
         }
     }
-    seeds.push(parts(include_str!("../../../static/scenarios/lease.toml"), Kind::Toml));
-    seeds.extend(RECORDINGS.iter().map(|text| parts(text, Kind::Recording)));
+    seeds.push(tokenize(include_str!("../../../static/scenarios/lease.toml"), InputKind::Toml));
+    seeds.extend(RECORDINGS.iter().map(|text| tokenize(text, InputKind::Recording)));
     seeds
 }
 
-fn one<'a, T>(stream: &mut Stream, of: &'a [T]) -> &'a T {
-    &of[stream.below(of.len() as u64) as usize]
+fn choose<'a, T>(rng: &mut RngStream, items: &'a [T]) -> &'a T {
+    &items[rng.below(items.len() as u64) as usize]
 }
 
 /// Returns a seed input with 1 to 8 mutations.
-fn damaged(seed: &Seed, stream: &mut Stream) -> String {
-    let mut parts = seed.parts.clone();
-    let odd = if seed.kind == Kind::Plain { WORDS } else { ODD };
-    for _ in 0..=stream.below(8) {
-        let place = stream.below(parts.len() as u64) as usize;
-        match stream.below(9) {
-            0 if parts.len() > 1 => drop(parts.remove(place)),
-            1 => parts.insert(place, one(stream, odd).to_string()),
-            2 => parts[place] = parts[stream.below(parts.len() as u64) as usize].clone(),
+fn mutate(seed: &SeedInput, rng: &mut RngStream) -> String {
+    let mut tokens = seed.tokens.clone();
+    let replacements = if seed.kind == InputKind::Plain { LINK_REPLACEMENTS } else { JSON_REPLACEMENTS };
+    for _ in 0..=rng.below(8) {
+        let index = rng.below(tokens.len() as u64) as usize;
+        match rng.below(9) {
+            0 if tokens.len() > 1 => drop(tokens.remove(index)),
+            1 => tokens.insert(index, choose(rng, replacements).to_string()),
+            2 => tokens[index] = tokens[rng.below(tokens.len() as u64) as usize].clone(),
             // Repeat a token many times.
             3 => {
-                let end = (place + 1 + stream.below(6) as usize).min(parts.len());
-                let again = parts[place..end].to_vec();
-                let most = 1 << stream.below(9);
-                let times = 1 + stream.below(most) as usize;
-                let all: Vec<String> = (0..times).flat_map(|_| again.clone()).collect();
-                parts.splice(place..place, all);
+                let end = (index + 1 + rng.below(6) as usize).min(tokens.len());
+                let chunk = tokens[index..end].to_vec();
+                let max = 1 << rng.below(9);
+                let times = 1 + rng.below(max) as usize;
+                let repeated: Vec<String> = (0..times).flat_map(|_| chunk.clone()).collect();
+                tokens.splice(index..index, repeated);
             }
-            4 if parts.len() > 8 => parts.truncate(place.max(1)),
+            4 if tokens.len() > 8 => tokens.truncate(index.max(1)),
             // Mutate one character.
-            5 if !parts[place].is_empty() => {
-                let mut letters: Vec<char> = parts[place].chars().collect();
-                let letter = stream.below(letters.len() as u64) as usize;
-                letters[letter] = char::from_u32(stream.below(0x180) as u32).unwrap_or('x');
-                parts[place] = letters.into_iter().collect();
+            5 if !tokens[index].is_empty() => {
+                let mut letters: Vec<char> = tokens[index].chars().collect();
+                let letter = rng.below(letters.len() as u64) as usize;
+                letters[letter] = char::from_u32(rng.below(0x180) as u32).unwrap_or('x');
+                tokens[index] = letters.into_iter().collect();
             }
-            _ => parts[place] = one(stream, odd).to_string(),
+            _ => tokens[index] = choose(rng, replacements).to_string(),
         }
     }
-    parts.concat()
+    tokens.concat()
 }
 
 /// Wraps this payload in a packed link without compressing it.
-fn packed(json: &str) -> String {
-    const LETTERS: &[u8; 64] = b"ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789-_";
+fn packed_link(json: &str) -> String {
+    const BASE64_URL: &[u8; 64] = b"ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789-_";
     let mut bytes = Vec::with_capacity(json.len() + 8);
     let mut blocks = json.as_bytes().chunks(65_535).peekable();
     while let Some(block) = blocks.next() {
@@ -220,40 +224,44 @@ fn packed(json: &str) -> String {
     let mut link = String::from("1z~chat~");
     for chunk in bytes.chunks(3) {
         let word = chunk.iter().fold(0u32, |word, byte| word << 8 | u32::from(*byte)) << (8 * (3 - chunk.len()));
-        link.extend((0..=chunk.len()).map(|place| char::from(LETTERS[(word >> (18 - 6 * place) & 63) as usize])));
+        link.extend((0..=chunk.len()).map(|index| char::from(BASE64_URL[(word >> (18 - 6 * index) & 63) as usize])));
     }
     link + ".end"
 }
 
-fn sentence(told: &str) {
-    assert!(!told.is_empty() && told.len() < 2_000, "an error of {} bytes is empty or too long: {told}", told.len());
-    assert!(!told.chars().any(hidden), "invisible characters in {told:?}");
+fn assert_readable(message: &str) {
+    assert!(
+        !message.is_empty() && message.len() < 2_000,
+        "an error of {} bytes is empty or too long: {message}",
+        message.len()
+    );
+    assert!(!message.chars().any(is_invisible), "invisible characters in {message:?}");
 }
 
 /// Returns whether the input opened.
-fn tried(text: &str, kind: Kind) -> bool {
-    let told = |error: &LinkError| sentence(&error.told);
+fn try_open(text: &str, kind: InputKind) -> bool {
+    let check_error = |error: &LinkError| assert_readable(&error.told);
     let problems = match kind {
-        Kind::Plain => return link::read(text).inspect_err(told).is_ok(),
-        Kind::Packed => return link::read(&packed(text)).inspect_err(told).is_ok(),
-        Kind::Document => Document::from_json(text).err(),
-        Kind::Toml => Document::from_toml(text).err(),
-        Kind::Recording => match recording(text) {
-            Some(read) => read.err(),
+        InputKind::Plain => return link::read(text).inspect_err(check_error).is_ok(),
+        InputKind::Packed => return link::read(&packed_link(text)).inspect_err(check_error).is_ok(),
+        InputKind::Document => Document::from_json(text).err(),
+        InputKind::Toml => Document::from_toml(text).err(),
+        InputKind::Recording => match recording(text) {
+            Some(result) => result.err(),
             None => return false,
         },
     };
-    problems.iter().flatten().for_each(|problem| sentence(&problem.to_string()));
+    problems.iter().flatten().for_each(|problem| assert_readable(&problem.to_string()));
     problems.is_none()
 }
 
 /// Plays the first moments of an input that opened.
-fn played(text: &str, kind: Kind) {
+fn play_briefly(text: &str, kind: InputKind) {
     let player = match kind {
-        Kind::Plain => Player::from_link(text, false).ok(),
-        Kind::Packed => Player::from_link(&packed(text), false).ok(),
-        Kind::Document | Kind::Recording => Player::from_text(text).ok(),
-        Kind::Toml => None,
+        InputKind::Plain => Player::from_link(text, false).ok(),
+        InputKind::Packed => Player::from_link(&packed_link(text), false).ok(),
+        InputKind::Document | InputKind::Recording => Player::from_text(text).ok(),
+        InputKind::Toml => None,
     };
     if let Some(mut player) = player {
         let mut list = faultline::scene::DisplayList::default();
@@ -265,50 +273,53 @@ fn played(text: &str, kind: Kind) {
 }
 
 /// Returns this thread's CPU time in milliseconds, which excludes other load on the machine.
-fn spent() -> u128 {
+fn cpu_millis() -> u128 {
     let time = rustix::time::clock_gettime(rustix::time::ClockId::ThreadCPUTime);
     time.tv_sec as u128 * 1_000 + time.tv_nsec as u128 / 1_000_000
 }
 
-fn try_many(first: u64, count: u64) -> (u64, u128) {
-    let seeds = seeds();
+fn fuzz_range(first: u64, count: u64) -> (u64, u128) {
+    let seeds = seed_inputs();
     let (mut opened, mut longest) = (0, 0);
-    for number in first..first + count {
-        let mut stream = Stream::new(number, Purpose::Faults);
-        let seed = one(&mut stream, &seeds);
-        let text = damaged(seed, &mut stream);
-        let answer = catch_unwind(AssertUnwindSafe(|| {
-            let cost = || {
-                let before = spent();
-                let opens = tried(&text, seed.kind);
-                (spent() - before, opens)
+    for case in first..first + count {
+        let mut rng = RngStream::new(case, RngPurpose::Faults);
+        let seed = choose(&mut rng, &seeds);
+        let text = mutate(seed, &mut rng);
+        let result = catch_unwind(AssertUnwindSafe(|| {
+            let measure = || {
+                let before = cpu_millis();
+                let did_open = try_open(&text, seed.kind);
+                (cpu_millis() - before, did_open)
             };
-            let (mut took, opens) = cost();
-            if took >= SOON {
+            let (mut millis, did_open) = measure();
+            if millis >= MAX_MILLIS {
                 // The measurement can be inflated, because interrupts count too.
-                took = took.min(cost().0).min(cost().0);
+                millis = millis.min(measure().0).min(measure().0);
             }
-            if opens && stream.below(PLAYED) == 0 {
-                played(&text, seed.kind);
+            if did_open && rng.below(PLAY_ONE_IN) == 0 {
+                play_briefly(&text, seed.kind);
             }
-            (took, opens)
+            (millis, did_open)
         }));
-        let (took, opens) = answer.unwrap_or_else(|_| panic!("number {number}: {text}"));
-        assert!(took < SOON, "case {number} took {took} ms: {text}");
-        opened += u64::from(opens);
-        longest = longest.max(took);
+        let (millis, did_open) = result.unwrap_or_else(|_| panic!("number {case}: {text}"));
+        assert!(millis < MAX_MILLIS, "case {case} took {millis} ms: {text}");
+        opened += u64::from(did_open);
+        longest = longest.max(millis);
     }
     (opened, longest)
 }
 
 #[test]
 fn malformed_input_is_handled_quickly_without_panicking() {
-    let count = std::env::var("FUZZ").map_or(FEW, |count| count.parse().expect("a number of inputs"));
+    let count = std::env::var("FUZZ").map_or(DEFAULT_INPUTS, |count| count.parse().expect("a number of inputs"));
     let threads = thread::available_parallelism().map_or(1, usize::from) as u64;
-    let each = count.div_ceil(threads);
-    let all: Vec<_> = (0..threads).map(|thread| thread::spawn(move || try_many(thread * each, each))).collect();
-    let all: Vec<(u64, u128)> = all.into_iter().map(|one| one.join().expect("no thread panics")).collect();
-    let (opened, longest) = all.iter().fold((0, 0), |(sum, most), (opened, took)| (sum + opened, most.max(*took)));
-    println!("{} inputs, {opened} opened, the slowest took {longest} ms", each * threads);
+    let per_thread = count.div_ceil(threads);
+    let results: Vec<_> =
+        (0..threads).map(|thread| thread::spawn(move || fuzz_range(thread * per_thread, per_thread))).collect();
+    let results: Vec<(u64, u128)> =
+        results.into_iter().map(|handle| handle.join().expect("no thread panics")).collect();
+    let (opened, longest) =
+        results.iter().fold((0, 0), |(sum, max), (opened, millis)| (sum + opened, max.max(*millis)));
+    println!("{} inputs, {opened} opened, the slowest took {longest} ms", per_thread * threads);
     assert!(opened > count / 1_000, "only {opened} inputs opened: the mutations are too destructive");
 }

@@ -2,33 +2,33 @@
 
 use std::rc::Rc;
 
-use faultline::editor::{Editing, Holds, Insertion, PALETTE, Preset, Start};
-use faultline::link::{self, Pinned};
-use faultline::player::{Action, Back, Charting, Comparing, Looking, Player, Plotted, comparison};
-use faultline::scenario::{Act, Document, builtin, builtins};
+use faultline::editor::{Control, EditCommand, Insertion, PALETTE, Preset, Start};
+use faultline::link::{self, BaselineRun};
+use faultline::player::{Action, ChartAction, ChartRange, ChartSeries, CompareAction, Player, ViewAction, comparison};
+use faultline::scenario::{Document, SimAction, builtin, builtins};
 use faultline::scene::{DisplayList, Target};
 use faultline::sim::{Time, Value};
-use faultline::timeline::{Cursor, MAX_BYTES, Moment, Timeline};
+use faultline::timeline::{Cursor, MAX_SNAPSHOT_BYTES, Moment, Timeline};
 
-fn edit(player: &mut Player, edit: Editing) {
+fn edit(player: &mut Player, edit: EditCommand) {
     player.dispatch(Action::Edit(Rc::new(edit)));
-    while player.hasten() {}
+    while player.advance_seek() {}
 }
 
 fn insert(player: &mut Player, kind: &str, caller: Option<&str>) {
     let insertion = Insertion { kind: kind.to_owned(), neighbor: caller.map(str::to_owned), ..Insertion::default() };
-    edit(player, Editing::Insert(insertion));
+    edit(player, EditCommand::Insert(insertion));
 }
 
 fn seek(player: &mut Player, seconds: u64) {
     player.dispatch(Action::Seek(Time(seconds * 1_000_000)));
-    while player.hasten() {}
+    while player.advance_seek() {}
 }
 
 fn new_design() -> Player {
     let mut player = Player::opening().unwrap();
     player.dispatch(Action::Resize(900.0, 600.0));
-    edit(&mut player, Editing::Start(Start::Design));
+    edit(&mut player, EditCommand::Start(Start::Design));
     player
 }
 
@@ -45,20 +45,20 @@ fn document(player: &Player) -> Rc<Document> {
     player.timeline().document().clone()
 }
 
-fn count(timeline: &Timeline, metric: &str) -> u64 {
-    timeline.run().metrics.whole(metric).map_or(0, |point| point.count)
+fn sample_count(timeline: &Timeline, metric: &str) -> u64 {
+    timeline.run().metrics.total(metric).map_or(0, |point| point.count)
 }
 
 /// Returns the digest of the same run, simulated on its own.
 fn separate_digest(timeline: &Timeline) -> u64 {
-    let Pinned { document, seed, settings, acts } = Pinned::of(timeline);
-    let moment = Moment { document, seed, settings, acts, cursor: Cursor { at: timeline.now(), steps: None } };
+    let BaselineRun { document, seed, settings, actions } = BaselineRun::from_timeline(timeline);
+    let moment = Moment { document, seed, settings, acts: actions, cursor: Cursor { at: timeline.now(), steps: None } };
     Player::at_moment(&moment).unwrap().timeline().run().digest()
 }
 
 #[test]
 fn the_palette_finds_components_by_everyday_words() {
-    let words = [
+    let cases = [
         ("postgres", "sql-database"),
         ("SQL", "sql-database"),
         ("pool", "server"),
@@ -67,7 +67,7 @@ fn the_palette_finds_components_by_everyday_words() {
         ("redis", "cache"),
         ("stripe", "external-api"),
     ];
-    for (query, kind) in words {
+    for (query, kind) in cases {
         assert_eq!(Preset::search(query).first().map(|preset| preset.kind), Some(kind), "{query}");
     }
 }
@@ -88,7 +88,7 @@ fn every_arrow_carries_traffic_or_is_refused_with_a_reason() {
         insert(&mut player, to, None);
         let callee = if to == "generator" { "clients2".to_owned() } else { last(&player) };
         let links = document(&player).links.len();
-        edit(&mut player, Editing::Connect(caller.clone(), callee.clone()));
+        edit(&mut player, EditCommand::Connect(caller.clone(), callee.clone()));
         assert_eq!(player.editor().unwrap().problems(), [], "{from} → {to}");
         if document(&player).links.len() == links {
             let notice = &player.notices().last().unwrap().told;
@@ -98,7 +98,8 @@ fn every_arrow_carries_traffic_or_is_refused_with_a_reason() {
         seek(&mut player, 2);
         let world = &player.timeline().run().world;
         let is_work = |record: &&faultline::model::Record| {
-            world.is_called(record.node, &callee) && matches!(record.what, faultline::model::What::Arrived { .. })
+            world.matches_target(record.node, &callee)
+                && matches!(record.what, faultline::model::RecordKind::Arrived { .. })
         };
         assert!(player.timeline().log().since(Time::ZERO).filter(is_work).count() >= 5, "{from} → {to}");
     }
@@ -110,8 +111,12 @@ fn each_component_shows_its_five_settings_first() {
         let mut player = new_design();
         insert(&mut player, preset.kind, None);
         let Some(Target::Node(id)) = player.view().selected else { panic!("{} is not selected", preset.kind) };
-        let form = player.editor().unwrap().component_form(player.group_of(id).unwrap(), &player.known()).unwrap();
-        let Holds::Rows(rows) = form.holds else { panic!("expected rows") };
+        let form = player
+            .editor()
+            .unwrap()
+            .component_form(player.group_of(id).unwrap(), &player.editor_suggestions())
+            .unwrap();
+        let Control::Rows(rows) = form.holds else { panic!("expected rows") };
         let first: Vec<_> = rows.iter().filter(|row| row.first).map(|row| &*row.name).collect();
         assert_eq!((first.len(), first[5]), (6, "Replicas"), "{first:?}");
     }
@@ -121,11 +126,11 @@ fn each_component_shows_its_five_settings_first() {
 fn canvas_edits_change_the_document_and_can_be_undone() {
     let mut player = web_service();
     let edits = [
-        Editing::Rename("db".into(), " main  postgres".into()),
-        Editing::Position(vec![("api".into(), (10.0, 20.0))]),
-        Editing::CallEarlier("api".into(), "cache".into()),
-        Editing::Objective(1),
-        Editing::Remove("groups[1]".into()),
+        EditCommand::Rename("db".into(), " main  postgres".into()),
+        EditCommand::Position(vec![("api".into(), (10.0, 20.0))]),
+        EditCommand::CallEarlier("api".into(), "cache".into()),
+        EditCommand::Objective(1),
+        EditCommand::Remove("groups[1]".into()),
     ];
     let mut versions = vec![document(&player)];
     for change in edits {
@@ -134,28 +139,28 @@ fn canvas_edits_change_the_document_and_can_be_undone() {
         versions.push(document(&player));
     }
     assert_eq!(versions[1].links[2].between, ("api".into(), "main-postgres".into()));
-    edit(&mut player, Editing::Rename("api".into(), "cache".into()));
+    edit(&mut player, EditCommand::Rename("api".into(), "cache".into()));
     assert_eq!(player.notices().last().unwrap().told, "Another component is already named “cache”.");
     for version in versions.iter().rev() {
         assert_eq!(document(&player), *version);
-        edit(&mut player, Editing::Undo);
+        edit(&mut player, EditCommand::Undo);
     }
 }
 
 #[test]
 fn changing_a_templates_components_drops_its_lesson() {
     let mut player = Player::opening().unwrap();
-    edit(&mut player, Editing::Start(Start::Template("balanced".into())));
+    edit(&mut player, EditCommand::Start(Start::Template("balanced".into())));
     insert(&mut player, "cache", None);
     assert_eq!((document(&player).lesson.is_some(), player.editor().unwrap().problems()), (false, &[][..]));
-    edit(&mut player, Editing::Undo);
+    edit(&mut player, EditCommand::Undo);
     assert!(document(&player).lesson.is_some());
 }
 
 #[test]
 fn the_slow_database_is_the_bottleneck_and_not_the_service_that_it_fills() {
     let mut player = web_service();
-    player.dispatch(Action::Act(Act::Slow { node: "db".into(), factor: 100.0 }));
+    player.dispatch(Action::Act(SimAction::Slow { node: "db".into(), factor: 100.0 }));
     seek(&mut player, 10);
     player.draw(&mut DisplayList::default());
     let (template, utilization) = player.view().bottleneck.unwrap();
@@ -165,31 +170,31 @@ fn the_slow_database_is_the_bottleneck_and_not_the_service_that_it_fills() {
 #[test]
 fn an_edit_during_a_comparison_keeps_the_faults_the_arrivals_and_the_cursor() {
     let mut player = web_service();
-    edit(&mut player, Editing::Write("links[2].call.retries".into(), "3".into()));
+    edit(&mut player, EditCommand::Write("links[2].call.retries".into(), "3".into()));
     seek(&mut player, 5);
-    player.dispatch(Action::Act(Act::Slow { node: "db".into(), factor: 10.0 }));
+    player.dispatch(Action::Act(SimAction::Slow { node: "db".into(), factor: 10.0 }));
     seek(&mut player, 40);
     let outage = player.timeline().run().digest();
-    player.dispatch(Action::Compare(Comparing::Pin));
-    edit(&mut player, Editing::Write("links[2].call.ratio".into(), "0.1".into()));
-    edit(&mut player, Editing::Write("groups[2].count".into(), "3".into()));
+    player.dispatch(Action::Compare(CompareAction::Pin));
+    edit(&mut player, EditCommand::Write("links[2].call.ratio".into(), "0.1".into()));
+    edit(&mut player, EditCommand::Write("groups[2].count".into(), "3".into()));
 
     let (a, b) = (player.pinned().unwrap(), player.timeline());
-    assert_eq!((a.run().digest(), b.now(), b.acts()), (outage, a.now(), a.acts()));
-    assert_eq!(count(a, "arrivals"), count(b, "arrivals"));
-    assert!(count(a, "retries") > 3 * count(b, "retries"));
+    assert_eq!((a.run().digest(), b.now(), b.actions()), (outage, a.now(), a.actions()));
+    assert_eq!(sample_count(a, "arrivals"), sample_count(b, "arrivals"));
+    assert!(sample_count(a, "retries") > 3 * sample_count(b, "retries"));
     let model = comparison(&player).unwrap();
     assert_eq!(model.changes, ["api: count 2 → 3", "api → db: retry_ratio default → 0.1"]);
     assert_eq!(model.rows.iter().find(|row| row.name == "Goodput").unwrap().is_better, Some(true));
     assert!(player.charts()[0].pinned.iter().any(|line| line.name == "goodput"));
 
-    player.dispatch(Action::Look(Looking::Chart(Charting::Back(Back::All))));
-    player.dispatch(Action::Look(Looking::Chart(Charting::Plot(Plotted::Rate("call timeouts")))));
-    let (moment, shown) = player.share();
-    let mut opened = Player::from_link(&link::write(&moment, &shown).fragment, true).unwrap();
-    while opened.hasten() {}
+    player.dispatch(Action::Look(ViewAction::Chart(ChartAction::Back(ChartRange::All))));
+    player.dispatch(Action::Look(ViewAction::Chart(ChartAction::Plot(ChartSeries::Rate("call timeouts")))));
+    let (moment, view_state) = player.share();
+    let mut opened = Player::from_link(&link::write(&moment, &view_state).fragment, true).unwrap();
+    while opened.advance_seek() {}
     assert_eq!((opened.pinned().unwrap().run().digest(), comparison(&opened)), (outage, Some(model)));
-    assert_eq!((opened.charts_back(), opened.plotted()), (Back::All, player.plotted()));
+    assert_eq!((opened.chart_range(), opened.plotted()), (ChartRange::All, player.plotted()));
 }
 
 #[test]
@@ -202,7 +207,7 @@ fn each_side_of_a_lessons_comparison_equals_its_separate_run() {
         };
         let mut player = Player::new(scenario.clone()).unwrap();
         player.dispatch(Action::Step(step));
-        player.dispatch(Action::Compare(Comparing::Lesson));
+        player.dispatch(Action::Compare(CompareAction::Lesson));
         for seconds in [6, 3] {
             seek(&mut player, seconds);
             let sides = [player.pinned().unwrap(), player.timeline()];
@@ -222,18 +227,18 @@ fn a_comparison_of_parameters_has_a_readable_link() {
     let mut player =
         Player::from_link("1~balancing.kill~server-1~1s.at~4s.range~all.compare.seed~99.pause~server-2~2s.end", true)
             .unwrap();
-    while player.hasten() {}
+    while player.advance_seek() {}
     assert_eq!(
-        (player.pinned().unwrap().seed(), player.pinned().unwrap().acts().len(), player.timeline().acts().len()),
+        (player.pinned().unwrap().seed(), player.pinned().unwrap().actions().len(), player.timeline().actions().len()),
         (0x99, 1, 1)
     );
     let rate = document(&player).dials.iter().position(|parameter| parameter.field == "rate").unwrap();
     player.dispatch(Action::Turn(rate, Value::Number(3.0)));
     assert_eq!((player.timeline().settings().len(), player.pinned().unwrap().settings().len()), (1, 0));
-    let (moment, shown) = player.share();
-    let fragment = link::write(&moment, &shown).fragment;
+    let (moment, view_state) = player.share();
+    let fragment = link::write(&moment, &view_state).fragment;
     assert!(fragment.contains(".range~all.") && fragment.contains(".compare.seed~99.pause~server-2~2s."), "{fragment}");
-    assert_eq!(link::read(&fragment).unwrap().shown, shown);
+    assert_eq!(link::read(&fragment).unwrap().shown, view_state);
 }
 
 #[test]
@@ -244,8 +249,8 @@ fn compared_runs_share_the_snapshot_budget() {
         [[links]]\nbetween = ['clients', 'db']\ncall = {}";
     let mut player = Player::new(Rc::new(Document::from_toml(text).unwrap())).unwrap();
     seek(&mut player, 30);
-    assert!(player.timeline().held() > MAX_BYTES / 2, "{}", player.timeline().held());
-    player.dispatch(Action::Compare(Comparing::Pin));
-    while player.hasten() {}
-    assert!(player.timeline().held() + player.pinned().unwrap().held() <= MAX_BYTES);
+    assert!(player.timeline().snapshot_bytes() > MAX_SNAPSHOT_BYTES / 2, "{}", player.timeline().snapshot_bytes());
+    player.dispatch(Action::Compare(CompareAction::Pin));
+    while player.advance_seek() {}
+    assert!(player.timeline().snapshot_bytes() + player.pinned().unwrap().snapshot_bytes() <= MAX_SNAPSHOT_BYTES);
 }

@@ -3,19 +3,19 @@
 use std::rc::Rc;
 
 use faultline::link;
-use faultline::player::embedding::{Begins, Controls, Embedding, Form, Light, Runs};
+use faultline::player::embedding::{AutoplayMode, Controls, EmbedOptions, EmbedTheme, SnippetFormat, StartTime};
 use faultline::player::{Action, Player};
 use faultline::scenario::builtin;
 use faultline::scene::{DisplayList, Target};
 use faultline::sim::{Choice, Micros, Status, Time};
 
-fn figure() -> Player {
+fn embed_player() -> Player {
     let mut player = Player::new(Rc::new(builtin("chat").expect("it is built in"))).expect("it has no problems");
     player.dispatch(Action::Resize(800.0, 500.0));
     player
 }
 
-fn names(player: &mut Player) -> Vec<String> {
+fn drawn_node_names(player: &mut Player) -> Vec<String> {
     let mut list = DisplayList::default();
     player.draw(&mut list);
     let world = &player.timeline().run().world;
@@ -33,67 +33,67 @@ fn status(player: &Player, name: &str) -> Status {
 
 #[test]
 fn drawing_a_subset_of_nodes_does_not_change_the_run() {
-    let (mut part, mut whole) = (figure(), figure());
-    let all = names(&mut whole);
-    part.asked("reveal", "clients, gateways", "").expect("these are its groups");
-    for player in [&mut part, &mut whole] {
-        player.asked("seek", "5", "").expect("seconds");
+    let (mut partial, mut full) = (embed_player(), embed_player());
+    let all = drawn_node_names(&mut full);
+    partial.run_command("reveal", "clients, gateways", "").expect("these are its groups");
+    for player in [&mut partial, &mut full] {
+        player.run_command("seek", "5", "").expect("seconds");
     }
-    let drawn = names(&mut part);
+    let drawn = drawn_node_names(&mut partial);
     assert!(
         drawn.len() < all.len() && drawn.iter().all(|name| name.starts_with("client") || name.starts_with("gateway"))
     );
-    assert_eq!(part.timeline().run().digest(), whole.timeline().run().digest());
+    assert_eq!(partial.timeline().run().digest(), full.timeline().run().digest());
     let mut list = DisplayList::default();
-    part.draw(&mut list);
+    partial.draw(&mut list);
     let captions: Vec<_> = list.ground.texts.iter().map(|text| &*text.text).collect();
     assert!(captions.contains(&"CLIENTS") && !captions.contains(&"SENDERS"), "{captions:?}");
     // Only messages between the drawn nodes are shown in flight.
-    let world = &part.timeline().run().world;
+    let world = &partial.timeline().run().world;
     for dot in &list.dots {
         let flight = world.flight(dot.record).expect("it is under way");
         assert!([flight.from, flight.to].iter().all(|end| drawn.iter().any(|name| name == world.name(*end))));
     }
-    part.asked("reveal", "", "").expect("all");
-    assert_eq!(names(&mut part).len(), all.len());
-    let told = part.asked("reveal", "gatways", "").expect_err("a misspelled group");
-    assert!(told.contains("did you mean \"gateways\"?"), "{told}");
+    partial.run_command("reveal", "", "").expect("all");
+    assert_eq!(drawn_node_names(&mut partial).len(), all.len());
+    let error = partial.run_command("reveal", "gatways", "").expect_err("a misspelled group");
+    assert!(error.contains("did you mean \"gateways\"?"), "{error}");
 }
 
 #[test]
 fn a_passage_shows_the_same_state_in_any_reading_order() {
-    let mut player = figure();
-    let third = "kill sender-1 5s, at 8s";
-    player.asked("show", third, "").expect("words of a link");
-    let shown = player.timeline().run().digest();
+    let mut player = embed_player();
+    let passage = "kill sender-1 5s, at 8s";
+    player.run_command("show", passage, "").expect("words of a link");
+    let digest = player.timeline().run().digest();
     assert_eq!(player.timeline().now(), Time(8_000_000));
-    player.asked("act", "kill gateway-1", "").expect("by hand");
-    player.asked("show", "at 2.5s", "#1.chat").expect("words of a link");
+    player.run_command("act", "kill gateway-1", "").expect("by hand");
+    player.run_command("show", "at 2.5s", "#1.chat").expect("words of a link");
     assert_eq!((player.timeline().now(), status(&player, "sender-1")), (Time(2_500_000), Status::Up));
-    player.asked("show", third, "#1.chat").expect("words of a link");
-    assert_eq!(player.timeline().run().digest(), shown);
+    player.run_command("show", passage, "#1.chat").expect("words of a link");
+    assert_eq!(player.timeline().run().digest(), digest);
     // The actions in the embed's own link stay applied.
-    player.asked("show", "kill sender-2 3.2s, at 3.4s", "#1~chat.kill~sender-1~3s.end").expect("words of a link");
+    player.run_command("show", "kill sender-2 3.2s, at 3.4s", "#1~chat.kill~sender-1~3s.end").expect("words of a link");
     assert_eq!([status(&player, "sender-1"), status(&player, "sender-2")], [Status::Crashed; 2]);
 }
 
 #[test]
 fn a_restarted_embed_replays_identically() {
-    for own in ["1.chat", "1~chat.at~5s.speed~2.end", "1~chat.at~5s.from~3s.end"] {
-        for (ask, playing) in [("play", true), ("pause", false)] {
-            let mut player = figure();
-            for (ask, with) in [(ask, ""), ("speed", "30"), ("show", "")] {
-                player.asked(ask, with, own).expect(own);
+    for link in ["1.chat", "1~chat.at~5s.speed~2.end", "1~chat.at~5s.from~3s.end"] {
+        for (command, playing) in [("play", true), ("pause", false)] {
+            let mut player = embed_player();
+            for (command, argument) in [(command, ""), ("speed", "30"), ("show", "")] {
+                player.run_command(command, argument, link).expect(link);
             }
-            assert_eq!((player.playing(), player.speed()), (playing, 30.0), "{own}");
+            assert_eq!((player.playing(), player.speed()), (playing, 30.0), "{link}");
         }
     }
 }
 
 #[test]
 fn every_embed_command_succeeds_or_returns_an_error() {
-    let mut player = figure();
-    for (ask, with) in [
+    let mut player = embed_player();
+    for (command, argument) in [
         ("play", ""),
         ("pause", ""),
         ("seek", "1500ms"),
@@ -106,10 +106,10 @@ fn every_embed_command_succeeds_or_returns_an_error() {
         ("act", "slow sender-1 2.5, cut gateway-1 sender-2, heal-all"),
         ("load", "1.raft"),
     ] {
-        assert_eq!(player.asked(ask, with, ""), Ok(()), "{ask} {with}");
+        assert_eq!(player.run_command(command, argument, ""), Ok(()), "{command} {argument}");
     }
     assert_eq!(player.timeline().document().name, "raft");
-    for (ask, with, hint) in [
+    for (command, argument, hint) in [
         ("plai", "", "did you mean \"play\"?"),
         ("seek", "soon", "expected a duration"),
         ("seek", "2000000s", "seek to an earlier time"),
@@ -119,48 +119,48 @@ fn every_embed_command_succeeds_or_returns_an_error() {
         ("load", "1.chta", "did you mean \"chat\"?"),
         ("show", "at 5", "TIME needs a unit"),
     ] {
-        let told = player.asked(ask, with, "").expect_err(ask);
-        assert!(told.contains(hint), "{ask} {with}: {told}");
+        let error = player.run_command(command, argument, "").expect_err(command);
+        assert!(error.contains(hint), "{command} {argument}: {error}");
     }
 }
 
 #[test]
 fn the_host_page_receives_each_mark_once_and_an_end_event() {
-    let mut player = figure();
-    player.asked("show", "kill sender-1 2s, at 4s", "").expect("words of a link");
-    let standing = player.standing(Time::ZERO);
-    assert_eq!((standing.at, standing.scenario.as_str(), standing.playing), (4.0, "chat", true));
-    assert!(standing.marks.iter().any(|mark| mark.kind == "fault" && mark.node == "sender-1" && mark.at == 2.0));
-    assert!(standing.height > 200.0, "{}", standing.height);
-    assert!(player.standing(player.timeline().now()).marks.is_empty());
+    let mut player = embed_player();
+    player.run_command("show", "kill sender-1 2s, at 4s", "").expect("words of a link");
+    let status = player.embed_status(Time::ZERO);
+    assert_eq!((status.at, status.scenario.as_str(), status.playing), (4.0, "chat", true));
+    assert!(status.marks.iter().any(|mark| mark.kind == "fault" && mark.node == "sender-1" && mark.at == 2.0));
+    assert!(status.height > 200.0, "{}", status.height);
+    assert!(player.embed_status(player.timeline().now()).marks.is_empty());
     assert!(!player.is_over());
     let length = player.timeline().document().length;
-    player.asked("seek", &Micros(length.0).to_string(), "").expect("a time");
+    player.run_command("seek", &Micros(length.0).to_string(), "").expect("a time");
     assert!(player.is_over());
-    player.asked("seek", "1s", "").expect("a time");
-    assert!(player.standing(Time(length.0)).marks.is_empty(), "seeking backward reports no marks");
+    player.run_command("seek", "1s", "").expect("a time");
+    assert!(player.embed_status(Time(length.0)).marks.is_empty(), "seeking backward reports no marks");
 }
 
 #[test]
 fn every_embed_snippet_links_to_the_current_moment() {
-    let mut player = figure();
+    let mut player = embed_player();
     player.dispatch(Action::Seek(Time(9_000_000)));
-    let mut figure = Embedding::new(&player);
-    figure.caption = "Two \"words\" & more".to_owned();
-    (figure.runs, figure.light, figure.controls) = (Runs::Asked, Light::Dark, Controls::Play);
-    for (begins, at) in [(Begins::Here, 9), (Begins::Before, 6), (Begins::Start, 0)] {
-        figure.begins = begins;
-        let address = figure.address("https://example.org/app/");
-        let (page, fragment) = address.split_once('#').expect("a link");
+    let mut embedding = EmbedOptions::new(&player);
+    embedding.caption = "Two \"words\" & more".to_owned();
+    (embedding.runs, embedding.light, embedding.controls) = (AutoplayMode::Asked, EmbedTheme::Dark, Controls::Play);
+    for (start, at) in [(StartTime::Here, 9), (StartTime::Before, 6), (StartTime::Start, 0)] {
+        embedding.begins = start;
+        let url = embedding.address("https://example.org/app/");
+        let (page, fragment) = url.split_once('#').expect("a link");
         assert_eq!(
             page,
             "https://example.org/app/?embed=1&autoplay=0&theme=dark&controls=min&caption=Two%20%22words%22%20%26%20more"
         );
         let opened = link::read(fragment).expect("it opens");
         assert_eq!((opened.moment.cursor.at, opened.shown.playing), (Time(at * 1_000_000), true));
-        for form in Form::ALL {
-            figure.form = *form;
-            let code = figure.code("https://example.org/app/");
+        for form in SnippetFormat::ALL {
+            embedding.form = *form;
+            let code = embedding.code("https://example.org/app/");
             assert!(code.contains(fragment), "{code}");
             // Nothing terminates the snippet early.
             assert_eq!(code.matches('"').count() % 2, 0, "{code}");
@@ -175,12 +175,12 @@ fn captions_and_titles_are_escaped_in_every_snippet() {
         title: markup.to_owned(),
         ..faultline::scenario::builtin("chat").expect("chat")
     };
-    let mut figure = Embedding::new(&Player::new(document.into()).expect("it is valid"));
-    figure.caption = markup.to_owned();
-    for form in Form::ALL {
-        figure.form = *form;
-        let code = figure.code("https://example.org/app/");
-        let markdown = (*form == Form::Markdown).then_some(["*c*", "[d]("]).into_iter().flatten();
+    let mut embedding = EmbedOptions::new(&Player::new(document.into()).expect("it is valid"));
+    embedding.caption = markup.to_owned();
+    for form in SnippetFormat::ALL {
+        embedding.form = *form;
+        let code = embedding.code("https://example.org/app/");
+        let markdown = (*form == SnippetFormat::Markdown).then_some(["*c*", "[d]("]).into_iter().flatten();
         for raw in [">}} %}", "{{ b", "<i>", "\n*c"].into_iter().chain(markdown) {
             assert!(!code.contains(raw), "{raw} in {code}");
         }

@@ -1,29 +1,29 @@
 //! Every fault has a menu entry, a shortcut and a way to undo it. An entry that would change nothing is disabled.
 
-use faultline::model::What;
-use faultline::player::{Action, Choosing, Entry, Player, Tone, key_action, menu};
+use faultline::model::RecordKind;
+use faultline::player::{Action, MenuEntry, Player, SelectionAction, Severity, key_action, menu};
 use faultline::scene::Target;
 use faultline::sim::{NodeId, Status, Time};
-use faultline::trace::is_telling;
+use faultline::trace::is_notable;
 
-use super::wandering::open;
+use super::time_travel::open;
 
 /// The keys that the page handles before the player sees them (`ui::stage::key`).
-const OF_THE_PAGE: &str = "?LBm";
+const PAGE_KEYS: &str = "?LBm";
 
 fn node(player: &Player, name: &str) -> NodeId {
     player.timeline().run().world.find(name).unwrap_or_else(|| panic!("no node named {name}"))
 }
 
-fn entry(player: &Player, target: Target, group: &str, label: &str) -> Option<Entry> {
+fn find_entry(player: &Player, target: Target, group: &str, label: &str) -> Option<MenuEntry> {
     menu(player, target).into_iter().find(|entry| entry.group == group && entry.label == label)
 }
 
-fn choose(player: &mut Player, target: Target, group: &str, label: &str) {
-    let entry = entry(player, target, group, label).unwrap_or_else(|| panic!("{group}: no entry {label}"));
+fn click_entry(player: &mut Player, target: Target, group: &str, label: &str) {
+    let entry = find_entry(player, target, group, label).unwrap_or_else(|| panic!("{group}: no entry {label}"));
     assert_eq!(entry.idle, None, "{label}");
     player.dispatch(entry.action);
-    assert!(player.notices().iter().all(|notice| notice.tone != Tone::Warn), "{label}");
+    assert!(player.notices().iter().all(|notice| notice.tone != Severity::Warn), "{label}");
 }
 
 #[test]
@@ -34,21 +34,21 @@ fn shortcuts_match_menu_entries_and_applied_faults_are_disabled() {
         let (other, flight) = (world.node(id).unwrap().links[0].to, world.flights().next().unwrap().record);
         for target in [Target::Node(id), Target::Link(id, other), Target::Flight(flight)] {
             player.dispatch(Action::Select(Some(target)));
-            for offered in menu(&player, target) {
-                let Entry { group, label, .. } = &offered;
-                if let Some(key) = offered.key {
-                    assert!(!OF_THE_PAGE.contains(key), "{label}");
-                    assert_eq!(key_action(&player, &key.to_string(), false), Some(offered.chosen()), "{label}");
+            for item in menu(&player, target) {
+                let MenuEntry { group, label, .. } = &item;
+                if let Some(key) = item.key {
+                    assert!(!PAGE_KEYS.contains(key), "{label}");
+                    assert_eq!(key_action(&player, &key.to_string(), false), Some(item.action_or_notice()), "{label}");
                 }
-                if offered.idle.is_some() || !matches!(offered.action, Action::Act(_)) {
+                if item.idle.is_some() || !matches!(item.action, Action::Act(_)) {
                     continue;
                 }
                 let mut other = open(link);
-                choose(&mut other, target, group, label);
+                click_entry(&mut other, target, group, label);
                 assert_ne!(other.timeline().run().digest(), player.timeline().run().digest(), "{label}");
-                let repeats = ["Delay by 1 s", "Duplicate", "Double the cores", "Halve the cores", "Add a node"];
-                let greyed = entry(&other, target, group, label).is_none_or(|again| again.idle.is_some());
-                assert!(greyed || repeats.contains(&&**label), "{label}");
+                let repeatable = ["Delay by 1 s", "Duplicate", "Double the cores", "Halve the cores", "Add a node"];
+                let is_disabled = find_entry(&other, target, group, label).is_none_or(|entry| entry.idle.is_some());
+                assert!(is_disabled || repeatable.contains(&&**label), "{label}");
             }
         }
     }
@@ -58,12 +58,12 @@ fn shortcuts_match_menu_entries_and_applied_faults_are_disabled() {
 fn a_one_way_fault_spares_the_reverse_direction_and_can_be_healed() {
     let mut player = open("1~raft.at~2s.end");
     let (a, b) = (node(&player, "server-1"), node(&player, "server-2"));
-    let way = |player: &Player, from, to| {
+    let link_state = |player: &Player, from, to| {
         let link = player.timeline().run().world.node(from).unwrap().link(to).unwrap();
         (link.profile.clone(), link.cut, link.held)
     };
-    let usual = way(&player, a, b);
-    for (fault, heading, end) in [
+    let original = link_state(&player, a, b);
+    for (fault, heading, repair) in [
         ("Cut", "", "Heal"),
         ("Hold messages", "", "Release"),
         ("Long delay: 300 ms", "", "Default delay"),
@@ -73,10 +73,10 @@ fn a_one_way_fault_spares_the_reverse_direction_and_can_be_healed() {
         ("Reorder 20% of messages", "Network", "No reordering"),
         ("Limit bandwidth: 2 kB/s", "Network", "Unlimited bandwidth"),
     ] {
-        choose(&mut player, Target::Link(a, b), "Only server-2 → server-1", fault);
-        assert!(way(&player, a, b) == usual && way(&player, b, a) != usual, "{fault}");
-        choose(&mut player, Target::Link(a, b), heading, end);
-        assert_eq!(way(&player, b, a), usual, "{end}");
+        click_entry(&mut player, Target::Link(a, b), "Only server-2 → server-1", fault);
+        assert!(link_state(&player, a, b) == original && link_state(&player, b, a) != original, "{fault}");
+        click_entry(&mut player, Target::Link(a, b), heading, repair);
+        assert_eq!(link_state(&player, b, a), original, "{repair}");
     }
 }
 
@@ -84,26 +84,26 @@ fn a_one_way_fault_spares_the_reverse_direction_and_can_be_healed() {
 fn a_node_added_later_does_not_bridge_a_partition() {
     let mut player = open("1~raft.at~2s.end");
     let [a, b, c] = ["server-1", "server-2", "server-3"].map(|name| node(&player, name));
-    player.dispatch(Action::Choose(Choosing::Also(a)));
-    player.dispatch(Action::Choose(Choosing::Also(b)));
-    choose(&mut player, Target::Node(a), "", "Partition from the rest");
-    choose(&mut player, Target::Node(c), "Group", "Add a node");
-    let new = node(&player, "server-6");
-    assert_eq!(player.chosen(), [new]);
+    player.dispatch(Action::Choose(SelectionAction::Also(a)));
+    player.dispatch(Action::Choose(SelectionAction::Also(b)));
+    click_entry(&mut player, Target::Node(a), "", "Partition from the rest");
+    click_entry(&mut player, Target::Node(c), "Group", "Add a node");
+    let added = node(&player, "server-6");
+    assert_eq!(player.selected_nodes(), [added]);
     let cut = |(from, to)| player.timeline().run().world.node(from).unwrap().link(to).unwrap().cut;
-    assert_eq!([(a, b), (c, a), (new, a), (b, new), (new, c)].map(cut), [false, true, true, true, false]);
+    assert_eq!([(a, b), (c, a), (added, a), (b, added), (added, c)].map(cut), [false, true, true, true, false]);
 }
 
 #[test]
 fn recovery_is_offered_when_only_some_selected_nodes_need_it() {
     let mut player = open("1~raft.kill~server-1~1s.at~2s.end");
     let [a, b] = ["server-2", "server-3"].map(|name| node(&player, name));
-    choose(&mut player, Target::Link(a, b), "", "Cut only server-3 → server-2");
-    choose(&mut player, Target::Node(a), "", "Heal all links");
-    choose(&mut player, Target::Link(a, b), "", "Cut");
-    player.dispatch(Action::Choose(Choosing::All));
+    click_entry(&mut player, Target::Link(a, b), "", "Cut only server-3 → server-2");
+    click_entry(&mut player, Target::Node(a), "", "Heal all links");
+    click_entry(&mut player, Target::Link(a, b), "", "Cut");
+    player.dispatch(Action::Choose(SelectionAction::All));
     for label in ["Heal all links (2)", "Pause (8)", "Resume (8)"] {
-        choose(&mut player, Target::Node(a), "", label);
+        click_entry(&mut player, Target::Node(a), "", label);
     }
     player.dispatch(Action::Undo);
     let paused = player.timeline().run().world.nodes().filter(|(_, node)| node.status == Status::Paused);
@@ -116,15 +116,15 @@ fn only_manual_message_duplicates_are_notable_events() {
     // One of them is a link to the leader.
     for other in ["server-2", "server-3", "server-4", "server-5"] {
         let link = Target::Link(node(&player, "server-1"), node(&player, other));
-        choose(&mut player, link, "Network", "Duplicate 20% of messages");
+        click_entry(&mut player, link, "Network", "Duplicate 20% of messages");
     }
     player.dispatch(Action::Seek(Time(12_000_000)));
     while player.timeline().run().world.in_flight() == 0 {
         player.dispatch(Action::StepOn);
     }
     let message = player.timeline().run().world.flights().next().unwrap().record;
-    choose(&mut player, Target::Flight(message), "", "Duplicate");
-    let copies = player.timeline().log().iter().filter(|record| matches!(record.what, What::Duplicated { .. }));
-    let told: Vec<bool> = copies.map(|record| is_telling(&record.what)).collect();
-    assert!(told.len() > 1 && told.iter().position(|told| *told) == Some(told.len() - 1), "{told:?}");
+    click_entry(&mut player, Target::Flight(message), "", "Duplicate");
+    let copies = player.timeline().log().iter().filter(|record| matches!(record.what, RecordKind::Duplicated { .. }));
+    let notable: Vec<bool> = copies.map(|record| is_notable(&record.what)).collect();
+    assert!(notable.len() > 1 && notable.iter().position(|notable| *notable) == Some(notable.len() - 1), "{notable:?}");
 }

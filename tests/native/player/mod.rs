@@ -1,19 +1,19 @@
 //! The player, driven as a user would drive it, without a browser.
 
-mod breaks;
-mod courses;
+mod branches;
+mod breakpoints;
 mod design;
 mod embed;
-mod files;
-mod hunt;
+mod exports;
+mod fault_search;
+mod imports;
+mod linked_views;
 mod menus;
 mod playback;
-mod promised;
-mod saves;
-mod several;
-mod state_data;
+mod selection;
+mod state_panels;
 mod state_view;
-mod traces;
+mod time_travel;
+mod trace_view;
 mod translations;
-mod views;
-mod wandering;
+mod violations;

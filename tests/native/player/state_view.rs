@@ -3,18 +3,18 @@
 use std::rc::Rc;
 
 use faultline::model::state::{Fill, Grid, Label, Panel, Widget};
-use faultline::player::{Action, Looking, Player, StateMode, steps};
-use faultline::scenario::{Act, builtin, builtins};
+use faultline::player::{Action, Player, StateMode, ViewAction, steps};
+use faultline::scenario::{SimAction, builtin, builtins};
 use faultline::scene::{DisplayList, Point, Target, Text};
 use faultline::sim::{Status, Time};
-use faultline::views::Kind;
+use faultline::views::ViewKind;
 
 fn seek(player: &mut Player, millis: u64) {
     player.dispatch(Action::Seek(Time(millis * 1_000)));
-    while player.hasten() {}
+    while player.advance_seek() {}
 }
 
-fn at(name: &str, millis: u64) -> Player {
+fn open_at(name: &str, millis: u64) -> Player {
     let mut player = Player::new(Rc::new(builtin(name).unwrap())).unwrap();
     player.dispatch(Action::Resize(700.0, 600.0));
     seek(&mut player, millis);
@@ -22,8 +22,8 @@ fn at(name: &str, millis: u64) -> Player {
 }
 
 /// Runs a scenario until shortly after the first fault that its lesson demonstrates.
-fn after_fault(name: &str) -> Player {
-    let mut player = at(name, 6_000);
+fn open_after_fault(name: &str) -> Player {
+    let mut player = open_at(name, 6_000);
     let tasks = steps(&player).into_iter().enumerate();
     let mut tasks = tasks.filter_map(|(step, model)| Some((step, model.tasks.iter().position(|task| task.shows)?)));
     let (step, task) = tasks.next().expect("the lesson demonstrates a task");
@@ -82,18 +82,18 @@ fn label_problems(list: &DisplayList, (width, height): (f32, f32)) -> Vec<String
 fn no_label_overlaps_or_is_clipped_after_a_fault() {
     let mut problems = Vec::new();
     for name in builtins() {
-        let mut player = after_fault(name);
+        let mut player = open_after_fault(name);
         player.dispatch(Action::Select(None));
         for size in [(360.0, 300.0), (680.0, 420.0), (1440.0, 800.0)] {
             player.dispatch(Action::Resize(size.0, size.1));
             let (mut canvas, mut state) = (DisplayList::default(), DisplayList::default());
             player.draw(&mut canvas);
-            player.draw_view(Kind::State, size, &mut state);
+            player.draw_view(ViewKind::State, size, &mut state);
             // Labels without room are left out, which must not empty the view.
             let title = &player.state_view()[0].title;
             assert!(texts(&state).len() >= 3 && texts(&state)[0].text == *title, "{name} at {size:?}");
-            let found = [canvas, state].into_iter().flat_map(|list| label_problems(&list, size));
-            problems.extend(found.map(|problem| format!("{name} at {}: {problem}", size.0)));
+            let overlaps = [canvas, state].into_iter().flat_map(|list| label_problems(&list, size));
+            problems.extend(overlaps.map(|problem| format!("{name} at {}: {problem}", size.0)));
         }
     }
     assert_eq!(problems, Vec::<String>::new());
@@ -102,25 +102,25 @@ fn no_label_overlaps_or_is_clipped_after_a_fault() {
 #[test]
 fn every_view_follows_a_crash_and_time_travel_without_changing_the_run() {
     for name in builtins() {
-        let mut player = at(name, 5_000);
+        let mut player = open_at(name, 5_000);
         let before = player.state_view();
         assert!(before.iter().any(|panel| !panel.describe().is_empty()), "{name} has no text form");
         seek(&mut player, 6_000);
         let world = &player.timeline().run().world;
-        let shown = before.iter().flat_map(labels).filter_map(|label| label.node);
-        let candidates: Vec<_> = shown.chain(world.nodes().map(|(id, _)| id)).collect();
+        let labeled = before.iter().flat_map(labels).filter_map(|label| label.node);
+        let candidates: Vec<_> = labeled.chain(world.nodes().map(|(id, _)| id)).collect();
         let victim =
             candidates.into_iter().find(|id| world.node(*id).is_some_and(|node| node.status == Status::Up)).unwrap();
-        let kill = Action::Act(Act::Kill { node: world.name(victim).to_owned(), disk: false });
+        let kill = Action::Act(SimAction::Kill { node: world.name(victim).to_owned(), disk: false });
         player.dispatch(kill.clone());
         for label in player.state_view().iter().flat_map(labels) {
             let node = label.node.and_then(|id| player.timeline().run().world.node(id));
             assert!(node.is_none_or(|node| label.down == (node.status != Status::Up)), "{name}: {label:?}");
         }
         seek(&mut player, 8_000);
-        player.draw_view(Kind::State, (600.0, 400.0), &mut DisplayList::default());
+        player.draw_view(ViewKind::State, (600.0, 400.0), &mut DisplayList::default());
 
-        let mut unwatched = at(name, 6_000);
+        let mut unwatched = open_at(name, 6_000);
         unwatched.dispatch(kill);
         seek(&mut unwatched, 8_000);
         assert_eq!(player.timeline().run().digest(), unwatched.timeline().run().digest(), "{name}");
@@ -131,9 +131,9 @@ fn every_view_follows_a_crash_and_time_travel_without_changing_the_run() {
 
 #[test]
 fn raft_logs_match_the_servers_and_diverge_across_a_partition() {
-    let mut player = at("raft", 6_000);
+    let mut player = open_at("raft", 6_000);
     let leader = first_grid(&player).rows.iter().find(|row| row.label.star).unwrap().label.text.clone();
-    player.dispatch(Action::Act(Act::Isolate { node: leader.clone() }));
+    player.dispatch(Action::Act(SimAction::Isolate { node: leader.clone() }));
     seek(&mut player, 9_000);
     let (grid, world) = (first_grid(&player), &player.timeline().run().world);
     assert_eq!(grid.rows.iter().filter(|row| row.partitioned).count(), 1);
@@ -149,8 +149,8 @@ fn raft_logs_match_the_servers_and_diverge_across_a_partition() {
 
 #[test]
 fn queues_match_the_servers() {
-    let mut player = at("balancing", 3_000);
-    player.dispatch(Action::Act(Act::Slow { node: "server-1".to_owned(), factor: 50.0 }));
+    let mut player = open_at("balancing", 3_000);
+    player.dispatch(Action::Act(SimAction::Slow { node: "server-1".to_owned(), factor: 50.0 }));
     seek(&mut player, 9_000);
     let bars = |panel: Panel| if let Widget::Bars(bars) = panel.widget { Some(bars) } else { None };
     let bars = player.state_view().into_iter().find_map(bars).unwrap();
@@ -163,39 +163,39 @@ fn queues_match_the_servers() {
 
 #[test]
 fn a_drawn_line_partitions_the_network_and_shows_its_boundary() {
-    let mut player = at("raft", 2_000);
-    let place =
-        |player: &Player, name: &str| player.place_of(player.timeline().run().world.find(name).unwrap()).unwrap();
-    let x = place(&player, "server-1").x + 40.0;
+    let mut player = open_at("raft", 2_000);
+    let position =
+        |player: &Player, name: &str| player.node_position(player.timeline().run().world.find(name).unwrap()).unwrap();
+    let x = position(&player, "server-1").x + 40.0;
     player.dispatch(Action::Partition(Point::new(x, 0.0), Point::new(x, 600.0)));
     let world = &player.timeline().run().world;
     for (id, node) in world.nodes() {
-        let is_left = |id| player.place_of(id).unwrap().x < x;
+        let is_left = |id| player.node_position(id).unwrap().x < x;
         node.links.iter().for_each(|link| assert_eq!(link.cut, is_left(id) != is_left(link.to)));
     }
-    let (a, b) = (place(&player, "server-1"), place(&player, "server-2"));
+    let (a, b) = (position(&player, "server-1"), position(&player, "server-2"));
     let has_boundary = |player: &mut Player| {
         let mut list = DisplayList::default();
         player.draw(&mut list);
         (0..100u8).any(|step| list.is_on_boundary(a.mix(b, f32::from(step) / 100.0), false))
     };
     assert!(has_boundary(&mut player));
-    player.dispatch(Action::Act(Act::HealAll {}));
+    player.dispatch(Action::Act(SimAction::HealAll {}));
     assert!(!has_boundary(&mut player));
 }
 
 #[test]
 fn an_export_has_a_clock_and_a_caption_and_no_selection() {
-    let mut player = at("raft", 2_500);
+    let mut player = open_at("raft", 2_500);
     player.dispatch(Action::Caption("After the election".to_owned()));
     let picture = |player: &mut Player| {
         let mut list = DisplayList::default();
-        player.picture(Some(Kind::Both), &mut list);
+        player.draw_image(Some(ViewKind::Both), &mut list);
         list
     };
     let plain = picture(&mut player);
-    for wanted in ["t = 2.500 s", "After the election", "Replicated logs"] {
-        assert!(texts(&plain).iter().any(|text| text.text == wanted), "{wanted}");
+    for expected in ["t = 2.500 s", "After the election", "Replicated logs"] {
+        assert!(texts(&plain).iter().any(|text| text.text == expected), "{expected}");
     }
     player.dispatch(Action::Select(player.timeline().run().world.find("server-1").map(Target::Node)));
     let selected = picture(&mut player);
@@ -205,28 +205,28 @@ fn an_export_has_a_clock_and_a_caption_and_no_selection() {
 #[test]
 fn links_and_embeds_open_the_state_view() {
     let mut player = Player::from_link("1~raft.view~state.view~log.view~charts.end", true).unwrap();
-    assert_eq!((player.state_mode(), player.views()), (StateMode::Beside, &[Kind::Log, Kind::Charts][..]));
-    assert_eq!(player.shown().views, ["log", "charts", "state"]);
-    player.asked("panel", "state-only", "").unwrap();
+    assert_eq!((player.state_mode(), player.views()), (StateMode::Beside, &[ViewKind::Log, ViewKind::Charts][..]));
+    assert_eq!(player.display_state().views, ["log", "charts", "state"]);
+    player.run_command("panel", "state-only", "").unwrap();
     assert_eq!((player.state_mode(), player.views()), (StateMode::Only, &[][..]));
-    player.dispatch(Action::Look(Looking::State(StateMode::Default)));
-    assert!(player.shown().views.is_empty());
+    player.dispatch(Action::Look(ViewAction::State(StateMode::Default)));
+    assert!(player.display_state().views.is_empty());
 }
 
 /// Prints a link to each scenario just after a fault, for `faultline svg --view both`.
 #[test]
 #[ignore = "prints links for a visual review"]
-fn links_after_a_fault() {
+fn print_links_after_a_fault() {
     for name in builtins() {
-        let player = after_fault(name);
-        println!("{name} {}", player.link(&player.moment(), &player.shown()).0.fragment);
+        let player = open_after_fault(name);
+        println!("{name} {}", player.link(&player.moment(), &player.display_state()).0.fragment);
     }
 }
 
 /// Runs a link to its end and returns the text form of the state view.
-fn described(words: &str) -> String {
-    let mut player = Player::from_link(&format!("1~{words}.end"), true).unwrap();
-    while player.hasten() {}
+fn describe_state(link: &str) -> String {
+    let mut player = Player::from_link(&format!("1~{link}.end"), true).unwrap();
+    while player.advance_seek() {}
     let lines = |panel: &Panel| panel.describe().iter().map(|line| line.join(" ")).collect::<Vec<_>>().join("\n");
     player.state_view().iter().map(|panel| format!("{}\n{}\n{}\n", panel.title, panel.note, lines(panel))).collect()
 }
@@ -241,10 +241,10 @@ fn views_show_the_effect_of_a_fault() {
     ] {
         let cursor = fault.split_once('.').unwrap().1;
         assert!(
-            !described(&format!("{scenario}.{cursor}")).lines().skip(2).any(|line| line.contains(effect)),
+            !describe_state(&format!("{scenario}.{cursor}")).lines().skip(2).any(|line| line.contains(effect)),
             "{scenario}"
         );
-        let faulty = described(&format!("{scenario}.{fault}"));
+        let faulty = describe_state(&format!("{scenario}.{fault}"));
         assert!(faulty.lines().skip(2).any(|line| line.contains(effect)), "{scenario}: {faulty}");
     }
 }

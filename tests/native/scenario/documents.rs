@@ -4,9 +4,9 @@
 use faultline::model::{CHECKS, KINDS};
 use faultline::scenario::schema::{self, Schema};
 use faultline::scenario::{
-    Act, Condition, Document, FaultKind, Problem, Promise, SHELVES, Tree, builtin, builtins, manual,
+    Condition, Document, FaultKind, Problem, Property, SHELVES, SimAction, Tree, builtin, builtins, manual,
 };
-use faultline::sim::{Dist, Purpose, Stream};
+use faultline::sim::{Dist, RngPurpose, RngStream};
 use proptest::prelude::*;
 use proptest::test_runner::RngSeed;
 use serde_json::{Value, json};
@@ -19,7 +19,8 @@ fn every_built_in_document_is_valid() {
     for entry in std::fs::read_dir("static/scenarios").expect("a folder").flatten() {
         let path = entry.path();
         let text = std::fs::read_to_string(&path).expect("a file");
-        let document = Document::from_toml(&text).unwrap_or_else(|found| panic!("{}: {found:#?}", path.display()));
+        let document =
+            Document::from_toml(&text).unwrap_or_else(|problems| panic!("{}: {problems:#?}", path.display()));
         let name = path.file_stem().expect("a name").to_string_lossy().into_owned();
         assert_eq!(document.name, name, "a document is named after its file");
         // The page gets the same document from the JSON that the build generates.
@@ -30,11 +31,11 @@ fn every_built_in_document_is_valid() {
     }
     assert_eq!(builtins().count(), count);
     assert!(count > 0);
-    let mut shelved: Vec<&str> = SHELVES.iter().flat_map(|(_, names)| names.iter().copied()).collect();
+    let mut categorized: Vec<&str> = SHELVES.iter().flat_map(|(_, names)| names.iter().copied()).collect();
     let mut all: Vec<&str> = builtins().collect();
-    shelved.sort_unstable();
+    categorized.sort_unstable();
     all.sort_unstable();
-    assert_eq!(shelved, all, "each scenario is in exactly one category");
+    assert_eq!(categorized, all, "each scenario is in exactly one category");
 }
 
 #[test]
@@ -47,8 +48,14 @@ fn the_reference_is_up_to_date() {
         );
     }
     let [(_, document), (_, components), (_, checks)] = manual::pages();
-    let keys =
-        [Document::names(), Act::names(), Condition::names(), Promise::names(), Dist::names(), FaultKind::names()];
+    let keys = [
+        Document::names(),
+        SimAction::names(),
+        Condition::names(),
+        Property::names(),
+        Dist::names(),
+        FaultKind::names(),
+    ];
     keys.concat().iter().for_each(|key| assert!(document.contains(&format!("`{key}`")), "{key}"));
     for kind in KINDS {
         assert!(components.contains(&format!("## `{}`: {}", kind.name, kind.title)));
@@ -57,12 +64,12 @@ fn the_reference_is_up_to_date() {
             .for_each(|field| assert!(components.contains(&format!("| `{}`", kind.setting_name(field.name)))));
     }
     assert!(CHECKS.iter().all(|check| checks.contains(&format!("| `{}` | ", check.name))));
-    assert!(manual::filled("").is_err());
+    assert!(manual::fill_markers("").is_err());
 }
 
 #[test]
 #[ignore = "writes docs/reference"]
-fn write_the_reference() {
+fn write_reference() {
     for (name, text) in manual::pages() {
         std::fs::write(format!("docs/reference/{name}"), text).expect(name);
     }
@@ -74,13 +81,13 @@ fn read<T: Schema>(value: &Value) -> Result<T, Vec<Problem>> {
 
 #[test]
 fn omitted_fields_have_their_defaults() {
-    let usual = Dist::Lognormal { median: faultline::sim::Micros::ms(2), p99: faultline::sim::Micros::ms(6) };
-    assert_eq!(faultline::sim::Profile::default().delay, usual);
+    let default_delay = Dist::Lognormal { median: faultline::sim::Micros::ms(2), p99: faultline::sim::Micros::ms(6) };
+    assert_eq!(faultline::sim::LinkProfile::default().delay, default_delay);
     let Ok(Condition::Happened { count: 1, .. }) = read(&json!({"happened": {"what": "a"}})) else {
         panic!("the count defaults to 1");
     };
-    let measure = read(&json!({"measure": {"name": "a", "stat": "p99"}}));
-    assert!(matches!(measure, Ok(Condition::Measure { over, .. }) if over == faultline::sim::Micros::secs(5)));
+    let metric = read(&json!({"measure": {"name": "a", "stat": "p99"}}));
+    assert!(matches!(metric, Ok(Condition::Measure { over, .. }) if over == faultline::sim::Micros::secs(5)));
 }
 
 fn problems(toml: &str) -> Vec<Problem> {
@@ -88,7 +95,7 @@ fn problems(toml: &str) -> Vec<Problem> {
 }
 
 /// A valid document from which the tests derive invalid ones.
-const RIGHT: &str = r#"
+const VALID: &str = r#"
 name = "pair"
 revision = 1
 title = "A pair"
@@ -127,7 +134,8 @@ max = 8
 
 #[test]
 fn integers_are_accepted_as_floats() {
-    let document = Document::from_toml(&format!("speed = 1\n{RIGHT}")).unwrap_or_else(|found| panic!("{found:#?}"));
+    let document =
+        Document::from_toml(&format!("speed = 1\n{VALID}")).unwrap_or_else(|problems| panic!("{problems:#?}"));
     assert_eq!((document.speed, document.links[0].loss, document.dials[0].min), (1.0, 0.0, Some(0.0)));
 }
 
@@ -139,9 +147,12 @@ fn a_component_without_a_backend_is_reported() {
         Document::from_toml(&format!("name = \"a\"\ntitle = \"A\"\n{}{links}", groups.concat()))
     };
     assert!(station(["dispatcher", "server"], "").is_ok());
-    assert!(station(["server", "generator"], "").is_ok(), "generators receive no requests, so the order does not matter");
-    let told = station(["server", "dispatcher"], "").expect_err("the load balancer has no backend")[0].to_string();
-    assert!(told.starts_with("groups[1]: ") && told.contains("move the group \"servers\" after it"), "{told}");
+    assert!(
+        station(["server", "generator"], "").is_ok(),
+        "generators receive no requests, so the order does not matter"
+    );
+    let error = station(["server", "dispatcher"], "").expect_err("the load balancer has no backend")[0].to_string();
+    assert!(error.starts_with("groups[1]: ") && error.contains("move the group \"servers\" after it"), "{error}");
 }
 
 #[test]
@@ -151,10 +162,10 @@ fn requests_are_forwarded_only_to_existing_groups_that_serve_them() {
         format!("[[groups]]\nname = \"{kind}s\"\nkind = \"{kind}\"\n{config}\n")
     });
     let links = ["generators", "queues"].map(|other| format!("[[links]]\nbetween = [\"servers\", \"{other}\"]\n"));
-    let whole = format!("name = \"a\"\ntitle = \"A\"\n{}{}", groups.concat(), links.concat());
-    let read = |onward: &str| Document::from_toml(&whole.replace("ONWARD", onward));
+    let text = format!("name = \"a\"\ntitle = \"A\"\n{}{}", groups.concat(), links.concat());
+    let read = |onward: &str| Document::from_toml(&text.replace("ONWARD", onward));
     assert!(read("{ servers = 0.7, queues = 0.1 }").is_ok());
-    for (onward, told) in [
+    for (onward, expected) in [
         ("{ dispatcher = 0.5 }", "did you mean \"dispatchers\""),
         ("{ generators = 0.5 }", "a generator does not serve requests"),
         ("{ dispatchers = 0.5 }", "not connected to the group \"dispatchers\""),
@@ -163,16 +174,17 @@ fn requests_are_forwarded_only_to_existing_groups_that_serve_them() {
         ("{ servers = \"half\" }", "expected a number"),
         ("0.5", "a fraction for each group"),
     ] {
-        let found = read(onward).expect_err(onward);
-        assert_eq!(found[0].at, "groups[1].config.onward", "{found:?}");
-        assert!(found[0].told.contains(told), "{onward}: {found:?}");
+        let problems = read(onward).expect_err(onward);
+        assert_eq!(problems[0].at, "groups[1].config.onward", "{problems:?}");
+        assert!(problems[0].told.contains(expected), "{onward}: {problems:?}");
     }
 }
 
 #[test]
 fn errors_give_their_location_and_suggest_the_right_name() {
-    Document::from_toml(RIGHT).unwrap_or_else(|found| panic!("{found:#?}"));
-    let two = "name = \"history\"\nkind = \"database\"\n[[groups]]\nname = \"history\"\nkind = \"database\"";
+    Document::from_toml(VALID).unwrap_or_else(|errors| panic!("{errors:#?}"));
+    let duplicate_group =
+        "name = \"history\"\nkind = \"database\"\n[[groups]]\nname = \"history\"\nkind = \"database\"";
     let cases: &[(&str, &str, &str, &[&str])] = &[
         // Misspelled.
         ("title = \"A pair\"", "titel = \"A pair\"", "", &["\"titel\"", "did you mean \"title\""]),
@@ -247,7 +259,12 @@ fn errors_give_their_location_and_suggest_the_right_name() {
         ("count = 2", "count = 20001", "groups[1].count", &["up to 20000"]),
         // Missing, duplicate or conflicting fields.
         ("kind = \"database\"\n", "", "groups[1]", &["missing field `kind`"]),
-        ("name = \"history\"\nkind = \"database\"", two, "groups[2].name", &["duplicate group name \"history\""]),
+        (
+            "name = \"history\"\nkind = \"database\"",
+            duplicate_group,
+            "groups[2].name",
+            &["duplicate group name \"history\""],
+        ),
         ("[[load]]", "[[links]]\nbetween = [\"history\", \"clients\"]\n[[load]]", "links[1].between", &["links[0]"]),
         ("at = \"10s\"", "at = \"10s\"\nwhen.after = \"1s\"", "cues[0]", &["either at or when"]),
         ("at = \"10s\"\n", "", "cues[0]", &["either at or when"]),
@@ -257,48 +274,52 @@ fn errors_give_their_location_and_suggest_the_right_name() {
         ("title = \"A pair\"", "title = \"A pair", "line 4", &[]),
         ("title = \"A pair\"", "title = \"A pair\"\ntitle = \"B\"", "line 5", &["duplicate key"]),
     ];
-    let mut missed = Vec::new();
-    for (right, wrong, at, parts) in cases {
-        assert!(RIGHT.contains(right), "{right}");
-        let found = problems(&RIGHT.replacen(right, wrong, 1));
-        let problem = &found[0];
+    let mut mismatches = Vec::new();
+    for (valid, invalid, at, parts) in cases {
+        assert!(VALID.contains(valid), "{valid}");
+        let errors = problems(&VALID.replacen(valid, invalid, 1));
+        let problem = &errors[0];
         if problem.at != *at || !parts.iter().all(|part| problem.told.contains(part)) {
-            missed.push(format!("{wrong}\n  gives {problem}\n  not {at}: … {parts:?}"));
+            mismatches.push(format!("{invalid}\n  gives {problem}\n  not {at}: … {parts:?}"));
         }
     }
-    assert!(missed.is_empty(), "{}", missed.join("\n"));
+    assert!(mismatches.is_empty(), "{}", mismatches.join("\n"));
     // All errors are reported together, up to a limit.
-    let found = problems(&RIGHT.replace("kind = \"", "kind = \"x").replace("loss = 0", "loss = 2"));
-    assert_eq!(found.len(), 3, "{found:#?}");
+    let errors = problems(&VALID.replace("kind = \"", "kind = \"x").replace("loss = 0", "loss = 2"));
+    assert_eq!(errors.len(), 3, "{errors:#?}");
     // That includes parse errors.
-    let wrong =
-        RIGHT.replace("count = 2", "cuont = 2").replace("loss = 0", "loss = \"0\"").replace("min = 0", "min = []");
-    let found: Vec<String> = problems(&wrong).into_iter().map(|problem| problem.at).collect();
-    assert_eq!(found, ["dials[0].min", "groups[1]", "links[0].loss"]);
-    let many = format!("{RIGHT}{}", "[[links]]\nbetween = [\"x\", \"y\"]\n".repeat(200));
+    let invalid =
+        VALID.replace("count = 2", "cuont = 2").replace("loss = 0", "loss = \"0\"").replace("min = 0", "min = []");
+    let errors: Vec<String> = problems(&invalid).into_iter().map(|problem| problem.at).collect();
+    assert_eq!(errors, ["dials[0].min", "groups[1]", "links[0].loss"]);
+    let many = format!("{VALID}{}", "[[links]]\nbetween = [\"x\", \"y\"]\n".repeat(200));
     assert!((20..=24).contains(&problems(&many).len()));
 }
 
 #[test]
 fn errors_name_the_exceeded_limit() {
-    let found = |toml: &str, at: &str, parts: &[&str]| {
-        let found = problems(toml);
-        assert!(found[0].at == at && parts.iter().all(|part| found[0].told.contains(part)), "{found:#?}");
+    let errors = |toml: &str, at: &str, parts: &[&str]| {
+        let errors = problems(toml);
+        assert!(errors[0].at == at && parts.iter().all(|part| errors[0].told.contains(part)), "{errors:#?}");
     };
-    let head = "name = \"a\"\ntitle = \"A\"\n";
-    let crowd = |name: usize| format!("[[groups]]\nname = \"g{name}\"\nkind = \"client\"\ncount = 20000\n");
-    found(&format!("{head}{}{}{}", crowd(1), crowd(2), crowd(3)), "groups", &["60000 nodes", "50000"]);
-    let wired = "[[links]]\nbetween = [\"g1\", \"g2\"]\n";
-    found(&format!("{head}{}{}{wired}", crowd(1), crowd(2)), "links", &["400000000 pairs", "400000"]);
-    let groups: String = (0..65).map(crowd).collect();
-    found(&format!("{head}{groups}"), "groups", &["65", "64"]);
-    found(&format!("{head}{}", "[[cues]]\nat = \"1s\"\n".repeat(257)), "cues", &["257", "256"]);
-    found(&format!("{head}summary = \"{}\"", "a".repeat(4_001)), "summary", &["4000"]);
-    found(&format!("{head}# {}", "a".repeat(262_144)), "", &["262144"]);
+    let header = "name = \"a\"\ntitle = \"A\"\n";
+    let large_group = |name: usize| format!("[[groups]]\nname = \"g{name}\"\nkind = \"client\"\ncount = 20000\n");
+    errors(
+        &format!("{header}{}{}{}", large_group(1), large_group(2), large_group(3)),
+        "groups",
+        &["60000 nodes", "50000"],
+    );
+    let link = "[[links]]\nbetween = [\"g1\", \"g2\"]\n";
+    errors(&format!("{header}{}{}{link}", large_group(1), large_group(2)), "links", &["400000000 pairs", "400000"]);
+    let groups: String = (0..65).map(large_group).collect();
+    errors(&format!("{header}{groups}"), "groups", &["65", "64"]);
+    errors(&format!("{header}{}", "[[cues]]\nat = \"1s\"\n".repeat(257)), "cues", &["257", "256"]);
+    errors(&format!("{header}summary = \"{}\"", "a".repeat(4_001)), "summary", &["4000"]);
+    errors(&format!("{header}# {}", "a".repeat(262_144)), "", &["262144"]);
 
     let json = |text: &str, parts: &[&str]| {
-        let found = Document::from_json(text).expect_err("an invalid document");
-        assert!(parts.iter().all(|part| found[0].to_string().contains(part)), "{found:#?}");
+        let errors = Document::from_json(text).expect_err("an invalid document");
+        assert!(parts.iter().all(|part| errors[0].to_string().contains(part)), "{errors:#?}");
     };
     json(&" ".repeat(262_145), &["262144"]);
     json(&format!("{}{}", "[".repeat(50_000), "]".repeat(50_000)), &["expected a document"]);
@@ -306,7 +327,7 @@ fn errors_name_the_exceeded_limit() {
         let condition = format!("{}{{\"after\":\"1s\"}}{}", "{\"not\":".repeat(depth), "}".repeat(depth));
         format!(r#"{{"name":"a","title":"A","cues":[{{"when":{condition}}}]}}"#)
     };
-    Document::from_json(&deep(8)).unwrap_or_else(|found| panic!("{found:#?}"));
+    Document::from_json(&deep(8)).unwrap_or_else(|errors| panic!("{errors:#?}"));
     json(&deep(9), &["cues[0].when", "8 levels deep"]);
     json(&deep(100), &["cues[0].when"]);
     json(&deep(10_000), &["cues[0].when", "recursion limit"]);
@@ -318,22 +339,27 @@ fn errors_name_the_exceeded_limit() {
 }
 
 /// Lists a JSON pointer for every node of a tree.
-fn places(value: &Value, at: &str, found: &mut Vec<String>) {
-    found.push(at.to_owned());
+fn json_pointers(value: &Value, pointer: &str, pointers: &mut Vec<String>) {
+    pointers.push(pointer.to_owned());
     match value {
         Value::Array(items) => {
-            items.iter().enumerate().for_each(|(place, item)| places(item, &format!("{at}/{place}"), found));
+            items
+                .iter()
+                .enumerate()
+                .for_each(|(index, item)| json_pointers(item, &format!("{pointer}/{index}"), pointers));
         }
-        Value::Object(fields) => fields.iter().for_each(|(name, item)| places(item, &format!("{at}/{name}"), found)),
+        Value::Object(fields) => {
+            fields.iter().for_each(|(name, item)| json_pointers(item, &format!("{pointer}/{name}"), pointers))
+        }
         _ => {}
     }
 }
 
 #[test]
 fn mutated_json_trees_never_panic() {
-    let right: Value = serde_json::from_str(&schema::json(&builtin("chat").expect("built in"))).expect("JSON");
-    let mut all = Vec::new();
-    places(&right, "", &mut all);
+    let valid: Value = serde_json::from_str(&schema::json(&builtin("chat").expect("built in"))).expect("JSON");
+    let mut pointers = Vec::new();
+    json_pointers(&valid, "", &mut pointers);
     let leaves = [
         json!(null),
         json!(true),
@@ -351,36 +377,41 @@ fn mutated_json_trees_never_panic() {
         json!({"lognormal": {"median": "0s", "p99": "1s"}}),
         json!({"then": []}),
     ];
-    let mut stream = Stream::new(11, Purpose::Faults);
-    let mut pick = |count: usize| stream.below(count as u64) as usize;
-    let (mut right_still, mut wrong) = (0, 0);
+    let mut rng = RngStream::new(11, RngPurpose::Faults);
+    let mut pick = |count: usize| rng.below(count as u64) as usize;
+    let (mut valid_count, mut invalid_count) = (0, 0);
     let cases = quick_or_long(4_000, 20_000);
     for _ in 0..cases {
-        let mut tree = right.clone();
+        let mut tree = valid.clone();
         for _ in 0..=pick(3) {
-            let put = if pick(2) == 0 {
+            let replacement = if pick(2) == 0 {
                 leaves[pick(leaves.len())].clone()
             } else {
-                right.pointer(&all[pick(all.len())]).cloned().expect("a place of it")
+                valid.pointer(&pointers[pick(pointers.len())]).cloned().expect("a place of it")
             };
-            if let Some(place) = tree.pointer_mut(&all[pick(all.len())]) {
-                *place = put;
+            if let Some(slot) = tree.pointer_mut(&pointers[pick(pointers.len())]) {
+                *slot = replacement;
             }
         }
         match Document::from_json(&tree.to_string()) {
             Ok(document) => {
-                right_still += 1;
+                valid_count += 1;
                 document.templates().expect("a valid document can be built");
                 assert_eq!(Document::from_json(&schema::json(&document)).as_ref(), Ok(&document));
             }
-            Err(found) => {
-                wrong += 1;
-                assert!(!found.is_empty() && found.iter().all(|problem| problem.to_string().len() < 1_500));
-                assert!(!found.iter().any(|problem| problem.to_string().chars().any(faultline::scenario::hidden)));
+            Err(problems) => {
+                invalid_count += 1;
+                assert!(!problems.is_empty() && problems.iter().all(|problem| problem.to_string().len() < 1_500));
+                assert!(
+                    !problems.iter().any(|problem| problem.to_string().chars().any(faultline::scenario::is_invisible))
+                );
             }
         }
     }
-    assert!(right_still > cases * 3 / 200 && wrong > cases * 3 / 20, "{right_still} valid, {wrong} invalid");
+    assert!(
+        valid_count > cases * 3 / 200 && invalid_count > cases * 3 / 20,
+        "{valid_count} valid, {invalid_count} invalid"
+    );
 }
 
 proptest! {
@@ -397,8 +428,8 @@ proptest! {
     }
 
     #[test]
-    fn a_document_with_deleted_or_inserted_text_never_panics(at in 0..RIGHT.len(), len in 0..20usize, put in "\\PC{0,4}") {
-        let end = (at + len).min(RIGHT.len());
-        let _ = Document::from_toml(&format!("{}{put}{}", &RIGHT[..at], &RIGHT[end..]));
+    fn a_document_with_deleted_or_inserted_text_never_panics(at in 0..VALID.len(), len in 0..20usize, replacement in "\\PC{0,4}") {
+        let end = (at + len).min(VALID.len());
+        let _ = Document::from_toml(&format!("{}{replacement}{}", &VALID[..at], &VALID[end..]));
     }
 }

@@ -1,9 +1,9 @@
 //! Scenario documents, the editor, the registry and the lessons.
 
-mod catalogue;
+mod catalog;
 mod documents;
 mod editor;
-mod hostile;
 mod lessons;
+mod limits;
 mod registry;
 mod vocabulary;

@@ -3,8 +3,8 @@
 use std::rc::Rc;
 
 use faultline::model::{CHECKS, KINDS, kind};
-use faultline::scenario::{Act, Document, Run, builtin, builtins};
-use faultline::sim::{Time, What};
+use faultline::scenario::{Document, Run, SimAction, builtin, builtins};
+use faultline::sim::{RecordKind, Time};
 
 use crate::shared::length::quick_or_long;
 
@@ -20,58 +20,57 @@ fn every_built_in_document_validates_and_runs() {
             !document.checks.is_empty() && !document.simplifications.is_empty(),
             "{name} has no checks or no simplifications"
         );
-        assert!(
-            !document.summary.is_empty() && !document.hint.is_empty(),
-            "{name} has no summary or no hint"
-        );
+        assert!(!document.summary.is_empty() && !document.hint.is_empty(), "{name} has no summary or no hint");
         let seed = document.seed;
         let mut run = Run::new(Rc::new(document), seed).unwrap_or_else(|problem| panic!("{name}: {problem}"));
         run.run_until(Time(30_000_000), &mut ());
-        assert!(run.broken() == 0 && run.world.halted().is_none(), "{name}: {:?}", run.violations());
+        assert!(run.violation_count() == 0 && run.world.halted().is_none(), "{name}: {:?}", run.violations());
     }
 }
 
 #[test]
 fn every_kind_can_be_added_to_any_scenario() {
-    for (place, name) in builtins().enumerate() {
+    for (index, name) in builtins().enumerate() {
         let document = Rc::new(builtin(name).expect("the test above says so"));
         // Each scenario gets a different sample of the kinds.
         let stride = quick_or_long(9, 3);
-        for kind in KINDS.iter().skip(place % stride).step_by(stride) {
+        for kind in KINDS.iter().skip(index % stride).step_by(stride) {
             let mut run = Run::new(document.clone(), 1).expect("the test above says so");
             let mut records = Vec::new();
             run.run_until(Time(1_000_000), &mut ());
-            let act = Act::Add { what: document.lone_name(kind.name), name: None };
-            run.act(&act, &mut records).unwrap_or_else(|told| panic!("{}: {told}", kind.name));
-            let placed = records.iter().find(|record| matches!(record.what, What::Placed)).expect("it was placed");
+            let action = SimAction::Add { what: document.standalone_name(kind.name), name: None };
+            run.act(&action, &mut records).unwrap_or_else(|error| panic!("{}: {error}", kind.name));
+            let placed =
+                records.iter().find(|record| matches!(record.what, RecordKind::Placed)).expect("it was placed");
             let node = run.world.node(placed.node).expect("it is there");
             assert_eq!((node.kind, node.links.len()), (kind.name, 0), "a lone node has no links");
             run.run_until(Time(20_000_000), &mut ());
-            assert_eq!(run.broken(), 0, "{name} with {}: {:?}", kind.name, run.violations());
+            assert_eq!(run.violation_count(), 0, "{name} with {}: {:?}", kind.name, run.violations());
         }
     }
 }
 
 #[test]
 fn kinds_and_checks_have_unique_names_and_descriptions() {
-    for (place, known) in KINDS.iter().enumerate() {
-        assert!(KINDS[..place].iter().all(|other| other.name != known.name), "{} is registered twice", known.name);
-        assert!(!known.title.is_empty() && known.about.ends_with('.'), "{} has no description", known.name);
-        assert!(known.talks_to.iter().all(|name| kind(name).is_some()), "{} refers to an unknown kind", known.name);
-        for field in known.fields() {
-            assert!(field.help.trim().ends_with('.'), "{}.{} has no description", known.name, field.name);
+    for (index, entry) in KINDS.iter().enumerate() {
+        assert!(KINDS[..index].iter().all(|other| other.name != entry.name), "{} is registered twice", entry.name);
+        assert!(!entry.title.is_empty() && entry.about.ends_with('.'), "{} has no description", entry.name);
+        assert!(entry.talks_to.iter().all(|name| kind(name).is_some()), "{} refers to an unknown kind", entry.name);
+        for field in entry.fields() {
+            assert!(field.help.trim().ends_with('.'), "{}.{} has no description", entry.name, field.name);
         }
     }
-    for (place, known) in CHECKS.iter().enumerate() {
-        assert!(CHECKS[..place].iter().all(|other| other.name != known.name));
-        assert!(!known.brief.is_empty() && !known.promise.is_empty());
-        assert_eq!((known.make)().name(), known.name);
+    for (index, entry) in CHECKS.iter().enumerate() {
+        assert!(CHECKS[..index].iter().all(|other| other.name != entry.name));
+        assert!(!entry.brief.is_empty() && !entry.promise.is_empty());
+        assert_eq!((entry.make)().name(), entry.name);
     }
 }
 
 #[test]
 fn an_empty_document_is_valid() {
-    let document = Document::from_json(r#"{"name": "empty", "title": "Nothing yet"}"#).expect("all other fields have defaults");
+    let document =
+        Document::from_json(r#"{"name": "empty", "title": "Nothing yet"}"#).expect("all other fields have defaults");
     let mut run = Run::new(Rc::new(document), 1).expect("it has no problems");
     run.run_until(Time(5_000_000), &mut ());
     assert_eq!(run.world.now(), Time(5_000_000));

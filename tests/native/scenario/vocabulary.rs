@@ -4,7 +4,7 @@ use std::rc::Rc;
 
 use faultline::link;
 use faultline::model::KINDS;
-use faultline::player::{Player, Wordy, prose};
+use faultline::player::{Player, TextSpan, parse_markup};
 use faultline::scenario::{Document, Run, SearchIndex, Term, builtin, builtins, keywords, paper, schema};
 use faultline::sim::{Time, Value};
 
@@ -45,9 +45,9 @@ fn standard_settings_give_the_released_digest() {
 fn standard_link_words_replay_like_the_released_ones() {
     let replay = |words: &str| {
         let mut player = Player::from_link(&format!("1~raft.{words}.at~4s.end"), true).unwrap();
-        while player.hasten() {}
+        while player.advance_seek() {}
         assert!(player.timeline().run().skipped().is_empty(), "{words}");
-        (player.timeline().run().digest(), player.shown())
+        (player.timeline().run().digest(), player.display_state())
     };
     let released = "dial~mistake~half~1s.set~client-1~asks~any~1s.lie~server-1~0_5~spoil~2s.unwire~server-1~server-2~3s.pick~server-3.still";
     let standard = "parameter~bug~minority-quorum~1s.set~client-1~routing~random~1s.gray-failure~server-1~0_5~corrupt~2s.\
@@ -57,7 +57,7 @@ fn standard_link_words_replay_like_the_released_ones() {
 }
 
 #[test]
-fn an_error_names_the_place_as_it_was_written() {
+fn error_paths_use_the_documents_own_spelling() {
     let problem = |key: &str, setting: &str| {
         let text = format!(
             "name = 'a'\ntitle = 'A'\n[[groups]]\nname = 'g'\nkind = 'consumer'\n[[{key}]]\nname = 'p'\ntitle = 'P'\ngroup = 'g'\nfield = '{setting}'"
@@ -75,12 +75,12 @@ fn every_lesson_marks_glossary_terms_once_and_cites_a_paper() {
     let mut used = Vec::new();
     for name in builtins() {
         let document = builtin(name).unwrap();
-        let parts: Vec<Wordy> =
-            document.lesson.iter().flat_map(|lesson| &lesson.steps).flat_map(|step| prose(&step.text)).collect();
+        let parts: Vec<TextSpan> =
+            document.lesson.iter().flat_map(|lesson| &lesson.steps).flat_map(|step| parse_markup(&step.text)).collect();
         let mut terms = Vec::new();
         for part in &parts {
             assert!(!part.text().contains("**"), "{name} marks a term that the glossary lacks: {}", part.text());
-            if let Wordy::Term(_, term) = part {
+            if let TextSpan::Term(_, term) = part {
                 assert!(!terms.contains(&term.name), "{name} marks {} twice", term.name);
                 terms.push(term.name);
             }
@@ -96,18 +96,18 @@ fn every_lesson_marks_glossary_terms_once_and_cites_a_paper() {
 #[test]
 fn asterisks_that_mark_no_term_stay_text() {
     let quorum = Term::find("Quorums").unwrap();
-    let plain = |text: &str| Wordy::Plain(text.to_owned());
-    assert_eq!(prose("2**3 and **my words**"), [plain("2**3 and **my words**")]);
+    let plain = |text: &str| TextSpan::Plain(text.to_owned());
+    assert_eq!(parse_markup("2**3 and **my words**"), [plain("2**3 and **my words**")]);
     assert_eq!(
-        prose("2**3 is a **quorum|majority**"),
-        [plain("2**3 is a "), Wordy::Term("majority".to_owned(), quorum)]
+        parse_markup("2**3 is a **quorum|majority**"),
+        [plain("2**3 is a "), TextSpan::Term("majority".to_owned(), quorum)]
     );
 }
 
 #[test]
 fn every_metric_is_defined() {
     let metrics = KINDS.iter().flat_map(|kind| kind.metrics).map(|metric| metric.name);
-    assert_eq!(metrics.filter(|name| Term::of_metric(name).is_none()).collect::<Vec<_>>(), [""; 0]);
+    assert_eq!(metrics.filter(|name| Term::for_metric(name).is_none()).collect::<Vec<_>>(), [""; 0]);
 }
 
 #[test]

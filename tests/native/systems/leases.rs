@@ -4,13 +4,13 @@
 use std::rc::Rc;
 
 use crate::shared::{binary, golden};
-use faultline::model::{Fact, What};
+use faultline::model::{Event, RecordKind};
 use faultline::scenario::{Document, Run};
 use faultline::sim::Time;
-use faultline::systems::lease::protocol::Told;
+use faultline::systems::lease::protocol::LeaseEvent;
 
 /// Two buyers, with 10 ms links and 2 ms writes. The first lease holder pauses for 3 s in its critical section.
-const SMALL: &str = r#"
+const TWO_BUYERS: &str = r#"
 name = "small-lease"
 title = "Two buyers"
 seed = 3
@@ -44,12 +44,12 @@ between = ["buyer", "box-office"]
 delay.constant = "10ms"
 "#;
 
-fn small(guard: &str, looks: &str, drift: u32, cues: &str) -> String {
-    SMALL.replace("GUARD", guard).replace("LOOKS", looks).replace("DRIFT", &drift.to_string()) + cues
+fn two_buyers(guard: &str, recheck: &str, drift: u32, triggers: &str) -> String {
+    TWO_BUYERS.replace("GUARD", guard).replace("LOOKS", recheck).replace("DRIFT", &drift.to_string()) + triggers
 }
 
-fn traced(document: &str) -> String {
-    binary::traced(document, &["--from", "100ms", "--until", "4500ms"])
+fn transcript(document: &str) -> String {
+    binary::trace(document, &["--from", "100ms", "--until", "4500ms"])
 }
 
 macro_rules! compare {
@@ -63,7 +63,7 @@ macro_rules! compare {
 }
 
 /// The first buyer pauses in its critical section. The other buyer is idle until then.
-const PAUSED: &str = r#"
+const PAUSE_HOLDER: &str = r#"
 [[cues]]
 when.is = { node = "buyer-1", state = "thinks" }
 then = [{ pause = { node = "buyer-1" } }]
@@ -74,37 +74,41 @@ then = [{ resume = { node = "buyer-1" } }, { set = { node = "buyer", field = "ra
 
 #[test]
 fn a_holder_paused_past_its_lease_sells_the_ticket_twice() {
-    compare!("lease-paused", traced(&small("lease", "before-thinking", 2_000, PAUSED)));
+    compare!("lease-paused", transcript(&two_buyers("lease", "before-thinking", 2_000, PAUSE_HOLDER)));
 }
 
 #[test]
 fn a_fencing_token_stops_a_holder_paused_past_its_lease() {
-    compare!("lease-fenced", traced(&small("fencing-token", "before-thinking", 2_000, PAUSED)));
+    compare!("lease-fenced", transcript(&two_buyers("fencing-token", "before-thinking", 2_000, PAUSE_HOLDER)));
 }
 
 fn violations(document: &str) -> Vec<String> {
-    let document = Document::from_toml(document).unwrap_or_else(|found| panic!("{found:?}"));
+    let document = Document::from_toml(document).unwrap_or_else(|problems| panic!("{problems:?}"));
     let mut run = Run::new(Rc::new(document), 3).expect("it has no problems");
     let mut records = Vec::new();
     run.run_until(Time(60_000_000), &mut records);
-    let sold = records.iter().filter(|record| matches!(record.what, What::Fact(Fact::Lease(Told::Sold { .. }))));
+    let sold =
+        records.iter().filter(|record| matches!(record.what, RecordKind::Fact(Event::Lease(LeaseEvent::Sold { .. }))));
     assert!(sold.count() > 2, "tickets are sold");
-    run.violations().iter().map(|broken| broken.told.to_string()).collect()
+    run.violations().iter().map(|violation| violation.told.to_string()).collect()
 }
 
 #[test]
 fn rechecking_the_lease_stops_a_paused_holder() {
-    let looks_again = small("lease", "before-buying", 2_000, PAUSED)
+    let rechecking = two_buyers("lease", "before-buying", 2_000, PAUSE_HOLDER)
         .replace("field = \"rate\", value = 0", "field = \"rate\", value = 1");
-    assert_eq!(violations(&looks_again), [""; 0]);
-    let once = looks_again.replace("before-buying", "before-thinking");
-    assert!(violations(&once)[0].starts_with("double sale: ticket "), "without the recheck, the ticket is sold twice");
+    assert_eq!(violations(&rechecking), [""; 0]);
+    let not_rechecking = rechecking.replace("before-buying", "before-thinking");
+    assert!(
+        violations(&not_rechecking)[0].starts_with("double sale: ticket "),
+        "without the recheck, the ticket is sold twice"
+    );
 }
 
 #[test]
 fn rechecking_the_lease_does_not_stop_a_delayed_request() {
     // The first buyer's request is held on its link until the other buyer has the ticket.
-    let cues = r#"
+    let triggers = r#"
 [[cues]]
 when.is = { node = "buyer-1", state = "thinks" }
 then = [{ hold = { between = ["buyer-1", "box-office-1"], one_way = true } }]
@@ -112,38 +116,40 @@ then = [{ hold = { between = ["buyer-1", "box-office-1"], one_way = true } }]
 when.then = [{ happened = { what = "held" } }, { happened = { what = "sold" } }]
 then = [{ release = { between = ["buyer-1", "box-office-1"], one_way = true } }]
 "#;
-    let told = violations(&small("lease", "before-buying", 2_000, cues));
-    assert!(told[0].starts_with("double sale: ticket "), "{told:?}");
-    assert_eq!(violations(&small("fencing-token", "before-buying", 2_000, cues)), [""; 0]);
-    assert_eq!(violations(&small("compare-and-set", "before-buying", 2_000, cues)), [""; 0]);
+    let messages = violations(&two_buyers("lease", "before-buying", 2_000, triggers));
+    assert!(messages[0].starts_with("double sale: ticket "), "{messages:?}");
+    assert_eq!(violations(&two_buyers("fencing-token", "before-buying", 2_000, triggers)), [""; 0]);
+    assert_eq!(violations(&two_buyers("compare-and-set", "before-buying", 2_000, triggers)), [""; 0]);
 }
 
 /// A buyer buys every 1.9 s of local time. Its clock is slow, so it overestimates how long its lease lasts.
-fn apart(drift: u32, clocks: &str) -> Vec<String> {
-    let cues = format!("[[cues]]\nat = \"50ms\"\nthen = [{clocks}]\n");
+fn violations_with_clocks(drift: u32, clocks: &str) -> Vec<String> {
+    let triggers = format!("[[cues]]\nat = \"50ms\"\nthen = [{clocks}]\n");
     violations(
-        &small("lease", "before-buying", drift, &cues).replace("500ms", "1900ms").replace("rate = 1.0", "rate = 20.0"),
+        &two_buyers("lease", "before-buying", drift, &triggers)
+            .replace("500ms", "1900ms")
+            .replace("rate = 1.0", "rate = 20.0"),
     )
 }
 
 #[test]
 fn slow_holder_clock_needs_a_drift_margin() {
     let slow = "{ clock = { node = \"buyer-1\", drift = -100000 } }";
-    let told = apart(0, slow);
-    assert!(told.iter().any(|told| told.starts_with("double sale")), "{told:?}");
-    assert_eq!(apart(100_000, slow), [""; 0]);
-    assert_eq!(apart(0, "{ heal-all = {} }"), [""; 0], "accurate clocks need no margin");
+    let messages = violations_with_clocks(0, slow);
+    assert!(messages.iter().any(|messages| messages.starts_with("double sale")), "{messages:?}");
+    assert_eq!(violations_with_clocks(100_000, slow), [""; 0]);
+    assert_eq!(violations_with_clocks(0, "{ heal-all = {} }"), [""; 0], "accurate clocks need no margin");
 }
 
 #[test]
 fn fast_grantor_clock_needs_a_drift_margin() {
     let fast = "{ clock = { node = \"lock-service-1\", drift = 200000 } }";
-    let told = apart(0, fast);
-    assert!(told.iter().any(|told| told.starts_with("double sale")), "{told:?}");
-    assert_eq!(apart(200_000, fast), [""; 0]);
+    let messages = violations_with_clocks(0, fast);
+    assert!(messages.iter().any(|messages| messages.starts_with("double sale")), "{messages:?}");
+    assert_eq!(violations_with_clocks(200_000, fast), [""; 0]);
 }
 
 #[test]
-fn constant_clock_offset_is_harmless_until_the_clock_steps_back() {
-    assert_eq!(apart(0, "{ clock = { node = \"buyer-1\", ahead = \"1h\" } }"), [""; 0]);
+fn forward_clock_step_before_the_first_lease_is_harmless() {
+    assert_eq!(violations_with_clocks(0, "{ clock = { node = \"buyer-1\", ahead = \"1h\" } }"), [""; 0]);
 }

@@ -2,12 +2,12 @@
 
 use std::rc::Rc;
 
-use faultline::model::{CHECKS, Fact, Record, What};
+use faultline::model::{CHECKS, Event, Record, RecordKind};
 use faultline::player::{Action, Player};
-use faultline::scenario::{Act, Document, Run, builtin};
+use faultline::scenario::{Document, Run, SimAction, builtin};
 use faultline::sim::Time;
 
-use crate::shared::figures::Measured;
+use crate::shared::figures::Samples;
 
 fn start(name: &str) -> Run {
     let document = builtin(name).expect(name);
@@ -25,7 +25,7 @@ fn equal_election_timeouts_split_the_vote_with_every_seed() {
         }
         player.dispatch(Action::Step(3));
         player.dispatch(Action::ShowTask(0));
-        while !player.ticked(3, 0) && player.timeline().now() < Time(20_000_000) {
+        while !player.is_task_complete(3, 0) && player.timeline().now() < Time(20_000_000) {
             player.frame(0.1);
         }
         let roles = player.timeline().run().world.nodes().map(|(_, node)| node.look().role);
@@ -39,10 +39,10 @@ fn locks_that_are_still_held_count_as_locked() {
     while !run.world.nodes().any(|(_, node)| &*node.look().role == "prepared") {
         assert!(run.step(&mut ()));
     }
-    run.act(&Act::Kill { node: "coordinators".to_owned(), disk: false }, &mut ()).expect("it is up");
-    let mut measured = Measured::default();
-    run.run_until(Time(run.world.now().0 + 5_000_000), &mut measured);
-    assert!(measured.of("locked").iter().any(|micros| *micros >= 4_000_000), "{:?}", measured.of("locked"));
+    run.act(&SimAction::Kill { node: "coordinators".to_owned(), disk: false }, &mut ()).expect("it is up");
+    let mut samples = Samples::default();
+    run.run_until(Time(run.world.now().0 + 5_000_000), &mut samples);
+    assert!(samples.values("locked").iter().any(|micros| *micros >= 4_000_000), "{:?}", samples.values("locked"));
 }
 
 #[test]
@@ -50,14 +50,17 @@ fn flows_check_detects_conservation_violations() {
     let (mut run, mut records) = (start("the-body"), Vec::<Record>::new());
     run.run_until(Time(10_000_000), &mut records);
     let violations = |records: &[Record]| {
-        let (mut check, mut found) =
+        let (mut check, mut violations) =
             ((CHECKS.iter().find(|kind| kind.name == "flows").expect("flows").make)(), Vec::new());
-        records.iter().for_each(|record| check.observe(record, &run.world, &mut found));
-        found.len()
+        records.iter().for_each(|record| check.observe(record, &run.world, &mut violations));
+        violations.len()
     };
     assert_eq!(violations(&records), 0);
-    let Some(What::Fact(Fact::Books(ledger))) =
-        records.iter_mut().rev().map(|record| &mut record.what).find(|what| matches!(what, What::Fact(Fact::Books(_))))
+    let Some(RecordKind::Fact(Event::Books(ledger))) = records
+        .iter_mut()
+        .rev()
+        .map(|record| &mut record.what)
+        .find(|kind| matches!(kind, RecordKind::Fact(Event::Books(_))))
     else {
         panic!("no organ reported its ledger");
     };

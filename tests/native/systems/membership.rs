@@ -4,23 +4,23 @@
 use std::rc::Rc;
 
 use crate::shared::{binary, golden};
-use faultline::model::{Fact, Record, Violation, What};
+use faultline::model::{Event, Record, RecordKind, Violation};
 use faultline::scenario::{Document, Run};
 use faultline::sim::{NodeId, Time};
-use faultline::systems::membership::swim::Standing;
+use faultline::systems::membership::swim::MemberStatus;
 
 /// Builds a document of members that all know one another, with these settings and extra text.
-fn group(count: u32, config: &str, more: &str) -> String {
+fn member_group(count: u32, config: &str, extra: &str) -> String {
     format!(
         "name = \"group\"\ntitle = \"A group\"\nlength = \"60s\"\nchecks = [\"membership\", \"messages\"]\n\
          [[groups]]\nname = \"members\"\nprefix = \"m\"\nkind = \"member\"\ncount = {count}\nconfig = {{ {config} }}\n\
-         [[links]]\nbetween = [\"members\", \"members\"]\ndelay.lognormal = {{ median = \"20ms\", p99 = \"50ms\" }}\n{more}"
+         [[links]]\nbetween = [\"members\", \"members\"]\ndelay.lognormal = {{ median = \"20ms\", p99 = \"50ms\" }}\n{extra}"
     )
 }
 
 /// Returns a scheduled event.
-fn cue(at: &str, act: &str) -> String {
-    format!("[[events]]\nat = \"{at}\"\nthen = [{act}]\n")
+fn scheduled_action(at: &str, action: &str) -> String {
+    format!("[[events]]\nat = \"{at}\"\nthen = [{action}]\n")
 }
 
 /// Runs a document up to the given time.
@@ -32,48 +32,49 @@ fn run(text: &str, seed: u64, until: u64) -> (Run, Vec<Record>) {
     (run, records)
 }
 
-fn told(run: &Run) -> Vec<String> {
-    run.violations().iter().map(|Violation { told, .. }| told.to_string()).collect()
+fn violation_messages(run: &Run) -> Vec<String> {
+    run.violations().iter().map(|Violation { told: message, .. }| message.to_string()).collect()
 }
 
 /// Returns the status changes that members detected on their own, with their times.
-fn found(records: &[Record], wanted: Standing) -> Vec<(Time, NodeId, NodeId)> {
-    let mut all = Vec::new();
+fn detections(records: &[Record], wanted: MemberStatus) -> Vec<(Time, NodeId, NodeId)> {
+    let mut events = Vec::new();
     for record in records {
-        if let What::Fact(Fact::Believes { node, standing, from: None, .. }) = &record.what
-            && *standing == wanted
+        if let RecordKind::Fact(Event::Believes { node, standing: status, from: None, .. }) = &record.what
+            && *status == wanted
         {
-            all.push((record.at, record.node, *node));
+            events.push((record.at, record.node, *node));
         }
     }
-    all
+    events
 }
 
-const SHORT: &str = "forgives = \"2s\", detects = \"30s\"";
+const TIME_BOUNDS: &str = "forgives = \"2s\", detects = \"30s\"";
 
 #[test]
 fn swim_detects_crashes_refutes_pauses_and_probes_around_cut_links() {
     for seed in 1..=20 {
-        let kill = cue("10s", "{ kill = { node = \"m-3\" } }");
-        let pause = cue("10s", "{ pause = { node = \"m-3\" } }") + &cue("11.9s", "{ resume = { node = \"m-3\" } }");
-        let cut = cue("10s", "{ cut = { between = [\"m-3\", \"m-5\"] } }");
-        for (what, acts, declared) in [("kill", kill, true), ("pause", pause, false), ("cut", cut, false)] {
-            let (run, records) = run(&group(12, SHORT, &acts), seed, 60);
-            assert_eq!(told(&run), Vec::<String>::new(), "{what}, seed {seed}");
-            assert_eq!(!found(&records, Standing::Faulty).is_empty(), declared, "{what}, seed {seed}");
+        let kill = scheduled_action("10s", "{ kill = { node = \"m-3\" } }");
+        let pause = scheduled_action("10s", "{ pause = { node = \"m-3\" } }")
+            + &scheduled_action("11.9s", "{ resume = { node = \"m-3\" } }");
+        let cut = scheduled_action("10s", "{ cut = { between = [\"m-3\", \"m-5\"] } }");
+        for (label, actions, declared) in [("kill", kill, true), ("pause", pause, false), ("cut", cut, false)] {
+            let (run, records) = run(&member_group(12, TIME_BOUNDS, &actions), seed, 60);
+            assert_eq!(violation_messages(&run), Vec::<String>::new(), "{label}, seed {seed}");
+            assert_eq!(!detections(&records, MemberStatus::Faulty).is_empty(), declared, "{label}, seed {seed}");
         }
     }
 }
 
 /// Returns how many of 20 seeds violate the property, and the first violation message.
-fn broken(text: &str) -> (usize, String) {
+fn count_violating_seeds(text: &str) -> (usize, String) {
     let (mut count, mut first) = (0, String::new());
     for seed in 1..=20 {
         let (run, _) = run(text, seed, 60);
-        let all = told(&run);
-        if let Some(one) = all.first() {
+        let messages = violation_messages(&run);
+        if let Some(message) = messages.first() {
             count += 1;
-            first = if first.is_empty() { one.clone() } else { first };
+            first = if first.is_empty() { message.clone() } else { first };
         }
     }
     (count, first)
@@ -81,10 +82,11 @@ fn broken(text: &str) -> (usize, String) {
 
 #[test]
 fn each_injected_bug_is_detected() {
-    let pause = cue("10s", "{ pause = { node = \"m-3\" } }") + &cue("11.9s", "{ resume = { node = \"m-3\" } }");
-    let cut = cue("10s", "{ cut = { between = [\"m-3\", \"m-5\"] } }");
-    let kill = cue("10s", "{ kill = { node = \"m-3\" } }");
-    for (config, acts, told) in [
+    let pause = scheduled_action("10s", "{ pause = { node = \"m-3\" } }")
+        + &scheduled_action("11.9s", "{ resume = { node = \"m-3\" } }");
+    let cut = scheduled_action("10s", "{ cut = { between = [\"m-3\", \"m-5\"] } }");
+    let kill = scheduled_action("10s", "{ kill = { node = \"m-3\" } }");
+    for (config, actions, expected) in [
         // The paused member is removed from the group.
         ("suspicion = \"none\"", &pause, "accuracy: "),
         // The member responds but is still declared failed.
@@ -100,59 +102,73 @@ fn each_injected_bug_is_detected() {
         ("detector = \"heartbeats\", missed = 100", &kill, "completeness: m-3 is down"),
         ("detector = \"phi\", threshold = 1.0, deviation = \"0s\"", &String::new(), "accuracy: "),
     ] {
-        let (count, first) = broken(&group(12, &format!("{SHORT}, {config}"), acts));
+        let (count, first) = count_violating_seeds(&member_group(12, &format!("{TIME_BOUNDS}, {config}"), actions));
         println!("{config}: {count} of 20, {first}");
-        assert!(count > 0 && first.contains(told), "{config}: {count} of 20, {first}");
+        assert!(count > 0 && first.contains(expected), "{config}: {count} of 20, {first}");
     }
     // Controls for two of these: the cut link is harmless with indirect probes, and also with suspicion.
     for config in ["suspicion = \"none\"", "indirect = 0"] {
-        assert_eq!(broken(&group(12, &format!("{SHORT}, {config}"), &cut)), (0, String::new()), "{config}");
+        assert_eq!(
+            count_violating_seeds(&member_group(12, &format!("{TIME_BOUNDS}, {config}"), &cut)),
+            (0, String::new()),
+            "{config}"
+        );
     }
 }
 
 /// Returns every live member's final view, omitting the members that it considers alive.
-fn doubts(run: &Run) -> Vec<String> {
-    let mut doubts = Vec::new();
+fn non_alive_entries(run: &Run) -> Vec<String> {
+    let mut entries = Vec::new();
     for (_, node) in run.world.nodes() {
         for (name, value) in node.look().lines.iter().filter(|(name, _)| ["suspected", "failed", "left"].contains(name))
         {
-            doubts.push(format!("{}: {name} {}", node.name, run.world.named(value)));
+            entries.push(format!("{}: {name} {}", node.name, run.world.expand_names(value)));
         }
     }
-    doubts
+    entries
 }
 
 #[test]
 fn group_merges_after_a_partition_heals() {
     let sides = "[[\"m-1\", \"m-2\", \"m-3\", \"m-4\"], [\"m-5\", \"m-6\", \"m-7\", \"m-8\"]]";
-    let acts = cue("5s", &format!("{{ partition = {{ sides = {sides} }} }}")) + &cue("30s", "{ heal-all = {} }");
+    let actions = scheduled_action("5s", &format!("{{ partition = {{ sides = {sides} }} }}"))
+        + &scheduled_action("30s", "{ heal-all = {} }");
     for seed in 1..=10 {
-        let (halves, _) = run(&group(8, SHORT, &acts), seed, 30);
-        assert_eq!(doubts(&halves).len(), 8, "seed {seed}: each member declares the other side failed: {:?}", doubts(&halves));
-        let (whole, _) = run(&group(8, SHORT, &acts), seed, 90);
-        assert_eq!((told(&whole), doubts(&whole)), (vec![], vec![]), "seed {seed}");
+        let (partitioned, _) = run(&member_group(8, TIME_BOUNDS, &actions), seed, 30);
+        assert_eq!(
+            non_alive_entries(&partitioned).len(),
+            8,
+            "seed {seed}: each member declares the other side failed: {:?}",
+            non_alive_entries(&partitioned)
+        );
+        let (merged, _) = run(&member_group(8, TIME_BOUNDS, &actions), seed, 90);
+        assert_eq!((violation_messages(&merged), non_alive_entries(&merged)), (vec![], vec![]), "seed {seed}");
         // With the protocol as published, the halves would never merge.
-        let (apart, _) = run(&group(8, &format!("{SHORT}, reconnect = \"0s\""), &acts), seed, 90);
-        assert!(told(&apart).iter().any(|told| told.contains("lists it as faulty")), "seed {seed}: {:?}", told(&apart));
+        let (unmerged, _) = run(&member_group(8, &format!("{TIME_BOUNDS}, reconnect = \"0s\""), &actions), seed, 90);
+        assert!(
+            violation_messages(&unmerged).iter().any(|message| message.contains("lists it as faulty")),
+            "seed {seed}: {:?}",
+            violation_messages(&unmerged)
+        );
     }
 }
 
 #[test]
 fn members_can_join_and_leave() {
     for seed in 1..=10 {
-        let config = format!("{SHORT}, start = \"alone\"");
-        let acts = cue("20s", "{ set = { node = \"m-2\", field = \"member\", value = false } }");
-        let (run, records) = run(&group(9, &config, &acts), seed, 60);
-        assert_eq!(told(&run), Vec::<String>::new(), "seed {seed}");
-        let declared = found(&records, Standing::Faulty);
+        let config = format!("{TIME_BOUNDS}, start = \"alone\"");
+        let actions = scheduled_action("20s", "{ set = { node = \"m-2\", field = \"member\", value = false } }");
+        let (run, records) = run(&member_group(9, &config, &actions), seed, 60);
+        assert_eq!(violation_messages(&run), Vec::<String>::new(), "seed {seed}");
+        let declared = detections(&records, MemberStatus::Faulty);
         assert!(declared.is_empty(), "seed {seed}: a member that leaves is not declared failed: {declared:?}");
-        let doubts = doubts(&run);
-        assert!(doubts.len() == 8 && doubts.iter().all(|doubt| doubt.ends_with("left m-2")), "{doubts:?}");
+        let entries = non_alive_entries(&run);
+        assert!(entries.len() == 8 && entries.iter().all(|entry| entry.ends_with("left m-2")), "{entries:?}");
     }
 }
 
 /// Returns the mean and three times its standard error.
-fn mean(values: &[f64]) -> (f64, f64) {
+fn mean_and_margin(values: &[f64]) -> (f64, f64) {
     let count = values.len() as f64;
     let mean = values.iter().sum::<f64>() / count;
     let variance = values.iter().map(|value| (value - mean) * (value - mean)).sum::<f64>() / (count - 1.0);
@@ -163,15 +179,19 @@ fn mean(values: &[f64]) -> (f64, f64) {
 /// paper). With heartbeats it is n − 1 messages.
 #[test]
 fn per_member_message_load_is_independent_of_group_size() {
-    let each = |count: u32, config: &str| {
-        let (_, records) = run(&group(count, &format!("period = \"1s\", {SHORT}, {config}"), ""), 3, 40);
-        let sent = |record: &&Record| matches!(record.what, What::Sent { .. }) && record.at >= Time(10_000_000);
+    let load_per_member = |count: u32, config: &str| {
+        let (_, records) = run(&member_group(count, &format!("period = \"1s\", {TIME_BOUNDS}, {config}"), ""), 3, 40);
+        let sent = |record: &&Record| matches!(record.what, RecordKind::Sent { .. }) && record.at >= Time(10_000_000);
         records.iter().filter(sent).count() as f64 / f64::from(count) / 30.0
     };
     for count in [4, 16, 64] {
-        let (swim, beats) = (each(count, "detector = \"swim\""), each(count, "detector = \"heartbeats\""));
+        let (swim, heartbeats) =
+            (load_per_member(count, "detector = \"swim\""), load_per_member(count, "detector = \"heartbeats\""));
         assert!((swim - 2.0).abs() < 0.05, "{count} members: {swim} messages per member per period");
-        assert!((beats - f64::from(count - 1)).abs() < 0.05, "{count} members: {beats} messages per member per period");
+        assert!(
+            (heartbeats - f64::from(count - 1)).abs() < 0.05,
+            "{count} members: {heartbeats} messages per member per period"
+        );
     }
 }
 
@@ -180,26 +200,37 @@ fn per_member_message_load_is_independent_of_group_size() {
 fn updates_disseminate_in_logarithmic_time() {
     let periods = |count: u32| {
         let config = "period = \"1s\", suspicion = \"none\", phase = \"together\", indirect = 0";
-        let kill = cue("5s", "{ kill = { node = \"m-1\" } }");
-        let mut all = Vec::new();
+        let kill = scheduled_action("5s", "{ kill = { node = \"m-1\" } }");
+        let mut times = Vec::new();
         for seed in 1..=12 {
-            let (run, records) = run(&group(count, config, &kill), seed, 40);
-            let heard = |record: &&Record| {
-                matches!(record.what, What::Fact(Fact::Believes { node: NodeId(0), standing: Standing::Faulty, .. }))
+            let (run, records) = run(&member_group(count, config, &kill), seed, 40);
+            let is_failure_update = |record: &&Record| {
+                matches!(
+                    record.what,
+                    RecordKind::Fact(Event::Believes { node: NodeId(0), standing: MemberStatus::Faulty, .. })
+                )
             };
-            let at: Vec<u64> = records.iter().filter(heard).map(|record| record.at.0).collect();
-            assert_eq!(at.len() as u32, count - 1, "seed {seed}: the update reaches all {count} members: {:?}", told(&run));
-            all.push((at[at.len() - 1] - at[0]) as f64 / 1e6);
+            let arrivals: Vec<u64> = records.iter().filter(is_failure_update).map(|record| record.at.0).collect();
+            assert_eq!(
+                arrivals.len() as u32,
+                count - 1,
+                "seed {seed}: the update reaches all {count} members: {:?}",
+                violation_messages(&run)
+            );
+            times.push((arrivals[arrivals.len() - 1] - arrivals[0]) as f64 / 1e6);
         }
-        mean(&all).0
+        mean_and_margin(&times).0
     };
-    let all: Vec<f64> = [8, 16, 32, 64, 128].into_iter().map(periods).collect();
-    println!("periods to reach all of 8, 16, 32, 64, 128 members: {all:?}");
+    let times: Vec<f64> = [8, 16, 32, 64, 128].into_iter().map(periods).collect();
+    println!("periods to reach all of 8, 16, 32, 64, 128 members: {times:?}");
     // Updates travel on both the ping and the ack, so the informed members double every half period.
-    for (count, pair) in [16, 32, 64, 128].into_iter().zip(all.windows(2)) {
+    for (count, pair) in [16, 32, 64, 128].into_iter().zip(times.windows(2)) {
         assert!(pair[1] - pair[0] < 1.5, "doubling to {count} members: {pair:?}");
     }
-    assert!(all[4] < 7.0 && all[4] < 4.0 * all[0], "16 times the members take less than 4 times as long: {all:?}");
+    assert!(
+        times[4] < 7.0 && times[4] < 4.0 * times[0],
+        "16 times the members take less than 4 times as long: {times:?}"
+    );
 }
 
 /// One of n members crashes. In each period each of the others pings any of the n − 1 others, so the periods until
@@ -209,31 +240,31 @@ fn updates_disseminate_in_logarithmic_time() {
 fn crash_detection_time_matches_the_swim_paper() {
     for (count, runs, published) in [(10, 600, 1.530_080), (55, 200, 1.573_432)] {
         let config = "period = \"1s\", order = \"random\", suspicion = \"none\", indirect = 0, phase = \"together\"";
-        let silent = group(count, config, &cue("3500ms", "{ kill = { node = \"m-1\" } }"))
+        let text = member_group(count, config, &scheduled_action("3500ms", "{ kill = { node = \"m-1\" } }"))
             .replace("checks = [\"membership\", \"messages\"]", "checks = []")
             .replace("{ median = \"20ms\", p99 = \"50ms\" }", "{ median = \"1ms\", p99 = \"2ms\" }");
-        let document = Rc::new(Document::from_toml(&silent).expect("it is in order"));
+        let document = Rc::new(Document::from_toml(&text).expect("it is in order"));
         let mut periods = Vec::new();
         for seed in 1..=runs {
             let mut run = Run::new(document.clone(), seed).expect("it is in order");
             let mut records = Vec::new();
-            while found(&records, Standing::Faulty).is_empty() {
+            while detections(&records, MemberStatus::Faulty).is_empty() {
                 records.clear();
                 run.step(&mut records);
             }
             // Periods begin just after whole seconds, so a ping unanswered at 4 s is detected at 5 s.
             periods.push((run.world.now().0 / 1_000_000 - 4) as f64);
         }
-        let (mean, error) = mean(&periods);
-        println!("n = {count}: {mean} ± {error} periods, published {published}");
-        assert!((mean - published).abs() < error, "n = {count}: {mean} ± {error}");
+        let (mean, margin) = mean_and_margin(&periods);
+        println!("n = {count}: {mean} ± {margin} periods, published {published}");
+        assert!((mean - published).abs() < margin, "n = {count}: {mean} ± {margin}");
     }
 }
 
 /// Returns a document's transcript, filtered to the relevant records.
 fn transcript(text: &str, arguments: &[&str]) -> String {
     let kinds = "sent,lost,crashed,paused,resumed,cut,healed,suspected,declared,learned,refuted,incarnated";
-    binary::traced(text, &[&["--kind", kinds], arguments].concat())
+    binary::trace(text, &[&["--kind", kinds], arguments].concat())
 }
 
 macro_rules! compare {
@@ -247,70 +278,80 @@ macro_rules! compare {
 }
 
 /// Five members with constant delays.
-fn five(config: &str, acts: &str) -> String {
-    group(5, &format!("period = \"1s\", timeout = \"300ms\", patience = 1, {config}"), acts)
+fn five_members(config: &str, actions: &str) -> String {
+    member_group(5, &format!("period = \"1s\", timeout = \"300ms\", patience = 1, {config}"), actions)
         .replace("delay.lognormal = { median = \"20ms\", p99 = \"50ms\" }", "delay.constant = \"10ms\"")
 }
 
 #[test]
 fn transcript_of_a_crash() {
-    let text = five("", &cue("2s", "{ kill = { node = \"m-3\" } }"));
+    let text = five_members("", &scheduled_action("2s", "{ kill = { node = \"m-3\" } }"));
     compare!("crash", transcript(&text, &["--from", "2s", "--until", "7s"]));
 }
 
 #[test]
 fn transcript_of_a_pause_and_refutation() {
-    let acts = cue("2s", "{ pause = { node = \"m-3\" } }") + &cue("4200ms", "{ resume = { node = \"m-3\" } }");
-    compare!("refuted", transcript(&five("", &acts), &["--from", "2s", "--until", "5s"]));
+    let actions = scheduled_action("2s", "{ pause = { node = \"m-3\" } }")
+        + &scheduled_action("4200ms", "{ resume = { node = \"m-3\" } }");
+    compare!("refuted", transcript(&five_members("", &actions), &["--from", "2s", "--until", "5s"]));
 }
 
 #[test]
 fn transcript_of_an_indirect_probe_around_a_cut_link() {
-    let acts = cue("2s", "{ cut = { between = [\"m-2\", \"m-3\"] } }");
-    compare!("indirect", transcript(&five("indirect = 2", &acts), &["--from", "2s", "--until", "5s"]));
+    let actions = scheduled_action("2s", "{ cut = { between = [\"m-2\", \"m-3\"] } }");
+    compare!("indirect", transcript(&five_members("indirect = 2", &actions), &["--from", "2s", "--until", "5s"]));
 }
 
 #[test]
 fn transcript_of_a_member_rejoining_after_being_declared_failed() {
-    let acts = cue("2s", "{ isolate = { node = \"m-3\" } }") + &cue("9s", "{ rejoin = { node = \"m-3\" } }");
-    compare!("comes-back", transcript(&five("", &acts), &["--from", "9s", "--until", "14s", "--node", "m-3"]));
+    let actions = scheduled_action("2s", "{ isolate = { node = \"m-3\" } }")
+        + &scheduled_action("9s", "{ rejoin = { node = \"m-3\" } }");
+    compare!(
+        "comes-back",
+        transcript(&five_members("", &actions), &["--from", "9s", "--until", "14s", "--node", "m-3"])
+    );
 }
 
 /// Six gossiping nodes with constant delays.
-fn six(config: &str, acts: &str) -> String {
+fn six_peers(config: &str, actions: &str) -> String {
     format!(
         "name = \"six\"\ntitle = \"Six\"\nlength = \"60s\"\nchecks = [\"rumour\", \"messages\"]\n\
          [[groups]]\nname = \"peers\"\nprefix = \"p\"\nkind = \"peer\"\ncount = 6\nconfig = {{ starts = true, \
-         stop = \"counter\", {config} }}\n[[links]]\nbetween = [\"peers\", \"peers\"]\ndelay.constant = \"10ms\"\n{acts}"
+         stop = \"counter\", {config} }}\n[[links]]\nbetween = [\"peers\", \"peers\"]\ndelay.constant = \"10ms\"\n{actions}"
     )
 }
 
 /// Returns the transcript of a gossip run.
-fn rumours(text: &str, until: &str) -> String {
+fn gossip_transcript(text: &str, until: &str) -> String {
     let kinds = "sent,lost,cut,healed,published,deleted,learnt,lost-interest";
-    binary::traced(text, &["--kind", kinds, "--until", until])
+    binary::trace(text, &["--kind", kinds, "--until", until])
 }
 
 #[test]
 fn anti_entropy_repairs_what_gossip_missed() {
-    compare!("rumour", rumours(&six("k = 1, exchange = \"9s\"", ""), "12s"));
+    compare!("rumour", gossip_transcript(&six_peers("k = 1, exchange = \"9s\"", ""), "12s"));
 }
 
 #[test]
 fn tombstone_prevents_resurrection_of_a_deleted_value() {
-    let acts = cue("7s", "{ isolate = { node = \"p-4\" } }") + &cue("14s", "{ rejoin = { node = \"p-4\" } }");
-    let text = six("k = 3, exchange = \"5s\", ends = \"8s\"", &acts);
-    compare!("death-certificate", rumours(&text, "20s"));
-    let (held, _) = run(&text, 1, 60);
-    assert_eq!(told(&held), Vec::<String>::new());
-    let (broken, _) = run(&text.replace("ends =", "deletion = \"nothing\", ends ="), 1, 60);
-    assert!(told(&broken)[0].starts_with("resurrected item: p-1"), "{:?}", told(&broken));
+    let actions = scheduled_action("7s", "{ isolate = { node = \"p-4\" } }")
+        + &scheduled_action("14s", "{ rejoin = { node = \"p-4\" } }");
+    let text = six_peers("k = 3, exchange = \"5s\", ends = \"8s\"", &actions);
+    compare!("death-certificate", gossip_transcript(&text, "20s"));
+    let (with_tombstones, _) = run(&text, 1, 60);
+    assert_eq!(violation_messages(&with_tombstones), Vec::<String>::new());
+    let (without_tombstones, _) = run(&text.replace("ends =", "deletion = \"nothing\", ends ="), 1, 60);
+    assert!(
+        violation_messages(&without_tombstones)[0].starts_with("resurrected item: p-1"),
+        "{:?}",
+        violation_messages(&without_tombstones)
+    );
 }
 
 /// Returns which tasks of a built-in lesson are complete, step by step, after running these scheduled events.
-fn ticked(text: &str, cues: &str) -> Vec<Vec<bool>> {
-    let place = text.find("# ------").expect("a separator between tables");
-    let text = format!("{}{cues}\n{}", &text[..place], &text[place..]);
+fn completed_tasks(text: &str, triggers: &str) -> Vec<Vec<bool>> {
+    let offset = text.find("# ------").expect("a separator between tables");
+    let text = format!("{}{triggers}\n{}", &text[..offset], &text[offset..]);
     let document = Document::from_toml(&text).unwrap_or_else(|problems| panic!("{problems:?}"));
     let steps = document.lesson.as_ref().map_or(0, |lesson| lesson.steps.len());
     let (run, _) = run(&text, document.seed, 60);
@@ -319,27 +360,32 @@ fn ticked(text: &str, cues: &str) -> Vec<Vec<bool>> {
 
 #[test]
 fn gossip_and_failure_detector_lesson_tasks_can_be_completed() {
-    let rumours = include_str!("../../../static/scenarios/gossip.toml");
-    let turn =
-        |at: &str, dial: &str, value: &str| cue(at, &format!("{{ dial = {{ dial = \"{dial}\", value = {value} }} }}"));
-    assert_eq!(ticked(rumours, "")[0], [true, true]);
-    let cold = turn("100ms", "exchange", "\"0s\"") + &turn("110ms", "k", "1");
-    assert_eq!(ticked(rumours, &cold)[1], [true, true]);
-    for way in ["pull", "push-pull", "flood"] {
-        assert_eq!(ticked(rumours, &turn("100ms", "spreading", &format!("\"{way}\"")))[2], [true, true], "{way}");
+    let gossip = include_str!("../../../static/scenarios/gossip.toml");
+    let set_parameter = |at: &str, parameter: &str, value: &str| {
+        scheduled_action(at, &format!("{{ dial = {{ dial = \"{parameter}\", value = {value} }} }}"))
+    };
+    assert_eq!(completed_tasks(gossip, "")[0], [true, true]);
+    let weak_gossip = set_parameter("100ms", "exchange", "\"0s\"") + &set_parameter("110ms", "k", "1");
+    assert_eq!(completed_tasks(gossip, &weak_gossip)[1], [true, true]);
+    for mode in ["pull", "push-pull", "flood"] {
+        assert_eq!(
+            completed_tasks(gossip, &set_parameter("100ms", "spreading", &format!("\"{mode}\"")))[2],
+            [true, true],
+            "{mode}"
+        );
     }
-    assert_eq!(ticked(rumours, "")[3], [true, false]);
-    assert_eq!(ticked(rumours, &turn("10s", "deletion", "\"nothing\""))[3], [true, true]);
-    let away = turn("5s", "every", "\"5s\"")
-        + &cue("6s", "{ isolate = { node = \"peer-4\" } }")
-        + &cue("15s", "{ rejoin = { node = \"peer-4\" } }");
-    assert_eq!(ticked(rumours, &away)[4], [true, true]);
+    assert_eq!(completed_tasks(gossip, "")[3], [true, false]);
+    assert_eq!(completed_tasks(gossip, &set_parameter("10s", "deletion", "\"nothing\""))[3], [true, true]);
+    let isolation = set_parameter("5s", "every", "\"5s\"")
+        + &scheduled_action("6s", "{ isolate = { node = \"peer-4\" } }")
+        + &scheduled_action("15s", "{ rejoin = { node = \"peer-4\" } }");
+    assert_eq!(completed_tasks(gossip, &isolation)[4], [true, true]);
 
     let detectors = include_str!("../../../static/scenarios/detectors.toml");
-    let untouched = ticked(detectors, "");
-    assert_eq!([&untouched[0][..], &untouched[1], &untouched[2]], [&[true][..], &[true, false], &[true]]);
+    let defaults = completed_tasks(detectors, "");
+    assert_eq!([&defaults[0][..], &defaults[1], &defaults[2]], [&[true][..], &[true, false], &[true]]);
     // With a larger margin, the accrual detector tolerates the delay.
-    assert_eq!(ticked(detectors, &turn("12s", "deviation", "\"200ms\""))[1], [false, true]);
-    assert_eq!(untouched[3], [false]);
-    assert_eq!(ticked(detectors, &turn("5s", "missed", "1"))[3], [true]);
+    assert_eq!(completed_tasks(detectors, &set_parameter("12s", "deviation", "\"200ms\""))[1], [false, true]);
+    assert_eq!(defaults[3], [false]);
+    assert_eq!(completed_tasks(detectors, &set_parameter("5s", "missed", "1"))[3], [true]);
 }

@@ -2,8 +2,7 @@
 
 mod architecture;
 mod chat;
-mod chat_storm;
-mod commit;
+mod chat_random_faults;
 mod figures;
 mod figures_agree;
 mod figures_net;
@@ -12,11 +11,12 @@ mod figures_proto;
 mod figures_store;
 mod figures_tele;
 mod figures_time;
-mod foca;
 mod leases;
 mod lesson_faults;
 mod membership;
 mod raft;
 mod redundancy;
 mod replication;
+mod swim_differential;
 mod traffic;
+mod two_phase_commit;

@@ -6,15 +6,15 @@ use std::rc::Rc;
 
 use crate::shared::{binary, golden};
 use faultline::common::state_machine::{Command, Member};
-use faultline::model::{Fact, Message as Said, Record, Step, What};
+use faultline::model::{Event, Message as Said, OpPhase, Record, RecordKind};
 use faultline::scenario::{Document, Run};
-use faultline::sim::{Micros, NodeId, Port, Purpose, Stream, Time};
+use faultline::sim::{Micros, NodeId, Port, RngPurpose, RngStream, Time};
 use faultline::systems::raft::protocol::{
-    Entry, Log, Message, Mistake, Reads, Role, Rules, Server, Snapshot, Store, Timer, Write,
+    Entry, InjectedBug, Log, Message, RaftConfig, ReadMode, Role, Server, Snapshot, Store, Timer, Write,
 };
 
 /// A client and servers with constant delays: 10 ms links, 2 ms writes, and no service time.
-fn small(servers: u32, client: &str, server: &str, cues: &str) -> String {
+fn cluster(servers: u32, client: &str, server: &str, triggers: &str) -> String {
     format!(
         r#"
 name = "small-raft"
@@ -41,7 +41,7 @@ delay.constant = "10ms"
 [[links]]
 between = ["servers", "servers"]
 delay.constant = "10ms"
-{cues}
+{triggers}
 "#
     )
 }
@@ -49,7 +49,7 @@ delay.constant = "10ms"
 /// Returns the transcript of a document that violates no property.
 #[track_caller]
 fn transcript(document: &str, arguments: &[&str]) -> String {
-    let text = binary::traced(document, arguments);
+    let text = binary::trace(document, arguments);
     let mut run =
         Run::new(Rc::new(Document::from_toml(document).expect("it is right")), 1).expect("it has no problems");
     run.run_until(Time(10_000_000), &mut ());
@@ -72,7 +72,7 @@ macro_rules! compare {
 #[test]
 fn transcript_of_a_split_vote() {
     let config = r#"election_min = "150ms", election_max = "170ms", pre_vote = false"#;
-    let document = small(4, "rate = 0.0", config, "");
+    let document = cluster(4, "rate = 0.0", config, "");
     compare!("split-vote", transcript(&document, &["--from", "100ms", "--until", "370ms", "--node", "servers"]));
 }
 
@@ -80,7 +80,7 @@ fn transcript_of_a_split_vote() {
 /// leader is elected, and the entries are discarded when the partition heals.
 #[test]
 fn transcript_of_a_partitioned_leader_with_uncommitted_entries() {
-    let cues = r#"
+    let triggers = r#"
 [[cues]]
 at = "500ms"
 then = [{ partition = { sides = [["server-1"], ["server-2", "server-3"]] } }]
@@ -90,7 +90,7 @@ then = [{ heal-all = {} }]
 "#;
     let client =
         r#"rate = 20.0, reads = 0.2, compares = 0.0, asks = "last", timeout = "80ms", attempts = 8, pause = "30ms""#;
-    let document = small(3, client, "check_quorum = false, reads = \"log\"", cues);
+    let document = cluster(3, client, "check_quorum = false, reads = \"log\"", triggers);
     compare!("cut-off", transcript(&document, &["--from", "500ms", "--until", "930ms"]));
 }
 
@@ -98,7 +98,7 @@ then = [{ heal-all = {} }]
 /// the next leader has it too, and commits it.
 #[test]
 fn transcript_of_a_leader_crash_during_a_membership_change() {
-    let cues = r#"
+    let triggers = r#"
 [[cues]]
 at = "1s"
 then = [{ add = { what = "servers" } }]
@@ -109,14 +109,14 @@ then = [{ kill = { node = "server-1" } }]
 at = "1500ms"
 then = [{ restart = { node = "server-1" } }]
 "#;
-    let document = small(3, "rate = 0.0", "", cues);
+    let document = cluster(3, "rate = 0.0", "", triggers);
     compare!("membership", transcript(&document, &["--from", "1090ms", "--until", "1850ms", "--node", "servers"]));
 }
 
 /// A server was down while the others compacted the entries that it lacks.
 #[test]
 fn transcript_of_a_snapshot_installation() {
-    let cues = r#"
+    let triggers = r#"
 [[cues]]
 at = "500ms"
 then = [{ kill = { node = "server-1" } }]
@@ -125,42 +125,42 @@ at = "1s"
 then = [{ restart = { node = "server-1" } }]
 "#;
     let client = r#"rate = 20.0, reads = 0.0, compares = 0.0, asks = "last", timeout = "80ms", attempts = 8"#;
-    let document = small(3, client, "compaction = 5", cues);
+    let document = cluster(3, client, "compaction = 5", triggers);
     compare!("snapshot", transcript(&document, &["--from", "990ms", "--until", "1250ms"]));
 }
 
 /// The user requests a transfer. The leader brings the target up to date and has it start an election at once.
 #[test]
 fn transcript_of_a_leadership_transfer() {
-    let cues = r#"
+    let triggers = r#"
 [[cues]]
 at = "1s"
 then = [{ set = { node = "server-2", field = "wish", value = "lead" } }]
 "#;
     let client = r#"rate = 20.0, reads = 0.5, asks = "last", timeout = "80ms", attempts = 8"#;
-    compare!("transfer", transcript(&small(3, client, "", cues), &["--from", "980ms", "--until", "1120ms"]));
+    compare!("transfer", transcript(&cluster(3, client, "", triggers), &["--from", "980ms", "--until", "1120ms"]));
 }
 
 /// A pending event for a server.
-enum Next {
-    Heard(NodeId, Message),
-    Due(Timer),
+enum Pending {
+    Delivery(NodeId, Message),
+    Timeout(Timer),
 }
 
 /// A server's mock port. Messages take 0.2 ms, and writes take 4 ms each, in sequence.
-struct Desk {
+struct MockPort {
     id: NodeId,
     now: Time,
-    luck: Stream,
-    disk: Time,
-    out: Vec<(Time, NodeId, Next)>,
+    rng: RngStream,
+    disk_free_at: Time,
+    outbox: Vec<(Time, NodeId, Pending)>,
     timers: Vec<(Timer, Time)>,
 }
 
-const HOP: Micros = Micros(200);
-const DISK: Micros = Micros::ms(4);
+const LINK_DELAY: Micros = Micros(200);
+const WRITE_LATENCY: Micros = Micros::ms(4);
 
-impl Port for Desk {
+impl Port for MockPort {
     type Message = Message;
     type Timer = Timer;
     type Write = Write;
@@ -170,25 +170,25 @@ impl Port for Desk {
     fn now(&self) -> Time {
         self.now
     }
-    fn rng(&mut self) -> &mut Stream {
-        &mut self.luck
+    fn rng(&mut self) -> &mut RngStream {
+        &mut self.rng
     }
     fn send(&mut self, to: NodeId, message: Message) {
-        self.out.push((self.now + HOP, to, Next::Heard(self.id, message)));
+        self.outbox.push((self.now + LINK_DELAY, to, Pending::Delivery(self.id, message)));
     }
-    fn set(&mut self, timer: Timer, span: Micros) {
+    fn set(&mut self, timer: Timer, delay: Micros) {
         self.cancel(&timer);
-        self.timers.push((timer, self.now + span));
-        self.out.push((self.now + span, self.id, Next::Due(timer)));
+        self.timers.push((timer, self.now + delay));
+        self.outbox.push((self.now + delay, self.id, Pending::Timeout(timer)));
     }
     fn cancel(&mut self, timer: &Timer) {
         self.timers.retain(|(set, _)| set != timer);
     }
-    fn persist(&mut self, _: Write, done: Option<Timer>) {
-        self.disk = self.disk.max(self.now) + DISK;
-        if let Some(timer) = done {
-            self.timers.push((timer, self.disk));
-            self.out.push((self.disk, self.id, Next::Due(timer)));
+    fn persist(&mut self, _: Write, on_done: Option<Timer>) {
+        self.disk_free_at = self.disk_free_at.max(self.now) + WRITE_LATENCY;
+        if let Some(timer) = on_done {
+            self.timers.push((timer, self.disk_free_at));
+            self.outbox.push((self.disk_free_at, self.id, Pending::Timeout(timer)));
         }
     }
     fn note(&mut self, _: String) {}
@@ -196,40 +196,46 @@ impl Port for Desk {
 
 /// Returns the time from the old leader's last heartbeat to the new leader's first. The 4 survivors have different
 /// logs, so only 2 of them can be elected.
-fn elected_after(rules: &Rules, trial: u64) -> Time {
-    let founders: Rc<[Member]> = (0..5).map(|node| Member { node: NodeId(node), life: 0 }).collect();
-    let snapshot = Rc::new(Snapshot { members: founders, ..Snapshot::default() });
-    let mut queue: BTreeMap<(Time, u64), (NodeId, Next)> = BTreeMap::new();
-    let (mut seats, mut count) = (Vec::new(), 0);
+fn election_time(config: &RaftConfig, trial: u64) -> Time {
+    let members: Rc<[Member]> = (0..5).map(|node| Member { node: NodeId(node), life: 0 }).collect();
+    let snapshot = Rc::new(Snapshot { members, ..Snapshot::default() });
+    let mut queue: BTreeMap<(Time, u64), (NodeId, Pending)> = BTreeMap::new();
+    let (mut servers, mut seq) = (Vec::new(), 0);
     for id in 0..4u32 {
         let entries = vec![Entry::new(1, Command::Noop); id as usize + 1];
         let store = Store { used: true, term: 1, log: Log::new(snapshot.clone(), entries), ..Store::default() };
-        let luck = Stream::new(trial, Purpose::Node(id));
-        let mut desk =
-            Desk { id: NodeId(id), now: Time::ZERO, luck, disk: Time::ZERO, out: Vec::new(), timers: Vec::new() };
+        let rng = RngStream::new(trial, RngPurpose::Node(id));
+        let mut port = MockPort {
+            id: NodeId(id),
+            now: Time::ZERO,
+            rng,
+            disk_free_at: Time::ZERO,
+            outbox: Vec::new(),
+            timers: Vec::new(),
+        };
         // Start in the state right after a heartbeat.
-        let server = Server::boot(&mut desk, rules, &store, &[]);
-        seats.push((server, desk));
+        let server = Server::boot(&mut port, config, &store, &[]);
+        servers.push((server, port));
     }
     loop {
-        for (_, desk) in &mut seats {
-            for (at, to, next) in desk.out.drain(..).filter(|(_, to, _)| to.0 < 4) {
-                count += 1;
-                queue.insert((at, count), (to, next));
+        for (_, port) in &mut servers {
+            for (at, to, event) in port.outbox.drain(..).filter(|(_, to, _)| to.0 < 4) {
+                seq += 1;
+                queue.insert((at, seq), (to, event));
             }
         }
-        let ((now, _), (id, next)) = queue.pop_first().expect("an election timer is pending");
+        let ((now, _), (id, event)) = queue.pop_first().expect("an election timer is pending");
         if now > Time(60_000_000) {
             return now;
         }
-        let (server, desk) = &mut seats[id.0 as usize];
-        desk.now = now;
-        match next {
-            Next::Heard(from, message) => server.on_message(desk, rules, from, message),
-            Next::Due(timer) => {
-                let Some(place) = desk.timers.iter().position(|set| *set == (timer, now)) else { continue };
-                desk.timers.remove(place);
-                server.on_timer(desk, rules, timer);
+        let (server, port) = &mut servers[id.0 as usize];
+        port.now = now;
+        match event {
+            Pending::Delivery(from, message) => server.on_message(port, config, from, message),
+            Pending::Timeout(timer) => {
+                let Some(index) = port.timers.iter().position(|set| *set == (timer, now)) else { continue };
+                port.timers.remove(index);
+                server.on_timer(port, config, timer);
             }
         }
         if matches!(server.role(), Role::Leader(_)) {
@@ -241,24 +247,24 @@ fn elected_after(rules: &Rules, trial: u64) -> Time {
 
 /// Returns the sorted leaderless times of 1000 trials, in ms. The leader crashes at random between two heartbeats.
 fn downtimes(min: u64, max: u64) -> Vec<f64> {
-    let rules = Rules {
+    let config = RaftConfig {
         election_min: Micros::ms(min),
         election_max: Micros::ms(max),
         heartbeat: Micros(min * 500),
         pre_vote: false,
         check_quorum: false,
-        reads: Reads::Log,
+        reads: ReadMode::Log,
         batch: 64,
         compaction: 1_000,
-        mistake: Mistake::None,
+        mistake: InjectedBug::None,
     };
-    let one = |trial: u64| {
-        let crashed = Stream::new(trial, Purpose::Faults).unit() * min as f64 / 2.0;
-        elected_after(&rules, trial).0 as f64 / 1000.0 - crashed
+    let downtime = |trial: u64| {
+        let crashed = RngStream::new(trial, RngPurpose::Faults).unit() * min as f64 / 2.0;
+        election_time(&config, trial).0 as f64 / 1000.0 - crashed
     };
-    let mut all: Vec<f64> = (0..1_000).map(one).collect();
-    all.sort_by(f64::total_cmp);
-    all
+    let mut times: Vec<f64> = (0..1_000).map(downtime).collect();
+    times.sort_by(f64::total_cmp);
+    times
 }
 
 /// Ongaro and Ousterhout 2014, figure 16: medians in milliseconds, by the range of the election timeout.
@@ -267,11 +273,11 @@ fn election_times_match_the_raft_paper() {
     for (min, max, published) in
         [(150, 175, 141.0), (150, 200, 146.5), (150, 300, 171.3), (25, 50, 43.0), (50, 100, 66.7), (100, 200, 120.1)]
     {
-        let all = downtimes(min, max);
-        let (median, mean) = (all[500], all.iter().sum::<f64>() / 1000.0);
+        let times = downtimes(min, max);
+        let (median, mean) = (times[500], times.iter().sum::<f64>() / 1000.0);
         println!(
             "{min} to {max} ms: median {median:.1}, published {published}, mean {mean:.1}, longest {:.0}",
-            all[999]
+            times[999]
         );
         assert!((median / published - 1.0).abs() < 0.1, "{min} to {max} ms: {median:.1}, published {published}");
     }
@@ -288,25 +294,23 @@ fn election_times_match_the_raft_paper() {
 fn write_costs_two_messages_per_follower() {
     let client = r#"rate = 5.0, reads = 0.0, compares = 0.0, asks = "last", attempts = 1000, timeout = "20s""#;
     let server = r#"election_min = "10s", election_max = "12s", compaction = 1000"#;
-    let text = small(5, client, server, "").replace("heartbeat = \"60ms\"", "heartbeat = \"5s\"");
+    let text = cluster(5, client, server, "").replace("heartbeat = \"60ms\"", "heartbeat = \"5s\"");
     let mut run = Run::new(Rc::new(Document::from_toml(&text).expect("it is right")), 1).expect("it has no problems");
     let mut records: Vec<Record> = Vec::new();
     run.run_until(Time(60_000_000), &mut records);
-    let sent = |is: fn(&Message) -> bool| {
-        let of =
-            |record: &&Record| matches!(&record.what, What::Sent { message: Said::Raft(message), .. } if is(message));
-        records.iter().filter(of).count()
+    let sent = |is_match: fn(&Message) -> bool| {
+        let count = |record: &&Record| matches!(&record.what, RecordKind::Sent { message: Said::Raft(message), .. } if is_match(message));
+        records.iter().filter(count).count()
     };
     let entries = sent(|message| matches!(message, Message::AppendEntries { entries, .. } if !entries.is_empty()));
     let replies = sent(|message| matches!(message, Message::AppendEntriesReply { beat: false, .. }));
-    let of = |step: Step| {
-        let is =
-            |record: &&Record| matches!(&record.what, What::Fact(Fact::Operation { step: told, .. }) if *told == step);
-        records.iter().filter(is).count()
+    let count = |step: OpPhase| {
+        let is_match = |record: &&Record| matches!(&record.what, RecordKind::Fact(Event::Operation { step: actual, .. }) if *actual == step);
+        records.iter().filter(is_match).count()
     };
-    let done = of(Step::Ok);
-    assert!(done > 100 && of(Step::Invoke) <= done + 1);
+    let completed = count(OpPhase::Ok);
+    assert!(completed > 100 && count(OpPhase::Invoke) <= completed + 1);
     // The leader's no-op entry costs the same. The last write may still be in flight.
-    assert!((4 * (done + 1)..=4 * (done + 2)).contains(&entries), "{entries} of {done}");
-    assert!((4 * (done + 1)..=4 * (done + 2)).contains(&replies), "{replies} of {done}");
+    assert!((4 * (completed + 1)..=4 * (completed + 2)).contains(&entries), "{entries} of {completed}");
+    assert!((4 * (completed + 1)..=4 * (completed + 2)).contains(&replies), "{replies} of {completed}");
 }

@@ -4,15 +4,15 @@ use std::process::Command;
 use std::rc::Rc;
 
 use crate::shared::golden;
-use faultline::model::{Fact, Record, What};
-use faultline::scenario::{Act, FaultPlan, Run, Sink, Tree, builtin, schema};
+use faultline::model::{Event, Record, RecordKind};
+use faultline::scenario::{FaultPlan, Run, SimAction, Sink, Tree, builtin, schema};
 use faultline::sim::{Time, Value};
 
 /// Returns the CLI's output.
-fn said(arguments: &[&str]) -> String {
+fn stdout(arguments: &[&str]) -> String {
     let output = Command::new(env!("CARGO_BIN_EXE_faultline")).args(arguments).output().expect("the binary runs");
-    let told = String::from_utf8(output.stderr).expect("UTF-8");
-    assert!(told.is_empty(), "{arguments:?}: {told}");
+    let stderr = String::from_utf8(output.stderr).expect("UTF-8");
+    assert!(stderr.is_empty(), "{arguments:?}: {stderr}");
     String::from_utf8(output.stdout).expect("UTF-8")
 }
 
@@ -21,32 +21,33 @@ fn secs(n: u64) -> Time {
 }
 
 /// Runs a built-in scenario with these parameters until the given time.
-fn run(name: &str, dials: &[(&str, Value)], seed: u64, until: u64) -> (Run, Vec<Record>) {
-    faulted(name, dials, "[]", seed, until)
+fn run(name: &str, parameters: &[(&str, Value)], seed: u64, until: u64) -> (Run, Vec<Record>) {
+    run_with_faults(name, parameters, "[]", seed, until)
 }
 
 /// Returns the violated properties.
-fn broken(run: &Run) -> Vec<String> {
-    let mut names: Vec<String> = run.violations().iter().map(|broken| broken.check.to_string()).collect();
+fn violated_checks(run: &Run) -> Vec<String> {
+    let mut names: Vec<String> = run.violations().iter().map(|violation| violation.check.to_string()).collect();
     names.sort();
     names.dedup();
     names
 }
 
 /// Counts the samples of a metric.
-fn measured(records: &[Record], name: &str) -> usize {
-    let is = |record: &&Record| matches!(record.what, What::Measure { name: of, .. } if of == name);
-    records.iter().filter(is).count()
+fn count_samples(records: &[Record], name: &str) -> usize {
+    let is_match = |record: &&Record| matches!(record.what, RecordKind::Measure { name: metric, .. } if metric == name);
+    records.iter().filter(is_match).count()
 }
 
 #[test]
 fn load_aware_balancing_avoids_a_slow_server() {
-    for (policy, looks) in [("peak-ewma", true), ("least-connections", true), ("round-robin", false), ("random", false)]
+    for (policy, is_load_aware) in
+        [("peak-ewma", true), ("least-connections", true), ("round-robin", false), ("random", false)]
     {
         for seed in 1..=4 {
             let (run, _) = run("balancing", &[("choice", Value::text(policy))], seed, 60);
-            let expected: &[&str] = if looks { &[] } else { &["nobody-waits-long"] };
-            assert_eq!(broken(&run), expected, "{policy}, seed {seed}");
+            let expected: &[&str] = if is_load_aware { &[] } else { &["nobody-waits-long"] };
+            assert_eq!(violated_checks(&run), expected, "{policy}, seed {seed}");
         }
     }
 }
@@ -55,78 +56,79 @@ fn load_aware_balancing_avoids_a_slow_server() {
 fn retry_storm_persists_without_mitigation() {
     let number = |name, value: f64| (name, Value::Number(value));
     let text = |name, value: &str| (name, Value::text(value));
-    let off = || number("ratio", 0.0);
+    let no_budget = || number("ratio", 0.0);
     let cases = [
         (vec![], true),
-        (vec![off()], false),
+        (vec![no_budget()], false),
         (vec![number("ratio", 0.4)], false),
-        (vec![off(), number("retries", 0.0)], true),
-        (vec![off(), number("breaker", 5.0)], true),
-        (vec![off(), text("deadline", "1s")], true),
-        (vec![off(), number("limit", 25.0)], true),
-        (vec![off(), number("longest", 20.0)], true),
-        (vec![off(), text("target", "200ms")], true),
-        (vec![off(), number("lifo", 20.0)], true),
+        (vec![no_budget(), number("retries", 0.0)], true),
+        (vec![no_budget(), number("breaker", 5.0)], true),
+        (vec![no_budget(), text("deadline", "1s")], true),
+        (vec![no_budget(), number("limit", 25.0)], true),
+        (vec![no_budget(), number("longest", 20.0)], true),
+        (vec![no_budget(), text("target", "200ms")], true),
+        (vec![no_budget(), number("lifo", 20.0)], true),
         // Backoff only spreads the storm out, and a window only moves the queue.
-        (vec![off(), text("backoff", "exponential")], false),
-        (vec![off(), number("window", 20.0)], false),
+        (vec![no_budget(), text("backoff", "exponential")], false),
+        (vec![no_budget(), number("window", 20.0)], false),
     ];
-    for (dials, ends) in cases {
+    for (parameters, recovers) in cases {
         for seed in 1..=3 {
-            let (run, _) = run("overload", &dials, seed, 45);
-            let expected: &[&str] = if ends { &[] } else { &["well-again"] };
-            assert_eq!(broken(&run), expected, "{dials:?}, seed {seed}");
+            let (run, _) = run("overload", &parameters, seed, 45);
+            let expected: &[&str] = if recovers { &[] } else { &["well-again"] };
+            assert_eq!(violated_checks(&run), expected, "{parameters:?}, seed {seed}");
         }
     }
 }
 
 /// Counts the messages acknowledged to clients from a start time on.
-struct Safe {
+struct AckCounter {
     from: Time,
     count: u64,
 }
 
-impl Sink for Safe {
+impl Sink for AckCounter {
     fn take(&mut self, record: Record) {
-        self.count += u64::from(record.at >= self.from && matches!(record.what, What::Fact(Fact::Accepted { .. })));
+        self.count +=
+            u64::from(record.at >= self.from && matches!(record.what, RecordKind::Fact(Event::Accepted { .. })));
     }
 }
 
 #[test]
-fn chat_survives_retries_at_fifty_times_the_load() {
+fn chat_keeps_its_properties_and_throughput_at_fifty_times_the_load() {
     // 300 clients send 450 messages/s and poll 100 times/s. The history leader handles 1000 requests/s, so not every
     // request can be retried. Half of the messages must get through.
-    for (name, least) in [("chat", 225), ("chat-pair", 0)] {
+    for (name, min_rate) in [("chat", 225), ("chat-pair", 0)] {
         let mut document = builtin(name).expect("it is there");
         document.groups.iter_mut().find(|group| group.name == "clients").expect("people").count = 300;
         let mut run = Run::new(Rc::new(document), 20260).expect("it has no problems");
-        let mut safe = Safe { from: secs(5), count: 0 };
-        run.run_until(secs(15), &mut safe);
-        assert!(broken(&run).is_empty(), "{name}: {:?}", run.violations().first());
-        assert!(safe.count >= least * 10, "{name}: {} acknowledged in 10 s", safe.count);
+        let mut acks = AckCounter { from: secs(5), count: 0 };
+        run.run_until(secs(15), &mut acks);
+        assert!(violated_checks(&run).is_empty(), "{name}: {:?}", run.violations().first());
+        assert!(acks.count >= min_rate * 10, "{name}: {} acknowledged in 10 s", acks.count);
     }
 }
 
 #[test]
 fn expired_requests_are_dropped_only_when_deadlines_are_enforced() {
-    let dials = [("ratio", Value::Number(0.0)), ("deadline", Value::text("1s"))];
-    let (_, records) = run("overload", &dials, 1, 45);
-    assert!(measured(&records, "too late") > 40, "requests held for over 1 s expire");
+    let parameters = [("ratio", Value::Number(0.0)), ("deadline", Value::text("1s"))];
+    let (_, records) = run("overload", &parameters, 1, 45);
+    assert!(count_samples(&records, "too late") > 40, "requests held for over 1 s expire");
     let mut document = builtin("overload").expect("it is there");
     let server = document.groups.iter_mut().find(|group| group.name == "server").expect("a server");
     server.config.insert("heed".to_owned(), Value::Flag(false));
     let mut run = Run::new(Rc::new(document), 1).expect("it has no problems");
     let mut records = Vec::new();
-    for (dial, value) in dials {
-        run.act(&Act::Dial { dial: dial.to_owned(), value }, &mut records).expect("it turns");
+    for (parameter, value) in parameters {
+        run.act(&SimAction::Dial { dial: parameter.to_owned(), value }, &mut records).expect("it turns");
     }
     run.run_until(secs(45), &mut records);
-    assert_eq!(measured(&records, "too late"), 0);
+    assert_eq!(count_samples(&records, "too late"), 0);
 }
 
 #[test]
 fn circuit_breaker_opens_half_opens_and_closes() {
-    let found = said(&[
+    let actual = stdout(&[
         "trace",
         "overload",
         "--set",
@@ -138,12 +140,13 @@ fn circuit_breaker_opens_half_opens_and_closes() {
         "--kind",
         "note,held,released",
     ]);
-    golden::compare("traffic/breaker.txt", include_str!("../../golden/traffic/breaker.txt"), &found);
+    golden::compare("traffic/breaker.txt", include_str!("../../golden/traffic/breaker.txt"), &actual);
 }
 
 /// Returns the built-in scenario with parameters and fault plans, as in swarm testing.
-fn faulted(name: &str, dials: &[(&str, Value)], plans: &str, seed: u64, until: u64) -> (Run, Vec<Record>) {
-    let settings: Vec<_> = dials.iter().map(|(dial, value)| ((*dial).to_owned(), value.clone())).collect();
+fn run_with_faults(name: &str, parameters: &[(&str, Value)], plans: &str, seed: u64, until: u64) -> (Run, Vec<Record>) {
+    let settings: Vec<_> =
+        parameters.iter().map(|(parameter, value)| ((*parameter).to_owned(), value.clone())).collect();
     let mut document = builtin(name).expect("it is there").with_settings(&settings).expect("dials");
     let plans: Vec<FaultPlan> = schema::read(&Tree::from_json(plans).expect("JSON")).expect("plans");
     document.plans.extend(plans);
@@ -153,22 +156,22 @@ fn faulted(name: &str, dials: &[(&str, Value)], plans: &str, seed: u64, until: u
     (run, records)
 }
 
-fn worked(records: &[Record]) -> usize {
-    records.iter().filter(|record| matches!(record.what, What::Fact(Fact::Worked { .. }))).count()
+fn count_processed(records: &[Record]) -> usize {
+    records.iter().filter(|record| matches!(record.what, RecordKind::Fact(Event::Worked { .. }))).count()
 }
 
-const TROUBLE: &str = r#"[
+const FAULT_PLANS: &str = r#"[
     {"faults": ["kill", "pause", "isolate"], "targets": ["queue", "ledger"], "every": "2s", "repair": "500ms"},
     {"faults": ["kill"], "targets": ["consumers"], "every": "2s", "repair": "3s", "most": 3}]"#;
 
 #[test]
 fn messages_take_effect_exactly_once_under_crashes() {
     for seed in 1..=10 {
-        let (run, records) = faulted("queue", &[], TROUBLE, seed, 70);
-        assert_eq!(broken(&run), [""; 0], "seed {seed}");
+        let (run, records) = run_with_faults("queue", &[], FAULT_PLANS, seed, 70);
+        assert_eq!(violated_checks(&run), [""; 0], "seed {seed}");
         // 180 messages would be sent in 70 s if the queue were always available.
-        assert!(worked(&records) > 50, "seed {seed}: {}", worked(&records));
-        assert!(measured(&records, "delivered again") > 0, "seed {seed}: a consumer crashes while processing");
+        assert!(count_processed(&records) > 50, "seed {seed}: {}", count_processed(&records));
+        assert!(count_samples(&records, "delivered again") > 0, "seed {seed}: a consumer crashes while processing");
     }
 }
 
@@ -180,23 +183,23 @@ fn lost_and_duplicated_messages_are_detected() {
         (vec![text("answers", "before-disk")], "at-least-once"),
         (vec![text("visibility", "500ms"), ("unique", Value::Flag(false))], "at-most-once"),
     ];
-    for (dials, check) in cases {
-        let found = (1..=10).filter(|seed| {
-            let (run, _) = faulted("queue", &dials, TROUBLE, *seed, 60);
-            let broken = broken(&run);
-            assert!(broken.iter().all(|name| name == check), "{dials:?}, seed {seed}: {broken:?}");
-            !broken.is_empty()
+    for (parameters, check) in cases {
+        let violating_seeds = (1..=10).filter(|seed| {
+            let (run, _) = run_with_faults("queue", &parameters, FAULT_PLANS, *seed, 60);
+            let violated = violated_checks(&run);
+            assert!(violated.iter().all(|name| name == check), "{parameters:?}, seed {seed}: {violated:?}");
+            !violated.is_empty()
         });
-        assert!(found.count() >= 3, "{dials:?}: too few seeds expose the bug");
+        assert!(violating_seeds.count() >= 3, "{parameters:?}: too few seeds expose the bug");
     }
 }
 
 #[test]
 fn poison_messages_go_to_the_dead_letter_queue() {
     let (run, records) = run("queue", &[("poison", Value::Number(10.0)), ("visibility", Value::text("2s"))], 1, 60);
-    assert_eq!(broken(&run), [""; 0], "a dead letter is not lost");
-    let (dead, done) = (measured(&records, "dead letters"), worked(&records));
-    assert!(dead >= 8 && done > 110, "{dead} dead letters, {done} processed");
+    assert_eq!(violated_checks(&run), [""; 0], "a dead letter is not lost");
+    let (dead, processed) = (count_samples(&records, "dead letters"), count_processed(&records));
+    assert!(dead >= 8 && processed > 110, "{dead} dead letters, {processed} processed");
 }
 
 #[test]
@@ -212,7 +215,7 @@ fn an_autoscaler_follows_the_load_and_loses_nothing() {
         // Scaling happens one server at a time, at most every 8 s.
         run.run_until(secs(160), &mut ());
         assert!((2..=6).contains(&servers(&run)), "seed {seed}: {}", servers(&run));
-        assert_eq!(broken(&run), [""; 0], "seed {seed}");
+        assert_eq!(violated_checks(&run), [""; 0], "seed {seed}");
     }
 }
 
@@ -223,14 +226,14 @@ fn autoscaler_misconfigurations_are_detected() {
         ("drain", Value::Flag(false), "nothing-lost"),
         ("announced", Value::Flag(false), "nothing-lost"),
     ];
-    for (dial, value, check) in cases {
-        let found = (1..=5).filter(|seed| {
-            let (run, _) = run("autoscaling", &[(dial, value.clone())], *seed, 110);
-            let broken = broken(&run);
-            assert!(broken.iter().all(|name| name == check), "{dial}, seed {seed}: {broken:?}");
-            !broken.is_empty()
+    for (parameter, value, check) in cases {
+        let violating_seeds = (1..=5).filter(|seed| {
+            let (run, _) = run("autoscaling", &[(parameter, value.clone())], *seed, 110);
+            let violated = violated_checks(&run);
+            assert!(violated.iter().all(|name| name == check), "{parameter}, seed {seed}: {violated:?}");
+            !violated.is_empty()
         });
-        assert!(found.count() >= 2, "{dial}: too few seeds expose the bug");
+        assert!(violating_seeds.count() >= 2, "{parameter}: too few seeds expose the bug");
     }
 }
 
@@ -240,8 +243,8 @@ fn cache_expiry_causes_a_stampede_unless_mitigated() {
         for seed in 1..=3 {
             let (run, records) = run("cache", &[("protection", Value::text(protection))], seed, 60);
             let expected: &[&str] = if protects { &[] } else { &["no-stampede"] };
-            assert_eq!(broken(&run), expected, "{protection}, seed {seed}");
-            assert!(measured(&records, "hits") > 2_000, "{protection}: the cache serves hits");
+            assert_eq!(violated_checks(&run), expected, "{protection}, seed {seed}");
+            assert!(count_samples(&records, "hits") > 2_000, "{protection}: the cache serves hits");
         }
     }
 }
@@ -251,32 +254,32 @@ fn long_grace_period_serves_overly_stale_responses() {
     let kill = r#"[{"faults": ["kill"], "targets": ["store"], "every": "15s", "repair": "8s", "from": "10s"}]"#;
     let stale = ("protection", Value::text("stale"));
     for seed in 1..=3 {
-        let (run, _) = faulted("cache", std::slice::from_ref(&stale), kill, seed, 60);
-        assert_eq!(broken(&run), [""; 0], "seed {seed}");
-        let (run, _) = faulted("cache", &[stale.clone(), ("grace", Value::text("60s"))], kill, seed, 60);
-        assert_eq!(broken(&run), ["fresh"], "seed {seed}");
+        let (run, _) = run_with_faults("cache", std::slice::from_ref(&stale), kill, seed, 60);
+        assert_eq!(violated_checks(&run), [""; 0], "seed {seed}");
+        let (run, _) = run_with_faults("cache", &[stale.clone(), ("grace", Value::text("60s"))], kill, seed, 60);
+        assert_eq!(violated_checks(&run), ["fresh"], "seed {seed}");
     }
 }
 
 #[test]
 fn small_cache_retains_popular_keys() {
-    let share = |size: f64| {
+    let hit_rate = |size: f64| {
         let (_, records) = run("cache", &[("size", Value::Number(size))], 1, 40);
-        measured(&records, "hits") as f64 / measured(&records, "arrivals") as f64
+        count_samples(&records, "hits") as f64 / count_samples(&records, "arrivals") as f64
     };
     // The 10 most popular of 40 keys get ln 11 / ln 41 = 65% of requests, provided that they stay cached.
-    let (ten, all) = (share(10.0), share(100.0));
-    assert!((0.3..0.65).contains(&ten) && all > ten + 0.15, "{ten} and {all}");
+    let (small, large) = (hit_rate(10.0), hit_rate(100.0));
+    assert!((0.3..0.65).contains(&small) && large > small + 0.15, "{small} and {large}");
 }
 
 #[test]
 fn message_is_redelivered_after_a_consumer_crash() {
-    let found = said(&["trace", "queue", "--from", "4s", "--until", "12s", "--kind", "crashed,lost,worked,note"]);
-    golden::compare("traffic/queue.txt", include_str!("../../golden/traffic/queue.txt"), &found);
+    let actual = stdout(&["trace", "queue", "--from", "4s", "--until", "12s", "--kind", "crashed,lost,worked,note"]);
+    golden::compare("traffic/queue.txt", include_str!("../../golden/traffic/queue.txt"), &actual);
 }
 
 #[test]
 fn autoscaler_adds_servers_under_load_and_removes_idle_ones() {
-    let found = said(&["trace", "autoscaling", "--until", "70s", "--kind", "note,booted,removed"]);
-    golden::compare("traffic/autoscaling.txt", include_str!("../../golden/traffic/autoscaling.txt"), &found);
+    let actual = stdout(&["trace", "autoscaling", "--until", "70s", "--kind", "note,booted,removed"]);
+    golden::compare("traffic/autoscaling.txt", include_str!("../../golden/traffic/autoscaling.txt"), &actual);
 }

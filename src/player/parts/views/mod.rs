@@ -7,13 +7,13 @@ mod trace;
 pub use charts::MAX_CHARTS;
 pub use space_time::Reschedule;
 
-use crate::link::{STATE_VIEW, Shown};
-use crate::player::action::{Looking, StateMode};
-use crate::player::queries::state;
+use crate::link::{STATE_VIEW, ViewState};
+use crate::player::action::{StateMode, ViewAction};
+use crate::player::queries::state_view;
 use crate::scene::{DisplayList, View};
 use crate::sim::Time;
 use crate::timeline::Timeline;
-use crate::views::{self, Chart, Kind, Rect};
+use crate::views::{self, Chart, Rect, ViewKind};
 
 use super::notices::Notices;
 use super::playback::Playback;
@@ -23,14 +23,14 @@ use space_time::SpaceTimeView;
 use trace::TraceView;
 
 /// The number of views that can be open at once. Opening another closes the oldest.
-pub const MAX_OPEN: usize = crate::link::MAX_VIEWS;
+pub const MAX_OPEN_VIEWS: usize = crate::link::MAX_VIEWS;
 
 /// The open views and the state of each view.
 #[derive(Clone, Default)]
 pub struct LinkedViews {
     /// Oldest first.
-    open: Vec<Kind>,
-    state: StateMode,
+    open: Vec<ViewKind>,
+    state_mode: StateMode,
     space_time: SpaceTimeView,
     trace: TraceView,
     charts: ChartsView,
@@ -39,12 +39,12 @@ pub struct LinkedViews {
 }
 
 impl LinkedViews {
-    pub fn open(&self) -> &[Kind] {
+    pub fn open(&self) -> &[ViewKind] {
         &self.open
     }
 
     pub fn state_mode(&self) -> StateMode {
-        self.state
+        self.state_mode
     }
 
     pub fn space_time(&self) -> &SpaceTimeView {
@@ -64,19 +64,21 @@ impl LinkedViews {
     }
 
     /// Opens the views that a link names, skipping unknown names.
-    pub fn restore(&mut self, shown: &Shown) {
-        let names = &shown.views;
-        self.charts.restore(shown);
-        let find = |name: &String| Kind::ALL.iter().find(|(.., known)| known == name).map(|(kind, ..)| *kind);
+    pub fn restore(&mut self, display: &ViewState) {
+        let names = &display.views;
+        self.charts.restore(display);
+        let find =
+            |name: &String| ViewKind::ALL.iter().find(|(.., known_name)| known_name == name).map(|(kind, ..)| *kind);
         self.open = names.iter().filter_map(find).collect();
-        self.state = if names.iter().any(|name| name == STATE_VIEW) { StateMode::Beside } else { StateMode::Default };
+        self.state_mode =
+            if names.iter().any(|name| name == STATE_VIEW) { StateMode::Beside } else { StateMode::Default };
     }
 
     /// Opens the views that were open for the previous run, unless some are open already. Their state refers to that
     /// run and is dropped.
     pub fn inherit_open(&mut self, previous: LinkedViews) {
-        if previous.state != StateMode::Default {
-            self.state = previous.state;
+        if previous.state_mode != StateMode::Default {
+            self.state_mode = previous.state_mode;
         }
         if self.open.is_empty() {
             self.open = previous.open;
@@ -84,13 +86,13 @@ impl LinkedViews {
     }
 
     /// Opens or closes a view.
-    pub fn toggle(&mut self, kind: Kind) {
+    pub fn toggle(&mut self, kind: ViewKind) {
         if let Some(index) = self.open.iter().position(|open| *open == kind) {
             self.open.remove(index);
             return;
         }
         self.open.push(kind);
-        if self.open.len() > MAX_OPEN {
+        if self.open.len() > MAX_OPEN_VIEWS {
             self.open.remove(0);
         }
     }
@@ -107,35 +109,35 @@ impl LinkedViews {
     /// Applies an action. Dropping a dragged message returns the change to make to the run.
     pub fn apply(
         &mut self,
-        action: Looking,
+        action: ViewAction,
         timeline: &Timeline,
         selection: Selection<'_>,
         notices: &mut Notices,
     ) -> Option<Reschedule> {
         let diagram = &mut self.space_time;
         match action {
-            Looking::State(mode) => self.state = mode,
-            Looking::Open(Kind::State | Kind::Both) | Looking::Only(Kind::State | Kind::Both) => {
-                self.state = StateMode::Beside
+            ViewAction::State(mode) => self.state_mode = mode,
+            ViewAction::Open(ViewKind::State | ViewKind::Both) | ViewAction::Only(ViewKind::State | ViewKind::Both) => {
+                self.state_mode = StateMode::Beside
             }
-            Looking::Open(Kind::Pinned) | Looking::Only(Kind::Pinned) => {}
-            Looking::Open(kind) => self.toggle(kind),
-            Looking::Only(kind) => self.open = vec![kind],
-            Looking::Zoom(factor) => diagram.zoom(factor),
-            Looking::Pan(pixels) => diagram.pan(pixels, timeline.now()),
-            Looking::Scroll(by) => diagram.scroll(by),
-            Looking::Point(at) => self.hovered_time = diagram.hover(at),
-            Looking::Events => diagram.toggle_event_spacing(),
-            Looking::Related => diagram.toggle_related_only(),
-            Looking::Hide(node) => diagram.hide(node),
-            Looking::Raise(node, by) => diagram.reorder(node, by, &timeline.run().world),
-            Looking::Reset => diagram.reset(),
-            Looking::Drag(record, x) => diagram.drag_message(record, x, timeline),
-            Looking::Drop => return diagram.drop_message(timeline),
-            Looking::Next(by) => diagram.select_adjacent(by > 0, timeline.log(), selection),
-            Looking::Cause(by) => space_time::select_causal(by >= 0, timeline.log(), selection, notices),
-            Looking::Trace(action) => self.trace.apply(action, selection, &mut self.hovered_time),
-            Looking::Chart(action) => self.charts.apply(action, timeline, &mut self.hovered_time),
+            ViewAction::Open(ViewKind::Pinned) | ViewAction::Only(ViewKind::Pinned) => {}
+            ViewAction::Open(kind) => self.toggle(kind),
+            ViewAction::Only(kind) => self.open = vec![kind],
+            ViewAction::Zoom(factor) => diagram.zoom(factor),
+            ViewAction::Pan(pixels) => diagram.pan(pixels, timeline.now()),
+            ViewAction::Scroll(delta) => diagram.scroll(delta),
+            ViewAction::Point(at) => self.hovered_time = diagram.hover(at),
+            ViewAction::Events => diagram.toggle_event_spacing(),
+            ViewAction::Related => diagram.toggle_related_only(),
+            ViewAction::Hide(node) => diagram.hide(node),
+            ViewAction::Raise(node, delta) => diagram.reorder(node, delta, &timeline.run().world),
+            ViewAction::Reset => diagram.reset(),
+            ViewAction::Drag(record, x) => diagram.drag_message(record, x, timeline),
+            ViewAction::Drop => return diagram.drop_message(timeline),
+            ViewAction::Next(delta) => diagram.select_adjacent(delta > 0, timeline.log(), selection),
+            ViewAction::Cause(delta) => space_time::select_causal(delta >= 0, timeline.log(), selection, notices),
+            ViewAction::Trace(action) => self.trace.apply(action, selection, &mut self.hovered_time),
+            ViewAction::Chart(action) => self.charts.apply(action, timeline, &mut self.hovered_time),
         }
         None
     }
@@ -162,7 +164,7 @@ impl LinkedViews {
     /// draws nothing.
     pub fn draw(
         &mut self,
-        kind: Kind,
+        kind: ViewKind,
         size: (f32, f32),
         timeline: &Timeline,
         playback: &Playback,
@@ -170,16 +172,16 @@ impl LinkedViews {
         list: &mut DisplayList,
     ) {
         match kind {
-            Kind::SpaceTime => self.space_time.draw(size, timeline, playback, canvas, self.hovered_time, list),
-            Kind::Trace => self.trace.draw(size, timeline, playback, canvas, self.hovered_time, list),
-            Kind::Charts => self.draw_charts(size, timeline, None, playback, list),
-            Kind::State | Kind::Both => {
+            ViewKind::SpaceTime => self.space_time.draw(size, timeline, playback, canvas, self.hovered_time, list),
+            ViewKind::Trace => self.trace.draw(size, timeline, playback, canvas, self.hovered_time, list),
+            ViewKind::Charts => self.draw_charts(size, timeline, None, playback, list),
+            ViewKind::State | ViewKind::Both => {
                 list.clear();
                 let (panels, selected) =
-                    (state::panels(timeline, canvas.selected), state::selected_node(canvas.selected));
-                views::state(&panels, Rect::of_size(size), selected, &mut list.live, &mut list.hits);
+                    (state_view::panels(timeline, canvas.selected), state_view::selected_node(canvas.selected));
+                views::state(&panels, Rect::from_size(size), selected, &mut list.live, &mut list.hits);
             }
-            Kind::Log | Kind::Pinned => {}
+            ViewKind::Log | ViewKind::Pinned => {}
         }
     }
 }
@@ -191,9 +193,9 @@ mod tests {
     #[test]
     fn opening_a_view_over_the_limit_closes_the_oldest() {
         let mut views = LinkedViews::default();
-        let all = Kind::ALL.map(|(kind, ..)| kind);
+        let all = ViewKind::ALL.map(|(kind, ..)| kind);
         all.into_iter().for_each(|kind| views.toggle(kind));
-        let newest = &all[all.len() - MAX_OPEN..];
+        let newest = &all[all.len() - MAX_OPEN_VIEWS..];
         assert_eq!(views.open(), newest);
         views.toggle(newest[0]);
         assert_eq!(views.open(), &newest[1..]);

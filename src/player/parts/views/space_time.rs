@@ -4,17 +4,17 @@ use crate::model::{Record, World};
 use crate::player::parts::notices::Notices;
 use crate::player::parts::playback::Playback;
 use crate::player::parts::selection::Selection;
-use crate::scenario::Act;
+use crate::scenario::SimAction;
 use crate::scene::{DisplayList, Point, View};
-use crate::sim::{Micros, NodeId, Payload, RecordId, Time, clock};
+use crate::sim::{Micros, NodeId, Payload, RecordId, Time, format_time};
 use crate::timeline::Timeline;
-use crate::trace::{Log, course};
-use crate::views::{self, Annotations, Axis, Look, Sight};
+use crate::trace::{Log, causal_graph};
+use crate::views::{self, Annotations, Axis, SpaceTimeInput, SpaceTimeOptions};
 
 /// The diagram's display options, and the time axis that maps pointer positions to times.
 #[derive(Clone, Default)]
 pub struct SpaceTimeView {
-    look: Look,
+    options: SpaceTimeOptions,
     /// The axis of the last frame.
     axis: Axis,
 }
@@ -23,7 +23,7 @@ pub struct SpaceTimeView {
 pub struct Reschedule {
     /// When to perform the action. This is in the past if the message must still be in flight.
     pub at: Time,
-    pub act: Act,
+    pub action: SimAction,
     message: &'static str,
     receiver: NodeId,
     delivery: Time,
@@ -33,13 +33,13 @@ impl Reschedule {
     /// Returns the notice to show once the action has succeeded.
     pub fn confirmation(&self, world: &World) -> String {
         let (message, receiver) = (self.message, world.name(self.receiver));
-        tr!("{message} now arrives at {receiver} at {} s. Press z to undo.", clock(self.delivery))
+        tr!("{message} now arrives at {receiver} at {} s. Press z to undo.", format_time(self.delivery))
     }
 }
 
 impl SpaceTimeView {
-    pub fn look(&self) -> &Look {
-        &self.look
+    pub fn options(&self) -> &SpaceTimeOptions {
+        &self.options
     }
 
     /// Returns the time at `x` pixels, or `None` left of the axis.
@@ -60,10 +60,10 @@ impl SpaceTimeView {
         hovered_time: Option<Time>,
         list: &mut DisplayList,
     ) {
-        let sight = Sight {
+        let input = SpaceTimeInput {
             world: &timeline.run().world,
             log: timeline.log(),
-            look: &self.look,
+            look: &self.options,
             size,
             speed: playback.speed(),
             selected: canvas.selected,
@@ -72,61 +72,61 @@ impl SpaceTimeView {
         };
         let annotations =
             Annotations { violations: timeline.run().violations(), descriptions: timeline.document().is_recording() };
-        self.axis = views::annotated_space_time(&sight, annotations, list);
+        self.axis = views::annotated_space_time(&input, annotations, list);
     }
 
     /// Shows everything up to `now`, with room for the last descriptions.
     pub fn fit(&mut self, now: Time) {
-        self.look.span = Some(Micros(now.0 + now.0 / 5));
+        self.options.span = Some(Micros(now.0 + now.0 / 5));
     }
 
     pub fn reset(&mut self) {
-        self.look = Look::default();
+        self.options = SpaceTimeOptions::default();
     }
 
     pub fn follow_cursor(&mut self) {
-        self.look.back = Micros::ZERO;
+        self.options.back = Micros::ZERO;
     }
 
     /// Multiplies the visible interval, keeping it between 5 ms and 2 minutes.
     pub fn zoom(&mut self, factor: f64) {
-        let span = self.axis.until.since(self.axis.from).0.max(1) as f64 * factor;
-        self.look.span = Some(Micros(span.clamp(5e3, 120e6) as u64));
+        let duration = self.axis.until.since(self.axis.from).0.max(1) as f64 * factor;
+        self.options.span = Some(Micros(duration.clamp(5e3, 120e6) as u64));
     }
 
     pub fn pan(&mut self, pixels: f32, now: Time) {
-        let span = self.axis.until.since(self.axis.from).0 as f64;
-        let shift = f64::from(pixels) / f64::from(self.axis.right - self.axis.left).max(1.0) * span;
-        self.look.back = Micros((self.look.back.0 as f64 + shift).clamp(0.0, now.0 as f64) as u64);
+        let duration = self.axis.until.since(self.axis.from).0 as f64;
+        let shift = f64::from(pixels) / f64::from(self.axis.right - self.axis.left).max(1.0) * duration;
+        self.options.back = Micros((self.options.back.0 as f64 + shift).clamp(0.0, now.0 as f64) as u64);
     }
 
     pub fn scroll(&mut self, rows: i32) {
-        self.look.scroll = self.look.scroll.saturating_add_signed(rows as isize);
+        self.options.scroll = self.options.scroll.saturating_add_signed(rows as isize);
     }
 
     /// Moves the pointer and returns the time under it.
     pub fn hover(&mut self, pointer: Option<Point>) -> Option<Time> {
-        self.look.pointer = pointer;
+        self.options.pointer = pointer;
         self.time_at(pointer?.x)
     }
 
     pub fn toggle_event_spacing(&mut self) {
-        self.look.events = !self.look.events;
+        self.options.events = !self.options.events;
     }
 
     pub fn toggle_related_only(&mut self) {
-        self.look.related = !self.look.related;
+        self.options.related = !self.options.related;
     }
 
     pub fn hide(&mut self, node: NodeId) {
-        if !self.look.hidden.contains(&node) {
-            self.look.hidden.push(node);
+        if !self.options.hidden.contains(&node) {
+            self.options.hidden.push(node);
         }
     }
 
     /// Moves a node's lifeline down by `rows`.
     pub fn reorder(&mut self, node: NodeId, rows: i32, world: &World) {
-        let order = &mut self.look.order;
+        let order = &mut self.options.order;
         for (id, _) in world.nodes() {
             if !order.contains(&id) {
                 order.push(id);
@@ -141,38 +141,38 @@ impl SpaceTimeView {
     /// Drags a message's arrowhead to `x` pixels, but not before the message was sent. Delays snap to milliseconds.
     pub fn drag_message(&mut self, record: RecordId, x: f32, timeline: &Timeline) {
         let Some(sent) = timeline.log().get(record) else { return };
-        let Some((.., due)) = sent.what.leaving() else { return };
+        let Some((.., due)) = sent.what.as_send() else { return };
         let due = timeline.run().world.flight(record).map_or(due, |flight| flight.due);
         let to = self.axis.at(x);
         let to = if to > due { due + Micros::ms((to.since(due).0 + 500) / 1_000) } else { to.max(sent.at) };
-        self.look.dragged = Some((record, to));
+        self.options.dragged = Some((record, to));
     }
 
     /// Ends the drag and returns the action that delivers the message at its new time.
     pub fn drop_message(&mut self, timeline: &Timeline) -> Option<Reschedule> {
-        let (record, delivery) = self.look.dragged.take()?;
+        let (record, delivery) = self.options.dragged.take()?;
         let sent = timeline.log().get(record)?;
-        let (receiver, message, due) = sent.what.leaving()?;
+        let (receiver, message, due) = sent.what.as_send()?;
         let in_flight = timeline.run().world.flight(record);
         let due = in_flight.map_or(due, |flight| flight.due);
-        let (at, act) = if delivery > due {
+        let (at, action) = if delivery > due {
             let at = if in_flight.is_some() { timeline.now() } else { sent.at };
-            (at, Act::Delay { message: record.0, by: delivery.since(due) })
+            (at, SimAction::Delay { message: record.0, by: delivery.since(due) })
         } else {
-            (delivery.max(sent.at), Act::Hurry { message: record.0 })
+            (delivery.max(sent.at), SimAction::Hurry { message: record.0 })
         };
-        Some(Reschedule { at, act, message: Payload::name(message), receiver, delivery })
+        Some(Reschedule { at, action, message: Payload::name(message), receiver, delivery })
     }
 
     /// Selects the next or previous visible message in sending order, or the latest if none is selected.
     pub fn select_adjacent(&self, forward: bool, log: &Log, mut selection: Selection<'_>) {
         let mut visible = log.iter().filter(|record| is_send(record) && record.at >= self.axis.from);
-        let found = match selection.message() {
+        let next = match selection.message() {
             Some(current) if forward => visible.find(|record| record.id > current),
             Some(current) => visible.rfind(|record| record.id < current),
             None => visible.next_back(),
         };
-        if let Some(record) = found {
+        if let Some(record) = next {
             selection.select_message(record.id);
         }
     }
@@ -181,13 +181,13 @@ impl SpaceTimeView {
 /// Selects the first message that the selected message caused or, going backward, the message that caused it.
 pub fn select_causal(forward: bool, log: &Log, mut selection: Selection<'_>, notices: &mut Notices) {
     let Some(current) = selection.message() else { return };
-    let found = if forward {
+    let next = if forward {
         let later = log.iter().filter(|record| record.id > current && is_send(record));
         later.map(|record| record.id).find(|id| causing_message(log, *id) == Some(current))
     } else {
         causing_message(log, current)
     };
-    match found {
+    match next {
         Some(record) => selection.select_message(record),
         None if forward => notices.info("This message caused no other visible message."),
         None => notices.info("This message was not caused by another message."),
@@ -195,10 +195,10 @@ pub fn select_causal(forward: bool, log: &Log, mut selection: Selection<'_>, not
 }
 
 fn causing_message(log: &Log, id: RecordId) -> Option<RecordId> {
-    let ancestors = std::iter::successors(log.get(id), |record| log.get(course::cause(record)));
+    let ancestors = std::iter::successors(log.get(id), |record| log.get(causal_graph::cause(record)));
     ancestors.skip(1).find(|record| is_send(record)).map(|record| record.id)
 }
 
 fn is_send(record: &Record) -> bool {
-    record.what.leaving().is_some()
+    record.what.as_send().is_some()
 }

@@ -1,12 +1,12 @@
 //! The state of the trace view, a waterfall of one request's messages.
 
-use crate::player::action::Tracing;
+use crate::player::action::TraceAction;
 use crate::player::parts::playback::Playback;
 use crate::player::parts::selection::Selection;
 use crate::scene::{DisplayList, Target, View};
 use crate::sim::{Micros, RecordId, Time};
 use crate::timeline::Timeline;
-use crate::views::{self, TraceLook, TraceSight, Traced};
+use crate::views::{self, TraceGeometry, TraceInput, TraceOptions};
 
 /// The interval at which the view moves on to a newer request, in seconds of playback.
 const REFRESH_INTERVAL: f64 = 2.0;
@@ -16,8 +16,8 @@ const MAX_WINDOW: Micros = Micros::secs(120);
 /// The trace view's display options and the contents of its last frame.
 #[derive(Clone, Default)]
 pub struct TraceView {
-    look: TraceLook,
-    drawn: Traced,
+    options: TraceOptions,
+    layout: TraceGeometry,
     /// The selected message that was last scrolled into view.
     scrolled_to: Option<RecordId>,
     /// The cursor time of the last frame drawn while playing, and that frame's cutoff.
@@ -25,12 +25,12 @@ pub struct TraceView {
 }
 
 impl TraceView {
-    pub fn look(&self) -> &TraceLook {
-        &self.look
+    pub fn options(&self) -> &TraceOptions {
+        &self.options
     }
 
-    pub fn drawn(&self) -> &Traced {
-        &self.drawn
+    pub fn layout(&self) -> &TraceGeometry {
+        &self.layout
     }
 
     pub fn draw(
@@ -45,57 +45,58 @@ impl TraceView {
         let until = self.cutoff(timeline.now(), playback);
         let View { selected, hovered, .. } = *canvas;
         let (world, log) = (&timeline.run().world, timeline.log());
-        let mut waterfall = |look: &TraceLook| {
-            let sight = TraceSight { world, log, look, size, until, selected, hovered, instant: hovered_time };
-            views::waterfall(&sight, list)
+        let mut waterfall = |options: &TraceOptions| {
+            let input = TraceInput { world, log, look: options, size, until, selected, hovered, instant: hovered_time };
+            views::waterfall(&input, list)
         };
         if selected.is_none() {
-            self.look.kept = None;
+            self.options.kept = None;
         }
-        let previous = self.drawn.shown;
-        self.drawn = waterfall(&self.look);
+        let previous = self.layout.shown;
+        self.layout = waterfall(&self.options);
 
         // The request and its rows are known only after drawing, so a change of scroll position takes a second pass.
         let mut redraw = false;
-        if self.drawn.shown != previous {
-            redraw = self.look.scroll > 0 || self.look.window.is_some();
-            self.look.scroll = 0;
-            self.look.window = None;
+        if self.layout.shown != previous {
+            redraw = self.options.scroll > 0 || self.options.window.is_some();
+            self.options.scroll = 0;
+            self.options.window = None;
         }
         if let Some(Target::Flight(record)) = selected {
-            self.look.kept = self.drawn.shown;
+            self.options.kept = self.layout.shown;
             if self.scrolled_to.replace(record) != Some(record) {
                 redraw |= self.scroll_into_view(record);
             }
         }
         if redraw {
-            self.drawn = waterfall(&self.look);
+            self.layout = waterfall(&self.options);
         }
     }
 
-    pub fn apply(&mut self, action: Tracing, mut selection: Selection<'_>, hovered_time: &mut Option<Time>) {
-        let (look, drawn) = (&mut self.look, &self.drawn);
+    pub fn apply(&mut self, action: TraceAction, mut selection: Selection<'_>, hovered_time: &mut Option<Time>) {
+        let (options, layout) = (&mut self.options, &self.layout);
         match action {
-            Tracing::Slowest => (look.slowest, look.list_scroll) = (!look.slowest, 0),
-            Tracing::Everyone => (look.everyone, look.list_scroll) = (!look.everyone, 0),
-            Tracing::Scroll(by) => {
-                look.scroll = offset(look.scroll, by).min((drawn.rows.len() + 1).saturating_sub(drawn.fit));
+            TraceAction::Slowest => (options.slowest, options.list_scroll) = (!options.slowest, 0),
+            TraceAction::Everyone => (options.everyone, options.list_scroll) = (!options.everyone, 0),
+            TraceAction::Scroll(delta) => {
+                options.scroll = offset(options.scroll, delta).min((layout.rows.len() + 1).saturating_sub(layout.fit));
             }
-            Tracing::List(by) => {
-                look.list_scroll = offset(look.list_scroll, by).min(drawn.requests.len().saturating_sub(1));
+            TraceAction::List(delta) => {
+                options.list_scroll = offset(options.list_scroll, delta).min(layout.requests.len().saturating_sub(1));
             }
-            Tracing::Zoom(factor, around) => self.zoom(factor, around),
-            Tracing::Pan(pixels) => self.pan(pixels),
-            Tracing::Point(at) => {
-                look.pointer = at;
-                let axis = &drawn.axis;
+            TraceAction::Zoom(factor, around) => self.zoom(factor, around),
+            TraceAction::Pan(pixels) => self.pan(pixels),
+            TraceAction::Point(at) => {
+                options.pointer = at;
+                let axis = &layout.axis;
                 *hovered_time = at.filter(|at| at.x >= axis.left && at.x <= axis.right).map(|at| axis.at(at.x));
             }
-            Tracing::Fit => look.window = None,
-            Tracing::Row(by) => select_neighbor(&drawn.rows, selection.message(), by, selection),
-            Tracing::Request(by) => select_neighbor(&drawn.requests, drawn.first, by, selection),
-            Tracing::Last => {
-                *look = TraceLook { slowest: look.slowest, everyone: look.everyone, ..TraceLook::default() };
+            TraceAction::Fit => options.window = None,
+            TraceAction::Row(delta) => select_neighbor(&layout.rows, selection.message(), delta, selection),
+            TraceAction::Request(delta) => select_neighbor(&layout.requests, layout.first, delta, selection),
+            TraceAction::Last => {
+                *options =
+                    TraceOptions { slowest: options.slowest, everyone: options.everyone, ..TraceOptions::default() };
                 self.last_cutoff = (Time::ZERO, Time::ZERO);
                 selection.set_primary(None);
             }
@@ -114,32 +115,32 @@ impl TraceView {
     }
 
     fn zoom(&mut self, factor: f64, around: Option<f32>) {
-        let axis = &self.drawn.axis;
+        let axis = &self.layout.axis;
         let anchor = axis.at(around.unwrap_or((axis.left + axis.right) * 0.5));
-        let scale = |span: Micros| Micros((span.0 as f64 * factor) as u64);
+        let scale = |duration: Micros| Micros((duration.0 as f64 * factor) as u64);
         let (before, after) = (scale(anchor.since(axis.from)), scale(axis.until.since(anchor)));
         if before + after <= MAX_WINDOW {
-            self.look.window = Some((Time(anchor.0.saturating_sub(before.0)), anchor + after));
+            self.options.window = Some((Time(anchor.0.saturating_sub(before.0)), anchor + after));
         }
     }
 
     fn pan(&mut self, pixels: f32) {
-        let axis = &self.drawn.axis;
-        let span = axis.until.since(axis.from);
-        let shift = f64::from(pixels) / f64::from(axis.right - axis.left).max(1.0) * span.0 as f64;
+        let axis = &self.layout.axis;
+        let duration = axis.until.since(axis.from);
+        let shift = f64::from(pixels) / f64::from(axis.right - axis.left).max(1.0) * duration.0 as f64;
         let from = Time((axis.from.0 as f64 - shift).max(0.0) as u64);
-        self.look.window = Some((from, from + span));
+        self.options.window = Some((from, from + duration));
     }
 
     /// Scrolls a message's row into view and returns whether the scroll position had to change.
     fn scroll_into_view(&mut self, record: RecordId) -> bool {
-        let Some(index) = self.drawn.rows.iter().position(|row| *row == record) else { return false };
+        let Some(index) = self.layout.rows.iter().position(|row| *row == record) else { return false };
         // Row 0 is the event that started the request.
-        let (row, visible) = (index + 1, self.drawn.fit.max(1));
-        if row < self.look.scroll {
-            self.look.scroll = row - 1;
-        } else if row >= self.look.scroll + visible {
-            self.look.scroll = row + 1 - visible;
+        let (row, visible) = (index + 1, self.layout.fit.max(1));
+        if row < self.options.scroll {
+            self.options.scroll = row - 1;
+        } else if row >= self.options.scroll + visible {
+            self.options.scroll = row + 1 - visible;
         } else {
             return false;
         }
@@ -147,14 +148,14 @@ impl TraceView {
     }
 }
 
-/// Selects the message `by` entries from `current`, or the first if `current` is not listed.
-fn select_neighbor(messages: &[RecordId], current: Option<RecordId>, by: i32, mut selection: Selection<'_>) {
-    let index = messages.iter().position(|id| Some(*id) == current).map_or(0, |index| offset(index, by));
+/// Selects the message `delta` entries from `current`, or the first if `current` is not listed.
+fn select_neighbor(messages: &[RecordId], current: Option<RecordId>, delta: i32, mut selection: Selection<'_>) {
+    let index = messages.iter().position(|id| Some(*id) == current).map_or(0, |index| offset(index, delta));
     if let Some(record) = messages.get(index) {
         selection.select_message(*record);
     }
 }
 
-fn offset(index: usize, by: i32) -> usize {
-    index.saturating_add_signed(by as isize)
+fn offset(index: usize, delta: i32) -> usize {
+    index.saturating_add_signed(delta as isize)
 }

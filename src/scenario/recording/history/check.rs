@@ -2,9 +2,9 @@
 
 use std::collections::BTreeSet;
 
-use crate::check::linear::{self, Kind, Model, Value, Values};
-use crate::scenario::problem::short;
-use crate::scenario::recording::at_line;
+use crate::check::linear::{self, EventType, Model, Value, Values};
+use crate::scenario::problem::excerpt;
+use crate::scenario::recording::problem_at_line;
 use crate::scenario::{Problem, Tree};
 
 use super::{Event, History};
@@ -14,7 +14,7 @@ const MAX_EXACT_FLOAT: f64 = 9_007_199_254_740_992.0;
 
 /// The result of checking a history.
 #[derive(Debug)]
-pub(crate) enum Checked {
+pub(crate) enum CheckOutcome {
     Decided {
         model: Model,
         /// A sentence that states the initial value and where it comes from.
@@ -29,7 +29,7 @@ pub(crate) enum Checked {
 }
 
 impl History {
-    /// Checks the whole history. `go_on` receives the number of search steps so far and returns `false` to give up.
+    /// Checks the whole history. `should_continue` receives the number of search steps so far and returns `false` to give up.
     ///
     /// # Errors
     /// Fails on an operation that does not fit the model.
@@ -37,31 +37,35 @@ impl History {
         &self,
         model: Option<Model>,
         initial: Option<&Tree>,
-        go_on: &mut dyn FnMut(u64) -> bool,
-    ) -> Result<Checked, Problem> {
+        should_continue: &mut dyn FnMut(u64) -> bool,
+    ) -> Result<CheckOutcome, Problem> {
         let inferred = model.is_none();
         let model = match model.map_or_else(|| self.infer_model(), Ok) {
             Ok(model) => model,
-            Err(reason) => return Ok(Checked::NotChecked(reason)),
+            Err(reason) => return Ok(CheckOutcome::NotChecked(reason)),
         };
         let (initial, assumption) = self.initial_value(model, initial, inferred);
         let mut history = linear::History::new(model);
         for event in self.events.iter().filter(|event| event.is_client()) {
-            push(&mut history, event, model).map_err(|told| at_line(event.line, told))?;
+            push_event(&mut history, event, model).map_err(|message| problem_at_line(event.line, message))?;
         }
-        if !self.events.iter().any(|event| event.is_client() && event.kind == Kind::Ok) {
-            return Ok(Checked::NotChecked("No operation completed with ok, so any system would pass.".to_owned()));
+        if !self.events.iter().any(|event| event.is_client() && event.kind == EventType::Ok) {
+            return Ok(CheckOutcome::NotChecked(
+                "No operation completed with ok, so any system would pass.".to_owned(),
+            ));
         }
         let initial = initial.map(|initial| intern(history.values(), &initial)).transpose();
         let operations = history.len();
-        let verdict =
-            initial.and_then(|initial| history.check(initial, go_on)).map_err(|told| Problem::new("", told))?;
-        Ok(Checked::Decided { model, assumption, operations, verdict })
+        let verdict = initial
+            .and_then(|initial| history.check(initial, should_continue))
+            .map_err(|message| Problem::new("", message))?;
+        Ok(CheckOutcome::Decided { model, assumption, operations, verdict })
     }
 
     /// Returns the values that successful reads returned.
     fn values_read(&self) -> impl Iterator<Item = &Tree> + Clone {
-        let reads = self.events.iter().filter(|event| event.is_client() && event.kind == Kind::Ok && event.is_read());
+        let reads =
+            self.events.iter().filter(|event| event.is_client() && event.kind == EventType::Ok && event.is_read());
         reads.filter_map(|event| event.value.as_ref())
     }
 
@@ -76,30 +80,30 @@ impl History {
 
     /// Returns the model that has all of the history's operations, or explains why there is none.
     fn infer_model(&self) -> Result<Model, String> {
-        let used: BTreeSet<&str> = self.pairs().map(|(call, _)| call.op()).collect();
-        let only = |known: &[&str]| used.iter().all(|op| known.contains(op));
-        let keyed = self.pairs().all(|(call, _)| call.key.is_some());
-        let read = || self.values_read().filter(|value| **value != Tree::Nothing);
-        let reads_lists = read().all(|value| matches!(value, Tree::List(_)));
-        let model = if only(&["read", "write", "cas", "get", "put"]) {
+        let ops: BTreeSet<&str> = self.operation_events().map(|(call, _)| call.op()).collect();
+        let uses_only = |allowed: &[&str]| ops.iter().all(|op| allowed.contains(op));
+        let keyed = self.operation_events().all(|(call, _)| call.key.is_some());
+        let values = || self.values_read().filter(|value| **value != Tree::Nothing);
+        let reads_lists = values().all(|value| matches!(value, Tree::List(_)));
+        let model = if uses_only(&["read", "write", "cas", "get", "put"]) {
             self.is_register().then_some(if keyed { Model::Kv } else { Model::CasRegister })
-        } else if keyed && only(Model::Kv.operations()) {
+        } else if keyed && uses_only(Model::Kv.operations()) {
             Some(Model::Kv)
-        } else if only(Model::Queue.operations()) {
+        } else if uses_only(Model::Queue.operations()) {
             Some(Model::Queue)
-        } else if only(Model::ListAppend.operations()) && reads_lists {
+        } else if uses_only(Model::ListAppend.operations()) && reads_lists {
             Some(Model::ListAppend)
-        } else if only(Model::Set.operations()) && reads_lists {
+        } else if uses_only(Model::Set.operations()) && reads_lists {
             Some(Model::Set)
-        } else if only(Model::Counter.operations()) && read().all(|value| matches!(value, Tree::Number(_))) {
+        } else if uses_only(Model::Counter.operations()) && values().all(|value| matches!(value, Tree::Number(_))) {
             Some(Model::Counter)
         } else {
             None
         };
         model.ok_or_else(|| {
-            let operations = short(&used.iter().copied().collect::<Vec<_>>().join(", "));
+            let operations = excerpt(&ops.iter().copied().collect::<Vec<_>>().join(", "));
             let models: Vec<&str> = Model::ALL.iter().map(|model| model.name()).collect();
-            let hint = if used.contains("txn") { " Transactions need an isolation checker such as Elle." } else { "" };
+            let hint = if ops.contains("txn") { " Transactions need an isolation checker such as Elle." } else { "" };
             tr!(
                 "No model fits the operations ({operations}) and their values. The models are {}.{hint}",
                 models.join(", ")
@@ -111,38 +115,42 @@ impl History {
     /// read a whole table after writing single rows.
     fn is_register(&self) -> bool {
         let is_collection = |value: &Tree| matches!(value, Tree::List(_) | Tree::Fields(_));
-        let has_arguments = |(call, end): (&Event, Option<&Event>)| {
-            let ok = end.filter(|end| end.kind == Kind::Ok);
+        let has_arguments = |(call, completion): (&Event, Option<&Event>)| {
+            let ok = completion.filter(|completion| completion.kind == EventType::Ok);
             call.is_read()
                 && call.value.as_ref().is_some_and(is_collection)
                 && ok.is_some_and(|ok| ok.value != call.value)
         };
-        let mut read = self.values_read().filter(|value| **value != Tree::Nothing).peekable();
+        let mut values = self.values_read().filter(|value| **value != Tree::Nothing).peekable();
         let reads_tables =
-            read.peek().is_some() && read.all(is_collection) && !self.values_written().any(is_collection);
-        !reads_tables && !self.pairs().any(has_arguments)
+            values.peek().is_some() && values.all(is_collection) && !self.values_written().any(is_collection);
+        !reads_tables && !self.operation_events().any(has_arguments)
     }
 
     /// Returns the initial value, if it is not the model's own, and a sentence that states it.
     fn initial_value(&self, model: Model, given: Option<&Tree>, inferred: bool) -> (Option<Tree>, String) {
         if let Some(given) = given {
-            return (Some(given.clone()), tr!("The initial value is {}, as given.", short(&given.json())));
+            return (Some(given.clone()), tr!("The initial value is {}, as given.", excerpt(&given.json())));
         }
-        let was_there = |value: &Tree| {
+        let is_preexisting = |value: &Tree| {
             let never_empty = self.values_read().all(|read| *read != Tree::Nothing);
-            never_empty && self.values_read().any(|read| read == value) && self.values_written().all(|put| put != value)
+            never_empty
+                && self.values_read().any(|read| read == value)
+                && self.values_written().all(|written| written != value)
         };
         // In a keyed store, such as Maelstrom's lin-kv, a read of an unwritten 0 is a true violation.
         let guess = match model {
-            Model::CasRegister if self.pairs().all(|(call, _)| call.key.is_none()) => {
+            Model::CasRegister if self.operation_events().all(|(call, _)| call.key.is_none()) => {
                 Some(Tree::Number("0".to_owned()))
             }
-            Model::Kv if self.pairs().any(|(call, _)| call.op() == "append") => Some(Tree::Text(String::new())),
+            Model::Kv if self.operation_events().any(|(call, _)| call.op() == "append") => {
+                Some(Tree::Text(String::new()))
+            }
             _ => None,
         };
-        if let Some(guess) = guess.filter(|guess| inferred && was_there(guess)) {
-            let told = tr!("The initial value is assumed to be {}, which is read but never written.", guess.json());
-            return (Some(guess), told);
+        if let Some(guess) = guess.filter(|guess| inferred && is_preexisting(guess)) {
+            let message = tr!("The initial value is assumed to be {}, which is read but never written.", guess.json());
+            return (Some(guess), message);
         }
         let default = match model {
             Model::Register | Model::CasRegister | Model::Kv => "null",
@@ -153,7 +161,7 @@ impl History {
     }
 }
 
-fn push(history: &mut linear::History, event: &Event, model: Model) -> Result<(), String> {
+fn push_event(history: &mut linear::History, event: &Event, model: Model) -> Result<(), String> {
     let mut value = |tree: &Option<Tree>| tree.as_ref().map(|tree| intern(history.values(), tree)).transpose();
     let (key, value) = (value(&event.key)?, value(&event.value)?);
     let op = match (event.op(), model) {
@@ -162,7 +170,7 @@ fn push(history: &mut linear::History, event: &Event, model: Model) -> Result<()
         (op, _) => op,
     };
     let Event { kind, result, line, .. } = *event;
-    history.push(&linear::Event { process: &event.process, kind, op: Some(op), key, value, result, line })
+    history.push(&linear::HistoryEvent { process: &event.process, kind, op: Some(op), key, value, result, line })
 }
 
 fn intern(values: &mut Values, tree: &Tree) -> Result<Value, String> {
@@ -197,6 +205,6 @@ fn canonical_number(number: &str) -> Result<String, String> {
     match crate::sim::read_number(number).filter(|float| float.abs() < MAX_EXACT_FLOAT) {
         Some(float) if float.fract() == 0.0 => Ok((float as i64).to_string()),
         Some(float) => Ok(crate::scenario::schema::json(&float)),
-        None => Err(tr!("the number {} may have lost digits; write it as an integer or a string", short(number))),
+        None => Err(tr!("the number {} may have lost digits; write it as an integer or a string", excerpt(number))),
     }
 }

@@ -3,10 +3,10 @@
 use std::collections::BTreeSet;
 use std::rc::Rc;
 
-use crate::check::linear::Kind;
-use crate::scenario::recording::edn::Edn;
-use crate::scenario::recording::{LineCounter, at_line, count};
-use crate::scenario::{Problem, Tree, hidden, json};
+use crate::check::linear::EventType;
+use crate::scenario::recording::edn::EdnParser;
+use crate::scenario::recording::{LineCounter, pluralize, problem_at_line};
+use crate::scenario::{Problem, Tree, is_invisible, json};
 
 use super::Event;
 
@@ -22,8 +22,8 @@ pub(crate) enum Syntax {
 
 impl Syntax {
     /// Recognizes an EDN or JSON history by its first operation, even if that is malformed.
-    pub fn of_structured(text: &str) -> Option<Syntax> {
-        let mut edn = Edn::new(text);
+    pub fn detect_structured(text: &str) -> Option<Syntax> {
+        let mut edn = EdnParser::new(text);
         edn.skip().ok()?;
         let in_list = edn.eat("[") || edn.eat("(");
         edn.skip().ok()?;
@@ -37,26 +37,27 @@ impl Syntax {
             return Some(Syntax::Edn);
         }
         let first = &rest[..json_length(rest).unwrap_or(rest.len())];
-        let has = |key: &str| match Tree::from_json(first) {
+        let has_key = |key: &str| match Tree::from_json(first) {
             Ok(object) => object.field(key).is_some(),
             Err(_) => first.split(&format!("\"{key}\"")).skip(1).any(|after| after.trim_start().starts_with(':')),
         };
-        (tag.is_empty() && (in_list || has("process") || has("type") && !has("groups"))).then_some(Syntax::Json)
+        (tag.is_empty() && (in_list || has_key("process") || has_key("type") && !has_key("groups")))
+            .then_some(Syntax::Json)
     }
 
     pub fn is_table(text: &str) -> bool {
-        text.lines().filter_map(Row::find).any(|row| row.kind == Kind::Invoke)
+        text.lines().filter_map(Row::parse).any(|row| row.kind == EventType::Invoke)
     }
 
     /// Returns the events, and warnings about skipped lines.
     pub(super) fn parse(self, text: &str) -> Result<(Vec<Event>, Vec<Problem>), Problem> {
-        let mut reader = Reader::default();
+        let mut parser = HistoryParser::default();
         match self {
-            Syntax::Edn => reader.edn(text)?,
-            Syntax::Json => reader.json(text)?,
-            Syntax::Table => reader.table(text)?,
+            Syntax::Edn => parser.parse_edn(text)?,
+            Syntax::Json => parser.parse_json(text)?,
+            Syntax::Table => parser.parse_table(text)?,
         }
-        let Reader { mut events, warnings, .. } = reader;
+        let HistoryParser { mut events, warnings, .. } = parser;
         if events.windows(2).any(|pair| pair[0].line == pair[1].line) {
             events.iter_mut().zip(1..).for_each(|(event, position)| event.line = position);
         }
@@ -65,7 +66,7 @@ impl Syntax {
 }
 
 #[derive(Default)]
-struct Reader {
+struct HistoryParser {
     events: Vec<Event>,
     warnings: Vec<Problem>,
     /// The names of processes and operations, each allocated once.
@@ -74,86 +75,87 @@ struct Reader {
 
 const UNCLOSED_LIST: &str = "the closing bracket of the history is missing; the file may be cut short";
 
-impl Reader {
-    fn edn(&mut self, text: &str) -> Result<(), Problem> {
-        let (mut edn, mut lines, mut open_lists) = (Edn::new(text), LineCounter::new(text), 0);
+impl HistoryParser {
+    fn parse_edn(&mut self, text: &str) -> Result<(), Problem> {
+        let (mut edn, mut lines, mut open_lists) = (EdnParser::new(text), LineCounter::new(text), 0);
         loop {
             let skipped = edn.skip();
             let line = lines.line_of(edn.rest());
-            let invalid = |cause: &str| at_line(line, format!("invalid EDN: {cause}"));
+            let invalid = |cause: &str| problem_at_line(line, format!("invalid EDN: {cause}"));
             skipped.map_err(invalid)?;
             if edn.eat("[") || edn.eat("(") {
                 open_lists += 1;
             } else if open_lists > 0 && (edn.eat("]") || edn.eat(")")) {
                 open_lists -= 1;
             } else if let Some(map) = edn.next().map_err(invalid)? {
-                self.push(map, line).map_err(|told| at_line(line, told))?;
+                self.push(map, line).map_err(|message| problem_at_line(line, message))?;
             } else {
                 return if open_lists == 0 { Ok(()) } else { Err(invalid(UNCLOSED_LIST)) };
             }
         }
     }
 
-    fn json(&mut self, text: &str) -> Result<(), Problem> {
+    fn parse_json(&mut self, text: &str) -> Result<(), Problem> {
         let (mut rest, mut lines, mut open_lists) = (text, LineCounter::new(text), 0);
         loop {
             rest = rest.trim_start_matches(|c: char| c.is_whitespace() || c == ',');
             let line = lines.line_of(rest);
-            if let Some(inside) = rest.strip_prefix('[') {
-                (rest, open_lists) = (inside, open_lists + 1);
+            if let Some(tail) = rest.strip_prefix('[') {
+                (rest, open_lists) = (tail, open_lists + 1);
             } else if let Some(after) = rest.strip_prefix(']').filter(|_| open_lists > 0) {
                 (rest, open_lists) = (after, open_lists - 1);
             } else if rest.is_empty() {
                 return if open_lists == 0 {
                     Ok(())
                 } else {
-                    Err(at_line(line, format!("invalid JSON: {UNCLOSED_LIST}")))
+                    Err(problem_at_line(line, format!("invalid JSON: {UNCLOSED_LIST}")))
                 };
             } else {
                 let (object, after) = rest.split_at(json_length(rest).unwrap_or(rest.len()));
-                let object = json::parse_located(object.trim_end())
-                    .map_err(|error| at_line(line + error.line as u32 - 1, format!("invalid JSON: {}", error.cause)))?;
-                self.push(object, line).map_err(|told| at_line(line, told))?;
+                let object = json::parse_located(object.trim_end()).map_err(|error| {
+                    problem_at_line(line + error.line as u32 - 1, format!("invalid JSON: {}", error.cause))
+                })?;
+                self.push(object, line).map_err(|message| problem_at_line(line, message))?;
                 rest = after;
             }
         }
     }
 
-    fn table(&mut self, text: &str) -> Result<(), Problem> {
+    fn parse_table(&mut self, text: &str) -> Result<(), Problem> {
         // A log has other lines between the operations. In a bare table they are suspicious.
-        let is_log = text.lines().find_map(Row::find).is_some_and(|row| row.prefixed);
+        let is_log = text.lines().find_map(Row::parse).is_some_and(|row| row.prefixed);
         let mut skipped = Vec::new();
         for (text, line) in text.lines().map(str::trim).zip(1..) {
-            if let Some(row) = Row::find(text) {
-                let event = self.row(&row, line).map_err(|told| at_line(line, told))?;
+            if let Some(row) = Row::parse(text) {
+                let event = self.parse_row(&row, line).map_err(|message| problem_at_line(line, message))?;
                 self.events.push(event);
-            } else if let Some(told) = Row::malformed(text) {
-                return Err(at_line(line, told));
+            } else if let Some(message) = Row::diagnose(text) {
+                return Err(problem_at_line(line, message));
             } else if !is_log && !text.is_empty() && !text.starts_with(['#', ';']) {
                 skipped.push(line);
             }
         }
         if let Some(first) = skipped.first() {
-            let told = format!("skipped {} without an operation, starting here", count(skipped.len(), "line"));
-            self.warnings.push(at_line(*first, told));
+            let message = format!("skipped {} without an operation, starting here", pluralize(skipped.len(), "line"));
+            self.warnings.push(problem_at_line(*first, message));
         }
         Ok(())
     }
 
-    fn row(&mut self, row: &Row, line: u32) -> Result<Event, String> {
-        let (process, op) = (self.name(row.process), Some(self.name(row.op)));
+    fn parse_row(&mut self, row: &Row, line: u32) -> Result<Event, String> {
+        let (process, op) = (self.intern(row.process), Some(self.intern(row.op)));
         let (kind, key, result, time, index) = (row.kind, None, None, None, None);
         let mut event = Event { line, process, kind, op, key, value: None, result, error: None, time, index };
         let (column, error) = row.rest.split_once('\t').unwrap_or((row.rest, ""));
-        let mut edn = Edn::new(column);
+        let mut edn = EdnParser::new(column);
         let (value, rest) = match edn.next() {
             // Old versions of Jepsen print strings without their quotes.
-            Ok(Some(Tree::Text(_))) if row.tabbed && !column.starts_with([':', '"']) => (Some(text(column)), ""),
+            Ok(Some(Tree::Text(_))) if row.tabbed && !column.starts_with([':', '"']) => (Some(text_tree(column)), ""),
             Ok(value) => (value, edn.rest()),
-            Err(cause) if event.is_client() && matches!(kind, Kind::Invoke | Kind::Ok) => {
+            Err(cause) if event.is_client() && matches!(kind, EventType::Invoke | EventType::Ok) => {
                 return Err(format!("invalid value: {cause}"));
             }
-            Err(_) => (Some(text(column)), ""),
+            Err(_) => (Some(text_tree(column)), ""),
         };
         event.value = value;
         event.error = Some(format!("{rest} {error}").trim()).filter(|error| !error.is_empty()).map(Box::from);
@@ -163,28 +165,29 @@ impl Reader {
     /// Adds the event that an EDN map or a JSON object describes.
     fn push(&mut self, map: Tree, line: u32) -> Result<(), String> {
         let Tree::Fields(mut fields) = map else {
-            return Err(format!("expected an operation with a process, a type and an f, found {}", map.words()));
+            return Err(format!("expected an operation with a process, a type and an f, found {}", map.describe()));
         };
         let mut take = |name: &str| {
             let index = fields.iter().position(|(key, _)| key.trim_start_matches(':') == name)?;
             Some(fields.swap_remove(index).1)
         };
         let present = |value: &Tree| *value != Tree::Nothing;
-        let word = |name: &str, value: Tree| match value {
-            Tree::Text(word) | Tree::Number(word) => Ok(word),
-            other => Err(format!("expected a name as \"{name}\", found {}", other.words())),
+        let name_of = |name: &str, value: Tree| match value {
+            Tree::Text(name_of) | Tree::Number(name_of) => Ok(name_of),
+            other => Err(format!("expected a name as \"{name}\", found {}", other.describe())),
         };
         let number = |value: Option<Tree>| match value? {
             Tree::Number(number) | Tree::Text(number) => crate::sim::read_number(&number),
             _ => None,
         };
         let process = take("process").ok_or("no \"process\"; expected a number or a name")?;
-        let process = self.name(word("process", process)?.trim_end_matches(".0"));
+        let process = self.intern(name_of("process", process)?.trim_end_matches(".0"));
         let kind = take("type").ok_or("no \"type\"; expected invoke, ok, fail or info")?;
-        let kind = Kind::parse(&word("type", kind)?.trim_start_matches(':').to_ascii_lowercase())?;
+        let kind = EventType::parse(&name_of("type", kind)?.trim_start_matches(':').to_ascii_lowercase())?;
         let op = take("f").filter(present).or_else(|| take("op")).filter(present);
-        let op = op.map(|op| word("f", op.clone()).unwrap_or_else(|_| op.json())).map(|op| self.name(&op));
-        let error = take("error").filter(present).map(|error| word("", error.clone()).unwrap_or_else(|_| error.json()));
+        let op = op.map(|op| name_of("f", op.clone()).unwrap_or_else(|_| op.json())).map(|op| self.intern(&op));
+        let error =
+            take("error").filter(present).map(|error| name_of("", error.clone()).unwrap_or_else(|_| error.json()));
         self.events.push(Event {
             line,
             process,
@@ -201,10 +204,10 @@ impl Reader {
     }
 
     /// Interns a name, without the colon of a keyword. Invisible characters are escaped, so different names stay different.
-    fn name(&mut self, name: &str) -> Rc<str> {
+    fn intern(&mut self, name: &str) -> Rc<str> {
         let name = name.trim_start_matches(':');
-        if name.contains(hidden) {
-            let escape = |c: char| if hidden(c) { format!("\\u{:04x}", c as u32) } else { c.to_string() };
+        if name.contains(is_invisible) {
+            let escape = |c: char| if is_invisible(c) { format!("\\u{:04x}", c as u32) } else { c.to_string() };
             return name.chars().map(escape).collect::<String>().into();
         }
         self.names.get(name).cloned().unwrap_or_else(|| {
@@ -215,7 +218,7 @@ impl Reader {
     }
 }
 
-fn text(text: &str) -> Tree {
+fn text_tree(text: &str) -> Tree {
     Tree::Text(text.trim().to_owned())
 }
 
@@ -238,7 +241,7 @@ struct Row<'a> {
     /// Whether a logger's text precedes the process.
     prefixed: bool,
     process: &'a str,
-    kind: Kind,
+    kind: EventType,
     op: &'a str,
     /// Whether a tab separates the operation from the value.
     tabbed: bool,
@@ -256,13 +259,13 @@ fn split_word(text: &str) -> (&str, &str) {
 }
 
 impl<'a> Row<'a> {
-    /// Finds the columns `process type operation`. After a prefix, the last two must be keywords.
-    fn find(line: &'a str) -> Option<Row<'a>> {
+    /// Finds the columns `process type numeric_operation`. After a prefix, the last two must be keywords.
+    fn parse(line: &'a str) -> Option<Row<'a>> {
         let (mut process, mut rest) = split_word(line);
         let (mut first, mut prefixed) = (true, false);
         while !rest.is_empty() {
             let (word, after_kind) = split_word(rest);
-            let kind = Kind::WORDS.iter().find(|(name, _)| *name == word.trim_start_matches(':'));
+            let kind = EventType::NAMES.iter().find(|(name, _)| *name == word.trim_start_matches(':'));
             if let Some((_, kind)) = kind {
                 let (op, after) = split_word(after_kind);
                 let keywords = word.starts_with(':') && op.starts_with(':');
@@ -280,10 +283,10 @@ impl<'a> Row<'a> {
     }
 
     /// Explains what is wrong with a line that starts like a row but is not one.
-    fn malformed(line: &str) -> Option<String> {
+    fn diagnose(line: &str) -> Option<String> {
         let logged = line.split_once("jepsen.util").map(|(_, rest)| rest.trim_start_matches([' ', '-', ':']));
         let (process, rest) = split_word(logged.unwrap_or(line));
         let kind = split_word(rest).0.strip_prefix(':').filter(|_| is_integer(process))?;
-        Some(Kind::parse(kind).err().unwrap_or("the operation is missing; the file may be cut short".to_owned()))
+        Some(EventType::parse(kind).err().unwrap_or("the operation is missing; the file may be cut short".to_owned()))
     }
 }

@@ -4,8 +4,8 @@ use std::collections::BTreeMap;
 
 use regex_lite::{Regex, RegexBuilder};
 
-use crate::scenario::problem::short;
-use crate::scenario::recording::{LineCounter, at_line, count};
+use crate::scenario::problem::excerpt;
+use crate::scenario::recording::{LineCounter, pluralize, problem_at_line};
 use crate::scenario::{Problem, Tree};
 
 use super::Event;
@@ -24,11 +24,13 @@ pub struct Log {
 
 /// Returns whether a line can only belong to a ShiViz log: a parser expression, or a host followed by its clock.
 pub(crate) fn is_shiviz_line(line: &str) -> bool {
-    is_expression(line) || ClockLine::find(line).is_some_and(|found| found.fit == Fit::Exact)
+    is_expression(line) || ClockLine::parse(line).is_some_and(|clock_line| clock_line.host_match == HostMatch::Exact)
 }
 
 pub(crate) fn has_clocks(text: &str) -> bool {
-    text.lines().filter_map(ClockLine::find).any(|found| found.fit != Fit::Unrelated || text.starts_with(&found.host))
+    text.lines()
+        .filter_map(ClockLine::parse)
+        .any(|clock_line| clock_line.host_match != HostMatch::Unrelated || text.starts_with(&clock_line.host))
 }
 
 fn is_expression(line: &str) -> bool {
@@ -49,15 +51,16 @@ pub fn parse(text: &str) -> Result<Log, Problem> {
             body = after_line(body);
         }
     }
-    let separates =
+    let is_delimiter =
         |line: &str| delimiter.as_ref().map_or_else(|| is_heading(line), |delimiter| delimiter.is_match(line));
     let mut blocks: Vec<Vec<Event>> = Vec::new();
     while !body.is_empty() {
-        let length: usize = body.split_inclusive('\n').take_while(|line| !separates(line.trim())).map(str::len).sum();
+        let length: usize =
+            body.split_inclusive('\n').take_while(|line| !is_delimiter(line.trim())).map(str::len).sum();
         let (block, first) = (&body[..length], lines.line_of(body));
         let events = match &pattern {
-            Some(pattern) => parser.by_expression(block, first, pattern)?,
-            None => parser.by_clocks(block, first)?,
+            Some(pattern) => parser.parse_with_expression(block, first, pattern)?,
+            None => parser.parse_by_clocks(block, first)?,
         };
         body = after_line(&body[length..]);
         // GoVector heads the log of each process, and those logs are concatenated.
@@ -71,12 +74,12 @@ pub fn parse(text: &str) -> Result<Log, Problem> {
         }
     }
     if blocks.is_empty() {
-        let told = if pattern.is_some() {
+        let message = if pattern.is_some() {
             "the parser expression matches no event"
         } else {
             "no line has a host and its clock"
         };
-        return Err(at_line(1, told));
+        return Err(problem_at_line(1, message));
     }
     Ok(Log { hosts: parser.hosts, blocks, warnings: parser.warnings })
 }
@@ -98,10 +101,10 @@ fn compile(source: &str, whole_line: bool, line: u32) -> Result<Regex, Problem> 
     let (mut translated, mut escaped) = (String::new(), false);
     let source = source.trim();
     for (offset, c) in source.char_indices() {
-        let inside = source[offset + c.len_utf8()..].split('}').next().unwrap_or_default();
-        let repeats =
-            inside.starts_with(|c: char| c.is_ascii_digit()) && inside.chars().all(|c| c.is_ascii_digit() || c == ',');
-        if c == '{' && !escaped && !repeats {
+        let braced = source[offset + c.len_utf8()..].split('}').next().unwrap_or_default();
+        let is_repetition =
+            braced.starts_with(|c: char| c.is_ascii_digit()) && braced.chars().all(|c| c.is_ascii_digit() || c == ',');
+        if c == '{' && !escaped && !is_repetition {
             translated.push('\\');
         }
         translated.push(c);
@@ -109,7 +112,7 @@ fn compile(source: &str, whole_line: bool, line: u32) -> Result<Regex, Problem> 
     }
     let translated = if whole_line { format!("^(?:{translated})$") } else { translated };
     let regex = RegexBuilder::new(&translated).multi_line(true).build();
-    regex.map_err(|error| at_line(line, tr!("cannot use this ShiViz parser expression: {error}")))
+    regex.map_err(|error| problem_at_line(line, tr!("cannot use this ShiViz parser expression: {error}")))
 }
 
 #[derive(Default)]
@@ -120,64 +123,83 @@ struct Parser {
 }
 
 impl Parser {
-    fn by_expression(&mut self, block: &str, first_line: u32, pattern: &Regex) -> Result<Vec<Event>, Problem> {
+    fn parse_with_expression(&mut self, block: &str, first_line: u32, pattern: &Regex) -> Result<Vec<Event>, Problem> {
         let (mut events, mut unmatched) = (Vec::new(), Vec::new());
         let (mut lines, mut end) = (LineCounter::new(block), 0);
         let mut note_clocks = |between: &str, first: u32| {
-            let has_clock =
-                |(text, _): &(&str, u32)| ClockLine::find(text).is_some_and(|found| found.fit != Fit::Unrelated);
+            let has_clock = |(text, _): &(&str, u32)| {
+                ClockLine::parse(text).is_some_and(|clock_line| clock_line.host_match != HostMatch::Unrelated)
+            };
             unmatched.extend(between.split('\n').zip(first..).filter(has_clock).map(|(_, line)| line));
         };
         // The last event may lack the line break that the expression expects after its clock.
         let padded = format!("{block}\n");
         for captures in pattern.captures_iter(&padded) {
-            let (Some(whole), Some(clock)) = (captures.get(0), captures.name("clock")) else { continue };
+            let (Some(matched), Some(clock)) = (captures.get(0), captures.name("clock")) else { continue };
             let clamp = |offset: usize| offset.min(block.len());
-            note_clocks(&block[end..clamp(whole.start())], first_line - 1 + lines.line_of(&block[end..]));
-            end = clamp(whole.end());
+            note_clocks(&block[end..clamp(matched.start())], first_line - 1 + lines.line_of(&block[end..]));
+            end = clamp(matched.end());
             let line = first_line - 1 + lines.line_of(&block[clamp(clock.start())..]);
-            let group = |name: &str| captures.name(name).map_or("", |found| found.as_str().trim());
+            let group = |name: &str| captures.name(name).map_or("", |clock_line| clock_line.as_str().trim());
             let clock = parse_clock(clock.as_str()).ok_or_else(|| {
-                at_line(line, tr!("expected a vector clock such as {{\"a\": 1}}, found {}", short(clock.as_str())))
+                problem_at_line(
+                    line,
+                    tr!("expected a vector clock such as {{\"a\": 1}}, found {}", excerpt(clock.as_str())),
+                )
             })?;
-            events.push(self.event(line, group("host"), clock, group("event"))?);
+            events.push(self.build_event(line, group("host"), clock, group("event"))?);
         }
         note_clocks(&block[end..], first_line - 1 + lines.line_of(&block[end..]));
         if let Some(first) = unmatched.first() {
-            let skipped = count(unmatched.len(), "line");
-            self.warnings
-                .push(at_line(*first, tr!("skipped {skipped} with a clock that the parser expression does not match")));
+            let skipped = pluralize(unmatched.len(), "line");
+            self.warnings.push(problem_at_line(
+                *first,
+                tr!("skipped {skipped} with a clock that the parser expression does not match"),
+            ));
         }
         Ok(events)
     }
 
-    fn by_clocks(&mut self, block: &str, first_line: u32) -> Result<Vec<Event>, Problem> {
+    fn parse_by_clocks(&mut self, block: &str, first_line: u32) -> Result<Vec<Event>, Problem> {
         let lines = block.lines().map(str::trim).zip(first_line..);
         let lines = lines.filter(|(text, _)| !text.is_empty() && !is_expression(text));
         let mut lines: Vec<(&str, u32, Option<ClockLine>)> =
-            lines.map(|(text, line)| (text, line, ClockLine::find(text))).collect();
+            lines.map(|(text, line)| (text, line, ClockLine::parse(text))).collect();
 
         // Descriptions can contain JSON too. The commonest form of clock line decides which lines are clocks.
-        let with =
-            |fit: Fit| lines.iter().filter(|(.., found)| found.as_ref().is_some_and(|found| found.fit == fit)).count();
-        let loose = with(Fit::Loose) > with(Fit::Exact);
+        let count_with = |host_match: HostMatch| {
+            lines
+                .iter()
+                .filter(|(.., clock_line)| {
+                    clock_line.as_ref().is_some_and(|clock_line| clock_line.host_match == host_match)
+                })
+                .count()
+        };
+        let loose = count_with(HostMatch::Loose) > count_with(HostMatch::Exact);
         let first = lines.first().map(|(_, line, _)| *line);
         let is_host = |name: &str| {
-            lines.iter().any(|(.., found)| found.as_ref().is_some_and(|f| f.fit == Fit::Exact && f.host == name))
+            lines.iter().any(|(.., clock_line)| {
+                clock_line.as_ref().is_some_and(|f| f.host_match == HostMatch::Exact && f.host == name)
+            })
         };
-        let suspects =
-            lines.iter().filter(|(.., found)| found.as_ref().is_some_and(|found| found.fit == Fit::Unrelated));
-        for (_, line, found) in suspects.take(MAX_BRACES) {
-            let Some(found) = found else { continue };
-            let names_hosts = found.clock.iter().all(|(name, _)| is_host(name));
-            if is_host(&found.host) && names_hosts || Some(*line) == first && with(Fit::Exact) + with(Fit::Loose) == 0 {
-                return Err(missing_own_entry(*line, &found.host));
+        let suspects = lines.iter().filter(|(.., clock_line)| {
+            clock_line.as_ref().is_some_and(|clock_line| clock_line.host_match == HostMatch::Unrelated)
+        });
+        for (_, line, clock_line) in suspects.take(MAX_BRACES) {
+            let Some(clock_line) = clock_line else { continue };
+            let names_hosts = clock_line.clock.iter().all(|(name, _)| is_host(name));
+            if is_host(&clock_line.host) && names_hosts
+                || Some(*line) == first && count_with(HostMatch::Exact) + count_with(HostMatch::Loose) == 0
+            {
+                return Err(missing_own_entry(*line, &clock_line.host));
             }
         }
-        for (text, line, found) in &mut lines {
-            found.take_if(|found| found.fit == Fit::Unrelated || found.fit == Fit::Loose && !loose);
-            if found.is_none() && is_broken_clock(text) {
-                return Err(at_line(
+        for (text, line, clock_line) in &mut lines {
+            clock_line.take_if(|clock_line| {
+                clock_line.host_match == HostMatch::Unrelated || clock_line.host_match == HostMatch::Loose && !loose
+            });
+            if clock_line.is_none() && is_malformed_clock(text) {
+                return Err(problem_at_line(
                     *line,
                     "this vector clock is not a JSON object of counts; the file may be cut short",
                 ));
@@ -185,32 +207,34 @@ impl Parser {
         }
 
         // Descriptions precede their clocks if the block starts with a description and ends with a clock.
-        let is_clock = |line: Option<&(&str, u32, Option<ClockLine>)>| line.is_some_and(|(.., found)| found.is_some());
-        let above = !is_clock(lines.first()) && is_clock(lines.last());
+        let is_clock =
+            |line: Option<&(&str, u32, Option<ClockLine>)>| line.is_some_and(|(.., clock_line)| clock_line.is_some());
+        let descriptions_first = !is_clock(lines.first()) && is_clock(lines.last());
         let mut events: Vec<Event> = Vec::new();
-        let mut before = "";
-        for (text, line, found) in lines {
-            match (found, events.last_mut()) {
-                (Some(found), _) => {
-                    let before = std::mem::take(&mut before);
-                    let text = if above && found.text.is_empty() { before } else { found.text };
-                    events.push(self.event(line, &found.host, found.clock, text)?);
+        let mut pending_text = "";
+        for (text, line, clock_line) in lines {
+            match (clock_line, events.last_mut()) {
+                (Some(clock_line), _) => {
+                    let pending_text = std::mem::take(&mut pending_text);
+                    let text =
+                        if descriptions_first && clock_line.text.is_empty() { pending_text } else { clock_line.text };
+                    events.push(self.build_event(line, &clock_line.host, clock_line.clock, text)?);
                 }
-                (None, Some(event)) if !above && event.text.is_empty() => event.text = text.to_owned(),
-                (None, _) => before = text,
+                (None, Some(event)) if !descriptions_first && event.text.is_empty() => event.text = text.to_owned(),
+                (None, _) => pending_text = text,
             }
         }
         Ok(events)
     }
 
-    fn event(&mut self, line: u32, name: &str, clock: Clock, text: &str) -> Result<Event, Problem> {
-        let host = self.host(name);
-        let clock: BTreeMap<usize, u64> = clock.iter().map(|(name, seen)| (self.host(name), *seen)).collect();
+    fn build_event(&mut self, line: u32, name: &str, clock: Clock, text: &str) -> Result<Event, Problem> {
+        let host = self.intern_host(name);
+        let clock: BTreeMap<usize, u64> = clock.iter().map(|(name, count)| (self.intern_host(name), *count)).collect();
         let event = Event { line, host, clock: clock.into_iter().collect(), text: text.to_owned() };
-        if event.number() == 0 { Err(missing_own_entry(line, name)) } else { Ok(event) }
+        if event.sequence() == 0 { Err(missing_own_entry(line, name)) } else { Ok(event) }
     }
 
-    fn host(&mut self, name: &str) -> usize {
+    fn intern_host(&mut self, name: &str) -> usize {
         self.host_index.get(name).copied().unwrap_or_else(|| {
             self.host_index.insert(name.to_owned(), self.hosts.len());
             self.hosts.push(name.to_owned());
@@ -220,11 +244,11 @@ impl Parser {
 }
 
 fn missing_own_entry(line: u32, host: &str) -> Problem {
-    at_line(line, tr!("the clock of {} does not count its own events", short(host)))
+    problem_at_line(line, tr!("the clock of {} does not count its own events", excerpt(host)))
 }
 
 /// Returns whether a line starts like `host {"host": 1` but has no valid clock.
-fn is_broken_clock(line: &str) -> bool {
+fn is_malformed_clock(line: &str) -> bool {
     let Some((host, rest)) = line.split_once(" {") else { return false };
     let names_host =
         rest.split_once(&format!("\"{host}\"")).is_some_and(|(_, after)| after.trim_start().starts_with(':'));
@@ -235,8 +259,8 @@ fn is_broken_clock(line: &str) -> bool {
 fn parse_clock(text: &str) -> Option<Clock> {
     let parsed = Tree::from_json(text).or_else(|_| Tree::from_json(&text.replace("\\\"", "\"")));
     let Ok(Tree::Fields(fields)) = parsed else { return None };
-    let entry = |(host, seen): (String, Tree)| match seen {
-        Tree::Number(seen) => Some((host, seen.parse().ok()?)),
+    let entry = |(host, count): (String, Tree)| match count {
+        Tree::Number(count) => Some((host, count.parse().ok()?)),
         _ => None,
     };
     fields.into_iter().map(entry).collect::<Option<Clock>>().filter(|clock| !clock.is_empty())
@@ -244,7 +268,7 @@ fn parse_clock(text: &str) -> Option<Clock> {
 
 /// How the text before a JSON object names one of its keys.
 #[derive(Clone, Copy, PartialEq, Eq)]
-enum Fit {
+enum HostMatch {
     /// The text is a key: `a {"a": 1}`.
     Exact,
     /// The text contains a key: `[INFO] [system/a] {"a": 1}`.
@@ -255,7 +279,7 @@ enum Fit {
 
 /// A line with a JSON object of counts.
 struct ClockLine<'a> {
-    fit: Fit,
+    host_match: HostMatch,
     host: String,
     clock: Clock,
     /// The description on the same line.
@@ -263,24 +287,25 @@ struct ClockLine<'a> {
 }
 
 impl<'a> ClockLine<'a> {
-    fn find(line: &'a str) -> Option<ClockLine<'a>> {
+    fn parse(line: &'a str) -> Option<ClockLine<'a>> {
         let candidates = line.match_indices('{').take(MAX_BRACES).filter_map(|(start, _)| {
             let end = start + line[start..].find('}')? + 1;
             let (before, clock) = (line[..start].trim(), parse_clock(&line[start..end])?);
             // The host is the key that is named last, and of `node1` and `1` the longer one.
             let mentions = clock.iter().filter_map(|(key, _)| Some((last_mention(before, key)?, key.len(), key)));
-            let (fit, host) = match mentions.max() {
-                Some((.., key)) => (if key == before { Fit::Exact } else { Fit::Loose }, key.clone()),
+            let (host_match, host) = match mentions.max() {
+                Some((.., key)) => (if key == before { HostMatch::Exact } else { HostMatch::Loose }, key.clone()),
                 None if !before.is_empty() && !before.contains([' ', '{', '"', '=']) => {
-                    (Fit::Unrelated, before.to_owned())
+                    (HostMatch::Unrelated, before.to_owned())
                 }
                 None => return None,
             };
             let after = line[end..].trim();
-            let text = if after.is_empty() && fit == Fit::Loose { before.trim_end_matches(&host) } else { after };
-            Some(ClockLine { fit, host, clock, text })
+            let text =
+                if after.is_empty() && host_match == HostMatch::Loose { before.trim_end_matches(&host) } else { after };
+            Some(ClockLine { host_match, host, clock, text })
         });
-        candidates.min_by_key(|found| found.fit as u8)
+        candidates.min_by_key(|clock_line| clock_line.host_match as u8)
     }
 }
 

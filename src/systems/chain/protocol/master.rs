@@ -6,38 +6,38 @@
 
 use std::rc::Rc;
 
-use crate::sim::{Disk, Micros, NodeId, Port, Table, Time};
+use crate::sim::{Disk, Micros, NodeId, Port, SortedMap, Time};
 
-use super::{Message, Report, Told, View};
+use super::{ChainEvent, Heartbeat, Message, View};
 
 /// The maximum number of servers that a master tracks. Further ones are ignored.
-pub const SERVERS: usize = 64;
+pub const MAX_SERVERS: usize = 64;
 /// How long the master waits for all servers before it forms the first view.
-const GATHERING: Micros = Micros::ms(500);
+const FORMATION_TIMEOUT: Micros = Micros::ms(500);
 
 /// A master's configuration.
 #[derive(Clone, Copy, Debug)]
-pub struct Rules {
+pub struct MasterConfig {
     /// The failure timeout: a server that is silent for this long is declared failed.
     pub patience: Micros,
     /// The duration of the tail's read lease. It is capped at 90% of the failure timeout.
     pub lease: Micros,
 }
 
-impl Rules {
-    fn granted(&self) -> Micros {
+impl MasterConfig {
+    fn lease_duration(&self) -> Micros {
         Micros(self.lease.0.min(self.patience.0 / 10 * 9))
     }
 }
 
 /// A master's disk.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Hash)]
-pub struct Register {
+pub struct MasterStore {
     /// The newest view.
     pub view: Option<View>,
 }
 
-impl Disk for Register {
+impl Disk for MasterStore {
     type Write = View;
     fn apply(&mut self, view: View) {
         self.view = Some(view);
@@ -57,99 +57,120 @@ pub struct Master {
     view: Option<View>,
     /// Whether a new view is being written to disk. Meanwhile, no leases are granted for the old one.
     deciding: bool,
-    since: Time,
-    heard: Table<NodeId, (Time, Option<Report>)>,
+    booted_at: Time,
+    heartbeats: SortedMap<NodeId, (Time, Option<Heartbeat>)>,
     /// Events for the host to emit.
-    pub told: Vec<Told>,
+    pub told: Vec<ChainEvent>,
 }
 
 /// A port that can host a master.
-pub trait Host: Port<Message = Message, Timer = Timer, Write = View> {}
-impl<P: Port<Message = Message, Timer = Timer, Write = View>> Host for P {}
+pub trait MasterPort: Port<Message = Message, Timer = Timer, Write = View> {}
+impl<P: Port<Message = Message, Timer = Timer, Write = View>> MasterPort for P {}
 
 impl Master {
     /// Starts or restarts the master from its disk.
-    pub fn boot(disk: &Register, now: Time) -> Master {
+    pub fn boot(disk: &MasterStore, now: Time) -> Master {
         let members = disk.view.iter().flat_map(|view| view.chain.iter());
-        let heard = members.map(|server| (*server, (now, None))).collect();
-        Master { view: disk.view.clone(), deciding: false, since: now, heard, told: Vec::new() }
+        let heartbeats = members.map(|server| (*server, (now, None))).collect();
+        Master { view: disk.view.clone(), deciding: false, booted_at: now, heartbeats, told: Vec::new() }
     }
     /// Returns the newest view.
     pub fn view(&self) -> Option<&View> {
         self.view.as_ref()
     }
     /// Resets all failure timeouts. Call it after the master itself was paused.
-    pub fn forgive(&mut self, now: Time) {
-        self.heard.values_mut().for_each(|(heard, _)| *heard = now);
+    pub fn reset_timeouts(&mut self, now: Time) {
+        self.heartbeats.values_mut().for_each(|(last_heartbeat, _)| *last_heartbeat = now);
     }
 
     /// Handles a server's heartbeat.
-    pub fn on_report<P: Host>(&mut self, port: &mut P, from: NodeId, report: Report, rules: &Rules) {
-        if self.heard.len() < SERVERS || self.heard.contains_key(&from) {
-            self.heard.insert(from, (port.now(), Some(report)));
+    pub fn on_report<P: MasterPort>(
+        &mut self,
+        port: &mut P,
+        from: NodeId,
+        heartbeat: Heartbeat,
+        config: &MasterConfig,
+    ) {
+        if self.heartbeats.len() < MAX_SERVERS || self.heartbeats.contains_key(&from) {
+            self.heartbeats.insert(from, (port.now(), Some(heartbeat)));
         }
-        self.appoint(port, from, rules);
+        self.appoint(port, from, config);
     }
 
-    fn appoint<P: Host>(&self, port: &mut P, to: NodeId, rules: &Rules) {
-        let report = self.heard.get(&to).and_then(|(_, report)| *report);
-        if let (false, Some(view), Some(report)) = (self.deciding, &self.view, report) {
-            port.send(to, Message::Appoint { view: view.clone(), sent: report.sent, lease: rules.granted() });
+    fn appoint<P: MasterPort>(&self, port: &mut P, to: NodeId, config: &MasterConfig) {
+        let heartbeat = self.heartbeats.get(&to).and_then(|(_, heartbeat)| *heartbeat);
+        if let (false, Some(view), Some(heartbeat)) = (self.deciding, &self.view, heartbeat) {
+            port.send(
+                to,
+                Message::Appoint { view: view.clone(), sent: heartbeat.sent, lease: config.lease_duration() },
+            );
         }
     }
 
     /// Forms the first view, removes failed servers or appends a new one, as needed.
-    pub fn tick<P: Host>(&mut self, port: &mut P, rules: &Rules, connected: &[NodeId]) {
+    pub fn tick<P: MasterPort>(&mut self, port: &mut P, config: &MasterConfig, connected: &[NodeId]) {
         let now = port.now();
         if self.deciding {
             return;
         }
         let is_alive = |server: &NodeId| {
             connected.contains(server)
-                && self.heard.get(server).is_some_and(|(heard, _)| now.since(*heard) < rules.patience)
+                && self
+                    .heartbeats
+                    .get(server)
+                    .is_some_and(|(last_heartbeat, _)| now.since(*last_heartbeat) < config.patience)
         };
-        let held = |server: NodeId| self.heard.get(&server).and_then(|(_, report)| *report).map(|report| report.held);
+        let installed_view = |server: NodeId| {
+            self.heartbeats.get(&server).and_then(|(_, heartbeat)| *heartbeat).map(|heartbeat| heartbeat.held)
+        };
         let Some(view) = &self.view else {
-            let all: Rc<[NodeId]> = connected.iter().filter(|server| held(**server) == Some(0)).copied().collect();
-            if !all.is_empty() && (all.len() == connected.len() || now.since(self.since) >= GATHERING) {
-                self.decide(port, View { number: 1, chain: all, joins: None });
+            let servers: Rc<[NodeId]> =
+                connected.iter().filter(|server| installed_view(**server) == Some(0)).copied().collect();
+            if !servers.is_empty()
+                && (servers.len() == connected.len() || now.since(self.booted_at) >= FORMATION_TIMEOUT)
+            {
+                self.decide(port, View { number: 1, chain: servers, joins: None });
             }
             return;
         };
-        let (number, joins) = (view.number, view.joins.filter(|new| held(*new).is_none_or(|held| held < view.number)));
+        let (number, joining) = (
+            view.number,
+            view.joins
+                .filter(|newcomer| installed_view(*newcomer).is_none_or(|installed_view| installed_view < view.number)),
+        );
         // An established member that reports no installed view has lost its disk.
-        let lost = |server: NodeId| view.joins != Some(server) && number > 1 && held(server) == Some(0);
-        let left: Rc<[NodeId]> =
-            view.chain.iter().filter(|server| is_alive(server) && !lost(**server)).copied().collect();
-        if left.len() < view.chain.len() {
+        let lost_disk = |server: NodeId| view.joins != Some(server) && number > 1 && installed_view(server) == Some(0);
+        let survivors: Rc<[NodeId]> =
+            view.chain.iter().filter(|server| is_alive(server) && !lost_disk(**server)).copied().collect();
+        if survivors.len() < view.chain.len() {
             // A joining server has no state yet, so it cannot continue the chain alone.
-            if left.first().is_some_and(|head| joins != Some(*head)) {
-                let joins = joins.filter(|new| left.contains(new));
-                self.decide(port, View { number: number + 1, chain: left, joins });
+            if survivors.first().is_some_and(|head| joining != Some(*head)) {
+                let joining = joining.filter(|newcomer| survivors.contains(newcomer));
+                self.decide(port, View { number: number + 1, chain: survivors, joins: joining });
             }
             return;
         }
-        let settled = joins.is_none() && view.chain.iter().all(|server| held(*server) == Some(number));
-        let new = connected.iter().find(|server| settled && is_alive(server) && !view.chain.contains(server));
-        if let Some(new) = new {
-            let chain = view.chain.iter().copied().chain([*new]).collect();
-            self.decide(port, View { number: number + 1, chain, joins: Some(*new) });
+        let is_stable = joining.is_none() && view.chain.iter().all(|server| installed_view(*server) == Some(number));
+        let newcomer = connected.iter().find(|server| is_stable && is_alive(server) && !view.chain.contains(server));
+        if let Some(newcomer) = newcomer {
+            let chain = view.chain.iter().copied().chain([*newcomer]).collect();
+            self.decide(port, View { number: number + 1, chain, joins: Some(*newcomer) });
         }
     }
 
-    fn decide<P: Host>(&mut self, port: &mut P, view: View) {
+    fn decide<P: MasterPort>(&mut self, port: &mut P, view: View) {
         self.deciding = true;
         port.persist(view.clone(), Some(Timer::Decided(view)));
     }
 
     /// Announces a view to all known servers once it is durable.
-    pub fn on_timer<P: Host>(&mut self, port: &mut P, timer: Timer, rules: &Rules) {
+    pub fn on_timer<P: MasterPort>(&mut self, port: &mut P, timer: Timer, config: &MasterConfig) {
         let Timer::Decided(view) = timer;
-        self.told.push(Told::Formed { view: view.clone() });
+        self.told.push(ChainEvent::Formed { view: view.clone() });
         (self.view, self.deciding) = (Some(view), false);
-        let known: Vec<NodeId> = self.heard.keys().copied().collect();
-        for server in known {
-            self.appoint(port, server, rules);
+        let servers: Vec<NodeId> = self.heartbeats.keys().copied().collect();
+        for server in servers {
+            self.appoint(port, server, config);
         }
     }
 }

@@ -57,7 +57,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn texts_are_short_and_name_no_node() {
+    fn texts_are_short_and_have_no_node_references() {
         for text in TEXTS {
             assert!(text.chars().count() <= 24 && !text.contains('@'), "{text}");
         }

@@ -1,11 +1,11 @@
 //! The backup's side of the protocol: appends forwarded messages in order, and installs state transfers.
 
-use crate::common::history::{Log, Logs};
+use crate::common::chat_log::{ChatLog, ChatLogs};
 use crate::common::post::Post;
 use crate::sim::{NodeId, Port};
 use crate::systems::chat::view_service::View;
 
-use super::{EARLY, Message, Outcome, Role, Server, Timer, Write};
+use super::{MAX_OUT_OF_ORDER, Message, Outcome, Role, Server, Timer, Write};
 
 impl Server {
     /// Handles a message forwarded by the primary.
@@ -16,67 +16,69 @@ impl Server {
         from: NodeId,
         view: u64,
         conversation: u32,
-        place: u64,
+        seq: u64,
         post: Post,
-        settled: u64,
+        commit_index: u64,
     ) -> Outcome
     where
         P: Port<Message = Message, Timer = Timer, Write = Write>,
     {
-        let known = self.told.map_or(0, |told| told.number);
+        let latest_view = self.latest_view.map_or(0, |latest| latest.number);
         match &self.role {
-            Role::Backup(mine) if mine.number == view && mine.primary == from => {}
-            _ if known > view => {
-                port.send(from, Message::Stale { view: known });
+            Role::Backup(current) if current.number == view && current.primary == from => {}
+            _ if latest_view > view => {
+                port.send(from, Message::Stale { view: latest_view });
                 return Outcome::default();
             }
             // This server is not yet the backup of that view. The primary will retry.
             _ => return Outcome::default(),
         }
-        let last = self.logs.get(conversation).map_or(0, Log::last);
+        let last_seq = self.logs.get(conversation).map_or(0, ChatLog::last);
         if let Some(log) = self.logs.get_mut(conversation) {
-            log.settle(settled);
+            log.mark_durable(commit_index);
         }
-        if place <= last {
-            let stored = self.stored.get(&conversation).copied().unwrap_or(0);
-            if place <= stored {
-                port.send(from, Message::Forwarded { view, conversation, place: stored });
+        if seq <= last_seq {
+            let durable_seq = self.durable_seq.get(&conversation).copied().unwrap_or(0);
+            if seq <= durable_seq {
+                port.send(from, Message::Forwarded { view, conversation, place: durable_seq });
             }
             return Outcome::default();
         }
-        if self.early.len() < EARLY || place == last + 1 {
-            self.early.insert((conversation, place), post);
+        if self.out_of_order.len() < MAX_OUT_OF_ORDER || seq == last_seq + 1 {
+            self.out_of_order.insert((conversation, seq), post);
         }
-        let mut next = last + 1;
-        while let Some(post) = self.early.remove(&(conversation, next)) {
+        let mut next_seq = last_seq + 1;
+        while let Some(post) = self.out_of_order.remove(&(conversation, next_seq)) {
             let Some(log) = self.logs.get_mut(conversation) else { break };
             log.push(post.clone());
-            let write = Write::Append { conversation, post, settled };
-            port.persist(write, Some(Timer::Stored { conversation, place: next }));
-            next += 1;
+            let write = Write::Append { conversation, post, settled: commit_index };
+            port.persist(write, Some(Timer::Stored { conversation, place: next_seq }));
+            next_seq += 1;
         }
         Outcome::default()
     }
 
     /// Handles a state transfer from the primary.
-    pub(super) fn on_transfer<P>(&mut self, port: &mut P, from: NodeId, view: View, logs: Logs)
+    pub(super) fn on_transfer<P>(&mut self, port: &mut P, from: NodeId, view: View, logs: ChatLogs)
     where
         P: Port<Message = Message, Timer = Timer, Write = Write>,
     {
-        let known = self.told.map_or(0, |told| told.number).max(self.floor);
-        if known > view.number {
-            return port.send(from, Message::Stale { view: known });
+        let latest_view = self.latest_view.map_or(0, |latest| latest.number).max(self.boot_view);
+        if latest_view > view.number {
+            return port.send(from, Message::Stale { view: latest_view });
         }
         match &self.role {
-            Role::Backup(mine) if *mine == view => return port.send(from, Message::Transferred { view: view.number }),
+            Role::Backup(current) if *current == view => {
+                return port.send(from, Message::Transferred { view: view.number });
+            }
             // A retransmission while the transfer is being written. Writing it twice could undo later appends.
-            _ if self.copying.is_some() => return,
-            _ if view.primary != from || view.backup != Some(port.id()) || view.number <= self.floor => return,
+            _ if self.pending_transfer.is_some() => return,
+            _ if view.primary != from || view.backup != Some(port.id()) || view.number <= self.boot_view => return,
             _ => {}
         }
-        self.told = Some(view);
-        self.stand_by();
-        self.copying = Some((view, logs.clone()));
+        self.latest_view = Some(view);
+        self.become_idle();
+        self.pending_transfer = Some((view, logs.clone()));
         port.persist(Write::Replace(view, logs), Some(Timer::Copied));
     }
 }

@@ -1,9 +1,9 @@
 //! Step-by-step tests of the protocol's messages, disk writes and rejections.
 
 use crate::common::post;
-use crate::common::post::{Text, item};
-use crate::common::testing::Desk;
-use crate::model::Wire;
+use crate::common::post::{PostText, item};
+use crate::common::testing::MockPort;
+use crate::model::WireMessage;
 
 use super::*;
 
@@ -16,33 +16,33 @@ fn view(number: u64, primary: NodeId, backup: Option<NodeId>) -> View {
 }
 
 fn post(count: u64) -> Post {
-    Post { item: item(NodeId(20), count), text: Text::Written(&"hi"), written: Time::ZERO }
+    Post { item: item(NodeId(20), count), text: PostText::Written(&"hi"), written: Time::ZERO }
 }
 
 /// A server with a mock port and a disk.
 struct TestServer {
     server: Server,
-    port: Desk<Message, Timer, Write>,
+    port: MockPort<Message, Timer, Write>,
     store: Store,
 }
 
 impl TestServer {
     fn new(id: NodeId) -> TestServer {
         let store = Store::default();
-        TestServer { server: Server::boot(&store, Time::ZERO), port: Desk::new(id.0), store }
+        TestServer { server: Server::boot(&store, Time::ZERO), port: MockPort::new(id.0), store }
     }
     /// Completes all disk writes and returns the sequence numbers that this commits.
     fn sync(&mut self) -> Vec<u64> {
-        let mut settled = Vec::new();
+        let mut committed = Vec::new();
         while !self.port.writes.is_empty() {
-            let (write, done) = self.port.writes.remove(0);
+            let (write, timer) = self.port.writes.remove(0);
             self.store.apply(write);
-            if let Some(timer) = done {
+            if let Some(timer) = timer {
                 let outcome = self.server.on_timer(&mut self.port, timer);
-                settled.extend(outcome.settled.iter().map(|settled| settled.place));
+                committed.extend(outcome.settled.iter().map(|committed| committed.place));
             }
         }
-        settled
+        committed
     }
     fn crash(&mut self) {
         self.port.writes.clear();
@@ -52,18 +52,18 @@ impl TestServer {
     }
     fn receive(&mut self, from: NodeId, message: Message) -> Vec<u64> {
         let outcome = self.server.on_message(&mut self.port, from, message);
-        outcome.settled.iter().map(|settled| settled.place).collect()
+        outcome.settled.iter().map(|committed| committed.place).collect()
     }
     fn append(&mut self, count: u64) {
         self.receive(SENDER, Message::Append { conversation: 0, post: post(count), floor: 1 });
     }
-    fn told(&mut self, view: View) {
+    fn announce_view(&mut self, view: View) {
         self.server.on_view(&mut self.port, view);
     }
     /// Drains the sent messages as text.
     fn sent_text(&mut self) -> Vec<String> {
         self.port
-            .sent()
+            .take_sent()
             .iter()
             .map(|(to, message)| format!("{to} {} {}", message.name(), message.summary()).trim_end().to_owned())
             .collect()
@@ -71,25 +71,25 @@ impl TestServer {
 }
 
 /// Delivers messages between two servers and completes their disk writes until both are idle.
-fn settle(a: &mut TestServer, b: &mut TestServer) {
+fn run_until_idle(a: &mut TestServer, b: &mut TestServer) {
     loop {
         a.sync();
         b.sync();
-        let (ours, theirs) = (a.port.sent(), b.port.sent());
-        let mut quiet = true;
-        for (to, message) in ours {
+        let (from_a, from_b) = (a.port.take_sent(), b.port.take_sent());
+        let mut is_idle = true;
+        for (to, message) in from_a {
             if to == b.port.id {
                 b.receive(a.port.id, message);
-                quiet = false;
+                is_idle = false;
             }
         }
-        for (to, message) in theirs {
+        for (to, message) in from_b {
             if to == a.port.id {
                 a.receive(b.port.id, message);
-                quiet = false;
+                is_idle = false;
             }
         }
-        if quiet {
+        if is_idle {
             return;
         }
     }
@@ -99,9 +99,9 @@ fn settle(a: &mut TestServer, b: &mut TestServer) {
 fn pair() -> (TestServer, TestServer) {
     let (mut a, mut b) = (TestServer::new(A), TestServer::new(B));
     let first = view(1, A, Some(B));
-    a.told(first);
-    b.told(first);
-    settle(&mut a, &mut b);
+    a.announce_view(first);
+    b.announce_view(first);
+    run_until_idle(&mut a, &mut b);
     assert_eq!((a.server.role(), b.server.role()), (&Role::Primary(first), &Role::Backup(first)));
     (a, b)
 }
@@ -109,25 +109,25 @@ fn pair() -> (TestServer, TestServer) {
 #[test]
 fn parked_appends_do_not_block_their_predecessor() {
     let (mut a, mut b) = pair();
-    let ask = |a: &mut TestServer, author: u32, count: u64| {
-        let post = Post { item: item(NodeId(author), count), text: Text::Written(&"hi"), written: Time::ZERO };
+    let append = |a: &mut TestServer, author: u32, count: u64| {
+        let post = Post { item: item(NodeId(author), count), text: PostText::Written(&"hi"), written: Time::ZERO };
         a.receive(SENDER, Message::Append { conversation: 0, post, floor: 1 });
     };
-    for author in 100..100 + PENDING as u32 {
-        ask(&mut a, author, 2);
+    for author in 100..100 + MAX_PENDING as u32 {
+        append(&mut a, author, 2);
     }
     assert_eq!(a.sent_text(), Vec::<String>::new(), "each append is parked behind its author's first");
-    ask(&mut a, 99, 2);
+    append(&mut a, 99, 2);
     assert_eq!(a.sent_text(), ["@7 Busy"], "the parked table is full");
-    ask(&mut a, 100, 2);
+    append(&mut a, 100, 2);
     assert_eq!(a.sent_text(), Vec::<String>::new(), "a retry of a parked append is not rejected");
-    ask(&mut a, 100, 1);
-    settle(&mut a, &mut b);
-    assert_eq!(a.server.logs().get(0).map(Log::last), Some(2), "the first append and its parked successor");
+    append(&mut a, 100, 1);
+    run_until_idle(&mut a, &mut b);
+    assert_eq!(a.server.logs().get(0).map(ChatLog::last), Some(2), "the first append and its parked successor");
 }
 
 #[test]
-fn a_message_is_acknowledged_when_it_is_on_both_disks_and_not_before() {
+fn append_is_acked_only_when_on_both_disks() {
     let (mut a, mut b) = pair();
     a.append(1);
     assert_eq!(a.sent_text(), ["@2 Forward view 1, seq 1: #20.1 “hi”"]);
@@ -142,11 +142,11 @@ fn a_message_is_acknowledged_when_it_is_on_both_disks_and_not_before() {
 }
 
 #[test]
-fn a_retry_gets_the_same_place_and_is_not_stored_again() {
+fn retried_append_is_deduplicated() {
     let (mut a, mut b) = pair();
     a.append(1);
     a.append(1);
-    settle(&mut a, &mut b);
+    run_until_idle(&mut a, &mut b);
     a.append(1);
     assert_eq!(a.sent_text(), ["@7 Appended #20.1 at seq 1"]);
     assert_eq!((a.store.logs.total(), b.store.logs.total()), (1, 1));
@@ -157,72 +157,72 @@ fn reads_omit_uncommitted_messages() {
     let (mut a, _) = pair();
     a.append(1);
     a.sync();
-    a.port.sent();
+    a.port.take_sent();
     a.receive(SENDER, Message::Read { conversation: 0, reader: NodeId(20), after: Some(0) });
     assert_eq!(a.sent_text(), ["@7 Entries conversation 0, reader @20, places none, last 0"]);
 }
 
 #[test]
-fn a_deposed_primary_cannot_acknowledge() {
+fn deposed_primary_cannot_ack() {
     let (mut a, mut b) = pair();
     // B has been promoted, but A does not know.
-    b.told(view(2, B, None));
+    b.announce_view(view(2, B, None));
     b.sync();
     a.append(1);
     a.sync();
-    settle(&mut a, &mut b);
+    run_until_idle(&mut a, &mut b);
     assert_eq!(a.server.role(), &Role::Deposed);
-    assert_eq!(a.server.settled(0), 0);
+    assert_eq!(a.server.commit_index(0), 0);
     a.append(1);
     assert_eq!(a.sent_text(), ["@7 NotPrimary primary unknown"]);
 }
 
 #[test]
-fn forwards_that_overtake_one_another_are_put_in_order() {
+fn backup_orders_reordered_forwards() {
     let (_, mut b) = pair();
-    for place in [3, 1, 2] {
-        b.receive(A, Message::Forward { view: 1, conversation: 0, place, post: post(place), settled: 0 });
+    for seq in [3, 1, 2] {
+        b.receive(A, Message::Forward { view: 1, conversation: 0, place: seq, post: post(seq), settled: 0 });
     }
     b.sync();
     let log = b.store.logs.get(0).expect("a log");
-    let order: Vec<u64> = (1..=3).filter_map(|place| Some(crate::common::post::count(log.get(place)?.item))).collect();
+    let order: Vec<u64> = (1..=3).filter_map(|seq| Some(crate::common::post::author_seq(log.get(seq)?.item))).collect();
     assert_eq!(order, [1, 2, 3]);
 }
 
 #[test]
-fn a_server_that_crashed_takes_part_in_newer_views_only() {
+fn restarted_server_joins_only_newer_views() {
     let (mut a, mut b) = pair();
     // B persists message 1. A crashes before it does.
     a.append(1);
-    for (_, message) in a.port.sent() {
+    for (_, message) in a.port.take_sent() {
         b.receive(A, message);
     }
     b.sync();
     a.crash();
-    a.told(view(1, A, Some(B)));
+    a.announce_view(view(1, A, Some(B)));
     assert_eq!((a.server.role(), a.server.report(a.port.now).view), (&Role::Idle, 0));
     // In the next view, A receives a state transfer and the message that only B had commits.
     let next = view(2, B, Some(A));
-    b.told(next);
-    a.told(next);
-    settle(&mut a, &mut b);
-    assert_eq!((a.store.logs.total(), b.server.settled(0)), (1, 1));
+    b.announce_view(next);
+    a.announce_view(next);
+    run_until_idle(&mut a, &mut b);
+    assert_eq!((a.store.logs.total(), b.server.commit_index(0)), (1, 1));
     assert_eq!(a.store.view, Some(next));
 }
 
 #[test]
-fn a_transfer_that_is_sent_again_undoes_nothing() {
+fn duplicate_state_transfer_is_idempotent() {
     let (mut a, mut b) = (TestServer::new(A), TestServer::new(B));
     let first = view(1, A, Some(B));
-    a.told(first);
-    let (_, transfer) = a.port.sent().remove(0);
+    a.announce_view(first);
+    let (_, transfer) = a.port.take_sent().remove(0);
     for _ in 0..3 {
         b.receive(A, transfer.clone());
     }
     assert_eq!(b.port.writes.len(), 1);
-    settle(&mut a, &mut b);
+    run_until_idle(&mut a, &mut b);
     a.append(1);
-    settle(&mut a, &mut b);
+    run_until_idle(&mut a, &mut b);
     b.receive(A, transfer);
     b.sync();
     assert_eq!(b.sent_text(), ["@1 Transferred view 1"]);
@@ -230,15 +230,15 @@ fn a_transfer_that_is_sent_again_undoes_nothing() {
 }
 
 #[test]
-fn a_backup_that_does_not_answer_is_reported() {
+fn unresponsive_backup_is_reported() {
     let (mut a, _) = pair();
     a.append(1);
     a.sync();
     assert_eq!(a.server.report(a.port.now).alone, 0);
-    a.port.now += ALONE + Micros(1);
+    a.port.now += BACKUP_TIMEOUT + Micros(1);
     assert_eq!(a.server.report(a.port.now).alone, 1);
     // The service removes the backup from the view, which commits the message.
-    a.told(view(2, A, None));
+    a.announce_view(view(2, A, None));
     assert_eq!(a.sync(), [1]);
 }
 
@@ -250,13 +250,13 @@ fn reordered_appends_are_stored_in_author_order() {
         assert!(a.sent_text().is_empty());
     }
     a.append(1);
-    settle(&mut a, &mut b);
+    run_until_idle(&mut a, &mut b);
     let log = a.store.logs.get(0).expect("a log");
-    let order: Vec<u64> = (1..=3).filter_map(|place| Some(post::count(log.get(place)?.item))).collect();
+    let order: Vec<u64> = (1..=3).filter_map(|seq| Some(post::author_seq(log.get(seq)?.item))).collect();
     assert_eq!(order, [1, 2, 3]);
     // The primary does not wait for acknowledged messages, even if they are in another conversation.
     let message = Message::Append { conversation: 5, post: post(9), floor: 9 };
     a.receive(SENDER, message);
-    settle(&mut a, &mut b);
-    assert_eq!(a.store.logs.get(5).map(Log::last), Some(1));
+    run_until_idle(&mut a, &mut b);
+    assert_eq!(a.store.logs.get(5).map(ChatLog::last), Some(1));
 }

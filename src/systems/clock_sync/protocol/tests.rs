@@ -1,6 +1,6 @@
 //! Tests of sampling, interval intersection and clock correction.
 
-use crate::common::testing::Desk;
+use crate::common::testing::MockPort;
 
 use super::*;
 
@@ -9,147 +9,155 @@ const B: NodeId = NodeId(2);
 const C: NodeId = NodeId(3);
 const SERVERS: [NodeId; 3] = [A, B, C];
 
-fn rules() -> Rules<'static> {
-    Rules {
+fn config() -> SyncConfig<'static> {
+    SyncConfig {
         servers: &SERVERS,
         poll: Micros::secs(2),
-        filter: Filter::LeastDelay,
-        way: Way::Half,
-        corrects: Corrects::Slew,
-        believes: Believes::Majority,
+        filter: ClockFilter::LeastDelay,
+        way: DelayCompensation::Half,
+        corrects: CorrectionMode::Slew,
+        believes: ServerSelection::Majority,
         slew: 100_000,
         tolerance: 1_000,
     }
 }
 
 /// Returns the arrival time and the reply for a request sent at `t1`, given the server's offset and the one-way delays.
-fn reply(t1: Reading, ahead: i64, there: i64, back: i64) -> (Reading, Message) {
-    let t2 = t1 + ahead + there;
+fn reply(t1: Reading, server_offset: i64, request_delay: i64, reply_delay: i64) -> (Reading, Message) {
+    let t2 = t1 + server_offset + request_delay;
     let message = Message::Reply { t1, t2, t3: t2 + 10, error: Micros::ZERO };
-    (t1 + there + 10 + back, message)
+    (t1 + request_delay + 10 + reply_delay, message)
 }
 
-struct Asked {
+struct Fixture {
     client: Client,
-    port: Desk<Message, Timer, ()>,
-    rules: Rules<'static>,
+    port: MockPort<Message, Timer, ()>,
+    config: SyncConfig<'static>,
 }
 
-impl Asked {
-    fn new(rules: Rules<'static>) -> Asked {
-        Asked { client: Client::default(), port: Desk::new(9), rules }
+impl Fixture {
+    fn new(config: SyncConfig<'static>) -> Fixture {
+        Fixture { client: Client::default(), port: MockPort::new(9), config }
     }
     /// Polls at time `at`, delivers the given replies, and returns the events as text.
-    fn poll(&mut self, at: Reading, answers: &[(NodeId, i64, i64, i64)]) -> Vec<String> {
-        self.client.poll(&mut self.port, at, &self.rules);
-        for (server, ahead, there, back) in answers {
-            let (raw, message) = reply(at, *ahead, *there, *back);
-            self.client.on_reply(raw, *server, message, &self.rules);
+    fn poll(&mut self, at: Reading, replies: &[(NodeId, i64, i64, i64)]) -> Vec<String> {
+        self.client.poll(&mut self.port, at, &self.config);
+        for (server, server_offset, request_delay, reply_delay) in replies {
+            let (raw, message) = reply(at, *server_offset, *request_delay, *reply_delay);
+            self.client.on_reply(raw, *server, message, &self.config);
         }
-        std::mem::take(&mut self.client.told).iter().map(Told::sentence).collect()
+        std::mem::take(&mut self.client.told).iter().map(ClockSyncEvent::sentence).collect()
     }
 }
 
 #[test]
-fn the_offset_error_is_half_the_delay_asymmetry() {
-    let of = |there, back, way| {
-        let (t4, message) = reply(1_000, 500, there, back);
+fn offset_error_is_half_the_delay_asymmetry() {
+    let measure = |request_delay, reply_delay, compensation| {
+        let (t4, message) = reply(1_000, 500, request_delay, reply_delay);
         let Message::Reply { t1, t2, t3, .. } = message else { panic!("expected a reply") };
-        let sample = Sample::new([t1, t2, t3, t4], Micros(7), way).expect("consistent timestamps");
+        let sample = Sample::new([t1, t2, t3, t4], Micros(7), compensation).expect("consistent timestamps");
         (sample.offset, sample.error)
     };
-    assert_eq!(of(100, 100, Way::Half), (500, 100 + 7 + 2));
+    assert_eq!(measure(100, 100, DelayCompensation::Half), (500, 100 + 7 + 2));
     assert_eq!(
-        of(180, 20, Way::Half),
+        measure(180, 20, DelayCompensation::Half),
         (580, 100 + 7 + 2),
         "the error is (180 - 20) / 2, within the bound of half the round trip"
     );
-    assert_eq!(of(0, 200, Way::Half), (400, 100 + 7 + 2));
-    assert_eq!(of(100, 100, Way::None).0, 400);
-    assert_eq!(Sample::new([10, 20, 30, 12], Micros::ZERO, Way::Half), None, "a negative delay is rejected");
+    assert_eq!(measure(0, 200, DelayCompensation::Half), (400, 100 + 7 + 2));
+    assert_eq!(measure(100, 100, DelayCompensation::None).0, 400);
+    assert_eq!(
+        Sample::new([10, 20, 30, 12], Micros::ZERO, DelayCompensation::Half),
+        None,
+        "a negative delay is rejected"
+    );
 }
 
 /// From Marzullo 1990: with 1 of 3 servers faulty, the true time is where 2 intervals overlap.
 #[test]
-fn the_right_time_is_between_the_points_that_a_majority_has() {
-    assert_eq!(agreed(&[(8, 12), (11, 13), (10, 12)], 2), Some((10, 12)));
-    assert_eq!(agreed(&[(8, 12), (11, 13), (14, 15)], 2), Some((11, 12)));
-    assert_eq!(agreed(&[(8, 9), (8, 12), (10, 12)], 2), Some((8, 12)), "either of the others may be wrong");
-    assert_eq!(agreed(&[(0, 1), (3, 4), (6, 7)], 2), None);
-    assert_eq!(agreed(&[(8, 12), (11, 13), (10, 12)], 3), Some((11, 12)));
-    assert_eq!(agreed(&[], 1), None);
+fn intersection_covers_points_in_a_majority_of_intervals() {
+    assert_eq!(intersect(&[(8, 12), (11, 13), (10, 12)], 2), Some((10, 12)));
+    assert_eq!(intersect(&[(8, 12), (11, 13), (14, 15)], 2), Some((11, 12)));
+    assert_eq!(intersect(&[(8, 9), (8, 12), (10, 12)], 2), Some((8, 12)), "either of the others may be wrong");
+    assert_eq!(intersect(&[(0, 1), (3, 4), (6, 7)], 2), None);
+    assert_eq!(intersect(&[(8, 12), (11, 13), (10, 12)], 3), Some((11, 12)));
+    assert_eq!(intersect(&[], 1), None);
 }
 
 #[test]
-fn one_server_that_is_wrong_is_outvoted_and_two_that_differ_are_not_believed() {
-    let mut asked = Asked::new(rules());
-    let told = asked.poll(0, &[(A, 900_000, 100, 100), (B, 50_000, 100, 100), (C, 50_000, 100, 100)]);
+fn majority_outvotes_a_faulty_server() {
+    let mut fixture = Fixture::new(config());
+    let events = fixture.poll(0, &[(A, 900_000, 100, 100), (B, 50_000, 100, 100), (C, 50_000, 100, 100)]);
     assert_eq!(
-        told,
+        events,
         [
             "does not adjust its clock: fewer than 2 of 3 servers agree",
             "adjusts its clock by +50ms, error bound 104us: 2 of 3 servers agree",
         ]
     );
-    let first = Rules { believes: Believes::First, ..rules() };
-    let told = Asked::new(first).poll(0, &[(A, 900_000, 100, 100), (B, 50_000, 100, 100)]);
-    assert_eq!(told[0], "adjusts its clock by +900ms, error bound 104us: 1 of 1 servers agree");
+    let first_only = SyncConfig { believes: ServerSelection::First, ..config() };
+    let events = Fixture::new(first_only).poll(0, &[(A, 900_000, 100, 100), (B, 50_000, 100, 100)]);
+    assert_eq!(events[0], "adjusts its clock by +900ms, error bound 104us: 1 of 1 servers agree");
 }
 
 #[test]
-fn the_lowest_delay_sample_is_used_until_it_ages() {
-    let alone = Rules { servers: &[A], ..rules() };
-    let mut asked = Asked::new(alone);
-    asked.poll(0, &[(A, 0, 100, 100)]);
+fn lowest_delay_sample_is_used_until_it_ages() {
+    let single_server = SyncConfig { servers: &[A], ..config() };
+    let mut fixture = Fixture::new(single_server);
+    fixture.poll(0, &[(A, 0, 100, 100)]);
     // Samples with a 2 ms offset and a 5 ms bound are ignored until the first sample's bound has grown past theirs.
-    for (at, by) in [(2, "+0s"), (4, "+0s"), (6, "-2ms")] {
-        let told = asked.poll(at * 1_000_000, &[(A, 0, 3_000, 7_000)]);
-        assert_eq!(told[0].split(',').next(), Some(format!("adjusts its clock by {by}").as_str()), "{told:?}");
+    for (at, adjustment) in [(2, "+0s"), (4, "+0s"), (6, "-2ms")] {
+        let events = fixture.poll(at * 1_000_000, &[(A, 0, 3_000, 7_000)]);
+        assert_eq!(
+            events[0].split(',').next(),
+            Some(format!("adjusts its clock by {adjustment}").as_str()),
+            "{events:?}"
+        );
     }
 }
 
 #[test]
-fn a_clock_that_is_ahead_runs_slower_and_never_back_unless_it_is_stepped() {
-    for (corrects, later) in [(Corrects::Slew, 1_000_900), (Corrects::Step, 991_000)] {
-        let rules = Rules { corrects, ..rules() };
+fn slewed_clock_never_goes_backward() {
+    for (mode, expected) in [(CorrectionMode::Slew, 1_000_900), (CorrectionMode::Step, 991_000)] {
+        let config = SyncConfig { corrects: mode, ..config() };
         let mut clock = Clock::default();
-        clock.correct(0, 0, 50, &rules);
+        clock.correct(0, 0, 50, &config);
         assert_eq!(clock.read(1_000_000).0, 1_000_000);
-        clock.correct(1_000_000, -10_000, 50, &rules);
+        clock.correct(1_000_000, -10_000, 50, &config);
         let (reading, bound) = clock.read(1_001_000);
-        assert_eq!(reading, later, "{corrects:?}");
+        assert_eq!(reading, expected, "{mode:?}");
         // The error bound includes the correction that is not yet applied.
-        assert_eq!(bound, Micros(if corrects == Corrects::Slew { 50 + 9_900 + 1 } else { 51 }));
+        assert_eq!(bound, Micros(if mode == CorrectionMode::Slew { 50 + 9_900 + 1 } else { 51 }));
         assert_eq!(clock.read(1_200_000).0, 1_190_000, "the correction is complete after 100 ms");
     }
 }
 
 #[test]
-fn the_error_bound_grows_between_polls() {
+fn error_bound_grows_between_polls() {
     let mut clock = Clock::default();
-    clock.correct(0, 0, 50, &rules());
+    clock.correct(0, 0, 50, &config());
     // 1,000 ppm is 1 ms per second.
     assert_eq!(clock.read(3_000_000).1, Micros(3_050));
 }
 
 #[test]
 fn stale_and_duplicate_replies_are_ignored() {
-    let mut asked = Asked::new(Rules { servers: &[A], ..rules() });
+    let mut fixture = Fixture::new(SyncConfig { servers: &[A], ..config() });
     let (raw, old) = reply(0, 0, 100, 100);
-    asked.client.poll(&mut asked.port, 0, &asked.rules);
-    asked.client.poll(&mut asked.port, 2_000_000, &asked.rules);
-    asked.client.on_reply(raw, A, old, &asked.rules);
+    fixture.client.poll(&mut fixture.port, 0, &fixture.config);
+    fixture.client.poll(&mut fixture.port, 2_000_000, &fixture.config);
+    fixture.client.on_reply(raw, A, old, &fixture.config);
     let (raw, new) = reply(2_000_000, 0, 100, 100);
-    asked.client.on_reply(raw, A, new, &asked.rules);
-    asked.client.on_reply(raw + 1, A, new, &asked.rules);
-    assert_eq!(asked.client.told.len(), 1);
+    fixture.client.on_reply(raw, A, new, &fixture.config);
+    fixture.client.on_reply(raw + 1, A, new, &fixture.config);
+    assert_eq!(fixture.client.told.len(), 1);
 }
 
 #[test]
-fn the_next_reply_detects_a_clock_jump() {
-    let mut asked = Asked::new(Rules { servers: &[A], ..rules() });
-    asked.poll(0, &[(A, 0, 100, 100)]);
+fn next_reply_detects_a_clock_jump() {
+    let mut fixture = Fixture::new(SyncConfig { servers: &[A], ..config() });
+    fixture.poll(0, &[(A, 0, 100, 100)]);
     // The oscillator jumped 1 s ahead, so the server now appears behind. The old sample had the lower delay.
-    let told = asked.poll(3_000_000, &[(A, -1_000_000, 500, 500)]);
-    assert!(told[0].starts_with("adjusts its clock by -1s"), "{told:?}");
+    let events = fixture.poll(3_000_000, &[(A, -1_000_000, 500, 500)]);
+    assert!(events[0].starts_with("adjusts its clock by -1s"), "{events:?}");
 }

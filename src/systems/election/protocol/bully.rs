@@ -2,93 +2,93 @@
 
 use crate::sim::NodeId;
 
-use super::{Desk, Elector, Host, Message, Mistake, Phase, Timer, number};
+use super::{ElectionPort, Elector, HandlerEnv, InjectedBug, Message, Phase, Timer, election_id};
 
 impl Elector {
-    fn others<P: Host>(&self, desk: &Desk<'_, P>, higher: bool) -> Vec<NodeId> {
-        let mine = self.number(desk.rules.shuffle);
-        let of = |other: &NodeId| number(*other, desk.rules.shuffle);
-        let wanted = |other: &&NodeId| **other != self.me && (of(other) > mine) == higher;
-        desk.members.iter().filter(wanted).copied().collect()
+    fn peers_by_rank<P: ElectionPort>(&self, env: &HandlerEnv<'_, P>, higher: bool) -> Vec<NodeId> {
+        let own_id = self.election_id(env.rules.shuffle);
+        let id_of = |other: &NodeId| election_id(*other, env.rules.shuffle);
+        let is_selected = |other: &&NodeId| **other != self.me && (id_of(other) > own_id) == higher;
+        env.members.iter().filter(is_selected).copied().collect()
     }
 
     /// Sends AreYouUp to all higher nodes.
-    pub(super) fn ask_higher<P: Host>(&mut self, desk: &mut Desk<'_, P>) {
-        let higher = self.others(desk, true);
+    pub(super) fn probe_higher<P: ElectionPort>(&mut self, env: &mut HandlerEnv<'_, P>) {
+        let higher = self.peers_by_rank(env, true);
         if higher.is_empty() {
-            return self.halt_lower(desk);
+            return self.halt_lower(env);
         }
         self.phase = Phase::Asking;
         for other in higher {
-            self.send(desk, other, Message::AreYouUp);
+            self.send(env, other, Message::AreYouUp);
         }
-        desk.port.set(Timer::Answers, desk.rules.timeout);
+        env.port.set(Timer::Answers, env.rules.timeout);
     }
 
-    pub(super) fn on_are_you_up<P: Host>(&mut self, desk: &mut Desk<'_, P>, from: NodeId) {
-        self.send(desk, from, Message::Up);
+    pub(super) fn on_are_you_up<P: ElectionPort>(&mut self, env: &mut HandlerEnv<'_, P>, from: NodeId) {
+        self.send(env, from, Message::Up);
         if self.phase == Phase::Normal && !self.coordinates() {
-            self.call(desk);
+            self.start_election(env);
         }
     }
 
     /// Halts all lower nodes, once no higher node has replied.
-    fn halt_lower<P: Host>(&mut self, desk: &mut Desk<'_, P>) {
-        let lower = self.others(desk, false);
-        self.stopped.clear();
-        if desk.rules.mistake == Mistake::NoHalt {
-            self.stopped = lower;
-            return self.lead(desk);
+    fn halt_lower<P: ElectionPort>(&mut self, env: &mut HandlerEnv<'_, P>) {
+        let lower = self.peers_by_rank(env, false);
+        self.halted.clear();
+        if env.rules.mistake == InjectedBug::NoHalt {
+            self.halted = lower;
+            return self.announce_victory(env);
         }
-        self.step_aside(desk, self.me);
+        self.yield_to(env, self.me);
         if lower.is_empty() {
-            return self.lead(desk);
+            return self.announce_victory(env);
         }
         self.phase = Phase::Halting;
         for other in lower {
-            self.send(desk, other, Message::Halt);
+            self.send(env, other, Message::Halt);
         }
-        desk.port.set(Timer::Answers, desk.rules.timeout);
+        env.port.set(Timer::Answers, env.rules.timeout);
     }
 
-    pub(super) fn halt<P: Host>(&mut self, desk: &mut Desk<'_, P>, from: NodeId) {
-        if number(from, desk.rules.shuffle) < self.number(desk.rules.shuffle) {
+    pub(super) fn on_halt<P: ElectionPort>(&mut self, env: &mut HandlerEnv<'_, P>, from: NodeId) {
+        if election_id(from, env.rules.shuffle) < self.election_id(env.rules.shuffle) {
             return;
         }
-        self.step_aside(desk, from);
-        self.wait(desk);
-        self.send(desk, from, Message::Halted);
+        self.yield_to(env, from);
+        self.await_result(env);
+        self.send(env, from, Message::Halted);
     }
 
-    pub(super) fn halted<P: Host>(&mut self, desk: &mut Desk<'_, P>, from: NodeId) {
-        if self.phase == Phase::Halting && !self.stopped.contains(&from) {
-            self.stopped.push(from);
-            if self.stopped.len() == self.others(desk, false).len() {
-                self.lead(desk);
+    pub(super) fn on_halted<P: ElectionPort>(&mut self, env: &mut HandlerEnv<'_, P>, from: NodeId) {
+        if self.phase == Phase::Halting && !self.halted.contains(&from) {
+            self.halted.push(from);
+            if self.halted.len() == self.peers_by_rank(env, false).len() {
+                self.announce_victory(env);
             }
         }
     }
 
     /// Treats the nodes that have not replied as failed, and continues the election.
-    pub(super) fn on_reply_timeout<P: Host>(&mut self, desk: &mut Desk<'_, P>) {
+    pub(super) fn on_reply_timeout<P: ElectionPort>(&mut self, env: &mut HandlerEnv<'_, P>) {
         match self.phase {
-            Phase::Asking => self.halt_lower(desk),
-            Phase::Halting => self.lead(desk),
+            Phase::Asking => self.halt_lower(env),
+            Phase::Halting => self.announce_victory(env),
             Phase::Normal | Phase::Waiting => {}
         }
     }
 
-    fn lead<P: Host>(&mut self, desk: &mut Desk<'_, P>) {
-        self.coordinate(desk);
-        for other in std::mem::take(&mut self.stopped) {
-            self.send(desk, other, Message::NewCoordinator);
+    fn announce_victory<P: ElectionPort>(&mut self, env: &mut HandlerEnv<'_, P>) {
+        self.become_coordinator(env);
+        for other in std::mem::take(&mut self.halted) {
+            self.send(env, other, Message::NewCoordinator);
         }
     }
 
-    pub(super) fn on_new_coordinator<P: Host>(&mut self, desk: &mut Desk<'_, P>, from: NodeId) {
-        let higher = number(from, desk.rules.shuffle) > self.number(desk.rules.shuffle);
-        if self.stopped_by == Some(from) || (desk.rules.mistake == Mistake::NoHalt && higher) {
-            self.follow(desk, from);
+    pub(super) fn on_new_coordinator<P: ElectionPort>(&mut self, env: &mut HandlerEnv<'_, P>, from: NodeId) {
+        let is_higher = election_id(from, env.rules.shuffle) > self.election_id(env.rules.shuffle);
+        if self.halted_by == Some(from) || (env.rules.mistake == InjectedBug::NoHalt && is_higher) {
+            self.follow(env, from);
         }
     }
 }

@@ -2,13 +2,13 @@
 
 use crate::sim::NodeId;
 
-use super::{Candidate, Desk, Direction, Elector, Host, Message, Mistake, PASSING, Phase, Timer};
+use super::{Candidate, Direction, ElectionPort, Elector, HandlerEnv, InjectedBug, MAX_UNACKED, Message, Phase, Timer};
 
 impl Elector {
     /// Returns the ring successor of `after`, which is this node if no other is left.
-    fn next<P: Host>(&self, desk: &Desk<'_, P>, after: NodeId) -> NodeId {
-        let members = desk.members;
-        let next = match desk.rules.direction {
+    fn successor<P: ElectionPort>(&self, env: &HandlerEnv<'_, P>, after: NodeId) -> NodeId {
+        let members = env.members;
+        let next = match env.rules.direction {
             Direction::Onwards => members.iter().find(|other| **other > after).or(members.first()),
             Direction::Backwards => members.iter().rev().find(|other| **other < after).or(members.last()),
         };
@@ -16,98 +16,110 @@ impl Elector {
     }
 
     /// Becomes a candidate and sends its own ID around the ring.
-    pub(super) fn stand<P: Host>(&mut self, desk: &mut Desk<'_, P>) {
-        let number = self.number(desk.rules.shuffle);
-        self.step_aside(desk, self.me);
-        self.highest = Some((number, self.me));
-        self.wait(desk);
-        let (owner, attempt) = (self.me, self.attempt);
-        self.pass(desk, self.me, Message::Election { number, owner, attempt, hops: 0, serial: 0 });
+    pub(super) fn start_ring_election<P: ElectionPort>(&mut self, env: &mut HandlerEnv<'_, P>) {
+        let election_id = self.election_id(env.rules.shuffle);
+        self.yield_to(env, self.me);
+        self.highest_candidate = Some((election_id, self.me));
+        self.await_result(env);
+        let (owner, attempt) = (self.me, self.started_at);
+        self.forward(env, self.me, Message::Election { number: election_id, owner, attempt, hops: 0, serial: 0 });
     }
 
     /// Forwards a message to the successor of `after`.
-    fn pass<P: Host>(&mut self, desk: &mut Desk<'_, P>, after: NodeId, mut message: Message) {
-        let to = self.next(desk, after);
+    fn forward<P: ElectionPort>(&mut self, env: &mut HandlerEnv<'_, P>, after: NodeId, mut message: Message) {
+        let to = self.successor(env, after);
         if to == self.me {
             // No other node is left, so the message has completed the ring.
             return match message {
-                Message::Election { number, owner, attempt, hops, .. } => {
-                    self.on_election(desk, (number, owner), attempt, hops + 1);
+                Message::Election { number: election_id, owner, attempt, hops, .. } => {
+                    self.on_election(env, (election_id, owner), attempt, hops + 1);
                 }
-                Message::Elected { number, owner, hops, .. } => self.on_elected(desk, (number, owner), hops + 1),
+                Message::Elected { number: election_id, owner, hops, .. } => {
+                    self.on_elected(env, (election_id, owner), hops + 1)
+                }
                 _ => {}
             };
         }
-        self.serial += 1;
-        let new = self.serial;
+        self.last_serial += 1;
+        let next_serial = self.last_serial;
         if let Message::Election { serial, .. } | Message::Elected { serial, .. } = &mut message {
-            *serial = new;
+            *serial = next_serial;
         }
-        let oldest = self.passing.keys().next().copied();
-        if let Some(oldest) = oldest.filter(|_| self.passing.len() >= PASSING) {
-            self.passing.remove(&oldest);
-            desk.port.cancel(&Timer::Unpassed(oldest));
+        let oldest = self.unacked.keys().next().copied();
+        if let Some(oldest) = oldest.filter(|_| self.unacked.len() >= MAX_UNACKED) {
+            self.unacked.remove(&oldest);
+            env.port.cancel(&Timer::Unpassed(oldest));
         }
-        self.passing.insert(new, (message.clone(), to));
-        desk.port.set(Timer::Unpassed(new), desk.rules.timeout);
-        self.send(desk, to, message);
+        self.unacked.insert(next_serial, (message.clone(), to));
+        env.port.set(Timer::Unpassed(next_serial), env.rules.timeout);
+        self.send(env, to, message);
     }
 
     /// Skips a successor that did not acknowledge a message, and sends it to the next node.
-    pub(super) fn skip<P: Host>(&mut self, desk: &mut Desk<'_, P>, serial: u64) {
-        if let Some((message, to)) = self.passing.remove(&serial) {
-            self.pass(desk, to, message);
+    pub(super) fn skip_successor<P: ElectionPort>(&mut self, env: &mut HandlerEnv<'_, P>, serial: u64) {
+        if let Some((message, to)) = self.unacked.remove(&serial) {
+            self.forward(env, to, message);
         }
     }
 
-    pub(super) fn on_election<P: Host>(&mut self, desk: &mut Desk<'_, P>, of: Candidate, attempt: u64, hops: u32) {
-        let (number, owner) = of;
-        let (mine, careless) = (self.number(desk.rules.shuffle), desk.rules.mistake == Mistake::PassesEverything);
+    pub(super) fn on_election<P: ElectionPort>(
+        &mut self,
+        env: &mut HandlerEnv<'_, P>,
+        candidate: Candidate,
+        attempt: u64,
+        hops: u32,
+    ) {
+        let (election_id, owner) = candidate;
+        let (own_id, forwards_all) =
+            (self.election_id(env.rules.shuffle), env.rules.mistake == InjectedBug::PassesEverything);
         if owner == self.me {
             // It wins only if this is the current attempt and no higher ID has passed since.
-            if attempt == self.attempt && (careless || self.highest == Some((mine, self.me))) && !self.coordinates() {
-                self.coordinate(desk);
-                self.pass(desk, self.me, Message::Elected { number: mine, owner, hops: 0, serial: 0 });
+            if attempt == self.started_at
+                && (forwards_all || self.highest_candidate == Some((own_id, self.me)))
+                && !self.coordinates()
+            {
+                self.become_coordinator(env);
+                self.forward(env, self.me, Message::Elected { number: own_id, owner, hops: 0, serial: 0 });
             }
             return;
         }
         // The candidate has failed, so the message would circulate forever.
-        if hops as usize > desk.members.len() {
+        if hops as usize > env.members.len() {
             return;
         }
-        let on = Message::Election { number, owner, attempt, hops: hops + 1, serial: 0 };
-        if number > mine {
-            if self.highest.is_none_or(|highest| highest <= of) {
-                self.highest = Some(of);
-                self.step_aside(desk, owner);
-                self.wait(desk);
+        let forwarded = Message::Election { number: election_id, owner, attempt, hops: hops + 1, serial: 0 };
+        if election_id > own_id {
+            if self.highest_candidate.is_none_or(|highest| highest <= candidate) {
+                self.highest_candidate = Some(candidate);
+                self.yield_to(env, owner);
+                self.await_result(env);
             }
-            return self.pass(desk, self.me, on);
+            return self.forward(env, self.me, forwarded);
         }
         if self.phase != Phase::Waiting {
-            self.call(desk);
+            self.start_election(env);
         }
-        if careless {
-            self.pass(desk, self.me, on);
+        if forwards_all {
+            self.forward(env, self.me, forwarded);
         }
     }
 
-    pub(super) fn on_elected<P: Host>(&mut self, desk: &mut Desk<'_, P>, of: Candidate, hops: u32) {
-        let (number, owner) = of;
-        if owner == self.me || hops as usize > desk.members.len() {
+    pub(super) fn on_elected<P: ElectionPort>(&mut self, env: &mut HandlerEnv<'_, P>, candidate: Candidate, hops: u32) {
+        let (election_id, owner) = candidate;
+        if owner == self.me || hops as usize > env.members.len() {
             return;
         }
-        if number < self.number(desk.rules.shuffle) {
+        if election_id < self.election_id(env.rules.shuffle) {
             if self.phase != Phase::Waiting && !self.coordinates() {
-                self.call(desk);
+                self.start_election(env);
             }
             return;
         }
         // A higher candidate has passed and will be elected.
-        if self.highest.is_some_and(|highest| highest > of) {
+        if self.highest_candidate.is_some_and(|highest| highest > candidate) {
             return;
         }
-        self.follow(desk, owner);
-        self.pass(desk, self.me, Message::Elected { number, owner, hops: hops + 1, serial: 0 });
+        self.follow(env, owner);
+        self.forward(env, self.me, Message::Elected { number: election_id, owner, hops: hops + 1, serial: 0 });
     }
 }

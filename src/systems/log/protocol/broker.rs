@@ -5,10 +5,10 @@
 
 use std::rc::Rc;
 
-use crate::sim::{Blocks, Disk, Item, NodeId, Port, Table};
+use crate::sim::{BlockList, Disk, ItemId, NodeId, Port, SortedMap};
 use crate::systems::queue::protocol::{number, producer};
 
-use super::{Entry, MAX_PARTITIONS, Message, Told};
+use super::{LogEvent, LogRecord, MAX_PARTITIONS, Message};
 
 /// The maximum number of records in a partition. Beyond it, the oldest is deleted.
 pub const MAX_RECORDS: usize = 50_000;
@@ -19,9 +19,9 @@ pub const MAX_PRODUCERS: usize = 1_024;
 pub struct Partition {
     /// The offset of the first remaining record.
     pub start: u64,
-    records: Blocks<Entry>,
+    records: BlockList<LogRecord>,
     /// Each producer's last sequence number, with that record's offset.
-    last: Table<NodeId, (u64, u64)>,
+    last_seq: SortedMap<NodeId, (u64, u64)>,
 }
 
 impl Partition {
@@ -30,34 +30,34 @@ impl Partition {
         self.start + self.records.len() as u64
     }
 
-    fn append(&mut self, entry: Entry) {
+    fn append(&mut self, entry: LogRecord) {
         let offset = self.end();
         self.records.push(entry);
-        let from = producer(entry.item);
-        if self.last.len() < MAX_PRODUCERS || self.last.contains_key(&from) {
-            self.last.insert(from, (number(entry.item), offset));
+        let producer_id = producer(entry.item);
+        if self.last_seq.len() < MAX_PRODUCERS || self.last_seq.contains_key(&producer_id) {
+            self.last_seq.insert(producer_id, (number(entry.item), offset));
         }
     }
 
     fn trim(&mut self, start: u64) {
-        let gone = start.min(self.end()).saturating_sub(self.start);
-        let left = self.records.len() - gone as usize;
-        self.records.keep(left);
-        self.start += gone;
+        let removed = start.min(self.end()).saturating_sub(self.start);
+        let remaining = self.records.len() - removed as usize;
+        self.records.keep_last(remaining);
+        self.start += removed;
     }
 
-    fn from(&self, offset: u64, until: u64, most: u32) -> Rc<[Entry]> {
+    fn read(&self, offset: u64, end: u64, max_records: u32) -> Rc<[LogRecord]> {
         let skip = offset.saturating_sub(self.start) as usize;
-        let count = until.saturating_sub(offset).min(u64::from(most)) as usize;
+        let count = end.saturating_sub(offset).min(u64::from(max_records)) as usize;
         self.records.iter(skip).take(count).copied().collect()
     }
 }
 
 #[derive(Clone, Debug, Default, PartialEq, Eq, Hash)]
-pub struct Stored {
-    pub partitions: Table<u32, Partition>,
+pub struct BrokerDisk {
+    pub partitions: SortedMap<u32, Partition>,
     /// The group's committed offset in each partition.
-    pub committed: Table<u32, u64>,
+    pub committed: SortedMap<u32, u64>,
     /// The last generation of the group.
     pub generation: u64,
 }
@@ -66,7 +66,7 @@ pub struct Stored {
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
 pub enum Write {
     /// Appends a record to a partition.
-    Append(u32, Entry),
+    Append(u32, LogRecord),
     /// Deletes a partition's records before an offset.
     Trim(u32, u64),
     /// Stores the group's committed offset in a partition.
@@ -75,7 +75,7 @@ pub enum Write {
     Generation(u64),
 }
 
-impl Disk for Stored {
+impl Disk for BrokerDisk {
     type Write = Write;
     fn apply(&mut self, write: Write) {
         match write {
@@ -85,7 +85,7 @@ impl Disk for Stored {
             Write::Generation(generation) => self.generation = generation,
         }
     }
-    fn carries(&self, item: Item) -> bool {
+    fn carries(&self, item: ItemId) -> bool {
         self.partitions.values().any(|partition| partition.records.iter(0).any(|entry| entry.item == item))
     }
 }
@@ -93,7 +93,7 @@ impl Disk for Stored {
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
 pub enum Timer {
     /// A record is durable. Holds its partition, its offset, the record and its producer.
-    Appended(u32, u64, Entry, NodeId),
+    Appended(u32, u64, LogRecord, NodeId),
     /// A commit is durable. Holds its partition, its offset and the consumer.
     Committed(u32, u64, NodeId),
     /// Checks for expired sessions.
@@ -106,72 +106,74 @@ pub enum Timer {
 
 /// A broker's in-memory view of its partitions.
 #[derive(Clone, Debug, Default, Hash)]
-pub struct Partitions {
+pub struct PartitionStore {
     /// The state including writes in flight to the disk.
-    pub stored: Stored,
+    pub stored: BrokerDisk,
     /// The durable end offset of each partition.
-    safe: Table<u32, u64>,
+    durable_end: SortedMap<u32, u64>,
     /// The last offset requested in each partition, from which lag is measured.
-    pub fetched: Table<u32, u64>,
+    pub fetched: SortedMap<u32, u64>,
     /// Events for the host to emit.
-    pub told: Vec<Told>,
+    pub told: Vec<LogEvent>,
     /// The number of duplicate records ignored.
     pub known: u64,
 }
 
-impl Partitions {
+impl PartitionStore {
     /// Loads the partitions from disk.
-    pub fn boot(disk: &Stored) -> Partitions {
-        let safe: Table<u32, u64> = disk.partitions.iter().map(|(partition, of)| (*partition, of.end())).collect();
+    pub fn boot(disk: &BrokerDisk) -> PartitionStore {
+        let durable_end: SortedMap<u32, u64> =
+            disk.partitions.iter().map(|(partition, log)| (*partition, log.end())).collect();
         // Fetch offsets are not persisted, so assume no lag until a consumer fetches.
-        Partitions { stored: disk.clone(), fetched: safe.clone(), safe, ..Partitions::default() }
+        PartitionStore { stored: disk.clone(), fetched: durable_end.clone(), durable_end, ..PartitionStore::default() }
     }
 
     /// Returns the offset after the last durable, and therefore readable, record.
     pub fn end(&self, partition: u32) -> u64 {
-        self.safe.get(&partition).copied().unwrap_or(0)
+        self.durable_end.get(&partition).copied().unwrap_or(0)
     }
 
     /// Handles a `Produce` request.
-    pub fn produce<P>(&mut self, port: &mut P, from: NodeId, partition: u32, entry: Entry, sequenced: bool)
+    pub fn produce<P>(&mut self, port: &mut P, from: NodeId, partition: u32, entry: LogRecord, idempotent: bool)
     where
         P: Port<Message = Message, Timer = Timer, Write = Write>,
     {
         if partition >= MAX_PARTITIONS {
             return;
         }
-        let safe = self.end(partition);
-        let of = self.stored.partitions.or_default(partition);
-        let last = of.last.get(&producer(entry.item)).copied();
-        if let Some((last, offset)) = last.filter(|(last, _)| sequenced && number(entry.item) <= *last) {
+        let durable_end = self.end(partition);
+        let log = self.stored.partitions.or_default(partition);
+        let last_seq = log.last_seq.get(&producer(entry.item)).copied();
+        if let Some((last_seq, offset)) = last_seq.filter(|(last_seq, _)| idempotent && number(entry.item) <= *last_seq)
+        {
             self.known += 1;
             // If the original is not durable yet, it is acknowledged when its write completes.
-            if number(entry.item) < last || offset < safe {
+            if number(entry.item) < last_seq || offset < durable_end {
                 port.send(from, Message::Produced { item: entry.item, offset });
             }
             return;
         }
-        let offset = of.end();
-        of.append(entry);
+        let offset = log.end();
+        log.append(entry);
         port.persist(Write::Append(partition, entry), Some(Timer::Appended(partition, offset, entry, from)));
-        if of.records.len() > MAX_RECORDS {
-            let start = of.start + 1;
+        if log.records.len() > MAX_RECORDS {
+            let start = log.start + 1;
             self.trim(port, partition, start);
         }
     }
 
     /// Acknowledges a record that has become durable.
-    pub fn appended<P>(&mut self, port: &mut P, partition: u32, offset: u64, entry: Entry, from: NodeId)
+    pub fn appended<P>(&mut self, port: &mut P, partition: u32, offset: u64, entry: LogRecord, from: NodeId)
     where
         P: Port<Message = Message, Timer = Timer, Write = Write>,
     {
-        self.safe.insert(partition, offset + 1);
-        self.told.push(Told::Accepted { partition, offset, item: entry.item });
+        self.durable_end.insert(partition, offset + 1);
+        self.told.push(LogEvent::Accepted { partition, offset, item: entry.item });
         port.send(from, Message::Produced { item: entry.item, offset });
     }
 
-    /// Handles a `Fetch` request for up to `most` records.
-    pub fn fetch<P>(&mut self, port: &mut P, from: NodeId, partition: u32, offset: u64, most: u32)
+    /// Handles a `Fetch` request for up to `max_records` records.
+    pub fn fetch<P>(&mut self, port: &mut P, from: NodeId, partition: u32, offset: u64, max_records: u32)
     where
         P: Port<Message = Message, Timer = Timer, Write = Write>,
     {
@@ -179,10 +181,10 @@ impl Partitions {
             return;
         }
         let end = self.end(partition);
-        let of = self.stored.partitions.or_default(partition);
-        let offset = offset.max(of.start);
+        let log = self.stored.partitions.or_default(partition);
+        let offset = offset.max(log.start);
         self.fetched.insert(partition, offset);
-        let entries = of.from(offset, end, most);
+        let entries = log.read(offset, end, max_records);
         port.send(from, Message::Records { partition, from: offset, entries, end });
     }
 
@@ -191,11 +193,11 @@ impl Partitions {
     where
         P: Port<Message = Message, Timer = Timer, Write = Write>,
     {
-        let Some(of) = self.stored.partitions.get_mut(&partition) else { return };
-        if start > of.start && start <= of.end() {
-            of.trim(start);
+        let Some(log) = self.stored.partitions.get_mut(&partition) else { return };
+        if start > log.start && start <= log.end() {
+            log.trim(start);
             port.persist(Write::Trim(partition, start), None);
-            self.told.push(Told::Expired { partition, start });
+            self.told.push(LogEvent::Expired { partition, start });
         }
     }
 }
@@ -203,60 +205,60 @@ impl Partitions {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::common::testing::Desk;
+    use crate::common::testing::MockPort;
 
-    type Tested = Desk<Message, Timer, Write>;
+    type TestPort = MockPort<Message, Timer, Write>;
 
-    fn entry(number: u64) -> Entry {
-        Entry { item: 5 << 32 | number, key: number }
+    fn entry(seq: u64) -> LogRecord {
+        LogRecord { item: 5 << 32 | seq, key: seq }
     }
 
-    fn settle(broker: &mut Partitions, desk: &mut Tested) {
-        for (_, done) in std::mem::take(&mut desk.writes) {
-            if let Some(Timer::Appended(partition, offset, entry, from)) = done {
-                broker.appended(desk, partition, offset, entry, from);
+    fn complete_writes(broker: &mut PartitionStore, port: &mut TestPort) {
+        for (_, timer) in std::mem::take(&mut port.writes) {
+            if let Some(Timer::Appended(partition, offset, entry, from)) = timer {
+                broker.appended(port, partition, offset, entry, from);
             }
         }
     }
 
     #[test]
     fn records_are_acknowledged_and_served_only_when_durable() {
-        let (mut desk, mut broker) = (Tested::new(1), Partitions::default());
-        broker.produce(&mut desk, NodeId(5), 0, entry(1), true);
-        broker.fetch(&mut desk, NodeId(7), 0, 0, 10);
-        let none: Rc<[Entry]> = Rc::from([]);
-        assert_eq!(desk.sent(), [(NodeId(7), Message::Records { partition: 0, from: 0, entries: none, end: 0 })]);
-        settle(&mut broker, &mut desk);
-        assert_eq!(desk.sent(), [(NodeId(5), Message::Produced { item: entry(1).item, offset: 0 })]);
-        broker.fetch(&mut desk, NodeId(7), 0, 0, 10);
-        let one: Rc<[Entry]> = Rc::from([entry(1)]);
-        assert_eq!(desk.sent(), [(NodeId(7), Message::Records { partition: 0, from: 0, entries: one, end: 1 })]);
+        let (mut port, mut broker) = (TestPort::new(1), PartitionStore::default());
+        broker.produce(&mut port, NodeId(5), 0, entry(1), true);
+        broker.fetch(&mut port, NodeId(7), 0, 0, 10);
+        let entries: Rc<[LogRecord]> = Rc::from([]);
+        assert_eq!(port.take_sent(), [(NodeId(7), Message::Records { partition: 0, from: 0, entries, end: 0 })]);
+        complete_writes(&mut broker, &mut port);
+        assert_eq!(port.take_sent(), [(NodeId(5), Message::Produced { item: entry(1).item, offset: 0 })]);
+        broker.fetch(&mut port, NodeId(7), 0, 0, 10);
+        let entries: Rc<[LogRecord]> = Rc::from([entry(1)]);
+        assert_eq!(port.take_sent(), [(NodeId(7), Message::Records { partition: 0, from: 0, entries, end: 1 })]);
     }
 
     #[test]
     fn retries_are_deduplicated_only_for_idempotent_producers() {
-        for (sequenced, expected) in [(true, 2), (false, 3)] {
-            let (mut desk, mut broker) = (Tested::new(1), Partitions::default());
-            for number in [1, 1, 2] {
-                broker.produce(&mut desk, NodeId(5), 0, entry(number), sequenced);
-                settle(&mut broker, &mut desk);
+        for (idempotent, expected) in [(true, 2), (false, 3)] {
+            let (mut port, mut broker) = (TestPort::new(1), PartitionStore::default());
+            for seq in [1, 1, 2] {
+                broker.produce(&mut port, NodeId(5), 0, entry(seq), idempotent);
+                complete_writes(&mut broker, &mut port);
             }
-            assert_eq!(broker.end(0), expected, "sequenced: {sequenced}");
-            assert_eq!(desk.sent().len(), 3, "every request is acknowledged");
+            assert_eq!(broker.end(0), expected, "sequenced: {idempotent}");
+            assert_eq!(port.take_sent().len(), 3, "every request is acknowledged");
         }
     }
 
     #[test]
     fn fetch_of_expired_records_starts_at_the_first_remaining() {
-        let (mut desk, mut broker) = (Tested::new(1), Partitions::default());
-        for number in 1..=5 {
-            broker.produce(&mut desk, NodeId(5), 0, entry(number), true);
+        let (mut port, mut broker) = (TestPort::new(1), PartitionStore::default());
+        for seq in 1..=5 {
+            broker.produce(&mut port, NodeId(5), 0, entry(seq), true);
         }
-        settle(&mut broker, &mut desk);
-        broker.trim(&mut desk, 0, 3);
-        desk.sent();
-        broker.fetch(&mut desk, NodeId(7), 0, 0, 10);
-        let two: Rc<[Entry]> = Rc::from([entry(4), entry(5)]);
-        assert_eq!(desk.sent(), [(NodeId(7), Message::Records { partition: 0, from: 3, entries: two, end: 5 })]);
+        complete_writes(&mut broker, &mut port);
+        broker.trim(&mut port, 0, 3);
+        port.take_sent();
+        broker.fetch(&mut port, NodeId(7), 0, 0, 10);
+        let entries: Rc<[LogRecord]> = Rc::from([entry(4), entry(5)]);
+        assert_eq!(port.take_sent(), [(NodeId(7), Message::Records { partition: 0, from: 3, entries, end: 5 })]);
     }
 }

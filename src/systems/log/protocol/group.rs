@@ -6,10 +6,10 @@
 
 use std::rc::Rc;
 
-use crate::sim::{Micros, NodeId, Port, Table, Time};
+use crate::sim::{Micros, NodeId, Port, SortedMap, Time};
 
-use super::broker::{Stored, Timer, Write};
-use super::{Message, Told};
+use super::broker::{BrokerDisk, Timer, Write};
+use super::{LogEvent, Message};
 
 /// The maximum number of members. Further consumers cannot join.
 pub const MAX_MEMBERS: usize = 64;
@@ -18,7 +18,7 @@ const SESSION_CHECK_INTERVAL: Micros = Micros::ms(250);
 
 /// A coordinator's configuration.
 #[derive(Clone, Copy, Debug)]
-pub struct Rules {
+pub struct CoordinatorConfig {
     /// The number of partitions.
     pub partitions: u32,
     /// The session timeout: a member that is silent for this long is removed.
@@ -31,23 +31,23 @@ pub struct Rules {
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
 struct Member {
-    heard: Time,
+    last_heartbeat: Time,
     /// Whether the member has rejoined during the current rebalance.
-    joined: bool,
+    rejoined: bool,
 }
 
 /// The coordinator's state for a consumer group.
 #[derive(Clone, Debug, Default, Hash)]
-pub struct Group {
-    members: Table<NodeId, Member>,
+pub struct GroupCoordinator {
+    members: SortedMap<NodeId, Member>,
     /// Whether a rebalance is in progress.
-    preparing: bool,
-    looks: bool,
+    rebalancing: bool,
+    session_timer_running: bool,
     /// Events for the host to emit.
-    pub told: Vec<Told>,
+    pub told: Vec<LogEvent>,
 }
 
-impl Group {
+impl GroupCoordinator {
     /// Returns the number of members.
     pub fn len(&self) -> usize {
         self.members.len()
@@ -59,25 +59,31 @@ impl Group {
     }
 
     /// Returns whether a rebalance is in progress.
-    pub fn preparing(&self) -> bool {
-        self.preparing
+    pub fn is_rebalancing(&self) -> bool {
+        self.rebalancing
     }
 
-    fn prepare<P: Port<Timer = Timer>>(&mut self, port: &mut P, rules: &Rules) {
-        if !self.preparing {
-            self.preparing = true;
-            self.members.values_mut().for_each(|member| member.joined = false);
-            port.set(Timer::Gathered, rules.gather);
+    fn start_rebalance<P: Port<Timer = Timer>>(&mut self, port: &mut P, config: &CoordinatorConfig) {
+        if !self.rebalancing {
+            self.rebalancing = true;
+            self.members.values_mut().for_each(|member| member.rejoined = false);
+            port.set(Timer::Gathered, config.gather);
         }
-        if !self.looks {
-            self.looks = true;
+        if !self.session_timer_running {
+            self.session_timer_running = true;
             port.set(Timer::Look, SESSION_CHECK_INTERVAL);
         }
     }
 
     /// Handles a consumer's join request, heartbeat or commit.
-    pub fn on_message<P>(&mut self, port: &mut P, rules: &Rules, stored: &mut Stored, from: NodeId, message: &Message)
-    where
+    pub fn on_message<P>(
+        &mut self,
+        port: &mut P,
+        config: &CoordinatorConfig,
+        disk: &mut BrokerDisk,
+        from: NodeId,
+        message: &Message,
+    ) where
         P: Port<Message = Message, Timer = Timer, Write = Write>,
     {
         let now = port.now();
@@ -86,27 +92,27 @@ impl Group {
                 if self.members.len() >= MAX_MEMBERS && !self.members.contains_key(&from) {
                     return;
                 }
-                self.prepare(port, rules);
-                self.members.insert(from, Member { heard: now, joined: true });
+                self.start_rebalance(port, config);
+                self.members.insert(from, Member { last_heartbeat: now, rejoined: true });
             }
             Message::Heartbeat { generation } => {
-                let answer = match self.members.get_mut(&from) {
-                    Some(member) if generation == stored.generation => {
-                        member.heard = now;
-                        if self.preparing { Message::Rebalance } else { Message::Alive }
+                let response = match self.members.get_mut(&from) {
+                    Some(member) if generation == disk.generation => {
+                        member.last_heartbeat = now;
+                        if self.rebalancing { Message::Rebalance } else { Message::Alive }
                     }
                     _ => Message::Fenced,
                 };
-                port.send(from, answer);
+                port.send(from, response);
             }
             Message::Commit { generation, partition, offset } => {
-                let known = self.members.contains_key(&from) && generation == stored.generation;
-                if rules.fence && !known {
+                let is_current_member = self.members.contains_key(&from) && generation == disk.generation;
+                if config.fence && !is_current_member {
                     return port.send(from, Message::Fenced);
                 }
-                stored.committed.insert(partition, offset);
-                let newest = stored.generation;
-                self.told.push(Told::Committed { partition, offset, generation, newest });
+                disk.committed.insert(partition, offset);
+                let newest = disk.generation;
+                self.told.push(LogEvent::Committed { partition, offset, generation, newest });
                 port.persist(Write::Commit(partition, offset), Some(Timer::Committed(partition, offset, from)));
             }
             _ => {}
@@ -114,62 +120,67 @@ impl Group {
     }
 
     /// Handles an expired timer or a completed disk write.
-    pub fn on_timer<P>(&mut self, port: &mut P, rules: &Rules, stored: &mut Stored, timer: Timer)
+    pub fn on_timer<P>(&mut self, port: &mut P, config: &CoordinatorConfig, disk: &mut BrokerDisk, timer: Timer)
     where
         P: Port<Message = Message, Timer = Timer, Write = Write>,
     {
         match timer {
             Timer::Look => {
-                let (now, before) = (port.now(), self.members.len());
-                self.members.retain(|_, member| now.since(member.heard) <= rules.session);
-                if self.members.len() < before {
-                    self.prepare(port, rules);
+                let (now, previous_count) = (port.now(), self.members.len());
+                self.members.retain(|_, member| now.since(member.last_heartbeat) <= config.session);
+                if self.members.len() < previous_count {
+                    self.start_rebalance(port, config);
                 }
                 port.set(Timer::Look, SESSION_CHECK_INTERVAL);
             }
             Timer::Gathered => {
-                self.members.retain(|_, member| member.joined);
-                stored.generation += 1;
-                port.persist(Write::Generation(stored.generation), Some(Timer::Formed));
+                self.members.retain(|_, member| member.rejoined);
+                disk.generation += 1;
+                port.persist(Write::Generation(disk.generation), Some(Timer::Formed));
             }
-            Timer::Formed => self.form(port, rules, stored),
+            Timer::Formed => self.assign_partitions(port, config, disk),
             Timer::Committed(partition, offset, from) => port.send(from, Message::Committed { partition, offset }),
             Timer::Appended(..) => {}
         }
     }
 
     /// Assigns the partitions to the members round-robin.
-    fn form<P>(&mut self, port: &mut P, rules: &Rules, stored: &Stored)
+    fn assign_partitions<P>(&mut self, port: &mut P, config: &CoordinatorConfig, disk: &BrokerDisk)
     where
         P: Port<Message = Message, Timer = Timer, Write = Write>,
     {
-        self.preparing = false;
+        self.rebalancing = false;
         let members: Rc<[NodeId]> = self.members.keys().copied().collect();
         for (index, member) in members.iter().enumerate() {
-            let own = (0..rules.partitions).filter(|partition| *partition as usize % members.len() == index);
+            let assigned = (0..config.partitions).filter(|partition| *partition as usize % members.len() == index);
             let partitions =
-                own.map(|partition| (partition, stored.committed.get(&partition).copied().unwrap_or(0))).collect();
-            port.send(*member, Message::Assigned { generation: stored.generation, partitions });
+                assigned.map(|partition| (partition, disk.committed.get(&partition).copied().unwrap_or(0))).collect();
+            port.send(*member, Message::Assigned { generation: disk.generation, partitions });
         }
-        self.told.push(Told::Formed { generation: stored.generation, members });
+        self.told.push(LogEvent::Formed { generation: disk.generation, members });
     }
 }
 
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::common::testing::Desk;
+    use crate::common::testing::MockPort;
 
-    type Tested = Desk<Message, Timer, Write>;
+    type TestPort = MockPort<Message, Timer, Write>;
 
-    const RULES: Rules = Rules { partitions: 3, session: Micros::secs(2), gather: Micros::secs(1), fence: true };
+    const CONFIG: CoordinatorConfig =
+        CoordinatorConfig { partitions: 3, session: Micros::secs(2), gather: Micros::secs(1), fence: true };
     const A: NodeId = NodeId(1);
     const B: NodeId = NodeId(2);
 
-    fn formed(group: &mut Group, desk: &mut Tested, stored: &mut Stored) -> Vec<(NodeId, Message)> {
-        group.on_timer(desk, &RULES, stored, Timer::Gathered);
-        group.on_timer(desk, &RULES, stored, Timer::Formed);
-        desk.sent()
+    fn finish_rebalance(
+        group: &mut GroupCoordinator,
+        port: &mut TestPort,
+        disk: &mut BrokerDisk,
+    ) -> Vec<(NodeId, Message)> {
+        group.on_timer(port, &CONFIG, disk, Timer::Gathered);
+        group.on_timer(port, &CONFIG, disk, Timer::Formed);
+        port.take_sent()
     }
 
     fn assigned(generation: u64, partitions: &[(u32, u64)]) -> Message {
@@ -182,35 +193,36 @@ mod tests {
 
     #[test]
     fn rebalance_resumes_from_committed_offsets() {
-        let (mut desk, mut group, mut stored) = (Tested::new(9), Group::default(), Stored::default());
+        let (mut port, mut group, mut disk) = (TestPort::new(9), GroupCoordinator::default(), BrokerDisk::default());
         for node in [A, B] {
-            group.on_message(&mut desk, &RULES, &mut stored, node, &Message::JoinGroup);
+            group.on_message(&mut port, &CONFIG, &mut disk, node, &Message::JoinGroup);
         }
-        let sent = formed(&mut group, &mut desk, &mut stored);
+        let sent = finish_rebalance(&mut group, &mut port, &mut disk);
         assert_eq!(sent, [(A, assigned(1, &[(0, 0), (2, 0)])), (B, assigned(1, &[(1, 0)]))]);
-        group.on_message(&mut desk, &RULES, &mut stored, B, &commit(1, 7));
+        group.on_message(&mut port, &CONFIG, &mut disk, B, &commit(1, 7));
         // B is paused and its session expires. A resumes from B's committed offset.
-        desk.now = Time(1_500_000);
-        group.on_message(&mut desk, &RULES, &mut stored, A, &Message::Heartbeat { generation: 1 });
-        desk.now = Time(2_100_000);
-        group.on_timer(&mut desk, &RULES, &mut stored, Timer::Look);
-        group.on_message(&mut desk, &RULES, &mut stored, A, &Message::Heartbeat { generation: 1 });
-        group.on_message(&mut desk, &RULES, &mut stored, A, &Message::JoinGroup);
-        assert_eq!(desk.sent(), [(A, Message::Alive), (A, Message::Rebalance)]);
-        let sent = formed(&mut group, &mut desk, &mut stored);
+        port.now = Time(1_500_000);
+        group.on_message(&mut port, &CONFIG, &mut disk, A, &Message::Heartbeat { generation: 1 });
+        port.now = Time(2_100_000);
+        group.on_timer(&mut port, &CONFIG, &mut disk, Timer::Look);
+        group.on_message(&mut port, &CONFIG, &mut disk, A, &Message::Heartbeat { generation: 1 });
+        group.on_message(&mut port, &CONFIG, &mut disk, A, &Message::JoinGroup);
+        assert_eq!(port.take_sent(), [(A, Message::Alive), (A, Message::Rebalance)]);
+        let sent = finish_rebalance(&mut group, &mut port, &mut disk);
         assert_eq!(sent, [(A, assigned(2, &[(0, 0), (1, 7), (2, 0)]))]);
     }
 
     #[test]
     fn zombie_commit_is_rejected_only_with_fencing() {
         for fence in [true, false] {
-            let rules = Rules { fence, ..RULES };
-            let (mut desk, mut group, mut stored) = (Tested::new(9), Group::default(), Stored::default());
-            group.on_message(&mut desk, &rules, &mut stored, A, &Message::JoinGroup);
-            formed(&mut group, &mut desk, &mut stored);
-            group.on_message(&mut desk, &rules, &mut stored, B, &commit(0, 3));
-            assert_eq!(desk.sent() == [(B, Message::Fenced)], fence);
-            assert_eq!(stored.committed.get(&1).copied(), (!fence).then_some(3));
+            let config = CoordinatorConfig { fence, ..CONFIG };
+            let (mut port, mut group, mut disk) =
+                (TestPort::new(9), GroupCoordinator::default(), BrokerDisk::default());
+            group.on_message(&mut port, &config, &mut disk, A, &Message::JoinGroup);
+            finish_rebalance(&mut group, &mut port, &mut disk);
+            group.on_message(&mut port, &config, &mut disk, B, &commit(0, 3));
+            assert_eq!(port.take_sent() == [(B, Message::Fenced)], fence);
+            assert_eq!(disk.committed.get(&1).copied(), (!fence).then_some(3));
         }
     }
 }

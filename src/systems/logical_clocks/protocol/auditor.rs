@@ -3,20 +3,20 @@
 use std::collections::VecDeque;
 use std::rc::Rc;
 
-use crate::sim::{Disk, Micros, NodeId, Port, Table, Time};
-use crate::systems::logical_clocks::clocks::Vector;
+use crate::sim::{Disk, Micros, NodeId, Port, SortedMap, Time};
+use crate::systems::logical_clocks::clocks::VectorClock;
 
-use super::{How, Line, Message, Report, Told};
+use super::{BankEvent, JournalEntry, Message, Report, SnapshotMode};
 
 /// Maximum number of journal entries waiting for their matching send or receive. Beyond it, the lowest key is dropped.
-pub const MATCHED: usize = 1_024;
+pub const MAX_UNMATCHED: usize = 1_024;
 /// The number of recent journal entries that a new one may be compared with.
-pub const RECENT: usize = 64;
+pub const COMPARISON_WINDOW: usize = 64;
 
 crate::choice! {
     /// How the global state is recorded.
     #[derive(Default)]
-    pub enum Method {
+    pub enum SnapshotMethod {
         /// Markers on each channel separate the messages sent before the snapshot from those sent after it.
         #[default]
         Markers = "markers",
@@ -30,7 +30,7 @@ crate::choice! {
 crate::choice! {
     /// The timestamp used to order events from different branches.
     #[derive(Default)]
-    pub enum Compares {
+    pub enum EventOrdering {
         /// Injected bug: events are ordered by wall-clock time, so clock skew can put an effect before its cause.
         Wall = "wall-clock",
         /// Events are ordered by Lamport timestamp, which respects causality.
@@ -41,9 +41,9 @@ crate::choice! {
 
 /// An auditor's durable state: the last snapshot ID.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Hash)]
-pub struct Numbers(pub u64);
+pub struct LastSnapshotId(pub u64);
 
-impl Disk for Numbers {
+impl Disk for LastSnapshotId {
     type Write = u64;
     fn apply(&mut self, last: u64) {
         self.0 = last;
@@ -60,16 +60,16 @@ pub enum Timer {
 
 /// A snapshot in progress.
 #[derive(Clone, Debug, Hash)]
-struct Open {
+struct PendingSnapshot {
     snapshot: u64,
-    begun: Time,
-    of: Rc<[NodeId]>,
-    reports: Table<NodeId, Report>,
+    started_at: Time,
+    branches: Rc<[NodeId]>,
+    reports: SortedMap<NodeId, Report>,
 }
 
 /// The result of a snapshot.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
-pub struct Totals {
+pub struct SnapshotTotals {
     /// The snapshot ID.
     pub snapshot: u64,
     /// The sum of all recorded balances and channel states.
@@ -86,7 +86,7 @@ pub struct Totals {
 
 /// The result of comparing two journal entries.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Compared {
+pub enum Comparison {
     /// A transfer's receive is ordered after its send.
     Cause,
     /// A causality violation: a transfer's receive is not ordered after its send.
@@ -100,34 +100,34 @@ pub enum Compared {
 /// The protocol state of an auditor.
 #[derive(Clone, Debug, Hash)]
 pub struct Auditor {
-    last: u64,
-    open: Option<Open>,
+    last_id: u64,
+    pending: Option<PendingSnapshot>,
     /// The result of the last completed snapshot.
-    pub totals: Option<Totals>,
+    pub totals: Option<SnapshotTotals>,
     /// The number of abandoned snapshots.
     pub given_up: u64,
-    halves: Table<(NodeId, NodeId, u64), Line>,
-    recent: VecDeque<(NodeId, Vector)>,
+    unmatched: SortedMap<(NodeId, NodeId, u64), JournalEntry>,
+    recent: VecDeque<(NodeId, VectorClock)>,
 }
 
 impl Auditor {
     /// Starts or restarts from the durable state.
-    pub fn boot(numbers: Numbers) -> Auditor {
-        let (halves, recent) = (Table::new(), VecDeque::new());
-        Auditor { last: numbers.0, open: None, totals: None, given_up: 0, halves, recent }
+    pub fn boot(disk: LastSnapshotId) -> Auditor {
+        let (unmatched, recent) = (SortedMap::new(), VecDeque::new());
+        Auditor { last_id: disk.0, pending: None, totals: None, given_up: 0, unmatched, recent }
     }
     /// Returns the ID of the snapshot in progress, and the numbers of reports received and expected.
-    pub fn open(&self) -> Option<(u64, usize, usize)> {
-        self.open.as_ref().map(|open| (open.snapshot, open.reports.len(), open.of.len()))
+    pub fn progress(&self) -> Option<(u64, usize, usize)> {
+        self.pending.as_ref().map(|pending| (pending.snapshot, pending.reports.len(), pending.branches.len()))
     }
 
     /// Persists the next snapshot ID. Returns whether this abandons an unfinished snapshot.
-    pub fn next<P: Port<Message = Message, Timer = Timer, Write = u64>>(&mut self, port: &mut P) -> bool {
-        self.last += 1;
-        port.persist(self.last, Some(Timer::Numbered(self.last)));
-        let late = self.open.take().is_some();
-        self.given_up += u64::from(late);
-        late
+    pub fn allocate_id<P: Port<Message = Message, Timer = Timer, Write = u64>>(&mut self, port: &mut P) -> bool {
+        self.last_id += 1;
+        port.persist(self.last_id, Some(Timer::Numbered(self.last_id)));
+        let abandoned = self.pending.take().is_some();
+        self.given_up += u64::from(abandoned);
+        abandoned
     }
 
     /// Starts a snapshot once its ID is on disk.
@@ -136,81 +136,92 @@ impl Auditor {
         port: &mut P,
         snapshot: u64,
         branches: &[NodeId],
-        method: Method,
+        method: SnapshotMethod,
         notice: Micros,
     ) {
-        if branches.is_empty() || snapshot != self.last {
+        if branches.is_empty() || snapshot != self.last_id {
             return;
         }
-        let begun = port.now();
-        self.open = Some(Open { snapshot, begun, of: branches.into(), reports: Table::new() });
+        let started_at = port.now();
+        self.pending =
+            Some(PendingSnapshot { snapshot, started_at, branches: branches.into(), reports: SortedMap::new() });
         // Any branch can initiate. Sample whatever the method is, so that the random stream does not depend on it.
-        let first = branches[port.rng().below(branches.len() as u64) as usize];
-        let (asked, how) = match method {
-            Method::Markers => (vec![first], How::Begin),
-            Method::Ask => (branches.to_vec(), How::Ask),
-            Method::SameTime => (branches.to_vec(), How::At(begun + notice)),
+        let initiator = branches[port.rng().below(branches.len() as u64) as usize];
+        let (recipients, mode) = match method {
+            SnapshotMethod::Markers => (vec![initiator], SnapshotMode::Begin),
+            SnapshotMethod::Ask => (branches.to_vec(), SnapshotMode::Ask),
+            SnapshotMethod::SameTime => (branches.to_vec(), SnapshotMode::At(started_at + notice)),
         };
-        for branch in asked {
-            port.send(branch, Message::Snapshot { snapshot, how });
+        for branch in recipients {
+            port.send(branch, Message::Snapshot { snapshot, how: mode });
         }
     }
 
     /// Handles a branch's report. Returns the total once all branches have reported.
-    pub fn on_report(&mut self, now: Time, from: NodeId, report: Report) -> Option<Told> {
-        let open = self.open.as_mut().filter(|open| open.snapshot == report.snapshot && open.of.contains(&from))?;
-        open.reports.insert(from, report);
-        if open.reports.len() < open.of.len() {
+    pub fn on_report(&mut self, now: Time, from: NodeId, report: Report) -> Option<BankEvent> {
+        let pending = self
+            .pending
+            .as_mut()
+            .filter(|pending| pending.snapshot == report.snapshot && pending.branches.contains(&from))?;
+        pending.reports.insert(from, report);
+        if pending.reports.len() < pending.branches.len() {
             return None;
         }
-        let Open { snapshot, begun, of, reports } = self.open.take()?;
-        let under_way = reports.values().flat_map(|report| &report.channels).map(|(_, amount)| amount).sum();
-        let total = reports.values().map(|report| report.balance).sum::<u64>() + under_way;
-        let due = reports.values().map(|report| report.opened).sum();
+        let PendingSnapshot { snapshot, started_at, branches, reports } = self.pending.take()?;
+        let in_flight = reports.values().flat_map(|report| &report.channels).map(|(_, amount)| amount).sum();
+        let total = reports.values().map(|report| report.balance).sum::<u64>() + in_flight;
+        let expected = reports.values().map(|report| report.opened).sum();
         // The cut is consistent if no report has seen more events of a branch than its own report (Mattern 1989).
-        let of_itself = |(branch, report): (&NodeId, &Report)| {
-            reports.values().all(|other| other.known.of(*branch) <= report.known.of(*branch))
+        let knows_itself_best = |(branch, report): (&NodeId, &Report)| {
+            reports.values().all(|other| other.known.get(*branch) <= report.known.get(*branch))
         };
-        let consistent = reports.iter().all(of_itself);
-        self.totals = Some(Totals { snapshot, total, under_way, due, consistent, took: now.since(begun) });
-        Some(Told::Totalled { snapshot, of, total, due, consistent })
+        let consistent = reports.iter().all(knows_itself_best);
+        self.totals = Some(SnapshotTotals {
+            snapshot,
+            total,
+            under_way: in_flight,
+            due: expected,
+            consistent,
+            took: now.since(started_at),
+        });
+        Some(BankEvent::Totalled { snapshot, of: branches, total, due: expected, consistent })
     }
 
     /// Compares a journal entry with its matching send or receive, and with a recent entry from another branch,
     /// which `random` selects.
-    pub fn on_line(&mut self, line: &Line, compares: Compares, random: u64) -> Vec<Compared> {
-        let mut found = Vec::new();
-        let key = (line.from, line.to, line.number);
-        match self.halves.remove(&key) {
+    pub fn on_journal_entry(&mut self, entry: &JournalEntry, ordering: EventOrdering, random: u64) -> Vec<Comparison> {
+        let mut comparisons = Vec::new();
+        let key = (entry.from, entry.to, entry.number);
+        match self.unmatched.remove(&key) {
             Some(other) => {
-                let (paid, got) = if line.paid { (line, &other) } else { (&other, line) };
-                let after = match compares {
-                    Compares::Wall => got.wall >= paid.wall,
-                    Compares::Lamport => got.stamp.lamport > paid.stamp.lamport,
+                let (send, receive) = if entry.paid { (entry, &other) } else { (&other, entry) };
+                let is_ordered = match ordering {
+                    EventOrdering::Wall => receive.wall >= send.wall,
+                    EventOrdering::Lamport => receive.stamp.lamport > send.stamp.lamport,
                 };
-                found.push(if after { Compared::Cause } else { Compared::Effect });
+                comparisons.push(if is_ordered { Comparison::Cause } else { Comparison::Effect });
             }
             None => {
-                if self.halves.len() >= MATCHED {
-                    let first = self.halves.keys().next().copied();
-                    first.and_then(|first| self.halves.remove(&first));
+                if self.unmatched.len() >= MAX_UNMATCHED {
+                    let first = self.unmatched.keys().next().copied();
+                    first.and_then(|first| self.unmatched.remove(&first));
                 }
-                self.halves.insert(key, line.clone());
+                self.unmatched.insert(key, entry.clone());
             }
         }
-        let me = if line.paid { line.from } else { line.to };
-        let others = self.recent.iter().filter(|(of, _)| *of != me).count() as u64;
-        if let Some(place) = random.checked_rem(others) {
-            let mut those = self.recent.iter().filter(|(of, _)| *of != me);
-            if let Some((_, other)) = those.nth(place as usize) {
-                let beside = other.concurrent(&line.stamp.vector);
-                found.push(if beside { Compared::Concurrent } else { Compared::Ordered });
+        let branch = if entry.paid { entry.from } else { entry.to };
+        let candidate_count = self.recent.iter().filter(|(other_branch, _)| *other_branch != branch).count() as u64;
+        if let Some(index) = random.checked_rem(candidate_count) {
+            let mut candidates = self.recent.iter().filter(|(other_branch, _)| *other_branch != branch);
+            if let Some((_, other)) = candidates.nth(index as usize) {
+                let is_concurrent = other.concurrent(&entry.stamp.vector);
+                comparisons.push(if is_concurrent { Comparison::Concurrent } else { Comparison::Ordered });
             }
         }
-        if self.recent.len() >= RECENT {
+        if self.recent.len() >= COMPARISON_WINDOW {
             self.recent.pop_front();
         }
-        self.recent.push_back((me, line.stamp.vector.clone()));
-        found
+        self.recent.push_back((branch, entry.stamp.vector.clone()));
+        comparisons
     }
 }

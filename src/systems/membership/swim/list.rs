@@ -2,193 +2,197 @@
 
 use std::hash::{Hash, Hasher};
 
-use crate::sim::{NodeId, Stream, Table};
+use crate::sim::{NodeId, RngStream, SortedMap};
 
 use super::MAX_MEMBERS;
-use super::wire::{Incarnation, News, Standing};
+use super::messages::{Incarnation, MemberStatus, MemberUpdate};
 
 /// A membership list.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
-pub struct List {
-    rows: Table<NodeId, News>,
+pub struct MembershipList {
+    entries: SortedMap<NodeId, MemberUpdate>,
     /// Unconfirmed entries. They are not disseminated, and any report that the member is alive corrects them.
-    guessed: Vec<NodeId>,
+    unconfirmed: Vec<NodeId>,
     /// The number of alive or suspected members.
-    here: u32,
+    member_count: u32,
     /// Updates still being disseminated, as (times sent, subject).
-    fresh: Vec<(u32, NodeId)>,
-    /// The probe order. `next` is the index of the next target.
-    order: Vec<NodeId>,
-    next: usize,
+    gossip_buffer: Vec<(u32, NodeId)>,
+    /// The probe order. `next_probe` is the index of the next target.
+    probe_order: Vec<NodeId>,
+    next_probe: usize,
 }
 
-impl Hash for List {
+impl Hash for MembershipList {
     fn hash<H: Hasher>(&self, state: &mut H) {
-        (&self.rows, self.here, &self.fresh, &self.order, self.next).hash(state);
+        (&self.entries, self.member_count, &self.gossip_buffer, &self.probe_order, self.next_probe).hash(state);
         // Almost always empty.
-        if !self.guessed.is_empty() {
-            self.guessed.hash(state);
+        if !self.unconfirmed.is_empty() {
+            self.unconfirmed.hash(state);
         }
     }
 }
 
-impl List {
+impl MembershipList {
     /// Returns all entries in ascending order of ID.
-    pub fn rows(&self) -> impl Iterator<Item = News> + Clone {
-        self.rows.values().copied()
+    pub fn rows(&self) -> impl Iterator<Item = MemberUpdate> + Clone {
+        self.entries.values().copied()
     }
     /// Returns the confirmed entries, which may be sent to other members.
-    pub fn known(&self) -> impl Iterator<Item = News> + Clone {
-        self.rows().filter(|news| !self.guesses(news.node))
+    pub fn confirmed(&self) -> impl Iterator<Item = MemberUpdate> + Clone {
+        self.rows().filter(|update| !self.is_unconfirmed(update.node))
     }
     /// Returns whether the entry for `node` is unconfirmed.
-    pub fn guesses(&self, node: NodeId) -> bool {
-        self.guessed.contains(&node)
+    pub fn is_unconfirmed(&self, node: NodeId) -> bool {
+        self.unconfirmed.contains(&node)
     }
     /// Returns the entry for `node`.
-    pub fn get(&self, node: NodeId) -> Option<News> {
-        self.rows.get(&node).copied()
+    pub fn get(&self, node: NodeId) -> Option<MemberUpdate> {
+        self.entries.get(&node).copied()
     }
     fn has_room(&self) -> bool {
-        self.rows.len() < MAX_MEMBERS
+        self.entries.len() < MAX_MEMBERS
     }
     /// Returns ⌈log₂(n + 1)⌉, the bit length of n, for a group of n members including this one.
-    pub fn logarithm(&self) -> u32 {
-        u32::BITS - (self.here + 1).leading_zeros()
+    pub fn log_group_size(&self) -> u32 {
+        u32::BITS - (self.member_count + 1).leading_zeros()
     }
 
     /// Applies an update if it overrides the current entry. Returns `Some(previous entry)` if so, and `None` if not.
-    pub fn learn(&mut self, news: News, rng: &mut Stream) -> Option<Option<News>> {
-        let known = self.get(news.node);
-        let guessed = self.guesses(news.node);
-        let overrides = |known: News| if guessed { news.corrects(known) } else { news.overrides(known) };
-        let stays = known.is_some_and(|known| !overrides(known)) || known.is_none() && !self.has_room();
+    pub fn apply(&mut self, update: MemberUpdate, rng: &mut RngStream) -> Option<Option<MemberUpdate>> {
+        let current = self.get(update.node);
+        let is_unconfirmed = self.is_unconfirmed(update.node);
+        let overrides =
+            |current: MemberUpdate| if is_unconfirmed { update.corrects(current) } else { update.overrides(current) };
+        let is_ignored = current.is_some_and(|current| !overrides(current)) || current.is_none() && !self.has_room();
         // An update that matches or overrides an unconfirmed entry confirms it.
-        let same = |known: News| news.standing == known.standing && news.incarnation.life == known.incarnation.life;
-        if guessed && known.is_some_and(|known| overrides(known) || same(known)) {
-            self.guessed.retain(|node| *node != news.node);
+        let is_same = |current: MemberUpdate| {
+            update.standing == current.standing && update.incarnation.life == current.incarnation.life
+        };
+        if is_unconfirmed && current.is_some_and(|current| overrides(current) || is_same(current)) {
+            self.unconfirmed.retain(|node| *node != update.node);
         }
         // Always sample, so that a redundant update does not shift the random stream.
         let bits = rng.bits();
-        if stays {
+        if is_ignored {
             return None;
         }
-        let (was, is) = (known.is_some_and(|known| known.standing.counts()), news.standing.counts());
-        self.rows.insert(news.node, news);
-        if is && !was {
-            self.here += 1;
-            // Insert the new member at a random index. If that is before `next`, it is first probed in the next round.
-            let index = (bits % (self.order.len() as u64 + 1)) as usize;
-            self.order.insert(index, news.node);
-            self.next += usize::from(index < self.next);
-        } else if let Some(known) = known.filter(|_| !is) {
-            self.take_out(known);
+        let (was_member, is_member) =
+            (current.is_some_and(|current| current.standing.is_member()), update.standing.is_member());
+        self.entries.insert(update.node, update);
+        if is_member && !was_member {
+            self.member_count += 1;
+            // Insert the new member at a random index. If that is before `next_probe`, it is first probed in the next round.
+            let index = (bits % (self.probe_order.len() as u64 + 1)) as usize;
+            self.probe_order.insert(index, update.node);
+            self.next_probe += usize::from(index < self.next_probe);
+        } else if let Some(current) = current.filter(|_| !is_member) {
+            self.remove_from_probe_order(current);
         }
-        self.spread(news.node);
-        Some(known)
+        self.disseminate(update.node);
+        Some(current)
     }
 
-    /// Adds an initial member without disseminating it. `guess` marks the entry as unconfirmed.
-    pub fn assume(&mut self, node: NodeId, guess: bool) {
-        if self.rows.get(&node).is_none() && self.has_room() {
-            self.rows.insert(node, News::alive(node, Incarnation::FIRST));
-            self.here += 1;
-            self.order.push(node);
-            if guess {
-                self.guessed.push(node);
+    /// Adds an initial member without disseminating it. `is_unconfirmed` marks the entry as unconfirmed.
+    pub fn insert_initial(&mut self, node: NodeId, is_unconfirmed: bool) {
+        if self.entries.get(&node).is_none() && self.has_room() {
+            self.entries.insert(node, MemberUpdate::alive(node, Incarnation::FIRST));
+            self.member_count += 1;
+            self.probe_order.push(node);
+            if is_unconfirmed {
+                self.unconfirmed.push(node);
             }
         }
     }
 
     /// Marks all faulty entries as unconfirmed and stops disseminating them.
-    pub fn doubt_the_faulty(&mut self) {
-        let faulty = |news: &News| news.standing == Standing::Faulty;
-        let those: Vec<NodeId> = self.known().filter(faulty).map(|news| news.node).collect();
-        for node in those {
-            self.hush(node);
-            self.guessed.push(node);
+    pub fn mark_faulty_unconfirmed(&mut self) {
+        let is_faulty = |update: &MemberUpdate| update.standing == MemberStatus::Faulty;
+        let nodes: Vec<NodeId> = self.confirmed().filter(is_faulty).map(|update| update.node).collect();
+        for node in nodes {
+            self.stop_disseminating(node);
+            self.unconfirmed.push(node);
         }
     }
 
     /// Removes a failed or departed member from the probe order.
-    fn take_out(&mut self, was: News) {
-        if !was.standing.counts() {
+    fn remove_from_probe_order(&mut self, previous: MemberUpdate) {
+        if !previous.standing.is_member() {
             return;
         }
-        self.here -= 1;
-        if let Some(index) = self.order.iter().position(|node| *node == was.node) {
-            self.order.remove(index);
-            self.next -= usize::from(index < self.next);
+        self.member_count -= 1;
+        if let Some(index) = self.probe_order.iter().position(|node| *node == previous.node) {
+            self.probe_order.remove(index);
+            self.next_probe -= usize::from(index < self.next_probe);
         }
     }
 
     /// Starts disseminating the entry for `node`, which may be this member.
-    pub fn spread(&mut self, node: NodeId) {
-        self.hush(node);
-        self.fresh.push((0, node));
+    pub fn disseminate(&mut self, node: NodeId) {
+        self.stop_disseminating(node);
+        self.gossip_buffer.push((0, node));
     }
 
     /// Stops disseminating the entry for `node`.
-    pub fn hush(&mut self, node: NodeId) {
-        self.fresh.retain(|(_, other)| *other != node);
+    pub fn stop_disseminating(&mut self, node: NodeId) {
+        self.gossip_buffer.retain(|(_, other)| *other != node);
     }
 
     /// Returns up to `max` updates to piggyback, least often sent first. Each is dropped after `max_sends` transmissions.
-    pub fn pick(&mut self, max: usize, max_sends: u32, own: News) -> Vec<News> {
-        self.fresh.sort_unstable();
-        let mut picked = Vec::new();
-        for (sent, node) in self.fresh.iter_mut().take(max) {
-            *sent += 1;
-            picked.extend(if *node == own.node { Some(own) } else { self.rows.get(node).copied() });
+    pub fn take_updates(&mut self, max: usize, max_sends: u32, own_update: MemberUpdate) -> Vec<MemberUpdate> {
+        self.gossip_buffer.sort_unstable();
+        let mut updates = Vec::new();
+        for (send_count, node) in self.gossip_buffer.iter_mut().take(max) {
+            *send_count += 1;
+            updates.extend(if *node == own_update.node { Some(own_update) } else { self.entries.get(node).copied() });
         }
-        self.fresh.retain(|(sent, _)| *sent < max_sends);
-        picked
+        self.gossip_buffer.retain(|(send_count, _)| *send_count < max_sends);
+        updates
     }
 
     /// Starts a round of probes in a new random order.
-    pub fn begin(&mut self, rng: &mut Stream) {
-        self.next = 0;
-        shuffle(&mut self.order, &mut rng.fork());
+    pub fn start_round(&mut self, rng: &mut RngStream) {
+        self.next_probe = 0;
+        shuffle(&mut self.probe_order, &mut rng.fork());
     }
 
     /// Returns the next round-robin probe target. The order is reshuffled after each round.
-    pub fn in_turn(&mut self, rng: &mut Stream) -> Option<NodeId> {
+    pub fn next_round_robin(&mut self, rng: &mut RngStream) -> Option<NodeId> {
         // Consume one random number whether or not the round is over.
         let mut fork = rng.fork();
-        if self.next >= self.order.len() {
-            self.next = 0;
-            shuffle(&mut self.order, &mut fork);
+        if self.next_probe >= self.probe_order.len() {
+            self.next_probe = 0;
+            shuffle(&mut self.probe_order, &mut fork);
         }
-        let chosen = self.order.get(self.next).copied();
-        self.next += 1;
-        chosen
+        let target = self.probe_order.get(self.next_probe).copied();
+        self.next_probe += 1;
+        target
     }
 
     /// Returns a random alive or suspected member.
-    pub fn anyone(&self, rng: &mut Stream) -> Option<NodeId> {
-        let index = rng.below(self.order.len() as u64) as usize;
-        self.order.get(index).copied()
+    pub fn random_member(&self, rng: &mut RngStream) -> Option<NodeId> {
+        let index = rng.below(self.probe_order.len() as u64) as usize;
+        self.probe_order.get(index).copied()
     }
 
-    /// Returns up to `count` distinct random alive members, excluding `without`.
-    pub fn some(&self, count: usize, without: NodeId, rng: &mut Stream) -> Vec<NodeId> {
-        let alive = |news: &&News| news.standing == Standing::Alive && news.node != without;
-        let mut nodes: Vec<NodeId> = self.rows.values().filter(alive).map(|news| news.node).collect();
+    /// Returns up to `count` distinct random alive members, excluding `excluded`.
+    pub fn sample_alive(&self, count: usize, excluded: NodeId, rng: &mut RngStream) -> Vec<NodeId> {
+        let is_candidate = |update: &&MemberUpdate| update.standing == MemberStatus::Alive && update.node != excluded;
+        let mut nodes: Vec<NodeId> = self.entries.values().filter(is_candidate).map(|update| update.node).collect();
         shuffle(&mut nodes, &mut rng.fork());
         nodes.truncate(count);
         nodes
     }
 
     /// Returns a random faulty member.
-    pub fn one_faulty(&self, rng: &mut Stream) -> Option<NodeId> {
-        let faulty = || self.rows().filter(|news| news.standing == Standing::Faulty);
+    pub fn random_faulty(&self, rng: &mut RngStream) -> Option<NodeId> {
+        let faulty = || self.rows().filter(|update| update.standing == MemberStatus::Faulty);
         let index = rng.below(faulty().count() as u64) as usize;
-        faulty().nth(index).map(|news| news.node)
+        faulty().nth(index).map(|update| update.node)
     }
 }
 
 /// The Fisher-Yates shuffle.
-pub fn shuffle(nodes: &mut [NodeId], rng: &mut Stream) {
+pub fn shuffle(nodes: &mut [NodeId], rng: &mut RngStream) {
     for index in (1..nodes.len()).rev() {
         nodes.swap(index, rng.below(index as u64 + 1) as usize);
     }

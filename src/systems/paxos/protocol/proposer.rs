@@ -1,33 +1,35 @@
 //! The proposer: ballots, both phases, and backoff.
 
 use super::{
-    Ballot, Command, Host, Instance, Last, Message, Micros, Mistake, News, NodeId, Open, Phase, Proposes, Rules,
-    Server, Table, Timer, Told, WINDOW, Write, kv,
+    AcceptedProposal, Ballot, Command, InFlightProposal, InjectedBug, Instance, MAX_IN_FLIGHT, Message, Micros, NodeId,
+    Output, PaxosConfig, PaxosEvent, PaxosPort, Phase, ProposerMode, Server, SortedMap, Timer, Write, kv,
 };
 
 impl Server {
     /// Starts a ballot or proposes queued commands, as the current phase allows.
-    pub(super) fn drive<P: Host>(&mut self, port: &mut P, rules: &Rules) {
-        let may = self.may_propose(port, rules);
-        if !may {
-            self.redirect_queued(port, rules);
+    pub(super) fn drive<P: PaxosPort>(&mut self, port: &mut P, config: &PaxosConfig) {
+        let can_propose = self.can_propose(port, config);
+        if !can_propose {
+            self.redirect_queued(port, config);
         }
-        let one = rules.proposes == Proposes::One;
+        let is_multi_paxos = config.proposes == ProposerMode::One;
         match self.phase {
-            Phase::Idle if may && (one || !self.waiting.is_empty() || !self.open.is_empty()) => self.begin(port, rules),
-            Phase::Proposing(ballot) if one => {
-                while (self.open.len() as u64) < WINDOW {
-                    let Some((value, _)) = self.waiting.pop_front() else { break };
-                    let last = self.open.keys().next_back().copied().unwrap_or(0).max(self.learnt);
-                    let last = self.beyond.keys().next_back().copied().unwrap_or(0).max(last);
-                    self.propose(port, rules, ballot, last + 1, value);
+            Phase::Idle if can_propose && (is_multi_paxos || !self.queue.is_empty() || !self.in_flight.is_empty()) => {
+                self.start_ballot(port, config)
+            }
+            Phase::Proposing(ballot) if is_multi_paxos => {
+                while (self.in_flight.len() as u64) < MAX_IN_FLIGHT {
+                    let Some((value, _)) = self.queue.pop_front() else { break };
+                    let last = self.in_flight.keys().next_back().copied().unwrap_or(0).max(self.last_learned);
+                    let last = self.out_of_order.keys().next_back().copied().unwrap_or(0).max(last);
+                    self.propose(port, config, ballot, last + 1, value);
                 }
             }
             // One value per ballot.
-            Phase::Proposing(_) if self.open.is_empty() => {
+            Phase::Proposing(_) if self.in_flight.is_empty() => {
                 self.phase = Phase::Idle;
-                if !self.waiting.is_empty() {
-                    self.begin(port, rules);
+                if !self.queue.is_empty() {
+                    self.start_ballot(port, config);
                 }
             }
             _ => {}
@@ -35,141 +37,141 @@ impl Server {
     }
 
     /// Redirects queued commands when this node may not propose. Those proposed before have an unknown outcome.
-    fn redirect_queued<P: Host>(&mut self, port: &mut P, rules: &Rules) {
-        let ask = self.distinguished(port.now(), rules);
-        for (value, tried) in std::mem::take(&mut self.waiting) {
+    fn redirect_queued<P: PaxosPort>(&mut self, port: &mut P, config: &PaxosConfig) {
+        let leader = self.distinguished(port.now(), config);
+        for (value, was_proposed) in std::mem::take(&mut self.queue) {
             let Command::Ask { client, number, .. } = value else { continue };
-            self.asked.remove(&client);
-            let answer = match tried {
+            self.pending_requests.remove(&client);
+            let reply = match was_proposed {
                 true => kv::Message::Unable { number, perhaps: true },
-                false => kv::Message::Elsewhere { number, ask },
+                false => kv::Message::Elsewhere { number, ask: leader },
             };
-            self.news.push(News::Answer(client, answer));
+            self.outputs.push(Output::Answer(client, reply));
         }
     }
 
     /// Starts a ballot. Persists its own promise first, so that no ballot is reused after a crash.
-    pub(super) fn begin<P: Host>(&mut self, port: &mut P, rules: &Rules) {
-        self.highest += 1;
-        let ballot = Ballot { round: self.highest, node: self.me };
+    pub(super) fn start_ballot<P: PaxosPort>(&mut self, port: &mut P, config: &PaxosConfig) {
+        self.highest_round += 1;
+        let ballot = Ballot { round: self.highest_round, node: self.me };
         self.promised = self.promised.max(ballot);
         self.phase = Phase::Beginning(ballot);
-        self.news.push(News::Began);
-        port.set(Timer::Again, rules.timeout);
-        if rules.mistake == Mistake::Forgets {
-            self.begun(port, rules, ballot);
+        self.outputs.push(Output::Began);
+        port.set(Timer::Again, config.timeout);
+        if config.mistake == InjectedBug::Forgets {
+            self.send_prepare(port, config, ballot);
         } else {
             port.persist(Write::Promise(ballot), Some(Timer::Begun(ballot)));
         }
     }
 
-    pub(super) fn begun<P: Host>(&mut self, port: &mut P, rules: &Rules, ballot: Ballot) {
-        self.tell(Told::Promised { ballot });
+    pub(super) fn send_prepare<P: PaxosPort>(&mut self, port: &mut P, config: &PaxosConfig, ballot: Ballot) {
+        self.emit(PaxosEvent::Promised { ballot });
         if self.phase != Phase::Beginning(ballot) {
             return;
         }
-        self.phase = Phase::Preparing { ballot, promised: Vec::new(), found: Table::new(), ahead: None };
-        self.broadcast(port, &[], &Message::Prepare { ballot, first: self.learnt + 1 });
-        let accepted = self.accepted_from(self.learnt + 1);
-        self.on_promise(port, rules, self.me, ballot, self.learnt + 1, &accepted);
+        self.phase = Phase::Preparing { ballot, promised: Vec::new(), found: SortedMap::new(), ahead: None };
+        self.broadcast(port, &[], &Message::Prepare { ballot, first: self.last_learned + 1 });
+        let accepted = self.accepted_from(self.last_learned + 1);
+        self.on_promise(port, config, self.me, ballot, self.last_learned + 1, &accepted);
     }
 
-    pub(super) fn on_promise<P: Host>(
+    pub(super) fn on_promise<P: PaxosPort>(
         &mut self,
         port: &mut P,
-        rules: &Rules,
+        config: &PaxosConfig,
         from: NodeId,
-        of: Ballot,
+        promised_ballot: Ballot,
         first: Instance,
-        accepted: &[Last],
+        accepted: &[AcceptedProposal],
     ) {
-        let learnt = self.learnt;
-        let Phase::Preparing { ballot, promised, found, ahead } = &mut self.phase else { return };
-        if *ballot != of || promised.contains(&from) {
+        let last_learned = self.last_learned;
+        let Phase::Preparing { ballot, promised, found: reported, ahead } = &mut self.phase else { return };
+        if *ballot != promised_ballot || promised.contains(&from) {
             return;
         }
         promised.push(from);
         for (instance, ballot, value) in accepted {
-            if found.get(instance).is_none_or(|(highest, _)| highest < ballot) {
-                found.insert(*instance, (*ballot, value.clone()));
+            if reported.get(instance).is_none_or(|(highest, _)| highest < ballot) {
+                reported.insert(*instance, (*ballot, value.clone()));
             }
         }
-        if first > learnt + 1 && ahead.is_none_or(|(furthest, _)| furthest < first) {
+        if first > last_learned + 1 && ahead.is_none_or(|(furthest, _)| furthest < first) {
             *ahead = Some((first, from));
         }
-        let (count, ahead) = (promised.len(), ahead.filter(|(first, _)| *first > learnt + 1));
-        let mut found = std::mem::take(found);
-        if !self.is_majority(count, rules) {
-            if let Phase::Preparing { found: kept, .. } = &mut self.phase {
-                *kept = found;
+        let (count, ahead) = (promised.len(), ahead.filter(|(first, _)| *first > last_learned + 1));
+        let mut reported = std::mem::take(reported);
+        if !self.is_majority(count, config) {
+            if let Phase::Preparing { found: stored, .. } = &mut self.phase {
+                *stored = reported;
             }
             return;
         }
-        if let Some((_, whom)) = ahead {
+        if let Some((_, target)) = ahead {
             // Acceptors do not report decided instances, so catch up before proposing.
-            port.send(whom, Message::Learn { first: learnt + 1 });
+            port.send(target, Message::Learn { first: last_learned + 1 });
             self.phase = Phase::Resting;
-            return port.set(Timer::Again, rules.timeout);
+            return port.set(Timer::Again, config.timeout);
         }
-        self.phase = Phase::Proposing(of);
-        if rules.mistake == Mistake::OwnValue {
-            found.clear();
+        self.phase = Phase::Proposing(promised_ballot);
+        if config.mistake == InjectedBug::OwnValue {
+            reported.clear();
         }
         // Requeue the commands that this node proposed in an earlier ballot.
-        for (_, open) in std::mem::take(&mut self.open).into_iter().collect::<Vec<_>>().into_iter().rev() {
-            self.requeue(open.value);
+        for (_, proposal) in std::mem::take(&mut self.in_flight).into_iter().collect::<Vec<_>>().into_iter().rev() {
+            self.requeue(proposal.value);
         }
-        match rules.proposes {
-            Proposes::One => {
-                let last = found.keys().next_back().copied().unwrap_or(0);
-                for instance in learnt + 1..=last.min(learnt + WINDOW) {
-                    if !self.beyond.contains_key(&instance) {
-                        let value = found.remove(&instance).map_or(Command::Noop, |(_, value)| value);
-                        self.propose(port, rules, of, instance, value);
+        match config.proposes {
+            ProposerMode::One => {
+                let last = reported.keys().next_back().copied().unwrap_or(0);
+                for instance in last_learned + 1..=last.min(last_learned + MAX_IN_FLIGHT) {
+                    if !self.out_of_order.contains_key(&instance) {
+                        let value = reported.remove(&instance).map_or(Command::Noop, |(_, value)| value);
+                        self.propose(port, config, promised_ballot, instance, value);
                     }
                 }
             }
-            Proposes::Everyone => {
-                let heard = found.remove(&(learnt + 1)).map(|(_, value)| value);
-                if let Some(value) = heard.or_else(|| self.waiting.pop_front().map(|(value, _)| value)) {
-                    self.propose(port, rules, of, learnt + 1, value);
+            ProposerMode::Everyone => {
+                let reported = reported.remove(&(last_learned + 1)).map(|(_, value)| value);
+                if let Some(value) = reported.or_else(|| self.queue.pop_front().map(|(value, _)| value)) {
+                    self.propose(port, config, promised_ballot, last_learned + 1, value);
                 }
             }
         }
-        self.drive(port, rules);
+        self.drive(port, config);
     }
 
     /// Requeues a client's command that was not chosen in the instance where it was proposed.
     pub(super) fn requeue(&mut self, value: Command) {
         if let Command::Ask { client, number, .. } = &value
-            && self.asked.get(client) == Some(number)
-            && !self.waiting.iter().any(|(other, _)| *other == value)
+            && self.pending_requests.get(client) == Some(number)
+            && !self.queue.iter().any(|(other, _)| *other == value)
         {
-            self.waiting.push_front((value, true));
+            self.queue.push_front((value, true));
         }
     }
 
-    pub(super) fn propose<P: Host>(
+    pub(super) fn propose<P: PaxosPort>(
         &mut self,
         port: &mut P,
-        rules: &Rules,
+        config: &PaxosConfig,
         ballot: Ballot,
         instance: Instance,
         value: Command,
     ) {
         // A command reported in a promise may also be queued here.
-        self.waiting.retain(|(other, _)| *other != value);
-        self.tell(Told::Proposed { ballot, instance, value: value.clone().into() });
-        self.open.insert(instance, Open { value: value.clone(), accepted: Vec::new() });
-        port.set(Timer::Again, rules.timeout);
+        self.queue.retain(|(other, _)| *other != value);
+        self.emit(PaxosEvent::Proposed { ballot, instance, value: value.clone().into() });
+        self.in_flight.insert(instance, InFlightProposal { value: value.clone(), accepted_by: Vec::new() });
+        port.set(Timer::Again, config.timeout);
         self.broadcast(port, &[], &Message::Accept { ballot, instance, value: value.clone().into() });
-        self.on_accept(port, rules, self.me, ballot, instance, value);
+        self.on_accept(port, config, self.me, ballot, instance, value);
     }
 
-    pub(super) fn on_accepted<P: Host>(
+    pub(super) fn on_accepted<P: PaxosPort>(
         &mut self,
         port: &mut P,
-        rules: &Rules,
+        config: &PaxosConfig,
         from: NodeId,
         ballot: Ballot,
         instance: Instance,
@@ -177,50 +179,53 @@ impl Server {
         if self.phase != Phase::Proposing(ballot) {
             return;
         }
-        let Some(open) = self.open.get_mut(&instance).filter(|open| !open.accepted.contains(&from)) else { return };
-        open.accepted.push(from);
-        let (count, value) = (open.accepted.len(), open.value.clone());
-        if self.is_majority(count, rules) {
-            self.news.push(News::Chose);
+        let Some(proposal) = self.in_flight.get_mut(&instance).filter(|proposal| !proposal.accepted_by.contains(&from))
+        else {
+            return;
+        };
+        proposal.accepted_by.push(from);
+        let (count, value) = (proposal.accepted_by.len(), proposal.value.clone());
+        if self.is_majority(count, config) {
+            self.outputs.push(Output::Chose);
             self.broadcast(port, &[], &Message::Chosen { instance, value: value.clone().into() });
-            self.learn(port, rules, instance, value);
+            self.learn(port, config, instance, value);
         }
     }
 
     /// Backs off for a random time if `ballot` preempts this proposer's own.
-    pub(super) fn back_off<P: Host>(&mut self, port: &mut P, rules: &Rules, ballot: Ballot) {
+    pub(super) fn back_off<P: PaxosPort>(&mut self, port: &mut P, config: &PaxosConfig, ballot: Ballot) {
         let own = match &self.phase {
             Phase::Beginning(own) | Phase::Proposing(own) | Phase::Preparing { ballot: own, .. } => *own,
             Phase::Idle | Phase::Resting => return,
         };
         if own < ballot {
             self.phase = Phase::Resting;
-            let pause = port.rng().below(rules.backoff.0 + 1);
-            port.set(Timer::Again, Micros(pause));
+            let delay = port.rng().below(config.backoff.0 + 1);
+            port.set(Timer::Again, Micros(delay));
         }
     }
 
     /// Retransmits unanswered requests, or resumes after a backoff.
-    pub(super) fn again<P: Host>(&mut self, port: &mut P, rules: &Rules) {
+    pub(super) fn on_retry_timer<P: PaxosPort>(&mut self, port: &mut P, config: &PaxosConfig) {
         match &self.phase {
             Phase::Resting => {
                 self.phase = Phase::Idle;
-                self.drive(port, rules);
+                self.drive(port, config);
             }
             Phase::Preparing { ballot, promised, .. } => {
                 let (ballot, promised) = (*ballot, promised.clone());
-                self.broadcast(port, &promised, &Message::Prepare { ballot, first: self.learnt + 1 });
-                port.set(Timer::Again, rules.timeout);
+                self.broadcast(port, &promised, &Message::Prepare { ballot, first: self.last_learned + 1 });
+                port.set(Timer::Again, config.timeout);
             }
-            Phase::Proposing(ballot) if !self.open.is_empty() => {
-                for (instance, open) in self.open.iter() {
-                    let (instance, value) = (*instance, open.value.clone().into());
+            Phase::Proposing(ballot) if !self.in_flight.is_empty() => {
+                for (instance, proposal) in self.in_flight.iter() {
+                    let (instance, value) = (*instance, proposal.value.clone().into());
                     let accept = Message::Accept { ballot: *ballot, instance, value };
-                    self.broadcast(port, &open.accepted, &accept);
+                    self.broadcast(port, &proposal.accepted_by, &accept);
                 }
-                port.set(Timer::Again, rules.timeout);
+                port.set(Timer::Again, config.timeout);
             }
-            Phase::Beginning(_) => port.set(Timer::Again, rules.timeout),
+            Phase::Beginning(_) => port.set(Timer::Again, config.timeout),
             Phase::Idle | Phase::Proposing(_) => {}
         }
     }

@@ -2,14 +2,14 @@
 
 use crate::common::kv;
 use crate::common::state_machine::Command;
-use crate::sim::{NodeId, Table};
+use crate::sim::{NodeId, SortedMap};
 
 use super::{Message, View};
 
 crate::choice! {
     /// The replies that a client requires before it accepts a result.
     #[derive(Default)]
-    pub enum Believes {
+    pub enum ReplyQuorum {
         /// The client waits for f + 1 matching replies, so at least one comes from a correct replica.
         #[default]
         Enough = "f-plus-1",
@@ -31,13 +31,13 @@ pub enum Outcome {
 #[derive(Clone, Debug, Default, Hash)]
 pub struct Client {
     view: View,
-    open: Option<(u64, Command)>,
-    replies: Table<NodeId, (View, kv::Message)>,
+    pending: Option<(u64, Command)>,
+    replies: SortedMap<NodeId, (View, kv::Message)>,
 }
 
 /// Returns the request number that a reply refers to.
-fn number_of(answer: &kv::Message) -> Option<u64> {
-    match answer {
+fn number_of(reply: &kv::Message) -> Option<u64> {
+    match reply {
         kv::Message::Done { number, .. } | kv::Message::Differs { number } => Some(*number),
         _ => None,
     }
@@ -45,19 +45,19 @@ fn number_of(answer: &kv::Message) -> Option<u64> {
 
 impl Client {
     /// Starts a request. Returns the presumed primary and the message to send to it.
-    pub fn ask(&mut self, replicas: &[NodeId], number: u64, command: Command) -> Option<(NodeId, Message)> {
+    pub fn start_request(&mut self, replicas: &[NodeId], number: u64, command: Command) -> Option<(NodeId, Message)> {
         self.replies.clear();
-        self.open = Some((number, command.clone()));
+        self.pending = Some((number, command.clone()));
         let primary = replicas.get((self.view % replicas.len().max(1) as u64) as usize)?;
         Some((*primary, Message::Request { command }))
     }
     /// Returns the pending request, to broadcast after a timeout.
-    pub fn again(&self) -> Option<Message> {
-        self.open.as_ref().map(|(_, command)| Message::Request { command: command.clone() })
+    pub fn pending_request(&self) -> Option<Message> {
+        self.pending.as_ref().map(|(_, command)| Message::Request { command: command.clone() })
     }
     /// Returns whether a request is pending.
     pub fn waits(&self) -> bool {
-        self.open.is_some()
+        self.pending.is_some()
     }
     /// Returns the last known view.
     pub fn view(&self) -> View {
@@ -68,20 +68,27 @@ impl Client {
         self.replies.len()
     }
     /// Handles a replica's reply.
-    pub fn on_reply(&mut self, from: NodeId, view: View, answer: kv::Message, f: u32, believes: Believes) -> Outcome {
-        let Some((number, _)) = &self.open else { return Outcome::Waits };
-        if number_of(&answer) != Some(*number) {
+    pub fn on_reply(
+        &mut self,
+        from: NodeId,
+        view: View,
+        reply: kv::Message,
+        f: u32,
+        reply_quorum: ReplyQuorum,
+    ) -> Outcome {
+        let Some((number, _)) = &self.pending else { return Outcome::Waits };
+        if number_of(&reply) != Some(*number) {
             return Outcome::Waits;
         }
-        self.replies.insert(from, (view, answer.clone()));
-        let alike = || self.replies.values().filter(|(_, reply)| *reply == answer);
-        let needed = if believes == Believes::First { 1 } else { f as usize + 1 };
-        if alike().count() < needed {
+        self.replies.insert(from, (view, reply.clone()));
+        let matching = || self.replies.values().filter(|(_, other)| *other == reply);
+        let needed = if reply_quorum == ReplyQuorum::First { 1 } else { f as usize + 1 };
+        if matching().count() < needed {
             return Outcome::Waits;
         }
         // A faulty replica may report any view. Take the minimum, since one of the matching replies is correct.
-        self.view = self.view.max(alike().map(|(view, _)| *view).min().unwrap_or(0));
-        self.open = None;
-        Outcome::Answer(answer)
+        self.view = self.view.max(matching().map(|(view, _)| *view).min().unwrap_or(0));
+        self.pending = None;
+        Outcome::Answer(reply)
     }
 }

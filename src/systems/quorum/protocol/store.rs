@@ -2,9 +2,9 @@
 
 use std::rc::Rc;
 
-use crate::sim::{Disk, NodeId, Table};
+use crate::sim::{Disk, NodeId, SortedMap};
 
-use super::{MAX_HINTS, MAX_KEYS, MAX_SIBLINGS, mark};
+use super::{MAX_HINTS, MAX_KEYS, MAX_SIBLINGS, digest};
 
 /// A unique timestamp that totally orders writes.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, PartialOrd, Ord)]
@@ -33,23 +33,23 @@ impl Version {
         if self.vector.is_empty() || other.vector.is_empty() {
             return self.stamp >= other.stamp;
         }
-        let count = |node: NodeId| self.vector.iter().find(|(known, _)| *known == node).map_or(0, |(_, count)| *count);
-        other.vector.iter().all(|(node, known)| count(*node) >= *known)
+        let count = |node: NodeId| self.vector.iter().find(|(other, _)| *other == node).map_or(0, |(_, count)| *count);
+        other.vector.iter().all(|(node, other)| count(*node) >= *other)
     }
 }
 
 /// Returns the union of two version lists without superseded versions, in ascending stamp order.
-pub fn merge(one: &[Version], other: &[Version]) -> Vec<Version> {
-    let mut merged: Vec<Version> = one.to_vec();
-    for version in other {
-        if !merged.iter().any(|known| known.covers(version)) {
-            merged.retain(|known| !version.covers(known));
+pub fn merge(left: &[Version], right: &[Version]) -> Vec<Version> {
+    let mut merged: Vec<Version> = left.to_vec();
+    for version in right {
+        if !merged.iter().any(|existing| existing.covers(version)) {
+            merged.retain(|existing| !version.covers(existing));
             merged.push(version.clone());
         }
     }
     merged.sort_unstable_by_key(|version| version.stamp);
-    let beyond = merged.len().saturating_sub(MAX_SIBLINGS);
-    merged.drain(..beyond);
+    let excess = merged.len().saturating_sub(MAX_SIBLINGS);
+    merged.drain(..excess);
     merged
 }
 
@@ -58,8 +58,8 @@ pub fn merge(one: &[Version], other: &[Version]) -> Vec<Version> {
 pub struct Store {
     /// The incarnation number, which counts boots.
     pub life: u64,
-    held: Table<u32, Rc<[Version]>>,
-    hints: Table<(NodeId, u32), Rc<[Version]>>,
+    values: SortedMap<u32, Rc<[Version]>>,
+    hints: SortedMap<(NodeId, u32), Rc<[Version]>>,
 }
 
 /// A write to a node's disk.
@@ -82,7 +82,7 @@ pub enum Write {
 
 impl Write {
     /// Returns the write that stores `versions`, as a hint if `hint` names a node.
-    pub fn of(key: u32, versions: Rc<[Version]>, hint: Option<NodeId>) -> Write {
+    pub fn for_versions(key: u32, versions: Rc<[Version]>, hint: Option<NodeId>) -> Write {
         match hint {
             Some(to) => Write::Hint { to, key, versions },
             None => Write::Merge { key, versions },
@@ -101,20 +101,20 @@ impl Disk for Store {
     type Write = Write;
     fn apply(&mut self, write: Write) {
         match write {
-            Write::Life(life) => self.life = life,
+            Write::Life(incarnation) => self.life = incarnation,
             Write::Merge { key, versions } => {
                 let merged = merge(self.get(key), &versions);
                 if !merged.is_empty() {
-                    self.held.insert(key, merged.into());
+                    self.values.insert(key, merged.into());
                 }
             }
             Write::Hint { to, key, versions } => {
-                let kept: &[Version] = self.hints.get(&(to, key)).map_or(&[], |kept| kept);
-                let merged = merge(kept, &versions);
+                let existing: &[Version] = self.hints.get(&(to, key)).map_or(&[], |existing| existing);
+                let merged = merge(existing, &versions);
                 self.hints.insert((to, key), merged.into());
             }
-            Write::Unhint { to, key, mark: handed } => {
-                if self.hints.get(&(to, key)).is_some_and(|kept| mark(kept) == handed) {
+            Write::Unhint { to, key, mark: acked_digest } => {
+                if self.hints.get(&(to, key)).is_some_and(|existing| digest(existing) == acked_digest) {
                     self.hints.remove(&(to, key));
                 }
             }
@@ -125,19 +125,19 @@ impl Disk for Store {
 impl Store {
     /// Returns the versions of `key`, in ascending stamp order.
     pub fn get(&self, key: u32) -> &[Version] {
-        self.held.get(&key).map_or(&[], |versions| versions)
+        self.values.get(&key).map_or(&[], |versions| versions)
     }
     /// Returns the versions of `key`, merged with any hints for it.
-    pub fn all(&self, key: u32) -> Rc<[Version]> {
-        let mut all = self.get(key).to_vec();
-        for ((_, _), versions) in self.hints.iter().filter(|((_, of), _)| *of == key) {
-            all = merge(&all, versions);
+    pub fn get_with_hints(&self, key: u32) -> Rc<[Version]> {
+        let mut merged = self.get(key).to_vec();
+        for ((_, _), versions) in self.hints.iter().filter(|((_, hint_key), _)| *hint_key == key) {
+            merged = merge(&merged, versions);
         }
-        all.into()
+        merged.into()
     }
     /// Returns every key with its versions, in ascending order.
     pub fn iter(&self) -> impl Iterator<Item = (u32, &[Version])> {
-        self.held.iter().map(|(key, versions)| (*key, &versions[..]))
+        self.values.iter().map(|(key, versions)| (*key, &versions[..]))
     }
     /// Returns each hint's recipient, key and versions.
     pub fn hints(&self) -> impl Iterator<Item = (NodeId, u32, &Rc<[Version]>)> {
@@ -145,20 +145,22 @@ impl Store {
     }
     /// Returns whether `write` would change nothing.
     pub fn has(&self, write: &Write) -> bool {
-        let (kept, versions) = match write {
+        let (existing, versions) = match write {
             Write::Merge { key, versions } => (self.get(*key), versions),
-            Write::Hint { to, key, versions } => (self.hints.get(&(*to, *key)).map_or(&[][..], |kept| kept), versions),
-            Write::Unhint { to, key, mark: handed } => {
-                return self.hints.get(&(*to, *key)).is_none_or(|kept| mark(kept) != *handed);
+            Write::Hint { to, key, versions } => {
+                (self.hints.get(&(*to, *key)).map_or(&[][..], |existing| existing), versions)
             }
-            Write::Life(life) => return self.life == *life,
+            Write::Unhint { to, key, mark: acked_digest } => {
+                return self.hints.get(&(*to, *key)).is_none_or(|existing| digest(existing) != *acked_digest);
+            }
+            Write::Life(incarnation) => return self.life == *incarnation,
         };
-        versions.iter().all(|version| kept.iter().any(|known| known.covers(version)))
+        versions.iter().all(|version| existing.iter().any(|existing| existing.covers(version)))
     }
     /// Returns whether there is capacity for `write`.
-    pub fn takes(&self, write: &Write) -> bool {
+    pub fn has_capacity_for(&self, write: &Write) -> bool {
         match write {
-            Write::Merge { key, .. } => self.held.len() < MAX_KEYS || self.held.contains_key(key),
+            Write::Merge { key, .. } => self.values.len() < MAX_KEYS || self.values.contains_key(key),
             Write::Hint { to, key, .. } => self.hints.len() < MAX_HINTS || self.hints.contains_key(&(*to, *key)),
             Write::Life(_) | Write::Unhint { .. } => true,
         }

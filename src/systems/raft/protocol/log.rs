@@ -3,8 +3,8 @@
 use std::hash::{Hash, Hasher};
 use std::rc::Rc;
 
-use crate::common::state_machine::{Machine, Member};
-use crate::sim::{COUNTS, Item, Scale, apart};
+use crate::common::state_machine::{Member, StateMachine};
+use crate::sim::{ItemId, MemoryUsage, RC_HEADER_BYTES, hash_shared};
 
 use super::entry::Entry;
 
@@ -18,7 +18,7 @@ pub struct Snapshot {
     /// The members as of that entry. Empty if no configuration is known.
     pub members: Rc<[Member]>,
     /// The state machine after that entry.
-    pub machine: Rc<Machine>,
+    pub machine: Rc<StateMachine>,
 }
 
 impl Default for Snapshot {
@@ -37,7 +37,7 @@ pub struct Log {
 impl Hash for Log {
     fn hash<H: Hasher>(&self, state: &mut H) {
         self.snapshot.hash(state);
-        apart(state, |state| self.entries.hash(state));
+        hash_shared(state, |state| self.entries.hash(state));
     }
 }
 
@@ -46,10 +46,10 @@ impl Log {
         Log { snapshot, entries }
     }
     /// Adds the log's memory to `scale`.
-    pub fn weigh(&self, scale: &mut Scale) {
-        scale.shared(Rc::as_ptr(&self.snapshot).addr(), COUNTS + size_of::<Snapshot>());
-        self.snapshot.machine.weigh(scale);
-        scale.own(size_of_val(&*self.entries));
+    pub fn weigh(&self, scale: &mut MemoryUsage) {
+        scale.add_shared(Rc::as_ptr(&self.snapshot).addr(), RC_HEADER_BYTES + size_of::<Snapshot>());
+        self.snapshot.machine.add_memory_usage(scale);
+        scale.add_exclusive(size_of_val(&*self.entries));
         self.entries.iter().for_each(|entry| entry.weigh(scale));
     }
     pub fn snapshot(&self) -> &Rc<Snapshot> {
@@ -75,13 +75,13 @@ impl Log {
         self.entries.get(index.checked_sub(self.snapshot.index + 1)? as usize)
     }
     /// Returns up to `max` entries, starting at `index` or after the snapshot, whichever is later.
-    pub fn from(&self, index: u64, most: usize) -> &[Entry] {
+    pub fn entries_from(&self, index: u64, max: usize) -> &[Entry] {
         let first = (index.max(self.snapshot.index + 1) - self.snapshot.index - 1) as usize;
         let rest = self.entries.get(first..).unwrap_or(&[]);
-        &rest[..rest.len().min(most)]
+        &rest[..rest.len().min(max)]
     }
     /// Returns whether the entries or the snapshot contain this chat message.
-    pub fn carries(&self, item: Item) -> bool {
+    pub fn carries(&self, item: ItemId) -> bool {
         self.entries.iter().rev().any(|entry| entry.command.carries(item))
             || self.snapshot.machine.board().carries(item)
     }
@@ -111,9 +111,9 @@ impl Log {
     /// nothing if the write would leave a gap.
     pub fn put(&mut self, index: u64, entries: &[Entry]) {
         let skip = (self.snapshot.index + 1).saturating_sub(index);
-        let at = (index + skip - self.snapshot.index - 1) as usize;
-        if at <= self.entries.len() && skip as usize <= entries.len() {
-            self.entries.truncate(at);
+        let offset = (index + skip - self.snapshot.index - 1) as usize;
+        if offset <= self.entries.len() && skip as usize <= entries.len() {
+            self.entries.truncate(offset);
             self.entries.extend_from_slice(&entries[skip as usize..]);
         }
     }

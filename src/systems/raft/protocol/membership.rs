@@ -6,7 +6,7 @@ use crate::common::state_machine::{Command, Member};
 use crate::sim::{NodeId, Time};
 
 use super::leader::Progress;
-use super::{MAX_MEMBERS, Message, Mistake, RaftPort, Role, Rules, Server, Timer};
+use super::{InjectedBug, MAX_MEMBERS, Message, RaftConfig, RaftPort, Role, Server, Timer};
 
 /// Maximum number of entries by which a new server may lag the commit index when it becomes a member.
 const MAX_JOIN_LAG: u64 = 8;
@@ -14,17 +14,18 @@ const MAX_JOIN_LAG: u64 = 8;
 impl Server {
     /// Returns whether this server is the leader. If it is not, forwards the request to the leader.
     fn forward_unless_leader<P: RaftPort>(&self, port: &mut P, from: NodeId, server: NodeId, message: Message) -> bool {
-        let leads = matches!(self.role, Role::Leader(_));
+        let is_leader = matches!(self.role, Role::Leader(_));
         // Forward at most once: only if the request comes directly from the server that it concerns.
-        if let Some(leader) = self.leader.filter(|leader| !leads && from == server && *leader != server) {
+        if let Some(leader) = self.leader.filter(|leader| !is_leader && from == server && *leader != server) {
             port.send(leader, message);
         }
-        leads
+        is_leader
     }
 
     /// Returns whether a configuration change is allowed: the last change and an entry of this term are committed.
-    fn may_change(&self, rules: &Rules) -> bool {
-        self.last_change() <= self.commit && (self.knows_commit() || rules.mistake == Mistake::EarlyChange)
+    fn can_change_configuration(&self, config: &RaftConfig) -> bool {
+        self.configuration_index() <= self.commit_index
+            && (self.has_committed_in_term() || config.mistake == InjectedBug::EarlyChange)
     }
 
     /// Ensures that the leader tracks the progress of every member's current incarnation.
@@ -32,18 +33,24 @@ impl Server {
         let next = self.log.last() + 1;
         let members: Rc<[Member]> = Rc::from(self.members());
         let Role::Leader(leader) = &mut self.role else { return };
-        for Member { node, life } in members.iter().filter(|member| **member != self.me) {
-            let fresh = Progress::new(next, now, *life, false);
-            let known = leader.others.or_insert_with(*node, || fresh);
-            if known.life != *life {
-                *known = fresh;
+        for Member { node, life: incarnation } in members.iter().filter(|member| **member != self.me) {
+            let initial = Progress::new(next, now, *incarnation, false);
+            let progress = leader.others.or_insert_with(*node, || initial);
+            if progress.life != *incarnation {
+                *progress = initial;
             }
-            known.joins = false;
+            progress.joins = false;
         }
     }
 
     #[cold]
-    pub(super) fn on_add_server<P: RaftPort>(&mut self, port: &mut P, rules: &Rules, from: NodeId, server: Member) {
+    pub(super) fn on_add_server<P: RaftPort>(
+        &mut self,
+        port: &mut P,
+        config: &RaftConfig,
+        from: NodeId,
+        server: Member,
+    ) {
         if !self.forward_unless_leader(port, from, server.node, Message::AddServer { server })
             || self.members().contains(&server)
         {
@@ -51,17 +58,17 @@ impl Server {
         }
         if self.members().iter().any(|member| member.node == server.node) {
             // The server lost its disk, so its old incarnation must be removed first.
-            return self.change(port, rules, |member| member.node != server.node, None);
+            return self.propose_configuration(port, config, |member| member.node != server.node, None);
         }
         let (now, next) = (port.now(), self.log.last() + 1);
         let Role::Leader(leader) = &mut self.role else { return };
         let has_capacity = leader.others.len() < 2 * MAX_MEMBERS;
-        match leader.others.get_mut(&server.node).filter(|known| known.life == server.life) {
-            Some(known) => known.joins = true,
+        match leader.others.get_mut(&server.node).filter(|progress| progress.life == server.life) {
+            Some(progress) => progress.joins = true,
             None if has_capacity => {
                 port.note(tr!("replicates the log to {} before adding it as a member", server.node));
                 leader.others.insert(server.node, Progress::new(next, now, server.life, true));
-                self.send_entries(port, rules, server.node);
+                self.send_append(port, config, server.node);
             }
             None => {}
         }
@@ -70,68 +77,75 @@ impl Server {
     /// Handles a reply from a non-member. Adds a new server that has nearly caught up, and stops tracking a removed
     /// server once it has received its committed removal.
     #[cold]
-    pub(super) fn admit<P: RaftPort>(&mut self, port: &mut P, rules: &Rules, node: NodeId) {
-        let settled = self.last_change() <= self.commit;
-        let member = self.members().iter().any(|member| member.node == node);
-        let (commit, changed) = (self.commit, self.last_change());
+    pub(super) fn on_non_member_reply<P: RaftPort>(&mut self, port: &mut P, config: &RaftConfig, node: NodeId) {
+        let is_committed = self.configuration_index() <= self.commit_index;
+        let is_member = self.members().iter().any(|is_member| is_member.node == node);
+        let (commit, configuration_index) = (self.commit_index, self.configuration_index());
         let Role::Leader(leader) = &mut self.role else { return };
-        let Some(progress) = leader.others.get(&node).copied().filter(|_| !member) else { return };
+        let Some(progress) = leader.others.get(&node).copied().filter(|_| !is_member) else { return };
         if progress.joins {
             if progress.matched > 0 && progress.matched + MAX_JOIN_LAG >= commit && self.members().len() < MAX_MEMBERS {
-                self.change(port, rules, |_| true, Some(Member { node, life: progress.life }));
+                self.propose_configuration(port, config, |_| true, Some(Member { node, life: progress.life }));
             }
-        } else if settled && progress.matched >= changed {
+        } else if is_committed && progress.matched >= configuration_index {
             leader.others.remove(&node);
         }
     }
 
     /// Returns the log index of the latest configuration.
-    fn last_change(&self) -> u64 {
+    fn configuration_index(&self) -> u64 {
         self.configurations.last().map_or(0, |(index, _)| *index)
     }
 
     #[cold]
-    pub(super) fn on_remove_server<P: RaftPort>(&mut self, port: &mut P, rules: &Rules, from: NodeId, server: NodeId) {
-        let leads = self.forward_unless_leader(port, from, server, Message::RemoveServer { server });
-        if leads && self.members().len() > 1 && self.members().iter().any(|member| member.node == server) {
-            self.change(port, rules, |member| member.node != server, None);
+    pub(super) fn on_remove_server<P: RaftPort>(
+        &mut self,
+        port: &mut P,
+        config: &RaftConfig,
+        from: NodeId,
+        server: NodeId,
+    ) {
+        let is_leader = self.forward_unless_leader(port, from, server, Message::RemoveServer { server });
+        if is_leader && self.members().len() > 1 && self.members().iter().any(|member| member.node == server) {
+            self.propose_configuration(port, config, |member| member.node != server, None);
         }
     }
 
     /// Appends a configuration, which takes effect immediately.
     #[cold]
-    fn change<P: RaftPort>(
+    fn propose_configuration<P: RaftPort>(
         &mut self,
         port: &mut P,
-        rules: &Rules,
+        config: &RaftConfig,
         keep: impl Fn(&Member) -> bool,
-        new: Option<Member>,
+        added: Option<Member>,
     ) {
-        if !self.may_change(rules) {
+        if !self.can_change_configuration(config) {
             return;
         }
-        let mut members: Vec<Member> = self.members().iter().copied().filter(keep).chain(new).collect();
+        let mut members: Vec<Member> = self.members().iter().copied().filter(keep).chain(added).collect();
         members.sort_unstable_by_key(|member| member.node);
         let names: Vec<String> = members.iter().map(|member| member.node.to_string()).collect();
         port.note(tr!("proposes a new configuration: {}", names.join(", ")));
-        self.append(port, rules, Command::Configuration(members.into()));
+        self.append(port, config, Command::Configuration(members.into()));
         self.track_members(port.now());
-        self.replicate(port, rules);
-        self.advance_commit(port, rules);
+        self.replicate(port, config);
+        self.advance_commit(port, config);
     }
 
     /// Steps down once this leader's own removal is committed (thesis §4.2.2).
     #[cold]
-    pub(super) fn retire<P: RaftPort>(&mut self, port: &mut P, rules: &Rules) {
-        if matches!(self.role, Role::Leader(_)) && self.last_change() <= self.commit && !self.is_member() {
-            self.begin_round(port, rules);
+    pub(super) fn step_down_if_removed<P: RaftPort>(&mut self, port: &mut P, config: &RaftConfig) {
+        if matches!(self.role, Role::Leader(_)) && self.configuration_index() <= self.commit_index && !self.is_member()
+        {
+            self.broadcast_append(port, config);
             self.leader = None;
-            self.step_down(port, rules);
+            self.step_down(port, config);
         }
     }
 
     #[cold]
-    pub(super) fn on_transfer<P: RaftPort>(&mut self, port: &mut P, rules: &Rules, from: NodeId, server: NodeId) {
+    pub(super) fn on_transfer<P: RaftPort>(&mut self, port: &mut P, config: &RaftConfig, from: NodeId, server: NodeId) {
         if !self.forward_unless_leader(port, from, server, Message::TransferLeadership { server })
             || server == self.me.node
             || !self.members().iter().any(|member| member.node == server)
@@ -142,12 +156,12 @@ impl Server {
         if leader.transfer.is_some() {
             return;
         }
-        leader.hand_over(server, false);
+        leader.set_transfer(server, false);
         port.note(tr!("transfers leadership to {server}"));
         // Abort the transfer after an election timeout.
-        port.set(Timer::Transfer, rules.election_max);
-        self.hand_over(port);
-        self.replicate(port, rules);
+        port.set(Timer::Transfer, config.election_max);
+        self.maybe_send_timeout_now(port);
+        self.replicate(port, config);
     }
 
     #[cold]

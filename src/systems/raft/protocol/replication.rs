@@ -4,35 +4,36 @@ use std::rc::Rc;
 
 use crate::sim::NodeId;
 
-use super::leader::{Installing, Progress};
-use super::{Entry, Message, Mistake, News, RaftPort, Role, Rules, Server, Snapshot, Waiting, Write};
+use super::leader::{InFlightSnapshot, Progress};
+use super::{DeferredAction, Entry, InjectedBug, Message, Output, RaftConfig, RaftPort, Role, Server, Snapshot, Write};
 
 impl Server {
     /// Sends new entries to followers with none in flight. Snapshots are sent only on rounds and replies.
-    pub(super) fn replicate<P: RaftPort>(&mut self, port: &mut P, rules: &Rules) {
-        let (last, compacted) = (self.log.last(), self.log.snapshot().index);
+    pub(super) fn replicate<P: RaftPort>(&mut self, port: &mut P, config: &RaftConfig) {
+        let (last, snapshot_index) = (self.log.last(), self.log.snapshot().index);
         let Role::Leader(leader) = &self.role else { return };
-        let waits = |progress: &Progress| progress.sent == 0 && progress.next <= last && progress.next > compacted;
-        let others: Vec<NodeId> =
-            leader.others.iter().filter(|(_, progress)| waits(progress)).map(|(id, _)| *id).collect();
-        for other in others {
-            self.send_entries(port, rules, other);
+        let is_ready =
+            |progress: &Progress| progress.sent == 0 && progress.next <= last && progress.next > snapshot_index;
+        let peers: Vec<NodeId> =
+            leader.others.iter().filter(|(_, progress)| is_ready(progress)).map(|(id, _)| *id).collect();
+        for peer in peers {
+            self.send_append(port, config, peer);
         }
     }
 
     /// Sends the entries that `to` lacks, or a heartbeat if it has them all. If some were compacted, sends the snapshot
     /// once. While the snapshot is in flight or the follower is unresponsive, only probes for the snapshot's last
     /// entry, which doubles as a heartbeat: a snapshot is as large as the whole state.
-    pub(super) fn send_entries<P: RaftPort>(&mut self, port: &mut P, rules: &Rules, to: NodeId) {
-        let (term, leader_commit) = (self.term, self.commit);
+    pub(super) fn send_append<P: RaftPort>(&mut self, port: &mut P, config: &RaftConfig, to: NodeId) {
+        let (term, leader_commit) = (self.term, self.commit_index);
         let Role::Leader(leader) = &mut self.role else { return };
         let round = leader.round();
         let Some(progress) = leader.others.get_mut(&to) else { return };
         let snapshot = self.log.snapshot();
         let needs_snapshot = progress.next <= snapshot.index;
-        if needs_snapshot && progress.snapshot.is_none() && progress.alive(port.now(), rules) {
+        if needs_snapshot && progress.snapshot.is_none() && progress.is_active(port.now(), config) {
             let (index, at) = (snapshot.index, port.now());
-            (progress.sent, progress.snapshot) = (0, Some(Installing { index, at, lost_by: None }));
+            (progress.sent, progress.snapshot) = (0, Some(InFlightSnapshot { index, at, lost_by: None }));
             let snapshot = snapshot.clone();
             return port.send(to, Message::InstallSnapshot { term, snapshot, round });
         }
@@ -42,8 +43,8 @@ impl Server {
         let prev_log_index = if needs_snapshot { snapshot.index } else { progress.next - 1 };
         let Some(prev_log_term) = self.log.term(prev_log_index) else { return };
         // While entries are in flight, a round is only a heartbeat.
-        let most = if progress.sent > 0 || needs_snapshot { 0 } else { rules.batch as usize };
-        let entries: Rc<[Entry]> = Rc::from(self.log.from(progress.next, most));
+        let max = if progress.sent > 0 || needs_snapshot { 0 } else { config.batch as usize };
+        let entries: Rc<[Entry]> = Rc::from(self.log.entries_from(progress.next, max));
         if !entries.is_empty() {
             (progress.sent, progress.late) = (prev_log_index + entries.len() as u64, false);
         }
@@ -53,24 +54,24 @@ impl Server {
 
     /// Handles AppendEntries (figure 2).
     #[expect(clippy::too_many_arguments, reason = "the message's fields")]
-    pub(super) fn on_append<P: RaftPort>(
+    pub(super) fn on_append_entries<P: RaftPort>(
         &mut self,
         port: &mut P,
-        rules: &Rules,
+        config: &RaftConfig,
         from: NodeId,
-        (prev, prev_term): (u64, u64),
+        (prev_index, prev_term): (u64, u64),
         entries: &[Entry],
         leader_commit: u64,
         round: u64,
     ) {
-        let ours = self.log.term(prev);
+        let local_term = self.log.term(prev_index);
         // Entries in the snapshot are committed, so they match the leader's.
-        let same = prev < self.log.snapshot().index || ours == Some(prev_term);
-        let unchecked = rules.mistake == Mistake::Unchecked && ours.is_some();
-        if !same && !unchecked {
+        let is_match = prev_index < self.log.snapshot().index || local_term == Some(prev_term);
+        let skip_check = config.mistake == InjectedBug::Unchecked && local_term.is_some();
+        if !is_match && !skip_check {
             // Let the leader skip the whole conflicting term, or all missing entries (end of §5.3).
-            let index = if ours.is_some() { self.log.first_of_term(prev) } else { self.log.last() + 1 };
-            let (term, conflict_term) = (self.term, ours);
+            let index = if local_term.is_some() { self.log.first_of_term(prev_index) } else { self.log.last() + 1 };
+            let (term, conflict_term) = (self.term, local_term);
             let reply = Message::AppendEntriesReply {
                 term,
                 success: false,
@@ -79,20 +80,20 @@ impl Server {
                 round,
                 beat: entries.is_empty(),
             };
-            return self.send_when_durable(port, rules, from, reply);
+            return self.send_when_durable(port, config, from, reply);
         }
-        let snapshot = self.log.snapshot().index;
-        let new = (prev + 1..).zip(entries).filter(|(index, _)| *index > snapshot);
-        let mut differing = new.filter(|(index, entry)| self.log.term(*index) != Some(entry.term));
-        if let Some((index, _)) = differing.next() {
+        let snapshot_index = self.log.snapshot().index;
+        let new_entries = (prev_index + 1..).zip(entries).filter(|(index, _)| *index > snapshot_index);
+        let mut conflicts = new_entries.filter(|(index, entry)| self.log.term(*index) != Some(entry.term));
+        if let Some((index, _)) = conflicts.next() {
             if index <= self.log.last() {
                 port.note(tr!("truncates its log from index {index}, where it conflicts with the leader's"));
             }
-            self.put(port, rules, index, &entries[(index - prev - 1) as usize..]);
+            self.write_entries(port, config, index, &entries[(index - prev_index - 1) as usize..]);
         }
-        let matched = prev + entries.len() as u64;
-        self.apply(port, rules, leader_commit.min(matched));
-        let index = matched.max(snapshot);
+        let matched = prev_index + entries.len() as u64;
+        self.commit_to(port, config, leader_commit.min(matched));
+        let index = matched.max(snapshot_index);
         let reply = Message::AppendEntriesReply {
             term: self.term,
             success: true,
@@ -101,31 +102,31 @@ impl Server {
             round,
             beat: entries.is_empty(),
         };
-        self.send_when_durable(port, rules, from, reply);
+        self.send_when_durable(port, config, from, reply);
     }
 
     /// Handles InstallSnapshot (figure 13).
     #[cold]
-    pub(super) fn on_install<P: RaftPort>(
+    pub(super) fn on_install_snapshot<P: RaftPort>(
         &mut self,
         port: &mut P,
-        rules: &Rules,
+        config: &RaftConfig,
         from: NodeId,
         snapshot: Rc<Snapshot>,
         round: u64,
     ) {
         let index = snapshot.index;
-        if index > self.commit {
+        if index > self.commit_index {
             port.note(tr!("installs the leader's snapshot up to index {index}"));
-            self.save(port, rules);
+            self.persist_hard_state(port, config);
             self.log.install(snapshot.clone());
-            (self.commit, self.machine) = (index, snapshot.machine.clone());
-            self.restored();
-            self.news.push(News::Applied { index, term: self.term });
-            self.write(port, Write::Snapshot(snapshot));
-            self.stored = self.stored.min(self.log.last());
+            (self.commit_index, self.machine) = (index, snapshot.machine.clone());
+            self.on_log_restored();
+            self.outputs.push(Output::Applied { index, term: self.term });
+            self.persist(port, Write::Snapshot(snapshot));
+            self.persisted_index = self.persisted_index.min(self.log.last());
             let index = self.log.last();
-            self.when_written(port, rules, Waiting::Stored { index });
+            self.defer_until_durable(port, config, DeferredAction::MarkPersisted { index });
         }
         let reply = Message::AppendEntriesReply {
             term: self.term,
@@ -135,25 +136,25 @@ impl Server {
             round,
             beat: false,
         };
-        self.send_when_durable(port, rules, from, reply);
+        self.send_when_durable(port, config, from, reply);
     }
 
     /// Handles a follower's reply in the current term. On `Ok`, its log matches up to `index`. On `Err`, it may differ
     /// from `index` on, and the error holds the conflicting term, if any.
-    pub(super) fn on_append_reply<P: RaftPort>(
+    pub(super) fn on_append_entries_reply<P: RaftPort>(
         &mut self,
         port: &mut P,
-        rules: &Rules,
+        config: &RaftConfig,
         from: NodeId,
         result: Result<(), Option<u64>>,
         index: u64,
         round: u64,
     ) {
-        if !self.answered(port.now(), from, round) {
+        if !self.record_reply(port.now(), from, round) {
             return;
         }
-        let (last, compacted) = (self.log.last(), self.log.snapshot().index);
-        let skipped = result.err().flatten().and_then(|term| self.log.last_of_term(term));
+        let (last, snapshot_index) = (self.log.last(), self.log.snapshot().index);
+        let last_of_conflict_term = result.err().flatten().and_then(|term| self.log.last_of_term(term));
         let Role::Leader(leader) = &mut self.role else { return };
         let Some(progress) = leader.others.get_mut(&from) else { return };
         match result {
@@ -169,43 +170,46 @@ impl Server {
                 }
             }
             // The follower needs the snapshot. One that should have arrived by now is lost.
-            Err(_) if progress.next <= compacted => {
-                let lost = |snapshot: &Installing| snapshot.lost_by.is_some_and(|lost_by| round >= lost_by);
-                (progress.sent, progress.snapshot) = (0, progress.snapshot.filter(|snapshot| !lost(snapshot)));
+            Err(_) if progress.next <= snapshot_index => {
+                let is_lost = |snapshot: &InFlightSnapshot| snapshot.lost_by.is_some_and(|lost_by| round >= lost_by);
+                (progress.sent, progress.snapshot) = (0, progress.snapshot.filter(|snapshot| !is_lost(snapshot)));
             }
             Err(_) => {
                 // If the leader also has entries of the conflicting term, resume after the last of them.
-                let after = skipped.map(|skipped| skipped + 1).filter(|next| *next < progress.next);
-                let next = after.unwrap_or(index).max(progress.matched + 1);
+                let resume_index = last_of_conflict_term
+                    .map(|last_of_conflict_term| last_of_conflict_term + 1)
+                    .filter(|next| *next < progress.next);
+                let next = resume_index.unwrap_or(index).max(progress.matched + 1);
                 if next >= progress.next {
                     return;
                 }
                 (progress.next, progress.sent) = (next, 0);
             }
         }
-        self.advance_commit(port, rules);
-        self.admit(port, rules, from);
-        self.hand_over(port);
-        self.answer_reads(port, rules);
+        self.advance_commit(port, config);
+        self.on_non_member_reply(port, config, from);
+        self.maybe_send_timeout_now(port);
+        self.serve_confirmed_reads(port, config);
         let Role::Leader(leader) = &self.role else { return };
         let Some(progress) = leader.others.get(&from) else { return };
-        let waits_for_snapshot = progress.next <= compacted && progress.snapshot.is_some();
+        let waits_for_snapshot = progress.next <= snapshot_index && progress.snapshot.is_some();
         if progress.sent == 0 && !waits_for_snapshot && (progress.next <= self.log.last() || result.is_err()) {
-            self.send_entries(port, rules, from);
+            self.send_append(port, config, from);
         }
     }
 
     /// Commits the highest index stored on a majority, and all before it, if its entry is of this term (§5.4.2).
-    pub(super) fn advance_commit<P: RaftPort>(&mut self, port: &mut P, rules: &Rules) {
+    pub(super) fn advance_commit<P: RaftPort>(&mut self, port: &mut P, config: &RaftConfig) {
         if !matches!(self.role, Role::Leader(_)) {
             return;
         }
-        let stored = self.reached_by_majority(rules, self.stored, |progress| progress.matched).min(self.log.last());
-        let own_term = self.log.term(stored) == Some(self.term);
-        if stored > self.commit && (own_term || rules.mistake == Mistake::OldTerm) {
-            self.apply(port, rules, stored);
-            self.answer_reads(port, rules);
-            self.retire(port, rules);
+        let quorum_index =
+            self.majority_value(config, self.persisted_index, |progress| progress.matched).min(self.log.last());
+        let is_current_term = self.log.term(quorum_index) == Some(self.term);
+        if quorum_index > self.commit_index && (is_current_term || config.mistake == InjectedBug::OldTerm) {
+            self.commit_to(port, config, quorum_index);
+            self.serve_confirmed_reads(port, config);
+            self.step_down_if_removed(port, config);
         }
     }
 }

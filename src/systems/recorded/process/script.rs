@@ -17,11 +17,11 @@ use std::fmt::{self, Display, Write};
 use std::hash::{Hash, Hasher};
 use std::rc::Rc;
 
-use crate::model::{Datum, Fact, Step};
-use crate::sim::{Digest, FieldKind, FieldType, Micros, Time, Value, hidden};
+use crate::model::{Event, OpPhase, OpValue};
+use crate::sim::{Digest, FieldKind, FieldType, Micros, Time, Value, is_invisible};
 
 /// The maximum number of events per process. Exceeding it is an error.
-const MAX_DEEDS: usize = 50_000;
+const MAX_EVENTS: usize = 50_000;
 /// The operations that history checks support.
 const OPERATIONS: [&str; 12] =
     ["read", "write", "cas", "get", "put", "append", "enqueue", "dequeue", "add", "remove", "contains", "increment"];
@@ -31,12 +31,12 @@ const OPERATIONS: [&str; 12] =
 pub struct Script {
     text: Rc<str>,
     /// A digest of the text. States are compared often, and the text is their largest part.
-    mark: u64,
-    deeds: Rc<[(Time, Deed)]>,
+    hash: u64,
+    events: Rc<[(Time, ScriptEvent)]>,
 }
 
 #[derive(Clone, Debug, PartialEq)]
-pub enum Deed {
+pub enum ScriptEvent {
     /// A local event.
     Note(Rc<str>),
     /// A message sent to another process.
@@ -53,7 +53,7 @@ pub enum Deed {
         /// The time from the call to its return or timeout.
         took: Micros,
         /// The outcome.
-        end: End,
+        end: CallOutcome,
         /// The request's text.
         text: Rc<str>,
         /// The reply's text.
@@ -65,7 +65,7 @@ pub enum Deed {
 
 crate::choice! {
     /// The outcome of a recorded call.
-    pub enum End {
+    pub enum CallOutcome {
         /// The operation succeeded.
         Ok = "ok",
         /// The operation failed and had no effect.
@@ -87,37 +87,37 @@ pub struct Operation {
     /// The key, or `None` if there is only one object.
     pub key: Option<u64>,
     /// The argument.
-    pub given: Option<Datum>,
+    pub given: Option<OpValue>,
     /// The return value.
-    pub came: Option<Datum>,
+    pub came: Option<OpValue>,
     /// For a `cas`, whether it matched.
     pub result: Option<bool>,
 }
 
 impl Operation {
     /// Returns `op` as a static string if history checks support it.
-    pub fn known(op: &str) -> Option<&'static str> {
-        OPERATIONS.iter().find(|known| **known == op).copied()
+    pub fn parse_name(op: &str) -> Option<&'static str> {
+        OPERATIONS.iter().find(|name| **name == op).copied()
     }
 
     /// Returns the history event for the operation's invocation or completion.
-    pub(super) fn fact(&self, step: Step) -> Fact {
-        let over = step == Step::Ok;
-        let came = self.came.clone().filter(|_| over);
-        let (value, result) = (came.or_else(|| self.given.clone()), self.result.filter(|_| over));
-        Fact::Operation { process: self.process, step, op: self.op, key: self.key, value, result }
+    pub(super) fn to_event(&self, step: OpPhase) -> Event {
+        let succeeded = step == OpPhase::Ok;
+        let output = self.came.clone().filter(|_| succeeded);
+        let (value, result) = (output.or_else(|| self.given.clone()), self.result.filter(|_| succeeded));
+        Event::Operation { process: self.process, step, op: self.op, key: self.key, value, result }
     }
 
-    fn asked(&self) -> String {
+    fn request_text(&self) -> String {
         let key = self.key.map_or(String::new(), |key| format!(" {key}"));
-        let given = self.given.as_ref().map_or(String::new(), |given| format!(" {given}"));
-        format!("{}{key}{given}", self.op)
+        let argument = self.given.as_ref().map_or(String::new(), |argument| format!(" {argument}"));
+        format!("{}{key}{argument}", self.op)
     }
 
-    fn told(&self) -> String {
+    fn reply_text(&self) -> String {
         match (&self.came, self.result) {
             (_, Some(false)) => "no".to_owned(),
-            (Some(came), _) => came.to_string(),
+            (Some(output), _) => output.to_string(),
             _ => String::new(),
         }
     }
@@ -125,101 +125,108 @@ impl Operation {
     fn parse(words: &str) -> Option<Operation> {
         let mut words = words.split(' ').filter(|word| !word.is_empty()).peekable();
         let process = words.next()?.parse().ok()?;
-        let op = Operation::known(words.next()?)?;
+        let op = Operation::parse_name(words.next()?)?;
         let key = words.next_if(|word| word.starts_with('k')).map(|word| word[1..].parse());
         let key = key.transpose().ok()?;
-        let given = words.next_if(|word| !matches!(*word, ">" | "no")).map(datum);
-        let came = words.next_if_eq(&">").map(|_| words.next().and_then(datum));
+        let argument = words.next_if(|word| !matches!(*word, ">" | "no")).map(parse_datum);
+        let output = words.next_if_eq(&">").map(|_| words.next().and_then(parse_datum));
         let result = words.next_if_eq(&"no").map(|_| false);
-        let (given, came) = (all_or_none(given)?, all_or_none(came)?);
-        words.next().is_none().then_some(Operation { process, op, key, given, came, result })
+        let (argument, output) = (transpose(argument)?, transpose(output)?);
+        words.next().is_none().then_some(Operation { process, op, key, given: argument, came: output, result })
     }
 }
 
 /// Transposes an optional parse result: `Some(None)` if the datum is absent, and `None` if it is malformed.
-fn all_or_none(datum: Option<Option<Datum>>) -> Option<Option<Datum>> {
+fn transpose(datum: Option<Option<OpValue>>) -> Option<Option<OpValue>> {
     match datum {
         Some(None) => None,
-        Some(right) => Some(right),
+        Some(parsed) => Some(parsed),
         None => Some(None),
     }
 }
 
-fn datum(word: &str) -> Option<Datum> {
+fn parse_datum(word: &str) -> Option<OpValue> {
     if word == "null" {
-        return Some(Datum::Nothing);
+        return Some(OpValue::Nothing);
     }
     let Some(inside) = word.strip_prefix('[').and_then(|word| word.strip_suffix(']')) else {
-        return word.parse().ok().map(Datum::Number);
+        return word.parse().ok().map(OpValue::Number);
     };
     let items = inside.split(',').filter(|item| !item.is_empty()).map(str::parse);
-    items.collect::<Result<Rc<[u64]>, _>>().ok().map(Datum::List)
+    items.collect::<Result<Rc<[u64]>, _>>().ok().map(OpValue::List)
 }
 
 impl Display for Operation {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        let word = |datum: &Datum| datum.to_string().replace(' ', "");
+        let word = |datum: &OpValue| datum.to_string().replace(' ', "");
         write!(f, "{} {}", self.process, self.op)?;
         if let Some(key) = self.key {
             write!(f, " k{key}")?;
         }
-        if let Some(given) = &self.given {
-            write!(f, " {}", word(given))?;
+        if let Some(argument) = &self.given {
+            write!(f, " {}", word(argument))?;
         }
-        if let Some(came) = &self.came {
-            write!(f, " > {}", word(came))?;
+        if let Some(output) = &self.came {
+            write!(f, " > {}", word(output))?;
         }
         f.write_str(if self.result == Some(false) { " no" } else { "" })
     }
 }
 
-impl Deed {
+impl ScriptEvent {
     /// Returns the event's text from the recording.
     pub fn text(&self) -> &Rc<str> {
-        let (Deed::Note(text) | Deed::Tell { text, .. } | Deed::Call { text, .. }) = self;
+        let (ScriptEvent::Note(text) | ScriptEvent::Tell { text, .. } | ScriptEvent::Call { text, .. }) = self;
         text
     }
 
-    fn parse(line: &str) -> Option<Deed> {
+    fn parse(line: &str) -> Option<ScriptEvent> {
         let (verb, rest) = line.split_once(' ').unwrap_or((line, ""));
-        let first = |text| str::split_once(text, ' ').unwrap_or((text, ""));
-        let span = |word| Micros::parse(word).ok();
-        let end = |word: &str| <End as FieldType>::from_value(&Value::text(word), End::kind(0.0, 0.0)).ok();
+        let split_word = |text| str::split_once(text, ' ').unwrap_or((text, ""));
+        let parse_duration = |word| Micros::parse(word).ok();
+        let outcome =
+            |word: &str| <CallOutcome as FieldType>::from_value(&Value::text(word), CallOutcome::kind(0.0, 0.0)).ok();
         Some(match verb {
-            "note" => Deed::Note(rest.into()),
+            "note" => ScriptEvent::Note(rest.into()),
             "tell" => {
-                let (to, rest) = first(rest);
-                let (takes, text) = first(rest);
-                Deed::Tell { to: to.parse().ok()?, takes: span(takes)?, text: text.into() }
+                let (to, rest) = split_word(rest);
+                let (latency, text) = split_word(rest);
+                ScriptEvent::Tell { to: to.parse().ok()?, takes: parse_duration(latency)?, text: text.into() }
             }
             "call" | "ask" => {
-                let (took, rest) = first(rest);
-                let (how, rest) = first(rest);
-                let (took, end) = (span(took)?, end(how)?);
+                let (duration, rest) = split_word(rest);
+                let (outcome_word, rest) = split_word(rest);
+                let (duration, outcome) = (parse_duration(duration)?, outcome(outcome_word)?);
                 if verb == "ask" {
-                    let (text, came) = rest.split_once(" => ").unwrap_or((rest, ""));
-                    return Some(Deed::Call { took, end, text: text.into(), came: came.into(), operation: None });
+                    let (text, output) = rest.split_once(" => ").unwrap_or((rest, ""));
+                    return Some(ScriptEvent::Call {
+                        took: duration,
+                        end: outcome,
+                        text: text.into(),
+                        came: output.into(),
+                        operation: None,
+                    });
                 }
                 let operation = Operation::parse(rest)?;
-                let (text, came) = (operation.asked().into(), operation.told().into());
-                Deed::Call { took, end, text, came, operation: Some(operation) }
+                let (text, output) = (operation.request_text().into(), operation.reply_text().into());
+                ScriptEvent::Call { took: duration, end: outcome, text, came: output, operation: Some(operation) }
             }
             _ => return None,
         })
     }
 }
 
-impl Display for Deed {
+impl Display for ScriptEvent {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self {
-            Deed::Note(text) => write!(f, "note {text}"),
-            Deed::Tell { to, takes, text } => write!(f, "tell {to} {takes} {text}"),
-            Deed::Call { took, end, operation: Some(operation), .. } => {
-                write!(f, "call {took} {} {operation}", end.to_value())
+            ScriptEvent::Note(text) => write!(f, "note {text}"),
+            ScriptEvent::Tell { to, takes: latency, text } => write!(f, "tell {to} {latency} {text}"),
+            ScriptEvent::Call { took: duration, end: outcome, operation: Some(operation), .. } => {
+                write!(f, "call {duration} {} {operation}", outcome.to_value())
             }
-            Deed::Call { took, end, text, came, .. } => {
-                write!(f, "ask {took} {} {text}", end.to_value())?;
-                if came.is_empty() { Ok(()) } else { write!(f, " => {came}") }
+            ScriptEvent::Call { took: duration, end: outcome, text, came: output, .. } => {
+                write!(f, "ask {duration} {} {text}", outcome.to_value())?;
+                if output.is_empty() { Ok(()) } else { write!(f, " => {output}") }
             }
         }
     }
@@ -227,8 +234,8 @@ impl Display for Deed {
 
 impl Script {
     /// Returns the events in time order.
-    pub fn deeds(&self) -> &[(Time, Deed)] {
-        &self.deeds
+    pub fn events(&self) -> &[(Time, ScriptEvent)] {
+        &self.events
     }
 
     /// Parses a script.
@@ -236,41 +243,41 @@ impl Script {
     /// # Errors
     /// Describes the first invalid line and what was expected, or reports that the script has too many events.
     pub fn parse(text: &str) -> Result<Script, String> {
-        let mut deeds: Vec<(Time, Deed)> = Vec::new();
+        let mut events: Vec<(Time, ScriptEvent)> = Vec::new();
         for (index, line) in text.lines().enumerate().filter(|(_, line)| !line.trim().is_empty()) {
-            let wrong = |told: &str| format!("line {} of the script: {told}", index + 1);
-            if line.chars().any(hidden) {
-                return Err(wrong("the line contains an invisible character"));
+            let error = |reason: &str| format!("line {} of the script: {reason}", index + 1);
+            if line.chars().any(is_invisible) {
+                return Err(error("the line contains an invisible character"));
             }
-            let (at, deed) = line.trim().split_once(' ').unwrap_or((line, ""));
-            let at = Time(Micros::parse(at).map_err(|told| wrong(&told))?.0);
-            let mut deed = Deed::parse(deed).ok_or_else(|| {
-                wrong("expected a time, then note, tell, call or ask, as in: 2s call 4ms ok 0 write 5")
+            let (at, event) = line.trim().split_once(' ').unwrap_or((line, ""));
+            let at = Time(Micros::parse(at).map_err(|reason| error(&reason))?.0);
+            let mut event = ScriptEvent::parse(event).ok_or_else(|| {
+                error("expected a time, then note, tell, call or ask, as in: 2s call 4ms ok 0 write 5")
             })?;
-            if deeds.last().is_some_and(|(before, _)| *before > at) {
-                return Err(wrong("the timestamp is before that of the previous line"));
+            if events.last().is_some_and(|(previous_at, _)| *previous_at > at) {
+                return Err(error("the timestamp is before that of the previous line"));
             }
             // A message without text inherits that of the preceding event at the same time.
-            if let (Deed::Tell { text, .. }, Some((before, last))) = (&mut deed, deeds.last())
+            if let (ScriptEvent::Tell { text, .. }, Some((previous_at, previous))) = (&mut event, events.last())
                 && text.is_empty()
-                && *before == at
+                && *previous_at == at
             {
-                *text = last.text().clone();
+                *text = previous.text().clone();
             }
-            deeds.push((at, deed));
+            events.push((at, event));
         }
-        if deeds.len() > MAX_DEEDS {
-            return Err(format!("the script has {} events; the limit is {MAX_DEEDS}", deeds.len()));
+        if events.len() > MAX_EVENTS {
+            return Err(format!("the script has {} events; the limit is {MAX_EVENTS}", events.len()));
         }
-        let mut mark = Digest::default();
-        text.hash(&mut mark);
-        Ok(Script { text: text.into(), mark: mark.finish(), deeds: deeds.into() })
+        let mut digest = Digest::default();
+        text.hash(&mut digest);
+        Ok(Script { text: text.into(), hash: digest.finish(), events: events.into() })
     }
 
     /// Appends the line for an event to `text`.
-    pub fn write(at: Time, deed: &Deed, text: &mut String) {
+    pub fn write(at: Time, event: &ScriptEvent, text: &mut String) {
         // Writing to a `String` cannot fail.
-        let _ = writeln!(text, "{} {deed}", Micros(at.0));
+        let _ = writeln!(text, "{} {event}", Micros(at.0));
     }
 }
 
@@ -288,7 +295,7 @@ impl FieldType for Script {
         }
     }
     fn digest(&self, digest: &mut Digest) {
-        digest.word(self.mark);
+        digest.word(self.hash);
     }
 }
 
@@ -296,7 +303,7 @@ impl FieldType for Script {
 mod tests {
     use super::*;
 
-    const LINES: &str = "\
+    const SCRIPT: &str = "\
 0s note a day begins
 100ms tell 2 30ms good morning
 2s call 4ms ok 0 write k3 5
@@ -310,18 +317,18 @@ mod tests {
 
     #[test]
     fn script_round_trips() {
-        let script = Script::parse(LINES).expect("a valid script");
-        let mut again = String::new();
-        script.deeds().iter().for_each(|(at, deed)| Script::write(*at, deed, &mut again));
-        assert_eq!(again, LINES);
-        let (at, told) = &script.deeds()[1];
+        let script = Script::parse(SCRIPT).expect("a valid script");
+        let mut written = String::new();
+        script.events().iter().for_each(|(at, event)| Script::write(*at, event, &mut written));
+        assert_eq!(written, SCRIPT);
+        let (at, event) = &script.events()[1];
         assert_eq!(*at, Time(100_000));
-        assert_eq!(*told, Deed::Tell { to: 2, takes: Micros::ms(30), text: "good morning".into() });
+        assert_eq!(*event, ScriptEvent::Tell { to: 2, takes: Micros::ms(30), text: "good morning".into() });
     }
 
     #[test]
     fn errors_include_the_line_number() {
-        for (wrong, told) in [
+        for (line, expected) in [
             ("note", "expected a duration"),
             ("1s sing", "expected a time"),
             ("1s call 4ms ok 0 fly", "expected a time"),
@@ -331,8 +338,8 @@ mod tests {
             ("1s call 4ms maybe 0 read", "expected a time"),
             ("1s note \u{202e}", "invisible"),
         ] {
-            let found = Script::parse(&format!("0s note a\n{wrong}")).expect_err(wrong);
-            assert!(found.contains("line 2") && found.contains(told), "{wrong}: {found}");
+            let error = Script::parse(&format!("0s note a\n{line}")).expect_err(line);
+            assert!(error.contains("line 2") && error.contains(expected), "{line}: {error}");
         }
         assert!(Script::parse("2s note a\n1s note b").expect_err("out of order").contains("before"));
     }

@@ -1,14 +1,16 @@
 //! Queues, utilization, circuit breakers and goodput.
 
-use crate::common::choosing::Policy;
+use crate::common::balancing::BalancingPolicy;
 use crate::common::panels::latencies;
-use crate::model::What;
-use crate::model::state::{Bar, Hue, Instance, Label, Panel, Rank, Scope, Widget, duration, percent, ratio};
+use crate::model::RecordKind;
+use crate::model::state::{
+    Bar, Hue, Instance, Label, Panel, Rank, Scope, Widget, format_duration, format_percent, ratio,
+};
 use crate::sim::Payload;
-use crate::sim::{Micros, NodeId, Table};
+use crate::sim::{Micros, NodeId, SortedMap};
 
-use super::super::dispatcher::Dispatcher;
-use super::super::generator::Generator;
+use super::super::generator::LoadGenerator;
+use super::super::load_balancer::LoadBalancer;
 use super::super::server::Server;
 
 /// From this length on, a queue is drawn as a problem.
@@ -17,54 +19,59 @@ pub const LONG_QUEUE: usize = 8;
 const WINDOW: Micros = Micros::secs(3);
 
 pub fn panels(scope: &Scope, servers: &[Instance<Server>]) -> Vec<Panel> {
-    let (generators, dispatchers) = (scope.all::<Generator>(), scope.all::<Dispatcher>());
-    let Some(generator) = generators.first() else { return vec![queues(scope, servers, &dispatchers, false)] };
+    let (generators, balancers) = (scope.all::<LoadGenerator>(), scope.all::<LoadBalancer>());
+    let Some(generator) = generators.first() else { return vec![queues_panel(scope, servers, &balancers, false)] };
     let retries = generator.config.calling.retries > 0;
-    let classes = generators.iter().any(|other| other.config.class != generator.config.class);
+    let has_classes = generators.iter().any(|other| other.config.class != generator.config.class);
     // A single server that clients retry against is a study of overload.
     let overload = retries && servers.len() == 1;
-    let mut panels = vec![queues(scope, servers, &dispatchers, classes)];
-    if classes {
-        panels.push(by_class(scope, &generators));
+    let mut panels = vec![queues_panel(scope, servers, &balancers, has_classes)];
+    if has_classes {
+        panels.push(class_latency_panel(scope, &generators));
     } else if !overload {
         panels.push(Panel::new(Rank::Detail, "Response time", "", Widget::Histogram(latencies(scope))));
     }
-    panels.push(goodput(scope, if overload { Rank::Main } else { Rank::General }, retries));
+    panels.push(goodput_panel(scope, if overload { Rank::Main } else { Rank::General }, retries));
     panels
 }
 
-pub fn goodput(scope: &Scope, rank: Rank, with_retries: bool) -> Panel {
+pub fn goodput_panel(scope: &Scope, rank: Rank, with_retries: bool) -> Panel {
     let mut series =
         vec![scope.rate("offered", Hue::Series(0), &["arrivals"]), scope.rate("goodput", Hue::Good, &["sojourn"])];
     series.extend(with_retries.then(|| scope.rate("retries", Hue::Bad, &["retries"])));
     Panel::new(rank, "Offered load and goodput", "", scope.plot("/s", series))
 }
 
-fn policy_name(policy: Policy) -> &'static str {
+fn policy_name(policy: BalancingPolicy) -> &'static str {
     match policy {
-        Policy::RoundRobin => "round robin",
-        Policy::Random => "random",
-        Policy::LeastConnections => "least connections",
-        Policy::Choices => "power of two choices",
-        Policy::Weighted => "weighted round robin",
-        Policy::ConsistentHash => "consistent hashing",
-        Policy::JumpHash => "jump hash",
-        Policy::PeakEwma => "peak EWMA",
-        Policy::BoundedHash => "bounded-load hashing",
-        Policy::Remainder => "hash mod N",
-        Policy::WeightedRandom => "weighted random",
+        BalancingPolicy::RoundRobin => "round robin",
+        BalancingPolicy::Random => "random",
+        BalancingPolicy::LeastConnections => "least connections",
+        BalancingPolicy::Choices => "power of two choices",
+        BalancingPolicy::Weighted => "weighted round robin",
+        BalancingPolicy::ConsistentHash => "consistent hashing",
+        BalancingPolicy::JumpHash => "jump hash",
+        BalancingPolicy::PeakEwma => "peak EWMA",
+        BalancingPolicy::BoundedHash => "bounded-load hashing",
+        BalancingPolicy::Remainder => "hash mod N",
+        BalancingPolicy::WeightedRandom => "weighted random",
     }
 }
 
-fn queues(scope: &Scope, servers: &[Instance<Server>], dispatchers: &[Instance<Dispatcher>], classes: bool) -> Panel {
-    let (from, mut worked) = (scope.known_since(WINDOW), Table::<NodeId, u64>::new());
+fn queues_panel(
+    scope: &Scope,
+    servers: &[Instance<Server>],
+    balancers: &[Instance<LoadBalancer>],
+    has_classes: bool,
+) -> Panel {
+    let (from, mut busy_time) = (scope.known_since(WINDOW), SortedMap::<NodeId, u64>::new());
     for record in scope.records(WINDOW) {
-        if let What::Served { took, .. } = record.what {
-            *worked.or_default(record.node) += took.min(record.at.since(from)).0;
+        if let RecordKind::Served { took: elapsed, .. } = record.what {
+            *busy_time.or_default(record.node) += elapsed.min(record.at.since(from)).0;
         }
     }
     let label = |id: NodeId| {
-        let mut choosers = dispatchers.iter().filter_map(|dispatcher| Some(&dispatcher.state?.calls.chooser));
+        let mut choosers = balancers.iter().filter_map(|balancer| Some(&balancer.state?.calls.chooser));
         match choosers.find_map(|chooser| chooser.breaker_state(id)) {
             Some(state) => Label { note: state.to_owned(), hue: Hue::Bad, ..scope.label(id) },
             None => scope.label(id),
@@ -78,36 +85,44 @@ fn queues(scope: &Scope, servers: &[Instance<Server>], dispatchers: &[Instance<D
         let in_service: u64 =
             node.serving().filter_map(|job| job.started).map(|since| scope.now().since(since.max(from)).0).sum();
         let capacity = scope.now().since(from).0 * u64::from(node.machine.cores);
-        let utilization = ratio(worked.get(&server.id).copied().unwrap_or(0) + in_service, capacity).min(1.0);
-        let backlog = Hue::Caution.unless(node.waiting() >= LONG_QUEUE);
+        let utilization = ratio(busy_time.get(&server.id).copied().unwrap_or(0) + in_service, capacity).min(1.0);
+        let backlog = Hue::Caution.bad_if(node.waiting() >= LONG_QUEUE);
         let queue =
-            node.inbox().map(|request| if classes { Hue::nth(request.message.class()) } else { backlog }).collect();
+            node.inbox().map(|request| if has_classes { Hue::nth(request.message.class()) } else { backlog }).collect();
         Bar {
             queue: Some(queue),
-            ..Bar::new(label(server.id), utilization, Hue::Series(0).unless(utilization > 0.95), percent(utilization))
+            ..Bar::new(
+                label(server.id),
+                utilization,
+                Hue::Series(0).bad_if(utilization > 0.95),
+                format_percent(utilization),
+            )
         }
     };
-    let title = match dispatchers {
+    let title = match balancers {
         [balancer] if servers.len() > 1 => tr!("Load balancing: {}", policy_name(balancer.config.choice)),
         _ => "Servers".to_owned(),
     };
-    let note =
-        if classes { "Queued requests, colored by class, and utilization" } else { "Queued requests and utilization" };
+    let note = if has_classes {
+        "Queued requests, colored by class, and utilization"
+    } else {
+        "Queued requests and utilization"
+    };
     Panel::new(Rank::Main, title, note, Widget::Bars(servers.iter().map(bar).collect()))
 }
 
-fn by_class(scope: &Scope, generators: &[Instance<Generator>]) -> Panel {
-    let slowest = |generator: &Instance<Generator>| {
-        let own = scope.samples(&["sojourn", "abandoned"]).filter(|(_, node, _)| *node == generator.id);
-        let mut sorted: Vec<u64> = own.map(|(.., micros)| micros).collect();
+fn class_latency_panel(scope: &Scope, generators: &[Instance<LoadGenerator>]) -> Panel {
+    let p90 = |generator: &Instance<LoadGenerator>| {
+        let samples = scope.samples(&["sojourn", "abandoned"]).filter(|(_, node, _)| *node == generator.id);
+        let mut sorted: Vec<u64> = samples.map(|(.., micros)| micros).collect();
         sorted.sort_unstable();
         Widget::percentile(&sorted, 90).unwrap_or_default()
     };
-    let latencies: Vec<Micros> = generators.iter().map(slowest).collect();
+    let latencies: Vec<Micros> = generators.iter().map(p90).collect();
     let scale = latencies.iter().max().map_or(1, |latency| latency.0.next_power_of_two());
-    let bar = |(generator, latency): (&Instance<Generator>, Micros)| {
+    let bar = |(generator, latency): (&Instance<LoadGenerator>, Micros)| {
         let label = Label { text: scope.world.group(generator.id).to_owned(), ..scope.label(generator.id) };
-        Bar::new(label, ratio(latency.0, scale), Hue::nth(generator.config.class), duration(latency))
+        Bar::new(label, ratio(latency.0, scale), Hue::nth(generator.config.class), format_duration(latency))
     };
     Panel::new(
         Rank::Main,

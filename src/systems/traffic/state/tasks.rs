@@ -1,14 +1,14 @@
 //! The tasks that a server fans out to others, over time.
 
-use crate::model::What;
+use crate::model::RecordKind;
 use crate::model::state::{Chip, Hue, Instance, Panel, Rank, Scope, Span, Widget};
-use crate::sim::{Micros, NodeId, Table, Time, Why};
+use crate::sim::{DropReason, Micros, NodeId, SortedMap, Time};
 
 use super::super::server::Server;
 
 const WINDOW: Micros = Micros::secs(3);
 /// A task that takes this many times the median is a straggler.
-const STRAGGLER: u64 = 3;
+const STRAGGLER_FACTOR: u64 = 3;
 
 /// Returns swimlanes if one group of servers spreads requests over one other group.
 pub fn panel(scope: &Scope, servers: &[Instance<Server>]) -> Option<Panel> {
@@ -18,37 +18,38 @@ pub fn panel(scope: &Scope, servers: &[Instance<Server>]) -> Option<Panel> {
     if workers.iter().any(|worker| worker.node.template != workers[0].node.template || worker.node.zone.is_some()) {
         return None;
     }
-    let mut spans: Table<NodeId, Vec<Span>> = Table::new();
+    let mut spans: SortedMap<NodeId, Vec<Span>> = SortedMap::new();
     let mut canceled: Vec<(NodeId, Time)> = Vec::new();
     for record in scope.records(WINDOW) {
         match record.what {
-            What::Served { took, .. } if took > Micros::ZERO => {
-                let from = Time(record.at.0.saturating_sub(took.0));
+            RecordKind::Served { took: elapsed, .. } if elapsed > Micros::ZERO => {
+                let from = Time(record.at.0.saturating_sub(elapsed.0));
                 spans.or_default(record.node).push(Span::new(from, record.at, Chip::light("", Hue::Series(0))));
             }
-            What::Lost { to, why: Why::Recalled, .. } => canceled.push((to, record.at)),
+            RecordKind::Lost { to, why: DropReason::Recalled, .. } => canceled.push((to, record.at)),
             _ => {}
         }
     }
-    let length = |span: &Span| span.to.since(span.from).0;
+    let length = |delay: &Span| delay.to.since(delay.from).0;
     let mut lengths: Vec<u64> =
         workers.iter().filter_map(|worker| spans.get(&worker.id)).flatten().map(length).collect();
     lengths.sort_unstable();
-    let limit = Widget::percentile(&lengths, 50).map_or(u64::MAX, |median| STRAGGLER * median.0);
+    let limit = Widget::percentile(&lengths, 50).map_or(u64::MAX, |median| STRAGGLER_FACTOR * median.0);
     let lane = |worker: &Instance<Server>| {
-        let mut own = spans.remove(&worker.id).unwrap_or_default();
+        let mut worker_spans = spans.remove(&worker.id).unwrap_or_default();
         let running = worker.node.serving().filter_map(|job| job.started);
-        own.extend(running.map(|from| Span::new(from, scope.now(), Chip::solid("", Hue::Series(0)))));
-        own.iter_mut()
-            .filter(|span| length(span) > limit)
-            .for_each(|span| span.chip = Chip::solid("straggler", Hue::Bad));
-        own.extend(
+        worker_spans.extend(running.map(|from| Span::new(from, scope.now(), Chip::solid("", Hue::Series(0)))));
+        worker_spans
+            .iter_mut()
+            .filter(|delay| length(delay) > limit)
+            .for_each(|delay| delay.chip = Chip::solid("straggler", Hue::Bad));
+        worker_spans.extend(
             canceled
                 .iter()
                 .filter(|(id, _)| *id == worker.id)
                 .map(|(_, at)| Span::event(*at, Chip::light("×", Hue::Caution))),
         );
-        scope.lane(scope.label(worker.id), own)
+        scope.lane(scope.label(worker.id), worker_spans)
     };
     let lanes = workers.iter().map(lane).collect();
     let (config, calling) = (root.config, &root.config.calling);

@@ -1,52 +1,53 @@
 //! Failure domains, and the availability that redundancy buys.
 
-use crate::model::Placeable;
+use crate::model::ComponentKind;
 use crate::model::state::{
-    Bar, Chip, Fill, Grid, HISTORY, Hue, Instance, Label, Panel, Rank, Row, Scope, Span, Widget, percent, ratio,
+    Bar, Chip, Fill, Grid, Hue, Instance, LOG_WINDOW_DURATION, Label, Panel, Rank, Row, Scope, Span, Widget,
+    format_percent, ratio,
 };
-use crate::sim::{NodeId, Table, Time};
+use crate::sim::{NodeId, SortedMap, Time};
 
-use super::super::generator::Generator;
+use super::super::generator::LoadGenerator;
 use super::super::server::Server;
 
 pub fn panels(scope: &Scope, servers: &[Instance<Server>]) -> Vec<Panel> {
     if servers.iter().all(|server| server.node.zone.is_none()) {
         return Vec::new();
     }
-    let mut zones: Table<u16, Vec<NodeId>> = Table::new();
+    let mut zones: SortedMap<u16, Vec<NodeId>> = SortedMap::new();
     for (id, node) in
-        scope.world.nodes().take(256).filter(|(_, node)| !matches!(node.kind, Generator::KIND | "kv-client"))
+        scope.world.nodes().take(256).filter(|(_, node)| !matches!(node.kind, LoadGenerator::KIND | "kv-client"))
     {
         node.zone.into_iter().for_each(|zone| zones.or_default(zone).push(id));
     }
     let row = |(zone, members): (&u16, &Vec<NodeId>)| {
         let zone = scope.world.zones().get(*zone)?;
-        let failed = |id: &NodeId| {
+        let is_failed = |id: &NodeId| {
             scope.label(*id).down || scope.world.node(*id).is_some_and(|node| node.links.iter().all(|link| link.cut))
         };
         let chip = |id: &NodeId| {
             Chip::new(
                 scope.name(*id),
-                Hue::Good.unless(failed(id)),
-                if failed(id) { Fill::Dashed } else { Fill::Solid },
+                Hue::Good.bad_if(is_failed(id)),
+                if is_failed(id) { Fill::Dashed } else { Fill::Solid },
             )
         };
-        let up = members.iter().filter(|id| !failed(id)).count();
-        let label = Label::new(&zone.name).note(tr!("{up} of {} up", members.len()), Hue::Plain.unless(up == 0));
+        let up = members.iter().filter(|id| !is_failed(id)).count();
+        let label = Label::new(&zone.name).note(tr!("{up} of {} up", members.len()), Hue::Plain.bad_if(up == 0));
         Some(Row::new(label, members.iter().map(chip)))
     };
     let rows = Grid::lists(zones.iter().filter_map(row).collect());
     let domains = Panel::new(Rank::Main, "Failure domains", "The nodes of each zone can fail together", rows);
-    [domains].into_iter().chain(redundancy(scope, servers)).collect()
+    [domains].into_iter().chain(availability_panels(scope, servers)).collect()
 }
 
 /// Compares the measured availability with the formula, if a server calls all replicas and needs only one.
-fn redundancy(scope: &Scope, servers: &[Instance<Server>]) -> Vec<Panel> {
+fn availability_panels(scope: &Scope, servers: &[Instance<Server>]) -> Vec<Panel> {
     let [front, replicas @ ..] = servers else { return Vec::new() };
     if front.config.quorum != 1 || (front.config.fanout as usize) < replicas.len() {
         return Vec::new();
     }
-    let from = scope.known_since(HISTORY);
+    let from = scope.known_since(LOG_WINDOW_DURATION);
     let is_down = |id: NodeId, at: Time| {
         scope
             .faults()
@@ -56,15 +57,15 @@ fn redundancy(scope: &Scope, servers: &[Instance<Server>]) -> Vec<Panel> {
     const SAMPLES: u64 = 200;
     let times = || (1..=SAMPLES).map(|sample| Time(from.0 + scope.now().since(from).0 * sample / SAMPLES));
     let uptime = |up: &dyn Fn(Time) -> bool| ratio(times().filter(|at| up(*at)).count() as u64, SAMPLES);
-    let one = replicas.iter().map(|replica| uptime(&|at| !is_down(replica.id, at))).sum::<f32>()
+    let single = replicas.iter().map(|replica| uptime(&|at| !is_down(replica.id, at))).sum::<f32>()
         / replicas.len().max(1) as f32;
-    let formula = 1.0 - replicas.iter().map(|_| 1.0 - one).product::<f32>();
+    let formula = 1.0 - replicas.iter().map(|_| 1.0 - single).product::<f32>();
     let any = uptime(&|at| replicas.iter().any(|replica| !is_down(replica.id, at)));
-    let bar = |name: &str, share: f32, hue| Bar::new(Label::new(name), share, hue, percent(share));
+    let bar = |name: &str, share: f32, hue| Bar::new(Label::new(name), share, hue, format_percent(share));
     let bars = vec![
-        bar("one replica", one, Hue::Plain),
+        bar("one replica", single, Hue::Plain),
         bar("formula", formula, Hue::Series(0)),
-        bar("any replica", any, Hue::Good.unless(any < formula - 0.05)),
+        bar("any replica", any, Hue::Good.bad_if(any < formula - 0.05)),
     ];
     let note = tr!("Last 10 s · independent failures give 1 − (1 − a)^{}", replicas.len());
     let lane = |replica: &Instance<Server>| {
@@ -72,6 +73,11 @@ fn redundancy(scope: &Scope, servers: &[Instance<Server>]) -> Vec<Panel> {
     };
     vec![
         Panel::new(Rank::Main, "Availability", note, Widget::Bars(bars)),
-        Panel::new(Rank::Main, "Outages", "", Widget::Lanes(scope.lanes(HISTORY, replicas.iter().map(lane).collect()))),
+        Panel::new(
+            Rank::Main,
+            "Outages",
+            "",
+            Widget::Lanes(scope.lanes(LOG_WINDOW_DURATION, replicas.iter().map(lane).collect())),
+        ),
     ]
 }

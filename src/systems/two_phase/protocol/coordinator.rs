@@ -2,17 +2,17 @@
 
 use std::rc::Rc;
 
-use crate::sim::{Disk, Micros, NodeId, Port, Table, Time};
+use crate::sim::{Disk, Micros, NodeId, Port, SortedMap, Time};
 
-use super::{A_LIFE, Change, Log, MAX_OPEN, Message, News, Presume, Step, Terms, Tx};
+use super::{Change, IDS_PER_INCARNATION, LogMode, MAX_OPEN, Message, Output, Presumption, Step, TxId, TxSpec};
 
 /// A coordinator's configuration.
 #[derive(Clone, Copy, Debug)]
-pub struct CoordinatorRules {
+pub struct CoordinatorConfig {
     /// The outcome presumed for a transaction of which there is no record.
-    pub presume: Presume,
+    pub presume: Presumption,
     /// Whether a commit decision is forced to disk before it is sent.
-    pub log: Log,
+    pub log: LogMode,
     /// Vote timeout.
     pub patience: Micros,
     /// Retry interval for unacknowledged decisions.
@@ -21,17 +21,17 @@ pub struct CoordinatorRules {
 
 /// A decision that not all participants have acknowledged.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
-pub struct Entry {
+pub struct DecisionRecord {
     commit: bool,
     /// The participants to notify.
-    tell: Rc<[NodeId]>,
+    recipients: Rc<[NodeId]>,
 }
 
 /// The coordinator's persistent log.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Hash)]
 pub struct CoordinatorLog {
-    incarnations: u64,
-    decided: Table<u64, Entry>,
+    incarnation: u64,
+    decided: SortedMap<u64, DecisionRecord>,
 }
 
 /// A record in the coordinator's log.
@@ -43,7 +43,7 @@ pub enum CoordinatorWrite {
     Decision {
         /// The transaction's number.
         number: u64,
-        entry: Entry,
+        entry: DecisionRecord,
     },
     /// The end record: all participants have acknowledged.
     End {
@@ -56,8 +56,8 @@ impl Disk for CoordinatorLog {
     type Write = CoordinatorWrite;
     fn apply(&mut self, write: CoordinatorWrite) {
         match write {
-            CoordinatorWrite::Life(life) => self.incarnations = life,
-            CoordinatorWrite::Decision { number, entry } => self.decided.insert(number, entry),
+            CoordinatorWrite::Life(incarnation) => self.incarnation = incarnation,
+            CoordinatorWrite::Decision { number, entry: record } => self.decided.insert(number, record),
             CoordinatorWrite::End { number } => drop(self.decided.remove(&number)),
         }
     }
@@ -81,15 +81,15 @@ enum Phase {
     /// Collecting votes. `yes` lists the participants that voted Yes.
     Voting { yes: Vec<NodeId> },
     /// Writing the decision to disk.
-    Deciding { entry: Entry },
-    /// Sending the decision. `left` lists the participants that have not acknowledged it.
-    Notifying { commit: bool, left: Vec<NodeId> },
+    Deciding { record: DecisionRecord },
+    /// Sending the decision. `unacked` lists the participants that have not acknowledged it.
+    Notifying { commit: bool, unacked: Vec<NodeId> },
 }
 
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
-struct Open {
+struct OpenTx {
     participants: Rc<[NodeId]>,
-    since: Time,
+    started_at: Time,
     phase: Phase,
 }
 
@@ -97,79 +97,89 @@ struct Open {
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub struct Coordinator {
     /// The number of the last transaction.
-    number: u64,
+    last_number: u64,
     /// The exclusive end of this incarnation's range of numbers.
-    end: u64,
+    number_limit: u64,
     ready: bool,
-    open: Table<u64, Open>,
+    open: SortedMap<u64, OpenTx>,
     /// The last handler's output.
-    pub news: News,
+    pub news: Output,
 }
 
 impl Coordinator {
     /// Starts or restarts from the log. Call [`Coordinator::start`] next.
     pub fn boot(log: &CoordinatorLog, now: Time) -> Coordinator {
-        let mut open = Table::new();
-        for (number, entry) in log.decided.iter() {
-            let phase = Phase::Notifying { commit: entry.commit, left: entry.tell.to_vec() };
-            open.insert(*number, Open { participants: entry.tell.clone(), since: now, phase });
+        let mut open = SortedMap::new();
+        for (number, record) in log.decided.iter() {
+            let phase = Phase::Notifying { commit: record.commit, unacked: record.recipients.to_vec() };
+            open.insert(*number, OpenTx { participants: record.recipients.clone(), started_at: now, phase });
         }
-        let number = log.incarnations * A_LIFE;
-        Coordinator { number, end: number + A_LIFE, ready: false, open, news: News::default() }
+        let number = log.incarnation * IDS_PER_INCARNATION;
+        Coordinator {
+            last_number: number,
+            number_limit: number + IDS_PER_INCARNATION,
+            ready: false,
+            open,
+            news: Output::default(),
+        }
     }
 
     /// Resends the unacknowledged decisions in the log. No transaction begins until the incarnation number is durable,
     /// so that no transaction number is reused.
-    pub fn start<P>(&mut self, port: &mut P, rules: &CoordinatorRules)
+    pub fn start<P>(&mut self, port: &mut P, config: &CoordinatorConfig)
     where
         P: Port<Message = Message, Timer = CoordinatorTimer, Write = CoordinatorWrite>,
     {
-        port.persist(CoordinatorWrite::Life(self.end / A_LIFE), Some(CoordinatorTimer::Ready));
+        port.persist(CoordinatorWrite::Life(self.number_limit / IDS_PER_INCARNATION), Some(CoordinatorTimer::Ready));
         let numbers: Vec<u64> = self.open.keys().copied().collect();
         for number in numbers {
-            self.tell(port, rules, number);
+            self.send_decision(port, config, number);
         }
     }
 
     /// Returns when each transaction that has no decision yet began.
     pub(crate) fn undecided_since(&self) -> impl Iterator<Item = Time> {
-        self.open.values().filter(|open| !matches!(open.phase, Phase::Notifying { .. })).map(|open| open.since)
+        self.open
+            .values()
+            .filter(|transaction| !matches!(transaction.phase, Phase::Notifying { .. }))
+            .map(|transaction| transaction.started_at)
     }
     /// Returns whether a transaction can begin.
     pub fn ready(&self) -> bool {
-        self.ready && self.open.len() < MAX_OPEN && self.number + 1 < self.end
+        self.ready && self.open.len() < MAX_OPEN && self.last_number + 1 < self.number_limit
     }
     /// Returns the number of transactions waiting for votes.
     pub fn voting(&self) -> usize {
-        self.open.values().filter(|open| matches!(open.phase, Phase::Voting { .. })).count()
+        self.open.values().filter(|transaction| matches!(transaction.phase, Phase::Voting { .. })).count()
     }
     /// Returns the number of transactions that are decided but not fully acknowledged.
-    pub fn telling(&self) -> usize {
+    pub fn notifying(&self) -> usize {
         self.open.len() - self.voting()
     }
 
     /// Begins a transaction. Does nothing unless [`Coordinator::ready`].
-    pub fn begin<P>(&mut self, port: &mut P, rules: &CoordinatorRules, changes: &[Change])
+    pub fn begin<P>(&mut self, port: &mut P, config: &CoordinatorConfig, changes: &[Change])
     where
         P: Port<Message = Message, Timer = CoordinatorTimer, Write = CoordinatorWrite>,
     {
         if !self.ready() {
             return;
         }
-        self.number += 1;
-        let (number, terms) = (self.number, Terms::new(changes, rules.presume));
-        let tx = Tx { coordinator: port.id(), number };
-        let participants = terms.participants.clone();
-        self.news.tell(tx, Step::Began { participants: participants.clone() });
+        self.last_number += 1;
+        let (number, spec) = (self.last_number, TxSpec::new(changes, config.presume));
+        let tx = TxId { coordinator: port.id(), number };
+        let participants = spec.participants.clone();
+        self.news.emit(tx, Step::Began { participants: participants.clone() });
         for participant in participants.iter() {
-            port.send(*participant, Message::VoteReq { tx, terms: terms.clone() });
+            port.send(*participant, Message::VoteReq { tx, terms: spec.clone() });
         }
-        port.set(CoordinatorTimer::Votes(number), rules.patience);
-        self.open.insert(number, Open { participants, since: port.now(), phase: Phase::Voting { yes: Vec::new() } });
+        port.set(CoordinatorTimer::Votes(number), config.patience);
+        self.open
+            .insert(number, OpenTx { participants, started_at: port.now(), phase: Phase::Voting { yes: Vec::new() } });
     }
 
     /// Handles a participant's message.
-    pub fn on_message<P>(&mut self, port: &mut P, rules: &CoordinatorRules, from: NodeId, message: &Message)
+    pub fn on_message<P>(&mut self, port: &mut P, config: &CoordinatorConfig, from: NodeId, message: &Message)
     where
         P: Port<Message = Message, Timer = CoordinatorTimer, Write = CoordinatorWrite>,
     {
@@ -177,23 +187,23 @@ impl Coordinator {
         if tx.coordinator != port.id() {
             return;
         }
-        let open = self.open.get_mut(&tx.number);
-        match (message, open.map(|open| (&open.participants, &mut open.phase))) {
+        let transaction = self.open.get_mut(&tx.number);
+        match (message, transaction.map(|transaction| (&transaction.participants, &mut transaction.phase))) {
             (Message::Yes { .. }, Some((participants, Phase::Voting { yes }))) => {
                 if participants.contains(&from) && !yes.contains(&from) {
                     yes.push(from);
                 }
                 if yes.len() == participants.len() {
-                    self.decide(port, rules, tx.number, true, None);
+                    self.decide(port, config, tx.number, true, None);
                 }
             }
             (Message::No { .. }, Some((_, Phase::Voting { .. }))) => {
-                self.decide(port, rules, tx.number, false, Some(from));
+                self.decide(port, config, tx.number, false, Some(from));
             }
-            (Message::Ack { .. }, Some((_, Phase::Notifying { left, .. }))) => {
-                left.retain(|other| *other != from);
-                if left.is_empty() {
-                    self.end(port, tx.number);
+            (Message::Ack { .. }, Some((_, Phase::Notifying { unacked, .. }))) => {
+                unacked.retain(|participant| *participant != from);
+                if unacked.is_empty() {
+                    self.finish(port, tx.number);
                 }
             }
             (Message::DecisionReq { .. }, Some((_, Phase::Notifying { commit, .. }))) => {
@@ -206,83 +216,90 @@ impl Coordinator {
     }
 
     /// Handles an expired timer or a completed write.
-    pub fn on_timer<P>(&mut self, port: &mut P, rules: &CoordinatorRules, timer: CoordinatorTimer)
+    pub fn on_timer<P>(&mut self, port: &mut P, config: &CoordinatorConfig, timer: CoordinatorTimer)
     where
         P: Port<Message = Message, Timer = CoordinatorTimer, Write = CoordinatorWrite>,
     {
         match timer {
             CoordinatorTimer::Ready => self.ready = true,
             CoordinatorTimer::Votes(number) => {
-                if self.open.get(&number).is_some_and(|open| matches!(open.phase, Phase::Voting { .. })) {
-                    self.news.tell(Tx { coordinator: port.id(), number }, Step::GaveUp);
-                    self.decide(port, rules, number, false, None);
+                if self.open.get(&number).is_some_and(|transaction| matches!(transaction.phase, Phase::Voting { .. })) {
+                    self.news.emit(TxId { coordinator: port.id(), number }, Step::GaveUp);
+                    self.decide(port, config, number, false, None);
                 }
             }
-            CoordinatorTimer::Decided(number) => self.decided(port, rules, number),
-            CoordinatorTimer::Again(number) => self.tell(port, rules, number),
+            CoordinatorTimer::Decided(number) => self.announce(port, config, number),
+            CoordinatorTimer::Again(number) => self.send_decision(port, config, number),
         }
     }
 
-    /// Decides, and logs the decision as configured before sending it. `no` voted No, so it has already aborted.
-    fn decide<P>(&mut self, port: &mut P, rules: &CoordinatorRules, number: u64, commit: bool, no: Option<NodeId>)
-    where
+    /// Decides, and logs the decision as configured before sending it. `no_voter` voted No, so it has already aborted.
+    fn decide<P>(
+        &mut self,
+        port: &mut P,
+        config: &CoordinatorConfig,
+        number: u64,
+        commit: bool,
+        no_voter: Option<NodeId>,
+    ) where
         P: Port<Message = Message, Timer = CoordinatorTimer, Write = CoordinatorWrite>,
     {
-        let Some(open) = self.open.get_mut(&number) else { return };
+        let Some(transaction) = self.open.get_mut(&number) else { return };
         port.cancel(&CoordinatorTimer::Votes(number));
-        let tell: Rc<[NodeId]> = open.participants.iter().copied().filter(|other| Some(*other) != no).collect();
-        let entry = Entry { commit, tell };
-        open.phase = Phase::Deciding { entry: entry.clone() };
-        if !commit && rules.presume == Presume::Abort {
-            return self.decided(port, rules, number);
+        let recipients: Rc<[NodeId]> =
+            transaction.participants.iter().copied().filter(|participant| Some(*participant) != no_voter).collect();
+        let record = DecisionRecord { commit, recipients };
+        transaction.phase = Phase::Deciding { record: record.clone() };
+        if !commit && config.presume == Presumption::Abort {
+            return self.announce(port, config, number);
         }
-        let write = CoordinatorWrite::Decision { number, entry };
-        if commit && rules.log == Log::NotForced {
+        let write = CoordinatorWrite::Decision { number, entry: record };
+        if commit && config.log == LogMode::NotForced {
             port.persist(write, None);
-            return self.decided(port, rules, number);
+            return self.announce(port, config, number);
         }
         self.news.forced += 1;
         port.persist(write, Some(CoordinatorTimer::Decided(number)));
     }
 
     /// Announces a decision that is now final.
-    fn decided<P>(&mut self, port: &mut P, rules: &CoordinatorRules, number: u64)
+    fn announce<P>(&mut self, port: &mut P, config: &CoordinatorConfig, number: u64)
     where
         P: Port<Message = Message, Timer = CoordinatorTimer, Write = CoordinatorWrite>,
     {
-        let Some(open) = self.open.get_mut(&number) else { return };
-        let Phase::Deciding { entry } = &open.phase else { return };
-        let (tx, commit) = (Tx { coordinator: port.id(), number }, entry.commit);
-        let after = port.now().since(open.since).0;
-        self.news.tell(tx, Step::Decided { commit, change: 0, after });
-        if !commit && rules.presume == Presume::Abort {
-            for other in entry.tell.iter() {
-                port.send(*other, decision_message(tx, false, false));
+        let Some(transaction) = self.open.get_mut(&number) else { return };
+        let Phase::Deciding { record } = &transaction.phase else { return };
+        let (tx, commit) = (TxId { coordinator: port.id(), number }, record.commit);
+        let elapsed = port.now().since(transaction.started_at).0;
+        self.news.emit(tx, Step::Decided { commit, change: 0, after: elapsed });
+        if !commit && config.presume == Presumption::Abort {
+            for participant in record.recipients.iter() {
+                port.send(*participant, decision_message(tx, false, false));
             }
             self.open.remove(&number);
             return;
         }
-        open.phase = Phase::Notifying { commit, left: entry.tell.to_vec() };
-        self.tell(port, rules, number);
+        transaction.phase = Phase::Notifying { commit, unacked: record.recipients.to_vec() };
+        self.send_decision(port, config, number);
     }
 
     /// Sends the decision to all participants that have not acknowledged it.
-    fn tell<P>(&mut self, port: &mut P, rules: &CoordinatorRules, number: u64)
+    fn send_decision<P>(&mut self, port: &mut P, config: &CoordinatorConfig, number: u64)
     where
         P: Port<Message = Message, Timer = CoordinatorTimer, Write = CoordinatorWrite>,
     {
-        let Some(Open { phase: Phase::Notifying { commit, left }, .. }) = self.open.get(&number) else { return };
-        let tx = Tx { coordinator: port.id(), number };
-        for other in left {
-            port.send(*other, decision_message(tx, *commit, true));
+        let Some(OpenTx { phase: Phase::Notifying { commit, unacked }, .. }) = self.open.get(&number) else { return };
+        let tx = TxId { coordinator: port.id(), number };
+        for participant in unacked {
+            port.send(*participant, decision_message(tx, *commit, true));
         }
-        if left.is_empty() {
-            return self.end(port, number);
+        if unacked.is_empty() {
+            return self.finish(port, number);
         }
-        port.set(CoordinatorTimer::Again(number), rules.again);
+        port.set(CoordinatorTimer::Again(number), config.again);
     }
 
-    fn end<P>(&mut self, port: &mut P, number: u64)
+    fn finish<P>(&mut self, port: &mut P, number: u64)
     where
         P: Port<Message = Message, Timer = CoordinatorTimer, Write = CoordinatorWrite>,
     {
@@ -290,10 +307,10 @@ impl Coordinator {
         port.cancel(&CoordinatorTimer::Again(number));
         // Not forced: if a crash loses this record, the decision is only sent and acknowledged again.
         port.persist(CoordinatorWrite::End { number }, None);
-        self.news.tell(Tx { coordinator: port.id(), number }, Step::Ended);
+        self.news.emit(TxId { coordinator: port.id(), number }, Step::Ended);
     }
 }
 
-fn decision_message(tx: Tx, commit: bool, ack: bool) -> Message {
+fn decision_message(tx: TxId, commit: bool, ack: bool) -> Message {
     if commit { Message::Commit { tx } } else { Message::Abort { tx, ack } }
 }

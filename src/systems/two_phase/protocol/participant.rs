@@ -1,20 +1,22 @@
 //! The participant's side of two-phase commit: accounts, locks, votes and in-doubt transactions.
 
-use crate::sim::{Disk, Micros, NodeId, Port, Table, Time};
+use crate::sim::{Disk, Micros, NodeId, Port, SortedMap, Time};
 
-use super::{Change, InDoubt, KEPT, Log, MAX_OPEN, Message, News, Presume, Step, Terms, Tx};
+use super::{
+    Change, InDoubtPolicy, LogMode, MAX_OPEN, MAX_RETAINED_DECISIONS, Message, Output, Presumption, Step, TxId, TxSpec,
+};
 
 /// A participant's configuration.
 #[derive(Clone, Copy, Debug)]
-pub struct ParticipantRules {
+pub struct ParticipantConfig {
     /// Number of accounts, numbered from 0.
     pub accounts: u32,
     /// The opening balance of each account.
     pub opening: u32,
     /// Whether a Yes vote is forced to disk before it is sent.
-    pub log: Log,
+    pub log: LogMode,
     /// The policy for in-doubt transactions.
-    pub in_doubt: InDoubt,
+    pub in_doubt: InDoubtPolicy,
     /// Decision timeout, which is also the interval between decision requests.
     pub patience: Micros,
 }
@@ -22,32 +24,32 @@ pub struct ParticipantRules {
 /// The most recent decisions, and the highest forgotten transaction number of each coordinator.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Hash)]
 struct Decisions {
-    kept: Table<Tx, bool>,
+    outcomes: SortedMap<TxId, bool>,
     /// In the order in which they were decided.
-    order: std::collections::VecDeque<Tx>,
-    forgotten: Table<NodeId, u64>,
+    order: std::collections::VecDeque<TxId>,
+    forgotten: SortedMap<NodeId, u64>,
 }
 
 impl Decisions {
-    fn insert(&mut self, tx: Tx, commit: bool) {
-        if self.kept.contains_key(&tx) {
+    fn insert(&mut self, tx: TxId, commit: bool) {
+        if self.outcomes.contains_key(&tx) {
             return;
         }
-        if self.order.len() >= KEPT
+        if self.order.len() >= MAX_RETAINED_DECISIONS
             && let Some(oldest) = self.order.pop_front()
         {
-            self.kept.remove(&oldest);
+            self.outcomes.remove(&oldest);
             let last = self.forgotten.get(&oldest.coordinator).copied().unwrap_or(0);
             self.forgotten.insert(oldest.coordinator, last.max(oldest.number));
         }
-        self.kept.insert(tx, commit);
+        self.outcomes.insert(tx, commit);
         self.order.push_back(tx);
     }
-    fn get(&self, tx: Tx) -> Option<bool> {
-        self.kept.get(&tx).copied()
+    fn get(&self, tx: TxId) -> Option<bool> {
+        self.outcomes.get(&tx).copied()
     }
     /// Returns whether a decision on `tx` may have been evicted.
-    fn may_have_forgotten(&self, tx: Tx) -> bool {
+    fn may_have_forgotten(&self, tx: TxId) -> bool {
         self.forgotten.get(&tx.coordinator).is_some_and(|last| tx.number <= *last)
     }
 }
@@ -56,8 +58,8 @@ impl Decisions {
 #[derive(Clone, Debug, Default, PartialEq, Eq, Hash)]
 pub struct ParticipantLog {
     /// The net change to each account since it was opened.
-    changes: Table<u32, i64>,
-    prepared: Table<Tx, (Vec<Change>, Terms)>,
+    changes: SortedMap<u32, i64>,
+    prepared: SortedMap<TxId, (Vec<Change>, TxSpec)>,
     decided: Decisions,
 }
 
@@ -66,23 +68,23 @@ pub struct ParticipantLog {
 pub enum ParticipantWrite {
     /// The prepare record, written for a Yes vote.
     Prepared {
-        tx: Tx,
+        tx: TxId,
         /// This participant's changes.
         own: Vec<Change>,
-        terms: Terms,
+        terms: TxSpec,
     },
     /// The decision record.
-    Decided { tx: Tx, commit: bool },
+    Decided { tx: TxId, commit: bool },
 }
 
 impl Disk for ParticipantLog {
     type Write = ParticipantWrite;
     fn apply(&mut self, write: ParticipantWrite) {
         match write {
-            ParticipantWrite::Prepared { tx, own, terms } => self.prepared.insert(tx, (own, terms)),
+            ParticipantWrite::Prepared { tx, own: changes, terms: spec } => self.prepared.insert(tx, (changes, spec)),
             ParticipantWrite::Decided { tx, commit } => {
-                if let Some((own, _)) = self.prepared.remove(&tx).filter(|_| commit) {
-                    for change in own {
+                if let Some((changes, _)) = self.prepared.remove(&tx).filter(|_| commit) {
+                    for change in changes {
                         *self.changes.or_default(change.account) += change.amount;
                     }
                 }
@@ -96,27 +98,27 @@ impl Disk for ParticipantLog {
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
 pub enum ParticipantTimer {
     /// The prepare record is durable.
-    Prepared(Tx),
+    Prepared(TxId),
     /// The decision timeout: no decision has arrived since the Yes vote or the last request.
-    Unheard(Tx),
+    Unheard(TxId),
     /// The decision on a prepared transaction is durable.
     Decided {
-        tx: Tx,
+        tx: TxId,
         commit: bool,
         /// Whether the coordinator expects an acknowledgment.
         ack: bool,
     },
     /// A unilateral abort of an unprepared transaction is durable.
     Refused {
-        tx: Tx,
+        tx: TxId,
         /// The recipient and the reply to send, or `None` if it was already sent.
-        tell: Option<(NodeId, Refusal)>,
+        tell: Option<(NodeId, AbortReply)>,
     },
 }
 
 /// The reply to send once a unilateral abort is durable.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
-pub enum Refusal {
+pub enum AbortReply {
     /// No, in reply to a coordinator's vote request.
     Vote,
     /// Ack, in reply to a coordinator's Abort.
@@ -126,7 +128,7 @@ pub enum Refusal {
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
-enum Stage {
+enum Phase {
     /// Writing the prepare record.
     Voting,
     /// Yes has been sent, so the participant can no longer decide unilaterally.
@@ -136,18 +138,18 @@ enum Stage {
 }
 
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
-pub(crate) struct Prepared {
+pub(crate) struct PreparedTx {
     /// This participant's changes. Their accounts are locked.
-    own: Vec<Change>,
-    terms: Terms,
-    stage: Stage,
+    changes: Vec<Change>,
+    spec: TxSpec,
+    phase: Phase,
     pub(crate) since: Time,
     pub(crate) in_doubt: bool,
 }
 
-impl Prepared {
-    fn new(own: Vec<Change>, terms: Terms, stage: Stage, since: Time) -> Prepared {
-        Prepared { own, terms, stage, since, in_doubt: false }
+impl PreparedTx {
+    fn new(changes: Vec<Change>, spec: TxSpec, stage: Phase, since: Time) -> PreparedTx {
+        PreparedTx { changes, spec, phase: stage, since, in_doubt: false }
     }
 }
 
@@ -157,65 +159,65 @@ pub struct Participant {
     /// An in-memory copy of the log.
     log: ParticipantLog,
     /// The transactions in progress, whose accounts are locked.
-    pub(crate) prepared: Table<Tx, Prepared>,
+    pub(crate) prepared: SortedMap<TxId, PreparedTx>,
     /// The last handler's output.
-    pub news: News,
+    pub news: Output,
 }
 
 impl Participant {
     /// Starts or restarts from the log. Call [`Participant::start`] next.
     pub fn boot(log: &ParticipantLog, now: Time) -> Participant {
-        let mut prepared = Table::new();
-        for (tx, (own, terms)) in log.prepared.iter() {
-            prepared.insert(*tx, Prepared::new(own.clone(), terms.clone(), Stage::Uncertain, now));
+        let mut prepared = SortedMap::new();
+        for (tx, (changes, spec)) in log.prepared.iter() {
+            prepared.insert(*tx, PreparedTx::new(changes.clone(), spec.clone(), Phase::Uncertain, now));
         }
-        Participant { log: log.clone(), prepared, news: News::default() }
+        Participant { log: log.clone(), prepared, news: Output::default() }
     }
 
     /// Recovers the transactions that the log shows as prepared but undecided. They are in doubt.
-    pub fn start<P>(&mut self, port: &mut P, rules: &ParticipantRules)
+    pub fn start<P>(&mut self, port: &mut P, config: &ParticipantConfig)
     where
         P: Port<Message = Message, Timer = ParticipantTimer, Write = ParticipantWrite>,
     {
-        let open: Vec<Tx> = self.prepared.keys().copied().collect();
+        let open: Vec<TxId> = self.prepared.keys().copied().collect();
         for tx in open {
-            self.on_timer(port, rules, ParticipantTimer::Unheard(tx));
+            self.on_timer(port, config, ParticipantTimer::Unheard(tx));
         }
     }
 
     /// Returns an account's balance.
-    pub fn balance(&self, rules: &ParticipantRules, account: u32) -> i64 {
-        i64::from(rules.opening) + self.log.changes.get(&account).copied().unwrap_or(0)
+    pub fn balance(&self, config: &ParticipantConfig, account: u32) -> i64 {
+        i64::from(config.opening) + self.log.changes.get(&account).copied().unwrap_or(0)
     }
     /// Returns the sum of all balances.
-    pub fn total(&self, rules: &ParticipantRules) -> i64 {
-        i64::from(rules.opening) * i64::from(rules.accounts) + self.log.changes.values().sum::<i64>()
+    pub fn total(&self, config: &ParticipantConfig) -> i64 {
+        i64::from(config.opening) * i64::from(config.accounts) + self.log.changes.values().sum::<i64>()
     }
     /// Returns the locked accounts.
     pub fn locks(&self) -> Vec<u32> {
-        let own = self.prepared.values().flat_map(|prepared| &prepared.own);
-        own.map(|change| change.account).collect()
+        let changes = self.prepared.values().flat_map(|prepared| &prepared.changes);
+        changes.map(|change| change.account).collect()
     }
     /// Returns the number of transactions in progress.
     pub fn prepared(&self) -> usize {
         self.prepared.len()
     }
     /// Returns since when a prepared transaction has held its locks.
-    pub(crate) fn locked_since(&self, tx: Tx) -> Option<Time> {
+    pub(crate) fn locked_since(&self, tx: TxId) -> Option<Time> {
         self.prepared.get(&tx).map(|prepared| prepared.since)
     }
     /// Returns the in-doubt transactions.
-    pub fn in_doubt(&self) -> impl Iterator<Item = Tx> {
+    pub fn in_doubt(&self) -> impl Iterator<Item = TxId> {
         self.prepared.iter().filter(|(_, prepared)| prepared.in_doubt).map(|(tx, _)| *tx)
     }
 
     /// Handles a message from a coordinator or another participant.
-    pub fn on_message<P>(&mut self, port: &mut P, rules: &ParticipantRules, from: NodeId, message: Message)
+    pub fn on_message<P>(&mut self, port: &mut P, config: &ParticipantConfig, from: NodeId, message: Message)
     where
         P: Port<Message = Message, Timer = ParticipantTimer, Write = ParticipantWrite>,
     {
         match message {
-            Message::VoteReq { tx, terms } => self.on_vote_req(port, rules, from, tx, terms),
+            Message::VoteReq { tx, terms: spec } => self.on_vote_req(port, config, from, tx, spec),
             Message::Commit { tx } => self.on_decision(port, tx, true, true),
             Message::Abort { tx, ack } => self.on_decision(port, tx, false, ack),
             Message::DecisionReq { tx } => self.on_decision_req(port, from, tx),
@@ -223,58 +225,58 @@ impl Participant {
         }
     }
 
-    fn on_vote_req<P>(&mut self, port: &mut P, rules: &ParticipantRules, from: NodeId, tx: Tx, terms: Terms)
+    fn on_vote_req<P>(&mut self, port: &mut P, config: &ParticipantConfig, from: NodeId, tx: TxId, spec: TxSpec)
     where
         P: Port<Message = Message, Timer = ParticipantTimer, Write = ParticipantWrite>,
     {
-        match (self.log.decided.get(tx), self.prepared.get(&tx).map(|prepared| prepared.stage)) {
+        match (self.log.decided.get(tx), self.prepared.get(&tx).map(|prepared| prepared.phase)) {
             // A duplicate request.
-            (None, Some(Stage::Uncertain)) => return port.send(from, Message::Yes { tx }),
+            (None, Some(Phase::Uncertain)) => return port.send(from, Message::Yes { tx }),
             (None, Some(_)) | (Some(true), _) => return,
             (Some(false), _) => return port.send(from, Message::No { tx }),
             (None, None) if self.log.decided.may_have_forgotten(tx) => return port.send(from, Message::No { tx }),
             (None, None) => {}
         }
-        let own: Vec<Change> = terms.at(port.id()).copied().collect();
+        let changes: Vec<Change> = spec.at(port.id()).copied().collect();
         let locked = self.locks();
-        let fits = |change: &Change| {
-            let there = change.account < rules.accounts && !locked.contains(&change.account);
-            there && self.balance(rules, change.account) + change.amount >= 0
+        let can_apply = |change: &Change| {
+            let is_available = change.account < config.accounts && !locked.contains(&change.account);
+            is_available && self.balance(config, change.account) + change.amount >= 0
         };
-        if self.prepared.len() >= MAX_OPEN || !own.iter().all(fits) {
-            self.news.tell(tx, Step::Voted { yes: false });
-            return self.refuse(port, tx, from, Refusal::Vote, terms.presume == Presume::Nothing);
+        if self.prepared.len() >= MAX_OPEN || !changes.iter().all(can_apply) {
+            self.news.emit(tx, Step::Voted { yes: false });
+            return self.abort_unilaterally(port, tx, from, AbortReply::Vote, spec.presume == Presumption::Nothing);
         }
-        let write = ParticipantWrite::Prepared { tx, own: own.clone(), terms: terms.clone() };
-        self.prepared.insert(tx, Prepared::new(own, terms, Stage::Voting, port.now()));
-        match rules.log {
-            Log::Forced => {
+        let write = ParticipantWrite::Prepared { tx, own: changes.clone(), terms: spec.clone() };
+        self.prepared.insert(tx, PreparedTx::new(changes, spec, Phase::Voting, port.now()));
+        match config.log {
+            LogMode::Forced => {
                 self.news.forced += 1;
                 port.persist(write, Some(ParticipantTimer::Prepared(tx)));
             }
-            Log::NotForced => {
+            LogMode::NotForced => {
                 port.persist(write, None);
-                self.vote(port, rules, tx);
+                self.vote_yes(port, config, tx);
             }
         }
     }
 
-    fn vote<P>(&mut self, port: &mut P, rules: &ParticipantRules, tx: Tx)
+    fn vote_yes<P>(&mut self, port: &mut P, config: &ParticipantConfig, tx: TxId)
     where
         P: Port<Message = Message, Timer = ParticipantTimer, Write = ParticipantWrite>,
     {
-        let Some(prepared) = self.prepared.get_mut(&tx).filter(|prepared| prepared.stage == Stage::Voting) else {
+        let Some(prepared) = self.prepared.get_mut(&tx).filter(|prepared| prepared.phase == Phase::Voting) else {
             return;
         };
-        (prepared.stage, prepared.since) = (Stage::Uncertain, port.now());
-        self.news.tell(tx, Step::Voted { yes: true });
+        (prepared.phase, prepared.since) = (Phase::Uncertain, port.now());
+        self.news.emit(tx, Step::Voted { yes: true });
         port.send(tx.coordinator, Message::Yes { tx });
-        port.set(ParticipantTimer::Unheard(tx), rules.patience);
+        port.set(ParticipantTimer::Unheard(tx), config.patience);
     }
 
     /// Unilaterally aborts a transaction without a Yes vote, and replies. Other nodes can rely on the abort only once
     /// it is durable, because a participant that forgot it could still vote Yes.
-    fn refuse<P>(&mut self, port: &mut P, tx: Tx, to: NodeId, how: Refusal, forced: bool)
+    fn abort_unilaterally<P>(&mut self, port: &mut P, tx: TxId, to: NodeId, reply: AbortReply, forced: bool)
     where
         P: Port<Message = Message, Timer = ParticipantTimer, Write = ParticipantWrite>,
     {
@@ -282,28 +284,28 @@ impl Participant {
         if self.prepared.len() >= 2 * MAX_OPEN {
             return;
         }
-        let terms = Terms::new(&[], Presume::Nothing);
-        self.prepared.insert(tx, Prepared::new(Vec::new(), terms, Stage::Deciding, port.now()));
+        let spec = TxSpec::new(&[], Presumption::Nothing);
+        self.prepared.insert(tx, PreparedTx::new(Vec::new(), spec, Phase::Deciding, port.now()));
         let write = ParticipantWrite::Decided { tx, commit: false };
         self.news.forced += u64::from(forced);
-        let tell = forced.then_some((to, how));
-        port.persist(write, Some(ParticipantTimer::Refused { tx, tell }));
+        let reply_to = forced.then_some((to, reply));
+        port.persist(write, Some(ParticipantTimer::Refused { tx, tell: reply_to }));
         if !forced {
-            port.send(to, refusal(tx, how));
+            port.send(to, abort_reply_message(tx, reply));
         }
     }
 
-    fn on_decision<P>(&mut self, port: &mut P, tx: Tx, commit: bool, ack: bool)
+    fn on_decision<P>(&mut self, port: &mut P, tx: TxId, commit: bool, ack: bool)
     where
         P: Port<Message = Message, Timer = ParticipantTimer, Write = ParticipantWrite>,
     {
-        match (self.log.decided.get(tx), self.prepared.get(&tx).map(|prepared| prepared.stage)) {
+        match (self.log.decided.get(tx), self.prepared.get(&tx).map(|prepared| prepared.phase)) {
             (Some(_), _) => {
                 if ack {
                     port.send(tx.coordinator, Message::Ack { tx });
                 }
             }
-            (None, Some(Stage::Deciding)) => {}
+            (None, Some(Phase::Deciding)) => {}
             (None, Some(_)) => self.decide(port, tx, commit, ack),
             (None, None) if commit || self.log.decided.may_have_forgotten(tx) => {
                 if commit && !self.log.decided.may_have_forgotten(tx) {
@@ -314,18 +316,18 @@ impl Participant {
                 }
             }
             // The vote request has not arrived yet. Record the abort in order to vote No when it does.
-            (None, None) if ack => self.refuse(port, tx, tx.coordinator, Refusal::Ack, true),
+            (None, None) if ack => self.abort_unilaterally(port, tx, tx.coordinator, AbortReply::Ack, true),
             (None, None) => {}
         }
     }
 
     /// Logs a decision. A commit is forced, and so is an abort that must be acknowledged.
-    fn decide<P>(&mut self, port: &mut P, tx: Tx, commit: bool, ack: bool)
+    fn decide<P>(&mut self, port: &mut P, tx: TxId, commit: bool, ack: bool)
     where
         P: Port<Message = Message, Timer = ParticipantTimer, Write = ParticipantWrite>,
     {
         let Some(prepared) = self.prepared.get_mut(&tx) else { return };
-        prepared.stage = Stage::Deciding;
+        prepared.phase = Phase::Deciding;
         port.cancel(&ParticipantTimer::Unheard(tx));
         let write = ParticipantWrite::Decided { tx, commit };
         if commit || ack {
@@ -333,27 +335,27 @@ impl Participant {
             port.persist(write, Some(ParticipantTimer::Decided { tx, commit, ack }));
         } else {
             port.persist(write, None);
-            self.decided(port, tx, commit, false);
+            self.apply_decision(port, tx, commit, false);
         }
     }
 
-    fn decided<P>(&mut self, port: &mut P, tx: Tx, commit: bool, ack: bool)
+    fn apply_decision<P>(&mut self, port: &mut P, tx: TxId, commit: bool, ack: bool)
     where
         P: Port<Message = Message, Timer = ParticipantTimer, Write = ParticipantWrite>,
     {
         let Some(prepared) = self.prepared.remove(&tx) else { return };
-        let change = if commit { prepared.own.iter().map(|change| change.amount).sum() } else { 0 };
+        let change = if commit { prepared.changes.iter().map(|change| change.amount).sum() } else { 0 };
         // Apply the same records to the in-memory log as to the disk.
-        self.log.prepared.insert(tx, (prepared.own, prepared.terms));
+        self.log.prepared.insert(tx, (prepared.changes, prepared.spec));
         self.log.apply(ParticipantWrite::Decided { tx, commit });
-        let after = port.now().since(prepared.since).0;
-        self.news.tell(tx, Step::Decided { commit, change, after });
+        let elapsed = port.now().since(prepared.since).0;
+        self.news.emit(tx, Step::Decided { commit, change, after: elapsed });
         if ack {
             port.send(tx.coordinator, Message::Ack { tx });
         }
     }
 
-    fn on_decision_req<P>(&mut self, port: &mut P, from: NodeId, tx: Tx)
+    fn on_decision_req<P>(&mut self, port: &mut P, from: NodeId, tx: TxId)
     where
         P: Port<Message = Message, Timer = ParticipantTimer, Write = ParticipantWrite>,
     {
@@ -362,58 +364,58 @@ impl Participant {
             Some(false) => port.send(from, Message::Abort { tx, ack: false }),
             // This participant does not know the decision either.
             None if self.prepared.contains_key(&tx) || self.log.decided.may_have_forgotten(tx) => {}
-            None => self.refuse(port, tx, from, Refusal::Answer, true),
+            None => self.abort_unilaterally(port, tx, from, AbortReply::Answer, true),
         }
     }
 
     /// Handles an expired timer or a completed write.
-    pub fn on_timer<P>(&mut self, port: &mut P, rules: &ParticipantRules, timer: ParticipantTimer)
+    pub fn on_timer<P>(&mut self, port: &mut P, config: &ParticipantConfig, timer: ParticipantTimer)
     where
         P: Port<Message = Message, Timer = ParticipantTimer, Write = ParticipantWrite>,
     {
         match timer {
-            ParticipantTimer::Prepared(tx) => self.vote(port, rules, tx),
-            ParticipantTimer::Decided { tx, commit, ack } => self.decided(port, tx, commit, ack),
-            ParticipantTimer::Refused { tx, tell } => {
-                self.decided(port, tx, false, false);
-                if let Some((to, how)) = tell {
-                    port.send(to, refusal(tx, how));
+            ParticipantTimer::Prepared(tx) => self.vote_yes(port, config, tx),
+            ParticipantTimer::Decided { tx, commit, ack } => self.apply_decision(port, tx, commit, ack),
+            ParticipantTimer::Refused { tx, tell: reply_to } => {
+                self.apply_decision(port, tx, false, false);
+                if let Some((to, reply)) = reply_to {
+                    port.send(to, abort_reply_message(tx, reply));
                 }
             }
-            ParticipantTimer::Unheard(tx) => self.on_decision_timeout(port, rules, tx),
+            ParticipantTimer::Unheard(tx) => self.on_decision_timeout(port, config, tx),
         }
     }
 
     /// Handles a decision timeout. A correct participant blocks and requests the decision until it receives one.
-    fn on_decision_timeout<P>(&mut self, port: &mut P, rules: &ParticipantRules, tx: Tx)
+    fn on_decision_timeout<P>(&mut self, port: &mut P, config: &ParticipantConfig, tx: TxId)
     where
         P: Port<Message = Message, Timer = ParticipantTimer, Write = ParticipantWrite>,
     {
-        let Some(prepared) = self.prepared.get_mut(&tx).filter(|prepared| prepared.stage == Stage::Uncertain) else {
+        let Some(prepared) = self.prepared.get_mut(&tx).filter(|prepared| prepared.phase == Phase::Uncertain) else {
             return;
         };
         if !std::mem::replace(&mut prepared.in_doubt, true) {
-            self.news.tell(tx, Step::InDoubt);
+            self.news.emit(tx, Step::InDoubt);
         }
-        if rules.in_doubt == InDoubt::AbortAlone {
+        if config.in_doubt == InDoubtPolicy::AbortAlone {
             port.note(tr!("aborts {tx} unilaterally after voting Yes"));
             return self.decide(port, tx, false, false);
         }
         port.send(tx.coordinator, Message::DecisionReq { tx });
-        if rules.in_doubt == InDoubt::AskEveryone {
+        if config.in_doubt == InDoubtPolicy::AskEveryone {
             let me = port.id();
-            for other in prepared.terms.participants.iter().filter(|other| **other != me) {
+            for other in prepared.spec.participants.iter().filter(|other| **other != me) {
                 port.send(*other, Message::DecisionReq { tx });
             }
         }
-        port.set(ParticipantTimer::Unheard(tx), rules.patience);
+        port.set(ParticipantTimer::Unheard(tx), config.patience);
     }
 }
 
-fn refusal(tx: Tx, how: Refusal) -> Message {
-    match how {
-        Refusal::Vote => Message::No { tx },
-        Refusal::Ack => Message::Ack { tx },
-        Refusal::Answer => Message::Abort { tx, ack: false },
+fn abort_reply_message(tx: TxId, reply: AbortReply) -> Message {
+    match reply {
+        AbortReply::Vote => Message::No { tx },
+        AbortReply::Ack => Message::Ack { tx },
+        AbortReply::Answer => Message::Abort { tx, ack: false },
     }
 }

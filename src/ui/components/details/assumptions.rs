@@ -3,7 +3,7 @@
 use yew::prelude::*;
 
 use crate::check::linear::Model;
-use crate::player::Tone;
+use crate::player::Severity;
 use crate::ui::browser::dom;
 use crate::ui::components::widgets::{Select, options};
 use crate::ui::hooks::{use_language, use_session};
@@ -25,7 +25,7 @@ pub fn Assumptions() -> Html {
             let checked = session.player().recheck_history(model, &initial);
             match checked {
                 Ok(player) => session.switch_to(player),
-                Err(message) => session.notify(Tone::Warn, message),
+                Err(message) => session.notify(Severity::Warn, message),
             }
         }
     };

@@ -2,7 +2,7 @@
 
 use yew::prelude::*;
 
-use crate::player::{ChartLine, VitalModel};
+use crate::player::{ChartLine, ChartModel};
 use crate::scenario::Term;
 use crate::sim::fixed;
 use crate::ui::components::widgets::Defined;
@@ -14,14 +14,14 @@ const HEIGHT: f64 = 64.0;
 
 #[derive(Properties, PartialEq)]
 pub struct ChartProps {
-    pub model: VitalModel,
+    pub model: ChartModel,
 }
 
 /// A small line chart of the last few seconds, with a dashed line at each fault.
 #[component]
 pub fn Chart(ChartProps { model }: &ChartProps) -> Html {
     let lang = use_language();
-    let VitalModel { title, unit, lines, span: (start, end), top, faults, metrics, pinned } = model;
+    let ChartModel { title, unit, lines, span: (start, end), top, faults, metrics, pinned } = model;
     let define =
         |term: &&Term| tr!("{}: {}", lang.translate(term.name.trim_end_matches('*')), lang.translate(term.definition));
     let definition = metrics.iter().map(define).collect::<Vec<_>>().join("\n");

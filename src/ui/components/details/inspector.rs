@@ -2,8 +2,8 @@
 
 use yew::prelude::*;
 
-use crate::player::{self, Action, Entry, FieldModel, KeptModel, Player};
-use crate::scenario::Act;
+use crate::player::{self, Action, FieldModel, InboxItem, MenuEntry, Player};
+use crate::scenario::SimAction;
 use crate::scene::Target;
 use crate::ui::components::menu::group_names;
 use crate::ui::components::widgets::{Button, Field, family_class};
@@ -15,11 +15,11 @@ use super::recent_log::LatestEvents;
 /// A multiple selection is summarized after this many names.
 const MAX_NAMES: usize = 8;
 /// A longer value takes a whole row.
-const SHORT_VALUE: usize = 14;
+const MAX_SHORT_VALUE_LEN: usize = 14;
 /// The shortcuts of the actions in the first row: kill, restart, pause, slow down, cut and hold.
 const COMMON_KEYS: [char; 6] = ['k', 'r', 'p', 's', 'c', 'h'];
 /// With more top-level actions than this, the uncommon ones are collapsed.
-const MAX_UNFOLDED: usize = 4;
+const MAX_EXPANDED_ACTIONS: usize = 4;
 
 #[component]
 pub fn Inspector() -> Html {
@@ -30,10 +30,10 @@ pub fn Inspector() -> Html {
         return html! { <LatestEvents /> };
     };
 
-    let facts = html! {
+    let attributes = html! {
         <dl>
             for (name, value) in &model.lines {
-                <dt class={classes!((value.len() > SHORT_VALUE).then_some("long"))}>{ lang.text(name) }</dt>
+                <dt class={classes!((value.len() > MAX_SHORT_VALUE_LEN).then_some("long"))}>{ lang.text(name) }</dt>
                 <dd>{ lang.text(value) }</dd>
             }
         </dl>
@@ -67,9 +67,9 @@ pub fn Inspector() -> Html {
             // A message's cause matters more than its timestamps.
             if matches!(model.target, Target::Flight(_)) {
                 <Actions entries={model.entries} />
-                { related }{ facts }
+                { related }{ attributes }
             } else {
-                { facts }
+                { attributes }
                 <Actions entries={model.entries} />
                 { related }
             }
@@ -89,8 +89,8 @@ pub fn Inspector() -> Html {
 
 fn selection_summary(player: &Player) -> String {
     let world = &player.timeline().run().world;
-    let names: Vec<_> = player.chosen().iter().take(MAX_NAMES).map(|id| world.name(*id)).collect();
-    match (names.join(", "), player.chosen().len() - names.len()) {
+    let names: Vec<_> = player.selected_nodes().iter().take(MAX_NAMES).map(|id| world.name(*id)).collect();
+    match (names.join(", "), player.selected_nodes().len() - names.len()) {
         (names, 0) => tr!("Selected: {names}. Actions apply to all of them."),
         (names, count) => tr!("Selected: {names} and {count} more. Actions apply to all of them."),
     }
@@ -98,7 +98,7 @@ fn selection_summary(player: &Player) -> String {
 
 #[derive(Properties, PartialEq)]
 struct ActionsProps {
-    entries: Vec<Entry>,
+    entries: Vec<MenuEntry>,
 }
 
 /// One row of common actions. The others are collapsed.
@@ -107,23 +107,23 @@ fn Actions(ActionsProps { entries }: &ActionsProps) -> Html {
     let lang = use_language();
     let session = use_session_handle();
 
-    let button = |entry: &Entry| {
+    let button = |entry: &MenuEntry| {
         let title = entry.key.map_or_else(|| entry.label.to_string(), |key| tr!("{} ({key})", entry.label));
         html! {
             <Button
                 text={entry.label.clone()}
                 title={entry.idle.clone().unwrap_or(title)}
                 disabled={entry.idle.is_some()}
-                onclick={session.callback(entry.chosen())}
+                onclick={session.callback(entry.action_or_notice())}
             />
         }
     };
-    let is_common = |entry: &&Entry| {
+    let is_common = |entry: &&MenuEntry| {
         entry.group.is_empty()
-            && (entries.len() <= MAX_UNFOLDED
+            && (entries.len() <= MAX_EXPANDED_ACTIONS
                 || entry.idle.is_none() && entry.key.is_some_and(|key| COMMON_KEYS.contains(&key)))
     };
-    let folded = |group: &str| {
+    let collapsed = |group: &str| {
         entries.iter().filter(|entry| entry.group == group && !is_common(entry)).map(button).collect::<Html>()
     };
 
@@ -133,11 +133,11 @@ fn Actions(ActionsProps { entries }: &ActionsProps) -> Html {
             if entries.iter().any(|entry| !is_common(&entry)) {
                 <details class="more">
                     <summary>{ lang.text("More") }</summary>
-                    { folded("") }
+                    { collapsed("") }
                     for group in group_names(entries) {
                         <details key={group}>
                             <summary>{ lang.text(group) }</summary>
-                            { folded(group) }
+                            { collapsed(group) }
                         </details>
                     }
                 </details>
@@ -148,7 +148,7 @@ fn Actions(ActionsProps { entries }: &ActionsProps) -> Html {
 
 #[derive(Properties, PartialEq)]
 struct QueueProps {
-    items: Vec<KeptModel>,
+    items: Vec<InboxItem>,
     omitted: usize,
 }
 
@@ -157,7 +157,7 @@ struct QueueProps {
 fn Queue(QueueProps { items, omitted }: &QueueProps) -> Html {
     let lang = use_language();
     let session = use_session_handle();
-    let class = |item: &KeptModel| classes!("cell", (!item.served).then_some("open"));
+    let class = |item: &InboxItem| classes!("cell", (!item.served).then_some("open"));
 
     html! {
         <ol class="kept" aria-label={lang.attr("Requests in service and in the queue")}>
@@ -192,7 +192,9 @@ fn NodeSettings(NodeSettingsProps { node, fields }: &NodeSettingsProps) -> Html 
     let session = use_session_handle();
     let set = |field: &'static str| {
         let node = node.to_string();
-        session.callback_with(move |value| Action::Act(Act::Set { node: node.clone(), field: field.to_owned(), value }))
+        session.callback_with(move |value| {
+            Action::Act(SimAction::Set { node: node.clone(), field: field.to_owned(), value })
+        })
     };
 
     html! {

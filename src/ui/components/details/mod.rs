@@ -8,7 +8,7 @@ mod recent_log;
 
 use yew::prelude::*;
 
-use crate::player::{WHAT_POINTS_TELL, dials, vitals};
+use crate::player::{CHART_CAPTION, parameters, scenario_charts};
 use crate::ui::hooks::{Tab, use_language, use_layout, use_session};
 
 use super::widgets::Parameters;
@@ -23,7 +23,7 @@ pub fn Details() -> Html {
     let layout = use_layout();
     let session = use_session();
     let player = session.player();
-    let (parameters, charts) = (dials(&player), vitals(&player));
+    let (parameters, charts) = (parameters(&player), scenario_charts(&player));
     let has_charts = !charts.is_empty();
 
     html! {
@@ -41,7 +41,7 @@ pub fn Details() -> Html {
             <section class={classes!("part", layout.sheet_class(Tab::Charts))}>
                 <div class="vitals">
                     for model in charts { <Chart {model} /> }
-                    if has_charts { <p class="about">{ lang.text(WHAT_POINTS_TELL) }</p> }
+                    if has_charts { <p class="about">{ lang.text(CHART_CAPTION) }</p> }
                 </div>
             </section>
             <section class={classes!("part", "log", layout.sheet_class(Tab::Log))}>

@@ -4,7 +4,7 @@ use yew::prelude::*;
 
 use crate::link;
 use crate::model::Verdict;
-use crate::player::{Action, Broken, Promised, promises};
+use crate::player::{Action, PropertyResult, ViolationModel, property_results};
 use crate::ui::browser::url;
 use crate::ui::components::widgets::Button;
 use crate::ui::hooks::{LayoutAction, Panel, use_copy, use_language, use_layout, use_session, use_session_handle};
@@ -16,7 +16,7 @@ pub fn PropertyList() -> Html {
     let layout = use_layout();
     let session = use_session();
     let open = layout.properties_open;
-    let properties = open.then(|| promises(&session.player()));
+    let properties = open.then(|| property_results(&session.player()));
 
     html! {
         <div class="promises">
@@ -46,7 +46,7 @@ pub fn PropertyList() -> Html {
 
 #[derive(Properties, PartialEq)]
 struct PropertyProps {
-    model: Promised,
+    model: PropertyResult,
 }
 
 #[component]
@@ -64,7 +64,7 @@ fn Property(PropertyProps { model }: &PropertyProps) -> Html {
             <p class="brief"><span aria-hidden="true">{ symbol }</span>{ lang.text(&model.brief) }</p>
             <p class="promise">{ lang.text(&model.promise) }</p>
             if let Some(reason) = model.verdict.reason() {
-                <p class="reason"><b>{ lang.text(model.verdict.word()) }{ ": " }</b>{ lang.text(reason) }</p>
+                <p class="reason"><b>{ lang.text(model.verdict.label()) }{ ": " }</b>{ lang.text(reason) }</p>
             }
             if !model.broken.is_empty() {
                 <ol>
@@ -78,7 +78,7 @@ fn Property(PropertyProps { model }: &PropertyProps) -> Html {
 
 #[derive(Properties, PartialEq)]
 struct ViolationProps {
-    model: Broken,
+    model: ViolationModel,
 }
 
 #[component]
@@ -90,21 +90,21 @@ fn Violation(ViolationProps { model }: &ViolationProps) -> Html {
 
     let show = session.callback(Action::Show(index));
     let copy_link = move |_| {
-        if let Some((moment, shown)) = session.player().moment_of_broken(index) {
-            copy.emit(link::address(&url::base(), &link::write(&moment, &shown).fragment));
+        if let Some((moment, display)) = session.player().share_violation(index) {
+            copy.emit(link::address(&url::base(), &link::write(&moment, &display).fragment));
         }
     };
-    let timed = |time: &str, text: &str| html! { <><time>{ lang.text(time) }</time>{ " " }{ lang.text(text) }</> };
+    let with_time = |time: &str, text: &str| html! { <><time>{ lang.text(time) }</time>{ " " }{ lang.text(text) }</> };
 
     html! {
         <li>
-            <p>{ timed(&model.at, &model.told) }</p>
+            <p>{ with_time(&model.at, &model.told) }</p>
             <p class="ways">
                 <Button text="Show" title="Jump to the violation and select the message that caused it" onclick={show} />
                 <Button text="Copy link" title="Copy a link to this violation" onclick={copy_link} />
             </p>
             if !model.evidence.is_empty() {
-                <ul class="evidence">for (time, text) in &model.evidence { <li>{ timed(time, text) }</li> }</ul>
+                <ul class="evidence">for (time, text) in &model.evidence { <li>{ with_time(time, text) }</li> }</ul>
             }
         </li>
     }

@@ -3,7 +3,7 @@
 use yew::prelude::*;
 
 use crate::model::names::Vocabulary;
-use crate::player::{Action, BreakSort, Breaking, Draft, offered};
+use crate::player::{Action, BreakpointAction, BreakpointDraft, BreakpointKind, breakpoint_choices};
 use crate::ui::browser::dom;
 use crate::ui::components::widgets::{Button, Dialog, Select, SelectOption, options};
 use crate::ui::hooks::{UpdateField, use_language, use_session};
@@ -33,14 +33,14 @@ pub fn BreakpointsDialog() -> Html {
                                     <input
                                         type="checkbox"
                                         checked={breakpoint.on}
-                                        onchange={session.callback(Action::Break(Breaking::Switch(index)))}
+                                        onchange={session.callback(Action::Break(BreakpointAction::Switch(index)))}
                                     />
                                     { " " }{ lang.text(&breakpoint.words) }
                                 </label>
                                 <Button
                                     text="×"
                                     label={tr!("Remove: {}", breakpoint.words)}
-                                    onclick={session.callback(Action::Break(Breaking::Remove(index)))}
+                                    onclick={session.callback(Action::Break(BreakpointAction::Remove(index)))}
                                 />
                             </li>
                         }
@@ -62,10 +62,10 @@ struct BreakpointFormProps {
 fn BreakpointForm(BreakpointFormProps { first_field }: &BreakpointFormProps) -> Html {
     let lang = use_language();
     let session = use_session();
-    let draft = use_state(Draft::default);
-    let choices = offered(&session.player(), &draft);
+    let draft = use_state(BreakpointDraft::default);
+    let choices = breakpoint_choices(&session.player(), &draft);
 
-    let word = |text: &str| html! { <span>{ lang.text(text) }</span> };
+    let phrase = |text: &str| html! { <span>{ lang.text(text) }</span> };
     // `any` labels an extra first option that leaves the field empty.
     let list = |label: &'static str, names: &[String], any: Option<&str>, value: &str, onchange: Callback<String>| {
         let any = any.map(|label| SelectOption::named("", label));
@@ -97,45 +97,45 @@ fn BreakpointForm(BreakpointFormProps { first_field }: &BreakpointFormProps) -> 
     };
 
     let fields = match draft.sort {
-        BreakSort::Event => vec![what("Event", Vocabulary::Event), word("at"), place(Some("any node"))],
-        BreakSort::State => {
-            vec![number("Count", "1"), word("of"), place(None), word("are"), what("State", Vocabulary::Role)]
+        BreakpointKind::Event => vec![what("Event", Vocabulary::Event), phrase("at"), place(Some("any node"))],
+        BreakpointKind::State => {
+            vec![number("Count", "1"), phrase("of"), place(None), phrase("are"), what("State", Vocabulary::Role)]
         }
-        BreakSort::Measure => {
+        BreakpointKind::Measure => {
             let statistics: Vec<_> = choices.stats.iter().map(ToString::to_string).collect();
             let directions = ["above", "below"].map(String::from);
             let set_direction = draft.update(|draft, direction: String| draft.below = direction == "below");
             vec![
                 list("Statistic", &statistics, None, &draft.stat, draft.update(|draft, stat| draft.stat = stat)),
-                word("of"),
+                phrase("of"),
                 what("Metric", Vocabulary::Metric),
                 list("Comparison", &directions, None, &directions[usize::from(draft.below)], set_direction),
                 number("Threshold", "300"),
             ]
         }
-        BreakSort::Promise => {
+        BreakpointKind::Promise => {
             let set_property = draft.update(|draft, what| draft.what = what);
             vec![list("Property", &choices.what, Some("any property"), &draft.what, set_property)]
         }
-        BreakSort::Instant => vec![number("Time", "12.5")],
+        BreakpointKind::Instant => vec![number("Time", "12.5")],
     };
 
     html! {
         <div class="row" role="group" aria-label={lang.attr("New breakpoint")}>
-            { word("Stop at") }
-            <Select<BreakSort>
+            { phrase("Stop at") }
+            <Select<BreakpointKind>
                 node_ref={first_field.clone()}
                 label="Stop at"
-                options={options(BreakSort::ALL.iter().copied())}
+                options={options(BreakpointKind::ALL.iter().copied())}
                 value={draft.sort}
-                onchange={draft.update(|draft, sort| *draft = Draft { sort, ..Draft::default() })}
+                onchange={draft.update(|draft, sort| *draft = BreakpointDraft { sort, ..BreakpointDraft::default() })}
             />
             { fields }
             <Button
                 id="set-break"
                 class="set"
                 text="Add"
-                onclick={session.callback(Action::Break(Breaking::Add((*draft).clone())))}
+                onclick={session.callback(Action::Break(BreakpointAction::Add((*draft).clone())))}
             />
         </div>
     }

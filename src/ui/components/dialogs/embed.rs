@@ -2,8 +2,8 @@
 
 use yew::prelude::*;
 
-use crate::player::Tone;
-use crate::player::embedding::{Embedding, Shows, word};
+use crate::player::Severity;
+use crate::player::embedding::{EmbedContent, EmbedOptions, choice_label};
 use crate::sim::Choice;
 use crate::ui::browser::{dom, url};
 use crate::ui::canvas::export::parse_seconds;
@@ -21,15 +21,15 @@ pub fn EmbedDialog() -> Html {
     let first_field = use_node_ref();
     let state_open = use_layout().state_open;
     let embed = use_state(|| {
-        let mut embed = Embedding::new(&session.player());
+        let mut embed = EmbedOptions::new(&session.player());
         if state_open && !session.player().state_view().is_empty() {
-            embed.shows = Shows::Both;
+            embed.content = EmbedContent::Both;
         }
         embed
     });
 
     let (src, code) = (embed.address(&url::base()), embed.code(&url::base()));
-    let begins = embed.update(|embed, begins| embed.begins = begins);
+    let start = embed.update(|embed, start| embed.begins = start);
     let set_caption = embed.update(|embed, event: Event| {
         embed.caption = dom::input_value(&event).chars().take(MAX_CAPTION).collect();
     });
@@ -37,7 +37,7 @@ pub fn EmbedDialog() -> Html {
         let (session, update) = (session.clone(), embed.update(|embed, end| embed.end = end));
         move |event: Event| match parse_seconds(&dom::input_value(&event)) {
             Ok(end) => update.emit(end),
-            Err(message) => session.notify(Tone::Warn, message),
+            Err(message) => session.notify(Severity::Warn, message),
         }
     });
     let copy_code = copy.reform({
@@ -49,15 +49,15 @@ pub fn EmbedDialog() -> Html {
         <Dialog title="Embed in a page" initial_focus={&first_field}>
             <div class="embedding">
                 <div class="ways">
-                    { choice(lang, "Start", embed.begins, begins, Some(first_field.clone())) }
+                    { choice(lang, "Start", embed.begins, start, Some(first_field.clone())) }
                     <label>
                         <span>{ lang.text("End (seconds)") }</span>
                         <input id="embed-end" inputmode="decimal" autocomplete="off" onchange={set_end} />
                     </label>
                     { choice(lang, "Playback", embed.at_end, embed.update(|embed, at_end| embed.at_end = at_end), None) }
-                    { choice(lang, "View", embed.shows, embed.update(|embed, shows| embed.shows = shows), None) }
-                    { choice(lang, "Play", embed.runs, embed.update(|embed, runs| embed.runs = runs), None) }
-                    { choice(lang, "Theme", embed.light, embed.update(|embed, light| embed.light = light), None) }
+                    { choice(lang, "View", embed.content, embed.update(|embed, content| embed.content = content), None) }
+                    { choice(lang, "Play", embed.runs, embed.update(|embed, autoplay| embed.runs = autoplay), None) }
+                    { choice(lang, "Theme", embed.light, embed.update(|embed, theme| embed.light = theme), None) }
                     { choice(lang, "Controls", embed.controls, embed.update(|embed, set| embed.controls = set), None) }
                     { choice(lang, "Height (pixels)", embed.height, embed.update(|embed, px| embed.height = px), None) }
                     <label>
@@ -72,11 +72,11 @@ pub fn EmbedDialog() -> Html {
                         key={src.clone()}
                         src={src.clone()}
                         title={lang.attr("Preview of the embed")}
-                        ~style={format!("height: {}px", word(embed.height))}
+                        ~style={format!("height: {}px", choice_label(embed.height))}
                     />
                 </div>
                 <div class="code">
-                    { choice(lang, "Format", embed.form, embed.update(|embed, form| embed.form = form), None) }
+                    { choice(lang, "Format", embed.form, embed.update(|embed, format| embed.form = format), None) }
                     <Button id="copy-embedding" class="copy" text="Copy" onclick={copy_code} />
                     <textarea
                         id="embedding"

@@ -6,7 +6,7 @@ use web_sys::HtmlInputElement;
 use yew::platform::spawn_local;
 use yew::prelude::*;
 
-use crate::player::{Action, Player, Save, Tone};
+use crate::player::{Action, ExportFormat, Player, Severity};
 use crate::ui::browser::{dom, download, url};
 use crate::ui::canvas::export::{self, AnimationFormat};
 use crate::ui::components::widgets::{Button, Select, options};
@@ -24,7 +24,7 @@ pub fn Exports() -> Html {
     let subject = use_state(|| 0);
     let (from, to) = (use_state(String::new), use_state(String::new));
     // `None` is the stage.
-    let (view, ..) = Save::IMAGES[*subject];
+    let (view, ..) = ExportFormat::IMAGES[*subject];
 
     let save = |format| {
         let session = session.clone();
@@ -47,7 +47,7 @@ pub fn Exports() -> Html {
         Callback::from(move |_| {
             let started = export::start_animation(&session.player(), view, (from.as_str(), to.as_str()), format, lang);
             if let Err(message) = started {
-                session.notify(Tone::Warn, message);
+                session.notify(Severity::Warn, message);
             }
         })
     };
@@ -75,12 +75,12 @@ pub fn Exports() -> Html {
                 <Select<usize>
                     id="save-view"
                     label="View to export"
-                    options={options(Save::IMAGES.iter().map(|(_, name, _)| *name).enumerate())}
+                    options={options(ExportFormat::IMAGES.iter().map(|(_, name, _)| *name).enumerate())}
                     value={*subject}
                     onchange={subject.setter().to_callback()}
                 />
                 <Button text="PNG" onclick={save_png} />
-                <Button text="SVG" onclick={save(Save::Picture(view))} />
+                <Button text="SVG" onclick={save(ExportFormat::Picture(view))} />
             </div>
             <div class="row">
                 { time_field("film-from", "From ", "5 s ago", &from) }
@@ -101,16 +101,16 @@ pub fn Exports() -> Html {
                 </label>
             </div>
             <h3>{ lang.text("Export data") }</h3>
-            <div class="row">for (format, text) in Save::DATA { <Button {text} onclick={save(format)} /> }</div>
+            <div class="row">for (format, text) in ExportFormat::DATA { <Button {text} onclick={save(format)} /> }</div>
         </>
     }
 }
 
 fn report_download(session: &Session, saved: bool) {
     if saved {
-        session.notify(Tone::Good, "Download started.");
+        session.notify(Severity::Good, "Download started.");
     } else {
-        session.notify(Tone::Warn, "The browser blocked the download.");
+        session.notify(Severity::Warn, "The browser blocked the download.");
     }
 }
 
@@ -131,7 +131,7 @@ pub fn OpenFile() -> Html {
                     session.switch_to(player);
                     overlay.close();
                 }
-                Err(message) => session.notify(Tone::Warn, message),
+                Err(message) => session.notify(Severity::Warn, message),
             }
         });
     };

@@ -18,10 +18,10 @@ pub fn SearchDialog() -> Html {
     let index = use_memo((), |()| SearchIndex::default());
     let query = use_state(String::new);
 
-    let mut found = index.search(&query);
-    if found.is_empty() {
+    let mut matches = index.search(&query);
+    if matches.is_empty() {
         // An empty query lists all scenarios, and one in another language matches their translated titles.
-        found
+        matches
             .extend(in_order().map(|(_, name)| name).filter(|name| lang.translate(title(name)).contains(query.trim())));
     }
     let open = Callback::from(move |name: &'static str| {
@@ -29,7 +29,7 @@ pub fn SearchDialog() -> Html {
         session.dispatch(Action::Open(name.to_owned()));
     });
     let onsubmit = {
-        let (open, best) = (open.clone(), found.first().copied());
+        let (open, best) = (open.clone(), matches.first().copied());
         move |event: SubmitEvent| {
             event.prevent_default();
             best.into_iter().for_each(|name| open.emit(name));
@@ -51,7 +51,7 @@ pub fn SearchDialog() -> Html {
                 />
             </form>
             <ol class="found">
-                for name in found.iter().copied() {
+                for name in matches.iter().copied() {
                     <li key={name}>
                         <Button onclick={open.reform(move |_| name)}>
                             <b>{ lang.text(title(name)) }</b><span>{ lang.text(category(name)) }</span>
@@ -59,7 +59,7 @@ pub fn SearchDialog() -> Html {
                     </li>
                 }
             </ol>
-            if found.is_empty() { <p class="empty" role="status">{ lang.text("No scenario matches.") }</p> }
+            if matches.is_empty() { <p class="empty" role="status">{ lang.text("No scenario matches.") }</p> }
         </Dialog>
     }
 }

@@ -4,8 +4,8 @@ use web_sys::HtmlInputElement;
 use yew::platform::spawn_local;
 use yew::prelude::*;
 
-use crate::link::{self, Budget, Code, MAX_CODE, Shown};
-use crate::player::{Player, Sight, sights};
+use crate::link::{self, LengthClass, MAX_QR_BYTES, QrImage, ViewState};
+use crate::player::{Player, ShareOption, share_options};
 use crate::ui::browser::{clipboard, url};
 use crate::ui::components::widgets::{Button, Dialog, SeekProgress};
 use crate::ui::hooks::{Overlay, use_language, use_overlay, use_session, use_session_handle};
@@ -16,7 +16,7 @@ use super::files::{Exports, OpenFile};
 #[component]
 pub fn ShareDialog() -> Html {
     let lang = use_language();
-    let seeking = use_session().player().journey().is_some();
+    let seeking = use_session().player().seek_progress().is_some();
     let (progress, copy_button) = (use_node_ref(), use_node_ref());
 
     html! {
@@ -43,16 +43,16 @@ fn ShareForm(ShareFormProps { copy_button }: &ShareFormProps) -> Html {
     let lang = use_language();
     let overlay = use_overlay();
     let session = use_session_handle();
-    let variants = use_memo((), |()| sights(&session.player()));
+    let variants = use_memo((), |()| share_options(&session.player()));
     let selected = use_state(|| 0);
     let with_extras = use_state(|| true);
     let variant = &variants[*selected];
     let link = use_memo((*selected, *with_extras), |_| ShareLink::new(&session.player(), variant, *with_extras));
 
     let size_advice = match link.budget {
-        Budget::Short => "short enough for any messaging app",
-        Budget::Amber => "too long for some messaging apps",
-        Budget::Long => "too long for most messaging apps, so share a file instead",
+        LengthClass::Short => "short enough for any messaging app",
+        LengthClass::Amber => "too long for some messaging apps",
+        LengthClass::Long => "too long for most messaging apps, so share a file instead",
     };
     let send = {
         let (title, link) = (variant.moment.document.title.clone(), link.clone());
@@ -79,7 +79,7 @@ fn ShareForm(ShareFormProps { copy_button }: &ShareFormProps) -> Html {
                     </label>
                 }
             </fieldset>
-            if let Some(Code { side, path }) = &link.qr_code {
+            if let Some(QrImage { side, path }) = &link.qr_code {
                 <svg
                     class="qr"
                     viewBox={format!("0 0 {side} {side}")}
@@ -90,7 +90,7 @@ fn ShareForm(ShareFormProps { copy_button }: &ShareFormProps) -> Html {
                 </svg>
             } else {
                 <p class="qr">
-                    { lang.text(&tr!("The link is too long for a QR code. The limit is {MAX_CODE} characters.")) }
+                    { lang.text(&tr!("The link is too long for a QR code. The limit is {MAX_QR_BYTES} characters.")) }
                 </p>
             }
             <CopyField url={link.url.clone()} button_ref={copy_button} />
@@ -128,28 +128,28 @@ fn ShareForm(ShareFormProps { copy_button }: &ShareFormProps) -> Html {
 
 struct ShareLink {
     url: String,
-    budget: Budget,
-    qr_code: Option<Code>,
+    budget: LengthClass,
+    qr_code: Option<QrImage>,
 }
 
 impl ShareLink {
     /// `with_extras` includes bookmarks and other branches.
-    fn new(player: &Player, variant: &Sight, with_extras: bool) -> Self {
-        let shown = if with_extras { variant.shown.clone() } else { variant.shown.clone().alone() };
-        let (link, needs_source) = player.link(&variant.moment, &shown);
+    fn new(player: &Player, variant: &ShareOption, with_extras: bool) -> Self {
+        let display = if with_extras { variant.shown.clone() } else { variant.shown.clone().without_history() };
+        let (link, needs_source) = player.link(&variant.moment, &display);
         let source = url::query_pairs().into_iter().find(|pair| needs_source && pair.starts_with("src="));
         let page = source.map_or_else(url::base, |source| format!("{}?{source}", url::base()));
         let url = link::address(&page, &link.fragment);
-        Self { qr_code: link::code(&url), budget: link.budget, url }
+        Self { qr_code: link::qr_code(&url), budget: link.budget, url }
     }
 }
 
-fn describe_extras(shown: &Shown) -> Option<String> {
+fn describe_extras(display: &ViewState) -> Option<String> {
     let count = |count: usize, singular: &str, plural: &str| {
         (count > 0).then(|| tr!("{count} {}", if count == 1 { singular } else { plural }))
     };
-    let branches = count(shown.courses.len(), "other branch", "other branches");
-    let bookmarks = count(shown.bookmarks.len(), "bookmark", "bookmarks");
+    let branches = count(display.courses.len(), "other branch", "other branches");
+    let bookmarks = count(display.bookmarks.len(), "bookmark", "bookmarks");
     let parts: Vec<_> = branches.into_iter().chain(bookmarks).collect();
     (!parts.is_empty()).then(|| tr!("Include {}", parts.join(" and ")))
 }

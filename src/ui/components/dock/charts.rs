@@ -2,10 +2,10 @@
 
 use yew::prelude::*;
 
-use crate::player::{Action, Back, Charting, Looking};
+use crate::player::{Action, ChartAction, ChartRange, ViewAction};
 use crate::ui::components::widgets::Button;
 use crate::ui::hooks::{use_language, use_session};
-use crate::views::Kind;
+use crate::views::ViewKind;
 
 use super::pane::{Pane, ViewCanvas};
 
@@ -18,21 +18,21 @@ pub fn ChartsPane() -> Html {
     let session = use_session();
     let player = session.player();
     let plotted = player.plotted();
-    let chart = |charting| session.callback(Action::Look(Looking::Chart(charting)));
+    let chart = |action| session.callback(Action::Look(ViewAction::Chart(action)));
 
     let tools = html! {
-        for &(window, text) in Back::ALL.iter() {
+        for &(window, text) in ChartRange::ALL.iter() {
             <Button
                 {text}
                 title="Time range of the charts"
-                pressed={player.charts_back() == window}
-                onclick={chart(Charting::Back(window))}
+                pressed={player.chart_range() == window}
+                onclick={chart(ChartAction::Back(window))}
             />
         }
     };
 
     html! {
-        <Pane kind={Kind::Charts} {tools}>
+        <Pane kind={ViewKind::Charts} {tools}>
             <div class="plots">
                 <ul class="picks" aria-label={lang.attr("Metrics to plot")}>
                     for (metric, name) in player.plottable() {
@@ -40,12 +40,12 @@ pub fn ChartsPane() -> Html {
                             <Button
                                 text={name.clone()}
                                 pressed={plotted.contains(&metric)}
-                                onclick={chart(Charting::Plot(metric))}
+                                onclick={chart(ChartAction::Plot(metric))}
                             />
                         </li>
                     }
                 </ul>
-                <div class="surface"><ViewCanvas kind={Kind::Charts} label={CANVAS_LABEL} /></div>
+                <div class="surface"><ViewCanvas kind={ViewKind::Charts} label={CANVAS_LABEL} /></div>
             </div>
         </Pane>
     }

@@ -6,13 +6,13 @@ use js_sys::RegExp;
 use wasm_bindgen::prelude::*;
 use yew::prelude::*;
 
-use crate::player::{Action, LogFilter, LogRow, Sort, log_rows};
-use crate::sim::clock;
+use crate::player::{Action, LogCategory, LogFilter, LogRow, log_rows};
+use crate::sim::format_time;
 use crate::ui::browser::dom;
 use crate::ui::components::widgets::log_list::{navigate, row_key, tab_index};
 use crate::ui::components::widgets::{Button, Select, SelectOption, family_class, options};
 use crate::ui::hooks::{UpdateField, use_copy, use_language, use_session};
-use crate::views::Kind;
+use crate::views::ViewKind;
 
 use super::pane::Pane;
 
@@ -37,13 +37,13 @@ pub fn LogPane(LogPaneProps { filter }: &LogPaneProps) -> Html {
     let last_record = world.last_record();
     let copy_rows = copy.reform({
         let rows = rows.clone();
-        move |_| rows.iter().map(|row| format!("{} {}\n", clock(row.time), row.text)).collect()
+        move |_| rows.iter().map(|row| format!("{} {}\n", format_time(row.time), row.text)).collect()
     });
     let tools = html! {
         <>
-            <Select<Sort>
+            <Select<LogCategory>
                 label="Filter by type"
-                options={options(Sort::ALL.iter().copied())}
+                options={options(LogCategory::ALL.iter().copied())}
                 value={filter.sort}
                 onchange={filter.update(|filter, sort| filter.sort = sort)}
             />
@@ -86,7 +86,7 @@ pub fn LogPane(LogPaneProps { filter }: &LogPaneProps) -> Html {
         html! {
             <li key={row_key(row.record, row.broken)} {class}>
                 <button class="at" tabindex="-1" title={lang.attr("Jump to this time")} onclick={go_to}>
-                    <time>{ clock(time) }</time>
+                    <time>{ format_time(time) }</time>
                 </button>
                 <button
                     class="what"
@@ -96,19 +96,19 @@ pub fn LogPane(LogPaneProps { filter }: &LogPaneProps) -> Html {
                     onpointerleave={session.callback(Action::Hover(None))}
                 >
                     <span class={classes!("node", family_class(row.family))}>{ lang.text(&row.node) }</span>
-                    <span>{ lang.text(translated.rest()) }</span>
+                    <span>{ lang.text(translated.text_without_node()) }</span>
                 </button>
             </li>
         }
     };
-    let empty_message = if filter.sort.is_story() {
+    let empty_message = if filter.sort.is_notable() {
         "No events of this type yet. Change the type filter to see routine messages and protocol events."
     } else {
         "No match in the last 20,000 records, which is all that the log keeps. Rewind to search older records."
     };
 
     html! {
-        <Pane kind={Kind::Log} {tools}>
+        <Pane kind={ViewKind::Log} {tools}>
             <div class="logbook">
                 if matches!(*query, Query::Invalid) {
                     <p class="empty">{ lang.text("This regular expression is invalid.") }</p>

@@ -10,10 +10,10 @@ use gloo::utils::window;
 use web_sys::Element;
 use yew::prelude::*;
 
-use crate::player::{Action, LogFilter, Looking};
+use crate::player::{Action, LogFilter, ViewAction};
 use crate::ui::browser::dom;
 use crate::ui::hooks::{LayoutAction, Panel, use_language, use_layout, use_session, use_session_handle};
-use crate::views::Kind;
+use crate::views::ViewKind;
 
 use super::widgets::Button;
 use charts::ChartsPane;
@@ -44,12 +44,12 @@ pub fn Dock(DockProps { class }: &DockProps) -> Html {
         return Html::default();
     }
 
-    let pane = |kind: &Kind| match kind {
-        Kind::SpaceTime => html! { <SpaceTimePane key={kind.name()} /> },
-        Kind::Trace => html! { <TracePane key={kind.name()} /> },
-        Kind::Charts => html! { <ChartsPane key={kind.name()} /> },
-        Kind::Log => html! { <LogPane key={kind.name()} filter={&filter} /> },
-        Kind::State | Kind::Both | Kind::Pinned => Html::default(),
+    let pane = |kind: &ViewKind| match kind {
+        ViewKind::SpaceTime => html! { <SpaceTimePane key={kind.name()} /> },
+        ViewKind::Trace => html! { <TracePane key={kind.name()} /> },
+        ViewKind::Charts => html! { <ChartsPane key={kind.name()} /> },
+        ViewKind::Log => html! { <LogPane key={kind.name()} filter={&filter} /> },
+        ViewKind::State | ViewKind::Both | ViewKind::Pinned => Html::default(),
     };
     let on_resize = height.setter().to_callback().reform(|height: f64| height.clamp(MIN_HEIGHT, MAX_HEIGHT));
 
@@ -73,7 +73,7 @@ fn initial_height() -> f64 {
 
 #[derive(Properties, PartialEq)]
 pub struct ViewTogglesProps {
-    pub open: Vec<Kind>,
+    pub open: Vec<ViewKind>,
     /// Makes each button close the other views. A narrow screen has room for only one.
     #[prop_or_default]
     pub exclusive: bool,
@@ -84,7 +84,7 @@ pub fn ViewToggles(ViewTogglesProps { open, exclusive }: &ViewTogglesProps) -> H
     let lang = use_language();
     let session = use_session_handle();
     let layout = use_layout();
-    let action = |kind| Action::Look(if *exclusive { Looking::Only(kind) } else { Looking::Open(kind) });
+    let action = |kind| Action::Look(if *exclusive { ViewAction::Only(kind) } else { ViewAction::Open(kind) });
 
     html! {
         <span class="views" role="group" aria-label={lang.attr("Views")}>
@@ -96,7 +96,7 @@ pub fn ViewToggles(ViewTogglesProps { open, exclusive }: &ViewTogglesProps) -> H
                     onclick={layout.dispatcher().to_callback().reform(|_| LayoutAction::Toggle(Panel::State))}
                 />
             }
-            for (index, &(kind, title, name)) in Kind::ALL.iter().enumerate() {
+            for (index, &(kind, title, name)) in ViewKind::ALL.iter().enumerate() {
                 <Button
                     id={(!exclusive).then(|| format!("view-{name}"))}
                     text={title}

@@ -2,19 +2,19 @@
 
 use yew::prelude::*;
 
-use crate::player::{Action, Looking};
+use crate::player::{Action, ViewAction};
 use crate::scene::{Point, Target};
-use crate::sim::{RecordId, clock};
-use crate::trace::sentence;
+use crate::sim::{RecordId, format_time};
+use crate::trace::describe_record;
 use crate::ui::components::widgets::Button;
 use crate::ui::hooks::{use_language, use_session, use_session_handle, use_view_canvas, use_view_input};
-use crate::views::Kind;
+use crate::views::ViewKind;
 
 const MAX_MESSAGE_BUTTONS: usize = 60;
 
 #[derive(Properties, PartialEq)]
 pub struct PaneProps {
-    pub kind: Kind,
+    pub kind: ViewKind,
     pub tools: Html,
     pub children: Html,
 }
@@ -34,7 +34,7 @@ pub fn Pane(PaneProps { kind, tools, children }: &PaneProps) -> Html {
                     class="icon"
                     text="×"
                     label={tr!("Close {}", kind.title())}
-                    onclick={session.callback(Action::Look(Looking::Open(*kind)))}
+                    onclick={session.callback(Action::Look(ViewAction::Open(*kind)))}
                 />
             </header>
             { children.clone() }
@@ -44,7 +44,7 @@ pub fn Pane(PaneProps { kind, tools, children }: &PaneProps) -> Html {
 
 #[derive(Properties, PartialEq)]
 pub struct ViewCanvasProps {
-    pub kind: Kind,
+    pub kind: ViewKind,
     pub label: AttrValue,
 }
 
@@ -109,7 +109,7 @@ pub fn MessageButtons(MessageButtonsProps { label, messages }: &MessageButtonsPr
                 onclick={session.callback(select.clone())}
                 onfocus={session.callback(select)}
             >
-                { lang.text(&tr!("{} {}", clock(sent.at), sentence(sent, &timeline.run().world))) }
+                { lang.text(&tr!("{} {}", format_time(sent.at), describe_record(sent, &timeline.run().world))) }
             </button>
         })
     });

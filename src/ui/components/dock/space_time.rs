@@ -2,11 +2,11 @@
 
 use yew::prelude::*;
 
-use crate::player::{Action, Looking};
-use crate::scene::{Area, Hit, Target};
+use crate::player::{Action, ViewAction};
+use crate::scene::{Hit, HitArea, Target};
 use crate::ui::components::widgets::Button;
 use crate::ui::hooks::{use_renderer, use_session};
-use crate::views::Kind;
+use crate::views::ViewKind;
 
 use super::pane::{DrawnMessage, MessageButtons, Pane, ViewCanvas};
 
@@ -18,38 +18,38 @@ pub fn SpaceTimePane() -> Html {
     let renderer = use_renderer();
     let session = use_session();
     let player = session.player();
-    let look = |looking| session.callback(Action::Look(looking));
+    let look = |action| session.callback(Action::Look(action));
 
     let tools = html! {
         <>
             <Button
                 text="Events"
                 title="Space events evenly instead of by time (e)"
-                pressed={player.look().events}
-                onclick={look(Looking::Events)}
+                pressed={player.space_time_options().events}
+                onclick={look(ViewAction::Events)}
             />
             <Button
                 text="Related"
                 title="Show only the lifelines related to the selected message (o)"
-                pressed={player.look().related}
-                onclick={look(Looking::Related)}
+                pressed={player.space_time_options().related}
+                onclick={look(ViewAction::Related)}
             />
-            <Button text="−" label="Zoom out" title="Zoom out (u)" onclick={look(Looking::Zoom(2.0))} />
-            <Button text="+" label="Zoom in" title="Zoom in (i)" onclick={look(Looking::Zoom(0.5))} />
+            <Button text="−" label="Zoom out" title="Zoom out (u)" onclick={look(ViewAction::Zoom(2.0))} />
+            <Button text="+" label="Zoom in" title="Zoom in (i)" onclick={look(ViewAction::Zoom(0.5))} />
             <Button
                 text="Reset"
                 title="Show all lifelines in their original order and reset the zoom"
-                onclick={look(Looking::Reset)}
+                onclick={look(ViewAction::Reset)}
             />
         </>
     };
 
     html! {
-        <Pane kind={Kind::SpaceTime} {tools}>
+        <Pane kind={ViewKind::SpaceTime} {tools}>
             <div class="surface">
-                <ViewCanvas kind={Kind::SpaceTime} label={CANVAS_LABEL} />
+                <ViewCanvas kind={ViewKind::SpaceTime} label={CANVAS_LABEL} />
                 if !player.playing() {
-                    <MessageButtons label="Messages" messages={arrows(&renderer.view_hits(Kind::SpaceTime))} />
+                    <MessageButtons label="Messages" messages={arrows(&renderer.view_hits(ViewKind::SpaceTime))} />
                 }
             </div>
         </Pane>
@@ -59,7 +59,7 @@ pub fn SpaceTimePane() -> Html {
 /// Returns the diagram's messages, newest first.
 fn arrows(hits: &[Hit]) -> Vec<DrawnMessage> {
     let arrow = |hit: &Hit| match (hit.target, hit.area) {
-        (Target::Flight(record), Area::Path { from, to, .. }) => {
+        (Target::Flight(record), HitArea::Path { from, to, .. }) => {
             Some(DrawnMessage { record, start: from, end: Some(to) })
         }
         _ => None,

@@ -2,11 +2,11 @@
 
 use yew::prelude::*;
 
-use crate::player::{Action, Looking, Tracing};
-use crate::scene::{Area, Hit, Target};
+use crate::player::{Action, TraceAction, ViewAction};
+use crate::scene::{Hit, HitArea, Target};
 use crate::ui::components::widgets::Button;
 use crate::ui::hooks::{use_renderer, use_session};
-use crate::views::Kind;
+use crate::views::ViewKind;
 
 use super::pane::{DrawnMessage, MessageButtons, Pane, ViewCanvas};
 
@@ -18,50 +18,50 @@ pub fn TracePane() -> Html {
     let renderer = use_renderer();
     let session = use_session();
     let player = session.player();
-    let trace = |tracing| session.callback(Action::Look(Looking::Trace(tracing)));
-    let messages =
-        (!player.playing()).then(|| requests_and_rows(&renderer.view_hits(Kind::Trace), player.traced().list));
+    let trace = |action| session.callback(Action::Look(ViewAction::Trace(action)));
+    let messages = (!player.playing())
+        .then(|| requests_and_rows(&renderer.view_hits(ViewKind::Trace), player.trace_layout().list));
 
     let tools = html! {
         <>
             <Button
                 text="Slowest"
                 title="Sort requests by slowest instead of latest (l)"
-                pressed={player.trace_look().slowest}
-                onclick={trace(Tracing::Slowest)}
+                pressed={player.trace_options().slowest}
+                onclick={trace(TraceAction::Slowest)}
             />
             <Button
                 text="All chains"
                 title="Include background activity, such as timers and heartbeats (o)"
-                pressed={player.trace_look().everyone}
-                onclick={trace(Tracing::Everyone)}
+                pressed={player.trace_options().everyone}
+                onclick={trace(TraceAction::Everyone)}
             />
             <Button
                 text="‹"
                 label="Next request"
                 title="Next request (Shift+↓)"
-                onclick={trace(Tracing::Request(1))}
+                onclick={trace(TraceAction::Request(1))}
             />
             <Button
                 text="›"
                 label="Previous request"
                 title="Previous request (Shift+↑)"
-                onclick={trace(Tracing::Request(-1))}
+                onclick={trace(TraceAction::Request(-1))}
             />
-            <Button text="−" label="Zoom out" title="Zoom out (u)" onclick={trace(Tracing::Zoom(2.0, None))} />
-            <Button text="+" label="Zoom in" title="Zoom in (i)" onclick={trace(Tracing::Zoom(0.5, None))} />
+            <Button text="−" label="Zoom out" title="Zoom out (u)" onclick={trace(TraceAction::Zoom(2.0, None))} />
+            <Button text="+" label="Zoom in" title="Zoom in (i)" onclick={trace(TraceAction::Zoom(0.5, None))} />
             <Button
                 text="Latest"
                 title="Follow the most recently completed request (End)"
-                onclick={trace(Tracing::Last)}
+                onclick={trace(TraceAction::Last)}
             />
         </>
     };
 
     html! {
-        <Pane kind={Kind::Trace} {tools}>
+        <Pane kind={ViewKind::Trace} {tools}>
             <div class="surface">
-                <ViewCanvas kind={Kind::Trace} label={CANVAS_LABEL} />
+                <ViewCanvas kind={ViewKind::Trace} label={CANVAS_LABEL} />
                 if let Some((requests, rows)) = messages {
                     <MessageButtons label="Requests" messages={requests} />
                     <MessageButtons label="Rows" messages={rows} />
@@ -75,7 +75,7 @@ pub fn TracePane() -> Html {
 fn requests_and_rows(hits: &[Hit], list_width: f32) -> (Vec<DrawnMessage>, Vec<DrawnMessage>) {
     let (mut requests, mut rows) = (Vec::new(), Vec::new());
     for hit in hits {
-        if let (Target::Flight(record), Area::Path { from, via, .. }) = (hit.target, hit.area) {
+        if let (Target::Flight(record), HitArea::Path { from, via, .. }) = (hit.target, hit.area) {
             let group = if from.x < list_width { &mut requests } else { &mut rows };
             group.push(DrawnMessage { record, start: via, end: None });
         }

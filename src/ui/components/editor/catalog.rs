@@ -2,8 +2,8 @@
 
 use yew::prelude::*;
 
-use crate::editor::{Editing, Preset, partners};
-use crate::model::Kind;
+use crate::editor::{EditCommand, Preset, compatible_kinds};
+use crate::model::KindInfo;
 use crate::ui::browser::dom;
 use crate::ui::components::widgets::kind_classes;
 use crate::ui::hooks::{use_autofocus, use_edit, use_language, use_session_handle};
@@ -16,10 +16,10 @@ pub fn ComponentCatalog() -> Html {
     let edit = use_edit();
     let session = use_session_handle();
     let query = use_state(String::new);
-    let categories = session.player().editor().map(|editor| editor.shelves(&query)).unwrap_or_default();
+    let categories = session.player().editor().map(|editor| editor.component_catalog(&query)).unwrap_or_default();
 
-    let card = |kind: &&'static Kind| {
-        let partners: Vec<_> = partners(kind).map(|partner| partner.title).collect();
+    let card = |kind: &&'static KindInfo| {
+        let partners: Vec<_> = compatible_kinds(kind).map(|partner| partner.title).collect();
         let works_with = if partners.is_empty() {
             "Works on its own.".to_owned()
         } else {
@@ -28,7 +28,7 @@ pub fn ComponentCatalog() -> Html {
         html! {
             <li>
                 <button class="card" data-kind={kind.name} onclick={add_component(&edit, &session, kind)}>
-                    <b class={kind_classes(kind)}>{ lang.text(Preset::of(kind.name).map_or(kind.title, |preset| preset.title)) }</b>
+                    <b class={kind_classes(kind)}>{ lang.text(Preset::for_kind(kind.name).map_or(kind.title, |preset| preset.title)) }</b>
                     <span>{ lang.text(kind.about) }</span>
                     <small>{ lang.text(&works_with) }</small>
                 </button>
@@ -57,7 +57,7 @@ pub fn CheckCatalog() -> Html {
     let lang = use_language();
     let session = use_session_handle();
     let query = use_state(String::new);
-    let checks = session.player().editor().map(|editor| editor.vows(&query)).unwrap_or_default();
+    let checks = session.player().editor().map(|editor| editor.check_catalog(&query)).unwrap_or_default();
 
     let cards = |suggested: bool| {
         html! {
@@ -66,7 +66,7 @@ pub fn CheckCatalog() -> Html {
                     <Card
                         title={check.brief}
                         description={check.promise}
-                        edit={Editing::Promise(check.name.to_owned())}
+                        edit={EditCommand::Promise(check.name.to_owned())}
                     />
                 }
             </ul>
@@ -80,7 +80,7 @@ pub fn CheckCatalog() -> Html {
                 <Card
                     title="Custom property"
                     description="Define an invariant, a liveness property or a conservation law."
-                    edit={Editing::Add("checks".to_owned())}
+                    edit={EditCommand::Add("checks".to_owned())}
                 />
             </ul>
             <div class="shelves">

@@ -2,25 +2,29 @@
 
 use yew::prelude::*;
 
-use crate::editor::{Editing, Preset};
-use crate::model::Kind;
+use crate::editor::{EditCommand, Preset};
+use crate::model::KindInfo;
 use crate::ui::browser::dom;
 use crate::ui::components::widgets::Button;
 use crate::ui::hooks::{use_edit, use_language, use_session};
 use crate::ui::session::Session;
 
 /// Returns a callback that ignores its input and sends `editing`.
-pub fn send<T: 'static>(edit: &Callback<Editing>, editing: Editing) -> Callback<T> {
+pub fn send<T: 'static>(edit: &Callback<EditCommand>, editing: EditCommand) -> Callback<T> {
     edit.reform(move |_| editing.clone())
 }
 
 /// Returns a callback that adds a component. A palette component is connected with arrows, and any other is linked to
 /// the groups that use its protocol.
-pub fn add_component<T: 'static>(edit: &Callback<Editing>, session: &Session, kind: &'static Kind) -> Callback<T> {
+pub fn add_component<T: 'static>(
+    edit: &Callback<EditCommand>,
+    session: &Session,
+    kind: &'static KindInfo,
+) -> Callback<T> {
     let session = session.clone();
-    edit.reform(move |_| match Preset::of(kind.name) {
-        Some(_) => session.player().insertion(kind.name, None),
-        None => Editing::Place(kind.name.to_owned()),
+    edit.reform(move |_| match Preset::for_kind(kind.name) {
+        Some(_) => session.player().insert_edit(kind.name, None),
+        None => EditCommand::Place(kind.name.to_owned()),
     })
 }
 
@@ -28,7 +32,7 @@ pub fn add_component<T: 'static>(edit: &Callback<Editing>, session: &Session, ki
 pub struct IconButtonProps {
     pub symbol: AttrValue,
     pub label: AttrValue,
-    pub edit: Editing,
+    pub edit: EditCommand,
     #[prop_or_default]
     pub id: Option<AttrValue>,
     #[prop_or_default]
@@ -59,7 +63,7 @@ pub fn IconButton(IconButtonProps { symbol, label, edit, id, pressed, disabled }
 pub struct CardProps {
     pub title: AttrValue,
     pub description: AttrValue,
-    pub edit: Editing,
+    pub edit: EditCommand,
 }
 
 /// A large button in a list of choices.
@@ -104,12 +108,12 @@ pub fn TextField(props: &TextFieldProps) -> Html {
     let session = use_session();
     let player = session.player();
     let Some(editor) = player.editor() else { return Html::default() };
-    let value = editor.typed(&props.path, &props.value).to_owned();
+    let value = editor.input_text(&props.path, &props.value).to_owned();
 
     let path = props.path.clone();
-    let oninput = edit.reform(move |event: InputEvent| Editing::Type(path.clone(), dom::input_value(&event)));
+    let oninput = edit.reform(move |event: InputEvent| EditCommand::Type(path.clone(), dom::input_value(&event)));
     let path = props.path.clone();
-    let onchange = edit.reform(move |event: Event| Editing::Write(path.clone(), dom::input_value(&event)));
+    let onchange = edit.reform(move |event: Event| EditCommand::Write(path.clone(), dom::input_value(&event)));
 
     html! {
         <@{if props.multiline { "textarea" } else { "input" }}

@@ -2,7 +2,7 @@
 
 use yew::prelude::*;
 
-use crate::editor::{Editing, LinkForm, Page};
+use crate::editor::{EditCommand, LinkForm, Page};
 use crate::player::Action;
 use crate::scene::Target;
 use crate::ui::components::widgets::Button;
@@ -31,14 +31,14 @@ pub fn DesignPage() -> Html {
                 <TextField path="title" value={document.title.clone()} class="title" label="Title" />
                 <p>
                     for (index, objective) in editor.objectives() {
-                        <Button class="way" text="+ " title="Add this property" onclick={send(&edit, Editing::Objective(index))}>
+                        <Button class="way" text="+ " title="Add this property" onclick={send(&edit, EditCommand::Objective(index))}>
                             { lang.text(objective.title) }
                         </Button>
                     }
                     if document.groups.iter().any(|group| group.position.is_some()) {
-                        <Button class="way" text="Tidy the layout" onclick={send(&edit, Editing::Position(Vec::new()))} />
+                        <Button class="way" text="Tidy the layout" onclick={send(&edit, EditCommand::Position(Vec::new()))} />
                     }
-                    <Button id="all-settings" class="way" text="All settings" onclick={send(&edit, Editing::Turn(Page::Forms))} />
+                    <Button id="all-settings" class="way" text="All settings" onclick={send(&edit, EditCommand::Turn(Page::Forms))} />
                 </p>
             </section>
         </>
@@ -56,11 +56,11 @@ fn SelectionForm() -> Html {
 
     let component = |id| {
         let name = player.group_of(id)?;
-        let form = editor.component_form(name, &player.known())?;
+        let form = editor.component_form(name, &player.editor_suggestions())?;
         let arrows = player.arrows_from(id);
         Some(html! {
             <section key={form.at.as_str()} class="selection">
-                <h3><span>{ name }</span><Button class="way" text="Remove" onclick={send(&edit, Editing::Remove(form.at.clone()))} /></h3>
+                <h3><span>{ name }</span><Button class="way" text="Remove" onclick={send(&edit, EditCommand::Remove(form.at.clone()))} /></h3>
                 { rows.contents(&form) }
                 if !arrows.is_empty() {
                     <p class="about">
@@ -77,15 +77,15 @@ fn SelectionForm() -> Html {
     };
     let link = |a, b| {
         let LinkForm { ends: (from, to), is_call, is_shared, can_move_up, form } =
-            editor.link_form(player.group_of(a)?, player.group_of(b)?, &player.known())?;
+            editor.link_form(player.group_of(a)?, player.group_of(b)?, &player.editor_suggestions())?;
         Some(html! {
             <section key={form.at.as_str()} class="selection">
                 <h3>
                     <span>{ format!("{from} {} {to}", if is_call { '→' } else { '–' }) }</span>
                     if can_move_up {
-                        <Button class="way" text="Call earlier" onclick={send(&edit, Editing::CallEarlier(from.clone(), to.clone()))} />
+                        <Button class="way" text="Call earlier" onclick={send(&edit, EditCommand::CallEarlier(from.clone(), to.clone()))} />
                     }
-                    <Button class="way" text="Remove" onclick={send(&edit, Editing::Remove(form.at.clone()))} />
+                    <Button class="way" text="Remove" onclick={send(&edit, EditCommand::Remove(form.at.clone()))} />
                 </h3>
                 if is_shared {
                     <p class="about">{ lang.text(&tr!("“{from}” spreads its requests over all its arrows, which share these call settings.")) }</p>

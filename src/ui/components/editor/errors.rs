@@ -2,7 +2,7 @@
 
 use yew::prelude::*;
 
-use crate::editor::{Editing, Mistake, Page};
+use crate::editor::{EditCommand, LineError, Page};
 use crate::scenario::Problem;
 use crate::ui::components::widgets::Button;
 use crate::ui::hooks::{use_edit, use_language, use_session};
@@ -20,7 +20,7 @@ pub fn ErrorSummary() -> Html {
     let session = use_session();
     let player = session.player();
     let Some(editor) = player.editor() else { return Html::default() };
-    let mut errors = editor.mistakes();
+    let mut errors = editor.line_errors();
     let heading = match (errors.len(), editor.warnings().len()) {
         (0, 0) => return Html::default(),
         (0, _) => "The scenario runs, but it refers to a name that no component reports.".to_owned(),
@@ -28,21 +28,22 @@ pub fn ErrorSummary() -> Html {
         (count, _) => tr!("{count} errors. The canvas shows the last valid version of the scenario."),
     };
     if errors.is_empty() {
-        let unlocated = |warning: &Problem| Mistake { at: warning.at.clone(), told: warning.told.clone(), line: None };
+        let unlocated =
+            |warning: &Problem| LineError { at: warning.at.clone(), told: warning.told.clone(), line: None };
         errors = editor.warnings().iter().map(unlocated).collect();
     }
 
     // The JSON page refers to a field by line and path, and the forms by its label.
     let in_source = editor.page() == Page::Text;
-    let item = |error: &Mistake| {
-        let field = if in_source { editor.standard_path(&error.at) } else { editor.called(&error.at) };
+    let item = |error: &LineError| {
+        let field = if in_source { editor.standard_path(&error.at) } else { editor.breadcrumb(&error.at) };
         html! {
             <li>
                 if let Some(line) = error.line.filter(|_| in_source) { { lang.text(&tr!("line {line}: ")) } }
                 <Button
                     class="way"
                     text={if field.is_empty() { "the document".to_owned() } else { field }}
-                    onclick={send(&edit, Editing::Unfold(error.at.clone()))}
+                    onclick={send(&edit, EditCommand::Unfold(error.at.clone()))}
                 />
                 { " " }{ lang.text(&error.told) }
             </li>

@@ -4,7 +4,7 @@ use std::rc::Rc;
 
 use yew::prelude::*;
 
-use crate::editor::{Editing, Holds, Item, Known, Page, SECTIONS};
+use crate::editor::{Control, EditCommand, Page, RunNames, SECTIONS, SectionItem};
 use crate::player::{Action, Player};
 use crate::scene::Target;
 use crate::ui::components::widgets::{Button, kind_classes};
@@ -27,9 +27,9 @@ pub fn FormsPage() -> Html {
     let session = use_session();
     let player = session.player();
     let Some(editor) = player.editor() else { return Html::default() };
-    let known = Rc::new(player.known());
+    let known = Rc::new(player.editor_suggestions());
     let title = editor.form("title", &known).map(|row| match row.holds {
-        Holds::Line { text, .. } => (row.at, text),
+        Control::Line { text, .. } => (row.at, text),
         _ => (row.at, String::new()),
     });
 
@@ -40,7 +40,7 @@ pub fn FormsPage() -> Html {
             }
             <ErrorSummary />
             if editor.home_page() != Page::Design {
-                <p><Button id="draw" class="way" text="Edit on the canvas" onclick={send(&edit, Editing::Turn(Page::Design))} /></p>
+                <p><Button id="draw" class="way" text="Edit on the canvas" onclick={send(&edit, EditCommand::Turn(Page::Design))} /></p>
             }
             for index in 0..SECTIONS.len() { <FormSection {index} known={&known} /> }
             <p class="about">
@@ -56,7 +56,7 @@ struct FormSectionProps {
     /// An index into [`SECTIONS`].
     index: usize,
     /// The metrics and roles that the run has produced, for suggestions.
-    known: Rc<Known>,
+    known: Rc<RunNames>,
 }
 
 #[component]
@@ -71,12 +71,12 @@ fn FormSection(FormSectionProps { index, known }: &FormSectionProps) -> Html {
     let is_root = section.at.is_empty();
     let (count, has_errors) = editor.count(section);
     let items = editor.is_open(section).then(|| editor.items(section, known));
-    let manual_actions = if section.at == "cues" { player.done_by_hand() } else { 0 };
+    let manual_actions = if section.at == "cues" { player.user_action_count() } else { 0 };
     let add = match section.at {
         "" => None,
-        "groups" => Some(Editing::Turn(Page::Parts)),
-        "checks" => Some(Editing::Turn(Page::Checks)),
-        list => Some(Editing::Add(list.to_owned())),
+        "groups" => Some(EditCommand::Turn(Page::Parts)),
+        "checks" => Some(EditCommand::Turn(Page::Checks)),
+        list => Some(EditCommand::Add(list.to_owned())),
     };
     let rows = RowRenderer { lang, edit: &edit };
 
@@ -88,7 +88,7 @@ fn FormSection(FormSectionProps { index, known }: &FormSectionProps) -> Html {
                     text={section.title}
                     title={section.about}
                     expanded={items.is_some()}
-                    onclick={send(&edit, Editing::Unfold(section.at.to_owned()))}
+                    onclick={send(&edit, EditCommand::Unfold(section.at.to_owned()))}
                 >
                     if count > 0 { <span class="many">{ count }</span> }
                 </Button>
@@ -105,14 +105,14 @@ fn FormSection(FormSectionProps { index, known }: &FormSectionProps) -> Html {
             if let Some(items) = &items {
                 <div class="inside">
                     if is_root || items.is_empty() { <p class="about">{ lang.text(section.about) }</p> }
-                    if let Some(row) = is_root.then(|| editor.about(known)).flatten() { { rows.contents(&row) } }
+                    if let Some(row) = is_root.then(|| editor.general_form(known)).flatten() { { rows.contents(&row) } }
                     <ul class="items">{ for items.iter().map(|item| list_item(item, &session, lang, &edit)) }</ul>
                     if manual_actions > 0 {
                         <Button
                             id="keep"
                             class="way"
                             text={tr!("Save my actions as scheduled events ({manual_actions})")}
-                            onclick={send(&edit, Editing::Keep(Vec::new()))}
+                            onclick={send(&edit, EditCommand::Keep(Vec::new()))}
                         />
                     }
                 </div>
@@ -122,7 +122,7 @@ fn FormSection(FormSectionProps { index, known }: &FormSectionProps) -> Html {
 }
 
 /// Renders a component group, link, check or other list item, with its form if it is expanded.
-fn list_item(item: &Item, session: &Session, lang: Language, edit: &Callback<Editing>) -> Html {
+fn list_item(item: &SectionItem, session: &Session, lang: Language, edit: &Callback<EditCommand>) -> Html {
     let player = session.player();
     let class = if item.wrong { Some("wrong") } else { is_selected(item, &player).then_some("current") };
     let missing = item.kind.and_then(|_| player.editor()?.missing(&item.name));
@@ -132,7 +132,7 @@ fn list_item(item: &Item, session: &Session, lang: Language, edit: &Callback<Edi
             <button
                 class="item"
                 aria-expanded={item.open.is_some().to_string()}
-                onclick={send(edit, Editing::Unfold(item.at.clone()))}
+                onclick={send(edit, EditCommand::Unfold(item.at.clone()))}
                 onpointerenter={session.callback(Action::Light(item.kind.map(|kind| kind.name)))}
                 onpointerleave={session.callback(Action::Light(None))}
             >
@@ -158,9 +158,9 @@ fn list_item(item: &Item, session: &Session, lang: Language, edit: &Callback<Edi
                 <div class="form">
                     { RowRenderer { lang, edit }.contents(row) }
                     <p class="ends">
-                        <IconButton symbol="↑" label="Move up" edit={Editing::Move(item.at.clone(), true)} />
-                        <IconButton symbol="↓" label="Move down" edit={Editing::Move(item.at.clone(), false)} />
-                        <Button text="Remove" onclick={send(edit, Editing::Remove(item.at.clone()))} />
+                        <IconButton symbol="↑" label="Move up" edit={EditCommand::Move(item.at.clone(), true)} />
+                        <IconButton symbol="↓" label="Move down" edit={EditCommand::Move(item.at.clone(), false)} />
+                        <Button text="Remove" onclick={send(edit, EditCommand::Remove(item.at.clone()))} />
                     </p>
                 </div>
             }
@@ -168,7 +168,8 @@ fn list_item(item: &Item, session: &Session, lang: Language, edit: &Callback<Edi
     }
 }
 
-fn is_selected(item: &Item, player: &Player) -> bool {
+fn is_selected(item: &SectionItem, player: &Player) -> bool {
     let world = &player.timeline().run().world;
-    item.kind.is_some() && matches!(player.view().selected, Some(Target::Node(id)) if world.is_called(id, &item.name))
+    item.kind.is_some()
+        && matches!(player.view().selected, Some(Target::Node(id)) if world.matches_target(id, &item.name))
 }

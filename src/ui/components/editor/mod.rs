@@ -12,7 +12,7 @@ mod start;
 
 use yew::prelude::*;
 
-use crate::editor::{Editing, Page};
+use crate::editor::{EditCommand, Page};
 use crate::ui::browser::dom;
 use crate::ui::hooks::{use_edit, use_language, use_session};
 
@@ -40,25 +40,25 @@ pub fn Editor() -> Html {
         Page::Parts => ("Add a component", html! { <ComponentCatalog /> }),
         Page::Checks => ("Add a property", html! { <CheckCatalog /> }),
     };
-    let (can_undo, can_redo) = editor.ways();
-    let toggle_source = Editing::Turn(if page == Page::Text { editor.home_page() } else { Page::Text });
+    let (can_undo, can_redo) = editor.can_undo_redo();
+    let toggle_source = EditCommand::Turn(if page == Page::Text { editor.home_page() } else { Page::Text });
 
     html! {
         <div id="editor" class="editor" onkeydown={move |event| undo_shortcut(&event, &edit)}>
             <header>
                 if page != Page::Start && page != editor.home_page() {
-                    <IconButton symbol="←" label="Back to the scenario" edit={Editing::Turn(editor.home_page())} />
+                    <IconButton symbol="←" label="Back to the scenario" edit={EditCommand::Turn(editor.home_page())} />
                 }
                 <h2>{ lang.text(title) }</h2>
-                if editor.begun() && page != Page::Start {
+                if editor.has_draft() && page != Page::Start {
                     <span class="edits">
                         <IconButton
                             symbol="↶"
                             label="Undo edit"
-                            edit={Editing::Undo}
+                            edit={EditCommand::Undo}
                             disabled={!can_undo}
                         />
-                        <IconButton symbol="↷" label="Redo edit" edit={Editing::Redo} disabled={!can_redo} />
+                        <IconButton symbol="↷" label="Redo edit" edit={EditCommand::Redo} disabled={!can_redo} />
                         <IconButton
                             symbol="{}"
                             label="Edit as JSON"
@@ -71,7 +71,7 @@ pub fn Editor() -> Html {
                     id="close-editor"
                     symbol="×"
                     label="Close the editor and keep the scenario"
-                    edit={Editing::Leave}
+                    edit={EditCommand::Leave}
                 />
             </header>
             { content }
@@ -80,14 +80,14 @@ pub fn Editor() -> Html {
 }
 
 /// Within the editor, undo and redo apply to the document rather than the run. Text fields keep their own undo.
-fn undo_shortcut(event: &KeyboardEvent, edit: &Callback<Editing>) {
-    let is_typing = dom::targets(event, "input:not([type=range], [type=checkbox]), textarea");
+fn undo_shortcut(event: &KeyboardEvent, edit: &Callback<EditCommand>) {
+    let is_typing = dom::target_matches(event, "input:not([type=range], [type=checkbox]), textarea");
     if is_typing || !(event.ctrl_key() || event.meta_key()) {
         return;
     }
     match event.key().as_str() {
-        "z" => edit.emit(Editing::Undo),
-        "Z" | "y" => edit.emit(Editing::Redo),
+        "z" => edit.emit(EditCommand::Undo),
+        "Z" | "y" => edit.emit(EditCommand::Redo),
         _ => return,
     }
     dom::consume(event);

@@ -3,7 +3,7 @@
 use web_sys::Element;
 use yew::prelude::*;
 
-use crate::editor::{Editing, Page, Preset};
+use crate::editor::{EditCommand, Page, Preset};
 use crate::model::kind;
 use crate::player::Action;
 use crate::scene::{Icon, Point};
@@ -40,7 +40,7 @@ pub fn Palette() -> Html {
                 } else {
                     { lang.text("Drop a component on its caller, or anywhere on the canvas. Drag from → to add a call.") }
                 }
-                { " " }<Button class="way" text="All components" onclick={send(&edit, Editing::Turn(Page::Parts))} />
+                { " " }<Button class="way" text="All components" onclick={send(&edit, EditCommand::Turn(Page::Parts))} />
             </p>
         </>
     }
@@ -97,7 +97,7 @@ fn Tile(&TileProps { name, title }: &TileProps) -> Html {
     };
     let insert = Callback::from(move |at: Option<Point>| {
         session.dispatch_to_canvas(Action::Hover(None));
-        let insertion = session.player().insertion(name, at);
+        let insertion = session.player().insert_edit(name, at);
         edit.emit(insertion);
     });
     let onpointerup = {
@@ -116,7 +116,7 @@ fn Tile(&TileProps { name, title }: &TileProps) -> Html {
             insert.emit(None);
         }
     };
-    let icon = Icon::of(name, kind.glyph);
+    let icon = Icon::for_kind(name, kind.glyph);
 
     html! {
         <li class={kind_classes(kind)}>

@@ -2,7 +2,7 @@
 
 use yew::prelude::*;
 
-use crate::editor::{Editing, Holds, Row};
+use crate::editor::{Control, EditCommand, FormRow};
 use crate::player::field_model;
 use crate::sim::Value;
 use crate::ui::components::widgets::{Button, Field, Select, SelectOption};
@@ -14,22 +14,22 @@ use super::controls::{IconButton, TextField, send};
 #[derive(Clone, Copy)]
 pub struct RowRenderer<'a> {
     pub lang: Language,
-    pub edit: &'a Callback<Editing>,
+    pub edit: &'a Callback<EditCommand>,
 }
 
 impl RowRenderer<'_> {
     /// Renders a row without a heading of its own.
-    pub fn contents(self, row: &Row) -> Html {
+    pub fn contents(self, row: &FormRow) -> Html {
         html! {
             <>
-                if let Holds::Rows(rows) = &row.holds { { self.rows(rows) } } else { { self.row(row) } }
+                if let Control::Rows(rows) = &row.holds { { self.rows(rows) } } else { { self.row(row) } }
                 { self.errors(row) }
             </>
         }
     }
 
     /// Renders the common rows, followed by the advanced ones under "More".
-    fn rows(self, rows: &[Row]) -> Html {
+    fn rows(self, rows: &[FormRow]) -> Html {
         let (common, advanced): (Vec<_>, Vec<_>) = rows.iter().partition(|row| row.first);
         let names: Vec<_> = advanced.iter().map(|row| row.name.as_str()).collect();
         html! {
@@ -47,7 +47,7 @@ impl RowRenderer<'_> {
         }
     }
 
-    fn row(self, row: &Row) -> Html {
+    fn row(self, row: &FormRow) -> Html {
         html! {
             <div class={classes!("field-of", (!row.wrong.is_empty()).then_some("wrong"))}>
                 { self.control(row) }
@@ -56,36 +56,36 @@ impl RowRenderer<'_> {
         }
     }
 
-    fn control(self, row: &Row) -> Html {
+    fn control(self, row: &FormRow) -> Html {
         let path = row.at.clone();
         match &row.holds {
-            Holds::Line { text, usual, offered, long } => self.text_field(row, text, usual, offered, *long),
-            &Holds::Flag(checked) => {
-                let onchange = send(self.edit, Editing::Set(path.clone(), Value::Flag(!checked)));
+            Control::Line { text, usual, offered, long } => self.text_field(row, text, usual, offered, *long),
+            &Control::Flag(checked) => {
+                let onchange = send(self.edit, EditCommand::Set(path.clone(), Value::Flag(!checked)));
                 self.labeled(row, html! { <input type="checkbox" data-at={path} {checked} {onchange} /> })
             }
-            Holds::One(value, choices) => self.select(row, value, choices),
-            Holds::Some(values, choices) => self.group(row, "tags", self.checkboxes(row, values, choices)),
-            Holds::Setting(field, value) => html! {
+            Control::One(value, choices) => self.select(row, value, choices),
+            Control::Some(values, choices) => self.group(row, "tags", self.checkboxes(row, values, choices)),
+            Control::Setting(field, value) => html! {
                 <Field
                     model={field_model(field, value.clone())}
                     title={if row.name.is_empty() { field.name.to_owned() } else { row.name.clone() }}
                     path={row.at.clone()}
-                    onchange={self.edit.reform(move |value| Editing::Set(path.clone(), value))}
+                    onchange={self.edit.reform(move |value| EditCommand::Set(path.clone(), value))}
                 />
             },
-            Holds::Rows(rows) => self.group(row, "group", self.rows(rows)),
-            Holds::Word(value, choices, rows) => html! {
+            Control::Rows(rows) => self.group(row, "group", self.rows(rows)),
+            Control::Word(value, choices, rows) => html! {
                 <div class="word-of">
                     { self.select(row, value, choices) }
                     if !rows.is_empty() { <div class="belongs">{ self.rows(rows) }</div> }
                 </div>
             },
-            Holds::List(items) => self.group(row, "list", self.list(row, items)),
+            Control::List(items) => self.group(row, "list", self.list(row, items)),
         }
     }
 
-    fn text_field(self, row: &Row, text: &str, default: &str, suggestions: &[String], multiline: bool) -> Html {
+    fn text_field(self, row: &FormRow, text: &str, default: &str, suggestions: &[String], multiline: bool) -> Html {
         let list = (!suggestions.is_empty()).then(|| format!("offer-{}", row.at));
         let field = html! {
             <TextField
@@ -107,24 +107,24 @@ impl RowRenderer<'_> {
         }
     }
 
-    fn select(self, row: &Row, value: &str, choices: &[(String, String)]) -> Html {
+    fn select(self, row: &FormRow, value: &str, choices: &[(String, String)]) -> Html {
         let options: Vec<_> = choices.iter().map(|(name, label)| SelectOption::named(name, label)).collect();
         let path = row.at.clone();
-        let onchange = self.edit.reform(move |name| Editing::Write(path.clone(), name));
+        let onchange = self.edit.reform(move |name| EditCommand::Write(path.clone(), name));
         self.labeled(
             row,
             html! { <Select<String> path={row.at.clone()} {options} value={value.to_owned()} {onchange} /> },
         )
     }
 
-    fn checkboxes(self, row: &Row, values: &[String], choices: &[(String, String)]) -> Html {
+    fn checkboxes(self, row: &FormRow, values: &[String], choices: &[(String, String)]) -> Html {
         html! {
             for (name, label) in choices {
                 <label class="tag">
                     <input
                         type="checkbox"
                         checked={values.contains(name)}
-                        onchange={send(self.edit, Editing::Tick(row.at.clone(), name.clone()))}
+                        onchange={send(self.edit, EditCommand::Tick(row.at.clone(), name.clone()))}
                     />
                     { self.lang.text(label) }
                 </label>
@@ -132,14 +132,14 @@ impl RowRenderer<'_> {
         }
     }
 
-    fn list(self, row: &Row, items: &[Row]) -> Html {
+    fn list(self, row: &FormRow, items: &[FormRow]) -> Html {
         html! {
             <>
                 <ol>
                     for item in items {
                         <li key={item.at.as_str()}>
                             { self.contents(item) }
-                            <IconButton symbol="×" label="Remove item" edit={Editing::Remove(item.at.clone())} />
+                            <IconButton symbol="×" label="Remove item" edit={EditCommand::Remove(item.at.clone())} />
                         </li>
                     }
                 </ol>
@@ -147,13 +147,13 @@ impl RowRenderer<'_> {
                     class="way"
                     text="+ Add"
                     label={tr!("Add to {}", accessible_name(row))}
-                    onclick={send(self.edit, Editing::Add(row.at.clone()))}
+                    onclick={send(self.edit, EditCommand::Add(row.at.clone()))}
                 />
             </>
         }
     }
 
-    fn labeled(self, row: &Row, control: Html) -> Html {
+    fn labeled(self, row: &FormRow, control: Html) -> Html {
         html! {
             <label class="row" title={self.lang.attr(&row.help)}>
                 <span class={if row.name.is_empty() { "unseen" } else { "name" }}>
@@ -164,7 +164,7 @@ impl RowRenderer<'_> {
         }
     }
 
-    fn group(self, row: &Row, class: &'static str, controls: Html) -> Html {
+    fn group(self, row: &FormRow, class: &'static str, controls: Html) -> Html {
         html! {
             <div
                 {class}
@@ -178,12 +178,12 @@ impl RowRenderer<'_> {
         }
     }
 
-    fn errors(self, row: &Row) -> Html {
+    fn errors(self, row: &FormRow) -> Html {
         html! { for error in &row.wrong { <p class="wrong">{ self.lang.text(error) }</p> } }
     }
 }
 
 /// Returns the row's name, or the last segment of its path if it has none.
-fn accessible_name(row: &Row) -> &str {
+fn accessible_name(row: &FormRow) -> &str {
     if row.name.is_empty() { row.at.rsplit('.').next().unwrap_or_default() } else { &row.name }
 }

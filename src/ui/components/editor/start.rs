@@ -2,7 +2,7 @@
 
 use yew::prelude::*;
 
-use crate::editor::{Editing, Start, templates};
+use crate::editor::{EditCommand, Start, templates};
 use crate::ui::hooks::{use_language, use_session};
 
 use super::controls::Card;
@@ -17,7 +17,7 @@ pub fn StartPage() -> Html {
     let open = player.timeline().document();
 
     let card = |title: &str, description: &'static str, start: Start| {
-        html! { <Card title={title.to_owned()} {description} edit={Editing::Start(start)} /> }
+        html! { <Card title={title.to_owned()} {description} edit={EditCommand::Start(start)} /> }
     };
 
     html! {
@@ -26,9 +26,9 @@ pub fn StartPage() -> Html {
                 { lang.text("Choose a starting point. The scenario runs while you edit it, and you can share it as a link.") }
             </p>
             <ul class="cards">
-                if editor.begun() { { card(&editor.document().title, "Continue your current draft.", Start::Again) } }
+                if editor.has_draft() { { card(&editor.document().title, "Continue your current draft.", Start::Again) } }
                 { card("Draw an architecture", "Drag services, caches, databases and queues onto the canvas.", Start::Design) }
-                for draft in editor.aside() {
+                for draft in editor.earlier_drafts() {
                     { card(&draft.title, "Continue this earlier draft.", Start::Copy(draft.clone())) }
                 }
                 for template in templates() {

@@ -2,7 +2,7 @@
 
 use yew::prelude::*;
 
-use crate::player::{Action, heard, news};
+use crate::player::{Action, recent_event_announcement, state_announcements};
 use crate::scene::Target;
 use crate::sim::Status;
 use crate::ui::hooks::{use_language, use_session};
@@ -27,7 +27,7 @@ pub fn NodeButtons() -> Html {
             Status::Crashed => "crashed",
         };
         let select = Action::Select(Some(Target::Node(id)));
-        let position = player.place_of(id);
+        let position = player.node_position(id);
         html! {
             <button
                 key={id.0}
@@ -60,11 +60,11 @@ pub fn Announcements(AnnouncementsProps { embed }: &AnnouncementsProps) -> Html 
     html! {
         <>
             <p class="unseen" role="log" aria-label={lang.attr("Events")}>
-                for sentence in news(&player) { <span>{ lang.text(&sentence) }</span> }
+                for sentence in recent_event_announcement(&player) { <span>{ lang.text(&sentence) }</span> }
             </p>
             <p class="unseen" aria-live="polite">
                 if describes_state {
-                    for sentence in heard(&player) { <span>{ lang.text(&sentence) }</span> }
+                    for sentence in state_announcements(&player) { <span>{ lang.text(&sentence) }</span> }
                 }
             </p>
         </>

@@ -4,7 +4,7 @@ use std::rc::Rc;
 
 use yew::prelude::*;
 
-use crate::editor::Editing;
+use crate::editor::EditCommand;
 use crate::player::Action;
 use crate::scene::Target;
 use crate::ui::browser::dom;
@@ -20,11 +20,11 @@ pub fn GroupBar() -> Html {
     let world = &player.timeline().run().world;
     let Some(index) = world.node(id).map(|node| node.template as usize) else { return Html::default() };
     let Some(group) = player.timeline().document().groups.get(index) else { return Html::default() };
-    let places = world.members(index).iter().filter_map(|id| player.place_of(*id));
-    let Some(top) = places.min_by(|a, b| a.y.total_cmp(&b.y)) else { return Html::default() };
+    let positions = world.members(index).iter().filter_map(|id| player.node_position(*id));
+    let Some(top) = positions.min_by(|a, b| a.y.total_cmp(&b.y)) else { return Html::default() };
 
     let set_count = |count: u32| {
-        session.callback(Action::Edit(Rc::new(Editing::Write(format!("groups[{index}].count"), count.to_string()))))
+        session.callback(Action::Edit(Rc::new(EditCommand::Write(format!("groups[{index}].count"), count.to_string()))))
     };
 
     html! {
@@ -49,7 +49,8 @@ struct NameFieldProps {
 fn NameField(NameFieldProps { name }: &NameFieldProps) -> Html {
     let lang = use_language();
     let current = name.to_string();
-    let onchange = use_edit().reform(move |event: Event| Editing::Rename(current.clone(), dom::input_value(&event)));
+    let onchange =
+        use_edit().reform(move |event: Event| EditCommand::Rename(current.clone(), dom::input_value(&event)));
 
     html! { <input value={name} aria-label={lang.attr("Name")} spellcheck="false" autocomplete="off" {onchange} /> }
 }

@@ -2,7 +2,7 @@
 
 use yew::prelude::*;
 
-use crate::player::{inspector, menu, prose};
+use crate::player::{inspector, menu, parse_markup};
 use crate::ui::components::widgets::{Button, Prose};
 use crate::ui::hooks::{Tool, use_language, use_session, use_stage};
 
@@ -15,7 +15,7 @@ pub struct ScenarioHintProps {
 pub fn ScenarioHint(ScenarioHintProps { text }: &ScenarioHintProps) -> Html {
     html! {
         if !text.is_empty() {
-            <p class="hint"><Prose parts={prose(text)} /></p>
+            <p class="hint"><Prose parts={parse_markup(text)} /></p>
         }
     }
 }

@@ -48,9 +48,9 @@ pub fn Stage(&StageProps { embed }: &StageProps) -> Html {
             if mode.is_none() { <QuickActions /> }
             if mode.is_none() && player.is_designing() { <GroupBar /> }
             if player.pinned().is_some() { <p class="side-name"><b>{ "B" }</b>{ lang.text("Current run") }</p> }
-            if player.hunts() {
+            if player.is_searching() {
                 <p class="journey hunt" role="status">
-                    { lang.text(&player.hunting().unwrap_or_default()) }
+                    { lang.text(&player.search_status().unwrap_or_default()) }
                     <Button text="Stop" onclick={session.callback(Action::Hunt)} />
                 </p>
             }

@@ -21,7 +21,7 @@ pub fn QuickActions() -> Html {
         return Html::default();
     };
     // The bar keeps to the edge that is farther from the node.
-    let is_low = player.place_of(id).is_some_and(|at| at.y > player.view().height * 0.6);
+    let is_low = player.node_position(id).is_some_and(|at| at.y > player.view().height * 0.6);
     let entries = menu(&player, target).into_iter().filter(|entry| entry.key.is_some_and(|key| KEYS.contains(&key)));
 
     html! {
@@ -31,7 +31,7 @@ pub fn QuickActions() -> Html {
                 <Button
                     text={entry.label.clone()}
                     disabled={entry.idle.is_some()}
-                    onclick={session.callback(entry.chosen())}
+                    onclick={session.callback(entry.action_or_notice())}
                 />
             }
             <Button text="×" label="Close" onclick={session.callback(Action::Select(None))} />

@@ -32,7 +32,7 @@ pub fn Toolbar(&ToolbarProps { wiring, designing, read_only }: &ToolbarProps) ->
         move |_| stage.start_wiring()
     };
 
-    let face = |icon: Icon, text: &str| {
+    let content = |icon: Icon, text: &str| {
         html! {
             <>
                 <IconImage {icon} />
@@ -45,16 +45,16 @@ pub fn Toolbar(&ToolbarProps { wiring, designing, read_only }: &ToolbarProps) ->
     html! {
         <div class="toolbar" role="toolbar" aria-label={lang.attr("Tools")}>
             <Button title="Select and drag (Escape)" pressed={stage.tool().is_none() && !wiring} onclick={toggle(None)}>
-                { face(Icon::MousePointer2, "Select") }
+                { content(Icon::MousePointer2, "Select") }
             </Button>
             if !read_only {
                 if !designing {
                     <Button id="add" title="Add a node" onclick={overlay.dropdown_callback(MenuKind::Palette)}>
-                        { face(Icon::Plus, "Add") }
+                        { content(Icon::Plus, "Add") }
                     </Button>
                 }
                 <Button title="Connect two nodes (w)" pressed={wiring} onclick={start_wiring}>
-                    { face(Icon::Cable, "Connect") }
+                    { content(Icon::Cable, "Connect") }
                 </Button>
                 for tool in TOOLS {
                     <Button
@@ -63,15 +63,15 @@ pub fn Toolbar(&ToolbarProps { wiring, designing, read_only }: &ToolbarProps) ->
                         pressed={stage.tool() == Some(tool)}
                         onclick={toggle(Some(tool))}
                     >
-                        { face(tool.icon, tool.name) }
+                        { content(tool.icon, tool.name) }
                     </Button>
                 }
             }
             <Button title="Fit all nodes on the canvas (f)" onclick={session.callback(Action::Fit)}>
-                { face(Icon::Maximize, "Fit") }
+                { content(Icon::Maximize, "Fit") }
             </Button>
             <Button title="Choose a layout" onclick={overlay.dropdown_callback(MenuKind::Arrange)}>
-                { face(Icon::LayoutGrid, "Arrange") }
+                { content(Icon::LayoutGrid, "Arrange") }
             </Button>
         </div>
     }

@@ -3,7 +3,7 @@
 use web_sys::Element;
 use yew::prelude::*;
 
-use crate::player::{Action, Lane, lanes};
+use crate::player::{Action, BranchRow, branch_rows};
 use crate::ui::hooks::{use_language, use_session};
 
 use super::scale::Scale;
@@ -21,19 +21,19 @@ pub fn Branches() -> Html {
     let session = use_session();
     let tree = use_node_ref();
     let player = session.player();
-    let (lanes, scale) = (lanes(&player), Scale { length: player.length() });
+    let (branches, scale) = (branch_rows(&player), Scale { length: player.time_bar_end() });
 
-    let current = lanes.iter().enumerate().find(|(_, lane)| lane.current).map(|(row, lane)| (row, lane.id));
+    let current = branches.iter().enumerate().find(|(_, branch)| branch.current).map(|(row, branch)| (row, branch.id));
     use_effect_with((tree.clone(), current), |(tree, current)| {
         if let (Some(tree), Some((row, _))) = (tree.cast::<Element>(), current) {
             let (top, bottom) = ((row * ROW_HEIGHT) as i32, ((row + 1) * ROW_HEIGHT) as i32);
             tree.set_scroll_top(tree.scroll_top().max(bottom - tree.client_height()).min(top));
         }
     });
-    if lanes.is_empty() {
+    if branches.is_empty() {
         return Html::default();
     }
-    let height = lanes.len() * ROW_HEIGHT;
+    let height = branches.len() * ROW_HEIGHT;
 
     html! {
         <div ref={tree} class="courses">
@@ -43,23 +43,23 @@ pub fn Branches() -> Html {
                 aria-hidden="true"
                 height={height.to_string()}
             >
-                for (row, lane) in lanes.iter().enumerate() {
-                    <path class={classes!(lane.current.then_some("current"))} d={path_data(row, lane, scale)} />
+                for (row, branch) in branches.iter().enumerate() {
+                    <path class={classes!(branch.current.then_some("current"))} d={path_data(row, branch, scale)} />
                 }
             </svg>
             <ol aria-label={lang.attr("Branches")}>
-                for lane in &lanes {
-                    <li key={lane.id.0} class={classes!(lane.current.then_some("current"))}>
+                for branch in &branches {
+                    <li key={branch.id.0} class={classes!(branch.current.then_some("current"))}>
                         <button
-                            title={lang.attr(&tr!("Switch to branch: {}", lane.name))}
-                            aria-current={lane.current.to_string()}
-                            onclick={session.callback(Action::Visit(lane.id))}
+                            title={lang.attr(&tr!("Switch to branch: {}", branch.name))}
+                            aria-current={branch.current.to_string()}
+                            onclick={session.callback(Action::Visit(branch.id))}
                         >
                             <span
-                                class={classes!((scale.position(lane.from) > FLIP_LABEL_AT).then_some("late-name"))}
-                                ~style={scale.style("left", lane.from)}
+                                class={classes!((scale.position(branch.from) > FLIP_LABEL_AT).then_some("late-name"))}
+                                ~style={scale.style("left", branch.from)}
                             >
-                                { lang.text(&lane.name) }
+                                { lang.text(&branch.name) }
                             </span>
                         </button>
                     </li>
@@ -70,10 +70,10 @@ pub fn Branches() -> Html {
 }
 
 /// Returns the branch's line and its connector to the parent, in thousandths of the width and pixels of height.
-fn path_data(row: usize, lane: &Lane, scale: Scale) -> String {
+fn path_data(row: usize, branch: &BranchRow, scale: Scale) -> String {
     let x = |time| scale.position(time) * 1000 / Scale::WIDTH;
     let y = |row: usize| row * ROW_HEIGHT + ROW_HEIGHT / 2;
-    let (from, until) = (x(lane.from), x(lane.until));
-    let connector = lane.parent.map(|parent| format!("M{from} {}V{}", y(parent), y(row))).unwrap_or_default();
+    let (from, until) = (x(branch.from), x(branch.until));
+    let connector = branch.parent.map(|parent| format!("M{from} {}V{}", y(parent), y(row))).unwrap_or_default();
     format!("{connector}M{from} {}H{until}", y(row))
 }

@@ -4,7 +4,7 @@ use web_sys::Element;
 use yew::prelude::*;
 
 use crate::player::Action;
-use crate::sim::{Time, clock};
+use crate::sim::{Time, format_time};
 use crate::timeline::{Mark, MarkKind};
 use crate::ui::browser::dom;
 use crate::ui::hooks::{use_language, use_session};
@@ -25,16 +25,20 @@ pub fn TimeSlider() -> Html {
     let slider = use_node_ref();
     let player = session.player();
     let timeline = player.timeline();
-    let (now, length) = (timeline.now(), player.length());
+    let (now, length) = (timeline.now(), player.time_bar_end());
     let scale = Scale { length };
 
     let marker = |class: &'static str, time: Time, description: &str| {
-        let title = lang.attr(&tr!("{}: {description}", clock(time)));
+        let title = lang.attr(&tr!("{}: {description}", format_time(time)));
         html! { <i class={classes!("mark", class)} {title} ~style={scale.style("left", time)} /> }
     };
-    let actions = timeline.acts().iter().take(MAX_MARKERS).enumerate();
-    let actions = actions.map(|(index, act)| {
-        marker("act", act.at, &tr!("your action: {}", timeline.course().describe(index, timeline.document())))
+    let actions = timeline.actions().iter().take(MAX_MARKERS).enumerate();
+    let actions = actions.map(|(index, action)| {
+        marker(
+            "act",
+            action.at,
+            &tr!("your action: {}", timeline.branch().describe_standard(index, timeline.document())),
+        )
     });
     // Of overlapping markers of one kind, only the first is drawn.
     let mut previous = None;
@@ -42,7 +46,7 @@ pub fn TimeSlider() -> Html {
         let slot = (mark.kind, scale.position(mark.at) / MARKER_WIDTH);
         previous.replace(slot) != Some(slot)
     };
-    let events = timeline.tape().marks().iter().filter(is_distinct).take(MAX_MARKERS).map(|mark| {
+    let events = timeline.marks().marks().iter().filter(is_distinct).take(MAX_MARKERS).map(|mark| {
         let (class, description) = describe(mark.kind);
         marker(class, mark.at, &tr!("{description} {}", timeline.run().world.name(mark.node)))
     });
@@ -85,9 +89,9 @@ pub fn TimeSlider() -> Html {
             tabindex="0"
             aria-label={lang.attr("Time")}
             aria-valuemin="0"
-            aria-valuemax={clock(length)}
-            aria-valuenow={clock(now)}
-            aria-valuetext={lang.attr(&tr!("{} of {} seconds", clock(now), clock(length)))}
+            aria-valuemax={format_time(length)}
+            aria-valuenow={format_time(now)}
+            aria-valuetext={lang.attr(&tr!("{} of {} seconds", format_time(now), format_time(length)))}
             {onpointerdown}
             {onpointermove}
             {onkeydown}

@@ -2,8 +2,8 @@
 
 use yew::prelude::*;
 
-use crate::player::{Action, Stop};
-use crate::sim::{Plain, clock};
+use crate::player::{Action, StopKind};
+use crate::sim::{PlainNumber, format_time};
 use crate::ui::components::dock::ViewToggles;
 use crate::ui::components::widgets::{Button, Select, options};
 use crate::ui::hooks::{Overlay, use_language, use_overlay, use_session, use_session_handle};
@@ -62,22 +62,22 @@ pub fn Transport(&TransportProps { compact }: &TransportProps) -> Html {
                     onclick={session.callback(Action::StepOn)}
                 />
             }
-            <span id="clock" class="clock">{ clock(timeline.now()) }{ lang.text(" s") }</span>
+            <span id="clock" class="clock">{ format_time(timeline.now()) }{ lang.text(" s") }</span>
             <SpeedPicker speeds={player.speeds()} current={player.speed()} />
             if !compact {
-                <JumpControls stop={player.stop()} />
+                <JumpControls stop={player.jump_target()} />
                 <Button
                     text="↶"
                     label="Undo"
                     title="Undo (z)"
-                    disabled={timeline.done() == 0}
+                    disabled={timeline.applied_count() == 0}
                     onclick={session.callback(Action::Undo)}
                 />
                 <Button
                     text="↷"
                     label="Redo"
                     title="Redo (Z)"
-                    disabled={timeline.next_redo().is_none()}
+                    disabled={timeline.describe_redo().is_none()}
                     onclick={session.callback(Action::Redo)}
                 />
             }
@@ -102,7 +102,7 @@ fn SpeedPicker(SpeedPickerProps { speeds, current }: &SpeedPickerProps) -> Html 
     let lang = use_language();
     let session = use_session_handle();
     let label = |speed: f64| match speed {
-        1.0.. => format!("{}×", Plain(speed)),
+        1.0.. => format!("{}×", PlainNumber(speed)),
         _ => format!("1/{}×", (1.0 / speed).round() as u64),
     };
 
@@ -122,7 +122,7 @@ fn SpeedPicker(SpeedPickerProps { speeds, current }: &SpeedPickerProps) -> Html 
 #[derive(Properties, PartialEq)]
 struct JumpControlsProps {
     /// The kind of event to jump to.
-    stop: Stop,
+    stop: StopKind,
 }
 
 #[component]
@@ -138,9 +138,9 @@ fn JumpControls(JumpControlsProps { stop }: &JumpControlsProps) -> Html {
                 title="Previous marker ([)"
                 onclick={session.callback(Action::Jump(false))}
             />
-            <Select<Stop>
+            <Select<StopKind>
                 label="Marker type"
-                options={options(Stop::ALL.iter().copied())}
+                options={options(StopKind::ALL.iter().copied())}
                 value={*stop}
                 onchange={session.callback_with(Action::LookFor)}
             />

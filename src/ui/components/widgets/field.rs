@@ -4,7 +4,7 @@ use web_sys::HtmlInputElement;
 use yew::prelude::*;
 
 use crate::model::names::choice_name;
-use crate::player::{Action, DialModel, FieldModel, Slider};
+use crate::player::{Action, FieldModel, ParameterModel, Slider};
 use crate::sim::{FieldKind, Value};
 use crate::ui::hooks::{use_language, use_session_handle};
 
@@ -36,9 +36,9 @@ pub fn Field(FieldProps { model, title, onchange, range, path }: &FieldProps) ->
         (FieldKind::Flag, &Value::Flag(checked)) => html! {
             <input type="checkbox" {checked} onchange={onchange.reform(move |_| Value::Flag(!checked))} />
         },
-        (FieldKind::Choice(words), value) => html! {
+        (FieldKind::Choice(names), value) => html! {
             <Select<String>
-                options={words.iter().map(|word| SelectOption::named(word, choice_name(model.name, word))).collect::<Vec<_>>()}
+                options={names.iter().map(|name| SelectOption::named(name, choice_name(model.name, name))).collect::<Vec<_>>()}
                 value={value.to_string()}
                 onchange={onchange.reform(Value::text)}
             />
@@ -101,7 +101,7 @@ fn format_value(value: &Value, unit: &str) -> String {
 
 #[derive(Properties, PartialEq)]
 pub struct ParametersProps {
-    pub models: Vec<DialModel>,
+    pub models: Vec<ParameterModel>,
 }
 
 /// Controls for a scenario's parameters. Playback does not re-render them, which would reset a slider during a drag.
@@ -110,7 +110,7 @@ pub fn Parameters(ParametersProps { models }: &ParametersProps) -> Html {
     let session = use_session_handle();
 
     html! {
-        for DialModel { place, title, field, range } in models.iter().cloned() {
+        for ParameterModel { place, title, field, range } in models.iter().cloned() {
             <Field
                 key={title.clone()}
                 model={field}

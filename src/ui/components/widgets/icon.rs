@@ -12,5 +12,5 @@ pub struct IconImageProps {
 /// A decorative icon in the color of the text.
 #[component]
 pub fn IconImage(IconImageProps { icon }: &IconImageProps) -> Html {
-    html! { <svg viewBox="0 0 240 240" aria-hidden="true"><path d={icon.path()} /></svg> }
+    html! { <svg viewBox="0 0 240 240" aria-hidden="true"><path d={icon.svg_path()} /></svg> }
 }

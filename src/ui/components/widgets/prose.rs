@@ -2,14 +2,14 @@
 
 use yew::prelude::*;
 
-use crate::model::{Family, Glyph, Kind, kind};
-use crate::player::{Action, Wordy};
+use crate::model::{Family, Glyph, KindInfo, kind};
+use crate::player::{Action, TextSpan};
 use crate::scene::family_name;
 use crate::ui::hooks::{use_language, use_session_handle};
 
 #[derive(Properties, PartialEq)]
 pub struct ProseProps {
-    pub parts: Vec<Wordy>,
+    pub parts: Vec<TextSpan>,
 }
 
 /// Lesson text. A term that names a kind of component has that kind's color and shape, and highlights it on hover.
@@ -19,12 +19,12 @@ pub fn Prose(ProseProps { parts }: &ProseProps) -> Html {
     let language = use_language();
     let (parts, lang) = language.paragraph(parts);
 
-    let render = |part: &Wordy| match part {
-        Wordy::Plain(text) => html! { <span {lang}>{ text }</span> },
-        Wordy::Term(text, term) => html! {
+    let render = |part: &TextSpan| match part {
+        TextSpan::Plain(text) => html! { <span {lang}>{ text }</span> },
+        TextSpan::Term(text, term) => html! {
             <Defined {lang} definition={language.attr(term.definition)}>{ text }</Defined>
         },
-        Wordy::Kind(text, name, family) => html! {
+        TextSpan::Kind(text, name, family) => html! {
             <b
                 {lang}
                 class={classes!("word", family_class(*family), kind(name).map(|kind| shape_class(kind.glyph)))}
@@ -82,7 +82,7 @@ pub fn family_class(family: Family) -> String {
 }
 
 /// Returns the classes that give a term a component kind's color and shape.
-pub fn kind_classes(kind: &Kind) -> Classes {
+pub fn kind_classes(kind: &KindInfo) -> Classes {
     classes!("word", family_class(kind.family), shape_class(kind.glyph))
 }
 

@@ -2,7 +2,7 @@
 
 use yew::prelude::*;
 
-use crate::sim::clock;
+use crate::sim::format_time;
 use crate::ui::hooks::{use_language, use_session};
 
 /// A progress bar, shown while a seek takes more than one frame.
@@ -10,8 +10,8 @@ use crate::ui::hooks::{use_language, use_session};
 pub fn SeekProgress() -> Html {
     let lang = use_language();
     let session = use_session();
-    let Some((fraction, destination)) = session.player().journey() else { return Html::default() };
-    let status = tr!("Replaying to {} s", clock(destination));
+    let Some((fraction, destination)) = session.player().seek_progress() else { return Html::default() };
+    let status = tr!("Replaying to {} s", format_time(destination));
 
     html! {
         <p class="journey" role="status">

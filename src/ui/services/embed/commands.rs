@@ -5,8 +5,8 @@ use std::rc::Rc;
 
 use gloo::utils::body;
 
-use crate::player::embedding::command::with_unit;
-use crate::player::{Player, Standing};
+use crate::player::embedding::command::with_default_unit;
+use crate::player::{EmbedStatus, Player};
 use crate::sim::{Micros, Time};
 use crate::ui::browser::url;
 use crate::ui::session::{Event, Session, Subscription};
@@ -51,7 +51,7 @@ impl Embed {
 
     /// Applies the query parameters that affect the run. An invalid value is logged and ignored.
     pub fn apply_query(&self) {
-        let apply = |name: &str, run: &dyn Fn(&str) -> Result<Standing, String>| {
+        let apply = |name: &str, run: &dyn Fn(&str) -> Result<EmbedStatus, String>| {
             if let Some(value) = url::query_param(name).filter(|value| !value.is_empty())
                 && let Err(error) = run(&value)
             {
@@ -60,9 +60,9 @@ impl Embed {
         };
         // The start time comes first, because going there resets the view.
         apply("t", &|time| {
-            let words = format!("at {}", with_unit(time));
-            self.execute("show", &words)?;
-            self.execute("begins", &words)
+            let link_body = format!("at {}", with_default_unit(time));
+            self.execute("show", &link_body)?;
+            self.execute("begins", &link_body)
         });
         for name in QUERY_COMMANDS {
             apply(name, &|value| self.execute(name, value));
@@ -70,7 +70,7 @@ impl Embed {
     }
 
     /// Runs a command and returns the resulting state, or an error message.
-    pub fn execute(&self, command: &str, argument: &str) -> Result<Standing, String> {
+    pub fn execute(&self, command: &str, argument: &str) -> Result<EmbedStatus, String> {
         match command {
             "own" => self.set_base_link(argument),
             "load" => {
@@ -81,7 +81,7 @@ impl Embed {
             "show" if argument.trim().is_empty() => self.rewind()?,
             "loop" => self.looping.set(argument != "0"),
             "end" if argument.is_empty() => self.end.set(None),
-            "end" => self.end.set(Some(Time(Micros::parse(&with_unit(argument))?.0))),
+            "end" => self.end.set(Some(Time(Micros::parse(&with_default_unit(argument))?.0))),
             "watch" => self.watched.set(argument != "0"),
             _ => self.forward(command, argument)?,
         }
@@ -90,8 +90,8 @@ impl Embed {
 
     /// Advances a long seek by one frame's worth of work, without drawing. Returns whether more remains.
     pub fn advance_seek(&self) -> bool {
-        let was_seeking = self.session.player().journey().is_some();
-        let is_seeking = self.session.with_player_mut(Player::hasten);
+        let was_seeking = self.session.player().seek_progress().is_some();
+        let is_seeking = self.session.with_player_mut(Player::advance_seek);
         if was_seeking && !is_seeking {
             self.session.emit(Event::Updated);
         }
@@ -126,7 +126,7 @@ impl Embed {
 
     fn forward(&self, command: &str, argument: &str) -> Result<(), String> {
         let base_link = self.base_link.borrow().clone().unwrap_or_else(url::fragment);
-        self.session.update(|player| player.asked(command, argument, &base_link))
+        self.session.update(|player| player.run_command(command, argument, &base_link))
     }
 
     fn set_base_link(&self, fragment: &str) {
@@ -147,9 +147,9 @@ impl Embed {
     }
 
     /// Returns the state, with the markers that were passed since the previous call.
-    fn take_state(&self) -> Standing {
+    fn take_state(&self) -> EmbedStatus {
         let player = self.session.player();
-        player.standing(self.reported_until.replace(player.timeline().now()))
+        player.embed_status(self.reported_until.replace(player.timeline().now()))
     }
 
     fn report(&self) {

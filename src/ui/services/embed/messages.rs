@@ -6,7 +6,7 @@ use serde::Serialize;
 use wasm_bindgen::prelude::*;
 use web_sys::MessageEvent;
 
-use crate::player::{Marked, Standing};
+use crate::player::{EmbedMark, EmbedStatus};
 use crate::ui::browser::url::parent_window;
 
 /// Every message carries this number in its `faultline` field.
@@ -44,7 +44,7 @@ impl Request {
         })
     }
 
-    pub fn reply_with_state(&self, result: Result<Standing, String>) {
+    pub fn reply_with_state(&self, result: Result<EmbedStatus, String>) {
         match &result {
             Ok(state) => self.reply(&Reply::Detail(Detail::State {
                 progress: state.into(),
@@ -113,9 +113,9 @@ pub struct Progress<'a> {
     unknown: u64,
 }
 
-impl<'a> From<&'a Standing> for Progress<'a> {
-    fn from(state: &'a Standing) -> Self {
-        let Standing { ref scenario, at, length, playing, speed, broken, unknown, .. } = *state;
+impl<'a> From<&'a EmbedStatus> for Progress<'a> {
+    fn from(state: &'a EmbedStatus) -> Self {
+        let EmbedStatus { ref scenario, at, length, playing, speed, broken, unknown, .. } = *state;
         Self { scenario, at, length, playing, speed, broken, unknown }
     }
 }
@@ -128,8 +128,8 @@ pub struct Marker<'a> {
     told: &'a str,
 }
 
-impl<'a> From<&'a Marked> for Marker<'a> {
-    fn from(Marked { at, kind, node, told }: &'a Marked) -> Self {
+impl<'a> From<&'a EmbedMark> for Marker<'a> {
+    fn from(EmbedMark { at, kind, node, told }: &'a EmbedMark) -> Self {
         Self { at: *at, kind, node, told }
     }
 }

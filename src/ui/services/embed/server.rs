@@ -12,7 +12,7 @@ use wasm_bindgen_futures::JsFuture;
 use web_sys::{ErrorEvent, MessageChannel};
 use yew::platform::spawn_local;
 
-use crate::player::Standing;
+use crate::player::EmbedStatus;
 use crate::ui::browser::crash;
 
 use super::commands::Embed;
@@ -102,7 +102,7 @@ impl Server {
     }
 }
 
-async fn reply_after_seek(embed: Rc<Embed>, request: Request, before: Standing) {
+async fn reply_after_seek(embed: Rc<Embed>, request: Request, before: EmbedStatus) {
     finish_seek(&embed).await;
     let result = embed.execute("state", "").map(|mut state| {
         state.marks.splice(0..0, before.marks);

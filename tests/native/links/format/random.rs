@@ -2,10 +2,12 @@
 
 use std::rc::Rc;
 
-use faultline::link::{self, Framing, Picked, Shown};
-use faultline::scenario::{Act, Condition, Cue, Document, Group, Layout, Lesson, Step, Task, Tree, schema};
-use faultline::sim::{Choice, Dist, LONGEST, Micros, Table, Time, Value};
-use faultline::timeline::{Cursor, Moment, OtherCourse, Stamped};
+use faultline::link::{self, CameraFraming, SelectedItem, ViewState};
+use faultline::scenario::{
+    Condition, Document, Group, Layout, Lesson, LessonStep, SimAction, Task, Tree, Trigger, schema,
+};
+use faultline::sim::{Choice, Dist, MAX_DURATION, Micros, SortedMap, Time, Value};
+use faultline::timeline::{Cursor, Moment, SavedBranch, TimedAction};
 use proptest::prelude::*;
 use proptest::test_runner::RngSeed;
 
@@ -16,7 +18,7 @@ fn text() -> impl Strategy<Value = String> {
         4 => "[a-z][a-z0-9_-]{0,12}",
         1 => "[-_.~ a-zäß京0-9]{0,12}",
         1 => any::<String>().prop_map(|text| {
-            text.chars().filter(|c| !faultline::scenario::hidden(*c)).take(link::MAX_WORD).collect()
+            text.chars().filter(|c| !faultline::scenario::is_invisible(*c)).take(link::MAX_WORD_CHARS).collect()
         }),
     ]
 }
@@ -36,94 +38,95 @@ fn value() -> impl Strategy<Value = Value> {
         any::<bool>().prop_map(Value::Flag),
         number().prop_map(Value::Number),
         text().prop_map(Value::text),
-        span().prop_map(Value::text),
+        duration().prop_map(Value::text),
         number().prop_map(|number| Value::text(format!("{number:e}"))),
         prop_oneof!["[0-9]{1,3}[._][0-9]{1,3}(s|ms|)", "true|false|1e5|-3|-|_|__|1_5s|40ms"].prop_map(Value::text),
     ]
 }
 
-fn span() -> impl Strategy<Value = Micros> {
-    prop_oneof![0..=LONGEST.0, 0u64..10_000, (0u64..10_000).prop_map(|ms| ms * 1_000)].prop_map(Micros)
+fn duration() -> impl Strategy<Value = Micros> {
+    prop_oneof![0..=MAX_DURATION.0, 0u64..10_000, (0u64..10_000).prop_map(|ms| ms * 1_000)].prop_map(Micros)
 }
 
 fn dist() -> impl Strategy<Value = Dist> {
     prop_oneof![
-        span().prop_map(Dist::Constant),
-        (span(), span()).prop_map(|(min, max)| Dist::Uniform { min, max }),
-        span().prop_map(|mean| Dist::Exponential { mean }),
-        (span(), span()).prop_map(|(median, p99)| Dist::Lognormal { median, p99 }),
-        proptest::collection::vec(span(), 0..9).prop_map(|quantiles| Dist::Empirical(quantiles.into())),
+        duration().prop_map(Dist::Constant),
+        (duration(), duration()).prop_map(|(min, max)| Dist::Uniform { min, max }),
+        duration().prop_map(|mean| Dist::Exponential { mean }),
+        (duration(), duration()).prop_map(|(median, p99)| Dist::Lognormal { median, p99 }),
+        proptest::collection::vec(duration(), 0..9).prop_map(|quantiles| Dist::Empirical(quantiles.into())),
     ]
 }
 
-fn act() -> impl Strategy<Value = Act> {
+fn action() -> impl Strategy<Value = SimAction> {
     use proptest::collection::vec;
     use proptest::option::of;
     let between = || (text(), text());
     prop_oneof![
-        (text(), proptest::option::of(text())).prop_map(|(what, name)| Act::Add { what, name }),
-        text().prop_map(|node| Act::Remove { node }),
-        (text(), any::<bool>()).prop_map(|(node, disk)| Act::Kill { node, disk }),
-        text().prop_map(|node| Act::Restart { node }),
-        text().prop_map(|node| Act::Pause { node }),
-        text().prop_map(|node| Act::Resume { node }),
-        (text(), number()).prop_map(|(node, factor)| Act::Slow { node, factor }),
-        between().prop_map(|between| Act::Wire { between }),
-        between().prop_map(|between| Act::Unwire { between }),
-        (between(), any::<bool>()).prop_map(|(between, one_way)| Act::Cut { between, one_way }),
-        (between(), any::<bool>()).prop_map(|(between, one_way)| Act::Heal { between, one_way }),
-        (between(), any::<bool>()).prop_map(|(between, one_way)| Act::Hold { between, one_way }),
-        (between(), any::<bool>()).prop_map(|(between, one_way)| Act::Release { between, one_way }),
-        link(),
-        (text(), of(span()), of(span()), of(number())).prop_map(|(node, ahead, behind, drift)| Act::Clock {
-            node,
-            ahead,
-            behind,
-            drift
-        }),
+        (text(), proptest::option::of(text())).prop_map(|(what, name)| SimAction::Add { what, name }),
+        text().prop_map(|node| SimAction::Remove { node }),
+        (text(), any::<bool>()).prop_map(|(node, disk)| SimAction::Kill { node, disk }),
+        text().prop_map(|node| SimAction::Restart { node }),
+        text().prop_map(|node| SimAction::Pause { node }),
+        text().prop_map(|node| SimAction::Resume { node }),
+        (text(), number()).prop_map(|(node, factor)| SimAction::Slow { node, factor }),
+        between().prop_map(|between| SimAction::Wire { between }),
+        between().prop_map(|between| SimAction::Unwire { between }),
+        (between(), any::<bool>()).prop_map(|(between, one_way)| SimAction::Cut { between, one_way }),
+        (between(), any::<bool>()).prop_map(|(between, one_way)| SimAction::Heal { between, one_way }),
+        (between(), any::<bool>()).prop_map(|(between, one_way)| SimAction::Hold { between, one_way }),
+        (between(), any::<bool>()).prop_map(|(between, one_way)| SimAction::Release { between, one_way }),
+        link_action(),
+        (text(), of(duration()), of(duration()), of(number()))
+            .prop_map(|(node, ahead, behind, drift)| SimAction::Clock { node, ahead, behind, drift }),
         (text(), of(dist()), any::<Option<bool>>(), any::<Option<bool>>())
-            .prop_map(|(node, latency, full, sync)| Act::Disk { node, latency, full, sync }),
-        (text(), number(), any::<bool>()).prop_map(|(node, share, spoil)| Act::Lie { node, share, spoil }),
-        (text(), any::<u32>()).prop_map(|(node, count)| Act::Cores { node, count }),
-        vec(vec("[a-z_ é][a-z0-9_-]{0,9}", 1..4), 2..4).prop_map(|sides| Act::Partition { sides }),
-        text().prop_map(|node| Act::Isolate { node }),
-        text().prop_map(|node| Act::Rejoin { node }),
-        Just(Act::HealAll {}),
-        any::<u64>().prop_map(|message| Act::Drop { message }),
-        any::<u64>().prop_map(|message| Act::Hurry { message }),
-        (any::<u64>(), span()).prop_map(|(message, by)| Act::Delay { message, by }),
-        any::<u64>().prop_map(|message| Act::Duplicate { message }),
-        (text(), text(), value()).prop_map(|(node, field, value)| Act::Set { node, field, value }),
-        (text(), value()).prop_map(|(dial, value)| Act::Dial { dial, value }),
+            .prop_map(|(node, latency, full, sync)| SimAction::Disk { node, latency, full, sync }),
+        (text(), number(), any::<bool>()).prop_map(|(node, fraction, corrupt)| SimAction::Lie {
+            node,
+            share: fraction,
+            spoil: corrupt
+        }),
+        (text(), any::<u32>()).prop_map(|(node, count)| SimAction::Cores { node, count }),
+        vec(vec("[a-z_ é][a-z0-9_-]{0,9}", 1..4), 2..4).prop_map(|sides| SimAction::Partition { sides }),
+        text().prop_map(|node| SimAction::Isolate { node }),
+        text().prop_map(|node| SimAction::Rejoin { node }),
+        Just(SimAction::HealAll {}),
+        any::<u64>().prop_map(|message| SimAction::Drop { message }),
+        any::<u64>().prop_map(|message| SimAction::Hurry { message }),
+        (any::<u64>(), duration()).prop_map(|(message, by)| SimAction::Delay { message, by }),
+        any::<u64>().prop_map(|message| SimAction::Duplicate { message }),
+        (text(), text(), value()).prop_map(|(node, field, value)| SimAction::Set { node, field, value }),
+        (text(), value()).prop_map(|(parameter, value)| SimAction::Dial { dial: parameter, value }),
     ]
 }
 
-fn link() -> impl Strategy<Value = Act> {
+fn link_action() -> impl Strategy<Value = SimAction> {
     use proptest::option::of;
-    let shares = (of(number()), of(number()), of(number()));
-    let more = (of(dist()), of(any::<u64>()), of(any::<u32>()), any::<bool>());
-    (text(), text(), of(dist()), shares, more).prop_map(|(a, b, delay, shares, more)| {
-        let ((loss, duplicate, reorder), (detour, bandwidth, queue, one_way)) = (shares, more);
-        Act::Link { between: (a, b), delay, loss, duplicate, reorder, detour, bandwidth, queue, one_way }
+    let fractions = (of(number()), of(number()), of(number()));
+    let extra = (of(dist()), of(any::<u64>()), of(any::<u32>()), any::<bool>());
+    (text(), text(), of(dist()), fractions, extra).prop_map(|(a, b, delay, fractions, extra)| {
+        let ((loss, duplicate, reorder), (detour, bandwidth, queue, one_way)) = (fractions, extra);
+        SimAction::Link { between: (a, b), delay, loss, duplicate, reorder, detour, bandwidth, queue, one_way }
     })
 }
 
-fn acts(most: usize) -> impl Strategy<Value = Vec<Stamped>> {
-    proptest::collection::vec((span(), act()), 0..most).prop_map(|mut acts| {
-        acts.sort_by_key(|(at, _)| *at);
-        acts.into_iter().map(|(at, act)| Stamped { at: Time(at.0), act }).collect()
+fn actions(max: usize) -> impl Strategy<Value = Vec<TimedAction>> {
+    proptest::collection::vec((duration(), action()), 0..max).prop_map(|mut actions| {
+        actions.sort_by_key(|(at, _)| *at);
+        actions.into_iter().map(|(at, action)| TimedAction { at: Time(at.0), act: action }).collect()
     })
 }
 
 /// Generates a scheduled action for a document with a group of clients.
-fn cue_act() -> impl Strategy<Value = Act> {
+fn scheduled_action() -> impl Strategy<Value = SimAction> {
     let node = || prop_oneof![Just("clients"), Just("client-1"), Just("client")].prop_map(str::to_owned);
-    let law = dist().prop_filter("a law", |law| law.check().is_ok());
+    let dist = dist().prop_filter("a law", |dist| dist.check().is_ok());
     prop_oneof![
-        node().prop_map(|node| Act::Kill { node, disk: true }),
-        (node(), 0.001..1000.0f64).prop_map(|(node, factor)| Act::Slow { node, factor }),
-        (node(), node(), law, 0.0..1.0f64).prop_map(|(a, b, law, loss)| Act::link(&a, &b).with(Some(law), Some(loss))),
-        (0.0..50.0f64).prop_map(|rate| Act::Set {
+        node().prop_map(|node| SimAction::Kill { node, disk: true }),
+        (node(), 0.001..1000.0f64).prop_map(|(node, factor)| SimAction::Slow { node, factor }),
+        (node(), node(), dist, 0.0..1.0f64)
+            .prop_map(|(a, b, dist, loss)| SimAction::link(&a, &b).with_delay_and_loss(Some(dist), Some(loss))),
+        (0.0..50.0f64).prop_map(|rate| SimAction::Set {
             node: "clients".to_owned(),
             field: "rate".to_owned(),
             value: Value::Number(rate)
@@ -131,18 +134,23 @@ fn cue_act() -> impl Strategy<Value = Act> {
     ]
 }
 
-fn edits() -> impl Strategy<Value = Document> {
-    let step = (text(), text(), span(), any::<bool>()).prop_map(|(title, text, after, anew)| Step {
+fn edited_documents() -> impl Strategy<Value = Document> {
+    let step = (text(), text(), duration(), any::<bool>()).prop_map(|(title, text, after, anew)| LessonStep {
         title,
         tasks: vec![Task { text: text.clone(), done: Condition::After(Time(after.0)), show: Vec::new(), anew }],
         text,
-        compare: Table::new(),
+        compare: SortedMap::new(),
     });
-    let acts = proptest::collection::vec(cue_act(), 0..4);
-    let cue = (acts, span(), text()).prop_map(|(then, at, say)| Cue { at: Some(Time(at.0)), when: None, then, say });
+    let actions = proptest::collection::vec(scheduled_action(), 0..4);
+    let trigger = (actions, duration(), text()).prop_map(|(then, at, say)| Trigger {
+        at: Some(Time(at.0)),
+        when: None,
+        then,
+        say,
+    });
     let steps = proptest::collection::vec(step, 0..3);
-    (text(), any::<u64>(), 0.001..100.0f64, 0.0..50.0f64, proptest::collection::vec(cue, 0..3), steps).prop_map(
-        |(summary, seed, speed, rate, cues, steps)| {
+    (text(), any::<u64>(), 0.001..100.0f64, 0.0..50.0f64, proptest::collection::vec(trigger, 0..3), steps).prop_map(
+        |(summary, seed, speed, rate, triggers, steps)| {
             let group = r#"{"name": "clients", "prefix": "client", "kind": "client"}"#;
             let mut group: Group = schema::read(&Tree::from_json(group).expect("JSON")).expect("a group");
             group.config.insert("rate".to_owned(), Value::Number(rate));
@@ -150,7 +158,7 @@ fn edits() -> impl Strategy<Value = Document> {
                 summary,
                 seed,
                 speed,
-                cues,
+                cues: triggers,
                 groups: vec![group],
                 lesson: (!steps.is_empty()).then_some(Lesson { steps }),
                 ..document("town")
@@ -160,53 +168,54 @@ fn edits() -> impl Strategy<Value = Document> {
 }
 
 fn moments() -> impl Strategy<Value = Moment> {
-    let documents = prop_oneof![prop_oneof![Just("town"), Just("town-hall")].prop_map(document), edits(),];
+    let documents = prop_oneof![prop_oneof![Just("town"), Just("town-hall")].prop_map(document), edited_documents(),];
     // Stay within the range that a link replays without confirmation.
-    let cursor = ((0u64..100_000_000).prop_map(Micros), proptest::option::of(0..=link::MAX_REPLAY));
-    (documents, any::<u64>(), acts(40), cursor).prop_map(|(document, seed, acts, (at, steps))| Moment {
+    let cursor = ((0u64..100_000_000).prop_map(Micros), proptest::option::of(0..=link::MAX_REPLAY_EVENTS));
+    (documents, any::<u64>(), actions(40), cursor).prop_map(|(document, seed, actions, (at, steps))| Moment {
         document: Rc::new(document),
         seed,
         settings: Vec::new(),
-        acts,
+        acts: actions,
         cursor: Cursor { at: Time(at.0), steps },
     })
 }
 
 /// Generates bookmarks and other branches that share some actions.
-fn aside() -> impl Strategy<Value = (Vec<OtherCourse>, Vec<Time>)> {
-    let course = (0u32..5, span(), acts(4));
-    let course = course.prop_map(|(shared, reached, acts)| OtherCourse { shared, reached: Time(reached.0), acts });
-    let courses = proptest::collection::vec(course, 0..3);
-    (courses, proptest::collection::vec(span().prop_map(|at| Time(at.0)), 0..4))
+fn branches_and_bookmarks() -> impl Strategy<Value = (Vec<SavedBranch>, Vec<Time>)> {
+    let branch = (0u32..5, duration(), actions(4));
+    let branch =
+        branch.prop_map(|(shared, reached, actions)| SavedBranch { shared, reached: Time(reached.0), acts: actions });
+    let branches = proptest::collection::vec(branch, 0..3);
+    (branches, proptest::collection::vec(duration().prop_map(|at| Time(at.0)), 0..4))
 }
 
 /// A branch shares at most the existing actions and continues after them. Playback to a moment starts before it.
-fn fit(shown: Shown, moment: &Moment) -> Shown {
-    let mut courses = shown.courses;
-    for course in &mut courses {
-        course.shared = course.shared.min(moment.acts.len() as u32);
-        let last = moment.acts[..course.shared as usize].last().map_or(Time::ZERO, |act| act.at);
-        course.acts.retain(|act| act.at >= last);
+fn constrain_to_moment(view_state: ViewState, moment: &Moment) -> ViewState {
+    let mut branches = view_state.courses;
+    for branch in &mut branches {
+        branch.shared = branch.shared.min(moment.acts.len() as u32);
+        let last = moment.acts[..branch.shared as usize].last().map_or(Time::ZERO, |action| action.at);
+        branch.acts.retain(|action| action.at >= last);
     }
-    Shown { courses, from: shown.from.filter(|from| *from < moment.cursor.at), ..shown }
+    ViewState { courses: branches, from: view_state.from.filter(|from| *from < moment.cursor.at), ..view_state }
 }
 
-fn shown() -> impl Strategy<Value = Shown> {
+fn view_state() -> impl Strategy<Value = ViewState> {
     let moved = proptest::collection::vec((text(), any::<(i32, i32)>()), 0..5);
-    let picked = prop_oneof![
-        text().prop_map(Picked::Node),
-        (text(), text()).prop_map(|(from, to)| Picked::Between(from, to)),
-        any::<u64>().prop_map(Picked::Message),
+    let selection = prop_oneof![
+        text().prop_map(SelectedItem::Node),
+        (text(), text()).prop_map(|(from, to)| SelectedItem::Between(from, to)),
+        any::<u64>().prop_map(SelectedItem::Message),
     ];
     let views = proptest::sample::subsequence(&link::VIEWS[..], 0..=link::MAX_VIEWS);
     let layout = proptest::option::of(proptest::sample::select(Layout::ALL));
-    let looks = (proptest::option::of(picked), views, proptest::option::of(1..u32::MAX), any::<bool>(), layout);
+    let appearance = (proptest::option::of(selection), views, proptest::option::of(1..u32::MAX), any::<bool>(), layout);
     let camera = (text(), 0.001..1_000.0f64, prop_oneof![Just((0, 0)), any::<(i32, i32)>()]);
-    let camera = proptest::option::of(camera.prop_map(|(near, zoom, off)| Framing { near, zoom, off }));
-    let more = (proptest::option::of((0u64..100_000_000).prop_map(Time)), camera, aside());
-    (any::<Option<u64>>(), proptest::option::of(0.001..100.0f64), looks, moved, more).prop_map(
-        |(digest, speed, (selection, views, step, playing, layout), moved, (from, camera, (courses, bookmarks)))| {
-            Shown {
+    let camera = proptest::option::of(camera.prop_map(|(near, zoom, off)| CameraFraming { near, zoom, off }));
+    let extra = (proptest::option::of((0u64..100_000_000).prop_map(Time)), camera, branches_and_bookmarks());
+    (any::<Option<u64>>(), proptest::option::of(0.001..100.0f64), appearance, moved, extra).prop_map(
+        |(digest, speed, (selection, views, step, playing, layout), moved, (from, camera, (branches, bookmarks)))| {
+            ViewState {
                 digest,
                 speed,
                 selection,
@@ -214,12 +223,12 @@ fn shown() -> impl Strategy<Value = Shown> {
                 step,
                 playing,
                 layout,
-                moved: Table::from_iter(moved),
+                moved: SortedMap::from_iter(moved),
                 from,
                 camera,
                 bookmarks,
-                courses,
-                ..Shown::default()
+                courses: branches,
+                ..ViewState::default()
             }
         },
     )
@@ -229,16 +238,16 @@ proptest! {
     #![proptest_config(ProptestConfig { rng_seed: RngSeed::Fixed(7), failure_persistence: None, ..Default::default() })]
 
     #[test]
-    fn what_is_written_is_read_again(moment in moments(), shown in shown()) {
-        let shown = fit(shown, &moment);
-        let link = write(&moment, &shown);
+    fn links_round_trip(moment in moments(), view_state in view_state()) {
+        let view_state = constrain_to_moment(view_state, &moment);
+        let link = write(&moment, &view_state);
         let allowed = |c: char| c.is_ascii_alphanumeric() || "-_.~".contains(c);
         prop_assert!(link.fragment.chars().all(allowed) && link.fragment.ends_with(|c: char| c.is_ascii_alphanumeric()));
         prop_assert_eq!(link.length, link.fragment.len());
         let opened = read(&link.fragment).map_err(|error| TestCaseError::fail(error.told))?;
         // Negative zero is distinct from zero.
         prop_assert_eq!(format!("{:?}", opened.moment), format!("{:?}", moment));
-        prop_assert_eq!(opened.shown, shown);
+        prop_assert_eq!(opened.shown, view_state);
         prop_assert_eq!(opened.notes, Vec::<String>::new());
         prop_assert_eq!(write(&opened.moment, &read(&link.fragment).expect("as before").shown), link);
     }
@@ -251,9 +260,9 @@ proptest! {
                 Rc::make_mut(&mut moment.document).title = "Another town".to_owned();
             }
             let numbers = numbers.iter().filter(|number| number.is_finite());
-            let acts = numbers.map(|factor| Act::Slow { node: "a".to_owned(), factor: *factor });
-            moment.acts = acts.map(|act| Stamped { at: Time(1), act }).collect();
-            let link = write(&moment, &Shown::default());
+            let actions = numbers.map(|factor| SimAction::Slow { node: "a".to_owned(), factor: *factor });
+            moment.acts = actions.map(|action| TimedAction { at: Time(1), act: action }).collect();
+            let link = write(&moment, &ViewState::default());
             let opened = read(&link.fragment).map_err(|error| TestCaseError::fail(error.told))?;
             prop_assert_eq!(format!("{:?}", opened.moment.acts), format!("{:?}", moment.acts));
         }

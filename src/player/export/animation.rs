@@ -1,0 +1,113 @@
+//! Animations: an interval of a run, drawn frame by frame. The frames do not depend on how long drawing takes.
+
+use std::ops::RangeInclusive;
+
+use crate::player::parts::{Playback, SEEK_STEPS_PER_FRAME};
+use crate::scene::DisplayList;
+use crate::sim::{Time, format_time};
+use crate::timeline::{Cursor, Moment, Timeline};
+use crate::views::ViewKind;
+
+use super::image::ImageComposer;
+
+/// The maximum number of frames in an animation. A longer one is refused.
+pub const MAX_FRAMES: u32 = 3_000;
+/// The allowed frames per second. GIF delays are in hundredths of a second, and browsers slow down faster GIFs.
+pub const FRAME_RATES: RangeInclusive<u32> = 1..=50;
+
+/// The interval and format of an animation.
+#[derive(Clone, Copy, Debug, PartialEq)]
+pub struct AnimationSpec {
+    /// The time of the first frame.
+    pub from: Time,
+    /// The end of the interval, inclusive.
+    pub to: Time,
+    /// Frames per second. Simulated time passes at the player's speed.
+    pub rate: u32,
+    /// A linked view, or `None` for the main canvas.
+    pub view: Option<ViewKind>,
+    /// The width and height in CSS pixels.
+    pub size: (f32, f32),
+}
+
+/// An animation. It replays the run on its own timeline, so the player can keep going.
+pub struct Animation {
+    spec: AnimationSpec,
+    frame_count: u32,
+    /// Simulated microseconds per frame.
+    frame_interval: f64,
+    timeline: Timeline,
+    playback: Playback,
+    composer: ImageComposer,
+    list: DisplayList,
+    /// The frame that the timeline is seeking to.
+    seek_frame: Option<u32>,
+}
+
+impl Animation {
+    pub(in crate::player) fn new(
+        spec: AnimationSpec,
+        source: &Timeline,
+        speed: f64,
+        composer: ImageComposer,
+    ) -> Result<Animation, String> {
+        if spec.to <= spec.from {
+            return Err(format!("The animation must end after its start at {} s.", format_time(spec.from)));
+        }
+        let interval = speed * 1e6 / f64::from(spec.rate.max(1));
+        // The epsilon keeps the last frame when the interval is a whole number of frames.
+        let frames = (spec.to.since(spec.from).0 as f64 / interval + 1e-6) as u64 + 1;
+        let Some(frames) = u32::try_from(frames).ok().filter(|frames| *frames <= MAX_FRAMES) else {
+            return Err(format!(
+                "The animation would have {frames} frames, and the limit is {MAX_FRAMES}. Choose a shorter interval or a \
+                 higher speed."
+            ));
+        };
+        let moment = Moment { acts: source.actions().to_vec(), ..source.moment() };
+        let timeline =
+            Timeline::from_moment(moment.document.clone(), &moment).map_err(|problem| problem.to_string())?;
+        Ok(Animation {
+            spec,
+            frame_count: frames,
+            frame_interval: interval,
+            playback: Playback::new(speed),
+            composer,
+            timeline,
+            list: DisplayList::default(),
+            seek_frame: None,
+        })
+    }
+
+    /// Returns the number of frames.
+    pub fn frames(&self) -> u32 {
+        self.frame_count
+    }
+
+    pub fn shot(&self) -> &AnimationSpec {
+        &self.spec
+    }
+
+    /// Returns a representative sample of frame indices: the first, and adjacent pairs spread over the animation.
+    pub fn samples(&self) -> Vec<u32> {
+        let pairs = (1..8).step_by(2).map(|eighth| self.frame_count * eighth / 8).filter(|first| *first > 0);
+        let pairs = pairs.filter(|first| first + 1 < self.frame_count).flat_map(|first| [first, first + 1]);
+        std::iter::once(0).chain(pairs).collect()
+    }
+
+    /// Draws a frame. Returns `None` while seeking to it, so that no call blocks for long; call it again to continue.
+    pub fn draw(&mut self, frame: u32) -> Option<&DisplayList> {
+        let at = Time(self.spec.from.0 + (f64::from(frame) * self.frame_interval) as u64);
+        let cursor = Cursor { at, steps: None };
+        if self.seek_frame != Some(frame) {
+            self.seek_frame = Some(frame);
+            self.timeline.begin_seek(cursor);
+        }
+        if !self.timeline.continue_seek(cursor, SEEK_STEPS_PER_FRAME) {
+            return None;
+        }
+        self.seek_frame = None;
+        self.composer.follow_cursor();
+        self.composer.draw(&self.timeline, &self.playback, false, &mut self.list);
+        Some(&self.list)
+    }
+}

@@ -1,0 +1,115 @@
+//! Composes an exported image or animation frame: a view, with the clock and a caption below it.
+
+use crate::player::parts::{LinkedViews, Playback, Viewport};
+use crate::player::queries::state_view;
+use crate::scene::{Anchor, ColorRole, DisplayList, Layer, Pen, Point, Target, Text, View, shorten, text_width};
+use crate::sim::format_time;
+use crate::timeline::Timeline;
+use crate::views::{self, Rect, ViewKind};
+
+/// The height of the line with the clock and the caption, in pixels.
+const FOOTER_HEIGHT: f32 = 28.0;
+/// The canvas's share of an image that also shows the state view.
+const CANVAS_SHARE: f32 = 0.52;
+
+/// Draws on copies of the player's views, so that the views on screen keep their sizes.
+pub struct ImageComposer {
+    /// `None` for the main canvas.
+    subject: Option<ViewKind>,
+    size: (f32, f32),
+    caption: String,
+    viewport: Viewport,
+    views: LinkedViews,
+    /// Chooses what the views focus on. The canvas draws no ring around it.
+    selected: Option<Target>,
+}
+
+impl ImageComposer {
+    pub fn new(
+        subject: Option<ViewKind>,
+        size: (f32, f32),
+        caption: &str,
+        viewport: &Viewport,
+        views: &LinkedViews,
+    ) -> Self {
+        let (canvas, _) = split_areas(subject, size);
+        ImageComposer {
+            subject,
+            size,
+            caption: caption.to_owned(),
+            viewport: viewport.for_export((canvas.width, canvas.height)),
+            views: views.clone(),
+            selected: viewport.view().selected,
+        }
+    }
+
+    /// Returns the size and theme to paint the picture with.
+    pub fn view(&self) -> View {
+        View { width: self.size.0, height: self.size.1, ..self.viewport.view().clone() }
+    }
+
+    pub fn follow_cursor(&mut self) {
+        self.views.follow_cursor();
+    }
+
+    /// Draws the run at its cursor. In a `is_still` picture, messages show their direction.
+    pub fn draw(&mut self, timeline: &Timeline, playback: &Playback, is_still: bool, list: &mut DisplayList) {
+        let (main, side) = split_areas(self.subject, self.size);
+        self.viewport.sync(&timeline.run().world);
+        match self.subject {
+            None | Some(ViewKind::Both) => self.viewport.draw(timeline, playback.speed(), is_still, list),
+            Some(ViewKind::State) => list.clear(),
+            Some(kind) => {
+                let canvas = View { selected: self.selected, ..self.viewport.view().clone() };
+                self.views.draw(kind, (main.width, main.height), timeline, playback, &canvas, list);
+            }
+        }
+        if let Some(area) = side {
+            clear_area(&mut list.over, area);
+            views::state(&state_view::panels(timeline, self.selected), area, None, &mut list.over, &mut Vec::new());
+        }
+        self.draw_footer(timeline, &mut list.over);
+    }
+
+    fn draw_footer(&self, timeline: &Timeline, layer: &mut Layer) {
+        let (width, height) = self.size;
+        clear_area(layer, Rect { x: 0.0, y: height - FOOTER_HEIGHT, width, height: FOOTER_HEIGHT });
+        let time = format!("t = {} s", format_time(timeline.now()));
+        let caption = shorten(&self.caption, 13.0, width - text_width(&time, 13.0) - 36.0);
+        for (x, text, color, anchor) in
+            [(12.0, caption, ColorRole::Text, Anchor::Start), (width - 12.0, time, ColorRole::Muted, Anchor::End)]
+        {
+            let at = Point::new(x, height - 9.5);
+            let text = Text { at, text, size: 13.0, weight: 400, ink: color, alpha: 255, anchor, halo: false };
+            layer.texts.extend(Some(text).filter(|text| !text.text.is_empty()));
+        }
+    }
+}
+
+/// Returns the areas of the main view and of the state view, if the subject includes it.
+fn split_areas(subject: Option<ViewKind>, (width, height): (f32, f32)) -> (Rect, Option<Rect>) {
+    let area = Rect::from_size((width, height - FOOTER_HEIGHT));
+    match subject {
+        Some(ViewKind::State) => (area, Some(area)),
+        Some(ViewKind::Both) if width >= height => {
+            let x = (width * CANVAS_SHARE).round();
+            (area.slice_x(0.0, x), Some(area.slice_x(x, width)))
+        }
+        Some(ViewKind::Both) => {
+            let y = (area.height * CANVAS_SHARE).round();
+            (Rect { height: y, ..area }, Some(Rect { y, height: area.height - y, ..area }))
+        }
+        _ => (area, None),
+    }
+}
+
+/// Hides what the canvas has drawn beyond its own area.
+fn clear_area(layer: &mut Layer, area: Rect) {
+    layer.rect(
+        Point::new(area.x, area.y),
+        (area.width, area.height),
+        0.0,
+        Some(ColorRole::Paper),
+        Some(Pen::new(ColorRole::Faint, 1.0)),
+    );
+}

@@ -1,0 +1,124 @@
+//! The small charts beside the canvas.
+
+use crate::player::Player;
+use crate::player::queries::metrics::{line_name, series, unit, units};
+use crate::scenario::{ChartLineSpec, ChartSpec, Term};
+use crate::sim::{Micros, Time, fixed};
+use crate::timeline::MarkKind;
+use crate::trace::{Metrics, Stat};
+use crate::views::to_display_unit;
+
+/// The time range of a small chart.
+pub const CHART_DURATION: Micros = Micros::secs(20);
+
+/// The caption that explains the charts' range and moving window.
+pub const CHART_CAPTION: &str = "Last 20 s, 3 s moving window";
+
+/// A small line chart.
+#[derive(Clone, Debug, PartialEq)]
+pub struct ChartModel {
+    pub title: String,
+    /// The suffix of its values, such as ` ms` or `/s`; empty for plain numbers.
+    pub unit: &'static str,
+    pub lines: Vec<ChartLine>,
+    /// The times at the left and right edges, in seconds.
+    pub span: (f64, f64),
+    /// The value at the top edge.
+    pub top: f64,
+    /// The times of faults, in seconds.
+    pub faults: Vec<f64>,
+    /// The glossary entries of the metrics that it shows.
+    pub metrics: Vec<&'static Term>,
+    /// The same lines for the pinned run, if there is one.
+    pub pinned: Vec<ChartLine>,
+}
+
+/// A line in a small chart.
+#[derive(Clone, Debug, PartialEq)]
+pub struct ChartLine {
+    /// The label, such as `p50`.
+    pub name: String,
+    /// The current value, formatted with its unit.
+    pub now: String,
+    /// Times in seconds and their values. `None` is a gap.
+    pub points: Vec<(f64, Option<f64>)>,
+}
+
+/// Returns the charts that the scenario defines.
+pub fn scenario_charts(player: &Player) -> Vec<ChartModel> {
+    let timeline = player.timeline();
+    let (metrics, frame) = (&timeline.run().metrics, ChartFrame::new(player));
+    let spec = |spec: &ChartSpec| {
+        let chart_for_unit = |unit| {
+            let lines = spec.lines.iter().filter(|line| self::unit(line) == unit);
+            let mut terms: Vec<_> = lines.clone().filter_map(|line| Term::for_metric(&line.measure)).collect();
+            terms.dedup();
+            let lines_from = |metrics| lines.clone().map(|line| chart_line(line, spec, metrics, frame.from)).collect();
+            let pinned: Vec<_> = player.pinned().map_or_else(Vec::new, |pinned| lines_from(&pinned.run().metrics));
+            let chart = frame.chart(spec.title.clone(), unit, lines_from(metrics));
+            ChartModel { metrics: terms, top: chart.top.max(y_max(&pinned)), pinned, ..chart }
+        };
+        units(spec).into_iter().map(chart_for_unit).collect::<Vec<_>>()
+    };
+    timeline.document().vitals.iter().flat_map(spec).collect()
+}
+
+/// The time range and fault markers that small charts share.
+pub struct ChartFrame {
+    pub from: Time,
+    x_range: (f64, f64),
+    faults: Vec<f64>,
+}
+
+impl ChartFrame {
+    pub fn new(player: &Player) -> ChartFrame {
+        let timeline = player.timeline();
+        let now = timeline.now();
+        let from = Time(now.0.saturating_sub(CHART_DURATION.0));
+        let right = now.0.max(CHART_DURATION.0) as f64 / 1e6;
+        let is_visible_fault =
+            |mark: &&crate::timeline::Mark| mark.kind == MarkKind::Fault && mark.at >= from && mark.at <= now;
+        let faults = timeline.marks().marks().iter().filter(is_visible_fault).map(|mark| mark.at.seconds()).collect();
+        ChartFrame { from, x_range: (right - CHART_DURATION.0 as f64 / 1e6, right), faults }
+    }
+
+    pub fn chart(&self, title: String, unit: &'static str, lines: Vec<ChartLine>) -> ChartModel {
+        let (top, faults) = (y_max(&lines), self.faults.clone());
+        ChartModel { title, unit, lines, span: self.x_range, top, faults, metrics: Vec::new(), pinned: Vec::new() }
+    }
+}
+
+fn y_max(lines: &[ChartLine]) -> f64 {
+    round_up_scale(lines.iter().flat_map(|line| &line.points).filter_map(|(_, value)| *value).fold(0.0, f64::max))
+}
+
+fn chart_line(line: &ChartLineSpec, spec: &ChartSpec, metrics: &Metrics, from: Time) -> ChartLine {
+    let points = series(line, metrics, from);
+    let last = points.iter().rev().take(2).find_map(|(_, value)| *value);
+    // Without samples a count or rate is zero, but a latency is undefined.
+    let is_counter = line.of.is_none() && matches!(line.stat, Stat::Rate | Stat::Count);
+    let last = last.or(is_counter.then_some(0.0));
+    let latest = last.map_or_else(|| "–".to_owned(), |value| format_value(value, unit(line)));
+    let points = points.into_iter().map(|(at, value)| (at.seconds(), value)).collect();
+    ChartLine { name: line_name(line, spec), now: latest, points }
+}
+
+/// Formats a value with its unit, with one decimal below 100.
+pub fn format_value(value: f64, unit: &'static str) -> String {
+    let (value, unit) = to_display_unit(value, unit);
+    format!("{}{unit}", fixed(value, if value >= 99.5 { 0 } else { 1 }))
+}
+
+/// Rounds up to 1, 2 or 5 times a power of ten, so that the scale rarely changes.
+fn round_up_scale(value: f64) -> f64 {
+    let mut power = 1.0;
+    while power < 1e12 {
+        for step in [1.0, 2.0, 5.0] {
+            if step * power >= value {
+                return step * power;
+            }
+        }
+        power *= 10.0;
+    }
+    power
+}

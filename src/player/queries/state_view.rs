@@ -1,0 +1,27 @@
+//! The state view's panels and the bottleneck, at the cursor.
+
+use crate::model::state::{self, LOG_WINDOW_DURATION, Panel, Scope};
+use crate::scene::Target;
+use crate::sim::{NodeId, Time};
+use crate::timeline::Timeline;
+
+pub fn selected_node(selected: Option<Target>) -> Option<NodeId> {
+    match selected? {
+        Target::Node(id) => Some(id),
+        Target::Link(..) | Target::Flight(_) => None,
+    }
+}
+
+pub fn panels(timeline: &Timeline, selected: Option<Target>) -> Vec<Panel> {
+    state::panels(&scope(timeline, selected))
+}
+
+/// Returns the template and utilization of the bottleneck, if the scenario is an architecture.
+pub fn bottleneck(timeline: &Timeline) -> Option<(u32, f32)> {
+    timeline.document().has_calls().then(|| crate::systems::traffic::bottleneck(&scope(timeline, None))).flatten()
+}
+
+fn scope(timeline: &Timeline, selected: Option<Target>) -> Scope<'_> {
+    let records = timeline.log().slices_since(Time(timeline.now().0.saturating_sub(LOG_WINDOW_DURATION.0)));
+    Scope::new(&timeline.run().world, records, selected_node(selected))
+}

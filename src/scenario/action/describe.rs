@@ -1,0 +1,173 @@
+//! Descriptions of actions for the log, the timeline and the transcript.
+
+use crate::model::names::Spelling;
+use crate::model::{World, kind};
+use crate::scenario::Document;
+use crate::sim::{Dist, Payload, PlainNumber, RecordId, Value};
+
+use super::SimAction;
+
+impl SimAction {
+    /// Returns every name and value in the action, all of which come from the user.
+    pub(crate) fn user_strings(&self) -> Vec<&str> {
+        match self {
+            SimAction::Add { what, name } => {
+                [Some(what), name.as_ref()].into_iter().flatten().map(String::as_str).collect()
+            }
+            SimAction::Remove { node }
+            | SimAction::Kill { node, .. }
+            | SimAction::Restart { node }
+            | SimAction::Pause { node }
+            | SimAction::Resume { node }
+            | SimAction::Slow { node, .. }
+            | SimAction::Clock { node, .. }
+            | SimAction::Disk { node, .. }
+            | SimAction::Lie { node, .. }
+            | SimAction::Cores { node, .. }
+            | SimAction::Isolate { node }
+            | SimAction::Rejoin { node } => vec![node],
+            SimAction::Partition { sides } => sides.iter().flatten().map(String::as_str).collect(),
+            SimAction::Wire { between: (a, b) }
+            | SimAction::Unwire { between: (a, b) }
+            | SimAction::Cut { between: (a, b), .. }
+            | SimAction::Heal { between: (a, b), .. }
+            | SimAction::Hold { between: (a, b), .. }
+            | SimAction::Release { between: (a, b), .. }
+            | SimAction::Link { between: (a, b), .. } => vec![a, b],
+            SimAction::HealAll {} => Vec::new(),
+            SimAction::Drop { .. }
+            | SimAction::Hurry { .. }
+            | SimAction::Delay { .. }
+            | SimAction::Duplicate { .. } => Vec::new(),
+            SimAction::Set { node, field, value } => vec![node, field, text_of(value)],
+            SimAction::Dial { dial: parameter, value } => vec![parameter, text_of(value)],
+        }
+    }
+
+    /// Returns the ID of the send record of the message that this action targets.
+    pub fn message(&self) -> Option<RecordId> {
+        match self {
+            SimAction::Drop { message }
+            | SimAction::Hurry { message }
+            | SimAction::Delay { message, .. }
+            | SimAction::Duplicate { message } => Some(RecordId(*message)),
+            _ => None,
+        }
+    }
+
+    /// Describes the target message while it is in flight, such as `Prepare to b`.
+    pub fn describe_message(&self, world: &World) -> Option<String> {
+        let in_flight = world.flight(self.message()?)?;
+        Some(tr!("{} to {}", in_flight.message.name(), world.name(in_flight.to)))
+    }
+
+    /// Returns the action with standard setting, parameter and choice names, for display.
+    pub fn with_standard_names(&self, document: &Document) -> SimAction {
+        let to_standard = |node: &str, field: &str, value: &Value| {
+            let group = document.groups.iter().find(|group| group.name == node).or_else(|| {
+                let prefix = node.rsplit_once('-')?.0;
+                document.groups.iter().find(|group| group.prefix.as_ref().unwrap_or(&group.name) == prefix)
+            });
+            Some(kind(&group?.kind)?.spell_setting(field, value, Spelling::Standard))
+        };
+        let converted = match self {
+            SimAction::Set { node, field, value } => to_standard(node, field, value)
+                .map(|(field, value)| SimAction::Set { node: node.clone(), field, value }),
+            SimAction::Dial { dial: parameter, value } => {
+                document.parameter(parameter, value).ok().and_then(|(parameter, value)| {
+                    let (_, value) = to_standard(&parameter.group, &parameter.field, &value)?;
+                    Some(SimAction::Dial { dial: document.parameter_name(parameter), value })
+                })
+            }
+            _ => None,
+        };
+        converted.unwrap_or_else(|| self.clone())
+    }
+
+    /// Describes the action for the log, such as `kill sender-1`.
+    pub fn describe(&self) -> String {
+        self.describe_with(None)
+    }
+
+    /// Like [`SimAction::describe`], with a description of the target message: `drop Prepare to b`.
+    pub fn describe_with(&self, message: Option<&str>) -> String {
+        let message_label = |number: &u64| message.map_or_else(|| format!("#{number}"), str::to_owned);
+        let direction = |one_way: &bool| if *one_way { " one way" } else { "" };
+        match self {
+            SimAction::Add { what: label, name } => tr!("add {}", name.as_ref().unwrap_or(label)),
+            SimAction::Remove { node } => tr!("remove {node}"),
+            SimAction::Kill { node, disk: false } => tr!("kill {node}"),
+            SimAction::Kill { node, disk: true } => tr!("kill {node} and erase its disk"),
+            SimAction::Restart { node } => tr!("restart {node}"),
+            SimAction::Pause { node } => tr!("pause {node}"),
+            SimAction::Resume { node } => tr!("resume {node}"),
+            SimAction::Slow { node, factor } => tr!("slow {node} ×{}", PlainNumber(*factor)),
+            SimAction::Clock { node, ahead, behind, drift } => {
+                let mut text = tr!("set the clock of {node}");
+                text.extend(ahead.map(|offset| tr!(", {offset} ahead")));
+                text.extend(behind.map(|offset| tr!(", {offset} behind")));
+                text.extend(drift.map(|drift| tr!(", drift {} ppm", PlainNumber(drift))));
+                text
+            }
+            SimAction::Disk { node, latency, full, sync } => {
+                let mut text = tr!("disk of {node}");
+                text.extend(latency.as_ref().map(|dist| tr!(", write latency {dist}")));
+                text.extend(full.map(|full| if full { ", full" } else { ", not full" }));
+                text.extend(sync.map(|sync| {
+                    if sync { ", acknowledged writes are durable" } else { ", acknowledged writes are not durable" }
+                }));
+                text
+            }
+            SimAction::Lie { node, share: 0.0, .. } => tr!("end the gray failure of {node}"),
+            SimAction::Lie { node, share: fraction, spoil: true } => {
+                tr!("make {node} corrupt {} of its work", percent(*fraction))
+            }
+            SimAction::Lie { node, share: fraction, spoil: false } => {
+                tr!("make {node} drop {} of its work", percent(*fraction))
+            }
+            SimAction::Cores { node, count } => tr!("{node}: {count} cores"),
+            SimAction::Partition { sides } => {
+                let sides: Vec<String> = sides.iter().map(|side| side.join(", ")).collect();
+                tr!("partition {}{}", sides.join(" | "), if sides.len() == 1 { " | all others" } else { "" })
+            }
+            SimAction::Isolate { node } => tr!("isolate {node}"),
+            SimAction::Rejoin { node } => tr!("rejoin {node}"),
+            SimAction::HealAll {} => "heal all links".to_owned(),
+            SimAction::Wire { between: (a, b) } => tr!("connect {a} to {b}"),
+            SimAction::Unwire { between: (a, b) } => tr!("disconnect {a} from {b}"),
+            SimAction::Cut { between: (a, b), one_way } => tr!("cut {a} from {b}{}", direction(one_way)),
+            SimAction::Heal { between: (a, b), one_way } => tr!("heal {a} to {b}{}", direction(one_way)),
+            SimAction::Hold { between: (a, b), one_way } => tr!("hold {a} to {b}{}", direction(one_way)),
+            SimAction::Release { between: (a, b), one_way } => tr!("release {a} to {b}{}", direction(one_way)),
+            SimAction::Link { between: (a, b), delay, loss, duplicate, reorder, detour, bandwidth, queue, one_way } => {
+                let mut text = tr!("link {a} to {b}{}", direction(one_way));
+                let mut append = |label: &str, value: Option<String>| {
+                    text.extend(value.map(|value| tr!(", {label} {value}")));
+                };
+                let fraction = |fraction: &Option<f64>| fraction.map(|fraction| PlainNumber(fraction).to_string());
+                append("delay", delay.as_ref().map(Dist::to_string));
+                append("loss", fraction(loss));
+                append("duplicate", fraction(duplicate));
+                append("reorder", fraction(reorder));
+                append("reorder delay", detour.as_ref().map(Dist::to_string));
+                append("bandwidth", bandwidth.map(|bytes| bytes.to_string()));
+                append("queue", queue.map(|bytes| bytes.to_string()));
+                text
+            }
+            SimAction::Drop { message } => tr!("drop {}", message_label(message)),
+            SimAction::Hurry { message } => tr!("deliver {} now", message_label(message)),
+            SimAction::Delay { message, by } => tr!("delay {} by {by}", message_label(message)),
+            SimAction::Duplicate { message } => tr!("duplicate {}", message_label(message)),
+            SimAction::Set { node, field, value } => tr!("set {field} of {node} to {value}"),
+            SimAction::Dial { dial: parameter, value } => tr!("set {parameter} to {value}"),
+        }
+    }
+}
+
+fn percent(fraction: f64) -> String {
+    format!("{}%", crate::sim::fixed(fraction * 100.0, 1).trim_end_matches(".0"))
+}
+
+fn text_of(value: &Value) -> &str {
+    if let Value::Text(text) = value { text } else { "" }
+}

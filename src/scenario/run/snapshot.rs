@@ -1,0 +1,77 @@
+//! Clones and compact snapshots of a run, and their memory use.
+
+use crate::model::World;
+use crate::sim::MemoryUsage;
+
+use super::Run;
+
+/// The estimated bytes of a clone, excluding its world, metrics and checks, and of each watched condition. Both were
+/// measured, and `tests/memory.rs` checks them.
+const BASE_BYTES: usize = if cfg!(target_pointer_width = "32") { 1_500 } else { 4_000 };
+const BYTES_PER_WATCHER: usize = 200;
+
+impl Clone for Run {
+    fn clone(&self) -> Run {
+        self.clone_with_world(self.world.clone())
+    }
+}
+
+impl Run {
+    /// Clones everything but the world, which the caller supplies.
+    fn clone_with_world(&self, world: World) -> Run {
+        Run {
+            world,
+            metrics: self.metrics.clone(),
+            document: self.document.clone(),
+            schedule: self.schedule.clone(),
+            next_schedule_index: self.next_schedule_index,
+            plans: self.plans.clone(),
+            pending_triggers: self.pending_triggers.clone(),
+            ready_triggers: Vec::new(),
+            next_poll_at: self.next_poll_at,
+            fired_triggers: self.fired_triggers.clone(),
+            overrides: self.overrides.clone(),
+            tasks: self.tasks.clone(),
+            open_step: self.open_step.clone(),
+            watched_kinds: self.watched_kinds,
+            checks: self.checks.clone(),
+            unobserved: self.unobserved.clone(),
+            skipped: self.skipped.clone(),
+            next_check_at: self.next_check_at,
+            next_scheduled_at: self.next_scheduled_at,
+            violations: self.violations.clone(),
+            violation_count: self.violation_count,
+            last_violations: self.last_violations.clone(),
+            steps: self.steps,
+            new_records: Vec::new(),
+            new_violations: Vec::new(),
+        }
+    }
+
+    /// Returns a compact snapshot. It cannot be stepped until [`Run::restore`] restores it.
+    pub fn snapshot(&mut self) -> Run {
+        let world = self.world.snapshot();
+        let mut copy = self.clone_with_world(world);
+        copy.metrics.compress();
+        copy
+    }
+    /// Restores a runnable copy from a snapshot.
+    pub fn restore(&self) -> Run {
+        let mut copy = self.clone();
+        copy.world.decompress();
+        copy.metrics.decompress();
+        copy
+    }
+    /// Returns a conservative estimate of a clone's size in bytes, including the parts it may share with other clones.
+    pub fn estimated_size(&self) -> MemoryUsage {
+        let mut size = MemoryUsage::default();
+        let tasks = self.tasks.iter().chain(self.open_step.as_ref().map(|open_step| &open_step.tasks));
+        let watchers = self.pending_triggers.len() + tasks.map(|tasks| tasks.watchers.len()).sum::<usize>();
+        size.add_exclusive(BASE_BYTES + watchers * BYTES_PER_WATCHER);
+        self.world.add_memory_usage(&mut size);
+        self.metrics.add_memory_usage(&mut size);
+        self.checks.iter().for_each(|check| check.estimate_size(&mut size));
+        size.finish();
+        size
+    }
+}

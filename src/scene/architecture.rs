@@ -1,0 +1,88 @@
+//! What an architecture adds to the canvas: arrowheads, the bottleneck, and the handles from which arrows are dragged.
+
+use crate::model::kind;
+use crate::model::state::format_percent;
+use crate::sim::NodeId;
+use crate::systems::traffic::{SATURATION_THRESHOLD, can_call, has_call};
+
+use super::display_list::{Dash, DisplayList, Layer, Pen, Point, Target, Text};
+use super::ground::stroke_path;
+use super::path::Scene;
+use super::placer::TextPlacer;
+use super::theme::ColorRole;
+
+const HANDLE_RADIUS: f32 = 8.0;
+
+/// Draws the links that are calls as arrows.
+pub(super) fn draw_call_arrows(scene: &Scene, layer: &mut Layer) {
+    let world = scene.world;
+    for (id, node) in world.nodes().filter(|_| scene.detailed) {
+        let is_called =
+            |to: &NodeId| world.node(*to).is_some_and(|to| has_call(world.templates(), node.template, to.template));
+        for path in node.links.iter().map(|link| link.to).filter(is_called).filter_map(|to| scene.path(id, to)) {
+            // Queues and names surround the nodes, so the arrowhead is drawn along the line.
+            let (tip, dx, dy) = path.at(0.68);
+            let base = tip.offset(dx, dy, -8.0);
+            layer.polygon([tip, base.offset(-dy, dx, 4.0), base.offset(dy, -dx, 4.0)], Some(ColorRole::Line), None);
+        }
+    }
+}
+
+/// Highlights every link of the selected arrow, because its settings apply to all of them.
+pub(super) fn draw_selected_arrow(scene: &Scene, layer: &mut Layer) {
+    let Some(Target::Link(a, b)) = scene.view.selected.filter(|_| scene.view.designing && scene.detailed) else {
+        return;
+    };
+    let group = |id| scene.world.node(id).map_or(&[][..], |node| scene.world.members(node.template as usize));
+    for path in group(a).iter().flat_map(|from| group(b).iter().filter_map(|to| scene.path(*from, *to))) {
+        stroke_path(layer, &path, Pen::new(ColorRole::Focus, 2.0));
+    }
+}
+
+/// Rings the nodes of the bottleneck, and labels one of them.
+pub(super) fn draw_bottleneck(scene: &Scene, placer: &mut TextPlacer, layer: &mut Layer) {
+    let Some((template, utilization)) = scene.view.bottleneck.filter(|_| scene.detailed) else { return };
+    let is_saturated = utilization >= SATURATION_THRESHOLD;
+    let (ring_color, color) =
+        if is_saturated { (ColorRole::Warn, ColorRole::WarnText) } else { (ColorRole::Line, ColorRole::Muted) };
+    let utilization = format_percent(utilization);
+    let text = if is_saturated { tr!("bottleneck {utilization}") } else { tr!("busiest {utilization}") };
+    let mut is_labeled = false;
+    for sprite in scene.world.members(template as usize).iter().filter_map(|id| scene.sprite(*id)) {
+        let radius = scene.radius(sprite) + 5.0;
+        layer.circle(
+            sprite.at,
+            radius,
+            None,
+            Some(Pen::new(ring_color, if is_saturated { 2.5 } else { 1.25 }).dash(Dash::Dashed)),
+        );
+        let label = Text { weight: 600, ..Text::label(sprite.at, text.clone(), color) };
+        is_labeled = is_labeled || placer.place_near(layer, radius + 2.0, &label);
+    }
+}
+
+/// Draws one handle for each group that can call another.
+pub(super) fn draw_handles(scene: &Scene, list: &mut DisplayList) {
+    list.handles.clear();
+    let templates = scene.world.templates().iter().enumerate().filter(|_| scene.view.designing);
+    for (index, _) in templates.filter(|(_, template)| kind(template.kind).is_some_and(can_call)) {
+        let members = scene.world.members(index);
+        let Some((id, sprite)) = members.get(members.len() / 2).and_then(|id| Some((*id, scene.sprite(*id)?))) else {
+            continue;
+        };
+        let at = sprite.at.offset(1.0, 0.0, scene.half_size(sprite).0 + HANDLE_RADIUS - 1.0);
+        let pen = Pen::new(ColorRole::Focus, 1.5);
+        list.over.circle(at, HANDLE_RADIUS, Some(ColorRole::Paper), Some(pen));
+        list.over.line(at.offset(-4.0, 0.0, 1.0), at.offset(4.0, 0.0, 1.0), pen);
+        list.over.polyline([(0.5, -3.5), (4.0, 0.0), (0.5, 3.5)].map(|(dx, dy)| at.offset(dx, dy, 1.0)), pen);
+        list.handles.push((id, at));
+    }
+}
+
+impl DisplayList {
+    /// Returns the node whose arrow handle is at a point.
+    pub fn handle_at(&self, at: Point, touch: bool) -> Option<NodeId> {
+        let hit_radius = HANDLE_RADIUS + if touch { 6.0 } else { 2.0 };
+        self.handles.iter().find(|(_, center)| center.distance(at) <= hit_radius).map(|(id, _)| *id)
+    }
+}

@@ -1,0 +1,233 @@
+//! Messages in flight and recently lost messages.
+
+use std::borrow::Cow;
+
+use crate::model::names::Vocabulary;
+use crate::model::{Message, MessageRole};
+use crate::sim::{DropReason, InFlightMessage, NodeId, SortedMap, Status, Time};
+
+use super::display_list::{DisplayList, Dot, Mark, Pen, Point, Target, Text};
+use super::flows::TrafficMatrix;
+use super::ground::stroke_path;
+use super::labels::shorten;
+use super::path::Scene;
+use super::placer::TextPlacer;
+use super::theme::ColorRole;
+use super::view::LostMessage;
+
+/// With more messages in flight than this, dots are small and undecorated.
+const DENSE_THRESHOLD: usize = 600;
+/// Below this node scale, dense traffic moves in straight lines between node centers.
+const MIN_CURVED_SCALE: f32 = 0.42;
+/// The maximum number of lost messages that are labeled with the reason.
+const MAX_LOSS_LABELS: usize = 6;
+/// The minimum radius of a dot, in pixels.
+const MIN_RADIUS: f32 = 1.5;
+/// How far to the right of its link a message travels, in pixels, so that opposite directions do not collide.
+const LANE_OFFSET: f32 = 3.4;
+/// The maximum length of a dot's tail, in pixels.
+const MAX_TAIL_LENGTH: f32 = 20.0;
+/// The spacing of held messages.
+const HELD_SPACING: f32 = 11.0;
+/// The minimum zoom at which marks are drawn during playback.
+const MIN_MARK_ZOOM: f32 = 1.3;
+
+/// During playback, messages are labeled if there are at most this many besides heartbeats.
+const SPARSE_THRESHOLD: usize = 6;
+const MAX_LABELS: usize = 6;
+/// Links brighten under their messages if there are at most this many messages.
+const MAX_HIGHLIGHTED: usize = 80;
+
+/// Returns a message's progress, from 0 when it is sent to 1 when it is due.
+pub(super) fn progress(now: Time, sent: Time, due: Time) -> f32 {
+    let (elapsed, total) = (now.since(sent).0, due.since(sent).0);
+    if total == 0 { 1.0 } else { (elapsed as f32 / total as f32).min(1.0) }
+}
+
+pub(super) fn draw(scene: &Scene, traffic: Option<&TrafficMatrix>, list: &mut DisplayList) {
+    list.dots.clear();
+    if scene.collapsed.is_some() {
+        return;
+    }
+    let (world, view) = (scene.world, scene.view);
+    let is_dense = world.in_flight() > DENSE_THRESHOLD;
+    let is_static = view.paused || view.reduced_motion;
+    let size = scene.scale.clamp(0.45, 1.3);
+    let mut held_offsets: SortedMap<(NodeId, NodeId), f32> = SortedMap::new();
+    if is_dense && scene.scale < MIN_CURVED_SCALE {
+        return draw_dense(scene, list);
+    }
+    let mut highlighted: Vec<(NodeId, NodeId)> = Vec::new();
+    let focused = [view.hovered, view.selected];
+    for flight in world.flights() {
+        if traffic.is_some() && list.flow_links.binary_search(&(flight.from, flight.to)).is_ok() {
+            // Within a flow, only a hovered or selected message gets its own dot.
+            if flight.held || !focused.contains(&Some(Target::Flight(flight.record))) {
+                continue;
+            }
+        }
+        let Some(path) = scene.path(flight.from, flight.to) else { continue };
+        let mut t = progress(world.now(), flight.sent, flight.due);
+        let length = path.length();
+        if flight.held {
+            // Held messages line up in front of the gate.
+            let offset = held_offsets.or_insert_with((flight.from, flight.to), || 24.0 * scene.scale);
+            t = (1.0 - *offset / length.max(1.0)).max(0.0);
+            *offset += HELD_SPACING * size;
+        }
+        let (on_path, dx, dy) = path.at(t);
+        let at = on_path.offset(-dy, dx, LANE_OFFSET * size);
+        if !scene.is_visible(at, 12.0) {
+            continue;
+        }
+        let form = flight.message.form();
+        let link = (flight.from.min(flight.to), flight.from.max(flight.to));
+        if world.in_flight() <= MAX_HIGHLIGHTED && form != MessageRole::Beat && !highlighted.contains(&link) {
+            highlighted.push(link);
+            stroke_path(&mut list.live, &path, Pen::new(ColorRole::Family(flight.message.family()), 1.5).alpha(110));
+        }
+        let radius = size
+            * match form {
+                MessageRole::Request => 5.0,
+                MessageRole::Reply | MessageRole::Accept | MessageRole::Refuse => 4.6,
+                MessageRole::Beat => 3.0,
+            };
+        let mark = match form {
+            MessageRole::Accept => Mark::Plus,
+            MessageRole::Refuse => Mark::Minus,
+            MessageRole::Request | MessageRole::Reply | MessageRole::Beat => Mark::None,
+        };
+        let shows_mark = !is_dense && (view.paused || view.camera.zoom >= MIN_MARK_ZOOM);
+        let hides_tail = is_dense || flight.held || is_static || form == MessageRole::Beat;
+        list.dots.push(Dot {
+            x: at.x,
+            y: at.y,
+            dx,
+            dy,
+            radius: if is_dense { radius * 0.55 } else { radius }.max(MIN_RADIUS),
+            tail: if hides_tail { 0.0 } else { (t * length).min(MAX_TAIL_LENGTH * size) },
+            ink: ColorRole::Family(flight.message.family()),
+            hollow: flight.held || matches!(form, MessageRole::Reply | MessageRole::Accept | MessageRole::Refuse),
+            arrow: is_static && !is_dense && !flight.held,
+            mark: if shows_mark { mark } else { Mark::None },
+            record: flight.record,
+        });
+    }
+}
+
+/// Draws thousands of messages among nodes that are only points.
+fn draw_dense(scene: &Scene, list: &mut DisplayList) {
+    list.dots.extend(scene.world.flights().filter_map(|flight| minimal_dot(scene, flight)));
+}
+
+/// Returns a minimal dot on the straight line between node centers, if it is visible.
+fn minimal_dot(scene: &Scene, flight: &InFlightMessage<Message>) -> Option<Dot> {
+    let (a, b) = (scene.sprite(flight.from)?, scene.sprite(flight.to)?);
+    let at = a.at.mix(b.at, progress(scene.world.now(), flight.sent, flight.due));
+    let form = flight.message.form();
+    let dot = Dot {
+        x: at.x,
+        y: at.y,
+        dx: 1.0,
+        dy: 0.0,
+        radius: MIN_RADIUS,
+        tail: 0.0,
+        ink: ColorRole::Family(flight.message.family()),
+        hollow: flight.held || matches!(form, MessageRole::Reply | MessageRole::Accept | MessageRole::Refuse),
+        arrow: false,
+        mark: Mark::None,
+        record: flight.record,
+    };
+    scene.is_visible(at, 2.0).then_some(dot)
+}
+
+/// Draws a ring around each retransmitted message.
+pub(super) fn draw_retransmissions(scene: &Scene, list: &mut DisplayList) {
+    for dot in list.dots.iter().filter(|dot| scene.view.again.contains(&dot.record)) {
+        let gap = 3.0 * scene.scale.clamp(0.45, 1.3);
+        list.live.circle(Point::new(dot.x, dot.y), dot.radius + gap, None, Some(Pen::new(dot.ink, 1.2)));
+    }
+}
+
+/// Draws a fading cross where each message was lost.
+pub(super) fn draw_losses(scene: &Scene, placer: &mut TextPlacer, list: &mut DisplayList) {
+    let (mut labeled, mut marked): (Vec<NodeId>, Vec<NodeId>) = Default::default();
+    // Only the latest loss per receiver is labeled, because the labels would overlap.
+    for loss in scene.view.recent.iter().rev().filter(|loss| loss.age < 1.0) {
+        let Some(path) = scene.path(loss.from, loss.to) else { continue };
+        let (on_path, dx, dy) = path.at(loss.progress.clamp(0.0, 1.0));
+        let size = scene.scale.clamp(0.45, 1.3);
+        let at = on_path.offset(-dy, dx, LANE_OFFSET * size);
+        if !scene.is_visible(at, 20.0) {
+            continue;
+        }
+        // One cross stands for all the messages that reach a node that is down.
+        if loss.why == DropReason::Down && scene.detailed {
+            if marked.contains(&loss.to) {
+                continue;
+            }
+            marked.push(loss.to);
+        }
+        let age = loss.age.max(0.0);
+        // Opaque while the ring expands, then fading.
+        let alpha = (255.0 * (1.0 - (age - 0.35).max(0.0) / 0.65)) as u8;
+        if age < 0.5 && !scene.view.reduced_motion {
+            let ring = Pen::new(ColorRole::Family(loss.family), 1.5).alpha((200.0 * (1.0 - age * 2.0)) as u8);
+            list.live.circle(at, (5.0 + 18.0 * age) * size, None, Some(ring));
+        }
+        list.live.cross(at, 4.6 * size, Pen::new(ColorRole::Warn, 2.0).alpha(alpha));
+        // No label is needed if the receiver's badge, its status or a partition line already shows the reason.
+        let is_down =
+            loss.why == DropReason::Down && scene.world.node(loss.to).is_some_and(|node| node.status != Status::Up);
+        let is_partitioned = loss.why == DropReason::Cut && !list.boundary.is_empty();
+        if scene.detailed
+            && !is_down
+            && !is_partitioned
+            && receiver_drop_label(loss).is_none()
+            && labeled.len() < MAX_LOSS_LABELS
+            && !labeled.contains(&loss.to)
+        {
+            labeled.push(loss.to);
+            let reason = Vocabulary::Metric.standard(loss.why.label());
+            placer.place_near(&mut list.live, 8.0, &Text { alpha, ..Text::label(at, &*reason, ColorRole::WarnText) });
+        }
+    }
+}
+
+/// Labels messages with their name and first fields, when paused or when there are few.
+pub(super) fn label_messages(scene: &Scene, placer: &mut TextPlacer, list: &mut DisplayList) {
+    if !scene.detailed || list.dots.len() > MAX_HIGHLIGHTED {
+        return;
+    }
+    let flights = list.dots.iter().filter_map(|dot| Some((dot, scene.world.flight(dot.record)?)));
+    let (heartbeats, others): (Vec<_>, Vec<_>) =
+        flights.partition(|(_, flight)| flight.message.form() == MessageRole::Beat);
+    if !scene.view.paused && others.len() > SPARSE_THRESHOLD {
+        return;
+    }
+    for dot in &list.dots {
+        let at = Point::new(dot.x, dot.y);
+        placer.reserve(at.offset(-1.0, -1.0, dot.radius), at.offset(1.0, 1.0, dot.radius));
+    }
+    // Of a broadcast, one copy is labeled.
+    let mut labeled = Vec::new();
+    for (dot, flight) in others.iter().chain(heartbeats.iter().filter(|_| scene.view.paused && others.is_empty())) {
+        let name = crate::sim::Payload::name(&flight.message);
+        if labeled.len() >= MAX_LABELS || labeled.contains(&(flight.from, name)) {
+            continue;
+        }
+        let summary = scene.world.expand_names(&flight.message.summary());
+        let first = summary.split([',', ':', ';', '·', '"', '“']).next().unwrap_or_default();
+        let field: Vec<&str> = first.split(' ').take(2).filter(|word| *word != "number").collect();
+        let texts = [shorten(tr!("{name} {}", field.join(" ")).trim_end(), 10.5, 170.0), name.to_owned()];
+        let label = |text| Text::label(Point::new(dot.x, dot.y), text, ColorRole::FamilyText(flight.message.family()));
+        if texts.into_iter().any(|text| placer.place_near(&mut list.live, dot.radius + 4.0, &label(text))) {
+            labeled.push((flight.from, name));
+        }
+    }
+}
+
+/// Returns the text of the receiver's badge if the receiver, not the network, dropped the message.
+pub(super) fn receiver_drop_label(loss: &LostMessage) -> Option<Cow<'static, str>> {
+    matches!(loss.why, DropReason::Full | DropReason::Died).then(|| Vocabulary::Metric.standard(loss.why.label()))
+}

@@ -1,0 +1,269 @@
+//! A load balancer: forwards each request to one backend and relays the response.
+//!
+//! All requests pass through it, so it knows how many are in flight to each backend. It detects slow or dead backends
+//! only through timeouts, if configured. It can also limit the rate with a token bucket, and hold back requests for
+//! which no backend has capacity.
+
+use crate::common::balancing::{BalancingConfig, BalancingPolicy};
+use crate::common::request::{self, Message as Request, RequestMeta};
+use crate::common::ring::{HashRing, remainders_moved};
+use crate::common::rpc::{self, CallOutcome, CallPolicy, RpcClient, RpcConfig};
+use crate::common::token_bucket::TokenBucket;
+use crate::model::names::choice_name;
+use crate::model::{ComponentKind, Family, Glyph, Message, Metric};
+use crate::sim::{Appearance, Component, Context, Machine, NodeId, PortAdapter, SkipIfDefault, SortedMap, Work};
+use crate::systems::scaling::protocol::Message as Scaling;
+
+crate::config! {
+    /// The settings of a load balancer.
+    pub struct LoadBalancerConfig {
+        /// The policy that selects a server for each request.
+        choice: BalancingPolicy = BalancingPolicy::RoundRobin, in 0, 0, "";
+        later:
+        /// The average number of requests admitted per second (token bucket). The rest are refused; 0 for no limit.
+        limit: f64 = 0.0, in 0.0, 1000000.0, "1/s";
+        /// The size of the token bucket: the largest burst of requests that `rate_limit` admits.
+        burst: u32 = 10, in 1, 1000000, "";
+        /// Whether to wait until a server reports that it is ready. Otherwise, starting servers also receive requests.
+        announced: bool = false, in 0, 0, "";
+    }
+    with choosing: BalancingConfig;
+    with calling: RpcConfig;
+}
+
+#[derive(Clone, Debug, PartialEq, Eq, Hash)]
+pub enum Timer {
+    /// A timer of a call to a backend.
+    Call(rpc::Timer),
+}
+
+#[derive(Clone, Debug, Default, Hash)]
+pub struct LoadBalancer {
+    pub(super) calls: RpcClient,
+    /// The sender and attempt ID of each request in flight, by call ID.
+    in_flight: SortedMap<u64, (NodeId, u64)>,
+    last_call_id: u64,
+    refused: u64,
+    bucket: SkipIfDefault<Option<TokenBucket>>,
+    /// The servers that have announced that they are ready.
+    ready: SkipIfDefault<Vec<NodeId>>,
+    draining: SkipIfDefault<Vec<NodeId>>,
+}
+
+fn port<'c, 'a>(
+    cx: &'c mut Context<'a, LoadBalancer>,
+) -> PortAdapter<'c, 'a, LoadBalancer, request::Message, rpc::Timer, ()> {
+    PortAdapter { cx, message: Message::Request, timer: Timer::Call, write: |()| () }
+}
+
+fn call_policy(config: &LoadBalancerConfig) -> CallPolicy<'_> {
+    CallPolicy::new(config.choice, &config.choosing, &config.calling)
+}
+
+impl LoadBalancer {
+    /// Refreshes the set of backends. Under a hashing policy, also records the fraction of keys that move and, on a
+    /// ring, each server's share, both in parts per billion.
+    fn refresh_backends(&mut self, cx: &mut Context<Self>) {
+        let config = cx.config();
+        let chooser = &mut self.calls.chooser;
+        let old_ring: HashRing = chooser.ring().clone();
+        let (ready, draining) = (&self.ready.0, &self.draining.0);
+        let is_eligible = |id: &NodeId| (!config.announced || ready.contains(id)) && !draining.contains(id);
+        let is_modulo = config.choice == BalancingPolicy::Remainder;
+        let old: Vec<NodeId> = if is_modulo { chooser.servers().collect() } else { Vec::new() };
+        let changed = chooser.set_servers(super::backends(cx).filter(is_eligible));
+        if changed && !old.is_empty() {
+            let new: Vec<NodeId> = chooser.servers().collect();
+            let (moved, moved_between_survivors) = remainders_moved(&old, &new);
+            cx.measure("keys moved", moved);
+            cx.measure("keys moved between those that stay", moved_between_survivors);
+        }
+        if config.choice != BalancingPolicy::ConsistentHash || !chooser.ensure_ring(config.choosing.virtual_nodes) {
+            return;
+        }
+        let servers: Vec<NodeId> = chooser.servers().collect();
+        for share in chooser.ring().shares(&servers) {
+            cx.measure("ring share", share);
+        }
+        if changed && old_ring != HashRing::default() {
+            let (moved, moved_between_survivors) = chooser.ring().moved_from(&old_ring);
+            cx.measure("keys moved", moved);
+            cx.measure("keys moved between those that stay", moved_between_survivors);
+        }
+    }
+
+    fn on_scaling(&mut self, cx: &mut Context<Self>, from: NodeId, message: Scaling) {
+        match message {
+            Scaling::Ready => {
+                let is_linked = |id: &NodeId| cx.peers().iter().any(|peer| peer.id == *id);
+                self.ready.0.retain(is_linked);
+                if !self.ready.0.contains(&from) {
+                    self.ready.0.push(from);
+                }
+                self.refresh_backends(cx);
+            }
+            Scaling::Ask { draining } => {
+                self.draining.0 = draining.to_vec();
+                self.refresh_backends(cx);
+                let idle = draining.iter().copied().filter(|server| self.calls.in_flight_to(*server) == 0);
+                let load = Scaling::Load { under_way: self.in_flight.len() as u32, idle: idle.collect() };
+                cx.send(from, load.into());
+            }
+            Scaling::Hello | Scaling::Load { .. } | Scaling::Leave | Scaling::Gone => {}
+        }
+    }
+
+    /// Returns whether the rate limit admits another request, and takes a token if so.
+    fn try_admit(&mut self, cx: &Context<Self>) -> bool {
+        let config = cx.config();
+        if config.limit == 0.0 {
+            self.bucket.0 = None;
+            return true;
+        }
+        let burst = u64::from(config.burst);
+        let bucket = self.bucket.0.get_or_insert_with(|| TokenBucket::full(burst, cx.now()));
+        bucket.refill(cx.now(), (config.limit * 1000.0 + 0.5) as u64, burst * 1000);
+        bucket.take()
+    }
+
+    fn forward_request(&mut self, cx: &mut Context<Self>, from: NodeId, attempt: u64, info: RequestMeta) {
+        if !self.try_admit(cx) {
+            cx.measure("limited", 1);
+            return self.refuse(cx, from, attempt);
+        }
+        self.last_call_id += 1;
+        self.in_flight.insert(self.last_call_id, (from, attempt));
+        let policy = call_policy(cx.config());
+        let outcome = self.calls.start(&mut port(cx), &policy, self.last_call_id, info, None);
+        self.handle_outcome(cx, outcome);
+    }
+
+    /// Cancels a request that its sender no longer waits for.
+    fn cancel_request(&mut self, cx: &mut Context<Self>, from: NodeId, attempt: u64) {
+        cx.abandon(from, attempt);
+        let call_id = self.in_flight.iter().find(|(_, origin)| **origin == (from, attempt)).map(|(id, _)| *id);
+        if let Some(id) = call_id {
+            self.in_flight.remove(&id);
+            let policy = call_policy(cx.config());
+            self.calls.give_up(&mut port(cx), &policy, id);
+        }
+    }
+
+    fn refuse(&mut self, cx: &mut Context<Self>, to: NodeId, attempt: u64) {
+        self.refused += 1;
+        cx.send(to, Request::Refused { attempt }.into());
+    }
+
+    fn handle_outcome(&mut self, cx: &mut Context<Self>, outcome: CallOutcome) {
+        let (id, succeeded) = match outcome {
+            CallOutcome::Nothing | CallOutcome::Late | CallOutcome::Begun(_) => return,
+            CallOutcome::Retried => return cx.measure("retries", 1),
+            CallOutcome::Hedged => return cx.measure("hedges", 1),
+            CallOutcome::Answered(id) => (id, true),
+            CallOutcome::Refused(id) | CallOutcome::Expired(id) => (id, false),
+        };
+        let Some((from, attempt)) = self.in_flight.remove(&id) else { return };
+        match succeeded {
+            true => cx.send(from, Request::Response { attempt }.into()),
+            false => self.refuse(cx, from, attempt),
+        }
+    }
+}
+
+impl Component for LoadBalancer {
+    type Message = Message;
+    type Config = LoadBalancerConfig;
+    type Disk = ();
+    type Timer = Timer;
+
+    fn boot(cx: &mut Context<Self>, (): &()) -> Self {
+        let mut balancer = LoadBalancer::default();
+        balancer.refresh_backends(cx);
+        if cx.config().announced {
+            for server in super::backends(cx) {
+                cx.send(server, Scaling::Hello.into());
+            }
+        }
+        balancer
+    }
+
+    fn on_message(&mut self, cx: &mut Context<Self>, from: NodeId, message: Message) {
+        self.refresh_backends(cx);
+        let response = match message {
+            Message::Request(Request::Request { attempt, about: info }) => {
+                return self.forward_request(cx, from, attempt, info);
+            }
+            Message::Request(Request::Cancel { attempt }) => return self.cancel_request(cx, from, attempt),
+            Message::Request(Request::Weight { weight }) => return self.calls.chooser.set_weight(from, weight),
+            Message::Scaling(message) => return self.on_scaling(cx, from, message),
+            Message::Request(response) => response,
+            other => return crate::common::log_unexpected_message(cx, from, &other),
+        };
+        let policy = call_policy(cx.config());
+        let outcome = self.calls.on_message(&mut port(cx), &policy, &response);
+        self.handle_outcome(cx, outcome);
+    }
+
+    fn on_timer(&mut self, cx: &mut Context<Self>, Timer::Call(timer): Timer) {
+        self.refresh_backends(cx);
+        let policy = call_policy(cx.config());
+        let outcome = self.calls.on_timer(&mut port(cx), &policy, timer);
+        self.handle_outcome(cx, outcome);
+    }
+
+    fn on_full(&mut self, cx: &mut Context<Self>, from: NodeId, message: &Message) {
+        if let Message::Request(Request::Request { attempt, .. }) = message {
+            self.refuse(cx, from, *attempt);
+        }
+    }
+
+    fn look(&self, config: &LoadBalancerConfig) -> Appearance {
+        let policy = crate::sim::FieldType::to_value(&config.choice).to_string();
+        let policy = choice_name("choice", &policy).to_owned();
+        let chooser = &self.calls.chooser;
+        let mut lines = vec![
+            ("policy", policy),
+            ("forwarded", self.last_call_id.to_string()),
+            ("in flight", self.in_flight.len().to_string()),
+            ("refused", self.refused.to_string()),
+        ];
+        lines.extend(super::backpressure_lines(&self.calls));
+        // A longer list would be unreadable.
+        let listed = chooser.servers().take(16);
+        lines.extend(listed.map(|id| ("server", tr!("{id}: {} in flight", chooser.in_flight(id)))));
+        Appearance { role: "dispatcher".into(), ready: !chooser.is_empty(), lines, ..Appearance::default() }
+    }
+
+    fn timer_name(Timer::Call(timer): &Timer) -> &'static str {
+        timer.name()
+    }
+
+    fn work(&self, message: &Message) -> Work {
+        match message {
+            Message::Request(Request::Request { .. }) => Work::Service,
+            _ => Work::None,
+        }
+    }
+}
+
+impl ComponentKind for LoadBalancer {
+    const KIND: &'static str = "dispatcher";
+    const TITLE: &'static str = "Load balancer";
+    const ABOUT: &'static str =
+        "Forwards each request to one backend server, selected by a policy, and relays the response.";
+    const GLYPH: Glyph = Glyph::Balancer;
+    const FAMILY: Family = Family::Edge;
+    const TALKS_TO: &'static [&'static str] = &["generator", "server", "autoscaler", "deployer", "machine"];
+    const METRICS: &'static [Metric] = &[
+        Metric::amount("keys moved", "ppb"),
+        Metric::amount("keys moved between those that stay", "ppb"),
+        Metric::amount("ring share", "ppb"),
+        Metric::count("limited"),
+        Metric::count("retries"),
+        Metric::count("hedges"),
+    ];
+    const ROLES: Option<&'static [&'static str]> = Some(&["dispatcher"]);
+    fn machine() -> Machine {
+        Machine { inbox: 1_000, ..Machine::default() }
+    }
+}

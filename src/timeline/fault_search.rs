@@ -1,0 +1,352 @@
+//! Fault search: runs a scenario with different seeds and random faults until a property is violated, then shrinks the
+//! faults to a minimal set that still violates it.
+
+use std::rc::Rc;
+
+use crate::model::{Glyph, OverallVerdict, Violation, kind};
+use crate::scenario::{Document, FaultKind, MAX_PLANS, Problem, SimAction};
+use crate::sim::{Dist, Micros, PlainNumber, RngPurpose, RngStream, Time, Value};
+
+use super::{Cursor, Moment, TimedAction, Timeline};
+
+/// The default number of runs of a search.
+pub const MAX_RUNS: u32 = 300;
+/// The number of concurrent faults rises by one after this many runs, and starts again at one after [`MAX_CONCURRENT_FAULTS`].
+const RUNS_PER_LEVEL: u32 = 100;
+const MAX_CONCURRENT_FAULTS: u32 = 3;
+/// A run lasts for the scenario's length, but at most this long.
+const MAX_RUN_DURATION: Micros = Micros::secs(60);
+/// The mean number of faults per run, before the concurrency limit is applied.
+const MEAN_FAULTS_PER_RUN: u64 = 8;
+/// Fault times are multiples of this many microseconds, to keep the resulting link readable.
+const TIME_GRID_MICROS: u64 = 100_000;
+/// While shrinking, a violation up to this much later still counts as the same one.
+const SHRINK_SLACK: Micros = Micros::secs(2);
+/// The injected faults: recoverable ones that every real system must tolerate.
+const FAULT_KINDS: [FaultKind; 3] = [FaultKind::Kill, FaultKind::Isolate, FaultKind::Pause];
+
+/// A node that faults may hit.
+struct Target {
+    name: Rc<str>,
+    /// Clients are only paused, because without clients a service's properties hold trivially.
+    is_client: bool,
+}
+
+/// The actions that start a fault and, unless it is too late, end it.
+type Fault = Vec<TimedAction>;
+
+/// A running or finished fault search.
+pub struct FaultSearch {
+    document: Rc<Document>,
+    /// The seed of the first run; each later run has the next one.
+    first_seed: u64,
+    settings: Vec<(String, Value)>,
+    /// The user's edits to the system, which every run replays.
+    edits: Vec<TimedAction>,
+    targets: Vec<Target>,
+    until: Time,
+    runs: u32,
+    inconclusive_runs: u32,
+    /// The run in progress, and its faults.
+    timeline: Timeline,
+    faults: Vec<Fault>,
+    shrinking: Option<ShrinkState>,
+    finished: bool,
+}
+
+/// The state of shrinking: a violation and the smallest set of faults known to cause it.
+struct ShrinkState {
+    violation: Violation,
+    faults: Vec<Fault>,
+    /// The index of the fault that the current run omits.
+    omitted: usize,
+    /// Whether this pass removed a fault. If so, others may have become unnecessary, and another pass follows.
+    removed_any: bool,
+}
+
+/// A run that violates a property, with the faults that cause the violation.
+#[derive(Clone, Debug)]
+pub struct Counterexample {
+    /// The shrunk run, with its cursor at the violation.
+    pub moment: Moment,
+    pub broken: Violation,
+    /// The action that starts each remaining fault.
+    pub faults: Vec<TimedAction>,
+    /// Whether every fault was shown to be necessary. May be `false` if the search was canceled.
+    pub fewest: bool,
+    /// The number of the run that failed, from 1.
+    pub run: u32,
+}
+
+impl Counterexample {
+    /// Describes the necessary faults in a sentence.
+    pub fn describe(&self) -> String {
+        let describe_fault =
+            |fault: &TimedAction| tr!("{} at {} s", fault.act.describe(), PlainNumber(fault.at.0 as f64 / 1e6));
+        let descriptions: Vec<String> = self.faults.iter().map(describe_fault).collect();
+        match descriptions.len() {
+            _ if !self.fewest => {
+                tr!("The violation follows these faults, but fewer may be enough: {}.", descriptions.join(", "))
+            }
+            0 => "The violation occurs without any fault.".to_owned(),
+            1 => tr!("The violation needs 1 fault: {}.", descriptions[0]),
+            count => tr!("The violation needs {count} faults: {}.", descriptions.join(", ")),
+        }
+    }
+}
+
+impl FaultSearch {
+    /// Starts a search with the scenario, parameters and edits of `moment`. Manually injected faults are left out.
+    ///
+    /// # Errors
+    /// Fails if the document is invalid or a setting matches none of its parameters.
+    pub fn new(moment: &Moment) -> Result<FaultSearch, Problem> {
+        let (mut settings, mut edits) = (moment.settings.clone(), Vec::new());
+        for timed in &moment.acts {
+            match &timed.act {
+                // A parameter has its latest value from the start.
+                SimAction::Dial { dial: name, value } => {
+                    settings.retain(|(other, _)| other != name);
+                    settings.push((name.clone(), value.clone()));
+                }
+                action if is_edit(action) => edits.push(timed.clone()),
+                _ => {}
+            }
+        }
+        let timeline = Timeline::new(moment.document.clone(), moment.seed, settings.clone())?;
+        let world = &timeline.run().world;
+        let is_client = |template: u32| {
+            let component = world.templates().get(template as usize).and_then(|template| kind(template.kind));
+            component.is_some_and(|kind| kind.glyph == Glyph::Client)
+        };
+        let targets =
+            world.nodes().map(|(_, node)| Target { name: node.name.clone(), is_client: is_client(node.template) });
+        let mut search = FaultSearch {
+            document: moment.document.clone(),
+            first_seed: moment.seed,
+            settings,
+            edits,
+            targets: targets.collect(),
+            until: Time(moment.document.length.0.min(MAX_RUN_DURATION.0)),
+            runs: 0,
+            inconclusive_runs: 0,
+            timeline,
+            faults: Vec::new(),
+            shrinking: None,
+            finished: false,
+        };
+        search.next_run();
+        Ok(search)
+    }
+
+    /// Returns the number of runs started, excluding those for shrinking.
+    pub fn runs(&self) -> u32 {
+        self.runs
+    }
+
+    /// Returns the number of inconclusive runs.
+    pub fn inconclusive_runs(&self) -> u32 {
+        self.inconclusive_runs
+    }
+
+    /// Returns the maximum number of concurrent faults in the current run.
+    pub fn max_concurrent_faults(&self) -> u32 {
+        1 + self.runs.saturating_sub(1) / RUNS_PER_LEVEL % MAX_CONCURRENT_FAULTS
+    }
+
+    /// Describes the runs tried so far.
+    pub fn describe_progress(&self) -> String {
+        self.describe_runs(self.runs, self.runs)
+    }
+
+    /// Describes a number of runs, of which the last had the number `last`.
+    pub(crate) fn describe_runs(&self, runs: u32, last: u32) -> String {
+        let duration = Micros(self.until.0);
+        match last.div_ceil(RUNS_PER_LEVEL).clamp(1, MAX_CONCURRENT_FAULTS) {
+            1 => tr!("{runs} runs of {duration}, with one fault at a time"),
+            count => tr!("{runs} runs of {duration}, with up to {count} faults at a time"),
+        }
+    }
+
+    /// Returns whether a violation was found, so that shrinking has started.
+    pub fn is_shrinking(&self) -> bool {
+        self.shrinking.is_some()
+    }
+
+    /// Continues for at most `steps` steps. Returns whether the search is over.
+    pub fn advance(&mut self, steps: u64) -> bool {
+        if self.finished {
+            return true;
+        }
+        let until = self.shrinking.as_ref().map_or(self.until, |shrinking| shrinking.violation.at + SHRINK_SLACK);
+        let reached_end = self.timeline.advance(until, steps);
+        if reached_end {
+            self.timeline.conclude();
+            self.inconclusive_runs +=
+                u32::from(self.shrinking.is_none() && self.timeline.run().outcome() == OverallVerdict::Unknown);
+        }
+        let violations = self.timeline.run().violations();
+        let is_same_property = |violation: &Violation| {
+            self.shrinking.as_ref().is_none_or(|shrinking| shrinking.violation.check == violation.check)
+        };
+        match (violations.iter().find(|violation| is_same_property(violation)).cloned(), self.shrinking.take()) {
+            (Some(violation), None) => self.on_violation(violation, 0, false),
+            (Some(violation), Some(shrinking)) => self.on_violation(violation, shrinking.omitted, true),
+            (None, shrinking) if !reached_end => self.shrinking = shrinking,
+            // The property holds without this fault, so the fault is necessary.
+            (None, Some(shrinking)) => self.shrink_next(ShrinkState { omitted: shrinking.omitted + 1, ..shrinking }),
+            (None, None) if self.runs >= MAX_RUNS => self.finished = true,
+            (None, None) => self.next_run(),
+        }
+        self.finished
+    }
+
+    /// Cancels the search. A counterexample is kept, but may not be minimal.
+    pub fn cancel(&mut self) {
+        self.finished = true;
+    }
+
+    /// Returns the counterexample once the search is over, or `None` if no run failed.
+    pub fn counterexample(&self) -> Option<Counterexample> {
+        let ShrinkState { violation, faults, omitted, .. } = self.shrinking.as_ref().filter(|_| self.finished)?;
+        let cursor = Cursor { at: violation.at, steps: None };
+        let mut moment = Moment { cursor, ..self.moment(self.timeline.seed(), faults) };
+        // Drop later actions, so that the user decides what happens next.
+        moment.acts.retain(|timed| timed.at <= violation.at);
+        let faults: Vec<_> = faults.iter().filter_map(|fault| fault.first().cloned()).collect();
+        let is_minimal = *omitted >= faults.len();
+        Some(Counterexample { moment, broken: violation.clone(), faults, fewest: is_minimal, run: self.runs })
+    }
+
+    /// Returns the inputs of a run with these faults.
+    fn moment(&self, seed: u64, faults: &[Fault]) -> Moment {
+        let mut actions = self.edits.clone();
+        for fault in faults.iter().flatten() {
+            let index = actions.partition_point(|other| other.at <= fault.at);
+            actions.insert(index, fault.clone());
+        }
+        let (document, settings) = (self.document.clone(), self.settings.clone());
+        Moment { document, seed, settings, acts: actions, cursor: Cursor::default() }
+    }
+
+    fn start_run(&mut self, seed: u64, faults: Vec<Fault>) {
+        match Timeline::from_moment(self.document.clone(), &self.moment(seed, &faults)) {
+            Ok(timeline) => (self.timeline, self.faults) = (timeline, faults),
+            // Not expected: the same document and settings have loaded before.
+            Err(_) => self.finished = true,
+        }
+    }
+
+    /// Starts the next run, with a new seed and new faults.
+    fn next_run(&mut self) {
+        let seed = self.first_seed.wrapping_add(u64::from(self.runs));
+        self.runs += 1;
+        self.start_run(seed, sample_faults(seed, self.max_concurrent_faults() as usize, &self.targets, self.until));
+    }
+
+    /// Handles a violation: drops the faults that start after it, then continues shrinking at index `omitted`, which
+    /// now holds the successor of the removed fault.
+    fn on_violation(&mut self, violation: Violation, omitted: usize, removed_any: bool) {
+        let mut faults = std::mem::take(&mut self.faults);
+        faults.retain(|fault| fault.first().is_some_and(|first| first.at <= violation.at));
+        self.shrink_next(ShrinkState { violation, faults, omitted, removed_any });
+    }
+
+    /// Starts a run without one fault, or ends the search if all remaining faults are necessary.
+    fn shrink_next(&mut self, mut shrinking: ShrinkState) {
+        if shrinking.omitted >= shrinking.faults.len() && std::mem::take(&mut shrinking.removed_any) {
+            shrinking.omitted = 0;
+        }
+        self.finished = shrinking.omitted >= shrinking.faults.len();
+        if !self.finished {
+            let mut faults = shrinking.faults.clone();
+            faults.remove(shrinking.omitted);
+            self.start_run(self.timeline.seed(), faults);
+        }
+        self.shrinking = Some(shrinking);
+    }
+}
+
+/// Support for the command line, which tries runs in parallel and then shrinks the first that fails.
+#[cfg(not(target_arch = "wasm32"))]
+impl FaultSearch {
+    /// Sets the end of each run.
+    pub(crate) fn ending_at(self, until: Option<Time>) -> FaultSearch {
+        FaultSearch { until: until.unwrap_or(self.until), ..self }
+    }
+
+    pub(crate) fn until(&self) -> Time {
+        self.until
+    }
+
+    /// Executes only the run with this index, from 0, and returns its verdict. Returns `None` as soon as a property is
+    /// violated or `is_needed` returns false.
+    pub(crate) fn try_run(mut self, index: u32, is_needed: impl Fn() -> bool) -> Option<OverallVerdict> {
+        /// Steps between two polls of `is_needed`: a few milliseconds.
+        const BATCH: u64 = 10_000;
+        self.runs = index;
+        self.next_run();
+        while !self.finished && is_needed() {
+            let finished = self.timeline.advance(self.until, BATCH);
+            if finished {
+                self.timeline.conclude();
+            }
+            if !self.timeline.run().violations().is_empty() {
+                break;
+            }
+            if finished {
+                return Some(self.timeline.run().outcome());
+            }
+        }
+        None
+    }
+
+    /// Repeats the run with this index, which [`FaultSearch::try_run`] found to fail, and shrinks its faults.
+    pub(crate) fn shrink(&mut self, index: u32) -> Option<Counterexample> {
+        self.runs = index;
+        self.next_run();
+        while !self.advance(u64::MAX) {}
+        self.counterexample()
+    }
+}
+
+/// Returns whether an action edits the system, as opposed to injecting a fault.
+fn is_edit(action: &SimAction) -> bool {
+    use SimAction::{Add, Cores, Link, Remove, Set, Unwire, Wire};
+    matches!(action, Add { .. } | Remove { .. } | Wire { .. } | Unwire { .. } | Set { .. } | Cores { .. } | Link { .. })
+}
+
+/// Samples a run's faults: at most `max_concurrent` at a time, each on a different target.
+fn sample_faults(seed: u64, max_concurrent: usize, targets: &[Target], until: Time) -> Vec<Fault> {
+    let mut rng = RngStream::new(seed, RngPurpose::Plan(MAX_PLANS as u32));
+    let mean = Micros(until.0 / MEAN_FAULTS_PER_RUN);
+    let mut sample = |mean: Micros| {
+        let sample = Dist::Exponential { mean }.sample(&mut rng);
+        (Micros((sample.0 / TIME_GRID_MICROS + 1) * TIME_GRID_MICROS), rng.bits(), rng.bits())
+    };
+    let (mut faults, mut now) = (Vec::new(), Time::ZERO);
+    let mut active: Vec<(Time, usize)> = Vec::new();
+    loop {
+        let (gap, target_draw, kind_draw) = sample(mean);
+        let (duration, ..) = sample(Micros(mean.0 / 2));
+        now += gap;
+        if now >= until {
+            return faults;
+        }
+        active.retain(|(until, _)| *until >= now);
+        let Some(target) = target_draw.checked_rem(targets.len() as u64).map(|index| index as usize) else {
+            return faults;
+        };
+        if active.len() >= max_concurrent || active.iter().any(|(_, other)| *other == target) {
+            continue;
+        }
+        active.push((now + duration, target));
+        let Target { name, is_client } = &targets[target];
+        let kind =
+            if *is_client { FaultKind::Pause } else { FAULT_KINDS[(kind_draw % FAULT_KINDS.len() as u64) as usize] };
+        let actions = |inject: bool, at: Time| {
+            kind.actions(name, inject).into_iter().map(move |action| TimedAction { at, act: action })
+        };
+        faults.push(actions(true, now).chain(actions(false, now + duration)).collect());
+    }
+}

@@ -1,0 +1,163 @@
+//! The drawing primitives that the widgets share.
+
+use crate::model::state::{Chip, Fill};
+use crate::scene::{
+    Anchor, ColorRole, Dash, Hit, HitArea, Layer, Pen, Point, Target, Text, TextPlacer, abbreviate, bold_factor,
+    text_width,
+};
+use crate::sim::NodeId;
+
+#[derive(Clone, Copy, Debug)]
+pub(crate) struct Rect {
+    pub x: f32,
+    pub y: f32,
+    pub width: f32,
+    pub height: f32,
+}
+
+impl Rect {
+    pub fn from_size((width, height): (f32, f32)) -> Rect {
+        Rect { x: 0.0, y: 0.0, width, height }
+    }
+
+    pub fn centered_at(center: Point, width: f32, height: f32) -> Rect {
+        Rect { x: center.x - width * 0.5, y: center.y - height * 0.5, width, height }
+    }
+
+    pub fn right(self) -> f32 {
+        self.x + self.width
+    }
+
+    pub fn bottom(self) -> f32 {
+        self.y + self.height
+    }
+
+    /// Returns the point at these fractions of the width and the height.
+    pub fn at(self, (x, y): (f32, f32)) -> Point {
+        Point::new(self.x + x * self.width, self.y + y * self.height)
+    }
+
+    pub fn center(self) -> Point {
+        self.at((0.5, 0.5))
+    }
+
+    pub fn inset(self, x: f32, y: f32) -> Rect {
+        Rect::centered_at(self.center(), (self.width - 2.0 * x).max(0.0), (self.height - 2.0 * y).max(0.0))
+    }
+
+    /// Returns the part between two x coordinates.
+    pub fn slice_x(self, left: f32, right: f32) -> Rect {
+        Rect { x: left, width: (right - left).max(0.0), ..self }
+    }
+}
+
+#[derive(Clone, Copy)]
+pub(super) struct Font {
+    pub size: f32,
+    pub weight: u16,
+    pub ink: ColorRole,
+    pub halo: bool,
+}
+
+impl Font {
+    pub const NAME: Font = Font { size: 12.0, weight: 400, ink: ColorRole::Text, halo: false };
+    pub const TITLE: Font = Font { size: 13.0, weight: 600, ..Font::NAME };
+    pub const CHIP: Font = Font { size: 11.0, ..Font::NAME };
+    pub const NOTE: Font = Font { size: 10.5, ink: ColorRole::Muted, ..Font::NAME };
+    /// For text on top of lines.
+    pub const CAPTION: Font = Font { halo: true, ..Font::NOTE };
+
+    pub fn with_color(self, color: ColorRole) -> Font {
+        Font { ink: color, ..self }
+    }
+
+    pub fn width(self, text: &str) -> f32 {
+        text_width(text, self.size * bold_factor(self.weight))
+    }
+}
+
+/// One panel's part of a layer. A text that would leave it, or overlap an earlier text, is left out.
+pub(super) struct PanelPainter<'a> {
+    pub layer: &'a mut Layer,
+    hits: &'a mut Vec<Hit>,
+    placer: TextPlacer,
+    selected: Option<NodeId>,
+}
+
+impl<'a> PanelPainter<'a> {
+    pub fn new(layer: &'a mut Layer, hits: &'a mut Vec<Hit>, area: Rect, selected: Option<NodeId>) -> PanelPainter<'a> {
+        PanelPainter { layer, hits, placer: TextPlacer::new(area.at((0.0, 0.0)), area.at((1.0, 1.0))), selected }
+    }
+
+    /// Writes a text centered vertically on `at`, shortened to `max_width`. Returns whether it was written.
+    pub fn text(&mut self, at: Point, anchor: Anchor, font: Font, max_width: f32, text: &str) -> bool {
+        let Font { size, weight, ink: color, halo } = font;
+        let text = abbreviate(text, size * bold_factor(weight), max_width + 0.01);
+        let at = Point::new(at.x, at.y + size * 0.34);
+        self.placer.place(self.layer, Text { at, text, size, weight, ink: color, alpha: 255, anchor, halo })
+    }
+
+    pub fn is_free(&self, area: Rect) -> bool {
+        self.placer.is_free(area.at((0.0, 0.0)), area.at((1.0, 1.0)))
+    }
+
+    /// Keeps later texts out of an area.
+    pub fn reserve(&mut self, area: Rect) {
+        self.placer.reserve(area.at((0.0, 0.0)), area.at((1.0, 1.0)));
+    }
+
+    pub fn rect(&mut self, area: Rect, radius: f32, fill: Option<ColorRole>, pen: Option<Pen>) {
+        let radius = radius.min(area.width * 0.5).min(area.height * 0.5).max(0.0);
+        self.layer.rect(area.at((0.0, 0.0)), (area.width, area.height), radius, fill, pen);
+    }
+
+    pub fn chip(&mut self, area: Rect, chip: &Chip, prefer_short: bool) {
+        self.chip_box(area, chip);
+        self.chip_text(area, chip, prefer_short);
+    }
+
+    pub fn chip_box(&mut self, area: Rect, chip: &Chip) {
+        let (fill, pen) = chip_style(chip);
+        self.rect(area, 4.0, Some(fill), pen);
+    }
+
+    /// Writes a chip's text into its box, in the short form if the long one does not fit.
+    pub fn chip_text(&mut self, area: Rect, chip: &Chip, prefer_short: bool) -> bool {
+        let color = if chip.fill == Fill::Solid { ColorRole::Paper } else { ColorRole::Text };
+        let (font, max_width) = (Font::CHIP.with_color(color), area.width - 2.0);
+        let use_short = !chip.short.is_empty() && (prefer_short || font.width(&chip.text) > max_width);
+        let text = if use_short { &chip.short } else { &chip.text };
+        // A number that is cut short would be read as another number.
+        let fits = font.width(text) <= max_width || max_width >= 44.0;
+        fits && area.height >= 11.0 && self.text(area.center(), Anchor::Middle, font, max_width, text)
+    }
+
+    pub fn dot(&mut self, at: Point, radius: f32, chip: &Chip) {
+        let (fill, pen) = chip_style(chip);
+        self.layer.circle(at, radius, Some(fill), pen.map(|pen| pen.dash(Dash::Solid)));
+    }
+
+    /// Makes a click in `area` select the node, and outlines the area if the node is selected.
+    pub fn add_hit_area(&mut self, area: Rect, node: Option<NodeId>) {
+        let Some(node) = node else { return };
+        let radius = (area.height * 0.5).max(4.0);
+        let discs = (area.width / radius).max(1.0) as u16;
+        self.hits.extend((0..discs).map(|disc| Hit {
+            target: Target::Node(node),
+            area: HitArea::Disc { at: area.at(((f32::from(disc) + 0.5) / f32::from(discs), 0.5)), radius },
+        }));
+        if self.selected == Some(node) {
+            self.rect(area, 5.0, None, Some(Pen::new(ColorRole::Focus, 1.5)));
+        }
+    }
+}
+
+/// Returns a chip's fill and outline.
+pub(super) fn chip_style(chip: &Chip) -> (ColorRole, Option<Pen>) {
+    let color = ColorRole::from_hue(chip.hue);
+    match chip.fill {
+        Fill::Solid => (color, None),
+        Fill::Light => (ColorRole::tint_for_hue(chip.hue), Some(Pen::new(color, 1.0))),
+        Fill::Dashed => (ColorRole::Paper, Some(Pen::new(color, 1.25).dash(Dash::Dashed))),
+    }
+}

@@ -1,0 +1,190 @@
+//! The widgets with a time axis: swimlanes, plots and the latency histogram.
+
+use crate::model::state::{Fault, Lanes, Plot, Span, Widget, format_duration};
+use crate::scene::{Anchor, ColorRole, Dash, Pen, Point};
+use crate::sim::{Micros, Time, format_time};
+use crate::views::Axis;
+
+use super::painter::{Font, PanelPainter, Rect};
+use super::rows::draw_row_labels;
+
+/// The height of the time axis.
+pub(super) const AXIS_HEIGHT: f32 = 15.0;
+/// The width of a plot's value axis.
+const VALUE_AXIS_WIDTH: f32 = 52.0;
+const LEGEND_HEIGHT: f32 = 15.0;
+/// A series with more dots than this is thinned out.
+const MAX_DOTS: usize = 240;
+
+/// Draws grid lines through `area` and their times below it.
+fn draw_time_axis(painter: &mut PanelPainter, from: Time, until: Time, area: Rect) -> Axis {
+    let axis = Axis { left: area.x, right: area.right(), from, until, ranks: None };
+    // These labels are short, so twice as many fit as `ticks` assumes.
+    for tick in (Axis { right: axis.right + area.width, ..axis.clone() }).ticks() {
+        let x = axis.x(tick);
+        painter.layer.line(Point::new(x, area.y), Point::new(x, area.bottom()), Pen::new(ColorRole::Faint, 1.0));
+        let text = format!("{} s", format_time(tick).trim_end_matches('0').trim_end_matches('.'));
+        painter.text(Point::new(x, area.bottom() + 9.0), Anchor::Middle, Font::NOTE, f32::MAX, &text);
+    }
+    axis
+}
+
+pub(super) fn draw_lanes(painter: &mut PanelPainter, lanes: &Lanes, area: Rect) {
+    let labels: Vec<_> = lanes.lanes.iter().map(|lane| &lane.label).collect();
+    let rows = draw_row_labels(painter, &labels, Rect { height: area.height - AXIS_HEIGHT, ..area });
+    let Some((first, last)) = rows.first().zip(rows.last()) else { return };
+    let axis = draw_time_axis(painter, lanes.from, lanes.to, Rect { height: last.bottom() - first.y, ..*first });
+    let x = |at: Time| axis.x(at.clamp(lanes.from, lanes.to));
+    for row in &rows {
+        painter.layer.line(row.at((0.0, 0.5)), row.at((1.0, 0.5)), Pen::new(ColorRole::Faint, 1.5));
+    }
+    for arrow in lanes.arrows.iter().filter(|arrow| arrow.from.1.min(arrow.to.1) >= lanes.from) {
+        let end = |(lane, at): (usize, Time)| Some(Point::new(x(at), rows.get(lane)?.center().y));
+        let Some((from, to)) = end(arrow.from).zip(end(arrow.to)) else { continue };
+        let pen = Pen::new(ColorRole::from_hue(arrow.hue), 1.25);
+        painter.layer.line(from, to, if arrow.cut { Pen { width: 2.5, ..pen }.dash(Dash::Dashed) } else { pen });
+    }
+    for (lane, row) in lanes.lanes.iter().zip(&rows) {
+        let band = row.inset(0.0, (row.height * 0.5 - 14.0).max(1.5));
+        let visible = lane.spans.iter().filter(|span| span.to >= lanes.from && span.from <= lanes.to);
+        let (events, states): (Vec<&Span>, Vec<&Span>) = visible.partition(|span| span.from == span.to);
+        let boxes: Vec<Rect> =
+            states.iter().map(|span| band.slice_x(x(span.from), x(span.to).max(x(span.from) + 2.0))).collect();
+        states.iter().zip(&boxes).for_each(|(span, area)| painter.chip_box(*area, &span.chip));
+        for event in events.iter().rev() {
+            let at = Point::new(x(event.from), band.center().y);
+            let width = Font::CHIP.width(&event.chip.text) + 6.0;
+            let label = Rect::centered_at(Point::new(at.x.min(row.right() - width * 0.5), at.y), width, 15.0);
+            if label.x >= row.x && painter.is_free(label) && painter.chip_text(label, &event.chip, false) {
+                painter.chip_box(label, &event.chip);
+                painter.reserve(label);
+            } else if painter.is_free(Rect::centered_at(at, 5.0, 5.0)) {
+                painter.dot(at, 3.5, &event.chip);
+            }
+        }
+        for (index, span) in states.iter().enumerate().rev() {
+            painter.chip_text(uncovered(boxes[index], &boxes[index + 1..]), &span.chip, false);
+        }
+    }
+}
+
+/// Returns a part of a box that none of the later boxes covers.
+fn uncovered(area: Rect, later: &[Rect]) -> Rect {
+    later.iter().fold(area, |area, cover| {
+        let left = area.slice_x(area.x, cover.x.min(area.right()));
+        let right = area.slice_x(cover.right().max(area.x), area.right());
+        if left.width >= right.width { left } else { right }
+    })
+}
+
+/// Rounds up to 1, 2 or 5 times a power of ten, so that a scale changes seldom.
+fn round_up(value: f64) -> f64 {
+    let steps = std::iter::successors(Some(1.0), |unit| Some(unit * 10.0)).take(20);
+    steps.flat_map(|unit| [unit, unit * 2.0, unit * 5.0]).find(|step| *step >= value).unwrap_or(value)
+}
+
+pub(super) fn draw_plot(painter: &mut PanelPainter, plot: &Plot, area: Rect) {
+    let legend = if plot.series.len() > 1 { LEGEND_HEIGHT } else { 0.0 };
+    let frame = Rect { y: area.y + legend + 5.0, height: area.height - legend - AXIS_HEIGHT - 5.0, ..area };
+    let frame = frame.slice_x(area.x + VALUE_AXIS_WIDTH, area.right() - 2.0);
+    if frame.height < 14.0 {
+        return;
+    }
+    let mut x = area.x;
+    for series in plot.series.iter().filter(|_| legend > 0.0) {
+        let y = area.y + 5.0;
+        if painter.text(Point::new(x + 10.0, y), Anchor::Start, Font::NOTE, f32::MAX, &series.name) {
+            painter.layer.circle(Point::new(x + 3.5, y), 3.5, Some(ColorRole::from_hue(series.hue)), None);
+            x += Font::NOTE.width(&series.name) + 18.0;
+        }
+    }
+    shade_faults(painter, plot, frame);
+    let axis = draw_time_axis(painter, plot.from, plot.to, frame);
+    let values = || plot.series.iter().flat_map(|series| &series.points).map(|(_, value)| *value);
+    let (min, max) = values().fold((0.0, 0.0), |(min, max): (f64, f64), v| (min.min(v), max.max(v)));
+    let (low, high) = (if min < 0.0 { -round_up(-min) } else { 0.0 }, round_up(max));
+    let y = |value: f64| frame.bottom() - ((value - low) / (high - low)) as f32 * frame.height;
+    for value in [0.0, high, low].into_iter().take(if values().next().is_some() { 3 } else { 1 }) {
+        let pen = Pen::new(if value == 0.0 { ColorRole::Line } else { ColorRole::Faint }, 1.0);
+        painter.layer.line(Point::new(frame.x, y(value)), Point::new(frame.right(), y(value)), pen);
+        painter.text(
+            Point::new(frame.x - 4.0, y(value) - 1.0),
+            Anchor::End,
+            Font::NOTE,
+            VALUE_AXIS_WIDTH,
+            &plot.format(value),
+        );
+    }
+    for series in &plot.series {
+        let visible = series.points.iter().filter(|(at, _)| (plot.from..=plot.to).contains(at));
+        let point = |(at, value): &(Time, f64)| Point::new(axis.x(*at), y(*value));
+        if series.joined {
+            painter.layer.polyline(visible.map(point), Pen::new(ColorRole::from_hue(series.hue), 2.0));
+            continue;
+        }
+        // Thinning by timestamp keeps the same dots from frame to frame. The slow ones are all kept.
+        let stride = series.points.len().div_ceil(MAX_DOTS).next_power_of_two() as u64;
+        let sampled = visible.filter(|(at, value)| at.0.is_multiple_of(stride) || *value > max * 0.8);
+        for at in sampled.rev().take(2 * MAX_DOTS).map(point) {
+            painter.rect(Rect::centered_at(at, 3.5, 3.5), 1.75, Some(ColorRole::from_hue(series.hue)), None);
+        }
+    }
+}
+
+fn shade_faults(painter: &mut PanelPainter, plot: &Plot, frame: Rect) {
+    let axis = Axis { left: frame.x, right: frame.right(), from: plot.from, until: plot.to, ranks: None };
+    let band = |fault: &Fault| frame.slice_x(axis.x(fault.from.max(plot.from)), axis.x(fault.to.min(plot.to)));
+    for fault in plot.faults.iter().take(24) {
+        let band = band(fault);
+        painter.rect(band, 0.0, Some(ColorRole::WarnFill), None);
+        let font = Font::NOTE.with_color(ColorRole::WarnText);
+        painter.text(Point::new(band.x + 3.0, band.y + 7.0), Anchor::Start, font, band.width.max(50.0), fault.name);
+    }
+}
+
+/// Draws sorted durations on a logarithmic axis, with their median and 99th percentile.
+pub(super) fn draw_histogram(painter: &mut PanelPainter, sorted: &[u64], area: Rect) {
+    const BINS_PER_DECADE: f32 = 10.0;
+    let Some((first, last)) = sorted.first().zip(sorted.last()) else {
+        painter.text(
+            area.center(),
+            Anchor::Middle,
+            Font::NOTE,
+            area.width,
+            "No request has completed in the last 10 s",
+        );
+        return;
+    };
+    let log = |micros: u64| libm::log10f(micros.max(1) as f32);
+    let low = log(*first).floor().max(2.0);
+    let high = (log(*last).floor() + 1.0).max(low + 2.0);
+    let frame = Rect { y: area.y + 14.0, height: area.height - 14.0 - AXIS_HEIGHT, ..area }.inset(18.0, 0.0);
+    let x = |decades: f32| frame.at((((decades - low) / (high - low)).max(0.0), 0.0)).x;
+    let mut bins = vec![0u32; ((high - low) * BINS_PER_DECADE) as usize];
+    for micros in sorted {
+        let index = ((log(*micros) - low) * BINS_PER_DECADE) as usize;
+        bins.get_mut(index).into_iter().for_each(|count| *count += 1);
+    }
+    let (tallest, width) = (bins.iter().copied().max().unwrap_or(1) as f32, frame.width / bins.len() as f32);
+    for (index, count) in bins.iter().enumerate().filter(|(_, count)| **count > 0) {
+        let height = (*count as f32 / tallest * frame.height).max(2.0);
+        let bar = Rect { x: frame.x + index as f32 * width, y: frame.bottom() - height, width: width - 1.0, height };
+        painter.rect(bar, 1.0, Some(ColorRole::Series(0)), None);
+    }
+    painter.layer.line(frame.at((0.0, 1.0)), frame.at((1.0, 1.0)), Pen::new(ColorRole::Line, 1.0));
+    for decade in low as u32..=high as u32 {
+        let at = Point::new(x(decade as f32), frame.bottom() + 9.0);
+        painter.text(at, Anchor::Middle, Font::NOTE, f32::MAX, &format_duration(Micros(10u64.saturating_pow(decade))));
+    }
+    for (name, percent, color, anchor) in
+        [("p99", 99, ColorRole::WarnText, Anchor::Start), ("p50", 50, ColorRole::Text, Anchor::End)]
+    {
+        let Some(value) = Widget::percentile(sorted, percent) else { continue };
+        let (at, text) = (Point::new(x(log(value.0)), area.y + 5.0), tr!("{name} {}", format_duration(value)));
+        let pen = Pen::new(color, 1.25).dash(Dash::Dashed);
+        painter.layer.line(Point::new(at.x, frame.y - 2.0), Point::new(at.x, frame.bottom()), pen);
+        let anchors = [anchor, Anchor::Middle, Anchor::End];
+        let _ =
+            anchors.into_iter().any(|anchor| painter.text(at, anchor, Font::NOTE.with_color(color), f32::MAX, &text));
+    }
+}
