@@ -31,6 +31,7 @@ use crate::sim::{
     MemoryUsage, Micros, NodeChange, NodeId, NodeNames, PackedEvent, Payload, Port, RecordId, RecordKind, Recorder,
     RngStream, Shares, SortedMap, Template, Time, Value, Zones,
 };
+use crate::systems;
 use crate::systems::aircraft::protocol::{RoundBuffer, SampleOutcome};
 use crate::systems::body::protocol::{Content, Substance, Tissue};
 use crate::systems::chain::protocol::master::Master;
@@ -83,11 +84,11 @@ use crate::views::{Plot, SpaceTimeOptions, TraceGeometry, TraceOptions, ViewKind
 
 /// Defines a deprecated method that calls the new one, for each `old => new[generics](arguments) -> output;`.
 macro_rules! renamed {
-    ($($old:ident => $new:ident $([$($generics:tt)*])? ($($argument:ident: $type:ty),*) $(-> $output:ty)?;)*) => {$(
+    ($($old:ident => $new:ident $([$($generics:tt)*])? ($($arg:ident: $type:ty),*) $(-> $out:ty)?;)*) => {$(
         #[doc(hidden)]
         #[deprecated = concat!("renamed to `", stringify!($new), "`")]
-        pub fn $old $(<$($generics)*>)? ($($argument: $type),*) $(-> $output)? {
-            Self::$new($($argument),*)
+        pub fn $old $(<$($generics)*>)? ($($arg: $type),*) $(-> $out)? {
+            Self::$new($($arg),*)
         }
     )*};
 }
@@ -132,7 +133,9 @@ impl RpcClient {
 
 impl ServerSelector {
     renamed! {
-        judge => record_result(self: &mut Self, config: &BalancingConfig, id: NodeId, now: Time, succeeded: bool) -> Option<BreakerTransition>;
+        judge => record_result(
+            self: &mut Self, config: &BalancingConfig, id: NodeId, now: Time, succeeded: bool
+        ) -> Option<BreakerTransition>;
         know => set_servers(self: &mut Self, servers: impl Iterator<Item = NodeId> + Clone) -> bool;
         may => has_available(self: &Self, rule: BalancingRule<'_>, now: Time) -> bool;
         took => record_latency(self: &mut Self, config: &BalancingConfig, id: NodeId, now: Time, duration: Micros);
@@ -288,7 +291,9 @@ impl MenuEntry {
 
 impl SimAction {
     renamed! {
-        carry_out => apply(self: &Self, document: &Document, world: &mut World, records: &mut Vec<Record>) -> Result<(), String>;
+        carry_out => apply(
+            self: &Self, document: &Document, world: &mut World, records: &mut Vec<Record>
+        ) -> Result<(), String>;
         message_in => describe_message(self: &Self, world: &World) -> Option<String>;
         with => with_delay_and_loss(self: Self, new_delay: Option<Dist>, new_loss: Option<f64>) -> SimAction;
         words => describe(self: &Self) -> String;
@@ -428,7 +433,9 @@ impl Link {
 
 impl<P: Payload> Template<P> {
     renamed! {
-        usual => with_defaults(name: &str, prefix: &str, kind: &'static str, machine: Machine, factory: &ComponentFactory<P>) -> Template<P>;
+        usual => with_defaults(
+            name: &str, prefix: &str, kind: &'static str, machine: Machine, factory: &ComponentFactory<P>
+        ) -> Template<P>;
     }
 }
 
@@ -503,7 +510,7 @@ impl Content {
     }
 }
 
-impl crate::systems::body::protocol::Ledger {
+impl systems::body::protocol::Ledger {
     renamed! {
         wrong => imbalance(self: &Self) -> Option<(Substance, i64)>;
     }
@@ -521,9 +528,11 @@ impl Tissue {
     }
 }
 
-impl crate::systems::chain::protocol::Server {
+impl systems::chain::protocol::Server {
     renamed! {
-        ask => on_client_request[P: ChainPort](self: &mut Self, port: &mut P, config: &ChainConfig, client: NodeId, number: u64, key: u32, op: Op);
+        ask => on_client_request[P: ChainPort](
+            self: &mut Self, port: &mut P, config: &ChainConfig, client: NodeId, number: u64, key: u32, op: Op
+        );
         news => take_outputs(self: &mut Self) -> Vec<Output>;
     }
 }
@@ -534,16 +543,16 @@ impl Master {
     }
 }
 
-impl crate::systems::chain::protocol::View {
+impl systems::chain::protocol::View {
     renamed! {
         beside => neighbors(self: &Self, server: NodeId) -> (Option<NodeId>, Option<NodeId>);
     }
 }
 
-impl crate::systems::chat::primary_backup::Server {
+impl systems::chat::primary_backup::Server {
     renamed! {
         settled => commit_index(self: &Self, conversation: u32) -> u64;
-        told => latest_view(self: &Self) -> Option<crate::systems::chat::view_service::View>;
+        told => latest_view(self: &Self) -> Option<systems::chat::view_service::View>;
     }
 }
 
@@ -575,7 +584,7 @@ impl State {
 impl Elector {
     renamed! {
         calls => elections_started(self: &Self) -> u64;
-        news => take_outputs(self: &mut Self) -> Vec<crate::systems::election::protocol::Output>;
+        news => take_outputs(self: &mut Self) -> Vec<systems::election::protocol::Output>;
         number => election_id(self: &Self, shuffle: u32) -> u32;
         on_rules => on_config_change[P: ElectionPort](self: &mut Self, env: &mut HandlerEnv<'_, P>);
     }
@@ -594,19 +603,19 @@ impl Site {
     #[deprecated(note = "renamed to `start_timers`")]
     pub fn wake<P>(&self, port: &mut P, config: &GossipConfig, has_round_timer: bool, has_exchange_timer: bool)
     where
-        P: Port<Message = crate::systems::gossip::protocol::Message, Timer = Timer, Write = Write>,
+        P: Port<Message = systems::gossip::protocol::Message, Timer = Timer, Write = Write>,
     {
         self.start_timers(port, config, has_round_timer, has_exchange_timer)
     }
 }
 
-impl crate::systems::internet::distance_vector::Router {
+impl systems::internet::distance_vector::Router {
     renamed! {
         news => take_route_changes(self: &mut Self) -> Vec<RouteChange>;
     }
 }
 
-impl crate::systems::internet::link_state::Router {
+impl systems::internet::link_state::Router {
     renamed! {
         news => take_route_changes(self: &mut Self) -> Vec<RouteChange>;
     }
@@ -649,7 +658,7 @@ impl VectorClock {
     }
 }
 
-impl crate::systems::logical_clocks::protocol::Branch {
+impl systems::logical_clocks::protocol::Branch {
     renamed! {
         book => disk(self: &Self) -> &BranchDisk;
         waiting => backlog(self: &Self) -> (usize, usize);
@@ -664,8 +673,15 @@ impl Recording {
 
 impl Auditor {
     renamed! {
-        next => allocate_id[P: Port<Message = crate::systems::logical_clocks::protocol::Message, Timer = crate::systems::logical_clocks::protocol::AuditorTimer, Write = u64>](self: &mut Self, port: &mut P) -> bool;
-        on_line => on_journal_entry(self: &mut Self, entry: &JournalEntry, ordering: EventOrdering, random: u64) -> Vec<Comparison>;
+        next => allocate_id[
+            P: Port<Message = systems::logical_clocks::protocol::Message,
+                Timer = systems::logical_clocks::protocol::AuditorTimer, Write = u64>
+        ](
+            self: &mut Self, port: &mut P
+        ) -> bool;
+        on_line => on_journal_entry(
+            self: &mut Self, entry: &JournalEntry, ordering: EventOrdering, random: u64
+        ) -> Vec<Comparison>;
         open => progress(self: &Self) -> Option<(u64, usize, usize)>;
     }
 }
@@ -695,13 +711,15 @@ impl MembershipList {
         learn => apply(self: &mut Self, update: MemberUpdate, rng: &mut RngStream) -> Option<Option<MemberUpdate>>;
         logarithm => log_group_size(self: &Self) -> u32;
         one_faulty => random_faulty(self: &Self, rng: &mut RngStream) -> Option<NodeId>;
-        pick => take_updates(self: &mut Self, max: usize, max_sends: u32, own_update: MemberUpdate) -> Vec<MemberUpdate>;
+        pick => take_updates(
+            self: &mut Self, max: usize, max_sends: u32, own_update: MemberUpdate
+        ) -> Vec<MemberUpdate>;
         some => sample_alive(self: &Self, count: usize, excluded: NodeId, rng: &mut RngStream) -> Vec<NodeId>;
         spread => disseminate(self: &mut Self, node: NodeId);
     }
 }
 
-impl crate::systems::membership::swim::Message {
+impl systems::membership::swim::Message {
     renamed! {
         rider => piggyback(self: &Self) -> &Piggyback;
     }
@@ -714,9 +732,11 @@ impl MemberStatus {
     }
 }
 
-impl crate::systems::merkle::protocol::Replica {
+impl systems::merkle::protocol::Replica {
     renamed! {
-        wake => reset_timers[P: Port<Timer = crate::systems::merkle::protocol::Timer>](self: &Self, port: &mut P, config: &AntiEntropyConfig);
+        wake => reset_timers[P: Port<Timer = systems::merkle::protocol::Timer>](
+            self: &Self, port: &mut P, config: &AntiEntropyConfig
+        );
         whole => key_list_bytes(self: &Self) -> u64;
     }
 }
@@ -738,29 +758,33 @@ impl RequestCounters {
     }
 }
 
-impl crate::systems::paxos::protocol::Server {
+impl systems::paxos::protocol::Server {
     renamed! {
-        ask => on_client_request[P: PaxosPort](self: &mut Self, port: &mut P, config: &PaxosConfig, client: NodeId, number: u64, key: u32, op: Op);
-        news => take_outputs(self: &mut Self) -> Vec<crate::systems::paxos::protocol::Output>;
+        ask => on_client_request[P: PaxosPort](
+            self: &mut Self, port: &mut P, config: &PaxosConfig, client: NodeId, number: u64, key: u32, op: Op
+        );
+        news => take_outputs(self: &mut Self) -> Vec<systems::paxos::protocol::Output>;
         waiting => pending_counts(self: &Self) -> (usize, usize);
     }
 }
 
-impl crate::systems::pbft::protocol::Replica {
+impl systems::pbft::protocol::Replica {
     renamed! {
-        news => take_outputs(self: &mut Self) -> Vec<crate::systems::pbft::protocol::Output>;
+        news => take_outputs(self: &mut Self) -> Vec<systems::pbft::protocol::Output>;
         waiting => pending_requests(self: &Self) -> usize;
     }
 }
 
 impl Client {
     renamed! {
-        again => pending_request(self: &Self) -> Option<crate::systems::pbft::protocol::Message>;
-        ask => start_request(self: &mut Self, replicas: &[NodeId], number: u64, command: Command) -> Option<(NodeId, crate::systems::pbft::protocol::Message)>;
+        again => pending_request(self: &Self) -> Option<systems::pbft::protocol::Message>;
+        ask => start_request(
+            self: &mut Self, replicas: &[NodeId], number: u64, command: Command
+        ) -> Option<(NodeId, systems::pbft::protocol::Message)>;
     }
 }
 
-impl crate::systems::primary_backup::protocol::Server {
+impl systems::primary_backup::protocol::Server {
     #[deprecated(note = "renamed to `on_client_request`")]
     pub fn ask<P>(
         &mut self,
@@ -770,12 +794,12 @@ impl crate::systems::primary_backup::protocol::Server {
         key: u32,
         op: Op,
         config: &ReplicaConfig,
-    ) -> crate::systems::primary_backup::protocol::Output
+    ) -> systems::primary_backup::protocol::Output
     where
         P: Port<
-                Message = crate::systems::primary_backup::protocol::Message,
-                Timer = crate::systems::primary_backup::protocol::Timer,
-                Write = crate::systems::primary_backup::protocol::Write,
+                Message = systems::primary_backup::protocol::Message,
+                Timer = systems::primary_backup::protocol::Timer,
+                Write = systems::primary_backup::protocol::Write,
             >,
     {
         self.on_client_request(port, from, number, key, op, config)
@@ -805,12 +829,12 @@ impl Node {
         key: u32,
         op: Op,
         config: &NodeConfig,
-    ) -> crate::systems::quorum::protocol::Output
+    ) -> systems::quorum::protocol::Output
     where
         P: Port<
-                Message = crate::systems::quorum::protocol::Message,
-                Timer = crate::systems::quorum::protocol::Timer,
-                Write = crate::systems::quorum::protocol::Write,
+                Message = systems::quorum::protocol::Message,
+                Timer = systems::quorum::protocol::Timer,
+                Write = systems::quorum::protocol::Write,
             >,
     {
         self.on_client_request(port, from, number, key, op, config)
@@ -820,20 +844,22 @@ impl Node {
 impl Store {
     renamed! {
         all => get_with_hints(self: &Self, key: u32) -> Rc<[Version]>;
-        takes => has_capacity_for(self: &Self, write: &crate::systems::quorum::protocol::Write) -> bool;
+        takes => has_capacity_for(self: &Self, write: &systems::quorum::protocol::Write) -> bool;
     }
 }
 
-impl crate::systems::quorum::protocol::Write {
+impl systems::quorum::protocol::Write {
     renamed! {
-        of => for_versions(key: u32, versions: Rc<[Version]>, hint: Option<NodeId>) -> crate::systems::quorum::protocol::Write;
+        of => for_versions(key: u32, versions: Rc<[Version]>, hint: Option<NodeId>) -> systems::quorum::protocol::Write;
     }
 }
 
-impl crate::systems::raft::protocol::Server {
+impl systems::raft::protocol::Server {
     renamed! {
-        ask => on_client_request[P: RaftPort](self: &mut Self, port: &mut P, config: &RaftConfig, client: NodeId, number: u64, key: u32, op: Op);
-        news => take_outputs(self: &mut Self) -> Vec<crate::systems::raft::protocol::Output>;
+        ask => on_client_request[P: RaftPort](
+            self: &mut Self, port: &mut P, config: &RaftConfig, client: NodeId, number: u64, key: u32, op: Op
+        );
+        news => take_outputs(self: &mut Self) -> Vec<systems::raft::protocol::Output>;
     }
 }
 
@@ -855,9 +881,12 @@ impl Script {
     }
 }
 
-impl crate::systems::saga::protocol::Ledger {
+impl systems::saga::protocol::Ledger {
     renamed! {
-        asked => handle_request(self: &Self, message: crate::systems::saga::protocol::Message, gain: i64, declines: bool, policy: CompensationPolicy) -> Option<ServiceAction>;
+        asked => handle_request(
+            self: &Self, message: systems::saga::protocol::Message, gain: i64, declines: bool,
+            policy: CompensationPolicy
+        ) -> Option<ServiceAction>;
     }
 }
 
@@ -876,8 +905,12 @@ impl Exchange {
 
 impl Cache {
     renamed! {
-        ask => lookup(self: &mut Self, policy: &CachePolicy, key: u64, waiter: Waiter, now: Time, rng: &mut RngStream) -> Lookup;
-        loaded => finish_load(self: &mut Self, policy: &CachePolicy, load: u64, now: Time, succeeded: bool) -> (Vec<Waiter>, Micros);
+        ask => lookup(
+            self: &mut Self, policy: &CachePolicy, key: u64, waiter: Waiter, now: Time, rng: &mut RngStream
+        ) -> Lookup;
+        loaded => finish_load(
+            self: &mut Self, policy: &CachePolicy, load: u64, now: Time, succeeded: bool
+        ) -> (Vec<Waiter>, Micros);
     }
 }
 
@@ -1000,7 +1033,9 @@ impl Stat {
 
 impl StalenessTracker {
     renamed! {
-        measured => observe_metrics(self: &mut Self, record: &Record) -> impl Iterator<Item = (&'static str, u64, bool)> + use<>;
+        measured => observe_metrics(
+            self: &mut Self, record: &Record
+        ) -> impl Iterator<Item = (&'static str, u64, bool)> + use<>;
         see => observe(self: &mut Self, record: &Record) -> Option<Freshness>;
         weigh => add_memory_usage(self: &Self, usage: &mut MemoryUsage);
     }

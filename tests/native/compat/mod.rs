@@ -8,8 +8,9 @@ use faultline::check::{CHECKS, Violation};
 use faultline::components::{Fact, KINDS, Message, Record, What};
 use faultline::protocols::Wire;
 use faultline::protocols::raft::{self, Command, Machine};
-use faultline::scenario::{Run, builtin};
+use faultline::scenario::{Act, Run, builtin};
 use faultline::sim::Time;
+use faultline::timeline::{Course, Cursor, Timeline};
 
 #[test]
 fn a_program_that_uses_the_released_paths_runs() {
@@ -27,6 +28,21 @@ fn a_program_that_uses_the_released_paths_runs() {
     assert!(violations.is_empty());
     assert!(CHECKS.iter().any(|check| check.name == "raft"));
     assert!(Machine::default().apply(&Command::Noop).is_empty());
+}
+
+#[test]
+#[expect(deprecated, reason = "released programs may use them")]
+fn renamed_types_and_methods_keep_their_released_names() {
+    let document = Rc::new(builtin("raft").expect("a built-in scenario"));
+    let mut timeline = Timeline::new(document, 1, Vec::new()).expect("a valid scenario");
+    assert!(timeline.go_on(Cursor { at: Time(1_000_000), steps: None }, u64::MAX));
+    assert_eq!(timeline.now(), Time(1_000_000));
+    timeline.act(Act::Kill { node: "server-1".to_owned(), disk: false }).expect("a running node");
+
+    let branches: &[Course] = timeline.courses();
+    assert_eq!(branches.len(), timeline.branches().len());
+    assert_eq!(timeline.acts().len(), 1);
+    assert_eq!(timeline.acts(), timeline.actions());
 }
 
 /// A link that adds a component depends on the position of its kind.
