@@ -2,7 +2,7 @@
 //
 //   make heap            HOURS=1 SEEKS=1000 LINK='#1~raft.end'
 //
-// A line at each tenth of the way. At first keyframes fill their budget (MAX_BYTES in src/timeline/frames.rs), which takes the
+// A line at each tenth of the way. At first keyframes fill their budget (MAX_BYTES in src/timeline/snapshots.rs), which takes the
 // opening scenario three quarters of an hour; then it is to be flat: it ends with 1 if the last tenth wants a fiftieth more.
 
 import { DIST, launch, started, visit } from "../tests/browser/harness.mjs";

@@ -1,6 +1,6 @@
 // Shows the poster of the scenario that the URL names on the loading screen. A custom scenario has no poster.
 (() => {
-  /** The scenario that opens when the URL has no fragment (`OPENING` in src/scenario/builtin.rs). */
+  /** The scenario that opens when the URL has no fragment (`DEFAULT_SCENARIO` in src/scenario/builtin.rs). */
   const DEFAULT_SCENARIO = "chat";
   const builtIn = document.currentScript?.dataset.scenarios?.split(" ") ?? [];
   const query = new URLSearchParams(location.search);
