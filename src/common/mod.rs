@@ -10,6 +10,7 @@ pub mod chat_store;
 pub(crate) mod check_support;
 mod component;
 pub mod health;
+pub(crate) mod incarnation;
 pub mod kv;
 pub(crate) mod panels;
 pub mod post;
@@ -18,6 +19,8 @@ pub mod request;
 pub mod ring;
 pub mod rpc;
 pub mod state_machine;
+#[cfg(test)]
+pub(crate) mod test_cluster;
 #[cfg(test)]
 pub(crate) mod testing;
 pub mod token_bucket;

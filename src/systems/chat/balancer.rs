@@ -3,7 +3,7 @@
 use crate::common::health::{self, FailureDetector};
 use crate::model::names::choice_name;
 use crate::model::{ComponentKind, Family, Glyph, Message};
-use crate::sim::{Appearance, Component, Context, Discipline, Dist, Machine, Micros, NodeId, SortedMap, Work};
+use crate::sim::{Appearance, Component, Context, Discipline, Dist, Machine, Micros, NodeId, SortedMap, Time, Work};
 
 use super::protocol::{self, RejectReason};
 
@@ -43,6 +43,12 @@ struct GatewayState {
     detector: FailureDetector,
     /// The last reported session count, plus the clients assigned since.
     sessions: u32,
+}
+
+impl GatewayState {
+    fn new(now: Time) -> GatewayState {
+        GatewayState { detector: FailureDetector::new(now), sessions: 0 }
+    }
 }
 
 #[derive(Clone, Debug, Hash)]
@@ -91,7 +97,7 @@ impl Balancer {
             candidates.min_by_key(|(gateway, sessions)| (*sessions, *gateway)).map(|(gateway, _)| gateway)
         };
         self.next_index = self.next_index.wrapping_add(1);
-        let candidate_at = |candidate_at: usize| healthy.get(candidate_at).copied();
+        let candidate_at = |index: usize| healthy.get(index).copied();
         match cx.config().choice {
             Policy::RoundRobin => {
                 candidate_at(self.next_index as usize % healthy.len().max(1)).map(|(gateway, _)| gateway)
@@ -116,8 +122,7 @@ impl Component for Balancer {
     fn boot(cx: &mut Context<Self>, (): &()) -> Self {
         // Gateways count as healthy until they time out, so that clients need not wait for the first health check.
         let now = cx.now();
-        let gateways = || GatewayState { detector: FailureDetector::new(now), sessions: 0 };
-        let gateways = cx.peers_of("gateway").map(|gateway| (gateway, gateways())).collect();
+        let gateways = cx.peers_of("gateway").map(|gateway| (gateway, GatewayState::new(now))).collect();
         let mut balancer = Balancer { gateways, round: 0, next_index: 0, assigned: 0 };
         balancer.check_health(cx);
         balancer
@@ -143,8 +148,7 @@ impl Component for Balancer {
             Message::Health(health::Message::Pong { .. }) => {
                 if cx.peers_of("gateway").any(|peer| peer == from) {
                     let now = cx.now();
-                    let state = || GatewayState { detector: FailureDetector::new(now), sessions: 0 };
-                    self.gateways.or_insert_with(from, state).detector.on_heartbeat(now);
+                    self.gateways.or_insert_with(from, || GatewayState::new(now)).detector.on_heartbeat(now);
                 }
             }
             Message::Health(health::Message::Ping { round }) => cx.send(from, health::Message::Pong { round }.into()),

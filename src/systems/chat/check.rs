@@ -175,8 +175,8 @@ impl ChatCheck {
                     seq: 0,
                     last_copy_at: None,
                 };
-                if let Some(reader) = self.stored_before_ack.iter().position(|(stored, _)| stored == item) {
-                    let (_, seq) = self.stored_before_ack.remove(reader);
+                if let Some(index) = self.stored_before_ack.iter().position(|(stored, _)| stored == item) {
+                    let (_, seq) = self.stored_before_ack.remove(index);
                     self.track_stored(AckedMessage { seq, ..message });
                 } else if !self.was_stored(*item)
                     && !self.limit.mark_if_full(self.at_risk.len() >= MAX_AT_RISK, record.at)

@@ -19,7 +19,6 @@ use crate::sim::{Disk, ItemId, Micros, NodeId, Port, SortedMap, Time};
 
 use super::view_service::{Report, View};
 
-mod backup;
 mod messages;
 
 #[cfg(test)]
@@ -274,7 +273,7 @@ impl Server {
         }
     }
 
-    /// Becomes idle. A future backup then waits for the primary's state transfer.
+    /// Drops all pending work. A future backup then waits for the primary's state transfer.
     fn become_idle(&mut self) {
         self.role = Role::Idle;
         self.pending.clear();
@@ -308,8 +307,10 @@ impl Server {
                 return self.on_forward(port, from, view, conversation, seq, post, commit_index);
             }
             Message::Forwarded { view, conversation, place: seq } => {
-                let current = matches!(&self.role, Role::Primary(current) if current.number == view && current.backup == Some(from));
-                if current {
+                if let Role::Primary(current) = &self.role
+                    && current.number == view
+                    && current.backup == Some(from)
+                {
                     let backup_seq = self.backup_seq.or_default(conversation);
                     *backup_seq = seq.max(*backup_seq);
                     return self.advance_commit(port, conversation);
@@ -501,7 +502,7 @@ impl Server {
         };
         let now = port.now();
         for ((conversation, seq), pending) in self.pending.iter_mut() {
-            let is_replicated = self.backup_seq.get(conversation).is_some_and(|is_replicated| is_replicated >= seq);
+            let is_replicated = self.backup_seq.get(conversation).is_some_and(|backup_seq| backup_seq >= seq);
             if is_replicated || now.since(pending.forwarded_at) < RETRY_INTERVAL {
                 continue;
             }
@@ -562,5 +563,82 @@ impl Server {
             }
         }
         outcome
+    }
+}
+
+// The backup's side of the protocol.
+impl Server {
+    /// Handles a message forwarded by the primary.
+    #[expect(clippy::too_many_arguments, reason = "the fields of one message")]
+    fn on_forward<P>(
+        &mut self,
+        port: &mut P,
+        from: NodeId,
+        view: u64,
+        conversation: u32,
+        seq: u64,
+        post: Post,
+        commit_index: u64,
+    ) -> Outcome
+    where
+        P: Port<Message = Message, Timer = Timer, Write = Write>,
+    {
+        let latest_view = self.latest_view.map_or(0, |latest| latest.number);
+        match &self.role {
+            Role::Backup(current) if current.number == view && current.primary == from => {}
+            _ if latest_view > view => {
+                port.send(from, Message::Stale { view: latest_view });
+                return Outcome::default();
+            }
+            // This server is not yet the backup of that view. The primary will retry.
+            _ => return Outcome::default(),
+        }
+        let last_seq = self.logs.get(conversation).map_or(0, ChatLog::last);
+        if let Some(log) = self.logs.get_mut(conversation) {
+            log.mark_durable(commit_index);
+        }
+        if seq <= last_seq {
+            let durable_seq = self.durable_seq.get(&conversation).copied().unwrap_or(0);
+            if seq <= durable_seq {
+                port.send(from, Message::Forwarded { view, conversation, place: durable_seq });
+            }
+            return Outcome::default();
+        }
+        if self.out_of_order.len() < MAX_OUT_OF_ORDER || seq == last_seq + 1 {
+            self.out_of_order.insert((conversation, seq), post);
+        }
+        let mut next_seq = last_seq + 1;
+        while let Some(post) = self.out_of_order.remove(&(conversation, next_seq)) {
+            let Some(log) = self.logs.get_mut(conversation) else { break };
+            log.push(post.clone());
+            let write = Write::Append { conversation, post, settled: commit_index };
+            port.persist(write, Some(Timer::Stored { conversation, place: next_seq }));
+            next_seq += 1;
+        }
+        Outcome::default()
+    }
+
+    /// Handles a state transfer from the primary.
+    fn on_transfer<P>(&mut self, port: &mut P, from: NodeId, view: View, logs: ChatLogs)
+    where
+        P: Port<Message = Message, Timer = Timer, Write = Write>,
+    {
+        let latest_view = self.latest_view.map_or(0, |latest| latest.number).max(self.boot_view);
+        if latest_view > view.number {
+            return port.send(from, Message::Stale { view: latest_view });
+        }
+        match &self.role {
+            Role::Backup(current) if *current == view => {
+                return port.send(from, Message::Transferred { view: view.number });
+            }
+            // A retransmission while the transfer is being written. Writing it twice could undo later appends.
+            _ if self.pending_transfer.is_some() => return,
+            _ if view.primary != from || view.backup != Some(port.id()) || view.number <= self.boot_view => return,
+            _ => {}
+        }
+        self.latest_view = Some(view);
+        self.become_idle();
+        self.pending_transfer = Some((view, logs.clone()));
+        port.persist(Write::Replace(view, logs), Some(Timer::Copied));
     }
 }

@@ -263,8 +263,8 @@ impl Supervisor {
         for sender in cx.peers_of("sender") {
             cx.send(sender, health::Message::Ping { round: self.round }.into());
         }
-        let is_connected = databases(cx);
-        self.view_service.tick(&mut port(cx), failure_timeout, &is_connected);
+        let databases = databases(cx);
+        self.view_service.tick(&mut port(cx), failure_timeout, &databases);
         cx.set(Timer::Heartbeat, cx.config().heartbeat);
     }
 }

@@ -371,6 +371,17 @@ mod tests {
     const B: NodeId = NodeId(2);
     const C: NodeId = NodeId(3);
 
+    /// The current view, if any, and whether its primary has acknowledged it.
+    type Status = Option<(View, bool)>;
+
+    fn acked(number: u64, primary: NodeId, backup: Option<NodeId>) -> Status {
+        Some((View { number, primary, backup }, true))
+    }
+
+    fn unacked(number: u64, primary: NodeId, backup: Option<NodeId>) -> Status {
+        Some((View { number, primary, backup }, false))
+    }
+
     /// A view service with a mock port and a disk.
     struct Fixture {
         service: ViewService,
@@ -393,37 +404,36 @@ mod tests {
                 }
             }
         }
-        fn ping(&mut self, from: NodeId, view: u64, durable_view: Option<View>, incarnation: u64) -> String {
+        fn ping(&mut self, from: NodeId, view: u64, durable_view: Option<View>, incarnation: u64) -> Status {
             let report = Report { view, held: durable_view, life: Time(incarnation), alone: 0 };
             self.service.on_ping(&mut self.port, from, report, TIMEOUT, &[A, B, C]);
             self.sync();
-            self.view()
+            self.status()
         }
         /// Advances time by 1 s while the given servers ping. Each entry is (server, view number, incarnation).
-        fn run_one_second(&mut self, servers: &[(NodeId, u64, u64)]) -> String {
+        fn run_one_second(&mut self, servers: &[(NodeId, u64, u64)]) -> Status {
             for _ in 0..4 {
                 self.port.now += Micros::ms(250);
                 for (server, view, incarnation) in servers {
-                    let durable_view = self.service.view().filter(|state| state.number == *view);
+                    let durable_view = self.service.view().filter(|current| current.number == *view);
                     self.ping(*server, *view, durable_view, *incarnation);
                 }
                 self.service.tick(&mut self.port, TIMEOUT, &[A, B, C]);
                 self.sync();
             }
-            self.view()
+            self.status()
         }
-        fn view(&self) -> String {
-            let acked = if self.service.acked() { "" } else { " (not acknowledged)" };
-            self.service.view().map_or("none".to_owned(), |view| format!("{view}{acked}"))
+        fn status(&self) -> Status {
+            self.service.view().map(|view| (view, self.service.acked()))
         }
         /// Returns a service with A and B in the acknowledged view 1, and C idle.
         fn started() -> Fixture {
             let mut fixture = Fixture::new();
             fixture.ping(A, 0, None, 0);
             fixture.ping(B, 0, None, 0);
-            assert_eq!(fixture.view(), "none");
-            assert_eq!(fixture.ping(C, 0, None, 0), "view 1: primary @1, backup @2 (not acknowledged)");
-            assert_eq!(fixture.run_one_second(&[(A, 1, 0), (B, 1, 0), (C, 0, 0)]), "view 1: primary @1, backup @2");
+            assert_eq!(fixture.status(), None);
+            assert_eq!(fixture.ping(C, 0, None, 0), unacked(1, A, Some(B)));
+            assert_eq!(fixture.run_one_second(&[(A, 1, 0), (B, 1, 0), (C, 0, 0)]), acked(1, A, Some(B)));
             fixture
         }
     }
@@ -432,7 +442,7 @@ mod tests {
     fn backup_takes_over_from_silent_primary() {
         let mut fixture = Fixture::started();
         let view = fixture.run_one_second(&[(B, 1, 0), (C, 0, 0)]);
-        assert_eq!(view, "view 2: primary @2, backup @3 (not acknowledged)");
+        assert_eq!(view, unacked(2, B, Some(C)));
     }
 
     #[test]
@@ -441,12 +451,12 @@ mod tests {
         fixture.run_one_second(&[(B, 1, 0), (C, 0, 0)]);
         // B crashes without acknowledging view 2. C has no state yet.
         let view = fixture.run_one_second(&[(C, 0, 0)]);
-        assert_eq!(view, "view 2: primary @2, backup @3 (not acknowledged)");
+        assert_eq!(view, unacked(2, B, Some(C)));
         assert!(fixture.port.notes.iter().any(|note| note.starts_with("no replica can take over from @2")));
         // B becomes primary again only if it restarts with its disk.
         let durable_view = Some(View { number: 1, primary: A, backup: Some(B) });
-        assert_eq!(fixture.ping(B, 0, None, 5), "view 2: primary @2, backup @3 (not acknowledged)");
-        assert_eq!(fixture.ping(B, 0, durable_view, 6), "view 3: primary @2, backup @3 (not acknowledged)");
+        assert_eq!(fixture.ping(B, 0, None, 5), unacked(2, B, Some(C)));
+        assert_eq!(fixture.ping(B, 0, durable_view, 6), unacked(3, B, Some(C)));
     }
 
     #[test]
@@ -454,16 +464,16 @@ mod tests {
         let mut fixture = Fixture::started();
         fixture.run_one_second(&[(B, 1, 0), (C, 0, 0)]);
         // B is preparing view 2 and has not acknowledged it. C crashes.
-        assert_eq!(fixture.run_one_second(&[(B, 0, 0)]), "view 3: primary @2, no backup (not acknowledged)");
-        assert_eq!(fixture.run_one_second(&[(B, 3, 0)]), "view 3: primary @2, no backup");
-        assert_eq!(fixture.run_one_second(&[(B, 3, 0), (A, 0, 7)]), "view 4: primary @2, backup @1 (not acknowledged)");
+        assert_eq!(fixture.run_one_second(&[(B, 0, 0)]), unacked(3, B, None));
+        assert_eq!(fixture.run_one_second(&[(B, 3, 0)]), acked(3, B, None));
+        assert_eq!(fixture.run_one_second(&[(B, 3, 0), (A, 0, 7)]), unacked(4, B, Some(A)));
     }
 
     #[test]
     fn fast_primary_restart_is_detected() {
         let mut fixture = Fixture::started();
         let durable_view = fixture.service.view();
-        assert_eq!(fixture.ping(A, 0, durable_view, 1), "view 2: primary @2, backup @1 (not acknowledged)");
+        assert_eq!(fixture.ping(A, 0, durable_view, 1), unacked(2, B, Some(A)));
     }
 
     #[test]
@@ -498,19 +508,18 @@ mod tests {
         fixture.register = ViewRegister::default();
         fixture.service = ViewService::boot(&fixture.register, fixture.port.now);
         fixture.ping(A, 0, Some(View { number: 1, primary: A, backup: Some(B) }), 5);
-        assert_eq!(fixture.view(), "none");
+        assert_eq!(fixture.status(), None);
         fixture.ping(B, 2, view, 0);
         // A is not active in any view, so it rejoins as the backup of a new one.
-        assert_eq!(fixture.ping(C, 0, None, 0), "view 3: primary @2, backup @1 (not acknowledged)");
+        assert_eq!(fixture.ping(C, 0, None, 0), unacked(3, B, Some(A)));
     }
 
     #[test]
     fn recovery_from_disk_loss_waits_for_all_servers() {
         let mut fixture = Fixture::started();
         // B and C are silent, so A continues alone in view 2. No other server has the writes that it accepts.
-        let alone = "view 2: primary @1, no backup";
-        assert_eq!(fixture.run_one_second(&[(A, 1, 0)]), format!("{alone} (not acknowledged)"));
-        assert_eq!(fixture.run_one_second(&[(A, 2, 0)]), alone);
+        assert_eq!(fixture.run_one_second(&[(A, 1, 0)]), unacked(2, A, None));
+        assert_eq!(fixture.run_one_second(&[(A, 2, 0)]), acked(2, A, None));
         let (first, second) = (View { number: 1, primary: A, backup: Some(B) }, fixture.service.view());
         // A crashes, and the service loses its disk. B and C are back, and B held view 1.
         fixture.register = ViewRegister::default();
@@ -518,13 +527,13 @@ mod tests {
         for _ in 0..8 {
             fixture.port.now += Micros::ms(250);
             fixture.ping(B, 0, Some(first), 0);
-            assert_eq!(fixture.ping(C, 0, None, 0), "none");
+            assert_eq!(fixture.ping(C, 0, None, 0), None);
         }
         assert_eq!(
             fixture.port.notes.last().map(String::as_str),
             Some("no view on disk: waiting for a heartbeat from every server")
         );
-        assert_eq!(fixture.ping(A, 0, second, 9), "view 3: primary @1, backup @2 (not acknowledged)");
+        assert_eq!(fixture.ping(A, 0, second, 9), unacked(3, A, Some(B)));
     }
 
     /// A known limitation: the service cannot recover a view that it announced but that no server has persisted. The
@@ -533,7 +542,7 @@ mod tests {
     fn view_number_may_be_reused_after_disk_loss() {
         let mut fixture = Fixture::started();
         let durable_view = fixture.service.view();
-        assert_eq!(fixture.ping(A, 0, durable_view, 1), "view 2: primary @2, backup @1 (not acknowledged)");
+        assert_eq!(fixture.ping(A, 0, durable_view, 1), unacked(2, B, Some(A)));
         fixture.register = ViewRegister::default();
         fixture.service = ViewService::boot(&fixture.register, fixture.port.now);
         fixture.ping(A, 0, durable_view, 1);
@@ -542,7 +551,7 @@ mod tests {
             fixture.ping(B, 0, durable_view, 0);
         }
         // A has been silent since. The first view 2 had A as its backup, but this one has C.
-        assert_eq!(fixture.ping(C, 0, None, 0), "view 2: primary @2, backup @3 (not acknowledged)");
+        assert_eq!(fixture.ping(C, 0, None, 0), unacked(2, B, Some(C)));
     }
 
     #[test]
@@ -552,7 +561,7 @@ mod tests {
         let report = Report { view: 1, held: durable_view, life: Time(0), alone: 1 };
         fixture.service.on_ping(&mut fixture.port, A, report, TIMEOUT, &[A, B, C]);
         fixture.sync();
-        assert_eq!(fixture.view(), "view 2: primary @1, backup @3 (not acknowledged)");
+        assert_eq!(fixture.status(), unacked(2, A, Some(C)));
     }
 
     #[test]
@@ -563,6 +572,6 @@ mod tests {
         fixture.service.reset_detectors(now);
         fixture.service.tick(&mut fixture.port, TIMEOUT, &[A, B, C]);
         fixture.sync();
-        assert_eq!(fixture.view(), "view 1: primary @1, backup @2");
+        assert_eq!(fixture.status(), acked(1, A, Some(B)));
     }
 }

@@ -6,7 +6,7 @@ use crate::sim::{Appearance, Component, Context, Micros, NodeId, PortAdapter, Wo
 use super::observer::TimeObserver;
 use super::protocol::{
     Client, ClockFilter, ClockSyncEvent, CorrectionMode, DelayCompensation, Message as TimeMessage, Reading,
-    ServerSelection, SyncConfig, Timer as Sync, format_offset, format_reading,
+    ServerSelection, SyncConfig, Timer as SyncTimer, format_offset, format_reading,
 };
 use super::register::StampedRegister;
 use super::server::TimeServer;
@@ -57,7 +57,7 @@ impl TimeClientConfig {
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub enum Timer {
     /// Polls the servers.
-    Sync(Sync),
+    Sync(SyncTimer),
     /// Reads the clock and reports it to the observers.
     ReadClock,
     /// Starts a write to the register.
@@ -73,7 +73,7 @@ pub(super) struct Oscillator {
 }
 
 impl Oscillator {
-    pub(super) fn read_clock(&self, now: i64) -> Reading {
+    pub(super) fn read(&self, now: i64) -> Reading {
         let elapsed = now - self.base_time;
         self.base_reading + elapsed + elapsed * self.drift / 1_000_000
     }
@@ -89,7 +89,7 @@ pub struct TimeClient {
     discarded_writes: u64,
 }
 
-fn port<'c, 'a>(cx: &'c mut Context<'a, TimeClient>) -> PortAdapter<'c, 'a, TimeClient, TimeMessage, Sync, ()> {
+fn port<'c, 'a>(cx: &'c mut Context<'a, TimeClient>) -> PortAdapter<'c, 'a, TimeClient, TimeMessage, SyncTimer, ()> {
     PortAdapter { cx, message: Message::TimeSync, timer: Timer::Sync, write: |()| () }
 }
 
@@ -115,7 +115,7 @@ impl TimeClient {
         }
     }
     fn read_oscillator(&self, cx: &Context<Self>) -> Reading {
-        self.oscillator.read_clock(cx.now().0 as i64)
+        self.oscillator.read(cx.now().0 as i64)
     }
     fn poll(&mut self, cx: &mut Context<Self>) {
         let (raw, servers) = (self.read_oscillator(cx), servers(cx));
@@ -158,8 +158,8 @@ impl Component for TimeClient {
     type Timer = Timer;
 
     fn boot(cx: &mut Context<Self>, (): &()) -> Self {
-        let initial_offset = cx.config().off.0 as i64;
-        let initial_offset = cx.rng().below(2 * initial_offset.unsigned_abs() + 1) as i64 - initial_offset;
+        let max_offset = cx.config().off.0 as i64;
+        let initial_offset = cx.rng().below(2 * max_offset.unsigned_abs() + 1) as i64 - max_offset;
         let now = cx.now().0 as i64;
         let oscillator = Oscillator { base_time: now, base_reading: now + initial_offset, drift: drift(cx) };
         let reading = (now + initial_offset, Micros::ZERO);
@@ -173,7 +173,7 @@ impl Component for TimeClient {
         TimeClient::schedule_write(cx);
         // Stagger the clients' first polls.
         let phase = cx.rng().below(300_000);
-        cx.set(Timer::Sync(Sync::Poll), Micros(phase));
+        cx.set(Timer::Sync(SyncTimer::Poll), Micros(phase));
         cx.set(Timer::ReadClock, READ_INTERVAL);
         client.read_clock(cx);
         client
@@ -206,7 +206,7 @@ impl Component for TimeClient {
 
     fn on_timer(&mut self, cx: &mut Context<Self>, timer: Timer) {
         match timer {
-            Timer::Sync(Sync::Poll) => self.poll(cx),
+            Timer::Sync(SyncTimer::Poll) => self.poll(cx),
             Timer::ReadClock => {
                 cx.set(Timer::ReadClock, READ_INTERVAL);
                 self.report_reading(cx);
@@ -222,8 +222,7 @@ impl Component for TimeClient {
 
     fn on_dial(&mut self, cx: &mut Context<Self>) {
         let now = cx.now().0 as i64;
-        self.oscillator =
-            Oscillator { base_time: now, base_reading: self.oscillator.read_clock(now), drift: drift(cx) };
+        self.oscillator = Oscillator { base_time: now, base_reading: self.oscillator.read(now), drift: drift(cx) };
         TimeClient::schedule_write(cx);
         self.poll(cx);
     }
@@ -248,7 +247,7 @@ impl Component for TimeClient {
 
     fn timer_name(timer: &Timer) -> &'static str {
         match timer {
-            Timer::Sync(Sync::Poll) => "poll",
+            Timer::Sync(SyncTimer::Poll) => "poll",
             Timer::ReadClock => "read clock",
             Timer::Write => "write",
         }

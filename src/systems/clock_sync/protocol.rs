@@ -104,7 +104,7 @@ pub struct SyncConfig<'a> {
     pub tolerance: u32,
 }
 
-/// Returns the drift accumulated over `duration` at `ppm` per million, rounded up.
+/// Returns the drift accumulated over `duration` at `ppm` parts per million, rounded up.
 fn max_drift(duration: i64, ppm: u32) -> i64 {
     (duration.max(0).saturating_mul(i64::from(ppm)) + 999_999) / 1_000_000
 }
@@ -150,12 +150,12 @@ pub fn intersect(intervals: &[(i64, i64)], quorum: usize) -> Option<(i64, i64)> 
 /// A software clock: the oscillator's reading plus a correction.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Hash)]
 pub struct Clock {
-    /// The correction that was in effect at the last adjustment, at oscillator time `at`.
+    /// The correction that was in effect at the last adjustment, at oscillator time `adjusted_at`.
     base_correction: i64,
     adjusted_at: Reading,
     target_correction: i64,
     slew_ppm: u32,
-    /// The error bound of the target correction at time `at`.
+    /// The error bound of the target correction at `adjusted_at`.
     error_bound: i64,
     tolerance_ppm: u32,
     /// Whether the clock has ever been set.
@@ -280,11 +280,11 @@ impl Client {
         let intervals = self.intervals(raw, config);
         match intersect(&intervals, quorum) {
             Some((first, last)) => {
-                let to = first + (last - first) / 2;
+                let target = first + (last - first) / 2;
                 let bound = (last - first + 1) / 2 + 1;
-                let adjustment = to - self.clock.correction(raw);
+                let adjustment = target - self.clock.correction(raw);
                 let agreeing = intervals.iter().filter(|(from, to)| *from <= last && first <= *to).count() as u32;
-                self.clock.correct(raw, to, bound, config);
+                self.clock.correct(raw, target, bound, config);
                 let bound = Micros(bound.unsigned_abs());
                 self.told.push(ClockSyncEvent::Synchronised {
                     by: adjustment,

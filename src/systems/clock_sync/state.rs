@@ -21,7 +21,7 @@ type Offset = (i64, Option<i64>);
 fn client_offset(node: &Node, local: Time) -> Option<Offset> {
     let state = node.component::<TimeClient>()?.0?;
     let mut clock = state.client.clock;
-    let (reading, bound) = clock.read(state.oscillator.read_clock(local.0 as i64));
+    let (reading, bound) = clock.read(state.oscillator.read(local.0 as i64));
     Some((reading - local.0 as i64, clock.is_set().then_some(bound.0 as i64)))
 }
 

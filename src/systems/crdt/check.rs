@@ -20,6 +20,8 @@ const PROPERTY: &str =
 pub const MAX_UPDATES: usize = 20_000;
 /// The maximum number of observed states retained for comparison. The oldest is evicted first.
 pub const MAX_STATES: usize = 512;
+/// The maximum number of violations reported. Every later merge would repeat them.
+const MAX_VIOLATIONS: u32 = 4;
 
 type VersionVector = Rc<[(NodeId, u64)]>;
 
@@ -51,7 +53,6 @@ pub struct CrdtCheck {
     states: Rc<Vec<ObservedState>>,
     /// Every element ever added, in ascending order.
     elements: Rc<Vec<u64>>,
-    /// The number of violations reported. It is capped so that every later merge does not repeat them.
     violation_count: u32,
     limit: LimitTracker,
 }
@@ -95,7 +96,7 @@ impl CrdtCheck {
         Rc::make_mut(updates).push(tracked);
     }
 
-    /// Returns each replica's updates that the version vector `version` covers, in order.
+    /// Returns each replica's updates that `version` covers, in order.
     fn covered_updates<'a>(
         &'a self,
         version: &'a [(NodeId, u64)],
@@ -176,11 +177,11 @@ impl CrdtCheck {
             );
             return Some(new_violation(record, description, vec![state.record, record.id]));
         }
-        let state = Rc::make_mut(&mut self.states);
-        if state.len() >= MAX_STATES {
-            state.remove(0);
+        let states = Rc::make_mut(&mut self.states);
+        if states.len() >= MAX_STATES {
+            states.remove(0);
         }
-        state.push(ObservedState { version: version.clone(), hash, record: record.id, node: record.node });
+        states.push(ObservedState { version: version.clone(), hash, record: record.id, node: record.node });
         None
     }
 }
@@ -206,7 +207,7 @@ impl Check for CrdtCheck {
                 self.on_updated(record, *number, *update, version)
             }
             RecordKind::Fact(Event::Merged { seen: version, mark: hash, shown: values })
-                if self.limit.0.is_none() && self.violation_count < 4 =>
+                if self.limit.0.is_none() && self.violation_count < MAX_VIOLATIONS =>
             {
                 let violation = self.on_merged(record, version, *hash, values, world);
                 self.violation_count += u32::from(violation.is_some());

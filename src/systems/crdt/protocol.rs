@@ -133,7 +133,7 @@ impl OrSet {
 pub struct LwwRegister(pub Option<(u64, NodeId, u64)>);
 
 impl LwwRegister {
-    /// Writes `value` with timestamp `timestamp` from the writer's clock.
+    /// Writes `value` with a timestamp from the writer's clock.
     pub fn write(&mut self, me: NodeId, timestamp: u64, value: u64) {
         self.merge(&LwwRegister(Some((timestamp, me, value))));
     }

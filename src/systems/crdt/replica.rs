@@ -34,8 +34,8 @@ pub enum Write {
     /// Applies a local update.
     Update {
         me: NodeId,
-        /// The timestamp from the replica's clock.
-        at: u64,
+        /// By the replica's clock.
+        timestamp: u64,
         update: Update,
         options: CrdtOptions,
     },
@@ -48,7 +48,7 @@ impl Disk for ReplicaDisk {
     fn apply(&mut self, write: Write) {
         let state = Rc::make_mut(&mut self.0);
         match write {
-            Write::Update { me, at: timestamp, update, options } => state.update(me, timestamp, update, options),
+            Write::Update { me, timestamp, update, options } => state.update(me, timestamp, update, options),
             Write::Merge(other, options) => state.merge(&other, options),
         }
     }
@@ -107,7 +107,7 @@ impl CrdtReplica {
             8 => Update::Remove(element),
             _ => Update::Write { at: timestamp, value: sample },
         };
-        let write = Write::Update { me: cx.id(), at: timestamp, update, options: CrdtReplica::options(cx) };
+        let write = Write::Update { me: cx.id(), timestamp, update, options: CrdtReplica::options(cx) };
         cx.persist(write.clone(), Some(Timer::Persisted(write)));
     }
 
@@ -125,7 +125,7 @@ impl CrdtReplica {
             Op::Add(amount) if self.last_request.0.len() < MAX_CLIENTS || self.last_request.0.contains_key(&from) => {
                 self.last_request.0.insert(from, number);
                 let (me, timestamp, options) = (cx.id(), cx.now().0, CrdtReplica::options(cx));
-                let write = Write::Update { me, at: timestamp, update: Update::Count(amount), options };
+                let write = Write::Update { me, timestamp, update: Update::Count(amount), options };
                 cx.persist(write.clone(), Some(Timer::IncrementPersisted(write, from, number)));
             }
             _ => cx.send(from, kv::Message::Unable { number, perhaps: false }.into()),

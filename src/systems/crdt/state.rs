@@ -31,12 +31,12 @@ fn panels(scope: &Scope) -> Vec<Panel> {
         Row::new(label(replica), replicas.iter().take(8).enumerate().map(cell).chain([sum]))
     };
     let texts = |replica: &Instance<CrdtReplica>| {
-        let shown = state(replica).values();
-        let set: Vec<String> = shown.set.iter().map(u64::to_string).collect();
+        let values = state(replica).values();
+        let set: Vec<String> = values.set.iter().map(u64::to_string).collect();
         [
-            shown.stock.to_string(),
+            values.stock.to_string(),
             format!("{{{}}}", set.join(",")),
-            shown.register.map_or("–".to_owned(), |value| value.to_string()),
+            values.register.map_or("–".to_owned(), |value| value.to_string()),
         ]
     };
     let all_texts: Vec<[String; 3]> = replicas.iter().map(texts).collect();
@@ -48,7 +48,7 @@ fn panels(scope: &Scope) -> Vec<Panel> {
     };
     let columns = replicas.iter().take(8).map(|replica| scope.ordinal(replica.id)).chain(["sum"]);
     let counter = Grid::table(columns, scope.group_by_side(replicas.iter().map(counter).collect()));
-    let values_row = Grid::table(
+    let values = Grid::table(
         ["PN-counter", "OR-set", "LWW register"],
         scope.group_by_side(replicas.iter().zip(&all_texts).map(values_row).collect()),
     );
@@ -59,7 +59,7 @@ fn panels(scope: &Scope) -> Vec<Panel> {
             "A merge takes each maximum · dashed: behind its owner",
             counter,
         ),
-        Panel::new(Rank::Main, "Other CRDTs", "green: all replicas agree", values_row),
+        Panel::new(Rank::Main, "Other CRDTs", "green: all replicas agree", values),
     ]
 }
 

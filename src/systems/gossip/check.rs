@@ -1,7 +1,7 @@
 //! The properties of epidemic replication (Demers et al., "Epidemic Algorithms for Replicated Database Maintenance",
 //! PODC 1987): every update eventually reaches every site (convergence), a site accepts only published updates, newer
-//! versions replace older ones, and deleted items do not reappear. The convergence deadline is a peer setting (`deadline`)
-//! that only this check reads.
+//! versions replace older ones, and deleted items do not reappear. The convergence deadline is a peer setting
+//! ("bound") that only this check reads.
 
 use std::rc::Rc;
 
@@ -86,8 +86,8 @@ impl GossipCheck {
         };
         let peer = Rc::make_mut(self.peers.or_insert_with(node, || Rc::new(new_peer())));
         peer.stable_since = at;
-        if let Some(Value::Text(description)) = site.get("bound") {
-            peer.deadline = Micros::parse(&description).unwrap_or_default();
+        if let Some(Value::Text(text)) = site.get("bound") {
+            peer.deadline = Micros::parse(&text).unwrap_or_default();
         }
     }
 

@@ -1,6 +1,6 @@
 //! Gossip: rumor mongering, anti-entropy and tombstones (Demers et al., 1987), and flooding.
 //!
-//! The `rumor` check verifies that replicas converge and that deleted items do not reappear.
+//! The check verifies that replicas converge and that deleted items do not reappear.
 
 mod check;
 mod peer;

@@ -4,8 +4,8 @@ use crate::model::{ComponentKind, Event, Family, Glyph, Message, Metric};
 use crate::sim::{Appearance, Component, Context, Micros, NodeId, PortAdapter, Time, Work};
 
 use super::protocol::{
-    self, Database, DeletionMode, Entry, GossipConfig, GossipEvent, Message as Rumour, Site, SpreadMode, StopRule,
-    StorageMode, TimestampSource, Write,
+    self, Database, DeletionMode, Entry, GossipConfig, GossipEvent, Site, SpreadMode, StopRule, StorageMode,
+    TimestampSource, Write,
 };
 
 crate::config! {
@@ -84,7 +84,7 @@ pub struct Peer {
     pub(super) site: Site,
 }
 
-type HostPort<'c, 'a> = PortAdapter<'c, 'a, Peer, Rumour, protocol::Timer, Write>;
+type HostPort<'c, 'a> = PortAdapter<'c, 'a, Peer, protocol::Message, protocol::Timer, Write>;
 
 fn port<'c, 'a>(cx: &'c mut Context<'a, Peer>) -> HostPort<'c, 'a> {
     PortAdapter { cx, message: Message::Rumour, timer: Timer::Site, write: |write| write }

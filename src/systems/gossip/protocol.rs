@@ -267,7 +267,7 @@ impl Site {
         std::mem::take(&mut self.events)
     }
 
-    /// Starts the timers that `config` requires. `has_round_timer` and `has_exchange_timer` indicate which are already running.
+    /// Starts the timers that `config` requires and that are not yet running.
     pub fn start_timers<P>(&self, port: &mut P, config: &GossipConfig, has_round_timer: bool, has_exchange_timer: bool)
     where
         P: Port<Message = Message, Timer = Timer, Write = Write>,

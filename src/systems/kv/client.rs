@@ -9,9 +9,10 @@
 //! and `info` in all other cases. Replies do not identify their attempt, so a late rejection of an early attempt proves
 //! nothing about the last one.
 
+use crate::common::incarnation::IncarnationCounter;
 use crate::common::kv::{self, Op};
 use crate::model::{ComponentKind, Event, Family, Glyph, Message, Metric, OpPhase, OpValue};
-use crate::sim::{Appearance, Component, Context, Disk, Micros, NodeId, SkipIfDefault, SortedMap, Time, Work};
+use crate::sim::{Appearance, Component, Context, Micros, NodeId, SkipIfDefault, SortedMap, Time, Work};
 
 crate::choice! {
     /// The policy for choosing the server that receives a request.
@@ -81,17 +82,6 @@ crate::config! {
         rereads: f64 = 0.0, in 0.0, 1.0, "";
         /// The delay between a write's acknowledgment and the read that follows it.
         reread_after: Micros = Micros(0), in 0.0, 600.0, "";
-    }
-}
-
-/// A client's disk: the base of this incarnation's request numbers, so that no number is reused after a restart.
-#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Hash)]
-pub struct RequestNumberBase(u64);
-
-impl Disk for RequestNumberBase {
-    type Write = u64;
-    fn apply(&mut self, number: u64) {
-        self.0 = number;
     }
 }
 
@@ -412,10 +402,10 @@ fn rotation(cx: &Context<KvClient>, previous: NodeId) -> Vec<NodeId> {
 impl Component for KvClient {
     type Message = Message;
     type Config = KvClientConfig;
-    type Disk = RequestNumberBase;
+    type Disk = IncarnationCounter;
     type Timer = Timer;
 
-    fn boot(cx: &mut Context<Self>, disk: &RequestNumberBase) -> Self {
+    fn boot(cx: &mut Context<Self>, disk: &IncarnationCounter) -> Self {
         let number = (disk.0 / IDS_PER_INCARNATION + 1) * IDS_PER_INCARNATION;
         // The client sends nothing until its base request number is durable.
         cx.persist(number, Some(Timer::Ready));

@@ -17,7 +17,6 @@ crate::config! {
     }
 }
 
-/// A box office's disk.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Hash)]
 pub struct SalesLedger {
     /// The number of the last ticket sold.

@@ -1,10 +1,11 @@
 //! A buyer, which repeatedly acquires the lock, reads the next ticket number, works and buys that ticket. It may be
 //! paused between any two steps, and its clock may be wrong.
 
+use crate::common::incarnation::IncarnationCounter;
 use crate::model::{ComponentKind, Family, Glyph, Message, Metric};
-use crate::sim::{Appearance, Component, Context, Disk, Dist, Machine, Micros, NodeId, Time, Work};
+use crate::sim::{Appearance, Component, Context, Dist, Machine, Micros, NodeId, Time, Work};
 
-use super::protocol::{Guard, Message as Lease, SaleMessage};
+use super::protocol::{Guard, Message as LeaseMessage, SaleMessage};
 
 crate::choice! {
     /// When a buyer checks that its lease has not expired.
@@ -29,17 +30,6 @@ crate::config! {
         looks: ExpiryCheck = ExpiryCheck::BeforeWork, in 0, 0, "";
         /// Time to wait for a reply before retrying a lease request or abandoning a purchase.
         timeout: Micros = Micros::secs(1), in 0.001, 600.0, "";
-    }
-}
-
-/// A buyer's disk: its incarnation number, so that no request number is reused after a restart.
-#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Hash)]
-pub struct IncarnationCounter(u64);
-
-impl Disk for IncarnationCounter {
-    type Write = u64;
-    fn apply(&mut self, incarnation: u64) {
-        self.0 = incarnation;
     }
 }
 
@@ -119,7 +109,7 @@ impl Buyer {
         self.request_id += 1;
         self.last_request_at = cx.now();
         let request_id = self.request_id;
-        self.send_request(cx, "lock-service", Lease::Request { number: request_id }.into());
+        self.send_request(cx, "lock-service", LeaseMessage::Request { number: request_id }.into());
     }
 
     fn send_request(&mut self, cx: &mut Context<Self>, kind: &'static str, message: Message) {
@@ -163,7 +153,7 @@ impl Buyer {
         if let Some(HeldLease { token, .. }) = self.lease.take()
             && let Some(service) = cx.peers_of("lock-service").next()
         {
-            cx.send(service, Lease::Release { token, number: self.request_id }.into());
+            cx.send(service, LeaseMessage::Release { token, number: self.request_id }.into());
         }
         self.phase = Phase::Idle;
         cx.cancel(&Timer::RequestTimeout);
@@ -175,7 +165,7 @@ impl Buyer {
         if self.phase != Phase::AcquiringLease || request_id < self.first_request_id {
             // This grant is for an obsolete request. Release it unless it is the lease in use.
             if self.lease.is_none_or(|lease| lease.token != token) {
-                cx.send(from, Lease::Release { token, number: request_id }.into());
+                cx.send(from, LeaseMessage::Release { token, number: request_id }.into());
             }
             return;
         }
@@ -243,7 +233,7 @@ impl Component for Buyer {
 
     fn on_message(&mut self, cx: &mut Context<Self>, from: NodeId, message: Message) {
         match message {
-            Message::Lease(Lease::Grant { number: request_id, token, term }) => {
+            Message::Lease(LeaseMessage::Grant { number: request_id, token, term }) => {
                 self.on_grant(cx, from, request_id, token, term)
             }
             Message::Sale(sale) => self.on_sale(cx, &sale),

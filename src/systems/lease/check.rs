@@ -106,8 +106,8 @@ impl Check for MutualExclusion {
         &["granted", "looked", "sold"]
     }
     fn observe(&mut self, record: &Record, world: &World, violations: &mut Vec<Violation>) {
-        let RecordKind::Fact(Event::Lease(description)) = &record.what else { return };
-        let findings = match *description {
+        let RecordKind::Fact(Event::Lease(event)) = &record.what else { return };
+        let findings = match *event {
             LeaseEvent::Granted { token, to } => [self.on_granted(record, token, to, world), None],
             LeaseEvent::Looked { by: buyer, token } => {
                 [token.and_then(|token| self.record_access(record, buyer, token, false, world)), None]

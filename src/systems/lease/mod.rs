@@ -1,7 +1,7 @@
 //! Distributed locks with leases and fencing tokens.
 //!
-//! Buyers take a lease from a lock service to buy tickets from a box office. With fencing, no ticket is sold twice, even
-//! if a buyer is paused past the end of its lease.
+//! Buyers take a lease from a lock service to buy tickets from a box office. With fencing, no ticket is sold twice,
+//! even if a buyer is paused past the end of its lease.
 
 mod box_office;
 mod buyer;

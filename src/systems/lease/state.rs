@@ -9,7 +9,7 @@ use crate::sim::{Micros, NodeId, Time};
 use super::box_office::BoxOffice;
 use super::buyer::{Buyer, Phase};
 use super::lock_service::LockService;
-use super::protocol::{Guard, LeaseEvent, Message as Lease};
+use super::protocol::{Guard, LeaseEvent, Message as LeaseMessage};
 
 pub(super) const VIEW: StateView = StateView { panels, badge };
 
@@ -48,7 +48,7 @@ fn lease_lane(scope: &Scope, service: &Instance<LockService>, hue: &dyn Fn(NodeI
                 held_token = Some(*token);
                 false
             }
-            RecordKind::Arrived { message: Message::Lease(Lease::Release { token, .. }), .. } => {
+            RecordKind::Arrived { message: Message::Lease(LeaseMessage::Release { token, .. }), .. } => {
                 held_token == Some(*token)
             }
             kind => matches!(kind, RecordKind::Timer { name: "lease expiry" } | RecordKind::Crashed { .. }),
@@ -84,8 +84,7 @@ fn buyer_lane(scope: &Scope, buyer: &Instance<Buyer>, hue: Hue) -> Lane {
     spans.extend(
         read_at.filter(|_| in_critical_section).map(|from| Span::new(from, scope.now(), Chip::light("buying", hue))),
     );
-    let token =
-        buyer.state.and_then(|state| state.lease).map_or(String::new(), |held_token| tr!("token {}", held_token.token));
+    let token = buyer.state.and_then(|state| state.lease).map_or(String::new(), |lease| tr!("token {}", lease.token));
     scope.lane(scope.label(buyer.id).note(token, hue), spans)
 }
 

@@ -5,9 +5,9 @@ use std::collections::VecDeque;
 use crate::model::{ComponentKind, Event, Family, Glyph, Message, Metric};
 use crate::sim::{Appearance, Component, Context, Machine, Micros, NodeId, PortAdapter, Time, Work};
 
-use super::protocol::broker::{BrokerDisk, PartitionStore, Timer as Protocol, Write};
+use super::protocol::broker::{BrokerDisk, PartitionStore, Timer as BrokerTimer, Write};
 use super::protocol::group::{CoordinatorConfig, GroupCoordinator};
-use super::protocol::{LogEvent, MAX_PARTITIONS, Message as Log};
+use super::protocol::{LogEvent, MAX_PARTITIONS, Message as LogMessage};
 
 /// The interval at which the broker measures consumer lag and deletes expired records.
 const SAMPLE_INTERVAL: Micros = Micros::ms(500);
@@ -32,7 +32,7 @@ crate::config! {
 
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub enum Timer {
-    Log(Protocol),
+    Log(BrokerTimer),
     /// Measures lag and enforces retention.
     Sample,
 }
@@ -45,7 +45,7 @@ pub struct LogBroker {
     end_offset_samples: VecDeque<(Time, Vec<(u32, u64)>)>,
 }
 
-fn port<'c, 'a>(cx: &'c mut Context<'a, LogBroker>) -> PortAdapter<'c, 'a, LogBroker, Log, Protocol, Write> {
+fn port<'c, 'a>(cx: &'c mut Context<'a, LogBroker>) -> PortAdapter<'c, 'a, LogBroker, LogMessage, BrokerTimer, Write> {
     PortAdapter { cx, message: Message::Log, timer: Timer::Log, write: |write| write }
 }
 
@@ -56,9 +56,9 @@ fn protocol_config(config: &LogBrokerConfig) -> CoordinatorConfig {
 
 impl LogBroker {
     fn emit_events(&mut self, cx: &mut Context<Self>) {
-        let event =
+        let events =
             std::mem::take(&mut self.partitions.told).into_iter().chain(std::mem::take(&mut self.coordinator.told));
-        for event in event {
+        for event in events {
             match event {
                 LogEvent::Accepted { .. } => cx.measure("records accepted", 1),
                 LogEvent::Formed { .. } => cx.measure("rebalances", 1),
@@ -118,14 +118,14 @@ impl Component for LogBroker {
             other => return crate::common::log_unexpected_message(cx, from, &other),
         };
         match message {
-            Log::Metadata => {
+            LogMessage::Metadata => {
                 let count = cx.config().partitions.min(MAX_PARTITIONS);
-                cx.send(from, Log::Partitions { count }.into());
+                cx.send(from, LogMessage::Partitions { count }.into());
             }
-            Log::Produce { partition, entry, sequenced: idempotent } => {
+            LogMessage::Produce { partition, entry, sequenced: idempotent } => {
                 self.partitions.produce(&mut port(cx), from, partition, entry, idempotent);
             }
-            Log::Fetch { partition, offset, most: max_records } => {
+            LogMessage::Fetch { partition, offset, most: max_records } => {
                 self.partitions.fetch(&mut port(cx), from, partition, offset, max_records);
             }
             other => {
@@ -138,7 +138,7 @@ impl Component for LogBroker {
 
     fn on_timer(&mut self, cx: &mut Context<Self>, timer: Timer) {
         match timer {
-            Timer::Log(Protocol::Appended(partition, offset, entry, from)) => {
+            Timer::Log(BrokerTimer::Appended(partition, offset, entry, from)) => {
                 self.partitions.appended(&mut port(cx), partition, offset, entry, from);
             }
             Timer::Log(timer) => {
@@ -173,18 +173,18 @@ impl Component for LogBroker {
 
     fn timer_name(timer: &Timer) -> &'static str {
         match timer {
-            Timer::Log(Protocol::Appended(..)) => "record write",
-            Timer::Log(Protocol::Committed(..)) => "offset write",
-            Timer::Log(Protocol::Look) => "session check",
-            Timer::Log(Protocol::Gathered) => "rebalance timeout",
-            Timer::Log(Protocol::Formed) => "generation write",
+            Timer::Log(BrokerTimer::Appended(..)) => "record write",
+            Timer::Log(BrokerTimer::Committed(..)) => "offset write",
+            Timer::Log(BrokerTimer::Look) => "session check",
+            Timer::Log(BrokerTimer::Gathered) => "rebalance timeout",
+            Timer::Log(BrokerTimer::Formed) => "generation write",
             Timer::Sample => "lag and retention check",
         }
     }
 
     fn work(&self, message: &Message) -> Work {
         match message {
-            Message::Log(Log::Produce { .. } | Log::Fetch { .. }) => Work::Service,
+            Message::Log(LogMessage::Produce { .. } | LogMessage::Fetch { .. }) => Work::Service,
             _ => Work::None,
         }
     }

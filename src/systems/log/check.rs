@@ -45,7 +45,7 @@ impl LogCheck {
                 }
                 locations.insert(item, (partition, offset, record.id));
                 let (_, first_offset, first_record) =
-                    previous.filter(|(log, at, _)| (*log, *at) != (partition, offset))?;
+                    previous.filter(|location| (location.0, location.1) != (partition, offset))?;
                 let description = tr!(
                     "duplicate record: {} is at offsets {first_offset} and {offset} of partition {partition}",
                     label(item)
@@ -53,9 +53,9 @@ impl LogCheck {
                 (description, vec![first_record, record.id])
             }
             LogEvent::Did { partition, offset, item } => {
-                let log = self.partitions.or_default(partition);
-                let expected = log.next_offset;
-                log.next_offset = log.next_offset.max(offset + 1);
+                let progress = self.partitions.or_default(partition);
+                let expected = progress.next_offset;
+                progress.next_offset = progress.next_offset.max(offset + 1);
                 if offset <= expected {
                     return None;
                 }
@@ -64,7 +64,7 @@ impl LogCheck {
                      processed offset {expected}",
                     label(item)
                 );
-                let lost = self.locations.values().find(|(log, at, _)| (*log, *at) == (partition, expected));
+                let lost = self.locations.values().find(|location| (location.0, location.1) == (partition, expected));
                 (description, lost.map(|(_, _, record)| *record).into_iter().chain([record.id]).collect())
             }
             LogEvent::Committed { partition, offset, generation, newest: current_generation }
@@ -77,13 +77,13 @@ impl LogCheck {
             }
             _ => return None,
         };
-        let event = Rc::from(world.expand_names(&description));
+        let description = Rc::from(world.expand_names(&description));
         Some(Violation {
             check: Rc::from(NAME),
             at: record.at,
             record: record.id,
             node: record.node,
-            told: event,
+            told: description,
             evidence,
         })
     }

@@ -3,10 +3,10 @@
 
 use crate::model::{ComponentKind, Event, Family, Glyph, Message, Metric};
 use crate::sim::{Appearance, Component, Context, ItemId, Micros, NodeId, PortAdapter, Work};
-use crate::systems::queue::protocol::{Message as Queued, label};
+use crate::systems::queue::protocol::{Message as QueueMessage, label};
 
-use super::protocol::consumer::{Action, CommitPolicy, Consumer, ConsumerOptions, Timer as Protocol};
-use super::protocol::{Message as Log, leader};
+use super::protocol::consumer::{Action, CommitPolicy, Consumer, ConsumerOptions, Timer as ConsumerTimer};
+use super::protocol::{Message as LogMessage, leader};
 
 crate::config! {
     /// The settings of a log consumer.
@@ -25,7 +25,7 @@ crate::config! {
 }
 
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
-pub struct Timer(Protocol);
+pub struct Timer(ConsumerTimer);
 
 /// Hosts a [`Consumer`] in the simulation.
 #[derive(Clone, Debug, Hash)]
@@ -33,7 +33,9 @@ pub struct LogConsumer {
     pub(super) protocol: Consumer,
 }
 
-fn port<'c, 'a>(cx: &'c mut Context<'a, LogConsumer>) -> PortAdapter<'c, 'a, LogConsumer, Log, Protocol, ()> {
+fn port<'c, 'a>(
+    cx: &'c mut Context<'a, LogConsumer>,
+) -> PortAdapter<'c, 'a, LogConsumer, LogMessage, ConsumerTimer, ()> {
     PortAdapter { cx, message: Message::Log, timer: Timer, write: |()| () }
 }
 
@@ -57,7 +59,7 @@ impl LogConsumer {
     fn perform(&mut self, cx: &mut Context<Self>, action: Option<Action>) {
         if let Some(Action::Apply(item)) = action {
             match cx.peers_of(crate::systems::queue::Ledger::KIND).next() {
-                Some(ledger) => cx.send(ledger, Queued::Apply { item }.into()),
+                Some(ledger) => cx.send(ledger, QueueMessage::Apply { item }.into()),
                 None => self.on_applied(cx, item),
             }
         }
@@ -97,7 +99,7 @@ impl Component for LogConsumer {
                 let action = self.protocol.on_message(&mut port(cx), &config, routing, &message);
                 self.perform(cx, action);
             }
-            Message::Queue(Queued::Applied { item }) => self.on_applied(cx, item),
+            Message::Queue(QueueMessage::Applied { item }) => self.on_applied(cx, item),
             other => crate::common::log_unexpected_message(cx, from, &other),
         }
     }
@@ -132,11 +134,11 @@ impl Component for LogConsumer {
 
     fn timer_name(Timer(timer): &Timer) -> &'static str {
         match timer {
-            Protocol::Join => "join retry",
-            Protocol::Poll => "poll",
-            Protocol::Worked => "processing",
-            Protocol::Unconfirmed => "apply retry",
-            Protocol::Heartbeat => "heartbeat",
+            ConsumerTimer::Join => "join retry",
+            ConsumerTimer::Poll => "poll",
+            ConsumerTimer::Worked => "processing",
+            ConsumerTimer::Unconfirmed => "apply retry",
+            ConsumerTimer::Heartbeat => "heartbeat",
         }
     }
 

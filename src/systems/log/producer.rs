@@ -9,7 +9,7 @@ use crate::model::{ComponentKind, Family, Glyph, Message, Metric};
 use crate::sim::{Appearance, Component, Context, ItemId, Micros, NodeId, SortedMap, Work};
 use crate::systems::queue::protocol::label;
 
-use super::protocol::{LogRecord, Message as Log, leader, partition_of};
+use super::protocol::{LogRecord, Message as LogMessage, leader, partition_of};
 
 /// The maximum number of records queued per partition. Further ones are dropped.
 const MAX_QUEUED: usize = 1_000;
@@ -31,7 +31,6 @@ crate::config! {
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub enum Timer {
     NextRecord,
-    /// Retries the request for the partition count.
     RetryMetadata,
     /// Retries the unacknowledged record of this partition.
     RetryProduce(u32),
@@ -66,7 +65,7 @@ impl LogProducer {
 
     fn request_metadata(cx: &mut Context<Self>) {
         if let Some(broker) = brokers(cx).first() {
-            cx.send(*broker, Log::Metadata.into());
+            cx.send(*broker, LogMessage::Metadata.into());
         }
         cx.set(Timer::RetryMetadata, cx.config().patience);
     }
@@ -74,7 +73,7 @@ impl LogProducer {
     fn send_next(&self, cx: &mut Context<Self>, partition: u32) {
         let Some(entry) = self.queues.get(&partition).and_then(VecDeque::front).copied() else { return };
         if let Some(broker) = leader(&brokers(cx), partition) {
-            cx.send(broker, Log::Produce { partition, entry, sequenced: cx.config().idempotent }.into());
+            cx.send(broker, LogMessage::Produce { partition, entry, sequenced: cx.config().idempotent }.into());
         }
         cx.set(Timer::RetryProduce(partition), cx.config().patience);
     }
@@ -132,14 +131,14 @@ impl Component for LogProducer {
 
     fn on_message(&mut self, cx: &mut Context<Self>, from: NodeId, message: Message) {
         match message {
-            Message::Log(Log::Partitions { count }) => {
+            Message::Log(LogMessage::Partitions { count }) => {
                 if self.partition_count == 0 {
                     self.partition_count = count;
                     cx.cancel(&Timer::RetryMetadata);
                     LogProducer::schedule_record(cx);
                 }
             }
-            Message::Log(Log::Produced { item, .. }) => self.on_produced(cx, item),
+            Message::Log(LogMessage::Produced { item, .. }) => self.on_produced(cx, item),
             other => crate::common::log_unexpected_message(cx, from, &other),
         }
     }

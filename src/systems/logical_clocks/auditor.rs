@@ -5,8 +5,8 @@ use crate::sim::{Appearance, Component, Context, Micros, NodeId, PortAdapter, Wo
 
 use super::branch::Branch;
 use super::protocol::{
-    Auditor as Audit, AuditorTimer, BankEvent, Comparison, EventOrdering, LastSnapshotId, Message as BankMessage,
-    SnapshotMethod,
+    Auditor as AuditorProtocol, AuditorTimer, BankEvent, Comparison, EventOrdering, LastSnapshotId,
+    Message as BankMessage, SnapshotMethod,
 };
 
 crate::config! {
@@ -25,7 +25,7 @@ crate::config! {
 
 #[derive(Clone, Debug, Hash)]
 pub struct Auditor {
-    protocol: Audit,
+    protocol: AuditorProtocol,
     /// The number of receives ordered after their sends.
     ordered_transfers: u64,
     causality_violations: u64,
@@ -77,7 +77,7 @@ impl Component for Auditor {
         if first_delay > Micros::ZERO {
             cx.set(AuditorTimer::Next, first_delay);
         }
-        Auditor { protocol: Audit::boot(*disk), ordered_transfers: 0, causality_violations: 0 }
+        Auditor { protocol: AuditorProtocol::boot(*disk), ordered_transfers: 0, causality_violations: 0 }
     }
 
     fn on_message(&mut self, cx: &mut Context<Self>, from: NodeId, message: Message) {
@@ -133,24 +133,24 @@ impl Component for Auditor {
     }
 
     fn look(&self, _: &AuditorConfig) -> Appearance {
-        let mut entries = Vec::new();
+        let mut lines = Vec::new();
         if let Some(totals) = &self.protocol.totals {
-            entries.push(("last snapshot", totals.snapshot.to_string()));
-            entries.push(("recorded total", totals.total.to_string()));
-            entries.push(("recorded in flight", totals.under_way.to_string()));
-            entries.push(("expected total", totals.due.to_string()));
-            entries.push(("cut", if totals.consistent { "consistent" } else { "inconsistent" }.to_owned()));
-            entries.push(("duration", totals.took.to_string()));
+            lines.push(("last snapshot", totals.snapshot.to_string()));
+            lines.push(("recorded total", totals.total.to_string()));
+            lines.push(("recorded in flight", totals.under_way.to_string()));
+            lines.push(("expected total", totals.due.to_string()));
+            lines.push(("cut", if totals.consistent { "consistent" } else { "inconsistent" }.to_owned()));
+            lines.push(("duration", totals.took.to_string()));
         }
-        entries.push(("snapshots abandoned", self.protocol.given_up.to_string()));
-        entries.push(("correctly ordered transfers", self.ordered_transfers.to_string()));
-        entries.push(("causality violations", self.causality_violations.to_string()));
+        lines.push(("snapshots abandoned", self.protocol.given_up.to_string()));
+        lines.push(("correctly ordered transfers", self.ordered_transfers.to_string()));
+        lines.push(("causality violations", self.causality_violations.to_string()));
         let progress = self.protocol.progress();
         if let Some((snapshot, received, expected)) = progress {
-            entries.push(("snapshot in progress", tr!("{snapshot}: {received} of {expected} reports")));
+            lines.push(("snapshot in progress", tr!("{snapshot}: {received} of {expected} reports")));
         }
         let role = if progress.is_some() { "audits" } else { "waits" };
-        Appearance { role: role.into(), star: false, ready: true, lines: entries, log: Vec::new() }
+        Appearance { role: role.into(), star: false, ready: true, lines, log: Vec::new() }
     }
 
     fn timer_name(timer: &AuditorTimer) -> &'static str {

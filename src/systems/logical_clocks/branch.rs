@@ -8,7 +8,8 @@ use crate::sim::{Appearance, Component, Context, Machine, Micros, NodeId, PortAd
 use super::auditor::Auditor;
 use super::clocks::ReceiveRule;
 use super::protocol::{
-    BankEvent, Branch as Protocol, BranchDisk, BranchOptions, ChannelOrder, Message as BankMessage, Timer as BankTimer,
+    BankEvent, Branch as BranchProtocol, BranchDisk, BranchOptions, ChannelOrder, Message as BankMessage,
+    Timer as BankTimer,
 };
 
 crate::config! {
@@ -40,7 +41,7 @@ pub enum Timer {
 
 #[derive(Clone, Debug, Hash)]
 pub struct Branch {
-    pub(super) protocol: Protocol,
+    pub(super) protocol: BranchProtocol,
 }
 
 fn port<'c, 'a>(
@@ -103,7 +104,7 @@ impl Component for Branch {
         Branch::schedule_transfer(cx);
         let peers = peers(cx);
         let options = options(cx.config(), &peers);
-        Branch { protocol: Protocol::boot(&mut port(cx), disk, &options) }
+        Branch { protocol: BranchProtocol::boot(&mut port(cx), disk, &options) }
     }
 
     fn on_message(&mut self, cx: &mut Context<Self>, from: NodeId, message: Message) {
@@ -141,7 +142,7 @@ impl Component for Branch {
         let disk = self.protocol.disk();
         let (unacked, out_of_order) = self.protocol.backlog();
         let recording = self.protocol.recording();
-        let mut entries = vec![
+        let mut lines = vec![
             ("balance", disk.balance.to_string()),
             ("Lamport clock", disk.clock.lamport.to_string()),
             ("vector clock", disk.clock.vector.to_string()),
@@ -150,12 +151,12 @@ impl Component for Branch {
             ("buffered out of order", out_of_order.to_string()),
         ];
         if let Some((balance, pending_markers, amount)) = recording.map(|recording| recording.progress()) {
-            entries.push(("recorded balance", balance.to_string()));
-            entries.push(("markers pending", pending_markers.to_string()));
-            entries.push(("recorded in channels", amount.to_string()));
+            lines.push(("recorded balance", balance.to_string()));
+            lines.push(("markers pending", pending_markers.to_string()));
+            lines.push(("recorded in channels", amount.to_string()));
         }
         let role = if recording.is_some() { "records" } else { "open" };
-        Appearance { role: role.into(), star: recording.is_some(), ready: true, lines: entries, log: Vec::new() }
+        Appearance { role: role.into(), star: recording.is_some(), ready: true, lines, log: Vec::new() }
     }
 
     fn timer_name(timer: &Timer) -> &'static str {

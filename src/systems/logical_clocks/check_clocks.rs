@@ -15,6 +15,7 @@ use crate::model::{
 use crate::sim::{MemoryUsage, NodeId, RecordId, SortedMap};
 
 use super::clocks::{LogicalTime, VectorClock};
+use super::finding::{Finding, to_violation};
 use super::protocol::BankEvent;
 
 const NAME: &str = "clocks";
@@ -45,9 +46,6 @@ struct ClockCheck {
     limit: LimitTracker,
 }
 
-/// A violation: the property's name, an explanation, and a second record as evidence.
-type Finding = (&'static str, String, RecordId);
-
 impl ClockCheck {
     fn check_event(
         &mut self,
@@ -73,9 +71,9 @@ impl ClockCheck {
         true_clock.tick(node);
         let tracked = Rc::new(TrackedEvent { node, true_clock, stamp: stamp.clone(), record });
         for other in &self.window {
-            let (happened, description) =
+            let (happened, claimed) =
                 (other.true_clock.before(&tracked.true_clock), other.stamp.vector.before(&stamp.vector));
-            if happened != description || stamp.vector.before(&other.stamp.vector) {
+            if happened != claimed || stamp.vector.before(&other.stamp.vector) {
                 let relation = if happened { "happened before" } else { "did not happen before" };
                 let (a, b) = (&other.stamp.vector, &stamp.vector);
                 let description =
@@ -129,13 +127,10 @@ impl Check for ClockCheck {
         self.limit.mark_if_full(self.in_flight.len() >= MAX_IN_FLIGHT, record.at);
         let finding =
             self.on_event(record.id, record.node, event).filter(|(property, ..)| !self.reported.contains(property));
-        let Some((property, event, other_record)) = finding else { return };
-        self.reported.push(property);
-        let mut evidence = vec![other_record, record.id];
-        evidence.dedup();
-        let event = Rc::from(world.expand_names(&tr!("{property} is violated: {event}")));
-        let (check, at, node) = (Rc::from(NAME), record.at, record.node);
-        violations.push(Violation { check, at, record: record.id, node, told: event, evidence });
+        if let Some(finding) = finding {
+            self.reported.push(finding.0);
+            violations.push(to_violation(NAME, finding, record, world));
+        }
     }
     fn doubt(&self) -> Option<Inconclusive> {
         self.limit.0

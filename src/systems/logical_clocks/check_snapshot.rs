@@ -16,11 +16,12 @@ use crate::model::{
 };
 use crate::sim::{MemoryUsage, NodeId, RecordId, SortedMap};
 
+use super::finding::{Finding, to_violation};
 use super::protocol::BankEvent;
 
 const NAME: &str = "snapshot";
-const PROPERTY: &str = "Every snapshot is a consistent cut, records the transfers in flight on each channel and has the \
-    correct total. Every received transfer was sent, and is received only once.";
+const PROPERTY: &str = "Every snapshot is a consistent cut, records the transfers in flight on each channel and has \
+    the correct total. Every received transfer was sent, and is received only once.";
 /// Number of transfers kept per channel. A snapshot that may involve older ones is not checked.
 pub const MAX_TRANSFERS: usize = 1_024;
 /// Number of snapshots kept. Older ones are not checked.
@@ -53,9 +54,6 @@ struct SnapshotCheck {
     reported: Vec<&'static str>,
     limit: LimitTracker,
 }
-
-/// A violation: the property's name, an explanation, and a second record as evidence.
-type Finding = (&'static str, String, RecordId);
 
 impl SnapshotCheck {
     fn on_send(&mut self, record: RecordId, channel: (NodeId, NodeId), seq: u64, amount: u64) {
@@ -128,11 +126,11 @@ impl SnapshotCheck {
                     }
                 }
                 let recorded_amount =
-                    receiver.channels.iter().find(|(branches, _)| branches == from).map_or(0, |(_, amount)| *amount);
+                    receiver.channels.iter().find(|(source, _)| source == from).map_or(0, |(_, amount)| *amount);
                 if recorded_amount != in_flight {
-                    let description = tr!(
-                        "snapshot {snapshot} records {recorded_amount} coins in flight from {from} to {to} instead of {in_flight}"
-                    );
+                    let description =
+                        tr!("snapshot {snapshot} records {recorded_amount} coins in flight from {from} to {to} \
+                         instead of {in_flight}");
                     channel_violation = channel_violation.or(Some(("Channel state", description, sender)));
                 }
             }
@@ -212,13 +210,10 @@ impl Check for SnapshotCheck {
         };
         let finding =
             self.on_event(record.id, record.node, event).filter(|(property, ..)| !self.reported.contains(property));
-        let Some((property, event, other_record)) = finding else { return };
-        self.reported.push(property);
-        let mut evidence = vec![other_record, record.id];
-        evidence.dedup();
-        let event = Rc::from(world.expand_names(&tr!("{property} is violated: {event}")));
-        let (check, at, node) = (Rc::from(NAME), record.at, record.node);
-        violations.push(Violation { check, at, record: record.id, node, told: event, evidence });
+        if let Some(finding) = finding {
+            self.reported.push(finding.0);
+            violations.push(to_violation(NAME, finding, record, world));
+        }
     }
     fn doubt(&self) -> Option<Inconclusive> {
         self.limit.0
@@ -252,10 +247,10 @@ mod tests {
     const P: NodeId = NodeId(1);
     const Q: NodeId = NodeId(2);
 
-    fn on_send(seq: u64, amount: u64) -> (NodeId, BankEvent) {
+    fn sent(seq: u64, amount: u64) -> (NodeId, BankEvent) {
         (P, BankEvent::Paid { to: Q, number: seq, amount, stamp: LogicalTime::default() })
     }
-    fn on_receive(seq: u64, amount: u64) -> (NodeId, BankEvent) {
+    fn received(seq: u64, amount: u64) -> (NodeId, BankEvent) {
         (Q, BankEvent::Got { from: P, number: seq, amount, stamp: LogicalTime::default() })
     }
     fn recorded(node: NodeId) -> (NodeId, BankEvent) {
@@ -283,10 +278,10 @@ mod tests {
     fn detects_each_snapshot_violation() {
         let in_flight = |amount, total| {
             violated_properties(vec![
-                on_send(1, 4),
+                sent(1, 4),
                 recorded(P),
                 recorded(Q),
-                on_receive(1, 4),
+                received(1, 4),
                 closed(amount),
                 totalled(total, true),
             ])
@@ -298,8 +293,8 @@ mod tests {
         let double_counted = |is_detected: bool| {
             violated_properties(vec![
                 recorded(P),
-                on_send(1, 4),
-                on_receive(1, 4),
+                sent(1, 4),
+                received(1, 4),
                 recorded(Q),
                 closed(0),
                 totalled(24, !is_detected),
@@ -313,9 +308,9 @@ mod tests {
 
     #[test]
     fn detects_fabricated_and_duplicate_transfers() {
-        assert_eq!(violated_properties(vec![on_send(1, 4), on_receive(1, 4)]), [""; 0]);
-        assert_eq!(violated_properties(vec![on_send(1, 4), on_receive(1, 4), on_receive(1, 4)]), ["Conservation"]);
-        assert_eq!(violated_properties(vec![on_receive(1, 4)]), ["Conservation"]);
-        assert_eq!(violated_properties(vec![on_send(1, 4), on_receive(1, 5)]), ["Conservation"]);
+        assert_eq!(violated_properties(vec![sent(1, 4), received(1, 4)]), [""; 0]);
+        assert_eq!(violated_properties(vec![sent(1, 4), received(1, 4), received(1, 4)]), ["Conservation"]);
+        assert_eq!(violated_properties(vec![received(1, 4)]), ["Conservation"]);
+        assert_eq!(violated_properties(vec![sent(1, 4), received(1, 5)]), ["Conservation"]);
     }
 }

@@ -7,6 +7,7 @@ mod branch;
 mod check_clocks;
 mod check_snapshot;
 pub mod clocks;
+mod finding;
 pub mod protocol;
 mod state;
 

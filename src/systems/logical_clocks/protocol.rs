@@ -14,10 +14,10 @@
 //! - **Marker-Receiving Rule.** If the process has not recorded its state, it does so and records that channel as
 //!   empty. Otherwise the channel's state is the messages received on it since the process recorded.
 //!
-//! The paper assumes reliable FIFO channels, which this module implements: payloads are numbered,
-//! acknowledged and retransmitted, and out-of-order ones are buffered. A branch persists each change before sending
-//! any message about it, so money survives a crash. A recording in progress does not: the branch never reports it, and
-//! the auditor abandons the snapshot.
+//! The paper assumes reliable FIFO channels, which this module implements: payloads are numbered, acknowledged and
+//! retransmitted, and out-of-order ones are buffered. A branch persists each change before sending any message about
+//! it, so money survives a crash. A recording in progress does not: the branch never reports it, and the auditor
+//! abandons the snapshot.
 
 mod auditor;
 mod messages;
@@ -70,7 +70,7 @@ pub struct OutChannel {
 pub struct InChannel {
     /// All payloads up to this sequence number have been delivered.
     delivered_up_to: u64,
-    /// Payloads beyond `upto` that were delivered out of order.
+    /// Later payloads that were delivered out of order.
     delivered_out_of_order: SortedMap<u64, ()>,
 }
 
@@ -234,7 +234,7 @@ impl Branch {
         });
     }
 
-    /// Sends `amount` to the branch at index `peer_index`. Returns false if it cannot, as with low funds or a full channel.
+    /// Sends `amount` to a branch. Returns false if it cannot, as with low funds or a full channel.
     pub fn pay<P: BranchPort>(&mut self, port: &mut P, peer_index: u64, amount: u64, options: &BranchOptions) -> bool {
         let Some(to) = options.branches.get(peer_index as usize).copied() else { return false };
         let has_room = self.disk.outgoing.get(&to).is_none_or(|channel| channel.unacked.len() < MAX_UNACKED);

@@ -170,10 +170,9 @@ impl MembershipCheck {
                     .map_or(Incarnation::FIRST, |member| member.max_incarnation.max(Incarnation::FIRST));
                 if *incarnation > max_incarnation {
                     let (observer_name, name) = (world.name(observer), world.name(*node));
-                    let description = tr!(
-                        "{observer_name} lists incarnation {incarnation} of {name}, which has only reached {max_incarnation}: \
-                         another member incremented it"
-                    );
+                    let description =
+                        tr!("{observer_name} lists incarnation {incarnation} of {name}, which has only reached \
+                         {max_incarnation}: another member incremented it");
                     self.report_violation(observer, *node, record.at, record.id, description, violations);
                 }
                 if *status == MemberStatus::Faulty && from.is_none() {

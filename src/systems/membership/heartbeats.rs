@@ -3,8 +3,8 @@
 //! for comparing other detectors, as in section 2 of the SWIM paper.
 //!
 //! A silent member is declared failed after a fixed number of periods (the rule of
-//! [`health::FailureDetector`](crate::common::health::FailureDetector), with a timer), or when the φ accrual detector reaches its
-//! threshold ([`phi`](super::phi)).
+//! [`FailureDetector`](crate::common::health::FailureDetector), with a timer), or when the φ accrual detector reaches
+//! its threshold ([`phi`](super::phi)).
 
 use crate::model::{Family, MessageRole, WireMessage};
 use crate::sim::{Micros, NodeId, Port, SortedMap, Time};
@@ -75,7 +75,7 @@ pub struct HeartbeatConfig {
 pub enum Timer {
     /// Sends the next heartbeat.
     Beat,
-    /// This member has timed out.
+    /// The given member's heartbeat timeout has expired.
     Silent(NodeId),
 }
 
@@ -101,11 +101,11 @@ impl HeartbeatDetector {
     /// Creates a member in the given generation, with the given members on its membership list.
     pub fn new(generation: u32, members: &[NodeId], config: &HeartbeatConfig) -> HeartbeatDetector {
         let new_peer = |node: &NodeId| (*node, PeerState::new(MemberUpdate::alive(*node, Incarnation::FIRST), config));
-        let peer = members.iter().take(MAX_MEMBERS).map(new_peer).collect();
+        let peers = members.iter().take(MAX_MEMBERS).map(new_peer).collect();
         HeartbeatDetector {
             generation,
             seq: 0,
-            peers: peer,
+            peers,
             outputs: vec![Output::Incarnated(Incarnation { life: generation, number: 0 })],
         }
     }
@@ -281,9 +281,12 @@ mod tests {
         assert_eq!(remaining_timeout(&port, A), Micros::ms(300));
         detector.on_timer(&mut port, &config, Timer::Silent(A), &[A, B]);
         detector.on_message(&mut port, &config, A, Message::Heartbeat { life: 1, number: 11 });
-        let outputs: Vec<String> = detector.events().iter().map(|output| format!("{output:?}")).collect();
-        assert!(outputs[0].contains("Faulty") && outputs[0].ends_with("None)"), "{outputs:?}");
-        assert!(outputs[1].contains("Alive") && outputs[1].ends_with("Some(NodeId(1)))"), "{outputs:?}");
+        let alive = MemberUpdate::alive(A, Incarnation::FIRST);
+        let faulty = MemberUpdate { standing: MemberStatus::Faulty, ..alive };
+        assert_eq!(
+            detector.events(),
+            [Output::Believes(faulty, None), Output::Believes(alive, Some(A)), Output::Mistaken(A)]
+        );
     }
 
     #[test]

@@ -2,8 +2,9 @@
 
 use std::rc::Rc;
 
+use crate::common::incarnation::IncarnationCounter;
 use crate::model::{ComponentKind, Event, Family, Glyph, Message, Metric};
-use crate::sim::{Appearance, Component, Context, Disk, Micros, NodeId, PortAdapter, Work};
+use crate::sim::{Appearance, Component, Context, Micros, NodeId, PortAdapter, Work};
 
 use super::heartbeats::{self, HeartbeatDetector, TimeoutPolicy};
 use super::phi;
@@ -110,17 +111,6 @@ impl MemberConfig {
             _ => TimeoutPolicy::Missed(self.missed),
         };
         heartbeats::HeartbeatConfig { period: self.period, patience: timeout_policy }
-    }
-}
-
-/// A member's durable state: its generation, which increases with every start.
-#[derive(Clone, Debug, Default, PartialEq, Eq, Hash)]
-pub struct GenerationCounter(u32);
-
-impl Disk for GenerationCounter {
-    type Write = u32;
-    fn apply(&mut self, generation: u32) {
-        self.0 = self.0.max(generation);
     }
 }
 
@@ -256,10 +246,10 @@ impl Member {
 impl Component for Member {
     type Message = Message;
     type Config = MemberConfig;
-    type Disk = GenerationCounter;
+    type Disk = IncarnationCounter<u32>;
     type Timer = Timer;
 
-    fn boot(cx: &mut Context<Self>, disk: &GenerationCounter) -> Self {
+    fn boot(cx: &mut Context<Self>, disk: &IncarnationCounter<u32>) -> Self {
         let generation = disk.0 + 1;
         // Persist the generation before using it. Otherwise a restart could reuse it.
         cx.persist(generation, Some(Timer::GenerationPersisted));

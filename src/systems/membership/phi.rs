@@ -58,7 +58,7 @@ impl Window {
         (mean, variance.max(0.0).sqrt())
     }
 
-    /// Returns φ after `silence`. `min_deviation` is the minimum standard deviation.
+    /// Returns φ after `silence`.
     pub fn phi(&self, silence: Micros, min_deviation: Micros) -> f64 {
         let (mean, deviation) = self.mean_and_deviation();
         let z = (silence.0 as f64 - mean) / deviation.max(min_deviation.0.max(1) as f64);

@@ -17,9 +17,9 @@
 //! - Halfway through the suspicion timeout, each member that still suspects a node pings it directly. A briefly
 //!   partitioned member uses up the retransmissions of its suspicions while they cannot be delivered, so the suspects
 //!   would otherwise never learn of them.
-//! - Some list entries are unconfirmed: the initial members after a restart, and the faulty members after
-//!   this member was itself declared faulty, since it may have been the unreachable one. A member does not disseminate
-//!   these entries, and accepts corrections to them from any other member.
+//! - Some list entries are unconfirmed: the initial members after a restart, and the faulty members after this member
+//!   was itself declared faulty, since it may have been the unreachable one. A member does not disseminate these
+//!   entries, and accepts corrections to them from any other member.
 //! - A member periodically sends a join request to a faulty member, as HashiCorp's Serf does. Otherwise the two sides
 //!   of a healed partition would never merge.
 
@@ -240,14 +240,12 @@ impl Swim {
         config: &SwimConfig,
         to: NodeId,
     ) -> Piggyback {
-        let recipient_update = self
-            .list
-            .get(to)
-            .filter(|updates| updates.standing != MemberStatus::Alive && !self.list.is_unconfirmed(to));
+        let recipient_update =
+            self.list.get(to).filter(|update| update.standing != MemberStatus::Alive && !self.list.is_unconfirmed(to));
         let max_sends = config.lambda * self.list.log_group_size();
         let mut updates = self.list.take_updates(config.piggyback as usize, max_sends, self.own_update(port.id()));
         if let Some(recipient_update) = recipient_update {
-            updates.retain(|updates| updates.node != to);
+            updates.retain(|update| update.node != to);
             updates.insert(0, recipient_update);
         }
         Piggyback { me: self.incarnation, news: Rc::from(updates) }

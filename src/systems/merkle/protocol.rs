@@ -36,7 +36,6 @@ const HASH_BYTES: u64 = 12;
 const VERSION_BYTES: u64 = 20;
 /// The size in bytes of an entry: a key, a version and a 100-byte value.
 const ENTRY_BYTES: u64 = 120;
-/// The size in bytes of a message header.
 const HEADER_BYTES: u64 = 32;
 
 crate::choice! {

@@ -8,8 +8,7 @@ use crate::sim::{Appearance, Component, Context, Digest, Machine, Micros, NodeId
 use crate::systems::gossip::protocol::{Database, GossipEvent, Write};
 
 use super::protocol::{
-    AntiEntropyConfig, ComparisonMethod, LeafHashInput, MAX_KEYS, Message as AntiEntropy, Output, Replica,
-    Timer as Protocol, TreeUpdatePolicy,
+    self, AntiEntropyConfig, ComparisonMethod, LeafHashInput, MAX_KEYS, Output, Replica, TreeUpdatePolicy,
 };
 
 crate::config! {
@@ -46,7 +45,7 @@ crate::config! {
 pub enum Timer {
     NextWrite,
     BitRot,
-    Protocol(Protocol),
+    Protocol(protocol::Timer),
 }
 
 /// Hosts a [`Replica`] in the simulation.
@@ -59,7 +58,7 @@ pub struct MerkleReplica {
 
 fn port<'c, 'a>(
     cx: &'c mut Context<'a, MerkleReplica>,
-) -> PortAdapter<'c, 'a, MerkleReplica, AntiEntropy, Protocol, Write> {
+) -> PortAdapter<'c, 'a, MerkleReplica, protocol::Message, protocol::Timer, Write> {
     PortAdapter { cx, message: Message::AntiEntropy, timer: Timer::Protocol, write: |write| write }
 }
 
@@ -230,9 +229,9 @@ impl Component for MerkleReplica {
         match timer {
             Timer::NextWrite => "next write",
             Timer::BitRot => "bit rot",
-            Timer::Protocol(Protocol::Exchange) => "anti-entropy",
-            Timer::Protocol(Protocol::Scrub) => "scrub",
-            Timer::Protocol(Protocol::Written(_)) => "written",
+            Timer::Protocol(protocol::Timer::Exchange) => "anti-entropy",
+            Timer::Protocol(protocol::Timer::Scrub) => "scrub",
+            Timer::Protocol(protocol::Timer::Written(_)) => "written",
         }
     }
 

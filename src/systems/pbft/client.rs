@@ -3,10 +3,11 @@
 //!
 //! It retries with the same request number until it gets a result, so each operation is executed once.
 
+use crate::common::incarnation::IncarnationCounter;
 use crate::common::kv::{self, Op};
 use crate::common::state_machine::Command;
 use crate::model::{ComponentKind, Event, Family, Glyph, Message, Metric, OpPhase, OpValue};
-use crate::sim::{Appearance, Component, Context, Disk, Micros, NodeId, SortedMap, Time, Work};
+use crate::sim::{Appearance, Component, Context, Micros, NodeId, SortedMap, Time, Work};
 
 use super::protocol::{Client, Message as Pbft, Outcome, ReplyQuorum};
 
@@ -32,17 +33,6 @@ crate::config! {
 
 /// The range of request numbers for each incarnation, large enough that no number is reused after a restart.
 const REQUESTS_PER_INCARNATION: u64 = 1 << 32;
-
-/// A client's persistent state: its incarnation number.
-#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Hash)]
-pub struct Incarnation(u64);
-
-impl Disk for Incarnation {
-    type Write = u64;
-    fn apply(&mut self, incarnation: u64) {
-        self.0 = incarnation;
-    }
-}
 
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub enum Timer {
@@ -145,10 +135,10 @@ impl PbftClient {
 impl Component for PbftClient {
     type Message = Message;
     type Config = PbftClientConfig;
-    type Disk = Incarnation;
+    type Disk = IncarnationCounter;
     type Timer = Timer;
 
-    fn boot(cx: &mut Context<Self>, disk: &Incarnation) -> Self {
+    fn boot(cx: &mut Context<Self>, disk: &IncarnationCounter) -> Self {
         let incarnation = disk.0 + 1;
         // Send no request until the incarnation number is durable.
         cx.persist(incarnation, Some(Timer::Ready));

@@ -6,7 +6,8 @@ use crate::model::{ComponentKind, Event, Family, Glyph, Message, Metric};
 use crate::sim::{Appearance, Component, Context, Dist, ItemId, Machine, Micros, NodeId, PortAdapter, Work};
 
 use super::protocol::{
-    self, AckPolicy, Broker, BrokerConfig, DeliveryMode, MAX_MESSAGES, Message as Queued, Outcome, QueueDisk, Write,
+    self, AckPolicy, Broker, BrokerConfig, DeliveryMode, MAX_MESSAGES, Message as QueueMessage, Outcome, QueueDisk,
+    Write,
 };
 
 crate::config! {
@@ -36,7 +37,7 @@ pub enum Timer {
     Broker(protocol::Timer),
 }
 
-fn port<'c, 'a>(cx: &'c mut Context<'a, Queue>) -> PortAdapter<'c, 'a, Queue, Queued, protocol::Timer, Write> {
+fn port<'c, 'a>(cx: &'c mut Context<'a, Queue>) -> PortAdapter<'c, 'a, Queue, QueueMessage, protocol::Timer, Write> {
     PortAdapter { cx, message: Message::Queue, timer: Timer::Broker, write: |write| write }
 }
 
@@ -102,7 +103,7 @@ impl Component for Queue {
                 }
                 outcome
             }
-            Message::Queue(Queued::Receive) => {
+            Message::Queue(QueueMessage::Receive) => {
                 let dead = self.broker.counts().2;
                 let outcome = self.broker.receive(&mut port(cx), &config, from);
                 for _ in dead..self.broker.counts().2 {
@@ -110,7 +111,7 @@ impl Component for Queue {
                 }
                 outcome
             }
-            Message::Queue(Queued::Delete { item }) => {
+            Message::Queue(QueueMessage::Delete { item }) => {
                 self.deleted += 1;
                 return self.broker.delete(&mut port(cx), item);
             }
@@ -152,7 +153,7 @@ impl Component for Queue {
 
     fn work(&self, message: &Message) -> Work {
         match message {
-            Message::Request(Request::Request { .. }) | Message::Queue(Queued::Receive) => Work::Service,
+            Message::Request(Request::Request { .. }) | Message::Queue(QueueMessage::Receive) => Work::Service,
             _ => Work::None,
         }
     }

@@ -12,7 +12,7 @@ use crate::sim::{Appearance, Component, Context, Dist, ItemId, Machine, Micros, 
 use crate::systems::traffic::dependencies::{self, CallOrder, Caller, Dependencies, FinishedTask};
 use crate::systems::traffic::has_call;
 
-use super::protocol::{Message as Queued, label, number};
+use super::protocol::{Message as QueueMessage, label, number};
 
 crate::config! {
     /// The settings of a queue consumer.
@@ -67,7 +67,7 @@ impl Consumer {
             count => Some(sources[cx.rng().below(count as u64) as usize]),
         };
         if let Some(queue) = queue {
-            cx.send(queue.id, Queued::Receive.into());
+            cx.send(queue.id, QueueMessage::Receive.into());
         }
         cx.set(Timer::Poll, cx.config().patience);
     }
@@ -107,7 +107,7 @@ impl Consumer {
         match cx.peers_of(super::ledger::Ledger::KIND).next() {
             Some(ledger) => {
                 self.applying = Some((item, from));
-                cx.send(ledger, Queued::Apply { item }.into());
+                cx.send(ledger, QueueMessage::Apply { item }.into());
                 cx.set(Timer::Poll, cx.config().patience);
             }
             None => self.finish(cx, item, from),
@@ -117,7 +117,7 @@ impl Consumer {
     fn finish(&mut self, cx: &mut Context<Self>, item: ItemId, queue: NodeId) {
         self.processed += 1;
         self.applying = None;
-        cx.send(queue, Queued::Delete { item }.into());
+        cx.send(queue, QueueMessage::Delete { item }.into());
         Consumer::poll_queue(cx);
     }
 }
@@ -140,9 +140,9 @@ impl Component for Consumer {
             return self.resume(cx, finished);
         }
         match message {
-            Message::Queue(Queued::Deliver { item, .. }) => self.process(cx, item, from),
-            Message::Queue(Queued::Empty) => cx.set(Timer::Poll, cx.config().poll),
-            Message::Queue(Queued::Applied { item }) => {
+            Message::Queue(QueueMessage::Deliver { item, .. }) => self.process(cx, item, from),
+            Message::Queue(QueueMessage::Empty) => cx.set(Timer::Poll, cx.config().poll),
+            Message::Queue(QueueMessage::Applied { item }) => {
                 if let Some((_, queue)) = self.applying.filter(|(applying, _)| *applying == item) {
                     self.finish(cx, item, queue);
                 }
@@ -178,7 +178,7 @@ impl Component for Consumer {
 
     fn work(&self, message: &Message) -> Work {
         match message {
-            Message::Queue(Queued::Deliver { .. }) => Work::Service,
+            Message::Queue(QueueMessage::Deliver { .. }) => Work::Service,
             _ => Work::None,
         }
     }

@@ -4,7 +4,7 @@
 use crate::model::{ComponentKind, Event, Family, Glyph, Message, Metric};
 use crate::sim::{Appearance, Component, Context, Disk, Dist, ItemId, Machine, Micros, NodeId, SortedMap};
 
-use super::protocol::{Message as Queued, label};
+use super::protocol::{Message as QueueMessage, label};
 
 /// The maximum number of message IDs that are remembered. At the limit, the lowest is evicted.
 pub const MAX_EFFECTS: usize = 65_536;
@@ -64,7 +64,7 @@ impl Component for Ledger {
 
     fn on_message(&mut self, cx: &mut Context<Self>, from: NodeId, message: Message) {
         let item = match message {
-            Message::Queue(Queued::Apply { item }) => item,
+            Message::Queue(QueueMessage::Apply { item }) => item,
             other => return crate::common::log_unexpected_message(cx, from, &other),
         };
         let (is_durable, is_pending) = (self.durable.carries(item), self.pending_writes.contains(&item));
@@ -73,7 +73,7 @@ impl Component for Ledger {
             cx.measure("known already", 1);
             // Acknowledge only durable effects. If the write is still in flight, a later retry is acknowledged.
             if is_durable {
-                cx.send(from, Queued::Applied { item }.into());
+                cx.send(from, QueueMessage::Applied { item }.into());
             }
             return;
         }
@@ -88,7 +88,7 @@ impl Component for Ledger {
         self.durable.apply(item);
         cx.emit(Event::Worked { item });
         cx.measure("worked", 1);
-        cx.send(to, Queued::Applied { item }.into());
+        cx.send(to, QueueMessage::Applied { item }.into());
     }
 
     fn look(&self, _: &LedgerConfig) -> Appearance {

@@ -253,7 +253,7 @@ impl Broker {
         (self.visible.len(), self.in_flight.len(), self.dead_letters)
     }
 
-    /// Enqueues a message. `request_id` is the producer's request number.
+    /// Enqueues a message, unless it is a duplicate or the queue is full.
     pub fn put(
         &mut self,
         port: &mut QueuePort,

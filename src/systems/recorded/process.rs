@@ -8,7 +8,7 @@ use std::rc::Rc;
 use crate::model::{ComponentKind, Family, Glyph, Message, MessageRole, Metric, OpPhase};
 use crate::sim::{Appearance, Component, Context, Micros, NodeId, Work};
 
-use super::protocol::Message as Said;
+use super::protocol::Message as RecordedMessage;
 
 pub use script::{CallOutcome, Operation, Script, ScriptEvent};
 
@@ -46,8 +46,13 @@ impl RecordedProcess {
             ScriptEvent::Note(text) => cx.note(text.clone()),
             ScriptEvent::Tell { to, takes: latency, text } => {
                 let to = cx.peers().iter().find(|peer| peer.template == *to).map(|peer| peer.id);
-                let message =
-                    Said { text: text.clone(), form: MessageRole::Beat, takes: *latency, number: index, answer: None };
+                let message = RecordedMessage {
+                    text: text.clone(),
+                    form: MessageRole::Beat,
+                    takes: *latency,
+                    number: index,
+                    answer: None,
+                };
                 if let Some(to) = to {
                     cx.send(to, message.into());
                 }
@@ -60,7 +65,13 @@ impl RecordedProcess {
                 let request_latency = Micros(duration.0 / 2);
                 let form = if *outcome == CallOutcome::Ok { MessageRole::Accept } else { MessageRole::Refuse };
                 let reply_latency = Micros(duration.0 - request_latency.0);
-                let reply = Said { text: reply_text.clone(), form, takes: reply_latency, number: index, answer: None };
+                let reply = RecordedMessage {
+                    text: reply_text.clone(),
+                    form,
+                    takes: reply_latency,
+                    number: index,
+                    answer: None,
+                };
                 let reply = matches!(outcome, CallOutcome::Ok | CallOutcome::Fail).then(|| Rc::new(reply));
                 if *outcome == CallOutcome::Info {
                     cx.set(Timer::GaveUp(index), *duration);
@@ -70,8 +81,14 @@ impl RecordedProcess {
                     let text = text.clone();
                     cx.send(
                         server,
-                        Said { text, form: MessageRole::Request, takes: request_latency, number: index, answer: reply }
-                            .into(),
+                        RecordedMessage {
+                            text,
+                            form: MessageRole::Request,
+                            takes: request_latency,
+                            number: index,
+                            answer: reply,
+                        }
+                        .into(),
                     );
                 }
             }

@@ -3,7 +3,6 @@
 use crate::common::post;
 use crate::common::post::{PostText, item};
 use crate::common::testing::MockPort;
-use crate::model::WireMessage;
 
 use super::*;
 
@@ -17,6 +16,10 @@ fn view(number: u64, primary: NodeId, backup: Option<NodeId>) -> View {
 
 fn post(count: u64) -> Post {
     Post { item: item(NodeId(20), count), text: PostText::Written(&"hi"), written: Time::ZERO }
+}
+
+fn forward(seq: u64) -> Message {
+    Message::Forward { view: 1, conversation: 0, place: seq, post: post(seq), settled: 0 }
 }
 
 /// A server with a mock port and a disk.
@@ -39,7 +42,7 @@ impl TestServer {
             self.store.apply(write);
             if let Some(timer) = timer {
                 let outcome = self.server.on_timer(&mut self.port, timer);
-                committed.extend(outcome.settled.iter().map(|committed| committed.place));
+                committed.extend(outcome.settled.iter().map(|message| message.place));
             }
         }
         committed
@@ -52,21 +55,13 @@ impl TestServer {
     }
     fn receive(&mut self, from: NodeId, message: Message) -> Vec<u64> {
         let outcome = self.server.on_message(&mut self.port, from, message);
-        outcome.settled.iter().map(|committed| committed.place).collect()
+        outcome.settled.iter().map(|message| message.place).collect()
     }
     fn append(&mut self, count: u64) {
         self.receive(SENDER, Message::Append { conversation: 0, post: post(count), floor: 1 });
     }
     fn announce_view(&mut self, view: View) {
         self.server.on_view(&mut self.port, view);
-    }
-    /// Drains the sent messages as text.
-    fn sent_text(&mut self) -> Vec<String> {
-        self.port
-            .take_sent()
-            .iter()
-            .map(|(to, message)| format!("{to} {} {}", message.name(), message.summary()).trim_end().to_owned())
-            .collect()
     }
 }
 
@@ -116,11 +111,11 @@ fn parked_appends_do_not_block_their_predecessor() {
     for author in 100..100 + MAX_PENDING as u32 {
         append(&mut a, author, 2);
     }
-    assert_eq!(a.sent_text(), Vec::<String>::new(), "each append is parked behind its author's first");
+    assert_eq!(a.port.take_sent(), [], "each append is parked behind its author's first");
     append(&mut a, 99, 2);
-    assert_eq!(a.sent_text(), ["@7 Busy"], "the parked table is full");
+    assert_eq!(a.port.take_sent(), [(SENDER, Message::Busy)], "the parked table is full");
     append(&mut a, 100, 2);
-    assert_eq!(a.sent_text(), Vec::<String>::new(), "a retry of a parked append is not rejected");
+    assert_eq!(a.port.take_sent(), [], "a retry of a parked append is not rejected");
     append(&mut a, 100, 1);
     run_until_idle(&mut a, &mut b);
     assert_eq!(a.server.logs().get(0).map(ChatLog::last), Some(2), "the first append and its parked successor");
@@ -130,15 +125,15 @@ fn parked_appends_do_not_block_their_predecessor() {
 fn append_is_acked_only_when_on_both_disks() {
     let (mut a, mut b) = pair();
     a.append(1);
-    assert_eq!(a.sent_text(), ["@2 Forward view 1, seq 1: #20.1 “hi”"]);
+    assert_eq!(a.port.take_sent(), [(B, forward(1))]);
     assert!(a.sync().is_empty());
-    assert_eq!(a.sent_text(), [""; 0]);
-    b.receive(A, Message::Forward { view: 1, conversation: 0, place: 1, post: post(1), settled: 0 });
-    assert_eq!(b.sent_text(), [""; 0]);
+    assert_eq!(a.port.take_sent(), []);
+    b.receive(A, forward(1));
+    assert_eq!(b.port.take_sent(), []);
     b.sync();
-    assert_eq!(b.sent_text(), ["@1 Forwarded view 1, conversation 0, seq 1"]);
+    assert_eq!(b.port.take_sent(), [(A, Message::Forwarded { view: 1, conversation: 0, place: 1 })]);
     assert_eq!(a.receive(B, Message::Forwarded { view: 1, conversation: 0, place: 1 }), [1]);
-    assert_eq!(a.sent_text(), ["@7 Appended #20.1 at seq 1"]);
+    assert_eq!(a.port.take_sent(), [(SENDER, Message::Appended { conversation: 0, item: post(1).item, place: 1 })]);
 }
 
 #[test]
@@ -148,7 +143,7 @@ fn retried_append_is_deduplicated() {
     a.append(1);
     run_until_idle(&mut a, &mut b);
     a.append(1);
-    assert_eq!(a.sent_text(), ["@7 Appended #20.1 at seq 1"]);
+    assert_eq!(a.port.take_sent(), [(SENDER, Message::Appended { conversation: 0, item: post(1).item, place: 1 })]);
     assert_eq!((a.store.logs.total(), b.store.logs.total()), (1, 1));
 }
 
@@ -159,7 +154,11 @@ fn reads_omit_uncommitted_messages() {
     a.sync();
     a.port.take_sent();
     a.receive(SENDER, Message::Read { conversation: 0, reader: NodeId(20), after: Some(0) });
-    assert_eq!(a.sent_text(), ["@7 Entries conversation 0, reader @20, places none, last 0"]);
+    let sent = a.port.take_sent();
+    let [(SENDER, Message::Entries { conversation: 0, reader: NodeId(20), page })] = &sent[..] else {
+        panic!("expected one page, got {sent:?}")
+    };
+    assert_eq!((page.posts.len(), page.last), (0, 0));
 }
 
 #[test]
@@ -174,18 +173,18 @@ fn deposed_primary_cannot_ack() {
     assert_eq!(a.server.role(), &Role::Deposed);
     assert_eq!(a.server.commit_index(0), 0);
     a.append(1);
-    assert_eq!(a.sent_text(), ["@7 NotPrimary primary unknown"]);
+    assert_eq!(a.port.take_sent(), [(SENDER, Message::NotPrimary { primary: None })]);
 }
 
 #[test]
 fn backup_orders_reordered_forwards() {
     let (_, mut b) = pair();
     for seq in [3, 1, 2] {
-        b.receive(A, Message::Forward { view: 1, conversation: 0, place: seq, post: post(seq), settled: 0 });
+        b.receive(A, forward(seq));
     }
     b.sync();
     let log = b.store.logs.get(0).expect("a log");
-    let order: Vec<u64> = (1..=3).filter_map(|seq| Some(crate::common::post::author_seq(log.get(seq)?.item))).collect();
+    let order: Vec<u64> = (1..=3).filter_map(|seq| Some(post::author_seq(log.get(seq)?.item))).collect();
     assert_eq!(order, [1, 2, 3]);
 }
 
@@ -225,7 +224,7 @@ fn duplicate_state_transfer_is_idempotent() {
     run_until_idle(&mut a, &mut b);
     b.receive(A, transfer);
     b.sync();
-    assert_eq!(b.sent_text(), ["@1 Transferred view 1"]);
+    assert_eq!(b.port.take_sent(), [(A, Message::Transferred { view: 1 })]);
     assert_eq!(b.store.logs.total(), 1);
 }
 
@@ -247,7 +246,7 @@ fn reordered_appends_are_stored_in_author_order() {
     let (mut a, mut b) = pair();
     for count in [3, 2] {
         a.append(count);
-        assert!(a.sent_text().is_empty());
+        assert!(a.port.take_sent().is_empty());
     }
     a.append(1);
     run_until_idle(&mut a, &mut b);

@@ -39,14 +39,14 @@ impl Fixture {
     fn new(config: SyncConfig<'static>) -> Fixture {
         Fixture { client: Client::default(), port: MockPort::new(9), config }
     }
-    /// Polls at time `at`, delivers the given replies, and returns the events as text.
-    fn poll(&mut self, at: Reading, replies: &[(NodeId, i64, i64, i64)]) -> Vec<String> {
+    /// Polls at time `at`, delivers the given replies, and returns the events.
+    fn poll(&mut self, at: Reading, replies: &[(NodeId, i64, i64, i64)]) -> Vec<ClockSyncEvent> {
         self.client.poll(&mut self.port, at, &self.config);
         for (server, server_offset, request_delay, reply_delay) in replies {
             let (raw, message) = reply(at, *server_offset, *request_delay, *reply_delay);
             self.client.on_reply(raw, *server, message, &self.config);
         }
-        std::mem::take(&mut self.client.told).iter().map(ClockSyncEvent::sentence).collect()
+        std::mem::take(&mut self.client.told)
     }
 }
 
@@ -91,13 +91,13 @@ fn majority_outvotes_a_faulty_server() {
     assert_eq!(
         events,
         [
-            "does not adjust its clock: fewer than 2 of 3 servers agree",
-            "adjusts its clock by +50ms, error bound 104us: 2 of 3 servers agree",
+            ClockSyncEvent::Undecided { needed: 2, of: 3 },
+            ClockSyncEvent::Synchronised { by: 50_000, bound: Micros(104), agree: 2, of: 3 },
         ]
     );
     let first_only = SyncConfig { believes: ServerSelection::First, ..config() };
     let events = Fixture::new(first_only).poll(0, &[(A, 900_000, 100, 100), (B, 50_000, 100, 100)]);
-    assert_eq!(events[0], "adjusts its clock by +900ms, error bound 104us: 1 of 1 servers agree");
+    assert_eq!(events[0], ClockSyncEvent::Synchronised { by: 900_000, bound: Micros(104), agree: 1, of: 1 });
 }
 
 #[test]
@@ -106,13 +106,9 @@ fn lowest_delay_sample_is_used_until_it_ages() {
     let mut fixture = Fixture::new(single_server);
     fixture.poll(0, &[(A, 0, 100, 100)]);
     // Samples with a 2 ms offset and a 5 ms bound are ignored until the first sample's bound has grown past theirs.
-    for (at, adjustment) in [(2, "+0s"), (4, "+0s"), (6, "-2ms")] {
+    for (at, adjustment) in [(2, 0), (4, 0), (6, -2_000)] {
         let events = fixture.poll(at * 1_000_000, &[(A, 0, 3_000, 7_000)]);
-        assert_eq!(
-            events[0].split(',').next(),
-            Some(format!("adjusts its clock by {adjustment}").as_str()),
-            "{events:?}"
-        );
+        assert!(matches!(events[0], ClockSyncEvent::Synchronised { by, .. } if by == adjustment), "{events:?}");
     }
 }
 
@@ -159,5 +155,5 @@ fn next_reply_detects_a_clock_jump() {
     fixture.poll(0, &[(A, 0, 100, 100)]);
     // The oscillator jumped 1 s ahead, so the server now appears behind. The old sample had the lower delay.
     let events = fixture.poll(3_000_000, &[(A, -1_000_000, 500, 500)]);
-    assert!(events[0].starts_with("adjusts its clock by -1s"), "{events:?}");
+    assert!(matches!(events[0], ClockSyncEvent::Synchronised { by: -1_000_000, .. }), "{events:?}");
 }

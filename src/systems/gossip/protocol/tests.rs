@@ -1,4 +1,4 @@
-//! A transcript test for each rule, and a reproduction of the paper's tables.
+//! A step-by-step test of each rule, and a reproduction of the paper's tables.
 
 use crate::common::testing::MockPort;
 
@@ -37,17 +37,9 @@ fn new_site() -> (Site, TestPort) {
     (Site::new(&Database::default()), MockPort::new(0))
 }
 
-/// Drains a site's events and sent messages as text.
-fn take_transcript(site: &mut Site, port: &mut TestPort) -> Vec<String> {
-    let sent = port.take_sent().into_iter();
-    let sent = sent
-        .map(|(to, message)| format!("to {to}: {} {}", crate::model::WireMessage::name(&message), summary(&message)));
-    let events: Vec<String> = site.take_events().iter().map(GossipEvent::sentence).collect();
-    events.into_iter().chain(sent).collect()
-}
-
-fn summary(message: &Message) -> String {
-    crate::model::WireMessage::summary(message)
+/// Takes a site's events and sent messages.
+fn drain(site: &mut Site, port: &mut TestPort) -> (Vec<GossipEvent>, Vec<(NodeId, Message)>) {
+    (site.take_events(), port.take_sent())
 }
 
 #[test]
@@ -55,26 +47,29 @@ fn rumor_stops_after_k_unnecessary_contacts() {
     let (mut site, mut port) = new_site();
     let config = config(SpreadMode::Push, StopRule::Counter, 2);
     site.on_message(&mut port, &config, A, rumor(entry(5, A, Some(3))), &[A, B]);
-    assert_eq!(take_transcript(&mut site, &mut port), ["receives item 7 = 3 (@1, 0.000 s) from @1"]);
+    assert_eq!(
+        drain(&mut site, &mut port),
+        (vec![GossipEvent::Learnt { entry: entry(5, A, Some(3)), from: A }], vec![])
+    );
     // A duplicate in the same cycle is not an unnecessary contact. A later one gets a `Known` response.
     site.on_message(&mut port, &config, B, rumor(entry(5, A, Some(3))), &[A, B]);
-    assert_eq!(take_transcript(&mut site, &mut port), Vec::<String>::new());
+    assert_eq!(drain(&mut site, &mut port), (vec![], vec![]));
     port.now = Time(1_200_000);
     site.on_message(&mut port, &config, B, rumor(entry(5, A, Some(3))), &[A, B]);
-    assert_eq!(take_transcript(&mut site, &mut port), ["to @2: Known items 7"]);
+    assert_eq!(drain(&mut site, &mut port), (vec![], vec![(B, Message::Known { keys: Rc::from([7]) })]));
     let mut cycle = |already_knew: bool| {
         port.now += Micros::secs(1);
         site.on_timer(&mut port, &config, Timer::Round, &[B]);
         if already_knew {
             site.on_message(&mut port, &config, B, Message::Known { keys: Rc::from([7]) }, &[B]);
         }
-        take_transcript(&mut site, &mut port)
+        drain(&mut site, &mut port)
     };
     // A recipient that needed the update resets the counter.
     for already_knew in [true, false, true, true] {
-        assert_eq!(cycle(already_knew), ["to @2: Rumour item 7 = 3 (@1, 0.000 s)"]);
+        assert_eq!(cycle(already_knew), (vec![], vec![(B, rumor(Entry { hops: 2, ..entry(5, A, Some(3)) }))]));
     }
-    assert_eq!(cycle(true), ["stops spreading item 7"]);
+    assert_eq!(cycle(true), (vec![GossipEvent::Removed { key: 7 }], vec![]));
     assert!(!site.infective(7) && site.item(7).is_some(), "a removed site keeps the update");
 }
 
@@ -83,9 +78,9 @@ fn one_useful_pull_in_a_cycle_resets_the_counter() {
     let (mut site, mut port) = new_site();
     let config = config(SpreadMode::Pull, StopRule::Counter, 2);
     site.on_message(&mut port, &config, A, rumor(entry(5, A, Some(3))), &[A, B]);
-    let mut cycle = |already_knew: &[bool]| {
+    let mut cycle = |contacts: &[bool]| {
         port.now += Micros::secs(1);
-        for already_knew in already_knew {
+        for already_knew in contacts {
             site.on_message(&mut port, &config, B, Message::Question, &[A, B]);
             if *already_knew {
                 let known = Message::Known { keys: Rc::from([7]) };
@@ -118,20 +113,22 @@ fn anti_entropy_repairs_both_sites_and_restarts_the_rumor() {
     let (mut site, mut port) = new_site();
     let config = config(SpreadMode::Push, StopRule::Counter, 1);
     site.on_message(&mut port, &config, A, rumor(entry(5, A, Some(3))), &[A, B]);
-    take_transcript(&mut site, &mut port);
+    drain(&mut site, &mut port);
     let other = Timestamp { at: Time(9), by: B };
     let difference = Message::Difference { stamps: Rc::from([(8, other)]), both: true };
     site.on_message(&mut port, &config, B, difference, &[A, B]);
-    let expected = ["to @2: Repair item 7 = 3 (@1, 0.000 s)", "to @2: Difference items 7"];
-    assert_eq!(take_transcript(&mut site, &mut port), expected);
+    let stored = entry(5, A, Some(3));
+    let repair = Message::Repair { entries: Rc::from([Entry { hops: 2, ..stored }]) };
+    let digest = Message::Difference { stamps: Rc::from([(7, stored.stamp)]), both: false };
+    assert_eq!(drain(&mut site, &mut port), (vec![], vec![(B, repair), (B, digest)]));
     let repair = Message::Repair { entries: Rc::from([Entry { key: 8, stamp: other, value: Some(1), hops: 1 }]) };
     site.on_message(&mut port, &config, B, repair, &[A, B]);
     assert!(site.infective(8));
     // A site that is already in sync sends nothing.
     let digest = site.digest(true);
-    take_transcript(&mut site, &mut port);
+    drain(&mut site, &mut port);
     site.on_message(&mut port, &config, B, digest, &[A, B]);
-    assert_eq!(take_transcript(&mut site, &mut port), Vec::<String>::new());
+    assert_eq!(drain(&mut site, &mut port), (vec![], vec![]));
 }
 
 #[test]
@@ -159,22 +156,23 @@ fn local_update_spreads_once_durable_with_newer_timestamp() {
     let (mut site, mut port) = new_site();
     let config = GossipConfig { keeping: StorageMode::Disk, ..config(SpreadMode::Flood, StopRule::Never, 1) };
     site.on_message(&mut port, &config, A, rumor(entry(5_000_000, A, Some(3))), &[A, B]);
-    take_transcript(&mut site, &mut port);
+    drain(&mut site, &mut port);
     port.writes.clear();
     // This site's clock is behind A's.
     port.now = Time(1_000_000);
     site.publish(&mut port, &config, 7, Some(4), &[A, B]);
-    assert_eq!(take_transcript(&mut site, &mut port), Vec::<String>::new());
+    assert_eq!(drain(&mut site, &mut port), (vec![], vec![]));
     let (write, timer) = port.writes.pop().expect("a pending write");
     site.on_timer(&mut port, &config, timer.expect("a completion timer"), &[A, B]);
-    let expected = "item 7 = 4 (@0, 5.000 s)";
+    let sent = entry(5_000_001, port.id, Some(4));
+    let stored = Entry { hops: 0, ..sent };
     assert_eq!(
-        take_transcript(&mut site, &mut port),
-        [format!("publishes {expected}"), format!("to @1: Rumour {expected}"), format!("to @2: Rumour {expected}")]
+        drain(&mut site, &mut port),
+        (vec![GossipEvent::Published(stored)], vec![(A, rumor(sent)), (B, rumor(sent))])
     );
     let mut disk = Database::default();
     disk.apply(write);
-    assert_eq!(take_transcript(&mut Site::new(&disk), &mut port), [format!("recovers from disk: {expected}")]);
+    assert_eq!(Site::new(&disk).take_events(), [GossipEvent::Found(Rc::from([stored]))]);
 }
 
 #[test]
@@ -213,7 +211,7 @@ fn older_entry_does_not_overwrite_disk() {
 /// Simulates one epidemic among `n` sites. Returns the residue, the traffic, and the mean and last arrival cycles.
 fn simulate_epidemic(n: usize, config: &GossipConfig, seed: u32) -> [f64; 4] {
     let ids = || (0..n as u32).map(NodeId);
-    let peers: Vec<Vec<NodeId>> = ids().map(|index| ids().filter(|other| *other != index).collect()).collect();
+    let peers: Vec<Vec<NodeId>> = ids().map(|id| ids().filter(|other| *other != id).collect()).collect();
     // Each mock port has its own random stream.
     let mut ports: Vec<TestPort> = ids().map(|id| MockPort::new(seed * n as u32 + id.0)).collect();
     let mut sites: Vec<Site> = ids().map(|_| Site::new(&Database::default())).collect();

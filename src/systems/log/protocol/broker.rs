@@ -243,7 +243,7 @@ mod tests {
                 broker.produce(&mut port, NodeId(5), 0, entry(seq), idempotent);
                 complete_writes(&mut broker, &mut port);
             }
-            assert_eq!(broker.end(0), expected, "sequenced: {idempotent}");
+            assert_eq!(broker.end(0), expected, "idempotent: {idempotent}");
             assert_eq!(port.take_sent().len(), 3, "every request is acknowledged");
         }
     }

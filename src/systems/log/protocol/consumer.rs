@@ -229,7 +229,7 @@ impl Consumer {
         self.done += 1;
         self.told.push(LogEvent::Did { partition, offset, item });
         self.places.insert(partition, offset + 1);
-        self.behind.get_mut(&partition).into_iter().for_each(|behind| *behind = behind.saturating_sub(1));
+        self.behind.get_mut(&partition).into_iter().for_each(|lag| *lag = lag.saturating_sub(1));
         if options.commits == CommitPolicy::After {
             self.commit(port, coordinator);
         }
@@ -245,11 +245,6 @@ impl Consumer {
         for (partition, offset) in self.places.iter() {
             if self.committed.get(partition).is_none_or(|committed| committed < offset) {
                 port.send(coordinator, Message::Commit { generation, partition: *partition, offset: *offset });
-            }
-        }
-        for (partition, offset) in self.places.iter() {
-            let has_advanced = self.committed.get(partition).is_none_or(|committed| committed < offset);
-            if has_advanced {
                 self.committed.insert(*partition, *offset);
             }
         }
@@ -279,6 +274,7 @@ mod tests {
 
     use super::*;
     use crate::common::testing::MockPort;
+    use crate::model::WireMessage;
 
     type TestPort = MockPort<Message, Timer, ()>;
     const BROKER: NodeId = NodeId(1);
@@ -300,7 +296,6 @@ mod tests {
         options: &ConsumerOptions,
         message: &Message,
     ) -> Vec<&'static str> {
-        use crate::systems::log::protocol::WireMessage;
         consumer.on_message(port, options, (BROKER, |_| Some(BROKER)), message);
         port.take_sent().iter().map(|(_, message)| message.name()).collect()
     }
@@ -329,11 +324,7 @@ mod tests {
                 assert_eq!(action, Some(Action::Apply(entry(seq).item)));
                 consumer.applied(&mut port, &options, (BROKER, |_| Some(BROKER)), entry(seq).item);
             }
-            let sent: Vec<&str> = port
-                .take_sent()
-                .iter()
-                .map(|(_, message)| crate::systems::log::protocol::WireMessage::name(message))
-                .collect();
+            let sent: Vec<&str> = port.take_sent().iter().map(|(_, message)| message.name()).collect();
             assert_eq!(sent, expected[1], "{commits:?}");
             assert_eq!(consumer.places.get(&0), Some(&9));
         }

@@ -40,7 +40,6 @@ struct Member {
 #[derive(Clone, Debug, Default, Hash)]
 pub struct GroupCoordinator {
     members: SortedMap<NodeId, Member>,
-    /// Whether a rebalance is in progress.
     rebalancing: bool,
     session_timer_running: bool,
     /// Events for the host to emit.
@@ -58,7 +57,6 @@ impl GroupCoordinator {
         self.members.is_empty()
     }
 
-    /// Returns whether a rebalance is in progress.
     pub fn is_rebalancing(&self) -> bool {
         self.rebalancing
     }

@@ -163,8 +163,7 @@ fn lost_transfer_is_retransmitted_and_deduplicated() {
         q.receive(P, message);
     }
     assert_eq!(q.branch.disk().balance, 105);
-    let acks = describe(&q.take_sent());
-    assert_eq!(acks, ["@1 Ack: up to 1", "@1 Ack: up to 1"]);
+    assert_eq!(q.take_sent(), vec![(P, Message::Ack { upto: 1 }); 2]);
     p.receive(Q, Message::Ack { upto: 1 });
     assert_eq!(p.branch.backlog(), (0, 0));
 }
@@ -195,7 +194,7 @@ fn recording_interrupted_by_crash_is_never_reported() {
     p.crash();
     p.receive(Q, Message::Parcel { number: 1, what: ChannelPayload::Marker { snapshot: 1 } });
     assert!(p.branch.recording().is_none());
-    assert!(!describe(&p.take_sent()).iter().any(|entry| entry.contains("Report")));
+    assert!(!p.take_sent().iter().any(|(_, message)| matches!(message, Message::Report(_))));
 }
 
 #[test]
@@ -223,8 +222,7 @@ fn auditor_totals_reports_and_checks_the_cut() {
         assert_eq!(auditor.on_report(Time::ZERO, P, report(90, 0, vector(&[(P, 2)]))), None);
         let q_report = report(total - 95, 5, vector(&[(P, p_events_seen), (Q, 1)]));
         let event = auditor.on_report(Time::ZERO, Q, q_report).expect("both branches have reported");
-        let cut = if consistent { "consistent" } else { "inconsistent" };
-        assert_eq!(event.sentence(), format!("totals snapshot 1: {total} of 200 coins, {cut} cut"));
+        assert_eq!(event, BankEvent::Totalled { snapshot: 1, of: Rc::from([P, Q]), total, due: 200, consistent });
     }
 }
 
@@ -236,8 +234,11 @@ fn unpersisted_transfers_are_not_retransmitted() {
     // The disk is full, or slow.
     assert!(p.branch.pay(&mut p.port, 0, 7, &options(&p.peers, p.channels)));
     p.branch.on_timer(&mut p.port, Timer::Again(Q), &options(&p.peers, p.channels));
-    let sent = describe(&p.take_sent());
-    assert!(sent.len() == 1 && sent[0].contains("amount 5"), "{sent:?}");
+    let sent = p.take_sent();
+    assert!(
+        matches!(sent[..], [(Q, Message::Parcel { what: ChannelPayload::Transfer { amount: 5, .. }, .. })]),
+        "{sent:?}"
+    );
     p.crash();
     assert_eq!(p.branch.disk().balance, 95);
     assert_eq!(payloads(p.take_sent()).len(), 1);

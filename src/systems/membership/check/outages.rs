@@ -129,7 +129,6 @@ impl OutageTracker {
         let nodes: Vec<NodeId> = self.nodes.keys().copied().filter(|node| is_up(*node, world)).collect();
         let never_connected = !self.pairs.contains_key(&pair(a, b)) && !is_reachable(a, b, &nodes, world);
         if never_connected {
-            // They were never connected.
             return now.since(Time::ZERO);
         }
         let node_outage =

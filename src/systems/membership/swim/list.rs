@@ -7,7 +7,6 @@ use crate::sim::{NodeId, RngStream, SortedMap};
 use super::MAX_MEMBERS;
 use super::messages::{Incarnation, MemberStatus, MemberUpdate};
 
-/// A membership list.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct MembershipList {
     entries: SortedMap<NodeId, MemberUpdate>,
@@ -81,7 +80,7 @@ impl MembershipList {
         self.entries.insert(update.node, update);
         if is_member && !was_member {
             self.member_count += 1;
-            // Insert the new member at a random index. If that is before `next_probe`, it is first probed in the next round.
+            // Insert the new member at a random index. Before `next_probe`, it waits for the next round.
             let index = (bits % (self.probe_order.len() as u64 + 1)) as usize;
             self.probe_order.insert(index, update.node);
             self.next_probe += usize::from(index < self.next_probe);
@@ -92,7 +91,7 @@ impl MembershipList {
         Some(current)
     }
 
-    /// Adds an initial member without disseminating it. `is_unconfirmed` marks the entry as unconfirmed.
+    /// Adds an initial member without disseminating it.
     pub fn insert_initial(&mut self, node: NodeId, is_unconfirmed: bool) {
         if self.entries.get(&node).is_none() && self.has_room() {
             self.entries.insert(node, MemberUpdate::alive(node, Incarnation::FIRST));
@@ -137,7 +136,7 @@ impl MembershipList {
         self.gossip_buffer.retain(|(_, other)| *other != node);
     }
 
-    /// Returns up to `max` updates to piggyback, least often sent first. Each is dropped after `max_sends` transmissions.
+    /// Returns up to `max` updates to piggyback, least often sent first. Each is sent `max_sends` times.
     pub fn take_updates(&mut self, max: usize, max_sends: u32, own_update: MemberUpdate) -> Vec<MemberUpdate> {
         self.gossip_buffer.sort_unstable();
         let mut updates = Vec::new();
@@ -174,7 +173,7 @@ impl MembershipList {
         self.probe_order.get(index).copied()
     }
 
-    /// Returns up to `count` distinct random alive members, excluding `excluded`.
+    /// Returns up to `count` distinct random alive members other than `excluded`.
     pub fn sample_alive(&self, count: usize, excluded: NodeId, rng: &mut RngStream) -> Vec<NodeId> {
         let is_candidate = |update: &&MemberUpdate| update.standing == MemberStatus::Alive && update.node != excluded;
         let mut nodes: Vec<NodeId> = self.entries.values().filter(is_candidate).map(|update| update.node).collect();

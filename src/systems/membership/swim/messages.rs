@@ -88,7 +88,7 @@ impl MemberUpdate {
         self.precedence() > current.precedence()
     }
 
-    /// Returns whether this update replaces the unconfirmed entry `unconfirmed`. An unconfirmed faulty member may turn out to
+    /// Returns whether this update replaces an unconfirmed entry. An unconfirmed faulty member may turn out to
     /// be alive in the same incarnation. A mere suspicion of it adds no information.
     pub fn corrects(self, unconfirmed: MemberUpdate) -> bool {
         let is_presumed_faulty =

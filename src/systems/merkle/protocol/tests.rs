@@ -59,8 +59,8 @@ impl Pair {
             self.replicas[to].on_message(&mut self.ports[to], &self.config, [A, B][from], &message);
         }
         let find_cost = |replica: &mut Replica| {
-            replica.events().into_iter().find_map(|event| match event {
-                Output::Compared(find_cost) => Some(find_cost),
+            replica.events().into_iter().find_map(|output| match output {
+                Output::Compared(cost) => Some(cost),
                 _ => None,
             })
         };

@@ -128,24 +128,24 @@ impl Operation {
         let op = Operation::parse_name(words.next()?)?;
         let key = words.next_if(|word| word.starts_with('k')).map(|word| word[1..].parse());
         let key = key.transpose().ok()?;
-        let argument = words.next_if(|word| !matches!(*word, ">" | "no")).map(parse_datum);
-        let output = words.next_if_eq(&">").map(|_| words.next().and_then(parse_datum));
+        let argument = words.next_if(|word| !matches!(*word, ">" | "no")).map(parse_value);
+        let output = words.next_if_eq(&">").map(|_| words.next().and_then(parse_value));
         let result = words.next_if_eq(&"no").map(|_| false);
         let (argument, output) = (transpose(argument)?, transpose(output)?);
         words.next().is_none().then_some(Operation { process, op, key, given: argument, came: output, result })
     }
 }
 
-/// Transposes an optional parse result: `Some(None)` if the datum is absent, and `None` if it is malformed.
-fn transpose(datum: Option<Option<OpValue>>) -> Option<Option<OpValue>> {
-    match datum {
+/// Transposes an optional parse result: `Some(None)` if the value is absent, and `None` if it is malformed.
+fn transpose(value: Option<Option<OpValue>>) -> Option<Option<OpValue>> {
+    match value {
         Some(None) => None,
         Some(parsed) => Some(parsed),
         None => Some(None),
     }
 }
 
-fn parse_datum(word: &str) -> Option<OpValue> {
+fn parse_value(word: &str) -> Option<OpValue> {
     if word == "null" {
         return Some(OpValue::Nothing);
     }
@@ -158,7 +158,7 @@ fn parse_datum(word: &str) -> Option<OpValue> {
 
 impl Display for Operation {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        let word = |datum: &OpValue| datum.to_string().replace(' ', "");
+        let word = |value: &OpValue| value.to_string().replace(' ', "");
         write!(f, "{} {}", self.process, self.op)?;
         if let Some(key) = self.key {
             write!(f, " k{key}")?;
@@ -184,7 +184,7 @@ impl ScriptEvent {
         let (verb, rest) = line.split_once(' ').unwrap_or((line, ""));
         let split_word = |text| str::split_once(text, ' ').unwrap_or((text, ""));
         let parse_duration = |word| Micros::parse(word).ok();
-        let outcome =
+        let parse_outcome =
             |word: &str| <CallOutcome as FieldType>::from_value(&Value::text(word), CallOutcome::kind(0.0, 0.0)).ok();
         Some(match verb {
             "note" => ScriptEvent::Note(rest.into()),
@@ -196,7 +196,7 @@ impl ScriptEvent {
             "call" | "ask" => {
                 let (duration, rest) = split_word(rest);
                 let (outcome_word, rest) = split_word(rest);
-                let (duration, outcome) = (parse_duration(duration)?, outcome(outcome_word)?);
+                let (duration, outcome) = (parse_duration(duration)?, parse_outcome(outcome_word)?);
                 if verb == "ask" {
                     let (text, output) = rest.split_once(" => ").unwrap_or((rest, ""));
                     return Some(ScriptEvent::Call {
