@@ -1,166 +1,123 @@
 //! Message-by-message tests of chain replication.
 
-use crate::common::testing::MockPort;
-use crate::model::WireMessage;
-use crate::sim::Disk;
+use crate::common::test_cluster::{Protocol, TestCluster, TestNode, TestPort};
 
-use super::master::{self, Master, MasterStore};
+use super::master::{self, Master, MasterConfig, MasterStore};
 use super::*;
 
 const MASTER: NodeId = NodeId(0);
 const SERVERS: [NodeId; 3] = [NodeId(1), NodeId(2), NodeId(3)];
 const CLIENT: NodeId = NodeId(9);
-const MASTER_CONFIG: master::MasterConfig = master::MasterConfig { patience: Micros::ms(600), lease: Micros::ms(500) };
+const KEY: u32 = 7;
+const MASTER_CONFIG: MasterConfig = MasterConfig { patience: Micros::ms(600), lease: Micros::ms(500) };
 
-struct TestServer {
-    server: Server,
-    port: MockPort<Message, Timer, Write>,
-    disk: Store,
-    up: bool,
+impl Protocol for Server {
+    type Message = Message;
+    type Timer = Timer;
+    type Disk = Store;
+    type Config = ChainConfig;
+    type Output = Output;
+    fn boot(port: &mut TestPort<Self>, disk: &Store, config: &ChainConfig) -> Server {
+        Server::boot(port, disk, config)
+    }
+    fn on_message(
+        &mut self,
+        port: &mut TestPort<Self>,
+        config: &ChainConfig,
+        from: NodeId,
+        message: Message,
+    ) -> Vec<Output> {
+        self.on_message(port, config, from, message);
+        self.take_outputs()
+    }
+    fn on_timer(&mut self, port: &mut TestPort<Self>, config: &ChainConfig, timer: Timer) -> Vec<Output> {
+        self.on_timer(port, config, timer);
+        self.take_outputs()
+    }
+}
+
+impl Protocol for Master {
+    type Message = Message;
+    type Timer = master::Timer;
+    type Disk = MasterStore;
+    type Config = MasterConfig;
+    type Output = ();
+    fn boot(port: &mut TestPort<Self>, disk: &MasterStore, _: &MasterConfig) -> Master {
+        Master::boot(disk, port.now)
+    }
+    fn on_message(
+        &mut self,
+        port: &mut TestPort<Self>,
+        config: &MasterConfig,
+        from: NodeId,
+        message: Message,
+    ) -> Vec<()> {
+        if let Message::Report(heartbeat) = message {
+            self.on_report(port, from, heartbeat, config);
+        }
+        Vec::new()
+    }
+    fn on_timer(&mut self, port: &mut TestPort<Self>, config: &MasterConfig, timer: master::Timer) -> Vec<()> {
+        self.on_timer(port, timer, config);
+        Vec::new()
+    }
 }
 
 struct Cluster {
-    places: Vec<TestServer>,
-    master: Master,
-    port: MockPort<Message, master::Timer, View>,
-    store: MasterStore,
-    config: ChainConfig,
-    now: Time,
-    cut_links: Vec<(NodeId, NodeId)>,
-    trace: Vec<String>,
-    replies: Vec<kv::Message>,
+    servers: TestCluster<Server>,
+    master: TestNode<Master>,
 }
 
 impl Cluster {
     fn new(bug: InjectedBug) -> Cluster {
         let config = ChainConfig { again: Micros::ms(300), mistake: bug };
-        let places = SERVERS.map(|id| {
-            let (mut port, disk) = (MockPort::new(id.0), Store::default());
-            TestServer { server: Server::boot(&mut port, &disk, &config), port, disk, up: true }
-        });
-        let store = MasterStore::default();
-        let mut cluster = Cluster {
-            places: Vec::from(places),
-            master: Master::boot(&store, Time::ZERO),
-            port: MockPort::new(MASTER.0),
-            store,
-            config,
-            now: Time::ZERO,
-            cut_links: Vec::new(),
-            trace: Vec::new(),
-            replies: Vec::new(),
-        };
+        let servers = SERVERS.into_iter().map(|id| TestNode::new(id, config)).collect();
+        let mut cluster = Cluster { servers, master: TestNode::new(MASTER, MASTER_CONFIG) };
         cluster.advance(3);
-        cluster.trace.clear();
+        cluster.servers.sent.clear();
         cluster
     }
-    fn place(&mut self, id: NodeId) -> &mut TestServer {
-        &mut self.places[id.0 as usize - 1]
-    }
-    fn deliver(&mut self, from: NodeId, to: NodeId, message: Message) {
-        if !matches!(message, Message::Report(_) | Message::Appoint { .. }) {
-            self.trace.push(format!("{from} {to} {} {}", message.name(), message.summary()));
-        }
-        if self.cut_links.contains(&(from, to)) || self.cut_links.contains(&(to, from)) {
-            return;
-        }
-        if to == MASTER {
-            if let Message::Report(heartbeat) = message {
-                self.master.on_report(&mut self.port, from, heartbeat, &MASTER_CONFIG);
-            }
-        } else if self.place(to).up {
-            let config = self.config;
-            let position = self.place(to);
-            position.server.on_message(&mut position.port, &config, from, message);
-        }
-    }
-    /// Completes all disk writes and delivers all messages, without advancing time.
+
     fn settle(&mut self) {
-        loop {
-            let mut still = true;
-            for id in SERVERS {
-                let config = self.config;
-                let position = self.place(id);
-                for (write, done) in std::mem::take(&mut position.port.writes).into_iter().filter(|_| position.up) {
-                    still = false;
-                    position.disk.apply(write);
-                    if let Some(timer) = done {
-                        position.server.on_timer(&mut position.port, &config, timer);
-                    }
-                }
-                for output in position.server.take_outputs() {
-                    if let Output::Answer(_, reply) = output {
-                        self.replies.push(reply);
-                    }
-                }
-                for (to, message) in self.place(id).port.take_sent() {
-                    still = false;
-                    self.deliver(id, to, message);
-                }
-            }
-            for (view, done) in std::mem::take(&mut self.port.writes) {
-                still = false;
-                self.store.apply(view);
-                if let Some(timer) = done {
-                    self.master.on_timer(&mut self.port, timer, &MASTER_CONFIG);
-                }
-            }
-            for (to, message) in self.port.take_sent() {
-                still = false;
-                self.deliver(MASTER, to, message);
-            }
-            if still {
-                return;
-            }
-        }
+        self.servers.settle_with(&mut self.master);
     }
-    /// Advances time in steps of 100 ms, with a heartbeat from every running server in each step.
+
+    /// Advances time in steps of 100 ms, with a heartbeat and a retry from every running server in each step.
     fn advance(&mut self, ticks: u64) {
         for _ in 0..ticks {
-            self.now += Micros::ms(100);
-            self.port.now = self.now;
-            for id in SERVERS {
-                let (now, config) = (self.now, self.config);
-                let position = self.place(id);
-                position.port.now = now;
-                if position.up {
-                    let heartbeat = position.server.report(now);
-                    position.port.send(MASTER, Message::Report(heartbeat));
-                    position.server.on_timer(&mut position.port, &config, Timer::Again);
-                }
+            self.servers.advance(Micros::ms(100));
+            self.master.port.now = self.servers.now;
+            for node in self.servers.nodes.iter_mut().filter(|node| node.is_up) {
+                node.port.send(MASTER, Message::Report(node.state.report(node.port.now)));
+                node.fire(Timer::Again);
             }
             self.settle();
-            self.master.tick(&mut self.port, &MASTER_CONFIG, &SERVERS);
+            self.master.state.tick(&mut self.master.port, &self.master.config, &SERVERS);
             self.settle();
         }
     }
-    fn kill(&mut self, id: NodeId) {
-        let position = self.place(id);
-        position.up = false;
-        position.port.writes.clear();
-        position.port.take_sent();
+
+    fn view(&self) -> String {
+        self.master.state.view().map_or("none".to_owned(), ToString::to_string)
     }
-    fn restart(&mut self, id: NodeId) {
-        let config = self.config;
-        let position = self.place(id);
-        position.up = true;
-        position.server = Server::boot(&mut position.port, &position.disk, &config);
-    }
+
     /// Submits a client request without delivering any messages.
     fn request(&mut self, id: NodeId, number: u64, op: Op) {
-        let config = self.config;
-        let position = self.place(id);
-        position.server.on_client_request(&mut position.port, &config, CLIENT, number, 7, op);
+        self.servers.node(id).call(|server, port, config| {
+            server.on_client_request(port, config, CLIENT, number, KEY, op);
+            server.take_outputs()
+        });
     }
+
+    /// Runs until idle and takes the replies to clients.
     fn take_replies(&mut self) -> Vec<kv::Message> {
         self.settle();
-        std::mem::take(&mut self.replies)
+        let reply = |(_, output)| if let Output::Answer(_, reply) = output { Some(reply) } else { None };
+        self.servers.outputs.drain(..).filter_map(reply).collect()
     }
-    fn view(&self) -> String {
-        self.master.view().map_or("none".to_owned(), ToString::to_string)
-    }
+
     fn values(&mut self) -> [Option<u64>; 3] {
-        SERVERS.map(|id| self.place(id).server.durable().0.read(7))
+        SERVERS.map(|id| self.servers.node(id).state.durable().0.read(KEY))
     }
 }
 
@@ -180,9 +137,9 @@ fn updates_flow_to_the_tail_and_acks_flow_back() {
         "@3 @2 Ack view 1, up to update 1",
         "@2 @1 Ack view 1, up to update 1",
     ];
-    assert_eq!(cluster.trace, expected);
+    assert_eq!(cluster.servers.transcript(), expected);
     assert_eq!(cluster.values(), [Some(11); 3]);
-    assert!(SERVERS.iter().all(|id| cluster.place(*id).server.sent().is_empty()));
+    assert!(cluster.servers.running().all(|server| server.sent().is_empty()));
     // Reads go to the tail and updates to the head. Any other server redirects the client.
     cluster.request(SERVERS[2], 2, Op::Read);
     cluster.request(SERVERS[1], 3, Op::Read);
@@ -196,23 +153,23 @@ fn updates_flow_to_the_tail_and_acks_flow_back() {
     // A retry is not applied twice.
     cluster.request(SERVERS[0], 1, Op::Write(11));
     assert_eq!(cluster.take_replies(), done(1, None));
-    assert_eq!(cluster.trace.len(), 4);
+    assert_eq!(cluster.servers.transcript().len(), 4);
 }
 
 #[test]
 fn head_failure_loses_only_unacknowledged_updates() {
     let mut cluster = Cluster::new(InjectedBug::None);
-    cluster.cut_links.push((SERVERS[0], SERVERS[1]));
+    cluster.servers.cut_links.push((SERVERS[0], SERVERS[1]));
     cluster.request(SERVERS[0], 1, Op::Write(11));
     assert_eq!(cluster.take_replies(), []);
-    cluster.kill(SERVERS[0]);
+    cluster.servers.node(SERVERS[0]).crash();
     cluster.advance(10);
     assert_eq!(cluster.view(), "2: @2 → @3");
     cluster.request(SERVERS[1], 2, Op::Write(12));
     assert_eq!(cluster.take_replies(), done(2, None));
     // The old head rejoins after the tail and discards its uncommitted update.
-    cluster.cut_links.clear();
-    cluster.restart(SERVERS[0]);
+    cluster.servers.cut_links.clear();
+    cluster.servers.node(SERVERS[0]).restart();
     cluster.advance(10);
     assert_eq!(cluster.view(), "3: @2 → @3 → @1 (joining)");
     assert_eq!(cluster.values(), [Some(12); 3]);
@@ -223,10 +180,10 @@ fn head_failure_loses_only_unacknowledged_updates() {
 #[test]
 fn new_tail_replies_to_pending_updates() {
     let mut cluster = Cluster::new(InjectedBug::None);
-    cluster.cut_links.push((SERVERS[1], SERVERS[2]));
+    cluster.servers.cut_links.push((SERVERS[1], SERVERS[2]));
     cluster.request(SERVERS[0], 1, Op::Write(11));
     assert_eq!(cluster.take_replies(), [], "the update has not reached the tail");
-    cluster.kill(SERVERS[2]);
+    cluster.servers.node(SERVERS[2]).crash();
     cluster.advance(10);
     assert_eq!(cluster.view(), "2: @1 → @2");
     assert_eq!(cluster.take_replies(), done(1, None));
@@ -237,11 +194,11 @@ fn new_tail_replies_to_pending_updates() {
 /// Kills the middle server while it has an update that the tail lacks.
 fn fail_middle_server(bug: InjectedBug) -> Cluster {
     let mut cluster = Cluster::new(bug);
-    cluster.cut_links.push((SERVERS[1], SERVERS[2]));
+    cluster.servers.cut_links.push((SERVERS[1], SERVERS[2]));
     cluster.request(SERVERS[0], 1, Op::Write(11));
     cluster.settle();
-    cluster.kill(SERVERS[1]);
-    cluster.trace.clear();
+    cluster.servers.node(SERVERS[1]).crash();
+    cluster.servers.sent.clear();
     cluster.advance(10);
     assert_eq!(cluster.view(), "2: @1 → @3");
     cluster
@@ -257,7 +214,7 @@ fn predecessor_resends_updates_after_middle_failure() {
         "@3 @1 Ack view 2, up to update 1",
     ];
     assert_eq!(
-        cluster.trace.iter().filter(|line| line.contains("view 2")).take(4).collect::<Vec<_>>(),
+        cluster.servers.transcript().iter().filter(|line| line.contains("view 2")).take(4).collect::<Vec<_>>(),
         expected.each_ref()
     );
     assert_eq!(cluster.take_replies(), done(1, None));
@@ -275,8 +232,8 @@ fn partitioned_tail_stops_serving_before_it_is_replaced() {
     let mut cluster = Cluster::new(InjectedBug::None);
     cluster.request(SERVERS[0], 1, Op::Write(11));
     assert_eq!(cluster.take_replies(), done(1, None));
-    cluster.cut_links.push((SERVERS[2], MASTER));
-    cluster.cut_links.push((SERVERS[2], SERVERS[1]));
+    cluster.servers.cut_links.push((SERVERS[2], MASTER));
+    cluster.servers.cut_links.push((SERVERS[2], SERVERS[1]));
     for _ in 0..12 {
         let before = cluster.view();
         cluster.advance(1);
@@ -294,14 +251,14 @@ fn server_that_lost_its_disk_rejoins_at_the_tail() {
     let mut cluster = Cluster::new(InjectedBug::None);
     cluster.request(SERVERS[0], 1, Op::Write(11));
     cluster.settle();
-    cluster.kill(SERVERS[2]);
+    cluster.servers.node(SERVERS[2]).crash();
     cluster.advance(10);
-    cluster.restart(SERVERS[2]);
+    cluster.servers.node(SERVERS[2]).restart();
     cluster.advance(10);
     // The head loses its disk and restarts before the failure timeout.
-    cluster.kill(SERVERS[0]);
-    cluster.place(SERVERS[0]).disk = Store::default();
-    cluster.restart(SERVERS[0]);
+    cluster.servers.node(SERVERS[0]).crash();
+    cluster.servers.node(SERVERS[0]).disk = Store::default();
+    cluster.servers.node(SERVERS[0]).restart();
     cluster.advance(10);
     assert_eq!(cluster.view(), "5: @2 → @3 → @1 (joining)");
     assert_eq!(cluster.values(), [Some(11); 3]);
@@ -313,35 +270,33 @@ fn quick_restart_keeps_the_view() {
     for (number, id) in (1..).zip(SERVERS) {
         cluster.request(SERVERS[0], number, Op::Write(10 + number));
         cluster.settle();
-        cluster.kill(id);
-        cluster.restart(id);
+        cluster.servers.node(id).restart();
         cluster.advance(6);
         assert_eq!(cluster.values(), [Some(10 + number); 3]);
         assert_eq!(cluster.view(), "1: @1 → @2 → @3");
     }
     cluster.request(SERVERS[0], 9, Op::Write(19));
     cluster.advance(3);
-    assert_eq!(cluster.replies.last(), Some(&kv::Message::Done { number: 9, value: None }));
+    assert_eq!(cluster.take_replies().last(), Some(&kv::Message::Done { number: 9, value: None }));
 }
 
 #[test]
 fn updates_sent_before_a_crash_reach_the_successor() {
     let mut cluster = Cluster::new(InjectedBug::None);
-    cluster.cut_links.push((SERVERS[1], SERVERS[2]));
+    cluster.servers.cut_links.push((SERVERS[1], SERVERS[2]));
     cluster.request(SERVERS[0], 1, Op::Write(11));
     assert_eq!(cluster.take_replies(), [], "the update has not reached the tail");
     // After a quick restart, `Sent` holds only the next update, which the tail rejects because of the gap.
-    cluster.kill(SERVERS[1]);
-    cluster.restart(SERVERS[1]);
+    cluster.servers.node(SERVERS[1]).restart();
     cluster.advance(1);
-    cluster.cut_links.clear();
+    cluster.servers.cut_links.clear();
     cluster.request(SERVERS[0], 2, Op::Write(12));
     assert_eq!(cluster.take_replies(), []);
     assert_eq!(cluster.values(), [Some(12), Some(12), None]);
     cluster.advance(4);
     assert_eq!(cluster.view(), "1: @1 → @2 → @3");
     assert_eq!(cluster.values(), [Some(12); 3]);
-    assert!(SERVERS.iter().all(|id| cluster.place(*id).server.sent().is_empty()));
+    assert!(cluster.servers.running().all(|server| server.sent().is_empty()));
     cluster.request(SERVERS[0], 2, Op::Write(12));
     assert_eq!(cluster.take_replies(), done(2, None));
 }
@@ -351,8 +306,7 @@ fn restarted_head_relearns_acks_without_new_writes() {
     let mut cluster = Cluster::new(InjectedBug::None);
     cluster.request(SERVERS[0], 1, Op::Write(11));
     assert_eq!(cluster.take_replies(), done(1, None));
-    cluster.kill(SERVERS[0]);
-    cluster.restart(SERVERS[0]);
+    cluster.servers.node(SERVERS[0]).restart();
     cluster.advance(4);
     // The client retries, as if the reply had been lost.
     cluster.request(SERVERS[0], 1, Op::Write(11));

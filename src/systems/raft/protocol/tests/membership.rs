@@ -9,30 +9,29 @@ fn run_competing_changes(bug: InjectedBug) -> [Option<Command>; 2] {
     let mut cluster = Cluster::new(RaftConfig { mistake: bug, ..default_config() }, 4);
     assert!(cluster.elect(0));
     let common = cluster.commit(0);
-    cluster.isolated = vec![1, 2, 3];
+    cluster.isolate(&[1, 2, 3]);
     join(&mut cluster, 4, 0);
     assert_eq!((cluster.members(0), cluster.commit(0)), (vec![0, 1, 2, 3, 4], common));
 
-    cluster.isolated = vec![0, 4];
+    cluster.isolate(&[0, 4]);
     cluster.advance(Micros::ms(400));
-    let candidate = &mut cluster.seats[1];
-    candidate.server.on_timer(&mut candidate.port, &cluster.config, Timer::Election);
+    cluster.nodes[1].fire(Timer::Election);
     while !cluster.is_leader(1) {
-        step(&mut cluster);
+        cluster.step();
     }
     // From now on, 3 receives nothing from this leader, and 2 only after the change.
-    cluster.isolated = vec![0, 2, 3, 4];
+    cluster.isolate(&[0, 2, 3, 4]);
     cluster.deliver(2, 1, Message::RemoveServer { server: NodeId(0) });
-    cluster.isolated = vec![0, 3, 4];
+    cluster.isolate(&[0, 3, 4]);
     (0..4).for_each(|_| cluster.fire(1, Timer::Heartbeat));
 
-    cluster.isolated = vec![1, 2];
+    cluster.isolate(&[1, 2]);
     cluster.fire(0, Timer::Heartbeat);
     assert!(!cluster.is_leader(0), "the old leader sees the newer term");
     assert!((0..3).any(|_| cluster.elect(0)), "3 has received neither change");
     (0..4).for_each(|_| cluster.fire(0, Timer::Heartbeat));
     [0, 1].map(|id| {
-        let server = &cluster.seats[id].server;
+        let server = &cluster.nodes[id].state;
         let next = server.log().get(common + 1).filter(|_| server.commit() > common);
         next.map(|entry| entry.command.clone())
     })
