@@ -100,8 +100,8 @@ impl Check for ChainCheck {
         &["took"]
     }
     fn observe(&mut self, record: &Record, world: &World, violations: &mut Vec<Violation>) {
-        let RecordKind::Fact(Event::Chain(description)) = &record.what else { return };
-        let violation = match description {
+        let RecordKind::Fact(Event::Chain(event)) = &record.what else { return };
+        let violation = match event {
             ChainEvent::Formed { view } => {
                 self.members.clear();
                 for server in view.chain.iter().filter(|server| Some(**server) != view.joins) {
@@ -130,11 +130,11 @@ impl Check for ChainCheck {
         let (check, at, node) = (Rc::from(NAME), record.at, record.node);
         violations.push(Violation { check, at, record: record.id, node, told: description, evidence });
     }
-    fn weigh(&self, scale: &mut MemoryUsage) {
-        scale.add_exclusive(self.members.bytes());
+    fn weigh(&self, usage: &mut MemoryUsage) {
+        usage.add_exclusive(self.members.bytes());
         for history in self.histories.values() {
             let bytes = size_of::<History>() + history.updates.len() * size_of::<(Command, RecordId)>();
-            scale.add_shared(Rc::as_ptr(history).addr(), bytes);
+            usage.add_shared(Rc::as_ptr(history).addr(), bytes);
         }
     }
     fn clone_box(&self) -> Box<dyn Check> {

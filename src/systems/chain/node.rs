@@ -166,9 +166,9 @@ impl Component for ChainNode {
         }
     }
 
-    fn weigh(&self, disk: &Store, scale: &mut MemoryUsage) {
-        self.server.weigh(scale);
-        disk.machine.add_memory_usage(scale);
+    fn weigh(&self, disk: &Store, usage: &mut MemoryUsage) {
+        self.server.weigh(usage);
+        disk.machine.add_memory_usage(usage);
     }
 }
 

@@ -196,9 +196,9 @@ impl Server {
             (Some(_), None) => Role::Tail,
         }
     }
-    /// Adds the memory that clones share to `scale`.
-    pub fn weigh(&self, scale: &mut MemoryUsage) {
-        self.machine.add_memory_usage(scale);
+    /// Adds the memory that clones share to `usage`.
+    pub fn weigh(&self, usage: &mut MemoryUsage) {
+        self.machine.add_memory_usage(usage);
     }
     fn view_number(&self) -> u64 {
         self.view.as_ref().map_or(0, |view| view.number)

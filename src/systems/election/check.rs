@@ -58,8 +58,8 @@ fn is_link_open(world: &World, from: NodeId, to: NodeId) -> bool {
     link.is_some_and(|link| !link.cut && !link.held)
 }
 
-fn is_connected(world: &World, first: NodeId, other: NodeId) -> bool {
-    is_link_open(world, first, other) && is_link_open(world, other, first)
+fn is_connected(world: &World, a: NodeId, b: NodeId) -> bool {
+    is_link_open(world, a, b) && is_link_open(world, b, a)
 }
 
 impl ElectionCheck {
@@ -86,10 +86,9 @@ impl ElectionCheck {
 
     /// Returns whether any node in `reachable` has a one-way link with a running elector.
     fn has_one_way_link(&self, world: &World, reachable: &[NodeId]) -> bool {
-        let is_one_way =
-            |first: &NodeId, other: &NodeId| is_link_open(world, *first, *other) != is_link_open(world, *other, *first);
+        let is_one_way = |a: &NodeId, b: &NodeId| is_link_open(world, *a, *b) != is_link_open(world, *b, *a);
         let others = || self.electors.keys().filter(|id| is_up(world, **id));
-        reachable.iter().any(|first| others().any(|other| is_one_way(first, other)))
+        reachable.iter().any(|node| others().any(|other| is_one_way(node, other)))
     }
 
     /// Checks Assertion 1 for every pair of coordinators that can communicate and is past the grace period.
@@ -180,9 +179,9 @@ impl Check for ElectionCheck {
     fn observe(&mut self, record: &Record, world: &World, violations: &mut Vec<Violation>) {
         let record_node = record.node;
         match &record.what {
-            RecordKind::Fact(Event::Election(description)) => {
+            RecordKind::Fact(Event::Election(event)) => {
                 let Some(elector) = self.elector(record, world) else { return };
-                match description {
+                match event {
                     ElectionEvent::Called { number: election_id } => elector.election_id = *election_id,
                     ElectionEvent::Aside { .. } => elector.coordinator = None,
                     ElectionEvent::Follows { coordinator } => elector.coordinator = Some((*coordinator, record.id)),
@@ -240,8 +239,8 @@ impl Check for ElectionCheck {
     fn doubt(&self) -> Option<Inconclusive> {
         self.limit.0
     }
-    fn weigh(&self, scale: &mut MemoryUsage) {
-        scale.add_exclusive(self.electors.bytes() + self.reported.len() * 8);
+    fn weigh(&self, usage: &mut MemoryUsage) {
+        usage.add_exclusive(self.electors.bytes() + self.reported.len() * 8);
     }
     fn clone_box(&self) -> Box<dyn Check> {
         Box::new(self.clone())

@@ -37,24 +37,8 @@ pub struct Elector {
 type HostPort<'c, 'a> = PortAdapter<'c, 'a, Elector, protocol::Message, Timer, ()>;
 
 fn protocol_config(config: &ElectorConfig) -> ElectionConfig {
-    let ElectorConfig {
-        algorithm,
-        beat: heartbeat_interval,
-        patience: leader_timeout,
-        timeout,
-        direction,
-        shuffle,
-        mistake: bug,
-    } = *config;
-    ElectionConfig {
-        algorithm,
-        beat: heartbeat_interval,
-        patience: leader_timeout,
-        timeout,
-        direction,
-        shuffle,
-        mistake: bug,
-    }
+    let ElectorConfig { algorithm, beat, patience, timeout, direction, shuffle, mistake } = *config;
+    ElectionConfig { algorithm, beat, patience, timeout, direction, shuffle, mistake }
 }
 
 /// Runs `handler` with the protocol's handler environment.

@@ -17,8 +17,9 @@
 //!
 //! Both depose the old coordinator before there is a new one: the bully algorithm with Halt, and the ring because a
 //! node that forwards a higher ID stops following. This is the paper's Assertion 1. Like any such election, it needs
-//! the paper's two assumptions: running nodes reply within the timeout, and nodes do not pause. [`InjectedBug::NoHalt`] is
-//! the common textbook version of the bully algorithm, which has two coordinators for one message delay.
+//! the paper's two assumptions: running nodes reply within the timeout, and nodes do not pause.
+//! [`InjectedBug::NoHalt`] is the common textbook version of the bully algorithm, which has two coordinators for one
+//! message delay.
 //!
 //! The coordinator sends AreYouNormal as a heartbeat. A node starts an election when it boots, when heartbeats time
 //! out, or when it is the coordinator and receives NotNormal. The last rule merges the sides of a healed partition.

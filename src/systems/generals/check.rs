@@ -44,9 +44,9 @@ impl Check for GeneralsCheck {
         &["ordered", "obeyed"]
     }
     fn observe(&mut self, record: &Record, world: &World, violations: &mut Vec<Violation>) {
-        let RecordKind::Fact(Event::General(description)) = &record.what else { return };
+        let RecordKind::Fact(Event::General(event)) = &record.what else { return };
         let (GeneralsEvent::Ordered { battle: number, order, loyal }
-        | GeneralsEvent::Obeyed { battle: number, order, loyal }) = *description;
+        | GeneralsEvent::Obeyed { battle: number, order, loyal }) = *event;
         if !loyal || world.node(record.node).is_some_and(|node| node.lies.is_some()) {
             return;
         }
@@ -57,7 +57,7 @@ impl Check for GeneralsCheck {
         }
         let battle = self.battles.or_default(number);
         let observation = (record.node, order, record.id);
-        if matches!(description, GeneralsEvent::Ordered { .. }) {
+        if matches!(event, GeneralsEvent::Ordered { .. }) {
             battle.ordered = Some(observation);
             return;
         }
@@ -85,8 +85,8 @@ impl Check for GeneralsCheck {
         }
         battle.obeyed.get_or_insert(observation);
     }
-    fn weigh(&self, scale: &mut MemoryUsage) {
-        scale.add_exclusive(self.battles.bytes());
+    fn weigh(&self, usage: &mut MemoryUsage) {
+        usage.add_exclusive(self.battles.bytes());
     }
     fn clone_box(&self) -> Box<dyn Check> {
         Box::new(self.clone())

@@ -5,7 +5,7 @@ use crate::model::{ComponentKind, Event, Family, Glyph, Message, Metric};
 use crate::sim::{Appearance, Component, Context, LogCell, Machine, Micros, NodeId, Time, Work};
 
 use super::protocol::{
-    Battle, GeneralsEvent, MAX_GENERALS, MAX_TRAITORS, Message as Said, Order, Path, RETREAT, order_name,
+    Battle, GeneralsEvent, MAX_GENERALS, MAX_TRAITORS, Message as OrderMessage, Order, Path, RETREAT, order_name,
 };
 
 /// Number of recent battles that the inspector shows.
@@ -160,7 +160,7 @@ impl General {
                 TraitorStrategy::Random => random_order,
                 TraitorStrategy::Silent => continue,
             };
-            cx.send(to, Said { battle, path: path.clone(), order }.into());
+            cx.send(to, OrderMessage { battle, path: path.clone(), order }.into());
         }
     }
 

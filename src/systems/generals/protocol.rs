@@ -272,10 +272,10 @@ mod tests {
                     let strategy =
                         move |path: &[NodeId], to: NodeId, _: Order| bits >> ((to.0 + path.len() as u32) % 4) & 1 == 1;
                     let (decisions, _) = run_battle(4, 1, 2, order, &[traitor], &strategy);
-                    assert!(all_agree(&decisions), "IC1: {decisions:?}, traitor {traitor}, lies {bits}");
+                    assert!(all_agree(&decisions), "IC1: {decisions:?}, traitor {traitor}, strategy {bits}");
                     assert!(
                         traitor == 0 || decisions[0].1 == order,
-                        "IC2: {decisions:?}, traitor {traitor}, lies {bits}"
+                        "IC2: {decisions:?}, traitor {traitor}, strategy {bits}"
                     );
                 }
             }
@@ -303,7 +303,7 @@ mod tests {
     fn three_generals_do_not_withstand_one_traitor() {
         // The paper's figure 1: a lieutenant falsely claims that the order was to retreat.
         let (decisions, _) = run_battle(3, 1, 2, ATTACK, &[2], &|_, _, _| RETREAT);
-        assert_eq!(decisions, [(1, RETREAT)], "IC2 is violated: the loyal commander said attack");
+        assert_eq!(decisions, [(1, RETREAT)], "IC2 is violated: the loyal commander ordered an attack");
     }
 
     #[test]

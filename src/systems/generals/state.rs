@@ -7,7 +7,7 @@ use crate::model::{Event, Message, Node, RecordKind};
 use crate::sim::{NodeId, Time};
 
 use super::general::General;
-use super::protocol::{GeneralsEvent, Message as Oral, Order, order_name};
+use super::protocol::{GeneralsEvent, Message as OrderMessage, Order, order_name};
 
 pub(super) const VIEW: StateView = StateView { panels, badge };
 
@@ -34,7 +34,7 @@ fn panels(scope: &Scope) -> Vec<Panel> {
         }
         _ => None,
     });
-    let arrivals: Vec<(NodeId, &Oral)> = arrivals.collect();
+    let arrivals: Vec<(NodeId, &OrderMessage)> = arrivals.collect();
     let ordered =
         events().find(|(_, event)| matches!(event, GeneralsEvent::Ordered { .. }) && battle_of(event) == battle);
     let commander = ordered.map(|(node, _)| node).or(arrivals.first().map(|(_, message)| message.path[0]));
@@ -53,7 +53,7 @@ fn panels(scope: &Scope) -> Vec<Panel> {
         }
     };
     let order_chip = |receiver: NodeId, from: NodeId| {
-        let direct = |message: &Oral| message.path.len() <= 2 && message.path.last() == Some(&from);
+        let direct = |message: &OrderMessage| message.path.len() <= 2 && message.path.last() == Some(&from);
         match arrivals.iter().find(|(node, message)| *node == receiver && direct(message)) {
             Some((_, message)) => Chip::light(order_name(message.order), hue(message.order))
                 .with_short(order_name(message.order)[..1].to_uppercase()),

@@ -53,7 +53,10 @@ fn panels(scope: &Scope) -> Vec<Panel> {
 
 fn badge(node: &Node, now: Time) -> Option<Badge> {
     if let Some((client, ..)) = node.component::<KvClient>() {
-        return Some(Badge { waiting: client?.pending.map(|open| now.since(open.started_at)), ..Badge::default() });
+        return Some(Badge {
+            waiting: client?.pending.map(|pending| now.since(pending.started_at)),
+            ..Badge::default()
+        });
     }
     replica(node)?.1.map(Badge::value)
 }

@@ -196,11 +196,11 @@ impl Check for PaxosCheck {
         &["proposed", "chosen"]
     }
     fn observe(&mut self, record: &Record, world: &World, violations: &mut Vec<Violation>) {
-        let RecordKind::Fact(Event::Paxos(description)) = &record.what else { return };
+        let RecordKind::Fact(Event::Paxos(event)) = &record.what else { return };
         let Some(node) = world.node(record.node) else { return };
         let cluster = self.clusters.or_default(node.template);
         let (node_name, mut findings) = (world.name(record.node), Vec::new());
-        match description {
+        match event {
             PaxosEvent::Founded { acceptors } => cluster.acceptor_count = acceptors.len(),
             PaxosEvent::Promised { ballot } => cluster.on_promised(record, *ballot),
             PaxosEvent::Proposed { ballot, instance, value } => {
@@ -226,12 +226,12 @@ impl Check for PaxosCheck {
             violations.push(Violation { check, at, record: record.id, node, told: description, evidence });
         }
     }
-    fn weigh(&self, scale: &mut MemoryUsage) {
+    fn weigh(&self, usage: &mut MemoryUsage) {
         for cluster in self.clusters.values() {
-            scale.add_exclusive(size_of::<Cluster>() + cluster.promised.bytes() + cluster.decrees.bytes());
+            usage.add_exclusive(size_of::<Cluster>() + cluster.promised.bytes() + cluster.decrees.bytes());
             for decree in cluster.decrees.values() {
                 let proposal_bytes = decree.proposals.len() * (size_of::<Proposal>() + 8 * size_of::<NodeId>());
-                scale.add_shared(Rc::as_ptr(decree).addr(), size_of::<Decree>() + proposal_bytes);
+                usage.add_shared(Rc::as_ptr(decree).addr(), size_of::<Decree>() + proposal_bytes);
             }
         }
     }
@@ -271,9 +271,9 @@ mod tests {
             let (ballot, value) = (ballot(*round), value(*number));
             match action {
                 'p' => cluster.on_promised(&record, ballot),
-                'v' => findings.extend(cluster.on_proposed(&record, "it", 1, ballot, &value)),
-                'a' => cluster.on_accepted(&record, "it", 1, ballot, &value, &mut findings),
-                _ => findings.extend(cluster.on_learned(&record, "it", 1, &value)),
+                'v' => findings.extend(cluster.on_proposed(&record, "node", 1, ballot, &value)),
+                'a' => cluster.on_accepted(&record, "node", 1, ballot, &value, &mut findings),
+                _ => findings.extend(cluster.on_learned(&record, "node", 1, &value)),
             }
         }
         findings.into_iter().map(|(property, _, _)| property).collect()

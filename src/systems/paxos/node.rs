@@ -40,15 +40,8 @@ fn port<'c, 'a>(cx: &'c mut Context<'a, PaxosNode>) -> PortAdapter<'c, 'a, Paxos
 }
 
 fn protocol_config(config: &PaxosNodeConfig) -> PaxosConfig {
-    let PaxosNodeConfig {
-        proposes,
-        beat: heartbeat_interval,
-        patience: failure_timeout,
-        backoff,
-        timeout,
-        mistake: bug,
-    } = *config;
-    PaxosConfig { proposes, beat: heartbeat_interval, patience: failure_timeout, backoff, timeout, mistake: bug }
+    let PaxosNodeConfig { proposes, beat, patience, backoff, timeout, mistake } = *config;
+    PaxosConfig { proposes, beat, patience, backoff, timeout, mistake }
 }
 
 impl PaxosNode {
@@ -136,11 +129,11 @@ impl Component for PaxosNode {
             lines.push(("promises received", tr!("{} for ballot {ballot}", promised.len())));
         }
         let chosen = server.recent().iter().map(|(instance, value)| (tr!("{instance} {}", value.short()), true));
-        let in_flight = server
+        let accepted = server
             .accepted()
             .iter()
             .map(|(instance, (ballot, value))| (tr!("{instance} {} by {}", value.short(), ballot.round), false));
-        let log = chosen.chain(in_flight).map(|(text, chosen)| LogCell { text, settled: chosen }).collect();
+        let log = chosen.chain(accepted).map(|(text, settled)| LogCell { text, settled }).collect();
         Appearance { role: role.into(), star, ready: !server.acceptors().is_empty(), lines, log }
     }
 
@@ -161,9 +154,9 @@ impl Component for PaxosNode {
         }
     }
 
-    fn weigh(&self, disk: &Store, scale: &mut MemoryUsage) {
-        self.server.weigh(scale);
-        disk.machine.add_memory_usage(scale);
+    fn weigh(&self, disk: &Store, usage: &mut MemoryUsage) {
+        self.server.weigh(usage);
+        disk.machine.add_memory_usage(usage);
     }
 }
 

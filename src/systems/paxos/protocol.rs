@@ -248,9 +248,9 @@ impl Server {
     pub fn machine(&self) -> &StateMachine {
         &self.machine
     }
-    /// Adds the state machine's shared memory to `scale`.
-    pub fn weigh(&self, scale: &mut MemoryUsage) {
-        self.machine.add_memory_usage(scale);
+    /// Adds the state machine's shared memory to `usage`.
+    pub fn weigh(&self, usage: &mut MemoryUsage) {
+        self.machine.add_memory_usage(usage);
     }
 
     /// Returns the distinguished proposer in this node's view: the first acceptor that it does not suspect.
@@ -412,9 +412,6 @@ impl Server {
             while self.recent.len() > MAX_RECENT {
                 self.recent.pop_front();
             }
-            while self.recent.len() > MAX_RECENT {
-                self.recent.pop_front();
-            }
             for effect in Rc::make_mut(&mut self.machine).apply(&value) {
                 if let Effect::Answer(client, reply) = effect {
                     self.reply_if_pending(client, &value, reply);
@@ -462,7 +459,7 @@ impl Server {
             .pending_requests
             .iter()
             .filter(|(client, number)| applied(client, number).is_some())
-            .map(|(c, n)| (*c, *n))
+            .map(|(client, number)| (*client, *number))
             .collect();
         for (client, number) in completed {
             if let Some((last, outcome)) = self.machine.session(client)

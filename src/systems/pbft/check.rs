@@ -69,11 +69,11 @@ impl Check for PbftCheck {
         &["prepared", "executed"]
     }
     fn observe(&mut self, record: &Record, world: &World, violations: &mut Vec<Violation>) {
-        let RecordKind::Fact(Event::Pbft(description)) = &record.what else { return };
+        let RecordKind::Fact(Event::Pbft(event)) = &record.what else { return };
         let Some(node) = world.node(record.node).filter(|node| node.lies.is_none()) else { return };
         let cluster = self.clusters.or_default(node.template);
         let node_name = world.name(record.node);
-        let (property, earlier, description) = match description {
+        let (property, earlier, description) = match event {
             PbftEvent::Executed { seq, value, honest: true } => {
                 let Some(earlier) = record_or_conflict(&mut cluster.executed, *seq, value, record) else { return };
                 let description = tr!("{node_name} executed {} at sequence number {seq}", value.short());
@@ -92,18 +92,18 @@ impl Check for PbftCheck {
             return;
         }
         self.reported.push(property);
-        let (value, other, evidence) = &*earlier;
+        let (value, other, other_record) = &*earlier;
         let description =
             tr!("{property} is violated: {description}, but {} has {} there", world.name(*other), value.short());
         let (check, description, at) = (Rc::from(NAME), Rc::from(world.expand_names(&description)), record.at);
-        let evidence = vec![*evidence, record.id];
+        let evidence = vec![*other_record, record.id];
         violations.push(Violation { check, at, record: record.id, node: record.node, told: description, evidence });
     }
-    fn weigh(&self, scale: &mut MemoryUsage) {
+    fn weigh(&self, usage: &mut MemoryUsage) {
         for cluster in self.clusters.values() {
-            scale.add_exclusive(size_of::<Cluster>() + cluster.executed.bytes() + cluster.prepared.bytes());
+            usage.add_exclusive(size_of::<Cluster>() + cluster.executed.bytes() + cluster.prepared.bytes());
             for observation in cluster.executed.values().chain(cluster.prepared.values()) {
-                scale.add_shared(Rc::as_ptr(observation).addr(), size_of::<Observation>());
+                usage.add_shared(Rc::as_ptr(observation).addr(), size_of::<Observation>());
             }
         }
     }

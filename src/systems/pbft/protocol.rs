@@ -208,10 +208,10 @@ impl Replica {
     pub fn pending_requests(&self) -> usize {
         self.pending_requests.len()
     }
-    /// Adds the replica's shared memory to `scale`.
-    pub fn weigh(&self, scale: &mut MemoryUsage) {
-        self.state.weigh(scale);
-        self.persisted.weigh(scale);
+    /// Adds the replica's shared memory to `usage`.
+    pub fn weigh(&self, usage: &mut MemoryUsage) {
+        self.state.weigh(usage);
+        self.persisted.weigh(usage);
     }
 
     fn primary_of(&self, view: View) -> Option<NodeId> {
@@ -373,8 +373,8 @@ impl Replica {
                 break;
             }
             let (view, first) = (self.state.view, self.state.given + 1);
-            let core = self.state_mut();
-            (core.given, core.lied) = (first + 1, true);
+            let state = self.state_mut();
+            (state.given, state.lied) = (first + 1, true);
             for (seq, command) in (first..).zip(pair) {
                 self.slot_mut(seq).proposal = Some((view, command.clone(), digest_of(command)));
             }
@@ -481,10 +481,10 @@ impl Replica {
         while let Some(value) = self.state.slots.get(&(self.state.executed + 1)).and_then(|slot| slot.committed.clone())
         {
             let honest = self.is_correct(config);
-            let core = self.state_mut();
-            core.executed += 1;
-            let seq = core.executed;
-            let effects = Rc::make_mut(&mut core.machine).apply(&value);
+            let state = self.state_mut();
+            state.executed += 1;
+            let seq = state.executed;
+            let effects = Rc::make_mut(&mut state.machine).apply(&value);
             self.emit(PbftEvent::Executed { seq, value: value.clone(), honest });
             for effect in effects {
                 if let Effect::Answer(client, reply) = effect {

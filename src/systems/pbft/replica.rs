@@ -42,8 +42,8 @@ fn port<'c, 'a>(cx: &'c mut Context<'a, PbftReplica>) -> PortAdapter<'c, 'a, Pbf
 }
 
 fn protocol_config(config: &PbftReplicaConfig) -> PbftConfig {
-    let PbftReplicaConfig { f, checkpoint, patience: view_change_timeout, lies: behavior, mistake: bug } = *config;
-    PbftConfig { f, checkpoint: u64::from(checkpoint), patience: view_change_timeout, lies: behavior, mistake: bug }
+    let PbftReplicaConfig { f, checkpoint, patience, lies, mistake } = *config;
+    PbftConfig { f, checkpoint: u64::from(checkpoint), patience, lies, mistake }
 }
 
 impl PbftReplica {
@@ -104,32 +104,32 @@ impl Component for PbftReplica {
     }
 
     fn look(&self, config: &PbftReplicaConfig) -> Appearance {
-        let core = self.replica.core();
+        let state = self.replica.core();
         let role = match config.lies {
-            _ if core.replicas.is_empty() => "stands by",
-            _ if core.changing => "changes view",
+            _ if state.replicas.is_empty() => "stands by",
+            _ if state.changing => "changes view",
             ByzantineBehavior::None if self.replica.is_primary() => "primary",
             ByzantineBehavior::None => "backup",
             _ if self.replica.is_primary() => "faulty primary",
             _ => "faulty",
         };
-        let (low, high) = (core.stable.seq, core.stable.seq + 2 * u64::from(config.checkpoint));
+        let (low, high) = (state.stable.seq, state.stable.seq + 2 * u64::from(config.checkpoint));
         let lines = vec![
-            ("view", core.view.to_string()),
+            ("view", state.view.to_string()),
             ("primary", self.replica.primary().map_or("none".to_owned(), |node| node.to_string())),
-            ("executed up to", core.executed.to_string()),
+            ("executed up to", state.executed.to_string()),
             ("watermarks", tr!("low {low}, high {high}")),
-            ("keys", core.machine.keys().to_string()),
+            ("keys", state.machine.keys().to_string()),
             ("pending requests", self.replica.pending_requests().to_string()),
         ];
-        let cells = core.slots.iter().filter_map(|(seq, slot)| {
+        let cells = state.slots.iter().filter_map(|(seq, slot)| {
             let (_, value, _) = slot.proposal.as_ref()?;
-            Some(LogCell { text: tr!("{seq} {}", value.short()), settled: *seq <= core.executed })
+            Some(LogCell { text: tr!("{seq} {}", value.short()), settled: *seq <= state.executed })
         });
         let mut log: Vec<LogCell> = cells.collect();
         log.drain(..log.len().saturating_sub(DISPLAYED_SLOTS));
         let star = self.replica.is_primary();
-        Appearance { role: role.into(), star, ready: !core.replicas.is_empty() && !core.changing, lines, log }
+        Appearance { role: role.into(), star, ready: !state.replicas.is_empty() && !state.changing, lines, log }
     }
 
     fn timer_name(timer: &ReplicaTimer) -> &'static str {
@@ -147,9 +147,9 @@ impl Component for PbftReplica {
         }
     }
 
-    fn weigh(&self, disk: &Store, scale: &mut MemoryUsage) {
-        self.replica.weigh(scale);
-        disk.0.weigh(scale);
+    fn weigh(&self, disk: &Store, usage: &mut MemoryUsage) {
+        self.replica.weigh(usage);
+        disk.0.weigh(usage);
     }
 }
 

@@ -16,10 +16,10 @@ fn persistent_state<'a>(replica: &Instance<'a, PbftReplica>) -> &'a PersistentSt
 }
 
 fn label(scope: &Scope, replica: &Instance<PbftReplica>) -> Label {
-    let core = persistent_state(replica);
+    let persistent = persistent_state(replica);
     let (note, hue) = match replica.config.lies {
-        ByzantineBehavior::None if core.changing => (tr!("to view {}", core.view), Hue::Caution),
-        ByzantineBehavior::None => (tr!("view {}", core.view), Hue::nth(core.view)),
+        ByzantineBehavior::None if persistent.changing => (tr!("to view {}", persistent.view), Hue::Caution),
+        ByzantineBehavior::None => (tr!("view {}", persistent.view), Hue::nth(persistent.view)),
         _ => ("Byzantine".to_owned(), Hue::Bad),
     };
     scope.label(replica.id).note(note, hue).star(replica.state.is_some_and(|state| state.replica.is_primary()))
@@ -27,21 +27,21 @@ fn label(scope: &Scope, replica: &Instance<PbftReplica>) -> Label {
 
 fn panels(scope: &Scope) -> Vec<Panel> {
     let replicas = scope.all::<PbftReplica>();
-    let last_proposed = |core: &PersistentState| {
-        core.slots.iter().filter(|(_, slot)| slot.proposal.is_some()).map(|(seq, _)| *seq).max()
+    let last_proposed = |persistent: &PersistentState| {
+        persistent.slots.iter().filter(|(_, slot)| slot.proposal.is_some()).map(|(seq, _)| *seq).max()
     };
-    let last_seq = |core: &PersistentState| last_proposed(core).unwrap_or(0).max(core.executed);
+    let last_seq = |persistent: &PersistentState| last_proposed(persistent).unwrap_or(0).max(persistent.executed);
     let log = |replica: &Instance<PbftReplica>| {
-        let core = persistent_state(replica);
-        let cell = |seq: u64| match core.slots.get(&seq).and_then(|slot| Some((slot, slot.proposal.as_ref()?))) {
+        let persistent = persistent_state(replica);
+        let cell = |seq: u64| match persistent.slots.get(&seq).and_then(|slot| Some((slot, slot.proposal.as_ref()?))) {
             Some((slot, (view, value, _))) => {
                 let prepared = if slot.prepared.is_some() { Fill::Light } else { Fill::Dashed };
                 let fill = if slot.committed.is_some() { Fill::Solid } else { prepared };
                 Some((seq, Chip::new(command_label(value), Hue::nth(*view), fill).with_short(format!("v{view}"))))
             }
-            None => (seq <= core.executed).then(|| (seq, Chip::solid("stable", Hue::Plain).with_short("s"))),
+            None => (seq <= persistent.executed).then(|| (seq, Chip::solid("stable", Hue::Plain).with_short("s"))),
         };
-        (label(scope, replica), log_window(last_seq(core)).filter_map(cell).collect())
+        (label(scope, replica), log_window(last_seq(persistent)).filter_map(cell).collect())
     };
     let latest = replicas.iter().filter_map(|replica| last_proposed(persistent_state(replica))).max().unwrap_or(0);
     let quorums = |replica: &Instance<PbftReplica>| {

@@ -39,13 +39,13 @@ impl PrimaryCheck {
         world: &World,
     ) -> Option<Violation> {
         let position_of = |key: u32| {
-            let entry_position = writes.binary_search_by_key(&key, |(other_key, _, _)| *other_key).ok()?;
-            Some((writes[entry_position].1, writes[entry_position].2))
+            let index = writes.binary_search_by_key(&key, |(other_key, _, _)| *other_key).ok()?;
+            Some((writes[index].1, writes[index].2))
         };
         let lost = self
             .acknowledged
             .iter()
-            .find(|(key, last)| position_of(**key).is_none_or(|entry_position| entry_position < last.position));
+            .find(|(key, last)| position_of(**key).is_none_or(|position| position < last.position));
         let violation = lost.map(|(key, last)| {
             let node_name = world.name(record.node);
             let (write_view, position) = last.position;
@@ -125,8 +125,8 @@ impl Check for PrimaryCheck {
     fn doubt(&self) -> Option<Inconclusive> {
         self.limit.0
     }
-    fn weigh(&self, scale: &mut MemoryUsage) {
-        scale.add_shared(Rc::as_ptr(&self.acknowledged).addr(), self.acknowledged.bytes());
+    fn weigh(&self, usage: &mut MemoryUsage) {
+        usage.add_shared(Rc::as_ptr(&self.acknowledged).addr(), self.acknowledged.bytes());
     }
     fn clone_box(&self) -> Box<dyn Check> {
         Box::new(self.clone())

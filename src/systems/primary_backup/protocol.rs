@@ -226,6 +226,11 @@ pub struct Server {
     lease_expiry: Time,
 }
 
+/// The port that a replica needs.
+pub trait ReplicaPort: Port<Message = Message, Timer = Timer, Write = Write> {}
+
+impl<P: Port<Message = Message, Timer = Timer, Write = Write>> ReplicaPort for P {}
+
 impl Server {
     /// Starts or restarts a server from its disk, outside any view.
     pub fn boot(store: &Store, now: Time) -> Server {
@@ -283,7 +288,7 @@ impl Server {
     }
 
     /// Handles a client request.
-    pub fn on_client_request<P>(
+    pub fn on_client_request<P: ReplicaPort>(
         &mut self,
         port: &mut P,
         from: NodeId,
@@ -291,10 +296,7 @@ impl Server {
         key: u32,
         op: Op,
         config: &ReplicaConfig,
-    ) -> Output
-    where
-        P: Port<Message = Message, Timer = Timer, Write = Write>,
-    {
+    ) -> Output {
         let mut output = Output::default();
         if !self.is_serving(port.now(), config) {
             let primary = self.view.as_ref().map(|view| view.primary);
@@ -308,12 +310,12 @@ impl Server {
             output.answers.push((from, kv::Message::Unable { number, perhaps: false }));
             return output;
         }
-        let position = self.state.last;
+        let last = self.state.last;
         let mut pending = PendingOperation {
             client: from,
             number,
             key,
-            position,
+            position: last,
             is_read: op == Op::Read,
             matched: true,
             value: None,
@@ -339,7 +341,7 @@ impl Server {
                 Op::Add(amount) => Some(old.map_or(0, |(old, _)| old).saturating_add(amount)),
                 Op::Read => None,
             };
-            pending.position = LogPosition { view: self.view_number(), position: position.position + 1 };
+            pending.position = LogPosition { view: self.view_number(), position: last.position + 1 };
             pending.matched = value.is_some();
             self.append(port, Entry { place: pending.position, key, value, client: from, number }, config);
         }
@@ -349,10 +351,7 @@ impl Server {
     }
 
     /// Appends a write locally and forwards it to the backups.
-    fn append<P>(&mut self, port: &mut P, entry: Entry, config: &ReplicaConfig)
-    where
-        P: Port<Message = Message, Timer = Timer, Write = Write>,
-    {
+    fn append<P: ReplicaPort>(&mut self, port: &mut P, entry: Entry, config: &ReplicaConfig) {
         let view = self.view_number();
         Rc::make_mut(&mut self.state).apply(&entry);
         // If no reply waits for the backups, they receive the entry later, in a batch.
@@ -368,10 +367,7 @@ impl Server {
     }
 
     /// Replies to the pending operations that are sufficiently replicated.
-    fn reply_to_replicated<P>(&mut self, port: &mut P, config: &ReplicaConfig, output: &mut Output)
-    where
-        P: Port<Message = Message, Timer = Timer, Write = Write>,
-    {
+    fn reply_to_replicated<P: ReplicaPort>(&mut self, port: &mut P, config: &ReplicaConfig, output: &mut Output) {
         if !self.is_serving(port.now(), config) {
             return;
         }
@@ -383,20 +379,22 @@ impl Server {
             replicated = replicated.min(positions.get(acks - 1).copied().unwrap_or(0));
         }
         for operation in self.pending.iter().filter(|pending| pending.position.position <= replicated) {
-            let PendingOperation { client, number, key, value, is_read: read, matched, position: log_position } =
-                *operation;
+            let PendingOperation { client, number, key, value, is_read, matched, position } = *operation;
             let reply = if matched { kv::Message::Done { number, value } } else { kv::Message::Differs { number } };
             output.answers.push((client, reply));
-            let written = (!read && matched).then_some(log_position);
+            let written = (!is_read && matched).then_some(position);
             output.answered.push((key, written));
         }
         self.pending.retain(|pending| pending.position.position > replicated);
     }
 
-    pub fn on_message<P>(&mut self, port: &mut P, from: NodeId, message: Message, config: &ReplicaConfig) -> Output
-    where
-        P: Port<Message = Message, Timer = Timer, Write = Write>,
-    {
+    pub fn on_message<P: ReplicaPort>(
+        &mut self,
+        port: &mut P,
+        from: NodeId,
+        message: Message,
+        config: &ReplicaConfig,
+    ) -> Output {
         let mut output = Output::default();
         match message {
             Message::Forward { view, entry } => self.on_forward(port, from, view, entry),
@@ -450,10 +448,7 @@ impl Server {
         }
     }
 
-    fn on_forward<P>(&mut self, port: &mut P, from: NodeId, view: u64, entry: Entry)
-    where
-        P: Port<Message = Message, Timer = Timer, Write = Write>,
-    {
+    fn on_forward<P: ReplicaPort>(&mut self, port: &mut P, from: NodeId, view: u64, entry: Entry) {
         let known_view = self.view_number().max(self.sealed_view);
         if self.role != Role::Backup || self.view_number() != view || self.sealed_view > view {
             if known_view > view {
@@ -471,10 +466,14 @@ impl Server {
     }
 
     /// Handles a state transfer from the primary of `view`.
-    fn on_transfer<P>(&mut self, port: &mut P, from: NodeId, view: View, state: Rc<State>, config: &ReplicaConfig)
-    where
-        P: Port<Message = Message, Timer = Timer, Write = Write>,
-    {
+    fn on_transfer<P: ReplicaPort>(
+        &mut self,
+        port: &mut P,
+        from: NodeId,
+        view: View,
+        state: Rc<State>,
+        config: &ReplicaConfig,
+    ) {
         let known_view = self.view_number().max(self.sealed_view).max(self.boot_view);
         if known_view > view.number {
             return port.send(from, Message::Stale { view: known_view });
@@ -499,7 +498,7 @@ impl Server {
         port.persist(Write::Replace(view.number, state), Some(Timer::Replaced(view.number)));
     }
 
-    fn on_appoint<P>(
+    fn on_appoint<P: ReplicaPort>(
         &mut self,
         port: &mut P,
         view: View,
@@ -507,9 +506,7 @@ impl Server {
         (sent, lease): (Time, Micros),
         config: &ReplicaConfig,
         output: &mut Output,
-    ) where
-        P: Port<Message = Message, Timer = Timer, Write = Write>,
-    {
+    ) {
         if view.number > self.view_number().max(self.boot_view) && view.number >= self.sealed_view && !self.installing {
             let is_primary = view.primary == port.id();
             if config.fenced || self.role != Role::Primary || is_primary {
@@ -546,10 +543,7 @@ impl Server {
     }
 
     /// Sends a state transfer to each backup that needs one, and unacknowledged entries to the others.
-    fn retransmit<P>(&mut self, port: &mut P, config: &ReplicaConfig)
-    where
-        P: Port<Message = Message, Timer = Timer, Write = Write>,
-    {
+    fn retransmit<P: ReplicaPort>(&mut self, port: &mut P, config: &ReplicaConfig) {
         let Some(view) = self.view.clone().filter(|_| matches!(self.role, Role::Preparing | Role::Primary)) else {
             return;
         };
@@ -557,7 +551,7 @@ impl Server {
         for backup in view.backups.iter() {
             let backup_position = self.backup_positions.get(backup).copied();
             let first = self.recent_entries.front().map_or(last + 1, |entry| entry.place.position);
-            if backup_position.is_none_or(|backup_position| backup_position + 1 < first && !config.once) {
+            if backup_position.is_none_or(|position| position + 1 < first && !config.once) {
                 port.send(*backup, Message::Transfer { view: view.clone(), state: self.state.clone() });
                 continue;
             }
@@ -571,20 +565,17 @@ impl Server {
     }
 
     /// Handles an expired timer or a completed disk write.
-    pub fn on_timer<P>(&mut self, port: &mut P, timer: Timer, config: &ReplicaConfig) -> Output
-    where
-        P: Port<Message = Message, Timer = Timer, Write = Write>,
-    {
+    pub fn on_timer<P: ReplicaPort>(&mut self, port: &mut P, timer: Timer, config: &ReplicaConfig) -> Output {
         let mut output = Output::default();
         match timer {
             Timer::Stored { view, entry } => {
                 Rc::make_mut(&mut self.durable).apply(&entry);
                 output.kept.push(entry.key);
                 let position = entry.place.position;
-                match (self.role, self.view.as_ref().filter(|known_view| known_view.number == view)) {
+                match (self.role, self.view.as_ref().filter(|current| current.number == view)) {
                     (Role::Primary, Some(_)) => self.reply_to_replicated(port, config, &mut output),
-                    (Role::Backup, Some(known_view)) if self.sealed_view <= view => {
-                        port.send(known_view.primary, Message::Forwarded { view, position });
+                    (Role::Backup, Some(current)) if self.sealed_view <= view => {
+                        port.send(current.primary, Message::Forwarded { view, position });
                     }
                     _ => {}
                 }
@@ -601,12 +592,12 @@ impl Server {
                 self.installed_view = view;
                 self.durable = self.state.clone();
                 output.kept.extend(self.durable.held.keys());
-                if let Some(known_view) =
-                    self.view.as_ref().filter(|known_view| known_view.number == view && self.sealed_view <= view)
+                if let Some(current) =
+                    self.view.as_ref().filter(|current| current.number == view && self.sealed_view <= view)
                 {
                     self.role = Role::Backup;
                     let position = self.durable.last.position;
-                    port.send(known_view.primary, Message::Transferred { view, position });
+                    port.send(current.primary, Message::Transferred { view, position });
                 }
             }
             Timer::Again => self.retransmit(port, config),

@@ -46,8 +46,8 @@ fn port<'c, 'a>(
 }
 
 fn protocol_config(config: &ViewManagerConfig) -> ManagerConfig {
-    let ViewManagerConfig { acknowledge, some, patience: failure_timeout, lease } = *config;
-    ManagerConfig { acknowledge, some, patience: failure_timeout, lease }
+    let ViewManagerConfig { acknowledge, some, patience, lease } = *config;
+    ManagerConfig { acknowledge, some, patience, lease }
 }
 
 fn connected_replicas(cx: &Context<ViewManager>) -> Vec<NodeId> {

@@ -179,12 +179,14 @@ pub struct Node {
     pub(super) ring: HashRing,
 }
 
+/// The port that a node needs.
+pub trait QuorumPort: Port<Message = Message, Timer = Timer, Write = Write> {}
+
+impl<P: Port<Message = Message, Timer = Timer, Write = Write>> QuorumPort for P {}
+
 impl Node {
     /// Starts or restarts a node from its disk.
-    pub fn boot<P>(port: &mut P, disk: &Store) -> Node
-    where
-        P: Port<Message = Message, Timer = Timer, Write = Write>,
-    {
+    pub fn boot<P: QuorumPort>(port: &mut P, disk: &Store) -> Node {
         // The node coordinates nothing until its incarnation number is durable.
         let incarnation = disk.life + 1;
         port.persist(Write::Life(incarnation), Some(Timer::Ready));
@@ -235,7 +237,7 @@ impl Node {
     }
 
     /// Handles a client request.
-    pub fn on_client_request<P>(
+    pub fn on_client_request<P: QuorumPort>(
         &mut self,
         port: &mut P,
         from: NodeId,
@@ -243,10 +245,7 @@ impl Node {
         key: u32,
         op: Op,
         config: &NodeConfig,
-    ) -> Output
-    where
-        P: Port<Message = Message, Timer = Timer, Write = Write>,
-    {
+    ) -> Output {
         let mut output = Output::default();
         if self.last_requests.get(&from).is_some_and(|last| *last >= number) {
             return output;
@@ -265,10 +264,13 @@ impl Node {
     }
 
     /// Handles a message from another node.
-    pub fn on_message<P>(&mut self, port: &mut P, from: NodeId, message: Message, config: &NodeConfig) -> Output
-    where
-        P: Port<Message = Message, Timer = Timer, Write = Write>,
-    {
+    pub fn on_message<P: QuorumPort>(
+        &mut self,
+        port: &mut P,
+        from: NodeId,
+        message: Message,
+        config: &NodeConfig,
+    ) -> Output {
         let mut output = Output::default();
         if self.suspected.remove(&from).is_some() {
             port.note(tr!("no longer suspects {from}"));
@@ -310,10 +312,7 @@ impl Node {
     }
 
     /// Handles an expired timer or a completed disk write.
-    pub fn on_timer<P>(&mut self, port: &mut P, timer: Timer, config: &NodeConfig) -> Output
-    where
-        P: Port<Message = Message, Timer = Timer, Write = Write>,
-    {
+    pub fn on_timer<P: QuorumPort>(&mut self, port: &mut P, timer: Timer, config: &NodeConfig) -> Output {
         let mut output = Output::default();
         match timer {
             Timer::Ready => self.ready = true,
@@ -342,10 +341,14 @@ impl Node {
     }
 
     /// Stores versions, either as a replica or as a hint for another node.
-    fn put<P>(&mut self, port: &mut P, key: u32, versions: Rc<[Version]>, hint: Option<NodeId>, ack: Acknowledgment)
-    where
-        P: Port<Message = Message, Timer = Timer, Write = Write>,
-    {
+    fn put<P: QuorumPort>(
+        &mut self,
+        port: &mut P,
+        key: u32,
+        versions: Rc<[Version]>,
+        hint: Option<NodeId>,
+        ack: Acknowledgment,
+    ) {
         let write = Write::for_versions(key, versions, hint);
         // Skip a write that is already durable or in flight. Otherwise, repeated repairs of the same value could keep a
         // slow disk busy forever.
@@ -361,10 +364,7 @@ impl Node {
     }
 
     /// Acknowledges a durable write to another node.
-    fn acknowledge_write<P>(&self, port: &mut P, ack: Acknowledgment, key: u32)
-    where
-        P: Port<Message = Message, Timer = Timer, Write = Write>,
-    {
+    fn acknowledge_write<P: QuorumPort>(&self, port: &mut P, ack: Acknowledgment, key: u32) {
         match ack {
             Acknowledgment::Nobody => {}
             Acknowledgment::Stored { id, to } => port.send(to, Message::Stored { id }),
@@ -372,19 +372,13 @@ impl Node {
         }
     }
 
-    fn persist<P>(&mut self, port: &mut P, write: Write, ack: Acknowledgment)
-    where
-        P: Port<Message = Message, Timer = Timer, Write = Write>,
-    {
+    fn persist<P: QuorumPort>(&mut self, port: &mut P, write: Write, ack: Acknowledgment) {
         self.pending.apply(write.clone());
         port.persist(write.clone(), Some(Timer::Written(write, ack)));
     }
 
     /// Pings suspected nodes, hands off hints to the others, and starts anti-entropy with a random node.
-    fn run_repair<P>(&mut self, port: &mut P, config: &NodeConfig)
-    where
-        P: Port<Message = Message, Timer = Timer, Write = Write>,
-    {
+    fn run_repair<P: QuorumPort>(&mut self, port: &mut P, config: &NodeConfig) {
         for node in self.suspected.keys() {
             port.send(*node, Message::Ping);
         }
@@ -424,16 +418,14 @@ impl Node {
     }
 
     /// Sends the versions that the peer lacks or that differ, and requests the peer's own for each key that it has.
-    fn on_summary<P>(
+    fn on_summary<P: QuorumPort>(
         &self,
         port: &mut P,
         from: NodeId,
         (first, last): (u32, u32),
         remote: &[(u32, u64)],
         config: &NodeConfig,
-    ) where
-        P: Port<Message = Message, Timer = Timer, Write = Write>,
-    {
+    ) {
         let me = port.id();
         let mut budget = MAX_SUMMARY_KEYS;
         for (key, digest) in remote.iter().filter(|(key, _)| self.preference_list(*key, config).contains(&me)) {

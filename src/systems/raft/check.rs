@@ -323,7 +323,7 @@ impl Cluster {
         stamps: &[(u64, u64)],
         findings: &mut Vec<Finding>,
     ) {
-        let known_hash = self.entries.get((index, term)).map(|known_hash| known_hash.prefix_hash);
+        let known_hash = self.entries.get((index, term)).map(|observation| observation.prefix_hash);
         let snapshot_hash = if index == 0 { Some(0) } else { known_hash };
         self.logs.insert(
             cx.record.node,
@@ -401,12 +401,12 @@ impl Check for RaftCheck {
         }
         let Some(node) = world.node(record.node) else { return };
         let cluster = self.clusters.or_default(node.template);
-        let (at, mut findings) = (CheckContext { record, world }, Vec::new());
+        let (cx, mut findings) = (CheckContext { record, world }, Vec::new());
         match event {
-            Event::Elected { term } => cluster.on_elected(&at, *term, &mut findings),
-            Event::Appended { term, index, entries } => cluster.on_appended(&at, *term, *index, entries, &mut findings),
-            Event::Restored { index, term, entries } => cluster.on_restored(&at, *index, *term, entries, &mut findings),
-            Event::Applied { index, term } => cluster.on_applied(&at, *index, *term, &mut findings),
+            Event::Elected { term } => cluster.on_elected(&cx, *term, &mut findings),
+            Event::Appended { term, index, entries } => cluster.on_appended(&cx, *term, *index, entries, &mut findings),
+            Event::Restored { index, term, entries } => cluster.on_restored(&cx, *index, *term, entries, &mut findings),
+            Event::Applied { index, term } => cluster.on_applied(&cx, *index, *term, &mut findings),
             _ => {}
         }
         for (property, description, other) in findings {
@@ -422,12 +422,12 @@ impl Check for RaftCheck {
             violations.push(Violation { check, at, record: record.id, node, told: description, evidence });
         }
     }
-    fn weigh(&self, scale: &mut MemoryUsage) {
+    fn weigh(&self, usage: &mut MemoryUsage) {
         for cluster in self.clusters.values() {
-            cluster.entries.rows.weigh(scale);
-            cluster.committed.rows.weigh(scale);
-            cluster.logs.values().for_each(|log| log.entries.weigh(scale));
-            scale.add_exclusive(
+            cluster.entries.rows.weigh(usage);
+            cluster.committed.rows.weigh(usage);
+            cluster.logs.values().for_each(|log| log.entries.weigh(usage));
+            usage.add_exclusive(
                 size_of::<Cluster>() + cluster.leaders.len() * 48 + cluster.logs.len() * size_of::<MirroredLog>(),
             );
         }

@@ -293,9 +293,9 @@ impl Component for RaftNode {
         self.server.carries(item)
     }
 
-    fn weigh(&self, disk: &Store, scale: &mut MemoryUsage) {
-        self.server.weigh(scale);
-        disk.log.weigh(scale);
+    fn weigh(&self, disk: &Store, usage: &mut MemoryUsage) {
+        self.server.weigh(usage);
+        disk.log.weigh(usage);
     }
 }
 

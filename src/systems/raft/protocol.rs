@@ -37,10 +37,8 @@ use crate::common::post::Page;
 use crate::common::state_machine::{Command, Effect, Member, StateMachine};
 use crate::sim::{MemoryUsage, Micros, NodeId, Port, SortedMap, Time};
 
-mod bug;
 mod chat;
 mod election;
-mod entry;
 mod leader;
 mod log;
 mod membership;
@@ -50,10 +48,8 @@ mod replication;
 #[cfg(test)]
 mod tests;
 
-pub use bug::InjectedBug;
-pub use entry::Entry;
 pub use leader::{Leader, Progress, ReadQuery};
-pub use log::{Log, Snapshot};
+pub use log::{Entry, Log, Snapshot};
 pub use messages::{Message, Store, Write};
 
 /// Maximum size of a configuration. As many servers again may be catching up. Further servers are not added.
@@ -82,6 +78,29 @@ crate::choice! {
         Lease = "lease",
         /// Injected bug: the leader reads its own state without any check, so a deposed leader returns stale data.
         Local = "local",
+    }
+}
+
+crate::choice! {
+    /// An injected bug.
+    #[derive(Default)]
+    pub enum InjectedBug {
+        /// The server follows the Raft protocol correctly.
+        #[default]
+        None = "none",
+        /// Injected bug: a server does not persist its vote, so it can vote twice in one term after a restart.
+        VoteForgotten = "vote-forgotten",
+        /// Injected bug: a leader commits entries from earlier terms by counting replicas (Raft paper, Figure 8).
+        OldTerm = "old-term",
+        /// Injected bug: a follower appends entries without checking that the preceding entry matches.
+        Unchecked = "unchecked",
+        /// Injected bug: a server votes for a candidate whose log is less up to date than its own.
+        AnyLog = "any-log",
+        /// Injected bug: half of the servers, rounded down, count as a quorum, so two quorums may not overlap.
+        Half = "half",
+        /// Injected bug: a leader changes the membership before it commits an entry of its own term, as the Raft
+        /// thesis allowed until its 2015 correction.
+        EarlyChange = "early-change",
     }
 }
 
@@ -318,10 +337,10 @@ impl Server {
     pub fn is_member(&self) -> bool {
         self.members().contains(&self.me)
     }
-    /// Adds the memory used by the log and the state machine to `scale`.
-    pub fn weigh(&self, scale: &mut MemoryUsage) {
-        self.machine.add_memory_usage(scale);
-        self.log.weigh(scale);
+    /// Adds the memory used by the log and the state machine to `usage`.
+    pub fn weigh(&self, usage: &mut MemoryUsage) {
+        self.machine.add_memory_usage(usage);
+        self.log.weigh(usage);
     }
     /// Takes the output events produced since the last call.
     pub fn take_outputs(&mut self) -> Vec<Output> {

@@ -58,10 +58,10 @@ impl<A: Copy + PartialEq, B: Copy> RunLengthVec<A, B> {
         while self.runs.pop_if(|(start, _)| *start >= end).is_some() {}
     }
 
-    /// Adds the sequence's memory to `scale`.
-    pub fn weigh(&self, scale: &mut MemoryUsage) {
-        scale.add_exclusive(size_of_val(&*self.runs));
-        self.values.add_memory_usage(scale);
+    /// Adds the sequence's memory to `usage`.
+    pub fn weigh(&self, usage: &mut MemoryUsage) {
+        usage.add_exclusive(size_of_val(&*self.runs));
+        self.values.add_memory_usage(usage);
     }
 }
 

@@ -124,9 +124,9 @@ impl SagaCheck {
             }
             _ => None,
         };
-        let event = problem.filter(|_| !observed.reported)?;
+        let description = problem.filter(|_| !observed.reported)?;
         observed.reported = true;
-        Some(violation(record.at, record.id, node, &world.expand_names(&event), observed))
+        Some(violation(record.at, record.id, node, &world.expand_names(&description), observed))
     }
 }
 
@@ -191,8 +191,8 @@ impl Check for SagaCheck {
     fn doubt(&self) -> Option<Inconclusive> {
         self.limit.0
     }
-    fn weigh(&self, scale: &mut MemoryUsage) {
-        scale.add_exclusive(1_000 + self.sagas.len() * 200);
+    fn weigh(&self, usage: &mut MemoryUsage) {
+        usage.add_exclusive(1_000 + self.sagas.len() * 200);
     }
     fn clone_box(&self) -> Box<dyn Check> {
         Box::new(self.clone())

@@ -471,8 +471,8 @@ mod tests {
         fn settle(&mut self, mut max_requests: usize) {
             loop {
                 let writes = std::mem::take(&mut self.port.writes);
-                for (line, done) in &writes {
-                    self.log.apply(*line);
+                for (record, done) in &writes {
+                    self.log.apply(*record);
                     if let Some(timer) = done {
                         self.coordinator.on_timer(&mut self.port, *timer, &SERVICES, &CONFIG);
                     }
@@ -485,7 +485,7 @@ mod tests {
                     max_requests = max_requests.saturating_sub(1);
                     let index = to.0 as usize - 1;
                     let action = self.ledgers[index].handle_request(message, 10, self.declines[index], self.policy);
-                    let reply = match action.expect("a question") {
+                    let reply = match action.expect("the message is a request") {
                         ServiceAction::Answer(reply) => reply,
                         ServiceAction::Write(write, reply) => {
                             self.ledgers[index].apply(write);

@@ -4,7 +4,7 @@ use crate::model::{ComponentKind, Event, Family, Glyph, Message, Metric};
 use crate::sim::{Appearance, Component, Context, Machine, NodeId, SortedMap, Time, Work};
 
 use super::protocol::{
-    CompensationPolicy, Ledger, LedgerWrite, Message as Saga, SagaEvent, SagaId as Which, ServiceAction, StepOutcome,
+    CompensationPolicy, Ledger, LedgerWrite, Message as Saga, SagaEvent, SagaId, ServiceAction, StepOutcome,
 };
 
 /// Maximum number of steps whose commit time is retained for the `held in vain` metric.
@@ -36,8 +36,8 @@ pub enum Timer {
 pub struct SagaService {
     ledger: Ledger,
     /// The sagas with a write in flight. Retries are ignored, since the reply is sent when the write completes.
-    writing: SortedMap<Which, ()>,
-    committed_at: SortedMap<Which, Time>,
+    writing: SortedMap<SagaId, ()>,
+    committed_at: SortedMap<SagaId, Time>,
 }
 
 impl Component for SagaService {

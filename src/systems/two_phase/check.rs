@@ -176,7 +176,7 @@ fn check_decision(
             "AC1: {node_name} decides {decision_text} on {tx_name}, but {voter} has decided {other_decision}"
         ));
     }
-    let has_voted_yes = |node: &NodeId| observed.yes_votes.iter().any(|(voter, _)| voter == node);
+    let has_voted_yes = |node: &NodeId| observed.yes_votes.iter().any(|(id, _)| id == node);
     if commit && let Some(other) = observed.participants.iter().find(|node| !has_voted_yes(node)) {
         return Some(tr!("AC3: {node_name} decides Commit on {tx_name}, but {} has not voted Yes", world.name(*other)));
     }
@@ -271,14 +271,14 @@ impl Check for AtomicCommitCheck {
     fn doubt(&self) -> Option<Inconclusive> {
         self.limit.0
     }
-    fn weigh(&self, scale: &mut MemoryUsage) {
-        scale.add_exclusive(self.transactions.bytes());
+    fn weigh(&self, usage: &mut MemoryUsage) {
+        usage.add_exclusive(self.transactions.bytes());
         for observed in self.transactions.values() {
             let lists = size_of_val(&*observed.yes_votes)
                 + size_of_val(&*observed.votes_received)
                 + size_of_val(&*observed.decisions);
             let bytes = RC_HEADER_BYTES + size_of::<ObservedTx>() + size_of_val(&*observed.participants) + 2 * lists;
-            scale.add_shared(Rc::as_ptr(observed).addr(), bytes);
+            usage.add_shared(Rc::as_ptr(observed).addr(), bytes);
         }
     }
     fn clone_box(&self) -> Box<dyn Check> {

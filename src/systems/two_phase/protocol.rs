@@ -12,16 +12,20 @@
 //!
 //! - VOTE-REQ carries the account changes, so a participant has no earlier phase in which to wait. It votes No if an
 //!   account is locked or has insufficient funds, so no transaction waits for a lock and there are no deadlocks.
-//! - A participant retains only its last [`MAX_RETAINED_DECISIONS`] decisions. For older transactions it ignores decision requests and
-//!   votes No, which cannot change the outcome.
+//! - A participant retains only its last [`MAX_RETAINED_DECISIONS`] decisions. For older transactions it ignores
+//!   decision requests and votes No, which cannot change the outcome.
 
 mod coordinator;
 mod participant;
 #[cfg(test)]
 mod tests;
 
-pub use coordinator::{Coordinator, CoordinatorConfig, CoordinatorLog, CoordinatorTimer, CoordinatorWrite};
-pub use participant::{Participant, ParticipantConfig, ParticipantLog, ParticipantTimer, ParticipantWrite};
+pub use coordinator::{
+    Coordinator, CoordinatorConfig, CoordinatorLog, CoordinatorPort, CoordinatorTimer, CoordinatorWrite,
+};
+pub use participant::{
+    Participant, ParticipantConfig, ParticipantLog, ParticipantPort, ParticipantTimer, ParticipantWrite,
+};
 
 use std::rc::Rc;
 

@@ -135,8 +135,7 @@ impl Master {
         };
         let (number, joining) = (
             view.number,
-            view.joins
-                .filter(|newcomer| installed_view(*newcomer).is_none_or(|installed_view| installed_view < view.number)),
+            view.joins.filter(|newcomer| installed_view(*newcomer).is_none_or(|installed| installed < view.number)),
         );
         // An established member that reports no installed view has lost its disk.
         let lost_disk = |server: NodeId| view.joins != Some(server) && number > 1 && installed_view(server) == Some(0);

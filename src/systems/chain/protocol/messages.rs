@@ -30,7 +30,7 @@ impl View {
     /// Returns the predecessor and successor of `server`.
     pub fn neighbors(&self, server: NodeId) -> (Option<NodeId>, Option<NodeId>) {
         let Some(index) = self.chain.iter().position(|other| *other == server) else { return (None, None) };
-        let predecessor = index.checked_sub(1).and_then(|predecessor| self.chain.get(predecessor));
+        let predecessor = index.checked_sub(1).and_then(|index| self.chain.get(index));
         (predecessor.copied(), self.chain.get(index + 1).copied())
     }
 }

@@ -132,8 +132,8 @@ impl Server {
                 }
             }
             ProposerMode::Everyone => {
-                let reported = reported.remove(&(last_learned + 1)).map(|(_, value)| value);
-                if let Some(value) = reported.or_else(|| self.queue.pop_front().map(|(value, _)| value)) {
+                let adopted = reported.remove(&(last_learned + 1)).map(|(_, value)| value);
+                if let Some(value) = adopted.or_else(|| self.queue.pop_front().map(|(value, _)| value)) {
                     self.propose(port, config, promised_ballot, last_learned + 1, value);
                 }
             }

@@ -69,11 +69,11 @@ impl Replica {
         machine: Rc<StateMachine>,
     ) {
         let seq = stable.seq;
-        let core = self.state_mut();
-        (core.stable, core.settled) = (stable, machine);
-        core.given = core.given.max(seq);
-        core.slots.retain(|other, _| *other > seq);
-        core.snapshots.retain(|other, _| *other > seq);
+        let state = self.state_mut();
+        (state.stable, state.settled) = (stable, machine);
+        state.given = state.given.max(seq);
+        state.slots.retain(|other, _| *other > seq);
+        state.snapshots.retain(|other, _| *other > seq);
         self.checkpoints.retain(|other, _| *other > seq);
         self.early_pre_prepares.retain(|other, _| *other > seq);
         self.emit(PbftEvent::Stable { seq });
@@ -118,8 +118,8 @@ impl Replica {
         if !proven || seq <= self.state.executed {
             return;
         }
-        let core = self.state_mut();
-        (core.executed, core.machine) = (seq, machine.clone());
+        let state = self.state_mut();
+        (state.executed, state.machine) = (seq, machine.clone());
         self.emit(PbftEvent::Fetched { seq });
         self.prune_executed();
         self.stabilize(port, config, stable, machine);

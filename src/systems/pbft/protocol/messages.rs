@@ -255,27 +255,27 @@ fn certificates_size(prepared: &[PreparedCertificate]) -> usize {
 }
 
 impl PersistentState {
-    /// Adds this state's shared memory to `scale`.
-    pub fn weigh(self: &Rc<PersistentState>, scale: &mut MemoryUsage) {
+    /// Adds this state's shared memory to `usage`.
+    pub fn weigh(self: &Rc<PersistentState>, usage: &mut MemoryUsage) {
         for slot in self.slots.values() {
             let signers = slot.prepared.as_ref().map_or(0, |prepared| prepared.signers.capacity());
             let heap_bytes = slot.prepares.bytes() + slot.commits.bytes() + signers * size_of::<NodeId>();
-            scale.add_shared(Rc::as_ptr(slot).addr(), RC_HEADER_BYTES + size_of::<Slot>() + heap_bytes);
+            usage.add_shared(Rc::as_ptr(slot).addr(), RC_HEADER_BYTES + size_of::<Slot>() + heap_bytes);
         }
         let heap_bytes = self.snapshots.bytes() + self.stable.signers.capacity() * size_of::<NodeId>();
-        scale.add_shared(
+        usage.add_shared(
             Rc::as_ptr(self).addr(),
             RC_HEADER_BYTES + size_of::<PersistentState>() + self.slots.bytes() + heap_bytes,
         );
         for machine in [&self.machine, &self.settled].into_iter().chain(self.snapshots.values()) {
-            machine.add_memory_usage(scale);
+            machine.add_memory_usage(usage);
         }
         if let Some(new_view) = &self.new_view {
             let change_size =
                 |(_, change): &(NodeId, Rc<ViewChange>)| size_of::<ViewChange>() + certificates_size(&change.prepared);
             let changes: usize = new_view.changes.iter().map(change_size).sum();
             let proposals = new_view.proposals.capacity() * size_of::<(Seq, Command)>();
-            scale.add_shared(Rc::as_ptr(new_view).addr(), RC_HEADER_BYTES + size_of::<NewView>() + changes + proposals);
+            usage.add_shared(Rc::as_ptr(new_view).addr(), RC_HEADER_BYTES + size_of::<NewView>() + changes + proposals);
         }
     }
 }

@@ -27,8 +27,8 @@ fn compute_new_view(changes: &[(NodeId, Rc<ViewChange>)]) -> (Seq, Vec<(Seq, Com
 impl Replica {
     /// Suspects the primary and starts a change to view `view`.
     pub(super) fn start_view_change<P: PbftPort>(&mut self, port: &mut P, config: &PbftConfig, view: View) {
-        let core = self.state_mut();
-        (core.view, core.changing) = (view, true);
+        let state = self.state_mut();
+        (state.view, state.changing) = (view, true);
         self.failed_views += 1;
         self.emit(PbftEvent::Changes { view });
         port.cancel(&Timer::Patience);
@@ -37,9 +37,9 @@ impl Replica {
 
     /// Broadcasts VIEW-CHANGE, and schedules retransmission until the view starts.
     pub(super) fn send_view_change<P: PbftPort>(&mut self, port: &mut P, config: &PbftConfig) {
-        let core = &self.state;
-        let prepared = core.slots.values().filter_map(|slot| slot.prepared.clone()).collect();
-        let change = Rc::new(ViewChange { view: core.view, stable: core.stable.clone(), prepared });
+        let state = &self.state;
+        let prepared = state.slots.values().filter_map(|slot| slot.prepared.clone()).collect();
+        let change = Rc::new(ViewChange { view: state.view, stable: state.stable.clone(), prepared });
         port.set(Timer::Again, config.patience);
         self.broadcast(config, &Message::ViewChange(change.clone()));
         self.on_view_change(port, config, self.me, change);
@@ -79,9 +79,9 @@ impl Replica {
         }
         // If f + 1 replicas are ahead, one of them is correct, so join the lowest of their views.
         let mut replicas_ahead: Vec<NodeId> = Vec::new();
-        for (_, other) in self.view_changes.iter().filter(|(other, _)| **other > self.state.view) {
+        for (_, senders) in self.view_changes.iter().filter(|(other, _)| **other > self.state.view) {
             replicas_ahead.extend(
-                other.keys().filter(|replica_id| !replicas_ahead.contains(replica_id)).copied().collect::<Vec<_>>(),
+                senders.keys().filter(|replica_id| !replicas_ahead.contains(replica_id)).copied().collect::<Vec<_>>(),
             );
         }
         let next_view = self.view_changes.keys().find(|other| **other > self.state.view).copied();
@@ -102,9 +102,9 @@ impl Replica {
         }
         if self.primary() == Some(self.me) {
             let (_, proposals) = compute_new_view(&changes);
-            let is_new_sender = Rc::new(NewView { view, changes, proposals });
-            self.broadcast(config, &Message::NewView(is_new_sender.clone()));
-            self.enter_view(port, config, &is_new_sender);
+            let new_view = Rc::new(NewView { view, changes, proposals });
+            self.broadcast(config, &Message::NewView(new_view.clone()));
+            self.enter_view(port, config, &new_view);
         } else if is_new_sender && changes.len() == config.quorum() {
             // Start the timer only once a quorum is changing views, so that no replica runs ahead alone.
             port.set(Timer::Patience, self.view_change_timeout(config));
@@ -116,7 +116,7 @@ impl Replica {
         if view < self.state.view || (view == self.state.view && !self.state.changing) {
             return;
         }
-        let mut senders: Vec<NodeId> = new_view.changes.iter().map(|(senders, _)| *senders).collect();
+        let mut senders: Vec<NodeId> = new_view.changes.iter().map(|(sender, _)| *sender).collect();
         senders.sort_unstable();
         senders.dedup();
         let is_valid =
@@ -134,16 +134,16 @@ impl Replica {
         if let Some((_, change)) = new_view.changes.iter().find(|(_, change)| change.stable.seq == low) {
             self.adopt_checkpoint(port, config, &change.stable);
         }
-        let core = self.state_mut();
-        (core.view, core.changing, core.new_view) = (view, false, Some(new_view.clone()));
-        core.given = last.max(core.stable.seq);
+        let state = self.state_mut();
+        (state.view, state.changing, state.new_view) = (view, false, Some(new_view.clone()));
+        state.given = last.max(state.stable.seq);
         self.view_changes.retain(|other, _| *other > view);
         port.cancel(&Timer::Again);
         port.cancel(&Timer::Patience);
         self.emit(PbftEvent::Enters { view, anew: proposals.len() });
         if low > self.state.executed {
             let has_checkpoint =
-                |(replica_id, other): &&(NodeId, Rc<ViewChange>)| other.stable.seq == low && *replica_id != self.me;
+                |(replica_id, change): &&(NodeId, Rc<ViewChange>)| change.stable.seq == low && *replica_id != self.me;
             let sources: Vec<NodeId> =
                 new_view.changes.iter().filter(has_checkpoint).map(|(replica_id, _)| *replica_id).collect();
             for replica_id in sources {
@@ -160,11 +160,11 @@ impl Replica {
         let primary = self.primary().filter(|primary| *primary != self.me);
         let early: Vec<_> = std::mem::take(&mut self.early_pre_prepares)
             .iter()
-            .map(|(seq, (other, value))| (*seq, *other, value.clone()))
+            .map(|(seq, (view, value))| (*seq, *view, value.clone()))
             .collect();
-        for (seq, other, command) in early {
-            if let Some(primary) = primary.filter(|_| other == view) {
-                self.on_pre_prepare(port, config, primary, other, seq, command);
+        for (seq, early_view, command) in early {
+            if let Some(primary) = primary.filter(|_| early_view == view) {
+                self.on_pre_prepare(port, config, primary, early_view, seq, command);
             }
         }
         if self.is_primary() {

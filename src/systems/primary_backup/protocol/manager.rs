@@ -105,6 +105,11 @@ pub struct Manager {
     lease_expiry: Time,
 }
 
+/// The port that a manager needs.
+pub trait ManagerPort: Port<Message = Message, Timer = Timer, Write = Write> {}
+
+impl<P: Port<Message = Message, Timer = Timer, Write = Write>> ManagerPort for P {}
+
 impl Manager {
     /// Starts or restarts the manager from its disk.
     pub fn boot(store: &ManagerStore, now: Time, config: &ManagerConfig) -> Manager {
@@ -139,16 +144,14 @@ impl Manager {
     }
 
     /// Handles a server's heartbeat.
-    pub fn on_report<P>(
+    pub fn on_report<P: ManagerPort>(
         &mut self,
         port: &mut P,
         from: NodeId,
         heartbeat: Heartbeat,
         config: &ManagerConfig,
         connected: &[NodeId],
-    ) where
-        P: Port<Message = Message, Timer = Timer, Write = Write>,
-    {
+    ) {
         if self.servers.len() >= MAX_SERVERS && !self.servers.contains_key(&from) {
             return;
         }
@@ -161,10 +164,7 @@ impl Manager {
         self.send_view_or_seal(port, from, config);
     }
 
-    fn persist<P>(&mut self, port: &mut P, write: Option<Write>)
-    where
-        P: Port<Message = Message, Timer = Timer, Write = Write>,
-    {
+    fn persist<P: ManagerPort>(&mut self, port: &mut P, write: Option<Write>) {
         if let Some(write) = write {
             self.writing = true;
             port.persist(write.clone(), Some(Timer(write)));
@@ -172,10 +172,7 @@ impl Manager {
     }
 
     /// Sends a server `Seal` during a view change, and the current view otherwise.
-    fn send_view_or_seal<P>(&mut self, port: &mut P, to: NodeId, config: &ManagerConfig)
-    where
-        P: Port<Message = Message, Timer = Timer, Write = Write>,
-    {
+    fn send_view_or_seal<P: ManagerPort>(&mut self, port: &mut P, to: NodeId, config: &ManagerConfig) {
         let Some(status) = self.servers.get(&to) else { return };
         if let Some(number) = self.pending_view {
             return port.send(to, Message::Seal { number });
@@ -188,10 +185,7 @@ impl Manager {
         port.send(to, Message::Appoint { view, confirmed, sent, lease: config.lease });
     }
 
-    fn broadcast_view_or_seal<P>(&mut self, port: &mut P, config: &ManagerConfig)
-    where
-        P: Port<Message = Message, Timer = Timer, Write = Write>,
-    {
+    fn broadcast_view_or_seal<P: ManagerPort>(&mut self, port: &mut P, config: &ManagerConfig) {
         let servers: Vec<NodeId> = self.servers.keys().copied().collect();
         for server in servers {
             self.send_view_or_seal(port, server, config);
@@ -199,20 +193,14 @@ impl Manager {
     }
 
     /// Checks for failures and starts or advances a view change.
-    pub fn tick<P>(&mut self, port: &mut P, config: &ManagerConfig, connected: &[NodeId])
-    where
-        P: Port<Message = Message, Timer = Timer, Write = Write>,
-    {
+    pub fn tick<P: ManagerPort>(&mut self, port: &mut P, config: &ManagerConfig, connected: &[NodeId]) {
         // A disconnected server never returns under the same ID.
         self.servers.retain(|server, _| connected.contains(server));
         self.advance_view_change(port, config, connected);
     }
 
     /// Handles a completed disk write.
-    pub fn on_timer<P>(&mut self, port: &mut P, Timer(write): Timer, config: &ManagerConfig)
-    where
-        P: Port<Message = Message, Timer = Timer, Write = Write>,
-    {
+    pub fn on_timer<P: ManagerPort>(&mut self, port: &mut P, Timer(write): Timer, config: &ManagerConfig) {
         self.writing = false;
         if let Write::Decide(decided) = &write {
             self.pending_view = None;
@@ -256,10 +244,7 @@ impl Manager {
         has_lost_member || is_interrupted || is_old_enough && (has_newcomer || acks != decided.view.acks)
     }
 
-    fn advance_view_change<P>(&mut self, port: &mut P, config: &ManagerConfig, connected: &[NodeId])
-    where
-        P: Port<Message = Message, Timer = Timer, Write = Write>,
-    {
+    fn advance_view_change<P: ManagerPort>(&mut self, port: &mut P, config: &ManagerConfig, connected: &[NodeId]) {
         let now = port.now();
         let alive = self.live_servers(now, config);
         if self.writing || alive.is_empty() {
@@ -278,7 +263,7 @@ impl Manager {
         }
         let Some(number) = self.pending_view else { return };
         let sealed: Vec<(NodeId, Heartbeat)> =
-            alive.iter().filter(|server_state| server_state.1.sealed >= number).copied().collect();
+            alive.iter().filter(|(_, heartbeat)| heartbeat.sealed >= number).copied().collect();
         // On first boot or after losing its disk, the manager waits for every connected server.
         let all_reported = connected.iter().all(|server| self.servers.contains_key(server));
         let is_premature = self.store.decided.is_none() && !all_reported;
@@ -299,7 +284,7 @@ impl Manager {
             || match &self.store.active {
                 Some(active) => is_sealed(active.primary),
                 None if self.store.decided.is_some() => false,
-                None => servers.all(|(server, servers)| servers.heartbeat.held == 0 || is_sealed(*server)),
+                None => servers.all(|(server, status)| status.heartbeat.held == 0 || is_sealed(*server)),
             }
     }
 
@@ -313,7 +298,7 @@ impl Manager {
         let (primary, best) = sealed.iter().max_by_key(rank)?;
         if let Some(active) = &self.store.active {
             let has_active_view = |server: &NodeId| {
-                sealed.iter().any(|server_state| server_state.0 == *server && server_state.1.held == active.number)
+                sealed.iter().any(|(other, heartbeat)| other == server && heartbeat.held == active.number)
             };
             let sealed_backups = active.backups.iter().filter(|server| has_active_view(server)).count();
             let needed = if active.acks == 0 { 1 } else { active.backups.len() + 1 - active.acks as usize };
@@ -324,7 +309,7 @@ impl Manager {
             }
         }
         let backups: Vec<NodeId> =
-            sealed.iter().map(|server_state| server_state.0).filter(|server| server != primary).collect();
+            sealed.iter().map(|(server, _)| *server).filter(|server| server != primary).collect();
         let acks = Manager::required_acks(backups.len(), config);
         let view = View { number, primary: *primary, backups: backups.into(), acks };
         Some(ViewRecord { view, lives: sealed.iter().map(|(server, heartbeat)| (*server, heartbeat.life)).collect() })

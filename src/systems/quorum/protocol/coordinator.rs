@@ -3,10 +3,12 @@
 use std::rc::Rc;
 
 use crate::common::kv::{self, Op};
-use crate::sim::{Micros, NodeId, Port};
+use crate::sim::{Micros, NodeId};
 
 use super::store::{Stamp, Version, merge};
-use super::{Acknowledgment, Message, Node, NodeConfig, Output, RepairPolicy, Timer, Versioning, Write, digest};
+use super::{
+    Acknowledgment, Message, Node, NodeConfig, Output, QuorumPort, RepairPolicy, Timer, Versioning, Write, digest,
+};
 
 /// The phase of an operation.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
@@ -55,15 +57,13 @@ impl Operation {
 
 impl Node {
     /// Starts an operation by contacting the key's replicas or their substitutes.
-    pub(super) fn start_operation<P>(
+    pub(super) fn start_operation<P: QuorumPort>(
         &mut self,
         port: &mut P,
         mut operation: Operation,
         config: &NodeConfig,
         output: &mut Output,
-    ) where
-        P: Port<Message = Message, Timer = Timer, Write = Write>,
-    {
+    ) {
         self.last_id += 1;
         let id = self.last_id;
         for replica in self.preference_list(operation.key, config) {
@@ -96,10 +96,14 @@ impl Node {
     }
 
     /// Sends the current phase's request to `target`, or handles it directly if the target is this node.
-    fn send_request<P>(&mut self, port: &mut P, id: u64, target: Target, config: &NodeConfig, output: &mut Output)
-    where
-        P: Port<Message = Message, Timer = Timer, Write = Write>,
-    {
+    fn send_request<P: QuorumPort>(
+        &mut self,
+        port: &mut P,
+        id: u64,
+        target: Target,
+        config: &NodeConfig,
+        output: &mut Output,
+    ) {
         let Some(operation) = self.operations.get(&id) else { return };
         let (key, versions, phase) = (operation.key, operation.versions.clone(), operation.phase);
         let (me, hint) = (port.id(), target.substitute_for);
@@ -120,7 +124,7 @@ impl Node {
     }
 
     /// Handles a replica's reply to a query.
-    pub(super) fn on_versions<P>(
+    pub(super) fn on_versions<P: QuorumPort>(
         &mut self,
         port: &mut P,
         from: NodeId,
@@ -128,9 +132,7 @@ impl Node {
         versions: Rc<[Version]>,
         config: &NodeConfig,
         output: &mut Output,
-    ) where
-        P: Port<Message = Message, Timer = Timer, Write = Write>,
-    {
+    ) {
         let Some(operation) = self.operations.get_mut(&id) else { return };
         let Some(target) = operation.targets.iter_mut().find(|target| target.node == from && target.digest.is_none())
         else {
@@ -149,10 +151,7 @@ impl Node {
     }
 
     /// Ends the query phase once R replicas have replied.
-    fn finish_query<P>(&mut self, port: &mut P, id: u64, config: &NodeConfig, output: &mut Output)
-    where
-        P: Port<Message = Message, Timer = Timer, Write = Write>,
-    {
+    fn finish_query<P: QuorumPort>(&mut self, port: &mut P, id: u64, config: &NodeConfig, output: &mut Output) {
         let me = port.id();
         let Some(operation) = self.operations.get_mut(&id) else { return };
         if let Op::Write(value) = operation.op {
@@ -181,10 +180,14 @@ impl Node {
     }
 
     /// Handles a replica's write acknowledgment.
-    pub(super) fn on_stored<P>(&mut self, port: &mut P, from: NodeId, id: u64, config: &NodeConfig, output: &mut Output)
-    where
-        P: Port<Message = Message, Timer = Timer, Write = Write>,
-    {
+    pub(super) fn on_stored<P: QuorumPort>(
+        &mut self,
+        port: &mut P,
+        from: NodeId,
+        id: u64,
+        config: &NodeConfig,
+        output: &mut Output,
+    ) {
         let Some(operation) = self.operations.get_mut(&id) else { return };
         if let Some(target) = operation.targets.iter_mut().find(|target| target.node == from) {
             target.stored = true;
@@ -214,10 +217,13 @@ impl Node {
     }
 
     /// Suspects the replicas that have not replied and, in a sloppy quorum, contacts substitutes.
-    pub(super) fn on_replica_timeout<P>(&mut self, port: &mut P, id: u64, config: &NodeConfig, output: &mut Output)
-    where
-        P: Port<Message = Message, Timer = Timer, Write = Write>,
-    {
+    pub(super) fn on_replica_timeout<P: QuorumPort>(
+        &mut self,
+        port: &mut P,
+        id: u64,
+        config: &NodeConfig,
+        output: &mut Output,
+    ) {
         let Some(operation) = self.operations.get(&id) else { return };
         let unresponsive: Vec<Target> =
             operation.targets.iter().filter(|target| operation.is_waiting_for(target)).copied().collect();
@@ -241,10 +247,13 @@ impl Node {
     }
 
     /// Fails an operation that has not reached its quorum in time.
-    pub(super) fn on_request_timeout<P>(&mut self, port: &mut P, id: u64, config: &NodeConfig, output: &mut Output)
-    where
-        P: Port<Message = Message, Timer = Timer, Write = Write>,
-    {
+    pub(super) fn on_request_timeout<P: QuorumPort>(
+        &mut self,
+        port: &mut P,
+        id: u64,
+        config: &NodeConfig,
+        output: &mut Output,
+    ) {
         let Some(operation) = self.operations.get_mut(&id) else { return };
         if !operation.replied {
             operation.replied = true;
@@ -257,10 +266,14 @@ impl Node {
     }
 
     /// Removes an operation that is complete or has timed out, then performs read repair or stores hints.
-    fn finish<P>(&mut self, port: &mut P, id: u64, timed_out: bool, config: &NodeConfig, output: &mut Output)
-    where
-        P: Port<Message = Message, Timer = Timer, Write = Write>,
-    {
+    fn finish<P: QuorumPort>(
+        &mut self,
+        port: &mut P,
+        id: u64,
+        timed_out: bool,
+        config: &NodeConfig,
+        output: &mut Output,
+    ) {
         let is_finished = |operation: &Operation| {
             timed_out || operation.replied && !operation.targets.iter().any(|target| operation.is_waiting_for(target))
         };

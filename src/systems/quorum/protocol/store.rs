@@ -33,8 +33,8 @@ impl Version {
         if self.vector.is_empty() || other.vector.is_empty() {
             return self.stamp >= other.stamp;
         }
-        let count = |node: NodeId| self.vector.iter().find(|(other, _)| *other == node).map_or(0, |(_, count)| *count);
-        other.vector.iter().all(|(node, other)| count(*node) >= *other)
+        let count = |node: NodeId| self.vector.iter().find(|(id, _)| *id == node).map_or(0, |(_, count)| *count);
+        other.vector.iter().all(|(node, other_count)| count(*node) >= *other_count)
     }
 }
 
@@ -155,7 +155,7 @@ impl Store {
             }
             Write::Life(incarnation) => return self.life == *incarnation,
         };
-        versions.iter().all(|version| existing.iter().any(|existing| existing.covers(version)))
+        versions.iter().all(|version| existing.iter().any(|stored| stored.covers(version)))
     }
     /// Returns whether there is capacity for `write`.
     pub fn has_capacity_for(&self, write: &Write) -> bool {

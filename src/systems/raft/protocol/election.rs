@@ -129,7 +129,7 @@ impl Server {
         pre: bool,
     ) {
         let is_current = term == self.term + u64::from(pre);
-        let is_member = self.members().iter().any(|is_member| is_member.node == from);
+        let is_member = self.members().iter().any(|member| member.node == from);
         let votes = match &mut self.role {
             Role::PreCandidate { votes } if pre => votes,
             Role::Candidate { votes, .. } if !pre => votes,

@@ -3,7 +3,7 @@
 use std::collections::VecDeque;
 
 use crate::common::kv::{self, Op};
-use crate::common::state_machine::Command;
+use crate::common::state_machine::{Command, MAX_SESSIONS, Member};
 use crate::sim::{Micros, NodeId, SortedMap, Time};
 
 use super::{
@@ -193,7 +193,7 @@ impl Server {
         key: u32,
         op: Op,
     ) {
-        let appended = self.appended_requests.get(&client).copied().filter(|(appended, _)| *appended >= number);
+        let appended = self.appended_requests.get(&client).copied().filter(|(last, _)| *last >= number);
         let Role::Leader(leader) = &mut self.role else {
             let redirect = kv::Message::Elsewhere { number, ask: self.leader };
             let unavailable = kv::Message::Unable { number, perhaps: true };
@@ -220,9 +220,7 @@ impl Server {
         if self.log.last().saturating_sub(self.commit_index) >= MAX_UNCOMMITTED {
             return self.reply(client, kv::Message::Unable { number, perhaps: false });
         }
-        if self.appended_requests.len() < crate::common::state_machine::MAX_SESSIONS
-            || self.appended_requests.contains_key(&client)
-        {
+        if self.appended_requests.len() < MAX_SESSIONS || self.appended_requests.contains_key(&client) {
             self.appended_requests.insert(client, (number, self.term));
         }
         self.append(port, config, Command::Ask { client, number, key, op });
@@ -291,7 +289,7 @@ impl Server {
     /// Returns the highest value that a majority of the members has reached, with `own` as this server's value.
     pub(super) fn majority_value(&self, config: &RaftConfig, own: u64, value_of: impl Fn(&Progress) -> u64) -> u64 {
         let Role::Leader(leader) = &self.role else { return 0 };
-        let member_value = |member: &crate::common::state_machine::Member| {
+        let member_value = |member: &Member| {
             if *member == self.me { own } else { leader.others.get(&member.node).map_or(0, &value_of) }
         };
         let mut values: Vec<u64> = self.members().iter().map(member_value).collect();
@@ -304,9 +302,9 @@ impl Server {
     fn has_lease(&self, now: Time, config: &RaftConfig) -> bool {
         let Role::Leader(leader) = &self.role else { return false };
         let confirmed_round = self.confirmed_round(config);
-        let started_at = leader.round_starts.iter().rev().find(|(round, _)| *round <= confirmed_round);
+        let start = leader.round_starts.iter().rev().find(|(round, _)| *round <= confirmed_round);
         let lease_duration = Micros(config.election_min.0 * LEASE_PERMILLE / 1000);
-        !leader.lease_revoked && started_at.is_some_and(|(_, started_at)| now.since(*started_at) < lease_duration)
+        !leader.lease_revoked && start.is_some_and(|(_, started_at)| now.since(*started_at) < lease_duration)
     }
 
     /// Answers the pending reads for which leadership is confirmed.
@@ -338,10 +336,9 @@ impl Server {
         let Role::Leader(leader) = &self.role else { return };
         let is_active = |progress: &Progress| progress.is_active(now, config);
         let members = self.configurations.last().map_or(&[][..], |(_, members)| members);
-        let active = |member: &&crate::common::state_machine::Member| {
-            **member == self.me || leader.others.get(&member.node).is_some_and(is_active)
-        };
-        let active = members.iter().filter(active).count();
+        let is_active_member =
+            |member: &&Member| **member == self.me || leader.others.get(&member.node).is_some_and(is_active);
+        let active = members.iter().filter(is_active_member).count();
         if config.check_quorum && active < self.majority(config) {
             port.note("received no response from a majority within the election timeout".to_owned());
             self.leader = None;

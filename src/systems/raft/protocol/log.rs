@@ -1,12 +1,54 @@
 //! The log: a snapshot and the entries after it. The same type is used in memory and on disk.
 
 use std::hash::{Hash, Hasher};
+use std::ops::Deref;
 use std::rc::Rc;
 
-use crate::common::state_machine::{Member, StateMachine};
-use crate::sim::{ItemId, MemoryUsage, RC_HEADER_BYTES, hash_shared};
+use crate::common::state_machine::{Command, Member, StateMachine};
+use crate::sim::{Digest, ItemId, MemoryUsage, RC_HEADER_BYTES, hash_shared};
 
-use super::entry::Entry;
+/// A log entry. All logs, disks and messages that contain it share one allocation.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct Entry(Rc<EntryData>);
+
+/// The contents that all clones of an [`Entry`] share.
+#[derive(Debug, PartialEq, Eq)]
+pub struct EntryData {
+    /// The term in which a leader appended the entry.
+    pub term: u64,
+    pub command: Command,
+    command_hash: u64,
+}
+
+impl Entry {
+    /// Creates an entry and hashes its command.
+    pub fn new(term: u64, command: Command) -> Entry {
+        let mut digest = Digest::default();
+        command.hash(&mut digest);
+        Entry(Rc::new(EntryData { term, command, command_hash: digest.finish() }))
+    }
+    /// Returns the term and the command's hash, which identify the entry for the checks.
+    pub fn stamp(&self) -> (u64, u64) {
+        (self.term, self.command_hash)
+    }
+    /// Adds the entry's memory to `usage`.
+    pub fn weigh(&self, usage: &mut MemoryUsage) {
+        usage.add_shared(Rc::as_ptr(&self.0).addr(), RC_HEADER_BYTES + size_of::<EntryData>());
+    }
+}
+
+impl Deref for Entry {
+    type Target = EntryData;
+    fn deref(&self) -> &EntryData {
+        &self.0
+    }
+}
+
+impl Hash for Entry {
+    fn hash<H: Hasher>(&self, state: &mut H) {
+        (self.term, &self.command).hash(state);
+    }
+}
 
 /// The state up to and including one entry (§7).
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
@@ -45,12 +87,12 @@ impl Log {
     pub fn new(snapshot: Rc<Snapshot>, entries: Vec<Entry>) -> Log {
         Log { snapshot, entries }
     }
-    /// Adds the log's memory to `scale`.
-    pub fn weigh(&self, scale: &mut MemoryUsage) {
-        scale.add_shared(Rc::as_ptr(&self.snapshot).addr(), RC_HEADER_BYTES + size_of::<Snapshot>());
-        self.snapshot.machine.add_memory_usage(scale);
-        scale.add_exclusive(size_of_val(&*self.entries));
-        self.entries.iter().for_each(|entry| entry.weigh(scale));
+    /// Adds the log's memory to `usage`.
+    pub fn weigh(&self, usage: &mut MemoryUsage) {
+        usage.add_shared(Rc::as_ptr(&self.snapshot).addr(), RC_HEADER_BYTES + size_of::<Snapshot>());
+        self.snapshot.machine.add_memory_usage(usage);
+        usage.add_exclusive(size_of_val(&*self.entries));
+        self.entries.iter().for_each(|entry| entry.weigh(usage));
     }
     pub fn snapshot(&self) -> &Rc<Snapshot> {
         &self.snapshot

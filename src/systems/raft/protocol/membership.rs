@@ -79,7 +79,7 @@ impl Server {
     #[cold]
     pub(super) fn on_non_member_reply<P: RaftPort>(&mut self, port: &mut P, config: &RaftConfig, node: NodeId) {
         let is_committed = self.configuration_index() <= self.commit_index;
-        let is_member = self.members().iter().any(|is_member| is_member.node == node);
+        let is_member = self.members().iter().any(|member| member.node == node);
         let (commit, configuration_index) = (self.commit_index, self.configuration_index());
         let Role::Leader(leader) = &mut self.role else { return };
         let Some(progress) = leader.others.get(&node).copied().filter(|_| !is_member) else { return };

@@ -6,8 +6,7 @@ use crate::common::state_machine::{Command, Member};
 use crate::model::{Family, MessageRole, WireMessage};
 use crate::sim::{Disk, ItemId, NodeId};
 
-use super::entry::Entry;
-use super::log::{Log, Snapshot};
+use super::log::{Entry, Log, Snapshot};
 
 /// A message between servers.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
@@ -254,12 +253,12 @@ impl Disk for Store {
         match write {
             Write::Begin { life: incarnation, founders } => {
                 (self.used, self.life) = (true, incarnation);
-                let snapshot_index = Snapshot { members: founders, ..Snapshot::default() };
-                self.log = Log::new(Rc::new(snapshot_index), Vec::new());
+                let snapshot = Snapshot { members: founders, ..Snapshot::default() };
+                self.log = Log::new(Rc::new(snapshot), Vec::new());
             }
             Write::Vote { term, vote } => (self.term, self.vote) = (term, vote),
             Write::Entries { index, entries } => self.log.put(index, &entries),
-            Write::Snapshot(snapshot_index) => self.log.install(snapshot_index),
+            Write::Snapshot(snapshot) => self.log.install(snapshot),
         }
     }
     fn carries(&self, item: ItemId) -> bool {

@@ -176,9 +176,7 @@ impl Server {
             }
             Err(_) => {
                 // If the leader also has entries of the conflicting term, resume after the last of them.
-                let resume_index = last_of_conflict_term
-                    .map(|last_of_conflict_term| last_of_conflict_term + 1)
-                    .filter(|next| *next < progress.next);
+                let resume_index = last_of_conflict_term.map(|index| index + 1).filter(|next| *next < progress.next);
                 let next = resume_index.unwrap_or(index).max(progress.matched + 1);
                 if next >= progress.next {
                     return;

@@ -106,6 +106,11 @@ pub struct Coordinator {
     pub news: Output,
 }
 
+/// The port that a coordinator needs.
+pub trait CoordinatorPort: Port<Message = Message, Timer = CoordinatorTimer, Write = CoordinatorWrite> {}
+
+impl<P: Port<Message = Message, Timer = CoordinatorTimer, Write = CoordinatorWrite>> CoordinatorPort for P {}
+
 impl Coordinator {
     /// Starts or restarts from the log. Call [`Coordinator::start`] next.
     pub fn boot(log: &CoordinatorLog, now: Time) -> Coordinator {
@@ -126,10 +131,7 @@ impl Coordinator {
 
     /// Resends the unacknowledged decisions in the log. No transaction begins until the incarnation number is durable,
     /// so that no transaction number is reused.
-    pub fn start<P>(&mut self, port: &mut P, config: &CoordinatorConfig)
-    where
-        P: Port<Message = Message, Timer = CoordinatorTimer, Write = CoordinatorWrite>,
-    {
+    pub fn start<P: CoordinatorPort>(&mut self, port: &mut P, config: &CoordinatorConfig) {
         port.persist(CoordinatorWrite::Life(self.number_limit / IDS_PER_INCARNATION), Some(CoordinatorTimer::Ready));
         let numbers: Vec<u64> = self.open.keys().copied().collect();
         for number in numbers {
@@ -158,10 +160,7 @@ impl Coordinator {
     }
 
     /// Begins a transaction. Does nothing unless [`Coordinator::ready`].
-    pub fn begin<P>(&mut self, port: &mut P, config: &CoordinatorConfig, changes: &[Change])
-    where
-        P: Port<Message = Message, Timer = CoordinatorTimer, Write = CoordinatorWrite>,
-    {
+    pub fn begin<P: CoordinatorPort>(&mut self, port: &mut P, config: &CoordinatorConfig, changes: &[Change]) {
         if !self.ready() {
             return;
         }
@@ -179,10 +178,13 @@ impl Coordinator {
     }
 
     /// Handles a participant's message.
-    pub fn on_message<P>(&mut self, port: &mut P, config: &CoordinatorConfig, from: NodeId, message: &Message)
-    where
-        P: Port<Message = Message, Timer = CoordinatorTimer, Write = CoordinatorWrite>,
-    {
+    pub fn on_message<P: CoordinatorPort>(
+        &mut self,
+        port: &mut P,
+        config: &CoordinatorConfig,
+        from: NodeId,
+        message: &Message,
+    ) {
         let tx = message.tx();
         if tx.coordinator != port.id() {
             return;
@@ -216,10 +218,7 @@ impl Coordinator {
     }
 
     /// Handles an expired timer or a completed write.
-    pub fn on_timer<P>(&mut self, port: &mut P, config: &CoordinatorConfig, timer: CoordinatorTimer)
-    where
-        P: Port<Message = Message, Timer = CoordinatorTimer, Write = CoordinatorWrite>,
-    {
+    pub fn on_timer<P: CoordinatorPort>(&mut self, port: &mut P, config: &CoordinatorConfig, timer: CoordinatorTimer) {
         match timer {
             CoordinatorTimer::Ready => self.ready = true,
             CoordinatorTimer::Votes(number) => {
@@ -234,16 +233,14 @@ impl Coordinator {
     }
 
     /// Decides, and logs the decision as configured before sending it. `no_voter` voted No, so it has already aborted.
-    fn decide<P>(
+    fn decide<P: CoordinatorPort>(
         &mut self,
         port: &mut P,
         config: &CoordinatorConfig,
         number: u64,
         commit: bool,
         no_voter: Option<NodeId>,
-    ) where
-        P: Port<Message = Message, Timer = CoordinatorTimer, Write = CoordinatorWrite>,
-    {
+    ) {
         let Some(transaction) = self.open.get_mut(&number) else { return };
         port.cancel(&CoordinatorTimer::Votes(number));
         let recipients: Rc<[NodeId]> =
@@ -263,10 +260,7 @@ impl Coordinator {
     }
 
     /// Announces a decision that is now final.
-    fn announce<P>(&mut self, port: &mut P, config: &CoordinatorConfig, number: u64)
-    where
-        P: Port<Message = Message, Timer = CoordinatorTimer, Write = CoordinatorWrite>,
-    {
+    fn announce<P: CoordinatorPort>(&mut self, port: &mut P, config: &CoordinatorConfig, number: u64) {
         let Some(transaction) = self.open.get_mut(&number) else { return };
         let Phase::Deciding { record } = &transaction.phase else { return };
         let (tx, commit) = (TxId { coordinator: port.id(), number }, record.commit);
@@ -284,10 +278,7 @@ impl Coordinator {
     }
 
     /// Sends the decision to all participants that have not acknowledged it.
-    fn send_decision<P>(&mut self, port: &mut P, config: &CoordinatorConfig, number: u64)
-    where
-        P: Port<Message = Message, Timer = CoordinatorTimer, Write = CoordinatorWrite>,
-    {
+    fn send_decision<P: CoordinatorPort>(&mut self, port: &mut P, config: &CoordinatorConfig, number: u64) {
         let Some(OpenTx { phase: Phase::Notifying { commit, unacked }, .. }) = self.open.get(&number) else { return };
         let tx = TxId { coordinator: port.id(), number };
         for participant in unacked {
@@ -299,10 +290,7 @@ impl Coordinator {
         port.set(CoordinatorTimer::Again(number), config.again);
     }
 
-    fn finish<P>(&mut self, port: &mut P, number: u64)
-    where
-        P: Port<Message = Message, Timer = CoordinatorTimer, Write = CoordinatorWrite>,
-    {
+    fn finish<P: CoordinatorPort>(&mut self, port: &mut P, number: u64) {
         self.open.remove(&number);
         port.cancel(&CoordinatorTimer::Again(number));
         // Not forced: if a crash loses this record, the decision is only sent and acknowledged again.

@@ -148,8 +148,8 @@ pub(crate) struct PreparedTx {
 }
 
 impl PreparedTx {
-    fn new(changes: Vec<Change>, spec: TxSpec, stage: Phase, since: Time) -> PreparedTx {
-        PreparedTx { changes, spec, phase: stage, since, in_doubt: false }
+    fn new(changes: Vec<Change>, spec: TxSpec, phase: Phase, since: Time) -> PreparedTx {
+        PreparedTx { changes, spec, phase, since, in_doubt: false }
     }
 }
 
@@ -164,6 +164,11 @@ pub struct Participant {
     pub news: Output,
 }
 
+/// The port that a participant needs.
+pub trait ParticipantPort: Port<Message = Message, Timer = ParticipantTimer, Write = ParticipantWrite> {}
+
+impl<P: Port<Message = Message, Timer = ParticipantTimer, Write = ParticipantWrite>> ParticipantPort for P {}
+
 impl Participant {
     /// Starts or restarts from the log. Call [`Participant::start`] next.
     pub fn boot(log: &ParticipantLog, now: Time) -> Participant {
@@ -175,10 +180,7 @@ impl Participant {
     }
 
     /// Recovers the transactions that the log shows as prepared but undecided. They are in doubt.
-    pub fn start<P>(&mut self, port: &mut P, config: &ParticipantConfig)
-    where
-        P: Port<Message = Message, Timer = ParticipantTimer, Write = ParticipantWrite>,
-    {
+    pub fn start<P: ParticipantPort>(&mut self, port: &mut P, config: &ParticipantConfig) {
         let open: Vec<TxId> = self.prepared.keys().copied().collect();
         for tx in open {
             self.on_timer(port, config, ParticipantTimer::Unheard(tx));
@@ -212,10 +214,13 @@ impl Participant {
     }
 
     /// Handles a message from a coordinator or another participant.
-    pub fn on_message<P>(&mut self, port: &mut P, config: &ParticipantConfig, from: NodeId, message: Message)
-    where
-        P: Port<Message = Message, Timer = ParticipantTimer, Write = ParticipantWrite>,
-    {
+    pub fn on_message<P: ParticipantPort>(
+        &mut self,
+        port: &mut P,
+        config: &ParticipantConfig,
+        from: NodeId,
+        message: Message,
+    ) {
         match message {
             Message::VoteReq { tx, terms: spec } => self.on_vote_req(port, config, from, tx, spec),
             Message::Commit { tx } => self.on_decision(port, tx, true, true),
@@ -225,10 +230,14 @@ impl Participant {
         }
     }
 
-    fn on_vote_req<P>(&mut self, port: &mut P, config: &ParticipantConfig, from: NodeId, tx: TxId, spec: TxSpec)
-    where
-        P: Port<Message = Message, Timer = ParticipantTimer, Write = ParticipantWrite>,
-    {
+    fn on_vote_req<P: ParticipantPort>(
+        &mut self,
+        port: &mut P,
+        config: &ParticipantConfig,
+        from: NodeId,
+        tx: TxId,
+        spec: TxSpec,
+    ) {
         match (self.log.decided.get(tx), self.prepared.get(&tx).map(|prepared| prepared.phase)) {
             // A duplicate request.
             (None, Some(Phase::Uncertain)) => return port.send(from, Message::Yes { tx }),
@@ -261,10 +270,7 @@ impl Participant {
         }
     }
 
-    fn vote_yes<P>(&mut self, port: &mut P, config: &ParticipantConfig, tx: TxId)
-    where
-        P: Port<Message = Message, Timer = ParticipantTimer, Write = ParticipantWrite>,
-    {
+    fn vote_yes<P: ParticipantPort>(&mut self, port: &mut P, config: &ParticipantConfig, tx: TxId) {
         let Some(prepared) = self.prepared.get_mut(&tx).filter(|prepared| prepared.phase == Phase::Voting) else {
             return;
         };
@@ -276,10 +282,14 @@ impl Participant {
 
     /// Unilaterally aborts a transaction without a Yes vote, and replies. Other nodes can rely on the abort only once
     /// it is durable, because a participant that forgot it could still vote Yes.
-    fn abort_unilaterally<P>(&mut self, port: &mut P, tx: TxId, to: NodeId, reply: AbortReply, forced: bool)
-    where
-        P: Port<Message = Message, Timer = ParticipantTimer, Write = ParticipantWrite>,
-    {
+    fn abort_unilaterally<P: ParticipantPort>(
+        &mut self,
+        port: &mut P,
+        tx: TxId,
+        to: NodeId,
+        reply: AbortReply,
+        forced: bool,
+    ) {
         // The disk cannot keep up. Drop the request; the sender retries or times out.
         if self.prepared.len() >= 2 * MAX_OPEN {
             return;
@@ -295,10 +305,7 @@ impl Participant {
         }
     }
 
-    fn on_decision<P>(&mut self, port: &mut P, tx: TxId, commit: bool, ack: bool)
-    where
-        P: Port<Message = Message, Timer = ParticipantTimer, Write = ParticipantWrite>,
-    {
+    fn on_decision<P: ParticipantPort>(&mut self, port: &mut P, tx: TxId, commit: bool, ack: bool) {
         match (self.log.decided.get(tx), self.prepared.get(&tx).map(|prepared| prepared.phase)) {
             (Some(_), _) => {
                 if ack {
@@ -322,10 +329,7 @@ impl Participant {
     }
 
     /// Logs a decision. A commit is forced, and so is an abort that must be acknowledged.
-    fn decide<P>(&mut self, port: &mut P, tx: TxId, commit: bool, ack: bool)
-    where
-        P: Port<Message = Message, Timer = ParticipantTimer, Write = ParticipantWrite>,
-    {
+    fn decide<P: ParticipantPort>(&mut self, port: &mut P, tx: TxId, commit: bool, ack: bool) {
         let Some(prepared) = self.prepared.get_mut(&tx) else { return };
         prepared.phase = Phase::Deciding;
         port.cancel(&ParticipantTimer::Unheard(tx));
@@ -339,10 +343,7 @@ impl Participant {
         }
     }
 
-    fn apply_decision<P>(&mut self, port: &mut P, tx: TxId, commit: bool, ack: bool)
-    where
-        P: Port<Message = Message, Timer = ParticipantTimer, Write = ParticipantWrite>,
-    {
+    fn apply_decision<P: ParticipantPort>(&mut self, port: &mut P, tx: TxId, commit: bool, ack: bool) {
         let Some(prepared) = self.prepared.remove(&tx) else { return };
         let change = if commit { prepared.changes.iter().map(|change| change.amount).sum() } else { 0 };
         // Apply the same records to the in-memory log as to the disk.
@@ -355,10 +356,7 @@ impl Participant {
         }
     }
 
-    fn on_decision_req<P>(&mut self, port: &mut P, from: NodeId, tx: TxId)
-    where
-        P: Port<Message = Message, Timer = ParticipantTimer, Write = ParticipantWrite>,
-    {
+    fn on_decision_req<P: ParticipantPort>(&mut self, port: &mut P, from: NodeId, tx: TxId) {
         match self.log.decided.get(tx) {
             Some(true) => port.send(from, Message::Commit { tx }),
             Some(false) => port.send(from, Message::Abort { tx, ack: false }),
@@ -369,10 +367,7 @@ impl Participant {
     }
 
     /// Handles an expired timer or a completed write.
-    pub fn on_timer<P>(&mut self, port: &mut P, config: &ParticipantConfig, timer: ParticipantTimer)
-    where
-        P: Port<Message = Message, Timer = ParticipantTimer, Write = ParticipantWrite>,
-    {
+    pub fn on_timer<P: ParticipantPort>(&mut self, port: &mut P, config: &ParticipantConfig, timer: ParticipantTimer) {
         match timer {
             ParticipantTimer::Prepared(tx) => self.vote_yes(port, config, tx),
             ParticipantTimer::Decided { tx, commit, ack } => self.apply_decision(port, tx, commit, ack),
@@ -387,10 +382,7 @@ impl Participant {
     }
 
     /// Handles a decision timeout. A correct participant blocks and requests the decision until it receives one.
-    fn on_decision_timeout<P>(&mut self, port: &mut P, config: &ParticipantConfig, tx: TxId)
-    where
-        P: Port<Message = Message, Timer = ParticipantTimer, Write = ParticipantWrite>,
-    {
+    fn on_decision_timeout<P: ParticipantPort>(&mut self, port: &mut P, config: &ParticipantConfig, tx: TxId) {
         let Some(prepared) = self.prepared.get_mut(&tx).filter(|prepared| prepared.phase == Phase::Uncertain) else {
             return;
         };

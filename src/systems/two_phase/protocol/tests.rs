@@ -9,8 +9,8 @@ const C: NodeId = NodeId(1);
 const P: NodeId = NodeId(2);
 const Q: NodeId = NodeId(3);
 
-type CoordinatorPort = MockPort<Message, CoordinatorTimer, CoordinatorWrite>;
-type ParticipantPort = MockPort<Message, ParticipantTimer, ParticipantWrite>;
+type MockCoordinatorPort = MockPort<Message, CoordinatorTimer, CoordinatorWrite>;
+type MockParticipantPort = MockPort<Message, ParticipantTimer, ParticipantWrite>;
 
 fn coordinator_config(presume: Presumption) -> CoordinatorConfig {
     CoordinatorConfig { presume, log: LogMode::Forced, patience: Micros::secs(1), again: Micros::secs(1) }
@@ -43,13 +43,18 @@ fn summarize(sent: Vec<(NodeId, Message)>) -> Vec<String> {
 }
 
 /// Delivers a message to a participant, and returns its replies once all writes are durable.
-fn deliver(port: &mut ParticipantPort, participant: &mut Participant, from: NodeId, message: Message) -> Vec<String> {
+fn deliver(
+    port: &mut MockParticipantPort,
+    participant: &mut Participant,
+    from: NodeId,
+    message: Message,
+) -> Vec<String> {
     participant.on_message(port, &participant_config(), from, message);
     complete_writes(port, participant);
     summarize(port.take_sent())
 }
 
-fn complete_writes(port: &mut ParticipantPort, participant: &mut Participant) {
+fn complete_writes(port: &mut MockParticipantPort, participant: &mut Participant) {
     for (_, timer) in std::mem::take(&mut port.writes) {
         if let Some(timer) = timer {
             participant.on_timer(port, &participant_config(), timer);
@@ -59,13 +64,13 @@ fn complete_writes(port: &mut ParticipantPort, participant: &mut Participant) {
 
 #[test]
 fn a_coordinator_commits_after_all_votes_and_forgets_after_all_acks() {
-    let (mut port, config) = (CoordinatorPort::new(1), coordinator_config(Presumption::Nothing));
+    let (mut port, config) = (MockCoordinatorPort::new(1), coordinator_config(Presumption::Nothing));
     let mut coordinator = Coordinator::boot(&CoordinatorLog::default(), Time::ZERO);
     coordinator.start(&mut port, &config);
     coordinator.begin(&mut port, &config, &transfer(0));
     assert_eq!(summarize(port.take_sent()), [""; 0], "the incarnation number is not durable yet");
     let mut log = CoordinatorLog::default();
-    let mut sync = |port: &mut CoordinatorPort, coordinator: &mut Coordinator| {
+    let mut sync = |port: &mut MockCoordinatorPort, coordinator: &mut Coordinator| {
         for (write, timer) in std::mem::take(&mut port.writes) {
             log.apply(write);
             if let Some(timer) = timer {
@@ -105,7 +110,7 @@ fn a_coordinator_commits_after_all_votes_and_forgets_after_all_acks() {
 
 #[test]
 fn a_participant_votes_once_and_locks_until_it_decides() {
-    let mut port = ParticipantPort::new(2);
+    let mut port = MockParticipantPort::new(2);
     let mut participant = Participant::boot(&ParticipantLog::default(), Time::ZERO);
     let vote_request = |number: u64, account: u32| Message::VoteReq { tx: tx(number), terms: spec(account) };
     assert_eq!(deliver(&mut port, &mut participant, C, vote_request(1, 0)), ["@1 Yes 1"]);
@@ -138,7 +143,7 @@ fn a_participant_votes_once_and_locks_until_it_decides() {
 
 #[test]
 fn a_decision_request_before_the_vote_forces_a_no() {
-    let mut port = ParticipantPort::new(2);
+    let mut port = MockParticipantPort::new(2);
     let mut participant = Participant::boot(&ParticipantLog::default(), Time::ZERO);
     participant.on_message(&mut port, &participant_config(), Q, Message::DecisionReq { tx: tx(1) });
     assert_eq!(summarize(port.take_sent()), [""; 0], "not before the abort is on its disk");
@@ -153,7 +158,7 @@ fn a_restarted_participant_keeps_its_locks_and_requests_the_decision() {
     let mut log = ParticipantLog::default();
     let own = spec(0).at(P).copied().collect();
     log.apply(ParticipantWrite::Prepared { tx: tx(1), own, terms: spec(0) });
-    let mut port = ParticipantPort::new(2);
+    let mut port = MockParticipantPort::new(2);
     let mut participant = Participant::boot(&log, Time::ZERO);
     participant.start(&mut port, &participant_config());
     assert_eq!((participant.locks(), participant.in_doubt().count()), (vec![0], 1));
@@ -168,7 +173,7 @@ fn a_forgotten_transaction_gets_no_decision_and_no_yes() {
     for number in 1..=MAX_RETAINED_DECISIONS as u64 + 1 {
         log.apply(ParticipantWrite::Decided { tx: tx(number), commit: true });
     }
-    let mut port = ParticipantPort::new(2);
+    let mut port = MockParticipantPort::new(2);
     let mut participant = Participant::boot(&log, Time::ZERO);
     assert_eq!(deliver(&mut port, &mut participant, Q, Message::DecisionReq { tx: tx(1) }), [""; 0]);
     assert_eq!(deliver(&mut port, &mut participant, Q, Message::DecisionReq { tx: tx(2) }), ["@3 Commit 2"]);
