@@ -5,9 +5,10 @@ use crate::model::state::format_percent;
 use crate::sim::NodeId;
 use crate::systems::traffic::{SATURATION_THRESHOLD, can_call, has_call};
 
-use super::display_list::{Dash, DisplayList, Layer, Pen, Point, Target, Text};
-use super::ground::stroke_path;
-use super::path::Scene;
+use super::context::Scene;
+use super::display_list::{DisplayList, Target};
+use super::geometry::Point;
+use super::layer::{Dash, Layer, Pen, Text};
 use super::placer::TextPlacer;
 use super::theme::ColorRole;
 
@@ -35,7 +36,7 @@ pub(super) fn draw_selected_arrow(scene: &Scene, layer: &mut Layer) {
     };
     let group = |id| scene.world.node(id).map_or(&[][..], |node| scene.world.members(node.template as usize));
     for path in group(a).iter().flat_map(|from| group(b).iter().filter_map(|to| scene.path(*from, *to))) {
-        stroke_path(layer, &path, Pen::new(ColorRole::Focus, 2.0));
+        layer.path(&path, Pen::new(ColorRole::Focus, 2.0));
     }
 }
 

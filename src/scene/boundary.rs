@@ -2,8 +2,8 @@
 
 use crate::model::state::{Partition, point_on_circle};
 
-use super::display_list::{Point, bounding_box};
-use super::path::Scene;
+use super::context::Scene;
+use super::geometry::{Point, bounding_box};
 
 /// A straight boundary keeps at least this many pixels from the center of every node, at the usual scale.
 const CLEARANCE: f32 = 27.0;

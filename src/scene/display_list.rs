@@ -5,309 +5,11 @@
 
 use crate::sim::{NodeId, RecordId};
 
+use super::geometry::{Point, path_distance, segment_distance};
+use super::glyph::Sprite;
+use super::layer::{Anchor, Layer};
+use super::placer::TextPlacer;
 use super::theme::ColorRole;
-
-/// A point on the canvas. The y axis points down.
-#[derive(Clone, Copy, Debug, Default, PartialEq)]
-pub struct Point {
-    pub x: f32,
-    pub y: f32,
-}
-
-impl Point {
-    pub const fn new(x: f32, y: f32) -> Point {
-        Point { x, y }
-    }
-    /// Returns this point moved by `(dx, dy)` times `scale`.
-    pub fn offset(self, dx: f32, dy: f32, scale: f32) -> Point {
-        Point { x: self.x + dx * scale, y: self.y + dy * scale }
-    }
-    /// Interpolates linearly between this point (`t` = 0) and `other` (`t` = 1).
-    pub fn mix(self, other: Point, t: f32) -> Point {
-        Point { x: self.x + (other.x - self.x) * t, y: self.y + (other.y - self.y) * t }
-    }
-    pub fn distance(self, other: Point) -> f32 {
-        length(other.x - self.x, other.y - self.y)
-    }
-}
-
-/// A hasher that detects changes between frames. It is much faster than a digest, and its value is never published.
-#[derive(Default)]
-pub(super) struct ChangeHasher(u64);
-
-impl ChangeHasher {
-    pub fn write_word(&mut self, word: u64) {
-        // FxHash: rotate, XOR and multiply.
-        self.0 = (self.0.rotate_left(5) ^ word).wrapping_mul(0x517c_c1b7_2722_0a95);
-    }
-    pub fn write_text(&mut self, text: &str) {
-        for chunk in text.as_bytes().chunks(8) {
-            let mut word = [0; 8];
-            word[..chunk.len()].copy_from_slice(chunk);
-            self.write_word(u64::from_le_bytes(word));
-        }
-        self.write_word(text.len() as u64);
-    }
-    pub fn finish(&self) -> u64 {
-        self.0
-    }
-}
-
-impl std::hash::Hasher for ChangeHasher {
-    fn write(&mut self, bytes: &[u8]) {
-        bytes.iter().for_each(|byte| self.write_word(u64::from(*byte)));
-    }
-    fn write_u64(&mut self, word: u64) {
-        self.write_word(word);
-    }
-    fn finish(&self) -> u64 {
-        self.0
-    }
-}
-
-/// The length of a vector.
-pub fn length(x: f32, y: f32) -> f32 {
-    (x * x + y * y).sqrt()
-}
-
-/// Returns the top left and bottom right corners of the box around some points.
-pub(super) fn bounding_box(points: impl IntoIterator<Item = Point>) -> Option<(Point, Point)> {
-    points.into_iter().map(|at| (at, at)).reduce(|(min, max), (at, _)| {
-        (Point::new(min.x.min(at.x), min.y.min(at.y)), Point::new(max.x.max(at.x), max.y.max(at.y)))
-    })
-}
-
-/// Clamps `value` to `min..=max`. Unlike `f32::clamp`, it does not panic if `min > max`, as in a very narrow view:
-/// `max` wins.
-pub fn clamp(value: f32, min: f32, max: f32) -> f32 {
-    value.max(min).min(max)
-}
-
-/// The spacing of the beads on a flow, in pixels.
-pub const BEAD_SPACING: f32 = 14.0;
-
-/// A dash pattern.
-#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Hash)]
-pub enum Dash {
-    #[default]
-    Solid,
-    /// 5 on, 4 off.
-    Dashed,
-    /// 1.5 on, 4.5 off.
-    Dotted,
-    /// The moving beads of a flow, with their phase in 256ths of the bead spacing.
-    Flowing(u8),
-}
-
-impl Dash {
-    /// Returns the dash and gap lengths in pixels, or nothing for a solid line.
-    pub const fn lengths(self) -> &'static [f32] {
-        match self {
-            Dash::Solid => &[],
-            Dash::Dashed => &[5.0, 4.0],
-            Dash::Dotted => &[1.5, 4.5],
-            Dash::Flowing(_) => &[0.5, BEAD_SPACING - 0.5],
-        }
-    }
-    /// Returns the dash offset in pixels.
-    pub const fn offset(self) -> f32 {
-        match self {
-            Dash::Flowing(phase) => BEAD_SPACING - phase as f32 * BEAD_SPACING / 256.0,
-            _ => 0.0,
-        }
-    }
-}
-
-/// A stroke style. Line caps are round.
-#[derive(Clone, Copy, Debug, PartialEq)]
-pub struct Pen {
-    /// The color.
-    pub ink: ColorRole,
-    pub width: f32,
-    pub dash: Dash,
-    /// The opacity, from 0 to 255.
-    pub alpha: u8,
-}
-
-impl Pen {
-    /// Creates a solid, opaque stroke.
-    pub const fn new(color: ColorRole, width: f32) -> Pen {
-        Pen { ink: color, width, dash: Dash::Solid, alpha: 255 }
-    }
-    pub const fn dash(self, dash: Dash) -> Pen {
-        Pen { dash, ..self }
-    }
-    pub const fn alpha(self, alpha: u8) -> Pen {
-        Pen { alpha, ..self }
-    }
-}
-
-/// The geometry of a closed shape.
-#[derive(Clone, Copy, Debug, PartialEq)]
-pub enum Outline {
-    Circle {
-        /// The center.
-        at: Point,
-        radius: f32,
-    },
-    /// A rectangle with rounded corners.
-    Rect {
-        /// The top left corner.
-        at: Point,
-        width: f32,
-        height: f32,
-        /// The corner radius.
-        radius: f32,
-    },
-    /// A closed polygon: `len` points of its layer from `start`.
-    Polygon { start: u32, len: u32 },
-    /// An upright cylinder: straight sides, a full ellipse on top, half an ellipse below.
-    Cylinder {
-        /// The center.
-        at: Point,
-        half_width: f32,
-        /// Half the distance between the centers of the ellipses.
-        half_height: f32,
-        /// Half the height of the ellipses.
-        lid: f32,
-    },
-}
-
-/// A drawing primitive other than text and dots.
-#[derive(Clone, Copy, Debug, PartialEq)]
-pub enum Item {
-    /// A straight line.
-    Line { from: Point, to: Point, pen: Pen },
-    /// A quadratic Bézier curve.
-    Curve {
-        from: Point,
-        /// The control point.
-        via: Point,
-        to: Point,
-        pen: Pen,
-    },
-    /// A closed shape: filled first, then outlined.
-    Shape { outline: Outline, fill: Option<ColorRole>, pen: Option<Pen> },
-    /// An open line through `len` points of its layer from `start`.
-    Polyline {
-        /// The index of the first point.
-        start: u32,
-        /// The number of points.
-        len: u32,
-        pen: Pen,
-    },
-    /// Part of a circle, clockwise from twelve o'clock.
-    Arc {
-        /// The center.
-        at: Point,
-        radius: f32,
-        /// The fraction of the circle, from 0 to 1.
-        turn: f32,
-        pen: Pen,
-    },
-}
-
-/// The horizontal alignment of a text relative to its position.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Anchor {
-    Start,
-    Middle,
-    End,
-}
-
-/// A line of text.
-#[derive(Clone, Debug, PartialEq)]
-pub struct Text {
-    /// The anchor point, on the baseline.
-    pub at: Point,
-    pub text: String,
-    /// The font size in pixels.
-    pub size: f32,
-    /// The font weight: 400 or 600.
-    pub weight: u16,
-    /// The color.
-    pub ink: ColorRole,
-    /// The opacity, from 0 to 255.
-    pub alpha: u8,
-    pub anchor: Anchor,
-    /// Whether the text has an outline of [`ColorRole::Paper`], which keeps it legible on top of lines.
-    pub halo: bool,
-}
-
-impl Text {
-    /// Creates a small label that stays legible on top of lines.
-    pub(super) fn label(at: Point, text: impl Into<String>, color: ColorRole) -> Text {
-        Text {
-            at,
-            text: text.into(),
-            size: 10.5,
-            weight: 400,
-            ink: color,
-            alpha: 255,
-            anchor: Anchor::Middle,
-            halo: true,
-        }
-    }
-}
-
-/// A layer of the display list. Its items are painted in order, followed by its texts.
-#[derive(Clone, Debug, Default, PartialEq)]
-pub struct Layer {
-    pub items: Vec<Item>,
-    /// The vertices of the polygons and polylines.
-    pub points: Vec<Point>,
-    pub texts: Vec<Text>,
-}
-
-impl Layer {
-    /// Empties the layer, keeping its allocations.
-    pub fn clear(&mut self) {
-        self.items.clear();
-        self.points.clear();
-        self.texts.clear();
-    }
-    pub fn line(&mut self, from: Point, to: Point, pen: Pen) {
-        self.items.push(Item::Line { from, to, pen });
-    }
-    pub fn circle(&mut self, at: Point, radius: f32, fill: Option<ColorRole>, pen: Option<Pen>) {
-        self.items.push(Item::Shape { outline: Outline::Circle { at, radius }, fill, pen });
-    }
-    /// Adds a rectangle whose top left corner is `at`.
-    pub fn rect(
-        &mut self,
-        at: Point,
-        (width, height): (f32, f32),
-        radius: f32,
-        fill: Option<ColorRole>,
-        pen: Option<Pen>,
-    ) {
-        self.items.push(Item::Shape { outline: Outline::Rect { at, width, height, radius }, fill, pen });
-    }
-    /// Adds a closed polygon.
-    pub fn polygon(&mut self, points: impl IntoIterator<Item = Point>, fill: Option<ColorRole>, pen: Option<Pen>) {
-        let start = self.points.len() as u32;
-        self.points.extend(points);
-        let len = self.points.len() as u32 - start;
-        self.items.push(Item::Shape { outline: Outline::Polygon { start, len }, fill, pen });
-    }
-    /// Adds an open line through these points.
-    pub fn polyline(&mut self, points: impl IntoIterator<Item = Point>, pen: Pen) {
-        let start = self.points.len() as u32;
-        self.points.extend(points);
-        let len = self.points.len() as u32 - start;
-        self.items.extend((len > 1).then_some(Item::Polyline { start, len, pen }));
-    }
-    /// Returns the points of a polygon or a polyline.
-    pub fn points_of(&self, start: u32, len: u32) -> &[Point] {
-        self.points.get(start as usize..(start + len) as usize).unwrap_or_default()
-    }
-    /// Adds a diagonal cross that extends `half` pixels from `at` along each axis.
-    pub fn cross(&mut self, at: Point, half: f32, pen: Pen) {
-        let corner = |x: f32, y: f32| Point::new(at.x + half * x, at.y + half * y);
-        self.line(corner(-1.0, -1.0), corner(1.0, 1.0), pen);
-        self.line(corner(-1.0, 1.0), corner(1.0, -1.0), pen);
-    }
-}
 
 /// A symbol inside a dot.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -419,12 +121,13 @@ pub struct DisplayList {
     pub(super) flow_links: Vec<(NodeId, NodeId)>,
     pub(super) status_lines: Vec<StatusLine>,
     /// The space that the ground's nodes and texts leave free.
-    pub(super) placer: super::placer::TextPlacer,
+    pub(super) placer: TextPlacer,
     /// The line between the sides of a network partition.
     pub(super) boundary: Vec<(Point, Point)>,
     /// The centers of the handles from which arrows are dragged.
     pub(super) handles: Vec<(NodeId, Point)>,
-    pub(super) sprites: Vec<Option<super::path::Sprite>>,
+    /// A buffer that is reused between frames.
+    pub(super) sprites: Vec<Option<Sprite>>,
 }
 
 /// The minimum hit radius of a node, in pixels.
@@ -453,8 +156,8 @@ impl DisplayList {
         self.ground_key = 1;
     }
 
-    /// Returns the target under a pointer. The priority is: a message within [`DOT_PRIORITY_RADIUS`], a node, a nearby message, a
-    /// link. Among targets of one kind, the nearest wins.
+    /// Returns the target under a pointer. The priority is: a message within [`DOT_PRIORITY_RADIUS`], a node, a
+    /// nearby message, a link. Among targets of one kind, the nearest wins.
     pub fn hit(&self, x: f32, y: f32, touch: bool) -> Option<Target> {
         let at = Point::new(x, y);
         let mut nearest = (if touch { DOT_TOUCH_RADIUS } else { DOT_HIT_RADIUS }, None);
@@ -504,39 +207,4 @@ impl DisplayList {
         }
         node.1.or(link.1)
     }
-}
-
-/// Returns the point at `t` on a quadratic Bézier curve.
-pub fn bezier(from: Point, via: Point, to: Point, t: f32) -> Point {
-    from.mix(via, t).mix(via.mix(to, t), t)
-}
-
-/// Returns the distance from `at` to a line segment.
-pub fn segment_distance(at: Point, from: Point, to: Point) -> f32 {
-    let (dx, dy) = (to.x - from.x, to.y - from.y);
-    let length_squared = dx * dx + dy * dy;
-    if length_squared <= f32::EPSILON {
-        return at.distance(from);
-    }
-    let t = (((at.x - from.x) * dx + (at.y - from.y) * dy) / length_squared).clamp(0.0, 1.0);
-    at.distance(from.mix(to, t))
-}
-
-fn path_distance(at: Point, from: Point, via: Point, to: Point, tolerance: f32) -> f32 {
-    let outside = |v: f32, a: f32, b: f32, c: f32| v < a.min(b).min(c) - tolerance || v > a.max(b).max(c) + tolerance;
-    if outside(at.x, from.x, via.x, to.x) || outside(at.y, from.y, via.y, to.y) {
-        return f32::MAX;
-    }
-    if segment_distance(via, from, to) < 0.5 {
-        return segment_distance(at, from, to);
-    }
-    const SEGMENTS: u16 = 12;
-    let mut min_distance = f32::MAX;
-    let mut last = from;
-    for segment in 1..=SEGMENTS {
-        let next = bezier(from, via, to, f32::from(segment) / f32::from(SEGMENTS));
-        min_distance = min_distance.min(segment_distance(at, last, next));
-        last = next;
-    }
-    min_distance
 }

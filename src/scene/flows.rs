@@ -4,8 +4,10 @@
 use crate::model::{Family, MessageRole};
 use crate::sim::{Micros, NodeId};
 
-use super::display_list::{BEAD_SPACING, Dash, DisplayList, Item, Pen, Point};
-use super::path::Scene;
+use super::context::Scene;
+use super::display_list::DisplayList;
+use super::geometry::{Point, bezier};
+use super::layer::{BEAD_SPACING, Dash, Item, Pen};
 use super::theme::{ColorRole, FAMILIES};
 
 /// The maximum number of nodes for which messages are counted per link. With more, messages are always dots.
@@ -43,7 +45,7 @@ impl LinkTraffic {
     }
 }
 
-/// The traffic matrix.
+/// The traffic between each pair of nodes or collapsed groups.
 pub(super) struct TrafficMatrix {
     size: usize,
     cells: Vec<LinkTraffic>,
@@ -89,7 +91,7 @@ fn count_in_flight(scene: &Scene, size: usize) -> TrafficMatrix {
     TrafficMatrix { size, cells }
 }
 
-/// Draws the flows and records their links in `list.flowing`.
+/// Draws the flows and records their links in `list.flow_links`.
 pub(super) fn build(scene: &Scene, traffic: Option<&TrafficMatrix>, list: &mut DisplayList) {
     match traffic {
         Some(traffic) => draw(scene, traffic, list),
@@ -156,7 +158,7 @@ fn draw_flow(scene: &Scene, list: &mut DisplayList, (from, via, to): (Point, Poi
         // Without motion, an arrowhead shows the direction.
         let size = width * 0.7 + 3.5;
         // It is off center so that it does not collide with that of the opposite direction.
-        let tip = super::display_list::bezier(from, via, to, 0.42).offset(dx, dy, size);
+        let tip = bezier(from, via, to, 0.42).offset(dx, dy, size);
         let wing = |side: f32| tip.offset(dx, dy, -size * 1.6).offset(-dy, dx, size * 0.7 * side);
         list.live.polygon([tip, wing(1.0), wing(-1.0)], Some(color), None);
     }

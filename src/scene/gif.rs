@@ -216,7 +216,8 @@ impl Palette {
     }
 }
 
-/// Greedily picks colors whose squared distance from all earlier picks exceeds `min_distance`. Returns `None` if too many.
+/// Greedily picks colors whose squared distance from all earlier picks exceeds `min_distance`. Returns `None` if they
+/// do not fit the palette.
 fn pick_colors(counts: &[(u32, u32)], min_distance: u32) -> Option<Vec<[u8; 3]>> {
     let mut colors: Vec<[u8; 3]> = Vec::new();
     for (color, _) in counts {
@@ -280,7 +281,7 @@ mod tests {
                 screen[at..at + 4].copy_from_slice(pixel);
             }
             let error =
-                screen.iter().zip(&frames[frame_count]).map(|(screen, expected)| screen.abs_diff(*expected)).max();
+                screen.iter().zip(&frames[frame_count]).map(|(actual, expected)| actual.abs_diff(*expected)).max();
             assert!(error <= Some(12), "frame {frame_count} is off by {error:?}");
             (frame_count, duration) = (frame_count + 1, duration + u32::from(frame.delay));
         }

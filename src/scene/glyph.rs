@@ -2,8 +2,17 @@
 
 use crate::model::{Family, Glyph, kind};
 
-use super::display_list::{Layer, Pen, Point, length};
+use super::geometry::{Point, length};
+use super::layer::{Layer, Pen};
 use super::theme::ColorRole;
+
+/// A node's screen position and appearance.
+#[derive(Clone, Copy, Debug)]
+pub(super) struct Sprite {
+    pub at: Point,
+    pub glyph: Glyph,
+    pub family: Family,
+}
 
 /// Returns the glyph and color family of a component kind. An unknown kind is drawn as a worker.
 pub fn glyph_for_kind(name: &str) -> (Glyph, Family) {

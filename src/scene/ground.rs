@@ -9,14 +9,16 @@ use std::hash::Hash;
 use crate::model::state::Partition;
 
 use super::boundary;
-use super::display_list::{ChangeHasher, Dash, DisplayList, Hit, HitArea, Pen, Point, Target, Text};
-use super::path::Scene;
+use super::context::Scene;
+use super::display_list::{DisplayList, Hit, HitArea, Target};
+use super::geometry::Point;
+use super::hasher::ChangeHasher;
+use super::layer::{Dash, Pen, Text};
 use super::placer::TextPlacer;
 use super::theme::ColorRole;
 
 pub(super) use bodies::{MIN_SLOWDOWN, visible_badge};
 use bodies::{draw_body, is_degraded};
-pub(super) use links::stroke_path;
 use links::{draw_link, draw_successor_arrows, is_unreliable, label_delays};
 use names::{draw_headings, draw_map_areas, draw_names};
 
@@ -36,7 +38,7 @@ pub(super) fn build(scene: &Scene, list: &mut DisplayList) {
     list.boundary.clear();
     list.placer = TextPlacer::new(Point::default(), Point::new(scene.view.width, scene.view.height));
     if let Some(groups) = &scene.collapsed {
-        super::collapsed::draw_shapes(scene, groups, &mut list.ground);
+        super::overview::draw_shapes(scene, groups, &mut list.ground);
         return;
     }
     if !scene.layout.map_areas().is_empty() {
@@ -96,9 +98,9 @@ pub(super) fn build(scene: &Scene, list: &mut DisplayList) {
     if scene.detailed {
         // Status lines are drawn later but have priority, so reserve their space.
         let mut placer = list.placer.clone();
-        for caption in list.status_lines.iter().filter(|caption| caption.width > 0.0) {
-            let line = Text { anchor: caption.anchor, ..Text::label(caption.at, "", ColorRole::Muted) };
-            let (min, max) = line.extent_at_width(caption.width);
+        for status in list.status_lines.iter().filter(|status| status.width > 0.0) {
+            let line = Text { anchor: status.anchor, ..Text::label(status.at, "", ColorRole::Muted) };
+            let (min, max) = line.extent_at_width(status.width);
             placer.reserve(min, max);
         }
         let first = list.ground.texts.len();

@@ -2,7 +2,8 @@
 
 use crate::model::Glyph;
 
-use super::display_list::{Layer, Pen, Point};
+use super::geometry::Point;
+use super::layer::{Layer, Pen};
 
 /// Open lines on a grid of 240 × 240.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]

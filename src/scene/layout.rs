@@ -15,8 +15,9 @@ use crate::model::{Node, World};
 use crate::scenario::{self, Document};
 use crate::sim::{NodeId, SortedMap};
 
-use super::display_list::{ChangeHasher, Point, bounding_box, clamp, segment_distance};
+use super::geometry::{Point, bezier, bounding_box, clamp, segment_distance};
 use super::glyph;
+use super::hasher::ChangeHasher;
 pub use crate::scenario::Layout as LayoutKind;
 
 pub use map::MapArea;
@@ -425,8 +426,8 @@ impl Layout {
             self.positions[id.0 as usize] = Some(position);
             self.extend_bounds(position);
         }
-        for position in 0..self.map_areas.len() {
-            let MapArea { at, radius, .. } = self.map_areas[position];
+        for index in 0..self.map_areas.len() {
+            let MapArea { at, radius, .. } = self.map_areas[index];
             // Users of the bounds already add a margin for node bodies.
             let half = (radius - ZONE_PADDING).max(0.0);
             self.extend_bounds(at.offset(-half, -half, 1.0));
@@ -523,7 +524,8 @@ impl Layout {
         }
         for (id, node) in world.nodes() {
             let Some(from) = self.position(id) else { continue };
-            for link in node.links.iter().filter(|link| link.to > id || find_link(world, link.to, id).is_none()) {
+            let is_one_way = |to: NodeId| world.node(to).is_none_or(|other| other.link(id).is_none());
+            for link in node.links.iter().filter(|link| link.to > id || is_one_way(link.to)) {
                 let (a, b) = (id.min(link.to), id.max(link.to));
                 let Some(to) = self.position(link.to) else { continue };
                 let (from, to) = if id == a { (from, to) } else { (to, from) };
@@ -535,11 +537,6 @@ impl Layout {
     }
 }
 
-/// Returns `Some` if there is a link from `from` to `to`.
-fn find_link(world: &World, from: NodeId, to: NodeId) -> Option<()> {
-    world.node(from)?.link(to).map(drop)
-}
-
 /// Returns the smallest bend that crosses the fewest other nodes, or `None` if the straight link crosses none.
 fn best_bend(nodes: &[(NodeId, Point, f32)], (a, from): (NodeId, Point), (b, to): (NodeId, Point)) -> Option<f32> {
     let length = from.distance(to).max(1.0);
@@ -548,8 +545,7 @@ fn best_bend(nodes: &[(NodeId, Point, f32)], (a, from): (NodeId, Point), (b, to)
         let top = from.mix(to, 0.5).offset(nx, ny, bend);
         // Approximate the curve with four segments.
         let via = from.mix(to, 0.5).offset(nx, ny, bend * 2.0);
-        let (left, right) =
-            (super::display_list::bezier(from, via, to, 0.22), super::display_list::bezier(from, via, to, 0.78));
+        let (left, right) = (bezier(from, via, to, 0.22), bezier(from, via, to, 0.78));
         let path = [from, left, top, right, to];
         let blocks =
             |at: Point, radius: f32| path.windows(2).any(|ends| segment_distance(at, ends[0], ends[1]) < radius + 4.0);

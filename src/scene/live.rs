@@ -6,19 +6,20 @@ use crate::model::state::{Badge, format_duration};
 use crate::scenario::profile_between;
 use crate::sim::{Micros, NodeId, RecordId, Status, format_time};
 
-use super::display_list::{Anchor, Dash, DisplayList, Item, Layer, Pen, Point, StatusLine, Target, Text};
+use super::context::Scene;
+use super::display_list::{DisplayList, StatusLine, Target};
 use super::flows::TrafficMatrix;
-use super::glyph;
-use super::ground::{MIN_SLOWDOWN, stroke_path, visible_badge};
-use super::labels::{LINE_HEIGHT, STATUS_SIZE, shorten, text_width};
+use super::geometry::Point;
+use super::glyph::{self, Sprite};
+use super::ground::{MIN_SLOWDOWN, visible_badge};
+use super::labels::STATUS_SIZE;
+use super::layer::{Anchor, Dash, Item, Layer, Pen, Text};
 use super::messages::{draw_losses, draw_retransmissions, label_messages, progress, receiver_drop_label};
-use super::path::{Scene, Sprite};
 use super::placer::TextPlacer;
+use super::text::{shorten, text_width};
 use super::theme::ColorRole;
 use super::tooltip::{TOOLTIP_GAP, note};
 
-/// The distance from a name's baseline to that of its status line.
-pub(super) const STATUS_OFFSET: f32 = LINE_HEIGHT;
 /// Shorter timers would only flicker.
 const MIN_TIMER: Micros = Micros::ms(50);
 /// The height of a column of queue squares.
@@ -32,7 +33,7 @@ const STATUS_OVERFLOW: f32 = 22.0;
 
 pub(super) fn build(scene: &Scene, traffic: Option<&TrafficMatrix>, list: &mut DisplayList) {
     if let Some(groups) = &scene.collapsed {
-        super::collapsed::draw_status(scene, groups, traffic, &mut list.live);
+        super::overview::draw_status(scene, groups, traffic, &mut list.live);
         return;
     }
     let mut placer = list.placer.clone();
@@ -327,7 +328,7 @@ fn draw_highlight(scene: &Scene, list: &mut DisplayList, target: Target, pen: Pe
         }
         Target::Link(a, b) => {
             if let Some(path) = scene.path(a, b) {
-                stroke_path(&mut list.live, &path, Pen { width: pen.width + 1.5, ..pen });
+                list.live.path(&path, Pen { width: pen.width + 1.5, ..pen });
             }
         }
         Target::Flight(record) => {
@@ -355,7 +356,7 @@ fn draw_causal_chain(scene: &Scene, layer: &mut Layer) {
     for (index, (from, to)) in scene.view.led.iter().enumerate() {
         if let Some(path) = scene.path(*from, *to) {
             let alpha = 190u8.saturating_sub(index as u8 * 14);
-            stroke_path(layer, &path, Pen::new(ColorRole::Focus, if index == 0 { 3.5 } else { 2.0 }).alpha(alpha));
+            layer.path(&path, Pen::new(ColorRole::Focus, if index == 0 { 3.5 } else { 2.0 }).alpha(alpha));
         }
     }
 }

@@ -6,12 +6,13 @@ use crate::model::names::Vocabulary;
 use crate::model::{Message, MessageRole};
 use crate::sim::{DropReason, InFlightMessage, NodeId, SortedMap, Status, Time};
 
-use super::display_list::{DisplayList, Dot, Mark, Pen, Point, Target, Text};
+use super::context::Scene;
+use super::display_list::{DisplayList, Dot, Mark, Target};
 use super::flows::TrafficMatrix;
-use super::ground::stroke_path;
-use super::labels::shorten;
-use super::path::Scene;
+use super::geometry::Point;
+use super::layer::{Pen, Text};
 use super::placer::TextPlacer;
+use super::text::shorten;
 use super::theme::ColorRole;
 use super::view::LostMessage;
 
@@ -80,25 +81,25 @@ pub(super) fn draw(scene: &Scene, traffic: Option<&TrafficMatrix>, list: &mut Di
         if !scene.is_visible(at, 12.0) {
             continue;
         }
-        let form = flight.message.form();
+        let role = flight.message.form();
         let link = (flight.from.min(flight.to), flight.from.max(flight.to));
-        if world.in_flight() <= MAX_HIGHLIGHTED && form != MessageRole::Beat && !highlighted.contains(&link) {
+        if world.in_flight() <= MAX_HIGHLIGHTED && role != MessageRole::Beat && !highlighted.contains(&link) {
             highlighted.push(link);
-            stroke_path(&mut list.live, &path, Pen::new(ColorRole::Family(flight.message.family()), 1.5).alpha(110));
+            list.live.path(&path, Pen::new(ColorRole::Family(flight.message.family()), 1.5).alpha(110));
         }
         let radius = size
-            * match form {
+            * match role {
                 MessageRole::Request => 5.0,
                 MessageRole::Reply | MessageRole::Accept | MessageRole::Refuse => 4.6,
                 MessageRole::Beat => 3.0,
             };
-        let mark = match form {
+        let mark = match role {
             MessageRole::Accept => Mark::Plus,
             MessageRole::Refuse => Mark::Minus,
             MessageRole::Request | MessageRole::Reply | MessageRole::Beat => Mark::None,
         };
         let shows_mark = !is_dense && (view.paused || view.camera.zoom >= MIN_MARK_ZOOM);
-        let hides_tail = is_dense || flight.held || is_static || form == MessageRole::Beat;
+        let hides_tail = is_dense || flight.held || is_static || role == MessageRole::Beat;
         list.dots.push(Dot {
             x: at.x,
             y: at.y,
@@ -107,7 +108,7 @@ pub(super) fn draw(scene: &Scene, traffic: Option<&TrafficMatrix>, list: &mut Di
             radius: if is_dense { radius * 0.55 } else { radius }.max(MIN_RADIUS),
             tail: if hides_tail { 0.0 } else { (t * length).min(MAX_TAIL_LENGTH * size) },
             ink: ColorRole::Family(flight.message.family()),
-            hollow: flight.held || matches!(form, MessageRole::Reply | MessageRole::Accept | MessageRole::Refuse),
+            hollow: flight.held || matches!(role, MessageRole::Reply | MessageRole::Accept | MessageRole::Refuse),
             arrow: is_static && !is_dense && !flight.held,
             mark: if shows_mark { mark } else { Mark::None },
             record: flight.record,
@@ -124,7 +125,7 @@ fn draw_dense(scene: &Scene, list: &mut DisplayList) {
 fn minimal_dot(scene: &Scene, flight: &InFlightMessage<Message>) -> Option<Dot> {
     let (a, b) = (scene.sprite(flight.from)?, scene.sprite(flight.to)?);
     let at = a.at.mix(b.at, progress(scene.world.now(), flight.sent, flight.due));
-    let form = flight.message.form();
+    let role = flight.message.form();
     let dot = Dot {
         x: at.x,
         y: at.y,
@@ -133,7 +134,7 @@ fn minimal_dot(scene: &Scene, flight: &InFlightMessage<Message>) -> Option<Dot> 
         radius: MIN_RADIUS,
         tail: 0.0,
         ink: ColorRole::Family(flight.message.family()),
-        hollow: flight.held || matches!(form, MessageRole::Reply | MessageRole::Accept | MessageRole::Refuse),
+        hollow: flight.held || matches!(role, MessageRole::Reply | MessageRole::Accept | MessageRole::Refuse),
         arrow: false,
         mark: Mark::None,
         record: flight.record,

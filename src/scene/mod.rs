@@ -5,28 +5,37 @@
 //! image is byte-identical natively and in wasm.
 //!
 //! ```text
-//! layout.update(&plan, &world, view.form());       // existing nodes keep their positions
+//! layout.update(&plan, &world, view.aspect());     // existing nodes keep their positions
 //! build(&world, &view, &layout, &mut list);        // reuses allocations, and the ground layer if it is unchanged
 //! list.hit(x, y, touch)                            // the target under the pointer
 //! svg::paint(&list, &view, "title", "description")
 //! ```
+//!
+//! The modules form layers without cycles. `geometry`, `layer` and `display_list` define the output, `layout` and
+//! `view` the input, and `context` what one frame derives from the input. `ground`, `flows`, `messages` and `live`
+//! draw it.
 
 mod architecture;
 mod boundary;
 mod collapsed;
+mod context;
 mod display_list;
 mod flows;
+mod geometry;
 pub mod gif;
 mod glyph;
 mod ground;
+mod hasher;
 mod icons;
 mod labels;
+mod layer;
 mod layout;
 mod live;
 mod messages;
-mod path;
+mod overview;
 mod placer;
 pub mod svg;
+mod text;
 mod theme;
 mod tooltip;
 mod view;
@@ -34,17 +43,17 @@ mod view;
 #[cfg(test)]
 mod tests;
 
-pub use display_list::{
-    Anchor, Dash, DisplayList, Dot, Hit, HitArea, Item, Layer, Mark, Outline, Pen, Point, Target, Text, bezier, clamp,
-};
+pub use display_list::{DisplayList, Dot, Hit, HitArea, Mark, Target};
+pub use geometry::{Point, bezier, clamp};
 pub(crate) use glyph::draw_star;
 pub use glyph::{draw as draw_glyph, glyph_for_kind};
 #[cfg(target_arch = "wasm32")]
 pub(crate) use icons::Icon;
-pub(crate) use labels::{abbreviate, node_label};
-pub use labels::{shorten, text_width};
+pub use layer::{Anchor, Dash, Item, Layer, Outline, Pen, Text};
 pub use layout::{Aspect, Heading, Layout, LayoutKind, MapArea, Plan, PlanGroup};
-pub(crate) use placer::{TextPlacer, bold_factor};
+pub(crate) use placer::TextPlacer;
+pub(crate) use text::{abbreviate, bold_factor, node_label};
+pub use text::{shorten, text_width};
 pub use theme::{ColorRole, FAMILIES, Rgba, Theme, family_name};
 pub use tooltip::note;
 pub use view::{Camera, DraggedLink, FIT_ZOOM, Insets, LostMessage, MAX_ZOOM, MIN_ZOOM, View};
@@ -56,9 +65,9 @@ pub use crate::compat::scene::*;
 
 /// Draws the world into `list`. `layout` must be up to date; see [`Layout::update`].
 pub fn build(world: &World, view: &View, layout: &Layout, list: &mut DisplayList) {
-    path::place_sprites(world, view, layout, &mut list.sprites);
+    context::place_sprites(world, view, layout, &mut list.sprites);
     let sprites = std::mem::take(&mut list.sprites);
-    let scene = path::Scene::new(world, view, layout, &sprites);
+    let scene = context::Scene::new(world, view, layout, &sprites);
     ground::build(&scene, list);
     list.live.clear();
     list.over.clear();

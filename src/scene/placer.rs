@@ -1,12 +1,8 @@
 //! Keeps texts from overlapping each other or leaving the canvas.
 
-use super::display_list::{Anchor, Layer, Point, Text};
-use super::labels::{BoundingBox, text_width};
-
-/// Returns how much wider than regular text a font weight is.
-pub(crate) fn bold_factor(weight: u16) -> f32 {
-    if weight > 400 { 1.08 } else { 1.0 }
-}
+use super::geometry::{BoundingBox, Point};
+use super::layer::{Anchor, Layer, Text};
+use super::text::{bold_factor, text_width};
 
 impl Text {
     /// Returns the top left and bottom right corners of the text, in the widest common system font.

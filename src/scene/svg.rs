@@ -4,7 +4,9 @@
 
 use std::fmt::Write;
 
-use super::display_list::{Anchor, DisplayList, Dot, Item, Layer, Mark, Outline, Pen, Point, Text};
+use super::display_list::{DisplayList, Dot, Mark};
+use super::geometry::Point;
+use super::layer::{Anchor, Item, Layer, Outline, Pen, Text};
 use super::theme::{ColorRole, Theme};
 use super::view::View;
 

@@ -1,7 +1,8 @@
-//! Tooltips.
+//! The tooltip box that the canvas and the linked views share.
 
-use super::display_list::{Anchor, Layer, Pen, Point, Text, clamp};
-use super::labels::{shorten, text_width};
+use super::geometry::{Point, clamp};
+use super::layer::{Anchor, Layer, Pen, Text};
+use super::text::{shorten, text_width};
 use super::theme::ColorRole;
 
 const MAX_WIDTH: f32 = 320.0;

@@ -3,7 +3,8 @@
 use crate::model::Family;
 use crate::sim::{DropReason, NodeId, RecordId};
 
-use super::display_list::{Point, Target, clamp};
+use super::display_list::Target;
+use super::geometry::{Point, clamp};
 use super::layout::{Aspect, Layout};
 use super::theme::Theme;
 

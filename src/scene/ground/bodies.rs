@@ -2,10 +2,10 @@
 
 use crate::model::Node;
 use crate::model::state::Badge;
-use crate::scene::display_list::{Dash, Layer, Pen};
-use crate::scene::glyph;
+use crate::scene::context::{MAX_DETAILED, Scene};
+use crate::scene::glyph::{self, Sprite};
 use crate::scene::icons::Icon;
-use crate::scene::path::{MAX_DETAILED, Scene, Sprite};
+use crate::scene::layer::{Dash, Layer, Pen};
 use crate::scene::theme::ColorRole;
 use crate::sim::Status;
 

@@ -3,8 +3,10 @@
 use crate::model::state::format_duration;
 use crate::model::{Family, Node};
 use crate::scenario::profile_between;
-use crate::scene::display_list::{Dash, DisplayList, Hit, HitArea, Item, Layer, Pen, Point, Target, Text};
-use crate::scene::path::{Path, Scene};
+use crate::scene::context::Scene;
+use crate::scene::display_list::{DisplayList, Hit, HitArea, Target};
+use crate::scene::geometry::{Path, Point};
+use crate::scene::layer::{Dash, Layer, Pen, Text};
 use crate::scene::placer::TextPlacer;
 use crate::scene::theme::ColorRole;
 use crate::sim::{Link, Micros, NodeId};
@@ -22,7 +24,7 @@ fn is_slowed(scene: &Scene, from: NodeId, link: &Link) -> bool {
         })
 }
 
-/// Labels links with their median delay: every slowed link, and `label_all` others or one for each delay.
+/// Labels links with their median delay: every slowed link, and either all others or one per distinct delay.
 pub(super) fn label_delays(scene: &Scene, placer: &mut TextPlacer, layer: &mut Layer, label_all: bool) {
     const MAX_LABELS: usize = 16;
     let links = scene.world.nodes().flat_map(|(id, node)| node.links.iter().map(move |link| (id, node, link)));
@@ -75,11 +77,6 @@ pub(super) fn is_unreliable(link: &Link) -> bool {
     link.profile.loss > 0.0 || link.profile.duplicate > 0.0 || link.profile.reorder > 0.0
 }
 
-pub(in crate::scene) fn stroke_path(layer: &mut Layer, path: &Path, pen: Pen) {
-    let Path { from, control: via, to, straight } = *path;
-    layer.items.push(if straight { Item::Line { from, to, pen } } else { Item::Curve { from, via, to, pen } });
-}
-
 pub(super) fn draw_link(
     scene: &Scene,
     list: &mut DisplayList,
@@ -114,7 +111,7 @@ pub(super) fn draw_link(
     if across_partition {
         // The boundary shows that it is cut.
         if !is_hidden {
-            stroke_path(layer, &path, Pen::new(ColorRole::Warn, width).dash(Dash::Dotted).alpha(alpha));
+            layer.path(&path, Pen::new(ColorRole::Warn, width).dash(Dash::Dotted).alpha(alpha));
         }
     } else if forward_cut || reverse_cut {
         let gap = (9.0 / path.length().max(1.0)).min(0.3);
@@ -124,13 +121,13 @@ pub(super) fn draw_link(
         } else {
             Pen::new(ColorRole::Line, width).dash(dash).alpha(alpha)
         };
-        stroke_path(layer, &path.split(0.5 - gap).0, pen);
-        stroke_path(layer, &path.split(0.5 + gap).1, pen);
+        layer.path(&path.split(0.5 - gap).0, pen);
+        layer.path(&path.split(0.5 + gap).1, pen);
         draw_cut_bar(layer, &path, forward_cut, reverse_cut || reverse.is_none(), scene.scale);
     } else if is_slowed(scene, from, link) || reverse.is_some_and(|reverse| is_slowed(scene, link.to, reverse)) {
-        stroke_path(layer, &path, Pen::new(ColorRole::Warn, 3.0).dash(dash).alpha(200));
+        layer.path(&path, Pen::new(ColorRole::Warn, 3.0).dash(dash).alpha(200));
     } else if !is_hidden {
-        stroke_path(layer, &path, Pen::new(ColorRole::Line, width).dash(dash).alpha(alpha));
+        layer.path(&path, Pen::new(ColorRole::Line, width).dash(dash).alpha(alpha));
     }
     // A gate in front of the receiver shows that messages are held.
     if link.held {
@@ -176,7 +173,7 @@ fn draw_hold_gate(layer: &mut Layer, path: &Path, scale: f32) {
 /// Draws an arrow from each node of a chain to its successor.
 pub(super) fn draw_successor_arrows(scene: &Scene, layer: &mut Layer) {
     for path in scene.badges.iter().filter_map(|(id, badge)| scene.path(*id, badge.successor?)) {
-        stroke_path(layer, &path, Pen::new(ColorRole::Text, 2.0).alpha(170));
+        layer.path(&path, Pen::new(ColorRole::Text, 2.0).alpha(170));
         let (tip, dx, dy) = path.at(1.0);
         let base = tip.offset(dx, dy, -10.0);
         layer.polygon([tip, base.offset(-dy, dx, 5.0), base.offset(dy, -dx, 5.0)], Some(ColorRole::Text), None);

@@ -1,12 +1,14 @@
 //! Tier headings, zone boxes and node names.
 
 use crate::model::Family;
-use crate::scene::display_list::{Anchor, Dash, DisplayList, Layer, Pen, Point, StatusLine, Text, bounding_box};
-use crate::scene::labels::{LabelRequest, NAME_SIZE, place_labels, shorten, text_width};
+use crate::scene::context::Scene;
+use crate::scene::display_list::{DisplayList, StatusLine};
+use crate::scene::geometry::{Point, bounding_box};
+use crate::scene::labels::{LINE_HEIGHT, LabelRequest, NAME_SIZE, place_labels};
+use crate::scene::layer::{Anchor, Dash, Layer, Pen, Text};
 use crate::scene::layout::{Heading, MapArea};
-use crate::scene::path::Scene;
+use crate::scene::text::{node_label, shorten, text_width};
 use crate::scene::theme::ColorRole;
-use crate::scene::{live, node_label};
 use crate::sim::Status;
 
 use super::visible_badge;
@@ -140,33 +142,16 @@ pub(super) fn draw_names(scene: &Scene, list: &mut DisplayList, lines: &[(Point,
         ids.push(id);
     }
     // An entry without text is only an obstacle for the others.
-    requests.extend(visible_headings(scene).map(|(at, text)| {
-        let half = (text_width(&text, HEADING_SIZE) * 0.5, HEADING_SIZE * 0.5);
-        LabelRequest {
-            center: Point::new(at.x, at.y - HEADING_SIZE * 0.4),
-            half_size: half,
-            text: String::new(),
-            status_width: 0.0,
-        }
-    }));
-    for area in scene.layout.map_areas() {
-        let at = title_position(scene, area);
-        let half = (text_width(&area.title.to_uppercase(), HEADING_SIZE) * 0.5, HEADING_SIZE * 0.5);
-        requests.push(LabelRequest {
-            center: Point::new(at.x, at.y - HEADING_SIZE * 0.4),
-            half_size: half,
-            text: String::new(),
-            status_width: 0.0,
-        });
+    let obstacle = |center, half_size| LabelRequest { center, half_size, text: String::new(), status_width: 0.0 };
+    let area_titles =
+        scene.layout.map_areas().iter().map(|area| (title_position(scene, area), area.title.to_uppercase()));
+    for (at, text) in visible_headings(scene).chain(area_titles) {
+        let half_size = (text_width(&text, HEADING_SIZE) * 0.5, HEADING_SIZE * 0.5);
+        requests.push(obstacle(Point::new(at.x, at.y - HEADING_SIZE * 0.4), half_size));
     }
     let (middle, covered) = (scene.view.width * 0.5, scene.view.insets.top * 0.5);
     if covered > 0.0 {
-        requests.push(LabelRequest {
-            center: Point::new(middle, covered),
-            half_size: (middle, covered),
-            text: String::new(),
-            status_width: 0.0,
-        });
+        requests.push(obstacle(Point::new(middle, covered), (middle, covered)));
     }
     let avoided = if lines.len() <= MAX_AVOIDED_LINES { lines } else { &[] };
     for placed in place_labels(&requests, avoided, (scene.view.width, scene.view.height)) {
@@ -176,7 +161,7 @@ pub(super) fn draw_names(scene: &Scene, list: &mut DisplayList, lines: &[(Point,
         let is_client = scene.sprite(id).is_some_and(|sprite| sprite.family == Family::People);
         list.status_lines.push(StatusLine {
             node: id,
-            at: Point::new(placed.at.x, placed.at.y + live::STATUS_OFFSET),
+            at: Point::new(placed.at.x, placed.at.y + LINE_HEIGHT),
             anchor: placed.anchor,
             width: placed.status_width,
             is_name_complete: *placed.text == *node.name,

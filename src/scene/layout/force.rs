@@ -5,9 +5,9 @@
 //! It uses only `+ − × ÷` and square roots, from fixed initial positions, so the result is the same on every platform.
 
 use crate::model::World;
+use crate::scene::geometry::{Point, clamp, length};
 use crate::sim::NodeId;
 
-use super::super::display_list::{Point, clamp};
 use super::{Layout, PositionFn};
 
 /// The maximum number of nodes, because each iteration is quadratic. Larger worlds use a grid.
@@ -18,7 +18,6 @@ const LINK_LENGTH: f32 = 150.0;
 const MIN_DISTANCE: f32 = 96.0;
 /// The strength of the pull toward the center, which keeps disconnected components in view.
 const GRAVITY: f32 = 0.25;
-/// The target aspect ratio.
 const TARGET_ASPECT: f32 = 1.4;
 /// The minimum and maximum number of iterations. Larger graphs get fewer.
 const ITERATIONS: (usize, usize) = (40, 300);
@@ -126,10 +125,10 @@ fn simulate(node_count: usize, links: &[(usize, usize)]) -> Vec<Point> {
             forces[b] = forces[b].offset(dx, dy, -1.0);
         }
         let temperature = initial_temperature * (1.0 - step as f32 / iterations as f32) + 0.5;
-        for (at, forces) in positions.iter_mut().zip(&forces) {
-            let (dx, dy) = (forces.x - at.x * GRAVITY, forces.y - at.y * GRAVITY);
-            let length = super::super::display_list::length(dx, dy).max(1e-3);
-            *at = at.offset(dx / length, dy / length, length.min(temperature));
+        for (at, force) in positions.iter_mut().zip(&forces) {
+            let (dx, dy) = (force.x - at.x * GRAVITY, force.y - at.y * GRAVITY);
+            let magnitude = length(dx, dy).max(1e-3);
+            *at = at.offset(dx / magnitude, dy / magnitude, magnitude.min(temperature));
         }
     }
     widen(&mut positions);
@@ -158,9 +157,8 @@ fn apply_repulsion(positions: &[Point], forces: &mut [Point]) {
 /// Stretches the layout slightly toward the target aspect ratio, after transposing it if it is taller than wide.
 fn widen(positions: &mut [Point]) {
     let extent = |coordinate: fn(&Point) -> f32| {
-        let (low, height) =
-            positions.iter().map(coordinate).fold((f32::MAX, f32::MIN), |(l, h), v| (l.min(v), h.max(v)));
-        (height - low).max(1.0)
+        let (min, max) = positions.iter().map(coordinate).fold((f32::MAX, f32::MIN), |(l, h), v| (l.min(v), h.max(v)));
+        (max - min).max(1.0)
     };
     let (width, height) = (extent(|at| at.x), extent(|at| at.y));
     let transpose = height > width;

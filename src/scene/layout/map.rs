@@ -4,9 +4,9 @@
 use std::rc::Rc;
 
 use crate::model::World;
+use crate::scene::geometry::{Point, length};
 use crate::sim::{Micros, SortedMap};
 
-use super::super::display_list::{Point, length};
 use super::shapes::{point_on_circle, radius_for};
 use super::{Layout, Plan, PositionFn};
 
@@ -192,9 +192,9 @@ fn region_centers(regions: &[Region], plan: &Plan, world: &World, is_tall: bool)
 /// Projects longitude to the right and latitude upward. Regions without coordinates go below the others.
 fn project_coordinates(coordinates: &[Option<(f32, f32)>], regions: &[Region]) -> Vec<Point> {
     let extent = |coordinate: fn(&(f32, f32)) -> f32| {
-        let (low, height) =
+        let (min, max) =
             coordinates.iter().flatten().map(coordinate).fold((f32::MAX, f32::MIN), |(l, h), v| (l.min(v), h.max(v)));
-        (low, (height - low).max(1e-3))
+        (min, (max - min).max(1e-3))
     };
     let ((_, width), (south, height)) = (extent(|at| at.0), extent(|at| at.1));
     let total_width: f32 = regions.iter().map(|region| region.radius * 2.0 + REGION_GAP).sum();

@@ -1,8 +1,8 @@
 //! Ring and grid layouts.
 
+use crate::scene::geometry::Point;
 use crate::sim::SortedMap;
 
-use super::super::display_list::Point;
 use super::{Layout, PositionFn};
 
 /// The minimum distance between nodes on a circle.
@@ -21,7 +21,7 @@ pub(super) fn radius_for(nodes: usize) -> f32 {
     nodes as f32 * NODE_SPACING / (2.0 * std::f32::consts::PI)
 }
 
-/// Returns the point at the fraction `fraction` of a circle, clockwise from twelve o'clock.
+/// Returns the point at a fraction of a circle, clockwise from twelve o'clock.
 pub(super) fn point_on_circle(fraction: f32, radius: f32) -> Point {
     let angle = fraction * 2.0 * std::f32::consts::PI;
     Point::new(libm::sinf(angle) * radius, -libm::cosf(angle) * radius)

@@ -1,12 +1,12 @@
-//! Canvas geometry: the screen positions of nodes and the paths between them.
+//! The state that all layers of a frame share: the screen positions of nodes, their badges and the level of detail.
 
 use crate::model::state::{Badge, badge_of, ordinal};
 use crate::model::{Family, Glyph, World};
 use crate::sim::{NodeId, SortedMap, Status};
 
 use super::collapsed::CollapsedGroups;
-use super::display_list::{Point, bezier, length};
-use super::glyph::{edge_distance, glyph_for_kind, half_size, radius, scale_for_zoom};
+use super::geometry::{Path, Point, length};
+use super::glyph::{Sprite, edge_distance, glyph_for_kind, half_size, radius, scale_for_zoom};
 use super::layout::Layout;
 use super::view::View;
 
@@ -14,14 +14,6 @@ use super::view::View;
 pub(super) const MAX_DETAILED: usize = 300;
 /// Glyphs below this scale are drawn without details.
 const MIN_DETAILED_SCALE: f32 = 0.42;
-
-/// A node's screen position and appearance.
-#[derive(Clone, Copy, Debug)]
-pub(super) struct Sprite {
-    pub at: Point,
-    pub glyph: Glyph,
-    pub family: Family,
-}
 
 /// Fills `sprites`, indexed by node ID, for all current and removed nodes.
 pub(super) fn place_sprites(world: &World, view: &View, layout: &Layout, sprites: &mut Vec<Option<Sprite>>) {
@@ -50,47 +42,6 @@ pub(super) fn place_sprites(world: &World, view: &View, layout: &Layout, sprites
     }
 }
 
-/// A path from one node's outline to another's.
-#[derive(Clone, Copy, Debug)]
-pub(super) struct Path {
-    pub from: Point,
-    pub control: Point,
-    pub to: Point,
-    pub straight: bool,
-}
-
-impl Path {
-    /// Returns the point at `t` and the unit tangent there.
-    pub fn at(&self, t: f32) -> (Point, f32, f32) {
-        let (point, dx, dy) = if self.straight {
-            (self.from.mix(self.to, t), self.to.x - self.from.x, self.to.y - self.from.y)
-        } else {
-            let (early, late) = (self.from.mix(self.control, t), self.control.mix(self.to, t));
-            (bezier(self.from, self.control, self.to, t), late.x - early.x, late.y - early.y)
-        };
-        let distance = length(dx, dy);
-        if distance < 1e-6 { (point, 1.0, 0.0) } else { (point, dx / distance, dy / distance) }
-    }
-    /// Returns the approximate length.
-    pub fn length(&self) -> f32 {
-        if self.straight {
-            self.from.distance(self.to)
-        } else {
-            let middle = bezier(self.from, self.control, self.to, 0.5);
-            self.from.distance(middle) + middle.distance(self.to)
-        }
-    }
-    /// Splits the path into the parts before and after `t`.
-    pub fn split(&self, t: f32) -> (Path, Path) {
-        let (left, right) = (self.from.mix(self.control, t), self.control.mix(self.to, t));
-        let middle = left.mix(right, t);
-        (
-            Path { from: self.from, control: left, to: middle, straight: self.straight },
-            Path { from: middle, control: right, to: self.to, straight: self.straight },
-        )
-    }
-}
-
 /// The inputs for drawing one frame.
 pub(super) struct Scene<'a> {
     pub world: &'a World,
@@ -113,7 +64,7 @@ impl<'a> Scene<'a> {
         let mut scene =
             Scene { world, view, layout, sprites, scale, detailed: false, collapsed: None, badges: SortedMap::new() };
         let visible_count = sprites.iter().flatten().filter(|sprite| scene.is_visible(sprite.at, 0.0)).count();
-        scene.collapsed = CollapsedGroups::if_zoomed_out(&scene);
+        scene.collapsed = CollapsedGroups::if_zoomed_out(world, view, layout, sprites);
         scene.detailed = scale >= MIN_DETAILED_SCALE && visible_count <= MAX_DETAILED && scene.collapsed.is_none();
         if sprites.len() <= MAX_DETAILED || scene.detailed {
             let badges: Vec<_> = world.templates().iter().map(|template| badge_of(template.kind)).collect();
