@@ -66,15 +66,10 @@ impl Stat {
 pub struct Summary {
     /// The number of values.
     pub count: u64,
-    /// Their sum.
     pub sum: u64,
-    /// Their median.
     pub p50: u64,
-    /// Their 90th percentile.
     pub p90: u64,
-    /// Their 99th percentile.
     pub p99: u64,
-    /// Their maximum.
     pub max: u64,
 }
 
@@ -202,6 +197,15 @@ struct Series {
     total: Accumulator,
 }
 
+impl Series {
+    /// Returns all values of the run, including those in open windows.
+    fn overall(&self) -> Accumulator {
+        let mut total = self.total.clone();
+        self.resolutions.iter().for_each(|resolution| total.merge(&resolution.open));
+        total
+    }
+}
+
 /// The range of windows at one resolution level.
 #[derive(Clone, Copy, Default)]
 struct WindowRange {
@@ -224,7 +228,6 @@ pub struct Metrics {
     tracked: Rc<Vec<String>>,
     /// Tracks client operations to measure the staleness of reads.
     reads: StalenessTracker,
-    /// Whether recording is disabled.
     is_disabled: bool,
 }
 
@@ -280,6 +283,10 @@ impl Metrics {
             self.index_cache[slot] = index as u8;
         }
         self.series[index].resolutions[0].open.add(value, is_counter);
+    }
+
+    fn find(&self, name: &str) -> Option<&Series> {
+        self.series.iter().find(|series| series.name == name)
     }
 
     /// Returns the index of a metric's series, and appends the series if it is new.
@@ -361,9 +368,9 @@ impl Metrics {
     /// Adds the memory that a snapshot uses to `usage`.
     pub fn add_memory_usage(&self, usage: &mut MemoryUsage) {
         usage.add_exclusive(self.series.capacity() * size_of::<Series>());
-        let add_accumulator = |add_accumulator: &Accumulator, usage: &mut MemoryUsage| {
-            usage.add_exclusive(add_accumulator.compressed.size_in_bytes());
-            if let Some(histogram) = &add_accumulator.histogram {
+        let add_accumulator = |accumulator: &Accumulator, usage: &mut MemoryUsage| {
+            usage.add_exclusive(accumulator.compressed.size_in_bytes());
+            if let Some(histogram) = &accumulator.histogram {
                 let bytes = size_of::<Histogram<u32>>() + histogram.distinct_values() * size_of::<u32>();
                 usage.add_shared(Rc::as_ptr(histogram).addr(), bytes);
             }
@@ -410,7 +417,7 @@ impl Metrics {
         from: Time,
         until: Time,
     ) -> impl Iterator<Item = (Time, &Summary)> {
-        let series = self.series.iter().find(|series| series.name == name);
+        let series = self.find(name);
         let width = window_width(level);
         // Find the first retained window that starts at or after `from`.
         let first = self.levels[level].first;
@@ -435,26 +442,21 @@ impl Metrics {
 
     /// Returns a metric's statistics over the whole run.
     pub fn total(&self, name: &str) -> Option<Summary> {
-        let series = self.series.iter().find(|series| series.name == name)?;
-        let mut total = series.total.clone();
-        series.resolutions.iter().for_each(|resolution| total.merge(&resolution.open));
-        Some(total.summary())
+        Some(self.find(name)?.overall().summary())
     }
 
     /// Returns a metric's distribution over the whole run, as ascending values (to two significant digits) with their
     /// counts. It is empty for a counter.
     #[inline(never)]
     pub fn values(&self, name: &str) -> Vec<(u64, u32)> {
-        let Some(series) = self.series.iter().find(|series| series.name == name) else { return Vec::new() };
-        let mut total = series.total.clone();
-        series.resolutions.iter().for_each(|resolution| total.merge(&resolution.open));
-        total.distribution().map_or_else(Vec::new, |distribution| distribution.to_vec())
+        let Some(series) = self.find(name) else { return Vec::new() };
+        series.overall().distribution().map_or_else(Vec::new, |distribution| distribution.to_vec())
     }
 
-    /// Returns a moving percentile over `group_size` windows, with the start of each last window. Covers the windows that
-    /// start at or after `from` and whose distributions are kept ([`Metrics::spread`]).
+    /// Returns a moving percentile over `group_size` windows, with the start of each last window. Covers the windows
+    /// that start at or after `from` and whose distributions are kept ([`Metrics::track_percentiles`]).
     pub fn quantiles(&self, name: &str, q: f64, group_size: usize, from: Time) -> Vec<(Time, Option<u64>)> {
-        let series = self.series.iter().find(|series| series.name == name);
+        let series = self.find(name);
         let distributions: Vec<_> = series.into_iter().flat_map(|series| series.distributions.iter(0)).collect();
         let first = self.levels[0].current - distributions.len() as u64;
         let start = |index: usize| Time((first + index as u64) * WINDOW.0);
@@ -466,8 +468,8 @@ impl Metrics {
         quantiles.collect()
     }
 
-    /// Returns a statistic over the last finished windows that fit into `duration`, but at least one. A percentile covers
-    /// at most [`MAX_PERCENTILE_WINDOW`], and requires a call of [`Metrics::spread`] at the start of the run.
+    /// Returns a statistic over the last finished windows that fit into `duration`, but at least one. A percentile
+    /// covers at most [`MAX_PERCENTILE_WINDOW`], and requires [`Metrics::track_percentiles`] at the start of the run.
     pub fn recent(&self, name: &str, stat: Stat, duration: Micros) -> Option<f64> {
         let WindowRange { current, first } = self.levels[0];
         // A metric that was never recorded has a rate of zero.
@@ -479,7 +481,7 @@ impl Metrics {
             sum.max = sum.max.max(summary.max);
         }
         let Some(q) = stat.quantile() else { return sum.stat(stat, Micros(WINDOW.0 * windows)) };
-        let distributions = &self.series.iter().find(|series| series.name == name)?.distributions;
+        let distributions = &self.find(name)?.distributions;
         let last = distributions.iter(distributions.len().saturating_sub(windows as usize));
         let distributions: Vec<&[(u64, u32)]> = last.flatten().map(|distribution| &**distribution).collect();
         (!distributions.is_empty()).then(|| quantile(&distributions, q) as f64)

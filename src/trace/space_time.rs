@@ -25,7 +25,7 @@ pub struct Arrow {
     pub end: Delivery,
 }
 
-/// The fate of a message.
+/// The outcome of sending a message.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Delivery {
     /// It arrived: the record, and when.

@@ -120,7 +120,7 @@ impl TimeCategory {
 /// A segment of a critical path. Each leg starts where the previous one ends.
 #[derive(Clone, Debug, PartialEq)]
 pub struct Leg {
-    /// What the time was spent on.
+    /// The category of the time.
     pub spent: TimeCategory,
     /// The node, which is the destination for a message in flight.
     pub node: NodeId,
@@ -144,7 +144,6 @@ const NO_SPAN: u32 = u32::MAX;
 struct SpanBuilder<'a> {
     graph: &'a CausalGraph<'a>,
     spans: Vec<Span>,
-    /// The span of each record.
     span_by_record: Vec<u32>,
 }
 

@@ -134,13 +134,13 @@ fn layout_plot(input: &ChartInput, index: usize) -> Plot {
     let columns =
         (1..=count).fold(1, |best, columns| if fit_score(columns) > fit_score(best) { columns } else { best });
     let rows = count.div_ceil(columns);
-    let (cell_width, high) = (width / columns as f32, height / rows as f32);
-    let (x, y) = ((index % columns) as f32 * cell_width, (index / columns) as f32 * high);
+    let (cell_width, cell_height) = (width / columns as f32, height / rows as f32);
+    let (x, y) = ((index % columns) as f32 * cell_width, (index / columns) as f32 * cell_height);
     let min = Point::new(x + MARGIN_LEFT, y + MARGIN_TOP);
-    let high = Point::new((x + cell_width - GAP).max(min.x + 1.0), (y + high - MARGIN_BOTTOM).max(min.y + 1.0));
+    let max = Point::new((x + cell_width - GAP).max(min.x + 1.0), (y + cell_height - MARGIN_BOTTOM).max(min.y + 1.0));
     let chart = &input.charts[index];
     let (from, until) = chart.span;
-    let axis = Axis { left: min.x, right: high.x, from, until, ranks: None };
+    let axis = Axis { left: min.x, right: max.x, from, until, ranks: None };
     let max_value = match &chart.spread {
         Some(histogram) => histogram.bins.iter().map(|bin| bin.2 as f64).fold(0.0, f64::max),
         None => chart
@@ -151,7 +151,7 @@ fn layout_plot(input: &ChartInput, index: usize) -> Plot {
             .filter_map(|point| point.1)
             .fold(0.0, f64::max),
     };
-    Plot { axis: chart.spread.is_none().then_some(axis), low: min, high, top: nice_top(max_value) }
+    Plot { axis: chart.spread.is_none().then_some(axis), low: min, high: max, top: nice_top(max_value) }
 }
 
 /// Rounds up to 1, 2 or 5 times a power of ten, at least 0.001, so that the scale rarely changes.
@@ -177,11 +177,11 @@ struct ChartPainter<'a> {
 impl ChartPainter<'_> {
     /// Draws the horizontal grid lines and their value labels.
     fn draw_grid(&self, layer: &mut Layer) {
-        let Plot { low: min, high, top, .. } = *self.plot;
-        let fractions: &[f64] = if high.y - min.y >= 48.0 { &[0.0, 0.5, 1.0] } else { &[0.0, 1.0] };
+        let Plot { low: min, high: max, top, .. } = *self.plot;
+        let fractions: &[f64] = if max.y - min.y >= 48.0 { &[0.0, 0.5, 1.0] } else { &[0.0, 1.0] };
         for fraction in fractions {
             let y = self.plot.y(fraction * top);
-            layer.line(Point::new(min.x, y), Point::new(high.x, y), Pen::new(ColorRole::Faint, 1.0));
+            layer.line(Point::new(min.x, y), Point::new(max.x, y), Pen::new(ColorRole::Faint, 1.0));
             let unit = if self.chart.spread.is_some() { "" } else { self.chart.unit };
             let (value, unit) = to_display_unit(fraction * top, unit);
             let label = plain_text(
@@ -202,18 +202,18 @@ impl ChartPainter<'_> {
 
     fn draw_time_series(&self, list: &mut DisplayList) {
         let Some(axis) = &self.plot.axis else { return };
-        let (min, high) = (self.plot.low, self.plot.high);
+        let (min, max) = (self.plot.low, self.plot.high);
         self.draw_grid(&mut list.live);
         for at in axis.ticks() {
             let x = axis.x(at);
-            list.live.line(Point::new(x, min.y), Point::new(x, high.y), Pen::new(ColorRole::Faint, 1.0));
-            let label = plain_text(Point::new(x, high.y + 13.0), format_tick(at), 9.5, ColorRole::Muted);
+            list.live.line(Point::new(x, min.y), Point::new(x, max.y), Pen::new(ColorRole::Faint, 1.0));
+            let label = plain_text(Point::new(x, max.y + 13.0), format_tick(at), 9.5, ColorRole::Muted);
             list.live.texts.push(Text { anchor: Anchor::Middle, ..label });
         }
         for at in self.chart.faults.iter().filter(|at| **at >= axis.from && **at <= axis.until) {
             let x = axis.x(*at);
             let pen = Pen::new(ColorRole::Warn, 1.25).dash(Dash::Dashed);
-            list.live.line(Point::new(x, min.y), Point::new(x, high.y), pen);
+            list.live.line(Point::new(x, min.y), Point::new(x, max.y), pen);
         }
         for line in &self.chart.pinned {
             let index = self.chart.lines.iter().position(|other| other.name == line.name);
@@ -225,7 +225,7 @@ impl ChartPainter<'_> {
             self.draw_line(line, Pen::new(color, 1.75), dash, axis, &mut list.live);
         }
         if self.chart.lines.iter().all(|line| line.points.iter().all(|point| point.1.is_none())) {
-            let at = min.mix(high, 0.5);
+            let at = min.mix(max, 0.5);
             let label = plain_text(at, "no data yet".to_owned(), 11.0, ColorRole::Muted);
             list.live.texts.push(Text { anchor: Anchor::Middle, halo: true, ..label });
         }
@@ -315,11 +315,11 @@ impl ChartPainter<'_> {
 
     /// Draws cursors at the current time and the hovered time.
     fn draw_cursors(&self, axis: &Axis, layer: &mut Layer) {
-        let (min, high) = (self.plot.low, self.plot.high);
+        let (min, max) = (self.plot.low, self.plot.high);
         let mut draw_cursor = |at: Time, pen: Pen| {
             let x = axis.x(at);
             if x >= axis.left && x <= axis.right {
-                layer.line(Point::new(x, min.y), Point::new(x, high.y), pen);
+                layer.line(Point::new(x, min.y), Point::new(x, max.y), pen);
             }
         };
         draw_cursor(self.input.now, Pen::new(ColorRole::Text, 1.0));
@@ -334,25 +334,25 @@ impl ChartPainter<'_> {
         let label = format!("{} s", format_time(at));
         let half = text_width(&label, 10.0) * 0.5 + 4.0;
         let x = clamp(axis.x(at), axis.left + half, (axis.right - half).max(axis.left + half));
-        layer.rect(Point::new(x - half, high.y + 3.0), (half * 2.0, 14.0), 3.0, Some(ColorRole::Panel), None);
-        let label = plain_text(Point::new(x, high.y + 13.5), label, 10.0, ColorRole::Focus);
+        layer.rect(Point::new(x - half, max.y + 3.0), (half * 2.0, 14.0), 3.0, Some(ColorRole::Panel), None);
+        let label = plain_text(Point::new(x, max.y + 13.5), label, 10.0, ColorRole::Focus);
         layer.texts.push(Text { anchor: Anchor::Middle, weight: 600, ..label });
     }
 
     /// Draws a histogram with a logarithmic x axis.
     fn draw_histogram(&self, histogram: &Histogram, list: &mut DisplayList) {
-        let (min, high) = (self.plot.low, self.plot.high);
+        let (min, max) = (self.plot.low, self.plot.high);
         self.draw_grid(&mut list.live);
-        self.draw_title(high.x - min.x, &mut list.live);
+        self.draw_title(max.x - min.x, &mut list.live);
         let (Some(first), Some(last)) = (histogram.bins.first(), histogram.bins.last()) else { return };
         let log = |value: f64| libm::log10(value.max(1e-9));
         let (from, decades) = (log(first.0), (log(last.1) - log(first.0)).max(1e-9));
-        let x = |value: f64| min.x + clamp(((log(value) - from) / decades) as f32, 0.0, 1.0) * (high.x - min.x);
+        let x = |value: f64| min.x + clamp(((log(value) - from) / decades) as f32, 0.0, 1.0) * (max.x - min.x);
         let layer = &mut list.live;
         for (from, to, count) in histogram.bins.iter().filter(|bin| bin.2 > 0) {
-            let (left, y) = (x(*from) + 0.5, self.plot.y(*count as f64).min(high.y - 1.0));
+            let (left, y) = (x(*from) + 0.5, self.plot.y(*count as f64).min(max.y - 1.0));
             let color = ColorRole::Family(Family::Edge);
-            let size = ((x(*to) - left - 0.5).max(1.0), high.y - y);
+            let size = ((x(*to) - left - 0.5).max(1.0), max.y - y);
             layer.rect(
                 Point::new(left, y),
                 size,
@@ -370,11 +370,11 @@ impl ChartPainter<'_> {
                     last_label_x = x(value);
                     let (value, unit) = to_display_unit(value, self.chart.unit);
                     let label = format!("{}{unit}", format_axis_value(value));
-                    let label = plain_text(Point::new(last_label_x, high.y + 13.0), label, 9.5, ColorRole::Muted);
+                    let label = plain_text(Point::new(last_label_x, max.y + 13.0), label, 9.5, ColorRole::Muted);
                     layer.texts.push(Text { anchor: Anchor::Middle, ..label });
                     layer.line(
-                        Point::new(last_label_x, high.y),
-                        Point::new(last_label_x, high.y + 3.0),
+                        Point::new(last_label_x, max.y),
+                        Point::new(last_label_x, max.y + 3.0),
                         Pen::new(ColorRole::Line, 1.0),
                     );
                 }
@@ -384,14 +384,14 @@ impl ChartPainter<'_> {
         for (index, (name, value)) in histogram.marks.iter().enumerate() {
             let at = x(*value);
             let pen = Pen::new(ColorRole::Text, 1.25).dash(LINE_DASHES[index % LINE_DASHES.len()]);
-            list.over.line(Point::new(at, min.y), Point::new(at, high.y), pen);
+            list.over.line(Point::new(at, min.y), Point::new(at, max.y), pen);
             let label = tr!("{name} {}", format_with_unit(*value, self.chart.unit));
             // Stagger the labels vertically so that they do not overlap.
             let y = min.y + 9.0 + index as f32 * 12.0;
-            if y > high.y - 2.0 {
+            if y > max.y - 2.0 {
                 continue;
             }
-            let fits_right = at + 6.0 + text_width(&label, 10.0) < high.x;
+            let fits_right = at + 6.0 + text_width(&label, 10.0) < max.x;
             let label =
                 plain_text(Point::new(if fits_right { at + 4.0 } else { at - 4.0 }, y), label, 10.0, ColorRole::Text);
             list.over.texts.push(Text {

@@ -60,7 +60,6 @@ pub struct Row {
 /// A segment of the critical path.
 #[derive(Clone, Debug, PartialEq)]
 pub struct PathSegment {
-    /// What the time was spent on.
     pub leg: Leg,
     /// The index of the span that the segment belongs to.
     pub span: u32,
@@ -145,8 +144,8 @@ pub fn sort_for_list(requests: &[Request], slowest: bool, until: Time, now: Time
 /// follow in send order.
 pub fn rows(spans: &[Span], root: u32, path: &[PathSegment]) -> Vec<Row> {
     let is_off_path = |index: u32| !path.iter().any(|segment| segment.span == index);
-    let children = |index: u32| Some((spans[index as usize].parent?, is_off_path(index), index));
-    let mut children: Vec<(u32, bool, u32)> = trace_spans(spans, root).into_iter().filter_map(children).collect();
+    let child_entry = |index: u32| Some((spans[index as usize].parent?, is_off_path(index), index));
+    let mut children: Vec<(u32, bool, u32)> = trace_spans(spans, root).into_iter().filter_map(child_entry).collect();
     children.sort_unstable();
     let mut rows = Vec::new();
     // A stack of the rows still to visit.

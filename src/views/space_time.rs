@@ -1,12 +1,10 @@
 //! The space–time diagram (Lamport 1978). Time runs to the right, each node has a lifeline, and each message is an
 //! arrow between lifelines. Selecting a message highlights its causal past and future.
 
-mod annotations;
-
-use crate::model::{Family, MessageRole, Record, RecordKind, World};
+use crate::model::{Family, MessageRole, Record, RecordKind, Violation, World};
 use crate::scene::{
     Anchor, ColorRole, Dash, DisplayList, Hit, HitArea, Layer, Pen, Point, Target, abbreviate, clamp, draw_glyph,
-    glyph_for_kind, node_label, note,
+    glyph_for_kind, node_label, note, shorten, text_width,
 };
 use crate::sim::{Micros, NodeId, Payload, RecordId, Time, format_time};
 use crate::trace::causal_graph::CausalGraph;
@@ -15,8 +13,6 @@ use crate::trace::{Log, describe_record, is_routine};
 
 use super::causality::{CausalRelation, causal_relations};
 use super::{Axis, small_text};
-
-pub(crate) use annotations::Annotations;
 
 /// The maximum number of records that are drawn. The latest ones are kept.
 pub const MAX_RECORDS: usize = 6_000;
@@ -54,6 +50,11 @@ const MAX_OPAQUE_DENSITY: f32 = 0.6;
 const MIN_OPACITY: f32 = 0.28;
 /// The opacity of events that are concurrent with the selected message.
 const CONCURRENT_ALPHA: u8 = 46;
+const ANNOTATION_SIZE: f32 = 11.0;
+/// The distance between lifelines below which descriptions would overlap the next lifeline, in pixels.
+const MIN_DESCRIBED_PITCH: f32 = 24.0;
+/// The width below which a description is left out rather than cut, in pixels.
+const MIN_DESCRIPTION_WIDTH: f32 = 36.0;
 
 /// The view settings of the diagram.
 #[derive(Clone, Debug, Default, PartialEq)]
@@ -104,6 +105,14 @@ impl SpaceTimeInput<'_> {
         let requested = self.look.span.map_or(default.min(SPAN_LIMITS.1), |span| span.0 as f64);
         Micros(requested.max(SPAN_LIMITS.0) as u64)
     }
+}
+
+/// What to draw on top of the messages.
+#[derive(Clone, Copy, Default)]
+pub(crate) struct Annotations<'a> {
+    pub violations: &'a [Violation],
+    /// Whether to print each event's description. Recordings have little else to show.
+    pub descriptions: bool,
 }
 
 /// A diagram that is being drawn.
@@ -305,9 +314,9 @@ impl Diagram<'_> {
         let now = self.input.world.now();
         for node in &self.rows {
             let Some(y) = self.y(*node) else { continue };
-            let is_selected = [self.input.selected, self.input.hovered].contains(&Some(Target::Node(*node)));
+            let is_focused = [self.input.selected, self.input.hovered].contains(&Some(Target::Node(*node)));
             let pen =
-                if is_selected { Pen::new(ColorRole::Focus, 2.0) } else { Pen::new(ColorRole::Line, 1.0).alpha(140) };
+                if is_focused { Pen::new(ColorRole::Focus, 2.0) } else { Pen::new(ColorRole::Line, 1.0).alpha(140) };
             let down = lifelines.iter().find(|line| line.node == *node).map_or(&[][..], |line| &line.down);
             let mut at = self.axis.from;
             for (from, until) in down.iter().filter(|(_, until)| *until >= self.axis.from) {
@@ -350,20 +359,20 @@ impl Diagram<'_> {
         if target.x < self.axis.left || start.x > self.axis.right {
             return;
         }
-        let is_selected = [self.input.selected, self.input.hovered].contains(&Some(Target::Flight(arrow.record)));
+        let is_focused = [self.input.selected, self.input.hovered].contains(&Some(Target::Flight(arrow.record)));
         let is_heartbeat = message.form() == MessageRole::Beat;
         let color = ColorRole::Family(message.family());
         let alpha = self.alpha(arrow.record);
-        let alpha = if is_heartbeat && !is_selected { alpha / 2 } else { alpha };
+        let alpha = if is_heartbeat && !is_focused { alpha / 2 } else { alpha };
         let alpha = if alpha == 255 { (255.0 * self.message_opacity) as u8 } else { alpha };
-        let pen = match is_selected {
+        let pen = match is_focused {
             true => Pen::new(ColorRole::Focus, 3.0),
             false if self.relation(arrow.record) == CausalRelation::Chain => Pen::new(color, 2.6),
             false => Pen::new(color, if is_heartbeat { 1.0 } else { 1.4 }).alpha(alpha),
         };
-        if let Some((_, target)) = self.input.look.dragged.filter(|(record, _)| *record == arrow.record) {
+        if let Some((_, new_due)) = self.input.look.dragged.filter(|(record, _)| *record == arrow.record) {
             let pen = Pen::new(ColorRole::Warn, 2.0).dash(Dash::Dashed);
-            self.draw_clipped_line(&mut list.over, start, Point::new(self.axis.x(target), to), pen);
+            self.draw_clipped_line(&mut list.over, start, Point::new(self.axis.x(new_due), to), pen);
         }
         let is_lost = matches!(arrow.end, Delivery::Lost(..));
         self.draw_clipped_line(&mut list.live, start, tip, if is_lost { pen.dash(Dash::Dashed) } else { pen });
@@ -392,11 +401,11 @@ impl Diagram<'_> {
     }
 
     /// Draws an arrowhead: filled for a request and hollow for a reply, like the dots on the canvas.
-    fn draw_arrowhead(&self, layer: &mut Layer, from: Point, tip: Point, form: MessageRole, pen: Pen) {
-        if tip.x < self.axis.left + ARROWHEAD_LENGTH || tip.x > self.axis.right || form == MessageRole::Beat {
+    fn draw_arrowhead(&self, layer: &mut Layer, from: Point, tip: Point, role: MessageRole, pen: Pen) {
+        if tip.x < self.axis.left + ARROWHEAD_LENGTH || tip.x > self.axis.right || role == MessageRole::Beat {
             return;
         }
-        let fill = if form == MessageRole::Request { pen.ink } else { ColorRole::Paper };
+        let fill = if role == MessageRole::Request { pen.ink } else { ColorRole::Paper };
         // Fills cannot be translucent, so faded arrows have no head.
         if pen.alpha < 255 {
             return;
@@ -481,6 +490,61 @@ impl Diagram<'_> {
             }
         }
         hovered
+    }
+
+    /// Prints notes and calls above their lifeline and responses below it, each as wide as the next one allows.
+    fn draw_descriptions(&self, layer: &mut Layer) {
+        if self.pitch < MIN_DESCRIBED_PITCH {
+            return;
+        }
+        // For each lifeline and side, where the following description starts.
+        let mut limits = vec![[self.input.size.0; 2]; self.rows.len()];
+        for record in self.graph.records().iter().rev() {
+            let (text, below) = match &record.what {
+                RecordKind::Note(text) => (text.to_string(), false),
+                RecordKind::Sent { message, .. } if message.form() == MessageRole::Request => {
+                    (message.summary(), false)
+                }
+                RecordKind::Arrived { message, .. }
+                    if matches!(message.form(), MessageRole::Accept | MessageRole::Refuse) =>
+                {
+                    let outcome = if message.form() == MessageRole::Accept { "ok" } else { "fail" };
+                    (tr!("{outcome} {}", message.summary()), true)
+                }
+                _ => continue,
+            };
+            let x = self.axis.x(record.at);
+            let row = self.rows.iter().position(|row| *row == record.node);
+            let (Some(row), Some(y), true) = (row, self.y(record.node), x >= self.axis.left) else { continue };
+            let max_width = std::mem::replace(&mut limits[row][usize::from(below)], x) - x - 6.0;
+            let text = self.input.world.expand_names(text.trim_end());
+            if max_width >= MIN_DESCRIPTION_WIDTH.min(text_width(&text, ANNOTATION_SIZE)) {
+                let at = Point::new(x + 2.0, if below { y + 15.0 } else { y - 8.0 });
+                let mut label =
+                    small_text(at, shorten(&text, ANNOTATION_SIZE, max_width), ColorRole::Text, Anchor::Start);
+                (label.size, label.halo) = (ANNOTATION_SIZE, true);
+                layer.texts.push(label);
+            }
+        }
+    }
+
+    /// Rings each violation on its node's lifeline.
+    fn draw_violations(&self, violations: &[Violation], layer: &mut Layer) {
+        let mut last_label = f32::MIN;
+        for violation in violations {
+            let x = self.axis.x(violation.at);
+            let Some(y) = self.y(violation.node).filter(|_| (self.axis.left..=self.axis.right).contains(&x)) else {
+                continue;
+            };
+            layer.circle(Point::new(x, y), 8.0, None, Some(Pen::new(ColorRole::Warn, 2.5)));
+            if x - last_label > text_width("violation", ANNOTATION_SIZE) {
+                let mut label =
+                    small_text(Point::new(x + 12.0, y + 4.0), "violation".to_owned(), ColorRole::Warn, Anchor::Start);
+                (label.size, label.weight, label.halo) = (ANNOTATION_SIZE, 600, true);
+                layer.texts.push(label);
+                last_label = x;
+            }
+        }
     }
 
     /// Draws the name and glyph of each lifeline.

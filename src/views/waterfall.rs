@@ -1,9 +1,8 @@
 //! The trace waterfall of one request, next to a list of requests. Each message has a row below the message that caused
 //! it, split into network, queue, service and disk time. The critical path is highlighted.
 
-mod bars;
-
-use crate::model::{Family, Record, World};
+use crate::model::names::Vocabulary;
+use crate::model::{Family, Glyph, MessageRole, Record, World};
 use crate::scene::{
     Anchor, ColorRole, Dash, DisplayList, Hit, HitArea, Layer, Pen, Point, Target, Text, clamp, draw_glyph,
     glyph_for_kind, note, shorten, text_width,
@@ -16,13 +15,11 @@ use crate::trace::spans::{Span, spans};
 use super::requests::{PathSegment, Request, Row, path, requests, rows, sort_for_list, time_by_category};
 use super::{Axis, plain_text};
 
-use bars::{draw_box, draw_hatched_box};
-
 /// The maximum number of records that are traced: the latest, or those around the selection.
 pub const MAX_TRACED_RECORDS: usize = 6_000;
 /// The number of traced records that precede a selection that is not among the latest.
 const CONTEXT_RECORDS: u64 = 2_000;
-/// The row height, in pixels.
+/// The height of a row, in pixels.
 pub const ROW_HEIGHT: f32 = 16.0;
 /// The height of the header: the summary line and the time labels.
 const HEADER_HEIGHT: f32 = 37.0;
@@ -38,6 +35,12 @@ const NARROW_WIDTH: f32 = 430.0;
 const AXIS_MARGIN: f64 = 0.03;
 /// The minimum visible time span, in microseconds.
 const MIN_SPAN: u64 = 200;
+/// Half the height of a bar, in pixels.
+const BAR_HALF_HEIGHT: f32 = 4.5;
+/// The indentation per level in pixels, and the maximum number of levels.
+const INDENT: (f32, u16) = (7.0, 9);
+/// The spacing of hatch lines, in pixels.
+const HATCH_SPACING: f32 = 4.0;
 
 /// The view settings of the trace.
 #[derive(Clone, Debug, Default, PartialEq)]
@@ -104,7 +107,7 @@ pub fn build(input: &TraceInput, list: &mut DisplayList) -> TraceGeometry {
     let shown_request = request_to_show(input, &spans, &requests);
     let path = shown_request.as_ref().map_or_else(Vec::new, |request| path(&graph, &spans, request));
     let waterfall = Waterfall::new(input, &spans, shown_request, &path);
-    let start = waterfall.request.as_ref().map_or(input.until, |shown_request| shown_request.begun);
+    let start = waterfall.request.as_ref().map_or(input.until, |shown| shown.begun);
     let listed = sort_for_list(&requests, input.look.slowest, input.until.max(start), input.world.now());
     waterfall.draw_request_list(&listed, list);
     if let Some(request) = waterfall.request.clone() {
@@ -194,9 +197,8 @@ struct Waterfall<'a> {
     spans: &'a [Span],
     request: Option<Request>,
     axis: Axis,
-    /// The right edge of the request list.
     list_width: f32,
-    /// All rows of the request, of which `fit` are visible from `first` on.
+    /// All rows of the request, of which `row_capacity` are visible from `first_row` on.
     rows: Vec<Row>,
     first_row: usize,
     row_capacity: usize,
@@ -262,7 +264,7 @@ impl<'a> Waterfall<'a> {
         HEADER_HEIGHT + self.rows.len().saturating_sub(self.first_row).min(self.row_capacity) as f32 * ROW_HEIGHT
     }
 
-    fn node_glyph(&self, node: NodeId) -> (crate::model::Glyph, Family) {
+    fn node_glyph(&self, node: NodeId) -> (Glyph, Family) {
         glyph_for_kind(self.input.world.node(node).map_or("", |node| node.kind))
     }
 
@@ -271,7 +273,6 @@ impl<'a> Waterfall<'a> {
         clamp(self.axis.x(at), self.axis.left, self.axis.right)
     }
 
-    /// Draws the request list.
     fn draw_request_list(&self, listed: &[&Request], list: &mut DisplayList) {
         if self.list_width <= 0.0 {
             return;
@@ -293,7 +294,7 @@ impl<'a> Waterfall<'a> {
         for (row, request) in listed.iter().skip(skip).take(capacity).enumerate() {
             let y = 24.0 + (row as f32 + 0.5) * ROW_HEIGHT;
             let root = &self.spans[request.root as usize];
-            let is_selected = self.request.as_ref().is_some_and(|shown_request| shown_request.root == request.root);
+            let is_selected = self.request.as_ref().is_some_and(|shown| shown.root == request.root);
             let is_hovered = self.input.hovered == Some(Target::Flight(request.first));
             if is_selected || is_hovered {
                 let pen = is_hovered.then(|| Pen::new(ColorRole::Focus, 1.0));
@@ -391,8 +392,192 @@ impl<'a> Waterfall<'a> {
         // The width table is for regular weight, and bold text is wider.
         let title_width = text_width(&title, 12.5) * 1.08 + 12.0;
         layer.texts.push(Text { weight: 600, ..plain_text(at, title, 12.5, ColorRole::Text) });
-        let fits_right = Point::new(at.x + title_width, at.y);
-        layer.texts.push(plain_text(fits_right, shorten(&rest, 11.5, max_width - title_width), 11.5, ColorRole::Muted));
+        let rest_at = Point::new(at.x + title_width, at.y);
+        layer.texts.push(plain_text(rest_at, shorten(&rest, 11.5, max_width - title_width), 11.5, ColorRole::Muted));
+    }
+
+    fn draw_rows(&self, list: &mut DisplayList) {
+        for (index, row) in self.visible_rows() {
+            let span = &self.spans[row.span as usize];
+            let y = self.y(index);
+            let target = Target::Flight(span.record);
+            let (selected, hovered) =
+                (self.input.selected == Some(target), self.input.hovered == Some(target) && !span.is_root());
+            if selected || hovered {
+                let pen = Pen::new(ColorRole::Focus, if selected { 1.5 } else { 1.0 });
+                let width = self.input.size.0 - self.list_width - 8.0;
+                let at = Point::new(self.list_width + 4.0, y - ROW_HEIGHT * 0.5);
+                list.live.rect(at, (width, ROW_HEIGHT), 4.0, Some(ColorRole::Faint), Some(pen));
+            }
+            self.draw_label(row, span, y, selected, &mut list.live);
+            match span.is_root() {
+                true => self.draw_root_span(span, y, &mut list.live),
+                false => self.draw_message_span(span, y, &mut list.live),
+            }
+            if !span.is_root() {
+                add_row_hit_area(&mut list.hits, span.record, y, (self.list_width + 6.0, self.axis.right));
+            }
+        }
+        if let Some(hint) = self.scroll_hint() {
+            let at = Point::new(self.axis.right, self.input.size.1 - 6.0);
+            list.live.texts.push(Text {
+                anchor: Anchor::End,
+                halo: true,
+                ..plain_text(at, hint, 10.0, ColorRole::Muted)
+            });
+        }
+    }
+
+    /// Returns a note on the rows that are scrolled out of view, if there are any.
+    fn scroll_hint(&self) -> Option<String> {
+        let below = self.rows.len().saturating_sub(self.first_row + self.row_capacity);
+        match (self.first_row, below) {
+            (0, 0) => None,
+            (0, below) => Some(tr!("{below} rows below")),
+            (above, 0) => Some(tr!("{above} rows above")),
+            (above, below) => Some(tr!("{above} rows above, {below} below")),
+        }
+    }
+
+    /// Draws a span's label: the receiver's glyph, the message name and the receiver's name.
+    fn draw_label(&self, row: Row, span: &Span, y: f32, bold: bool, layer: &mut Layer) {
+        let x = self.list_width + 15.0 + f32::from(row.depth.min(INDENT.1)) * INDENT.0;
+        let (glyph, family) = self.node_glyph(span.node);
+        let pen = Pen::new(ColorRole::Family(family), 1.2);
+        draw_glyph(layer, glyph, Point::new(x, y), 0.17, 0.0, Some(ColorRole::FamilyFill(family)), Some(pen));
+        let name = self.input.world.name(span.node);
+        let name = if span.is_root() { tr!("{} {name}", span.name) } else { format!("{} → {name}", span.name) };
+        let name = shorten(&name, 11.0, self.axis.left - x - 16.0);
+        let mut name = plain_text(Point::new(x + 9.0, y + 3.5), name, 11.0, ColorRole::FamilyText(family));
+        name.weight = if bold { 600 } else { 400 };
+        layer.texts.push(name);
+    }
+
+    /// Draws the root span, whose only own time is its disk wait, with a dotted line up to the response.
+    fn draw_root_span(&self, span: &Span, y: f32, layer: &mut Layer) {
+        let color = ColorRole::Family(self.node_glyph(span.node).1);
+        let x = self.axis.x(span.sent);
+        if let Some(answered) = self.request.as_ref().and_then(|request| request.answered) {
+            let tip = Point::new(self.x(answered), y);
+            layer.line(Point::new(self.x(span.sent), y), tip, Pen::new(color, 1.25).dash(Dash::Dotted));
+            if tip.x < self.axis.right {
+                layer.circle(tip, 3.0, Some(ColorRole::Paper), Some(Pen::new(color, 1.4)));
+                let fits_right = tip.x + 64.0 < self.input.size.0;
+                let x = if fits_right { tip.x + 7.0 } else { tip.x - 7.0 };
+                let label = plain_text(Point::new(x, y + 3.5), "response".to_owned(), 10.0, ColorRole::Muted);
+                layer.texts.push(Text {
+                    anchor: if fits_right { Anchor::Start } else { Anchor::End },
+                    halo: true,
+                    ..label
+                });
+            }
+        }
+        if x >= self.axis.left && x <= self.axis.right {
+            layer.line(Point::new(x, y - BAR_HALF_HEIGHT), Point::new(x, y + BAR_HALF_HEIGHT), Pen::new(color, 2.0));
+        }
+        let end = (span.sent + span.stored).min(span.end);
+        draw_hatched_box(layer, color, (self.x(span.sent), self.x(end)), y);
+    }
+
+    /// Draws a message: a line for network time, a hollow box for queueing, a filled box for service and a hatched box
+    /// for disk time.
+    fn draw_message_span(&self, span: &Span, y: f32, layer: &mut Layer) {
+        let (_, family) = self.node_glyph(span.node);
+        let color = ColorRole::Family(family);
+        let start_x = self.x(span.sent);
+        let is_on_axis = |x: f32| x > self.axis.left && x < self.axis.right;
+        let now = self.input.world.now();
+        let Some(arrived) = span.arrived else {
+            let end = self.x(if span.lost.is_some() { span.end } else { now });
+            let dash = if span.lost.is_some() { Dash::Dashed } else { Dash::Dotted };
+            let (from, to) = (Point::new(start_x, y), Point::new(end.max(start_x + 1.0), y));
+            layer.line(from, to, Pen::new(color, 1.6).dash(dash));
+            match span.lost {
+                Some(reason) => self.draw_loss(to, reason.label(), layer),
+                None if is_on_axis(to.x) => layer.circle(to, 2.6, Some(ColorRole::Paper), Some(Pen::new(color, 1.4))),
+                None => {}
+            }
+            return;
+        };
+        let tip = Point::new(self.x(arrived), y);
+        layer.line(Point::new(start_x, y), tip, Pen::new(color, 1.6));
+        if is_on_axis(tip.x) {
+            // Filled for a request and hollow for a reply, like the dots on the canvas.
+            let fill = if span.form == Some(MessageRole::Request) { color } else { ColorRole::Paper };
+            layer.circle(tip, 2.6, Some(fill), Some(Pen::new(color, 1.3)));
+        }
+        let is_waiting = span.lost.is_none() && span.form == Some(MessageRole::Request) && !span.handled;
+        let service_start = if is_waiting { now } else { arrived + span.waited };
+        let service_end = service_start + span.served;
+        draw_box(layer, (tip.x, self.x(service_start)), y, None, Pen::new(color, 1.1).dash(Dash::Dashed));
+        draw_box(layer, (self.x(service_start), self.x(service_end)), y, Some(color), Pen::new(color, 1.0));
+        let disk_end = (service_end + span.stored).min(span.end.max(service_end));
+        draw_hatched_box(layer, color, (self.x(service_end), self.x(disk_end)), y);
+        let mut end = self.x(disk_end);
+        if let Some(reason) = span.lost {
+            end = self.x(span.end);
+            self.draw_loss(Point::new(end, y), reason.label(), layer);
+        } else {
+            self.draw_duration(span.network() + span.waited + span.served + span.stored, end, y, layer);
+        }
+    }
+
+    /// Draws a span's duration, if there is room.
+    fn draw_duration(&self, time: Micros, x: f32, y: f32, layer: &mut Layer) {
+        let label = format_duration(time);
+        if x > self.axis.left && x + 8.0 + text_width(&label, 10.0) < self.axis.right {
+            let label = plain_text(Point::new(x + 7.0, y + 3.5), label, 10.0, ColorRole::Muted);
+            layer.texts.push(Text { halo: true, ..label });
+        }
+    }
+
+    fn draw_loss(&self, at: Point, reason: &str, layer: &mut Layer) {
+        if at.x <= self.axis.left || at.x >= self.axis.right {
+            return;
+        }
+        layer.cross(at, 4.0, Pen::new(ColorRole::Warn, 2.0));
+        let reason = Vocabulary::Metric.standard(reason);
+        let width = text_width(&reason, 10.5);
+        let fits_right = at.x + 9.0 + width < self.axis.right;
+        let label = plain_text(
+            Point::new(if fits_right { at.x + 9.0 } else { at.x - 9.0 }, at.y + 3.5),
+            reason.into_owned(),
+            10.5,
+            ColorRole::WarnText,
+        );
+        layer.texts.push(Text { anchor: if fits_right { Anchor::Start } else { Anchor::End }, halo: true, ..label });
+    }
+
+    /// Draws the critical path as a thick line below each of its segments, with connectors between rows.
+    fn draw_critical_path(&self, path: &[PathSegment], layer: &mut Layer) {
+        let row = |span: u32| self.rows.iter().position(|row| row.span == span);
+        let underline_y = |index: usize| {
+            let row = clamp(index as f32, self.first_row as f32, (self.first_row + self.row_capacity) as f32 - 1.0);
+            HEADER_HEIGHT + (row - self.first_row as f32 + 0.5) * ROW_HEIGHT + BAR_HALF_HEIGHT + 2.5
+        };
+        let is_visible = |index: usize| index >= self.first_row && index < self.first_row + self.row_capacity;
+        let pen = Pen::new(ColorRole::Text, 2.0);
+        let mut last: Option<usize> = None;
+        for PathSegment { leg, span } in path {
+            let Some(index) = row(*span) else { continue };
+            let (from, until) = (self.x(leg.from), self.x(leg.until));
+            if let Some(previous) =
+                last.filter(|previous| *previous != index && (is_visible(*previous) || is_visible(index)))
+            {
+                let at = self.axis.x(leg.from);
+                if at >= self.axis.left && at <= self.axis.right {
+                    layer.line(
+                        Point::new(at, underline_y(previous)),
+                        Point::new(at, underline_y(index)),
+                        Pen::new(ColorRole::Text, 1.0),
+                    );
+                }
+            }
+            if is_visible(index) && from < until {
+                layer.line(Point::new(from, underline_y(index)), Point::new(until, underline_y(index)), pen);
+            }
+            last = Some(index);
+        }
     }
 
     /// Draws as much of the legend as fits.
@@ -489,6 +674,39 @@ fn visible_range(input: &TraceInput, request: &Request) -> (Time, Time) {
     let span = end.since(request.begun).0.max(MIN_SPAN);
     let margin = Micros((span as f64 * AXIS_MARGIN) as u64);
     (Time(request.begun.0.saturating_sub(margin.0)), request.begun + Micros(span) + margin + margin)
+}
+
+/// Draws a box on a row.
+fn draw_box(layer: &mut Layer, (from, to): (f32, f32), y: f32, fill: Option<ColorRole>, pen: Pen) {
+    if to > from {
+        layer.rect(Point::new(from, y - BAR_HALF_HEIGHT), (to - from, BAR_HALF_HEIGHT * 2.0), 0.0, fill, Some(pen));
+    }
+}
+
+/// Draws a hatched box on a row.
+fn draw_hatched_box(layer: &mut Layer, color: ColorRole, (from, to): (f32, f32), y: f32) {
+    if to <= from {
+        return;
+    }
+    let (top, bottom) = (y - BAR_HALF_HEIGHT, y + BAR_HALF_HEIGHT);
+    layer.rect(
+        Point::new(from, top),
+        (to - from, bottom - top),
+        0.0,
+        Some(ColorRole::Paper),
+        Some(Pen::new(color, 1.1)),
+    );
+    let mut x = from + HATCH_SPACING - (bottom - top);
+    while x < to {
+        // A diagonal that rises to the right, clipped at both sides.
+        let (left, right) = (x.max(from), (x + bottom - top).min(to));
+        layer.line(
+            Point::new(left, bottom - (left - x)),
+            Point::new(right, bottom - (right - x)),
+            Pen::new(color, 1.0),
+        );
+        x += HATCH_SPACING;
+    }
 }
 
 /// Adds a row's hit area. It consists of two lines, so that there is no dead zone between rows.

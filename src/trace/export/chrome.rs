@@ -36,7 +36,7 @@ struct RunInfo<'a> {
 /// A trace event. The field names are those of Chrome's Trace Event Format.
 #[derive(Default, Serialize)]
 struct TraceEvent {
-    /// The sort key: the time and turn (`None` for metadata), then the order of creation. Perfetto processes events
+    /// The sort key: the time and tiebreak (`None` for metadata), then the order of creation. Perfetto processes events
     /// with equal timestamps in file order, so a cause must precede its effect.
     #[serde(skip)]
     key: (Option<(Time, RecordId)>, usize),
@@ -91,7 +91,7 @@ struct EventBuilder<'a, 'b> {
     tiebreak: RecordId,
 }
 
-/// The turn for the start of a service: last in its timestamp, after its core is freed and its message has arrived.
+/// The tiebreak for a service start: last in its timestamp, after its core is freed and its message has arrived.
 const LAST_TIEBREAK: RecordId = RecordId(u64::MAX);
 
 /// Returns the file `{"traceEvents": […], …}`. Times are microseconds of simulated time.
@@ -291,10 +291,10 @@ impl EventBuilder<'_, '_> {
     }
 
     fn emit_counters(&mut self) {
-        for level in queue_lengths(self.input.graph.records(), self.input.world, self.input.from) {
-            let args = Args::Counter { messages: level.waiting };
+        for length in queue_lengths(self.input.graph.records(), self.input.world, self.input.from) {
+            let args = Args::Counter { messages: length.waiting };
             let event = TraceEvent { name: Some("waiting".into()), args: Some(args), ..TraceEvent::default() };
-            self.emit("C", (level.node, EVENT_THREAD), level.at, event);
+            self.emit("C", (length.node, EVENT_THREAD), length.at, event);
         }
     }
 

@@ -46,17 +46,18 @@ fn row_intervals(input: &ExportInput, now: Time) -> Vec<(Time, Micros)> {
 
 fn add_metric_columns(input: &ExportInput, rows: &[(Time, Micros)], columns: &mut Vec<Column>) {
     for name in input.metrics.names() {
-        let summaries = input.metrics.summaries(name, input.from).into_iter().map(|(start, _, point)| (start, point));
-        let windows = input.metrics.windows(name, input.from).map(|(start, point)| (start, *point));
-        let points: Vec<(Time, Summary)> = summaries.chain(windows).collect();
+        let summaries =
+            input.metrics.summaries(name, input.from).into_iter().map(|(start, _, summary)| (start, summary));
+        let windows = input.metrics.windows(name, input.from).map(|(start, summary)| (start, *summary));
+        let by_start: Vec<(Time, Summary)> = summaries.chain(windows).collect();
         // A counter has no distribution.
-        let is_counter = points.iter().all(|(_, point)| point.max == 0);
+        let is_counter = by_start.iter().all(|(_, summary)| summary.max == 0);
         for (stat, extract) in STAT_COLUMNS.iter().take(if is_counter { 1 } else { STAT_COLUMNS.len() }) {
-            let point = |(start, _): &(Time, Micros)| {
-                let index = points.binary_search_by_key(start, |(at, _)| *at);
-                extract(&index.map_or(Summary::default(), |index| points[index].1))
+            let value = |(start, _): &(Time, Micros)| {
+                let index = by_start.binary_search_by_key(start, |(at, _)| *at);
+                extract(&index.map_or(Summary::default(), |index| by_start[index].1))
             };
-            columns.push((format!("{name} {stat}"), rows.iter().map(point).collect()));
+            columns.push((format!("{name} {stat}"), rows.iter().map(value).collect()));
         }
     }
 }
@@ -89,12 +90,12 @@ fn add_load_columns(input: &ExportInput, rows: &[(Time, Micros)], columns: &mut 
 
 type StatFn = fn(&Summary) -> Option<u64>;
 const STAT_COLUMNS: [(&str, StatFn); 6] = [
-    ("count", |point| Some(point.count)),
-    ("mean", |point| point.sum.checked_div(point.count)),
-    ("p50", |point| (point.count > 0).then_some(point.p50)),
-    ("p90", |point| (point.count > 0).then_some(point.p90)),
-    ("p99", |point| (point.count > 0).then_some(point.p99)),
-    ("max", |point| (point.count > 0).then_some(point.max)),
+    ("count", |summary| Some(summary.count)),
+    ("mean", |summary| summary.sum.checked_div(summary.count)),
+    ("p50", |summary| (summary.count > 0).then_some(summary.p50)),
+    ("p90", |summary| (summary.count > 0).then_some(summary.p90)),
+    ("p99", |summary| (summary.count > 0).then_some(summary.p99)),
+    ("max", |summary| (summary.count > 0).then_some(summary.max)),
 ];
 
 type LoadFn = fn(&Load) -> u64;

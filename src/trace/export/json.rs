@@ -16,8 +16,8 @@ pub(super) enum ArrayStyle {
     Lines,
 }
 
-/// Serializes `value`, followed by a line break. `styles[n]` applies to arrays nested in `n` other arrays; deeper arrays
-/// and all objects are compact.
+/// Serializes `value`, followed by a line break. `styles[n]` applies to arrays nested in `n` other arrays; deeper
+/// arrays and all objects are compact.
 pub(super) fn to_line(value: &impl Serialize, styles: &'static [ArrayStyle]) -> String {
     let mut serializer = Serializer::with_formatter(Vec::new(), ArrayFormatter { styles, depth: 0 });
     value.serialize(&mut serializer).expect("exports have only string keys and are written to memory");

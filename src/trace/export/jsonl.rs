@@ -149,9 +149,9 @@ fn event_entries<M: SerializeMap>(map: &mut M, event: &Event, world: &World) -> 
             map.serialize_entry("index", index)?;
         }
         Event::Enqueued { item } | Event::Worked { item } => map.serialize_entry("item", item)?,
-        Event::Kept { key, told: event, .. } => {
+        Event::Kept { key, told: value, .. } => {
             map.serialize_entry("key", key)?;
-            map.serialize_entry("told", event)?;
+            map.serialize_entry("told", value)?;
         }
         Event::Serves { view, .. } => map.serialize_entry("view", view)?,
         Event::Answered { view, key, .. } => {

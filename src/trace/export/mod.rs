@@ -63,13 +63,13 @@ fn extend_open_spans(spans: &mut [Span], graph: &CausalGraph, world: &World) {
     let now = world.now();
     let find_span = |spans: &[Span], sent: RecordId| spans.binary_search_by_key(&sent, |span| span.record).ok();
     for flight in world.flights() {
-        if let Some(find_span) = find_span(spans, flight.record) {
-            spans[find_span].end = now;
+        if let Some(index) = find_span(spans, flight.record) {
+            spans[index].end = now;
         }
     }
     for job in world.nodes().flat_map(|(_, node)| node.inbox().chain(node.serving())) {
-        if let Some(find_span) = graph.get(job.record).and_then(|arrival| find_span(spans, arrival.cause)) {
-            let (span, start) = (&mut spans[find_span], job.started.unwrap_or(now));
+        if let Some(index) = graph.get(job.record).and_then(|arrival| find_span(spans, arrival.cause)) {
+            let (span, start) = (&mut spans[index], job.started.unwrap_or(now));
             (span.end, span.waited, span.served) = (now, start.since(job.arrived), now.since(start));
         }
     }

@@ -55,20 +55,20 @@ impl Rect {
 pub(super) struct Font {
     pub size: f32,
     pub weight: u16,
-    pub ink: ColorRole,
+    pub color: ColorRole,
     pub halo: bool,
 }
 
 impl Font {
-    pub const NAME: Font = Font { size: 12.0, weight: 400, ink: ColorRole::Text, halo: false };
+    pub const NAME: Font = Font { size: 12.0, weight: 400, color: ColorRole::Text, halo: false };
     pub const TITLE: Font = Font { size: 13.0, weight: 600, ..Font::NAME };
     pub const CHIP: Font = Font { size: 11.0, ..Font::NAME };
-    pub const NOTE: Font = Font { size: 10.5, ink: ColorRole::Muted, ..Font::NAME };
+    pub const NOTE: Font = Font { size: 10.5, color: ColorRole::Muted, ..Font::NAME };
     /// For text on top of lines.
     pub const CAPTION: Font = Font { halo: true, ..Font::NOTE };
 
     pub fn with_color(self, color: ColorRole) -> Font {
-        Font { ink: color, ..self }
+        Font { color, ..self }
     }
 
     pub fn width(self, text: &str) -> f32 {
@@ -91,7 +91,7 @@ impl<'a> PanelPainter<'a> {
 
     /// Writes a text centered vertically on `at`, shortened to `max_width`. Returns whether it was written.
     pub fn text(&mut self, at: Point, anchor: Anchor, font: Font, max_width: f32, text: &str) -> bool {
-        let Font { size, weight, ink: color, halo } = font;
+        let Font { size, weight, color, halo } = font;
         let text = abbreviate(text, size * bold_factor(weight), max_width + 0.01);
         let at = Point::new(at.x, at.y + size * 0.34);
         self.placer.place(self.layer, Text { at, text, size, weight, ink: color, alpha: 255, anchor, halo })
