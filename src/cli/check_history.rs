@@ -21,7 +21,7 @@ pub struct Args {
     /// A history file: EDN, JSON, history.txt or jepsen.log. Use - for standard input
     file: String,
     #[command(flatten)]
-    assumptions: HistoryArgs,
+    history: HistoryArgs,
     /// Time limit for the search, after which the result is inconclusive
     #[arg(long, value_name = "TIME", default_value = "60s", value_parser = input::parse_duration)]
     budget: Micros,
@@ -31,7 +31,7 @@ pub struct Args {
 }
 
 pub fn main(args: &Args, out: &mut Output) -> Result<Exit, CliError> {
-    let Args { file, assumptions, .. } = args;
+    let Args { file, history: options, .. } = args;
     let to_error = |problem: Problem| CliError::new(format!("{file}: {problem}"));
     let history = read_history(file).map_err(to_error)?;
     print_errors(&history.warnings.iter().map(|warning| format!("{file}: warning: {warning}")).collect::<Vec<_>>());
@@ -42,8 +42,8 @@ pub fn main(args: &Args, out: &mut Output) -> Result<Exit, CliError> {
         in_time = start.elapsed() < budget;
         in_time
     };
-    let initial = assumptions.initial()?;
-    let checked = history.check(assumptions.model, initial.as_ref(), &mut should_continue).map_err(to_error)?;
+    let initial = options.initial()?;
+    let checked = history.check(options.model, initial.as_ref(), &mut should_continue).map_err(to_error)?;
     if args.json {
         out.json(&as_json(&checked, &history))?;
     } else {

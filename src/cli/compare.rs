@@ -16,7 +16,7 @@ use super::{Exit, ScenarioArgs, run};
 #[derive(clap::Args)]
 pub struct Args {
     #[command(flatten)]
-    which: ScenarioArgs,
+    scenario: ScenarioArgs,
     /// The scenario of run B [default: INPUT]
     input_b: Option<String>,
     /// Set a parameter in run B only, after --set has been applied to both. May be repeated
@@ -31,7 +31,7 @@ pub struct Args {
 }
 
 pub fn main(args: &Args, out: &mut Output) -> Result<Exit, CliError> {
-    let scenario = &args.which;
+    let scenario = &args.scenario;
     // Standard input can be read only once.
     let first = scenario.read(&scenario.input)?;
     let mut b = args.input_b.as_ref().map_or_else(|| Ok(first.clone()), |input| scenario.read(input))?;
@@ -52,12 +52,12 @@ pub fn main(args: &Args, out: &mut Output) -> Result<Exit, CliError> {
     let (metrics, properties) = (compare_metrics(&run_a, &run_b), compare_verdicts(&run_a, &run_b));
 
     let Moment { document, seed, settings, acts: actions, .. } = a.moment.clone();
-    let shown = ViewState {
+    let view = ViewState {
         playing: false,
         pinned: Some(BaselineRun { document, seed, settings, actions }),
         ..ViewState::default()
     };
-    let link = link::write(&Moment { cursor: until, ..b.moment.clone() }, &shown).fragment;
+    let link = link::write(&Moment { cursor: until, ..b.moment.clone() }, &view).fragment;
     let verdict_name = |verdict: &Option<Verdict>| verdict.as_ref().map(Verdict::label);
     if args.json {
         let metrics = metrics.iter().map(|row| {

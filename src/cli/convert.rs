@@ -86,7 +86,7 @@ fn format_key(name: &str) -> String {
     if is_bare { name.to_owned() } else { Tree::Text(name.to_owned()).json() }
 }
 
-/// Formats a value on one line. A string with line breaks becomes a multi-line string if it stands `allow_multiline`.
+/// Formats a value on one line. A string with line breaks becomes a multi-line string if `allow_multiline` is set.
 fn format_inline(value: &Tree, allow_multiline: bool) -> String {
     match value {
         Tree::Text(text) if allow_multiline && text.contains('\n') => {

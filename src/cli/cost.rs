@@ -15,7 +15,7 @@ use table::Row;
 #[derive(clap::Args)]
 pub struct Args {
     #[command(flatten)]
-    many: SuiteArgs,
+    suites: SuiteArgs,
     /// Print Markdown tables
     #[arg(long, conflicts_with = "json")]
     markdown: bool,
@@ -25,14 +25,14 @@ pub struct Args {
 }
 
 pub fn main(args: &Args, out: &mut Output) -> Result<Exit, CliError> {
-    let suites = args.many.load(suite::read)?;
+    let suites = args.suites.load(suite::read)?;
     let mut failures = Vec::new();
-    let mut message = Vec::new();
+    let mut reports = Vec::new();
     for suite in &suites {
-        let seeds = args.many.seeds(suite.seeds);
-        let rows = measure(suite, args.many.from, seeds)?;
+        let seeds = args.suites.seeds(suite.seeds);
+        let rows = measure(suite, args.suites.from, seeds)?;
         if args.json {
-            message.push(table::to_json(suite, &rows));
+            reports.push(table::to_json(suite, &rows));
         } else {
             table::print_tables(suite, &rows, args.markdown, out)?;
         }
@@ -45,7 +45,7 @@ pub fn main(args: &Args, out: &mut Output) -> Result<Exit, CliError> {
         }
     }
     if args.json {
-        out.json(&serde_json::Value::Array(message))?;
+        out.json(&serde_json::Value::Array(reports))?;
     }
     out.flush()?;
     super::output::print_errors(&failures);

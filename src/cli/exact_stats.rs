@@ -159,7 +159,7 @@ impl ExactStats {
     }
 
     fn count_population(&mut self, name: &str, value: u64, now: Time) {
-        let departure = DEPARTURE_METRICS.iter().position(|departure| *departure == name);
+        let departure = DEPARTURE_METRICS.iter().position(|metric| *metric == name);
         if name == "arrivals" {
             self.advance_to(now);
             self.arrivals += value;
@@ -215,7 +215,7 @@ impl ExactStats {
         names
     }
 
-    /// Returns the values of a metric, such as `sojourn`, or `wait group_name servers` for one group.
+    /// Returns the values of a metric, such as `sojourn`, or `wait at servers` for one group.
     pub fn values(&self, metric: &str) -> Vec<u64> {
         let (name, group) = match metric.split_once(" at ") {
             Some((name, group)) => (name, Some(group)),

@@ -21,7 +21,7 @@ const MAX_CSV_RECORDS: usize = 1_000_000;
 #[derive(clap::Args)]
 pub struct Args {
     #[command(flatten)]
-    which: ScenarioArgs,
+    scenario: ScenarioArgs,
     /// Output format
     #[arg(long, value_enum)]
     format: Format,
@@ -95,7 +95,7 @@ pub fn main(args: &Args, out: &mut Output) -> Result<Exit, CliError> {
     if args.epoch.is_some() && args.format != Format::Otlp {
         return Err(CliError::new("--epoch applies only to --format otlp"));
     }
-    let input = args.which.load()?;
+    let input = args.scenario.load()?;
     let from = Time(args.from.0);
     let is_self_contained = matches!(args.format, Format::Shiviz | Format::Jsonl | Format::Mermaid);
     let lead_in = if is_self_contained { Micros::ZERO } else { LEAD_IN };

@@ -1,4 +1,4 @@
-//! `faultline animation`: renders an interval of a run as an animation of the canvas or another view.
+//! `faultline film`: renders an interval of a run as an animation of the canvas or another view.
 
 use std::fs;
 use std::io::Write;
@@ -25,7 +25,7 @@ const WIDTHS: std::ops::RangeInclusive<i64> = 200..=3_840;
 #[derive(clap::Args)]
 pub struct Args {
     #[command(flatten)]
-    which: ScenarioArgs,
+    scenario: ScenarioArgs,
     /// Start time, such as 12s [default: the link's time, or 0]
     #[arg(long, value_name = "TIME", value_parser = input::parse_duration)]
     from: Option<Micros>,
@@ -63,7 +63,7 @@ enum Encoder {
 pub fn main(args: &Args, path: Option<&str>, out: &mut Output) -> Result<Exit, CliError> {
     let path =
         path.ok_or_else(|| CliError::new("film needs --out: a name ending in .gif, .webm or .mp4, or a folder"))?;
-    let input = args.which.load()?;
+    let input = args.scenario.load()?;
     // Video encoders require an even width and height.
     let (width, height) = (args.width & !1, (args.width * 5 / 8) & !1);
     let size = (width as f32, height as f32);
@@ -74,16 +74,16 @@ pub fn main(args: &Args, path: Option<&str>, out: &mut Output) -> Result<Exit, C
         player.dispatch(Action::Speed(speed));
     }
     player.dispatch(Action::Caption(args.caption.clone()));
-    let shot = AnimationSpec { from: start.at, to, rate: args.fps, view: args.view.kind(), size };
-    let mut film = player.animation(shot).map_err(CliError::new)?;
-    let mut raster = Rasterizer::new(size, 1.0, player.view().theme)?;
+    let spec = AnimationSpec { from: start.at, to, rate: args.fps, view: args.view.kind(), size };
+    let mut animation = player.animation(spec).map_err(CliError::new)?;
+    let mut rasterizer = Rasterizer::new(size, 1.0, player.view().theme)?;
 
-    let (mut encoder, size_note) = open_encoder(path, &mut film, &mut raster, (width, height))?;
-    let frames = film.frames();
+    let (mut encoder, size_note) = open_encoder(path, &mut animation, &mut rasterizer, (width, height))?;
+    let frames = animation.frames();
     let seconds = f64::from(frames) / f64::from(args.fps);
     print_errors([&format!("{frames} frames of {width}×{height}, {seconds:.1} s{size_note}")]);
     for frame in progress_bar(u64::from(frames)).wrap_iter(0..frames) {
-        let pixmap = render_frame(&mut film, &mut raster, frame);
+        let pixmap = render_frame(&mut animation, &mut rasterizer, frame);
         encoder.add(frame, &pixmap)?;
     }
     let summary = encoder.finish(path, args.fps)?;
@@ -91,10 +91,10 @@ pub fn main(args: &Args, path: Option<&str>, out: &mut Output) -> Result<Exit, C
     Ok(Exit::Success)
 }
 
-fn render_frame(film: &mut Animation, raster: &mut Rasterizer, frame: u32) -> Pixmap {
+fn render_frame(animation: &mut Animation, rasterizer: &mut Rasterizer, frame: u32) -> Pixmap {
     loop {
-        if let Some(list) = film.draw(frame) {
-            return raster.paint(list);
+        if let Some(list) = animation.draw(frame) {
+            return rasterizer.paint(list);
         }
     }
 }
@@ -102,20 +102,23 @@ fn render_frame(film: &mut Animation, raster: &mut Rasterizer, frame: u32) -> Pi
 /// Opens the encoder, and returns it with a size estimate for the progress message.
 fn open_encoder(
     out: &str,
-    film: &mut Animation,
-    raster: &mut Rasterizer,
+    animation: &mut Animation,
+    rasterizer: &mut Rasterizer,
     (width, height): (u32, u32),
 ) -> Result<(Encoder, String), CliError> {
     let path = Path::new(out);
-    let fps = film.shot().rate;
+    let fps = animation.shot().rate;
     let size_note = |bytes: usize| format!(", about {:.1} MB", bytes as f64 / 1e6);
     match &*extension(out) {
         "gif" => {
             let file = Destination::create(path)?;
             let mut samples = FrameSamples::new((width as u16, height as u16), fps);
-            film.samples().into_iter().for_each(|frame| samples.add(render_frame(film, raster, frame).take()));
+            animation
+                .samples()
+                .into_iter()
+                .for_each(|frame| samples.add(render_frame(animation, rasterizer, frame).take()));
             let (gif, bytes) =
-                samples.begin(film.frames()).map_err(|error| CliError::new(format!("{out}: {error}")))?;
+                samples.begin(animation.frames()).map_err(|error| CliError::new(format!("{out}: {error}")))?;
             Ok((Encoder::Gif(gif, file), size_note(bytes)))
         }
         "webm" | "mp4" => {
@@ -127,10 +130,10 @@ fn open_encoder(
         ))),
         _ => {
             let frames = FrameFolder::create(path)?;
-            let samples = film.samples();
-            let sizes = samples.iter().map(|frame| Ok(encode_png(&render_frame(film, raster, *frame))?.len()));
+            let samples = animation.samples();
+            let sizes = samples.iter().map(|frame| Ok(encode_png(&render_frame(animation, rasterizer, *frame))?.len()));
             let total = sizes.sum::<Result<usize, CliError>>()?;
-            Ok((Encoder::Folder(frames), size_note(total / samples.len() * film.frames() as usize)))
+            Ok((Encoder::Folder(frames), size_note(total / samples.len() * animation.frames() as usize)))
         }
     }
 }

@@ -1,5 +1,5 @@
-//! `faultline hunt`: tries random seeds and faults until a property is violated, shrinks the faults, and prints a link to
-//! the violation.
+//! `faultline hunt`: tries random seeds and faults until a property is violated, shrinks the faults, and prints a link
+//! to the violation.
 
 use std::rc::Rc;
 use std::sync::atomic::{AtomicU32, Ordering};
@@ -22,7 +22,7 @@ const RUN_LIMIT: i64 = 10_000_000;
 #[derive(clap::Args)]
 pub struct Args {
     #[command(flatten)]
-    which: ScenarioArgs,
+    scenario: ScenarioArgs,
     /// Number of runs, over all shards. Each has the next seed and its own faults
     #[arg(long, value_name = "N", default_value_t = MAX_RUNS, value_parser = clap::value_parser!(u32).range(1..=RUN_LIMIT))]
     runs: u32,
@@ -49,7 +49,7 @@ fn parse_shard(text: &str) -> Result<(u32, u32), String> {
 }
 
 pub fn main(args: &Args, out: &mut Output) -> Result<Exit, CliError> {
-    let input = args.which.load()?;
+    let input = args.scenario.load()?;
     let start = Run::new(Rc::new(input.moment.document.with_settings(&input.moment.settings)?), input.moment.seed)?;
     if let Some(reason) = start.nothing_to_check() {
         return Err(CliError::new(format!("there is nothing to check: {reason}")));

@@ -18,7 +18,7 @@ use crate::timeline::{Cursor, Moment};
 
 use super::destination::extension;
 use super::output::{CliError, print_errors};
-use super::validate::override_fields;
+use super::overrides::override_fields;
 
 #[derive(Clone)]
 pub struct ResolvedInput {
@@ -77,12 +77,12 @@ pub fn parse_duration(text: &str) -> Result<Micros, String> {
 
 /// Reads a file, a link or a fragment, or the name of a built-in scenario.
 pub fn resolve(text: &str, options: &RecordingOptions) -> Result<ResolvedInput, CliError> {
-    let (moment, opened, warnings) = if is_file(text) {
+    let (moment, decoded, warnings) = if is_file(text) {
         let (document, warnings) = read_document(text, options)?;
         (initial_moment(document), None, warnings)
     } else if is_link(text) {
-        let opened = link::read(text).map_err(|error| CliError::new(error.told))?;
-        (opened.moment.clone(), Some(opened), Vec::new())
+        let decoded = link::read(text).map_err(|error| CliError::new(error.told))?;
+        (decoded.moment.clone(), Some(decoded), Vec::new())
     } else {
         (initial_moment(find_builtin(text)?), None, Vec::new())
     };
@@ -90,7 +90,7 @@ pub fn resolve(text: &str, options: &RecordingOptions) -> Result<ResolvedInput, 
     if !is_history && (options.model.is_some() || options.initial.is_some()) {
         return Err(CliError::new("--model and --initial apply only to a history file"));
     }
-    Ok(ResolvedInput { moment, link: opened, warnings })
+    Ok(ResolvedInput { moment, link: decoded, warnings })
 }
 
 impl ResolvedInput {

@@ -13,7 +13,7 @@ use super::{Exit, ScenarioArgs, convert, input};
 #[derive(clap::Args)]
 pub struct Args {
     #[command(flatten)]
-    which: ScenarioArgs,
+    scenario: ScenarioArgs,
     /// The time to link to, such as 12s [default: the link's time, or 0]
     #[arg(long, value_name = "TIME", value_parser = input::parse_duration)]
     at: Option<Micros>,
@@ -26,16 +26,16 @@ pub struct Args {
 }
 
 pub fn main(args: &Args, out: &mut Output) -> Result<Exit, CliError> {
-    let input = args.which.load()?;
+    let input = args.scenario.load()?;
     let cursor = input.at(args.at);
-    let (mut moment, opened) = (Moment { cursor, ..input.moment }, input.link);
+    let (mut moment, decoded) = (Moment { cursor, ..input.moment }, input.link);
     if args.document {
         out.text(&convert::to_toml(&moment.document)?)?;
         return Ok(Exit::Success);
     }
-    let changed = args.at.is_some() || args.which.has_overrides();
-    if let Some(opened) = opened.as_ref().filter(|_| !changed) {
-        out.json(&as_json(opened))?;
+    let changed = args.at.is_some() || args.scenario.has_overrides();
+    if let Some(decoded) = decoded.as_ref().filter(|_| !changed) {
+        out.json(&as_json(decoded))?;
         return Ok(Exit::Success);
     }
     // Actions after the cursor are not part of the link.
@@ -43,14 +43,14 @@ pub fn main(args: &Args, out: &mut Output) -> Result<Exit, CliError> {
     let run = play(&moment, moment.cursor, &mut MessageCounts::default())?;
     warn_of_skipped(&run);
     // Other branches and the playback start applied only to the original link.
-    let mut shown =
-        opened.map_or_else(ViewState::default, |opened| ViewState { from: None, ..opened.shown.without_history() });
-    shown.digest = Some(run.digest());
+    let mut view =
+        decoded.map_or_else(ViewState::default, |decoded| ViewState { from: None, ..decoded.shown.without_history() });
+    view.digest = Some(run.digest());
     if args.at.is_some() {
         // A link to a specific time opens paused. Only a link to the start plays automatically.
-        shown.playing = moment.cursor == Cursor::default();
+        view.playing = moment.cursor == Cursor::default();
     }
-    let link = link::write(&moment, &shown);
+    let link = link::write(&moment, &view);
     if link.length > link::MAX_LINK_BYTES {
         let (length, max) = (link.length, link::MAX_LINK_BYTES);
         return Err(CliError::new(format!(
@@ -66,8 +66,8 @@ pub fn main(args: &Args, out: &mut Output) -> Result<Exit, CliError> {
     Ok(Exit::Success)
 }
 
-fn as_json(opened: &DecodedLink) -> Json {
-    let (moment, shown) = (&opened.moment, &opened.shown);
+fn as_json(decoded: &DecodedLink) -> Json {
+    let (moment, view) = (&decoded.moment, &decoded.shown);
     let by_name = |settings: &[(String, Value)]| -> Map<String, Json> {
         settings.iter().map(|(parameter, value)| (parameter.clone(), to_json(value))).collect()
     };
@@ -83,31 +83,31 @@ fn as_json(opened: &DecodedLink) -> Json {
         "settings": by_name(&moment.settings),
         "acts": to_json(&moment.acts),
         "cursor": to_json(&moment.cursor),
-        "digest": shown.digest.map(|digest| format!("{digest:016x}")),
-        "speed": shown.speed,
-        "selection": match &shown.selection {
+        "digest": view.digest.map(|digest| format!("{digest:016x}")),
+        "speed": view.speed,
+        "selection": match &view.selection {
             None => json!(null),
             Some(SelectedItem::Node(name)) => json!(name),
             Some(SelectedItem::Between(from, to)) => json!([from, to]),
             Some(SelectedItem::Message(record)) => json!(record),
         },
-        "views": shown.views,
-        "step": shown.step,
-        "playing": shown.playing,
-        "layout": to_json(&shown.layout),
-        "moved": to_json(&shown.moved),
-        "from": to_json(&shown.from),
-        "camera": to_json(&shown.camera),
-        "bookmarks": to_json(&shown.bookmarks),
-        "courses": to_json(&shown.courses),
-        "range": shown.range,
-        "charts": shown.charts,
-        "pinned": shown.pinned.as_ref().map(|pinned| json!({
+        "views": view.views,
+        "step": view.step,
+        "playing": view.playing,
+        "layout": to_json(&view.layout),
+        "moved": to_json(&view.moved),
+        "from": to_json(&view.from),
+        "camera": to_json(&view.camera),
+        "bookmarks": to_json(&view.bookmarks),
+        "courses": to_json(&view.courses),
+        "range": view.range,
+        "charts": view.charts,
+        "pinned": view.pinned.as_ref().map(|pinned| json!({
             "document": (pinned.document != moment.document).then(|| to_json(&*pinned.document)),
             "seed": pinned.seed.to_string(),
             "settings": by_name(&pinned.settings),
             "acts": to_json(&pinned.actions),
         })),
-        "notes": opened.notes,
+        "notes": decoded.notes,
     })
 }

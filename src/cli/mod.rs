@@ -22,6 +22,7 @@ mod input;
 mod link;
 mod list;
 mod output;
+mod overrides;
 mod play;
 mod pool;
 mod raster;
@@ -58,7 +59,7 @@ use output::{CliError, Output};
 )]
 struct Cli {
     #[command(subcommand)]
-    verb: Command,
+    command: Command,
     /// Write to this file instead of standard output. It is replaced only if the command succeeds
     #[arg(long, short, global = true, value_name = "FILE")]
     out: Option<String>,
@@ -106,7 +107,7 @@ enum Command {
     Verify(verify::Args),
 }
 
-/// What to run and how it is set; the same for every command that runs something.
+/// The arguments of every command that runs a scenario.
 #[derive(clap::Args)]
 struct ScenarioArgs {
     /// A file, a link or link fragment, or the name of a built-in scenario
@@ -121,13 +122,13 @@ struct ScenarioArgs {
     #[arg(long = "fault-plan", alias = "plan", value_name = "PLAN")]
     plans: Vec<String>,
     #[command(flatten)]
-    assumptions: HistoryArgs,
+    history: HistoryArgs,
     /// For a ShiViz log with several executions: the execution to read
     #[arg(long, value_name = "N", default_value_t = 1)]
     execution: usize,
 }
 
-/// What a history's file does not say.
+/// The model and initial state of a history, which its file does not contain.
 #[derive(clap::Args)]
 struct HistoryArgs {
     /// For a history: register, cas-register, kv, queue, list-append, set or counter [default: inferred]
@@ -164,17 +165,17 @@ impl ScenarioArgs {
     fn read(&self, input: &str) -> Result<ResolvedInput, CliError> {
         /// Takes tens of seconds, like the default of `check-history --budget`, but is the same on every machine.
         const MAX_STEPS: u64 = 1 << 28;
-        let (model, initial) = (self.assumptions.model, self.assumptions.initial()?);
+        let (model, initial) = (self.history.model, self.history.initial()?);
         input::resolve(input, &RecordingOptions { model, initial, execution: self.execution, max_steps: MAX_STEPS })
     }
 
-    /// Applies the seed, the fault plans and the settings, followed by `extra_settings` settings.
+    /// Applies the seed, the fault plans and the settings, followed by `extra_settings`.
     fn apply(&self, input: &mut ResolvedInput, extra_settings: &[String]) -> Result<(), CliError> {
         let settings = self.settings.iter().chain(extra_settings).map(|text| input::parse_setting(text));
         input.apply_settings(self.seed, &settings.collect::<Result<Vec<_>, _>>().map_err(CliError::new)?)?;
         input::add_plans(&mut input.moment, &self.plans)?;
         // Print the link's notes, such as that its scenario has changed since the link was made.
-        output::print_errors(input.link.iter().flat_map(|opened| &opened.notes));
+        output::print_errors(input.link.iter().flat_map(|decoded| &decoded.notes));
         output::print_errors(&input.warnings.iter().map(|warning| format!("warning: {warning}")).collect::<Vec<_>>());
         Ok(())
     }
@@ -191,7 +192,6 @@ enum Exit {
     Success,
     /// A property was violated, or the run halted.
     Violated,
-    /// The result is inconclusive.
     Inconclusive,
 }
 
@@ -212,12 +212,12 @@ fn input_paths(matches: &ArgMatches) -> Vec<String> {
     paths.map(|path| path.to_string_lossy().into_owned()).collect()
 }
 
-fn execute(args: &Cli, inputs: &[String]) -> Result<Exit, CliError> {
-    let path = args.out.as_deref();
+fn execute(cli: &Cli, inputs: &[String]) -> Result<Exit, CliError> {
+    let path = cli.out.as_deref();
     path.map_or(Ok(()), |path| destination::refuse_input(path, inputs))?;
     // `film` writes its own files, and reports on standard output.
-    let mut out = Output::new(path.filter(|_| !matches!(args.verb, Command::Film(_))))?;
-    let exit = match &args.verb {
+    let mut out = Output::new(path.filter(|_| !matches!(cli.command, Command::Film(_))))?;
+    let exit = match &cli.command {
         Command::List(args) => list::main(args, &mut out),
         Command::Run(args) => run::main(args, &mut out),
         Command::Compare(args) => compare::main(args, &mut out),
@@ -243,9 +243,9 @@ fn execute(args: &Cli, inputs: &[String]) -> Result<Exit, CliError> {
 /// Runs the command line that this process was given.
 pub fn main() -> ExitCode {
     let matches = Cli::command().get_matches();
-    let args = Cli::from_arg_matches(&matches).unwrap_or_else(|error| error.exit());
-    match execute(&args, &input_paths(&matches)) {
-        // A reader that closes the pipe early, as `print_header` does, is not an error.
+    let cli = Cli::from_arg_matches(&matches).unwrap_or_else(|error| error.exit());
+    match execute(&cli, &input_paths(&matches)) {
+        // A reader that closes the pipe early, as `head` does, is not an error.
         Ok(Exit::Success) | Err(CliError::BrokenPipe) => ExitCode::SUCCESS,
         Ok(Exit::Violated) => ExitCode::from(1),
         Ok(Exit::Inconclusive) => ExitCode::from(3),

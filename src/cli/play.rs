@@ -19,7 +19,7 @@ pub trait Observer {
     }
     /// Called with the records of each step and the run after it.
     fn on_step(&mut self, records: &[Record], run: &Run) -> Result<(), CliError>;
-    /// Called after an action is applied or skipped, before its records are passed to `step`.
+    /// Called after an action is applied or skipped, before its records are passed to `on_step`.
     fn on_action(&mut self, description: &str, run: &Run) -> Result<(), CliError> {
         let _ = (description, run);
         Ok(())

@@ -224,7 +224,7 @@ fn outline_path(outline: Outline, points: &[Point]) -> Option<Path> {
     }
 }
 
-/// Adds a clockwise elliptical arc, in turns from 12 o'clock. Unless it `starts_path` the path, a line leads to its start.
+/// Adds a clockwise elliptical arc, in turns from 12 o'clock. Unless `starts_path`, a line leads to its start.
 fn add_arc(path: &mut PathBuilder, at: Point, radii: (f32, f32), (from, to): (f32, f32), starts_path: bool) {
     let unit_point = |turn: f32| {
         let angle = turn * 2.0 * PI;

@@ -9,7 +9,7 @@ use super::{Exit, ScenarioArgs, input};
 #[derive(clap::Args)]
 pub struct Args {
     #[command(flatten)]
-    which: ScenarioArgs,
+    scenario: ScenarioArgs,
     /// End time, such as 12s [default: the link's time, or the scenario's duration]
     #[arg(long, visible_aliases = ["until", "to"], value_name = "TIME", value_parser = input::parse_duration)]
     at: Option<Micros>,
@@ -19,7 +19,7 @@ pub struct Args {
 }
 
 pub fn main(args: &Args, out: &mut Output) -> Result<Exit, CliError> {
-    let input = args.which.load()?;
+    let input = args.scenario.load()?;
     let mut moment = input.moment.clone();
     moment.cursor = input.until(args.at);
     let mut player = Player::at_moment(&moment)?;

@@ -24,7 +24,7 @@ const STEPS_PER_UPDATE: u64 = 1 << 16;
 #[derive(clap::Args)]
 pub struct Args {
     #[command(flatten)]
-    which: ScenarioArgs,
+    scenario: ScenarioArgs,
     /// End time, such as 30s [default: the link's time, or the scenario's duration]
     #[arg(long, visible_alias = "to", value_name = "TIME", value_parser = input::parse_duration)]
     until: Option<Micros>,
@@ -66,7 +66,7 @@ impl Observer for RunObserver {
 }
 
 pub fn main(args: &Args, out: &mut Output) -> Result<Exit, CliError> {
-    let input = args.which.load()?;
+    let input = args.scenario.load()?;
     let stats = args.from.map(|from| ExactStats::new(Time(from.0)));
     let until = input.until(args.until);
     let mut observer =
@@ -238,8 +238,8 @@ pub fn as_json(input: &ResolvedInput, run: &Run, counts: &MessageCounts) -> Json
     let until = Micros(world.now().0);
     let settings: Map<String, Json> =
         moment.settings.iter().map(|(parameter, value)| (parameter.clone(), to_json(value))).collect();
-    let by_reason = |by_drop_reason: &BTreeMap<DropReason, u64>| -> Map<String, Json> {
-        by_drop_reason.iter().map(|(reason, count)| (reason.label().to_owned(), json!(count))).collect()
+    let by_reason = |counts: &BTreeMap<DropReason, u64>| -> Map<String, Json> {
+        counts.iter().map(|(reason, count)| (reason.label().to_owned(), json!(count))).collect()
     };
     let metrics = metric_totals(run).map(|(name, summary)| {
         let stat_value = |stat| summary.stat(stat, until).filter(|_| !is_counter(&summary));

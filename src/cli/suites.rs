@@ -9,7 +9,7 @@ use super::output::CliError;
 /// The maximum number of seeds per case.
 pub const MAX_SEEDS: u32 = 1_000_000;
 
-/// What is asked of a command that takes many seeds of each case.
+/// The arguments of the commands that run test suites over many seeds.
 #[derive(clap::Args)]
 pub struct SuiteArgs {
     /// Test suites (TOML files with `[[cases]]`), or folders of them. See docs/cli.md for the format

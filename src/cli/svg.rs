@@ -23,7 +23,7 @@ const OTHER_FORMATS: [&str; 15] =
 #[derive(clap::Args)]
 pub struct Args {
     #[command(flatten)]
-    which: ScenarioArgs,
+    scenario: ScenarioArgs,
     /// The time to draw, such as 12s [default: the link's time, the end of a recording, or 0]
     #[arg(long, value_name = "TIME", value_parser = input::parse_duration)]
     at: Option<Micros>,
@@ -41,11 +41,11 @@ pub struct Args {
     caption: String,
 }
 
-/// What can be pictured.
+/// The values of `--view`.
 #[derive(Clone, Copy, clap::ValueEnum)]
 pub enum ViewArg {
-    #[value(name = "canvas", alias = "stage")]
-    Stage,
+    #[value(alias = "stage")]
+    Canvas,
     SpaceTime,
     Trace,
     Charts,
@@ -57,7 +57,7 @@ impl ViewArg {
     /// Returns the view, or `None` for the canvas.
     pub fn kind(self) -> Option<ViewKind> {
         match self {
-            ViewArg::Stage => None,
+            ViewArg::Canvas => None,
             ViewArg::SpaceTime => Some(ViewKind::SpaceTime),
             ViewArg::Trace => Some(ViewKind::Trace),
             ViewArg::Charts => Some(ViewKind::Charts),
@@ -67,7 +67,7 @@ impl ViewArg {
     }
 }
 
-/// What it is pictured on.
+/// The values of `--theme`.
 #[derive(Clone, Copy, clap::ValueEnum)]
 pub enum ThemeArg {
     Light,
@@ -104,8 +104,8 @@ pub fn player_at(
     player.dispatch(Action::Resize(width, height));
     player.dispatch(Action::Theme(theme));
     // A link also carries the selection and the positions of moved nodes.
-    if let Some(opened) = &input.link {
-        player.apply_display_state(&opened.shown);
+    if let Some(decoded) = &input.link {
+        player.apply_display_state(&decoded.shown);
     }
     Ok(player)
 }
@@ -119,7 +119,7 @@ pub fn main(args: &Args, path: Option<&str>, out: &mut Output) -> Result<Exit, C
             "{path}: expected a name ending in .svg or .png; `faultline film` makes animations"
         )));
     }
-    let input = args.which.load()?;
+    let input = args.scenario.load()?;
     let size = (args.size.0 as f32, args.size.1 as f32);
     let cursor = input.at(args.at);
     let whole_recording =

@@ -23,7 +23,7 @@ const MAX_REPORTED: usize = 3;
 #[derive(clap::Args)]
 pub struct Args {
     #[command(flatten)]
-    many: SuiteArgs,
+    suites: SuiteArgs,
     /// Print Markdown tables
     #[arg(long)]
     markdown: bool,
@@ -70,13 +70,13 @@ impl Outcome {
 }
 
 pub fn main(args: &Args, out: &mut Output) -> Result<Exit, CliError> {
-    let suites = args.many.load(suite::read)?;
+    let suites = args.suites.load(suite::read)?;
     let mut passed = true;
     for suite in &suites {
         let run = |case: &Case| {
             // A case with an injected bug stops at the first seed that exposes it, so it can afford more seeds.
             let default = if case.expected_violation.is_some() { suite.seeds.saturating_mul(10) } else { suite.seeds };
-            run_case(case, args.many.from, args.many.seeds(default) * case.variant_count())
+            run_case(case, args.suites.from, args.suites.seeds(default) * case.variant_count())
         };
         let outcomes: Vec<Outcome> = suite.cases.iter().map(run).collect::<Result<_, _>>()?;
         passed &= suite.cases.iter().zip(&outcomes).all(|(case, outcome)| outcome.is_pass(case));
@@ -105,8 +105,8 @@ fn run_case(case: &Case, first_seed: u64, seeds: u32) -> Result<Outcome, CliErro
     let mut outcome = Outcome { runs: 0, steps: 0, failures: Vec::new(), failure_count: 0, detection: None };
     for (job, result) in runs.into_iter().enumerate().take_while(|(job, _)| *job as u64 <= first) {
         let seed = first_seed.wrapping_add(job as u64);
-        let message = |message: String| CliError::new(format!("{}, seed {seed}: {message}", case.name));
-        let (steps, failure) = match result.map_err(message)? {
+        let to_error = |message: String| CliError::new(format!("{}, seed {seed}: {message}", case.name));
+        let (steps, failure) = match result.map_err(to_error)? {
             RunResult::Skipped => continue,
             RunResult::Passed { steps } => (steps, None),
             RunResult::Halted(reason) => (0, Some(format!("the run halted: {reason}"))),

@@ -32,7 +32,7 @@ const MAX_DEPTH: usize = 12;
 #[derive(clap::Args)]
 pub struct Args {
     #[command(flatten)]
-    which: ScenarioArgs,
+    scenario: ScenarioArgs,
     /// Print events from this time on, such as 12s
     #[arg(long, value_name = "TIME", value_parser = input::parse_duration, default_value = "0")]
     from: Micros,
@@ -64,7 +64,7 @@ pub fn main(args: &Args, out: &mut Output) -> Result<Exit, CliError> {
     if let Some(until) = args.until.filter(|until| *until < args.from) {
         return Err(CliError::new(format!("--from {} is later than --until {until}", args.from)));
     }
-    let input = args.which.load()?;
+    let input = args.scenario.load()?;
     let mut transcript = Transcript {
         args,
         out,
@@ -115,7 +115,7 @@ struct Origin {
     id: RecordId,
     /// The record itself if it is visible, else its nearest visible ancestor, else 0.
     visible: RecordId,
-    /// The time of `shown`.
+    /// The time of `visible`.
     at: Time,
     /// The hidden start of the causal chain: a timer's name, or [`ON_DISK`].
     root_label: &'static str,
@@ -274,16 +274,16 @@ impl Transcript<'_> {
     }
 
     fn matches_filters(&self, record: &Record, world: &World) -> bool {
-        let requested = self.args;
+        let args = self.args;
         let kind = kind_name(&record.what);
-        let matches_kind = if requested.kinds.is_empty() {
-            requested.all || !is_routine(&record.what)
+        let matches_kind = if args.kinds.is_empty() {
+            args.all || !is_routine(&record.what)
         } else {
-            requested.kinds.iter().any(|requested| Vocabulary::Event.released(requested) == kind)
+            args.kinds.iter().any(|name| Vocabulary::Event.released(name) == kind)
         };
         matches_kind
-            && (requested.nodes.is_empty()
-                || requested.nodes.iter().any(|name| {
+            && (args.nodes.is_empty()
+                || args.nodes.iter().any(|name| {
                     world.matches_target(record.node, name)
                         || peer(&record.what).is_some_and(|id| world.matches_target(id, name))
                 }))

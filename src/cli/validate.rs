@@ -10,9 +10,7 @@ mod measure;
 use super::output::{CliError, Output, format_table};
 use super::{Exit, pool, suites};
 
-use expect::{Case, Expectation, Suite};
-pub use expect::{override_fields, override_toml};
-use measure::Comparison;
+use expect::{Case, Comparison, Expectation, Suite};
 
 #[derive(clap::Args)]
 pub struct Args {
@@ -76,10 +74,10 @@ fn run_all(suites: &[Suite]) -> Result<Vec<Vec<Vec<Comparison>>>, CliError> {
     // Collect in seed order, so that floating-point sums do not depend on thread scheduling.
     let mut results: Vec<Vec<Vec<Vec<f64>>>> = suites.iter().map(|suite| vec![Vec::new(); suite.cases.len()]).collect();
     for ((s, c, seed), values) in jobs.iter().copied().zip(values) {
-        let message = |message: String| {
+        let to_error = |message: String| {
             CliError::new(format!("{}, {}, seed {seed}: {message}", suites[s].stem, suites[s].cases[c].name))
         };
-        results[s][c].push(values.map_err(message)?);
+        results[s][c].push(values.map_err(to_error)?);
     }
     let compare = |case: &Case, runs: &Vec<Vec<f64>>| -> Vec<Comparison> {
         let samples_of = |index: usize| runs.iter().map(|run| run[index]).collect::<Vec<f64>>();
@@ -119,10 +117,10 @@ const COLUMNS: [&str; 7] = ["case", "quantity", "published", "simulated", "±", 
 fn table_rows(suite: &Suite, results: &[Vec<Comparison>]) -> Vec<Vec<String>> {
     let cases = suite.cases.iter().zip(results);
     cases
-        .flat_map(|(case, comparison)| {
+        .flat_map(|(case, comparisons)| {
             case.expectations
                 .iter()
-                .zip(comparison)
+                .zip(comparisons)
                 .map(|(expectation, comparison)| table_row(case, expectation, comparison))
         })
         .collect()
@@ -134,8 +132,8 @@ fn print_results(suites: &[Suite], results: &[Vec<Vec<Comparison>>], out: &mut O
         let mut lines = vec![COLUMNS.map(str::to_owned).to_vec()];
         lines.extend(table_rows(suite, results));
         out.text(&format_table(&lines))?;
-        for (case, comparison) in suite.cases.iter().zip(results) {
-            if case.is_negative_control && !passes(case, comparison) {
+        for (case, comparisons) in suite.cases.iter().zip(results) {
+            if case.is_negative_control && !passes(case, comparisons) {
                 out.line(format_args!(
                     "  the negative control \"{}\" AGREES with every published value, so this comparison cannot fail",
                     case.name

@@ -1,5 +1,5 @@
-//! `faultline verify`: checks determinism, and reports the first record that differs. It compares a straight run with
-//! one that rewinds and replays, or with the records that another build exported.
+//! `faultline verify`: checks determinism, and reports the first record that differs. It compares a reference run
+//! with one that rewinds and replays, or with the records that another build exported.
 
 use std::path::PathBuf;
 
@@ -24,7 +24,7 @@ const MAX_COMPARED: usize = 500_000;
 #[derive(clap::Args)]
 pub struct Args {
     #[command(flatten)]
-    which: ScenarioArgs,
+    scenario: ScenarioArgs,
     /// End time, such as 30s [default: the link's time, or the scenario's duration]
     #[arg(long, visible_alias = "to", value_name = "TIME", value_parser = input::parse_duration)]
     until: Option<Micros>,
@@ -33,11 +33,11 @@ pub struct Args {
     against: Option<PathBuf>,
 }
 
-/// A timeline that follows the straight run step by step, and periodically rewinds.
+/// A timeline that follows the reference run step by step, and periodically rewinds.
 struct Replayer {
     timeline: Timeline,
     rng: RngStream,
-    /// The most recent records of the straight run.
+    /// The most recent records of the reference run.
     reference_log: Log,
     next_rewind: u64,
     compared: u64,
@@ -90,7 +90,7 @@ impl Replayer {
         self.rewinds += 1;
     }
 
-    /// Compares the replayed records with the straight run's, as far back as both logs reach.
+    /// Compares the replayed records with the reference run's, as far back as both logs reach.
     fn compare_replayed(&mut self, world: &World) {
         let log = self.timeline.log();
         let Some(first) = log.iter().next() else { return };
@@ -122,7 +122,7 @@ fn first_difference<'a>(
 }
 
 pub fn main(args: &Args, out: &mut Output) -> Result<Exit, CliError> {
-    let input = args.which.load()?;
+    let input = args.scenario.load()?;
     let until = input.until(args.until);
     let difference = match &args.against {
         Some(path) => {
@@ -186,18 +186,18 @@ fn verify_against_file(
     let run = play(moment, until, &mut collector)?;
     let title = &run.document().title;
     let exported = jsonl(&ExportInput::new(&collector.0, &run.world, &run.metrics, title, Time::ZERO));
-    let (mut ours, mut other) = (exported.lines(), expected.lines());
+    let (mut ours, mut theirs) = (exported.lines(), expected.lines());
     for line in 1u64.. {
-        match (ours.next(), other.next()) {
+        match (ours.next(), theirs.next()) {
             (None, None) => {
                 out.text(&format!("identical: {} lines; digest {:016x}\n", line - 1, run.digest()))?;
                 break;
             }
-            (ours, other) if ours.map(strip_text) != other.map(strip_text) => {
+            (ours, theirs) if ours.map(strip_text) != theirs.map(strip_text) => {
                 let excerpt = |line: Option<&str>| {
                     line.map_or_else(|| "nothing".to_owned(), |line| line.chars().take(MAX_LINE_LEN).collect())
                 };
-                return Ok(Some(format!("line {line} differs:\n  run  {}\n  file {}", excerpt(ours), excerpt(other))));
+                return Ok(Some(format!("line {line} differs:\n  run  {}\n  file {}", excerpt(ours), excerpt(theirs))));
             }
             _ => {}
         }

@@ -352,7 +352,7 @@ impl Meter {
     }
 
     /// Adds a client's wait to the unavailable time. A request sent at any time during the wait would have been
-    /// answered at its end, so all but the last `deadline` of the wait counts, even if the client sent only one request.
+    /// answered at its end, so all but the last `deadline` of the wait counts, even if the client sent one request.
     fn add_wait(&mut self, since: Option<Time>, until: Time) {
         if let (Some(since), Some(from)) = (since, self.observed_from) {
             self.crashes.unavailable_time += until.since(since.max(from)).0.saturating_sub(self.deadline.0);

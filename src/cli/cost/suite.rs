@@ -34,7 +34,7 @@ struct SuiteFile {
     clients: String,
     /// Operations per second per client.
     rate: f64,
-    /// Whether reads are measured, too.
+    /// Whether to measure reads as well as writes.
     #[serde(default)]
     reads: bool,
     /// Whether aborted transactions are measured instead of committed ones.
@@ -59,9 +59,12 @@ fn default_seeds() -> u32 {
 #[serde(deny_unknown_fields)]
 struct CrashScheduleSpec {
     from: String,
+    /// The period.
     every: String,
+    /// The downtime.
     repair: String,
     count: u32,
+    /// The deadline for an operation.
     within: String,
     /// The group whose first member is killed. Defaults to the server that responded last.
     whom: Option<String>,
@@ -75,6 +78,7 @@ struct CaseSpec {
     groups: Vec<Table>,
     #[serde(default)]
     links: Vec<Value>,
+    /// The checks that some seed must violate.
     #[serde(default)]
     breaks: Vec<String>,
     #[serde(default)]
@@ -86,7 +90,7 @@ struct CaseSpec {
 pub struct CrashSchedule {
     /// The start of the schedule.
     pub from: Time,
-    /// The period. One crash happens at a random time in the first half of each period.
+    /// One crash happens at a random time in the first half of each period.
     pub period: Micros,
     /// The time from a crash to the restart.
     pub downtime: Micros,
@@ -129,7 +133,7 @@ pub struct Suite {
     pub clients: String,
     /// Operations per second per client.
     pub rate: f64,
-    /// Whether reads are measured, too.
+    /// Whether to measure reads as well as writes.
     pub measures_reads: bool,
     /// Whether aborted transactions are measured instead of committed ones.
     pub measures_aborts: bool,

@@ -72,12 +72,13 @@ pub fn aggregate(case: &Case, samples: &[Sample]) -> Row {
         (KEYS[15], sum(&|result| result.counts.bytes)),
         (KEYS[16], sum(&|result| result.counts.writes)),
     ]);
-    let result: Vec<&CrashResult> = samples.iter().filter_map(|sample| sample.crashes.as_ref()).collect();
-    if !result.is_empty() {
+    let crashes: Vec<&CrashResult> = samples.iter().filter_map(|sample| sample.crashes.as_ref()).collect();
+    if !crashes.is_empty() {
         // A recovery that never happened sorts last.
-        let recoveries = result.iter().flat_map(|result| &result.recovery_times);
+        let recoveries = crashes.iter().flat_map(|result| &result.recovery_times);
         let times: Vec<u64> = recoveries.map(|time| time.unwrap_or(u64::MAX)).collect();
-        let sum = |metric: &dyn Fn(&CrashResult) -> u64| result.iter().map(|result| metric(result)).sum::<u64>() as f64;
+        let sum =
+            |metric: &dyn Fn(&CrashResult) -> u64| crashes.iter().map(|result| metric(result)).sum::<u64>() as f64;
         measurements.extend([
             (KEYS[17], quantile_ms(times.clone(), 0.5)),
             (KEYS[18], quantile_ms(times, 1.0)),
@@ -94,7 +95,7 @@ pub fn aggregate(case: &Case, samples: &[Sample]) -> Row {
     let count_seeds = |checks_of: fn(&CrashResult) -> &Vec<String>| {
         case.checks
             .iter()
-            .map(|check| result.iter().filter(|result| checks_of(result).contains(check)).count())
+            .map(|check| crashes.iter().filter(|result| checks_of(result).contains(check)).count())
             .collect()
     };
     Row {

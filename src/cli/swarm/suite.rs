@@ -7,8 +7,8 @@ use serde::Deserialize;
 use toml::{Table, Value};
 
 use crate::cli::output::to_json;
+use crate::cli::overrides::override_toml;
 use crate::cli::suites::{self, stem};
-use crate::cli::validate::override_toml;
 use crate::scenario::{Document, SimAction, Trigger, builtin};
 use crate::sim::{Micros, Time};
 use crate::timeline::{Cursor, Moment};
@@ -121,11 +121,11 @@ pub fn read(path: &Path) -> Result<Suite, String> {
     let suite: SuiteFile = suites::parse(path)?;
     let mut cases = Vec::new();
     for case in &suite.cases {
-        let message = |message: String| format!("case \"{}\": {message}", case.name);
-        let document = compose(path, &suite, case).map_err(message)?;
-        let until = Micros::parse(case.until.as_ref().unwrap_or(&suite.until)).map_err(message)?;
+        let in_case = |message: String| format!("case \"{}\": {message}", case.name);
+        let document = compose(path, &suite, case).map_err(in_case)?;
+        let until = Micros::parse(case.until.as_ref().unwrap_or(&suite.until)).map_err(in_case)?;
         let documents = match &case.every_partition {
-            Some(spec) => with_each_partition(&document, spec).map_err(message)?,
+            Some(spec) => with_each_partition(&document, spec).map_err(in_case)?,
             None => vec![document],
         };
         let documents = documents.iter().map(|document| to_json(document).to_string()).collect();

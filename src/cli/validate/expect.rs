@@ -4,16 +4,13 @@ use std::hash::{Hash, Hasher};
 use std::path::Path;
 
 use serde::Deserialize;
-use toml::{Table, Value};
+use toml::Table;
 
 use crate::cli::output::CliError;
+use crate::cli::overrides::override_toml;
 use crate::cli::suites;
 use crate::scenario::Document;
-use crate::scenario::schema::Schema;
-use crate::scenario::spelling::standard_key;
-use crate::sim::{Digest, Micros, fixed};
-
-use super::measure::Comparison;
+use crate::sim::{Digest, Micros, PlainNumber, fixed};
 
 /// The maximum number of runs per case.
 const MAX_RUNS: u32 = 10_000;
@@ -128,7 +125,6 @@ pub struct Suite {
     /// The file name without its extension.
     pub stem: String,
     pub title: String,
-    /// What is compared.
     pub description: String,
     /// Where the published values come from.
     pub source: String,
@@ -175,11 +171,11 @@ fn read(path: &Path) -> Result<Suite, String> {
     for case in file.case {
         let document = case.document.as_ref().unwrap_or(&default_document);
         let base = text(&path.with_file_name(format!("{document}.toml")))?;
-        let message = |message: String| format!("case \"{}\": {message}", case.name);
-        let toml = override_toml(&base, &case.set).map_err(message)?;
-        Document::from_toml(&toml).map_err(|problems| message(problems[0].to_string()))?;
+        let in_case = |message: String| format!("case \"{}\": {message}", case.name);
+        let toml = override_toml(&base, &case.set).map_err(in_case)?;
+        Document::from_toml(&toml).map_err(|problems| in_case(problems[0].to_string()))?;
         for expectation in &case.expect {
-            expectation.check().map_err(|error| message(format!("\"{}\": {error}", expectation.what)))?;
+            expectation.check().map_err(|error| in_case(format!("\"{}\": {error}", expectation.what)))?;
         }
         cases.push(Case {
             name: case.name,
@@ -194,75 +190,6 @@ fn read(path: &Path) -> Result<Suite, String> {
     }
     let (title, about, source) = (file.title, file.about, file.source);
     Ok(Suite { stem, title, description: about, source, document: default_document, cases })
-}
-
-/// The released keys of a group that are not settings of its component.
-const GROUP_KEYS: &[&str] = &["kind", "count", "cores", "service", "inbox", "discipline", "disk", "startup"];
-/// The released keys of a link that have another standard name.
-const LINK_KEYS: &[&str] = &["back", "detour"];
-
-/// Sets fields in a TOML document. A key is `length`, `group.field`, `group.setting`, `links.field` for all links, or
-/// `group to group.field` for the links between two groups, named in the document's order.
-pub fn override_toml(base: &str, overrides: &Table) -> Result<String, String> {
-    override_fields(toml::from_str(base).map_err(|error| error.to_string())?, overrides)
-}
-
-/// Like [`override_toml`], for a parsed document.
-pub fn override_fields(mut document: Table, overrides: &Table) -> Result<String, String> {
-    for (path, value) in overrides {
-        let Some((group, field)) = path.split_once('.') else {
-            let keys = Document::names();
-            let spellings = keys.iter().map(|key| [*key, standard_key(key, keys)]);
-            spellings.filter(|both| both.contains(&&**path)).flatten().for_each(|key| _ = document.remove(key));
-            document.insert(path.clone(), value.clone());
-            continue;
-        };
-        let ends = group.split_once(" to ");
-        let list = if group == "links" || ends.is_some() { "links" } else { "groups" };
-        let entries =
-            document.get_mut(list).and_then(Value::as_array_mut).ok_or(format!("the scenario has no {list}"))?;
-        let mut is_found = false;
-        for entry in entries.iter_mut().filter_map(Value::as_table_mut) {
-            if list == "groups" && entry.get("name").and_then(Value::as_str) != Some(group) {
-                continue;
-            }
-            let between =
-                || Some(entry.get("between")?.as_array()?.iter().filter_map(Value::as_str).collect::<Vec<_>>());
-            if ends.is_some_and(|(from, to)| between().is_none_or(|between| between != [from, to])) {
-                continue;
-            }
-            is_found = true;
-            if let Some(setting) = field.strip_prefix("call.").filter(|_| list == "links") {
-                let names = crate::systems::traffic::call_settings_kind();
-                let released = |name: &str| names.field(name).map_or(name, |field| field.name).to_owned();
-                let call = entry.entry("call").or_insert_with(|| Value::Table(Table::new()));
-                let call = call.as_table_mut().ok_or("call: expected a table")?;
-                call.retain(|key, _| released(key) != released(setting));
-                call.insert(setting.to_owned(), value.clone());
-                continue;
-            }
-            let keys = if list == "links" { LINK_KEYS } else { GROUP_KEYS };
-            let spellings = |key: &'static str| [key, standard_key(key, keys)];
-            let key_spellings = keys.iter().copied().map(spellings).find(|spellings| spellings.contains(&field));
-            if key_spellings.is_some() || list == "links" {
-                entry.retain(|key, _| key_spellings.is_none_or(|spellings| !spellings.contains(&key)));
-                entry.insert(field.to_owned(), value.clone());
-                continue;
-            }
-            let kind = entry.get("kind").and_then(Value::as_str).and_then(crate::model::kind);
-            let released = |name: &str| Some(kind?.field(name)?.name);
-            let config = entry.entry("config").or_insert_with(|| Value::Table(Table::new()));
-            let config = config.as_table_mut().ok_or("config: expected a table")?;
-            // The document may have the same setting under its other name.
-            config.retain(|key, _| released(field).is_none() || released(key) != released(field));
-            config.insert(field.to_owned(), value.clone());
-        }
-        if !is_found {
-            let kind = if list == "links" { "link" } else { "group" };
-            return Err(format!("set: there is no {kind} \"{group}\""));
-        }
-    }
-    toml::to_string(&document).map_err(|error| error.to_string())
 }
 
 /// Two-sided Student's t values at 99.73%, by degrees of freedom (JCGM 100:2008, "GUM", table G.2). They replace three
@@ -329,19 +256,19 @@ impl Expectation {
     /// Formats the published value.
     pub fn format_published(&self) -> String {
         match (self.value, self.at_least, self.at_most) {
-            (Some(value), ..) => crate::sim::PlainNumber(value).to_string(),
+            (Some(value), ..) => PlainNumber(value).to_string(),
             (_, Some(min), Some(max)) => {
-                format!("{} to {}", crate::sim::PlainNumber(min), crate::sim::PlainNumber(max))
+                format!("{} to {}", PlainNumber(min), PlainNumber(max))
             }
-            (_, Some(min), _) => format!("≥ {}", crate::sim::PlainNumber(min)),
-            (_, _, Some(max)) => format!("≤ {}", crate::sim::PlainNumber(max)),
+            (_, Some(min), _) => format!("≥ {}", PlainNumber(min)),
+            (_, _, Some(max)) => format!("≤ {}", PlainNumber(max)),
             _ => self.values.iter().flatten().map(u64::to_string).collect::<Vec<_>>().join(" "),
         }
     }
 
     /// Returns half a unit in the last published decimal place, or 0 if there are fewer than two places.
     fn rounding(&self) -> f64 {
-        let text = crate::sim::PlainNumber(self.value.unwrap_or(0.0)).to_string();
+        let text = PlainNumber(self.value.unwrap_or(0.0)).to_string();
         let digits = text.split_once('.').map_or(0, |(_, fraction)| fraction.len());
         if digits < 2 { 0.0 } else { 0.5 * libm::pow(10.0, -(digits as f64)) }
     }
@@ -385,6 +312,20 @@ fn decimals_for(value: f64) -> u32 {
     }
 }
 
+/// The result of comparing simulated values with a published one.
+pub struct Comparison {
+    /// The mean of the runs.
+    pub mean: f64,
+    /// The half-width of the mean's confidence interval.
+    pub half_width: f64,
+    /// Whether the result agrees with the published value.
+    pub agrees: bool,
+    /// The number of decimal places to show.
+    pub decimals: u32,
+    /// Whether a sequence is compared instead of a number.
+    pub is_sequence: bool,
+}
+
 impl Comparison {
     /// Formats the simulated value.
     pub fn format_mean(&self) -> String {
@@ -422,33 +363,5 @@ mod tests {
         assert!(expect(0.25).compare(&[0.254, 0.254]).agrees);
         assert!(!expect(0.25).compare(&[0.256, 0.256]).agrees);
         assert!(!expect(3.0).compare(&[3.1]).agrees);
-    }
-
-    #[test]
-    fn a_standard_name_replaces_the_released_one() {
-        let base = "[[groups]]\nname = \"a\"\nkind = \"raft-node\"\ninbox = 1\nconfig.compaction = 1\n";
-        let overrides: Table = toml::from_str("\"a.queue_size\" = 2\n\"a.snapshot_threshold\" = 3").unwrap();
-        let text = override_toml(base, &overrides).unwrap();
-        assert!(text.contains("queue_size = 2") && text.contains("snapshot_threshold = 3"), "{text}");
-        assert!(!text.contains("inbox") && !text.contains("compaction"), "{text}");
-    }
-
-    #[test]
-    fn overrides_groups_settings_links_and_length() {
-        let base = "length = \"1s\"\n[[groups]]\nname = \"a\"\nkind = \"server\"\n";
-        let overrides: Table = toml::from_str("length = \"9s\"\n\"a.cores\" = 3\n\"a.fanout\" = 2").unwrap();
-        let document: Table = toml::from_str(&override_toml(base, &overrides).unwrap()).unwrap();
-        let group = document["groups"][0].as_table().unwrap();
-        assert_eq!(document["length"].as_str(), Some("9s"));
-        assert_eq!((group["cores"].as_integer(), group["config"]["fanout"].as_integer()), (Some(3), Some(2)));
-        let invalid: Table = toml::from_str("\"b.cores\" = 3").unwrap();
-        assert!(override_toml(base, &invalid).is_err_and(|message| message.contains("no group \"b\"")));
-        let base = "[[links]]\nbetween = [\"a\", \"b\"]\n[[links]]\nbetween = [\"a\", \"c\"]\n";
-        let overrides: Table = toml::from_str("\"a to c.loss\" = 0.5").unwrap();
-        let document: Table = toml::from_str(&override_toml(base, &overrides).unwrap()).unwrap();
-        let loss = |index: usize| document["links"][index].get("loss").and_then(Value::as_float);
-        assert_eq!((loss(0), loss(1)), (None, Some(0.5)));
-        let invalid: Table = toml::from_str("\"c to a.loss\" = 0.5").unwrap();
-        assert!(override_toml(base, &invalid).is_err_and(|message| message.contains("no link \"c to a\"")));
     }
 }

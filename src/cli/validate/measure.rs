@@ -11,20 +11,6 @@ use crate::trace::Metrics;
 
 use super::expect::{Case, Expectation};
 
-/// The result of comparing simulated values with a published one.
-pub struct Comparison {
-    /// The mean of the runs.
-    pub mean: f64,
-    /// The half-width of the mean's confidence interval.
-    pub half_width: f64,
-    /// Whether the result agrees with the published value.
-    pub agrees: bool,
-    /// The number of decimal places to show.
-    pub decimals: u32,
-    /// Whether a sequence is compared instead of a number.
-    pub is_sequence: bool,
-}
-
 /// Runs a case with one seed, and returns one number per expectation.
 pub fn run(case: &Case, seed: u64) -> Result<Vec<f64>, String> {
     let document = Document::from_toml(&case.toml).map_err(|problems| problems[0].to_string())?;
