@@ -10,14 +10,18 @@
 //! | `parts` | The state, one type per concern. A part borrows what it needs and never sees the [`Player`] |
 //! | `export` | Files, reports, animations and link contents, made from the timeline and the parts |
 //! | `import` | Scenarios from files and from other hosts |
-//! | [`embedding`] | Embed snippets, and the commands and status that an embed exchanges with its host page |
+//! | `host` | The commands and status that an embed exchanges with its host page |
 //! | `coordinator` | [`Player`], which owns the parts, routes actions to them and runs the frame |
 //! | `panels` | Read-only models of the panels, menus and keys, computed from a `&Player` |
+//! | [`embedding`] | The code that embeds a player's run in another page |
+//!
+//! Each module imports only those above it in this table.
 
 mod action;
 mod coordinator;
 pub mod embedding;
 mod export;
+mod host;
 mod import;
 mod panels;
 mod parts;
@@ -29,9 +33,11 @@ pub use action::{
     SelectionAction, Severity, StateMode, StopKind, TraceAction, ViewAction,
 };
 pub use coordinator::Player;
-pub use embedding::status::{EmbedMark, EmbedStatus};
 pub use export::animation::{Animation, AnimationSpec, FRAME_RATES, MAX_FRAMES};
 pub use export::files::{ExportFormat, ExportedFile};
+#[cfg(target_arch = "wasm32")]
+pub(crate) use host::command::with_default_unit;
+pub use host::status::{EmbedMark, EmbedStatus};
 #[cfg(target_arch = "wasm32")]
 pub(crate) use import::FetchResult;
 pub use panels::branches::{BranchRow, branch_rows};

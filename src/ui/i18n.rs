@@ -1,7 +1,7 @@
 //! Translation. As with gettext, the English text is the key.
 //!
-//! `static/site/lang.js` holds the catalogs, and is loaded only when the user picks a language other than English. Fixed
-//! texts are looked up here, as they are shown. Texts with arguments are translated by `tr!` as they are formatted.
+//! `static/site/lang.js` holds the catalogs, and is loaded only when the user picks a language other than English.
+//! Fixed texts are looked up here when shown. Texts with arguments are translated by `tr!` when formatted.
 
 use std::borrow::Cow;
 

@@ -14,6 +14,7 @@ pub enum BreakpointAction {
 /// The contents of the breakpoint form.
 #[derive(Clone, Debug, Default, PartialEq)]
 pub struct BreakpointDraft {
+    /// The kind of condition.
     pub sort: BreakpointKind,
     /// The subject: the name of an event kind, state, metric or property.
     pub what: String,

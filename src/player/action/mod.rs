@@ -127,7 +127,8 @@ pub enum Action {
     Resimulate,
     /// Starts or ends a comparison.
     Compare(CompareAction),
-    /// Shows a node's group at a position while it is dragged. [`Player::drop_edit`](super::Player::drop_edit) ends the drag.
+    /// Shows a node's group at a position while it is dragged.
+    /// [`Player::drop_edit`](super::Player::drop_edit) ends the drag.
     MoveGroup(NodeId, Point),
 }
 

@@ -4,10 +4,10 @@ use std::rc::Rc;
 
 use crate::link::BaselineRun;
 use crate::player::action::CompareAction;
-use crate::player::parts::{Baseline, SHARED_SNAPSHOT_BUDGET};
-use crate::scenario::{Document, Problem, SimAction};
+use crate::player::parts::{Baseline, SHARED_SNAPSHOT_BUDGET, build_timeline};
+use crate::scenario::{Document, Parameter, Problem, SimAction};
 use crate::sim::Value;
-use crate::timeline::{MAX_SNAPSHOT_BYTES, Moment, Timeline};
+use crate::timeline::{MAX_SNAPSHOT_BYTES, Timeline};
 
 use super::Player;
 
@@ -99,21 +99,12 @@ impl Player {
     }
 }
 
-fn build_timeline(BaselineRun { document, seed, settings, actions }: BaselineRun) -> Result<Timeline, Problem> {
-    Timeline::from_moment(
-        document.clone(),
-        &Moment { document, seed, settings, acts: actions, cursor: Default::default() },
-    )
-}
-
 fn remove_parameter(run: &mut BaselineRun, name: &str) {
     let document = &run.document;
-    let parameter =
-        document.dials.iter().find(|candidate| candidate.name == name || document.parameter_name(candidate) == name);
-    let is_parameter = |other: &str| {
-        parameter.is_some_and(|candidate| candidate.name == other || document.parameter_name(candidate) == other)
-    };
+    let is_named =
+        |parameter: &Parameter, name: &str| parameter.name == name || document.parameter_name(parameter) == name;
+    let parameter = document.dials.iter().find(|parameter| is_named(parameter, name));
+    let is_parameter = |name: &str| parameter.is_some_and(|parameter| is_named(parameter, name));
     run.settings.retain(|(other, _)| !is_parameter(other));
-    run.actions
-        .retain(|timed| !matches!(&timed.act, SimAction::Dial { dial: candidate, .. } if is_parameter(candidate)));
+    run.actions.retain(|timed| !matches!(&timed.act, SimAction::Dial { dial: name, .. } if is_parameter(name)));
 }

@@ -3,7 +3,7 @@
 use crate::editor::{EditCommand, Start, are_compatible};
 use crate::model::{World, kind};
 use crate::player::action::{Action, BreakpointAction, SelectionAction, StopKind, ViewAction};
-use crate::player::embedding::command::{Command, CommandContext};
+use crate::player::host::command::{Command, CommandContext};
 use crate::player::parts::{Reschedule, SearchSession};
 use crate::scenario::SimAction;
 use crate::scene::Point;
@@ -126,8 +126,8 @@ impl Player {
         }
     }
 
-    /// Runs the command `name` from an embed's host page, with the argument `argument`. `own_link` is the fragment of the embed's
-    /// own link. `docs/embed.md` lists the commands.
+    /// Runs a command from an embed's host page. `own_link` is the fragment of the embed's own link. `docs/embed.md`
+    /// lists the commands.
     ///
     /// # Errors
     /// Returns a message if the command is invalid or fails. Of several actions, those before the failed one stay

@@ -145,7 +145,12 @@ impl Player {
         self.playback.reset_clock();
         self.lesson.cancel_demo();
         self.notices.clear_transient();
-        self.seeker.start(Cursor { at, steps: None }, &mut self.timeline);
+        self.start_seek(Cursor { at, steps: None });
+    }
+
+    /// Seeks to a cursor from the nearest snapshot.
+    pub(super) fn start_seek(&mut self, cursor: Cursor) {
+        self.seeker.start(cursor, &mut self.timeline);
         self.continue_seek();
     }
 

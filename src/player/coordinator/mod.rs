@@ -1,13 +1,14 @@
 //! [`Player`] owns the parts and sequences the changes that involve more than one of them.
 //!
-//! This file holds its accessors. `dispatch` routes actions, `frame` advances time, and `open` creates and replaces runs.
-//! `compare` manages the pinned run, and `design` turns canvas gestures into edits.
+//! This file holds its accessors. `open` creates players, `replace` switches a player to another run, `dispatch` routes
+//! actions, and `frame` advances time. `compare` manages the pinned run, and `design` turns canvas gestures into edits.
 
 mod compare;
 mod design;
 mod dispatch;
 mod frame;
 mod open;
+mod replace;
 
 use std::rc::Rc;
 
@@ -22,11 +23,11 @@ use crate::timeline::{Moment, SuspendedTimeline, Timeline};
 use crate::views::{Chart, SpaceTimeOptions, TraceGeometry, TraceOptions, ViewKind};
 
 use super::action::{ChartRange, ChartSeries, StateMode, StopKind};
-use super::embedding::status::{self, EmbedStatus};
 use super::export::animation::{Animation, AnimationSpec};
 use super::export::files::{self, ExportFormat, ExportedFile, VIEW_IMAGE_SIZE};
 use super::export::image::ImageComposer;
 use super::export::{links, report};
+use super::host::status::{self, EmbedStatus};
 use super::import::FetchedCatalog;
 use super::parts::{
     Announcer, Baseline, Bookmarks, Breakpoint, Breakpoints, Clipboard, EditorSession, LessonProgress, LinkedViews,
@@ -105,7 +106,7 @@ impl Player {
         self.playback.speed_choices(self.timeline.document().speed)
     }
 
-    /// Returns whether the simulation cannot keep up with the chosen speed.
+    /// Returns whether playback is lagging: the simulation cannot keep up with the chosen speed.
     pub fn late(&self) -> bool {
         self.playback.is_lagging()
     }
@@ -256,7 +257,7 @@ impl Player {
 
     /// Returns the contents of the trace view's last frame.
     pub fn trace_layout(&self) -> &TraceGeometry {
-        self.views.trace().layout()
+        self.views.trace().geometry()
     }
 
     /// Returns the time range of the charts.
@@ -351,8 +352,8 @@ impl Player {
         user_actions(&self.timeline).len()
     }
 
-    /// Returns the editor's draft for browser storage, or an empty string if there is none. A stored draft in `stored`
-    /// is loaded first, unless the user has already started another.
+    /// Returns the editor's draft for browser storage, or an empty string if there is none. The draft in `stored` is
+    /// loaded first, unless the user has already started another.
     pub fn draft(&mut self, stored: &str) -> String {
         self.editor.restore_draft(stored, self.timeline.document());
         self.editor.draft()
@@ -402,7 +403,7 @@ impl Player {
         status::status(&self.timeline, &self.playback, &self.viewport, since)
     }
 
-    /// Creates a file for download. `base_url` is the base URL for links in it.
+    /// Creates a file for download. Links in it start with `base_url`.
     pub fn save(&mut self, format: ExportFormat, base_url: &str) -> ExportedFile {
         let mut list = DisplayList::default();
         let view =
@@ -423,9 +424,9 @@ impl Player {
 
     /// Like [`Player::draw_image`], at a size in CSS pixels.
     pub fn draw_image_sized(&self, view: Option<ViewKind>, size: (f32, f32), list: &mut DisplayList) -> View {
-        let mut image = ImageComposer::new(view, size, &self.caption, &self.viewport, &self.views);
-        image.draw(&self.timeline, &self.playback, true, list);
-        image.view()
+        let mut composer = ImageComposer::new(view, size, &self.caption, &self.viewport, &self.views);
+        composer.draw(&self.timeline, &self.playback, true, list);
+        composer.view()
     }
 
     /// Returns the caption of exported images and animations.
@@ -438,11 +439,11 @@ impl Player {
     /// # Errors
     /// Returns a message if the interval is empty or needs more than [`MAX_FRAMES`](super::MAX_FRAMES) frames.
     pub fn animation(&self, spec: AnimationSpec) -> Result<Animation, String> {
-        let image = ImageComposer::new(spec.view, spec.size, &self.caption, &self.viewport, &self.views);
-        Animation::new(spec, &self.timeline, self.playback.speed(), image)
+        let composer = ImageComposer::new(spec.view, spec.size, &self.caption, &self.viewport, &self.views);
+        Animation::new(spec, &self.timeline, self.playback.speed(), composer)
     }
 
-    /// Returns a Markdown report of the properties and their violations. `base_url` is the base URL for links in it.
+    /// Returns a Markdown report of the properties and their violations. Links in it start with `base_url`.
     pub fn report(&self, base_url: &str) -> String {
         report::report(&self.timeline, &self.display_state(), base_url)
     }

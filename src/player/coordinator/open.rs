@@ -1,22 +1,21 @@
-//! Creates players from scenarios, links and files, and replaces the run of an existing player.
+//! Creates players from scenarios, links and files.
 
 use std::rc::Rc;
 
 use crate::check::linear::Model;
-use crate::link::{self, BaselineRun, DecodedLink, LinkError, LinkErrorKind, ViewState};
-use crate::player::action::{Action, Severity, StopKind};
+use crate::link::{self, DecodedLink, LinkError, LinkErrorKind, ViewState};
+use crate::player::action::{Action, StopKind};
 use crate::player::import::{self, FetchResult, FetchedCatalog};
 use crate::player::parts::{
     Announcer, Bookmarks, Breakpoints, Clipboard, EditorSession, LessonProgress, LinkedViews, Notices, Playback,
-    SearchSession, Seeker, Viewport, is_same_simulation,
+    SearchSession, Seeker, Viewport,
 };
 use crate::scenario::input::{Input, decode};
 use crate::scenario::{DEFAULT_SCENARIO, Document, Problem, RecordingOptions, builtin};
-use crate::scene::Target;
-use crate::timeline::{Counterexample, Cursor, Moment, Timeline};
+use crate::timeline::{Moment, Timeline};
 use crate::views::ViewKind;
 
-use super::{Player, SavedRun};
+use super::Player;
 
 impl Player {
     /// Opens a scenario at its beginning, playing.
@@ -107,7 +106,7 @@ impl Player {
     /// # Errors
     /// Fails only if a built-in scenario is invalid.
     pub fn from_link(fragment: &str, quiet: bool) -> Result<Player, Problem> {
-        // The opening scenario starts before its first step. Seeking to a link's cursor would run the events at time 0.
+        // The default scenario starts before its first step. Seeking to a link's cursor would run the events at time 0.
         let trimmed = fragment.trim_start_matches('#');
         if trimmed.is_empty() || trimmed.strip_prefix("1.") == Some(DEFAULT_SCENARIO) {
             return Player::opening();
@@ -130,7 +129,7 @@ impl Player {
         let FetchResult { response, fragment } = *fetched;
         let result = response.map_err(str::to_owned).and_then(|(host, body)| Ok((host, Player::from_text(body)?)));
         let (host, mut player) = match result {
-            Ok(result) => result,
+            Ok(opened) => opened,
             Err(reason) => {
                 let mut player = Player::opening()?;
                 let title = &player.timeline.document().title;
@@ -157,7 +156,7 @@ impl Player {
     }
 
     /// Opens a decoded link and starts the seek to its moment.
-    fn from_decoded_link(link: &DecodedLink, quiet: bool) -> Result<Player, LinkError> {
+    pub(super) fn from_decoded_link(link: &DecodedLink, quiet: bool) -> Result<Player, LinkError> {
         let moment = &link.moment;
         let timeline = Timeline::from_moment(moment.document.clone(), moment).map_err(|problem| LinkError {
             kind: LinkErrorKind::Document,
@@ -178,7 +177,7 @@ impl Player {
         Ok(player)
     }
 
-    fn from_timeline(timeline: Timeline) -> Player {
+    pub(super) fn from_timeline(timeline: Timeline) -> Player {
         let mut player = Player {
             playback: Playback::new(timeline.document().speed),
             viewport: Viewport::new(timeline.document()),
@@ -221,208 +220,6 @@ impl Player {
         }
         self.viewport.restore(display, &self.timeline);
     }
-
-    /// Replaces this player with another, keeping the canvas size, the theme, the open views and the editor's draft.
-    pub fn replace_with(&mut self, player: Player) {
-        let previous = std::mem::replace(self, player);
-        self.editor = previous.editor;
-        self.views.inherit_open(previous.views);
-        self.viewport.inherit_canvas(&previous.viewport, &self.timeline.run().world);
-    }
-
-    /// Opens a link in an embed. It keeps the speed unless the link sets one, and for the same scenario the visible
-    /// groups.
-    pub(super) fn load_link(&mut self, mut link: DecodedLink) -> Result<(), String> {
-        link.shown.speed.get_or_insert(self.speed());
-        let player = Player::from_decoded_link(&link, true).map_err(|error| error.told)?;
-        let same_scenario = player.timeline.document() == self.timeline.document();
-        let visible = self.view().only.clone();
-        self.replace_with(player);
-        if same_scenario {
-            self.viewport.show_only(visible);
-        }
-        Ok(())
-    }
-
-    pub(super) fn open_builtin(&mut self, name: &str) {
-        let player = match builtin(name).and_then(|document| Player::new(Rc::new(document))) {
-            Ok(player) => player,
-            Err(problem) => return self.notices.warn(problem.to_string()),
-        };
-        // Arrow keys in the scenario list open one scenario after another. Keep the last run that the user changed.
-        let previous = if self.touched { Some(self.save_run()) } else { self.previous_run.take() };
-        self.replace_with(player);
-        if let Some(previous) = previous {
-            let text = tr!("Your run of “{}” is still available.", previous.timeline.moment.document.title);
-            self.offer_return(previous, Severity::Quiet, text);
-        }
-    }
-
-    pub(super) fn restart(&mut self) {
-        self.timeline.restart();
-        self.begin_run();
-    }
-
-    pub(super) fn reseed(&mut self, seed: u64) {
-        let previous = self.save_run();
-        self.pin(self.pinned().map(|pinned| BaselineRun { seed, ..BaselineRun::from_timeline(pinned) }).as_ref());
-        match Timeline::new(self.timeline.document().clone(), seed, self.timeline.settings().to_vec()) {
-            Ok(timeline) => self.replace_timeline(timeline),
-            Err(problem) => self.notices.warn(problem.to_string()),
-        }
-        self.offer_return(previous, Severity::Quiet, tr!("Started a new run with seed {seed:x}."));
-    }
-
-    pub(super) fn resimulate(&mut self) {
-        let history = self.timeline.suspend().with_document(self.timeline.document().clone());
-        if let (false, Ok(timeline)) = (self.seeker.is_seeking(), history.resume()) {
-            self.continue_with(timeline);
-        }
-    }
-
-    /// Switches to another timeline of the same scenario, and simulates it up to the cursor.
-    pub(super) fn continue_with(&mut self, timeline: Timeline) {
-        let is_same_run =
-            (timeline.settings(), timeline.actions()) == (self.timeline.settings(), self.timeline.actions());
-        let cursor = if is_same_run { self.timeline.cursor() } else { Cursor { at: self.destination(), steps: None } };
-        self.timeline = timeline;
-        self.share_snapshot_budget();
-        self.breakpoints.move_to(&mut self.timeline);
-        if !is_same_run {
-            self.announcer.reset(&mut self.notices);
-            self.viewport.selection().drop_messages();
-        }
-        self.seeker.start(cursor, &mut self.timeline);
-        self.continue_seek();
-    }
-
-    /// Opens the run that a fault search found, at its violation.
-    pub(super) fn open_failure(&mut self, failure: &Counterexample) {
-        let previous = self.save_run();
-        self.open_paused(
-            Timeline::from_moment(failure.moment.document.clone(), &failure.moment),
-            failure.moment.cursor,
-        );
-        self.announcer.await_violation(failure.broken.clone());
-        let hint = if failure.faults.is_empty() { "" } else { " Press [ to jump to the previous fault." };
-        self.offer_return(
-            previous,
-            Severity::Good,
-            tr!("Found a violation in run {}. {}{hint}", failure.run, failure.describe()),
-        );
-    }
-
-    pub(super) fn return_to_previous_run(&mut self) {
-        let Some(previous) = self.previous_run.take() else { return };
-        self.notices.dismiss_by_button(|action| *action == Action::Return);
-        self.open_paused(previous.timeline.resume(), previous.timeline.moment.cursor);
-        self.bookmarks = previous.bookmarks;
-    }
-
-    /// Runs an edited document, continuing at the cursor if the edit does not affect the simulation or a run is
-    /// pinned. Returns whether the run had to restart instead.
-    pub(super) fn reload(&mut self, document: &Rc<Document>) -> bool {
-        let old_document = self.timeline.document().clone();
-        let is_same_run = is_same_simulation(&old_document, document);
-        let continues = is_same_run || self.baseline.is_some();
-        let timeline = if is_same_run {
-            self.timeline.suspend().with_document(document.clone()).resume()
-        } else if continues {
-            self.timeline_for(document)
-        } else {
-            let seed = if old_document.seed == document.seed { self.timeline.seed() } else { document.seed };
-            Timeline::new(document.clone(), seed, Vec::new())
-        };
-        let timeline = match timeline {
-            Ok(timeline) => timeline,
-            Err(problem) => {
-                self.notices.warn(problem.to_string());
-                return false;
-            }
-        };
-        let cursor = if is_same_run { self.timeline.cursor() } else { Cursor { at: self.destination(), steps: None } };
-        let playing = self.playing();
-        let endpoints = match self.view().selected {
-            Some(Target::Node(id)) => vec![id],
-            Some(Target::Link(a, b)) => vec![a, b],
-            _ => Vec::new(),
-        };
-        let world = &self.timeline.run().world;
-        let endpoints: Vec<_> = endpoints
-            .into_iter()
-            .filter_map(|id| world.node(id))
-            .map(|node| (node.name.clone(), node.template))
-            .collect();
-        if old_document.speed != document.speed {
-            self.playback.set_speed(document.speed);
-        }
-        self.viewport.reset_layout(document);
-        self.lesson.clamp_step(document);
-        self.replace_timeline(timeline);
-        let world = &self.timeline.run().world;
-        // After a rename or a smaller count, another node of the same group takes the selection.
-        let first_member = |template: u32| {
-            world.members(template as usize).first().filter(|_| old_document.groups.len() == document.groups.len())
-        };
-        let endpoints: Option<Vec<_>> = endpoints
-            .iter()
-            .map(|(name, template)| world.find(name).or_else(|| first_member(*template).copied()))
-            .collect();
-        self.viewport.selection().set_primary(match endpoints.as_deref() {
-            Some(&[id]) => Some(Target::Node(id)),
-            Some(&[a, b]) if world.node(a).is_some_and(|node| node.link(b).is_some()) => {
-                Some(Target::Link(a.min(b), a.max(b)))
-            }
-            _ => None,
-        });
-        if continues {
-            self.playback.set_playing(playing);
-            self.seeker.start(cursor, &mut self.timeline);
-            self.continue_seek();
-        }
-        !continues
-    }
-
-    fn open_paused(&mut self, timeline: Result<Timeline, Problem>, cursor: Cursor) {
-        match timeline {
-            Ok(timeline) if timeline.document() == self.timeline.document() => self.replace_timeline(timeline),
-            Ok(timeline) => self.replace_with(Player::from_timeline(timeline)),
-            Err(problem) => return self.notices.warn(problem.to_string()),
-        }
-        self.playback.set_playing(false);
-        self.touched = true;
-        self.replay_to(cursor);
-    }
-
-    /// Switches to another timeline of the same scenario, at its beginning.
-    fn replace_timeline(&mut self, timeline: Timeline) {
-        self.timeline = timeline;
-        self.share_snapshot_budget();
-        self.breakpoints.move_to(&mut self.timeline);
-        self.begin_run();
-    }
-
-    /// Resets the parts for a timeline that is at its beginning, and starts playing.
-    fn begin_run(&mut self) {
-        self.viewport.selection().clear();
-        self.seeker.forget();
-        self.announcer.reset(&mut self.notices);
-        self.lesson.cancel_demo();
-        self.lesson.count_from_now(&mut self.timeline);
-        self.playback.reset_clock();
-        self.playback.play_forward(&mut self.timeline);
-        self.sync();
-    }
-
-    fn save_run(&self) -> Box<SavedRun> {
-        Box::new(SavedRun { timeline: self.timeline.suspend(), bookmarks: self.bookmarks.clone() })
-    }
-
-    /// Shows a notice with a button that returns to the previous run.
-    fn offer_return(&mut self, previous: Box<SavedRun>, severity: Severity, text: String) {
-        self.notices.push_with_button(severity, text, "Back to your run", Action::Return);
-        self.previous_run = Some(previous);
-    }
 }
 
 #[cfg(test)]
@@ -432,7 +229,7 @@ mod tests {
     #[test]
     fn default_links_open_before_the_first_step() {
         for fragment in [&format!("#1.{DEFAULT_SCENARIO}"), ""] {
-            let player = Player::from_link(fragment, false).expect("the opening scenario");
+            let player = Player::from_link(fragment, false).expect("the default scenario");
             assert_eq!((&*player.timeline().document().name, player.timeline().run().steps()), (DEFAULT_SCENARIO, 0));
         }
     }

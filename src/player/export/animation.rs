@@ -83,6 +83,7 @@ impl Animation {
         self.frame_count
     }
 
+    /// Returns the interval and format.
     pub fn shot(&self) -> &AnimationSpec {
         &self.spec
     }

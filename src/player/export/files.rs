@@ -74,7 +74,7 @@ pub struct ExportedFile {
     pub text: String,
 }
 
-/// Creates a file. `base_url` is the base URL for links in a report. For an image, `list` and `view` hold the drawing.
+/// Creates a file. Links in a report start with `base_url`. For an image, `list` and `view` hold the drawing.
 pub fn create(
     format: ExportFormat,
     timeline: &Timeline,

@@ -43,7 +43,7 @@ impl ImageComposer {
         }
     }
 
-    /// Returns the size and theme to paint the picture with.
+    /// Returns the size and theme to paint the image with.
     pub fn view(&self) -> View {
         View { width: self.size.0, height: self.size.1, ..self.viewport.view().clone() }
     }
@@ -52,7 +52,7 @@ impl ImageComposer {
         self.views.follow_cursor();
     }
 
-    /// Draws the run at its cursor. In a `is_still` picture, messages show their direction.
+    /// Draws the run at its cursor. In a still image, messages show their direction.
     pub fn draw(&mut self, timeline: &Timeline, playback: &Playback, is_still: bool, list: &mut DisplayList) {
         let (main, side) = split_areas(self.subject, self.size);
         self.viewport.sync(&timeline.run().world);

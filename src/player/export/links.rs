@@ -32,7 +32,7 @@ pub fn display_state(
         step: (lesson.step() > 0).then_some(lesson.step() as u32 + 1),
         playing: playback.is_playing(),
         layout: Some(viewport.layout_kind()).filter(|layout| *layout != document.layout),
-        moved: viewport.pinned().map(|(name, (x, y))| (name.to_owned(), (x as i32, y as i32))).collect(),
+        moved: viewport.manual_positions().map(|(name, (x, y))| (name.to_owned(), (x as i32, y as i32))).collect(),
         from: None,
         camera: viewport.framing(world),
         bookmarks: bookmarks.as_slice().to_vec(),

@@ -50,9 +50,9 @@ pub fn link_charts(player: &Player, a: NodeId, b: NodeId) -> Vec<ChartModel> {
 }
 
 /// Returns the lines of a rate chart, leaving out the losses if there are none.
-fn rate_lines(received: WindowSeries, lost: WindowSeries) -> Vec<ChartLine> {
+fn rate_lines(messages: WindowSeries, lost: WindowSeries) -> Vec<ChartLine> {
     let has_losses = lost.values.iter().any(|value| *value > 0.0);
-    [Some(received), Some(lost).filter(|_| has_losses)]
+    [Some(messages), Some(lost).filter(|_| has_losses)]
         .into_iter()
         .flatten()
         .map(|line| line.into_chart_line("/s"))
@@ -62,7 +62,6 @@ fn rate_lines(received: WindowSeries, lost: WindowSeries) -> Vec<ChartLine> {
 /// One value per metrics window.
 struct WindowSeries {
     name: &'static str,
-    /// The index of the first window.
     first_window: u64,
     /// The index of the first window that the log covers completely.
     first_complete_window: u64,

@@ -48,7 +48,7 @@ pub struct ChartLine {
 pub fn scenario_charts(player: &Player) -> Vec<ChartModel> {
     let timeline = player.timeline();
     let (metrics, frame) = (&timeline.run().metrics, ChartFrame::new(player));
-    let spec = |spec: &ChartSpec| {
+    let build_charts = |spec: &ChartSpec| {
         let chart_for_unit = |unit| {
             let lines = spec.lines.iter().filter(|line| self::unit(line) == unit);
             let mut terms: Vec<_> = lines.clone().filter_map(|line| Term::for_metric(&line.measure)).collect();
@@ -60,7 +60,7 @@ pub fn scenario_charts(player: &Player) -> Vec<ChartModel> {
         };
         units(spec).into_iter().map(chart_for_unit).collect::<Vec<_>>()
     };
-    timeline.document().vitals.iter().flat_map(spec).collect()
+    timeline.document().vitals.iter().flat_map(build_charts).collect()
 }
 
 /// The time range and fault markers that small charts share.

@@ -48,14 +48,14 @@ pub fn comparison(player: &Player) -> Option<ComparisonModel> {
     Some(ComparisonModel { changes: describe_changes(a, b), rows })
 }
 
-fn metric_row(difference: &MetricComparison) -> ComparisonRow {
-    let MetricComparison { name, unit, values, lower_is_better } = difference.clone();
-    let is_notable = difference.change().is_none_or(|change| change.abs() >= MIN_NOTABLE_CHANGE);
+fn metric_row(metric: &MetricComparison) -> ComparisonRow {
+    let MetricComparison { name, unit, values, lower_is_better } = metric.clone();
+    let is_notable = metric.change().is_none_or(|change| change.abs() >= MIN_NOTABLE_CHANGE);
     let is_lower = values[0].zip(values[1]).filter(|_| is_notable).map(|(a, b)| b < a);
     ComparisonRow {
         name,
         values: values.map(|value| value.map_or("–".to_owned(), |value| format_value(value, unit))),
-        change: difference.change().map_or(String::new(), format_change),
+        change: metric.change().map_or(String::new(), format_change),
         is_better: is_lower.zip(lower_is_better).map(|(is_lower, lower_is_better)| is_lower == lower_is_better),
     }
 }

@@ -31,7 +31,7 @@ pub struct InspectorModel {
     pub kind: String,
     /// The protocol family, which determines the color.
     pub family: Option<Family>,
-    /// The state as text, such as `up` or `crashed 1.9 s format_age`.
+    /// The state as text, such as `up` or `crashed 1.9 s ago`.
     pub state: String,
     /// Whether that state is healthy.
     pub well: bool,
@@ -97,7 +97,7 @@ fn format_age(now: Time, then: Time) -> String {
 
 fn node_inspector(player: &Player, world: &World, id: NodeId) -> Option<InspectorModel> {
     let node = world.node(id)?;
-    let component = kind(node.kind)?;
+    let info = kind(node.kind)?;
     let appearance = node.look();
     let now = world.now();
     let faults = gray_failures(world, node);
@@ -133,12 +133,12 @@ fn node_inspector(player: &Player, world: &World, id: NodeId) -> Option<Inspecto
     let (items, omitted) = inbox_items(node, world, player.timeline().log());
     let is_editable =
         |field: &&Field| !matches!((field.kind)(), FieldKind::Script | FieldKind::Law | FieldKind::Shares);
-    let field = |field: &Field| Some(setting_model(component, field, node.get(field.name)?));
+    let field = |field: &Field| Some(setting_model(info, field, node.get(field.name)?));
     Some(InspectorModel {
         target: Target::Node(id),
         title: node.name.to_string(),
-        kind: component.title.to_owned(),
-        family: Some(component.family),
+        kind: info.title.to_owned(),
+        family: Some(info.family),
         well: node.status == Status::Up && appearance.ready && node.slow <= 1000 && is_fault_free,
         state,
         lines,
@@ -147,7 +147,7 @@ fn node_inspector(player: &Player, world: &World, id: NodeId) -> Option<Inspecto
         kept: items,
         more: omitted,
         charts: activity::node_charts(player, id),
-        fields: component.fields().iter().filter(is_editable).filter_map(field).collect(),
+        fields: info.fields().iter().filter(is_editable).filter_map(field).collect(),
         entries: menu(player, Target::Node(id)),
     })
 }
@@ -349,12 +349,9 @@ fn is_delivery_or_loss(kind: &RecordKind) -> bool {
 fn inbox_items(node: &Node, world: &World, log: &Log) -> (Vec<InboxItem>, usize) {
     let to_item = |item: MessageView<'_, crate::model::Message>| {
         let since = item.started.unwrap_or(item.arrived);
-        let elapsed = world.now().since(since).0 as f64;
-        let elapsed = if elapsed < 1e6 {
-            tr!("{} ms", fixed(elapsed / 1e3, 1))
-        } else {
-            format!("{} s", fixed(elapsed / 1e6, 2))
-        };
+        let micros = world.now().since(since).0 as f64;
+        let elapsed =
+            if micros < 1e6 { tr!("{} ms", fixed(micros / 1e3, 1)) } else { format!("{} s", fixed(micros / 1e6, 2)) };
         let sender = world.name(item.from);
         InboxItem {
             name: item.message.name(),

@@ -149,12 +149,12 @@ pub fn step_parameters(player: &Player) -> Vec<ParameterModel> {
     let step = document.lesson.as_ref().and_then(|lesson| lesson.steps.get(player.lesson_step()));
     let Some(step) = step else { return Vec::new() };
     let mut models = parameters(player);
-    models.retain(|parameter| {
-        let parameter = &document.dials[parameter.place];
+    models.retain(|model| {
+        let parameter = &document.dials[model.place];
         let mut texts = vec![&*step.text];
         texts.extend(step.tasks.iter().map(|task| &*task.text));
-        let quotes = |text: &&str| text.split('“').any(|rest| rest.split('”').next() == Some(&parameter.title));
-        texts.iter().any(quotes) || step.tasks.iter().any(|task| uses_parameter(task, parameter, document))
+        let quotes_title = |text: &&str| text.split('“').any(|rest| rest.split('”').next() == Some(&parameter.title));
+        texts.iter().any(quotes_title) || step.tasks.iter().any(|task| uses_parameter(task, parameter, document))
     });
     models
 }
@@ -176,8 +176,8 @@ fn uses_parameter(task: &Task, parameter: &Parameter, document: &Document) -> bo
 }
 
 /// Returns a parameter's value when the scenario opens.
-fn initial_value(document: &Document, parameter: &str) -> Option<Value> {
-    let parameter = document.dials.iter().find(|candidate| candidate.name == parameter)?;
+fn initial_value(document: &Document, name: &str) -> Option<Value> {
+    let parameter = document.dials.iter().find(|parameter| parameter.name == name)?;
     let group = document.groups.iter().find(|group| group.name == parameter.group)?;
     kind(&group.kind)?.setting(&parameter.field, &group.config).map(|(_, value)| value)
 }

@@ -1,6 +1,6 @@
 //! The event log: a short list beside the canvas, and a filterable view.
 
-use crate::model::{Family, Record, RecordKind};
+use crate::model::{Family, Record, RecordKind, Violation, World};
 use crate::player::Player;
 use crate::scene::{Target, glyph_for_kind};
 use crate::sim::{NodeId, RecordId, Time, format_time};
@@ -25,9 +25,36 @@ pub struct LogLine {
     pub ahead: bool,
 }
 
+impl LogLine {
+    fn from_record(record: &Record, world: &World) -> LogLine {
+        LogLine {
+            record: record.id,
+            at: format_time(record.at),
+            time: record.at,
+            text: describe_record(record, world),
+            warn: is_warning(&record.what),
+            broken: None,
+            ahead: record.id > world.last_record(),
+        }
+    }
+
+    fn from_violation(index: usize, violation: &Violation) -> LogLine {
+        LogLine {
+            record: violation.record,
+            at: format_time(violation.at),
+            time: violation.at,
+            text: tr!("✗ {}", violation.told),
+            warn: true,
+            broken: Some(index),
+            ahead: false,
+        }
+    }
+}
+
 /// The filter of the log view.
 #[derive(Clone, Debug, Default, PartialEq)]
 pub struct LogFilter {
+    /// The category of events to show.
     pub sort: LogCategory,
     /// The name of the only node to show.
     pub node: Option<String>,
@@ -105,15 +132,14 @@ pub struct LogRow {
     pub target: Target,
 }
 
-/// Returns up to `limit` rows that pass the filter and whose text satisfies `matches_text`, newest first. Notable events cover
-/// the whole run and a few events after the cursor; other categories cover the log.
+/// Returns up to `limit` rows that pass the filter and `matches_text`, newest first. Notable events cover the whole run
+/// and a few events after the cursor; other categories cover the log.
 pub fn log_rows(player: &Player, filter: &LogFilter, matches_text: &dyn Fn(&str) -> bool, limit: usize) -> Vec<LogRow> {
     let world = &player.timeline().run().world;
     let node_filter = filter.node.as_ref().map(|name| world.find(name));
     let last_record = world.last_record();
     let row = |record: &Record| {
-        let matches_node =
-            node_filter.is_none_or(|node_filter| node_filter.is_some_and(|id| involves_node(record, id)));
+        let matches_node = node_filter.is_none_or(|node| node.is_some_and(|id| involves_node(record, id)));
         if !matches_node || !filter.sort.includes(&record.what) || filter.until.is_some_and(|until| record.id > until) {
             return None;
         }
@@ -139,7 +165,7 @@ pub fn log_rows(player: &Player, filter: &LogFilter, matches_text: &dyn Fn(&str)
     rows.extend(past.iter().rev().filter_map(row).take(limit));
     for (index, violation) in player.timeline().run().violations().iter().enumerate() {
         let text = tr!("✗ {}", violation.told);
-        let matches_node = node_filter.is_none_or(|node_filter| node_filter == Some(violation.node));
+        let matches_node = node_filter.is_none_or(|node| node == Some(violation.node));
         if !matches_node || !matches_text(&text) || filter.until.is_some_and(|until| violation.record > until) {
             continue;
         }
@@ -201,23 +227,15 @@ fn is_message(kind: &RecordKind) -> bool {
         )
 }
 
-/// Returns the latest notable events and violations, newest first. With `with_messages` it includes messages, and with a selected
-/// node it shows that node's events.
+/// Returns the latest notable events and violations, newest first, and optionally messages. If a node is selected, it
+/// returns that node's events.
 pub fn log_lines(player: &Player, with_messages: bool, limit: usize) -> Vec<LogLine> {
     let world = &player.timeline().run().world;
     let node_filter = match player.view().selected {
         Some(Target::Node(id)) => Some(id),
         _ => None,
     };
-    let line = |record: &Record| LogLine {
-        record: record.id,
-        at: format_time(record.at),
-        time: record.at,
-        text: describe_record(record, world),
-        warn: is_warning(&record.what),
-        broken: None,
-        ahead: record.id > world.last_record(),
-    };
+    let line = |record| LogLine::from_record(record, world);
     let mut lines: Vec<LogLine> = if with_messages || node_filter.is_some() {
         let is_included =
             |record: &&Record| !is_routine(&record.what) && node_filter.is_none_or(|id| involves_node(record, id));
@@ -228,15 +246,7 @@ pub fn log_lines(player: &Player, with_messages: bool, limit: usize) -> Vec<LogL
         ahead.chain(past.iter().rev()).take(limit).map(line).collect()
     };
     for (index, violation) in player.timeline().run().violations().iter().enumerate() {
-        let line = LogLine {
-            record: violation.record,
-            at: format_time(violation.at),
-            time: violation.at,
-            text: tr!("✗ {}", violation.told),
-            warn: true,
-            broken: Some(index),
-            ahead: false,
-        };
+        let line = LogLine::from_violation(index, violation);
         // A liveness violation is detected long after the record that it refers to.
         let position = lines.partition_point(|line| (line.time, line.record) > (violation.at, violation.record));
         if position < limit {
@@ -250,26 +260,11 @@ pub fn log_lines(player: &Player, with_messages: bool, limit: usize) -> Vec<LogL
 /// would crowd them out, are left out.
 pub fn latest_events(player: &Player, count: usize) -> Vec<LogLine> {
     let run = player.timeline().run();
-    let line = |record, time, text, warn, violation| LogLine {
-        record,
-        at: format_time(time),
-        time,
-        text,
-        warn,
-        broken: violation,
-        ahead: false,
-    };
-    let records = notable_events(player)
-        .0
-        .iter()
-        .rev()
-        .filter(|record| !matches!(record.what, RecordKind::Lost { .. }))
-        .take(count);
-    let events = records
-        .map(|record| line(record.id, record.at, describe_record(record, &run.world), is_warning(&record.what), None));
+    let (past, _) = notable_events(player);
+    let records = past.iter().rev().filter(|record| !matches!(record.what, RecordKind::Lost { .. })).take(count);
+    let events = records.map(|record| LogLine::from_record(record, &run.world));
     let violations = run.violations().iter().enumerate().rev().take(count);
-    let violations = violations
-        .map(|(index, violation)| line(violation.record, violation.at, tr!("✗ {}", violation.told), true, Some(index)));
+    let violations = violations.map(|(index, violation)| LogLine::from_violation(index, violation));
     let mut lines: Vec<LogLine> = events.chain(violations).collect();
     lines.sort_by_key(|line| std::cmp::Reverse((line.time, line.record)));
     lines.truncate(count);

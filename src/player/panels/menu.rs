@@ -390,11 +390,11 @@ fn multi_selection_menu(player: &Player, selected: &[NodeId]) -> Vec<MenuEntry> 
     let (world, document) = (&timeline.run().world, timeline.document());
     let names: Vec<String> = selected.iter().map(|id| world.name(*id).to_owned()).collect();
     // An entry applies to the nodes that it would change, and is disabled if there are none.
-    let per_node_entry = |label: &str, key: char, sim_action: &dyn Fn(String) -> SimAction| {
+    let per_node_entry = |label: &str, key: char, action_for: &dyn Fn(String) -> SimAction| {
         let (mut sim_actions, mut disabled_reason) = (Vec::new(), None);
         for name in &names {
-            match sim_action(name.clone()).check(document, world) {
-                Ok(()) => sim_actions.push(sim_action(name.clone())),
+            match action_for(name.clone()).check(document, world) {
+                Ok(()) => sim_actions.push(action_for(name.clone())),
                 Err(reason) => disabled_reason = disabled_reason.or(Some(reason)),
             }
         }

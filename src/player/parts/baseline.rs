@@ -23,11 +23,9 @@ pub struct Baseline {
 
 impl Baseline {
     pub fn new(pinned: &BaselineRun) -> Result<Baseline, Problem> {
-        let BaselineRun { document, seed, settings, actions } = pinned.clone();
-        let moment = Moment { document, seed, settings, acts: actions, cursor: Cursor::default() };
-        let mut timeline = Timeline::from_moment(moment.document.clone(), &moment)?;
+        let mut timeline = build_timeline(pinned.clone())?;
         timeline.set_snapshot_budget(SHARED_SNAPSHOT_BUDGET);
-        Ok(Baseline { viewport: Viewport::new(&moment.document), timeline, target: None })
+        Ok(Baseline { viewport: Viewport::new(&pinned.document), timeline, target: None })
     }
 
     pub fn timeline(&self) -> &Timeline {
@@ -64,4 +62,10 @@ impl Baseline {
         self.viewport.sync(world);
         self.viewport.draw(&self.timeline, playback.speed(), !playback.is_playing(), list);
     }
+}
+
+/// Creates a timeline for a run's inputs, positioned at its beginning.
+pub fn build_timeline(BaselineRun { document, seed, settings, actions }: BaselineRun) -> Result<Timeline, Problem> {
+    let moment = Moment { document, seed, settings, acts: actions, cursor: Cursor::default() };
+    Timeline::from_moment(moment.document.clone(), &moment)
 }

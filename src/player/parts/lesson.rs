@@ -42,7 +42,7 @@ struct Demo {
 
 #[derive(Default)]
 struct Autoplay {
-    /// Seconds until autoplay continues.
+    /// The time left until autoplay continues.
     pause_seconds: f64,
     /// The index of the current task.
     task: usize,

@@ -20,7 +20,7 @@ mod viewport;
 mod views;
 
 pub use announcer::{Announcer, MAX_ANNOUNCEMENT_AGE};
-pub use baseline::{Baseline, SHARED_SNAPSHOT_BUDGET};
+pub use baseline::{Baseline, SHARED_SNAPSHOT_BUDGET, build_timeline};
 pub use bookmarks::Bookmarks;
 pub use breakpoints::{Breakpoint, Breakpoints};
 pub use clipboard::Clipboard;
@@ -30,7 +30,7 @@ pub use lesson::{AutoplayEvent, DemoPlan, LessonProgress};
 pub use notices::{Notice, Notices};
 pub use playback::{MAX_STEPS_PER_FRAME, Playback, SPEED_RANGE, SPEED_STEPS};
 pub use seeker::{SEEK_STEPS_PER_FRAME, SeekOutcome, Seeker};
-pub use selection::MAX_SELECTED;
+pub use selection::{MAX_SELECTED, is_linked};
 pub use stops::{JumpPlan, Stops};
 pub use viewport::Viewport;
 pub use views::{LinkedViews, MAX_CHARTS, MAX_OPEN_VIEWS, Reschedule};

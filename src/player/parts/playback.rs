@@ -132,8 +132,8 @@ impl Playback {
         self.remainder = 0.0;
     }
 
-    /// Runs the simulation to `until`, stopping early at a breakpoint or after [`MAX_STEPS_PER_FRAME`] steps. Later frames do
-    /// not make up for the difference.
+    /// Runs the simulation to `until`, stopping early at a breakpoint or after [`MAX_STEPS_PER_FRAME`] steps.
+    /// Later frames do not make up for the difference.
     pub fn advance(&mut self, timeline: &mut Timeline, until: Time) {
         timeline.enable_breakpoints(true);
         self.lagging = !timeline.advance(until, MAX_STEPS_PER_FRAME);

@@ -111,8 +111,8 @@ impl<'a> Selection<'a> {
     }
 
     /// Selects the item that a link names, if it exists.
-    pub fn restore(&mut self, selection: Option<&SelectedItem>, timeline: &Timeline) {
-        if let Some(target) = selection.and_then(|selection| resolve(selection, timeline)) {
+    pub fn restore(&mut self, item: Option<&SelectedItem>, timeline: &Timeline) {
+        if let Some(target) = item.and_then(|item| resolve(item, timeline)) {
             *self.primary = Some(target);
         }
     }
@@ -139,13 +139,13 @@ pub(super) fn selected_nodes(primary: Option<Target>, group: &[NodeId], world: &
     nodes
 }
 
-pub(super) fn is_linked(world: &World, from: NodeId, to: NodeId) -> bool {
+pub fn is_linked(world: &World, from: NodeId, to: NodeId) -> bool {
     world.node(from).is_some_and(|node| node.link(to).is_some())
 }
 
-fn resolve(selection: &SelectedItem, timeline: &Timeline) -> Option<Target> {
+fn resolve(item: &SelectedItem, timeline: &Timeline) -> Option<Target> {
     let world = &timeline.run().world;
-    match selection {
+    match item {
         SelectedItem::Node(name) => world.find(name).map(Target::Node),
         SelectedItem::Between(from, to) => {
             let (from, to) = (world.find(from)?, world.find(to)?);

@@ -90,7 +90,7 @@ impl Viewport {
     }
 
     /// Returns the names and world positions of the nodes that were moved by hand.
-    pub fn pinned(&self) -> impl Iterator<Item = (&str, (f32, f32))> {
+    pub fn manual_positions(&self) -> impl Iterator<Item = (&str, (f32, f32))> {
         self.plan.at.iter().map(|(name, at)| (&**name, *at))
     }
 

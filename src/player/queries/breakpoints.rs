@@ -84,7 +84,7 @@ pub fn compile(timeline: &Timeline, draft: &BreakpointDraft) -> Result<(BreakCon
     let available = choices(timeline, draft);
     let first = available.what.first().cloned().unwrap_or_default();
     let subject = if draft.what.is_empty() { first } else { draft.what.clone() };
-    let number = || {
+    let parse_number = || {
         let number = read_number(draft.figure.trim()).filter(|number| number.is_finite() && *number >= 0.0);
         number.ok_or_else(|| tr!("“{}” is not a valid number. Enter a value such as 300 or 0.5.", draft.figure))
     };
@@ -101,7 +101,7 @@ pub fn compile(timeline: &Timeline, draft: &BreakpointDraft) -> Result<(BreakCon
         }
         BreakpointKind::State => {
             let node = location.or_else(|| available.places.first().cloned()).unwrap_or_default();
-            let count = if draft.figure.trim().is_empty() { 1.0 } else { number()? };
+            let count = if draft.figure.trim().is_empty() { 1.0 } else { parse_number()? };
             let count =
                 if count >= 1.0 { count as u32 } else { return Err("The node count must be at least 1.".to_owned()) };
             let state = Vocabulary::Role.standard(&subject);
@@ -113,7 +113,7 @@ pub fn compile(timeline: &Timeline, draft: &BreakpointDraft) -> Result<(BreakCon
         }
         BreakpointKind::Measure => {
             let stat = STATS.into_iter().find(|stat| stat_name(*stat) == draft.stat).unwrap_or(Stat::Rate);
-            let (name, number) = (Vocabulary::Metric.released(&subject).into_owned(), number()?);
+            let (name, number) = (Vocabulary::Metric.released(&subject).into_owned(), parse_number()?);
             let metric_name = run.metrics.names().find(|metric_name| *metric_name == name);
             let Some(metric_name) = metric_name else {
                 return Err("This metric has no samples yet. Run the simulation first.".to_owned());
@@ -135,7 +135,7 @@ pub fn compile(timeline: &Timeline, draft: &BreakpointDraft) -> Result<(BreakCon
             (BreakCondition::Broken(Some(subject)), label)
         }
         BreakpointKind::Instant => {
-            let at = Time((number()? * 1e6) as u64);
+            let at = Time((parse_number()? * 1e6) as u64);
             (BreakCondition::At(at), format!("{} s", format_time(at)))
         }
     })

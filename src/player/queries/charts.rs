@@ -8,7 +8,7 @@ use crate::scene::Target;
 use crate::sim::{Micros, NodeId, Time, Value};
 use crate::timeline::{MarkKind, Timeline};
 use crate::trace::load::windows;
-use crate::trace::{Metrics, Stat, Summary as Figures, WINDOW};
+use crate::trace::{Metrics, Stat, Summary, WINDOW};
 use crate::views::{Chart, Histogram, Line, MAX_POINTS};
 
 use super::metrics::{line_name, series, stat_name, unit, unit_and_divisor, units};
@@ -38,7 +38,7 @@ pub fn default_series(timeline: &Timeline) -> Vec<ChartSeries> {
 /// Returns the series on offer, with captions. Per-node series are offered for the selected node and for plotted nodes.
 pub fn available_series(
     timeline: &Timeline,
-    series_item: &[ChartSeries],
+    plotted: &[ChartSeries],
     selected: Option<Target>,
 ) -> Vec<(ChartSeries, String)> {
     let (document, metrics) = (timeline.document(), &timeline.run().metrics);
@@ -50,7 +50,7 @@ pub fn available_series(
         }
         series.push(ChartSeries::Rate(name));
     }
-    let mut nodes: Vec<NodeId> = series_item.iter().copied().filter_map(series_node).collect();
+    let mut nodes: Vec<NodeId> = plotted.iter().copied().filter_map(series_node).collect();
     if let Some(Target::Node(node)) = selected {
         nodes.push(node);
     }
@@ -66,7 +66,7 @@ pub fn available_series(
         let numeric = fields.filter(|field| initial_setting(timeline, node, field).is_some());
         series.extend(numeric.map(|field| ChartSeries::Setting(node, field)));
     }
-    series.into_iter().map(|series_item| (series_item, caption(timeline, series_item))).collect()
+    series.into_iter().map(|series| (series, caption(timeline, series))).collect()
 }
 
 fn caption(timeline: &Timeline, plotted: ChartSeries) -> String {
@@ -137,10 +137,10 @@ pub fn build(
         ChartSeries::Waiting(node) | ChartSeries::Busy(node) => {
             let is_utilization = matches!(plotted, ChartSeries::Busy(_));
             let load = load(node);
-            let to_line = |(at, queue_length, utilization): &LoadSample| {
+            let to_point = |(at, queue_length, utilization): &LoadSample| {
                 (*at, Some(if is_utilization { *utilization } else { *queue_length }))
             };
-            let lines = vec![Line { points: load.iter().map(to_line).collect(), ..Line::default() }];
+            let lines = vec![Line { points: load.iter().map(to_point).collect(), ..Line::default() }];
             Chart { unit: if is_utilization { " %" } else { "" }, lines, ..chart }
         }
         ChartSeries::Dial(index) => step_chart(timeline, initial_parameter(timeline, index), chart, &|action| {
@@ -285,7 +285,7 @@ fn is_loss_reason(name: &str) -> bool {
 }
 
 /// Returns the end, width and statistics of each window of a metric since `from`.
-fn window_stats(metrics: &Metrics, name: &str, from: Time) -> Vec<(Time, Micros, Figures)> {
+fn window_stats(metrics: &Metrics, name: &str, from: Time) -> Vec<(Time, Micros, Summary)> {
     let summaries = metrics.summaries(name, from).into_iter();
     let mut windows: Vec<_> = summaries.map(|(start, width, point)| (start + width, width, point)).collect();
     windows.extend(metrics.windows(name, from).map(|(start, point)| (start + WINDOW, WINDOW, *point)));
@@ -293,14 +293,14 @@ fn window_stats(metrics: &Metrics, name: &str, from: Time) -> Vec<(Time, Micros,
 }
 
 /// Merges adjacent windows down to [`MAX_POINTS`]. Counts and sums are added, and percentiles take the maximum.
-fn downsample(windows: Vec<(Time, Micros, Figures)>) -> Vec<(Time, Micros, Figures)> {
+fn downsample(windows: Vec<(Time, Micros, Summary)>) -> Vec<(Time, Micros, Summary)> {
     let chunk_size = windows.len().div_ceil(MAX_POINTS).max(1);
-    let merge = |chunk: &[(Time, Micros, Figures)]| {
-        let mut sum = (Time::ZERO, Micros::ZERO, Figures::default());
+    let merge = |chunk: &[(Time, Micros, Summary)]| {
+        let mut sum = (Time::ZERO, Micros::ZERO, Summary::default());
         for (end, width, point) in chunk {
             sum.0 = *end;
             sum.1 = sum.1 + *width;
-            sum.2 = Figures {
+            sum.2 = Summary {
                 count: sum.2.count + point.count,
                 sum: sum.2.sum.saturating_add(point.sum),
                 p50: sum.2.p50.max(point.p50),
@@ -316,8 +316,8 @@ fn downsample(windows: Vec<(Time, Micros, Figures)>) -> Vec<(Time, Micros, Figur
 
 fn stats_line(
     name: &str,
-    windows: Vec<(Time, Micros, Figures)>,
-    value: &dyn Fn(&Figures, Micros) -> Option<f64>,
+    windows: Vec<(Time, Micros, Summary)>,
+    value: &dyn Fn(&Summary, Micros) -> Option<f64>,
 ) -> Line {
     let points = windows.iter().map(|(end, width, point)| (*end, value(point, *width))).collect();
     Line { name: Vocabulary::Metric.standard(name).into_owned(), points, steps: false }

@@ -16,14 +16,14 @@ const MOVING_WINDOW_COUNT: usize = (MOVING_WINDOW.0 / WINDOW.0) as usize;
 pub fn series(line: &ChartLineSpec, metrics: &Metrics, from: Time) -> Vec<(Time, Option<f64>)> {
     let mut total = if line.stat == Stat::Count { count_before(&line.measure, metrics, from) } else { 0 };
     let divisor = divisor(line);
-    let denominators = line.of.as_ref().map(|denominator| metrics.summaries(denominator, from));
+    let denominators = line.of.as_ref().map(|name| metrics.summaries(name, from));
     let summary = |(start, width, point): (Time, Micros, Summary)| {
         total += point.count;
-        let denominator = |denominators: &Vec<(Time, Micros, Summary)>| {
-            denominators.iter().find(|other| other.0 == start).map(|denominator| denominator.2.count)
-        };
         let value = match &denominators {
-            Some(denominators) => denominator(denominators).and_then(|denominator| percent(point.count, denominator)),
+            Some(denominators) => denominators
+                .iter()
+                .find(|(other_start, ..)| *other_start == start)
+                .and_then(|(.., denominator)| percent(point.count, denominator.count)),
             None if line.stat == Stat::Count => Some(total as f64),
             None => point.stat(line.stat, width).map(|value| value / divisor),
         };
@@ -56,8 +56,7 @@ fn recent_series(line: &ChartLineSpec, metrics: &Metrics, from: Time, mut total:
         }
         sum
     };
-    let (numerators, denominators) =
-        (windows_of(&line.measure), line.of.as_ref().map(|denominators| windows_of(denominators)));
+    let (numerators, denominators) = (windows_of(&line.measure), line.of.as_ref().map(|name| windows_of(name)));
     let quantiles =
         line.stat.quantile().map(|quantile| metrics.quantiles(&line.measure, quantile, MOVING_WINDOW_COUNT, from));
     let mut value = |index: usize, start: Time, point: &Summary| {

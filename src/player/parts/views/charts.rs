@@ -47,7 +47,7 @@ impl ChartsView {
         (self.range != ChartRange::default()).then(|| RANGES[self.range as usize].to_owned())
     }
 
-    /// Returns the chosen series for a link.
+    /// Returns the selected series for a link.
     pub fn series_names(&self) -> Vec<String> {
         self.selected.iter().flatten().map(|series| series.name()).collect()
     }
@@ -127,7 +127,6 @@ impl ChartsView {
             views::charts(&ChartInput { charts, size, now, pointer: self.pointer, instant: hovered_time }, list);
     }
 
-    /// Returns the visible interval.
     fn visible_interval(&self, now: Time) -> (Time, Time) {
         let length = match self.range {
             ChartRange::Seconds => Micros::secs(20),

@@ -17,7 +17,7 @@ const MAX_WINDOW: Micros = Micros::secs(120);
 #[derive(Clone, Default)]
 pub struct TraceView {
     options: TraceOptions,
-    layout: TraceGeometry,
+    geometry: TraceGeometry,
     /// The selected message that was last scrolled into view.
     scrolled_to: Option<RecordId>,
     /// The cursor time of the last frame drawn while playing, and that frame's cutoff.
@@ -29,8 +29,8 @@ impl TraceView {
         &self.options
     }
 
-    pub fn layout(&self) -> &TraceGeometry {
-        &self.layout
+    pub fn geometry(&self) -> &TraceGeometry {
+        &self.geometry
     }
 
     pub fn draw(
@@ -52,48 +52,49 @@ impl TraceView {
         if selected.is_none() {
             self.options.kept = None;
         }
-        let previous = self.layout.shown;
-        self.layout = waterfall(&self.options);
+        let previous = self.geometry.shown;
+        self.geometry = waterfall(&self.options);
 
         // The request and its rows are known only after drawing, so a change of scroll position takes a second pass.
         let mut redraw = false;
-        if self.layout.shown != previous {
+        if self.geometry.shown != previous {
             redraw = self.options.scroll > 0 || self.options.window.is_some();
             self.options.scroll = 0;
             self.options.window = None;
         }
         if let Some(Target::Flight(record)) = selected {
-            self.options.kept = self.layout.shown;
+            self.options.kept = self.geometry.shown;
             if self.scrolled_to.replace(record) != Some(record) {
                 redraw |= self.scroll_into_view(record);
             }
         }
         if redraw {
-            self.layout = waterfall(&self.options);
+            self.geometry = waterfall(&self.options);
         }
     }
 
     pub fn apply(&mut self, action: TraceAction, mut selection: Selection<'_>, hovered_time: &mut Option<Time>) {
-        let (options, layout) = (&mut self.options, &self.layout);
+        let (options, geometry) = (&mut self.options, &self.geometry);
         match action {
             TraceAction::Slowest => (options.slowest, options.list_scroll) = (!options.slowest, 0),
             TraceAction::Everyone => (options.everyone, options.list_scroll) = (!options.everyone, 0),
             TraceAction::Scroll(delta) => {
-                options.scroll = offset(options.scroll, delta).min((layout.rows.len() + 1).saturating_sub(layout.fit));
+                options.scroll =
+                    offset(options.scroll, delta).min((geometry.rows.len() + 1).saturating_sub(geometry.fit));
             }
             TraceAction::List(delta) => {
-                options.list_scroll = offset(options.list_scroll, delta).min(layout.requests.len().saturating_sub(1));
+                options.list_scroll = offset(options.list_scroll, delta).min(geometry.requests.len().saturating_sub(1));
             }
             TraceAction::Zoom(factor, around) => self.zoom(factor, around),
             TraceAction::Pan(pixels) => self.pan(pixels),
             TraceAction::Point(at) => {
                 options.pointer = at;
-                let axis = &layout.axis;
+                let axis = &geometry.axis;
                 *hovered_time = at.filter(|at| at.x >= axis.left && at.x <= axis.right).map(|at| axis.at(at.x));
             }
             TraceAction::Fit => options.window = None,
-            TraceAction::Row(delta) => select_neighbor(&layout.rows, selection.message(), delta, selection),
-            TraceAction::Request(delta) => select_neighbor(&layout.requests, layout.first, delta, selection),
+            TraceAction::Row(delta) => select_neighbor(&geometry.rows, selection.message(), delta, selection),
+            TraceAction::Request(delta) => select_neighbor(&geometry.requests, geometry.first, delta, selection),
             TraceAction::Last => {
                 *options =
                     TraceOptions { slowest: options.slowest, everyone: options.everyone, ..TraceOptions::default() };
@@ -115,7 +116,7 @@ impl TraceView {
     }
 
     fn zoom(&mut self, factor: f64, around: Option<f32>) {
-        let axis = &self.layout.axis;
+        let axis = &self.geometry.axis;
         let anchor = axis.at(around.unwrap_or((axis.left + axis.right) * 0.5));
         let scale = |duration: Micros| Micros((duration.0 as f64 * factor) as u64);
         let (before, after) = (scale(anchor.since(axis.from)), scale(axis.until.since(anchor)));
@@ -125,7 +126,7 @@ impl TraceView {
     }
 
     fn pan(&mut self, pixels: f32) {
-        let axis = &self.layout.axis;
+        let axis = &self.geometry.axis;
         let duration = axis.until.since(axis.from);
         let shift = f64::from(pixels) / f64::from(axis.right - axis.left).max(1.0) * duration.0 as f64;
         let from = Time((axis.from.0 as f64 - shift).max(0.0) as u64);
@@ -134,9 +135,9 @@ impl TraceView {
 
     /// Scrolls a message's row into view and returns whether the scroll position had to change.
     fn scroll_into_view(&mut self, record: RecordId) -> bool {
-        let Some(index) = self.layout.rows.iter().position(|row| *row == record) else { return false };
+        let Some(index) = self.geometry.rows.iter().position(|row| *row == record) else { return false };
         // Row 0 is the event that started the request.
-        let (row, visible) = (index + 1, self.layout.fit.max(1));
+        let (row, visible) = (index + 1, self.geometry.fit.max(1));
         if row < self.options.scroll {
             self.options.scroll = row - 1;
         } else if row >= self.options.scroll + visible {

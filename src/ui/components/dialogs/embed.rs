@@ -29,7 +29,14 @@ pub fn EmbedDialog() -> Html {
     });
 
     let (src, code) = (embed.address(&url::base()), embed.code(&url::base()));
-    let start = embed.update(|embed, start| embed.begins = start);
+    let set_start = embed.update(|embed, start| embed.begins = start);
+    let set_at_end = embed.update(|embed, at_end| embed.at_end = at_end);
+    let set_content = embed.update(|embed, content| embed.content = content);
+    let set_autoplay = embed.update(|embed, autoplay| embed.runs = autoplay);
+    let set_theme = embed.update(|embed, theme| embed.light = theme);
+    let set_controls = embed.update(|embed, controls| embed.controls = controls);
+    let set_height = embed.update(|embed, height| embed.height = height);
+    let set_format = embed.update(|embed, format| embed.form = format);
     let set_caption = embed.update(|embed, event: Event| {
         embed.caption = dom::input_value(&event).chars().take(MAX_CAPTION).collect();
     });
@@ -49,17 +56,17 @@ pub fn EmbedDialog() -> Html {
         <Dialog title="Embed in a page" initial_focus={&first_field}>
             <div class="embedding">
                 <div class="ways">
-                    { choice(lang, "Start", embed.begins, start, Some(first_field.clone())) }
+                    { choice(lang, "Start", embed.begins, set_start, Some(first_field.clone())) }
                     <label>
                         <span>{ lang.text("End (seconds)") }</span>
                         <input id="embed-end" inputmode="decimal" autocomplete="off" onchange={set_end} />
                     </label>
-                    { choice(lang, "Playback", embed.at_end, embed.update(|embed, at_end| embed.at_end = at_end), None) }
-                    { choice(lang, "View", embed.content, embed.update(|embed, content| embed.content = content), None) }
-                    { choice(lang, "Play", embed.runs, embed.update(|embed, autoplay| embed.runs = autoplay), None) }
-                    { choice(lang, "Theme", embed.light, embed.update(|embed, theme| embed.light = theme), None) }
-                    { choice(lang, "Controls", embed.controls, embed.update(|embed, set| embed.controls = set), None) }
-                    { choice(lang, "Height (pixels)", embed.height, embed.update(|embed, px| embed.height = px), None) }
+                    { choice(lang, "Playback", embed.at_end, set_at_end, None) }
+                    { choice(lang, "View", embed.content, set_content, None) }
+                    { choice(lang, "Play", embed.runs, set_autoplay, None) }
+                    { choice(lang, "Theme", embed.light, set_theme, None) }
+                    { choice(lang, "Controls", embed.controls, set_controls, None) }
+                    { choice(lang, "Height (pixels)", embed.height, set_height, None) }
                     <label>
                         <span>{ lang.text("Caption") }</span>
                         // The preview reloads when the caption changes, so this waits for the user to finish typing.
@@ -76,7 +83,7 @@ pub fn EmbedDialog() -> Html {
                     />
                 </div>
                 <div class="code">
-                    { choice(lang, "Format", embed.form, embed.update(|embed, format| embed.form = format), None) }
+                    { choice(lang, "Format", embed.form, set_format, None) }
                     <Button id="copy-embedding" class="copy" text="Copy" onclick={copy_code} />
                     <textarea
                         id="embedding"

@@ -5,8 +5,7 @@ use std::rc::Rc;
 
 use gloo::utils::body;
 
-use crate::player::embedding::command::with_default_unit;
-use crate::player::{EmbedStatus, Player};
+use crate::player::{EmbedStatus, Player, with_default_unit};
 use crate::sim::{Micros, Time};
 use crate::ui::browser::url;
 use crate::ui::session::{Event, Session, Subscription};

@@ -35,7 +35,7 @@ pub struct CommandContext<'a> {
     pub time_bar_end: Time,
     pub seeking: bool,
     pub open_views: &'a [ViewKind],
-    /// The fragment of the embed's own link, which `apply_display_state` adds to.
+    /// The fragment of the embed's own link, which the `show` command adds to.
     pub own_link: &'a str,
 }
 
@@ -79,7 +79,7 @@ fn parse_theme(text: &str) -> Result<Theme, String> {
 }
 
 /// Adds the default unit, seconds, to a bare number.
-pub(crate) fn with_default_unit(time: &str) -> String {
+pub fn with_default_unit(time: &str) -> String {
     format!("{time}{}", if time.trim().ends_with(|last: char| last.is_ascii_digit()) { "s" } else { "" })
 }
 
@@ -144,7 +144,7 @@ fn parse_nodes(world: &World, text: &str) -> Result<Vec<NodeId>, String> {
     for name in split_names(text) {
         let previous_len = ids.len();
         let is_group =
-            |template: u32| world.templates().get(template as usize).is_some_and(|is_group| *is_group.name == *name);
+            |template: u32| world.templates().get(template as usize).is_some_and(|group| *group.name == *name);
         let matching = world.nodes().filter(|(_, node)| *node.name == *name || is_group(node.template));
         ids.extend(matching.map(|(id, _)| id));
         if ids.len() == previous_len {
@@ -163,10 +163,10 @@ fn unknown_name_error<'n>(noun: &str, name: &str, names: impl Iterator<Item = &'
     tr!("there is no {noun} \"{truncated}\"{}", nearest_hint(name, names))
 }
 
-/// Reads a link's fragment. An empty one stands for the opening scenario.
+/// Reads a link's fragment. An empty one stands for the default scenario.
 fn read_link(fragment: &str) -> Result<DecodedLink, String> {
-    let opening = format!("1.{DEFAULT_SCENARIO}");
-    link::read(if fragment.trim_start_matches('#').is_empty() { &opening } else { fragment })
+    let default = format!("1.{DEFAULT_SCENARIO}");
+    link::read(if fragment.trim_start_matches('#').is_empty() { &default } else { fragment })
         .map_err(|error| error.told)
 }
 

@@ -1,4 +1,4 @@
-//! The options of the embed dialog, and the snippet that they produce.
+//! The options of the embed dialog, and the code that embeds a scenario in another page. See `docs/embed.md`.
 
 use crate::link::{self, ViewState};
 use crate::player::Player;
@@ -7,6 +7,9 @@ use crate::scene::svg::Escaped;
 use crate::sim::{Choice, Micros, Time};
 use crate::timeline::{Cursor, Moment};
 use crate::views::ViewKind;
+
+#[doc(hidden)]
+pub use crate::compat::player_embedding::*;
 
 /// The lead time of [`StartTime::Before`], in simulated time.
 const LEAD_TIME: Micros = Micros::secs(3);
@@ -97,13 +100,17 @@ crate::choice! {
 /// The options of an embed.
 #[derive(Clone, Debug, PartialEq)]
 pub struct EmbedOptions {
+    /// The snippet format.
     pub form: SnippetFormat,
+    /// The start time.
     pub begins: StartTime,
     pub content: EmbedContent,
     /// The simulated time at which it stops or loops. `None` for the end of the scenario.
     pub end: Option<Time>,
     pub at_end: EndBehavior,
+    /// The autoplay mode.
     pub runs: AutoplayMode,
+    /// The color theme.
     pub light: EmbedTheme,
     pub controls: Controls,
     pub height: Height,

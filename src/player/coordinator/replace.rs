@@ -1,0 +1,222 @@
+//! Switches a player to another run: another scenario or seed, an edited document, or the run that it replaced.
+
+use std::rc::Rc;
+
+use crate::link::{BaselineRun, DecodedLink};
+use crate::player::action::{Action, Severity};
+use crate::player::parts::{is_linked, is_same_simulation};
+use crate::scenario::{Document, Problem, builtin};
+use crate::scene::Target;
+use crate::timeline::{Counterexample, Cursor, Timeline};
+
+use super::{Player, SavedRun};
+
+impl Player {
+    /// Replaces this player with another, keeping the canvas size, the theme, the open views and the editor's draft.
+    pub fn replace_with(&mut self, player: Player) {
+        let previous = std::mem::replace(self, player);
+        self.editor = previous.editor;
+        self.views.inherit_open(previous.views);
+        self.viewport.inherit_canvas(&previous.viewport, &self.timeline.run().world);
+    }
+
+    /// Opens a link in an embed. It keeps the speed unless the link sets one, and for the same scenario the visible
+    /// groups.
+    pub(super) fn load_link(&mut self, mut link: DecodedLink) -> Result<(), String> {
+        link.shown.speed.get_or_insert(self.speed());
+        let player = Player::from_decoded_link(&link, true).map_err(|error| error.told)?;
+        let same_scenario = player.timeline.document() == self.timeline.document();
+        let visible = self.view().only.clone();
+        self.replace_with(player);
+        if same_scenario {
+            self.viewport.show_only(visible);
+        }
+        Ok(())
+    }
+
+    pub(super) fn open_builtin(&mut self, name: &str) {
+        let player = match builtin(name).and_then(|document| Player::new(Rc::new(document))) {
+            Ok(player) => player,
+            Err(problem) => return self.notices.warn(problem.to_string()),
+        };
+        // Arrow keys in the scenario list open one scenario after another. Keep the last run that the user changed.
+        let previous = if self.touched { Some(self.save_run()) } else { self.previous_run.take() };
+        self.replace_with(player);
+        if let Some(previous) = previous {
+            let text = tr!("Your run of “{}” is still available.", previous.timeline.moment.document.title);
+            self.offer_return(previous, Severity::Quiet, text);
+        }
+    }
+
+    pub(super) fn restart(&mut self) {
+        self.timeline.restart();
+        self.begin_run();
+    }
+
+    pub(super) fn reseed(&mut self, seed: u64) {
+        let previous = self.save_run();
+        self.pin(self.pinned().map(|pinned| BaselineRun { seed, ..BaselineRun::from_timeline(pinned) }).as_ref());
+        match Timeline::new(self.timeline.document().clone(), seed, self.timeline.settings().to_vec()) {
+            Ok(timeline) => self.replace_timeline(timeline),
+            Err(problem) => self.notices.warn(problem.to_string()),
+        }
+        self.offer_return(previous, Severity::Quiet, tr!("Started a new run with seed {seed:x}."));
+    }
+
+    pub(super) fn resimulate(&mut self) {
+        let suspended = self.timeline.suspend().with_document(self.timeline.document().clone());
+        if let (false, Ok(timeline)) = (self.seeker.is_seeking(), suspended.resume()) {
+            self.continue_with(timeline);
+        }
+    }
+
+    /// Switches to another timeline of the same scenario, and simulates it up to the cursor.
+    pub(super) fn continue_with(&mut self, timeline: Timeline) {
+        let is_same_run =
+            (timeline.settings(), timeline.actions()) == (self.timeline.settings(), self.timeline.actions());
+        let cursor = self.cursor_to_resume(is_same_run);
+        self.install_timeline(timeline);
+        if !is_same_run {
+            self.announcer.reset(&mut self.notices);
+            self.viewport.selection().drop_messages();
+        }
+        self.start_seek(cursor);
+    }
+
+    /// Opens the run that a fault search found, at its violation.
+    pub(super) fn open_failure(&mut self, failure: &Counterexample) {
+        let previous = self.save_run();
+        self.open_paused(
+            Timeline::from_moment(failure.moment.document.clone(), &failure.moment),
+            failure.moment.cursor,
+        );
+        self.announcer.await_violation(failure.broken.clone());
+        let hint = if failure.faults.is_empty() { "" } else { " Press [ to jump to the previous fault." };
+        self.offer_return(
+            previous,
+            Severity::Good,
+            tr!("Found a violation in run {}. {}{hint}", failure.run, failure.describe()),
+        );
+    }
+
+    pub(super) fn return_to_previous_run(&mut self) {
+        let Some(previous) = self.previous_run.take() else { return };
+        self.notices.dismiss_by_button(|action| *action == Action::Return);
+        self.open_paused(previous.timeline.resume(), previous.timeline.moment.cursor);
+        self.bookmarks = previous.bookmarks;
+    }
+
+    /// Runs an edited document, continuing at the cursor if the edit does not affect the simulation or a run is
+    /// pinned. Returns whether the run had to restart instead.
+    pub(super) fn reload(&mut self, document: &Rc<Document>) -> bool {
+        let old_document = self.timeline.document().clone();
+        let is_same_run = is_same_simulation(&old_document, document);
+        let continues = is_same_run || self.baseline.is_some();
+        let timeline = if is_same_run {
+            self.timeline.suspend().with_document(document.clone()).resume()
+        } else if continues {
+            self.timeline_for(document)
+        } else {
+            let seed = if old_document.seed == document.seed { self.timeline.seed() } else { document.seed };
+            Timeline::new(document.clone(), seed, Vec::new())
+        };
+        let timeline = match timeline {
+            Ok(timeline) => timeline,
+            Err(problem) => {
+                self.notices.warn(problem.to_string());
+                return false;
+            }
+        };
+        let cursor = self.cursor_to_resume(is_same_run);
+        let playing = self.playing();
+        let selected = self.selected_endpoints();
+        if old_document.speed != document.speed {
+            self.playback.set_speed(document.speed);
+        }
+        self.viewport.reset_layout(document);
+        self.lesson.clamp_step(document);
+        self.replace_timeline(timeline);
+        self.reselect(&selected, old_document.groups.len() == document.groups.len());
+        if continues {
+            self.playback.set_playing(playing);
+            self.start_seek(cursor);
+        }
+        !continues
+    }
+
+    /// Returns the name and template of the selected node, or of both ends of the selected link.
+    fn selected_endpoints(&self) -> Vec<(Rc<str>, u32)> {
+        let ids = match self.view().selected {
+            Some(Target::Node(id)) => vec![id],
+            Some(Target::Link(a, b)) => vec![a, b],
+            _ => Vec::new(),
+        };
+        let world = &self.timeline.run().world;
+        ids.into_iter().filter_map(|id| world.node(id)).map(|node| (node.name.clone(), node.template)).collect()
+    }
+
+    /// Selects the node or link with these endpoints in a reloaded run. If a node was renamed or removed and the
+    /// document has the `same_groups`, the first node of its group takes its place.
+    fn reselect(&mut self, endpoints: &[(Rc<str>, u32)], same_groups: bool) {
+        let world = &self.timeline.run().world;
+        let first_member = |template: u32| world.members(template as usize).first().copied().filter(|_| same_groups);
+        let ids: Option<Vec<_>> =
+            endpoints.iter().map(|(name, template)| world.find(name).or_else(|| first_member(*template))).collect();
+        self.viewport.selection().set_primary(match ids.as_deref() {
+            Some(&[id]) => Some(Target::Node(id)),
+            Some(&[a, b]) if is_linked(world, a, b) => Some(Target::Link(a.min(b), a.max(b))),
+            _ => None,
+        });
+    }
+
+    /// Returns where a replacement timeline continues. A step count is meaningful only in the same run.
+    fn cursor_to_resume(&self, is_same_run: bool) -> Cursor {
+        if is_same_run { self.timeline.cursor() } else { Cursor { at: self.destination(), steps: None } }
+    }
+
+    fn open_paused(&mut self, timeline: Result<Timeline, Problem>, cursor: Cursor) {
+        match timeline {
+            Ok(timeline) if timeline.document() == self.timeline.document() => self.replace_timeline(timeline),
+            Ok(timeline) => self.replace_with(Player::from_timeline(timeline)),
+            Err(problem) => return self.notices.warn(problem.to_string()),
+        }
+        self.playback.set_playing(false);
+        self.touched = true;
+        self.replay_to(cursor);
+    }
+
+    /// Switches to another timeline of the same scenario, at its beginning.
+    fn replace_timeline(&mut self, timeline: Timeline) {
+        self.install_timeline(timeline);
+        self.begin_run();
+    }
+
+    /// Replaces the timeline, and gives the new one the snapshot budget and the breakpoints.
+    fn install_timeline(&mut self, timeline: Timeline) {
+        self.timeline = timeline;
+        self.share_snapshot_budget();
+        self.breakpoints.move_to(&mut self.timeline);
+    }
+
+    /// Resets the parts for a timeline that is at its beginning, and starts playing.
+    fn begin_run(&mut self) {
+        self.viewport.selection().clear();
+        self.seeker.forget();
+        self.announcer.reset(&mut self.notices);
+        self.lesson.cancel_demo();
+        self.lesson.count_from_now(&mut self.timeline);
+        self.playback.reset_clock();
+        self.playback.play_forward(&mut self.timeline);
+        self.sync();
+    }
+
+    fn save_run(&self) -> Box<SavedRun> {
+        Box::new(SavedRun { timeline: self.timeline.suspend(), bookmarks: self.bookmarks.clone() })
+    }
+
+    /// Shows a notice with a button that returns to the previous run.
+    fn offer_return(&mut self, previous: Box<SavedRun>, severity: Severity, text: String) {
+        self.notices.push_with_button(severity, text, "Back to your run", Action::Return);
+        self.previous_run = Some(previous);
+    }
+}
