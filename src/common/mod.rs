@@ -22,8 +22,6 @@ pub mod state_machine;
 #[cfg(test)]
 pub(crate) mod test_cluster;
 #[cfg(test)]
-pub(crate) mod test_cluster;
-#[cfg(test)]
 pub(crate) mod testing;
 pub mod token_bucket;
 
