@@ -5,7 +5,7 @@ use crate::model::{CHECKS, CheckKind, Family, KINDS, KindInfo, kind};
 use crate::scenario::{Tree, builtin, builtins};
 use crate::systems::traffic::SERVING_KINDS;
 
-use super::references::{DraftGroup, draft_groups};
+use super::references::{DraftGroup, draft_groups, link_index, property_name};
 use super::{Editor, Preset, defaults, path};
 
 /// A category in the component catalog.
@@ -73,11 +73,7 @@ pub(super) fn find_unlinked_pair(tree: &Tree) -> Option<(String, String)> {
 }
 
 fn are_linked(tree: &Tree, a: &str, b: &str) -> bool {
-    let Some(Tree::List(links)) = path::get(tree, "links") else { return false };
-    links.iter().any(|link| {
-        let ends = (path::text(link, "between[0]"), path::text(link, "between[1]"));
-        ends == (a, b) || ends == (b, a)
-    })
+    link_index(tree, a, b).is_some()
 }
 
 /// Returns the groups that can serve requests forwarded by `caller`, among itself and those linked to it.
@@ -135,10 +131,7 @@ impl Editor {
         let query = search.trim().to_ascii_lowercase();
         let present: Vec<&str> =
             draft_groups(self.tree()).iter().filter_map(|group| group.kind).map(|kind| kind.name).collect();
-        let existing: Vec<&str> = match path::get(self.tree(), "checks") {
-            Some(Tree::List(checks)) => checks.iter().map(super::references::property_name).collect(),
-            _ => Vec::new(),
-        };
+        let existing: Vec<&str> = path::items(self.tree(), "checks").iter().map(property_name).collect();
         // Suggest a check if the draft has at least half the kinds of a built-in scenario that uses it.
         let is_suggested = |check: &CheckKind| {
             self.builtin_checks.iter().flat_map(|scenarios| scenarios.iter()).any(|(kinds, checks)| {

@@ -45,14 +45,14 @@ pub fn initial_value(shape: Shape, path: &str, tree: &Tree, run_names: &RunNames
         ]),
         Shape::Table(_) => Tree::Fields(Vec::new()),
         Shape::Fields(specs) => initial_struct(specs, path, key, tree, run_names),
-        Shape::Choice(keywords) => {
+        Shape::Choice(variants) => {
             // A new property should hold until the user injects a fault.
             let preferred = match (parent_key, key) {
                 ("always", "holds") => ["not"; 4],
                 ("eventually", "holds") => ["measure"; 4],
                 _ => ["kill", "happened", "always", "lognormal"],
             };
-            let variant = keywords.iter().find(|variant| preferred.contains(&variant.name)).or(keywords.first());
+            let variant = variants.iter().find(|variant| preferred.contains(&variant.name)).or(variants.first());
             variant.map_or(Tree::Nothing, |variant| initial_variant(variant, path, tree, run_names))
         }
     }
@@ -103,8 +103,7 @@ fn initial_setting_item(key: &str, tree: &Tree) -> Option<Tree> {
             fields(vec![("group", text(group)), ("field", text(field.name)), ("steps", Tree::List(steps))])
         }
         "dials" => {
-            let parameters =
-                if let Some(Tree::List(parameters)) = path::get(tree, "dials") { &parameters[..] } else { &[] };
+            let parameters = path::items(tree, "dials");
             let has_parameter = |group: &str, field: &Field| {
                 let matches = |parameter: &Tree| {
                     path::text(parameter, "group") == group && path::text(parameter, "field") == field.name
@@ -122,8 +121,7 @@ fn initial_setting_item(key: &str, tree: &Tree) -> Option<Tree> {
             fields(vec![("name", Tree::Text(name)), title, ("group", text(group)), ("field", text(field.name))])
         }
         "dial" => {
-            let Some(Tree::List(parameters)) = path::get(tree, "dials") else { return None };
-            let parameter = parameters.first()?;
+            let parameter = path::items(tree, "dials").first()?;
             let kind = references::kind_of(tree, path::text(parameter, "group"))?;
             let field = kind.fields().iter().find(|field| field.name == path::text(parameter, "field"))?;
             // Use the current value, which is within the parameter's range.

@@ -6,7 +6,8 @@ use crate::scenario::{Tree, name_error};
 use crate::systems::traffic::{has_call_settings, why_cannot_call};
 
 use super::palette::Preset;
-use super::references::{RunNames, draft_groups};
+use super::path::items;
+use super::references::{RunNames, draft_groups, link_ends, link_index};
 use super::{Control, Editor, FormRow, Page, are_compatible, path};
 
 /// A group's center on the canvas, as [`Group::position`](crate::scenario::Group::position).
@@ -83,24 +84,12 @@ fn text(text: &str) -> Tree {
     Tree::Text(text.to_owned())
 }
 
-fn items<'t>(tree: &'t Tree, path: &str) -> &'t [Tree] {
-    if let Some(Tree::List(items)) = path::get(tree, path) { items } else { &[] }
-}
-
 fn group_index(tree: &Tree, name: &str) -> Option<usize> {
     items(tree, "groups").iter().position(|group| path::text(group, "name") == name)
 }
 
 fn kind_of(tree: &Tree, name: &str) -> Option<&'static KindInfo> {
     kind(path::text(&items(tree, "groups")[group_index(tree, name)?], "kind"))
-}
-
-fn ends(link: &Tree) -> (&str, &str) {
-    (path::text(link, "between[0]"), path::text(link, "between[1]"))
-}
-
-fn link_index(tree: &Tree, a: &str, b: &str) -> Option<usize> {
-    items(tree, "links").iter().position(|link| ends(link) == (a, b) || ends(link) == (b, a))
 }
 
 fn is_call(link: &Tree) -> bool {
@@ -244,7 +233,7 @@ impl Editor {
     /// Returns the form of the link between two groups.
     pub fn link_form(&self, a: &str, b: &str, names: &RunNames) -> Option<LinkForm> {
         let (links, index) = (items(self.tree(), "links"), link_index(self.tree(), a, b)?);
-        let (path, (from, to), is_call) = (format!("links[{index}]"), ends(&links[index]), is_call(&links[index]));
+        let (path, (from, to), is_call) = (format!("links[{index}]"), link_ends(&links[index]), is_call(&links[index]));
         let has_own_settings = is_call && kind_of(self.tree(), from).is_some_and(has_call_settings);
         let mut rows = self.rows_at(&path, names);
         let mut featured = Vec::new();
@@ -261,7 +250,7 @@ impl Editor {
                     .filter_map(|(name, label)| feature_row(source, &format!("{table}.{name}"), label)),
             );
         }
-        let siblings = |links: &[Tree]| links.iter().filter(|link| is_call && ends(link).0 == from).count();
+        let siblings = |links: &[Tree]| links.iter().filter(|link| is_call && link_ends(link).0 == from).count();
         let is_shared = !has_own_settings && !featured.is_empty() && siblings(links) > 1;
         featured.extend(feature_row(&mut rows, &format!("{path}.delay"), "Network delay"));
         rows.retain(|row| !row.at.ends_with(".between") && (has_own_settings || !row.at.ends_with(".call")));
@@ -348,7 +337,7 @@ impl Editor {
     pub(super) fn call_earlier(&mut self, from: &str, to: &str) {
         let Some(index) = link_index(self.tree(), from, to) else { return };
         let previous =
-            items(self.tree(), "links")[..index].iter().rposition(|link| is_call(link) && ends(link).0 == from);
+            items(self.tree(), "links")[..index].iter().rposition(|link| is_call(link) && link_ends(link).0 == from);
         self.modify(|tree| {
             path::list_mut(tree, "links").zip(previous).into_iter().for_each(|(links, other)| links.swap(index, other))
         });

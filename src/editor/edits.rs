@@ -11,8 +11,8 @@ use super::{Editor, SECTIONS, catalog, defaults, path};
 /// Returns the type of the value at a path, and whether it may be omitted.
 pub(super) fn shape_at(path: &str) -> Option<(Shape, Presence)> {
     let mut current = (Document::shape(), Presence::Required);
-    for (step, item) in path::split(path) {
-        current = match (current.0, step) {
+    for (key, index) in path::split(path) {
+        current = match (current.0, key) {
             (Shape::Fields(specs) | Shape::Choice(specs), Some(name)) => {
                 let spec = specs.iter().find(|spec| spec.name == name)?;
                 ((spec.shape)(), spec.need)
@@ -27,7 +27,7 @@ pub(super) fn shape_at(path: &str) -> Option<(Shape, Presence)> {
             }
             (Shape::Table(inner), Some(_)) => (inner(), Presence::Silent),
             (Shape::List(inner), None) => (inner(), Presence::Required),
-            (Shape::Pair(first, second), None) => (if item == 0 { first() } else { second() }, Presence::Required),
+            (Shape::Pair(first, second), None) => (if index == 0 { first() } else { second() }, Presence::Required),
             _ => return None,
         };
     }
@@ -91,7 +91,7 @@ impl Editor {
         if groups.is_empty() && ["links", "load", "cues", "plans", "dials"].contains(&path) {
             return Err("Add a component first. This item must refer to one.".to_owned());
         }
-        let count = if let Some(Tree::List(items)) = path::get(self.tree(), path) { items.len() } else { 0 };
+        let count = path::items(self.tree(), path).len();
         let item = format!("{path}[{count}]");
         let mut value = defaults::initial_value(inner(), &item, self.tree(), &RunNames::default());
         if path == "links" {
@@ -201,7 +201,7 @@ fn to_released(reference: Reference, input: Tree) -> Tree {
     }
 }
 
-/// Ensures that an event has exactly one of `path` and `when`: setting one removes the other.
+/// Ensures that an event has exactly one of `at` and `when`: setting one removes the other.
 fn keep_at_or_when(tree: &mut Tree, path: &str) {
     let (trigger, field) = (path::parent(path), path.rsplit('.').next().unwrap_or_default());
     if path::parent(trigger) != "cues" || !matches!(field, "at" | "when") {
@@ -225,7 +225,7 @@ fn switch_variant(tree: &mut Tree, path: &str, variant: &FieldSpec) {
         return;
     }
     let mut next = defaults::initial_variant(variant, path, tree, &RunNames::default());
-    let content = path::list_mut(&mut next, variant.name).is_some();
+    let holds_list = path::list_mut(&mut next, variant.name).is_some();
     match ((variant.shape)(), old.map(|(_, content)| content)) {
         (Shape::Fields(specs), Some(Tree::Fields(fields))) => {
             for (name, value) in fields.into_iter().filter(|(name, _)| specs.iter().any(|spec| spec.name == name)) {
@@ -236,7 +236,7 @@ fn switch_variant(tree: &mut Tree, path: &str, variant: &FieldSpec) {
                 }
             }
         }
-        (Shape::List(_), Some(list @ Tree::List(_))) if content => path::set(&mut next, variant.name, list),
+        (Shape::List(_), Some(list @ Tree::List(_))) if holds_list => path::set(&mut next, variant.name, list),
         _ => {}
     }
     path::set(tree, path, next);

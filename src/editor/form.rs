@@ -3,12 +3,12 @@
 
 use crate::scenario::schema::{FieldSpec, Presence, Schema, Shape};
 use crate::scenario::spelling::standard_key;
-use crate::scenario::{Problem, Tree};
+use crate::scenario::{Problem, Tree, is_member_name};
 use crate::sim::{Config, Dist, Field, FieldKind, Value};
 use crate::systems::traffic::{CallConfig, call_settings_kind};
 
 use super::edits::shape_at;
-use super::references::{self, Reference, RunNames};
+use super::references::{self, Reference, RunNames, self_labeled};
 use super::{Editor, catalog, path};
 
 /// A form row for one value in the document.
@@ -69,8 +69,7 @@ impl Editor {
     /// Returns the form for the value at a path.
     pub fn form(&self, path: &str, run_names: &RunNames) -> Option<FormRow> {
         let (shape, _) = shape_at(path)?;
-        let spec = FieldSpec { name: "", help: "", need: Presence::Required, shape: || Shape::Flag, usual: None };
-        let mut row = self.row(path, &spec, shape, run_names);
+        let mut row = self.unlabeled_row(path, shape, run_names);
         attach_problems(
             &mut row,
             &mut self.problems().iter().chain(self.warnings().iter().filter(|_| self.problems().is_empty())).collect(),
@@ -78,7 +77,7 @@ impl Editor {
         Some(row)
     }
 
-    /// Converts a path such as `draft_groups[0].config.patience` to standard keys. The path need not exist in the document.
+    /// Converts a path such as `groups[0].inbox` to standard keys. The path need not exist in the document.
     pub fn standard_path(&self, path: &str) -> String {
         let mut start = 0_usize;
         let convert = |segment: &str| {
@@ -132,7 +131,6 @@ impl Editor {
         path::get(&self.tree_at_expand, path).is_some()
     }
 
-    /// Returns a row without a label.
     fn unlabeled_row(&self, path: &str, shape: Shape, run_names: &RunNames) -> FormRow {
         let spec = FieldSpec { name: "", help: "", need: Presence::Required, shape: || Shape::Flag, usual: None };
         self.row(path, &spec, shape, run_names)
@@ -203,7 +201,7 @@ impl Editor {
             Shape::Table(inner) if matches!(inner(), Shape::Number) => Control::Rows(self.share_rows(path, run_names)),
             Shape::Table(_) => Control::Rows(self.setting_rows(path, run_names)),
             Shape::Fields(specs) => Control::Rows(self.field_rows(path, specs, run_names)),
-            Shape::Choice(keywords) => self.choice_control(path, keywords, spec.need, tree, run_names),
+            Shape::Choice(variants) => self.choice_control(path, variants, spec.need, tree, run_names),
         }
     }
 
@@ -281,11 +279,9 @@ impl Editor {
                 // Offer groups and zones, but not the individual members of a large group.
                 let groups = references::draft_groups(self.tree());
                 let is_large_group_member = |name: &str| {
-                    groups.iter().any(|group| {
-                        group.name != name && group.count > 3 && {
-                            name.strip_prefix(group.prefix).is_some_and(|rest| rest.starts_with('-'))
-                        }
-                    })
+                    groups
+                        .iter()
+                        .any(|group| group.name != name && group.count > 3 && is_member_name(name, group.prefix))
                 };
                 let options = references::suggestions(Reference::at_path(key_path), path, self.tree(), run_names);
                 multi_select(options.into_iter().filter(|(name, _)| !is_large_group_member(name)).collect())
@@ -367,10 +363,6 @@ fn first_clause(help: &str) -> &str {
 /// Pairs each stored word with its standard spelling.
 fn word_options(keywords: &[&str]) -> Vec<(String, String)> {
     keywords.iter().map(|keyword| ((*keyword).to_owned(), standard_key(keyword, keywords).to_owned())).collect()
-}
-
-fn self_labeled(name: &str) -> (String, String) {
-    (name.to_owned(), name.to_owned())
 }
 
 /// Formats a value for a text input.

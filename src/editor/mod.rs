@@ -42,7 +42,7 @@ const MAX_EARLIER_DRAFTS: usize = 12;
 /// Separates the documents in saved state. It is the record separator, as in RFC 7464, which valid JSON never contains.
 const DRAFT_SEPARATOR: char = '\u{1e}';
 
-/// An editor command. Paths have the same syntax as in problems: `draft_groups[1].count`.
+/// An editor command. Paths have the same syntax as in problems: `groups[1].count`.
 #[derive(Clone, Debug, PartialEq)]
 pub enum EditCommand {
     /// Opens the editor on its start page.
@@ -121,7 +121,6 @@ pub struct Editor {
     draft: Draft,
     undo_stack: Vec<Draft>,
     redo_stack: Vec<Draft>,
-    /// The last valid document.
     last_valid: Rc<Document>,
     problems: Vec<Problem>,
     /// The warnings of `last_valid`.

@@ -1,4 +1,4 @@
-//! Reads and edits a tree by path. Paths have the same syntax as in problems: `draft_groups[1].config.rate`.
+//! Reads and edits a tree by path. Paths have the same syntax as in problems: `groups[1].config.rate`.
 
 use crate::scenario::Tree;
 
@@ -38,7 +38,7 @@ pub fn last_two_keys(key_path: &str) -> (&str, &str) {
     (prefix.rsplit_once('.').map_or(prefix, |(_, name)| name), last)
 }
 
-/// Returns the parent path: `draft_groups[1]` for `draft_groups[1].count`, and `draft_groups` for `draft_groups[1]`.
+/// Returns the parent path: `groups[1]` for `groups[1].count`, and `groups` for `groups[1]`.
 pub fn parent(path: &str) -> &str {
     path.rfind(['.', '[']).map_or("", |end| &path[..end])
 }
@@ -71,6 +71,11 @@ pub fn get<'t>(tree: &'t Tree, path: &str) -> Option<&'t Tree> {
 /// Returns the string at a path, or an empty string if there is none.
 pub fn text<'t>(tree: &'t Tree, path: &str) -> &'t str {
     if let Some(Tree::Text(text)) = get(tree, path) { text } else { "" }
+}
+
+/// Returns the items of the list at a path, or none if there is no list.
+pub fn items<'t>(tree: &'t Tree, path: &str) -> &'t [Tree] {
+    if let Some(Tree::List(items)) = get(tree, path) { items } else { &[] }
 }
 
 /// Returns the value at a path, creating it and its ancestors if necessary.

@@ -6,7 +6,7 @@ use crate::check::linear::Model;
 use crate::model::names::Vocabulary;
 use crate::model::{CHECKS, Event, KINDS, KindInfo, engine_metrics, kind};
 use crate::scenario::schema::{Schema, Shape};
-use crate::scenario::{Document, STATES, Tree};
+use crate::scenario::{Document, STATES, Tree, is_member_name};
 use crate::sim::{Field, FieldKind};
 use crate::trace::KIND_NAMES;
 
@@ -35,7 +35,6 @@ pub enum Reference {
     Event,
     /// A state or a role.
     State,
-    /// A metric.
     Metric,
     /// A metric or a protocol event.
     MetricOrEvent,
@@ -145,7 +144,7 @@ pub fn kind_of(tree: &Tree, name: &str) -> Option<&'static KindInfo> {
     // A selector such as `@servers:leader` refers to a member of `servers`.
     let selector = name.strip_prefix('@').and_then(|selector| selector.split_once(':'));
     let name = selector.map_or(name, |(group, _)| group);
-    let is_member = |group: &&DraftGroup| name.strip_prefix(group.prefix).is_some_and(|rest| rest.starts_with('-'));
+    let is_member = |group: &&DraftGroup| is_member_name(name, group.prefix);
     groups.iter().find(|group| group.name == name).or_else(|| groups.iter().find(is_member))?.kind
 }
 
@@ -179,13 +178,9 @@ pub fn referenced_setting(tree: &Tree, path: &str) -> Option<(&'static KindInfo,
 
 /// Returns the names to suggest at a path, each with its label.
 pub fn suggestions(reference: Reference, path: &str, tree: &Tree, run_names: &RunNames) -> Vec<(String, String)> {
-    let self_labeled = |name: &str| (name.to_owned(), name.to_owned());
     let labeled = |name: &str| (name.to_owned(), reference.standard(name).into_owned());
     let options = |stored: &mut dyn Iterator<Item = &str>| stored.map(labeled).collect::<Vec<_>>();
-    let names_in = |list: &str, field: &str| match path::get(tree, list) {
-        Some(Tree::List(items)) => items.iter().map(|item| self_labeled(path::text(item, field))).collect(),
-        _ => Vec::new(),
-    };
+
     let kinds = || KINDS.iter().map(|kind| (kind.name.to_owned(), kind.title.to_owned()));
     let groups = draft_groups(tree);
     let mut group_names = groups.iter().map(|group| group.name);
@@ -229,11 +224,12 @@ pub fn suggestions(reference: Reference, path: &str, tree: &Tree, run_names: &Ru
             options(&mut run_names.measures.iter().copied().chain(Event::NAMES.iter().copied()))
         }
         Reference::Check => CHECKS.iter().map(|check| (check.name.to_owned(), check.brief.to_owned())).collect(),
-        Reference::Property => match path::get(tree, "checks") {
-            Some(Tree::List(checks)) => checks.iter().map(|check| self_labeled(property_name(check))).collect(),
-            _ => Vec::new(),
-        },
-        Reference::Parameter => names_in("dials", "name"),
+        Reference::Property => {
+            path::items(tree, "checks").iter().map(|check| self_labeled(property_name(check))).collect()
+        }
+        Reference::Parameter => {
+            path::items(tree, "dials").iter().map(|parameter| self_labeled(path::text(parameter, "name"))).collect()
+        }
         Reference::Model => options(&mut Model::ALL.iter().map(|model| model.name())),
     }
 }
@@ -253,9 +249,8 @@ pub fn property_name(check: &Tree) -> &str {
 fn zones(tree: &Tree) -> Vec<String> {
     let mut names: Vec<String> = Vec::new();
     for list in ["groups", "regions"] {
-        let Some(Tree::List(items)) = path::get(tree, list) else { continue };
-        for item in items {
-            let zones = if let Some(Tree::List(zones)) = path::get(item, "zones") { &zones[..] } else { &[] };
+        for item in path::items(tree, list) {
+            let zones = path::items(item, "zones");
             let region = (list == "regions").then(|| path::text(item, "name"));
             let named = zones.iter().filter_map(|zone| if let Tree::Text(zone) = zone { Some(&**zone) } else { None });
             for zone in named.chain(region) {
@@ -354,6 +349,21 @@ fn for_each_text(tree: &mut Tree, shape: Shape, path: &str, visit: &mut dyn FnMu
         (Tree::Text(text), Shape::Text) => visit(path, Reference::at_path(&path::without_indices(path)), text),
         _ => {}
     }
+}
+
+/// Returns an option whose label is its stored value.
+pub fn self_labeled(name: &str) -> (String, String) {
+    (name.to_owned(), name.to_owned())
+}
+
+/// Returns the two groups of a link.
+pub fn link_ends(link: &Tree) -> (&str, &str) {
+    (path::text(link, "between[0]"), path::text(link, "between[1]"))
+}
+
+/// Returns the index of the link between two groups, in either direction.
+pub fn link_index(tree: &Tree, a: &str, b: &str) -> Option<usize> {
+    path::items(tree, "links").iter().position(|link| link_ends(link) == (a, b) || link_ends(link) == (b, a))
 }
 
 #[cfg(test)]

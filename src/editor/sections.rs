@@ -71,7 +71,7 @@ impl Editor {
 
     /// Returns the number of items in a section and whether it has an error.
     pub fn count(&self, section: &Section) -> (usize, bool) {
-        let count = if let Some(Tree::List(items)) = path::get(self.tree(), section.at) { items.len() } else { 0 };
+        let count = path::items(self.tree(), section.at).len();
         let in_other_section = |path: &str| SECTIONS.iter().any(|other| !other.at.is_empty() && other.contains(path));
         let in_section =
             |path: &str| if section.at.is_empty() { !in_other_section(path) } else { section.contains(path) };
@@ -140,7 +140,7 @@ fn summarize_item(section: &str, tree: &Tree, document: &Tree) -> (String, Strin
             (tr!("{group}: {}", setting.replace('_', " ")), String::new())
         }
         "cues" => {
-            let actions = if let Some(Tree::List(actions)) = path::get(tree, "then") { &actions[..] } else { &[] };
+            let actions = path::items(tree, "then");
             let describe =
                 |action: &Tree| schema::read::<SimAction>(action).map_or("…".to_owned(), |action| action.describe());
             let summary = actions.iter().map(describe).collect::<Vec<_>>().join(", ");
@@ -148,7 +148,7 @@ fn summarize_item(section: &str, tree: &Tree, document: &Tree) -> (String, Strin
             (when, if summary.is_empty() { text("say") } else { summary })
         }
         "plans" => {
-            let faults = if let Some(Tree::List(faults)) = path::get(tree, "faults") { faults.len() } else { 0 };
+            let faults = path::items(tree, "faults").len();
             let name = if text("name").is_empty() { "Faults".to_owned() } else { text("name") };
             let kinds = match faults {
                 1 => standard_key(path::text(tree, "faults[0]"), &[]).to_owned(),

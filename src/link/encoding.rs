@@ -112,9 +112,9 @@ pub(super) fn decode_duration(encoded: &str) -> Option<Micros> {
 pub(super) fn encode_value(value: &Value) -> String {
     let encoded = match value {
         Value::Flag(flag) => return flag.to_string(),
-        Value::Number(number) => return self::encode_number(*number),
+        Value::Number(number) => return encode_number(*number),
         Value::Text(text) if Micros::parse(text).is_ok() => text.replace('.', "_"),
-        Value::Text(text) => self::encode_text(text),
+        Value::Text(text) => encode_text(text),
     };
     // Text that would be decoded as a number, a boolean or a different duration is escaped.
     if encoded.chars().all(is_allowed)

@@ -83,7 +83,7 @@ pub enum LengthClass {
 pub struct DecodedLink {
     /// The run and the position in it.
     pub moment: Moment,
-    /// The view state.
+    /// The view state to restore.
     pub shown: ViewState,
     /// The estimated number of events to replay up to the cursor, for a progress bar.
     pub steps: u64,

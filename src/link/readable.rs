@@ -98,7 +98,6 @@ enum Arg {
     /// A boolean field, and the keyword whose presence sets it.
     Flag(&'static str, &'static str),
     Number(&'static str),
-    /// A duration.
     Duration(&'static str),
     /// The sides of a partition: names, with [`SIDE_SEPARATOR`] between the sides.
     Sides,
@@ -113,7 +112,7 @@ enum Arg {
 /// The separator between two sides. It encodes the empty string, which is not a valid name.
 const SIDE_SEPARATOR: &str = "_";
 
-/// The type of the value of a [`Arg::Key`].
+/// The type of the value of an [`Arg::Key`].
 enum ValueType {
     Flag,
     Duration,
@@ -221,12 +220,12 @@ fn args_of(keyword: &str) -> Option<&'static [Arg]> {
 
 /// Returns whether the readable form can express all of these actions.
 pub(super) fn can_encode<'a>(mut actions: impl Iterator<Item = &'a TimedAction>) -> bool {
-    let known = |dist: &Dist| {
+    let is_supported = |dist: &Dist| {
         let Tree::Fields(dist) = dist.to_tree() else { return false };
-        dist.iter().all(|(word, _)| DISTRIBUTIONS.iter().any(|(known, _)| known == word))
+        dist.iter().all(|(word, _)| DISTRIBUTIONS.iter().any(|(name, _)| name == word))
     };
     actions.all(|timed| match &timed.act {
-        SimAction::Link { delay, detour, .. } => delay.iter().chain(detour).all(known),
+        SimAction::Link { delay, detour, .. } => delay.iter().chain(detour).all(is_supported),
         _ => true,
     })
 }
@@ -234,8 +233,8 @@ pub(super) fn can_encode<'a>(mut actions: impl Iterator<Item = &'a TimedAction>)
 /// Encodes a link, without its checksum.
 pub(super) fn write(name: &str, payload: &Payload) -> String {
     let mut link = format!("{VERSION}~{name}");
-    let mut push_word = |payload: &[&str]| {
-        for (index, part) in payload.iter().enumerate() {
+    let mut push_word = |parts: &[&str]| {
+        for (index, part) in parts.iter().enumerate() {
             link.push(if index == 0 { '.' } else { '~' });
             link.push_str(part);
         }
@@ -484,13 +483,13 @@ fn read_word(word: &str, payload: &mut Payload) -> Option<()> {
             set_once(&mut payload.layout, index.map(|index| Layout::ALL[index]))
         }
         ["move", name, x, y] => {
-            let (name, index) = (decode_text(name)?, (x.parse().ok()?, y.parse().ok()?));
+            let (name, position) = (decode_text(name)?, (x.parse().ok()?, y.parse().ok()?));
             if payload.moved.contains_key(&name) {
                 return None;
             }
             // One entry over the limit is enough to reject the link. Storing more would only cost time.
             if payload.moved.len() <= MAX_MOVED_NODES {
-                payload.moved.insert(name, index);
+                payload.moved.insert(name, position);
             }
             Some(())
         }
@@ -549,8 +548,8 @@ fn duration_tree(arg: Option<&str>) -> Option<Tree> {
 /// Decodes a number to its document form. Integers bypass `f64`, which cannot represent all of them.
 fn number_tree(arg: Option<&str>) -> Option<Tree> {
     let arg = arg?;
-    let integer = arg.bytes().all(|b| b.is_ascii_digit()) && arg.parse::<u64>().is_ok();
-    Some(Tree::Number(if integer { arg.to_owned() } else { PlainNumber(decode_number(arg)?).to_string() }))
+    let is_integer = arg.bytes().all(|b| b.is_ascii_digit()) && arg.parse::<u64>().is_ok();
+    Some(Tree::Number(if is_integer { arg.to_owned() } else { PlainNumber(decode_number(arg)?).to_string() }))
 }
 
 /// Parses an optional distribution. Returns `Some(None)` if none comes next, and `None` if it is malformed.

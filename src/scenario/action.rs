@@ -1,21 +1,15 @@
 //! Actions that a user, a scheduled event, a fault plan or a link applies to a run. An action refers to nodes by name
 //! and expands to engine commands.
 
-mod commands;
 mod describe;
 mod selector;
 
-use crate::model::World;
-use crate::sim::{CommandError, Dist, LinkProfile, Micros, Value};
+use crate::sim::{Dist, LinkProfile, Micros, Value};
 
-use super::Document;
 use super::schema::schema;
 
 pub use selector::UnresolvedAction;
 pub(super) use selector::selector_scope;
-
-pub use commands::profile_between;
-pub(super) use commands::{boundary_links, check_pairs, check_sides};
 
 schema! {
     /// An action on a run. If `node` names a group, the action applies to each of its members.
@@ -249,43 +243,5 @@ impl SimAction {
             (*delay, *loss) = (new_delay, new_loss);
         }
         self
-    }
-
-    /// Checks that the action is possible now and would change something. Menus disable it otherwise.
-    ///
-    /// # Errors
-    /// Returns the reason why the action is unavailable.
-    pub fn check(&self, document: &Document, world: &World) -> Result<(), String> {
-        let commands = self.commands(document, world).map_err(|problem| problem.to_string())?;
-        let mut reason = "this action would change nothing".to_owned();
-        for command in commands {
-            match world.check(&command) {
-                Ok(()) => return Ok(()),
-                Err(refusal) => reason = refusal.to_string(),
-            }
-        }
-        Err(reason)
-    }
-
-    /// Performs the action's commands in order, skipping those that the engine rejects.
-    ///
-    /// # Errors
-    /// Returns the reason if the action is invalid or no command took effect.
-    pub fn apply(
-        &self,
-        document: &Document,
-        world: &mut World,
-        records: &mut Vec<crate::model::Record>,
-    ) -> Result<(), String> {
-        let commands = self.commands(document, world).map_err(|problem| problem.to_string())?;
-        let mut applied = false;
-        let mut reason = "this action would change nothing".to_owned();
-        for command in commands {
-            match world.command(&command, records) {
-                Ok(()) => applied = true,
-                Err(CommandError::Nothing(message) | CommandError::Impossible(message)) => reason = message,
-            }
-        }
-        if applied { Ok(()) } else { Err(reason) }
     }
 }

@@ -3,13 +3,11 @@
 
 use std::rc::Rc;
 
-use crate::model::names::Vocabulary;
-use crate::model::{Event, Record, RecordKind, World};
+use crate::model::{Record, RecordKind, World};
 use crate::sim::{Micros, NodeId, PlainNumber, Status, Time, Value};
-use crate::trace::{KIND_NAMES, MAX_PERCENTILE_WINDOW, Metrics, Stat, kind_name};
+use crate::trace::{Metrics, Stat, kind_name};
 
-use super::schema::{Reader, schema};
-use super::validate::MAX_LIST_LEN;
+use super::schema::schema;
 
 schema! {
     /// A condition on the state or history of a run.
@@ -66,78 +64,6 @@ schema! {
 pub const MAX_CONDITION_DEPTH: usize = 8;
 
 impl Condition {
-    /// Reports unknown names, non-numeric bounds and excessive nesting.
-    pub(super) fn validate(
-        &self,
-        is_known_name: &dyn Fn(&str) -> bool,
-        checks: &[&str],
-        depth: usize,
-        reader: &mut Reader,
-    ) {
-        if reader.is_full() {
-            return;
-        }
-        if depth > MAX_CONDITION_DEPTH {
-            return reader.report(&tr!("conditions are nested more than {MAX_CONDITION_DEPTH} levels deep"));
-        }
-        let check_target = |name: &str, field: &str, reader: &mut Reader| {
-            if !is_known_name(name) {
-                reader.report_in(field, &tr!("there is no node or group \"{}\"", super::problem::excerpt(name)));
-            }
-        };
-        match self {
-            Condition::After(_) => {}
-            Condition::Happened { what: event, at: target, .. } => {
-                if let Some(target) = target {
-                    check_target(target, "happened.at", reader);
-                }
-                let event_names = KIND_NAMES.iter().chain(Event::NAMES).copied();
-                if !event_names.clone().any(|name| name == event) {
-                    let events: Vec<_> = event_names.map(|name| Vocabulary::Event.standard(name)).collect();
-                    reader.report_unknown_in("happened.what", "event", event, &mut events.iter().map(|event| &**event));
-                }
-            }
-            Condition::Is { node, .. } => check_target(node, "is.node", reader),
-            Condition::Measure { stat, above, below, over, .. } => {
-                if *over > MAX_PERCENTILE_WINDOW && stat.quantile().is_some() {
-                    reader.report_in(
-                        "measure.over",
-                        &tr!("the window of a percentile can be at most {MAX_PERCENTILE_WINDOW}"),
-                    );
-                }
-                if above.is_none() && below.is_none() {
-                    reader.report_in("measure", "expected above or below, or both");
-                }
-                for value in [above, below].into_iter().flatten() {
-                    if let Err(message) = to_number(value) {
-                        reader.report_in("measure", &message);
-                    }
-                }
-            }
-            Condition::Violated(check) => {
-                if !checks.contains(&&**check) {
-                    let is_known_name = &mut checks.iter().copied();
-                    reader.report_unknown_in("violated", "property", check, is_known_name);
-                }
-            }
-            Condition::All(parts) | Condition::Any(parts) | Condition::Then(parts) => {
-                if parts.is_empty() || parts.len() > MAX_LIST_LEN {
-                    reader.report(&tr!("expected 1 to {MAX_LIST_LEN} conditions"));
-                }
-                reader.for_each_item(self.word(), parts.len(), &mut |reader, target| {
-                    parts[target].validate(is_known_name, checks, depth + 1, reader);
-                });
-            }
-            Condition::Not(part) => {
-                let parent = reader.path.enter("not");
-                part.validate(is_known_name, checks, depth + 1, reader);
-                reader.path.leave(parent);
-            }
-        }
-    }
-}
-
-impl Condition {
     /// Counts this condition and all conditions nested in it.
     pub(super) fn node_count(&self) -> usize {
         let parts = match self {
@@ -161,7 +87,7 @@ impl Condition {
 }
 
 /// Converts a value to a number. A duration is converted to microseconds.
-fn to_number(value: &Value) -> Result<f64, String> {
+pub(super) fn to_number(value: &Value) -> Result<f64, String> {
     match value {
         Value::Number(number) if number.is_finite() => Ok(*number),
         Value::Number(number) => Err(tr!("expected a number or a duration, found {}", PlainNumber(*number))),
@@ -272,10 +198,10 @@ impl ConditionWatcher {
             _ => true,
         };
         let (condition, kind_set) = (Rc::new(condition), KindSet::default());
-        let mut watch =
+        let mut watcher =
             ConditionWatcher { condition, count: 0, next_part: 0, cached_metric: None, kind_set, needs_polling, parts };
-        watch.kind_set = watch.relevant_kinds();
-        watch
+        watcher.kind_set = watcher.relevant_kinds();
+        watcher
     }
 
     /// Returns the record kinds that can affect the condition next.
@@ -334,7 +260,7 @@ impl ConditionWatcher {
         }
     }
 
-    /// Processes the records of one event, whose kinds are `kind_set`, and returns whether the condition was found true.
+    /// Processes the records of one event, whose kinds are `kind_set`, and returns whether the condition is now true.
     /// Evaluating states and metrics costs more than an event, so it happens only when a record matches the condition
     /// or once per [`POLL_INTERVAL`].
     pub(super) fn process(&mut self, records: &[Record], kind_set: KindSet, poll: bool, cx: &EvalContext) -> bool {
@@ -452,8 +378,8 @@ mod tests {
     #[test]
     fn sequence_watches_only_its_next_part() {
         let happened = |event: &str| Condition::Happened { what: event.to_owned(), at: None, count: 1 };
-        let watch = ConditionWatcher::new(&Condition::Then(vec![happened("crashed"), happened("elected")]));
-        assert_eq!((watch.kind_set(), watch.needs_polling), (KindSet::from_name("crashed"), false));
+        let watcher = ConditionWatcher::new(&Condition::Then(vec![happened("crashed"), happened("elected")]));
+        assert_eq!((watcher.kind_set(), watcher.needs_polling), (KindSet::from_name("crashed"), false));
         let polled = Condition::All(vec![happened("lost"), Condition::Violated("chat".to_owned())]);
         assert!(
             ConditionWatcher::new(&polled).needs_polling

@@ -1,11 +1,12 @@
 //! The scenario document, which authors write in TOML and links carry as JSON. `docs/scenario.md` describes it for
 //! authors, and a test keeps the two consistent.
 
-use crate::model::Settings;
+use crate::model::{KindInfo, Settings, kind};
 use crate::sim::{Discipline, Dist, Micros, Time};
+use crate::systems::traffic;
 use crate::trace::Stat;
 
-use super::schema::schema;
+use super::schema::{keyword_schema, schema};
 use super::{CheckRule, Condition, FaultPlan, SimAction, UnresolvedAction};
 
 schema! {
@@ -55,6 +56,74 @@ schema! {
     }
 }
 
+/// The component kind of every node in a recording.
+pub(super) const RECORDED_KIND: &str = "recorded";
+
+impl Document {
+    /// Returns whether this replays a recording, which actions cannot change.
+    pub fn is_recording(&self) -> bool {
+        !self.groups.is_empty() && self.groups.iter().all(|group| group.kind == RECORDED_KIND)
+    }
+
+    /// Returns the names of the document's checks.
+    pub fn check_names(&self) -> Vec<&str> {
+        self.checks.iter().map(CheckRule::name).collect()
+    }
+
+    /// Returns the top-level conditions of all events, tasks and properties.
+    pub(super) fn conditions(&self) -> impl Iterator<Item = &Condition> {
+        let tasks = self.lesson.iter().flat_map(|lesson| &lesson.steps).flat_map(|step| &step.tasks);
+        let triggers = self.cues.iter().flat_map(|trigger| &trigger.when);
+        triggers.chain(tasks.map(|task| &task.done)).chain(self.checks.iter().flat_map(CheckRule::conditions))
+    }
+
+    /// Returns the component kind of a group.
+    pub(crate) fn kind_of(&self, group: &str) -> Option<&'static KindInfo> {
+        kind(&self.groups.iter().find(|candidate| candidate.name == group)?.kind)
+    }
+
+    /// Returns the name that actions use for a standalone component of this kind: the kind's name, prefixed with
+    /// `lone-` if a group already has that name.
+    pub fn standalone_name(&self, kind: &str) -> String {
+        let taken = self.groups.iter().any(|group| group.name == kind);
+        if taken { format!("lone-{kind}") } else { kind.to_owned() }
+    }
+
+    /// Returns whether any link is a call, which makes the scenario an architecture.
+    pub fn has_calls(&self) -> bool {
+        self.links.iter().any(|link| link.call.is_some())
+    }
+
+    /// Returns the caller and the callee of each call.
+    pub(crate) fn calls(&self) -> impl Iterator<Item = (&str, &str)> + Clone {
+        self.links.iter().filter(|link| link.call.is_some()).map(|link| (&*link.between.0, &*link.between.1))
+    }
+
+    /// Returns why the group `from` cannot call the group `to`, if it cannot.
+    pub(crate) fn why_cannot_call(&self, from: &str, to: &str) -> Option<String> {
+        let by_kind = traffic::why_cannot_call(self.kind_of(from)?, self.kind_of(to)?);
+        let is_cycle = || {
+            let mut reached = vec![to];
+            while let Some((_, next)) = self.calls().find(|(a, b)| reached.contains(a) && !reached.contains(b)) {
+                reached.push(next);
+            }
+            reached.contains(&from)
+        };
+        by_kind.map(str::to_owned).or_else(|| is_cycle().then(|| "the calls would form a cycle".to_owned()))
+    }
+
+    /// Returns the length of the longest chain of calls that leads to each group.
+    pub(crate) fn call_depths(&self) -> Vec<u32> {
+        let index = |name: &str| self.groups.iter().position(|group| group.name == name);
+        let calls: Vec<_> = self.calls().filter_map(|(from, to)| index(from).zip(index(to))).collect();
+        let mut depths = vec![0; self.groups.len()];
+        for _ in &self.groups {
+            calls.iter().for_each(|(from, to)| depths[*to] = depths[*to].max(depths[*from] + 1));
+        }
+        depths
+    }
+}
+
 crate::choice! {
     /// The arrangement of nodes on the canvas.
     #[derive(Default)]
@@ -74,6 +143,8 @@ crate::choice! {
         Rows = "rows",
     }
 }
+
+keyword_schema!(Layout);
 
 schema! {
     /// A group of identically configured nodes.
@@ -122,7 +193,7 @@ impl Group {
 }
 
 /// Returns whether `name` has the form `prefix-…` of a generated member name.
-pub(super) fn is_member_name(name: &str, prefix: &str) -> bool {
+pub(crate) fn is_member_name(name: &str, prefix: &str) -> bool {
     name.strip_prefix(prefix).is_some_and(|rest| rest.starts_with('-'))
 }
 
@@ -140,6 +211,19 @@ schema! {
         pub round_trip: Vec<Micros> [silent],
         /// The one-way delay to each region, as an alternative to `round_trip`.
         pub one_way: Vec<Micros> [silent],
+    }
+}
+
+impl Region {
+    /// Returns the region's zones. A region that lists none is a single zone with the region's name.
+    pub(super) fn zones(&self) -> &[String] {
+        if self.zones.is_empty() { std::slice::from_ref(&self.name) } else { &self.zones }
+    }
+
+    /// Returns the one-way delay to the region with this index.
+    pub(super) fn delay_to(&self, index: usize) -> Micros {
+        let half = self.round_trip.get(index).map(|round_trip| Micros(round_trip.0 / 2));
+        half.or_else(|| self.one_way.get(index).copied()).unwrap_or_default()
     }
 }
 

@@ -5,7 +5,7 @@ use crate::model::names::Vocabulary;
 /// A glossary entry.
 #[derive(Debug, PartialEq, Eq)]
 pub struct Term {
-    /// The singular form. A qualifier in parentheses tells apart the meanings of one word.
+    /// The singular form. A qualifier in parentheses distinguishes the meanings of one word.
     pub name: &'static str,
     pub definition: &'static str,
 }
@@ -27,7 +27,7 @@ impl Term {
     /// Returns the entry of a metric, given either spelling of its name.
     pub fn for_metric(name: &str) -> Option<&'static Term> {
         let name = Vocabulary::Metric.standard(name);
-        // Metrics by request class or by kind of store share the entry of their common beginning.
+        // Metrics by request class or by kind of store share the entry of their common prefix.
         let is_variant = |term: &&Term| term.name.strip_suffix('*').is_some_and(|prefix| name.starts_with(prefix));
         METRICS.iter().find(|term| term.name == name).or_else(|| METRICS.iter().find(is_variant))
     }

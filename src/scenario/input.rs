@@ -68,9 +68,9 @@ fn decode_windows_1252(bytes: &[u8]) -> Result<String, Problem> {
     Ok(bytes.iter().map(|byte| special(*byte).unwrap_or(char::from(*byte))).collect())
 }
 
-/// Drops byte order marks, which concatenated files have in the middle too, and turns `\r\n` and `\r` into `\n`. A Markdown
-/// code fence around the whole text is dropped without changing the line numbers.
-pub(super) fn normalize(text: &str) -> Cow<'_, str> {
+/// Drops byte order marks, which concatenated files have in the middle too, and turns `\r\n` and `\r` into `\n`. A
+/// Markdown code fence around the whole text is dropped without changing the line numbers.
+fn normalize(text: &str) -> Cow<'_, str> {
     let text = text.trim_start_matches('\u{feff}');
     let fenced = text.trim().strip_prefix("```").and_then(|rest| rest.strip_suffix("```"));
     let text = fenced.map_or(text, |body| body.trim_start_matches(char::is_alphanumeric));
@@ -138,6 +138,21 @@ impl Input {
             Some(Format::ShiViz) => recording::read_shiviz_log(text, options).map(Input::Recording),
             None => fail(&tr!("unknown format; {EXPECTED}")),
         }
+    }
+}
+
+/// Reads a Jepsen or Maelstrom history, or a ShiViz log. Returns `None` for text in any other format.
+pub fn recording(text: &str) -> Option<Result<Recording, Vec<Problem>>> {
+    recording_with(text, &RecordingOptions::default())
+}
+
+/// Like [`recording()`], with options.
+pub fn recording_with(text: &str, options: &RecordingOptions) -> Option<Result<Recording, Vec<Problem>>> {
+    let text = &*normalize(text);
+    match Format::detect(text)? {
+        Format::History(syntax) => Some(recording::read_history(text, syntax, options)),
+        Format::ShiViz => Some(recording::read_shiviz_log(text, options)),
+        Format::Toml | Format::Json => None,
     }
 }
 

@@ -2,18 +2,28 @@
 //!
 //! Documents are untrusted input: parsing enforces size limits and reports each problem with its path. A [`Run`] is
 //! deterministic: the same document, seed and actions produce the same records, however often it is paused or cloned.
+//!
+//! The modules form layers, each of which imports only earlier ones:
+//!
+//! 1. Syntax: `problem`, `limits`, `tree` and `schema`.
+//! 2. The document's types: `condition`, `action`, `fault_plan`, `property` and `document`.
+//! 3. Their meaning: `templates`, `parameters`, `commands`, `checker` and `reporters`.
+//! 4. Loading: `spelling`, `validate`, `parse` and `builtin`.
+//! 5. Execution: `run`, and `recording` and `input`, which open other systems' logs as runs.
 
 mod action;
 mod builtin;
+mod checker;
+mod commands;
 mod condition;
 mod document;
 mod fault_plan;
 mod glossary;
 pub(crate) mod input;
-mod json;
+mod limits;
 pub mod manual;
-mod monitor;
-mod overrides;
+mod parameters;
+mod parse;
 mod problem;
 mod property;
 mod recording;
@@ -22,35 +32,39 @@ mod run;
 pub mod schema;
 mod search;
 pub(crate) mod spelling;
+mod templates;
 mod tree;
 mod validate;
 
-pub use action::{SimAction, UnresolvedAction, profile_between};
+pub use action::{SimAction, UnresolvedAction};
 pub use builtin::{
     DEFAULT_SCENARIO, Difficulty, Paper, SHELVES, builtin, builtins, difficulty, in_order, keywords, paper,
     search_builtins, title, titles,
 };
+pub use checker::MAX_PENDING_DEADLINES;
+pub use commands::profile_between;
 pub use condition::{
     Condition, ConditionWatcher, EvalContext, MAX_CONDITION_DEPTH, POLL_INTERVAL, RunPosition, STATES,
 };
-use document::is_member_name;
+pub(crate) use document::is_member_name;
 pub use document::{
     ChartLineSpec, ChartSpec, DemoAction, Document, Group, Layout, Lesson, LessonStep, LinkRule, Load, LoadStep,
     Parameter, Region, Simplification, Task, Trigger,
 };
 pub use fault_plan::{FaultKind, FaultPlan, MAX_CONCURRENT_FAULTS, MAX_PLANS, MIN_FAULT_INTERVAL};
 pub use glossary::Term;
-pub use monitor::MAX_PENDING_DEADLINES;
+pub use input::{recording, recording_with};
+pub use limits::MAX_DOCUMENT_BYTES;
+pub(crate) use limits::name_error;
+pub use parameters::parameter_range;
 pub use problem::{Problem, is_invisible};
-pub use property::{CheckRule, MIN_CHECK_INTERVAL, Property};
+pub use property::{CheckRule, MIN_CHECK_INTERVAL, Property, StoredVerdict};
 #[cfg(not(target_arch = "wasm32"))]
 pub(crate) use recording::{CheckOutcome, History, Syntax};
-pub use recording::{Recording, RecordingOptions, StoredVerdict, recording, recording_with};
+pub use recording::{Recording, RecordingOptions};
 pub use run::{MAX_VIOLATIONS, Run, Sink, SkippedAction};
 pub use search::SearchIndex;
 pub use tree::{MAX_NESTING, Tree};
-pub(crate) use validate::name_error;
-pub use validate::{MAX_DOCUMENT_BYTES, parameter_range};
 
 #[doc(hidden)]
 pub use crate::compat::scenario::*;

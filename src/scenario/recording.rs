@@ -1,14 +1,13 @@
-//! Turns recordings of other systems into scenarios, with one `recorded` component per process. They can then be viewed,
-//! rewound and shared like any run. `docs/import.md` describes the formats.
+//! Turns recordings of other systems into scenarios, with one `recorded` component per process. They can then be
+//! viewed, rewound and shared like any run. `docs/import.md` describes the formats.
 //!
-//! A document has a size limit, so it may hold only part of a recording. A history is therefore checked in full while it
-//! is read, and the document stores the verdict.
+//! A document has a size limit, so it may hold only part of a recording. A history is therefore checked in full while
+//! it is read, and the document stores the verdict.
 
 mod edn;
 mod history;
 mod replay;
 mod shiviz;
-mod verdict;
 
 use std::rc::Rc;
 
@@ -17,20 +16,13 @@ use crate::model::Violation;
 use crate::sim::{Time, Value};
 use crate::systems::recorded::process::{Script, ScriptEvent};
 
-use super::input::{Format, normalize};
 use super::{Document, Problem, Run, Tree};
 
 pub(crate) use history::Syntax;
 #[cfg(not(target_arch = "wasm32"))]
 pub(crate) use history::{CheckOutcome, History};
 pub(super) use shiviz::{has_clocks, is_shiviz_line};
-pub use verdict::StoredVerdict;
-pub(super) use verdict::StoredViolation;
 
-/// The component kind of every node in a recording.
-pub(super) const RECORDED_KIND: &str = "recorded";
-/// The maximum length of a process name, in characters.
-pub(super) const MAX_PROCESS_NAME_CHARS: usize = 160;
 /// The number of warnings listed for one recording. The rest are counted.
 const MAX_WARNINGS: usize = 10;
 
@@ -80,21 +72,6 @@ impl RecordingOptions {
     }
 }
 
-/// Reads a Jepsen or Maelstrom history, or a ShiViz log. Returns `None` for text in any other format.
-pub fn recording(text: &str) -> Option<Result<Recording, Vec<Problem>>> {
-    recording_with(text, &RecordingOptions::default())
-}
-
-/// Like [`recording`], with options.
-pub fn recording_with(text: &str, options: &RecordingOptions) -> Option<Result<Recording, Vec<Problem>>> {
-    let text = &*normalize(text);
-    match Format::detect(text)? {
-        Format::History(syntax) => Some(read_history(text, syntax, options)),
-        Format::ShiViz => Some(read_shiviz_log(text, options)),
-        Format::Toml | Format::Json => None,
-    }
-}
-
 pub(super) fn read_history(text: &str, syntax: Syntax, options: &RecordingOptions) -> Result<Recording, Vec<Problem>> {
     let history = history::History::parse(text, syntax).map_err(|problem| vec![problem])?;
     let result = history.check(options.model, options.initial.as_ref(), &mut |steps| steps < options.max_steps);
@@ -121,11 +98,6 @@ fn build_recording(mut replay: replay::Replay) -> Result<Recording, Vec<Problem>
 }
 
 impl Document {
-    /// Returns whether this replays a recording, which actions cannot change.
-    pub fn is_recording(&self) -> bool {
-        !self.groups.is_empty() && self.groups.iter().all(|group| group.kind == RECORDED_KIND)
-    }
-
     /// Returns the time of a recording's last event, or `None` for any other scenario.
     pub fn recorded_until(&self) -> Option<Time> {
         let end_of = |(at, step): &(Time, ScriptEvent)| match step {

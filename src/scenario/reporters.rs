@@ -1,16 +1,17 @@
 //! Compares the metrics, events and roles that a document reads with those that its components declare.
 //!
 //! A condition on a name that nothing reports is never true, so a property built from it would hold, or fail, whatever
-//! the run does. Such a document still opens, because released documents must, but it gets a warning and the check has no
-//! verdict.
+//! the run does. Such a document still opens, because released documents must, but it gets a warning and the check has
+//! no verdict.
 
 use crate::model::names::{Vocabulary, choice_name};
 use crate::model::{Event, KindInfo, MESSAGE_COUNTERS, Metric, Unit, World, engine_metrics, kind};
 use crate::sim::{Value, nearest};
 use crate::trace::{KIND_NAMES, Metrics, READ_METRICS, Stat};
 
+use super::checker::Checker;
+use super::parameters::schedules_change_of;
 use super::problem::excerpt;
-use super::property::Checker;
 use super::{CheckRule, Condition, Document, Group, Problem, Property, STATES, SimAction};
 
 /// Names that users try, with the metrics that they most likely mean.
@@ -73,8 +74,8 @@ impl<'a> Reporters<'a> {
     pub fn new(document: &'a Document) -> Reporters<'a> {
         let groups = document.groups.iter().filter_map(|group| Some((kind(&group.kind)?, Some(group))));
         let added = document.cues.iter().flat_map(|trigger| &trigger.then).filter_map(|action| match action {
-            SimAction::Add { what: category, .. } => {
-                kind(category.strip_prefix("lone-").unwrap_or(category)).map(|kind| (kind, None))
+            SimAction::Add { what: name, .. } => {
+                kind(name.strip_prefix("lone-").unwrap_or(name)).map(|kind| (kind, None))
             }
             _ => None,
         });
@@ -119,7 +120,7 @@ impl<'a> Reporters<'a> {
         let mut missing = None;
         condition.for_each_leaf(&mut |leaf| {
             let result = match leaf {
-                Condition::Happened { what: category, at: target, .. } => self.check_event(category, target.as_deref()),
+                Condition::Happened { what: event, at: target, .. } => self.check_event(event, target.as_deref()),
                 Condition::Is { node, state, .. } => self.check_state(state, node),
                 Condition::Measure { name, stat, above, below, .. } => {
                     let is_duration = [above, below].into_iter().any(|bound| matches!(bound, Some(Value::Text(_))));
@@ -159,7 +160,7 @@ impl<'a> Reporters<'a> {
                     .dials
                     .iter()
                     .any(|parameter| parameter.group == group.name && parameter.field == *setting)
-                || super::overrides::schedules_change_of(self.document, setting)
+                || schedules_change_of(self.document, setting)
         };
         let has_samples = || self.sampled.is_some_and(|metrics| metrics.names().any(|name| name == metric.name));
         metric.requires.iter().all(satisfied) || has_samples()
@@ -181,8 +182,7 @@ impl<'a> Reporters<'a> {
             return Err(tr!("a {} reports the metric \"{name}\" only with {}", kind.name, settings.join(" and ")));
         }
         let known = distinct(self.metrics(target).map(|metric| metric.name).chain(MESSAGE_COUNTERS));
-        let synonyms =
-            SYNONYMS.iter().filter(|(aliases, _)| aliases.contains(&name)).flat_map(|(_, candidate)| *candidate);
+        let synonyms = SYNONYMS.iter().filter(|(aliases, _)| aliases.contains(&name)).flat_map(|(_, metrics)| *metrics);
         let synonym = synonyms.copied().find(|candidate| known.contains(candidate));
         let suggestion = synonym.or_else(|| nearest(name, known.iter().copied().chain(engine_metrics())));
         Err(unreported_message("metric", name, target, suggestion, &known))

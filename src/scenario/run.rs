@@ -1,5 +1,7 @@
 //! A run: the world built from a document, with its triggers, checks and metrics.
 
+mod faults;
+mod overrides;
 mod snapshot;
 mod verdicts;
 
@@ -9,12 +11,12 @@ use crate::model::{Inconclusive, Record, RecordKind, Violation, World, kind};
 use crate::sim::{Digest, RecordId, Time};
 use crate::trace::Metrics;
 
+use super::checker::Checker;
 use super::condition::{Condition, EvalContext, KindSet, POLL_INTERVAL, RunPosition};
-use super::fault_plan::{self, PlanState};
-use super::overrides::Overrides;
-use super::property::Checker;
 use super::{ConditionWatcher, Document, LessonStep, Problem, SimAction};
 
+use faults::PlanState;
+use overrides::Overrides;
 pub use verdicts::SkippedAction;
 
 /// The number of violations that a run stores. Later ones are only counted, except for the first of each check.
@@ -34,7 +36,7 @@ pub struct Run {
     pending_triggers: Vec<(usize, ConditionWatcher)>,
     /// Conditional triggers that are ready to fire. Always empty between events.
     ready_triggers: Vec<usize>,
-    /// The time at which conditions are next polled: the end of the current [`POLL_INTERVAL`] interval.
+    /// The time at which conditions are next polled: the end of the current [`POLL_INTERVAL`].
     next_poll_at: Time,
     /// The index and time of each trigger that has fired.
     fired_triggers: Rc<Vec<(usize, Time)>>,
@@ -364,7 +366,7 @@ impl Run {
                 }
             }
             (None, Some((_, index))) => {
-                fault_plan::step_plan(&mut self.plans, index, &self.document, &mut self.world, &mut self.new_records);
+                faults::step_plan(&mut self.plans, index, &self.document, &mut self.world, &mut self.new_records);
             }
             (None, None) => self.run_due_checks(at),
         }
@@ -477,7 +479,7 @@ impl Run {
         self.schedule_check(self.checks.iter().filter_map(Checker::next_due).min());
     }
 
-    /// Stores and counts the violations in `violations`.
+    /// Stores and counts the violations in `new_violations`.
     fn store_violations(&mut self) {
         let mut violations = std::mem::take(&mut self.new_violations);
         violations.retain(|violation| !self.reads_unreported_name(&violation.check));

@@ -4,17 +4,22 @@
 //! Reading does not use `Deserialize`, which stops at the first error: a [`Reader`] collects every problem with its
 //! path. It fills in an existing value through `&mut dyn Schema`, so one non-generic function serves all structs.
 
+mod distribution;
+mod keys;
 mod shape;
 mod values;
 
+pub(crate) use keys::standard_key;
 pub use shape::{FieldSpec, Shape};
+pub(super) use values::keyword_schema;
 
 use crate::sim::{Micros, read_number};
 
 use super::Problem;
-use super::spelling::standard_key;
 use super::tree::{Path, Tree};
-use super::validate::MAX_PROBLEMS;
+
+/// The number of problems after which validation stops, since an untrusted document can have very many.
+const MAX_PROBLEMS: usize = 20;
 
 /// A type that can appear in a document or a link.
 ///
@@ -141,7 +146,7 @@ impl Reader {
         }
     }
 
-    /// Reports that `expected` was expected instead of `tree`.
+    /// Reports a type mismatch: "expected …, found …".
     pub fn expected(&mut self, expected: &str, tree: &Tree) {
         self.report(&tr!("expected {expected}, found {}", tree.describe()));
     }
@@ -231,7 +236,7 @@ impl Reader {
     }
 
     /// Reads a keyword and returns its index in `keywords`.
-    fn keyword(&mut self, tree: &Tree, keywords: &[&str]) -> usize {
+    pub(super) fn keyword(&mut self, tree: &Tree, keywords: &[&str]) -> usize {
         let Tree::Text(keyword) = tree else {
             let options: Vec<&str> = keywords.iter().map(|keyword| standard_key(keyword, keywords)).collect();
             self.expected(&tr!("one of {}", options.join(", ")), tree);
@@ -320,7 +325,7 @@ pub fn write_structure(json: &mut String, fields: &[(&'static str, Presence, &dy
     json.push_str(&struct_tree(fields).json());
 }
 
-/// Appends `{"word":`. The caller appends the variant's content and the closing `}`.
+/// Appends `{"keyword":`. The caller appends the variant's content and the closing `}`.
 #[deprecated(note = "implement `Schema::to_tree` instead of `Schema::write`")]
 pub fn write_word(json: &mut String, keyword: &str) {
     json.push_str(&format!("{{{}:", Tree::Text(keyword.to_owned()).json()));

@@ -1,6 +1,7 @@
 //! Finds built-in scenarios by the words that a student would type.
 //!
-//! The gallery has no wasm, so `static/site/search.js` repeats the scoring on the same index. A browser test compares them.
+//! The gallery has no wasm, so `static/site/search.js` repeats the scoring on the same index. A browser test compares
+//! the two.
 
 use super::{Document, builtin, builtins, keywords};
 
@@ -73,8 +74,8 @@ impl Default for SearchIndex {
 }
 
 impl SearchIndex {
-    /// Returns the names of the scenarios that match, best first: those with the whole phrase, or else with all its words,
-    /// or else with any.
+    /// Returns the names of the scenarios that match, best first: those with the whole phrase, or else with all its
+    /// words, or else with any.
     pub fn search(&self, query: &str) -> Vec<&'static str> {
         let is_topic = |word: &&str| !STOP_WORDS.split(' ').any(|stop| stop == *word);
         let phrase = normalize(query);
@@ -87,7 +88,7 @@ impl SearchIndex {
         ];
         let ranked = |score: &dyn Fn(&Entry) -> usize| {
             let mut matches: Vec<_> =
-                self.0.iter().map(|entry| (score(entry), entry.name)).filter(|matches| matches.0 > 0).collect();
+                self.0.iter().map(|entry| (score(entry), entry.name)).filter(|(score, _)| *score > 0).collect();
             matches.sort_by_key(|(score, _)| std::cmp::Reverse(*score));
             matches.into_iter().map(|(_, name)| name).collect::<Vec<_>>()
         };

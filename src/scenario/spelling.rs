@@ -7,52 +7,9 @@ use crate::model::names::{Spelling, Vocabulary, spell_value};
 use crate::model::{KindInfo, kind};
 use crate::sim::Value;
 
+pub(crate) use super::schema::standard_key;
 use super::schema::{Schema, Shape};
-use super::{Document, Tree, is_member_name};
-
-/// Each entry has a required sibling key (empty for none), the released key, and the standard key.
-const KEYS: &[(&str, &str, &str)] = &[
-    ("", "dials", "parameters"),
-    ("", "vitals", "charts"),
-    ("", "cues", "events"),
-    ("", "plans", "fault_plans"),
-    ("", "length", "duration"),
-    ("", "service", "service_time"),
-    ("", "inbox", "queue_size"),
-    ("inbox", "disk", "disk_latency"),
-    ("", "back", "reverse_delay"),
-    ("", "detour", "reorder_delay"),
-    ("", "say", "notice"),
-    ("", "measure", "metric"),
-    ("", "of", "per"),
-    ("", "plain", "unitless"),
-    ("", "anew", "restart"),
-    ("wait", "act", "action"),
-    ("source", "what", "text"),
-    ("count", "what", "event"),
-    ("name", "what", "group"),
-    ("", "promise", "description"),
-    ("", "law", "distribution"),
-    ("", "lie", "gray-failure"),
-    ("", "spoil", "corrupt"),
-    ("", "hurry", "deliver"),
-    ("", "wire", "connect"),
-    ("", "unwire", "disconnect"),
-    ("value", "dial", "name"),
-    ("", "dial", "parameter"),
-    ("", "mute", "cut-outgoing"),
-    ("", "deafen", "cut-incoming"),
-    ("", "together", "correlated"),
-    ("", "most", "max"),
-];
-
-/// Returns the standard spelling of a key, given the released keys of its table.
-pub(crate) fn standard_key<'a>(key: &'a str, siblings: &[&str]) -> &'a str {
-    let applies = |(sibling, released, _): &&(&str, &str, &str)| {
-        *released == key && (sibling.is_empty() || siblings.contains(sibling))
-    };
-    KEYS.iter().find(applies).map_or(key, |entry| entry.2)
-}
+use super::{Document, SimAction, Tree, is_member_name};
 
 impl Document {
     /// Returns the document's tree with standard names, as the manual describes it.
@@ -100,7 +57,7 @@ pub(crate) fn respell_keys(tree: &mut Tree, shape: Shape, spelling: Spelling) {
     }
 }
 
-/// Converts a path such as `groups[0].config.patience` in one tree to the same place in its respelled counterpart.
+/// Converts a path such as `groups[0].config.timeout` in one tree to the same place in its respelled counterpart.
 pub(crate) fn respell_path(path: &str, from: &Tree, to: &Tree) -> String {
     let mut trees = Some((from, to));
     let segment = |segment: &str| {
@@ -226,5 +183,30 @@ impl NameConverter {
         let convert = |value: &str| kind.spell_setting(&setting, &Value::text(value), self.spelling);
         texts_mut(tree, "field").for_each(|name| *name = convert("").0);
         texts_mut(tree, "value").for_each(|value| *value = convert(value).1.to_string());
+    }
+}
+
+impl SimAction {
+    /// Returns the action with standard setting, parameter and choice names, for display.
+    pub fn with_standard_names(&self, document: &Document) -> SimAction {
+        let to_standard = |node: &str, field: &str, value: &Value| {
+            let group = document.groups.iter().find(|group| group.name == node).or_else(|| {
+                let prefix = node.rsplit_once('-')?.0;
+                document.groups.iter().find(|group| group.prefix.as_ref().unwrap_or(&group.name) == prefix)
+            });
+            Some(kind(&group?.kind)?.spell_setting(field, value, Spelling::Standard))
+        };
+        let converted = match self {
+            SimAction::Set { node, field, value } => to_standard(node, field, value)
+                .map(|(field, value)| SimAction::Set { node: node.clone(), field, value }),
+            SimAction::Dial { dial: parameter, value } => {
+                document.parameter(parameter, value).ok().and_then(|(parameter, value)| {
+                    let (_, value) = to_standard(&parameter.group, &parameter.field, &value)?;
+                    Some(SimAction::Dial { dial: document.parameter_name(parameter), value })
+                })
+            }
+            _ => None,
+        };
+        converted.unwrap_or_else(|| self.clone())
     }
 }

@@ -1,6 +1,8 @@
 //! The untyped tree that documents and packed links are read from and written to, for both JSON and TOML.
 
-use super::{Problem, json};
+pub(super) mod json;
+
+use super::Problem;
 
 /// The maximum depth of nested lists and objects, so that untrusted input cannot exhaust the stack. For JSON, this is
 /// the limit that `serde_json` enforces.

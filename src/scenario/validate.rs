@@ -1,155 +1,29 @@
-//! Parses and validates documents, and builds the node templates of a run.
+//! Validates a parsed document, and reports each problem with its path.
 
 mod actions;
 mod calls;
+mod properties;
 mod zones;
 
-use std::rc::Rc;
-
-use crate::model::names::Spelling;
-use crate::model::{KINDS, KindInfo, Message, Settings, kind};
+use crate::model::{KINDS, kind};
 use crate::sim::{
-    Dist, FieldKind, FieldType, LinkProfile, MAX_BANDWIDTH, MAX_DURATION, MAX_LINKS_PER_NODE, MAX_ZONES, Machine,
-    Micros, PlainNumber, Shares, SortedMap, Template, Value,
+    Dist, FieldKind, FieldType, MAX_BANDWIDTH, MAX_DURATION, MAX_LINKS_PER_NODE, MAX_ZONES, PlainNumber, Shares,
+    SortedMap,
 };
-use crate::systems::traffic::{MAX_REPLICAS, SERVING_KINDS, call_settings_kind, is_replicated};
+use crate::systems::traffic::{MAX_REPLICAS, SERVING_KINDS, is_replicated};
 
+use super::document::RECORDED_KIND;
+use super::limits::{
+    MAX_CONDITIONS, MAX_GROUPS, MAX_INITIAL_LINKS, MAX_INITIAL_NODES, MAX_LIST_LEN, MAX_MEMBERS,
+    MAX_PROCESS_NAME_CHARS, MAX_TEXT_CHARS, name_error,
+};
+use super::parameters::{check_setting, parameter_range};
 use super::problem::{Problem, excerpt, is_invisible};
-use super::recording::MAX_PROCESS_NAME_CHARS;
-use super::schema::{self, Reader};
-use super::spelling::{respell, respell_path};
-use super::tree::Tree;
-use super::{
-    CheckRule, Condition, Document, Group, LinkRule, Load, MAX_PLANS, Parameter, SimAction, is_member_name, overrides,
-};
-
-/// The maximum size of a document, in bytes. A document that exceeds it is rejected.
-pub const MAX_DOCUMENT_BYTES: usize = 262_144;
-/// The maximum number of groups. A document that exceeds it is rejected.
-pub const MAX_GROUPS: usize = 64;
-/// The maximum number of members of a group. A document that exceeds it is rejected.
-pub const MAX_MEMBERS: u32 = 20_000;
-/// The maximum number of initial nodes. A document that exceeds it is rejected.
-pub const MAX_INITIAL_NODES: u32 = 50_000;
-/// The maximum number of initial links. A document that exceeds it is rejected.
-pub const MAX_INITIAL_LINKS: u64 = 400_000;
-/// The maximum length of any other list, such as link rules, events, parameters, steps or tasks.
-pub const MAX_LIST_LEN: usize = 256;
-/// The maximum total number of conditions, including nested ones. Each is evaluated throughout the run.
-pub const MAX_CONDITIONS: usize = 1_000;
-/// The number of problems after which validation stops, since an untrusted document can have very many.
-pub const MAX_PROBLEMS: usize = 20;
-/// The maximum length of a text, in characters. A document that exceeds it is rejected.
-pub const MAX_TEXT_CHARS: usize = 4_000;
+use super::schema::Reader;
+use super::templates::build_template;
+use super::{Condition, Document, Group, LinkRule, Load, MAX_PLANS, SimAction, is_member_name};
 
 impl Document {
-    /// Parses and validates a JSON document.
-    ///
-    /// # Errors
-    /// Returns all problems, up to a limit, or only the first if the text is not a JSON object.
-    pub fn from_json(text: &str) -> Result<Document, Vec<Problem>> {
-        check_length(text)?;
-        // Some editors write a byte order mark.
-        let text = text.strip_prefix('\u{feff}').unwrap_or(text);
-        // Check this before parsing, so that a deeply nested list is reported as not being a document.
-        if !text.trim_ascii_start().starts_with(['{', '/', '#']) {
-            return Err(vec![Problem::new("", "expected a document: an object with at least a name and a title")]);
-        }
-        Document::from_tree(Tree::from_json(text))
-    }
-
-    /// Parses and validates a TOML document.
-    ///
-    /// # Errors
-    /// Like [`Document::from_json`]. A syntax error includes its line.
-    #[cfg(not(target_arch = "wasm32"))]
-    pub fn from_toml(text: &str) -> Result<Document, Vec<Problem>> {
-        check_length(text)?;
-        // Multiline strings must not depend on the author's line endings.
-        let mut tree = Tree::from_toml(&text.replace("\r\n", "\n"));
-        // `gallery` says where a built-in scenario is listed. The build reads it; it is not part of the document.
-        if let Ok(Tree::Fields(fields)) = &mut tree {
-            fields.retain(|(key, _)| key != "gallery");
-        }
-        Document::from_tree(tree)
-    }
-
-    /// Parses a built-in document without validating it. `tests/native/scenario/registry.rs` validates them all.
-    pub(super) fn from_builtin_json(json: &str) -> Result<Document, Problem> {
-        schema::read::<Document>(&respell(&Tree::from_json(json)?, Spelling::Released))
-            .map_err(|mut problems| problems.remove(0))
-    }
-
-    fn from_tree(tree: Result<Tree, Problem>) -> Result<Document, Vec<Problem>> {
-        let original = tree.map_err(|problem| vec![problem])?;
-        let released = respell(&original, Spelling::Released);
-        let with_original_path =
-            |problem: Problem| Problem { at: respell_path(&problem.at, &released, &original), ..problem };
-        let document = schema::read::<Document>(&released).and_then(Document::validated);
-        document.map_err(|problems| problems.into_iter().map(with_original_path).collect())
-    }
-
-    /// Returns the documented name of a parameter. One that is named after its setting has the setting's standard name.
-    pub fn parameter_name(&self, parameter: &Parameter) -> String {
-        let kind = self.kind_of(&parameter.group).filter(|_| parameter.name.replace('-', "_") == parameter.field);
-        let standard = kind.map(|kind| kind.setting_name(&parameter.field)).filter(|name| *name != parameter.field);
-        let standard = standard.map(|name| name.replace('_', "-"));
-        standard
-            .filter(|name| self.dials.iter().all(|other| other.name != *name))
-            .unwrap_or_else(|| parameter.name.clone())
-    }
-
-    /// Finds a parameter by either of its names, and converts a value for it to the released spelling.
-    ///
-    /// # Errors
-    /// There is no such parameter, or it does not accept the value.
-    pub fn parameter(&self, name: &str, value: &Value) -> Result<(&Parameter, Value), Problem> {
-        let exact = self.dials.iter().find(|parameter| parameter.name == name);
-        let Some(parameter) =
-            exact.or_else(|| self.dials.iter().find(|parameter| self.parameter_name(parameter) == name))
-        else {
-            let names: Vec<String> = self.dials.iter().map(|parameter| self.parameter_name(parameter)).collect();
-            return Err(Problem::unknown("", "parameter", name, names.iter().map(String::as_str)));
-        };
-        let kind = self.kind_of(&parameter.group);
-        let checked = parameter
-            .check_value(value)
-            .and_then(|()| kind.map_or(Ok(()), |kind| check_setting(kind, &parameter.field, value)));
-        checked.map_err(|message| Problem::new(tr!("parameter {name}"), message))?;
-        Ok((
-            parameter,
-            kind.map_or_else(
-                || value.clone(),
-                |kind| kind.spell_setting(&parameter.field, value, Spelling::Released).1,
-            ),
-        ))
-    }
-
-    /// Returns the document with parameters set before the start. Scheduled changes to those parameters are removed,
-    /// because the user's value takes precedence, as it does during a run (see `overrides.rs`).
-    ///
-    /// # Errors
-    /// Fails for an unknown parameter or an invalid value.
-    pub fn with_settings(&self, settings: &[(String, Value)]) -> Result<Document, Problem> {
-        let mut document = self.clone();
-        for (name, value) in settings {
-            let (parameter, value) = self.parameter(name, value)?;
-            for group in document.groups.iter_mut().filter(|group| group.name == parameter.group) {
-                group.config.insert(parameter.field.clone(), value.clone());
-            }
-            overrides::remove_scheduled_changes(&mut document, parameter);
-        }
-        if !settings.is_empty() {
-            document.templates()?;
-        }
-        Ok(document)
-    }
-
-    fn validated(self) -> Result<Document, Vec<Problem>> {
-        let problems = self.problems();
-        if problems.is_empty() { Ok(self) } else { Err(problems) }
-    }
-
     /// Validates the document and returns its problems, up to a limit.
     pub fn problems(&self) -> Vec<Problem> {
         let mut reader = Reader::default();
@@ -173,7 +47,9 @@ impl Document {
         reader.for_each_item("load", self.load.len(), &mut |reader, index| self.check_load(&self.load[index], reader));
         let added = self.added_node_names();
         let is_known_name = |name: &str| self.is_possible_name(name, &added);
-        self.validate_checks(&is_known_name, &mut reader);
+        reader.for_each_item("checks", self.checks.len(), &mut |reader, index| {
+            self.checks[index].validate(self, index, &is_known_name, reader);
+        });
         reader.for_each_item("cues", self.cues.len(), &mut |reader, index| {
             self.check_trigger(&self.cues[index], &is_known_name, reader)
         });
@@ -244,13 +120,6 @@ impl Document {
         check_text("hint", &self.hint, reader);
     }
 
-    /// Returns the top-level conditions of all events, tasks and properties.
-    pub(super) fn conditions(&self) -> impl Iterator<Item = &Condition> {
-        let tasks = self.lesson.iter().flat_map(|lesson| &lesson.steps).flat_map(|step| &step.tasks);
-        let triggers = self.cues.iter().flat_map(|trigger| &trigger.when);
-        triggers.chain(tasks.map(|task| &task.done)).chain(self.checks.iter().flat_map(CheckRule::conditions))
-    }
-
     fn check_sizes(&self, reader: &mut Reader) {
         let lesson = self.lesson.as_ref().map_or(&[][..], |lesson| &lesson.steps);
         let steps = lesson.len();
@@ -282,7 +151,7 @@ impl Document {
 
     fn check_group(&self, index: usize, reader: &mut Reader) {
         let group = &self.groups[index];
-        if group.kind != super::recording::RECORDED_KIND {
+        if group.kind != RECORDED_KIND {
             check_name("name", &group.name, reader);
         } else if !(1..=MAX_PROCESS_NAME_CHARS).contains(&group.name.chars().count())
             || group.name.contains(is_invisible)
@@ -440,18 +309,6 @@ impl Document {
         });
     }
 
-    pub(super) fn check_condition(
-        &self,
-        field: &str,
-        condition: &Condition,
-        is_known_name: &dyn Fn(&str) -> bool,
-        reader: &mut Reader,
-    ) {
-        let parent = reader.path.enter(field);
-        condition.validate(is_known_name, &self.check_names(), 0, reader);
-        reader.path.leave(parent);
-    }
-
     fn check_parameter(&self, index: usize, reader: &mut Reader) {
         let parameter = &self.dials[index];
         check_name("name", &parameter.name, reader);
@@ -491,17 +348,6 @@ impl Document {
         }
     }
 
-    /// Returns the name that actions use for a standalone component of this kind: the kind's name, prefixed with
-    /// `lone-` if a group already has that name.
-    pub fn standalone_name(&self, kind: &str) -> String {
-        let taken = self.groups.iter().any(|group| group.name == kind);
-        if taken { format!("lone-{kind}") } else { kind.to_owned() }
-    }
-
-    pub(crate) fn kind_of(&self, group: &str) -> Option<&'static KindInfo> {
-        kind(&self.groups.iter().find(|candidate| candidate.name == group)?.kind)
-    }
-
     fn group_names(&self) -> impl Iterator<Item = &str> {
         self.groups.iter().map(|group| &*group.name)
     }
@@ -521,48 +367,6 @@ impl Document {
             || !name.is_empty() && added.contains_key(name)
             || self.zone_names().any(|zone| zone == name)
     }
-
-    /// Builds the templates of a run: one per group, with its links, then one per kind, for standalone components.
-    ///
-    /// # Errors
-    /// Returns the first invalid kind or setting. A validated document never fails.
-    pub fn templates(&self) -> Result<Vec<Template<Message>>, Problem> {
-        let mut templates = Vec::new();
-        for (index, group) in self.groups.iter().enumerate() {
-            let path = |field: &str| format!("groups[{index}].{field}");
-            let maybe_kind = kind(&group.kind);
-            let kind = maybe_kind.ok_or_else(|| {
-                Problem::unknown(path("kind"), "component kind", &group.kind, KINDS.iter().map(|kind| kind.name))
-            })?;
-            let template = build_template(group, kind);
-            let mut template =
-                template.map_err(|error| Problem::new(path(&format!("config.{}", error.field)), error.told))?;
-            template.zones = self.zones_of(group);
-            templates.push(template);
-        }
-        for rule in &self.links {
-            let index = |name: &str| self.groups.iter().position(|group| group.name == name);
-            let (Some(a), Some(b)) = (index(&rule.between.0), index(&rule.between.1)) else { continue };
-            let profile = Rc::new(build_profile(rule));
-            templates[a]
-                .calls
-                .extend(rule.call.iter().map(|call| (b as u32, calls::to_released(call, call_settings_kind()))));
-            templates[a].links.push((b as u32, profile.clone()));
-            if a != b {
-                let reverse = rule.back.clone().map(|delay| Rc::new(LinkProfile { delay, ..(*profile).clone() }));
-                templates[b].links.push((a as u32, reverse.unwrap_or(profile)));
-            }
-        }
-        for (index, template) in (0..).zip(&mut templates) {
-            if is_replicated(template.kind) && template.link_to(index).is_none() {
-                template.links.push((index, Rc::default()));
-            }
-        }
-        for kind in KINDS {
-            templates.push(kind.default_template(&self.standalone_name(kind.name)));
-        }
-        Ok(templates)
-    }
 }
 
 impl LinkRule {
@@ -573,89 +377,13 @@ impl LinkRule {
     }
 }
 
-impl Parameter {
-    /// Checks a value against the parameter's own `min` and `max`. The setting validates everything else.
-    pub(super) fn check_value(&self, value: &Value) -> Result<(), String> {
-        let (min, max) = (self.min.unwrap_or(f64::MIN), self.max.unwrap_or(f64::MAX));
-        let in_range = |number: f64| number >= min && number <= max;
-        match value {
-            Value::Number(number) if !in_range(*number) => Err(tr!(
-                "expected a number from {} to {}, found {}",
-                PlainNumber(min),
-                PlainNumber(max),
-                PlainNumber(*number)
-            )),
-            // Text that is not a duration is left for the setting to validate.
-            Value::Text(text) => match Micros::parse(text) {
-                Ok(duration) if !in_range(duration.0 as f64 / 1e6) => {
-                    let to_duration = |to_duration: f64| Micros::from_f64(to_duration * 1e6);
-                    Err(tr!("expected {} to {}, found {duration}", to_duration(min), to_duration(max)))
-                }
-                _ => Ok(()),
-            },
-            _ => Ok(()),
-        }
-    }
-}
-
-fn check_length(text: &str) -> Result<(), Vec<Problem>> {
-    if text.len() <= MAX_DOCUMENT_BYTES {
-        return Ok(());
-    }
-    let message = tr!("the document is {} bytes long; {MAX_DOCUMENT_BYTES} is the limit", text.len());
-    Err(vec![Problem::new("", message)])
-}
-
-fn build_template(group: &Group, kind: &KindInfo) -> Result<Template<Message>, crate::model::SettingError> {
-    let default = (kind.machine)();
-    let machine = Machine {
-        cores: group.cores.unwrap_or(default.cores),
-        service: group.service.clone().unwrap_or(default.service),
-        inbox: group.inbox.unwrap_or(default.inbox),
-        disk: group.disk.clone().unwrap_or(default.disk),
-        startup: group.startup.unwrap_or(default.startup),
-        discipline: group.discipline.unwrap_or(default.discipline),
-    };
-    kind.template(&group.name, group.prefix.as_ref().unwrap_or(&group.name), machine, &group.config)
-}
-
-/// Returns the profile of the links that a rule creates.
-fn build_profile(rule: &LinkRule) -> LinkProfile {
-    let default = LinkProfile::default();
-    LinkProfile {
-        delay: rule.delay.clone().unwrap_or(default.delay),
-        loss: rule.loss,
-        fifo: rule.fifo,
-        duplicate: rule.duplicate,
-        reorder: rule.reorder,
-        detour: rule.detour.clone().unwrap_or(default.detour),
-        bandwidth: rule.bandwidth.unwrap_or(default.bandwidth),
-        queue: rule.queue.unwrap_or(default.queue),
-    }
-}
-
-fn check_setting(kind: &KindInfo, field: &str, value: &Value) -> Result<(), String> {
-    let mut settings = Settings::new();
-    settings.insert(field.to_owned(), value.clone());
-    kind.template("", "", Machine::default(), &settings)
-        .map(drop)
-        .map_err(|error| tr!("a {}: {}", kind.name, error.told))
-}
-
-/// Returns an error message if a name is invalid.
-pub(crate) fn name_error(name: &str) -> Option<String> {
-    let is_allowed = |c: char| c.is_ascii_alphanumeric() || c == '-' || c == '_';
-    let is_invalid = name.is_empty() || name.len() > 40 || !name.chars().all(is_allowed);
-    is_invalid.then(|| tr!("expected up to 40 letters, digits, hyphens and underscores, found \"{}\"", excerpt(name)))
-}
-
-pub(super) fn check_name(field: &str, name: &str, reader: &mut Reader) {
+fn check_name(field: &str, name: &str, reader: &mut Reader) {
     if let Some(message) = name_error(name) {
         reader.report_in(field, &message);
     }
 }
 
-pub(super) fn check_text(field: &str, text: &str, reader: &mut Reader) {
+fn check_text(field: &str, text: &str, reader: &mut Reader) {
     if text.chars().count() > MAX_TEXT_CHARS {
         reader.report_in(field, &tr!("the text is longer than {MAX_TEXT_CHARS} characters"));
     }
@@ -677,10 +405,4 @@ fn check_distribution(field: &str, dist: Option<&Dist>, reader: &mut Reader) {
     if let Some(Err(message)) = dist.map(Dist::check) {
         reader.report_in(field, &message);
     }
-}
-
-/// Returns the range of a parameter's slider, in the setting's unit. Durations are in seconds.
-pub fn parameter_range(parameter: &Parameter, kind: &FieldKind) -> Option<(f64, f64)> {
-    let (min, max) = kind.range()?;
-    Some((parameter.min.unwrap_or(min).max(min), parameter.max.unwrap_or(max).min(max)))
 }

@@ -103,7 +103,6 @@ pub(super) struct ActionContext {
 }
 
 impl ActionContext {
-    /// Captures the current context.
     pub fn new(action: &SimAction, world: &World) -> ActionContext {
         ActionContext {
             last_record: world.last_record(),
@@ -129,7 +128,6 @@ fn sets_same_parameter(first: &SimAction, second: &SimAction) -> bool {
     }
 }
 
-/// Returns the length of the common prefix.
 pub(super) fn common_prefix_len(a: &[TimedAction], b: &[TimedAction]) -> usize {
     a.iter().zip(b).take_while(|(a, b)| a == b).count()
 }
@@ -210,8 +208,8 @@ impl BranchTree {
         self.current = self.branches.len() - 1;
     }
 
-    /// Prepares the current branch to resume from `world` after `applied` actions. If it has not run that far, it copies
-    /// the marks from a branch that has. Returns `false` if there is none.
+    /// Prepares the current branch to resume from `world` after `applied` actions. If it has not run that far, it
+    /// copies the marks from a branch that has. Returns `false` if there is none.
     pub fn catch_up(&mut self, world: &World, applied: usize) -> bool {
         let (now, last_record, current) = (world.now(), world.last_record(), self.current());
         let has_seen = |branch: &Branch| {

@@ -58,7 +58,7 @@ pub(super) struct BreakpointSet {
     /// Whether breakpoints are enabled. Seeking disables them.
     enabled: bool,
     new_records: Vec<Record>,
-    /// The index of the last [`POLL_INTERVAL`] interval in which conditions were polled.
+    /// The index of the last [`POLL_INTERVAL`] in which conditions were polled.
     last_poll: u64,
     /// The index of the breakpoint that stopped the run.
     hit: Option<usize>,

@@ -11,7 +11,7 @@ use super::{Cursor, Moment, TimedAction, Timeline};
 
 /// The default number of runs of a search.
 pub const MAX_RUNS: u32 = 300;
-/// The number of concurrent faults rises by one after this many runs, and starts again at one after [`MAX_CONCURRENT_FAULTS`].
+/// The number of concurrent faults rises by one after this many runs, cycling from 1 to [`MAX_CONCURRENT_FAULTS`].
 const RUNS_PER_LEVEL: u32 = 100;
 const MAX_CONCURRENT_FAULTS: u32 = 3;
 /// A run lasts for the scenario's length, but at most this long.
@@ -321,8 +321,8 @@ fn sample_faults(seed: u64, max_concurrent: usize, targets: &[Target], until: Ti
     let mut rng = RngStream::new(seed, RngPurpose::Plan(MAX_PLANS as u32));
     let mean = Micros(until.0 / MEAN_FAULTS_PER_RUN);
     let mut sample = |mean: Micros| {
-        let sample = Dist::Exponential { mean }.sample(&mut rng);
-        (Micros((sample.0 / TIME_GRID_MICROS + 1) * TIME_GRID_MICROS), rng.bits(), rng.bits())
+        let duration = Dist::Exponential { mean }.sample(&mut rng);
+        (Micros((duration.0 / TIME_GRID_MICROS + 1) * TIME_GRID_MICROS), rng.bits(), rng.bits())
     };
     let (mut faults, mut now) = (Vec::new(), Time::ZERO);
     let mut active: Vec<(Time, usize)> = Vec::new();

@@ -236,8 +236,8 @@ impl Timeline {
     }
 
     /// Enables or disables breakpoints. Seeking disables them.
-    pub fn enable_breakpoints(&mut self, active: bool) {
-        self.breakpoints.set_enabled(active, &self.run);
+    pub fn enable_breakpoints(&mut self, enabled: bool) {
+        self.breakpoints.set_enabled(enabled, &self.run);
     }
 
     /// Returns the breakpoint at which the run stopped, if any.
@@ -247,11 +247,11 @@ impl Timeline {
 
     /// Returns the time of the next engine event, scheduled event or action.
     pub fn next_at(&self) -> Option<Time> {
-        let action = self.actions().get(self.next_action).map(|action| action.at);
-        Time::earliest(self.run.next_at(), action)
+        let action_at = self.actions().get(self.next_action).map(|action| action.at);
+        Time::earliest(self.run.next_at(), action_at)
     }
 
-    /// Runs a batch of steps, bounded by `until`, the next action, step `last_step` and `last_record`. This is the hot loop
+    /// Runs a batch of steps, bounded by `until`, the next action, `last_step` and `last_record`. This is the hot loop
     /// of a seek. Returns `false` if no step ran.
     fn run_batch(&mut self, until: Time, last_step: u64, last_record: RecordId) -> bool {
         let branch = self.branches.current_mut();

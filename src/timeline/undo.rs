@@ -49,8 +49,8 @@ impl SuspendedTimeline {
 impl Timeline {
     /// Groups the actions from index `first` up to the cursor into one undo step.
     pub fn group_for_undo(&mut self, first: usize) {
-        let context = Rc::make_mut(&mut self.branches.current_mut().contexts);
-        context.iter_mut().take(self.next_action).skip(first + 1).for_each(|context| context.joins_previous = true);
+        let contexts = Rc::make_mut(&mut self.branches.current_mut().contexts);
+        contexts.iter_mut().take(self.next_action).skip(first + 1).for_each(|context| context.joins_previous = true);
     }
 
     /// Describes what an undo would revert.

@@ -1,8 +1,6 @@
 //! Descriptions of actions for the log, the timeline and the transcript.
 
-use crate::model::names::Spelling;
-use crate::model::{World, kind};
-use crate::scenario::Document;
+use crate::model::World;
 use crate::sim::{Dist, Payload, PlainNumber, RecordId, Value};
 
 use super::SimAction;
@@ -61,29 +59,6 @@ impl SimAction {
         Some(tr!("{} to {}", in_flight.message.name(), world.name(in_flight.to)))
     }
 
-    /// Returns the action with standard setting, parameter and choice names, for display.
-    pub fn with_standard_names(&self, document: &Document) -> SimAction {
-        let to_standard = |node: &str, field: &str, value: &Value| {
-            let group = document.groups.iter().find(|group| group.name == node).or_else(|| {
-                let prefix = node.rsplit_once('-')?.0;
-                document.groups.iter().find(|group| group.prefix.as_ref().unwrap_or(&group.name) == prefix)
-            });
-            Some(kind(&group?.kind)?.spell_setting(field, value, Spelling::Standard))
-        };
-        let converted = match self {
-            SimAction::Set { node, field, value } => to_standard(node, field, value)
-                .map(|(field, value)| SimAction::Set { node: node.clone(), field, value }),
-            SimAction::Dial { dial: parameter, value } => {
-                document.parameter(parameter, value).ok().and_then(|(parameter, value)| {
-                    let (_, value) = to_standard(&parameter.group, &parameter.field, &value)?;
-                    Some(SimAction::Dial { dial: document.parameter_name(parameter), value })
-                })
-            }
-            _ => None,
-        };
-        converted.unwrap_or_else(|| self.clone())
-    }
-
     /// Describes the action for the log, such as `kill sender-1`.
     pub fn describe(&self) -> String {
         self.describe_with(None)
@@ -94,7 +69,7 @@ impl SimAction {
         let message_label = |number: &u64| message.map_or_else(|| format!("#{number}"), str::to_owned);
         let direction = |one_way: &bool| if *one_way { " one way" } else { "" };
         match self {
-            SimAction::Add { what: label, name } => tr!("add {}", name.as_ref().unwrap_or(label)),
+            SimAction::Add { what, name } => tr!("add {}", name.as_ref().unwrap_or(what)),
             SimAction::Remove { node } => tr!("remove {node}"),
             SimAction::Kill { node, disk: false } => tr!("kill {node}"),
             SimAction::Kill { node, disk: true } => tr!("kill {node} and erase its disk"),
@@ -144,11 +119,12 @@ impl SimAction {
                 let mut append = |label: &str, value: Option<String>| {
                     text.extend(value.map(|value| tr!(", {label} {value}")));
                 };
-                let fraction = |fraction: &Option<f64>| fraction.map(|fraction| PlainNumber(fraction).to_string());
+                let format_fraction =
+                    |fraction: &Option<f64>| fraction.map(|fraction| PlainNumber(fraction).to_string());
                 append("delay", delay.as_ref().map(Dist::to_string));
-                append("loss", fraction(loss));
-                append("duplicate", fraction(duplicate));
-                append("reorder", fraction(reorder));
+                append("loss", format_fraction(loss));
+                append("duplicate", format_fraction(duplicate));
+                append("reorder", format_fraction(reorder));
                 append("reorder delay", detour.as_ref().map(Dist::to_string));
                 append("bandwidth", bandwidth.map(|bytes| bytes.to_string()));
                 append("queue", queue.map(|bytes| bytes.to_string()));

@@ -83,7 +83,7 @@ fn resolve_selectors(tree: &mut Tree, world: &World) -> Result<(), String> {
             Ok(())
         }
         Tree::List(items) => items.iter_mut().try_for_each(|item| resolve_selectors(item, world)),
-        Tree::Fields(items) => items.iter_mut().try_for_each(|(_, item)| resolve_selectors(item, world)),
+        Tree::Fields(fields) => fields.iter_mut().try_for_each(|(_, value)| resolve_selectors(value, world)),
         _ => Ok(()),
     }
 }

@@ -90,9 +90,9 @@ impl<'a> EdnParser<'a> {
             return Err("values are nested too deeply");
         }
         self.depth += 1;
-        let parse = parse(self);
+        let result = parse(self);
         self.depth -= 1;
-        parse
+        result
     }
 
     fn items(&mut self, closing: &str) -> Result<Vec<Tree>, &'static str> {

@@ -1,12 +1,11 @@
 //! Builds the document that replays a recording, within the limits of a document.
 
+use crate::scenario::document::RECORDED_KIND;
+use crate::scenario::limits::{MAX_LIST_LEN, MAX_PROCESS_NAME_CHARS};
 use crate::scenario::schema::Schema;
-use crate::scenario::validate::MAX_LIST_LEN;
 use crate::scenario::{CheckRule, Document, Problem, Tree, is_invisible};
 use crate::sim::{Micros, Time};
 use crate::systems::recorded::process::{Script, ScriptEvent};
-
-use super::{MAX_PROCESS_NAME_CHARS, RECORDED_KIND};
 
 /// The number of processes that are drawn.
 pub const MAX_PROCESSES: usize = 60;

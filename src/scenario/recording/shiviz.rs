@@ -1,5 +1,5 @@
-//! ShiViz logs (Beschastnikh, Wang, Brun and Ernst, *Debugging distributed systems*, CACM 59(8), 2016): events with a host
-//! and a vector clock. The messages follow from the clocks.
+//! ShiViz logs (Beschastnikh, Wang, Brun and Ernst, *Debugging distributed systems*, CACM 59(8), 2016): events with a
+//! host and a vector clock. The messages follow from the clocks.
 
 mod graph;
 mod syntax;
@@ -7,11 +7,12 @@ mod syntax;
 use std::collections::{BTreeMap, BTreeSet};
 
 use crate::scenario::Problem;
+use crate::scenario::limits::MAX_PROCESS_NAME_CHARS;
 use crate::sim::{Micros, Time};
 use crate::systems::recorded::process::ScriptEvent;
 
 use super::replay::{Capacity, Lane, Replay, sanitize, script_text, unique_name};
-use super::{MAX_PROCESS_NAME_CHARS, pluralize, problem_at_line};
+use super::{pluralize, problem_at_line};
 use graph::CausalGraph;
 
 pub(crate) use syntax::{has_clocks, is_shiviz_line};

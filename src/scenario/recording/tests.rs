@@ -5,8 +5,8 @@ use std::rc::Rc;
 use crate::model::{Event, OpPhase, OverallVerdict, RecordKind};
 use crate::sim::Micros;
 
-use super::super::Run;
 use super::*;
+use crate::scenario::{Run, SimAction, recording, schema};
 
 /// Runs a recording to its end and collects its records.
 fn run(text: &str) -> (Run, Vec<crate::model::Record>) {
@@ -131,7 +131,7 @@ fn every_history_syntax_is_recognized() {
         (other, None),
     ] {
         let document = recording(text).expect(text).unwrap_or_else(|problems| panic!("{text}: {problems:?}")).document;
-        let check = super::super::schema::json(&document.checks[0]);
+        let check = schema::json(&document.checks[0]);
         assert!(check.contains(model.unwrap_or("not-checked")), "{text}: {check}");
         assert!(document.is_recording());
     }
@@ -197,6 +197,6 @@ fn a_long_history_is_drawn_in_part_and_checked_in_full() {
 #[test]
 fn recordings_reject_actions() {
     let (mut run, _) = run(LOG);
-    let result = run.act(&super::super::SimAction::Kill { node: "server".to_owned(), disk: false }, &mut ());
+    let result = run.act(&SimAction::Kill { node: "server".to_owned(), disk: false }, &mut ());
     assert!(result.expect_err("recordings are read-only").contains("recording"));
 }

@@ -4,7 +4,7 @@ use std::rc::Rc;
 
 use crate::model::names::Vocabulary;
 use crate::model::{OverallVerdict, Unit, Verdict};
-use crate::scenario::property::Checker;
+use crate::scenario::checker::Checker;
 use crate::scenario::reporters::Reporters;
 use crate::scenario::{CheckRule, Condition, Property, SimAction};
 use crate::sim::{Time, format_time};

@@ -1,16 +1,13 @@
-//! `Schema` implementations for numbers, strings, times, distributions, keywords and containers.
+//! `Schema` implementations for numbers, strings, times, keywords and containers.
 
 use std::hash::Hash;
 use std::rc::Rc;
 
-use crate::scenario::{FaultKind, Layout, Tree};
-use crate::sim::{
-    Choice, Digest, Discipline, Dist, FieldKind, FieldType, Micros, OptionalDist, PlainNumber, Shares, SortedMap, Time,
-    Value,
-};
+use crate::scenario::Tree;
+use crate::sim::{Digest, Discipline, FieldKind, FieldType, Micros, PlainNumber, Shares, SortedMap, Time, Value};
 use crate::trace::Stat;
 
-use super::{Presence, Reader, Schema, Shape, struct_tree, variant_tree};
+use super::{Reader, Schema, Shape};
 
 /// Implements `Schema` for scalar types from one expression for reading and one for writing.
 macro_rules! scalar_schema {
@@ -91,33 +88,6 @@ scalar_schema! {
         |_| false;
 }
 
-/// A distribution in a setting has the same syntax as elsewhere in a document.
-impl FieldType for OptionalDist {
-    fn kind(_: f64, _: f64) -> FieldKind {
-        FieldKind::Law
-    }
-    fn to_value(&self) -> Value {
-        Value::text(self.0.as_ref().map_or(String::new(), |dist| super::json(&**dist)))
-    }
-    fn from_value(value: &Value, _: FieldKind) -> Result<OptionalDist, String> {
-        let text = value.to_string();
-        if text.is_empty() {
-            return Ok(OptionalDist(None));
-        }
-        let Ok(tree @ Tree::Fields(_)) = Tree::from_json(&text) else {
-            return Err(tr!(
-                "expected a distribution, such as {{ exponential = {{ mean = \"5ms\" }} }} in TOML, found {text}"
-            ));
-        };
-        let dist: Dist = super::read(&tree)
-            .map_err(|problems| problems.iter().map(|problem| problem.to_string()).collect::<Vec<_>>().join("; "))?;
-        dist.check().map(|()| OptionalDist(Some(dist.into())))
-    }
-    fn digest(&self, digest: &mut Digest) {
-        self.0.hash(digest);
-    }
-}
-
 /// Written as a table from group names to fractions.
 impl FieldType for Shares {
     fn kind(_: f64, _: f64) -> FieldKind {
@@ -154,165 +124,42 @@ impl FieldType for Shares {
     }
 }
 
-impl Schema for Dist {
-    fn blank() -> Dist {
-        Dist::default()
-    }
-    fn names() -> &'static [&'static str] {
-        &[
-            "constant",
-            "uniform",
-            "exponential",
-            "lognormal",
-            "empirical",
-            "erlang",
-            "hyperexponential",
-            "pareto",
-            "weibull",
-            "normal",
-            "mixture",
-            "shifted",
-        ]
-    }
-    fn shape() -> Shape {
-        super::shape::distribution_shape()
-    }
-    fn read(&mut self, tree: &Tree, reader: &mut Reader) {
-        use Presence::Required;
-        let Some((tag, tree, parent)) = reader.choice(tree, Dist::names()) else { return };
-        let (mut first, mut second) = (Micros::ZERO, Micros::ZERO);
-        let mut read_pair = |first_name, second_name| {
-            reader.structure(tree, &mut [(first_name, Required, &mut first), (second_name, Required, &mut second)]);
-        };
-        *self = match tag {
-            "constant" => Dist::Constant(reader.duration(tree)),
-            "uniform" => {
-                read_pair("min", "max");
-                Dist::Uniform { min: first, max: second }
-            }
-            "exponential" => {
-                reader.structure(tree, &mut [("mean", Required, &mut first)]);
-                Dist::Exponential { mean: first }
-            }
-            "lognormal" => {
-                read_pair("median", "p99");
-                Dist::Lognormal { median: first, p99: second }
-            }
-            "normal" => {
-                read_pair("mean", "sd");
-                Dist::Normal { mean: first, sd: second }
-            }
-            "empirical" => {
-                let mut quantiles: Vec<Micros> = Vec::new();
-                quantiles.read(tree, reader);
-                Dist::Empirical(quantiles.into())
-            }
-            "mixture" => {
-                let mut components: Vec<MixtureComponent> = Vec::new();
-                components.read(tree, reader);
-                Dist::Mixture(components.into_iter().map(|component| (component.share, component.law)).collect())
-            }
-            "shifted" => {
-                let mut dist = Dist::default();
-                reader.structure(tree, &mut [("by", Required, &mut first), ("law", Required, &mut dist)]);
-                Dist::Shifted { by: first, law: dist.into() }
-            }
-            tag => read_shaped_distribution(tag, tree, reader),
-        };
-        reader.leave(parent);
-    }
-    fn to_tree(&self) -> Tree {
-        use Presence::Required;
-        let (tag, fields): (_, &[(_, _, &dyn Schema)]) = match self {
-            Dist::Constant(duration) => return variant_tree("constant", duration.to_tree()),
-            Dist::Uniform { min, max } => ("uniform", &[("min", Required, min), ("max", Required, max)]),
-            Dist::Exponential { mean } => ("exponential", &[("mean", Required, mean)]),
-            Dist::Lognormal { median, p99 } => ("lognormal", &[("median", Required, median), ("p99", Required, p99)]),
-            Dist::Empirical(quantiles) => return variant_tree("empirical", quantiles.to_vec().to_tree()),
-            Dist::Erlang { shape, mean } => ("erlang", &[("shape", Required, shape), ("mean", Required, mean)]),
-            Dist::Hyperexponential { mean, cv2 } => {
-                ("hyperexponential", &[("mean", Required, mean), ("cv2", Required, cv2)])
-            }
-            Dist::Pareto { min, shape, max } => {
-                ("pareto", &[("min", Required, min), ("shape", Required, shape), ("max", Presence::Silent, max)])
-            }
-            Dist::Weibull { scale, shape } => ("weibull", &[("scale", Required, scale), ("shape", Required, shape)]),
-            Dist::Normal { mean, sd } => ("normal", &[("mean", Required, mean), ("sd", Required, sd)]),
-            Dist::Shifted { by, law: dist } => ("shifted", &[("by", Required, by), ("law", Required, &**dist)]),
-            Dist::Mixture(components) => {
-                let components: Vec<MixtureComponent> =
-                    components.iter().cloned().map(|(share, dist)| MixtureComponent { share, law: dist }).collect();
-                return variant_tree("mixture", components.to_tree());
-            }
-        };
-        variant_tree(tag, struct_tree(fields))
-    }
-}
-
-/// Reads a distribution that has a numeric parameter.
-fn read_shaped_distribution(tag: &str, tree: &Tree, reader: &mut Reader) -> Dist {
-    use Presence::{Required, Silent};
-    let (mut duration, mut number, mut max, mut phases) = (Micros::ZERO, 0.0, None, 0_u32);
-    match tag {
-        "erlang" => {
-            reader.structure(tree, &mut [("shape", Required, &mut phases), ("mean", Required, &mut duration)]);
-            Dist::Erlang { shape: phases, mean: duration }
-        }
-        "hyperexponential" => {
-            reader.structure(tree, &mut [("mean", Required, &mut duration), ("cv2", Required, &mut number)]);
-            Dist::Hyperexponential { mean: duration, cv2: number }
-        }
-        "weibull" => {
-            reader.structure(tree, &mut [("scale", Required, &mut duration), ("shape", Required, &mut number)]);
-            Dist::Weibull { scale: duration, shape: number }
-        }
-        _ => {
-            let slots = &mut [
-                ("min", Required, &mut duration as &mut dyn Schema),
-                ("shape", Required, &mut number),
-                ("max", Silent, &mut max),
-            ];
-            reader.structure(tree, slots);
-            Dist::Pareto { min: duration, shape: number, max }
-        }
-    }
-}
-
-super::schema! {
-    /// One component of a mixture distribution.
-    #[derive(Clone, Debug, PartialEq)]
-    pub(super) struct MixtureComponent {
-        /// The component's weight, relative to the sum of all weights.
-        share: f64,
-        /// The component's distribution.
-        law: Dist,
-    }
-}
-
-/// Implements `Schema` for enums declared with [`choice!`](crate::choice).
+/// Implements `Schema` for an enum declared with [`choice!`](crate::choice).
 macro_rules! keyword_schema {
-    ($($type:ty),*) => {
-        $(impl Schema for $type {
-            fn blank() -> $type {
-                <$type>::ALL[0]
+    ($type:ty) => {
+        const _: () = {
+            use $crate::scenario::Tree;
+            use $crate::scenario::schema::{Reader, Schema, Shape};
+            use $crate::sim::Choice;
+
+            impl Schema for $type {
+                fn blank() -> $type {
+                    <$type>::ALL[0]
+                }
+
+                fn names() -> &'static [&'static str] {
+                    <$type>::WORDS
+                }
+
+                fn shape() -> Shape {
+                    Shape::Words(<$type>::WORDS)
+                }
+
+                fn read(&mut self, tree: &Tree, reader: &mut Reader) {
+                    *self = <$type>::ALL[reader.keyword(tree, <$type>::WORDS)];
+                }
+
+                fn to_tree(&self) -> Tree {
+                    Tree::Text(<$type>::WORDS[self.index()].to_owned())
+                }
             }
-            fn names() -> &'static [&'static str] {
-                <$type>::WORDS
-            }
-            fn shape() -> Shape {
-                Shape::Words(<$type>::WORDS)
-            }
-            fn read(&mut self, tree: &Tree, reader: &mut Reader) {
-                *self = <$type>::ALL[reader.keyword(tree, <$type>::WORDS)];
-            }
-            fn to_tree(&self) -> Tree {
-                Tree::Text(<$type>::WORDS[self.index()].to_owned())
-            }
-        })*
+        };
     };
 }
+pub(crate) use keyword_schema;
 
-keyword_schema! { Discipline, FaultKind, Layout, Stat, crate::scenario::StoredVerdict }
+keyword_schema!(Discipline);
+keyword_schema!(Stat);
 
 impl<T: Schema> Schema for Option<T> {
     fn blank() -> Self {

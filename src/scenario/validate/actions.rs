@@ -1,12 +1,16 @@
-//! Validates scheduled events and their actions, as far as is possible before the run.
+//! Validates triggers, their actions and fault plans, as far as is possible before the run.
 
 use crate::model::{KINDS, kind};
-use crate::scenario::action::{check_pairs, check_sides, selector_scope};
+use crate::scenario::action::selector_scope;
+use crate::scenario::commands::{check_pairs, check_sides};
+use crate::scenario::limits::MAX_LIST_LEN;
+use crate::scenario::parameters::check_setting;
+use crate::scenario::problem::excerpt;
 use crate::scenario::schema::Reader;
-use crate::scenario::{Document, SimAction, Task, Trigger};
-use crate::sim::{LinkProfile, Value};
+use crate::scenario::{Document, FaultPlan, MAX_CONCURRENT_FAULTS, MIN_FAULT_INTERVAL, SimAction, Task, Trigger};
+use crate::sim::{LinkProfile, PlainNumber, Value};
 
-use super::{MAX_LIST_LEN, check_name, check_number, check_setting, check_text};
+use super::{check_name, check_number, check_text};
 
 impl Document {
     pub(super) fn check_trigger(&self, trigger: &Trigger, is_known_name: &dyn Fn(&str) -> bool, reader: &mut Reader) {
@@ -50,7 +54,7 @@ impl Document {
 
     /// Reports names that no node can ever have and values that are out of range.
     pub(super) fn check_action(&self, action: &SimAction, is_known_name: &dyn Fn(&str) -> bool, reader: &mut Reader) {
-        let known = |field: &str, name: &str, reader: &mut Reader| {
+        let check_target = |field: &str, name: &str, reader: &mut Reader| {
             if !is_known_name(name) {
                 reader.report_unknown_in(field, "node or group", name, &mut self.group_names());
             }
@@ -58,8 +62,8 @@ impl Document {
         match action {
             SimAction::Add { what, name } => {
                 if !self.groups.iter().any(|group| group.name == *what) && kind(what).is_none() {
-                    let is_known_name = &mut self.group_names().chain(KINDS.iter().map(|kind| kind.name));
-                    reader.report_unknown_in("what", "group or kind", what, is_known_name);
+                    let names = &mut self.group_names().chain(KINDS.iter().map(|kind| kind.name));
+                    reader.report_unknown_in("what", "group or kind", what, names);
                 }
                 if let Some(name) = name {
                     check_name("name", name, reader);
@@ -69,9 +73,9 @@ impl Document {
             | SimAction::Kill { node, .. }
             | SimAction::Restart { node }
             | SimAction::Pause { node }
-            | SimAction::Resume { node } => known("node", node, reader),
+            | SimAction::Resume { node } => check_target("node", node, reader),
             SimAction::Slow { node, factor } => {
-                known("node", node, reader);
+                check_target("node", node, reader);
                 check_number("factor", Some(*factor), 0.001, 1000.0, reader);
             }
             SimAction::Wire { between }
@@ -81,8 +85,8 @@ impl Document {
             | SimAction::Hold { between, .. }
             | SimAction::Release { between, .. }
             | SimAction::Link { between, .. } => {
-                known("between[0]", &between.0, reader);
-                known("between[1]", &between.1, reader);
+                check_target("between[0]", &between.0, reader);
+                check_target("between[1]", &between.1, reader);
                 if let SimAction::Wire { .. } = action
                     && let Err(message) = check_pairs(self.group_size(&between.0), self.group_size(&between.1))
                 {
@@ -96,19 +100,19 @@ impl Document {
             | SimAction::Disk { node, .. }
             | SimAction::Lie { node, .. }
             | SimAction::Cores { node, .. } => {
-                known("node", node, reader);
+                check_target("node", node, reader);
                 if let Err(message) = action.check_node_changes(None).and_then(|change| change.check()) {
                     reader.report(&message);
                 }
             }
-            SimAction::Isolate { node } | SimAction::Rejoin { node } => known("node", node, reader),
+            SimAction::Isolate { node } | SimAction::Rejoin { node } => check_target("node", node, reader),
             SimAction::HealAll {} => {}
             SimAction::Partition { sides } => {
                 if let Err(message) = check_sides(sides) {
                     return reader.report_in("sides", &message);
                 }
                 for (index, name) in sides.iter().flatten().enumerate() {
-                    known(&tr!("sides, name {}", index + 1), name, reader);
+                    check_target(&tr!("sides, name {}", index + 1), name, reader);
                 }
             }
             // Message IDs are not known before the run.
@@ -117,7 +121,7 @@ impl Document {
             | SimAction::Delay { .. }
             | SimAction::Duplicate { .. } => {}
             SimAction::Set { node, field, value } => {
-                known("node", node, reader);
+                check_target("node", node, reader);
                 let finite = !matches!(value, Value::Number(number) if !number.is_finite());
                 // Only a group's kind is known here. A single node may be added with any kind.
                 match self.kind_of(node).map(|kind| check_setting(kind, field, value)) {
@@ -127,23 +131,50 @@ impl Document {
                 }
             }
             SimAction::Dial { dial: name, value } => {
-                let Some(known) =
-                    self.dials.iter().find(|known| known.name == *name || self.parameter_name(known) == *name)
+                let Some(parameter) =
+                    self.dials.iter().find(|other| other.name == *name || self.parameter_name(other) == *name)
                 else {
-                    let is_known_name: Vec<String> = self.dials.iter().map(|name| self.parameter_name(name)).collect();
-                    return reader.report_unknown_in(
-                        "dial",
-                        "parameter",
-                        name,
-                        &mut is_known_name.iter().map(String::as_str),
-                    );
+                    let names: Vec<String> = self.dials.iter().map(|other| self.parameter_name(other)).collect();
+                    return reader.report_unknown_in("dial", "parameter", name, &mut names.iter().map(String::as_str));
                 };
-                let fits =
-                    || self.kind_of(&known.group).map_or(Ok(()), |kind| check_setting(kind, &known.field, value));
-                if let Err(message) = known.check_value(value).and_then(|()| fits()) {
+                let fits = || {
+                    self.kind_of(&parameter.group).map_or(Ok(()), |kind| check_setting(kind, &parameter.field, value))
+                };
+                if let Err(message) = parameter.check_value(value).and_then(|()| fits()) {
                     reader.report_in("value", &message);
                 }
             }
         }
+    }
+}
+
+impl FaultPlan {
+    pub(super) fn validate(&self, is_known_name: &dyn Fn(&str) -> bool, reader: &mut Reader) {
+        let expected = |range: String| tr!("expected {range}");
+        if self.faults.is_empty() || self.faults.len() > MAX_LIST_LEN {
+            reader.report_in("faults", &expected(tr!("1 to {} kinds of fault", MAX_LIST_LEN)));
+        }
+        if self.targets.len() > MAX_LIST_LEN {
+            reader.report_in("targets", &tr!("{} is the limit", MAX_LIST_LEN));
+        }
+        for name in self.targets.iter().filter(|name| !is_known_name(name)) {
+            reader.report_in("targets", &tr!("there is no node, group or zone \"{}\"", excerpt(name)));
+        }
+        if self.together && self.targets.is_empty() {
+            reader.report_in("together", "a plan with correlated faults must list its targets");
+        }
+        if self.every < MIN_FAULT_INTERVAL {
+            reader.report_in("every", &expected(tr!("{MIN_FAULT_INTERVAL} or more, found {}", self.every)));
+        }
+        if self.most == 0 || self.most > MAX_CONCURRENT_FAULTS {
+            reader.report_in(
+                "most",
+                &expected(tr!("1 to {MAX_CONCURRENT_FAULTS}, found {}", PlainNumber(f64::from(self.most)))),
+            );
+        }
+        if self.until.zip(self.from).is_some_and(|(until, from)| until < from) {
+            reader.report_in("until", "the plan ends before it starts; set until later than from");
+        }
+        check_text("name", &self.name, reader);
     }
 }

@@ -1,47 +1,13 @@
-//! Links with a `call` table: which groups can call which, and with what settings.
+//! Validates the links that have a `call` table.
 
-use crate::model::names::{Spelling, choice_name};
-use crate::model::{KindInfo, Settings};
+use crate::model::names::choice_name;
 use crate::scenario::schema::Reader;
+use crate::scenario::templates::to_released;
 use crate::scenario::{Document, LinkRule, problem::excerpt};
 use crate::sim::{Config, FieldKind, nearest_hint};
-use crate::systems::traffic::{CallConfig, call_settings_kind, has_call_settings, why_cannot_call};
+use crate::systems::traffic::{CallConfig, call_settings_kind, has_call_settings};
 
 impl Document {
-    /// Returns whether any link is a call, which makes the scenario an architecture.
-    pub fn has_calls(&self) -> bool {
-        self.links.iter().any(|link| link.call.is_some())
-    }
-
-    /// Returns the caller and the callee of each call.
-    pub(crate) fn calls(&self) -> impl Iterator<Item = (&str, &str)> + Clone {
-        self.links.iter().filter(|link| link.call.is_some()).map(|link| (&*link.between.0, &*link.between.1))
-    }
-
-    /// Returns why the group `from` cannot call the group `to`, if it cannot.
-    pub(crate) fn why_cannot_call(&self, from: &str, to: &str) -> Option<String> {
-        let by_kind = why_cannot_call(self.kind_of(from)?, self.kind_of(to)?);
-        let is_cycle = || {
-            let mut reached = vec![to];
-            while let Some((_, next)) = self.calls().find(|(a, b)| reached.contains(a) && !reached.contains(b)) {
-                reached.push(next);
-            }
-            reached.contains(&from)
-        };
-        by_kind.map(str::to_owned).or_else(|| is_cycle().then(|| "the calls would form a cycle".to_owned()))
-    }
-
-    /// Returns the length of the longest chain of calls that leads to each group.
-    pub(crate) fn call_depths(&self) -> Vec<u32> {
-        let index = |name: &str| self.groups.iter().position(|group| group.name == name);
-        let calls: Vec<_> = self.calls().filter_map(|(from, to)| index(from).zip(index(to))).collect();
-        let mut depths = vec![0; self.groups.len()];
-        for _ in &self.groups {
-            calls.iter().for_each(|(from, to)| depths[*to] = depths[*to].max(depths[*from] + 1));
-        }
-        depths
-    }
-
     pub(super) fn check_call(&self, link: &LinkRule, reader: &mut Reader) {
         let (Some(settings), (from, to)) = (&link.call, &link.between) else { return };
         if let Some(reason) = self.why_cannot_call(from, to) {
@@ -68,9 +34,4 @@ impl Document {
             error.into_iter().for_each(|error| reader.report_in(&format!("call.{}", excerpt(name)), &error));
         }
     }
-}
-
-/// Converts a call's settings from either spelling.
-pub(super) fn to_released(settings: &Settings, names: &KindInfo) -> Settings {
-    settings.iter().map(|(name, value)| names.spell_setting(name, value, Spelling::Released)).collect()
 }

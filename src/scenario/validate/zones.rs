@@ -1,58 +1,13 @@
-//! Validates a document's zones and regions, and builds the zone table of a run.
+//! Validates a document's zones and regions.
 
-use std::rc::Rc;
-
+use crate::scenario::Document;
 use crate::scenario::problem::excerpt;
 use crate::scenario::schema::Reader;
-use crate::scenario::{Document, Group, Region};
-use crate::sim::{MAX_ZONES, Micros, SortedMap, Zone, Zones};
+use crate::sim::{MAX_ZONES, SortedMap};
 
 use super::check_name;
 
-impl Region {
-    /// Returns the region's zones. A region that lists none is a single zone with the region's name.
-    fn zones(&self) -> &[String] {
-        if self.zones.is_empty() { std::slice::from_ref(&self.name) } else { &self.zones }
-    }
-
-    /// Returns the one-way delay to the region with this index.
-    fn delay_to(&self, index: usize) -> Micros {
-        let half = self.round_trip.get(index).map(|round_trip| Micros(round_trip.0 / 2));
-        half.or_else(|| self.one_way.get(index).copied()).unwrap_or_default()
-    }
-}
-
 impl Document {
-    /// Builds the zone table: the zones of the regions, then any others that groups name.
-    pub fn zones(&self) -> Zones {
-        let mut zones: Vec<Zone> = Vec::new();
-        let mut regions = Vec::new();
-        for (index, region) in self.regions.iter().enumerate() {
-            for name in region.zones() {
-                zones.push(Zone { name: Rc::from(&**name), region: Some(Rc::from(&*region.name)) });
-                regions.push(Some(index));
-            }
-        }
-        for name in self.groups.iter().flat_map(|group| &group.zones) {
-            if !zones.iter().any(|zone| *zone.name == **name) {
-                zones.push(Zone { name: Rc::from(&**name), region: None });
-                regions.push(None);
-            }
-        }
-        Zones::new(zones, |from, to| {
-            regions[from].zip(regions[to]).map_or(Micros::ZERO, |(from, to)| self.regions[from].delay_to(to))
-        })
-    }
-
-    /// Returns the indices of a group's zones in [`Document::zones`].
-    pub(super) fn zones_of(&self, group: &Group) -> Vec<u16> {
-        let zones = self.zones();
-        let index = |name: &String| {
-            (0..MAX_ZONES as u16).find(|zone| zones.get(*zone).is_some_and(|zone| *zone.name == **name))
-        };
-        group.zones.iter().filter_map(index).collect()
-    }
-
     /// Returns the names of all zones and regions, possibly with duplicates.
     pub(super) fn zone_names(&self) -> impl Iterator<Item = &str> {
         let regions = self.regions.iter().flat_map(|region| region.zones().iter().chain([&region.name]));

@@ -29,7 +29,7 @@ pub(crate) enum CheckOutcome {
 }
 
 impl History {
-    /// Checks the whole history. `should_continue` receives the number of search steps so far and returns `false` to give up.
+    /// Checks the whole history. `should_continue` receives the search steps so far and returns `false` to give up.
     ///
     /// # Errors
     /// Fails on an operation that does not fit the model.
@@ -111,8 +111,8 @@ impl History {
         })
     }
 
-    /// Returns whether reads and writes are a register's. Other Jepsen workloads use the same names for transactions, or
-    /// read a whole table after writing single rows.
+    /// Returns whether reads and writes are a register's. Other Jepsen workloads use the same names for transactions,
+    /// or read a whole table after writing single rows.
     fn is_register(&self) -> bool {
         let is_collection = |value: &Tree| matches!(value, Tree::List(_) | Tree::Fields(_));
         let has_arguments = |(call, completion): (&Event, Option<&Event>)| {

@@ -1,14 +1,15 @@
-//! Lays a history out as clients that call one system. If it is too long, the part around its violation is drawn, or else
-//! its beginning.
+//! Lays a history out as clients that call one system. If it is too long, the part around its violation is drawn, or
+//! else its beginning.
 
 use std::collections::{BTreeMap, VecDeque};
 use std::ops::Range;
 
 use crate::check::linear::{self, EventType};
 use crate::model::OpValue;
+use crate::scenario::limits::MAX_PROCESS_NAME_CHARS;
+use crate::scenario::recording::pluralize;
 use crate::scenario::recording::replay::{Capacity, Lane, Replay, sanitize, script_text, unique_name};
-use crate::scenario::recording::{StoredVerdict, pluralize};
-use crate::scenario::{CheckRule, Problem, Property, Tree};
+use crate::scenario::{CheckRule, Problem, Property, StoredVerdict, Tree};
 use crate::sim::{MAX_DURATION, Micros, Time};
 use crate::systems::recorded::process::{CallOutcome, Operation, ScriptEvent};
 
@@ -161,10 +162,10 @@ impl HistoryLayout<'_> {
         let operations = others
             .rev()
             .take(MAX_EVIDENCE)
-            .map(|(_, operations)| operations)
+            .map(|(_, operation)| operation)
             .chain(violation.operations.get(violation.stuck));
         let line = |item: &Item| self.history.events[item.event].line;
-        operations.filter_map(|operations| self.items.binary_search_by_key(&operations.called, line).ok()).collect()
+        operations.filter_map(|operation| self.items.binary_search_by_key(&operation.called, line).ok()).collect()
     }
 
     /// Returns the items that fit into a document.
@@ -187,7 +188,7 @@ impl HistoryLayout<'_> {
             let item = &self.items[*index];
             let is_new = !lanes.contains(&item.lane);
             lanes.extend(is_new.then_some(item.lane));
-            let name = || sanitize(&self.history.events[item.lane].process, super::super::MAX_PROCESS_NAME_CHARS);
+            let name = || sanitize(&self.history.events[item.lane].process, MAX_PROCESS_NAME_CHARS);
             (!is_new || capacity.add_lane(&name()) && capacity.add_link(&name(), "system"))
                 && capacity.add_step(Time(self.times[item.event]), &self.script_step(item))
         };

@@ -6,7 +6,8 @@ use std::rc::Rc;
 use crate::check::linear::EventType;
 use crate::scenario::recording::edn::EdnParser;
 use crate::scenario::recording::{LineCounter, pluralize, problem_at_line};
-use crate::scenario::{Problem, Tree, is_invisible, json};
+use crate::scenario::tree::json;
+use crate::scenario::{Problem, Tree, is_invisible};
 
 use super::Event;
 
@@ -173,7 +174,7 @@ impl HistoryParser {
         };
         let present = |value: &Tree| *value != Tree::Nothing;
         let name_of = |name: &str, value: Tree| match value {
-            Tree::Text(name_of) | Tree::Number(name_of) => Ok(name_of),
+            Tree::Text(text) | Tree::Number(text) => Ok(text),
             other => Err(format!("expected a name as \"{name}\", found {}", other.describe())),
         };
         let number = |value: Option<Tree>| match value? {
@@ -203,7 +204,7 @@ impl HistoryParser {
         Ok(())
     }
 
-    /// Interns a name, without the colon of a keyword. Invisible characters are escaped, so different names stay different.
+    /// Interns a name, without the colon of a keyword. Invisible characters are escaped, so names stay distinct.
     fn intern(&mut self, name: &str) -> Rc<str> {
         let name = name.trim_start_matches(':');
         if name.contains(is_invisible) {
@@ -259,7 +260,7 @@ fn split_word(text: &str) -> (&str, &str) {
 }
 
 impl<'a> Row<'a> {
-    /// Finds the columns `process type numeric_operation`. After a prefix, the last two must be keywords.
+    /// Finds the columns `process type operation`. After a prefix, the last two must be keywords.
     fn parse(line: &'a str) -> Option<Row<'a>> {
         let (mut process, mut rest) = split_word(line);
         let (mut first, mut prefixed) = (true, false);

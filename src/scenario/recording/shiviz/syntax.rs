@@ -140,7 +140,7 @@ impl Parser {
             note_clocks(&block[end..clamp(matched.start())], first_line - 1 + lines.line_of(&block[end..]));
             end = clamp(matched.end());
             let line = first_line - 1 + lines.line_of(&block[clamp(clock.start())..]);
-            let group = |name: &str| captures.name(name).map_or("", |clock_line| clock_line.as_str().trim());
+            let group = |name: &str| captures.name(name).map_or("", |capture| capture.as_str().trim());
             let clock = parse_clock(clock.as_str()).ok_or_else(|| {
                 problem_at_line(
                     line,
@@ -179,7 +179,7 @@ impl Parser {
         let first = lines.first().map(|(_, line, _)| *line);
         let is_host = |name: &str| {
             lines.iter().any(|(.., clock_line)| {
-                clock_line.as_ref().is_some_and(|f| f.host_match == HostMatch::Exact && f.host == name)
+                clock_line.as_ref().is_some_and(|parsed| parsed.host_match == HostMatch::Exact && parsed.host == name)
             })
         };
         let suspects = lines.iter().filter(|(.., clock_line)| {

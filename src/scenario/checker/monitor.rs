@@ -1,17 +1,16 @@
 //! Checks invariants (`always`) and liveness properties (`eventually`). A property is evaluated after each event that
-//! affects it, once per [`POLL_INTERVAL`](super::condition::POLL_INTERVAL), at its deadlines, and whenever the passage of time alone
-//! may have changed it, so a run without further events is still checked.
+//! affects it, once per [`POLL_INTERVAL`](crate::scenario::POLL_INTERVAL), at its deadlines, and whenever the passage
+//! of time alone may have changed it, so a run without further events is still checked.
 
 use std::rc::Rc;
 
 use crate::model::names::Vocabulary;
 use crate::model::{Inconclusive, Record, RecordKind, Violation, World};
+use crate::scenario::condition::is_in_state;
+use crate::scenario::property::property_title;
+use crate::scenario::{Condition, ConditionWatcher, EvalContext, Property};
 use crate::sim::{Micros, NodeId, RecordId, Time, Value, fixed};
 use crate::trace::{Stat, WINDOW};
-
-use super::condition::{EvalContext, is_in_state};
-use super::property::Property;
-use super::{Condition, ConditionWatcher};
 
 /// The maximum number of pending deadlines of one property. Further triggers are not tracked, which can make the check
 /// inconclusive.
@@ -93,26 +92,26 @@ struct Deadline {
 }
 
 impl PropertyMonitor {
-    /// Creates the checker. Returns `None` unless the property is `is_invariant` or `eventually`.
-    pub fn new(promise: &Property) -> Option<PropertyMonitor> {
-        let (name, text, holds, from, until, within, after) = match promise {
-            Property::Always { name, promise, holds, from, until } => {
-                (name, promise, holds, from.unwrap_or(Time::ZERO), *until, Micros::ZERO, None)
+    /// Creates the checker. Returns `None` unless the property is `always` or `eventually`.
+    pub fn new(property: &Property) -> Option<PropertyMonitor> {
+        let (name, text, holds, from, until, within, after) = match property {
+            Property::Always { name, promise: text, holds, from, until } => {
+                (name, text, holds, from.unwrap_or(Time::ZERO), *until, Micros::ZERO, None)
             }
-            Property::Eventually { name, promise, holds, within, after } => {
-                (name, promise, holds, Time::ZERO, None, *within, after.clone())
+            Property::Eventually { name, promise: text, holds, within, after } => {
+                (name, text, holds, Time::ZERO, None, *within, after.clone())
             }
             _ => return None,
         };
-        let is_invariant = matches!(promise, Property::Always { .. });
+        let is_invariant = matches!(property, Property::Always { .. });
         let title = property_title(name, text).to_owned();
-        let promise = if text.is_empty() {
+        let description = if text.is_empty() {
             default_description(name, is_invariant, within, after.is_some())
         } else {
             text.clone()
         };
         let (name, holds) = (Rc::from(&**name), holds.clone());
-        let spec = PropertySpec { name, description: promise, title, holds, from, until, within, after };
+        let spec = PropertySpec { name, description, title, holds, from, until, within, after };
         let state = if is_invariant {
             State::Always { condition: TracedCondition::new(&spec.holds), violated: false, started: from == Time::ZERO }
         } else {
@@ -153,11 +152,7 @@ impl PropertyMonitor {
 
     /// Estimates the size of a clone, in bytes.
     pub fn size_estimate(&self) -> usize {
-        let deadline_count = if let State::Eventually { deadlines: deadline_count, .. } = &self.state {
-            deadline_count.len()
-        } else {
-            1
-        };
+        let deadline_count = if let State::Eventually { deadlines, .. } = &self.state { deadlines.len() } else { 1 };
         (2 + deadline_count) * 2_000
     }
 
@@ -168,7 +163,7 @@ impl PropertyMonitor {
             State::Always { .. } => self.next_check_at,
             State::Eventually { deadlines, trigger: None } if deadlines.is_empty() => None,
             State::Eventually { deadlines, .. } => {
-                deadlines.iter().map(|deadlines| deadlines.expires_at).chain(self.next_check_at).min()
+                deadlines.iter().map(|deadline| deadline.expires_at).chain(self.next_check_at).min()
             }
         }
     }
@@ -240,11 +235,6 @@ impl PropertyMonitor {
     }
 }
 
-/// Returns a property's label in violation messages: its description, or else its name.
-pub(super) fn property_title<'a>(name: &'a str, description: &'a str) -> &'a str {
-    if description.is_empty() { name } else { description.trim_end_matches('.') }
-}
-
 fn default_description(name: &str, is_invariant: bool, within: Micros, has_trigger: bool) -> String {
     match (is_invariant, has_trigger) {
         (true, _) => tr!("“{name}” holds at all times."),
@@ -295,7 +285,7 @@ impl PropertySpec {
         *violated = !holds;
     }
 
-    /// Starts a deadline if the trigger has just become true. Returns a `Inconclusive` if it is needed but there is no room.
+    /// Starts a deadline if the trigger has just become true. Returns `Inconclusive` if there is no room for it.
     fn on_trigger(
         &self,
         traced: &mut TracedCondition,

@@ -9,11 +9,12 @@ use std::{fmt, io};
 use serde::de::{DeserializeSeed, Deserializer, MapAccess, SeqAccess, Visitor};
 use serde::{Serialize, Serializer};
 
-use super::Problem;
-use super::tree::{Path, Tree};
+use crate::scenario::Problem;
+
+use super::{Path, Tree};
 
 /// A syntax error.
-pub(super) struct SyntaxError {
+pub struct SyntaxError {
     /// The path of the enclosing value.
     pub path: String,
     pub cause: String,
@@ -22,14 +23,14 @@ pub(super) struct SyntaxError {
 }
 
 /// Parses JSON. An error carries the path of the enclosing value, the cause, and the line and column.
-pub(super) fn parse(text: &str) -> Result<Tree, Problem> {
+pub fn parse(text: &str) -> Result<Tree, Problem> {
     parse_located(text).map_err(|SyntaxError { path, cause, line, column }| {
         Problem::new(path, format!("{cause} (line {line}, column {column})"))
     })
 }
 
 /// Like [`parse`], with the parts of an error kept apart.
-pub(super) fn parse_located(text: &str) -> Result<Tree, SyntaxError> {
+pub fn parse_located(text: &str) -> Result<Tree, SyntaxError> {
     let mut deserializer = serde_json::Deserializer::from_str(text);
     let mut builder = TreeBuilder { path: Path::default(), numbers: NumberLiterals { rest: text } };
     let locate = |path: &str, cause: String, error: &serde_json::Error| {
@@ -184,7 +185,7 @@ impl<'a> Iterator for NumberLiterals<'a> {
 }
 
 /// Writes compact JSON in which every number keeps its spelling.
-pub(super) fn print(tree: &Tree) -> String {
+pub fn print(tree: &Tree) -> String {
     let mut serializer = serde_json::Serializer::with_formatter(Vec::new(), RawBytes);
     Verbatim(tree).serialize(&mut serializer).expect("writing a tree to memory cannot fail");
     String::from_utf8(serializer.into_inner()).expect("JSON is UTF-8")

@@ -4,9 +4,9 @@ use std::hash::Hasher;
 use std::rc::Rc;
 
 use crate::model::{Record, World};
+use crate::scenario::parameters::schedules_change_of;
+use crate::scenario::{Document, Problem, SimAction};
 use crate::sim::{Command, Digest, NodeId};
-
-use super::{Document, Parameter, Problem, SimAction};
 
 /// The scope of an override.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -67,7 +67,7 @@ impl Overrides {
 
     fn is_overridden(&self, command: &Command, world: &World) -> bool {
         let contains =
-            |scope: Scope, field: &str| self.0.iter().any(|(other, contains)| *other == scope && **contains == *field);
+            |scope: Scope, field: &str| self.0.iter().any(|(other, name)| *other == scope && **name == *field);
         match command {
             Command::Dial { node, field, .. } => {
                 contains(Scope::Node(*node), field)
@@ -88,46 +88,9 @@ impl Overrides {
     }
 }
 
-/// Removes a document's scheduled changes to a parameter that the user set before the start.
-pub(super) fn remove_scheduled_changes(document: &mut Document, parameter: &Parameter) {
-    let same_setting = |other: &Parameter| other.group == parameter.group && other.field == parameter.field;
-    let aliases = |other: &Parameter| [other.name.clone(), document.parameter_name(other)];
-    let names: Vec<String> = document.dials.iter().filter(|other| same_setting(other)).flat_map(aliases).collect();
-    let groups = &document.groups;
-    let changes_setting = |action: &SimAction| match action {
-        SimAction::Dial { dial: name, .. } => names.contains(name),
-        SimAction::Set { node, field, .. } => {
-            *field == parameter.field
-                && groups.iter().any(|group| group.name == parameter.group && group.matches_name(node))
-        }
-        _ => false,
-    };
-    document.load.retain(|load| load.group != parameter.group || load.field != parameter.field);
-    for trigger in document.cues.iter_mut().filter(|trigger| trigger.then.iter().any(changes_setting)) {
-        trigger.then.retain(|action| !changes_setting(action));
-        if trigger.then.is_empty() {
-            // Disable the event, since its notice would be false. It stays in the list because indices identify events.
-            (trigger.at, trigger.when) = (None, None);
-        }
-    }
-}
-
-/// Returns whether a load step or an event changes a setting with this name during the run.
-pub(super) fn schedules_change_of(document: &Document, field: &str) -> bool {
-    let changes_field = |action: &SimAction| match action {
-        SimAction::Set { field: other, .. } => other == field,
-        SimAction::Dial { dial: parameter, .. } => {
-            document.dials.iter().any(|other| other.name == *parameter && other.field == field)
-        }
-        _ => false,
-    };
-    document.load.iter().any(|load| load.field == field)
-        || document.cues.iter().flat_map(|trigger| &trigger.then).any(changes_field)
-}
-
 #[cfg(test)]
 mod tests {
-    use crate::scenario::{Run, builtin};
+    use crate::scenario::{Run, Trigger, builtin};
     use crate::sim::{Time, Value};
 
     use super::*;
@@ -164,7 +127,7 @@ mod tests {
     fn scheduled_after_setting(name: &str, parameter: &str, value: Value) -> (usize, Vec<bool>) {
         let document = builtin(name).expect("built-in scenario");
         let configured = document.with_settings(&[(parameter.to_owned(), value)]).expect("known parameter");
-        let can_fire = |trigger: &super::super::Trigger| trigger.at.is_some() || trigger.when.is_some();
+        let can_fire = |trigger: &Trigger| trigger.at.is_some() || trigger.when.is_some();
         (configured.load.len(), configured.cues.iter().map(can_fire).collect())
     }
 

@@ -1,16 +1,53 @@
-//! Expands an action into engine commands, which refer to nodes by ID.
+//! Expands an action into engine commands, which refer to nodes by ID, and applies them.
 
 use std::rc::Rc;
 
 use crate::model::World;
 use crate::model::names::Spelling;
-use crate::scenario::validate::{MAX_INITIAL_LINKS, MAX_LIST_LEN, name_error};
-use crate::scenario::{Document, Problem};
-use crate::sim::{Clock, Command, LinkProfile, NodeChange, NodeId, PlainNumber, RecordId, Time};
+use crate::sim::{Clock, Command, CommandError, LinkProfile, NodeChange, NodeId, PlainNumber, RecordId, Time};
 
-use super::SimAction;
+use super::limits::{MAX_INITIAL_LINKS, MAX_LIST_LEN, name_error};
+use super::{Document, Problem, SimAction};
 
 impl SimAction {
+    /// Checks that the action is possible now and would change something. Menus disable it otherwise.
+    ///
+    /// # Errors
+    /// Returns the reason why the action is unavailable.
+    pub fn check(&self, document: &Document, world: &World) -> Result<(), String> {
+        let commands = self.commands(document, world).map_err(|problem| problem.to_string())?;
+        let mut reason = "this action would change nothing".to_owned();
+        for command in commands {
+            match world.check(&command) {
+                Ok(()) => return Ok(()),
+                Err(refusal) => reason = refusal.to_string(),
+            }
+        }
+        Err(reason)
+    }
+
+    /// Performs the action's commands in order, skipping those that the engine rejects.
+    ///
+    /// # Errors
+    /// Returns the reason if the action is invalid or no command took effect.
+    pub fn apply(
+        &self,
+        document: &Document,
+        world: &mut World,
+        records: &mut Vec<crate::model::Record>,
+    ) -> Result<(), String> {
+        let commands = self.commands(document, world).map_err(|problem| problem.to_string())?;
+        let mut applied = false;
+        let mut reason = "this action would change nothing".to_owned();
+        for command in commands {
+            match world.command(&command, records) {
+                Ok(()) => applied = true,
+                Err(CommandError::Nothing(message) | CommandError::Impossible(message)) => reason = message,
+            }
+        }
+        if applied { Ok(()) } else { Err(reason) }
+    }
+
     /// Returns the commands that this action expands to in `world`.
     ///
     /// # Errors
@@ -97,13 +134,11 @@ impl SimAction {
                 check_pairs(sources.len() as u64, targets.len() as u64)
                     .map_err(|message| Problem::new("wire.between", message))?;
                 let profile_of = |a: NodeId, b: NodeId| Some(profile_between(world, a, b).unwrap_or_default());
-                let for_each_link = sources
+                let pairs = sources
                     .iter()
                     .flat_map(|a| targets.iter().map(move |b| (*a, *b)))
                     .filter(|(a, b)| a != b || sources.len() == 1);
-                Ok(for_each_link
-                    .filter_map(|(a, b)| Some(Command::Wire { a, b, profile: profile_of(a, b)? }))
-                    .collect())
+                Ok(pairs.filter_map(|(a, b)| Some(Command::Wire { a, b, profile: profile_of(a, b)? })).collect())
             }
             SimAction::Unwire { between } => for_each_link(between, &|a, b| Command::Unwire { a, b }),
             SimAction::Cut { between, one_way } => {
@@ -168,7 +203,7 @@ impl SimAction {
         match self {
             SimAction::Clock { ahead, behind, drift, .. } => {
                 let (clock, now) = clock.unwrap_or_default();
-                let to_signed = |to_signed: crate::sim::Micros| i64::try_from(to_signed.0).unwrap_or(i64::MAX);
+                let to_signed = |offset: crate::sim::Micros| i64::try_from(offset.0).unwrap_or(i64::MAX);
                 let offset = ahead.map(to_signed).or_else(|| behind.map(|behind| -to_signed(behind)));
                 // Round to the nearest integer. `as` saturates.
                 let drift = drift.map_or(clock.drift(), |drift| (drift + 0.5).floor() as i32);
@@ -188,7 +223,7 @@ impl SimAction {
     ///
     /// # Errors
     /// Fails if there is nothing to change, a number is out of range, or a clock is both ahead and behind.
-    pub(in crate::scenario) fn check_node_changes(&self, clock: Option<(Clock, Time)>) -> Result<NodeChange, String> {
+    pub(super) fn check_node_changes(&self, clock: Option<(Clock, Time)>) -> Result<NodeChange, String> {
         if let SimAction::Clock { ahead: Some(_), behind: Some(_), .. } = self {
             return Err("specify either ahead or behind, not both".to_owned());
         }
@@ -255,10 +290,7 @@ fn end_partitions(world: &World, name: Option<&String>, heals: impl Iterator<Ite
 }
 
 /// Returns the links from a node, group or zone to all other nodes.
-pub(in crate::scenario) fn boundary_links(
-    world: &World,
-    name: &str,
-) -> Result<impl Iterator<Item = (NodeId, NodeId)>, Problem> {
+pub(super) fn boundary_links(world: &World, name: &str) -> Result<impl Iterator<Item = (NodeId, NodeId)>, Problem> {
     let members = resolve_name(world, name)?;
     let mut boundary = Vec::new();
     for a in &members {
@@ -273,7 +305,7 @@ pub(in crate::scenario) fn boundary_links(
 ///
 /// # Errors
 /// Fails if there are no sides, a side is empty, or there are too many names.
-pub(in crate::scenario) fn check_sides(sides: &[Vec<String>]) -> Result<(), String> {
+pub(super) fn check_sides(sides: &[Vec<String>]) -> Result<(), String> {
     let names: usize = sides.iter().map(Vec::len).sum();
     if sides.is_empty() || sides.iter().any(Vec::is_empty) {
         return Err("expected at least one side, each with at least one name".to_owned());
@@ -301,7 +333,7 @@ fn resolve_name(world: &World, name: &str) -> Result<Vec<NodeId>, Problem> {
 }
 
 /// Checks that connecting `sources` nodes to `targets` nodes in one action stays within the link limit.
-pub(in crate::scenario) fn check_pairs(sources: u64, targets: u64) -> Result<(), String> {
+pub(super) fn check_pairs(sources: u64, targets: u64) -> Result<(), String> {
     let pairs = sources.saturating_mul(targets);
     if pairs <= MAX_INITIAL_LINKS {
         return Ok(());

@@ -1,23 +1,10 @@
-//! The verdict that a recording's document stores.
+//! Replays the verdict that a recording's document stores.
 
 use std::rc::Rc;
 
 use crate::model::{Check, Record, RecordKind, Verdict, Violation, World};
+use crate::scenario::StoredVerdict;
 use crate::sim::{MemoryUsage, RecordId, Time, format_time};
-
-crate::choice! {
-    /// The result of checking a whole history when its file was read.
-    pub enum StoredVerdict {
-        /// The history is linearizable.
-        Holds = "holds",
-        /// The history is not linearizable.
-        Violated = "violated",
-        /// The search reached its limit without a result.
-        Inconclusive = "inconclusive",
-        /// No model fits the history's operations.
-        NotChecked = "not-checked",
-    }
-}
 
 impl StoredVerdict {
     /// Returns the verdict for a replay that has not reached a violation.
@@ -36,7 +23,7 @@ impl StoredVerdict {
 
 /// Reports a stored violation when the replay reaches it.
 #[derive(Clone)]
-pub(crate) struct StoredViolation {
+pub(super) struct StoredViolation {
     name: Rc<str>,
     property: Rc<str>,
     reason: Rc<str>,
