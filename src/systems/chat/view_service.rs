@@ -364,7 +364,7 @@ impl ViewService {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::common::testing::MockPort;
+    use crate::common::test_cluster::{Protocol, TestNode, TestPort};
 
     const TIMEOUT: Micros = Micros::ms(750);
     const A: NodeId = NodeId(1);
@@ -382,32 +382,38 @@ mod tests {
         Some((View { number, primary, backup }, false))
     }
 
-    /// A view service with a mock port and a disk.
-    struct Fixture {
-        service: ViewService,
-        port: MockPort<Message, Timer, ViewRecord>,
-        register: ViewRegister,
+    impl Protocol for ViewService {
+        type Message = Message;
+        type Timer = Timer;
+        type Disk = ViewRegister;
+        type Config = ();
+        type Output = ();
+        fn boot(port: &mut TestPort<Self>, disk: &ViewRegister, (): &()) -> ViewService {
+            ViewService::boot(disk, port.now)
+        }
+        fn on_message(&mut self, port: &mut TestPort<Self>, (): &(), from: NodeId, message: Message) -> Vec<()> {
+            if let Message::Ping(report) = message {
+                self.on_ping(port, from, report, TIMEOUT, &[A, B, C]);
+            }
+            Vec::new()
+        }
+        fn on_timer(&mut self, port: &mut TestPort<Self>, (): &(), timer: Timer) -> Vec<()> {
+            ViewService::on_timer(self, port, timer, TIMEOUT, &[A, B, C]);
+            Vec::new()
+        }
     }
 
+    type Fixture = TestNode<ViewService>;
+
     impl Fixture {
-        fn new() -> Fixture {
-            let register = ViewRegister::default();
-            Fixture { service: ViewService::boot(&register, Time::ZERO), port: MockPort::new(9), register }
-        }
-        /// Completes all disk writes.
-        fn sync(&mut self) {
-            while !self.port.writes.is_empty() {
-                let (write, timer) = self.port.writes.remove(0);
-                self.register.apply(write);
-                if let Some(timer) = timer {
-                    self.service.on_timer(&mut self.port, timer, TIMEOUT, &[A, B, C]);
-                }
-            }
+        fn lose_disk(&mut self) {
+            self.disk = ViewRegister::default();
+            self.restart();
         }
         fn ping(&mut self, from: NodeId, view: u64, durable_view: Option<View>, incarnation: u64) -> Status {
             let report = Report { view, held: durable_view, life: Time(incarnation), alone: 0 };
-            self.service.on_ping(&mut self.port, from, report, TIMEOUT, &[A, B, C]);
-            self.sync();
+            self.receive(from, Message::Ping(report));
+            self.complete_writes();
             self.status()
         }
         /// Advances time by 1 s while the given servers ping. Each entry is (server, view number, incarnation).
@@ -415,20 +421,20 @@ mod tests {
             for _ in 0..4 {
                 self.port.now += Micros::ms(250);
                 for (server, view, incarnation) in servers {
-                    let durable_view = self.service.view().filter(|current| current.number == *view);
+                    let durable_view = self.state.view().filter(|current| current.number == *view);
                     self.ping(*server, *view, durable_view, *incarnation);
                 }
-                self.service.tick(&mut self.port, TIMEOUT, &[A, B, C]);
-                self.sync();
+                self.state.tick(&mut self.port, TIMEOUT, &[A, B, C]);
+                self.complete_writes();
             }
             self.status()
         }
         fn status(&self) -> Status {
-            self.service.view().map(|view| (view, self.service.acked()))
+            self.state.view().map(|view| (view, self.state.acked()))
         }
         /// Returns a service with A and B in the acknowledged view 1, and C idle.
         fn started() -> Fixture {
-            let mut fixture = Fixture::new();
+            let mut fixture = Fixture::new(NodeId(9), ());
             fixture.ping(A, 0, None, 0);
             fixture.ping(B, 0, None, 0);
             assert_eq!(fixture.status(), None);
@@ -472,7 +478,7 @@ mod tests {
     #[test]
     fn fast_primary_restart_is_detected() {
         let mut fixture = Fixture::started();
-        let durable_view = fixture.service.view();
+        let durable_view = fixture.state.view();
         assert_eq!(fixture.ping(A, 0, durable_view, 1), unacked(2, B, Some(A)));
     }
 
@@ -481,8 +487,8 @@ mod tests {
         let mut fixture = Fixture::started();
         fixture.port.take_sent();
         fixture.port.now += Micros::ms(10);
-        let report = Report { view: 0, held: fixture.service.view(), life: Time(1), alone: 0 };
-        fixture.service.on_ping(&mut fixture.port, A, report, TIMEOUT, &[A, B, C]);
+        let report = Report { view: 0, held: fixture.state.view(), life: Time(1), alone: 0 };
+        fixture.receive(A, Message::Ping(report));
         let announced: Vec<u64> = fixture
             .port
             .take_sent()
@@ -490,7 +496,7 @@ mod tests {
             .filter_map(|(_, message)| if let Message::View(view) = message { Some(view.number) } else { None })
             .collect();
         assert_eq!(announced, [1]);
-        fixture.sync();
+        fixture.complete_writes();
         assert!(
             fixture
                 .port
@@ -504,9 +510,8 @@ mod tests {
     fn view_is_recovered_from_servers_after_disk_loss() {
         let mut fixture = Fixture::started();
         fixture.run_one_second(&[(B, 1, 0), (C, 0, 0)]);
-        let view = fixture.service.view();
-        fixture.register = ViewRegister::default();
-        fixture.service = ViewService::boot(&fixture.register, fixture.port.now);
+        let view = fixture.state.view();
+        fixture.lose_disk();
         fixture.ping(A, 0, Some(View { number: 1, primary: A, backup: Some(B) }), 5);
         assert_eq!(fixture.status(), None);
         fixture.ping(B, 2, view, 0);
@@ -520,10 +525,9 @@ mod tests {
         // B and C are silent, so A continues alone in view 2. No other server has the writes that it accepts.
         assert_eq!(fixture.run_one_second(&[(A, 1, 0)]), unacked(2, A, None));
         assert_eq!(fixture.run_one_second(&[(A, 2, 0)]), acked(2, A, None));
-        let (first, second) = (View { number: 1, primary: A, backup: Some(B) }, fixture.service.view());
+        let (first, second) = (View { number: 1, primary: A, backup: Some(B) }, fixture.state.view());
         // A crashes, and the service loses its disk. B and C are back, and B held view 1.
-        fixture.register = ViewRegister::default();
-        fixture.service = ViewService::boot(&fixture.register, fixture.port.now);
+        fixture.lose_disk();
         for _ in 0..8 {
             fixture.port.now += Micros::ms(250);
             fixture.ping(B, 0, Some(first), 0);
@@ -541,10 +545,9 @@ mod tests {
     #[test]
     fn view_number_may_be_reused_after_disk_loss() {
         let mut fixture = Fixture::started();
-        let durable_view = fixture.service.view();
+        let durable_view = fixture.state.view();
         assert_eq!(fixture.ping(A, 0, durable_view, 1), unacked(2, B, Some(A)));
-        fixture.register = ViewRegister::default();
-        fixture.service = ViewService::boot(&fixture.register, fixture.port.now);
+        fixture.lose_disk();
         fixture.ping(A, 0, durable_view, 1);
         for _ in 0..4 {
             fixture.port.now += Micros::ms(250);
@@ -557,10 +560,10 @@ mod tests {
     #[test]
     fn unreachable_backup_is_excluded() {
         let mut fixture = Fixture::started();
-        let durable_view = fixture.service.view();
+        let durable_view = fixture.state.view();
         let report = Report { view: 1, held: durable_view, life: Time(0), alone: 1 };
-        fixture.service.on_ping(&mut fixture.port, A, report, TIMEOUT, &[A, B, C]);
-        fixture.sync();
+        fixture.receive(A, Message::Ping(report));
+        fixture.complete_writes();
         assert_eq!(fixture.status(), unacked(2, A, Some(C)));
     }
 
@@ -569,9 +572,9 @@ mod tests {
         let mut fixture = Fixture::started();
         fixture.port.now += Micros::secs(60);
         let now = fixture.port.now;
-        fixture.service.reset_detectors(now);
-        fixture.service.tick(&mut fixture.port, TIMEOUT, &[A, B, C]);
-        fixture.sync();
+        fixture.state.reset_detectors(now);
+        fixture.state.tick(&mut fixture.port, TIMEOUT, &[A, B, C]);
+        fixture.complete_writes();
         assert_eq!(fixture.status(), acked(1, A, Some(B)));
     }
 }

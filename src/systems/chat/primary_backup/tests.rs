@@ -2,7 +2,7 @@
 
 use crate::common::post;
 use crate::common::post::{PostText, item};
-use crate::common::testing::MockPort;
+use crate::common::test_cluster::{Protocol, TestNode, TestPort};
 
 use super::*;
 
@@ -22,54 +22,40 @@ fn forward(seq: u64) -> Message {
     Message::Forward { view: 1, conversation: 0, place: seq, post: post(seq), settled: 0 }
 }
 
-/// A server with a mock port and a disk.
-struct TestServer {
-    server: Server,
-    port: MockPort<Message, Timer, Write>,
-    store: Store,
+impl Protocol for Server {
+    type Message = Message;
+    type Timer = Timer;
+    type Disk = Store;
+    type Config = ();
+    /// The sequence number of a committed message.
+    type Output = u64;
+    fn boot(port: &mut TestPort<Self>, disk: &Store, (): &()) -> Server {
+        Server::boot(disk, port.now)
+    }
+    fn on_message(&mut self, port: &mut TestPort<Self>, (): &(), from: NodeId, message: Message) -> Vec<u64> {
+        Server::on_message(self, port, from, message).settled.iter().map(|message| message.place).collect()
+    }
+    fn on_timer(&mut self, port: &mut TestPort<Self>, (): &(), timer: Timer) -> Vec<u64> {
+        Server::on_timer(self, port, timer).settled.iter().map(|message| message.place).collect()
+    }
 }
 
+type TestServer = TestNode<Server>;
+
 impl TestServer {
-    fn new(id: NodeId) -> TestServer {
-        let store = Store::default();
-        TestServer { server: Server::boot(&store, Time::ZERO), port: MockPort::new(id.0), store }
-    }
-    /// Completes all disk writes and returns the sequence numbers that this commits.
-    fn sync(&mut self) -> Vec<u64> {
-        let mut committed = Vec::new();
-        while !self.port.writes.is_empty() {
-            let (write, timer) = self.port.writes.remove(0);
-            self.store.apply(write);
-            if let Some(timer) = timer {
-                let outcome = self.server.on_timer(&mut self.port, timer);
-                committed.extend(outcome.settled.iter().map(|message| message.place));
-            }
-        }
-        committed
-    }
-    fn crash(&mut self) {
-        self.port.writes.clear();
-        self.port.sent.clear();
-        self.port.now += Micros(1);
-        self.server = Server::boot(&self.store, self.port.now);
-    }
-    fn receive(&mut self, from: NodeId, message: Message) -> Vec<u64> {
-        let outcome = self.server.on_message(&mut self.port, from, message);
-        outcome.settled.iter().map(|message| message.place).collect()
-    }
     fn append(&mut self, count: u64) {
         self.receive(SENDER, Message::Append { conversation: 0, post: post(count), floor: 1 });
     }
     fn announce_view(&mut self, view: View) {
-        self.server.on_view(&mut self.port, view);
+        self.state.on_view(&mut self.port, view);
     }
 }
 
 /// Delivers messages between two servers and completes their disk writes until both are idle.
 fn run_until_idle(a: &mut TestServer, b: &mut TestServer) {
     loop {
-        a.sync();
-        b.sync();
+        a.complete_writes();
+        b.complete_writes();
         let (from_a, from_b) = (a.port.take_sent(), b.port.take_sent());
         let mut is_idle = true;
         for (to, message) in from_a {
@@ -92,12 +78,12 @@ fn run_until_idle(a: &mut TestServer, b: &mut TestServer) {
 
 /// A primary and a backup in view 1.
 fn pair() -> (TestServer, TestServer) {
-    let (mut a, mut b) = (TestServer::new(A), TestServer::new(B));
+    let (mut a, mut b) = (TestServer::new(A, ()), TestServer::new(B, ()));
     let first = view(1, A, Some(B));
     a.announce_view(first);
     b.announce_view(first);
     run_until_idle(&mut a, &mut b);
-    assert_eq!((a.server.role(), b.server.role()), (&Role::Primary(first), &Role::Backup(first)));
+    assert_eq!((a.state.role(), b.state.role()), (&Role::Primary(first), &Role::Backup(first)));
     (a, b)
 }
 
@@ -118,7 +104,7 @@ fn parked_appends_do_not_block_their_predecessor() {
     assert_eq!(a.port.take_sent(), [], "a retry of a parked append is not rejected");
     append(&mut a, 100, 1);
     run_until_idle(&mut a, &mut b);
-    assert_eq!(a.server.logs().get(0).map(ChatLog::last), Some(2), "the first append and its parked successor");
+    assert_eq!(a.state.logs().get(0).map(ChatLog::last), Some(2), "the first append and its parked successor");
 }
 
 #[test]
@@ -126,13 +112,15 @@ fn append_is_acked_only_when_on_both_disks() {
     let (mut a, mut b) = pair();
     a.append(1);
     assert_eq!(a.port.take_sent(), [(B, forward(1))]);
-    assert!(a.sync().is_empty());
+    a.complete_writes();
+    assert!(a.outputs.is_empty());
     assert_eq!(a.port.take_sent(), []);
     b.receive(A, forward(1));
     assert_eq!(b.port.take_sent(), []);
-    b.sync();
+    b.complete_writes();
     assert_eq!(b.port.take_sent(), [(A, Message::Forwarded { view: 1, conversation: 0, place: 1 })]);
-    assert_eq!(a.receive(B, Message::Forwarded { view: 1, conversation: 0, place: 1 }), [1]);
+    a.receive(B, Message::Forwarded { view: 1, conversation: 0, place: 1 });
+    assert_eq!(a.outputs, [1]);
     assert_eq!(a.port.take_sent(), [(SENDER, Message::Appended { conversation: 0, item: post(1).item, place: 1 })]);
 }
 
@@ -144,14 +132,14 @@ fn retried_append_is_deduplicated() {
     run_until_idle(&mut a, &mut b);
     a.append(1);
     assert_eq!(a.port.take_sent(), [(SENDER, Message::Appended { conversation: 0, item: post(1).item, place: 1 })]);
-    assert_eq!((a.store.logs.total(), b.store.logs.total()), (1, 1));
+    assert_eq!((a.disk.logs.total(), b.disk.logs.total()), (1, 1));
 }
 
 #[test]
 fn reads_omit_uncommitted_messages() {
     let (mut a, _) = pair();
     a.append(1);
-    a.sync();
+    a.complete_writes();
     a.port.take_sent();
     a.receive(SENDER, Message::Read { conversation: 0, reader: NodeId(20), after: Some(0) });
     let sent = a.port.take_sent();
@@ -166,12 +154,12 @@ fn deposed_primary_cannot_ack() {
     let (mut a, mut b) = pair();
     // B has been promoted, but A does not know.
     b.announce_view(view(2, B, None));
-    b.sync();
+    b.complete_writes();
     a.append(1);
-    a.sync();
+    a.complete_writes();
     run_until_idle(&mut a, &mut b);
-    assert_eq!(a.server.role(), &Role::Deposed);
-    assert_eq!(a.server.commit_index(0), 0);
+    assert_eq!(a.state.role(), &Role::Deposed);
+    assert_eq!(a.state.commit_index(0), 0);
     a.append(1);
     assert_eq!(a.port.take_sent(), [(SENDER, Message::NotPrimary { primary: None })]);
 }
@@ -182,8 +170,8 @@ fn backup_orders_reordered_forwards() {
     for seq in [3, 1, 2] {
         b.receive(A, forward(seq));
     }
-    b.sync();
-    let log = b.store.logs.get(0).expect("a log");
+    b.complete_writes();
+    let log = b.disk.logs.get(0).expect("a log");
     let order: Vec<u64> = (1..=3).filter_map(|seq| Some(post::author_seq(log.get(seq)?.item))).collect();
     assert_eq!(order, [1, 2, 3]);
 }
@@ -196,22 +184,23 @@ fn restarted_server_joins_only_newer_views() {
     for (_, message) in a.port.take_sent() {
         b.receive(A, message);
     }
-    b.sync();
-    a.crash();
+    b.complete_writes();
+    a.port.now += Micros(1);
+    a.restart();
     a.announce_view(view(1, A, Some(B)));
-    assert_eq!((a.server.role(), a.server.report(a.port.now).view), (&Role::Idle, 0));
+    assert_eq!((a.state.role(), a.state.report(a.port.now).view), (&Role::Idle, 0));
     // In the next view, A receives a state transfer and the message that only B had commits.
     let next = view(2, B, Some(A));
     b.announce_view(next);
     a.announce_view(next);
     run_until_idle(&mut a, &mut b);
-    assert_eq!((a.store.logs.total(), b.server.commit_index(0)), (1, 1));
-    assert_eq!(a.store.view, Some(next));
+    assert_eq!((a.disk.logs.total(), b.state.commit_index(0)), (1, 1));
+    assert_eq!(a.disk.view, Some(next));
 }
 
 #[test]
 fn duplicate_state_transfer_is_idempotent() {
-    let (mut a, mut b) = (TestServer::new(A), TestServer::new(B));
+    let (mut a, mut b) = (TestServer::new(A, ()), TestServer::new(B, ()));
     let first = view(1, A, Some(B));
     a.announce_view(first);
     let (_, transfer) = a.port.take_sent().remove(0);
@@ -223,22 +212,24 @@ fn duplicate_state_transfer_is_idempotent() {
     a.append(1);
     run_until_idle(&mut a, &mut b);
     b.receive(A, transfer);
-    b.sync();
+    b.complete_writes();
     assert_eq!(b.port.take_sent(), [(A, Message::Transferred { view: 1 })]);
-    assert_eq!(b.store.logs.total(), 1);
+    assert_eq!(b.disk.logs.total(), 1);
 }
 
 #[test]
 fn unresponsive_backup_is_reported() {
     let (mut a, _) = pair();
     a.append(1);
-    a.sync();
-    assert_eq!(a.server.report(a.port.now).alone, 0);
+    a.complete_writes();
+    assert_eq!(a.state.report(a.port.now).alone, 0);
     a.port.now += BACKUP_TIMEOUT + Micros(1);
-    assert_eq!(a.server.report(a.port.now).alone, 1);
+    assert_eq!(a.state.report(a.port.now).alone, 1);
     // The service removes the backup from the view, which commits the message.
+    assert!(a.outputs.is_empty());
     a.announce_view(view(2, A, None));
-    assert_eq!(a.sync(), [1]);
+    a.complete_writes();
+    assert_eq!(a.outputs, [1]);
 }
 
 #[test]
@@ -250,12 +241,12 @@ fn reordered_appends_are_stored_in_author_order() {
     }
     a.append(1);
     run_until_idle(&mut a, &mut b);
-    let log = a.store.logs.get(0).expect("a log");
+    let log = a.disk.logs.get(0).expect("a log");
     let order: Vec<u64> = (1..=3).filter_map(|seq| Some(post::author_seq(log.get(seq)?.item))).collect();
     assert_eq!(order, [1, 2, 3]);
     // The primary does not wait for acknowledged messages, even if they are in another conversation.
     let message = Message::Append { conversation: 5, post: post(9), floor: 9 };
     a.receive(SENDER, message);
     run_until_idle(&mut a, &mut b);
-    assert_eq!(a.store.logs.get(5).map(ChatLog::last), Some(1));
+    assert_eq!(a.disk.logs.get(5).map(ChatLog::last), Some(1));
 }

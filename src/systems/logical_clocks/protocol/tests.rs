@@ -1,5 +1,6 @@
 //! Step-by-step tests of branches and the auditor.
 
+use crate::common::test_cluster::{Protocol, TestNode, TestPort};
 use crate::common::testing::MockPort;
 use crate::sim::Time;
 
@@ -9,49 +10,43 @@ const P: NodeId = NodeId(1);
 const Q: NodeId = NodeId(2);
 const AUDITOR: NodeId = NodeId(9);
 
-/// A branch with a mock port and a disk.
-struct TestBranch {
-    branch: Branch,
-    port: MockPort<Message, Timer, Rc<BranchDisk>>,
-    disk: BranchDisk,
-    peers: [NodeId; 1],
-    channels: ChannelOrder,
+impl Protocol for Branch {
+    type Message = Message;
+    type Timer = Timer;
+    type Disk = BranchDisk;
+    type Config = BranchOptions<'static>;
+    type Output = BankEvent;
+    fn boot(port: &mut TestPort<Self>, disk: &BranchDisk, options: &Self::Config) -> Branch {
+        Branch::boot(port, disk, options)
+    }
+    fn on_message(
+        &mut self,
+        port: &mut TestPort<Self>,
+        options: &Self::Config,
+        from: NodeId,
+        message: Message,
+    ) -> Vec<BankEvent> {
+        Branch::on_message(self, port, from, message, options);
+        std::mem::take(&mut self.told)
+    }
+    fn on_timer(&mut self, port: &mut TestPort<Self>, options: &Self::Config, timer: Timer) -> Vec<BankEvent> {
+        Branch::on_timer(self, port, timer, options);
+        std::mem::take(&mut self.told)
+    }
 }
 
+type TestBranch = TestNode<Branch>;
+
 impl TestBranch {
-    fn new(me: NodeId, other: NodeId, channels: ChannelOrder) -> TestBranch {
-        let (mut port, disk, peers) = (MockPort::new(me.0), BranchDisk::default(), [other]);
-        let branch = Branch::boot(&mut port, &disk, &options(&peers, channels));
-        let mut branch = TestBranch { branch, port, disk, peers, channels };
-        branch.sync();
-        branch
-    }
-    /// Completes all disk writes.
-    fn sync(&mut self) {
-        while !self.port.writes.is_empty() {
-            let (write, timer) = self.port.writes.remove(0);
-            self.disk.apply(write);
-            if let Some(timer) = timer {
-                self.branch.on_timer(&mut self.port, timer, &options(&self.peers, self.channels));
-            }
-        }
-    }
+    /// Sends a transfer to the other branch and completes the disk write.
     fn pay(&mut self, amount: u64) {
-        self.branch.pay(&mut self.port, 0, amount, &options(&self.peers, self.channels));
-        self.sync();
+        self.state.pay(&mut self.port, 0, amount, &self.config);
+        self.complete_writes();
     }
-    fn receive(&mut self, from: NodeId, message: Message) {
-        self.branch.on_message(&mut self.port, from, message, &options(&self.peers, self.channels));
-        self.sync();
-    }
-    /// Drains the sent messages, with their recipients.
-    fn take_sent(&mut self) -> Vec<(NodeId, Message)> {
-        self.port.take_sent()
-    }
-    fn crash(&mut self) {
-        self.port.writes.clear();
-        self.branch = Branch::boot(&mut self.port, &self.disk, &options(&self.peers, self.channels));
-        self.sync();
+    /// Handles a message and completes the disk writes.
+    fn deliver(&mut self, from: NodeId, message: Message) {
+        self.receive(from, message);
+        self.complete_writes();
     }
 }
 
@@ -68,7 +63,10 @@ fn options(peers: &[NodeId; 1], channels: ChannelOrder) -> BranchOptions<'_> {
 }
 
 fn pair(channels: ChannelOrder) -> (TestBranch, TestBranch) {
-    (TestBranch::new(P, Q, channels), TestBranch::new(Q, P, channels))
+    let (mut p, mut q) = (TestBranch::new(P, options(&[Q], channels)), TestBranch::new(Q, options(&[P], channels)));
+    p.complete_writes();
+    q.complete_writes();
+    (p, q)
 }
 
 fn describe(sent: &[(NodeId, Message)]) -> Vec<String> {
@@ -88,9 +86,9 @@ fn in_flight_transfers_are_recorded_as_channel_state() {
     // When P records, 30 coins are in flight from Q to P. P sends 5 to Q before recording and 7 after.
     q.pay(30);
     p.pay(5);
-    p.receive(AUDITOR, BEGIN);
+    p.deliver(AUDITOR, BEGIN);
     p.pay(7);
-    let from_p = payloads(p.take_sent());
+    let from_p = payloads(p.port.take_sent());
     let described = describe(&from_p.iter().map(|message| (Q, message.clone())).collect::<Vec<_>>());
     assert_eq!(
         described,
@@ -101,9 +99,9 @@ fn in_flight_transfers_are_recorded_as_channel_state() {
         ]
     );
     for message in from_p {
-        q.receive(P, message);
+        q.deliver(P, message);
     }
-    let sent = q.take_sent();
+    let sent = q.port.take_sent();
     assert_eq!(
         describe(&sent),
         [
@@ -116,29 +114,29 @@ fn in_flight_transfers_are_recorded_as_channel_state() {
         ]
     );
     for message in payloads(sent) {
-        p.receive(Q, message);
+        p.deliver(Q, message);
     }
     let report = "@9 Report: snapshot 1, balance 95, in channels 30, vector [1 0]";
-    assert!(describe(&p.take_sent()).contains(&report.to_owned()), "95 + 30 + 75 = 200");
+    assert!(describe(&p.port.take_sent()).contains(&report.to_owned()), "95 + 30 + 75 = 200");
 }
 
 #[test]
 fn early_marker_is_buffered_only_on_fifo_channels() {
     for (channels, in_channel) in [(ChannelOrder::InOrder, 5), (ChannelOrder::AsTheyCome, 0)] {
         let (mut p, mut q) = pair(channels);
-        q.receive(AUDITOR, BEGIN);
-        q.take_sent();
+        q.deliver(AUDITOR, BEGIN);
+        q.port.take_sent();
         p.pay(5);
         // Q's marker reaches P, which records its state after the transfer.
-        p.receive(Q, Message::Parcel { number: 1, what: ChannelPayload::Marker { snapshot: 1 } });
-        let mut sent = payloads(p.take_sent());
+        p.deliver(Q, Message::Parcel { number: 1, what: ChannelPayload::Marker { snapshot: 1 } });
+        let mut sent = payloads(p.port.take_sent());
         sent.reverse();
         for message in sent {
-            q.receive(P, message);
+            q.deliver(P, message);
         }
         let report = format!("@9 Report: snapshot 1, balance 100, in channels {in_channel}, vector [0 0]");
-        assert!(describe(&q.take_sent()).contains(&report), "{channels:?}");
-        assert_eq!(q.branch.disk().balance, 105, "the transfer is still delivered");
+        assert!(describe(&q.port.take_sent()).contains(&report), "{channels:?}");
+        assert_eq!(q.state.disk().balance, 105, "the transfer is still delivered");
     }
 }
 
@@ -146,55 +144,55 @@ fn early_marker_is_buffered_only_on_fifo_channels() {
 fn snapshot_without_markers_misses_in_flight_transfers() {
     let (mut p, _) = pair(ChannelOrder::InOrder);
     p.pay(30);
-    p.take_sent();
-    p.receive(AUDITOR, Message::Snapshot { snapshot: 1, how: SnapshotMode::Ask });
-    assert_eq!(describe(&p.take_sent()), ["@9 Report: snapshot 1, balance 70, in channels 0, vector [1 0]"]);
+    p.port.take_sent();
+    p.deliver(AUDITOR, Message::Snapshot { snapshot: 1, how: SnapshotMode::Ask });
+    assert_eq!(describe(&p.port.take_sent()), ["@9 Report: snapshot 1, balance 70, in channels 0, vector [1 0]"]);
 }
 
 #[test]
 fn lost_transfer_is_retransmitted_and_deduplicated() {
     let (mut p, mut q) = pair(ChannelOrder::InOrder);
     p.pay(5);
-    let lost = payloads(p.take_sent());
-    p.branch.on_timer(&mut p.port, Timer::Again(Q), &options(&[Q], ChannelOrder::InOrder));
-    let resent = payloads(p.take_sent());
+    let lost = payloads(p.port.take_sent());
+    p.fire(Timer::Again(Q));
+    let resent = payloads(p.port.take_sent());
     assert_eq!(lost, resent);
     for message in [resent, lost].concat() {
-        q.receive(P, message);
+        q.deliver(P, message);
     }
-    assert_eq!(q.branch.disk().balance, 105);
-    assert_eq!(q.take_sent(), vec![(P, Message::Ack { upto: 1 }); 2]);
-    p.receive(Q, Message::Ack { upto: 1 });
-    assert_eq!(p.branch.backlog(), (0, 0));
+    assert_eq!(q.state.disk().balance, 105);
+    assert_eq!(q.port.take_sent(), vec![(P, Message::Ack { upto: 1 }); 2]);
+    p.deliver(Q, Message::Ack { upto: 1 });
+    assert_eq!(p.state.backlog(), (0, 0));
 }
 
 #[test]
 fn transfers_are_persisted_before_sending_and_survive_crashes() {
     let (mut p, mut q) = pair(ChannelOrder::InOrder);
-    p.branch.pay(&mut p.port, 0, 5, &options(&[Q], ChannelOrder::InOrder));
-    assert!(p.take_sent().is_empty());
-    p.crash();
-    assert_eq!((p.branch.disk().balance, p.take_sent().len()), (100, 0), "an unpersisted transfer is rolled back");
+    p.state.pay(&mut p.port, 0, 5, &p.config);
+    assert!(p.port.take_sent().is_empty());
+    p.restart();
+    assert_eq!((p.state.disk().balance, p.port.take_sent().len()), (100, 0), "an unpersisted transfer is rolled back");
     p.pay(6);
-    p.take_sent();
-    p.crash();
-    let resent = payloads(p.take_sent());
-    assert_eq!((p.branch.disk().balance, resent.len()), (94, 1), "a persisted transfer is retransmitted");
-    q.receive(P, resent[0].clone());
-    q.crash();
-    assert_eq!(q.branch.disk().balance, 106);
-    assert_eq!(q.branch.disk().clock.to_string(), "2 [1 1]");
+    p.port.take_sent();
+    p.restart();
+    let resent = payloads(p.port.take_sent());
+    assert_eq!((p.state.disk().balance, resent.len()), (94, 1), "a persisted transfer is retransmitted");
+    q.deliver(P, resent[0].clone());
+    q.restart();
+    assert_eq!(q.state.disk().balance, 106);
+    assert_eq!(q.state.disk().clock.to_string(), "2 [1 1]");
 }
 
 #[test]
 fn recording_interrupted_by_crash_is_never_reported() {
     let (mut p, _) = pair(ChannelOrder::InOrder);
-    p.receive(AUDITOR, BEGIN);
-    assert!(p.branch.recording().is_some());
-    p.crash();
-    p.receive(Q, Message::Parcel { number: 1, what: ChannelPayload::Marker { snapshot: 1 } });
-    assert!(p.branch.recording().is_none());
-    assert!(!p.take_sent().iter().any(|(_, message)| matches!(message, Message::Report(_))));
+    p.deliver(AUDITOR, BEGIN);
+    assert!(p.state.recording().is_some());
+    p.restart();
+    p.deliver(Q, Message::Parcel { number: 1, what: ChannelPayload::Marker { snapshot: 1 } });
+    assert!(p.state.recording().is_none());
+    assert!(!p.port.take_sent().iter().any(|(_, message)| matches!(message, Message::Report(_))));
 }
 
 #[test]
@@ -230,18 +228,18 @@ fn auditor_totals_reports_and_checks_the_cut() {
 fn unpersisted_transfers_are_not_retransmitted() {
     let (mut p, _) = pair(ChannelOrder::InOrder);
     p.pay(5);
-    assert_eq!(payloads(p.take_sent()).len(), 1);
+    assert_eq!(payloads(p.port.take_sent()).len(), 1);
     // The disk is full, or slow.
-    assert!(p.branch.pay(&mut p.port, 0, 7, &options(&p.peers, p.channels)));
-    p.branch.on_timer(&mut p.port, Timer::Again(Q), &options(&p.peers, p.channels));
-    let sent = p.take_sent();
+    assert!(p.state.pay(&mut p.port, 0, 7, &p.config));
+    p.fire(Timer::Again(Q));
+    let sent = p.port.take_sent();
     assert!(
         matches!(sent[..], [(Q, Message::Parcel { what: ChannelPayload::Transfer { amount: 5, .. }, .. })]),
         "{sent:?}"
     );
-    p.crash();
-    assert_eq!(p.branch.disk().balance, 95);
-    assert_eq!(payloads(p.take_sent()).len(), 1);
+    p.restart();
+    assert_eq!(p.state.disk().balance, 95);
+    assert_eq!(payloads(p.port.take_sent()).len(), 1);
 }
 
 #[test]
