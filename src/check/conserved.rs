@@ -42,7 +42,8 @@ struct Equation {
 }
 
 impl ConservationCheck {
-    /// Creates a check from the names of the inflows, the outflows and the gauge. `target` restricts it to a node or group.
+    /// Creates a check from the names of the inflows, the outflows and the gauge. `target` restricts it to a node or
+    /// group.
     pub fn new(
         name: &str,
         property: &str,

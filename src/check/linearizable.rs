@@ -144,7 +144,8 @@ impl LinearizabilityCheck {
         }
     }
 
-    /// Tracks the pending operations and sets `isolated`. Returns `None` if the event is out of sequence for its process.
+    /// Tracks the pending operations and sets `isolated`. Returns `None` if the event is out of sequence for its
+    /// process.
     fn track_pending(&mut self, event: &mut OperationEvent) -> Option<()> {
         let (pending, client, op, key) = (self.pending.as_mut()?, (event.node, event.process), event.op, event.key);
         let position = pending.iter().position(|other| other.client == client);
@@ -187,7 +188,8 @@ impl LinearizabilityCheck {
     }
 
     /// Returns a short history whose linearizability implies that of the whole. For each key with new events, it has
-    /// the suffix after the last read that [pins](OperationEvent::pinned_value) the key, preceded by an update that produces that value.
+    /// the suffix after the last read that [pins](OperationEvent::pinned_value) the key, preceded by an update that
+    /// produces that value.
     fn reduced_history(&self) -> Option<Vec<OperationEvent>> {
         let CheckConfig { model, initial, .. } = *self.config;
         self.pending.as_ref().filter(|_| self.verified > 0 && (model.is_register_like() || model == Model::Counter))?;
@@ -274,9 +276,9 @@ fn event_type(phase: OpPhase) -> EventType {
     }
 }
 
-fn as_value(datum: &OpValue, values: &mut Values) -> Value {
+fn as_value(value: &OpValue, values: &mut Values) -> Value {
     let mut number = |number: u64| values.atom(&number.to_string());
-    match datum {
+    match value {
         OpValue::Nothing => Value::NULL,
         OpValue::Number(value) => number(*value),
         OpValue::Pair(from, to) => {
@@ -308,7 +310,7 @@ impl Check for LinearizabilityCheck {
         let RecordKind::Fact(Event::Operation { process, step: phase, op, key, value, result }) = &record.what else {
             return;
         };
-        if self.config.target.as_ref().is_none_or(|at| world.matches_target(record.node, at)) {
+        if self.config.target.as_ref().is_none_or(|target| world.matches_target(record.node, target)) {
             let (record, at, node) = (record.id, record.at, record.node);
             let (process, phase, op, key, result) = (*process, *phase, *op, *key, *result);
             self.push_event(OperationEvent {

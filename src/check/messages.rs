@@ -63,12 +63,7 @@ impl Check for MessageConservationCheck {
                 } else if !self.stopped {
                     let (to, from, name) = (world.name(record.node), world.name(*from), message.name());
                     let message = tr!("{to} received {name} from {from}, but that message was not in flight to it");
-                    MessageConservationCheck::report_violation(
-                        record,
-                        message,
-                        vec![record.cause, record.id],
-                        violations,
-                    );
+                    Self::report_violation(record, message, vec![record.cause, record.id], violations);
                 }
             }
             RecordKind::Lost { to, message, why: reason } => {
@@ -87,12 +82,7 @@ impl Check for MessageConservationCheck {
                 {
                     let (to, from, name) = (world.name(*to), world.name(record.node), message.name());
                     let message = tr!("{name} from {from} to {to} was lost, but it was not in flight");
-                    MessageConservationCheck::report_violation(
-                        record,
-                        message,
-                        vec![record.cause, record.id],
-                        violations,
-                    );
+                    Self::report_violation(record, message, vec![record.cause, record.id], violations);
                 }
             }
             _ => return,

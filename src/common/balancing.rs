@@ -85,7 +85,7 @@ impl BalancingRule<'_> {
 struct Server {
     id: NodeId,
     weight: u32,
-    /// The current weight in smooth weighted round-robin.
+    /// Used only by smooth weighted round-robin.
     current_weight: i64,
     in_flight: u32,
     /// The latency estimate and when it was updated.
@@ -119,7 +119,7 @@ pub struct ServerSelector {
     ring_virtual_nodes: u32,
 }
 
-/// Returns the decay factor exp(−passed/decay) in fixed point with 32 fractional bits.
+/// Returns the decay factor exp(−elapsed/decay) in fixed point with 32 fractional bits.
 fn decay_factor(elapsed: Micros, decay: Micros) -> u128 {
     (libm::exp(-(elapsed.0 as f64) / decay.0.max(1) as f64) * 4_294_967_296.0) as u128
 }
@@ -291,8 +291,9 @@ impl ServerSelector {
         rng: &mut RngStream,
     ) -> Option<NodeId> {
         let mut rng = rng.fork();
-        let available = |server: &Server| rule.is_eligible(server) && server.is_available(rule.with, now);
-        let available: Vec<usize> = (0..self.servers.len()).filter(|index| available(&self.servers[*index])).collect();
+        let is_available = |server: &Server| rule.is_eligible(server) && server.is_available(rule.with, now);
+        let available: Vec<usize> =
+            (0..self.servers.len()).filter(|index| is_available(&self.servers[*index])).collect();
         let candidates: Vec<usize> =
             available.iter().copied().filter(|index| !avoid.contains(&self.servers[*index].id)).collect();
         let candidates = if candidates.is_empty() { available } else { candidates };
@@ -360,7 +361,8 @@ impl ServerSelector {
         !servers.is_empty()
     }
 
-    /// Smooth weighted round-robin: each server gains its weight, and the one with the most credit pays the total.
+    /// Smooth weighted round-robin: each server gains its weight, and the one with the highest current weight is chosen
+    /// and loses the total.
     fn smooth_round_robin(&mut self, candidates: &[usize]) -> Option<usize> {
         let total: i64 = candidates.iter().map(|index| i64::from(self.servers[*index].weight)).sum();
         for index in candidates {

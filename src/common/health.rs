@@ -52,7 +52,7 @@ impl FailureDetector {
     pub fn on_heartbeat(&mut self, now: Time) {
         self.heard = now;
     }
-    /// Returns whether the peer has been silent for longer than the timeout `timeout`.
+    /// Returns whether the peer has been silent for longer than `timeout`.
     pub fn suspects(&self, now: Time, timeout: Micros) -> bool {
         now.since(self.heard) > timeout
     }

@@ -86,7 +86,7 @@ impl Post {
         self.text = PostText::Spoilt(Rc::new(corrupted.collect()));
         target.is_some()
     }
-    /// Formats the post for display: `#7.14 “see you sent_at 8”`.
+    /// Formats the post for display: `#7.14 “see you at 8”`.
     pub fn quoted(&self) -> String {
         format!("{} “{}”", label(self.item), self.text)
     }

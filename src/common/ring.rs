@@ -40,19 +40,18 @@ impl HashRing {
 
     /// The node that a key belongs to; `None` on an empty ring.
     pub fn owner(&self, key: u64) -> Option<NodeId> {
-        self.successor(hash_position([0, key]))
+        self.successor(hash_key(key))
     }
 
     /// Returns Dynamo's preference list: up to `count` distinct nodes, clockwise from the key's position.
     pub fn preference(&self, key: u64, count: usize) -> Vec<NodeId> {
-        let first = self.tokens.partition_point(|(position, _)| *position < hash_position([0, key]));
         let mut nodes = Vec::new();
-        for (_, node) in self.tokens[first..].iter().chain(&self.tokens[..first]) {
+        for node in self.clockwise(key) {
             if nodes.len() >= count {
                 break;
             }
-            if !nodes.contains(node) {
-                nodes.push(*node);
+            if !nodes.contains(&node) {
+                nodes.push(node);
             }
         }
         nodes
@@ -61,9 +60,14 @@ impl HashRing {
     /// Returns the first node clockwise from the key whose `load` is below `capacity`, or `None` if all are full. This
     /// is consistent hashing with bounded loads (Mirrokni, Thorup and Zadimoghaddam, SODA 2018).
     pub fn owner_below(&self, key: u64, capacity: u64, load: &dyn Fn(NodeId) -> u64) -> Option<NodeId> {
-        let first = self.tokens.partition_point(|(position, _)| *position < hash_position([0, key]));
-        let clockwise = self.tokens[first..].iter().chain(&self.tokens[..first]);
-        clockwise.map(|(_, node)| *node).find(|node| load(*node) < capacity)
+        self.clockwise(key).find(|node| load(*node) < capacity)
+    }
+
+    /// Returns the node of every token, clockwise from the key's position.
+    fn clockwise(&self, key: u64) -> impl Iterator<Item = NodeId> {
+        let start = hash_key(key);
+        let first = self.tokens.partition_point(|(position, _)| *position < start);
+        self.tokens[first..].iter().chain(&self.tokens[..first]).map(|(_, node)| *node)
     }
 
     /// Returns each token's position, as a fraction of a turn, and its node.
@@ -133,7 +137,7 @@ pub fn capacity(permille: u64, keys: u64, nodes: u64) -> u64 {
     (u128::from(keys) * u128::from(permille)).div_ceil(1_000 * u128::from(nodes.max(1))) as u64
 }
 
-/// Hashes a key.
+/// Returns a key's position on the ring.
 pub fn hash_key(key: u64) -> u64 {
     hash_position([0, key])
 }

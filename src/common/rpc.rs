@@ -128,7 +128,6 @@ struct Call {
     first_server: Option<NodeId>,
     /// The eligible servers. Empty means all.
     eligible: SkipIfDefault<Vec<NodeId>>,
-    /// Failures so far.
     failures: u32,
     /// The previous backoff delay.
     last_backoff: Micros,
@@ -168,6 +167,7 @@ pub struct RpcClient {
 }
 
 impl RpcClient {
+    /// Returns the number of open calls.
     pub fn open(&self) -> usize {
         self.calls.len()
     }
@@ -180,8 +180,8 @@ impl RpcClient {
         self.queued.0.len()
     }
 
-    /// Starts a call with a unique `call_id`. The first attempt goes to `first_server` if that is given. The rule's `eligible`
-    /// list is fixed for the lifetime of the call.
+    /// Starts a call with a unique `call_id`. The first attempt goes to `first_server` if that is given. The rule's
+    /// `among` list is fixed for the lifetime of the call.
     pub fn start(
         &mut self,
         port: &mut RpcPort,
@@ -313,11 +313,11 @@ impl RpcClient {
 
     /// Handles a response (`succeeded`) or a rejection.
     fn on_response(&mut self, port: &mut RpcPort, policy: &CallPolicy, attempt: u64, succeeded: bool) -> CallOutcome {
-        let Some(Attempt { call_id: call, to, sent_at, is_trial }) = self.attempts.remove(&attempt) else {
+        let Some(Attempt { call_id, to, sent_at, is_trial }) = self.attempts.remove(&attempt) else {
             return CallOutcome::Late;
         };
         self.chooser.done(to);
-        let outcome = self.complete_attempt(port, policy, call, attempt, succeeded);
+        let outcome = self.complete_attempt(port, policy, call_id, attempt, succeeded);
         if outcome != CallOutcome::Late {
             let sent_at = sent_at.0.filter(|_| succeeded);
             self.update_server_stats(port, policy, to, sent_at, is_trial.0, succeeded);
@@ -376,7 +376,7 @@ impl RpcClient {
     pub fn on_timer(&mut self, port: &mut RpcPort, policy: &CallPolicy, timer: Timer) -> CallOutcome {
         match timer {
             Timer::Expired(attempt) => {
-                let Some(Attempt { call_id: call, to, sent_at, is_trial }) = self.attempts.remove(&attempt) else {
+                let Some(Attempt { call_id, to, sent_at, is_trial }) = self.attempts.remove(&attempt) else {
                     return CallOutcome::Nothing;
                 };
                 self.chooser.done(to);
@@ -384,7 +384,7 @@ impl RpcClient {
                     port.send(to, Message::Cancel { attempt });
                 }
                 self.update_server_stats(port, policy, to, sent_at.0, is_trial.0, false);
-                let outcome = match self.on_attempt_failed(port, policy, call, attempt) {
+                let outcome = match self.on_attempt_failed(port, policy, call_id, attempt) {
                     CallOutcome::Refused(call_id) => CallOutcome::Expired(call_id),
                     other => other,
                 };

@@ -1,7 +1,7 @@
 //! The state machine that Raft, Paxos, PBFT and chain replication replicate, and its commands.
 //!
-//! A protocol needs only to compare and hash commands and to call [`StateMachine::apply`]. To add a state machine, add a
-//! variant to [`Command`] and a match arm to that method.
+//! A protocol needs only to compare and hash commands and to call [`StateMachine::apply`]. To add a state machine, add
+//! a variant to [`Command`] and a match arm to that method.
 
 use std::hash::{Hash, Hasher};
 use std::rc::Rc;

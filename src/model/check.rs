@@ -37,7 +37,7 @@ pub trait Check {
         let _ = world;
         matches!(&record.what, RecordKind::Fact(event) if self.events().contains(&event.name()))
     }
-    /// Observes one record and appends violations to `violations`. `world` is the state after the record's event.
+    /// Observes one record and appends any violations. `world` is the state after the record's event.
     fn observe(&mut self, record: &Record, world: &World, violations: &mut Vec<Violation>);
     /// Inspects the world after an event. `records` holds the event's records, which have all been observed.
     fn settle(&mut self, records: &[Record], world: &World, violations: &mut Vec<Violation>) {

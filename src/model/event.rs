@@ -59,7 +59,7 @@ macro_rules! define_event {
                 /// The client's logical process. Each has one outstanding operation at a time.
                 process: u64,
                 step: OpPhase,
-                /// Which operation, as histories name it: `on_read`, `write`, `cas`, ….
+                /// Which operation, as histories name it: `read`, `write`, `cas`, ….
                 op: &'static str,
                 /// The key, or `None` if there is only one object.
                 key: Option<u64>,

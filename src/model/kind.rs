@@ -34,7 +34,7 @@ pub trait ComponentKind: Component<Message = Message> {
     const METRICS: &'static [Metric] = &[];
     /// The name of every [`Event`](super::Event) that it reports. Development builds panic on an undeclared one.
     const EVENTS: &'static [&'static str] = &[];
-    /// Every [`Look::role`](crate::sim::Look::role) that it shows, or `None` if the role is free text.
+    /// Every [`role`](crate::sim::Appearance::role) that it shows, or `None` if the role is free text.
     const ROLES: Option<&'static [&'static str]> = None;
     /// Returns the default machine.
     fn machine() -> Machine {

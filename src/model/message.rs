@@ -47,8 +47,8 @@ macro_rules! define_message {
             fn bytes(&self) -> u32 {
                 match self { $(Message::$variant(message) => message.bytes(),)* }
             }
-            fn spoil(&mut self, luck: u64) -> bool {
-                match self { $(Message::$variant(message) => message.spoil(luck),)* }
+            fn spoil(&mut self, entropy: u64) -> bool {
+                match self { $(Message::$variant(message) => message.spoil(entropy),)* }
             }
             fn takes(&self) -> Option<Micros> {
                 match self { $(Message::$variant(message) => message.takes(),)* }

@@ -1,12 +1,11 @@
 //! The vocabulary that all systems share: messages, events, component kinds, checks, and the registry of each.
 //!
-//! [`Message`] and [`Event`] are closed enums over all [`systems`](crate::systems), and the systems use them in turn. This
-//! dependency cycle is deliberate: with one payload type the engine is compiled once, and any component can be connected
-//! to any other.
+//! [`Message`] and [`Event`] are closed enums over all [`systems`](crate::systems), and the systems use them in turn.
+//! This dependency cycle is deliberate: with one payload type the engine is compiled once, and any component can be
+//! connected to any other.
 
 mod check;
 mod event;
-mod inconclusive;
 mod kind;
 mod message;
 mod metric;
@@ -18,15 +17,14 @@ mod wire;
 
 pub use check::{Check, CheckKind, Violation};
 pub use event::{Event, OpPhase, OpValue, writes};
-pub(crate) use inconclusive::{DISK_LOSS_REASON, LimitTracker};
-pub use inconclusive::{Inconclusive, OverallVerdict};
 pub use kind::{ComponentKind, Glyph, KindInfo, SettingError, Settings};
 pub use message::Message;
 pub(crate) use metric::{MESSAGE_COUNTERS, engine_metrics};
 pub use metric::{Metric, Unit, metric_unit};
 pub(crate) use registry::System;
 pub use registry::{CHECKS, KINDS, kind};
-pub use verdict::Verdict;
+pub(crate) use verdict::{DISK_LOSS_REASON, LimitTracker};
+pub use verdict::{Inconclusive, OverallVerdict, Verdict};
 pub(crate) use wire::summarize;
 pub use wire::{Family, MessageRole, WireMessage};
 

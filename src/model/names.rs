@@ -1,7 +1,7 @@
 //! Standard names for settings, choices, metrics, events and roles.
 //!
-//! The engine keeps the released spellings, because digests, links and JSON output contain them. Input in either spelling
-//! is converted to the released one where it enters, and text for people shows the standard one.
+//! The engine keeps the released spellings, because digests, links and JSON output contain them. Input in either
+//! spelling is converted to the released one where it enters, and text for people shows the standard one.
 
 mod tables;
 

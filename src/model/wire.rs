@@ -63,7 +63,7 @@ pub trait WireMessage: Clone + Hash + Debug + 'static {
     }
     /// Returns the field names and values for display.
     fn fields(&self) -> Vec<(&'static str, String)>;
-    /// One line for tooltips and logs: `#218 “observe you at 8”`.
+    /// One line for tooltips and logs: `#218 “see you at 8”`.
     fn summary(&self) -> String {
         summarize(&self.fields())
     }

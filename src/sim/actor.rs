@@ -148,8 +148,8 @@ pub trait Component: Clone + Hash + 'static {
         let _ = message;
         Work::Service
     }
-    /// Admission control: like [`Component::work`], but may shed. Called on arrival and again when the message is dequeued,
-    /// but not while the node is paused.
+    /// Admission control: like [`Component::work`], but may shed. Called on arrival and again when the message is
+    /// dequeued, but not while the node is paused.
     fn turn(&mut self, config: &Self::Config, queue: &QueueState, message: &Self::Message) -> Work {
         let _ = (config, queue);
         self.work(message)
@@ -180,7 +180,8 @@ pub trait Component: Clone + Hash + 'static {
         let _ = item;
         false
     }
-    /// Memory accounting: adds the [`BlockList`](super::BlockList) in memory and on disk. Other state is measured automatically.
+    /// Memory accounting: adds each [`BlockList`](super::BlockList) in memory and on disk. Other state is measured
+    /// automatically.
     fn weigh(&self, disk: &Self::Disk, usage: &mut MemoryUsage) {
         let _ = (disk, usage);
     }

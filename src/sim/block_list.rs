@@ -134,12 +134,6 @@ mod tests {
     use super::super::{Digest, RngPurpose, RngStream};
     use super::*;
 
-    fn digest(value: &impl Hash) -> u64 {
-        let mut digest = Digest::default();
-        value.hash(&mut digest);
-        digest.finish()
-    }
-
     #[test]
     fn agrees_with_a_vec() {
         let mut rng = RngStream::new(3, RngPurpose::Faults);
@@ -166,7 +160,7 @@ mod tests {
             let actual: Vec<(u64,)> = blocks.iter(from).copied().collect();
             assert_eq!((blocks.len(), &actual[..]), (model.len(), model.get(from..).unwrap_or_default()), "{round}");
             assert_eq!((blocks.get(from), blocks.last()), (model.get(from), model.last()), "{round}");
-            assert_eq!(digest(&blocks), digest(&model));
+            assert_eq!(Digest::of(&blocks), Digest::of(&model));
         }
     }
 

@@ -112,7 +112,7 @@ pub(super) fn percent(share: f64) -> String {
     format!("{}%", super::fixed(share * 100.0, 1).trim_end_matches(".0"))
 }
 
-/// Describes the offset and drift: `is 200ms offset and gains 50 ppm`.
+/// Describes the offset and drift: `is 200ms ahead and gains 50 ppm`.
 fn describe_clock(offset: i64, drift: i32) -> String {
     let offset_text = match (offset, Micros(offset.unsigned_abs())) {
         (0, _) => "is accurate".to_owned(),
@@ -129,7 +129,7 @@ fn describe_clock(offset: i64, drift: i32) -> String {
 /// A node's local clock, with offset and drift. Records and the event queue use true time.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Hash)]
 pub struct Clock {
-    /// The reading when the clock was last set, at true time `set`.
+    /// The reading when the clock was last set, at true time `set_at`.
     reading_at_set: Time,
     set_at: Time,
     drift: i32,

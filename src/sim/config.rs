@@ -443,8 +443,8 @@ macro_rules! config {
             fn digest(&self, digest: &mut $crate::sim::Digest) {
                 $($crate::sim::FieldType::digest(&self.$field, digest);)*
                 $($({
-                    let usual: $ltype = $ldefault;
-                    $crate::sim::digest_later(stringify!($lfield), &self.$lfield, &usual, digest);
+                    let default: $ltype = $ldefault;
+                    $crate::sim::digest_later(stringify!($lfield), &self.$lfield, &default, digest);
                 })*)?
                 $($crate::sim::Config::digest(&self.$part, digest);)*
                 let _ = digest;

@@ -45,6 +45,13 @@ impl Default for Digest {
 }
 
 impl Digest {
+    /// Returns the hash of one value.
+    pub(super) fn of(value: &(impl Hash + ?Sized)) -> u64 {
+        let mut digest = Digest::default();
+        value.hash(&mut digest);
+        digest.finish()
+    }
+
     /// Mixes in one word. Folded multiplication, as in wyhash: every bit of the word reaches every bit of the state.
     #[inline]
     pub fn word(&mut self, word: u64) {
@@ -125,12 +132,6 @@ mod tests {
     use super::*;
     use std::hash::Hash;
 
-    fn digest_of(value: &impl Hash) -> u64 {
-        let mut digest = Digest::default();
-        value.hash(&mut digest);
-        digest.finish()
-    }
-
     #[test]
     fn shared_data_is_hashed_but_not_counted() {
         struct Shared(u64);
@@ -141,17 +142,17 @@ mod tests {
         }
         let (plain, with_shared) = ((1u64, 2u64, 3u64), (1u64, Shared(2), 3u64));
         assert_eq!(
-            (digest_of(&with_shared), Digest::count_words(&with_shared), Digest::count_words(&plain)),
-            (digest_of(&plain), 2, 3)
+            (Digest::of(&with_shared), Digest::count_words(&with_shared), Digest::count_words(&plain)),
+            (Digest::of(&plain), 2, 3)
         );
     }
 
     #[test]
     fn similar_values_have_dissimilar_digests() {
         let differ_widely = |a: u64, b: u64| (a ^ b).count_ones() > 12;
-        assert!(differ_widely(digest_of(&0u64), digest_of(&1u64)));
-        assert!(differ_widely(digest_of(&[1u64, 2]), digest_of(&[2u64, 1])));
-        assert!(differ_widely(digest_of(&("a", "bc")), digest_of(&("ab", "c"))));
-        assert!(differ_widely(digest_of(&vec![0u8; 3]), digest_of(&vec![0u8; 4])));
+        assert!(differ_widely(Digest::of(&0u64), Digest::of(&1u64)));
+        assert!(differ_widely(Digest::of(&[1u64, 2]), Digest::of(&[2u64, 1])));
+        assert!(differ_widely(Digest::of(&("a", "bc")), Digest::of(&("ab", "c"))));
+        assert!(differ_widely(Digest::of(&vec![0u8; 3]), Digest::of(&vec![0u8; 4])));
     }
 }

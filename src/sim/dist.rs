@@ -123,8 +123,8 @@ impl Dist {
                 let tail_mass = max.map_or(0.0, |max| libm::pow(min.0 as f64 / max.0.max(1) as f64, shape));
                 Micros::from_f64(min.0 as f64 * libm::pow(1.0 - u * (1.0 - tail_mass), -1.0 / shape))
             }
-            Dist::Weibull { scale: usage, shape } => {
-                Micros::from_f64(usage.0 as f64 * libm::pow(-libm::log(1.0 - u), 1.0 / shape))
+            Dist::Weibull { scale, shape } => {
+                Micros::from_f64(scale.0 as f64 * libm::pow(-libm::log(1.0 - u), 1.0 / shape))
             }
             Dist::Normal { mean, sd } => Micros::from_f64(libm::fabs(mean.0 as f64 + sd.0 as f64 * normal(u, v))),
             _ => Micros::ZERO,
@@ -184,8 +184,8 @@ impl Dist {
                 let median = Micros::from_f64(min.0 as f64 * libm::pow(2.0, 1.0 / shape));
                 max.map_or(median, |max| median.min(max))
             }
-            Dist::Weibull { scale: usage, shape } => {
-                Micros::from_f64(usage.0 as f64 * libm::pow(std::f64::consts::LN_2, 1.0 / shape))
+            Dist::Weibull { scale, shape } => {
+                Micros::from_f64(scale.0 as f64 * libm::pow(std::f64::consts::LN_2, 1.0 / shape))
             }
             Dist::Normal { mean, .. } => mean,
             // The median of the part with the largest weight.
@@ -315,7 +315,7 @@ impl std::fmt::Display for Dist {
                 write!(f, "Pareto, from {min}, shape {}", PlainNumber(*shape))?;
                 max.map_or(Ok(()), |max| write!(f, ", up to {max}"))
             }
-            Dist::Weibull { scale: usage, shape } => write!(f, "Weibull, scale {usage}, shape {}", PlainNumber(*shape)),
+            Dist::Weibull { scale, shape } => write!(f, "Weibull, scale {scale}, shape {}", PlainNumber(*shape)),
             Dist::Normal { mean, sd } => write!(f, "normal, mean {mean}, standard deviation {sd}"),
             Dist::Mixture(parts) => {
                 for (index, (share, dist)) in parts.iter().enumerate() {
@@ -339,7 +339,7 @@ impl std::hash::Hash for Dist {
             Dist::Erlang { shape, mean } => (5, u64::from(shape), mean.0),
             Dist::Hyperexponential { mean, cv2 } => (6, mean.0, cv2.to_bits()),
             Dist::Pareto { min, shape, max } => return (7u8, min, shape.to_bits(), max).hash(state),
-            Dist::Weibull { scale: usage, shape } => (8, usage.0, shape.to_bits()),
+            Dist::Weibull { scale, shape } => (8, scale.0, shape.to_bits()),
             Dist::Normal { mean, sd } => (9, mean.0, sd.0),
             Dist::Mixture(ref parts) => {
                 (10u8, parts.len()).hash(state);

@@ -321,7 +321,7 @@ mod tests {
         // Four standard deviations are 63.
         assert!(
             (437..563).contains(&reordered) && (437..563).contains(&duplicated),
-            "{reordered} late, {duplicated} twice"
+            "{reordered} reordered, {duplicated} duplicated"
         );
     }
 
@@ -359,15 +359,8 @@ mod tests {
 
     #[test]
     fn defaults_are_omitted_from_the_digest() {
-        let digest = |profile: &LinkProfile| {
-            let mut digest = Digest::default();
-            profile.hash(&mut digest);
-            digest.finish()
-        };
         let defaults = LinkProfile::default();
-        let mut released = Digest::default();
-        (&defaults.delay, defaults.loss.to_bits(), defaults.fifo).hash(&mut released);
-        assert_eq!(digest(&defaults), released.finish());
+        assert_eq!(Digest::of(&defaults), Digest::of(&(&defaults.delay, defaults.loss.to_bits(), defaults.fifo)));
         let variants = [
             LinkProfile { duplicate: 0.1, ..defaults.clone() },
             LinkProfile { reorder: 0.1, ..defaults.clone() },
@@ -375,7 +368,7 @@ mod tests {
             LinkProfile { bandwidth: 1, ..defaults.clone() },
             LinkProfile { queue: 1, ..defaults.clone() },
         ];
-        let mut digests: Vec<u64> = variants.iter().chain([&defaults]).map(digest).collect();
+        let mut digests: Vec<u64> = variants.iter().chain([&defaults]).map(Digest::of).collect();
         digests.sort_unstable();
         digests.dedup();
         assert_eq!(digests.len(), 6);

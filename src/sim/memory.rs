@@ -53,7 +53,7 @@ impl MemoryUsage {
         })
     }
 
-    /// Returns the number of bytes not shared with `other`. Both must be settled.
+    /// Returns the number of bytes not shared with `other`. Both must be [finished](MemoryUsage::finish).
     pub fn bytes_not_in(&self, other: Option<&MemoryUsage>) -> usize {
         let mut others = other.into_iter().flat_map(MemoryUsage::allocations).peekable();
         let unshared = self.allocations().filter(|(address, _)| {
@@ -77,7 +77,7 @@ mod tests {
             usage.finish();
             usage
         };
-        let overhead = |addresses: usize| addresses * 3;
+        let overhead = |entries: usize| entries * 3;
         let (one, two) = (measure(5, &[3, 1, 3, 7]), measure(50, &[7, 2, 9]));
         assert_eq!(one.bytes_not_in(None), 5 + 3_011 + overhead(3));
         assert_eq!(two.bytes_not_in(Some(&one)), 50 + 2_011 + overhead(3));

@@ -18,7 +18,8 @@ use super::{
 pub struct NodeId(pub u32);
 
 impl std::fmt::Display for NodeId {
-    /// Writes `@7`. Components do not know node names; [`World::expand_names`](super::World::expand_names) substitutes them.
+    /// Writes `@7`. Components do not know node names; [`World::expand_names`](super::World::expand_names) substitutes
+    /// them.
     fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
         write!(f, "@{}", self.0)
     }
@@ -73,9 +74,8 @@ pub struct Machine {
     pub inbox: u32,
     /// The latency of one disk write. Writes are sequential.
     pub disk: Dist,
-    /// How long it takes to boot.
+    /// The boot time.
     pub startup: Micros,
-    /// The queue discipline.
     pub discipline: Discipline,
 }
 
@@ -134,28 +134,6 @@ impl<P: Payload> ComponentFactory<P> {
 }
 
 impl<P: Payload> Template<P> {
-    /// Creates a template with the default configuration and no links.
-    pub fn with_defaults(
-        name: &str,
-        prefix: &str,
-        kind: &'static str,
-        machine: Machine,
-        factory: &ComponentFactory<P>,
-    ) -> Template<P> {
-        let make = factory.0;
-        Template {
-            name: Rc::from(name),
-            prefix: Rc::from(prefix),
-            kind,
-            machine: Rc::new(machine),
-            name_hash: digest_of(name),
-            zones: Vec::new(),
-            links: Vec::new(),
-            calls: Vec::new(),
-            factory: Box::new(make),
-        }
-    }
-
     /// Creates a template for nodes of component `C`, with no links.
     pub fn new<C: Component<Message = P>>(
         name: &str,
@@ -165,16 +143,37 @@ impl<P: Payload> Template<P> {
         config: C::Config,
     ) -> Template<P> {
         let config = Rc::new(config);
+        Template::with_factory(name, prefix, kind, machine, Box::new(move || new_actor::<C>(config.clone())))
+    }
+
+    /// Creates a template with the default configuration and no links.
+    pub fn with_defaults(
+        name: &str,
+        prefix: &str,
+        kind: &'static str,
+        machine: Machine,
+        factory: &ComponentFactory<P>,
+    ) -> Template<P> {
+        Template::with_factory(name, prefix, kind, machine, Box::new(factory.0))
+    }
+
+    fn with_factory(
+        name: &str,
+        prefix: &str,
+        kind: &'static str,
+        machine: Machine,
+        factory: Box<dyn Fn() -> Box<dyn Actor<P>>>,
+    ) -> Template<P> {
         Template {
             name: Rc::from(name),
             prefix: Rc::from(prefix),
             kind,
             machine: Rc::new(machine),
-            name_hash: digest_of(name),
+            name_hash: Digest::of(name),
             zones: Vec::new(),
             links: Vec::new(),
             calls: Vec::new(),
-            factory: Box::new(move || new_actor::<C>(config.clone())),
+            factory,
         }
     }
 
@@ -186,12 +185,6 @@ impl<P: Payload> Template<P> {
     pub(super) fn new_actor(&self) -> Box<dyn Actor<P>> {
         (self.factory)()
     }
-}
-
-fn digest_of(name: &str) -> u64 {
-    let mut digest = Digest::default();
-    name.hash(&mut digest);
-    digest.finish()
 }
 
 impl<P: Payload> Debug for Template<P> {
@@ -458,7 +451,6 @@ impl<P: Payload> Node<P> {
         cores as usize + if discipline == Discipline::Sharing { inbox as usize } else { 0 }
     }
 
-    /// Returns the queue capacity.
     pub(super) fn queue_capacity(&self) -> u32 {
         // With processor sharing, messages queue only while the node is paused.
         let is_sharing = self.machine.discipline == Discipline::Sharing && self.status == Status::Up;
@@ -472,10 +464,8 @@ impl<P: Payload> Node<P> {
             Discipline::Fifo | Discipline::Sharing => self.inbox.pop_front(),
             Discipline::Lifo | Discipline::LifoPreemptive => self.inbox.pop_back(),
             Discipline::Shortest | Discipline::ShortestRemaining => {
-                let remaining = self
-                    .inbox
-                    .iter()
-                    .map(|envelope| self.service_time(envelope.cause).map(|service_time| service_time.remaining));
+                let remaining =
+                    self.inbox.iter().map(|envelope| self.service_time(envelope.cause).map(|time| time.remaining));
                 let (index, _) = remaining.enumerate().min_by_key(|(index, remaining)| (*remaining, *index))?;
                 self.inbox.remove(index)
             }
@@ -495,7 +485,6 @@ impl<P: Payload> Node<P> {
         self.link_index(to).map(|index| &mut self.links[index])
     }
 
-    /// Returns the index of the link to `to`.
     #[inline]
     fn link_index(&self, to: NodeId) -> Option<usize> {
         let guess = self.peers.guess_index(self.id, to);

@@ -124,7 +124,8 @@ impl<E: PackedEvent> EventQueue<E> {
         visited
     }
 
-    /// Compresses a snapshot, in which most buckets are empty. Call [`EventQueue::decompress`] before pushing or popping.
+    /// Compresses a snapshot, in which most buckets are empty. Call [`EventQueue::decompress`] before pushing or
+    /// popping.
     pub fn compress(&mut self) {
         self.bottom.drain(..std::mem::take(&mut self.cursor));
         self.bottom.shrink_to_fit();
@@ -330,8 +331,8 @@ mod tests {
         fn numbers(self) -> [u32; 4] {
             [self as u32, (self >> 32) as u32, 0, 0]
         }
-        fn of([source, high, ..]: [u32; 4]) -> u64 {
-            u64::from(high) << 32 | u64::from(source)
+        fn of([low, high, ..]: [u32; 4]) -> u64 {
+            u64::from(high) << 32 | u64::from(low)
         }
     }
 

@@ -153,7 +153,7 @@ pub enum RecordKind<P: Payload> {
     },
     /// The node was removed permanently.
     Removed {
-        /// How many cores it had.
+        /// The core count at removal.
         cores: u32,
     },
     /// A link was added.
@@ -224,7 +224,7 @@ pub enum RecordKind<P: Payload> {
     Arrived {
         from: NodeId,
         message: P,
-        /// How many messages waited before it.
+        /// The queue length on arrival.
         waiting: u32,
     },
     /// A message was served on a core.
@@ -232,7 +232,7 @@ pub enum RecordKind<P: Payload> {
         from: NodeId,
         /// The message's name.
         name: &'static str,
-        /// How long it waited.
+        /// The queueing time.
         waited: Micros,
         /// The service time.
         took: Micros,

@@ -120,21 +120,15 @@ mod tests {
 
     #[test]
     fn a_trimmed_clone_behaves_like_the_original() {
-        let digest = |value: &dyn Fn(&mut Digest)| {
-            let mut digest = Digest::default();
-            value(&mut digest);
-            digest.finish()
-        };
         let mut slots = Slots::new();
         (0..9u64).for_each(|n| assert_eq!(slots.insert((n, n)), n as u32));
         [1, 6, 7, 8].into_iter().for_each(|slot: usize| slots.entries[slot] = None);
         let mut copy = slots.clone();
         assert!(copy.bytes() < slots.bytes());
-        let digest_of = |slots: &Slots<(u64, u64)>| digest(&|digest: &mut Digest| slots.hash(digest));
         for (value, slot) in [(20, 1), (21, 6), (22, 7), (23, 8), (24, 9)] {
-            assert_eq!(digest_of(&copy), digest_of(&slots));
+            assert_eq!(Digest::of(&copy), Digest::of(&slots));
             assert_eq!((slots.insert((value, 0)), copy.insert((value, 0))), (slot, slot));
         }
-        assert_eq!(digest_of(&copy), digest(&|digest: &mut Digest| slots.entries.hash(digest)));
+        assert_eq!(Digest::of(&copy), Digest::of(&slots.entries));
     }
 }

@@ -151,7 +151,6 @@ mod tests {
     use super::super::{Digest, RngPurpose, RngStream};
     use super::*;
     use std::collections::BTreeMap;
-    use std::hash::{Hash, Hasher};
 
     #[test]
     fn behaves_and_hashes_like_a_btree_map() {
@@ -175,10 +174,7 @@ mod tests {
         map.retain(|key, _| key % 3 > 0);
         model.retain(|key, _| key % 3 > 0);
         assert!(map.iter().eq(model.iter()) && map.len() == model.len());
-        let (mut map_digest, mut model_digest) = (Digest::default(), Digest::default());
-        map.hash(&mut map_digest);
-        model.hash(&mut model_digest);
-        assert_eq!(map_digest.finish(), model_digest.finish());
+        assert_eq!(Digest::of(&map), Digest::of(&model));
         let collected: SortedMap<u32, u64> = model.iter().rev().map(|(key, value)| (*key, *value)).collect();
         assert_eq!(collected, map);
     }

@@ -226,11 +226,7 @@ impl<P: Payload> World<P> {
         }
         self.flights.hash(&mut digest);
         // Sum the hashes so that the digest does not depend on the queue's internal order.
-        let sum = self.queue.iter().fold(0u64, |sum, entry| {
-            let mut hasher = Digest::default();
-            entry.hash(&mut hasher);
-            sum.wrapping_add(hasher.finish())
-        });
+        let sum = self.queue.iter().fold(0u64, |sum, entry| sum.wrapping_add(Digest::of(&entry)));
         digest.word(sum);
         self.partitions.iter().for_each(|sides| sides.hash(&mut digest));
         for (template, field, value) in &*self.presets {
@@ -321,7 +317,7 @@ impl<P: Payload> World<P> {
             return false;
         }
         match event {
-            ScheduledEvent::Arrive { slot: flight } => self.on_arrival(flight, false, recorder),
+            ScheduledEvent::Arrive { slot } => self.on_arrival(slot, false, recorder),
             ScheduledEvent::ServiceDone { node, core, generation } => {
                 self.on_service_done(node, core, generation, recorder)
             }
@@ -534,7 +530,8 @@ fn make_mut<P: Payload>(nodes: &mut [Option<Rc<Node<P>>>], id: NodeId) -> Option
     Rc::get_mut(node)
 }
 
-/// Runs once per node and snapshot. Out of line, because `make_mut` prepares a copy before it knows if it needs one.
+/// Runs once per node and snapshot. Out of line, because `Rc::make_mut` prepares a copy before it knows if it needs
+/// one.
 #[cold]
 #[inline(never)]
 fn unshare<P: Payload>(node: &mut Rc<Node<P>>) -> &mut Node<P> {
@@ -543,11 +540,11 @@ fn unshare<P: Payload>(node: &mut Rc<Node<P>>) -> &mut Node<P> {
 
 mod commands;
 mod event;
+mod lifecycle;
 mod message_commands;
 mod messages;
 mod node_change;
 mod partition;
-mod pause;
 mod preemption;
 mod prefetch;
 mod processor_sharing;

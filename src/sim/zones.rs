@@ -27,8 +27,8 @@ impl Zones {
     /// Creates zones, with `delay(from, to)` giving the one-way delay.
     pub fn new(zones: Vec<Zone>, delay: impl Fn(usize, usize) -> Micros) -> Zones {
         let count = zones.len();
-        let delay = (0..count * count).map(|index| delay(index / count, index % count)).collect();
-        Zones { zones, delays: delay }
+        let delays = (0..count * count).map(|index| delay(index / count, index % count)).collect();
+        Zones { zones, delays }
     }
 
     pub fn get(&self, zone: u16) -> Option<&Zone> {

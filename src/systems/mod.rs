@@ -1,8 +1,8 @@
 //! The simulated systems, one folder each.
 //!
 //! A folder holds a system's protocol, components, checks and unit tests. The protocol is a state machine without I/O,
-//! written against [`Port`](crate::sim::Port); a component hosts it on a node. The folder's `mod.rs` lists its components
-//! and checks in a `SYSTEM` constant. CONTRIBUTING.md walks through a complete example.
+//! written against [`Port`](crate::sim::Port); a component hosts it on a node. The folder's `mod.rs` lists its
+//! components and checks in a `SYSTEM` constant. CONTRIBUTING.md walks through a complete example.
 
 pub mod aircraft;
 pub mod body;
@@ -40,8 +40,9 @@ pub mod voting;
 /// The registry: one entry per system. It passes the entries to the macro `$define`, which is how
 /// [`model`](crate::model) builds `Message`, `Event`, `KINDS` and `CHECKS`.
 ///
-/// - `messages` lists variants of [`Message`](crate::model::Message). Each type implements [`Wire`](crate::model::Wire).
-///   The number is the variant's tag, which enters digests: it must be unique and must never change.
+/// - `messages` lists variants of [`Message`](crate::model::Message). Each type implements
+///   [`WireMessage`](crate::model::WireMessage). The number is the variant's tag, which enters digests: it must be
+///   unique and must never change.
 /// - `events` lists variants of [`Event`](crate::model::Event). Each type has `NAMES`, `name()` and `sentence()`.
 ///
 /// The `mod` lines above stay outside the macro, because rustfmt skips modules that a macro declares.

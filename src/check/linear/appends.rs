@@ -17,12 +17,14 @@ const MAX_STEPS_PER_VALUE: usize = 16;
 
 /// What the reads reveal about the order of operations.
 pub(super) enum InferredOrder {
-    /// The cluster and step of each operation, except unobserved ones that may never have taken effect. `conflicts` is set
-    /// if two observations contradict each other.
-    Known { members: Vec<Member>, conflicts: bool },
+    /// The cluster and step of each operation, except unobserved ones that may never have taken effect. `conflicts` is
+    /// set if two observations contradict each other.
+    Known {
+        members: Vec<Member>,
+        conflicts: bool,
+    },
     /// A read returned a value that no sequence of operations can produce.
     Impossible,
-    /// The order is ambiguous.
     Ambiguous,
 }
 
@@ -175,7 +177,7 @@ fn collect_sources(values: &Values, partition: &Partition) -> Option<Sources> {
         reversed.reverse();
         pieces.push(Appended { reversed, index, duplicated: false });
     }
-    pieces.sort_by(|op, other| op.reversed.cmp(&other.reversed));
+    pieces.sort_by(|a, b| a.reversed.cmp(&b.reversed));
     pieces.dedup_by(|next, previous| {
         let same = next.reversed == previous.reversed;
         previous.duplicated |= same;
@@ -261,7 +263,7 @@ mod tests {
             let process = rng.below(processes) as usize;
             let Some((invoked, action, applied)) = pending[process] else {
                 let text = store.values.atom(&format!("\"{now};\""));
-                let new = if is_text { store.values.to_bytes(text) } else { text };
+                let new = if is_text { store.values.intern_bytes(text) } else { text };
                 let action = match rng.below(10) {
                     0..5 => Action::Read(0),
                     5..9 => Action::Append(new),

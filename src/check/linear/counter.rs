@@ -44,22 +44,22 @@ pub(super) fn decide(store: &StateStore, partition: &Partition) -> Option<bool> 
             reads.push((position, *op));
         }
     }
-    let fits = is_monotonic(&reads)
-        && set_releases(&mut jobs, &reads)
-        && set_deadlines(&mut jobs, &reads)
-        && schedule(&mut jobs, &reads);
-    Some(fits)
+    if !is_monotonic(&reads) {
+        return Some(false);
+    }
+    set_releases(&mut jobs, &reads);
+    Some(set_deadlines(&mut jobs, &reads) && schedule(&mut jobs, &reads))
 }
 
 /// Returns whether each read lies between the minimum and maximum count that was possible at that time.
 fn within_bounds(store: &StateStore, partition: &Partition) -> bool {
     // The prefix sums of the increments or the decrements, by call time or return time.
     let prefix_sums = |up: bool, time: fn(&Operation) -> u32| {
-        let amount = partition.operations.iter().filter_map(|op| match op.action {
+        let amounts = partition.operations.iter().filter_map(|op| match op.action {
             Action::Increment(amount) if (amount > 0) == up => Some((time(op), i128::from(amount))),
             _ => None,
         });
-        let mut sums: Vec<(u32, i128)> = amount.collect();
+        let mut sums: Vec<(u32, i128)> = amounts.collect();
         sums.sort_unstable();
         let mut sum = 0;
         for (_, amount) in &mut sums {
@@ -74,8 +74,8 @@ fn within_bounds(store: &StateStore, partition: &Partition) -> bool {
     partition.operations.iter().all(|op| {
         let Action::ReadCount(count) = op.action else { return true };
         let min = initial + up_returned(op.invoked) + down_called(op.returned);
-        let max_count = initial + up_called(op.returned) + down_returned(op.invoked);
-        (min..=max_count).contains(&i128::from(count))
+        let max = initial + up_called(op.returned) + down_returned(op.invoked);
+        (min..=max).contains(&i128::from(count))
     })
 }
 
@@ -95,7 +95,7 @@ fn is_monotonic(reads: &[(u32, Operation)]) -> bool {
 }
 
 /// Sets each increment's earliest position: after all operations that returned before its call.
-fn set_releases(jobs: &mut [Job], reads: &[(u32, Operation)]) -> bool {
+fn set_releases(jobs: &mut [Job], reads: &[(u32, Operation)]) {
     // The returns of reads and increments in ascending order, each with the earliest position of a later increment.
     let mut returns: Vec<(u32, Option<usize>, u32)> =
         reads.iter().map(|(count, op)| (op.returned, None, count + 1)).collect();
@@ -116,7 +116,6 @@ fn set_releases(jobs: &mut [Job], reads: &[(u32, Operation)]) -> bool {
         }
         jobs[index].release = release;
     }
-    true
 }
 
 /// Sets each increment's latest position: before all operations called after its return. Returns whether all still fit.
@@ -127,7 +126,7 @@ fn set_deadlines(jobs: &mut [Job], reads: &[(u32, Operation)]) -> bool {
     let mut calls: Vec<(u32, Option<usize>, u32)> =
         reads.iter().map(|(count, op)| (op.invoked, None, *count)).collect();
     calls.extend(by_return.iter().map(|index| (jobs[*index].invoked, Some(*index), 0)));
-    calls.sort_unstable_by(|op, other| other.cmp(op));
+    calls.sort_unstable_by(|a, b| b.cmp(a));
     let (mut cursor, mut deadline) = (0, NEVER);
     for index in by_return {
         while cursor < calls.len() && calls[cursor].0 > jobs[index].returned {
@@ -175,11 +174,11 @@ pub(super) fn fold_prefix(store: &mut StateStore, partition: &Partition) -> Part
     let first = partition.operations.iter().filter(is_read).map(|op| op.invoked).min().unwrap_or(0);
     let last = partition.operations.iter().filter(is_read).map(|op| op.returned).max().unwrap_or(0);
     let is_folded = |op: &Operation| op.returned < first;
-    let amount = partition.operations.iter().filter(|op| is_folded(op)).map(|op| match op.action {
+    let amounts = partition.operations.iter().filter(|op| is_folded(op)).map(|op| match op.action {
         Action::Increment(amount) => amount,
         _ => 0,
     });
-    let count = amount.fold(store.counts.get(partition.initial), i64::saturating_add);
+    let count = amounts.fold(store.counts.get(partition.initial), i64::saturating_add);
     let remaining = partition.operations.iter().filter(|op| !is_folded(op) && op.invoked < last);
     Partition {
         key: partition.key,

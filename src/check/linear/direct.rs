@@ -34,6 +34,10 @@ struct Zone {
 impl Zone {
     const NONE: Zone = Zone { returned: NEVER, invoked: 0 };
 
+    fn of(op: &Operation) -> Zone {
+        Zone { returned: op.returned, invoked: op.invoked }
+    }
+
     fn include(&mut self, operation: &Operation) {
         self.returned = self.returned.min(operation.returned);
         self.invoked = self.invoked.max(operation.invoked);
@@ -232,7 +236,7 @@ fn cluster_zones(operations: &[Operation], members: &[Member]) -> Option<Vec<Zon
         for (_, step, index) in members {
             let op = &operations[*index];
             zone.include(op);
-            steps.push((*step, Zone { returned: op.returned, invoked: op.invoked }));
+            steps.push((*step, Zone::of(op)));
         }
         respects_real_time(steps).then_some(zone)
     };
@@ -263,7 +267,7 @@ struct Element {
 /// enqueued, dequeued twice, dequeued before an earlier element, or present throughout an empty dequeue.
 fn decide_queue(store: &mut StateStore, partition: &Partition) -> Option<bool> {
     let operations = relevant_operations(&partition.operations);
-    let zone = |op: &Operation| Zone { returned: op.returned, invoked: op.invoked };
+
     let (mut elements, mut empty_dequeues, mut unknown_dequeues) = (Vec::<Element>::new(), Vec::new(), Vec::new());
     let items = store.queues.items(&store.values, partition.initial);
     let count = items.len() as u32;
@@ -278,8 +282,8 @@ fn decide_queue(store: &mut StateStore, partition: &Partition) -> Option<bool> {
     }));
     for op in &operations {
         match op.action {
-            Action::Enqueue(value) => elements.push(Element { value, enqueue: zone(op), dequeue: None }),
-            Action::Dequeue(Value::NULL) => empty_dequeues.push(zone(op)),
+            Action::Enqueue(value) => elements.push(Element { value, enqueue: Zone::of(op), dequeue: None }),
+            Action::Dequeue(Value::NULL) => empty_dequeues.push(Zone::of(op)),
             Action::DequeueUnknown => unknown_dequeues.push(op.invoked),
             _ => {}
         }
@@ -297,7 +301,7 @@ fn decide_queue(store: &mut StateStore, partition: &Partition) -> Option<bool> {
             if element.dequeue.is_some() || op.returned < element.enqueue.invoked {
                 return Some(false);
             }
-            element.dequeue = Some(zone(op));
+            element.dequeue = Some(Zone::of(op));
         }
     }
     // Suffix minima: the earliest return of a dequeue among the elements that were enqueued later.
@@ -413,7 +417,7 @@ fn decide_list(store: &mut StateStore, partition: &Partition) -> Option<bool> {
             }
             _ => continue,
         };
-        steps.push((step, Zone { returned: op.returned, invoked: op.invoked }));
+        steps.push((step, Zone::of(op)));
     }
     Some(respects_real_time(steps))
 }
@@ -455,12 +459,12 @@ fn decide_set(store: &mut StateStore, partition: &Partition) -> Option<bool> {
                     zone.returned = zone.returned.min(op.returned);
                 }
                 Err(_) if op.returned == NEVER => {}
-                Err(_) => steps.push((u32::MAX, Zone { returned: op.returned, invoked: op.invoked })),
+                Err(_) => steps.push((u32::MAX, Zone::of(op))),
             },
             Action::Read(set) => {
                 let index = states.binary_search_by_key(&(sets.len(set), set), |set| (sets.len(*set), *set));
                 let step = 2 * index.expect("every set that was read is listed") as u32 + 1;
-                steps.push((step, Zone { returned: op.returned, invoked: op.invoked }));
+                steps.push((step, Zone::of(op)));
             }
             _ => {}
         }

@@ -177,10 +177,10 @@ impl History {
             }
             let text = event.op.ok_or("an invoke without \"op\" (or \"f\"); expected the name of the operation")?;
             let op = self.model.operations().iter().find(|known_op| **known_op == text).ok_or_else(|| {
-                let known_op = self.model.operations();
-                let hint = nearest_hint(text, known_op.iter().copied());
+                let known_ops = self.model.operations();
+                let hint = nearest_hint(text, known_ops.iter().copied());
                 let model = self.model.name();
-                tr!("the model {model} has no operation \"{text}\"{hint}; it has {}", known_op.join(", "))
+                tr!("the model {model} has no operation \"{text}\"{hint}; it has {}", known_ops.join(", "))
             })?;
             if self.model == Model::Kv && event.key.is_none() {
                 return Err(tr!("a {op} without \"key\"; the model kv expects one"));
@@ -191,10 +191,10 @@ impl History {
         let last_completed = &mut self.last_completed[process as usize];
         let Some(call) = pending.take() else {
             return Err(match last_completed {
-                Some(CompletedCall { op, line, end_type: end, end_line }) => tr!(
+                Some(CompletedCall { op, line, end_type, end_line }) => tr!(
                     "process {name} has no operation in progress: its {op} of line {line} completed with the {} of line {end_line}; \
                      expected one completion for each invoke",
-                    end.name()
+                    end_type.name()
                 ),
                 None => {
                     tr!("process {name} completes an operation that it never invoked; expected an earlier invoke")
@@ -287,7 +287,7 @@ impl History {
     }
 
     /// Treats the remaining pending calls as having unknown outcomes, then partitions the history.
-    pub(super) fn into_partitions(&mut self, initial: Option<Value>) -> Result<Vec<Partition>, String> {
+    pub(super) fn split_by_key(&mut self, initial: Option<Value>) -> Result<Vec<Partition>, String> {
         for process in 0..self.pending.len() {
             if let Some(call) = self.pending[process].take() {
                 let kind = EventType::Info;
@@ -393,7 +393,7 @@ impl History {
         self.store.has_ambiguous |= has_lists;
         let mut convert = |value: Value| match value {
             Value::NULL if has_lists => Value::AMBIGUOUS,
-            _ => values.to_bytes(value),
+            _ => values.intern_bytes(value),
         };
         partition.initial = convert(Value(partition.initial)).0;
         for operation in &mut partition.operations {

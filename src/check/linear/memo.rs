@@ -2,6 +2,29 @@
 
 use super::value::{IdTable, hash};
 
+/// The 128-bit hashes of the configurations that a backtracking search has visited.
+#[derive(Default)]
+pub(super) struct VisitedSet {
+    hashes: Vec<u128>,
+    index: IdTable,
+}
+
+impl VisitedSet {
+    pub(super) fn len(&self) -> usize {
+        self.hashes.len()
+    }
+
+    /// Inserts a hash and returns whether it is new.
+    pub(super) fn insert(&mut self, hash: u128) -> bool {
+        let is_new = self.index.find(hash as u64, |id| self.hashes[id as usize] == hash).is_none();
+        if is_new {
+            self.hashes.push(hash);
+            self.index.insert(self.hashes.len() as u32 - 1, |id| self.hashes[id as usize] as u64);
+        }
+        is_new
+    }
+}
+
 /// Interned vectors that count how often each class of optional operations has been used.
 #[derive(Debug, Default)]
 pub(super) struct Usages {

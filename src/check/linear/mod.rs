@@ -68,7 +68,7 @@ pub struct Violation {
 #[derive(Clone, Debug, PartialEq)]
 pub struct DisplayedOp {
     pub process: Rc<str>,
-    /// The action and its result: `check_read 3`, `cas 1 → 2`.
+    /// The action and its result: `read 3`, `cas 1 → 2`.
     pub what: String,
     /// The line of its call, from 1.
     pub called: u32,
@@ -82,8 +82,9 @@ const FIRST_PASS_STEPS: u64 = 1 << 20;
 impl History {
     /// Decides whether the history is linearizable from the state `initial`, which defaults to `null` or empty.
     ///
-    /// `should_continue` is called after every [`STEPS_PER_POLL`] steps with the number of steps so far. A step takes tens to hundreds of
-    /// nanoseconds. If `should_continue` depends only on its argument, the verdict is deterministic.
+    /// `should_continue` is called after every [`STEPS_PER_POLL`] steps with the number of steps so far. A step takes
+    /// tens to hundreds of nanoseconds. If `should_continue` depends only on its argument, the verdict is
+    /// deterministic.
     ///
     /// # Errors
     /// Returns a message if a call that never returned lacks its value, or if `initial` does not fit the model.
@@ -92,7 +93,7 @@ impl History {
         initial: Option<Value>,
         should_continue: &mut dyn FnMut(u64) -> bool,
     ) -> Result<Verdict, String> {
-        let partitions = self.into_partitions(initial)?;
+        let partitions = self.split_by_key(initial)?;
         let mut budget = Budget { steps: 0, should_continue, exhausted: false };
         // Try the direct algorithms, then a bounded search of each partition, then an unbounded one.
         let mut undecided = Vec::new();

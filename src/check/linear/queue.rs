@@ -1,24 +1,24 @@
 //! Searches for a linearization of a queue history that may contain duplicate values.
 //!
-//! Elements leave in the order in which they entered, so a linearization is a sequence of pairs of an
-//! enqueue and its dequeue. The enqueues and the dequeues must each respect real-time order, and no element is dequeued
-//! before all elements up to it could have been enqueued. At an empty dequeue, all earlier pairs must be complete and
-//! no later pair may have begun. The sequence is built from the front, with these reductions:
-//! - Among enqueues of the same value that could be next, the one that returns first is chosen: any other sequence can be
-//!   swapped into this form. The same holds for dequeues, unless an empty dequeue lies between the two.
+//! Elements leave in the order in which they entered, so a linearization is a sequence of pairs of an enqueue and its
+//! dequeue. The enqueues and the dequeues must each respect real-time order, and no element is dequeued before all
+//! elements up to it could have been enqueued. At an empty dequeue, all earlier pairs must be complete and no later
+//! pair may have begun. The sequence is built from the front, with these reductions:
+//! - Among enqueues of the same value that could be next, the one that returns first is chosen: any other sequence can
+//!   be swapped into this form. The same holds for dequeues, unless an empty dequeue lies between the two.
 //! - If a pair could be next and no operation on its value returns earlier, it is chosen without branching: in any
-//!   other sequence it can be moved to the front, unless an empty dequeue precedes it. With unique values this rule always
-//!   applies. It is then the third aspect of Henzinger, Sezgin and Vafeiadis (2013), and reduces the history as Emmi
-//!   and Enea (2018) do.
+//!   other sequence it can be moved to the front, unless an empty dequeue precedes it. With unique values this rule
+//!   always applies. It is then the third aspect of Henzinger, Sezgin and Vafeiadis (2013), and reduces the history as
+//!   Emmi and Enea (2018) do.
 //! - A dequeue with an unknown outcome (a *lost* dequeue) can take effect as late as possible: just before an enqueue
 //!   that was called after its element was enqueued, or before an empty dequeue. Lost dequeues therefore remove only
 //!   elements that block the sequence, and never the value that comes next.
 
-use super::history::Partition;
-use super::history::{NEVER, Operation};
+use super::history::{NEVER, Operation, Partition};
+use super::memo::VisitedSet;
 use super::model::{Action, StateStore};
 use super::search::{Budget, MAX_CONFIGURATIONS, relevant_operations};
-use super::value::{IdTable, Value, hash};
+use super::value::{Value, hash};
 
 const NONE: u32 = u32::MAX;
 
@@ -93,7 +93,7 @@ struct Side {
 
 impl Side {
     fn new(mut calls: Vec<Call>, values: usize, salt: u64) -> Side {
-        calls.sort_unstable_by_key(|op| (op.invoked, op.returned));
+        calls.sort_unstable_by_key(|call| (call.invoked, call.returned));
         let count = calls.len();
         let mut by_call = DancingLinks::new(count, 1);
         let mut order: Vec<u32> = (0..count as u32).collect();
@@ -284,10 +284,10 @@ impl QueueSearch {
 
     fn undo(&mut self, len: usize) {
         while self.sequence.len() > len {
-            let Some(Undo { pair: Pair { enqueue, dequeue, .. }, latest_call: latest }) = self.sequence.pop() else {
+            let Some(Undo { pair: Pair { enqueue, dequeue, .. }, latest_call }) = self.sequence.pop() else {
                 return;
             };
-            self.latest_call = latest;
+            self.latest_call = latest_call;
             if dequeue == NONE {
                 self.lost_used -= 1;
             } else {
@@ -304,7 +304,7 @@ impl QueueSearch {
         }
     }
 
-    /// Extends the sequence while there is no choice, then puts the candidates in `candidates`. Returns whether all dequeues fit.
+    /// Extends the sequence while there is no choice, then fills `candidates`. Returns whether all dequeues fit.
     fn extend_sequence(&mut self, candidates: &mut Vec<Pair>) -> bool {
         loop {
             let (enqueue_deadline, dequeue_deadline) =
@@ -379,7 +379,7 @@ impl QueueSearch {
         false
     }
 
-    /// Adds the candidate enqueues for dequeue `dequeue` to `candidates`. Returns the last one if it needs no lost dequeues.
+    /// Adds the candidate enqueues for `dequeue` to `candidates`. Returns the last one if it needs no lost dequeues.
     fn add_enqueues_for(
         &self,
         value: usize,
@@ -441,7 +441,7 @@ impl QueueSearch {
 
     fn search(&mut self, budget: &mut Budget, limit: u64) -> Option<bool> {
         let step_limit = budget.steps.saturating_add(limit);
-        let (mut visited, mut index) = (Vec::<u128>::new(), IdTable::default());
+        let mut visited = VisitedSet::default();
         let (mut choices, mut candidates, mut new_candidates) =
             (Vec::<ChoicePoint>::new(), Vec::<Pair>::new(), Vec::new());
         loop {
@@ -455,10 +455,7 @@ impl QueueSearch {
                 return None;
             }
             // The set of calls in the sequence determines how the sequence can continue.
-            let key = self.sequence_hash;
-            if !new_candidates.is_empty() && index.find(key as u64, |id| visited[id as usize] == key).is_none() {
-                visited.push(key);
-                index.insert(visited.len() as u32 - 1, |id| visited[id as usize] as u64);
+            if !new_candidates.is_empty() && visited.insert(self.sequence_hash) {
                 choices.push(ChoicePoint {
                     sequence_len: self.sequence.len(),
                     first: candidates.len(),

@@ -7,11 +7,9 @@
 //! - Optional operations (`info`) are counted per action, and used only if no equal mandatory operation is pending.
 //! - A write that was pending when another write was observed may have taken effect just before it. That decision is
 //!   deferred until the write returns.
-//! - If the depth-first search takes long, a breadth-first search advances all configurations
-//!   one return at a time and drops the dominated ones.
+//! - If the depth-first search takes long, a breadth-first search advances all configurations one return at a time and
+//!   drops the dominated ones.
 //! - A list or string that can only grow must remain a prefix of the next value that is read.
-
-mod strategies;
 
 use super::history::{NEVER, Operation, Partition};
 use super::memo::{Configuration, Memo, Usages};
@@ -365,7 +363,8 @@ impl<'a> Search<'a> {
         bits[slot / 64] >> (slot % 64) & 1 == 1
     }
 
-    fn mark_linearized(&self, index: u32, bits: &mut [u64]) {
+    /// Sets the bit of the pending operation `index`.
+    fn set_bit(&self, index: u32, bits: &mut [u64]) {
         let slot = self.slot[index as usize] as usize;
         bits[slot / 64] |= 1 << (slot % 64);
     }
@@ -383,7 +382,7 @@ impl<'a> Search<'a> {
                 && !self.is_linearized(index, bits)
                 && self.store.apply(state, action) == Some(state)
             {
-                self.mark_linearized(index, bits);
+                self.set_bit(index, bits);
             }
         }
         let target = self.returns[at];
@@ -404,9 +403,9 @@ impl<'a> Search<'a> {
         for index in self.pending_range(at).map(|index| self.pending[index]) {
             let action = self.operations[index as usize].action;
             if action.is_read_only() {
-                self.mark_linearized(index, &mut read_mask);
+                self.set_bit(index, &mut read_mask);
             } else if self.can_hide_writes && matches!(action, Action::Write(_)) {
-                self.mark_linearized(index, &mut write_mask);
+                self.set_bit(index, &mut write_mask);
             }
         }
         (self.read_mask, self.write_mask) = (read_mask, write_mask);
@@ -423,7 +422,7 @@ impl<'a> Search<'a> {
                     && matches!(op.action, Action::Write(_))
                     && !self.is_linearized(index, bits)
                 {
-                    self.mark_linearized(index, &mut due_writes);
+                    self.set_bit(index, &mut due_writes);
                 }
             }
         }
@@ -588,7 +587,7 @@ impl<'a> Search<'a> {
             || self.store.values.starts_with(Value(list), Value(state))
     }
 
-    /// Applies a candidate and returns the new point, or `None` if the state does not allow it.
+    /// Applies a candidate and returns the new search state, or `None` if the state does not allow it.
     fn apply_candidate(
         &mut self,
         at: usize,
@@ -608,11 +607,185 @@ impl<'a> Search<'a> {
             last_write = self.operations[self.returns[at] as usize].returned;
         }
         let Some(class) = (candidate as usize).checked_sub(self.operations.len()) else {
-            self.mark_linearized(candidate, bits);
+            self.set_bit(candidate, bits);
             return Some(SearchState { state: new, usage, last_write });
         };
         let mut counts = self.usages.get(usage).to_vec();
         counts[class] += 1;
         Some(SearchState { state: new, usage: self.usages.intern(&counts), last_write })
+    }
+}
+
+/// A configuration on the search stack, with its untried candidates. Its bits are on a separate stack.
+struct Frame {
+    at: u32,
+    current: SearchState,
+    /// The index of its first candidate. `next` is the one to try next.
+    first: usize,
+    next: usize,
+    /// Whether the last write is unobserved. Another write then need not be tried, since hiding covers that case.
+    write_unobserved: bool,
+}
+
+/// The candidate that treats the returning write as hidden.
+const HIDE_WRITE: u32 = u32::MAX;
+
+impl Search<'_> {
+    /// Searches depth-first, which is fast if a linearization exists.
+    fn depth_first(&mut self, initial: u32, budget: &mut Budget, limit: u64) -> SearchResult {
+        let step_limit = budget.steps.saturating_add(limit);
+        let mut frames: Vec<Frame> = Vec::new();
+        let mut bit_stack: Vec<u64> = Vec::new();
+        let mut candidates: Vec<u32> = Vec::new();
+        let (mut bits, mut bits_before) = (vec![0; self.width], vec![0; self.width]);
+        let (mut deepest, mut states) = (0, Vec::new());
+        let usage = self.usages.intern(&vec![0; self.optional.len()]);
+        let mut next_config = Some((0, SearchState { state: initial, usage, last_write: 0 }, false));
+        loop {
+            if let Some((from, current, after_write)) = next_config.take() {
+                let SearchState { state, usage, last_write } = current;
+                bits_before.copy_from_slice(&bits);
+                let at = self.advance(from, current, &mut bits);
+                if at == self.returns.len() {
+                    return SearchResult::Linearizable;
+                }
+                let out_of_steps = !budget.spend(1 + (at - from) as u64 / 4) || budget.steps > step_limit;
+                if out_of_steps || self.memo.len() > MAX_CONFIGURATIONS {
+                    return SearchResult::OutOfBudget;
+                }
+                if at > deepest {
+                    deepest = at;
+                    states.clear();
+                }
+                if at == deepest && states.len() < 16 && !states.contains(&state) {
+                    states.push(state);
+                }
+                let write_unobserved = after_write && at == from && self.can_hide_writes && bits == bits_before;
+                let key = 2 * at as u32 + u32::from(write_unobserved);
+                self.compute_masks(at);
+                if self.can_reach_next_read(at, state, &bits)
+                    && !self.is_starved(at, state, &bits)
+                    && self.is_new(None, at, key, current, &bits)
+                {
+                    let first = candidates.len();
+                    let hidden = self.is_hidden_write(at, last_write);
+                    let wanted = hidden && self.next_observed_value(at, &bits) == Some(Value(state));
+                    if wanted {
+                        candidates.push(HIDE_WRITE);
+                    }
+                    self.candidates(at, &bits, usage, &mut candidates);
+                    if hidden && !wanted {
+                        // Insert it after the first candidate, which is the write itself.
+                        candidates.insert(first + 1, HIDE_WRITE);
+                    }
+                    bit_stack.extend(&bits);
+                    frames.push(Frame { at: at as u32, current, first, next: first, write_unobserved });
+                }
+            }
+            let Some(frame) = frames.last_mut() else {
+                let target = self.returns.get(deepest).expect("the search stops at a return");
+                return SearchResult::NotLinearizable(*target as usize, states);
+            };
+            let Some(candidate) = candidates.get(frame.next).copied() else {
+                candidates.truncate(frame.first);
+                frames.pop();
+                bit_stack.truncate(frames.len() * self.width);
+                continue;
+            };
+            frame.next += 1;
+            let (at, current, write_unobserved) = (frame.at as usize, frame.current, frame.write_unobserved);
+            let is_write = candidate != HIDE_WRITE && matches!(self.action(candidate), Action::Write(_));
+            if write_unobserved && is_write {
+                continue;
+            }
+            bits.copy_from_slice(&bit_stack[(frames.len() - 1) * self.width..]);
+            next_config = match candidate {
+                HIDE_WRITE => Some((at + 1, current, false)),
+                _ => self.apply_candidate(at, current, candidate, &mut bits).map(|current| (at, current, is_write)),
+            };
+        }
+    }
+
+    /// Searches breadth-first, one return at a time. This is fast if no linearization exists, because dominated
+    /// configurations are dropped before they are expanded and earlier returns are forgotten.
+    fn breadth_first(&mut self, initial: u32, budget: &mut Budget, limit: u64) -> SearchResult {
+        let step_limit = budget.steps.saturating_add(limit);
+        let usage = self.usages.intern(&vec![0; self.optional.len()]);
+        let width = self.width;
+        let mut before = vec![(SearchState { state: initial, usage, last_write: 0 }, false)];
+        let mut before_bits = vec![0; width];
+        let mut candidates = Vec::new();
+        let (mut bits, mut start_bits) = (vec![0; width], vec![0; width]);
+        for at in 0..self.returns.len() {
+            self.compute_masks(at);
+            let (mut visited, mut survivors) = (Memo::new(width), Memo::new(width));
+            let (mut queue, mut queue_bits) = (before, before_bits);
+            let (mut after, mut after_bits) = (Vec::new(), Vec::<u64>::new());
+            let inherited = queue.len();
+            let mut next = 0;
+            // The states reached at this return, which are reported if no configuration gets past it.
+            let mut states = Vec::new();
+            while next < queue.len() {
+                let (current, after_write) = queue[next];
+                let SearchState { state, usage, last_write } = current;
+                start_bits.copy_from_slice(&queue_bits[next * width..][..width]);
+                bits.copy_from_slice(&start_bits);
+                if !budget.spend(1) || budget.steps > step_limit || visited.len() > MAX_CONFIGURATIONS {
+                    return SearchResult::OutOfBudget;
+                }
+                let done = self.linearize_reads(at, state, &mut bits);
+                // Only a configuration from the previous return may hide the write, not one that was derived here.
+                let is_hidden = !done && next < inherited && self.is_hidden_write(at, last_write);
+                next += 1;
+                if (done || is_hidden) && self.is_new(Some(&mut survivors), at, 0, current, &bits) {
+                    after.push((current, false));
+                    after_bits.extend(&bits);
+                }
+                if done || is_hidden && self.is_unobserved(at) {
+                    continue;
+                }
+                if states.len() < 16 && !states.contains(&state) {
+                    states.push(state);
+                }
+                // An unobserved write could equally be hidden by the next write.
+                let write_unobserved = after_write && self.can_hide_writes && bits == start_bits;
+                if !self.can_reach_next_read(at, state, &bits)
+                    || self.is_starved(at, state, &bits)
+                    || !self.is_new(Some(&mut visited), at, u32::from(write_unobserved), current, &bits)
+                {
+                    continue;
+                }
+                candidates.clear();
+                self.candidates(at, &bits, usage, &mut candidates);
+                start_bits.copy_from_slice(&bits);
+                for candidate in &candidates {
+                    let is_write = matches!(self.action(*candidate), Action::Write(_));
+                    if write_unobserved && is_write {
+                        continue;
+                    }
+                    bits.copy_from_slice(&start_bits);
+                    if let Some(current) = self.apply_candidate(at, current, *candidate, &mut bits) {
+                        queue.push((current, is_write));
+                        queue_bits.extend(&bits);
+                    }
+                }
+            }
+            if after.is_empty() {
+                return SearchResult::NotLinearizable(self.returns[at] as usize, states);
+            }
+            // Sort so that a configuration precedes those that it may dominate.
+            let mut order: Vec<(u32, u32, u32, usize)> = (0..after.len())
+                .map(|index| {
+                    let (SearchState { usage, last_write, .. }, _): (SearchState, bool) = after[index];
+                    let used = self.usages.get(usage).iter().map(|count| u32::from(*count)).sum();
+                    let bits: u32 = after_bits[index * width..][..width].iter().map(|word| word.count_ones()).sum();
+                    (used, NEVER - last_write, u32::MAX - bits, index)
+                })
+                .collect();
+            order.sort_unstable();
+            before = order.iter().map(|(.., index)| after[*index]).collect();
+            before_bits = order.iter().flat_map(|(.., index)| &after_bits[index * width..][..width]).copied().collect();
+        }
+        SearchResult::Linearizable
     }
 }

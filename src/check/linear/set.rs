@@ -11,6 +11,7 @@
 //! - Visited configurations are memoized by the linearized reads and the cases of every element.
 
 use super::history::{NEVER, Operation, Partition};
+use super::memo::VisitedSet;
 use super::model::{Action, StateStore};
 use super::search::{Budget, MAX_CONFIGURATIONS};
 use super::state::Sets;
@@ -190,7 +191,7 @@ enum SetEvent {
 /// An undo log entry.
 enum Undo {
     /// An event was applied.
-    SetEvent,
+    Event,
     /// A track previously had these cases.
     Cases(u32, u32),
     /// A read was linearized.
@@ -218,7 +219,6 @@ struct SetSearch<'a> {
     events: Vec<SetEvent>,
     /// The index of the next event.
     position: usize,
-    /// The pending reads.
     pending_reads: Vec<u32>,
     /// The set of elements that are present in the first case of their track.
     base: u32,
@@ -486,7 +486,7 @@ impl<'a> SetSearch<'a> {
             }
         };
         self.position += 1;
-        self.undo_log.push(Undo::SetEvent);
+        self.undo_log.push(Undo::Event);
         fits
     }
 
@@ -500,7 +500,7 @@ impl<'a> SetSearch<'a> {
                     self.linearized[read as usize] = false;
                     self.state_hash ^= zobrist_hash([u64::from(read), 0, 1]);
                 }
-                Some(Undo::SetEvent) => self.undo_event(),
+                Some(Undo::Event) => self.undo_event(),
                 None => {}
             }
         }
@@ -544,7 +544,7 @@ impl<'a> SetSearch<'a> {
         }
     }
 
-    /// Adds the candidates to `candidates`, most promising first.
+    /// Adds the possible next steps to `candidates`, most promising first.
     fn add_candidates(&mut self, candidates: &mut Vec<u32>) {
         let reads = &self.reads;
         let mut waiting: Vec<u32> =
@@ -569,7 +569,7 @@ impl<'a> SetSearch<'a> {
 
     fn search(&mut self, budget: &mut Budget, limit: u64) -> Option<bool> {
         let step_limit = budget.steps.saturating_add(limit);
-        let (mut visited, mut index) = (Vec::<u128>::new(), IdTable::default());
+        let mut visited = VisitedSet::default();
         let (mut choices, mut candidates) = (Vec::<ChoicePoint>::new(), Vec::<u32>::new());
         let mut fits = true;
         loop {
@@ -584,18 +584,13 @@ impl<'a> SetSearch<'a> {
                 }
                 fits = self.apply_event();
             }
-            if fits {
-                let key = self.state_hash ^ zobrist_hash([self.position as u64, 0, 2]);
-                if index.find(key as u64, |id| visited[id as usize] == key).is_none() {
-                    visited.push(key);
-                    index.insert(visited.len() as u32 - 1, |id| visited[id as usize] as u64);
-                    choices.push(ChoicePoint {
-                        undo_len: self.undo_log.len(),
-                        first: candidates.len(),
-                        next: candidates.len(),
-                    });
-                    self.add_candidates(&mut candidates);
-                }
+            if fits && visited.insert(self.state_hash ^ zobrist_hash([self.position as u64, 0, 2])) {
+                choices.push(ChoicePoint {
+                    undo_len: self.undo_log.len(),
+                    first: candidates.len(),
+                    next: candidates.len(),
+                });
+                self.add_candidates(&mut candidates);
             }
             // Backtrack to the last choice with an untried candidate.
             loop {

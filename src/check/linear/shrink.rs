@@ -148,7 +148,7 @@ impl Shrinker<'_, '_, '_> {
             return (shrunk.initial == before.initial && effects(shrunk) == effects(&before)).then_some(states);
         }
         let index = before.operations.iter().position(|op| op.invoked == stuck.invoked)?;
-        // A value is gone for good once a later write has completed before the operation began.
+        // A value is overwritten once a later write has completed before the operation began.
         let writes =
             || before.operations.iter().filter(|op| op.invoked != stuck.invoked && op.action.written_value().is_some());
         let overwritten = writes().filter(|op| op.returned < stuck.invoked).map(|op| op.invoked).max();
@@ -251,8 +251,8 @@ impl Shrinker<'_, '_, '_> {
         }
     }
 
-    /// Starts from the state seen by the last read that keeps the violation. If `keep_both_reads` is set, starts one read
-    /// earlier, so that the result includes both of the contradicting reads.
+    /// Starts from the state seen by the last read that keeps the violation. If `keep_both_reads` is set, starts one
+    /// read earlier, so that the result includes both of the contradicting reads.
     fn trim_start_at_read(&mut self, keep_both_reads: bool) {
         let original = self.partition.clone();
         let mut reads: Vec<&Operation> = original.operations.iter().filter(|op| op.action.is_read_only()).collect();
@@ -348,9 +348,9 @@ impl Shrinker<'_, '_, '_> {
         };
         let call = |index: usize| self.partition.operations[index].invoked;
         let mut cluster_of: Vec<(u32, usize)> =
-            members.iter().map(|(cluster_of, _, index)| (call(*index), *cluster_of)).collect();
+            members.iter().map(|(cluster, _, index)| (call(*index), *cluster)).collect();
         cluster_of.sort_unstable();
-        let mut clusters: Vec<usize> = cluster_of.iter().map(|(_, cluster_of)| *cluster_of).collect();
+        let mut clusters: Vec<usize> = cluster_of.iter().map(|(_, cluster)| *cluster).collect();
         clusters.sort_unstable();
         clusters.dedup();
         self.drop_units(clusters, |this, dropped| {

@@ -193,7 +193,7 @@ impl Values {
         self.nodes[value.0 as usize].root == Value::AMBIGUOUS.0
     }
 
-    /// Returns the string and the list that an open value may be.
+    /// Returns the string and the list that an ambiguous value may be.
     pub(super) fn interpretations(&mut self, value: Value) -> Option<[Value; 2]> {
         if !self.is_ambiguous(value) || value == Value::AMBIGUOUS {
             return None;
@@ -287,11 +287,11 @@ impl Values {
     }
 
     /// Converts a string to a list of bytes, also inside lists. Other values are unchanged.
-    pub(super) fn to_bytes(&mut self, value: Value) -> Value {
+    pub(super) fn intern_bytes(&mut self, value: Value) -> Value {
         if self.is_list(value) {
             let items = self.items(value);
             return items.into_iter().fold(Value::EMPTY_LIST, |list, item| {
-                let item = self.to_bytes(item);
+                let item = self.intern_bytes(item);
                 self.push(list, item)
             });
         }

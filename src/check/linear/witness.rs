@@ -43,7 +43,7 @@ pub(super) fn failed_cas_fits(initial: Value, clusters: &[Cluster], failed_cas: 
         let enclosing = forward_zones
             .partition_point(|(from, _)| *from < cluster.returned)
             .checked_sub(1)
-            .map(|position| forward_zones[position]);
+            .map(|index| forward_zones[index]);
         for (value, latest) in &cluster.values {
             let position = match enclosing {
                 // The cluster ends right after its last call, so the next one can start immediately.
@@ -58,11 +58,11 @@ pub(super) fn failed_cas_fits(initial: Value, clusters: &[Cluster], failed_cas: 
     }
     // Ties keep their order, which is that of the steps in a cluster.
     let mut order: Vec<usize> = (0..writes.len()).collect();
-    order.sort_unstable_by_key(|position| (writes[*position].0, writes[*position].1, *position));
+    order.sort_unstable_by_key(|index| (writes[*index].0, writes[*index].1, *index));
     failed_cas.iter().all(|op| {
         let Action::CasFailed(value) = op.action else { return true };
-        let before = order.partition_point(|position| writes[*position].0.0 <= op.invoked);
-        let end = order.partition_point(|position| writes[*position].0.0 <= op.returned);
-        order[before.saturating_sub(1)..end].iter().any(|position| writes[*position].2 != value)
+        let before = order.partition_point(|index| writes[*index].0.0 <= op.invoked);
+        let end = order.partition_point(|index| writes[*index].0.0 <= op.returned);
+        order[before.saturating_sub(1)..end].iter().any(|index| writes[*index].2 != value)
     })
 }

@@ -59,7 +59,8 @@ impl Partition {
     }
 }
 
-/// Assigns sides by a flood fill. `seed` gives the side at which the nth fill starts, and `next` the side across a link.
+/// Assigns sides by a flood fill. `seed` gives the side at which the nth fill starts, and `next` the side across a
+/// link.
 fn flood_fill(
     nodes: &SortedMap<NodeId, ()>,
     links: &[(NodeId, NodeId, bool)],

@@ -31,13 +31,8 @@ impl Panel {
                 .collect(),
             Widget::Lanes(lanes) => (lanes.lanes.iter())
                 .map(|lane| {
-                    let spans = lane
-                        .spans
-                        .iter()
-                        .filter(|duration| duration.to >= lanes.from && !duration.chip.text.is_empty());
-                    heading(&lane.label)
-                        .chain(last_items(spans.collect()).map(|duration| duration.chip.text.clone()))
-                        .collect()
+                    let spans = lane.spans.iter().filter(|span| span.to >= lanes.from && !span.chip.text.is_empty());
+                    heading(&lane.label).chain(last_items(spans.collect()).map(|span| span.chip.text.clone())).collect()
                 })
                 .collect(),
             Widget::Plot(plot) => (plot.series.iter())

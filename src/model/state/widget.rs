@@ -46,7 +46,7 @@ pub enum Hue {
     Good,
     Caution,
     Bad,
-    /// Tells apart terms, views, owners and the like. The palette repeats.
+    /// Distinguishes terms, views, owners and the like. The palette repeats.
     Series(u8),
 }
 

@@ -2,11 +2,12 @@
 
 use std::rc::Rc;
 
-use super::super::actor::Actor;
-use super::super::node::OverdueEvent;
-use super::super::{
-    Command, CommandError, Digest, DropReason, Link, Node, NodeId, Payload, RecordId, RecordKind, Recorder, Status,
+use crate::sim::actor::Actor;
+use crate::sim::node::OverdueEvent;
+use crate::sim::{
+    Command, CommandError, Digest, Link, Node, NodeId, Payload, RecordId, RecordKind, Recorder, Status, Value,
 };
+
 use super::{MAX_LINKS_PER_NODE, World};
 
 impl<P: Payload> World<P> {
@@ -82,25 +83,13 @@ impl<P: Payload> World<P> {
                 self.check_message_command(command)
             }
             Command::Dial { node, field, value } => {
-                let mut copy = self.require_node(*node)?.actor.clone_box();
-                let before = copy.get_setting(field);
-                copy.set_setting(field, value).map_err(CommandError::Impossible)?;
-                if copy.get_setting(field) == before {
-                    return no_effect("the setting already has this value".to_owned());
-                }
-                Ok(())
+                check_setting(self.require_node(*node)?.actor.clone_box(), field, value)
             }
             Command::Preset { template, field, value } => {
                 if self.templates.get(*template as usize).is_none() {
                     return Err(CommandError::Impossible("there is no such group".to_owned()));
                 }
-                let mut actor = self.new_actor(*template);
-                let before = actor.get_setting(field);
-                actor.set_setting(field, value).map_err(CommandError::Impossible)?;
-                if actor.get_setting(field) == before {
-                    return no_effect("the setting already has this value".to_owned());
-                }
-                Ok(())
+                check_setting(self.new_actor(*template), field, value)
             }
         }
     }
@@ -220,7 +209,7 @@ impl<P: Payload> World<P> {
     }
 
     /// Returns the value of a configuration field for a template's future nodes.
-    pub fn preset(&self, template: u32, field: &str) -> Option<super::super::Value> {
+    pub fn preset(&self, template: u32, field: &str) -> Option<Value> {
         self.templates.get(template as usize).and_then(|_| self.new_actor(template).get_setting(field))
     }
 
@@ -284,63 +273,20 @@ impl<P: Payload> World<P> {
     pub(super) fn release_held(&mut self, from: NodeId, to: NodeId) {
         let held_slots =
             self.node_mut(from).and_then(|node| node.link_mut(to)).map(|link| std::mem::take(link.held_slots_mut()));
-        for flight in held_slots.unwrap_or_default() {
-            self.schedule_arrival_now(flight);
+        for slot in held_slots.unwrap_or_default() {
+            self.schedule_arrival_now(slot);
         }
     }
+}
 
-    pub(super) fn set_status<R: Recorder<P>>(
-        &mut self,
-        id: NodeId,
-        status: Status,
-        kind: RecordKind<P>,
-        recorder: &mut R,
-    ) -> RecordId {
-        let now = self.now();
-        self.save_occupancy::<R>(id);
-        let record = self.emit(recorder, RecordId(0), id, status as u64, || kind);
-        if let Some(node) = self.node_mut(id) {
-            (node.status, node.since, node.since_record) = (status, now, record);
-        }
-        record
+/// Checks that a setting is valid and differs from the current one, by applying it to a throwaway actor.
+fn check_setting<P: Payload>(mut actor: Box<dyn Actor<P>>, field: &str, value: &Value) -> Result<(), CommandError> {
+    let before = actor.get_setting(field);
+    actor.set_setting(field, value).map_err(CommandError::Impossible)?;
+    if actor.get_setting(field) == before {
+        return Err(CommandError::Nothing("the setting already has this value".to_owned()));
     }
-
-    fn kill<R: Recorder<P>>(&mut self, id: NodeId, lose_disk: bool, recorder: &mut R) {
-        let crashed = self.set_status(id, Status::Crashed, RecordKind::Crashed { disk_lost: lose_disk }, recorder);
-        let now = self.now();
-        let Some(node) = self.node_mut(id) else { return };
-        let writes = node.actor.crash(lose_disk);
-        node.disk.stuck = false;
-        node.overdue.clear();
-        node.writes.clear();
-        node.disk_free_at = now;
-        if writes > 0 {
-            self.emit(recorder, crashed, id, writes, || RecordKind::Unsynced { writes });
-        }
-        self.drop_work(id, crashed, recorder);
-    }
-
-    /// Drops a node's queued and in-service messages.
-    pub(super) fn drop_work<R: Recorder<P>>(&mut self, id: NodeId, cause: RecordId, recorder: &mut R) {
-        let Some(node) = self.node_mut(id) else { return };
-        let mut lost = Vec::from(std::mem::take(&mut node.inbox));
-        lost.extend(node.cores.iter_mut().filter_map(Option::take).map(|job| job.envelope));
-        node.blocked = 0;
-        node.remaining_work.clear();
-        node.service_times.clear();
-        for envelope in lost {
-            self.record_loss(cause, envelope.from, id, envelope.message, DropReason::Died, recorder);
-        }
-    }
-
-    fn restart<R: Recorder<P>>(&mut self, id: NodeId, recorder: &mut R) {
-        self.set_status(id, Status::Starting, RecordKind::Restarted, recorder);
-        let now = self.now();
-        let Some(node) = self.node_mut(id) else { return };
-        node.generation += 1;
-        let (generation, startup) = (node.generation, node.machine.startup);
-        self.schedule_boot(id, now + startup, generation);
-    }
+    Ok(())
 }
 
 /// Returns whether wiping a crashed node's disk would change its state.

@@ -1,7 +1,7 @@
 //! The entries of the event queue.
 
-use super::super::NodeId;
-use super::super::queue::PackedEvent;
+use crate::sim::NodeId;
+use crate::sim::queue::PackedEvent;
 
 /// A pending engine event.
 #[derive(Clone, Copy, Debug, Hash)]

@@ -1,6 +1,7 @@
 //! Commands on one in-flight message: drop, deliver now, delay and duplicate.
 
-use super::super::{Command, CommandError, DropReason, Micros, NodeId, Payload, RecordId, RecordKind, Recorder};
+use crate::sim::{Command, CommandError, DropReason, Micros, NodeId, Payload, RecordId, RecordKind, Recorder};
+
 use super::{InFlightMessage, MAX_IN_FLIGHT, ScheduledEvent, World};
 
 impl<P: Payload> World<P> {
@@ -107,12 +108,12 @@ impl<P: Payload> World<P> {
         if held {
             self.update_held_slots(from, to, |held_slots| held_slots.retain(|other| *other != slot));
         } else {
-            self.queue.remove(|event| matches!(event, ScheduledEvent::Arrive { slot: flight } if *flight == slot));
+            self.queue.remove(|event| matches!(event, ScheduledEvent::Arrive { slot: other } if *other == slot));
         }
         Some(slot)
     }
 
-    /// Ensures that later messages on a FIFO link do not wait for the message that has `removed` it.
+    /// Ensures that later messages on a FIFO link do not wait for the `removed` message.
     fn release_fifo_order(&mut self, from: NodeId, to: NodeId, removed: RecordId) {
         let others = self.flights().filter(|flight| (flight.from, flight.to) == (from, to) && flight.record != removed);
         let last = others.fold(self.now, |last, flight| last.max(flight.due));

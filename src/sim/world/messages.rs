@@ -1,11 +1,12 @@
 //! The life cycle of a message: send, arrival, queueing, service, and delivery or loss.
 
-use super::super::link::Transmission;
-use super::super::node::{Envelope, Job};
-use super::super::{
+use crate::sim::link::Transmission;
+use crate::sim::node::{Envelope, Job};
+use crate::sim::{
     Discipline, Dist, DropReason, Micros, NodeId, Payload, QueueState, RecordId, RecordKind, Recorder, Status, Time,
     Work,
 };
+
 use super::{HaltReason, InFlightMessage, MAX_IN_FLIGHT, ScheduledEvent, World};
 
 impl<P: Payload> World<P> {
@@ -353,7 +354,7 @@ impl<P: Payload> World<P> {
         }
     }
 
-    /// Delivers a message to the component. `needs_service` is true if it needed service.
+    /// Delivers a message to the component. A faulty node may drop or corrupt it first.
     pub(super) fn deliver<R: Recorder<P>>(
         &mut self,
         id: NodeId,
@@ -371,10 +372,10 @@ impl<P: Payload> World<P> {
         self.handle(id, envelope.cause, recorder, |actor, env| actor.on_message(env, envelope.from, envelope.message));
     }
 
-    pub(super) fn schedule_arrival_now(&mut self, flight: u32) {
-        if let Some(flight) = self.flights[flight as usize].as_mut() {
+    pub(super) fn schedule_arrival_now(&mut self, slot: u32) {
+        if let Some(flight) = self.flights[slot as usize].as_mut() {
             flight.held = false;
         }
-        self.queue.push(self.now, ScheduledEvent::Arrive { slot: flight });
+        self.queue.push(self.now, ScheduledEvent::Arrive { slot });
     }
 }

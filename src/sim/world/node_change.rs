@@ -2,11 +2,12 @@
 
 use std::rc::Rc;
 
-use super::super::node::Envelope;
-use super::super::{
+use crate::sim::node::Envelope;
+use crate::sim::{
     CommandError, Discipline, DropReason, GrayFailure, Node, NodeChange, NodeId, Payload, RecordId, RecordKind,
     Recorder, Status,
 };
+
 use super::World;
 
 impl<P: Payload> World<P> {

@@ -3,7 +3,8 @@
 
 use std::rc::Rc;
 
-use super::super::{Command, NodeId, PartitionSides, Payload, Recorder};
+use crate::sim::{Command, NodeId, PartitionSides, Payload, Recorder};
+
 use super::World;
 
 impl<P: Payload> World<P> {

@@ -4,8 +4,9 @@
 //! the newest, the one of the lowest class, or the one with the shortest remaining time (Kleinrock, *Queueing Systems
 //! II*, 1976; for the last, Schrage 1968).
 
-use super::super::node::{Envelope, ServiceTime};
-use super::super::{Discipline, DropReason, Micros, Node, NodeId, Payload, QueueState, RecordId, Recorder, Time, Work};
+use crate::sim::node::{Envelope, ServiceTime};
+use crate::sim::{Discipline, DropReason, Micros, Node, NodeId, Payload, QueueState, RecordId, Recorder, Time, Work};
+
 use super::World;
 
 impl Discipline {
@@ -40,7 +41,7 @@ impl<P: Payload> Node<P> {
 
     /// Returns the tracked service time for an arrival record.
     #[inline]
-    pub(in super::super) fn service_time(&self, arrival: RecordId) -> Option<&ServiceTime> {
+    pub(in crate::sim) fn service_time(&self, arrival: RecordId) -> Option<&ServiceTime> {
         self.service_time_index(arrival).ok().map(|index| &self.service_times[index])
     }
 
@@ -128,7 +129,7 @@ impl<P: Payload> Node<P> {
 }
 
 impl<P: Payload> World<P> {
-    /// Returns the core for a new arrival: the `free_slots` one, or one whose job it preempts. `None` means that it queues.
+    /// Returns the core for a new arrival: the `free` one, or one whose job it preempts. `None` means that it queues.
     #[cold]
     #[inline(never)]
     pub(super) fn core_for_arrival(
@@ -175,7 +176,7 @@ impl<P: Payload> World<P> {
         self.start_queued_jobs(id, recorder);
     }
 
-    /// Cancels the message from `from` with this number. Returns whether that freed a core.
+    /// Cancels the message from `from` with this request ID. Returns whether that freed a core.
     #[inline(never)]
     pub(super) fn cancel_request<R: Recorder<P>>(
         &mut self,

@@ -6,7 +6,8 @@
 
 use std::hint::black_box;
 
-use super::super::{NodeId, Payload};
+use crate::sim::{NodeId, Payload};
+
 use super::{ScheduledEvent, World};
 
 /// The node count at which prefetching pays off.
@@ -30,8 +31,8 @@ impl<P: Payload> World<P> {
         let mut ids = [NodeId(0); PREFETCH_BATCH];
         let count = self.queue.visit_upcoming(PREFETCH_BATCH, |index, event| {
             ids[index] = match *event {
-                ScheduledEvent::Arrive { slot: flight } => {
-                    self.flights[flight as usize].as_ref().map_or(NodeId(0), |flight| flight.to)
+                ScheduledEvent::Arrive { slot } => {
+                    self.flights[slot as usize].as_ref().map_or(NodeId(0), |flight| flight.to)
                 }
                 ScheduledEvent::ServiceDone { node, .. }
                 | ScheduledEvent::Timer { node, .. }

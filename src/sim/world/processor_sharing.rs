@@ -5,8 +5,9 @@
 //! the elapsed time, rounded down. So a job ends late by less than one unit per arrival or departure, rounded up to a
 //! whole microsecond. The integer arithmetic gives the same result on every platform.
 
-use super::super::node::{Envelope, Job};
-use super::super::{Discipline, Micros, Node, NodeId, Payload, Status, Time};
+use crate::sim::node::{Envelope, Job};
+use crate::sim::{Discipline, Micros, Node, NodeId, Payload, Status, Time};
+
 use super::{ScheduledEvent, World};
 
 /// The fixed-point scale of remaining work.

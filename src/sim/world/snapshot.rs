@@ -2,9 +2,10 @@
 
 use std::rc::Rc;
 
-use super::super::delta::NodeDelta;
-use super::super::memory::{BYTES_PER_WORD, RC_HEADER_BYTES};
-use super::super::{Digest, DropReason, MemoryUsage, Micros, NodeId, Payload, RecordId, Time, varint};
+use crate::sim::delta::NodeDelta;
+use crate::sim::memory::{BYTES_PER_WORD, RC_HEADER_BYTES};
+use crate::sim::{Digest, DropReason, MemoryUsage, Micros, NodeId, Payload, RecordId, Time, varint};
+
 use super::{InFlightMessage, World, make_mut};
 
 /// The hashed words of a message with no heap data. Any further words are assumed to be on the heap.
@@ -125,7 +126,7 @@ impl<P: Payload> World<P> {
             }
         }
         let Some(CompressedState { varints, messages, deltas }) = self.compressed.as_deref() else { return };
-        let delta: usize = deltas.iter().map(|(_, delta)| delta.size_bytes(usage)).sum();
+        let delta_bytes: usize = deltas.iter().map(|(_, delta)| delta.size_bytes(usage)).sum();
         let message_bytes = size_of_val(&**messages) + messages.iter().map(heap_bytes).sum::<usize>();
         usage.add_exclusive(
             RC_HEADER_BYTES
@@ -133,7 +134,7 @@ impl<P: Payload> World<P> {
                 + varints.len()
                 + message_bytes
                 + size_of_val(&**deltas)
-                + delta,
+                + delta_bytes,
         );
     }
 }

@@ -2,10 +2,11 @@
 
 use std::rc::Rc;
 
-use super::super::{
+use crate::sim::{
     Clock, DiskState, DropReason, Link, LinkProfile, Micros, Node, NodeId, Payload, Peer, RecordId, RecordKind,
     Recorder, RngPurpose, RngStream, Status, Time,
 };
+
 use super::{HaltReason, MAX_LINKS, MAX_LINKS_PER_NODE, MAX_NODES, ScheduledEvent, World};
 
 /// A node's name, group and zone. They outlive the node, because records still refer to it.
@@ -180,8 +181,8 @@ impl<P: Payload> World<P> {
         }
         let mut taken = vec![false; members.len() + 1];
         for node in members.iter().filter_map(|id| self.node(*id)) {
-            if let Some(position) = taken.get_mut(node.seat as usize) {
-                *position = true;
+            if let Some(is_taken) = taken.get_mut(node.seat as usize) {
+                *is_taken = true;
             }
         }
         taken.iter().position(|taken| !taken).unwrap_or_default() as u32

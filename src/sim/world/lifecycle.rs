@@ -1,10 +1,64 @@
-//! Pausing a node, and catching up when it resumes.
+//! A node's status changes: crash, restart, pause and resume.
 
-use super::super::node::OverdueEvent;
-use super::super::{Discipline, Micros, NodeId, Payload, RecordKind, Recorder, Status, Work};
+use crate::sim::node::OverdueEvent;
+use crate::sim::{Discipline, DropReason, Micros, NodeId, Payload, RecordId, RecordKind, Recorder, Status, Work};
+
 use super::{ScheduledEvent, World};
 
 impl<P: Payload> World<P> {
+    fn set_status<R: Recorder<P>>(
+        &mut self,
+        id: NodeId,
+        status: Status,
+        kind: RecordKind<P>,
+        recorder: &mut R,
+    ) -> RecordId {
+        let now = self.now();
+        self.save_occupancy::<R>(id);
+        let record = self.emit(recorder, RecordId(0), id, status as u64, || kind);
+        if let Some(node) = self.node_mut(id) {
+            (node.status, node.since, node.since_record) = (status, now, record);
+        }
+        record
+    }
+
+    pub(super) fn kill<R: Recorder<P>>(&mut self, id: NodeId, lose_disk: bool, recorder: &mut R) {
+        let crashed = self.set_status(id, Status::Crashed, RecordKind::Crashed { disk_lost: lose_disk }, recorder);
+        let now = self.now();
+        let Some(node) = self.node_mut(id) else { return };
+        let writes = node.actor.crash(lose_disk);
+        node.disk.stuck = false;
+        node.overdue.clear();
+        node.writes.clear();
+        node.disk_free_at = now;
+        if writes > 0 {
+            self.emit(recorder, crashed, id, writes, || RecordKind::Unsynced { writes });
+        }
+        self.drop_work(id, crashed, recorder);
+    }
+
+    /// Drops a node's queued and in-service messages.
+    pub(super) fn drop_work<R: Recorder<P>>(&mut self, id: NodeId, cause: RecordId, recorder: &mut R) {
+        let Some(node) = self.node_mut(id) else { return };
+        let mut lost = Vec::from(std::mem::take(&mut node.inbox));
+        lost.extend(node.cores.iter_mut().filter_map(Option::take).map(|job| job.envelope));
+        node.blocked = 0;
+        node.remaining_work.clear();
+        node.service_times.clear();
+        for envelope in lost {
+            self.record_loss(cause, envelope.from, id, envelope.message, DropReason::Died, recorder);
+        }
+    }
+
+    pub(super) fn restart<R: Recorder<P>>(&mut self, id: NodeId, recorder: &mut R) {
+        self.set_status(id, Status::Starting, RecordKind::Restarted, recorder);
+        let now = self.now();
+        let Some(node) = self.node_mut(id) else { return };
+        node.generation += 1;
+        let (generation, startup) = (node.generation, node.machine.startup);
+        self.schedule_boot(id, now + startup, generation);
+    }
+
     pub(super) fn pause<R: Recorder<P>>(&mut self, id: NodeId, recorder: &mut R) {
         self.set_status(id, Status::Paused, RecordKind::Paused, recorder);
         let now = self.now;
