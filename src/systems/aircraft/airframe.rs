@@ -45,9 +45,8 @@ impl Airframe {
         let samples = self.rounds.close(round);
         let positions: Vec<i64> = samples.iter().map(|(_, position)| *position).collect();
         let surface = median(&positions).filter(|_| 2 * samples.len() > expected);
-        let outvoted = positions
-            .iter()
-            .filter(|position| surface.is_some_and(|surface_position| position.abs_diff(surface_position) > 2_000));
+        let outvoted =
+            positions.iter().filter(|position| surface.is_some_and(|surface| position.abs_diff(surface) > 2_000));
         let outvoted = outvoted.count() as u64;
         if outvoted > 0 {
             cx.measure("outvoted", outvoted);

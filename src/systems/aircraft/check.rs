@@ -11,7 +11,7 @@ use std::rc::Rc;
 use crate::model::{Check, CheckKind, Event, Record, RecordKind, Violation, World};
 use crate::sim::{MemoryUsage, RecordId, SortedMap};
 use crate::systems::voting::check_state::{self, ByzantineNodes};
-use crate::systems::voting::{self};
+use crate::systems::voting::protocol::VoteEvent;
 
 use super::protocol::{FlightEvent, degrees, law};
 
@@ -87,8 +87,8 @@ impl ElevatorCheck {
         );
         let mut evidence: Vec<RecordId> = round.correct_readings.iter().map(|(_, record)| *record).collect();
         evidence.push(record.id);
-        let (surface, record, node) = (record.at, record.id, record.node);
-        Some(Violation { check: Rc::from(NAME), at: surface, record, node, told: Rc::from(description), evidence })
+        let (at, record, node) = (record.at, record.id, record.node);
+        Some(Violation { check: Rc::from(NAME), at, record, node, told: Rc::from(description), evidence })
     }
 }
 
@@ -105,7 +105,7 @@ impl Check for ElevatorCheck {
     fn observe(&mut self, record: &Record, world: &World, violations: &mut Vec<Violation>) {
         match &record.what {
             RecordKind::Spoilt { .. } => self.byzantine.record_corruption(record),
-            RecordKind::Fact(Event::Vote(voting::protocol::VoteEvent::Sensed { round, reading, said: reported })) => {
+            RecordKind::Fact(Event::Vote(VoteEvent::Sensed { round, reading, said: reported })) => {
                 let Some(round) = self.round_mut(*round) else { return };
                 if reading == reported {
                     round.correct_readings.push((*reading, record.id));

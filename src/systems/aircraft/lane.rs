@@ -78,8 +78,8 @@ pub fn close_round<C: Component<Timer = Timer>>(
     (2 * samples.len() > expected).then_some((samples, expected))
 }
 
-/// Schedules wear-out after an exponential lifetime, unless `mean_lifetime` is zero or the component has already failed. The
-/// distribution is memoryless, so calling this again can safely resample it.
+/// Schedules wear-out after an exponential lifetime, unless `mean_lifetime` is zero or the component has already
+/// failed. The distribution is memoryless, so calling this again can safely resample it.
 pub fn schedule_wear_out<C: Component<Timer = Timer>>(cx: &mut Context<C>, mean_lifetime: Micros, failed: bool) {
     let uniform = cx.rng().unit();
     if mean_lifetime.0 > 0 && !failed {

@@ -13,7 +13,6 @@ use super::lungs::Lungs;
 use super::metabolism::{self, LedgerRecorder, Vessels};
 use super::protocol::{Content, Message as Body, PCO2_SET_POINT, Substance, Tissue, carbon_pressure};
 
-/// The interval between metabolism steps.
 const STEP_INTERVAL: Micros = Micros::secs(1);
 /// The alveolar ventilation at rest and its maximum, in ml/min.
 const REST_VENTILATION: f64 = 4_200.0;
@@ -129,23 +128,22 @@ impl Brain {
     }
 
     fn report(&mut self, cx: &mut Context<Self>) {
-        let level = self.tissue.concentration(Substance::Oxygen);
+        let venous_oxygen = self.tissue.concentration(Substance::Oxygen);
         let flow = cx.config().flow;
-        self.vessels.adjust(level, 120.0, flow, 2 * flow);
+        self.vessels.adjust(venous_oxygen, 120.0, flow, 2 * flow);
         if let Some(heart) = metabolism::linked_heart(cx) {
             cx.send(heart, Body::Need { flow: self.vessels.flow }.into());
         }
         // There is nothing to report until the first blood arrives.
         if self.arterial_levels[2] > 0 {
-            cx.measure("oxygen that leaves the brain", level as u64);
+            cx.measure("oxygen that leaves the brain", venous_oxygen as u64);
             let [oxygen, carbon, sugar, urea] = self.arterial_levels.map(|value| value.max(0) as u64);
             cx.measure("oxygen in blood", oxygen);
             cx.measure("carbon dioxide pressure", (carbon + 500) / 1_000);
             cx.measure("sugar in blood", sugar);
             cx.measure("urea in blood", urea);
         }
-        let level = self.tissue.content;
-        self.ledger.emit(cx, level);
+        self.ledger.emit(cx, self.tissue.content);
         cx.set(Timer::Report, metabolism::REPORT_INTERVAL);
     }
 

@@ -82,8 +82,7 @@ impl Lungs {
             self.history.pop_front();
         }
         self.history.push_back([0; 3]);
-        let gas_content = self.gas.content;
-        self.ledger.emit(cx, gas_content);
+        self.ledger.emit(cx, self.gas.content);
         cx.set(Timer::Report, metabolism::REPORT_INTERVAL);
     }
 
@@ -118,13 +117,9 @@ impl Component for Lungs {
 
     fn boot(cx: &mut Context<Self>, (): &()) -> Self {
         let gas = AlveolarGas::new(cx.config().volume);
-        let ventilation = Some(((REST_RESPIRATORY_RATE * REST_BREATH_VOLUME) as u32, cx.now()));
-        let mut lungs = Lungs {
-            gas,
-            ledger: LedgerRecorder::default(),
-            requested_ventilation: ventilation,
-            history: VecDeque::new(),
-        };
+        let requested_ventilation = Some(((REST_RESPIRATORY_RATE * REST_BREATH_VOLUME) as u32, cx.now()));
+        let mut lungs =
+            Lungs { gas, ledger: LedgerRecorder::default(), requested_ventilation, history: VecDeque::new() };
         lungs.ledger.record_initial(lungs.gas.content);
         lungs.report(cx);
         cx.set(Timer::Breath, Micros::ms(500));

@@ -10,7 +10,7 @@ use super::protocol::{Content, Ledger, Message as Body, Substance, Tissue};
 
 /// The interval at which an organ reports its ledger and requests blood flow.
 pub const REPORT_INTERVAL: Micros = Micros::secs(2);
-/// The respiratory quotient: carbon dioxide produced per unit of oxygen consumed.
+/// The carbon dioxide produced per unit of oxygen consumed.
 const RESPIRATORY_QUOTIENT: f64 = 0.8;
 
 /// Maintains an organ's [`Ledger`].

@@ -7,9 +7,7 @@ use super::brain::Brain;
 use super::metabolism::{self, LedgerRecorder, Vessels};
 use super::protocol::{Content, Message as Body, Substance, Tissue};
 
-/// The interval between metabolism steps.
 const STEP_INTERVAL: Micros = Micros::ms(250);
-/// The number of steps per minute.
 const STEPS_PER_MINUTE: f64 = 240.0;
 /// The blood sugar set point, in mg/l.
 pub const GLUCOSE_SET_POINT: f64 = 900.0;
@@ -180,8 +178,8 @@ impl Organ {
     fn report(&mut self, cx: &mut Context<Self>) {
         let config = cx.config();
         if config.opens == FlowControl::AsNeeded {
-            let level = self.tissue.concentration(Substance::Oxygen);
-            self.vessels.adjust(level, f64::from(config.aims), config.flow, config.most);
+            let venous_oxygen = self.tissue.concentration(Substance::Oxygen);
+            self.vessels.adjust(venous_oxygen, f64::from(config.aims), config.flow, config.most);
         } else {
             self.vessels.flow = config.flow;
         }
@@ -204,8 +202,7 @@ impl Organ {
                 cx.send(other, Body::Hormone { store }.into());
             }
         }
-        let level = self.tissue.content;
-        self.ledger.emit(cx, level);
+        self.ledger.emit(cx, self.tissue.content);
         cx.set(Timer::Report, metabolism::REPORT_INTERVAL);
     }
 

@@ -16,7 +16,6 @@ use crate::model::{Family, MessageRole, WireMessage};
 pub const OXYGEN_CAPACITY: f64 = 200.0;
 /// The pressure of inhaled air without its water vapor, in mmHg.
 pub const DRY_AIR_PRESSURE: f64 = 713.0;
-/// The share of oxygen in air.
 pub const AIR_OXYGEN_FRACTION: f64 = 0.2093;
 /// Converts a volume of warm, humid gas in the lungs (BTPS) to STPD.
 pub const BTPS_TO_STPD: f64 = 0.826;
@@ -82,15 +81,15 @@ impl Content {
             *amount += added;
         }
     }
-    /// Removes and returns the share of every substance that a part of the total volume contains.
+    /// Removes and returns the fraction `microliters / volume` of every substance.
     pub fn take_fraction(&mut self, microliters: u64, volume: u64) -> Content {
         self.take_fractions(microliters, [volume; 4])
     }
-    fn take_fractions(&mut self, microliters: u64, total: [u64; 4]) -> Content {
+    fn take_fractions(&mut self, microliters: u64, volumes: [u64; 4]) -> Content {
         let mut removed = Content::default();
-        for ((amount, taken), total) in self.0.iter_mut().zip(&mut removed.0).zip(total) {
+        for ((amount, taken), volume) in self.0.iter_mut().zip(&mut removed.0).zip(volumes) {
             // Round down. The remainder stays, so nothing is lost.
-            *taken = (u128::from(*amount) * u128::from(microliters.min(total)) / u128::from(total.max(1))) as u64;
+            *taken = (u128::from(*amount) * u128::from(microliters.min(volume)) / u128::from(volume.max(1))) as u64;
             *amount -= *taken;
         }
         removed

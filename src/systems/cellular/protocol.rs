@@ -206,7 +206,8 @@ pub fn strength(distance: i64) -> i64 {
     (-35_000.0 * libm::log10(kilometers)) as i64
 }
 
-/// Returns the shadow fading after moving `displacement` millimeters, in thousandths of a decibel. Consumes 4 random numbers.
+/// Returns the shadow fading after moving `displacement` millimeters, in thousandths of a decibel. Consumes 4 random
+/// numbers.
 pub fn shadow(previous: i64, displacement: i64, deviation: f64, rng: &mut RngStream) -> i64 {
     let correlation = libm::exp(-(displacement.unsigned_abs() as f64) / CORRELATION_DISTANCE);
     // The sum of 4 uniform samples is approximately normal, with variance 1/3.

@@ -59,7 +59,6 @@ enum ChannelState {
 pub(super) struct Channel {
     state: ChannelState,
     last_heard: Time,
-    /// When a handover was last requested.
     handover_requested_at: Option<Time>,
     /// The source tower of an incoming handover.
     source: Option<NodeId>,
@@ -84,9 +83,7 @@ impl Tower {
             cx.send(phone, Cellular::Beacon { area }.into());
         }
         if self.beacons_sent.is_multiple_of(BEACONS_PER_SETUP) {
-            for core in cx.peers_of(MobileCore::KIND) {
-                cx.send(core, Cellular::S1SetupRequest { area }.into());
-            }
+            Tower::send_to_core(cx, &Cellular::S1SetupRequest { area });
         }
         self.beacons_sent += 1;
         cx.set(Timer, cx.config().beacon);
@@ -122,9 +119,7 @@ impl Tower {
             cx.emit(Event::Cellular(CellularEvent::LetsGo { phone }));
         }
         if channel.state == ChannelState::Active {
-            for core in cx.peers_of(MobileCore::KIND) {
-                cx.send(core, Cellular::UeContextReleaseRequest { phone }.into());
-            }
+            Tower::send_to_core(cx, &Cellular::UeContextReleaseRequest { phone });
         }
     }
 

@@ -103,9 +103,13 @@ pub struct Router {
     route_changes: Vec<RouteChange>,
 }
 
+/// A [`Port`] with this protocol's types.
+pub trait RouterPort: Port<Message = Message, Timer = Timer> {}
+impl<P: Port<Message = Message, Timer = Timer>> RouterPort for P {}
+
 impl Router {
     /// Starts the update and expiry timers.
-    pub fn start<P: Port<Message = Message, Timer = Timer>>(&mut self, port: &mut P, config: &DistanceVectorConfig) {
+    pub fn start<P: RouterPort>(&mut self, port: &mut P, config: &DistanceVectorConfig) {
         // Jitter keeps the routers from sending at the same time.
         let jitter = port.rng().below(config.update.0.max(1));
         port.set(Timer::Update, Micros(jitter));
@@ -126,13 +130,7 @@ impl Router {
         std::mem::take(&mut self.route_changes)
     }
 
-    fn install_route<P: Port<Message = Message, Timer = Timer>>(
-        &mut self,
-        port: &mut P,
-        config: &DistanceVectorConfig,
-        to: NodeId,
-        route: Route,
-    ) {
+    fn install_route<P: RouterPort>(&mut self, port: &mut P, config: &DistanceVectorConfig, to: NodeId, route: Route) {
         if self.table.len() >= MAX_ROUTES && !self.table.contains_key(&to) {
             return;
         }
@@ -147,12 +145,7 @@ impl Router {
     }
 
     /// Sets the directly attached hosts that are up.
-    pub fn attached<P: Port<Message = Message, Timer = Timer>>(
-        &mut self,
-        port: &mut P,
-        config: &DistanceVectorConfig,
-        hosts: &[NodeId],
-    ) {
+    pub fn attached<P: RouterPort>(&mut self, port: &mut P, config: &DistanceVectorConfig, hosts: &[NodeId]) {
         let (now, expires_at) = (port.now(), Time(u64::MAX));
         let detached: Vec<NodeId> = self
             .table
@@ -177,10 +170,13 @@ impl Router {
     }
 
     /// Processes a neighbor's distance vector (RFC 2453, 3.9.2).
-    pub fn on_message<P>(&mut self, port: &mut P, config: &DistanceVectorConfig, from: NodeId, message: &Message)
-    where
-        P: Port<Message = Message, Timer = Timer>,
-    {
+    pub fn on_message<P: RouterPort>(
+        &mut self,
+        port: &mut P,
+        config: &DistanceVectorConfig,
+        from: NodeId,
+        message: &Message,
+    ) {
         let Message::Response(entries) = message;
         let expires_at = port.now() + Micros(6 * config.update.0);
         for (to, advertised) in entries.iter() {
@@ -206,10 +202,13 @@ impl Router {
         }
     }
 
-    pub fn on_timer<P>(&mut self, port: &mut P, config: &DistanceVectorConfig, timer: Timer, neighbors: &[NodeId])
-    where
-        P: Port<Message = Message, Timer = Timer>,
-    {
+    pub fn on_timer<P: RouterPort>(
+        &mut self,
+        port: &mut P,
+        config: &DistanceVectorConfig,
+        timer: Timer,
+        neighbors: &[NodeId],
+    ) {
         match timer {
             Timer::Update => {
                 self.advertise(port, config, neighbors, false);
@@ -226,10 +225,13 @@ impl Router {
         }
     }
 
-    fn advertise<P>(&mut self, port: &mut P, config: &DistanceVectorConfig, neighbors: &[NodeId], changes_only: bool)
-    where
-        P: Port<Message = Message, Timer = Timer>,
-    {
+    fn advertise<P: RouterPort>(
+        &mut self,
+        port: &mut P,
+        config: &DistanceVectorConfig,
+        neighbors: &[NodeId],
+        changes_only: bool,
+    ) {
         for neighbor in neighbors {
             let entries =
                 self.table.iter().filter(|(_, route)| route.changed || !changes_only).filter_map(|(to, route)| {
@@ -250,11 +252,7 @@ impl Router {
         }
     }
 
-    fn expire_routes<P: Port<Message = Message, Timer = Timer>>(
-        &mut self,
-        port: &mut P,
-        config: &DistanceVectorConfig,
-    ) {
+    fn expire_routes<P: RouterPort>(&mut self, port: &mut P, config: &DistanceVectorConfig) {
         let now = port.now();
         let expired: Vec<(NodeId, Route)> =
             self.table.iter().filter(|(_, route)| route.expires_at <= now).map(|(to, route)| (*to, *route)).collect();

@@ -146,15 +146,15 @@ fn tcp_config(config: &HostConfig) -> TcpConfig {
     TcpConfig { congestion: config.congestion, window: config.window, least: config.least }
 }
 
-fn record_metrics(cx: &mut Context<Host>, outcome: SendStats) {
-    for _ in 0..outcome.sent + outcome.again {
+fn record_metrics(cx: &mut Context<Host>, stats: SendStats) {
+    for _ in 0..stats.sent + stats.again {
         cx.measure("pieces sent", 1);
     }
-    for _ in 0..outcome.again {
+    for _ in 0..stats.again {
         cx.measure("sent again", 1);
     }
-    if outcome.timeouts > 0 {
-        cx.measure("time-outs", outcome.timeouts);
+    if stats.timeouts > 0 {
+        cx.measure("time-outs", stats.timeouts);
     }
 }
 
@@ -174,7 +174,7 @@ impl Host {
     fn start_download(&mut self, cx: &mut Context<Self>) {
         let name = cx.config().name;
         match self.dns_cache.get(&name).copied().filter(|(_, expires_at)| *expires_at > cx.now()) {
-            Some((from, _)) => self.request_download(cx, from),
+            Some((server, _)) => self.request_download(cx, server),
             None => {
                 let id = self.next_id(cx);
                 self.state = ClientState::Resolving { id };
@@ -269,8 +269,8 @@ impl Host {
             }
             PacketPayload::Segment(segment) if role == HostRole::Server => {
                 let config = tcp_config(cx.config());
-                let outcome = self.sender.on_segment(&mut TcpPort { cx }, &config, from, segment);
-                record_metrics(cx, outcome);
+                let stats = self.sender.on_segment(&mut TcpPort { cx }, &config, from, segment);
+                record_metrics(cx, stats);
                 let window = self.sender.flows().find(|((to, _), _)| *to == from).map(|(_, flow)| flow.window());
                 if let (Some(window), Segment::Ack { .. }) = (window, segment) {
                     cx.measure("window", window / 1_000);
@@ -364,8 +364,8 @@ impl Component for Host {
             }
             Timer::Tcp(timer) => {
                 let config = tcp_config(cx.config());
-                let outcome = self.sender.on_timer(&mut TcpPort { cx }, &config, timer);
-                record_metrics(cx, outcome);
+                let stats = self.sender.on_timer(&mut TcpPort { cx }, &config, timer);
+                record_metrics(cx, stats);
             }
         }
     }
@@ -408,8 +408,8 @@ impl Component for Host {
                 }
                 HostRole::Names => {
                     for (name, servers) in self.dns_records.iter().take(8) {
-                        let address: Vec<String> = servers.iter().map(|(server, _)| server.to_string()).collect();
-                        lines.push(("DNS record", tr!("{name}: {}", address.join(" "))));
+                        let addresses: Vec<String> = servers.iter().map(|(server, _)| server.to_string()).collect();
+                        lines.push(("DNS record", tr!("{name}: {}", addresses.join(" "))));
                     }
                     "DNS server".to_owned()
                 }

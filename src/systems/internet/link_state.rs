@@ -113,9 +113,13 @@ pub struct Router {
     route_changes: Vec<RouteChange>,
 }
 
+/// A [`Port`] with this protocol's types.
+pub trait RouterPort: Port<Message = Message, Timer = Timer> {}
+impl<P: Port<Message = Message, Timer = Timer>> RouterPort for P {}
+
 impl Router {
     /// Starts the timers and originates the first LSA.
-    pub fn start<P: Port<Message = Message, Timer = Timer>>(&mut self, port: &mut P, hello_interval: Micros) {
+    pub fn start<P: RouterPort>(&mut self, port: &mut P, hello_interval: Micros) {
         let jitter = port.rng().below(hello_interval.0.max(1));
         port.set(Timer::Hello, Micros(jitter));
         port.set(Timer::Retransmit, hello_interval);
@@ -142,7 +146,7 @@ impl Router {
     }
 
     /// Sets the directly attached hosts that are up.
-    pub fn attached<P: Port<Message = Message, Timer = Timer>>(&mut self, port: &mut P, hosts: &[NodeId]) {
+    pub fn attached<P: RouterPort>(&mut self, port: &mut P, hosts: &[NodeId]) {
         if self.hosts != hosts {
             self.hosts = hosts.to_vec();
             self.originate(port);
@@ -150,7 +154,7 @@ impl Router {
     }
 
     /// Originates a new LSA for this router.
-    fn originate<P: Port<Message = Message, Timer = Timer>>(&mut self, port: &mut P) {
+    fn originate<P: RouterPort>(&mut self, port: &mut P) {
         let me = port.id();
         let sequence = self.database.get(&me).map_or(0, |own| own.sequence) + 1;
         let routers = self.neighbors.iter().filter(|(_, neighbor)| neighbor.two_way).map(|(id, _)| *id).collect();
@@ -159,17 +163,15 @@ impl Router {
     }
 
     /// Stores a newer LSA and floods it to all neighbors except `from`.
-    fn install<P>(&mut self, port: &mut P, lsa: Advertisement, from: Option<NodeId>)
-    where
-        P: Port<Message = Message, Timer = Timer>,
-    {
+    fn install<P: RouterPort>(&mut self, port: &mut P, lsa: Advertisement, from: Option<NodeId>) {
         let origin = lsa.origin;
         if self.database.len() >= MAX_ADVERTISEMENTS && !self.database.contains_key(&origin) {
             return;
         }
         self.database.insert(origin, lsa.clone());
         let update: Rc<[Advertisement]> = [lsa].into();
-        for (id, neighbor) in self.neighbors.iter_mut().filter(|(id, peer)| peer.two_way && Some(**id) != from) {
+        for (id, neighbor) in self.neighbors.iter_mut().filter(|(id, neighbor)| neighbor.two_way && Some(**id) != from)
+        {
             if let Err(index) = neighbor.unacked.binary_search(&origin) {
                 neighbor.unacked.insert(index, origin);
             }
@@ -179,7 +181,7 @@ impl Router {
     }
 
     /// Sends the whole database to a new neighbor.
-    fn send_database<P: Port<Message = Message, Timer = Timer>>(&mut self, port: &mut P, to: NodeId) {
+    fn send_database<P: RouterPort>(&mut self, port: &mut P, to: NodeId) {
         let lsas: Rc<[Advertisement]> = self.database.values().cloned().collect();
         if let Some(neighbor) = self.neighbors.get_mut(&to) {
             neighbor.unacked = lsas.iter().map(|lsa| lsa.origin).collect();
@@ -187,14 +189,11 @@ impl Router {
         port.send(to, Message::Update(lsas));
     }
 
-    pub fn on_message<P>(&mut self, port: &mut P, from: NodeId, message: &Message)
-    where
-        P: Port<Message = Message, Timer = Timer>,
-    {
+    pub fn on_message<P: RouterPort>(&mut self, port: &mut P, from: NodeId, message: &Message) {
         match message {
             Message::Hello(neighbors) => {
                 let (now, two_way) = (port.now(), neighbors.contains(&port.id()));
-                let was_two_way = self.neighbors.get(&from).is_some_and(|entry| entry.two_way);
+                let was_two_way = self.neighbors.get(&from).is_some_and(|neighbor| neighbor.two_way);
                 match self.neighbors.get_mut(&from) {
                     Some(neighbor) => (neighbor.last_hello, neighbor.two_way) = (now, two_way),
                     None => {
@@ -211,10 +210,10 @@ impl Router {
                     self.send_database(port, from);
                 }
             }
-            Message::Update(entries) => self.on_update(port, from, entries),
-            Message::Acknowledge(entries) => {
-                for (origin, sequence) in entries.iter() {
-                    let is_current = self.database.get(origin).is_none_or(|entry| entry.sequence <= *sequence);
+            Message::Update(lsas) => self.on_update(port, from, lsas),
+            Message::Acknowledge(acks) => {
+                for (origin, sequence) in acks.iter() {
+                    let is_current = self.database.get(origin).is_none_or(|lsa| lsa.sequence <= *sequence);
                     if let Some(neighbor) = self.neighbors.get_mut(&from).filter(|_| is_current) {
                         neighbor.unacked.retain(|unacked| unacked != origin);
                     }
@@ -224,10 +223,7 @@ impl Router {
     }
 
     /// Flooding (RFC 2328, 13).
-    fn on_update<P>(&mut self, port: &mut P, from: NodeId, lsas: &[Advertisement])
-    where
-        P: Port<Message = Message, Timer = Timer>,
-    {
+    fn on_update<P: RouterPort>(&mut self, port: &mut P, from: NodeId, lsas: &[Advertisement]) {
         let (me, mut acks, mut newer) = (port.id(), Vec::new(), Vec::new());
         for lsa in lsas {
             match self.database.get(&lsa.origin) {
@@ -260,21 +256,24 @@ impl Router {
         }
     }
 
-    fn send_hello<P: Port<Message = Message, Timer = Timer>>(&self, port: &mut P, to: NodeId) {
+    fn send_hello<P: RouterPort>(&self, port: &mut P, to: NodeId) {
         port.send(to, Message::Hello(self.neighbors.keys().copied().collect()));
     }
 
-    pub fn on_timer<P>(&mut self, port: &mut P, hello_interval: Micros, timer: Timer, linked_routers: &[NodeId])
-    where
-        P: Port<Message = Message, Timer = Timer>,
-    {
+    pub fn on_timer<P: RouterPort>(
+        &mut self,
+        port: &mut P,
+        hello_interval: Micros,
+        timer: Timer,
+        linked_routers: &[NodeId],
+    ) {
         match timer {
             Timer::Hello => {
                 let cutoff = port.now().0.saturating_sub(MAX_MISSED_HELLOS * hello_interval.0);
                 let dead: Vec<NodeId> = self
                     .neighbors
                     .iter()
-                    .filter(|(id, peer)| peer.last_hello.0 < cutoff || !linked_routers.contains(id))
+                    .filter(|(id, neighbor)| neighbor.last_hello.0 < cutoff || !linked_routers.contains(id))
                     .map(|(id, _)| *id)
                     .collect();
                 for id in &dead {
@@ -289,7 +288,8 @@ impl Router {
                 port.set(Timer::Hello, hello_interval);
             }
             Timer::Retransmit => {
-                for (id, neighbor) in self.neighbors.iter().filter(|(_, peer)| peer.two_way && !peer.unacked.is_empty())
+                for (id, neighbor) in
+                    self.neighbors.iter().filter(|(_, neighbor)| neighbor.two_way && !neighbor.unacked.is_empty())
                 {
                     let unacked = neighbor.unacked.iter().filter_map(|origin| self.database.get(origin).cloned());
                     port.send(*id, Message::Update(unacked.collect()));
@@ -344,146 +344,135 @@ impl Router {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::common::testing::MockPort;
+    use crate::common::test_cluster::{Protocol, TestCluster, TestNode, TestPort};
 
     const HELLO_INTERVAL: Micros = Micros::secs(10);
 
-    /// A ring of routers 0 to n − 1 that delivers messages until none are in flight.
-    struct Ring {
-        ports: Vec<MockPort<Message, Timer, ()>>,
-        routers: Vec<Router>,
-        cut_links: Vec<(u32, u32)>,
+    impl Protocol for Router {
+        type Message = Message;
+        type Timer = Timer;
+        type Disk = ();
+        /// The linked routers.
+        type Config = [NodeId; 2];
+        type Output = RouteChange;
+
+        fn boot(port: &mut TestPort<Self>, (): &(), _: &[NodeId; 2]) -> Router {
+            let mut router = Router::default();
+            router.start(port, HELLO_INTERVAL);
+            router
+        }
+
+        fn on_message(
+            &mut self,
+            port: &mut TestPort<Self>,
+            _: &[NodeId; 2],
+            from: NodeId,
+            message: Message,
+        ) -> Vec<RouteChange> {
+            self.on_message(port, from, &message);
+            self.take_route_changes()
+        }
+
+        fn on_timer(&mut self, port: &mut TestPort<Self>, linked: &[NodeId; 2], timer: Timer) -> Vec<RouteChange> {
+            self.on_timer(port, HELLO_INTERVAL, timer, linked);
+            self.take_route_changes()
+        }
     }
 
-    impl Ring {
-        fn new(count: u32) -> Ring {
-            let mut ring = Ring {
-                ports: (0..count).map(MockPort::new).collect(),
-                routers: vec![Router::default(); count as usize],
-                cut_links: Vec::new(),
-            };
-            for (port, router) in ring.ports.iter_mut().zip(&mut ring.routers) {
-                router.start(port, HELLO_INTERVAL);
-                router.attached(port, &[NodeId(100 + port.id.0)]);
-            }
-            ring
-        }
+    type Ring = TestCluster<Router>;
 
-        fn tick(&mut self) {
-            let count = self.ports.len() as u32;
-            for me in 0..count {
-                let linked_routers = [NodeId((me + 1) % count), NodeId((me + count - 1) % count)];
-                self.ports[me as usize].now += HELLO_INTERVAL;
-                self.routers[me as usize].on_timer(
-                    &mut self.ports[me as usize],
-                    HELLO_INTERVAL,
-                    Timer::Hello,
-                    &linked_routers,
-                );
-            }
-            loop {
-                let sent: Vec<(u32, NodeId, Message)> = (0..count)
-                    .flat_map(|me| {
-                        self.ports[me as usize].take_sent().into_iter().map(move |(to, message)| (me, to, message))
-                    })
-                    .collect();
-                if sent.is_empty() {
-                    return;
-                }
-                for (from, to, message) in sent {
-                    if !self.cut_links.contains(&(from.min(to.0), from.max(to.0))) {
-                        let to = to.0 as usize;
-                        self.routers[to].on_message(&mut self.ports[to], NodeId(from), &message);
-                    }
-                }
-            }
-        }
+    /// Attaches host 100 + n to router n.
+    fn attach_host(node: &mut TestNode<Router>) {
+        let host = NodeId(100 + node.port.id.0);
+        node.state.attached(&mut node.port, &[host]);
+    }
 
-        fn path(&self, from: u32, to: u32) -> Vec<u32> {
-            let mut path = vec![from];
-            while let Some(next) = self.routers[path[path.len() - 1] as usize].next(NodeId(100 + to)) {
-                path.push(next.0);
-                assert!(path.len() < 20, "a loop: {path:?}");
-            }
-            path
+    /// Returns a ring of routers 0 to `count` − 1 after 3 hello intervals.
+    fn converged_ring(count: u32) -> Ring {
+        let linked = |id: u32| [NodeId((id + 1) % count), NodeId((id + count - 1) % count)];
+        let mut ring: Ring = (0..count).map(|id| TestNode::new(NodeId(id), linked(id))).collect();
+        ring.nodes.iter_mut().for_each(attach_host);
+        run_hello_intervals(&mut ring, 3);
+        ring
+    }
+
+    fn run_hello_intervals(ring: &mut Ring, count: u32) {
+        for _ in 0..count {
+            ring.advance(HELLO_INTERVAL);
+            ring.nodes.iter_mut().for_each(|node| node.fire(Timer::Hello));
+            ring.settle();
         }
+    }
+
+    /// Returns the routers on the way from router `from` to the host of router `to`.
+    fn path(ring: &Ring, from: u32, to: u32) -> Vec<u32> {
+        let mut path = vec![from];
+        while let Some(next) = ring.nodes[path[path.len() - 1] as usize].state.next(NodeId(100 + to)) {
+            path.push(next.0);
+            assert!(path.len() < 20, "a loop: {path:?}");
+        }
+        path
+    }
+
+    fn stored_lsa(ring: &Ring, router: usize, origin: u32) -> Advertisement {
+        ring.nodes[router].state.database.get(&NodeId(origin)).expect("the LSA is in the database").clone()
+    }
+
+    fn databases_agree(ring: &Ring) -> bool {
+        ring.running().all(|router| router.database == ring.nodes[0].state.database)
     }
 
     #[test]
     fn databases_converge_and_routes_are_shortest() {
-        let mut ring = Ring::new(6);
-        for _ in 0..3 {
-            ring.tick();
-        }
-        assert!(ring.routers.iter().all(|router| router.database == ring.routers[0].database));
-        assert_eq!((ring.path(0, 2), ring.path(0, 5)), (vec![0, 1, 2], vec![0, 5]));
-        ring.cut_links.push((0, 1));
-        for _ in 0..6 {
-            ring.tick();
-        }
-        assert_eq!(ring.path(0, 2), [0, 5, 4, 3, 2]);
+        let mut ring = converged_ring(6);
+        assert!(databases_agree(&ring));
+        assert_eq!((path(&ring, 0, 2), path(&ring, 0, 5)), (vec![0, 1, 2], vec![0, 5]));
+        ring.cut_links.push((NodeId(0), NodeId(1)));
+        run_hello_intervals(&mut ring, 6);
+        assert_eq!(path(&ring, 0, 2), [0, 5, 4, 3, 2]);
     }
 
     #[test]
     fn restarted_router_resumes_its_sequence_number() {
-        let mut ring = Ring::new(4);
-        for _ in 0..3 {
-            ring.tick();
-        }
-        let before = ring.routers[1].database.get(&NodeId(0)).expect("the LSA is in the database").sequence;
-        ring.routers[0] = Router::default();
-        ring.routers[0].start(&mut ring.ports[0], HELLO_INTERVAL);
-        ring.routers[0].attached(&mut ring.ports[0], &[NodeId(100)]);
-        for _ in 0..3 {
-            ring.tick();
-        }
-        assert!(ring.routers[2].database.get(&NodeId(0)).expect("the LSA is in the database").sequence >= before);
-        assert_eq!(ring.path(2, 0).len(), 3);
+        let mut ring = converged_ring(4);
+        let before = stored_lsa(&ring, 1, 0).sequence;
+        ring.nodes[0].restart();
+        attach_host(&mut ring.nodes[0]);
+        run_hello_intervals(&mut ring, 3);
+        assert!(stored_lsa(&ring, 2, 0).sequence >= before);
+        assert_eq!(path(&ring, 2, 0).len(), 3);
     }
 
     #[test]
     fn databases_converge_when_a_sequence_number_is_reused() {
-        let mut ring = Ring::new(3);
-        for _ in 0..3 {
-            ring.tick();
-        }
-        let own = ring.routers[0].database.get(&NodeId(0)).expect("the LSA is in the database").clone();
+        let mut ring = converged_ring(3);
+        let own = stored_lsa(&ring, 0, 0);
         for hosts in [[NodeId(1)], [NodeId(900)]] {
             let other = Advertisement { hosts: hosts.into(), ..own.clone() };
-            ring.routers[1].database.insert(NodeId(0), other.clone());
-            ring.routers[0].on_message(&mut ring.ports[0], NodeId(1), &Message::Update([other].into()));
-            ring.tick();
-            assert!(ring.routers.iter().all(|router| router.database == ring.routers[0].database));
+            ring.nodes[1].state.database.insert(NodeId(0), other.clone());
+            ring.nodes[0].receive(NodeId(1), Message::Update([other].into()));
+            run_hello_intervals(&mut ring, 1);
+            assert!(databases_agree(&ring));
         }
     }
 
     #[test]
     fn quickly_restarted_router_receives_the_whole_database() {
-        let mut ring = Ring::new(4);
-        for _ in 0..3 {
-            ring.tick();
-        }
-        ring.routers[0] = Router::default();
-        ring.routers[0].start(&mut ring.ports[0], HELLO_INTERVAL);
+        let mut ring = converged_ring(4);
+        ring.nodes[0].restart();
         // The first hello comes from a neighbor that still lists the restarted router.
-        let message = Message::Hello([NodeId(0), NodeId(2)].into());
-        ring.routers[0].on_message(&mut ring.ports[0], NodeId(1), &message);
-        for _ in 0..2 {
-            ring.tick();
-        }
-        assert_eq!(ring.routers[0].database.len(), 4);
-        assert_eq!(ring.path(0, 2).len(), 3);
+        ring.nodes[0].receive(NodeId(1), Message::Hello([NodeId(0), NodeId(2)].into()));
+        run_hello_intervals(&mut ring, 2);
+        assert_eq!(ring.nodes[0].state.database.len(), 4);
+        assert_eq!(path(&ring, 0, 2).len(), 3);
     }
 
     #[test]
     fn stale_lsa_is_answered_with_newer_copy() {
-        let mut ring = Ring::new(3);
-        for _ in 0..3 {
-            ring.tick();
-        }
-        let own = ring.routers[1].database.get(&NodeId(2)).expect("the LSA is in the database").clone();
-        let old = Advertisement { sequence: own.sequence - 1, ..own.clone() };
-        ring.routers[1].on_message(&mut ring.ports[1], NodeId(0), &Message::Update([old].into()));
-        assert_eq!(ring.ports[1].take_sent(), [(NodeId(0), Message::Update([own].into()))]);
+        let mut ring = converged_ring(3);
+        let current = stored_lsa(&ring, 1, 2);
+        let stale = Advertisement { sequence: current.sequence - 1, ..current.clone() };
+        ring.nodes[1].receive(NodeId(0), Message::Update([stale].into()));
+        assert_eq!(ring.nodes[1].port.take_sent(), [(NodeId(0), Message::Update([current].into()))]);
     }
 }

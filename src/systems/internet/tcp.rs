@@ -81,7 +81,6 @@ impl WireMessage for Segment {
     }
 }
 
-/// The configuration of a sender.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct TcpConfig {
     /// The congestion control algorithm.
@@ -194,6 +193,10 @@ pub struct Sender {
     flows: SortedMap<(NodeId, u64), Flow>,
 }
 
+/// A [`Port`] with this protocol's types.
+pub trait SenderPort: Port<Message = Segment, Timer = Timer> {}
+impl<P: Port<Message = Segment, Timer = Timer>> SenderPort for P {}
+
 impl Sender {
     /// Returns the connections, keyed by receiver and connection ID.
     pub fn flows(&self) -> impl Iterator<Item = (&(NodeId, u64), &Flow)> {
@@ -201,10 +204,13 @@ impl Sender {
     }
 
     /// Handles a segment from a receiver.
-    pub fn on_segment<P>(&mut self, port: &mut P, config: &TcpConfig, from: NodeId, segment: Segment) -> SendStats
-    where
-        P: Port<Message = Segment, Timer = Timer>,
-    {
+    pub fn on_segment<P: SenderPort>(
+        &mut self,
+        port: &mut P,
+        config: &TcpConfig,
+        from: NodeId,
+        segment: Segment,
+    ) -> SendStats {
         match segment {
             Segment::Get { connection, size } => {
                 // A repeated request means that the first segments did not arrive, which the retransmission timeout
@@ -228,15 +234,12 @@ impl Sender {
         }
     }
 
-    fn close<P: Port<Message = Segment, Timer = Timer>>(&mut self, port: &mut P, key: (NodeId, u64)) {
+    fn close<P: SenderPort>(&mut self, port: &mut P, key: (NodeId, u64)) {
         self.flows.remove(&key);
         port.cancel(&Timer::Retransmit { to: key.0, connection: key.1 });
     }
 
-    fn on_ack<P>(&mut self, port: &mut P, config: &TcpConfig, key: (NodeId, u64), ack: u32) -> SendStats
-    where
-        P: Port<Message = Segment, Timer = Timer>,
-    {
+    fn on_ack<P: SenderPort>(&mut self, port: &mut P, config: &TcpConfig, key: (NodeId, u64), ack: u32) -> SendStats {
         let mut stats = SendStats::default();
         let Some(flow) = self.flows.get_mut(&key) else { return stats };
         // The receiver has everything or has closed the connection.
@@ -293,15 +296,12 @@ impl Sender {
                 None => {}
             }
         }
-        let sent = self.fill_window(port, config, key);
-        SendStats { sent: sent.sent, again: stats.again + sent.again, ..stats }
+        let filled = self.fill_window(port, config, key);
+        SendStats { sent: filled.sent, again: stats.again + filled.again, ..stats }
     }
 
     /// Sends as many segments as the window allows.
-    fn fill_window<P>(&mut self, port: &mut P, config: &TcpConfig, key: (NodeId, u64)) -> SendStats
-    where
-        P: Port<Message = Segment, Timer = Timer>,
-    {
+    fn fill_window<P: SenderPort>(&mut self, port: &mut P, config: &TcpConfig, key: (NodeId, u64)) -> SendStats {
         let mut stats = SendStats::default();
         let Some(flow) = self.flows.get_mut(&key) else { return stats };
         let window = match config.congestion {
@@ -331,10 +331,7 @@ impl Sender {
     }
 
     /// Handles a retransmission timeout.
-    pub fn on_timer<P>(&mut self, port: &mut P, config: &TcpConfig, timer: Timer) -> SendStats
-    where
-        P: Port<Message = Segment, Timer = Timer>,
-    {
+    pub fn on_timer<P: SenderPort>(&mut self, port: &mut P, config: &TcpConfig, timer: Timer) -> SendStats {
         let Timer::Retransmit { to, connection } = timer;
         let Some(flow) = self.flows.get_mut(&(to, connection)) else { return SendStats::default() };
         if flow.snd_nxt == flow.snd_una {

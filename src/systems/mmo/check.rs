@@ -130,8 +130,8 @@ impl Check for UniquenessCheck {
         &["entered-zone"]
     }
     fn observe(&mut self, record: &Record, world: &World, violations: &mut Vec<Violation>) {
-        let description = match &record.what {
-            RecordKind::Fact(Event::Player(description)) => description,
+        let event = match &record.what {
+            RecordKind::Fact(Event::Player(event)) => event,
             RecordKind::Crashed { .. } | RecordKind::Removed { .. } => {
                 let disk_lost =
                     matches!(record.what, RecordKind::Removed { .. } | RecordKind::Crashed { disk_lost: true });
@@ -145,7 +145,7 @@ impl Check for UniquenessCheck {
             }
             _ => return,
         };
-        match description {
+        match event {
             PlayerEvent::Entered { player, items } => {
                 for (description, since) in Rc::make_mut(&mut self.census).on_enter(record, *player, items, world) {
                     violations.push(Violation {
@@ -160,7 +160,7 @@ impl Check for UniquenessCheck {
             }
             PlayerEvent::Left { player, .. } => Rc::make_mut(&mut self.census)
                 .present
-                .retain(|(name, zone), _| *name != *player || *zone != record.node),
+                .retain(|(other, zone), _| *other != *player || *zone != record.node),
             PlayerEvent::Given { item, from, to } => {
                 Rc::make_mut(&mut self.census).on_transfer(record.node, *item, *from, *to)
             }

@@ -10,9 +10,7 @@ use std::rc::Rc;
 use crate::model::{Family, MessageRole, WireMessage};
 use crate::sim::{ItemId, NodeId};
 
-/// The width of the world.
 pub const WIDTH: i32 = 2_400;
-/// The height of the world.
 pub const HEIGHT: i32 = 800;
 
 crate::choice! {
@@ -96,13 +94,13 @@ pub fn visible_sets(
     max_visible: usize,
     players: &[(NodeId, (i32, i32))],
 ) -> Vec<Vec<NodeId>> {
-    let radius = i64::from(radius) * i64::from(radius);
+    let radius_sq = i64::from(radius) * i64::from(radius);
     let visible_set = |(player, position): &(NodeId, (i32, i32))| {
         let others = players.iter().filter(|(other, _)| other != player);
         let mut candidates: Vec<(i64, NodeId)> =
             others.map(|(other, other_position)| (distance_squared(*position, *other_position), *other)).collect();
         if interest != InterestPolicy::Everyone {
-            candidates.retain(|(distance_sq, _)| *distance_sq <= radius);
+            candidates.retain(|(distance_sq, _)| *distance_sq <= radius_sq);
         }
         if interest == InterestPolicy::Nearest && candidates.len() > max_visible {
             candidates.sort_unstable();

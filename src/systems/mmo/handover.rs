@@ -303,6 +303,10 @@ pub struct Handover {
     durations: Vec<Micros>,
 }
 
+/// A [`Port`] with this protocol's types.
+pub trait HandoverPort: Port<Message = Message, Timer = Timer, Write = Write> {}
+impl<P: Port<Message = Message, Timer = Timer, Write = Write>> HandoverPort for P {}
+
 impl Handover {
     /// Restores the state from disk.
     pub fn boot(disk: &ZoneState) -> Handover {
@@ -316,11 +320,7 @@ impl Handover {
     }
 
     /// Reports the restored players and resumes unfinished handovers.
-    pub fn start<P: Port<Message = Message, Timer = Timer, Write = Write>>(
-        &mut self,
-        port: &mut P,
-        options: &HandoverConfig,
-    ) {
+    pub fn start<P: HandoverPort>(&mut self, port: &mut P, config: &HandoverConfig) {
         for (player, avatar) in self.state.players.iter() {
             self.events.push(PlayerEvent::Entered { player: *player, items: avatar.items.clone() });
         }
@@ -335,34 +335,23 @@ impl Handover {
             self.state.outgoing.iter().map(|(player, handover)| (*player, handover.number)).collect();
         for (player, number) in unfinished {
             self.started_at.insert(player, port.now());
-            self.send_offer(port, options, player, number);
+            self.send_offer(port, config, player, number);
         }
     }
 
     /// Creates a player, unless this zone has seen them before.
-    pub fn create<P: Port<Message = Message, Timer = Timer, Write = Write>>(
-        &mut self,
-        port: &mut P,
-        player: NodeId,
-        avatar: Avatar,
-    ) {
+    pub fn create<P: HandoverPort>(&mut self, port: &mut P, player: NodeId, avatar: Avatar) {
         if !self.state.last_handover.contains_key(&player) && !self.incoming.contains_key(&player) {
             self.admit(port, player, IncomingHandover { number: 1, from: None, avatar });
         }
     }
 
     /// Starts handing a player over to another zone.
-    pub fn leave<P: Port<Message = Message, Timer = Timer, Write = Write>>(
-        &mut self,
-        port: &mut P,
-        options: &HandoverConfig,
-        player: NodeId,
-        to: NodeId,
-    ) {
+    pub fn leave<P: HandoverPort>(&mut self, port: &mut P, config: &HandoverConfig, player: NodeId, to: NodeId) {
         let Some(avatar) = self.state.players.get(&player).cloned() else { return };
         let number = self.state.last_handover.get(&player).copied().unwrap_or(0) + 1;
         self.events.push(PlayerEvent::Left { player, to });
-        if options.confirm {
+        if config.confirm {
             let write = Write::Leaving { player, leaving: OutgoingHandover { to, number, avatar } };
             self.state.apply(write.clone());
             self.started_at.insert(player, port.now());
@@ -375,12 +364,7 @@ impl Handover {
         }
     }
 
-    fn admit<P: Port<Message = Message, Timer = Timer, Write = Write>>(
-        &mut self,
-        port: &mut P,
-        player: NodeId,
-        incoming: IncomingHandover,
-    ) {
+    fn admit<P: HandoverPort>(&mut self, port: &mut P, player: NodeId, incoming: IncomingHandover) {
         let is_full =
             self.state.players.len() + self.incoming.len() >= MAX_PLAYERS || self.state.last_handover.len() >= MAX_SEEN;
         if is_full && !self.state.last_handover.contains_key(&player) {
@@ -391,24 +375,18 @@ impl Handover {
         port.persist(write, Some(Timer::Entered(player)));
     }
 
-    fn send_offer<P: Port<Message = Message, Timer = Timer, Write = Write>>(
-        &mut self,
-        port: &mut P,
-        options: &HandoverConfig,
-        player: NodeId,
-        number: u64,
-    ) {
+    fn send_offer<P: HandoverPort>(&mut self, port: &mut P, config: &HandoverConfig, player: NodeId, number: u64) {
         let Some(outgoing) = self.state.outgoing.get(&player).filter(|outgoing| outgoing.number == number) else {
             return;
         };
         port.send(outgoing.to, Message::Offer { player, number, body: outgoing.avatar.clone() });
-        port.set(Timer::Again(player, number), options.again);
+        port.set(Timer::Again(player, number), config.again);
     }
 
-    pub fn on_message<P: Port<Message = Message, Timer = Timer, Write = Write>>(
+    pub fn on_message<P: HandoverPort>(
         &mut self,
         port: &mut P,
-        options: &HandoverConfig,
+        config: &HandoverConfig,
         from: NodeId,
         message: Message,
     ) {
@@ -420,7 +398,7 @@ impl Handover {
                 }
                 let last_handover = self.state.last_handover.get(&player).copied().unwrap_or(0);
                 let is_duplicate =
-                    if options.fencing { last_handover >= number } else { self.state.players.contains_key(&player) };
+                    if config.fencing { last_handover >= number } else { self.state.players.contains_key(&player) };
                 if is_duplicate {
                     port.send(from, Message::Accept { player, number });
                 } else {
@@ -443,12 +421,7 @@ impl Handover {
     }
 
     /// Handles a timer or a completed write.
-    pub fn on_timer<P: Port<Message = Message, Timer = Timer, Write = Write>>(
-        &mut self,
-        port: &mut P,
-        options: &HandoverConfig,
-        timer: Timer,
-    ) {
+    pub fn on_timer<P: HandoverPort>(&mut self, port: &mut P, config: &HandoverConfig, timer: Timer) {
         match timer {
             Timer::Entered(player) => {
                 let Some(IncomingHandover { number, from, avatar }) = self.incoming.remove(&player) else { return };
@@ -459,30 +432,30 @@ impl Handover {
                 }
             }
             Timer::Intent(player, number) | Timer::Again(player, number) => {
-                self.send_offer(port, options, player, number)
+                self.send_offer(port, config, player, number)
             }
         }
     }
 
     /// Transfers an item between two players in this zone.
-    pub fn give<P: Port<Message = Message, Timer = Timer, Write = Write>>(
+    pub fn give<P: HandoverPort>(
         &mut self,
         port: &mut P,
-        options: &HandoverConfig,
+        config: &HandoverConfig,
         item: ItemId,
         from: NodeId,
         to: NodeId,
     ) {
         if self.state.give(item, from, to) {
             self.events.push(PlayerEvent::Given { item, from, to });
-            if options.gifts == TradePersistence::AtOnce {
+            if config.gifts == TradePersistence::AtOnce {
                 port.persist(Write::Given { item, from, to }, None);
             }
         }
     }
 
     /// Persists a snapshot of all players.
-    pub fn snapshot<P: Port<Message = Message, Timer = Timer, Write = Write>>(&mut self, port: &mut P) {
+    pub fn snapshot<P: HandoverPort>(&mut self, port: &mut P) {
         let avatars = self.state.players.iter().map(|(player, avatar)| (*player, avatar.clone())).collect();
         self.state.snapshot_at = port.now();
         port.persist(Write::Snapshot { at: port.now(), bodies: avatars }, None);

@@ -121,8 +121,8 @@ impl ZoneServer {
 
     fn report_events(&mut self, cx: &mut Context<Self>) {
         let (events, durations) = self.handover.take_outputs();
-        for events in events {
-            cx.emit(Event::Player(events));
+        for event in events {
+            cx.emit(Event::Player(event));
         }
         for duration in durations {
             cx.measure("handover", duration.0);
@@ -197,15 +197,15 @@ impl Component for ZoneServer {
     }
 
     fn look(&self, config: &ZoneServerConfig) -> Appearance {
-        let (leaving, entering) = self.handover.in_progress();
+        let (outgoing, incoming) = self.handover.in_progress();
         let player_count = self.handover.players().len();
         let is_lagging = self.tick_duration > config.tick;
         let lines = vec![
             ("players", player_count.to_string()),
             ("last tick duration", self.tick_duration.to_string()),
             ("updates in last tick", self.states_sent.to_string()),
-            ("outgoing handovers", leaving.to_string()),
-            ("incoming handovers", entering.to_string()),
+            ("outgoing handovers", outgoing.to_string()),
+            ("incoming handovers", incoming.to_string()),
         ];
         let role = tr!("{player_count} players{}", if is_lagging { ", lagging" } else { "" });
         Appearance { role: role.into(), ready: !is_lagging, lines, ..Appearance::default() }

@@ -193,12 +193,12 @@ impl Deployer {
             }
             Phase::Starting => {
                 self.out_of_rotation.retain(|server| !new_servers.contains(server));
-                let outgoing = match strategy {
+                let count = match strategy {
                     RolloutStrategy::Canary if new_servers.len() < self.fleet_size => 0,
                     RolloutStrategy::Rolling => old_servers.len().min(1),
                     _ => old_servers.len(),
                 };
-                let outgoing = &old_servers[..outgoing];
+                let outgoing = &old_servers[..count];
                 cx.note(tr!("shifting traffic: {} new serving, {} old draining", new_servers.len(), outgoing.len()));
                 match strategy {
                     RolloutStrategy::BlueGreen => self.remove_from_rotation(outgoing),

@@ -127,7 +127,7 @@ fn root_cause_counts(traces: &SortedMap<u64, Vec<Span>>) -> SortedMap<NodeId, u6
 /// Returns the path from `from` that follows the dependency with the highest error rate at each step.
 fn error_path(services: &SortedMap<NodeId, ServiceTelemetry>, from: NodeId) -> Vec<NodeId> {
     let error_rate =
-        |node: NodeId| services.get(&node).map_or(0, |services| services.counters.since(&services.baseline).permille());
+        |node: NodeId| services.get(&node).map_or(0, |service| service.counters.since(&service.baseline).permille());
     let mut path = vec![from];
     let mut current = from;
     while let Some(service) = services.get(&current) {
@@ -296,6 +296,20 @@ impl Investigator {
             other => crate::common::log_unexpected_message(cx, from, &other.into()),
         }
     }
+
+    /// Returns inspector lines for the 5 services with the highest score.
+    fn top_services(
+        &self,
+        score: impl Fn(&ServiceTelemetry) -> u64,
+        unit: &str,
+    ) -> impl Iterator<Item = (&'static str, String)> {
+        let mut scores: Vec<(u64, NodeId)> =
+            self.services.iter().map(|(node, telemetry)| (score(telemetry), *node)).collect();
+        scores.sort_by_key(|(count, node)| (std::cmp::Reverse(*count), *node));
+        let lines: Vec<_> =
+            scores.iter().take(5).map(|(count, node)| ("service", tr!("{node}: {count} {unit}"))).collect();
+        lines.into_iter()
+    }
 }
 
 impl Component for Investigator {
@@ -367,22 +381,6 @@ impl Component for Investigator {
 
     fn work(&self, _: &Message) -> Work {
         Work::None
-    }
-}
-
-impl Investigator {
-    /// Returns inspector lines for the 5 services with the highest score.
-    fn top_services(
-        &self,
-        score: impl Fn(&ServiceTelemetry) -> u64,
-        unit: &str,
-    ) -> impl Iterator<Item = (&'static str, String)> {
-        let mut scores: Vec<(u64, NodeId)> =
-            self.services.iter().map(|(node, telemetry)| (score(telemetry), *node)).collect();
-        scores.sort_by_key(|(count, node)| (std::cmp::Reverse(*count), *node));
-        let lines: Vec<_> =
-            scores.iter().take(5).map(|(count, node)| ("service", tr!("{node}: {count} {unit}"))).collect();
-        lines.into_iter()
     }
 }
 

@@ -20,7 +20,6 @@ use super::protocol::{self, LogLine, MAX_LOG_LINES, OperationsEvent, lost_connec
 const MAX_SENDERS: usize = 256;
 /// The conversation that probes are sent to. It has no readers.
 const PROBE_CONVERSATION: u32 = 9_999;
-/// The text of a probe.
 static PROBE_TEXT: &str = "is anybody there?";
 /// The time that a new sender has to pass its first probe before it is terminated and another is started.
 const STARTUP_TIMEOUT: Micros = Micros::secs(10);
@@ -85,7 +84,6 @@ pub enum Timer {
     RoutesPersisted,
     /// Polls a draining sender for its pending work.
     Drain(NodeId),
-    /// The new version has been built.
     BuildFinished(u32),
 }
 
@@ -104,7 +102,6 @@ pub(super) enum Lifecycle {
 pub(super) struct SenderState {
     pub(super) template: u32,
     pub(super) lifecycle: Lifecycle,
-    /// The number of consecutive failed checks.
     pub(super) consecutive_failures: u32,
     /// The probe in flight and when it was sent.
     probe: Option<(ItemId, Time)>,
@@ -149,8 +146,9 @@ impl Operator {
 
     /// Returns whether a replacement for `old` has already been started.
     fn has_replacement(&self, old: NodeId) -> bool {
-        let is_starting = |sender: &SenderState| matches!(sender.lifecycle, Lifecycle::Starting { replaces: replaced, .. } if replaced == old);
-        self.senders.values().any(is_starting) || self.pending_spawns.iter().any(|(replaced, _)| *replaced == old)
+        let replaces_old =
+            |sender: &SenderState| matches!(sender.lifecycle, Lifecycle::Starting { replaces, .. } if replaces == old);
+        self.senders.values().any(replaces_old) || self.pending_spawns.iter().any(|(replaced, _)| *replaced == old)
     }
 
     /// Persists new routes, which are published once the write completes.
@@ -246,10 +244,10 @@ impl Operator {
     /// at a time.
     fn replace_unhealthy(&mut self, cx: &mut Context<Self>) {
         let max_failures = cx.config().missed;
-        let unhealthy = |(_, sender): &(NodeId, &SenderState)| sender.consecutive_failures >= max_failures;
+        let is_unhealthy = |(_, sender): &(NodeId, &SenderState)| sender.consecutive_failures >= max_failures;
         let unhealthy: Vec<(NodeId, u32, u32)> = self
             .serving()
-            .filter(unhealthy)
+            .filter(is_unhealthy)
             .map(|(id, sender)| (id, sender.template, sender.consecutive_failures))
             .collect();
         let any_healthy = self.serving().any(|(_, sender)| sender.consecutive_failures == 0);

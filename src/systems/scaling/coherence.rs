@@ -236,6 +236,10 @@ pub struct Directory {
     pub told: Vec<DirectoryEvent>,
 }
 
+/// A [`Port`] with this protocol's types.
+pub trait DirectoryPort: Port<Message = Message, Timer = Timer, Write = Write> {}
+impl<P: Port<Message = Message, Timer = Timer, Write = Write>> DirectoryPort for P {}
+
 impl Directory {
     /// Recovers a directory from its disk.
     pub fn boot(disk: &Sessions) -> Directory {
@@ -265,10 +269,7 @@ impl Directory {
         }
     }
 
-    pub fn on_message<P>(&mut self, port: &mut P, from: NodeId, message: Message)
-    where
-        P: Port<Message = Message, Timer = Timer, Write = Write>,
-    {
+    pub fn on_message<P: DirectoryPort>(&mut self, port: &mut P, from: NodeId, message: Message) {
         match message {
             Message::Join { cores } => self.copies.insert(from, cores),
             Message::Change(change) => {
@@ -299,10 +300,7 @@ impl Directory {
         }
     }
 
-    pub fn on_timer<P>(&mut self, port: &mut P, timer: Timer)
-    where
-        P: Port<Message = Message, Timer = Timer, Write = Write>,
-    {
+    pub fn on_timer<P: DirectoryPort>(&mut self, port: &mut P, timer: Timer) {
         match (timer, &self.phase) {
             (Timer::Parked(node), _) => port.send(node, Message::Parked),
             (Timer::Made, Some(Phase::Applying)) => self.locate_session(port),
@@ -326,10 +324,7 @@ impl Directory {
         }
     }
 
-    fn start_next_change<P>(&mut self, port: &mut P)
-    where
-        P: Port<Message = Message, Timer = Timer, Write = Write>,
-    {
+    fn start_next_change<P: DirectoryPort>(&mut self, port: &mut P) {
         if self.phase.is_none()
             && let Some((_, change)) = self.queue.front()
         {
@@ -339,10 +334,7 @@ impl Directory {
     }
 
     /// Locates the current change's session, which must move to the requesting machine.
-    fn locate_session<P>(&mut self, port: &mut P)
-    where
-        P: Port<Message = Message, Timer = Timer, Write = Write>,
-    {
+    fn locate_session<P: DirectoryPort>(&mut self, port: &mut P) {
         let Some((from, change)) = self.queue.front().copied() else { return };
         self.fetched_session = 0;
         if change.held {
@@ -370,20 +362,14 @@ impl Directory {
     }
 
     /// Sends a `Recall` to the session's owner. Retries keep the round number, so a reply to any attempt counts.
-    fn send_recall<P>(&mut self, port: &mut P)
-    where
-        P: Port<Message = Message, Timer = Timer, Write = Write>,
-    {
+    fn send_recall<P: DirectoryPort>(&mut self, port: &mut P) {
         let Some((_, change)) = self.queue.front() else { return };
         self.recalls += 1;
         port.send(self.awaited_machine, Message::Recall { round: self.round, key: change.key });
         port.set(Timer::Silent, REPLY_TIMEOUT);
     }
 
-    fn finish_recall<P>(&mut self, port: &mut P, session: Option<u64>)
-    where
-        P: Port<Message = Message, Timer = Timer, Write = Write>,
-    {
+    fn finish_recall<P: DirectoryPort>(&mut self, port: &mut P, session: Option<u64>) {
         port.cancel(&Timer::Silent);
         let key = self.queue.front().map_or(0, |(_, change)| change.key);
         self.told.push(session.map_or(DirectoryEvent::Lost(key), |_| DirectoryEvent::Moved));
@@ -392,10 +378,7 @@ impl Directory {
     }
 
     /// Starts updating all other copies.
-    fn start_updates<P>(&mut self, port: &mut P)
-    where
-        P: Port<Message = Message, Timer = Timer, Write = Write>,
-    {
+    fn start_updates<P: DirectoryPort>(&mut self, port: &mut P) {
         let Some((from, change)) = self.queue.front().copied() else { return };
         // The requesting core needs no update.
         let others = |(node, cores): (&NodeId, &u32)| {
@@ -408,10 +391,7 @@ impl Directory {
         self.update_next_copy(port);
     }
 
-    fn update_next_copy<P>(&mut self, port: &mut P)
-    where
-        P: Port<Message = Message, Timer = Timer, Write = Write>,
-    {
+    fn update_next_copy<P: DirectoryPort>(&mut self, port: &mut P) {
         let Some(Phase::Updating(remaining)) = &mut self.phase else { return };
         if let Some(node) = remaining.pop() {
             self.round += 1;

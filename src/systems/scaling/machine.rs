@@ -88,7 +88,7 @@ pub struct MulticoreMachine {
     sessions: SortedMap<u64, u64>,
     pub(super) warm: bool,
     pub(super) resizing: bool,
-    /// The autoscaler that told this machine to leave. A new request clears it.
+    /// The autoscaler that sent `Leave`. A new request clears it.
     leave_requested_by: Option<NodeId>,
     incarnation: Time,
     last_change: u64,
@@ -190,13 +190,13 @@ impl MulticoreMachine {
     fn on_coherence(&mut self, cx: &mut Context<Self>, from: NodeId, message: Coherence) {
         match message {
             Coherence::Changed { number, session } => {
-                let request = |busy: &Option<BusyCore>| {
+                let is_sender = |busy: &Option<BusyCore>| {
                     busy.and_then(|busy| busy.change).is_some_and(|change| change.number == number)
                 };
-                let Some(core) = self.cores.iter().position(request) else { return };
+                let Some(core) = self.cores.iter().position(is_sender) else { return };
                 cx.cancel(&Timer::RetryChange(core as u32));
-                let request = self.cores[core].and_then(|busy| busy.change.map(|change| (change.held, change.key)));
-                if request.is_some_and(|(held, key)| held && !self.sessions.contains_key(&key)) {
+                let change = self.cores[core].and_then(|busy| busy.change);
+                if change.is_some_and(|change| change.held && !self.sessions.contains_key(&change.key)) {
                     // The session was recalled to another machine in the meantime.
                     return self.send_change(cx, core as u32);
                 }
@@ -247,7 +247,7 @@ impl Component for MulticoreMachine {
             Message::Request(Request::Cancel { attempt }) => {
                 self.waiting.retain(|job| (job.from, job.attempt) != (from, attempt));
             }
-            Message::Request(Request::Request { attempt, about: info }) => {
+            Message::Request(Request::Request { attempt, about: meta }) => {
                 if !self.warm || self.waiting.len() >= MAX_WAITING {
                     return cx.send(from, Request::Refused { attempt }.into());
                 }
@@ -256,7 +256,7 @@ impl Component for MulticoreMachine {
                     self.sessions.clear();
                     self.join_directory(cx);
                 }
-                self.waiting.push_back(Job { from, attempt, key: info.key, arrived_at: cx.now() });
+                self.waiting.push_back(Job { from, attempt, key: meta.key, arrived_at: cx.now() });
                 self.schedule_jobs(cx);
             }
             Message::Request(_) => {}

@@ -140,8 +140,7 @@ impl Check for CircuitCheck {
         }
         // Report each leaked circuit once.
         self.seizures.retain(|end, _| !reported.contains(end));
-        let seizure = &self.seizures;
-        let active_calls: Vec<u64> = seizure.values().map(|seizure| seizure.call).collect();
+        let active_calls: Vec<u64> = self.seizures.values().map(|seizure| seizure.call).collect();
         self.ended_calls.retain(|call, _| active_calls.contains(call));
     }
     fn doubt(&self) -> Option<Inconclusive> {

@@ -21,13 +21,10 @@
 //! Simplifications: the exchanges are fully meshed, all digits arrive at once, IAM needs no continuity check, and
 //! timers have the shortest values that the standard allows.
 
-use crate::model::{Family, MessageRole, WireMessage};
 use crate::sim::{Micros, NodeId, Port, SortedMap, Time};
 
-mod event;
 mod messages;
 
-pub use event::CallEvent;
 pub use messages::{Cause, IsupMessage, Q931Message};
 
 /// The maximum number of circuits between two exchanges. Further ones are ignored.
@@ -72,7 +69,6 @@ pub enum Signal {
     Line(Q931Message),
 }
 
-/// The configuration of an exchange.
 #[derive(Clone, Copy, Debug)]
 pub struct ExchangePolicy {
     /// The number of circuits to each other exchange.
@@ -89,6 +85,67 @@ pub struct ExchangePolicy {
     pub yields: bool,
     /// Whether the exchange resets its circuit groups at startup.
     pub resets: bool,
+}
+
+/// A call or circuit event. `peer` is the exchange at the other end, and `cic` is the circuit identification code.
+#[derive(Clone, Debug, PartialEq, Eq, Hash)]
+pub enum CallEvent {
+    /// An exchange seized a circuit.
+    Seized { peer: NodeId, cic: u32, call: u64 },
+    /// ACM was sent or received, so the circuit carries the call.
+    Through { peer: NodeId, cic: u32, call: u64 },
+    /// A circuit became idle.
+    Freed { peer: NodeId, cic: u32, call: u64 },
+    /// Both ends seized a circuit, and this end does not control it.
+    DualSeizure {
+        peer: NodeId,
+        cic: u32,
+        /// This end's call.
+        call: u64,
+    },
+    /// A call took an alternate route.
+    Detoured {
+        call: u64,
+        /// The transit exchange.
+        by: NodeId,
+    },
+    /// Call gapping rejected a call.
+    Gapped { call: u64 },
+    /// A call ended on the caller's side.
+    Over { call: u64 },
+}
+
+impl CallEvent {
+    /// Every value that [`name`](Self::name) returns.
+    pub(crate) const NAMES: &[&str] =
+        &["seized", "through", "freed", "dual-seizure", "detoured", "gapped", "call-over"];
+
+    /// Returns the event's name in conditions.
+    pub fn name(&self) -> &'static str {
+        match self {
+            CallEvent::Seized { .. } => "seized",
+            CallEvent::Through { .. } => "through",
+            CallEvent::Freed { .. } => "freed",
+            CallEvent::DualSeizure { .. } => "dual-seizure",
+            CallEvent::Detoured { .. } => "detoured",
+            CallEvent::Gapped { .. } => "gapped",
+            CallEvent::Over { .. } => "call-over",
+        }
+    }
+    /// Describes the event, with the node as the implied subject.
+    pub fn sentence(&self) -> String {
+        match self {
+            CallEvent::Seized { peer, cic, call } => tr!("seizes circuit {cic} to {peer} for call {call}"),
+            CallEvent::Through { peer, cic, call } => tr!("connects call {call} on circuit {cic} to {peer}"),
+            CallEvent::Freed { peer, cic, call } => tr!("releases circuit {cic} to {peer} after call {call}"),
+            CallEvent::DualSeizure { peer, cic, call } => {
+                tr!("detects glare on circuit {cic} for call {call} and yields to {peer}")
+            }
+            CallEvent::Detoured { call, by: transit } => tr!("routes call {call} via {transit}"),
+            CallEvent::Gapped { call } => tr!("rejects call {call} by call gapping"),
+            CallEvent::Over { call } => tr!("ends call {call}"),
+        }
+    }
 }
 
 /// The state of a busy circuit at this end.
@@ -122,7 +179,7 @@ struct CircuitGroup {
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
 enum Leg {
     /// A telephone.
-    Q931Message(NodeId),
+    Line(NodeId),
     /// A circuit to another exchange.
     Circuit(NodeId, u32),
 }
@@ -227,15 +284,14 @@ impl Exchange {
                     return port.send(from, Signal::Line(Q931Message::Release { call, cause: Cause::Congestion }));
                 }
                 let (to, tried) = (None, Vec::new());
-                self.calls
-                    .insert(call, Call { from: Leg::Q931Message(from), to, area, mass_call, is_transit: false, tried });
+                self.calls.insert(call, Call { from: Leg::Line(from), to, area, mass_call, is_transit: false, tried });
                 self.route(port, policy, call);
             }
             Q931Message::Alerting { call } => self.signal_alerting(port, call),
             Q931Message::Connect { call } => self.signal_answer(port, call),
             Q931Message::Disconnect { call, cause } => {
                 port.send(from, Signal::Line(Q931Message::Release { call, cause }));
-                self.clear_call(port, policy, call, cause, Some(Leg::Q931Message(from)));
+                self.clear_call(port, policy, call, cause, Some(Leg::Line(from)));
             }
             Q931Message::Release { .. } | Q931Message::Restart => {}
         }
@@ -282,8 +338,8 @@ impl Exchange {
                 self.calls.insert(call, Call { from, to, area, mass_call, is_transit: detour, tried });
                 self.route(port, policy, call);
                 // The peer won the circuit, so reroute the local call.
-                if let Some(local) = yielded {
-                    self.reroute(port, policy, local);
+                if let Some(local_call) = yielded {
+                    self.reroute(port, policy, local_call);
                 }
             }
             IsupMessage::Acm { cic } => {
@@ -309,7 +365,7 @@ impl Exchange {
                 let leg = Leg::Circuit(from, cic);
                 let state = self.calls.get(&circuit.call);
                 let originated_here =
-                    state.is_some_and(|call| call.to == Some(leg) && matches!(call.from, Leg::Q931Message(_)));
+                    state.is_some_and(|call| call.to == Some(leg) && matches!(call.from, Leg::Line(_)));
                 if originated_here && cause == Cause::NoCircuit {
                     self.reroute(port, policy, circuit.call);
                 } else {
@@ -389,7 +445,7 @@ impl Exchange {
     /// Notifies the caller's side that the callee is ringing.
     fn signal_alerting(&mut self, port: &mut impl ExchangePort, call: u64) {
         match self.calls.get(&call).map(|state| state.from) {
-            Some(Leg::Q931Message(line)) => port.send(line, Signal::Line(Q931Message::Alerting { call })),
+            Some(Leg::Line(line)) => port.send(line, Signal::Line(Q931Message::Alerting { call })),
             Some(Leg::Circuit(peer, cic)) => {
                 let connected = self.connect(peer, cic);
                 connected.into_iter().for_each(|_| port.send(peer, Signal::Trunk(IsupMessage::Acm { cic })));
@@ -400,7 +456,7 @@ impl Exchange {
 
     fn signal_answer(&mut self, port: &mut impl ExchangePort, call: u64) {
         match self.calls.get(&call).map(|state| state.from) {
-            Some(Leg::Q931Message(line)) => port.send(line, Signal::Line(Q931Message::Connect { call })),
+            Some(Leg::Line(line)) => port.send(line, Signal::Line(Q931Message::Connect { call })),
             Some(Leg::Circuit(peer, cic)) => port.send(peer, Signal::Trunk(IsupMessage::Anm { cic })),
             None => {}
         }
@@ -427,15 +483,14 @@ impl Exchange {
                 return self.clear_call(port, policy, call, Cause::Unreachable, None);
             };
             port.send(line, Signal::Line(Q931Message::Setup { call, area: state.area, show: state.mass_call }));
-            return self.set_outgoing_leg(call, Leg::Q931Message(line));
+            return self.set_outgoing_leg(call, Leg::Line(line));
         }
         let direct = if state.tried.contains(&destination) { None } else { Some(destination) };
         let detours = areas.iter().cycle().skip(rotation).take(areas.len()).copied();
         let is_untried = |hop: &NodeId| *hop != destination && *hop != port.id() && !state.tried.contains(hop);
         let detours_left =
             (policy.detours as usize).saturating_sub(state.tried.iter().filter(|hop| **hop != destination).count());
-        let detours_left =
-            if state.is_transit || !matches!(state.from, Leg::Q931Message(_)) { 0 } else { detours_left };
+        let detours_left = if state.is_transit || !matches!(state.from, Leg::Line(_)) { 0 } else { detours_left };
         let next_hops: Vec<NodeId> = direct.into_iter().chain(detours.filter(is_untried).take(detours_left)).collect();
         for hop in next_hops {
             if let Some(state) = self.calls.get_mut(&call) {
@@ -466,8 +521,8 @@ impl Exchange {
         }
     }
 
-    /// Returns an idle circuit if more than `reserved` are idle. Prefers the lowest one that this exchange controls, and
-    /// otherwise takes the highest, which the peer would pick last.
+    /// Returns an idle circuit if more than `reserved` are idle. Prefers the lowest one that this exchange controls,
+    /// and otherwise takes the highest, which the peer would pick last.
     fn find_idle_circuit(&self, me: NodeId, to: NodeId, circuits: u32, reserved: u32) -> Option<u32> {
         let group = self.groups.get(&to).filter(|group| !group.resetting)?;
         let is_idle = |cic: &u32| !group.busy.contains_key(cic);
@@ -491,7 +546,7 @@ impl Exchange {
         let Some(state) = self.calls.remove(&call) else { return };
         for leg in [Some(state.from), state.to].into_iter().flatten().filter(|leg| Some(*leg) != initiator) {
             match leg {
-                Leg::Q931Message(line) => port.send(line, Signal::Line(Q931Message::Release { call, cause })),
+                Leg::Line(line) => port.send(line, Signal::Line(Q931Message::Release { call, cause })),
                 Leg::Circuit(peer, cic) => {
                     let owns_circuit = self.circuit(peer, cic).is_some_and(|circuit| circuit.call == call);
                     if owns_circuit {

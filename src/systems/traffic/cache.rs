@@ -72,21 +72,21 @@ fn cache_policy(config: &CacheConfig) -> caching::CachePolicy {
 }
 
 impl Cache {
-    fn on_request(&mut self, cx: &mut Context<Self>, from: NodeId, attempt: u64, info: RequestMeta) {
+    fn on_request(&mut self, cx: &mut Context<Self>, from: NodeId, attempt: u64, meta: RequestMeta) {
         let (now, cache_policy) = (cx.now(), cache_policy(cx.config()));
         if is_cache_aside(cx) {
-            let is_hit = self.cache.get(&cache_policy, info.key, now).is_some();
+            let is_hit = self.cache.get(&cache_policy, meta.key, now).is_some();
             *(if is_hit { &mut self.hits } else { &mut self.misses }) += 1;
             cx.measure(if is_hit { "hits" } else { "misses" }, 1);
             return cx
                 .send(from, if is_hit { Request::Response { attempt } } else { Request::Miss { attempt } }.into());
         }
-        if info.write.0 {
+        if meta.write.0 {
             self.write_count.0 += 1;
             self.writes.0.insert(WRITE_FLAG | self.write_count.0, (from, attempt));
-            return self.start_load(cx, WRITE_FLAG | self.write_count.0, info);
+            return self.start_load(cx, WRITE_FLAG | self.write_count.0, meta);
         }
-        match self.cache.lookup(&cache_policy, info.key, (from, attempt), now, cx.rng()) {
+        match self.cache.lookup(&cache_policy, meta.key, (from, attempt), now, cx.rng()) {
             Lookup::Hit(age, load) => {
                 self.hits += 1;
                 cx.measure("hits", 1);
@@ -94,7 +94,7 @@ impl Cache {
                 cx.send(from, Request::Response { attempt }.into());
                 if let Some(load) = load {
                     cx.measure("refreshed", 1);
-                    self.start_load(cx, load, RequestMeta { deadline: SkipIfDefault(None), ..info });
+                    self.start_load(cx, load, RequestMeta { deadline: SkipIfDefault(None), ..meta });
                 }
             }
             Lookup::Waits => {
@@ -105,16 +105,16 @@ impl Cache {
                 self.misses += 1;
                 cx.measure("misses", 1);
                 cx.measure("loads at once", concurrent_loads);
-                self.start_load(cx, load, info);
+                self.start_load(cx, load, meta);
             }
             Lookup::Full => cx.send(from, Request::Refused { attempt }.into()),
         }
     }
 
-    fn start_load(&mut self, cx: &mut Context<Self>, load: u64, info: RequestMeta) {
+    fn start_load(&mut self, cx: &mut Context<Self>, load: u64, meta: RequestMeta) {
         self.calls.chooser.set_servers(super::backends(cx));
         let policy = call_policy(cx.config());
-        let outcome = self.calls.start(&mut port(cx), &policy, load, info, None);
+        let outcome = self.calls.start(&mut port(cx), &policy, load, meta, None);
         self.handle_outcome(cx, outcome);
     }
 
@@ -151,8 +151,8 @@ impl Component for Cache {
 
     fn on_message(&mut self, cx: &mut Context<Self>, from: NodeId, message: Message) {
         let response = match message {
-            Message::Request(Request::Request { attempt, about: info }) => {
-                return self.on_request(cx, from, attempt, info);
+            Message::Request(Request::Request { attempt, about: meta }) => {
+                return self.on_request(cx, from, attempt, meta);
             }
             // A load that has started continues, and its result is cached.
             Message::Request(Request::Cancel { attempt }) => return cx.abandon(from, attempt),

@@ -226,10 +226,13 @@ mod tests {
         CachePolicy { protection, ..POLICY }
     }
 
-    struct Harness(Cache, RngStream);
+    struct Harness {
+        cache: Cache,
+        rng: RngStream,
+    }
 
     fn harness() -> Harness {
-        Harness(Cache::default(), RngStream::new(4, RngPurpose::Faults))
+        Harness { cache: Cache::default(), rng: RngStream::new(4, RngPurpose::Faults) }
     }
 
     fn at(millis: u64) -> Time {
@@ -238,12 +241,12 @@ mod tests {
 
     impl Harness {
         fn lookup(&mut self, policy: &CachePolicy, key: u64, millis: u64) -> Lookup {
-            self.0.lookup(policy, key, (NodeId(1), millis), at(millis), &mut self.1)
+            self.cache.lookup(policy, key, (NodeId(1), millis), at(millis), &mut self.rng)
         }
         /// Loads a key, which takes 1 s.
         fn fill(&mut self, policy: &CachePolicy, key: u64, millis: u64) {
             let Lookup::Load(load, _) = self.lookup(policy, key, millis) else { panic!("expected a miss") };
-            self.0.finish_load(policy, load, at(millis + 1_000), true);
+            self.cache.finish_load(policy, load, at(millis + 1_000), true);
         }
     }
 
@@ -253,10 +256,10 @@ mod tests {
         let none = policy_with(StampedeProtection::None);
         assert_eq!(unprotected.lookup(&none, 7, 0), Lookup::Load(1, 1));
         assert_eq!(unprotected.lookup(&none, 7, 10), Lookup::Load(2, 2));
-        assert_eq!(unprotected.0.finish_load(&none, 1, at(300), true), (vec![(NodeId(1), 0)], Micros::ms(300)));
+        assert_eq!(unprotected.cache.finish_load(&none, 1, at(300), true), (vec![(NodeId(1), 0)], Micros::ms(300)));
         assert_eq!(unprotected.lookup(&none, 7, 9_999), Lookup::Hit(Micros::ms(9_999), None));
         // The second load started later, so its result is newer.
-        unprotected.0.finish_load(&none, 2, at(9_999), true);
+        unprotected.cache.finish_load(&none, 2, at(9_999), true);
         assert_eq!(unprotected.lookup(&none, 7, 10_009), Lookup::Hit(Micros::ms(9_999), None));
         assert_eq!(unprotected.lookup(&none, 7, 10_010), Lookup::Load(3, 1));
 
@@ -265,7 +268,7 @@ mod tests {
         assert_eq!(coalescing.lookup(&single, 7, 0), Lookup::Load(1, 1));
         assert_eq!(coalescing.lookup(&single, 7, 10), Lookup::Waits);
         assert_eq!(coalescing.lookup(&single, 8, 10), Lookup::Load(2, 1));
-        let (waiters, _) = coalescing.0.finish_load(&single, 1, at(300), true);
+        let (waiters, _) = coalescing.cache.finish_load(&single, 1, at(300), true);
         assert_eq!(waiters, [(NodeId(1), 0), (NodeId(1), 10)]);
     }
 
@@ -277,7 +280,7 @@ mod tests {
         assert_eq!(harness.lookup(&stale, 7, 12_000), Lookup::Hit(Micros::ms(12_000), Some(2)));
         assert_eq!(harness.lookup(&stale, 7, 12_001), Lookup::Hit(Micros::ms(12_001), None));
         assert_eq!(harness.lookup(&stale, 7, 15_000), Lookup::Waits, "past the grace period, with a load in flight");
-        let (waiters, _) = harness.0.finish_load(&stale, 2, at(15_100), true);
+        let (waiters, _) = harness.cache.finish_load(&stale, 2, at(15_100), true);
         assert_eq!(waiters, [(NodeId(1), 15_000)]);
         assert_eq!(harness.lookup(&stale, 7, 15_200), Lookup::Hit(Micros::ms(3_200), None));
     }
@@ -288,7 +291,7 @@ mod tests {
         // e⁻² = 0.1353. Of 4,000 trials, expect 541 ± 4 standard deviations of 21.6.
         let early = (0..4_000)
             .filter(|seed| {
-                let mut harness = Harness(Cache::default(), RngStream::new(*seed, RngPurpose::Faults));
+                let mut harness = Harness { cache: Cache::default(), rng: RngStream::new(*seed, RngPurpose::Faults) };
                 harness.fill(&policy_with(StampedeProtection::Early), 7, 0);
                 matches!(harness.lookup(&policy_with(StampedeProtection::Early), 7, 8_000), Lookup::Hit(_, Some(_)))
             })
@@ -310,10 +313,10 @@ mod tests {
         assert!(matches!(harness.lookup(&POLICY, 1, 2_000), Lookup::Hit(..)));
         harness.fill(&POLICY, 3, 2_000);
         assert!(matches!(harness.lookup(&POLICY, 1, 4_000), Lookup::Hit(..)));
-        assert_eq!((harness.0.counts(), harness.0.lru.len()), ((2, 0), 2));
+        assert_eq!((harness.cache.counts(), harness.cache.lru.len()), ((2, 0), 2));
         let Lookup::Load(load, 1) = harness.lookup(&POLICY, 2, 4_000) else { panic!("key 2 must be evicted") };
-        harness.0.finish_load(&POLICY, load, at(4_100), false);
+        harness.cache.finish_load(&POLICY, load, at(4_100), false);
         assert!(matches!(harness.lookup(&POLICY, 2, 4_200), Lookup::Load(..)));
-        assert_eq!(harness.0.counts(), (2, 1));
+        assert_eq!(harness.cache.counts(), (2, 1));
     }
 }

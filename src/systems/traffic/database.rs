@@ -99,9 +99,9 @@ impl Database {
         }
     }
 
-    fn execute(&mut self, cx: &mut Context<Self>, from: NodeId, attempt: u64, info: RequestMeta) {
-        if !info.write.0 || self.is_primary() {
-            *(if info.write.0 { &mut self.writes } else { &mut self.reads }) += 1;
+    fn execute(&mut self, cx: &mut Context<Self>, from: NodeId, attempt: u64, meta: RequestMeta) {
+        if !meta.write.0 || self.is_primary() {
+            *(if meta.write.0 { &mut self.writes } else { &mut self.reads }) += 1;
             return cx.send(from, Request::Response { attempt }.into());
         }
         // A write is forwarded at most once, so nodes that disagree about the primary cannot pass it around.
@@ -111,7 +111,7 @@ impl Database {
         self.last_forward += 1;
         let call_id = self.last_forward;
         self.forwarded_by.insert(call_id, (from, attempt));
-        self.with_forwards(cx, |calls, port, policy| calls.start(port, policy, call_id, info, Some(primary)));
+        self.with_forwards(cx, |calls, port, policy| calls.start(port, policy, call_id, meta, Some(primary)));
     }
 
     /// Acts on the forwarded writes, and relays the result of one that ends.
@@ -153,7 +153,7 @@ impl Component for Database {
 
     fn on_message(&mut self, cx: &mut Context<Self>, from: NodeId, message: Message) {
         match message {
-            Message::Request(Request::Request { attempt, about: info }) => self.execute(cx, from, attempt, info),
+            Message::Request(Request::Request { attempt, about: meta }) => self.execute(cx, from, attempt, meta),
             Message::Request(Request::Cancel { attempt }) => cx.abandon(from, attempt),
             Message::Request(response) => {
                 self.with_forwards(cx, |calls, port, policy| calls.on_message(port, policy, &response))
@@ -190,7 +190,7 @@ impl Component for Database {
 
     fn work(&self, message: &Message) -> Work {
         match message {
-            Message::Request(Request::Request { about: info, .. }) if !info.write.0 || self.is_primary() => {
+            Message::Request(Request::Request { about: meta, .. }) if !meta.write.0 || self.is_primary() => {
                 Work::Service
             }
             _ => Work::None,

@@ -1,11 +1,11 @@
 //! The calls that a service or a worker makes to its dependencies before it completes a request.
 //!
-//! Each dependency is a link with a `call` table. It has its own [`RpcClient`], and therefore its own timeout, retry budget
-//! and circuit breakers.
+//! Each dependency is a link with a `call` table. It has its own [`RpcClient`], and therefore its own timeout, retry
+//! budget and circuit breakers.
 //!
-//! A cache that has no backend is used cache-aside: a read queries it first, and a hit skips the calls that are only for
-//! misses. A miss or a write is stored once the request has succeeded. A failed lookup counts as a miss, so the loss of
-//! a cache moves its load to the database.
+//! A cache that has no backend is used cache-aside: a read queries it first, and a hit skips the calls that are only
+//! for misses. A miss or a write is stored once the request has succeeded. A failed lookup counts as a miss, so the
+//! loss of a cache moves its load to the database.
 
 use std::hash::{Hash, Hasher};
 use std::rc::Rc;
@@ -98,7 +98,7 @@ struct Dependency {
 pub struct Task {
     /// The sender of the request, and its attempt ID.
     pub origin: (NodeId, u64),
-    pub info: RequestMeta,
+    pub meta: RequestMeta,
     pub started_at: Time,
     parallel: bool,
     /// The index of the first dependency that has not been considered yet.
@@ -198,13 +198,13 @@ impl Dependencies {
         &mut self,
         cx: &mut Context<C>,
         origin: (NodeId, u64),
-        info: RequestMeta,
+        meta: RequestMeta,
         order: CallOrder,
     ) -> FinishedTask {
         self.last_task_id += 1;
         let task = Task {
             origin,
-            info: RequestMeta { work: SkipIfDefault(None), ..info },
+            meta: RequestMeta { work: SkipIfDefault(None), ..meta },
             started_at: cx.now(),
             parallel: order == CallOrder::Parallel,
             next_dependency: 0,
@@ -296,8 +296,8 @@ impl Dependencies {
                 return if task.outstanding.is_empty() { self.finish(cx, task_id, true) } else { None };
             };
             task.next_dependency += 1;
-            if dependency.kind == DependencyKind::CacheAside && task.info.write.0 {
-                let key = task.info.key;
+            if dependency.kind == DependencyKind::CacheAside && task.meta.write.0 {
+                let key = task.meta.key;
                 let owner = self.with_calls(cx, index, |calls, port, policy| {
                     calls.chooser.choose(policy.rule, key, &[], port.now(), port.rng())
                 });
@@ -308,13 +308,13 @@ impl Dependencies {
                 continue;
             }
             task.outstanding.push(index);
-            let info = if dependency.kind == DependencyKind::Queue {
-                RequestMeta { key: task_id, ..task.info }
+            let meta = if dependency.kind == DependencyKind::Queue {
+                RequestMeta { key: task_id, ..task.meta }
             } else {
-                task.info
+                task.meta
             };
             let outcome =
-                self.with_calls(cx, index, |calls, port, policy| calls.start(port, policy, task_id, info, None));
+                self.with_calls(cx, index, |calls, port, policy| calls.start(port, policy, task_id, meta, None));
             if let Some((_, false)) = self.record_outcome(cx, index, outcome) {
                 return self.finish(cx, task_id, false);
             }
@@ -327,7 +327,7 @@ impl Dependencies {
             self.with_calls(cx, *index, |calls, port, policy| calls.give_up(port, policy, task_id));
         }
         for cache in task.stale_caches.iter().filter(|_| succeeded) {
-            cx.send(*cache, Request::Store { key: task.info.key }.into());
+            cx.send(*cache, Request::Store { key: task.meta.key }.into());
         }
         Some((task, succeeded))
     }
@@ -346,7 +346,7 @@ impl Dependencies {
 
 impl Dependency {
     fn is_needed(&self, task: &Task, rng: &mut RngStream) -> bool {
-        let is_write = task.info.write.0;
+        let is_write = task.meta.write.0;
         let applies = match self.config.requests {
             _ if self.kind == DependencyKind::CacheAside => !task.cache_hit,
             RequestFilter::All => true,

@@ -101,10 +101,9 @@ crate::config! {
 /// Defines the metrics, with one pair per request class.
 macro_rules! metrics_by_class {
     ($($class:literal),+) => {
-        /// The response time of each class.
-        const SOJOURN: &[&str] = &[$(concat!("sojourn of class ", $class)),+];
+        const RESPONSE_TIME_BY_CLASS: &[&str] = &[$(concat!("sojourn of class ", $class)),+];
         /// The time until a request of each class was refused or abandoned.
-        const FAILED: &[&str] = &[$(concat!("failed of class ", $class)),+];
+        const FAILURES_BY_CLASS: &[&str] = &[$(concat!("failed of class ", $class)),+];
         const METRICS: &[Metric] = &[
             Metric::count("arrivals"),
             Metric::duration("sojourn"),
@@ -115,8 +114,10 @@ macro_rules! metrics_by_class {
             Metric::count("hedges"),
             Metric::count("throughput"),
             Metric::amount("error rate", "%"),
-            $(Metric::duration(SOJOURN[$class]).requiring(&[("apart", "true"), ("class", stringify!($class))]),)+
-            $(Metric::duration(FAILED[$class]).requiring(&[("apart", "true"), ("class", stringify!($class))]),)+
+            $(Metric::duration(RESPONSE_TIME_BY_CLASS[$class])
+                .requiring(&[("apart", "true"), ("class", stringify!($class))]),)+
+            $(Metric::duration(FAILURES_BY_CLASS[$class])
+                .requiring(&[("apart", "true"), ("class", stringify!($class))]),)+
         ];
     };
 }
@@ -175,8 +176,8 @@ fn sample_unit_interval(spacing: ArrivalProcess, cv2: f64, rng: &mut RngStream) 
         ArrivalProcess::Uniform => 2.0 * u,
         ArrivalProcess::Varied if cv2 > 1.0 => {
             // Hyperexponential with balanced means: each branch contributes half of the mean.
-            let p_common = short_branch_probability(cv2);
-            exponential(u) / (2.0 * if forked.unit() < p_common { p_common } else { 1.0 - p_common })
+            let p_short = short_branch_probability(cv2);
+            exponential(u) / (2.0 * if forked.unit() < p_short { p_short } else { 1.0 - p_short })
         }
         ArrivalProcess::Varied => {
             // A mixture of Erlang distributions with k and k − 1 phases of the same mean.
@@ -255,8 +256,8 @@ impl LoadGenerator {
         let work = SkipIfDefault(config.work.sample(cx.load_rng()));
         let deadline = SkipIfDefault(config.patience.sample(cx.load_rng()).map(|timeout| cx.now() + timeout));
         let write = SkipIfDefault(config.write_fraction > 0.0 && cx.load_rng().unit() < config.write_fraction);
-        let info = RequestMeta { key, class: config.class, deadline, work, tied: SkipIfDefault(false), write };
-        let outcome = self.calls.start(&mut port(cx), &call_policy(config), request_id, info, None);
+        let meta = RequestMeta { key, class: config.class, deadline, work, tied: SkipIfDefault(false), write };
+        let outcome = self.calls.start(&mut port(cx), &call_policy(config), request_id, meta, None);
         self.handle_outcome(cx, outcome);
     }
 
@@ -278,10 +279,20 @@ impl LoadGenerator {
             cx.measure("error rate", if metric == "sojourn" { 0 } else { 100 });
         }
         if cx.config().apart {
-            let names = if metric == "sojourn" { SOJOURN } else { FAILED };
+            let names = if metric == "sojourn" { RESPONSE_TIME_BY_CLASS } else { FAILURES_BY_CLASS };
             names.get(cx.config().class as usize).into_iter().for_each(|name| cx.measure(name, elapsed));
         }
         if let Some(user) = request.user {
+            self.schedule_next(cx, Timer::ThinkTime(user));
+        }
+    }
+
+    /// Schedules the first arrival, or starts every user's first think time.
+    fn start(&mut self, cx: &mut Context<Self>) {
+        if cx.config().population == 0 {
+            return self.schedule_next(cx, Timer::Arrival);
+        }
+        for user in 0..cx.config().population {
             self.schedule_next(cx, Timer::ThinkTime(user));
         }
     }
@@ -379,18 +390,6 @@ impl Component for LoadGenerator {
 
     fn work(&self, _: &Message) -> Work {
         Work::None
-    }
-}
-
-impl LoadGenerator {
-    /// Schedules the first arrival, or starts every user's first think time.
-    fn start(&mut self, cx: &mut Context<Self>) {
-        if cx.config().population == 0 {
-            return self.schedule_next(cx, Timer::Arrival);
-        }
-        for user in 0..cx.config().population {
-            self.schedule_next(cx, Timer::ThinkTime(user));
-        }
     }
 }
 

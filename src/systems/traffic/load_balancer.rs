@@ -126,7 +126,7 @@ impl LoadBalancer {
         bucket.take()
     }
 
-    fn forward_request(&mut self, cx: &mut Context<Self>, from: NodeId, attempt: u64, info: RequestMeta) {
+    fn forward_request(&mut self, cx: &mut Context<Self>, from: NodeId, attempt: u64, meta: RequestMeta) {
         if !self.try_admit(cx) {
             cx.measure("limited", 1);
             return self.refuse(cx, from, attempt);
@@ -134,7 +134,7 @@ impl LoadBalancer {
         self.last_call_id += 1;
         self.in_flight.insert(self.last_call_id, (from, attempt));
         let policy = call_policy(cx.config());
-        let outcome = self.calls.start(&mut port(cx), &policy, self.last_call_id, info, None);
+        let outcome = self.calls.start(&mut port(cx), &policy, self.last_call_id, meta, None);
         self.handle_outcome(cx, outcome);
     }
 
@@ -190,8 +190,8 @@ impl Component for LoadBalancer {
     fn on_message(&mut self, cx: &mut Context<Self>, from: NodeId, message: Message) {
         self.refresh_backends(cx);
         let response = match message {
-            Message::Request(Request::Request { attempt, about: info }) => {
-                return self.forward_request(cx, from, attempt, info);
+            Message::Request(Request::Request { attempt, about: meta }) => {
+                return self.forward_request(cx, from, attempt, meta);
             }
             Message::Request(Request::Cancel { attempt }) => return self.cancel_request(cx, from, attempt),
             Message::Request(Request::Weight { weight }) => return self.calls.chooser.set_weight(from, weight),

@@ -169,9 +169,9 @@ impl Server {
         match message {
             Telemetry::Scrape => {
                 let counters = RequestCounters { served: self.served, failed: self.refused };
-                let (callees, onward) = (cx.config().fanout > 0, &cx.config().onward.0);
+                let (calls_backends, onward) = (cx.config().fanout > 0, &cx.config().onward.0);
                 let callees = match onward.is_empty() {
-                    true => super::backends(cx).filter(|_| callees).collect(),
+                    true => super::backends(cx).filter(|_| calls_backends).collect(),
                     false => onward.keys().flat_map(|group| Server::members(cx, group)).collect(),
                 };
                 cx.send(from, Telemetry::Figures { figures: counters, asks: callees }.into());
@@ -229,24 +229,24 @@ impl Server {
     }
 
     /// Continues a served request: calls dependencies or backends, routes it according to `onward`, or responds.
-    fn on_served(&mut self, cx: &mut Context<Self>, from: NodeId, attempt: u64, info: RequestMeta) {
+    fn on_served(&mut self, cx: &mut Context<Self>, from: NodeId, attempt: u64, meta: RequestMeta) {
         let config = cx.config();
         if !self.dependencies.is_empty() {
-            let finished = self.dependencies.start(cx, (from, attempt), info, config.call_order);
+            let finished = self.dependencies.start(cx, (from, attempt), meta, config.call_order);
             return self.complete(cx, finished);
         }
         let route = if config.onward.0.is_empty() { None } else { Some(config.onward.group_at(cx.rng().unit())) };
         let calls_backends = config.fanout.max(config.parts) > 0;
         // The request's service time applies only to this station.
-        let downstream_info = RequestMeta { work: SkipIfDefault(None), ..info };
+        let downstream_meta = RequestMeta { work: SkipIfDefault(None), ..meta };
         match route {
             Some(Some(group)) => match &Server::members(cx, group)[..] {
                 [] => self.respond(cx, from, attempt, false),
-                candidates => self.start_fan_out(cx, from, attempt, downstream_info, candidates),
+                candidates => self.start_fan_out(cx, from, attempt, downstream_meta, candidates),
             },
-            None if calls_backends => self.start_fan_out(cx, from, attempt, downstream_info, &[]),
+            None if calls_backends => self.start_fan_out(cx, from, attempt, downstream_meta, &[]),
             None | Some(None) => {
-                self.send_telemetry(cx, from, info.key, cx.now(), true);
+                self.send_telemetry(cx, from, meta.key, cx.now(), true);
                 self.respond(cx, from, attempt, true);
             }
         }
@@ -260,7 +260,7 @@ impl Server {
             if blocking {
                 cx.measure("blocked time", cx.now().since(task.started_at).0);
             }
-            self.send_telemetry(cx, from, task.info.key, task.started_at, succeeded);
+            self.send_telemetry(cx, from, task.meta.key, task.started_at, succeeded);
             self.respond(cx, from, attempt, succeeded);
         }
         cx.block(if blocking { self.dependencies.waiting_count() } else { 0 });
@@ -272,7 +272,7 @@ impl Server {
         cx: &mut Context<Self>,
         from: NodeId,
         attempt: u64,
-        info: RequestMeta,
+        meta: RequestMeta,
         candidates: &[NodeId],
     ) {
         let mut policy = call_policy(cx.config());
@@ -302,7 +302,7 @@ impl Server {
         } else {
             let (mut chosen, now) = (Vec::new(), cx.now());
             for _ in 0..width {
-                chosen.extend(self.calls.chooser.choose(policy.rule, info.key, &chosen, now, cx.rng()));
+                chosen.extend(self.calls.chooser.choose(policy.rule, meta.key, &chosen, now, cx.rng()));
             }
             targets.extend(chosen.into_iter().map(Some));
         }
@@ -311,7 +311,7 @@ impl Server {
         let legs: Vec<u64> = (1..=targets.len() as u64).map(|leg| self.last_id + leg).collect();
         self.last_id += legs.len() as u64;
         let started_at = cx.now();
-        let key = SkipIfDefault(self.instrumentation.0.monitor.map(|_| info.key));
+        let key = SkipIfDefault(self.instrumentation.0.monitor.map(|_| meta.key));
         self.fan_outs.insert(
             request,
             FanOut {
@@ -326,7 +326,7 @@ impl Server {
         );
         for (leg, to) in legs.into_iter().zip(targets) {
             self.request_of_leg.insert(leg, request);
-            let outcome = self.calls.start(&mut port(cx), &policy, leg, info, to);
+            let outcome = self.calls.start(&mut port(cx), &policy, leg, meta, to);
             self.handle_outcome(cx, outcome);
         }
     }
@@ -422,13 +422,13 @@ impl Component for Server {
                 cx.send(caller, Scaling::Ready.into());
             }
         }
-        let (fan_outs, legs) = (SortedMap::new(), SortedMap::new());
+        let (fan_outs, request_of_leg) = (SortedMap::new(), SortedMap::new());
         let (queue_empty_at, instrumentation) = (SkipIfDefault::default(), SkipIfDefault::default());
         let dependencies = Dependencies::new(cx, &cx.config().choosing, &cx.config().calling);
         Server {
             calls: RpcClient::default(),
             fan_outs,
-            request_of_leg: legs,
+            request_of_leg,
             last_id: 0,
             served: 0,
             refused: 0,
@@ -444,12 +444,12 @@ impl Component for Server {
             return self.complete(cx, finished);
         }
         let response = match message {
-            Message::Request(Request::Request { attempt, about: info }) => {
+            Message::Request(Request::Request { attempt, about: meta }) => {
                 if self.injects_failure(cx) {
-                    self.send_telemetry(cx, from, info.key, cx.now(), false);
+                    self.send_telemetry(cx, from, meta.key, cx.now(), false);
                     return self.respond(cx, from, attempt, false);
                 }
-                return self.on_served(cx, from, attempt, info);
+                return self.on_served(cx, from, attempt, meta);
             }
             Message::Request(Request::Cancel { attempt }) => return self.cancel_request(cx, from, attempt),
             Message::Request(Request::Weight { weight }) => {
@@ -525,8 +525,8 @@ impl Component for Server {
     }
 
     fn on_shed(&mut self, cx: &mut Context<Self>, from: NodeId, message: &Message) {
-        let Message::Request(Request::Request { attempt, about: info }) = message else { return };
-        let is_expired = info.deadline.0.is_some_and(|deadline| deadline <= cx.now());
+        let Message::Request(Request::Request { attempt, about: meta }) = message else { return };
+        let is_expired = meta.deadline.0.is_some_and(|deadline| deadline <= cx.now());
         cx.measure(if is_expired { "too late" } else { "shed" }, 1);
         if cx.config().refuse {
             self.respond(cx, from, *attempt, false);
@@ -559,7 +559,7 @@ impl Component for Server {
 
     fn work(&self, message: &Message) -> Work {
         match message {
-            Message::Request(Request::Request { about: info, .. }) => info.work.0.map_or(Work::Service, Work::Exactly),
+            Message::Request(Request::Request { about: meta, .. }) => meta.work.0.map_or(Work::Service, Work::Exactly),
             _ => Work::None,
         }
     }

@@ -39,7 +39,10 @@ fn badge(node: &Node, now: Time) -> Option<Badge> {
     };
     if let Some((generator, ..)) = node.component::<LoadGenerator>() {
         let oldest = generator?.in_flight.values().next();
-        return Some(Badge { waiting: oldest.map(|open| now.since(open.sent_at)), ..open_breakers(&generator?.calls) });
+        return Some(Badge {
+            waiting: oldest.map(|request| now.since(request.sent_at)),
+            ..open_breakers(&generator?.calls)
+        });
     }
     if let Some((balancer, config, _)) = node.component::<LoadBalancer>() {
         let badge = open_breakers(&balancer?.calls);

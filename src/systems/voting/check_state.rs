@@ -29,7 +29,8 @@ impl ByzantineNodes {
     }
 }
 
-/// Returns a round's state, creating it if needed. Keeps the latest `max_rounds` rounds and returns `None` for older ones.
+/// Returns a round's state, creating it if needed. Keeps the latest `max_rounds` rounds and returns `None` for older
+/// ones.
 pub fn round_mut<R: Clone + Default>(
     rounds: &mut SortedMap<u64, Rc<R>>,
     number: u64,

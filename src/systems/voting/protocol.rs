@@ -196,7 +196,7 @@ impl MidValueSelector {
     }
 }
 
-/// Selects a round's output. `expected` is the expected number of inputs.
+/// Selects a round's output. `expected` counts all inputs, including missing ones.
 pub fn vote(
     rule: VotingRule,
     inputs: &[(NodeId, i64)],

@@ -78,8 +78,8 @@ fn panels(scope: &Scope) -> Vec<Panel> {
         [readings(scope)].into_iter().chain(groups).filter(|stage| !stage.is_empty()).collect();
     let diagram = stages_diagram(scope, &stage_outputs, u64::from(first.config.apart), |value| value.to_string());
     let series = |name: &str, hue, joined, pick: &dyn Fn(NodeId, &VoteEvent) -> Option<i64>| {
-        let point = |(position, node, event): (Time, NodeId, &Event)| {
-            if let Event::Vote(event) = event { Some((position, pick(node, event)? as f64)) } else { None }
+        let point = |(at, node, event): (Time, NodeId, &Event)| {
+            if let Event::Vote(event) = event { Some((at, pick(node, event)? as f64)) } else { None }
         };
         Series { name: name.to_owned(), hue, points: scope.events().filter_map(point).collect(), joined }
     };

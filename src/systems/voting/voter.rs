@@ -49,7 +49,6 @@ pub struct Timer(u64);
 #[derive(Clone, Debug, Hash)]
 pub struct Voter {
     rounds: SortedMap<u64, Vec<(NodeId, i64)>>,
-    /// The latest closed round.
     last_closed: Option<u64>,
     monitor: MidValueSelector,
     pub(super) output: Option<i64>,

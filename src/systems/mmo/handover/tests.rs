@@ -1,6 +1,6 @@
 //! Handovers between two zones, with a crash at each step.
 
-use crate::common::testing::MockPort;
+use crate::common::test_cluster::{Protocol, TestNode, TestPort};
 
 use super::*;
 
@@ -9,162 +9,172 @@ const B: NodeId = NodeId(2);
 const P: NodeId = NodeId(7);
 const Q: NodeId = NodeId(8);
 
-type ZonePort = MockPort<Message, Timer, Write>;
-
-fn config() -> HandoverConfig {
-    HandoverConfig { confirm: true, fencing: true, gifts: TradePersistence::AtOnce, again: Micros::secs(1) }
-}
+const CONFIG: HandoverConfig =
+    HandoverConfig { confirm: true, fencing: true, gifts: TradePersistence::AtOnce, again: Micros::secs(1) };
 
 fn avatar(player: NodeId) -> Avatar {
     Avatar { at: (0, 0), to: (9, 9), items: [item(player, 0), item(player, 1)].into() }
 }
 
-/// A zone with its disk.
-struct Zone(ZonePort, Handover, ZoneState);
+impl Protocol for Handover {
+    type Message = Message;
+    type Timer = Timer;
+    type Disk = ZoneState;
+    type Config = HandoverConfig;
+    type Output = PlayerEvent;
 
-impl Zone {
-    fn new(id: NodeId) -> Zone {
-        Zone(ZonePort::new(id.0), Handover::boot(&ZoneState::default()), ZoneState::default())
+    fn boot(port: &mut TestPort<Self>, disk: &ZoneState, config: &HandoverConfig) -> Handover {
+        let mut handover = Handover::boot(disk);
+        handover.start(port, config);
+        handover
     }
-    /// Completes all pending writes.
-    fn sync(&mut self, options: &HandoverConfig) {
-        while !self.0.writes.is_empty() {
-            for (write, completion) in std::mem::take(&mut self.0.writes) {
-                self.2.apply(write);
-                if let Some(completion) = completion {
-                    self.1.on_timer(&mut self.0, options, completion);
-                }
-            }
-        }
+
+    fn on_message(
+        &mut self,
+        port: &mut TestPort<Self>,
+        config: &HandoverConfig,
+        from: NodeId,
+        message: Message,
+    ) -> Vec<PlayerEvent> {
+        self.on_message(port, config, from, message);
+        self.take_outputs().0
     }
-    /// Crashes the zone, losing pending writes, and restarts it.
-    fn crash(&mut self) {
-        self.0.writes.clear();
-        self.1 = Handover::boot(&self.2);
-        self.1.start(&mut self.0, &config());
-    }
-    fn take_sent(&mut self) -> Vec<(NodeId, Message)> {
-        self.0.take_sent()
-    }
-    fn receive(&mut self, from: NodeId, messages: &[(NodeId, Message)], options: &HandoverConfig) {
-        for (_, message) in messages {
-            self.1.on_message(&mut self.0, options, from, message.clone());
-        }
-        self.sync(options);
-    }
-    fn has(&self, player: NodeId) -> bool {
-        self.1.players().contains_key(&player)
+
+    fn on_timer(&mut self, port: &mut TestPort<Self>, config: &HandoverConfig, timer: Timer) -> Vec<PlayerEvent> {
+        self.on_timer(port, config, timer);
+        self.take_outputs().0
     }
 }
 
-fn two_zones() -> (Zone, Zone) {
-    let (mut a, b) = (Zone::new(A), Zone::new(B));
-    a.1.create(&mut a.0, P, avatar(P));
-    a.sync(&config());
+type Zone = TestNode<Handover>;
+
+/// Delivers messages to a zone and completes its writes.
+fn deliver(zone: &mut Zone, from: NodeId, messages: &[(NodeId, Message)]) {
+    for (_, message) in messages {
+        zone.receive(from, message.clone());
+    }
+    zone.complete_writes();
+}
+
+fn owns(zone: &Zone, player: NodeId) -> bool {
+    zone.state.players().contains_key(&player)
+}
+
+/// Returns zones A and B, with player P in A.
+fn two_zones(config: HandoverConfig) -> (Zone, Zone) {
+    let (mut a, b) = (Zone::new(A, config), Zone::new(B, config));
+    a.state.create(&mut a.port, P, avatar(P));
+    a.complete_writes();
     (a, b)
 }
 
 #[test]
 fn handover_takes_two_messages_and_three_writes() {
-    let (mut a, mut b) = two_zones();
-    a.1.leave(&mut a.0, &config(), P, B);
-    assert!(!a.has(P) && a.take_sent().is_empty(), "no Offer before the intent is durable");
-    a.sync(&config());
-    let offer = a.take_sent();
+    let (mut a, mut b) = two_zones(CONFIG);
+    a.state.leave(&mut a.port, &CONFIG, P, B);
+    assert!(!owns(&a, P) && a.port.take_sent().is_empty(), "no Offer before the intent is durable");
+    a.complete_writes();
+    let offer = a.port.take_sent();
     assert_eq!(offer, [(B, Message::Offer { player: P, number: 2, body: avatar(P) })]);
-    b.1.on_message(&mut b.0, &config(), A, offer[0].1.clone());
-    assert!(!b.has(P) && b.take_sent().is_empty(), "no Accept before the player is durable");
-    b.sync(&config());
-    assert!(b.has(P));
-    let accept = b.take_sent();
+    b.receive(A, offer[0].1.clone());
+    assert!(!owns(&b, P) && b.port.take_sent().is_empty(), "no Accept before the player is durable");
+    b.complete_writes();
+    assert!(owns(&b, P));
+    let accept = b.port.take_sent();
     assert_eq!(accept, [(A, Message::Accept { player: P, number: 2 })]);
-    a.receive(B, &accept, &config());
-    assert_eq!((a.1.in_progress(), a.2.carries(player_item(P)), b.2.carries(item(P, 1))), ((0, 0), false, true));
+    deliver(&mut a, B, &accept);
+    assert_eq!(
+        (a.state.in_progress(), a.disk.carries(player_item(P)), b.disk.carries(item(P, 1))),
+        ((0, 0), false, true)
+    );
 }
 
 #[test]
 fn player_ends_in_one_zone_after_a_crash_at_any_step() {
     for crash_step in 0..6 {
-        let (mut a, mut b) = two_zones();
-        a.1.leave(&mut a.0, &config(), P, B);
+        let (mut a, mut b) = two_zones(CONFIG);
+        a.state.leave(&mut a.port, &CONFIG, P, B);
         let maybe_crash = |step: u32, zone: &mut Zone| {
             if crash_step == step {
-                zone.crash();
+                // Messages that were already sent stay in flight.
+                let in_flight = zone.port.take_sent();
+                zone.restart();
+                zone.port.sent.splice(0..0, in_flight);
             }
         };
         maybe_crash(0, &mut a);
-        a.sync(&config());
+        a.complete_writes();
         maybe_crash(1, &mut a);
-        let offers = a.take_sent();
+        let offers = a.port.take_sent();
         for (_, offer) in &offers {
-            b.1.on_message(&mut b.0, &config(), A, offer.clone());
+            b.receive(A, offer.clone());
         }
         maybe_crash(2, &mut b);
-        b.sync(&config());
+        b.complete_writes();
         maybe_crash(3, &mut b);
-        let accepts = b.take_sent();
-        a.receive(B, if crash_step == 4 { &[] } else { &accepts }, &config());
+        let accepts = b.port.take_sent();
+        deliver(&mut a, B, if crash_step == 4 { &[] } else { &accepts });
         maybe_crash(5, &mut a);
         // Any pending offer is retried.
-        a.1.on_timer(&mut a.0, &config(), Timer::Again(P, 2));
-        let retries = a.take_sent();
-        b.receive(A, &retries, &config());
-        let accepts = b.take_sent();
-        a.receive(B, &accepts, &config());
-        assert_eq!((a.has(P), b.has(P)), (crash_step == 0, crash_step != 0), "crash {crash_step}");
-        assert_eq!(a.1.in_progress(), (0, 0), "crash {crash_step}");
+        a.fire(Timer::Again(P, 2));
+        let retries = a.port.take_sent();
+        deliver(&mut b, A, &retries);
+        let accepts = b.port.take_sent();
+        deliver(&mut a, B, &accepts);
+        assert_eq!((owns(&a, P), owns(&b, P)), (crash_step == 0, crash_step != 0), "crash {crash_step}");
+        assert_eq!(a.state.in_progress(), (0, 0), "crash {crash_step}");
     }
 }
 
 #[test]
 fn fencing_ignores_a_late_duplicate_offer() {
     for fencing in [true, false] {
-        let options = HandoverConfig { fencing, ..config() };
-        let (mut a, mut b) = two_zones();
-        a.1.leave(&mut a.0, &options, P, B);
-        a.sync(&options);
-        let offer = a.take_sent();
-        b.receive(A, &offer, &options);
-        let accept = b.take_sent();
-        a.receive(B, &accept, &options);
-        b.1.leave(&mut b.0, &options, P, A);
-        b.sync(&options);
-        let return_offer = b.take_sent();
-        a.receive(B, &return_offer, &options);
-        assert!(a.has(P));
-        b.receive(A, &offer, &options);
-        assert_eq!(b.has(P), !fencing, "duplicate of the first offer");
+        let config = HandoverConfig { fencing, ..CONFIG };
+        let (mut a, mut b) = two_zones(config);
+        a.state.leave(&mut a.port, &config, P, B);
+        a.complete_writes();
+        let offer = a.port.take_sent();
+        deliver(&mut b, A, &offer);
+        let accept = b.port.take_sent();
+        deliver(&mut a, B, &accept);
+        b.state.leave(&mut b.port, &config, P, A);
+        b.complete_writes();
+        let return_offer = b.port.take_sent();
+        deliver(&mut a, B, &return_offer);
+        assert!(owns(&a, P));
+        deliver(&mut b, A, &offer);
+        assert_eq!(owns(&b, P), !fencing, "duplicate of the first offer");
     }
 }
 
 #[test]
 fn unconfirmed_handover_loses_the_player_with_the_offer() {
-    let options = HandoverConfig { confirm: false, ..config() };
-    let (mut a, _) = two_zones();
-    a.1.leave(&mut a.0, &options, P, B);
-    a.sync(&options);
-    assert_eq!(a.take_sent().len(), 1);
-    a.1.on_timer(&mut a.0, &options, Timer::Again(P, 2));
-    assert!(a.take_sent().is_empty() && !a.1.carries(player_item(P)) && !a.2.carries(player_item(P)));
+    let config = HandoverConfig { confirm: false, ..CONFIG };
+    let (mut a, _) = two_zones(config);
+    a.state.leave(&mut a.port, &config, P, B);
+    a.complete_writes();
+    assert_eq!(a.port.take_sent().len(), 1);
+    a.fire(Timer::Again(P, 2));
+    assert!(a.port.take_sent().is_empty() && !a.state.carries(player_item(P)) && !a.disk.carries(player_item(P)));
 }
 
 #[test]
 fn unlogged_item_transfer_is_duplicated_by_a_crash() {
     for gifts in [TradePersistence::AtOnce, TradePersistence::WithSnapshot] {
-        let options = HandoverConfig { gifts, ..config() };
-        let (mut a, mut b) = two_zones();
-        a.1.create(&mut a.0, Q, avatar(Q));
-        a.sync(&options);
+        let config = HandoverConfig { gifts, ..CONFIG };
+        let (mut a, mut b) = two_zones(config);
+        a.state.create(&mut a.port, Q, avatar(Q));
+        a.complete_writes();
         let sword = item(P, 0);
-        a.1.give(&mut a.0, &options, sword, P, Q);
-        a.1.leave(&mut a.0, &options, Q, B);
-        a.sync(&options);
-        let offer = a.take_sent();
-        b.receive(A, &offer, &options);
-        a.crash();
-        let duplicated = a.1.carries(sword)
-            && a.1.players().get(&P).is_some_and(|avatar| avatar.items.contains(&sword))
-            && b.1.carries(sword);
+        a.state.give(&mut a.port, &config, sword, P, Q);
+        a.state.leave(&mut a.port, &config, Q, B);
+        a.complete_writes();
+        let offer = a.port.take_sent();
+        deliver(&mut b, A, &offer);
+        a.restart();
+        let duplicated = a.state.carries(sword)
+            && a.state.players().get(&P).is_some_and(|avatar| avatar.items.contains(&sword))
+            && b.state.carries(sword);
         assert_eq!(duplicated, gifts == TradePersistence::WithSnapshot);
     }
 }

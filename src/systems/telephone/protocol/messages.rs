@@ -1,6 +1,6 @@
 //! The ISUP messages between exchanges and the Q.931 messages between an exchange and its telephones.
 
-use super::{Family, MessageRole, WireMessage};
+use crate::model::{Family, MessageRole, WireMessage};
 
 /// Why a call is released: the causes of ITU-T Q.850.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]

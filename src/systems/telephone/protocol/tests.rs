@@ -1,6 +1,7 @@
 //! Message transcripts between up to three exchanges.
 
 use crate::common::testing::MockPort;
+use crate::model::WireMessage;
 
 use super::*;
 

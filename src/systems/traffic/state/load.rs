@@ -2,21 +2,18 @@
 
 use crate::common::balancing::BalancingPolicy;
 use crate::common::panels::latencies;
-use crate::model::RecordKind;
 use crate::model::state::{
     Bar, Hue, Instance, Label, Panel, Rank, Scope, Widget, format_duration, format_percent, ratio,
 };
-use crate::sim::Payload;
-use crate::sim::{Micros, NodeId, SortedMap};
+use crate::sim::{Micros, NodeId, Payload};
 
 use super::super::generator::LoadGenerator;
 use super::super::load_balancer::LoadBalancer;
 use super::super::server::Server;
+use super::utilization::BusyTimes;
 
 /// From this length on, a queue is drawn as a problem.
 pub const LONG_QUEUE: usize = 8;
-/// The interval over which utilization is measured.
-const WINDOW: Micros = Micros::secs(3);
 
 pub fn panels(scope: &Scope, servers: &[Instance<Server>]) -> Vec<Panel> {
     let (generators, balancers) = (scope.all::<LoadGenerator>(), scope.all::<LoadBalancer>());
@@ -64,12 +61,7 @@ fn queues_panel(
     balancers: &[Instance<LoadBalancer>],
     has_classes: bool,
 ) -> Panel {
-    let (from, mut busy_time) = (scope.known_since(WINDOW), SortedMap::<NodeId, u64>::new());
-    for record in scope.records(WINDOW) {
-        if let RecordKind::Served { took: elapsed, .. } = record.what {
-            *busy_time.or_default(record.node) += elapsed.min(record.at.since(from)).0;
-        }
-    }
+    let times = BusyTimes::measure(scope);
     let label = |id: NodeId| {
         let mut choosers = balancers.iter().filter_map(|balancer| Some(&balancer.state?.calls.chooser));
         match choosers.find_map(|chooser| chooser.breaker_state(id)) {
@@ -82,10 +74,7 @@ fn queues_panel(
         if server.state.is_none() {
             return Bar { queue: Some(Vec::new()), ..Bar::new(label(server.id), 0.0, Hue::Plain, "–") };
         }
-        let in_service: u64 =
-            node.serving().filter_map(|job| job.started).map(|since| scope.now().since(since.max(from)).0).sum();
-        let capacity = scope.now().since(from).0 * u64::from(node.machine.cores);
-        let utilization = ratio(busy_time.get(&server.id).copied().unwrap_or(0) + in_service, capacity).min(1.0);
+        let utilization = ratio(times.working(server.id, node), times.capacity(node)).min(1.0);
         let backlog = Hue::Caution.bad_if(node.waiting() >= LONG_QUEUE);
         let queue =
             node.inbox().map(|request| if has_classes { Hue::nth(request.message.class()) } else { backlog }).collect();

@@ -30,7 +30,7 @@ pub fn panel(scope: &Scope, servers: &[Instance<Server>]) -> Option<Panel> {
             _ => {}
         }
     }
-    let length = |delay: &Span| delay.to.since(delay.from).0;
+    let length = |span: &Span| span.to.since(span.from).0;
     let mut lengths: Vec<u64> =
         workers.iter().filter_map(|worker| spans.get(&worker.id)).flatten().map(length).collect();
     lengths.sort_unstable();
@@ -41,8 +41,8 @@ pub fn panel(scope: &Scope, servers: &[Instance<Server>]) -> Option<Panel> {
         worker_spans.extend(running.map(|from| Span::new(from, scope.now(), Chip::solid("", Hue::Series(0)))));
         worker_spans
             .iter_mut()
-            .filter(|delay| length(delay) > limit)
-            .for_each(|delay| delay.chip = Chip::solid("straggler", Hue::Bad));
+            .filter(|span| length(span) > limit)
+            .for_each(|span| span.chip = Chip::solid("straggler", Hue::Bad));
         worker_spans.extend(
             canceled
                 .iter()

@@ -2,9 +2,10 @@
 
 use crate::model::state::{Bar, Hue, Label, Panel, Rank, Scope, Widget, format_percent, ratio};
 use crate::model::{Node, RecordKind};
-use crate::sim::{Micros, NodeId, SortedMap, Status};
+use crate::sim::{Micros, NodeId, SortedMap, Status, Time};
 use crate::systems::queue::Queue;
 
+/// The interval over which utilization is measured.
 const WINDOW: Micros = Micros::secs(3);
 /// From this utilization on, a group limits throughput.
 pub const SATURATION_THRESHOLD: f32 = 0.85;
@@ -23,27 +24,60 @@ impl GroupLoad {
     }
 }
 
-fn group_loads(scope: &Scope) -> Vec<GroupLoad> {
-    let (from, now) = (scope.known_since(WINDOW), scope.now());
-    let mut times = SortedMap::<NodeId, (u64, u64)>::new();
-    for record in scope.records(WINDOW) {
-        let in_window = |micros: u64| micros.min(record.at.since(from).0);
-        match record.what {
-            RecordKind::Served { took: elapsed, .. } => times.or_default(record.node).0 += in_window(elapsed.0),
-            RecordKind::Measure { name: "blocked time", value } => times.or_default(record.node).1 += in_window(value),
-            _ => {}
+/// The time that each node's cores spent on requests within the last [`WINDOW`], in microseconds.
+pub struct BusyTimes {
+    from: Time,
+    now: Time,
+    /// The service time of finished requests.
+    served: SortedMap<NodeId, u64>,
+    /// The time that finished requests waited for dependencies.
+    waited: SortedMap<NodeId, u64>,
+}
+
+impl BusyTimes {
+    pub fn measure(scope: &Scope) -> BusyTimes {
+        let from = scope.known_since(WINDOW);
+        let mut times = BusyTimes { from, now: scope.now(), served: SortedMap::new(), waited: SortedMap::new() };
+        for record in scope.records(WINDOW) {
+            let (totals, micros) = match record.what {
+                RecordKind::Served { took, .. } => (&mut times.served, took.0),
+                RecordKind::Measure { name: "blocked time", value } => (&mut times.waited, value),
+                _ => continue,
+            };
+            *totals.or_default(record.node) += micros.min(record.at.since(from).0);
         }
+        times
     }
+
+    /// Returns the time spent serving, including requests still in service.
+    pub fn working(&self, id: NodeId, node: &Node) -> u64 {
+        self.served.get(&id).copied().unwrap_or(0) + self.elapsed(node.serving().filter_map(|job| job.started))
+    }
+
+    /// Returns the time spent waiting for dependencies, including threads still blocked.
+    fn blocked(&self, id: NodeId, node: &Node) -> u64 {
+        self.waited.get(&id).copied().unwrap_or(0) + self.elapsed(super::super::blocked_since(node))
+    }
+
+    /// Returns the core time available in the window.
+    pub fn capacity(&self, node: &Node) -> u64 {
+        self.now.since(self.from).0 * u64::from(node.machine.cores)
+    }
+
+    fn elapsed(&self, starts: impl Iterator<Item = Time>) -> u64 {
+        starts.map(|start| self.now.since(start.max(self.from)).0).sum()
+    }
+}
+
+fn group_loads(scope: &Scope) -> Vec<GroupLoad> {
+    let times = BusyTimes::measure(scope);
     let load = |template: usize| {
         let members = scope.world.members(template).iter().filter_map(|id| Some((*id, scope.world.node(*id)?)));
         let (mut working, mut blocked, mut capacity) = (0, 0, 0);
         for (id, node) in members.filter(|(_, node)| node.status == Status::Up) {
-            let (served, waited) = times.get(&id).copied().unwrap_or_default();
-            let in_service = node.serving().filter_map(|job| job.started).map(|since| now.since(since.max(from)).0);
-            working += served + in_service.sum::<u64>();
-            blocked +=
-                waited + super::super::blocked_since(node).map(|since| now.since(since.max(from)).0).sum::<u64>();
-            capacity += now.since(from).0 * u64::from(node.machine.cores);
+            working += times.working(id, node);
+            blocked += times.blocked(id, node);
+            capacity += times.capacity(node);
         }
         GroupLoad { template: template as u32, working: ratio(working, capacity), blocked: ratio(blocked, capacity) }
     };
