@@ -5,7 +5,7 @@ use std::rc::Rc;
 use faultline::scenario::{Document, Run};
 use faultline::sim::Time;
 
-use crate::shared::figures::{Samples, assert_near, run_into_sink};
+use super::formulas::harness::{Samples, assert_near, run_into_sink};
 
 /// Builds a scenario from `name, kind, fields` and `caller, callee, settings`. Its links have no delay.
 fn document_text(groups: &[(&str, &str, &str)], calls: &[(&str, &str, &str)], events: &str) -> String {

@@ -7,7 +7,7 @@ use faultline::player::{Action, Player};
 use faultline::scenario::{Document, Run, SimAction, builtin};
 use faultline::sim::Time;
 
-use crate::shared::figures::Samples;
+use super::formulas::harness::Samples;
 
 fn start(name: &str) -> Run {
     let document = builtin(name).expect(name);

@@ -3,14 +3,7 @@
 mod architecture;
 mod chat;
 mod chat_random_faults;
-mod figures;
-mod figures_agree;
-mod figures_net;
-mod figures_ops;
-mod figures_proto;
-mod figures_store;
-mod figures_tele;
-mod figures_time;
+mod formulas;
 mod leases;
 mod lesson_faults;
 mod membership;
