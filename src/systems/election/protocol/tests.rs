@@ -8,7 +8,7 @@ use super::*;
 
 type Cluster = TestCluster<Elector>;
 
-struct Setup {
+pub(crate) struct Setup {
     config: ElectionConfig,
     members: Vec<NodeId>,
 }
