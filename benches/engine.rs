@@ -30,13 +30,13 @@ const CHAT_DURATION: Time = Time(Micros::secs(90).0);
 
 /// Keeps only the last few records, which is the minimum cost of a log.
 struct RingBuffer {
-    records: Vec<Record<phold::Ball>>,
+    records: Vec<Record<phold::Token>>,
     next: usize,
 }
 
-impl Recorder<phold::Ball> for RingBuffer {
+impl Recorder<phold::Token> for RingBuffer {
     const ON: bool = true;
-    fn record(&mut self, record: Record<phold::Ball>) {
+    fn record(&mut self, record: Record<phold::Token>) {
         if self.records.len() < 16_384 {
             self.records.push(record);
         } else {
@@ -53,7 +53,7 @@ fn cpu_nanos() -> f64 {
     now.tv_sec as f64 * 1e9 + now.tv_nsec as f64
 }
 #[cfg(all(not(unix), not(target_arch = "wasm32")))]
-fn clock() -> f64 {
+fn cpu_nanos() -> f64 {
     wall_nanos()
 }
 #[cfg(target_arch = "wasm32")]
@@ -102,8 +102,8 @@ fn quartiles(mut values: Vec<f64>) -> (f64, f64, f64) {
 }
 
 /// Appends a table row: the engine's time relative to the baseline, without and with records.
-fn phold_row(in_flight: u32, world: impl Fn() -> faultline::sim::World<phold::Ball>, table: &mut String) {
-    let mut baseline = phold::Plain::new(in_flight, 1);
+fn phold_row(in_flight: u32, world: impl Fn() -> faultline::sim::World<phold::Token>, table: &mut String) {
+    let mut baseline = phold::Baseline::new(in_flight, 1);
     let (mut silent, mut recording) = (world(), world());
     let mut ring = RingBuffer { records: Vec::new(), next: 0 };
     // Warm up: memory, caches, branch predictors, and in Node the optimizing compiler.
@@ -134,7 +134,7 @@ fn phold_row(in_flight: u32, world: impl Fn() -> faultline::sim::World<phold::Ba
 /// engine's time relative to that loop.
 fn bare_row(in_flight: u32, table: &mut String) {
     let (mut baseline, mut bare, mut world) =
-        (phold::Plain::new(in_flight, 1), phold::Bare::new(in_flight, 1), phold::world(in_flight, 1));
+        (phold::Baseline::new(in_flight, 1), phold::Bare::new(in_flight, 1), phold::world(in_flight, 1));
     let mut rings = [(); 2].map(|()| RingBuffer { records: Vec::new(), next: 0 });
     let pair = |_| {
         let baseline_cost = nanos_per_event(BATCH_EVENTS, || baseline.run(BATCH_EVENTS));
@@ -153,9 +153,9 @@ fn bare_row(in_flight: u32, table: &mut String) {
 /// Times the chat service at three levels: the world alone; with records, metrics and checks; and with the log,
 /// timeline and snapshots, as in the app.
 fn chat_rows(table: &mut String) {
-    let document = Rc::new(builtin("chat").expect("the chat service is built in"));
+    let document = Rc::new(builtin("chat").unwrap());
     let new_world = |seed: u64| {
-        let mut world = World::new(seed, document.templates().expect("it has no problem"));
+        let mut world = World::new(seed, document.templates().unwrap());
         for (template, group) in document.groups.iter().enumerate() {
             for _ in 0..group.count {
                 world.place(template as u32, None, false, RecordId(0), &mut ());
@@ -163,7 +163,7 @@ fn chat_rows(table: &mut String) {
         }
         world
     };
-    let mut baseline = phold::Plain::new(64, 1);
+    let mut baseline = phold::Baseline::new(64, 1);
     baseline.run(BATCH_EVENTS);
     let mut ratios = [Vec::new(), Vec::new(), Vec::new()];
     for seed in 0..BATCH_PAIRS as u64 {
@@ -172,17 +172,17 @@ fn chat_rows(table: &mut String) {
         let start = cpu_nanos();
         world.run_until(CHAT_DURATION, &mut ());
         ratios[0].push((cpu_nanos() - start) / world.events() as f64 / baseline_cost);
-        let mut run = Run::new(document.clone(), seed).expect("it has no problem");
+        let mut run = Run::new(document.clone(), seed).unwrap();
         let start = cpu_nanos();
         run.run_until(CHAT_DURATION, &mut ());
         ratios[1].push((cpu_nanos() - start) / run.world.events() as f64 / baseline_cost);
-        let mut timeline = Timeline::new(document.clone(), seed, Vec::new()).expect("it has no problem");
+        let mut timeline = Timeline::new(document.clone(), seed, Vec::new()).unwrap();
         let start = cpu_nanos();
         timeline.advance(CHAT_DURATION, u64::MAX);
         ratios[2].push((cpu_nanos() - start) / timeline.run().world.events() as f64 / baseline_cost);
         black_box((world.digest(), run.digest(), timeline.run().digest()));
     }
-    let names = ["the world alone", "with records, measures, checks", "with log, tape, keyframes too"];
+    let names = ["the world alone", "with records, metrics, checks", "with the whole timeline"];
     for (name, ratios) in names.into_iter().zip(ratios) {
         let (low, median, high) = quartiles(ratios);
         let _ = writeln!(table, "  {name:<32}{median:>6.2}{:>16}", format!("{low:.2}–{high:.2}"));
@@ -199,11 +199,12 @@ const SEEK_ROUNDS: usize = 3;
 /// Times random seeks in a 10-minute run at about 10,000 events per second, with log, timeline, checks and metrics.
 /// Reports milliseconds (a frame is 16 ms) and the equivalent number of baseline events.
 fn seek_row(table: &mut String) {
-    let mut document = builtin("chat").expect("the chat service is built in");
-    document.groups.iter_mut().find(|group| group.kind == "client").expect("people write").count = BUSY_CLIENTS;
-    let mut timeline = Timeline::new(Rc::new(document), 1, Vec::new()).expect("it has no problem");
+    let mut document = builtin("chat").unwrap();
+    document.groups.iter_mut().find(|group| group.kind == "client").expect("clients send messages").count =
+        BUSY_CLIENTS;
+    let mut timeline = Timeline::new(Rc::new(document), 1, Vec::new()).unwrap();
     timeline.advance(TEN_MINUTES, u64::MAX);
-    let mut baseline = phold::Plain::new(1_024, 1);
+    let mut baseline = phold::Baseline::new(1_024, 1);
     baseline.run(BATCH_EVENTS);
     let baseline_cost = nanos_per_event(BATCH_EVENTS, || baseline.run(BATCH_EVENTS));
     let mut rng = RngStream::new(1, RngPurpose::Faults);
@@ -228,8 +229,8 @@ fn seek_row(table: &mut String) {
     let (median, worst) = (durations[durations.len() / 2], durations[durations.len() - 1]);
     let _ = writeln!(
         table,
-        "  {} steps a second, {} keyframes of {:.0} MB: median {median:.1} ms, worst {worst:.1} ms ({:.0} and {:.0} thousand \
-         of the yardstick's events); the worst instant in the median of {SEEK_ROUNDS} rounds {longest:.1} ms",
+        "  {} steps a second, {} snapshots of {:.0} MB: median {median:.1} ms, worst {worst:.1} ms ({:.0} and {:.0} thousand \
+         baseline events); slowest target, median of {SEEK_ROUNDS} rounds {longest:.1} ms",
         timeline.run().steps() * 1_000_000 / timeline.now().0.max(1),
         timeline.snapshot_count(),
         timeline.snapshot_bytes() as f64 / 1e6,
@@ -244,8 +245,8 @@ const SLOWEST_SHOWN: usize = 6;
 /// Times random seeks in every built-in scenario. They have few events, but each can be expensive.
 fn scenario_rows(table: &mut String) {
     let row = |name: &'static str| {
-        let document = Rc::new(builtin(name).expect("it is built in"));
-        let mut timeline = Timeline::new(document, 1, Vec::new()).expect("it has no problem");
+        let document = Rc::new(builtin(name).unwrap());
+        let mut timeline = Timeline::new(document, 1, Vec::new()).unwrap();
         let mut seek = |at: Time| {
             let start = wall_nanos();
             timeline.seek(Cursor { at, steps: None });
@@ -260,7 +261,7 @@ fn scenario_rows(table: &mut String) {
     let mut rows: Vec<_> = builtins().map(row).collect();
     rows.sort_by(|a, b| b.0.total_cmp(&a.0));
     let _ = writeln!(table, "\nThe same in the {} built-in scenarios, the slowest by their medians, in ms", rows.len());
-    let _ = writeln!(table, "  {:<24}{:>8}{:>8}{:>28}", "", "median", "worst", "the first way to the end");
+    let _ = writeln!(table, "  {:<24}{:>8}{:>8}{:>28}", "", "median", "worst", "first run to the end");
     for (median, worst, first, name) in rows.into_iter().take(SLOWEST_SHOWN) {
         let _ = writeln!(table, "  {name:<24}{median:>8.1}{worst:>8.1}{first:>28.0}");
     }
@@ -268,24 +269,25 @@ fn scenario_rows(table: &mut String) {
 
 /// Returns the whole report, or only the PHOLD rows with the given numbers of messages in flight.
 fn report(only: &[u32]) -> String {
-    let mut table = String::from("PHOLD, 64 halls, all linked: time an event as a ratio to a plain BinaryHeap loop\n");
-    table.push_str("  in flight  yardstick ns      engine       quartiles  with records\n");
+    let mut table =
+        String::from("PHOLD, 64 nodes, fully connected: time per event relative to a plain BinaryHeap loop\n");
+    table.push_str("  in flight   baseline ns      engine       quartiles  with records\n");
     for in_flight in IN_FLIGHT_COUNTS.into_iter().filter(|in_flight| only.is_empty() || only.contains(in_flight)) {
         phold_row(in_flight, || phold::world(in_flight, 1), &mut table);
     }
-    table.push_str("\nThe same run with its records in a loop that can do nothing else\n");
-    table.push_str("  in flight  to the plain  the engine to it\n");
+    table.push_str("\nThe same run with its records in a specialized loop\n");
+    table.push_str("  in flight   vs baseline    engine vs loop\n");
     for in_flight in IN_FLIGHT_COUNTS.into_iter().filter(|in_flight| only.is_empty() || only.contains(in_flight)) {
         bare_row(in_flight, &mut table);
     }
     if !only.is_empty() {
         return table;
     }
-    table.push_str("\nPHOLD in a ring, each hall linked to eight, a ball a hall: the same by the number of halls\n");
+    table.push_str("\nPHOLD in a ring, 8 links and 1 message per node: the same by number of nodes\n");
     for nodes in RING_SIZES {
         phold_row(nodes, || phold::ring(nodes, nodes, 1), &mut table);
     }
-    table.push_str("\nChat service, 90 s: time an event as a ratio to the yardstick at 64 in flight, and quartiles\n");
+    table.push_str("\nChat service, 90 s: time per event relative to the baseline at 64 in flight, and quartiles\n");
     chat_rows(&mut table);
     table
 }

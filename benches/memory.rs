@@ -10,7 +10,7 @@ mod counting;
 mod phold;
 
 #[cfg(not(target_arch = "wasm32"))]
-mod weighed {
+mod native {
     use std::fmt::Write as _;
     use std::hint::black_box;
     use std::rc::Rc;
@@ -43,27 +43,27 @@ mod weighed {
         // Subtracting two sizes cancels the fixed overhead.
         let ring = |nodes: u32| bytes_held(|| phold::ring(nodes, 0, 1));
         row("a node with eight links and no state, of 100 000", (ring(100_000) - ring(10_000)) / 90_000.0);
-        let in_flight = |in_flight: u32| bytes_held(|| phold::world(in_flight, 1));
-        row("a message in flight, of 262 144", (in_flight(262_144) - in_flight(16_384)) / 245_760.0);
-        let document = Rc::new(builtin("chat").expect("the chat service is built in"));
+        let world_bytes = |in_flight: u32| bytes_held(|| phold::world(in_flight, 1));
+        row("a message in flight, of 262 144", (world_bytes(262_144) - world_bytes(16_384)) / 245_760.0);
+        let document = Rc::new(builtin("chat").unwrap());
         let run = |until: Time| {
             bytes_held(|| {
-                let mut run = Run::new(document.clone(), 1).expect("it has no problem");
+                let mut run = Run::new(document.clone(), 1).unwrap();
                 run.run_until(until, &mut ());
                 run
             })
         };
         row("a run of the chat service after an hour", run(hours(1)));
-        row("each of two hours more", (run(hours(3)) - run(hours(1))) / 2.0);
+        row("each additional hour", (run(hours(3)) - run(hours(1))) / 2.0);
         let timeline = |until: Time| {
             bytes_held(|| {
-                let mut timeline = Timeline::new(document.clone(), 1, Vec::new()).expect("it has no problem");
+                let mut timeline = Timeline::new(document.clone(), 1, Vec::new()).unwrap();
                 timeline.advance(until, u64::MAX);
                 timeline
             })
         };
-        row("the same with log, tape and keyframes after an hour", timeline(hours(1)));
-        row("each of two hours more", (timeline(hours(3)) - timeline(hours(1))) / 2.0);
+        row("the same with log, metrics and snapshots after an hour", timeline(hours(1)));
+        row("each additional hour", (timeline(hours(3)) - timeline(hours(1))) / 2.0);
         table
     }
 }
@@ -73,6 +73,6 @@ fn main() {
     {
         use std::io::Write as _;
         // Ignore a closed pipe.
-        let _ = write!(std::io::stdout(), "\n{}", weighed::table());
+        let _ = write!(std::io::stdout(), "\n{}", native::table());
     }
 }

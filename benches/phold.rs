@@ -11,7 +11,7 @@ use faultline::sim::{
 };
 
 /// The number of nodes in the fully connected topology.
-pub const HALLS: u32 = 64;
+pub const NODES: u32 = 64;
 /// The mean link delay.
 const MEAN_DELAY: Micros = Micros::secs(1);
 /// The distribution of link delays.
@@ -19,9 +19,9 @@ const DELAY: Dist = Dist::Exponential { mean: MEAN_DELAY };
 
 /// The message that circulates. It has no content.
 #[derive(Clone, Debug, PartialEq, Hash)]
-pub struct Ball;
+pub struct Token;
 
-impl Payload for Ball {
+impl Payload for Token {
     type Fact = ();
     fn name(&self) -> &'static str {
         "Ball"
@@ -29,10 +29,10 @@ impl Payload for Ball {
 }
 
 faultline::config! {
-    /// How a hall begins.
+    /// The settings of a [`Forwarder`].
     pub struct ForwarderConfig {
-        /// How many balls it throws when it boots.
-        balls: u32 = 1, in 0, 1e6, "";
+        /// The number of messages that the node sends when it boots.
+        tokens: u32 = 1, in 0, 1e6, "";
     }
 }
 
@@ -44,23 +44,23 @@ impl Forwarder {
     fn forward(cx: &mut Context<Forwarder>) {
         let peers = cx.peers();
         let index = cx.rng().below(peers.len() as u64) as usize;
-        cx.send(peers[index].id, Ball);
+        cx.send(peers[index].id, Token);
     }
 }
 
 impl Component for Forwarder {
-    type Message = Ball;
+    type Message = Token;
     type Config = ForwarderConfig;
     type Disk = ();
     type Timer = ();
 
     fn boot(cx: &mut Context<Forwarder>, (): &()) -> Forwarder {
-        for _ in 0..cx.config().balls {
+        for _ in 0..cx.config().tokens {
             Forwarder::forward(cx);
         }
         Forwarder
     }
-    fn on_message(&mut self, cx: &mut Context<Forwarder>, _: NodeId, _: Ball) {
+    fn on_message(&mut self, cx: &mut Context<Forwarder>, _: NodeId, _: Token) {
         Forwarder::forward(cx);
     }
     fn on_timer(&mut self, _: &mut Context<Forwarder>, (): ()) {}
@@ -70,19 +70,19 @@ impl Component for Forwarder {
     fn timer_name((): &()) -> &'static str {
         ""
     }
-    fn work(&self, _: &Ball) -> Work {
+    fn work(&self, _: &Token) -> Work {
         Work::None
     }
 }
 
-/// Builds a fully connected world. The number of messages in flight must be a multiple of [`HALLS`].
-pub fn world(in_flight: u32, seed: u64) -> World<Ball> {
-    let config = ForwarderConfig { balls: in_flight / HALLS };
+/// Builds a fully connected world. The number of messages in flight must be a multiple of [`NODES`].
+pub fn world(in_flight: u32, seed: u64) -> World<Token> {
+    let config = ForwarderConfig { tokens: in_flight / NODES };
     let mut template = Template::new::<Forwarder>("hall", "hall", "hall", Machine::default(), config);
     let profile = LinkProfile { delay: DELAY, ..LinkProfile::default() };
     template.links.push((0, Rc::new(profile)));
     let mut world = World::new(seed, vec![template]);
-    for _ in 0..HALLS {
+    for _ in 0..NODES {
         world.place(0, None, false, RecordId(0), &mut ());
     }
     world.run_until(Time::ZERO, &mut ());
@@ -90,8 +90,8 @@ pub fn world(in_flight: u32, seed: u64) -> World<Ball> {
 }
 
 /// Builds a ring in which each node is linked to 4 neighbors on either side, which scales to many nodes.
-pub fn ring(nodes: u32, in_flight: u32, seed: u64) -> World<Ball> {
-    let config = ForwarderConfig { balls: in_flight / nodes };
+pub fn ring(nodes: u32, in_flight: u32, seed: u64) -> World<Token> {
+    let config = ForwarderConfig { tokens: in_flight / nodes };
     let template = Template::new::<Forwarder>("hall", "hall", "hall", Machine::default(), config);
     let mut world = World::new(seed, vec![template]);
     for _ in 0..nodes {
@@ -110,7 +110,7 @@ pub fn ring(nodes: u32, in_flight: u32, seed: u64) -> World<Ball> {
 }
 
 /// Processes this many events.
-pub fn run<R: Recorder<Ball>>(world: &mut World<Ball>, events: u64, records: &mut R) {
+pub fn run<R: Recorder<Token>>(world: &mut World<Token>, events: u64, records: &mut R) {
     for _ in 0..events {
         world.step(records);
     }
@@ -118,7 +118,7 @@ pub fn run<R: Recorder<Ball>>(world: &mut World<Ball>, events: u64, records: &mu
 
 /// The baseline that the engine is compared with: PHOLD as a minimal `BinaryHeap` loop. Delays are the customary
 /// −ln u + 0.1.
-pub struct Plain {
+pub struct Baseline {
     heap: BinaryHeap<Reverse<(u64, u64, u32)>>,
     rng: RngStream,
     sequence: u64,
@@ -126,11 +126,11 @@ pub struct Plain {
     pub sum: u64,
 }
 
-impl Plain {
+impl Baseline {
     /// Starts with this many messages in flight.
-    pub fn new(in_flight: u32, seed: u64) -> Plain {
+    pub fn new(in_flight: u32, seed: u64) -> Baseline {
         let rng = RngStream::new(seed, RngPurpose::Faults);
-        let mut baseline = Plain { heap: BinaryHeap::new(), rng, sequence: 0, sum: 0 };
+        let mut baseline = Baseline { heap: BinaryHeap::new(), rng, sequence: 0, sum: 0 };
         for _ in 0..in_flight {
             baseline.forward(0);
         }
@@ -139,7 +139,7 @@ impl Plain {
 
     fn forward(&mut self, now: u64) {
         let delay = (-libm::log(1.0 - self.rng.unit()) + 0.1) * MEAN_DELAY.0 as f64;
-        let to = self.rng.below(u64::from(HALLS)) as u32;
+        let to = self.rng.below(u64::from(NODES)) as u32;
         self.sequence += 1;
         self.heap.push(Reverse((now + delay as u64, self.sequence, to)));
     }
@@ -186,9 +186,9 @@ pub struct Bare {
 impl Bare {
     /// Starts in the same state as [`world`].
     pub fn new(in_flight: u32, seed: u64) -> Bare {
-        let nodes = (0..HALLS).map(|node| RngStream::new(seed, RngPurpose::Node(node))).collect();
+        let nodes = (0..NODES).map(|node| RngStream::new(seed, RngPurpose::Node(node))).collect();
         let links =
-            (0..HALLS * HALLS).map(|link| RngStream::new(seed, RngPurpose::Link(link / HALLS, link % HALLS))).collect();
+            (0..NODES * NODES).map(|link| RngStream::new(seed, RngPurpose::Link(link / NODES, link % NODES))).collect();
         let mut bare = Bare {
             queue: EventQueue::default(),
             node_rngs: nodes,
@@ -197,18 +197,18 @@ impl Bare {
             history: Digest::default(),
         };
         for index in 0..in_flight {
-            bare.forward(Time::ZERO, index / (in_flight / HALLS), 0, &mut ());
+            bare.forward(Time::ZERO, index / (in_flight / NODES), 0, &mut ());
         }
         bare
     }
 
     #[inline(always)]
-    fn emit<R: Recorder<Ball>>(
+    fn emit<R: Recorder<Token>>(
         &mut self,
         at: Time,
         node: u32,
         cause: u64,
-        kind: RecordKind<Ball>,
+        kind: RecordKind<Token>,
         records: &mut R,
     ) -> u64 {
         self.last_record += 1;
@@ -219,22 +219,22 @@ impl Bare {
     }
 
     #[inline(always)]
-    fn forward<R: Recorder<Ball>>(&mut self, now: Time, from: u32, cause: u64, records: &mut R) {
-        let other = self.node_rngs[from as usize].below(u64::from(HALLS) - 1) as u32;
+    fn forward<R: Recorder<Token>>(&mut self, now: Time, from: u32, cause: u64, records: &mut R) {
+        let other = self.node_rngs[from as usize].below(u64::from(NODES) - 1) as u32;
         let to = other + u32::from(other >= from);
-        let rng = &mut self.link_rngs[(from * HALLS + to) as usize];
+        let rng = &mut self.link_rngs[(from * NODES + to) as usize];
         let due = now + DELAY.sample(rng);
         // The engine draws a number for loss on every send.
         rng.bits();
-        let record = self.emit(now, from, cause, RecordKind::Sent { to: NodeId(to), message: Ball, due }, records);
+        let record = self.emit(now, from, cause, RecordKind::Sent { to: NodeId(to), message: Token, due }, records);
         self.queue.push(due, InFlight { from, to, record });
     }
 
     /// Processes this many events.
-    pub fn run<R: Recorder<Ball>>(&mut self, events: u64, records: &mut R) {
+    pub fn run<R: Recorder<Token>>(&mut self, events: u64, records: &mut R) {
         for _ in 0..events {
             let Some((now, InFlight { from, to, record })) = self.queue.pop() else { return };
-            let arrived = RecordKind::Arrived { from: NodeId(from), message: Ball, waiting: 0 };
+            let arrived = RecordKind::Arrived { from: NodeId(from), message: Token, waiting: 0 };
             let cause = self.emit(now, to, record, arrived, records);
             self.forward(now, to, cause, records);
         }

@@ -1,11 +1,11 @@
-//! Other simulators on the same job (PHOLD, see benches/phold.rs), as ratios to the plain loop, all in one run: a stretch of
-//! the loop, then one of each, again and again, so that what else the machine does falls on all. `make bench` runs it.
+//! Runs PHOLD (see benches/phold.rs) on other simulators and reports each one's time relative to the baseline loop.
+//! The measurements are interleaved, so that background load affects all of them alike. `make bench` runs it.
 //!
-//! How much of the job a simulator has varies. Those that pass events between components throw a ball from hall to hall;
-//! of those that run tasks, a ball is a task that sleeps, which is less: nothing is sent to anyone. A stretch of theirs
-//! begins anew, with its tasks and models; that is a share of it where the balls are many.
+//! The simulators do different amounts of work. Event-based ones pass a token from node to node. In task-based ones, a
+//! token is a sleeping task and nothing is sent. Each batch recreates its tasks and models, which is a noticeable share
+//! of the time when there are many tokens.
 //!
-//! Not here: desim 0.4, which needs coroutines and so a nightly compiler.
+//! desim 0.4 is left out, because its coroutines need a nightly compiler.
 #![allow(clippy::disallowed_methods, clippy::disallowed_types)]
 
 #[expect(dead_code, reason = "no peer runs the ring or the bare loop")]
@@ -18,16 +18,16 @@ use std::fmt::Write as _;
 use std::rc::Rc;
 use std::time::Duration;
 
-use faultline::sim::{Purpose, Record, Recorder, Stream};
+use faultline::sim::{Record, Recorder, RngPurpose, RngStream};
 
-/// How many balls are in the air.
-const BALLS: [u32; 3] = [64, 1_024, 16_384];
-/// How many rounds, each a stretch of everyone.
+/// The numbers of messages in flight to measure.
+const IN_FLIGHT_COUNTS: [u32; 3] = [64, 1_024, 16_384];
+/// The number of rounds. Each runs one batch on every simulator.
 const ROUNDS: usize = 9;
-/// How many events a stretch is.
-const STRETCH: u64 = 100_000;
+/// The number of events in a batch.
+const BATCH_EVENTS: u64 = 100_000;
 
-/// A peer: how it is called, what of the job it does, and so many events with so many balls.
+/// A simulator's name, its workload, and a function that takes the numbers of tokens and events.
 type Peer = (&'static str, &'static str, fn(u32, u64));
 
 const PEERS: [Peer; 8] = [
@@ -41,105 +41,105 @@ const PEERS: [Peer; 8] = [
     ("turmoil 0.7", "messages between hosts", sending::turmoil),
 ];
 
-/// What decides where a ball flies and for how long: the same for all, and the same as the loop's.
-struct Luck(Stream);
+/// Samples destinations and delays from the same distributions as the baseline loop.
+struct Sampler(RngStream);
 
-impl Luck {
-    fn new() -> Luck {
-        Luck(Stream::new(1, Purpose::Faults))
+impl Sampler {
+    fn new() -> Sampler {
+        Sampler(RngStream::new(1, RngPurpose::Faults))
     }
-    /// A hall's own.
-    fn of(hall: u32) -> Luck {
-        Luck(Stream::new(1, Purpose::Node(hall)))
+    /// Creates a sampler with the node's own random stream.
+    fn for_node(node: u32) -> Sampler {
+        Sampler(RngStream::new(1, RngPurpose::Node(node)))
     }
-    /// How long a ball flies.
-    fn flight(&mut self) -> f64 {
+    /// Samples a delay in seconds.
+    fn delay(&mut self) -> f64 {
         -libm::log(1.0 - self.0.unit()) + 0.1
     }
-    /// To which hall.
-    fn hall(&mut self) -> usize {
-        self.0.below(u64::from(phold::HALLS)) as usize
+    /// Samples a destination node.
+    fn destination(&mut self) -> usize {
+        self.0.below(u64::from(phold::NODES)) as usize
     }
-    /// Both, for those whose halls cannot be told apart.
-    fn throw(&mut self) -> Duration {
-        std::hint::black_box(self.hall());
-        Duration::from_micros((self.flight() * 1e6) as u64)
+    /// Samples both and returns the delay, for simulators that have no destinations.
+    fn next_hop(&mut self) -> Duration {
+        std::hint::black_box(self.destination());
+        Duration::from_micros((self.delay() * 1e6) as u64)
     }
 }
 
-/// What tasks share: their luck, and how many events are left.
+/// The state that tasks share: the sampler and the number of remaining events.
 #[derive(Clone)]
-struct Shared(Rc<(RefCell<Luck>, Cell<u64>)>);
+struct Shared(Rc<(RefCell<Sampler>, Cell<u64>)>);
 
 impl Shared {
     fn new(events: u64) -> Shared {
-        Shared(Rc::new((RefCell::new(Luck::new()), Cell::new(events))))
+        Shared(Rc::new((RefCell::new(Sampler::new()), Cell::new(events))))
     }
-    /// The next flight of a ball, until so many events have happened.
+    /// Returns the next delay, or `None` when no events remain.
     fn next(&self) -> Option<Duration> {
         self.0.1.set(self.0.1.get().checked_sub(1)?);
-        Some(self.0.0.borrow_mut().throw())
+        Some(self.0.0.borrow_mut().next_hop())
     }
 }
 
-struct SimrsHall {
-    halls: Rc<RefCell<Vec<simrs::ComponentId<u32>>>>,
-    luck: Rc<RefCell<Luck>>,
+struct SimrsNode {
+    nodes: Rc<RefCell<Vec<simrs::ComponentId<u32>>>>,
+    sampler: Rc<RefCell<Sampler>>,
 }
 
-impl simrs::Component for SimrsHall {
+impl simrs::Component for SimrsNode {
     type Event = u32;
     fn process_event(
         &self,
         _: simrs::ComponentId<u32>,
-        ball: &u32,
+        token: &u32,
         scheduler: &mut simrs::Scheduler,
         _: &mut simrs::State,
     ) {
-        let mut luck = self.luck.borrow_mut();
-        let (flight, to) = (Duration::from_micros((luck.flight() * 1e6) as u64), luck.hall());
-        scheduler.schedule(flight, self.halls.borrow()[to], *ball);
+        let mut sampler = self.sampler.borrow_mut();
+        let (delay, to) = (Duration::from_micros((sampler.delay() * 1e6) as u64), sampler.destination());
+        scheduler.schedule(delay, self.nodes.borrow()[to], *token);
     }
 }
 
-fn simrs(balls: u32, events: u64) {
-    let (halls, luck) = (Rc::new(RefCell::new(Vec::new())), Rc::new(RefCell::new(Luck::new())));
+fn simrs(tokens: u32, events: u64) {
+    let (nodes, sampler) = (Rc::new(RefCell::new(Vec::new())), Rc::new(RefCell::new(Sampler::new())));
     let mut simulation = simrs::Simulation::default();
-    for _ in 0..phold::HALLS {
-        let hall = simulation.add_component(SimrsHall { halls: halls.clone(), luck: luck.clone() });
-        halls.borrow_mut().push(hall);
+    for _ in 0..phold::NODES {
+        let node = simulation.add_component(SimrsNode { nodes: nodes.clone(), sampler: sampler.clone() });
+        nodes.borrow_mut().push(node);
     }
-    for ball in 0..balls {
-        let to = halls.borrow()[(ball % phold::HALLS) as usize];
-        simulation.schedule(luck.borrow_mut().throw(), to, ball);
+    for token in 0..tokens {
+        let to = nodes.borrow()[(token % phold::NODES) as usize];
+        simulation.schedule(sampler.borrow_mut().next_hop(), to, token);
     }
     for _ in 0..events {
         simulation.step();
     }
 }
 
-mod of_odem {
+mod odem_model {
     use odem_rs::prelude::*;
 
     #[derive(Default, Config)]
     #[time(f64)]
-    pub struct Halls;
+    pub struct PholdConfig;
 
-    pub struct Ball(pub super::Shared);
+    pub struct Token(pub super::Shared);
 
-    impl Behavior<Halls> for Ball {
+    impl Behavior<PholdConfig> for Token {
         type Output = ();
-        async fn actions(&self, sim: &Sim<Halls>) {
-            while let Some(flight) = self.0.next() {
-                sim.advance(flight.as_secs_f64()).await;
+        async fn actions(&self, sim: &Sim<PholdConfig>) {
+            while let Some(delay) = self.0.next() {
+                sim.advance(delay.as_secs_f64()).await;
             }
         }
     }
 
-    pub fn run(balls: u32, shared: &super::Shared) {
-        let _ = Simulator::new(Halls).run(async |sim: &Sim<Halls>| {
-            for _ in 0..balls {
-                sim.spawn(Ball(shared.clone()));
+    pub fn run(tokens: u32, shared: &super::Shared) {
+        let _ = Simulator::new(PholdConfig).run(async |sim: &Sim<PholdConfig>| {
+            for _ in 0..tokens {
+                sim.spawn(Token(shared.clone()));
             }
             while shared.0.1.get() > 0 {
                 sim.advance(1.0).await;
@@ -148,20 +148,20 @@ mod of_odem {
     }
 }
 
-fn odem(balls: u32, events: u64) {
-    of_odem::run(balls, &Shared::new(events));
+fn odem(tokens: u32, events: u64) {
+    odem_model::run(tokens, &Shared::new(events));
 }
 
-fn madsim(balls: u32, events: u64) {
+fn madsim(tokens: u32, events: u64) {
     let runtime = madsim::runtime::Runtime::with_seed_and_config(1, madsim::Config::default());
     runtime.block_on(async move {
         let shared = Shared::new(events);
-        let tasks: Vec<_> = (0..balls)
+        let tasks: Vec<_> = (0..tokens)
             .map(|_| {
                 let shared = shared.clone();
                 madsim::task::spawn_local(async move {
-                    while let Some(flight) = shared.next() {
-                        madsim::time::sleep(flight).await;
+                    while let Some(delay) = shared.next() {
+                        madsim::time::sleep(delay).await;
                     }
                 })
             })
@@ -172,7 +172,7 @@ fn madsim(balls: u32, events: u64) {
     });
 }
 
-mod of_nexosim {
+mod nexosim_model {
     use std::sync::Arc;
     use std::sync::atomic::{AtomicU64, Ordering};
     use std::time::Duration;
@@ -183,65 +183,65 @@ mod of_nexosim {
     use serde::{Deserialize, Serialize};
 
     #[derive(Serialize, Deserialize)]
-    pub struct Hall {
-        balls: u32,
-        #[serde(skip, default = "super::Luck::new")]
-        luck: super::Luck,
+    pub struct Node {
+        tokens: u32,
+        #[serde(skip, default = "super::Sampler::new")]
+        sampler: super::Sampler,
         #[serde(skip)]
-        hits: Arc<AtomicU64>,
+        processed: Arc<AtomicU64>,
     }
 
     #[Model]
-    impl Hall {
+    impl Node {
         #[nexosim(init)]
-        async fn begin(&mut self, cx: &Context<Self>) {
-            (0..self.balls).for_each(|_| self.throw(cx));
+        async fn start(&mut self, cx: &Context<Self>) {
+            (0..self.tokens).for_each(|_| self.forward(cx));
         }
         #[nexosim(schedulable)]
-        fn hit(&mut self, _: (), cx: &Context<Self>) {
-            self.hits.fetch_add(1, Ordering::Relaxed);
-            self.throw(cx);
+        fn receive(&mut self, _: (), cx: &Context<Self>) {
+            self.processed.fetch_add(1, Ordering::Relaxed);
+            self.forward(cx);
         }
-        fn throw(&mut self, cx: &Context<Self>) {
-            let flight = self.luck.throw().max(Duration::from_micros(1));
-            cx.schedule_event(flight, schedulable!(Self::hit), ()).expect("it lies ahead");
+        fn forward(&mut self, cx: &Context<Self>) {
+            let delay = self.sampler.next_hop().max(Duration::from_micros(1));
+            cx.schedule_event(delay, schedulable!(Self::receive), ()).expect("the event is in the future");
         }
     }
 
-    pub fn run(balls: u32, events: u64) {
-        let hits = Arc::new(AtomicU64::new(0));
+    pub fn run(tokens: u32, events: u64) {
+        let processed = Arc::new(AtomicU64::new(0));
         let mut bench = SimInit::with_num_threads(1);
-        for hall in 0..super::phold::HALLS {
-            let luck = super::Luck::of(hall);
-            let model = Hall { balls: balls / super::phold::HALLS, luck, hits: hits.clone() };
-            bench = bench.add_model(model, Mailbox::new(), "hall");
+        for node in 0..super::phold::NODES {
+            let sampler = super::Sampler::for_node(node);
+            let model = Node { tokens: tokens / super::phold::NODES, sampler, processed: processed.clone() };
+            bench = bench.add_model(model, Mailbox::new(), "node");
         }
-        let mut simulation = bench.init(MonotonicTime::EPOCH).expect("the halls are ready");
-        while hits.load(Ordering::Relaxed) < events {
-            simulation.step().expect("balls fly");
+        let mut simulation = bench.init(MonotonicTime::EPOCH).expect("the models initialize");
+        while processed.load(Ordering::Relaxed) < events {
+            simulation.step().expect("the simulation advances");
         }
     }
 }
 
-fn nexosim(balls: u32, events: u64) {
-    of_nexosim::run(balls, events);
+fn nexosim(tokens: u32, events: u64) {
+    nexosim_model::run(tokens, events);
 }
 
-fn bach(balls: u32, events: u64) {
+fn bach(tokens: u32, events: u64) {
     use bach::ext::*;
     bach::sim(|| {
-        let luck = std::sync::Arc::new(std::sync::Mutex::new((Luck::new(), events)));
-        for _ in 0..balls {
-            let luck = luck.clone();
+        let sampler = std::sync::Arc::new(std::sync::Mutex::new((Sampler::new(), events)));
+        for _ in 0..tokens {
+            let sampler = sampler.clone();
             async move {
                 loop {
-                    let flight = {
-                        let mut luck = luck.lock().expect("nobody panics");
-                        let Some(left) = luck.1.checked_sub(1) else { return };
-                        luck.1 = left;
-                        luck.0.throw()
+                    let delay = {
+                        let mut sampler = sampler.lock().expect("the mutex is not poisoned");
+                        let Some(remaining) = sampler.1.checked_sub(1) else { return };
+                        sampler.1 = remaining;
+                        sampler.0.next_hop()
                     };
-                    bach::time::sleep(flight).await;
+                    bach::time::sleep(delay).await;
                 }
             }
             .primary()
@@ -250,12 +250,12 @@ fn bach(balls: u32, events: u64) {
     });
 }
 
-/// Takes every record and keeps the last few.
-struct Ring(Vec<Record<phold::Ball>>, usize);
+/// A recorder that keeps the most recent records.
+struct RingRecorder(Vec<Record<phold::Token>>, usize);
 
-impl Recorder<phold::Ball> for Ring {
+impl Recorder<phold::Token> for RingRecorder {
     const ON: bool = true;
-    fn record(&mut self, record: Record<phold::Ball>) {
+    fn record(&mut self, record: Record<phold::Token>) {
         if self.0.len() < 16_384 {
             self.0.push(record);
         } else {
@@ -265,8 +265,8 @@ impl Recorder<phold::Ball> for Ring {
     }
 }
 
-/// Nanoseconds of processor time an event, of which this many happen.
-fn time(events: u64, run: impl FnOnce()) -> f64 {
+/// Returns the CPU time per event, in nanoseconds.
+fn nanos_per_event(events: u64, run: impl FnOnce()) -> f64 {
     let clock = || {
         let now = rustix::time::clock_gettime(rustix::time::ClockId::ProcessCPUTime);
         now.tv_sec as f64 * 1e9 + now.tv_nsec as f64
@@ -276,46 +276,47 @@ fn time(events: u64, run: impl FnOnce()) -> f64 {
     (clock() - start) / events as f64
 }
 
-/// The quartiles.
-fn spread(mut values: Vec<f64>) -> [f64; 3] {
+fn quartiles(mut values: Vec<f64>) -> [f64; 3] {
     values.sort_by(f64::total_cmp);
     [1, 2, 3].map(|part| values[(values.len() - 1) * part / 4])
 }
 
-/// The table of all with so many balls.
-fn table(balls: u32) -> String {
-    let mut plain = phold::Plain::new(balls, 1);
-    let (mut bare, mut told) = (phold::world(balls, 1), phold::world(balls, 1));
-    let mut ring = Ring(Vec::new(), 0);
-    plain.run(STRETCH);
-    phold::run(&mut bare, STRETCH, &mut ());
-    phold::run(&mut told, STRETCH, &mut ring);
+/// Measures every simulator with this many messages in flight.
+fn table(tokens: u32) -> String {
+    let mut baseline = phold::Baseline::new(tokens, 1);
+    let (mut unrecorded, mut recorded) = (phold::world(tokens, 1), phold::world(tokens, 1));
+    let mut ring = RingRecorder(Vec::new(), 0);
+    baseline.run(BATCH_EVENTS);
+    phold::run(&mut unrecorded, BATCH_EVENTS, &mut ());
+    phold::run(&mut recorded, BATCH_EVENTS, &mut ring);
     let mut ratios = vec![Vec::new(); 2 + PEERS.len()];
     for _ in 0..ROUNDS {
-        let unit = time(STRETCH, || plain.run(STRETCH));
-        ratios[0].push(time(STRETCH, || phold::run(&mut bare, STRETCH, &mut ())) / unit);
-        ratios[1].push(time(STRETCH, || phold::run(&mut told, STRETCH, &mut ring)) / unit);
+        let baseline_time = nanos_per_event(BATCH_EVENTS, || baseline.run(BATCH_EVENTS));
+        ratios[0]
+            .push(nanos_per_event(BATCH_EVENTS, || phold::run(&mut unrecorded, BATCH_EVENTS, &mut ())) / baseline_time);
+        ratios[1]
+            .push(nanos_per_event(BATCH_EVENTS, || phold::run(&mut recorded, BATCH_EVENTS, &mut ring)) / baseline_time);
         for ((_, _, run), ratios) in PEERS.iter().zip(&mut ratios[2..]) {
-            ratios.push(time(STRETCH, || run(balls, STRETCH)) / unit);
+            ratios.push(nanos_per_event(BATCH_EVENTS, || run(tokens, BATCH_EVENTS)) / baseline_time);
         }
     }
-    std::hint::black_box((plain.sum, bare.digest(), ring.0.len()));
+    std::hint::black_box((baseline.sum, unrecorded.digest(), ring.0.len()));
     let ours = [("Faultline", "messages between nodes"), ("Faultline", "the same, with records")];
     let names = ours.into_iter().chain(PEERS.iter().map(|(name, job, _)| (*name, *job)));
-    let mut table = format!("{balls} in flight\n");
+    let mut table = format!("{tokens} in flight\n");
     for ((name, job), ratios) in names.zip(ratios) {
-        let [low, middle, high] = spread(ratios);
-        let _ = writeln!(table, "  {name:<14}{job:<28}{middle:>8.2}{:>16}", format!("{low:.2}–{high:.2}"));
+        let [low, median, high] = quartiles(ratios);
+        let _ = writeln!(table, "  {name:<14}{job:<28}{median:>8.2}{:>16}", format!("{low:.2}–{high:.2}"));
     }
     table
 }
 
 fn main() {
     use std::io::Write as _;
-    // A closed pipe is no reason to fail.
+    // Ignore write errors, such as a closed pipe.
     let mut out = std::io::stdout();
-    let _ = writeln!(out, "\nPHOLD, 64 halls: time an event as a ratio to a plain BinaryHeap loop, and quartiles");
-    for balls in BALLS {
-        let _ = write!(out, "{}", table(balls));
+    let _ = writeln!(out, "\nPHOLD, 64 nodes: time per event relative to a plain BinaryHeap loop, and quartiles");
+    for tokens in IN_FLIGHT_COUNTS {
+        let _ = write!(out, "{}", table(tokens));
     }
 }
