@@ -22,7 +22,7 @@ use faultline::timeline::{Cursor, Moment, TimedAction, Timeline};
 
 const GOLDEN_DIGESTS: &str = include_str!("golden/digests.txt");
 
-/// A run of the chat service: its actions and the times at which it is sampled.
+/// A run whose digests are recorded in the golden file.
 struct DigestCase {
     name: &'static str,
     seed: u64,

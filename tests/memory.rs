@@ -17,14 +17,14 @@ use wasm_bindgen_test::console_log as report;
 use std::println as report;
 
 fn chat(clients: u32) -> Rc<Document> {
-    let mut document = builtin("chat").expect("it is built in");
-    document.groups.iter_mut().find(|group| group.kind == "client").expect("people write").count = clients;
+    let mut document = builtin("chat").unwrap();
+    document.groups.iter_mut().find(|group| group.kind == "client").expect("clients send messages").count = clients;
     Rc::new(document)
 }
 
 /// Returns the bytes retained only by a snapshot after the run has advanced this long, and the reported size.
 fn snapshot_size(document: Rc<Document>, until: u64, advance: u64) -> (usize, usize) {
-    let mut run = Run::new(document, 1).expect("it runs");
+    let mut run = Run::new(document, 1).unwrap();
     run.run_until(Time(until), &mut ());
     let snapshot = run.snapshot();
     let size = snapshot.estimated_size();
@@ -40,7 +40,7 @@ fn snapshot_size(document: Rc<Document>, until: u64, advance: u64) -> (usize, us
 fn reported_snapshot_size_matches_its_allocations() {
     let chats = [(6, 2, 5), (6, 300, 5), (60, 20, 5), (300, 5, 5), (80, 100, 5), (80, 100, 30), (80, 200, 1)];
     let chats = chats.map(|(clients, until, advance)| (format!("{clients} people"), chat(clients), until, advance));
-    let builtins = builtins().map(|name| (name.to_owned(), Rc::new(builtin(name).expect("it is built in")), 20, 5));
+    let builtins = builtins().map(|name| (name.to_owned(), Rc::new(builtin(name).unwrap()), 20, 5));
     let mut mismatches = Vec::new();
     for (name, document, until, advance) in chats.into_iter().chain(builtins) {
         let (allocated, reported) = snapshot_size(document, until * 1_000_000, advance * 1_000_000);

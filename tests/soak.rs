@@ -34,8 +34,8 @@ up = "20s"
 #[test]
 fn properties_hold_and_memory_is_bounded_over_hours() {
     let hours = length::quick_or_long(3, 24);
-    let document = Rc::new(Document::from_toml(CHAT_WITH_FAULTS).expect("it has no problems"));
-    let mut timeline = Timeline::new(document, 20_261_123, Vec::new()).expect("it runs");
+    let document = Rc::new(Document::from_toml(CHAT_WITH_FAULTS).unwrap());
+    let mut timeline = Timeline::new(document, 20_261_123, Vec::new()).unwrap();
     timeline.advance(Time(HOUR), u64::MAX);
     let bytes_after_an_hour = live_bytes();
     let fault_count = |timeline: &Timeline| timeline.marks().marks().len();
@@ -46,8 +46,8 @@ fn properties_hold_and_memory_is_bounded_over_hours() {
         assert!(run.violation_count() == 0 && run.world.halted().is_none(), "hour {hour}: {:?}", run.violations());
         assert_eq!(run.inconclusive_checks().next(), None, "hour {hour}");
     }
-    let written = timeline.run().metrics.total("written").expect("people wrote").count;
-    let accepted = timeline.run().metrics.total("accepted").expect("and were heard").count;
+    let written = timeline.run().metrics.total("written").expect("clients sent messages").count;
+    let accepted = timeline.run().metrics.total("accepted").expect("messages were acknowledged").count;
     assert!(written > 29_200 * hours && written - accepted < 200, "{written} written, {accepted} accepted");
     assert!(timeline.log().iter().any(|record| matches!(record.what, RecordKind::Arrived { .. })));
 

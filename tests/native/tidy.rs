@@ -92,7 +92,7 @@ fn repository_files() -> Vec<(String, String)> {
             if path.is_dir() {
                 walk(root, &path, files);
             } else if let Ok(text) = fs::read_to_string(&path) {
-                let path = path.strip_prefix(root).expect("it is inside").to_string_lossy().replace('\\', "/");
+                let path = path.strip_prefix(root).unwrap().to_string_lossy().replace('\\', "/");
                 files.push((path, text));
             }
         }

@@ -134,8 +134,8 @@ impl Server for FaultlineServer {
     }
     fn propose(&mut self, now: u64, proposal: u64) -> Outputs<Message> {
         self.port.now = Time(now);
-        if let Command::Ask { client, number: proposal, key, op } = command(proposal) {
-            self.raft.on_client_request(&mut self.port, &self.config, client, proposal, key, op);
+        if let Command::Ask { client, number, key, op } = command(proposal) {
+            self.raft.on_client_request(&mut self.port, &self.config, client, number, key, op);
         }
         self.take_outputs()
     }

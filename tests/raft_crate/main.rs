@@ -237,7 +237,7 @@ impl<S: Server> Network<S> {
 
     fn apply_script_step(&mut self, step: u64) {
         let leader = self.leader().unwrap_or_else(|| panic!("no leader at {step}"));
-        let follower = (0..SERVERS).find(|id| *id != leader).expect("five");
+        let follower = (0..SERVERS).find(|id| *id != leader).unwrap();
         match step {
             CUT => (self.partitioned[leader], self.partitioned[follower]) = (true, true),
             HEAL => self.partitioned = [false; SERVERS],
@@ -249,7 +249,7 @@ impl<S: Server> Network<S> {
                 self.route(crashed, outputs);
             }
             TRANSFER => {
-                let transferee = (0..SERVERS).rev().find(|id| *id != leader).expect("five");
+                let transferee = (0..SERVERS).rev().find(|id| *id != leader).unwrap();
                 self.transferee = Some(transferee);
                 let outputs = self.servers[leader].transfer_leadership(self.now, transferee);
                 self.route(leader, outputs);
@@ -358,7 +358,7 @@ fn violations(outcome: &Outcome) -> Vec<String> {
         violations.push(format!("server {from} acknowledged {proposal} while it was cut off from a majority"));
     }
     let positions: BTreeMap<u64, usize> =
-        outcome.order.iter().enumerate().map(|(positions, proposal)| (*proposal, positions)).collect();
+        outcome.order.iter().enumerate().map(|(position, proposal)| (*proposal, position)).collect();
     for (proposal, acked_at) in &outcome.acked_at {
         let Some(position) = positions.get(proposal) else {
             violations.push(format!("{proposal} was acknowledged and is lost"));

@@ -55,7 +55,7 @@ impl RaftRsServer {
         };
         let voters: Vec<u64> = (1..=SERVERS as u64).collect();
         let store = MemStorage::new_with_conf_state(ConfState::from((voters, Vec::new())));
-        let node = RawNode::new(&config, store.clone(), &logger()).expect("the settings are in order");
+        let node = RawNode::new(&config, store.clone(), &logger()).unwrap();
         let outputs = Outputs { messages: Vec::new(), replies: Vec::new() };
         // Stagger the servers' ticks.
         let due = TICK + id as u64 * MS;
@@ -108,7 +108,7 @@ impl RaftRsServer {
             self.apply(light.take_committed_entries());
             self.node.advance_apply();
         }
-        let (first, applied) = (self.store.first_index().expect("in memory"), self.node.raft.raft_log.applied);
+        let (first, applied) = (self.store.first_index().unwrap(), self.node.raft.raft_log.applied);
         if applied >= first + COMPACTION_THRESHOLD {
             self.store.wl().compact(applied).expect("the applied index is in the log");
         }
@@ -152,11 +152,11 @@ impl Server for RaftRsServer {
         self.take_outputs()
     }
     fn restart(&mut self, now: u64) -> Outputs<Message> {
-        let first = self.store.first_index().expect("in memory");
+        let first = self.store.first_index().unwrap();
         self.applied.retain(|(index, _)| *index < first);
         self.proposed_terms.clear();
         self.due = now + TICK;
-        self.node = RawNode::new(&self.config, self.store.clone(), &logger()).expect("the settings are in order");
+        self.node = RawNode::new(&self.config, self.store.clone(), &logger()).unwrap();
         self.take_outputs()
     }
     fn is_leader(&self) -> bool {

@@ -3,8 +3,8 @@
 /// Lines of context shown before the first difference.
 const CONTEXT_LINES: usize = 3;
 
-/// Asserts that `actual` equals `expected`, the contents of the file `name` in tests/golden. On failure, shows the first
-/// differing line in context.
+/// Asserts that `actual` equals `expected`, the contents of the file `name` in tests/golden. On failure, shows the
+/// first differing line in context.
 #[track_caller]
 pub fn compare(name: &str, expected: &str, actual: &str) {
     if expected == actual {

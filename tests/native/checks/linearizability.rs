@@ -6,20 +6,16 @@ mod known_histories;
 mod reference;
 
 use faultline::check::linear::Verdict;
-use faultline::sim::{RngPurpose, RngStream};
 use generator::{Workload, corrupt_late_result, generate_history};
 use reference::{Call, Model, brute_force, brute_force_without_time, random_history, random_sized_history, to_history};
 
 use crate::shared::length::quick_or_long;
+use crate::shared::sim::seeded_rng;
 
 const MODELS: &[Model] = &[Model::Register, Model::CasRegister, Model::Kv, Model::Queue, Model::ListAppend, Model::Set];
 
 fn check_history(model: Model, calls: &[Call]) -> Verdict {
-    to_history(model, calls).check(None, &mut |_| true).expect("it is a history")
-}
-
-fn seeded_rng(seed: u64) -> RngStream {
-    RngStream::new(seed, RngPurpose::Faults)
+    to_history(model, calls).check(None, &mut |_| true).unwrap()
 }
 
 /// The number of random histories per model.
@@ -244,7 +240,7 @@ fn benchmark_large_histories() {
             let time_check = |calls: &[Call]| {
                 let history = to_history(workload.model, calls);
                 let start = std::time::Instant::now();
-                let verdict = history.check(None, &mut |_| start.elapsed().as_secs() < 20).expect("it is a history");
+                let verdict = history.check(None, &mut |_| start.elapsed().as_secs() < 20).unwrap();
                 let label = match verdict {
                     Verdict::Holds => "holds",
                     Verdict::Violated(_) => "violated",

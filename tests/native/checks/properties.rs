@@ -2,41 +2,30 @@
 
 use std::rc::Rc;
 
-use faultline::check::ConservationCheck;
-use faultline::model::{CHECKS, Check, Event, Message, OverallVerdict, Record, RecordKind, Violation};
+use faultline::model::{OverallVerdict, Record, RecordKind};
 use faultline::player::{Action, Player, verdict};
 use faultline::scenario::schema::{self, Schema};
 use faultline::scenario::{CheckRule, Document, MAX_VIOLATIONS, Run, SimAction, Tree, builtin};
-use faultline::sim::{NodeId, Payload, RecordId, Status, Time, Value};
+use faultline::sim::{Status, Time, Value};
 use faultline::timeline::{Cursor, Timeline};
 
+use crate::shared::sim::{kill, secs, start_run};
+
 /// The chat service without its lesson and with these checks, in document syntax.
-fn chat(checks: &str) -> Document {
+pub(super) fn chat(checks: &str) -> Document {
     with_checks("chat", checks)
 }
 
 fn with_checks(name: &str, checks: &str) -> Document {
-    let mut document = builtin(name).expect("it is there");
+    let mut document = builtin(name).unwrap();
     document.lesson = None;
-    document.checks = schema::read(&Tree::from_json(checks).expect("JSON")).expect("checks");
+    document.checks = schema::read(&Tree::from_json(checks).unwrap()).expect("checks");
     assert_eq!(document.problems(), []);
     document
 }
 
-fn start_run(document: Document, seed: u64) -> Run {
-    Run::new(Rc::new(document), seed).expect("it has no problems")
-}
-
-fn secs(n: u64) -> Time {
-    Time(n * 1_000_000)
-}
-
-fn kill(node: &str) -> SimAction {
-    SimAction::Kill { node: node.to_owned(), disk: false }
-}
-
 /// Advances to the given time and collects the records.
-fn collect_until(run: &mut Run, at: Time) -> Vec<Record> {
+pub(super) fn collect_until(run: &mut Run, at: Time) -> Vec<Record> {
     let mut records = Vec::new();
     run.run_until(at, &mut records);
     records
@@ -47,12 +36,12 @@ const SENDERS_UP: &str = r#"[{"always": {"name": "a-sender", "holds": {"is": {"n
 
 #[test]
 fn violation_uses_the_documents_text_and_lists_each_condition_once() {
-    let mut document = builtin("one-computer").expect("it is there");
+    let mut document = builtin("one-computer").unwrap();
     document.lesson = None;
     let mut run = start_run(document, 11);
-    run.act(&SimAction::Dial { dial: "retries".to_owned(), value: Value::Number(0.0) }, &mut ()).expect("it is there");
+    run.act(&SimAction::Dial { dial: "retries".to_owned(), value: Value::Number(0.0) }, &mut ()).unwrap();
     run.run_until(secs(3), &mut ());
-    run.act(&kill("server-1"), &mut ()).expect("it runs");
+    run.act(&kill("server-1"), &mut ()).unwrap();
     let records = collect_until(&mut run, secs(8));
     let violation = run.violations().first().expect("requests in progress fail");
     let (title, conditions) = violation.told.split_once(" is violated: ").expect("a title and its conditions");
@@ -69,11 +58,11 @@ fn violation_uses_the_documents_text_and_lists_each_condition_once() {
 fn invariant_violation_is_reported_once_until_it_recovers() {
     let mut run = start_run(chat(SENDERS_UP), 1);
     run.run_until(secs(5), &mut ());
-    run.act(&kill("sender-1"), &mut ()).expect("it runs");
+    run.act(&kill("sender-1"), &mut ()).unwrap();
     run.run_until(secs(6), &mut ());
     assert_eq!(run.violation_count(), 0, "the other sender is up");
     let mut records = Vec::new();
-    run.act(&kill("sender-2"), &mut records).expect("it runs");
+    run.act(&kill("sender-2"), &mut records).unwrap();
     let crash =
         records.iter().find(|record| matches!(record.what, RecordKind::Crashed { .. })).expect("a crash record").id;
     let [violation] = &run.violations()[..] else { panic!("{:?}", run.violations()) };
@@ -82,11 +71,11 @@ fn invariant_violation_is_reported_once_until_it_recovers() {
     assert!(violation.evidence.contains(&crash));
     run.run_until(secs(20), &mut ());
     assert_eq!(run.violation_count(), 1, "the property holds again once replacements are up");
-    run.act(&kill("senders"), &mut ()).expect("they run");
+    run.act(&kill("senders"), &mut ()).unwrap();
     assert_eq!(run.violation_count(), 2, "a second outage is a separate violation");
     // The property does not apply after its interval.
     run.run_until(secs(61), &mut ());
-    run.act(&kill("senders"), &mut ()).expect("they run");
+    run.act(&kill("senders"), &mut ()).unwrap();
     run.run_until(secs(62), &mut ());
     assert_eq!(run.violation_count(), 2);
 }
@@ -103,8 +92,8 @@ fn single_event_violation_is_detected_at_that_event() {
     let mut run = start_run(with_checks("chat-pair", checks), 3);
     run.run_until(secs(5), &mut ());
     let cut = |a: &str, b: &str| SimAction::Cut { between: (a.to_owned(), b.to_owned()), one_way: false };
-    run.act(&cut("history-1", "supervisor"), &mut ()).expect("they are linked");
-    run.act(&cut("history-1", "history-2"), &mut ()).expect("they are linked");
+    run.act(&cut("history-1", "supervisor"), &mut ()).expect("the nodes are linked");
+    run.act(&cut("history-1", "history-2"), &mut ()).expect("the nodes are linked");
     // The isolated primary does not know that it was replaced. Find that state without the check:
     while count_primaries(&run) < 2 && run.world.now() < secs(30) {
         assert_eq!(run.violation_count(), 0);
@@ -124,18 +113,18 @@ const REPLACED: &str = r#"[{"eventually": {"name": "replaced", "within": "5s",
 fn liveness_is_violated_when_a_node_is_not_replaced() {
     for (replace, count) in [(true, 0), (false, 2)] {
         let document = chat(REPLACED).with_settings(&[("replace".to_owned(), Value::Flag(replace))]);
-        let mut run = start_run(document.expect("a dial"), 4);
+        let mut run = start_run(document.expect("a known parameter"), 4);
         for (at, sender) in [(4, "sender-1"), (7, "sender-2")] {
             run.run_until(secs(at), &mut ());
-            run.act(&kill(sender), &mut ()).expect("it runs");
+            run.act(&kill(sender), &mut ()).unwrap();
         }
         run.run_until(secs(40), &mut ());
-        let at: Vec<Time> = run.violations().iter().map(|count| count.at).collect();
+        let at: Vec<Time> = run.violations().iter().map(|violation| violation.at).collect();
         assert_eq!(at, [secs(9), secs(12)][..count], "{replace}: {:?}", run.violations());
-        for count in run.violations().iter() {
-            assert!(count.told.contains("did not become true within 5s of the event on "), "{}", count.told);
-            assert!(count.told.contains("“added” occurred 0 times at senders"), "{}", count.told);
-            assert!(count.evidence.len() >= 2);
+        for violation in run.violations().iter() {
+            assert!(violation.told.contains("did not become true within 5s of the event on "), "{}", violation.told);
+            assert!(violation.told.contains("“added” occurred 0 times at senders"), "{}", violation.told);
+            assert!(violation.evidence.len() >= 2);
         }
     }
 }
@@ -147,7 +136,7 @@ fn latency_property_is_not_violated_before_the_first_sample() {
     let violation_times = |bound: &str| {
         let mut run = start_run(chat(&checks.replace("BOUND", bound)), 1);
         collect_until(&mut run, secs(20));
-        run.violations().iter().map(|violation_times| violation_times.at).collect::<Vec<_>>()
+        run.violations().iter().map(|violation| violation.at).collect::<Vec<_>>()
     };
     // No message is delivered in the first half second.
     assert_eq!(violation_times("1h"), []);
@@ -159,7 +148,7 @@ fn deadline_expires_without_further_events() {
     let text = r#"{"name": "quiet", "title": "Quiet", "cues": [{"when": {"violated": "crash"}, "say": "So it is."}],
         "checks": [{"eventually": {"name": "crash", "holds": {"happened": {"what": "crashed"}}, "within": "3s"}}]}"#;
     let document = Rc::new(Document::from_json(text).unwrap_or_else(|problems| panic!("{problems:?}")));
-    let mut run = Run::new(document.clone(), 1).expect("it has no problems");
+    let mut run = Run::new(document.clone(), 1).unwrap();
     assert_eq!(run.next_at(), Some(secs(3)));
     run.run_until(Time(2_999_999), &mut ());
     assert_eq!(run.violation_count(), 0);
@@ -170,7 +159,7 @@ fn deadline_expires_without_further_events() {
     assert_eq!(run.fired_triggers(), [(0, secs(3))], "the trigger fires at the violation");
     assert_eq!(run.next_at(), None);
     // Seeking to before the violation, to it and back across it all work.
-    let mut timeline = Timeline::new(document, 1, Vec::new()).expect("it has no problems");
+    let mut timeline = Timeline::new(document, 1, Vec::new()).unwrap();
     timeline.seek(Cursor { at: secs(5), steps: None });
     assert_eq!(timeline.run().violation_count(), 1);
     assert!(timeline.step_back());
@@ -184,7 +173,7 @@ fn startup_property_is_satisfied_once() {
         "holds": {"is": {"node": "clients", "state": "up", "count": 7}}}}]"#;
     let mut run = start_run(chat(checks), 1);
     run.run_until(secs(10), &mut ());
-    let violated: Vec<&str> = run.violations().iter().map(|violated| &*violated.check).collect();
+    let violated: Vec<&str> = run.violations().iter().map(|violation| &*violation.check).collect();
     assert_eq!(violated, ["seven"], "there are only 6 clients");
 }
 
@@ -202,10 +191,11 @@ fn concurrent_deadlines_are_tracked_up_to_the_limit() {
 #[test]
 fn verdicts_do_not_depend_on_the_seek_path() {
     let checks = format!("{}, {}", SENDERS_UP.trim_end_matches(']'), REPLACED.trim_start_matches('['));
-    let mut document = chat(&checks).with_settings(&[("replace".to_owned(), Value::Flag(false))]).expect("a dial");
+    let mut document =
+        chat(&checks).with_settings(&[("replace".to_owned(), Value::Flag(false))]).expect("a known parameter");
     let trigger = |at: &str, node: &str| format!(r#"{{"at": "{at}", "then": [{{"kill": {{"node": "{node}"}}}}]}}"#);
     let triggers = format!("[{}, {}]", trigger("4s", "sender-1"), trigger("6s", "sender-2"));
-    document.cues = schema::read(&Tree::from_json(&triggers).expect("JSON")).expect("cues");
+    document.cues = schema::read(&Tree::from_json(&triggers).unwrap()).expect("cues");
     let mut direct = start_run(document.clone(), 9);
     direct.run_until(secs(20), &mut ());
     assert_eq!(direct.violation_count(), 3);
@@ -219,7 +209,7 @@ fn verdicts_do_not_depend_on_the_seek_path() {
         cloned.step(&mut ());
     }
     cloned.run_until(secs(20), &mut ());
-    let mut timeline = Timeline::new(Rc::new(document), 9, Vec::new()).expect("no problems");
+    let mut timeline = Timeline::new(Rc::new(document), 9, Vec::new()).unwrap();
     for at in [15, 3, 20] {
         timeline.seek(Cursor { at: secs(at), steps: None });
     }
@@ -232,7 +222,7 @@ fn verdicts_do_not_depend_on_the_seek_path() {
 #[test]
 fn page_shows_the_names_of_custom_properties() {
     let document = Rc::new(chat(SENDERS_UP));
-    let mut player = Player::new(document.clone()).expect("no problems");
+    let mut player = Player::new(document.clone()).unwrap();
     player.dispatch(Action::Seek(secs(5)));
     assert_eq!(verdict(&document, &player), Some((OverallVerdict::Holds, "a-sender".to_owned())));
     player.dispatch(Action::Act(kill("senders")));
@@ -242,14 +232,13 @@ fn page_shows_the_names_of_custom_properties() {
 #[test]
 fn properties_round_trip_and_errors_have_a_location() {
     let checks = chat(&format!("{}, \"chat\"]", REPLACED.trim_end_matches(']'))).checks;
-    let reparsed: Vec<CheckRule> =
-        schema::read(&Tree::from_json(&schema::json(&checks)).expect("JSON")).expect("what was written");
+    let reparsed: Vec<CheckRule> = schema::read(&Tree::from_json(&schema::json(&checks)).unwrap()).unwrap();
     assert_eq!(reparsed, checks);
     assert!(schema::json(&checks).ends_with(r#","chat"]"#), "a named check is written as a string");
     assert!(CheckRule::names().contains(&"always"));
     let first_error = |checks: &str| {
-        let mut document = builtin("chat").expect("it is there");
-        match schema::read(&Tree::from_json(checks).expect("JSON")) {
+        let mut document = builtin("chat").unwrap();
+        match schema::read(&Tree::from_json(checks).unwrap()) {
             Ok(checks) => document.checks = checks,
             Err(problems) => return problems[0].to_string(),
         }
@@ -288,157 +277,7 @@ fn properties_round_trip_and_errors_have_a_location() {
 
 // Conservation checks.
 
-/// A record of a queue at node 1.
-fn queue_record(id: u64, kind: RecordKind) -> Record {
-    Record { id: RecordId(id), at: Time(id * 10), cause: RecordId(0), node: NodeId(1), before: None, what: kind }
-}
-
-/// Checks these events. Each is a list of queue metrics, the last of which is the queue length.
-fn check_events(check: &ConservationCheck, events: &[&[(&'static str, u64)]]) -> Vec<Violation> {
-    let (mut check, mut violations, mut id) = (check.clone_box(), Vec::new(), 0);
-    let world = faultline::model::World::new(1, Vec::new());
-    for event in events {
-        for (name, value) in *event {
-            id += 1;
-            let kind = match *name {
-                "crash" => RecordKind::Crashed { disk_lost: false },
-                name => RecordKind::Measure { name, value: *value },
-            };
-            check.observe(&queue_record(id, kind), &world, &mut violations);
-        }
-        check.settle(&[], &world, &mut violations);
-    }
-    violations
-}
-
-#[test]
-fn queue_conservation_holds_after_every_event() {
-    let strings = |names: &[&str]| -> Vec<String> { names.iter().map(|name| (*name).to_owned()).collect() };
-    let (entered, exited) = (strings(&["arrived"]), strings(&["completed", "refused", "abandoned"]));
-    let exact = ConservationCheck::new("jobs", "", &entered, &exited, Some("in the system"), None);
-    assert_eq!(exact.promise(), "arrived = completed + refused + timed out + in the system, after every event.");
-    let arrive = |length| [("arrived", 1), ("in the system", length)];
-    let valid: &[&[(&str, u64)]] = &[
-        &arrive(1),
-        &arrive(2),
-        &[("arrived", 1), ("refused", 1)],
-        &[("completed", 1), ("in the system", 1)],
-        &[("waited", 700)],
-        &[("crash", 0)],
-        &arrive(1),
-        &[("abandoned", 1), ("in the system", 0)],
-    ];
-    assert_eq!(check_events(&exact, valid), []);
-    // Queues that fail to report a rejection, serve an item twice, or lose an item on restart.
-    let unreported_rejection: &[&[(&str, u64)]] = &[&arrive(1), &arrive(2), &[("arrived", 1)], &arrive(3)];
-    let served_twice: &[&[(&str, u64)]] =
-        &[&arrive(1), &[("completed", 1), ("in the system", 0)], &[("completed", 1), ("in the system", 0)]];
-    let violations = check_events(&exact, unreported_rejection);
-    assert_eq!(violations.len(), 1, "an ongoing violation is reported once");
-    assert_eq!(&*violations[0].told, "arrived is 3, but completed + refused + timed out is 0, in the system 2");
-    assert_eq!((violations[0].record, &violations[0].evidence[..]), (RecordId(5), &[2, 3, 4, 5].map(RecordId)[..]));
-    assert_eq!(check_events(&exact, served_twice).len(), 1);
-    // Without the queue length, only items that appear from nowhere are detected.
-    let upper_bound = ConservationCheck::new("jobs", "", &entered, &exited, None, None);
-    assert_eq!(check_events(&upper_bound, unreported_rejection), []);
-    assert_eq!(
-        &*check_events(&upper_bound, served_twice)[0].told,
-        "arrived is 1, but completed + refused + timed out is 2"
-    );
-}
-
-#[test]
-fn conservation_holds_for_acknowledgments_but_not_for_fan_out() {
-    let checks = r#"[{"conserved": {"name": "written", "entered": ["written"], "left": ["accepted"],
-        "at": "clients"}}, {"conserved": {"name": "read", "entered": ["written"], "left": ["shown"]}}]"#;
-    let mut run = start_run(chat(checks), 5);
-    run.run_until(secs(20), &mut ());
-    // Several clients read each message, so this property is wrong and must be violated.
-    assert!(run.violations().iter().all(|violation| &*violation.check == "read"), "{:?}", run.violations());
-    assert!(run.violation_count() > 0);
-}
-
 // The message conservation check.
-
-fn messages_check() -> Box<dyn Check> {
-    (CHECKS.iter().find(|kind| kind.name == "messages").expect("it is there").make)()
-}
-
-#[test]
-fn message_conservation_holds_under_all_faults() {
-    for seed in 0..4 {
-        let mut run = start_run(chat(r#"["messages"]"#), seed);
-        let pair = |a: &str, b: &str| (a.to_owned(), b.to_owned());
-        let actions = [
-            kill("sender-1"),
-            SimAction::Cut { between: pair("gateways", "senders"), one_way: false },
-            SimAction::Hold { between: pair("clients", "gateways"), one_way: false },
-            SimAction::Unwire { between: pair("gateway-1", "balancer") },
-            SimAction::Pause { node: "history-1".to_owned() },
-            SimAction::Release { between: pair("clients", "gateways"), one_way: false },
-            SimAction::Remove { node: "sender-2".to_owned() },
-            kill("gateways"),
-            SimAction::Resume { node: "history-1".to_owned() },
-            SimAction::Heal { between: pair("gateways", "senders"), one_way: false },
-        ];
-        for (second, action) in actions.iter().enumerate() {
-            run.run_until(secs(2 + second as u64), &mut ());
-            let _ = run.act(action, &mut ());
-        }
-        run.run_until(secs(15), &mut ());
-        assert_eq!(run.violations()[..], []);
-    }
-}
-
-#[test]
-fn lost_duplicated_or_forged_messages_violate_conservation() {
-    let mut run = start_run(chat("[]"), 1);
-    let records = collect_until(&mut run, secs(3));
-    let arrivals: Vec<usize> = records
-        .iter()
-        .enumerate()
-        .filter(|(_, record)| matches!(record.what, RecordKind::Arrived { .. }))
-        .map(|(index, _)| index)
-        .collect();
-    let check_records = |records: &[Record]| {
-        let (mut check, mut violations) = (messages_check(), Vec::new());
-        records.iter().for_each(|record| check.observe(record, &run.world, &mut violations));
-        check.settle(records, &run.world, &mut violations);
-        violations
-    };
-    assert_eq!(check_records(&records), []);
-    for index in arrivals.into_iter().step_by(50) {
-        let dropped = [&records[..index], &records[index + 1..]].concat();
-        let violations = check_records(&dropped);
-        assert!(violations.len() == 1 && violations[0].told.contains("are in flight instead of"), "{violations:?}");
-        assert_eq!(violations[0].evidence[0], records[index].cause, "the evidence names the message");
-        let duplicated = [&records[..=index], &records[index..]].concat();
-        let violations = check_records(&duplicated);
-        assert!(
-            violations.len() == 1 && violations[0].told.contains("but that message was not in flight"),
-            "{violations:?}"
-        );
-        let mut forged = records.clone();
-        forged[index].cause = RecordId(0);
-        assert_eq!(check_records(&forged).len(), 2, "one message was never sent, and one never arrived");
-    }
-}
-
-#[test]
-fn conservation_check_counts_events_and_messages_by_name() {
-    assert!(Event::NAMES.contains(&"accepted"));
-    let message: Message = faultline::common::health::Message::Ping { round: 1 }.into();
-    let check =
-        ConservationCheck::new("m", "", &["messages sent".to_owned()], &["messages arrived".to_owned()], None, None);
-    let (mut check, mut violations) = (check.clone_box(), Vec::new());
-    let world = faultline::model::World::new(1, Vec::new());
-    assert_eq!(message.name(), "Ping");
-    let arrived = RecordKind::Arrived { from: NodeId(0), message, waiting: 0 };
-    check.observe(&queue_record(1, arrived), &world, &mut violations);
-    check.settle(&[], &world, &mut violations);
-    assert_eq!(violations.len(), 1, "{violations:?}");
-    assert_eq!(check.due(), None);
-}
 
 #[test]
 fn too_many_pending_deadlines_are_inconclusive_unless_coalesced() {
@@ -452,7 +291,7 @@ fn too_many_pending_deadlines_are_inconclusive_unless_coalesced() {
         let mut run = start_run(chat(&rule), 1);
         run.run_until(secs(3), &mut ());
         assert_eq!(run.outcome(), expected, "{holds}");
-        let mut embed = Player::new(run.document().clone()).expect("it runs");
+        let mut embed = Player::new(run.document().clone()).unwrap();
         embed.run_command("seek", "3", "").expect("seconds");
         assert_eq!(
             embed.embed_status(Time::ZERO).unknown,
@@ -484,10 +323,10 @@ fn stopped_check_reports_when_it_stopped() {
     for (disk, since) in [(false, None), (true, Some(secs(3)))] {
         let mut run = start_run(with_checks("logical-clocks", r#"["clocks", "snapshot"]"#), 1);
         run.run_until(secs(3), &mut ());
-        run.act(&SimAction::Kill { node: "branch-1".to_owned(), disk }, &mut ()).expect("it runs");
+        run.act(&SimAction::Kill { node: "branch-1".to_owned(), disk }, &mut ()).unwrap();
         run.run_until(secs(5), &mut ());
         assert_eq!(
-            ["clocks", "snapshot"].map(|check| run.inconclusive_reason(check).map(|doubt| doubt.since)),
+            ["clocks", "snapshot"].map(|check| run.inconclusive_reason(check).map(|reason| reason.since)),
             [since; 2]
         );
     }
@@ -498,10 +337,10 @@ fn abandoned_saga_is_detected_despite_later_sagas() {
     let mut run = start_run(with_checks("saga", r#"["saga"]"#), 1);
     let actions = r#"[{"set": {"node": "agency", "field": "rate", "value": 40}}, {"set": {"node": "agency", "field": "keeps", "value": "memory"}},
         {"kill": {"node": "agency"}}, {"restart": {"node": "agency"}}]"#;
-    let actions: Vec<SimAction> = schema::read(&Tree::from_json(actions).expect("JSON")).expect("acts");
+    let actions: Vec<SimAction> = schema::read(&Tree::from_json(actions).unwrap()).expect("acts");
     for (at, action) in [0, 0, 5, 6].into_iter().zip(actions) {
         run.run_until(secs(at), &mut ());
-        run.act(&action, &mut ()).expect("it can be done");
+        run.act(&action, &mut ()).unwrap();
     }
     run.run_until(secs(60), &mut ());
     assert_eq!(run.outcome(), OverallVerdict::Broken);

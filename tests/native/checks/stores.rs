@@ -7,6 +7,8 @@ use faultline::scenario::{Document, Run, SimAction};
 use faultline::sim::{Time, Value};
 use faultline::timeline::{Cursor, Timeline};
 
+use crate::shared::sim::kill;
+
 fn document(stores: u32, client: &str, store: &str) -> Document {
     let text = format!(
         r#"{{"name": "stores", "title": "Stores", "groups": [
@@ -30,7 +32,7 @@ fn count_steps(records: &[Record], wanted: OpPhase) -> usize {
 
 /// Runs 20 s in which the stores and a client crash and restart, and a link is temporarily cut.
 fn run_with_faults(document: Document, seed: u64) -> (Run, Vec<Record>) {
-    let mut run = Run::new(Rc::new(document), seed).expect("it has no problems");
+    let mut run = Run::new(Rc::new(document), seed).unwrap();
     let mut records = Vec::new();
     let node = |name: &str| name.to_owned();
     for round in 0..5 {
@@ -80,11 +82,12 @@ fn acknowledging_before_fsync_violates_linearizability() {
 #[test]
 fn async_replication_violates_linearizability_with_evidence() {
     let client = r#"{"rate": 30, "timeout": "150ms", "asks": "any"}"#;
-    let mut run = Run::new(Rc::new(document(2, client, "{}")), 1).expect("it has no problems");
+    let mut run = Run::new(Rc::new(document(2, client, "{}")), 1).unwrap();
     let mut records = Vec::new();
     run.run_until(Time(10_000_000), &mut records);
     let [violation] = &run.violations()[..] else { panic!("{:?}", run.violations()) };
-    assert!(violation.told.starts_with("“one-copy” is not linearizable: key "), "{}", violation.told);
+    assert_eq!(&*violation.check, "one-copy");
+    assert!(violation.told.contains("key "), "the violation names its key: {}", violation.told);
     assert!(violation.evidence.contains(&violation.record) && violation.evidence.len() >= 3, "{violation:?}");
     let evidence: Vec<&Record> = records.iter().filter(|record| violation.evidence.contains(&record.id)).collect();
     assert!(evidence.iter().all(|record| matches!(record.what, RecordKind::Fact(Event::Operation { .. }))));
@@ -100,9 +103,9 @@ fn async_replication_violates_linearizability_with_evidence() {
 fn the_verdict_survives_time_travel() {
     let client = r#"{"rate": 30, "timeout": "150ms", "asks": "any"}"#;
     let document = Rc::new(document(2, client, "{}"));
-    let mut run = Run::new(document.clone(), 1).expect("it has no problems");
+    let mut run = Run::new(document.clone(), 1).unwrap();
     run.run_until(Time(9_000_000), &mut ());
-    let mut timeline = Timeline::new(document, 1, Vec::new()).expect("it has no problems");
+    let mut timeline = Timeline::new(document, 1, Vec::new()).unwrap();
     for second in [9, 1, 5, 9] {
         timeline.seek(Cursor { at: Time(second * 1_000_000), steps: None });
         let violations = timeline.run().violations();
@@ -114,12 +117,12 @@ fn the_verdict_survives_time_travel() {
 
 #[test]
 fn client_parameters_apply_to_the_next_operation() {
-    let mut run = Run::new(Rc::new(document(1, r#"{"rate": 0}"#, "{}")), 1).expect("it has no problems");
+    let mut run = Run::new(Rc::new(document(1, r#"{"rate": 0}"#, "{}")), 1).unwrap();
     let mut records = Vec::new();
     run.run_until(Time(3_000_000), &mut records);
     assert_eq!(count_steps(&records, OpPhase::Invoke), 0);
     let set = |rate: f64| SimAction::Set { node: "clients".into(), field: "rate".into(), value: Value::Number(rate) };
-    run.act(&set(20.0), &mut records).expect("it can be set");
+    run.act(&set(20.0), &mut records).unwrap();
     run.run_until(Time(6_000_000), &mut records);
     let invoked = count_steps(&records, OpPhase::Invoke);
     assert!((200..420).contains(&invoked), "6 clients × 3 s × up to 20 per second: {invoked}");
@@ -129,9 +132,9 @@ fn client_parameters_apply_to_the_next_operation() {
 fn client_retries_reach_a_live_store() {
     let reads = |attempts: u32| {
         let client = format!(r#"{{"rate": 30, "reads": 1, "timeout": "150ms", "attempts": {attempts}}}"#);
-        let mut run = Run::new(Rc::new(document(2, &client, "{}")), 1).expect("it has no problems");
+        let mut run = Run::new(Rc::new(document(2, &client, "{}")), 1).unwrap();
         let mut records = Vec::new();
-        run.act(&SimAction::Kill { node: "store-1".into(), disk: false }, &mut records).expect("it can be killed");
+        run.act(&kill("store-1"), &mut records).unwrap();
         run.run_until(Time(10_000_000), &mut records);
         assert_eq!(run.violations()[..], []);
         (count_steps(&records, OpPhase::Ok), count_steps(&records, OpPhase::Info))

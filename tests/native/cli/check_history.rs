@@ -1,21 +1,19 @@
 //! End-to-end tests of `faultline check-history`: verdicts, exit statuses and error messages.
 
-use std::process::Output;
+use crate::shared::binary::{CommandResult, try_run_with_stdin};
 
-use crate::shared::binary;
-
-fn check_history(arguments: &[&str], input: &str) -> Output {
+fn check_history(arguments: &[&str], input: &str) -> CommandResult {
     // On invalid input, the command may exit before reading all of it.
-    binary::run_with_stdin(&[&["check-history", "-"], arguments].concat(), input).0
+    try_run_with_stdin(&[&["check-history", "-"], arguments].concat(), input).0
 }
 
-fn exit_code_and_output(model: &str, input: &str) -> (Option<i32>, String) {
+fn exit_code_and_output(model: &str, input: &str) -> (i32, String) {
     let output = check_history(&["--model", model], input);
     let text = if output.stderr.is_empty() { output.stdout } else { output.stderr };
-    (output.status.code(), String::from_utf8(text).expect("UTF-8"))
+    (output.code, text)
 }
 
-/// Lines of a history from `process type op value` with an optional key before the value.
+/// Converts events of the form `process type op [value]` to JSON lines.
 fn history_lines(events: &[&str]) -> String {
     let line = |event: &&str| {
         let words: Vec<&str> = event.splitn(4, ' ').collect();
@@ -35,10 +33,10 @@ const STALE_READ: &[&str] =
 #[test]
 fn each_verdict_has_its_own_exit_status() {
     let (status, text) = exit_code_and_output("register", &history_lines(&STALE_READ[..4]));
-    assert_eq!(status, Some(0), "{text}");
+    assert_eq!(status, 0, "{text}");
     assert!(text.starts_with("holds: 3 operations"), "{text}");
     let (status, text) = exit_code_and_output("register", &history_lines(STALE_READ));
-    assert_eq!(status, Some(1), "{text}");
+    assert_eq!(status, 1, "{text}");
     assert!(
         text.starts_with("violated: process 1's read null (lines 4 to 5)") && text.contains("├─ read null"),
         "{text}"
@@ -57,14 +55,14 @@ fn each_verdict_has_its_own_exit_status() {
     }
     let many: Vec<&str> = many.iter().cycle().take(many.len() * 40).map(String::as_str).collect();
     let output = check_history(&["--model", "register", "--budget", "0us"], &history_lines(&many));
-    assert_eq!(output.status.code(), Some(3), "{}", String::from_utf8_lossy(&output.stdout));
-    assert!(output.stdout.starts_with(b"inconclusive: "));
+    assert_eq!(output.code, 3, "{}", output.stdout);
+    assert!(output.stdout.starts_with("inconclusive: "));
 }
 
 #[test]
 fn json_output_has_the_same_verdict() {
     let output = check_history(&["--model", "register", "--json"], &history_lines(STALE_READ));
-    let report: serde_json::Value = serde_json::from_slice(&output.stdout).expect("JSON");
+    let report: serde_json::Value = output.json();
     assert_eq!((&report["verdict"], &report["operations"]), (&"violated".into(), &3.into()));
     let operations = report["violation"]["operations"].as_array().expect("operations");
     assert!(
@@ -116,7 +114,7 @@ fn every_model_can_be_checked() {
     ] {
         let text = history_lines(events).replace("\"process\": nemesis", "\"process\": \"nemesis\"");
         let (code, text) = exit_code_and_output(model, &text);
-        assert_eq!(code, Some(status), "{model} {events:?}: {text}");
+        assert_eq!(code, status, "{model} {events:?}: {text}");
     }
     // Strings are appended to independently per key.
     let event = |kind: &str, op: &str, value: &str| {
@@ -124,13 +122,13 @@ fn every_model_can_be_checked() {
     };
     let appended = event("invoke", "append", "\"ab\"") + &event("ok", "append", "\"ab\"");
     let read = |observed: &str| appended.clone() + &event("invoke", "read", "null") + &event("ok", "read", observed);
-    assert_eq!(exit_code_and_output("kv", &read("\"ab\"")).0, Some(0));
-    assert_eq!(exit_code_and_output("kv", &read("\"ba\"")).0, Some(1));
+    assert_eq!(exit_code_and_output("kv", &read("\"ab\"")).0, 0);
+    assert_eq!(exit_code_and_output("kv", &read("\"ba\"")).0, 1);
     // A different initial value.
     for initial in ["[5]", "[5, 6]", "[5, 5]"] {
         let events = history_lines(&["0 invoke dequeue", "0 ok dequeue 5"]);
         let output = check_history(&["--model", "queue", "--initial", initial], &events);
-        assert_eq!(output.status.code(), Some(0), "{initial}");
+        assert_eq!(output.code, 0, "{initial}");
     }
 }
 
@@ -152,11 +150,11 @@ fn numbers_compare_by_value_not_notation() {
         ("1e30", "1e30", 2),
     ] {
         let (code, text) = read(written, observed);
-        assert_eq!(code, Some(status), "{written} and {observed}: {text}");
+        assert_eq!(code, status, "{written} and {observed}: {text}");
     }
     // A value omitted from the invocation is taken from the completion.
     let events = ["0 invoke write null", "0 ok write 7", "0 invoke read null", "0 ok read 7"];
-    assert_eq!(exit_code_and_output("register", &history_lines(&events)).0, Some(0));
+    assert_eq!(exit_code_and_output("register", &history_lines(&events)).0, 0);
 }
 
 #[test]
@@ -174,7 +172,7 @@ fn counters_accept_any_increment() {
         (&["0 invoke read", "0 ok read 0.5"], 2, "expected a whole number"),
     ] {
         let (code, text) = exit_code_and_output("counter", &history_lines(events));
-        assert!(code == Some(status) && text.contains(expected_text), "{events:?}: {text}");
+        assert!(code == status && text.contains(expected_text), "{events:?}: {text}");
     }
 }
 
@@ -212,7 +210,7 @@ fn string_or_list_type_is_inferred_per_key() {
         (&[("x", "write", "[]"), ("x", "append", "\"a\""), ("x", "read", "\"a\"")], 1),
     ] {
         let (code, text) = exit_code_and_output("kv", &history(events));
-        assert_eq!(code, Some(status), "{events:?}: {text}");
+        assert_eq!(code, status, "{events:?}: {text}");
     }
 }
 
@@ -242,14 +240,14 @@ fn keys_may_be_embedded_in_values() {
         ("register", &["0 invoke write [3,1]", "0 ok write [3,1]", "0 invoke read", "0 ok read [3,1]"], 0),
     ] {
         let (code, text) = exit_code_and_output(model, &history_lines(events));
-        assert_eq!(code, Some(status), "{events:?}: {text}");
+        assert_eq!(code, status, "{events:?}: {text}");
     }
 }
 
 #[test]
 fn other_history_formats_are_parsed_or_identified() {
     let text = history_lines(STALE_READ);
-    assert_eq!(exit_code_and_output("register", &format!("\u{feff}{text}")).0, Some(1));
+    assert_eq!(exit_code_and_output("register", &format!("\u{feff}{text}")).0, 1);
     let array = format!("[{}]", text.trim().replace('\n', ","));
     assert_eq!(exit_code_and_output("register", &array), exit_code_and_output("register", &text));
     let merged: String = history_lines(STALE_READ)
@@ -264,7 +262,7 @@ fn other_history_formats_are_parsed_or_identified() {
         ("{\"process\": \"nemesis\", \"type\": \"info\"}\n", 2, "nothing to check"),
     ] {
         let (status, text) = exit_code_and_output("register", text);
-        assert!(status == Some(expected) && text.contains(expected_text), "{text}");
+        assert!(status == expected && text.contains(expected_text), "{text}");
     }
 }
 
@@ -291,10 +289,10 @@ fn input_errors_include_the_line_number() {
         ("queue", &["0 invoke push 3"], "it has enqueue, dequeue"),
     ] {
         let (status, text) = exit_code_and_output(model, &history_lines(events));
-        assert!(status == Some(2) && text.contains(expected_text), "{events:?}: {text}");
+        assert!(status == 2 && text.contains(expected_text), "{events:?}: {text}");
     }
     let (status, text) = exit_code_and_output("register", "{\"process\": 1,\n");
-    assert!(status == Some(2) && text.contains("line 1: invalid JSON"), "{text}");
+    assert!(status == 2 && text.contains("line 1: invalid JSON"), "{text}");
     let output = check_history(&["--model", "registre"], "");
-    assert!(output.status.code() == Some(2) && String::from_utf8_lossy(&output.stderr).contains("register"));
+    assert!(output.code == 2 && output.stderr.contains("register"));
 }

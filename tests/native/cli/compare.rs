@@ -1,13 +1,9 @@
 //! `faultline compare`.
 
-use crate::shared::binary::{CommandResult, run_in};
+use crate::shared::binary::faultline;
 
 const DESIGN: &str = "tests/fixtures/architecture.toml";
 const RETRY_BUDGET: &str = "api to db.call.retry_ratio=0.1";
-
-fn faultline(arguments: &[&str]) -> CommandResult {
-    run_in(env!("CARGO_MANIFEST_DIR"), arguments)
-}
 
 #[test]
 fn each_side_equals_its_separate_run() {

@@ -2,10 +2,8 @@
 //! it can be calculated by hand. Most expectations are in the files in `tests/cost`.
 #![expect(clippy::disallowed_methods, reason = "the tests read and write files")]
 
-use std::process::{Command, Output};
 use std::rc::Rc;
 
-use crate::shared::length::quick_or_long;
 use faultline::model::Record;
 use faultline::scenario::{Document, Run};
 use faultline::sim::Time;
@@ -13,21 +11,19 @@ use faultline::trace::causal_graph::CausalGraph;
 use faultline::trace::spans::{cost, spans, trace_spans};
 use serde_json::Value;
 
+use crate::shared::binary::{CommandResult, faultline};
+use crate::shared::length::quick_or_long;
+
 const FOLDER: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/tests/cost");
 
-fn run_cost(arguments: &[&str]) -> Output {
-    let mut command = Command::new(env!("CARGO_BIN_EXE_faultline"));
-    command.arg("cost").args(arguments).output().expect("the binary runs")
-}
-
-fn output_text(output: &Output) -> String {
-    String::from_utf8_lossy(&output.stdout).into_owned() + &String::from_utf8_lossy(&output.stderr)
+fn run_cost(arguments: &[&str]) -> CommandResult {
+    faultline(&[&["cost"], arguments].concat())
 }
 
 /// Returns the results of all cases in a file, as JSON.
 fn measure_cases(arguments: &[&str]) -> Vec<Value> {
     let output = run_cost(arguments);
-    let suites: Value = serde_json::from_slice(&output.stdout).unwrap_or_else(|_| panic!("{}", output_text(&output)));
+    let suites: Value = output.json();
     let suites = suites.as_array().expect("a list of suites").clone();
     suites.iter().flat_map(|suite| suite["cases"].as_array().expect("cases").clone()).collect()
 }
@@ -43,9 +39,9 @@ fn every_cost_suite_meets_its_expectations() {
     let paths = paths.filter(|path| quick_or_long(!path.ends_with("servers-5.toml"), true));
     let suites: Vec<String> = paths.map(|path| path.display().to_string()).collect();
     let output = run_cost(&suites.iter().map(String::as_str).chain(["--markdown"]).collect::<Vec<_>>());
-    println!("{}", output_text(&output));
-    assert!(output.status.success(), "{}", output_text(&output));
-    let text = output_text(&output);
+    println!("{}", output.text());
+    assert_eq!(output.code, 0, "{}", output.text());
+    let text = output.text();
     for part in ["### Key-value stores, 3 servers", "| Per write | messages |", "| Per read |", "| Idle |"] {
         assert!(text.contains(part), "{part}: {text}");
     }
@@ -198,14 +194,11 @@ within = "100ms"
 "#;
 
 /// Writes a suite to a temporary file and runs `faultline cost` on it.
-fn run_suite(name: &str, text: &str, arguments: &[&str]) -> Output {
-    let folder = std::env::temp_dir().join(format!("faultline-cost-{}-{name}", std::process::id()));
-    std::fs::create_dir_all(&folder).expect("a folder");
-    let file = folder.join("a.toml");
-    std::fs::write(&file, text).expect("it is written");
-    let output = run_cost(&[&[file.display().to_string().as_str()], arguments].concat());
-    std::fs::remove_dir_all(&folder).expect("it is removed");
-    output
+fn run_suite(text: &str, arguments: &[&str]) -> CommandResult {
+    let folder = tempfile::tempdir().unwrap();
+    let file = folder.path().join("a.toml");
+    std::fs::write(&file, text).unwrap();
+    run_cost(&[&[file.to_str().unwrap()], arguments].concat())
 }
 
 const QUORUM_CASE: &str =
@@ -217,8 +210,8 @@ fn single_server_is_unavailable_for_its_downtime() {
     // So responses are late for 2.2 to 2.5 s of every 6 s, which gives 58 to 64% availability.
     let text =
         format!("{SUITE_HEADER}{QUORUM_CASE}count = 1\nconfig = {{ n = 1, r = 1, w = 1, timeout = \"200ms\" }}\n");
-    let output = run_suite("lone", &text.replace("GROUPS", ""), &["--json"]);
-    let report: Value = serde_json::from_slice(&output.stdout).unwrap_or_else(|_| panic!("{}", output_text(&output)));
+    let output = run_suite(&text.replace("GROUPS", ""), &["--json"]);
+    let report: Value = output.json();
     let case = &report[0]["cases"][0];
     let availability = metric(case, "available");
     assert!((0.57..0.64).contains(&availability), "{availability}");
@@ -232,8 +225,8 @@ fn single_server_is_unavailable_for_its_downtime() {
 fn waiting_for_all_replicas_blocks_on_a_crashed_one() {
     let quorum = |w: u32| format!("{QUORUM_CASE}config = {{ n = 3, r = 1, w = {w}, timeout = \"200ms\" }}\n");
     let text = SUITE_HEADER.to_owned() + &quorum(3) + &quorum(2).replace("\"a\"", "\"b\"");
-    let output = run_suite("all", &text.replace("GROUPS", "breaks = []"), &["--json", "--seeds", "2"]);
-    let report: Value = serde_json::from_slice(&output.stdout).unwrap_or_else(|_| panic!("{}", output_text(&output)));
+    let output = run_suite(&text.replace("GROUPS", "breaks = []"), &["--json", "--seeds", "2"]);
+    let report: Value = output.json();
     let median = |index: usize| metric(&report[0]["cases"][index], "recover.p50");
     assert!(median(0) > 2000.0 && median(1) < 500.0, "W = 3: {}, W = 2: {}", median(0), median(1));
 }
@@ -250,9 +243,9 @@ fn cost_exits_1_on_mismatch_and_2_on_invalid_input() {
         ("unknown", "breaks = [\"regulr\"]", 2, "regular"),
         ("field", "brakes = [\"regular\"]", 2, "unknown field"),
     ] {
-        let output = run_suite(name, &valid.replace("GROUPS", extra), &["--seeds", "1"]);
-        assert_eq!(output.status.code(), Some(status), "{name}: {}", output_text(&output));
-        assert!(output_text(&output).contains(expected), "{name}: {}", output_text(&output));
+        let output = run_suite(&valid.replace("GROUPS", extra), &["--seeds", "1"]);
+        assert_eq!(output.code, status, "{name}: {}", output.text());
+        assert!(output.text().contains(expected), "{name}: {}", output.text());
     }
     for (name, from, to, expected) in [
         ("repair", "repair = \"2s\"", "repair = \"3s\"", "one server is down at a time"),
@@ -260,9 +253,9 @@ fn cost_exits_1_on_mismatch_and_2_on_invalid_input() {
         ("rate", "rate = 20.0", "rate = 0.0", "rate: expected"),
         ("count", "count = 4\nwithin", "count = 0\nwithin", "count: expected"),
     ] {
-        let output = run_suite(name, &valid.replace("GROUPS", "").replace(from, to), &["--seeds", "1"]);
-        assert_eq!(output.status.code(), Some(2), "{name}: {}", output_text(&output));
-        assert!(output_text(&output).contains(expected), "{name}: {}", output_text(&output));
+        let output = run_suite(&valid.replace("GROUPS", "").replace(from, to), &["--seeds", "1"]);
+        assert_eq!(output.code, 2, "{name}: {}", output.text());
+        assert!(output.text().contains(expected), "{name}: {}", output.text());
     }
 }
 
@@ -270,25 +263,25 @@ fn cost_exits_1_on_mismatch_and_2_on_invalid_input() {
 fn inconclusive_property_does_not_count_as_passing() {
     let checks = r#"[{ eventually = { name = "soon", within = "600s", after = { happened = { what = "sent" } }, holds = { happened = { what = "arrived", count = 500 } } } }]"#;
     let text = format!("{SUITE_HEADER}{QUORUM_CASE}config = {{ n = 3, r = 2, w = 2, timeout = \"200ms\" }}\n");
-    let output = run_suite("limit", &text.replace("GROUPS", "").replace("[\"regular\"]", checks), &["--seeds", "1"]);
-    assert_eq!(output.status.code(), Some(1), "{}", output_text(&output));
-    assert!(output_text(&output).contains("soon is inconclusive in 1 of 1 seeds"), "{}", output_text(&output));
+    let output = run_suite(&text.replace("GROUPS", "").replace("[\"regular\"]", checks), &["--seeds", "1"]);
+    assert_eq!(output.code, 1, "{}", output.text());
+    assert!(output.text().contains("soon is inconclusive in 1 of 1 seeds"), "{}", output.text());
 }
 
 #[test]
 fn loss_of_acknowledged_writes_is_detected() {
     let text = format!("{SUITE_HEADER}{QUORUM_CASE}config = {{ n = 3, r = 1, w = 1, timeout = \"200ms\" }}\n")
         .replace("count = 4", "count = 8");
-    let output = run_suite("forgets", &text.replace("GROUPS", ""), &["--seeds", "8"]);
-    assert_eq!(output.status.code(), Some(1), "{}", output_text(&output));
-    assert!(output_text(&output).contains("regular was violated in"), "{}", output_text(&output));
+    let output = run_suite(&text.replace("GROUPS", ""), &["--seeds", "8"]);
+    assert_eq!(output.code, 1, "{}", output.text());
+    assert!(output.text().contains("regular was violated in"), "{}", output.text());
 }
 
 #[test]
 fn same_seeds_give_identical_output() {
     let run = || run_cost(&[&format!("{FOLDER}/servers-3.toml"), "--only", "Primary", "--seeds", "2", "--json"]).stdout;
     let first = run();
-    assert!(!first.is_empty() && first == run(), "{}", String::from_utf8_lossy(&first));
+    assert!(!first.is_empty() && first == run(), "{first}");
 }
 
 /// A Raft cluster with constant delays and one client that sends one write at a time.
@@ -315,8 +308,8 @@ delay.constant = "5ms"
 
 #[test]
 fn span_counts_match_metered_counts() {
-    let document = Rc::new(Document::from_toml(SINGLE_CLIENT).expect("it is right"));
-    let mut run = Run::new(document, 7).expect("it begins");
+    let document = Rc::new(Document::from_toml(SINGLE_CLIENT).unwrap());
+    let mut run = Run::new(document, 7).unwrap();
     let mut records: Vec<Record> = Vec::new();
     run.run_until(Time(20_000_000), &mut records);
     let spans = spans(&CausalGraph::new(records.iter()));

@@ -2,19 +2,14 @@
 
 use std::io::Write;
 use std::process::{Command, Stdio};
-use std::rc::Rc;
 
 use faultline::link::{self, ViewState};
 use faultline::scenario::{Document, SimAction, builtin, schema};
 use faultline::sim::{Micros, Time, Value};
-use faultline::timeline::{Cursor, FaultSearch, MAX_RUNS, Moment, TimedAction};
+use faultline::timeline::{FaultSearch, MAX_RUNS, Moment, TimedAction};
 
 use crate::shared::binary::{CommandResult, run_in};
-
-fn initial_moment(document: Document) -> Moment {
-    let (seed, document) = (document.seed, Rc::new(document));
-    Moment { document, seed, settings: Vec::new(), acts: Vec::new(), cursor: Cursor::default() }
-}
+use crate::shared::sim::initial_moment;
 
 fn search_sequentially(moment: &Moment) -> FaultSearch {
     let mut search = FaultSearch::new(moment).expect("a valid scenario");
@@ -28,13 +23,13 @@ fn search_in_parallel(input: &str, stdin: &str) -> (Option<i32>, String) {
         let mut command = Command::new(env!("CARGO_BIN_EXE_faultline"));
         command.args(["hunt", input]).env("RAYON_NUM_THREADS", threads);
         command.stdin(Stdio::piped()).stdout(Stdio::piped()).stderr(Stdio::piped());
-        let mut child = command.spawn().expect("the binary runs");
-        child.stdin.take().expect("piped").write_all(stdin.as_bytes()).expect("the input is read");
+        let mut child = command.spawn().expect("the binary starts");
+        child.stdin.take().unwrap().write_all(stdin.as_bytes()).expect("the input is read");
         child.wait_with_output().expect("the binary exits")
     });
     assert_eq!(single_thread, four_threads);
     assert!(single_thread.stderr.is_empty(), "progress is for terminals only: {single_thread:?}");
-    (single_thread.status.code(), String::from_utf8(single_thread.stdout).expect("UTF-8"))
+    (single_thread.status.code(), String::from_utf8(single_thread.stdout).unwrap())
 }
 
 #[test]
@@ -90,7 +85,10 @@ fn the_result_does_not_depend_on_the_number_of_jobs() {
     let result = search(&["--jobs", "1"]).expect(1, &[]).json();
     assert_eq!(search(&["--jobs", "5"]).json(), result);
     assert_eq!((&result["until"], &result["runs"]), (&"20s".into(), &result["violation"]["run"]));
-    run_in(".", &["run", result["violation"]["link"].as_str().expect("a link")]).expect(1, &["chat IS VIOLATED"]);
+    let link = result["violation"]["link"].as_str().expect("a link");
+    let replay = run_in(".", &["run", link, "--json"]).expect(1, &[]).json();
+    let checks = replay["checks"].as_array().unwrap();
+    assert!(checks.iter().any(|check| check["name"] == "chat" && check["verdict"] == "violated"), "{checks:?}");
 }
 
 #[test]

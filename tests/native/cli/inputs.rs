@@ -15,8 +15,8 @@ fn read_input(name: &str) -> String {
 
 /// Runs a command on a file with this content, which is appended to the arguments.
 fn run_on_content(arguments: &[&str], content: impl AsRef<[u8]>) -> CommandResult {
-    let folder = tempfile::tempdir().expect("a folder");
-    fs::write(folder.path().join("input"), content).expect("it is written");
+    let folder = tempfile::tempdir().unwrap();
+    fs::write(folder.path().join("input"), content).unwrap();
     run_in(&folder, &[arguments, &["input"]].concat())
 }
 

@@ -10,7 +10,7 @@ const ROOT: &str = env!("CARGO_MANIFEST_DIR");
 fn stdout(command: &mut Command) -> String {
     let output = command.output().expect("the command runs");
     assert!(output.status.success(), "{command:?}: {}", String::from_utf8_lossy(&output.stderr));
-    String::from_utf8(output.stdout).expect("UTF-8")
+    String::from_utf8(output.stdout).unwrap()
 }
 
 fn cargo() -> Command {
@@ -21,7 +21,7 @@ fn cargo() -> Command {
 
 /// Lists the files under `folder`, except for hidden ones and build output.
 fn list_files(folder: &Path) -> Vec<PathBuf> {
-    let entries = fs::read_dir(folder).expect("a folder").flatten().filter(|entry| {
+    let entries = fs::read_dir(folder).unwrap().flatten().filter(|entry| {
         let name = entry.file_name().to_string_lossy().into_owned();
         !name.starts_with('.') && !["target", "dist", "node_modules"].contains(&name.as_str())
     });
@@ -38,7 +38,7 @@ fn repository_has_exactly_one_binary() {
     for manifest in list_files(Path::new(ROOT)).iter().filter(|path| path.ends_with("Cargo.toml")) {
         let json =
             stdout(cargo().args(["metadata", "--no-deps", "--format-version=1", "--manifest-path"]).arg(manifest));
-        let metadata: serde_json::Value = serde_json::from_str(&json).expect("JSON");
+        let metadata: serde_json::Value = serde_json::from_str(&json).unwrap();
         let targets = metadata["packages"][0]["targets"].as_array().expect("targets");
         binaries
             .extend(targets.iter().filter(|target| target["kind"][0] == "bin").map(|target| target["name"].clone()));
@@ -59,7 +59,7 @@ fn package_contains_every_file_that_is_compiled_in() {
 #[test]
 fn binary_runs_in_an_empty_folder() {
     let folder = Path::new(env!("CARGO_TARGET_TMPDIR")).join("empty");
-    fs::create_dir_all(&folder).expect("a folder");
+    fs::create_dir_all(&folder).unwrap();
     let faultline =
         |args: &[&str]| stdout(Command::new(env!("CARGO_BIN_EXE_faultline")).current_dir(&folder).args(args));
     assert!(faultline(&["list"]).contains("raft"));

@@ -1,8 +1,8 @@
 //! Runs the commands in the README and the manual.
 //!
-//! Each page gets a folder with links to `tests` and `static`. A code block with a file name after its language is saved
-//! under that name. Each line of an `sh` block that calls `faultline` must exit
-//! with 0, or with the status in its comment: `# exits with_overrides 1`.
+//! Each page gets a folder with links to `tests` and `static`. A code block with a file name after its language is
+//! saved under that name. Each line of an `sh` block that calls `faultline` must exit with 0, or with the status in its
+//! comment: `# exits with 1`.
 #![cfg(unix)]
 #![expect(clippy::disallowed_methods, reason = "the test reads the manual and runs its commands")]
 

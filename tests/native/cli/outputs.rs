@@ -10,13 +10,13 @@ use crate::shared::binary::{INPUTS, run_in};
 
 /// Returns a temporary folder with a scenario in `in.toml`.
 fn folder_with_scenario() -> TempDir {
-    let folder = tempfile::tempdir().expect("a folder");
-    fs::copy(format!("{INPUTS}/out-file.toml"), folder.path().join("in.toml")).expect("it is copied");
+    let folder = tempfile::tempdir().unwrap();
+    fs::copy(format!("{INPUTS}/out-file.toml"), folder.path().join("in.toml")).unwrap();
     folder
 }
 
 fn file_names(folder: impl AsRef<Path>) -> Vec<String> {
-    let entries = fs::read_dir(folder).expect("a folder");
+    let entries = fs::read_dir(folder).unwrap();
     let mut names: Vec<_> = entries.map(|entry| entry.unwrap().file_name().into_string().unwrap()).collect();
     names.sort();
     names
@@ -82,7 +82,7 @@ fn printed_links_have_no_tildes_and_still_open() {
     let report = run_in(INPUTS, &["report", "1~chat.kill~sender-1~1s.at~2s.end"]).stdout;
     let link = report.split("](").nth(1).and_then(|rest| rest.split(')').next()).expect("a link");
     assert!(!link.contains('~'), "{link}");
-    run_in(INPUTS, &["run", link, "--until", "2s"]).expect(0, &["1 action"]);
+    assert_eq!(run_in(INPUTS, &["run", link, "--until", "2s", "--json"]).expect(0, &[]).json()["acts"], 1);
 }
 
 #[test]

@@ -2,24 +2,20 @@
 //! the same folder, and `faultline validate` compares them with simulation. Adding a reference needs no Rust.
 #![expect(clippy::disallowed_methods, reason = "the tests read files")]
 
-use std::process::{Command, Output};
 use std::rc::Rc;
 
-use faultline::scenario::{Document, Run};
+use faultline::scenario::Run;
 use faultline::sim::{Micros, RecordKind, Time};
 use toml::{Table, Value};
 
+use crate::shared::binary::{CommandResult, faultline};
 use crate::shared::length::quick_or_long;
+use crate::shared::sim::parse_document;
 
 const FOLDER: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/tests/references");
 
-fn validate(arguments: &[&str]) -> Output {
-    let mut command = Command::new(env!("CARGO_BIN_EXE_faultline"));
-    command.arg("validate").args(arguments).output().expect("the binary runs")
-}
-
-fn stdout(output: &Output) -> String {
-    String::from_utf8_lossy(&output.stdout).into_owned()
+fn validate(arguments: &[&str]) -> CommandResult {
+    faultline(&[&["validate"], arguments].concat())
 }
 
 /// Returns the path and content of each expectation file.
@@ -29,7 +25,7 @@ fn references() -> Vec<(String, Table)> {
     let mut paths: Vec<_> = paths.filter(|path| path.to_string_lossy().ends_with(".expect.toml")).collect();
     paths.sort();
     let read = |path: std::path::PathBuf| {
-        let text = std::fs::read_to_string(&path).expect("it can be read");
+        let text = std::fs::read_to_string(&path).unwrap();
         (
             path.display().to_string(),
             toml::from_str(&text).unwrap_or_else(|error| panic!("{}: {error}", path.display())),
@@ -49,8 +45,8 @@ fn published_results_are_reproduced() {
     let paths = references.iter().map(|(path, _)| path.as_str());
     let is_skipped = |path: &str| skipped.iter().any(|name| path.ends_with(&format!("/{name}.expect.toml")));
     let output = validate(&paths.filter(|path| !is_skipped(path)).collect::<Vec<_>>());
-    println!("{}", stdout(&output));
-    assert!(output.status.success(), "{}\n{}", stdout(&output), String::from_utf8_lossy(&output.stderr));
+    println!("{}", output.stdout);
+    assert_eq!(output.code, 0, "{}", output.text());
 }
 
 #[test]
@@ -82,12 +78,12 @@ fn validation_report_lists_every_case() {
 
 #[test]
 fn validate_exits_1_on_mismatch_and_2_on_invalid_input() {
-    let folder = std::env::temp_dir().join(format!("faultline-references-{}", std::process::id()));
-    std::fs::create_dir_all(&folder).expect("a folder");
-    std::fs::copy(format!("{FOLDER}/station.toml"), folder.join("station.toml")).expect("a copy");
+    let temp_dir = tempfile::tempdir().unwrap();
+    let folder = temp_dir.path();
+    std::fs::copy(format!("{FOLDER}/station.toml"), folder.join("station.toml")).unwrap();
     let validate_case = |case: &str| {
         let head = "title = \"A\"\nsource = \"B\"\ndocument = \"station\"\nruns = 3\n[[case]]\nname = \"C\"\n";
-        std::fs::write(folder.join("a.expect.toml"), format!("{head}{case}\n")).expect("it is written");
+        std::fs::write(folder.join("a.expect.toml"), format!("{head}{case}\n")).unwrap();
         validate(&[&folder.display().to_string()])
     };
     let short = "set = { length = \"500s\" }";
@@ -108,11 +104,10 @@ fn validate_exits_1_on_mismatch_and_2_on_invalid_input() {
         ),
     ] {
         let output = validate_case(&format!("{short}\n{case}"));
-        let text = stdout(&output) + &String::from_utf8_lossy(&output.stderr);
-        assert_eq!(output.status.code(), Some(status), "{case}: {text}");
+        let text = output.text();
+        assert_eq!(output.code, status, "{case}: {text}");
         assert!(text.contains(expected), "{case}: {text}");
     }
-    std::fs::remove_dir_all(&folder).expect("it is removed");
 }
 
 /// Multiplies every duration in a document by a factor, and divides every rate by it.
@@ -138,10 +133,10 @@ fn scale_time(value: &Value, factor: u64) -> Value {
 
 /// Returns the measurements and their times, in order.
 fn metric_times(document: &Value) -> Vec<(&'static str, Time)> {
-    let text = toml::to_string(document).expect("it is a table");
-    let document = Document::from_toml(&text).unwrap_or_else(|problems| panic!("{problems:?}"));
+    let text = toml::to_string(document).unwrap();
+    let document = parse_document(&text);
     let length = Time(document.length.0);
-    let (mut run, mut records) = (Run::new(Rc::new(document), 4).expect("it has no problems"), Vec::new());
+    let (mut run, mut records) = (Run::new(Rc::new(document), 4).unwrap(), Vec::new());
     run.run_until(length, &mut records);
     let to_sample = |record: faultline::model::Record| match record.what {
         RecordKind::Measure { name, .. } => Some((name, record.at)),
@@ -153,9 +148,9 @@ fn metric_times(document: &Value) -> Vec<(&'static str, Time)> {
 #[test]
 fn scaling_all_durations_scales_all_event_times() {
     let text = std::fs::read_to_string(format!("{FOLDER}/trouble.toml")).expect("a document");
-    let mut document: Value = Value::Table(toml::from_str(&text).expect("it is TOML"));
+    let mut document: Value = Value::Table(toml::from_str(&text).unwrap());
     // Distributions over a few integers need no rounding, so the result must be exact to the microsecond.
-    let parse_dist = |text: &str| Value::Table(toml::from_str(text).expect("it is TOML"))["law"].clone();
+    let parse_dist = |text: &str| Value::Table(toml::from_str(text).unwrap())["law"].clone();
     let mixture =
         "{ share = 5.0, law = { constant = \"23041us\" } }, { share = 2.0, law = { constant = \"81007us\" } }";
     document["groups"][1]["service"] = parse_dist(&format!("law.mixture = [{mixture}]"));
@@ -184,8 +179,8 @@ fn tied_requests_execute_only_as_many_copies_as_needed() {
     let tied_config = "fanout = 3, quorum = 2, tied = true";
     let text = text.replace("fanout = 2, quorum = 1, cancel = true", tied_config).replace("count = 2", "count = 3");
     assert!(text.contains(tied_config));
-    let document = Document::from_toml(&text).unwrap_or_else(|problems| panic!("{problems:?}"));
-    let (mut run, mut records) = (Run::new(Rc::new(document), 4).expect("it has no problems"), Vec::new());
+    let document = parse_document(&text);
+    let (mut run, mut records) = (Run::new(Rc::new(document), 4).unwrap(), Vec::new());
     run.run_until(Time(1_000_000_000), &mut records);
     let served =
         |record: &&faultline::model::Record| matches!(record.what, RecordKind::Served { took, .. } if took.0 > 0);
@@ -204,8 +199,8 @@ fn rejected_request_is_retried_within_the_target_group() {
     // The third server is known and idle, but gets no request when the second is full or fails.
     let retry_config = "onward = { second = 1.0, third = 0.0 }, retries = 1000, window = 1";
     let text = text.replace(onward, retry_config).replace("{ onward = { fourth = 1.0 } }", "{ fails = 0.3 }");
-    let document = Document::from_toml(&text).unwrap_or_else(|problems| panic!("{problems:?}"));
-    let (mut run, mut records) = (Run::new(Rc::new(document), 4).expect("it has no problems"), Vec::new());
+    let document = parse_document(&text);
+    let (mut run, mut records) = (Run::new(Rc::new(document), 4).unwrap(), Vec::new());
     run.run_until(Time(200_000_000), &mut records);
     let served = |name: &str| {
         let is_at_node = |record: &&faultline::model::Record| run.world.name(record.node) == name;

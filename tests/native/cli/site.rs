@@ -14,7 +14,7 @@ use faultline::scene::svg::Escaped;
 static SITE: LazyLock<PathBuf> = LazyLock::new(|| {
     let folder = Path::new(env!("CARGO_TARGET_TMPDIR")).join("site");
     let _ = fs::remove_dir_all(&folder);
-    let output = Command::new(env!("CARGO_BIN_EXE_faultline")).arg("site").arg(&folder).output().expect("it runs");
+    let output = Command::new(env!("CARGO_BIN_EXE_faultline")).arg("site").arg(&folder).output().unwrap();
     assert!(output.status.success(), "{}", String::from_utf8_lossy(&output.stderr));
     folder
 });
@@ -47,7 +47,7 @@ fn every_scenario_has_its_own_poster_in_both_themes() {
             assert!(drawings.insert(drawing.to_owned()), "{name}: same drawing as another poster");
         }
     }
-    assert_eq!(fs::read_dir(SITE.join("posters")).expect("a folder").count(), drawings.len());
+    assert_eq!(fs::read_dir(SITE.join("posters")).unwrap().count(), drawings.len());
 }
 
 #[test]
@@ -78,7 +78,7 @@ fn gallery_has_one_card_per_scenario_in_order() {
 
 #[test]
 fn search_index_has_the_words_of_every_lesson() {
-    let entries: Vec<serde_json::Value> = serde_json::from_str(&read(&SITE.join("search.json"))).expect("JSON");
+    let entries: Vec<serde_json::Value> = serde_json::from_str(&read(&SITE.join("search.json"))).unwrap();
     let field = |entry: &serde_json::Value, key: &str| entry[key].as_str().expect(key).trim().to_owned();
     let index: BTreeMap<String, String> =
         entries.iter().map(|entry| (field(entry, "name"), field(entry, "text"))).collect();
@@ -106,14 +106,14 @@ fn published_pages_have_cards_and_describe_their_embeds() {
     let _ = fs::remove_dir_all(&folder);
     let site = "https://example.org/faultline/";
     let mut command = Command::new(env!("CARGO_BIN_EXE_faultline"));
-    let output = command.arg("site").arg(&folder).args(["--published", site]).output().expect("the binary runs");
+    let output = command.arg("site").arg(&folder).args(["--published", site]).output().expect("the binary starts");
     assert!(output.status.success(), "{}", String::from_utf8_lossy(&output.stderr));
     let sitemap = read(&folder.join("sitemap.xml"));
     for name in builtins() {
         let page = folder.join("s").join(name);
         let png = fs::read(page.join("card.png")).expect("a picture");
         assert_eq!((&png[1..4], &png[16..24]), (&b"PNG"[..], &[0, 0, 4, 176, 0, 0, 2, 118][..]), "1200×630");
-        let oembed: serde_json::Value = serde_json::from_str(&read(&page.join("oembed.json"))).expect("JSON");
+        let oembed: serde_json::Value = serde_json::from_str(&read(&page.join("oembed.json"))).unwrap();
         assert_eq!((&oembed["type"], &oembed["version"]), (&"rich".into(), &"1.0".into()));
         let embed_html = oembed["html"].as_str().expect("the embed's HTML");
         assert!(embed_html.contains(&format!("src=\"{site}?embed=1#1.{name}\"")), "{embed_html}");

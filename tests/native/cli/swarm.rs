@@ -2,21 +2,16 @@
 //! Each `tests/swarm/NAME.toml` is one suite. Adding a suite needs no Rust.
 #![expect(clippy::disallowed_methods, reason = "the tests read files")]
 
-use std::process::{Command, Output};
-
 use faultline::editor::templates;
 use faultline::scenario::{CheckRule, Document, builtin, builtins};
 use toml::{Table, Value};
 
+use crate::shared::binary::{CommandResult, faultline};
+
 const FOLDER: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/tests/swarm");
 
-fn swarm(arguments: &[&str]) -> Output {
-    let mut command = Command::new(env!("CARGO_BIN_EXE_faultline"));
-    command.arg("swarm").args(arguments).output().expect("the binary runs")
-}
-
-fn output_text(output: &Output) -> String {
-    String::from_utf8_lossy(&output.stdout).into_owned() + &String::from_utf8_lossy(&output.stderr)
+fn swarm(arguments: &[&str]) -> CommandResult {
+    faultline(&[&["swarm"], arguments].concat())
 }
 
 fn suites() -> Vec<(String, Table)> {
@@ -24,7 +19,7 @@ fn suites() -> Vec<(String, Table)> {
     let mut paths: Vec<_> = entries.map(|entry| entry.expect("an entry").path()).collect();
     paths.sort();
     let read = |path: std::path::PathBuf| {
-        let text = std::fs::read_to_string(&path).expect("it can be read");
+        let text = std::fs::read_to_string(&path).unwrap();
         (
             path.display().to_string(),
             toml::from_str(&text).unwrap_or_else(|error| panic!("{}: {error}", path.display())),
@@ -36,15 +31,14 @@ fn suites() -> Vec<(String, Table)> {
 #[test]
 fn protocols_hold_and_injected_bugs_are_detected() {
     let output = swarm(&[FOLDER]);
-    println!("{}", output_text(&output));
-    assert!(output.status.success(), "{}", output_text(&output));
+    println!("{}", output.text());
+    assert_eq!(output.code, 0, "{}", output.text());
 
     // Each check of each scenario and template is violated by some case. Only a bug in the simulator itself can violate
     // the exempt ones, so other tests feed them forged records.
     let exempt = ["messages", "accounted-for", "flows"];
-    let report = output_text(&output);
-    let templates =
-        templates().iter().map(|template| ("templates", Document::from_json(template.json).expect("valid")));
+    let report = output.text();
+    let templates = templates().iter().map(|template| ("templates", Document::from_json(template.json).unwrap()));
     for (suite, document) in builtins().map(|name| (name, builtin(name).expect(name))).chain(templates) {
         let section = report.split("\n\n").find(|section| section.contains(&format!(" ({suite})\n"))).expect(suite);
         for check in document.checks.iter().map(CheckRule::name).filter(|name| !exempt.contains(name)) {
@@ -65,8 +59,8 @@ fn every_suite_has_a_passing_and_a_violating_case() {
 
 #[test]
 fn swarm_exits_1_on_unexpected_verdict_and_2_on_invalid_input() {
-    let folder = std::env::temp_dir().join(format!("faultline-swarm-{}", std::process::id()));
-    std::fs::create_dir_all(&folder).expect("a folder");
+    let temp_dir = tempfile::tempdir().unwrap();
+    let folder = temp_dir.path();
     let file = folder.join("a.toml");
     let head = "scenario = \"chat\"\nuntil = \"12s\"\nseeds = 6\n[[plans]]\nfaults = [\"kill\"]\ntargets = [\"senders\"]\n\
                 every = \"3s\"\nrepair = \"3s\"\n[[cases]]\nname = \"one\"\n";
@@ -82,24 +76,22 @@ fn swarm_exits_1_on_unexpected_verdict_and_2_on_invalid_input() {
         ("checks = [\"no such\"]", 2, "checks"),
         ("brakes = \"chat\"", 2, "unknown field"),
     ] {
-        std::fs::write(&file, format!("{head}{case}\n")).expect("it is written");
+        std::fs::write(&file, format!("{head}{case}\n")).unwrap();
         let output = swarm(&[&file.display().to_string()]);
-        assert_eq!(output.status.code(), Some(status), "{case}: {}", output_text(&output));
-        assert!(output_text(&output).contains(expected), "{case}: {}", output_text(&output));
+        assert_eq!(output.code, status, "{case}: {}", output.text());
+        assert!(output.text().contains(expected), "{case}: {}", output.text());
     }
-    std::fs::remove_dir_all(&folder).expect("it is removed");
 }
 
 #[test]
 fn violation_link_opens_at_the_violation() {
-    let folder = std::env::temp_dir().join(format!("faultline-swarm-link-{}", std::process::id()));
-    std::fs::create_dir_all(&folder).expect("a folder");
+    let temp_dir = tempfile::tempdir().unwrap();
+    let folder = temp_dir.path();
     let file = folder.join("a.toml");
     let suite = std::fs::read_to_string(format!("{FOLDER}/chat.toml")).expect("the chat suite");
-    std::fs::write(&file, suite.replace("breaks = \"chat\"\n", "")).expect("it is written");
-    let text = output_text(&swarm(&[&file.display().to_string(), "--only", "acknowledges"]));
+    std::fs::write(&file, suite.replace("breaks = \"chat\"\n", "")).unwrap();
+    let text = swarm(&[&file.display().to_string(), "--only", "acknowledges"]).text();
     let link = text.lines().map(str::trim).find(|line| line.starts_with("1z")).unwrap_or_else(|| panic!("{text}"));
-    let run = Command::new(env!("CARGO_BIN_EXE_faultline")).args(["run", link]).output().expect("the binary runs");
-    assert_eq!(run.status.code(), Some(1), "the link reproduces the violation: {}", output_text(&run));
-    std::fs::remove_dir_all(&folder).expect("it is removed");
+    let run = faultline(&["run", link]);
+    assert_eq!(run.code, 1, "the link reproduces the violation: {}", run.text());
 }

@@ -1,7 +1,5 @@
 //! Lamport and vector clocks: a worked example from the literature, and their guarantees in real runs.
 
-use std::rc::Rc;
-
 use faultline::common::health;
 use faultline::model::{Message, Record, RecordKind};
 use faultline::player::{Action, Player};
@@ -11,6 +9,8 @@ use faultline::sim::{NodeId, RecordId, SortedMap, Time};
 use faultline::trace::causal_graph::CausalGraph;
 use faultline::trace::clocks::{Clocks, Timestamp, is_event};
 use faultline::trace::space_time::past;
+
+use crate::shared::sim::{scenario, secs, simulate};
 
 /// An event of the example. Sends and receives carry their message's number.
 #[derive(Clone, Copy)]
@@ -82,18 +82,15 @@ fn clocks_match_the_babaoglu_marzullo_example() {
 
 /// Returns the records of 6 s of a built-in scenario under random faults.
 fn run_with_faults(name: &str, seed: u64) -> Vec<Record> {
-    let mut document = builtin(name).expect("it is there");
+    let mut document = builtin(name).unwrap();
     let plan = r#"{"plan": {"faults": ["kill", "pause", "isolate"], "every": "1s", "repair": "500ms"}}"#;
-    let plans: SortedMap<String, FaultPlan> = schema::read(&Tree::from_json(plan).expect("JSON")).expect("a plan");
+    let plans: SortedMap<String, FaultPlan> = schema::read(&Tree::from_json(plan).unwrap()).expect("a plan");
     document.plans.extend(plans.get("plan").cloned());
     for link in &mut document.links {
         link.duplicate = 0.1;
         link.loss = 0.05;
     }
-    let mut run = Run::new(Rc::new(document), seed).expect("it has no problems");
-    let mut records = Vec::new();
-    run.run_until(Time(6_000_000), &mut records);
-    records
+    simulate(document, seed, secs(6)).1
 }
 
 #[test]
@@ -138,18 +135,17 @@ fn receive_without_its_send_counts_as_a_local_event() {
 
 #[test]
 fn message_inspector_shows_logical_timestamps() {
-    let mut player = Player::new(Rc::new(builtin("chat").expect("it is there"))).expect("it has no problems");
+    let mut player = Player::new(scenario("chat")).unwrap();
     player.dispatch(Action::Seek(Time(3_000_000)));
     let flight = player.timeline().run().world.flights().last().expect("a message in flight").record;
-    let panel = faultline::player::inspector(&player, Target::Flight(flight)).expect("it is there");
+    let panel = faultline::player::inspector(&player, Target::Flight(flight)).unwrap();
     let line = |name: &str| panel.lines.iter().find(|(key, _)| key == name).map(|(_, value)| value.as_str());
     // Compute both independently: the send's causal history counted per node, and its longest chain.
-    let (mut run, mut records) =
-        (Run::new(builtin("chat").expect("it is there").into(), 20260).expect("no problems"), Vec::new());
+    let (mut run, mut records) = (Run::new(builtin("chat").unwrap().into(), 20260).unwrap(), Vec::new());
     run.run_until(Time(3_000_000), &mut records);
     let graph = CausalGraph::new(records.iter());
-    let key: Vec<RecordId> = past(&graph, flight);
-    let events = key.iter().filter_map(|id| graph.get(*id)).filter(|record| is_event(&record.what));
+    let history: Vec<RecordId> = past(&graph, flight);
+    let events = history.iter().filter_map(|id| graph.get(*id)).filter(|record| is_event(&record.what));
     let mut counts: SortedMap<NodeId, u32> = SortedMap::new();
     for event in events {
         *counts.or_default(event.node) += 1;
@@ -157,6 +153,6 @@ fn message_inspector_shows_logical_timestamps() {
     let vector = counts.iter().map(|(node, count)| format!("{} {count}", run.world.name(*node)));
     assert_eq!(line("vector time"), Some(&*vector.collect::<Vec<_>>().join(", ")));
     let lamport: u64 = line("Lamport time").and_then(|value| value.parse().ok()).expect("a number");
-    let longest = u64::from(counts.values().copied().max().expect("one"));
+    let longest = u64::from(counts.values().copied().max().unwrap());
     assert!(lamport >= longest && lamport <= u64::from(counts.values().sum::<u32>()), "{lamport}");
 }

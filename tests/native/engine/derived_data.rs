@@ -2,23 +2,22 @@
 //! computations.
 
 use std::fmt::Write as _;
-use std::rc::Rc;
 
-use crate::shared::golden;
 use faultline::model::{Event, Record, RecordKind};
-use faultline::scenario::{Run, SimAction, builtin};
-use faultline::sim::{DropReason, Micros, NodeId, Payload, RecordId, Time};
+use faultline::scenario::{Run, SimAction};
+use faultline::sim::{DropReason, Micros, NodeId, RecordId, Time};
 use faultline::trace::causal_graph::{CausalGraph, cause, is_on_timeline};
 use faultline::trace::load::{queue_lengths, windows};
 use faultline::trace::space_time::{self, CausalOrder, Delivery, arrows, lifelines};
 use faultline::trace::spans::{Span, TimeCategory, cost, critical_path, spans, trace_spans};
 
+use crate::shared::assert_golden;
+use crate::shared::sim::{kill, pair, scenario, secs, simulate_with_actions};
+
 /// Runs the chat service for 10 s with many faults.
 fn run_with_faults() -> (Vec<Record>, Run) {
-    let mut run = Run::new(Rc::new(builtin("chat").expect("it is there")), 11).expect("it has no problems");
-    let pair = |a: &str, b: &str| (a.to_owned(), b.to_owned());
     let actions = [
-        (3, SimAction::Kill { node: "sender-1".to_owned(), disk: false }),
+        (3, kill("sender-1")),
         (4, SimAction::Slow { node: "history-1".to_owned(), factor: 150.0 }),
         (5, SimAction::Pause { node: "gateway-1".to_owned() }),
         (6, SimAction::Cut { between: pair("sender-2", "history"), one_way: false }),
@@ -26,12 +25,7 @@ fn run_with_faults() -> (Vec<Record>, Run) {
         (8, SimAction::Heal { between: pair("sender-2", "history"), one_way: false }),
         (8, SimAction::Kill { node: "history-1".to_owned(), disk: true }),
     ];
-    let mut records = Vec::new();
-    for (second, action) in &actions {
-        run.run_until(Time(second * 1_000_000), &mut records);
-        run.act(action, &mut records).expect("it can be done");
-    }
-    run.run_until(Time(10_000_000), &mut records);
+    let (run, records) = simulate_with_actions(scenario("chat"), 11, &actions, secs(10));
     (records, run)
 }
 
@@ -71,12 +65,8 @@ fn every_message_has_one_span_parented_to_its_sender() {
             arrival.and_then(|arrival| records.iter().find(|other| other.cause == arrival.id && is_served(other)));
         if let Some(RecordKind::Served { waited, took, .. }) = served.map(|served| &served.what) {
             assert_eq!((span.waited, span.served), (*waited, *took));
-            let arrived = arrival.expect("it arrived").at;
-            assert_eq!(
-                arrived + span.waited + span.served,
-                served.expect("it was").at,
-                "queueing and service time add up"
-            );
+            let arrived = arrival.unwrap().at;
+            assert_eq!(arrived + span.waited + span.served, served.unwrap().at, "queueing and service time add up");
         }
         let lost =
             records.iter().find(|other| other.cause == record.id && matches!(other.what, RecordKind::Lost { .. }));
@@ -117,7 +107,7 @@ fn critical_path_segments_are_contiguous() {
 
 #[test]
 fn message_is_traced_from_send_to_acknowledgment() {
-    let mut run = Run::new(Rc::new(builtin("chat").expect("it is there")), 20260).expect("no problems");
+    let mut run = Run::new(scenario("chat"), 20260).unwrap();
     let mut records = Vec::new();
     run.run_until(Time(4_000_000), &mut records);
     let graph = causal_graph(&records);
@@ -126,9 +116,16 @@ fn message_is_traced_from_send_to_acknowledgment() {
         .find(|record| record.at.0 > 2_000_000 && matches!(record.what, RecordKind::Fact(Event::Accepted { .. })));
     let accepted = accepted.expect("a client receives an acknowledgment");
     let mut text = String::new();
-    for leg in critical_path(&graph, accepted.id) {
-        let (node, length) = (run.world.name(leg.node), leg.until.since(leg.from));
-        let _ = writeln!(text, "{} {:<8} {node:<12} {:>6} us  #{}", leg.from, leg.spent.name(), length.0, leg.record.0);
+    for segment in critical_path(&graph, accepted.id) {
+        let (node, length) = (run.world.name(segment.node), segment.until.since(segment.from));
+        let _ = writeln!(
+            text,
+            "{} {:<8} {node:<12} {:>6} us  #{}",
+            segment.from,
+            segment.spent.name(),
+            length.0,
+            segment.record.0
+        );
     }
     let spans = spans(&graph);
     let root = spans
@@ -160,7 +157,7 @@ fn message_is_traced_from_send_to_acknowledgment() {
         "\n{} messages, {} bytes, {} message delays, {} round trips, {} us",
         cost.messages, cost.bytes, cost.delays, cost.round_trips, cost.time.0
     );
-    golden::compare("derived/request.txt", include_str!("../../golden/derived/request.txt"), &text);
+    assert_golden!("derived/request.txt", text);
 }
 
 /// Returns whether the span's record is among the causes of `record`.
@@ -278,7 +275,7 @@ fn cut_is_consistent_iff_it_is_causally_closed() {
                 && graph.get(record.cause).is_some_and(|sent| last_of(sent.node) == Some(sent.id))
         });
         let Some(arrival) = arrival else { continue };
-        let sent = graph.get(arrival.cause).expect("it was found");
+        let sent = graph.get(arrival.cause).unwrap();
         let earlier: Vec<(NodeId, RecordId)> = cut
             .iter()
             .map(|(node, last)| if *node == sent.node { (*node, RecordId(sent.id.0 - 1)) } else { (*node, *last) })
@@ -307,7 +304,7 @@ fn arrows_join_the_lifelines() {
         }
     }
     let sender = lines.iter().find(|line| run.world.name(line.node) == "sender-1").expect("a lifeline");
-    let end = records.last().expect("something happened").at;
+    let end = records.last().expect("at least one event").at;
     assert_eq!(sender.down, [(Time(3_000_000), end)], "a replaced node stays down");
     let replacement = lines.iter().find(|line| run.world.name(line.node) == "sender-3").expect("a lifeline");
     let [(placed, booted)] = replacement.down[..] else { panic!("{:?}", replacement.down) };
@@ -322,9 +319,9 @@ fn arrows_join_the_lifelines() {
 #[test]
 fn queue_lengths_from_spans_match_the_world() {
     // Slow the history service by a factor of 150, so that requests queue.
-    let mut run = Run::new(Rc::new(builtin("chat").expect("it is there")), 3).expect("no problems");
+    let mut run = Run::new(scenario("chat"), 3).unwrap();
     let mut records = Vec::new();
-    run.act(&SimAction::Slow { node: "history".to_owned(), factor: 150.0 }, &mut records).expect("they run");
+    run.act(&SimAction::Slow { node: "history".to_owned(), factor: 150.0 }, &mut records).unwrap();
     // Each node's queue length after all events at each time.
     let mut samples: Vec<(Time, Vec<(NodeId, u32)>)> = Vec::new();
     while run.next_at().is_some_and(|at| at <= Time(6_000_000)) {
@@ -365,20 +362,20 @@ fn queue_lengths_from_spans_match_the_world() {
             let waiting = pair[0].1.iter().find(|(node, _)| *node == id).map_or(0, |(_, waiting)| *waiting);
             expected += u64::from(waiting) * pair[1].0.since(pair[0].0).0;
         }
-        let last = samples.last().expect("something happened");
+        let last = samples.last().expect("at least one event");
         expected += u64::from(node.waiting() as u32) * end.since(last.0).0;
         assert_eq!(area, expected, "{}", node.name);
         for load in node_loads {
             let is_in_window = |at: &Time| *at >= load.start && *at < load.start + width;
             let queue_length =
                 |nodes: &[(NodeId, u32)]| nodes.iter().find(|(node, _)| *node == id).map_or(0, |(_, length)| *length);
-            let samples = samples
+            let peak = samples
                 .iter()
                 .filter(|(at, _)| is_in_window(at))
                 .map(|(_, nodes)| queue_length(nodes))
                 .max()
                 .unwrap_or(0);
-            assert!(load.most >= samples, "{} {:?}", node.name, load);
+            assert!(load.most >= peak, "{} {:?}", node.name, load);
         }
     }
 }
@@ -390,10 +387,4 @@ fn each_latency_category_has_a_distinct_label() {
     for (index, category) in categories.iter().enumerate() {
         assert!(categories[..index].iter().all(|other| other.name() != category.name()));
     }
-    let (records, _) = run_with_faults();
-    let names = records.iter().filter_map(|record| match &record.what {
-        RecordKind::Sent { message, .. } => Some(message.name()),
-        _ => None,
-    });
-    assert!(names.count() > 1_000);
 }

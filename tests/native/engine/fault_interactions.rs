@@ -1,37 +1,36 @@
 //! Interactions of faults with other faults, queue disciplines and new nodes, and the resulting metrics and verdicts.
 //! Expected times are calculated from the documents, in milliseconds.
 
-use std::rc::Rc;
-
-use crate::shared::station::{HOLD, PAUSE, RELEASE, RESUME, client_config, single_server};
 use faultline::model::{Record, RecordKind};
-use faultline::scenario::{Document, Run, SimAction, builtin};
+use faultline::scenario::{Run, SimAction};
 use faultline::sim::{Choice, Discipline, DropReason, Micros, NodeId, Payload, Status, Time};
 use faultline::trace::causal_graph::CausalGraph;
 use faultline::trace::export::{ExportInput, csv, shiviz};
 use faultline::trace::load::{Load, windows};
 use faultline::trace::spans::{TimeCategory, critical_path, spans};
 
+use crate::shared::sim::{parse_document, scenario, start_run};
+use crate::shared::station::{HOLD, PAUSE, RELEASE, RESUME, client_config, single_server};
+
 const END: Time = Time(20_000_000);
 const SECOND: Micros = Micros::secs(1);
 
-fn start_run(text: &str, seed: u64) -> Run {
-    let document = Document::from_toml(text).unwrap_or_else(|problems| panic!("{problems:?}"));
-    Run::new(Rc::new(document), seed).expect("it has no problems")
+struct FinishedRun {
+    run: Run,
+    records: Vec<Record>,
 }
 
-struct FinishedRun(Run, Vec<Record>);
-
 fn simulate(server_config: &str, clients: &[String], triggers: &[(u64, &str)]) -> FinishedRun {
-    let (mut run, mut records) = (start_run(&single_server(server_config, clients, triggers), 1), Vec::new());
+    let (mut run, mut records) =
+        (start_run(parse_document(&single_server(server_config, clients, triggers)), 1), Vec::new());
     run.run_until(END, &mut records);
     assert_eq!((run.violation_count(), run.world.in_flight()), (0, 0), "no violations and no messages in flight");
-    FinishedRun(run, records)
+    FinishedRun { run, records }
 }
 
 impl FinishedRun {
     fn times_of(&self, is_match: impl Fn(&RecordKind) -> bool) -> Vec<u64> {
-        self.1.iter().filter(|record| is_match(&record.what)).map(|record| record.at.0 / 1_000).collect()
+        self.records.iter().filter(|record| is_match(&record.what)).map(|record| record.at.0 / 1_000).collect()
     }
     fn served_at(&self) -> Vec<u64> {
         self.times_of(|kind| matches!(kind, RecordKind::Served { .. }))
@@ -42,7 +41,12 @@ impl FinishedRun {
     /// The server's per-second metrics from a given second on, computed without earlier records.
     fn loads(&self, from: u64) -> Vec<Load> {
         let from = Time(from * SECOND.0);
-        windows(&self.1.iter().filter(|record| record.at >= from).collect::<Vec<_>>(), &self.0.world, from, SECOND)
+        windows(
+            &self.records.iter().filter(|record| record.at >= from).collect::<Vec<_>>(),
+            &self.run.world,
+            from,
+            SECOND,
+        )
     }
     /// The server's utilization in percent over 5 s from a given second on.
     fn utilization(&self, from: u64) -> Vec<u64> {
@@ -69,7 +73,7 @@ fn new_node_does_not_bridge_a_partition() {
     assert_eq!(simulate("", &[client_config(1, 1_000, 10)], &triggers).served_at(), [1_410]);
     let removed =
         simulate("", &[client_config(1, 1_000, 10)], &[(100, "{ isolate.node = 's-1' }, { remove.node = 's-1' }")]);
-    assert!(removed.0.world.partitions().is_empty());
+    assert!(removed.run.world.partitions().is_empty());
 }
 
 #[test]
@@ -84,13 +88,14 @@ fn removing_a_link_ends_its_held_messages() {
 #[test]
 fn held_message_is_delayed_from_now_and_its_duplicate_follows() {
     let after = |actions: &str| simulate("", &[client_config(2, 300, 10)], &[(100, HOLD), (1_000, actions)]);
-    let first = after(RELEASE).1.iter().find(|record| record.what.as_send().is_some()).expect("a sent message").id.0;
+    let first =
+        after(RELEASE).records.iter().find(|record| record.what.as_send().is_some()).expect("a sent message").id.0;
     let delayed = after(&format!("{RELEASE}, {{ delay = {{ message = {first}, by = '1s' }} }}"));
     assert_eq!(delayed.served_at(), [1_010, 2_010]);
     let number =
         |record: Record| if let RecordKind::Arrived { message, .. } = record.what { message.number() } else { None };
     let duplicated = after(&format!("{{ duplicate.message = {first} }}, {RELEASE}"));
-    let numbers: Vec<u64> = duplicated.1.into_iter().filter_map(number).collect();
+    let numbers: Vec<u64> = duplicated.records.into_iter().filter_map(number).collect();
     assert!(matches!(numbers[..], [original, copy, other] if original == copy && copy < other), "{numbers:?}");
 }
 
@@ -149,7 +154,7 @@ fn node_slowdown_applies_to_queued_work_of_known_or_unknown_length() {
 
 #[test]
 fn crashed_node_can_lose_its_disk_once() {
-    let mut run = Run::new(Rc::new(builtin("chat").expect("it is there")), 1).expect("it has no problems");
+    let mut run = Run::new(scenario("chat"), 1).unwrap();
     run.run_until(Time(3_000_000), &mut ());
     let kill = |disk| run.act(&SimAction::Kill { node: "history-1".to_owned(), disk }, &mut ()).is_ok();
     assert_eq!([false, false, true, true].map(kill), [true, false, true, false]);
@@ -158,7 +163,7 @@ fn crashed_node_can_lose_its_disk_once() {
 #[test]
 fn span_reports_work_dropped_by_a_gray_failure() {
     let faulty = simulate("", &[client_config(1, 400, 10)], &[(100, "{ lie = { node = 's', share = 1 } }")]);
-    let spans = spans(&CausalGraph::new(faulty.1.iter()));
+    let spans = spans(&CausalGraph::new(faulty.records.iter()));
     assert!(spans.iter().any(|span| (span.lost, span.served) == (Some(DropReason::Swallowed), Micros::ms(10))));
 }
 
@@ -196,10 +201,13 @@ fn queue_length_and_utilization_match_per_step_counts() {
     for (seed, discipline) in (0..90).zip(Discipline::WORDS.iter().cycle()) {
         let server_config = format!("discipline = '{discipline}'\ninbox = 8\nservice.exponential.mean = '90ms'");
         let faults = fault_plan("p", "'kill', 'pause', 'slow', 'lie'", "targets = ['s']");
-        let mut run = start_run(&(single_server(&server_config, &[client(0), client(1)], &triggers) + &faults), seed);
+        let mut run = start_run(
+            parse_document(&(single_server(&server_config, &[client(0), client(1)], &triggers) + &faults)),
+            seed,
+        );
         let (mut records, mut counted) = (Vec::new(), (0, 0));
         while run.world.now() < END {
-            let (server, since) = (run.world.node(NodeId(2)).expect("it stays"), run.world.now());
+            let (server, since) = (run.world.node(NodeId(2)).unwrap(), run.world.now());
             let cores = if *discipline == "sharing" { server.machine.cores as usize } else { usize::MAX };
             let busy = if server.status == Status::Up { server.serving().count().min(cores) } else { 0 };
             let waiting = server.waiting();
@@ -207,7 +215,7 @@ fn queue_length_and_utilization_match_per_step_counts() {
             let elapsed = run.world.now().since(since).0;
             counted = (counted.0 + busy as u64 * elapsed, counted.1 + waiting as u64 * elapsed);
         }
-        let loads = FinishedRun(run, records).loads(0);
+        let loads = FinishedRun { run, records }.loads(0);
         let reported = loads.iter().fold((0, 0), |(busy, waited), load| (busy + load.busy.0, waited + load.waited.0));
         assert_eq!(reported, counted, "{discipline}, seed {seed}");
         assert!(counted.0 > 0 && loads.iter().all(|load| load.busy <= load.capacity));
@@ -220,7 +228,8 @@ fn fault_duration_matches_the_log_despite_other_repairs() {
     let plans = ["p", "q", "r"].map(|name| fault_plan(name, faults, "most = 2")).concat();
     let text = single_server("", &[client_config(1, 1, 1)], &[]) + &plans;
     for seed in 0..100 {
-        let (mut run, mut active_faults, mut max_active) = (start_run(&text, seed), Vec::<String>::new(), 0);
+        let (mut run, mut active_faults, mut max_active) =
+            (start_run(parse_document(&text), seed), Vec::<String>::new(), 0);
         while run.world.now() < END {
             let mut records = Vec::new();
             run.step(&mut records);
@@ -276,8 +285,8 @@ fn request_expired_during_pause_does_not_preempt_and_counts_as_queued() {
     let clients = [client_config(1, 400, 2_000), client_config(1, 1_400, 100) + ", patience.constant = '300ms'"];
     let paused = simulate("discipline = 'lifo-preemptive'", &clients, &[(1_000, PAUSE), (3_000, RESUME)]);
     assert_eq!((paused.lost_at(DropReason::Shed), paused.served_at()), (vec![3_000], vec![4_500]));
-    let shed = paused.1.iter().find(|record| matches!(record.what, RecordKind::Lost { .. })).expect("it was");
-    let segments = critical_path(&CausalGraph::new(paused.1.iter()), shed.id);
+    let shed = paused.records.iter().find(|record| matches!(record.what, RecordKind::Lost { .. })).unwrap();
+    let segments = critical_path(&CausalGraph::new(paused.records.iter()), shed.id);
     let segments: Vec<_> = segments.iter().map(|segment| (segment.spent, segment.until.since(segment.from))).collect();
     assert_eq!(segments, [(TimeCategory::Network, Micros::ms(100)), (TimeCategory::Queue, Micros::ms(1_500))]);
 }
@@ -286,14 +295,18 @@ fn request_expired_during_pause_does_not_preempt_and_counts_as_queued() {
 fn dropping_one_of_identical_messages_drops_the_selected_one() {
     let client = client_config(5, 1_000, 1) + ", cancel = true, timeout = '150ms'";
     let killed = simulate("", &[client], &[(5_000, PAUSE), (5_500, "{ kill.node = 's' }")]);
-    let died = spans(&CausalGraph::new(killed.1.iter())).into_iter().filter(|span| span.lost == Some(DropReason::Died));
+    let died =
+        spans(&CausalGraph::new(killed.records.iter())).into_iter().filter(|span| span.lost == Some(DropReason::Died));
     assert_eq!(died.map(|span| span.sent.0 / 1_000).collect::<Vec<_>>(), [5_000, 5_150]);
 }
 
 /// The time of the first violation at a station that responds after 201 ms, twice a second.
 fn first_violation_at(property: &str, triggers: &[(u64, &str)]) -> Option<u64> {
     let mut run = start_run(
-        &single_server("", &[client_config(0, 500, 1)], triggers).replace("'messages'", &format!("{{ {property} }}")),
+        parse_document(
+            &single_server("", &[client_config(0, 500, 1)], triggers)
+                .replace("'messages'", &format!("{{ {property} }}")),
+        ),
         1,
     );
     run.run_until(END, &mut ());
@@ -333,14 +346,14 @@ fn removed_node_keeps_its_group_and_does_not_host_its_namesake() {
     let triggers = [(100, add), (2_000, "{ remove.node = 'x' }"), (3_000, add)];
     let property = "always = { name = 'p', holds.not.happened = { what = 'removed', at = 's' } }";
     assert_eq!(first_violation_at(property, &triggers), Some(2_000));
-    let FinishedRun(run, records) = simulate("", &[client_config(9, 500, 1)], &triggers);
+    let FinishedRun { run, records } = simulate("", &[client_config(9, 500, 1)], &triggers);
     let log = shiviz(&ExportInput::new(&records, &run.world, &run.metrics, "", Time::ZERO));
     assert_eq!((log.matches("\nx {\"x\":1}").count(), log.matches("\nx#2 {\"x#2\":1}").count()), (1, 1));
 }
 
 #[test]
 fn summarized_windows_produce_no_rows() {
-    let mut run = start_run(&single_server("", &[client_config(0, 500, 1)], &[]), 1);
+    let mut run = start_run(parse_document(&single_server("", &[client_config(0, 500, 1)], &[])), 1);
     run.run_until(Time(1_300 * SECOND.0), &mut ());
     let rows = csv(&ExportInput::new(&[], &run.world, &run.metrics, "", Time(95 * SECOND.0)));
     assert!(rows.lines().nth(1).is_some_and(|row| row.starts_with("100000000,500000,1,")));
@@ -352,7 +365,7 @@ fn downtime_starts_at_the_crash_despite_later_losses() {
         groups = [{ name = 'm', kind = 'member', count = 4, config = { detects = '3s', period = '500ms', timeout = '150ms' } }]
         links = [{ between = ['m', 'm'], delay.constant = '10ms' }]
         cues = [{ at = '5s', then = [{ kill.node = 'm-1' }] }, { at = '7s', then = [{ kill = { node = 'm-1', disk = true } }] }]";
-    let mut run = start_run(text, 1);
+    let mut run = start_run(parse_document(text), 1);
     run.run_until(END, &mut ());
     assert_eq!(run.violations().first().map(|violation| violation.at.0 / SECOND.0), Some(8));
 }
@@ -372,15 +385,15 @@ fn isolated_nodes_rejoin_independently() {
 fn fifo_link_does_not_wait_for_removed_messages() {
     let speed_up = [(1_100, "{ link = { between = ['a', 's'], delay.constant = '10ms' } }")];
     let text = single_server("", &[client_config(2, 1_000, 10)], &speed_up).replace("'100ms'", "'5s'\nfifo = true");
-    let mut run = start_run(&text, 1);
+    let mut run = start_run(parse_document(&text), 1);
     run.run_until(Time(1_200_000), &mut ());
     let message = run.world.flights().next().expect("the first request is in flight").record.0;
     for (action, expected) in
         [(None, 6_020), (Some(SimAction::Drop { message }), 2_020), (Some(SimAction::Hurry { message }), 2_020)]
     {
-        let mut result = FinishedRun(run.clone(), Vec::new());
-        action.iter().for_each(|action| result.0.act(action, &mut ()).expect("it can be done"));
-        result.0.run_until(END, &mut result.1);
+        let mut result = FinishedRun { run: run.clone(), records: Vec::new() };
+        action.iter().for_each(|action| result.run.act(action, &mut ()).unwrap());
+        result.run.run_until(END, &mut result.records);
         assert_eq!(result.served_at().last(), Some(&expected), "{action:?}");
     }
 }
@@ -388,6 +401,8 @@ fn fifo_link_does_not_wait_for_removed_messages() {
 #[test]
 fn added_node_with_an_invalid_name_is_rejected() {
     let add = SimAction::Add { what: "s".to_owned(), name: Some("a b".to_owned()) };
-    let error = start_run(&single_server("", &[], &[]), 1).act(&add, &mut ()).expect_err("names cannot contain spaces");
+    let error = start_run(parse_document(&single_server("", &[], &[])), 1)
+        .act(&add, &mut ())
+        .expect_err("names cannot contain spaces");
     assert!(error.contains("letters, digits"), "{error}");
 }

@@ -2,7 +2,7 @@
 //! `UPDATE_GOLDEN=1 cargo test --test native faults` updates the files; review the diff.
 
 use crate::shared::station::{HOLD, PAUSE, RELEASE, RESUME, client_config, single_server};
-use crate::shared::{binary, golden};
+use crate::shared::{assert_golden, binary};
 
 /// One node of each kind, with simple delays: 10 ms per link, 2 ms per write, and no service times.
 const CHAT: &str = r#"
@@ -75,33 +75,32 @@ fn transcript(at: &str, actions: &str, arguments: &[&str]) -> String {
     binary::trace(&format!("{CHAT}\n[[cues]]\nat = \"{at}\"\nthen = [{actions}]\n"), arguments)
 }
 
-macro_rules! compare {
-    ($name:literal, $found:expr) => {
-        golden::compare(
-            concat!("faults/", $name, ".txt"),
-            include_str!(concat!("../../golden/faults/", $name, ".txt")),
-            &$found,
-        )
-    };
-}
-
 #[test]
 fn link_duplicates_messages() {
     let actions = "{ link = { between = [\"person\", \"gateway\"], duplicate = 0.5 } }";
-    compare!("duplicate", transcript("1s", actions, &["--from", "1s", "--until", "2s", "--node", "person-1"]));
+    assert_golden!(
+        "faults/duplicate.txt",
+        transcript("1s", actions, &["--from", "1s", "--until", "2s", "--node", "person-1"])
+    );
 }
 
 #[test]
 fn link_reorders_messages() {
     let actions =
         "{ link = { between = [\"person\", \"gateway\"], reorder = 0.3, detour = { constant = \"400ms\" } } }";
-    compare!("reorder", transcript("1s", actions, &["--from", "1s", "--until", "3s", "--node", "person-1"]));
+    assert_golden!(
+        "faults/reorder.txt",
+        transcript("1s", actions, &["--from", "1s", "--until", "3s", "--node", "person-1"])
+    );
 }
 
 #[test]
 fn link_bandwidth_limit_delays_messages() {
     let actions = "{ link = { between = [\"gateway\", \"sender\"], bandwidth = 200, queue = 150 } }";
-    compare!("bandwidth", transcript("1s", actions, &["--from", "1s", "--until", "4s", "--node", "gateway-1"]));
+    assert_golden!(
+        "faults/bandwidth.txt",
+        transcript("1s", actions, &["--from", "1s", "--until", "4s", "--node", "gateway-1"])
+    );
 }
 
 #[test]
@@ -109,10 +108,10 @@ fn actions_apply_to_in_flight_messages() {
     // A client message: sent at 1.344 s, due 10 ms later.
     let after =
         |action: &str| transcript("1350ms", action, &["--from", "1340ms", "--until", "1500ms", "--node", "person-1"]);
-    compare!("drop", after("{ drop = { message = 262 } }"));
-    compare!("hurry", after("{ hurry = { message = 262 } }"));
-    compare!("delay", after("{ delay = { message = 262, by = \"40ms\" } }"));
-    compare!("duplicate-one", after("{ duplicate = { message = 262 } }"));
+    assert_golden!("faults/drop.txt", after("{ drop = { message = 262 } }"));
+    assert_golden!("faults/hurry.txt", after("{ hurry = { message = 262 } }"));
+    assert_golden!("faults/delay.txt", after("{ delay = { message = 262, by = \"40ms\" } }"));
+    assert_golden!("faults/duplicate-one.txt", after("{ duplicate = { message = 262 } }"));
 }
 
 #[test]
@@ -126,14 +125,17 @@ then = [{ clock = { node = \"person-2\", ahead = \"500ms\" } }]
 ";
     let kinds = ["--kind", "clock-set,measured,shown"];
     let arguments = ["--from", "1500ms", "--until", "2600ms", "--node", "person"];
-    compare!("clock-ahead", binary::trace(&format!("{two_clients}{triggers}"), &[&arguments[..], &kinds].concat()));
+    assert_golden!(
+        "faults/clock-ahead.txt",
+        binary::trace(&format!("{two_clients}{triggers}"), &[&arguments[..], &kinds].concat())
+    );
 }
 
 #[test]
 fn clock_drift_speeds_up_local_time() {
     let actions = "{ clock = { node = \"supervisor-1\", drift = 1000000 } }";
     let arguments = ["--from", "1s", "--until", "2s", "--node", "supervisor-1", "--kind", "clock-set,timer"];
-    compare!("clock-drift", transcript("1300ms", actions, &arguments));
+    assert_golden!("faults/clock-drift.txt", transcript("1300ms", actions, &arguments));
 }
 
 #[test]
@@ -150,7 +152,7 @@ at = \"2s\"
 then = [{ kill = { node = \"history-1\" } }, { restart = { node = \"history-1\" } }]
 ";
     let arguments = ["--from", "1s", "--until", "3500ms", "--node", "history"];
-    compare!("full-disk", binary::trace(&format!("{CHAT}{triggers}"), &arguments));
+    assert_golden!("faults/full-disk.txt", binary::trace(&format!("{CHAT}{triggers}"), &arguments));
 }
 
 #[test]
@@ -164,14 +166,14 @@ at = \"2600ms\"
 then = [{ kill = { node = \"person-1\" } }, { restart = { node = \"person-1\" } }]
 ";
     let arguments = ["--from", "1s", "--until", "4s", "--node", "person-1"];
-    compare!("lost-sync", binary::trace(&format!("{CHAT}{triggers}"), &arguments));
+    assert_golden!("faults/lost-sync.txt", binary::trace(&format!("{CHAT}{triggers}"), &arguments));
 }
 
 #[test]
 fn high_latency_disk_delays_writes() {
     let actions = "{ disk = { node = \"history\", latency = { constant = \"150ms\" } } }";
-    compare!(
-        "slow-disk",
+    assert_golden!(
+        "faults/slow-disk.txt",
         transcript("1s", actions, &["--from", "1s", "--until", "2s", "--node", "history", "--node", "sender-1"])
     );
 }
@@ -180,8 +182,8 @@ fn high_latency_disk_delays_writes() {
 fn gray_failure_drops_work_but_passes_health_checks() {
     let actions = "{ lie = { node = \"sender-1\", share = 0.5 } }";
     let kinds = "lying,sent,arrived,lost";
-    compare!(
-        "lie",
+    assert_golden!(
+        "faults/lie.txt",
         transcript("1s", actions, &["--from", "1s", "--until", "2500ms", "--node", "sender-1", "--kind", kinds])
     );
 }
@@ -189,7 +191,10 @@ fn gray_failure_drops_work_but_passes_health_checks() {
 #[test]
 fn byzantine_node_corrupts_its_work() {
     let actions = "{ lie = { node = \"gateway-1\", share = 0.5, spoil = true } }";
-    compare!("spoil", transcript("1s", actions, &["--from", "1s", "--until", "2500ms", "--node", "gateway-1"]));
+    assert_golden!(
+        "faults/spoil.txt",
+        transcript("1s", actions, &["--from", "1s", "--until", "2500ms", "--node", "gateway-1"])
+    );
 }
 
 #[test]
@@ -203,7 +208,7 @@ at = \"4s\"
 then = [{ heal-all = {} }]
 ";
     let arguments = ["--from", "1s", "--until", "6s", "--node", "history", "--node", "supervisor-1"];
-    compare!("partition", binary::trace(&format!("{CHAT}{triggers}"), &arguments));
+    assert_golden!("faults/partition.txt", binary::trace(&format!("{CHAT}{triggers}"), &arguments));
 }
 
 #[test]
@@ -217,7 +222,7 @@ at = \"1200ms\"
 then = [{ rejoin = { node = \"sender\" } }]
 ";
     let arguments = ["--from", "1s", "--until", "2s", "--node", "sender-1"];
-    compare!("isolate", binary::trace(&format!("{CHAT}{triggers}"), &arguments));
+    assert_golden!("faults/isolate.txt", binary::trace(&format!("{CHAT}{triggers}"), &arguments));
 }
 
 #[test]
@@ -236,7 +241,7 @@ at = \"2s\"
 then = [{ cores = { node = \"sender-1\", count = 4 } }]
 ";
     let arguments = ["--from", "1900ms", "--until", "2200ms", "--node", "sender-1", "--kind", "served,scaled,arrived"];
-    compare!("cores", binary::trace(&format!("{slow}{triggers}"), &arguments));
+    assert_golden!("faults/cores.txt", binary::trace(&format!("{slow}{triggers}"), &arguments));
 }
 
 /// Two racks, a database in each, and the sender in the first.
@@ -256,7 +261,7 @@ at = \"3s\"
 then = [{ restart = { node = \"rack-a\" } }]
 ";
     let arguments = ["--from", "1s", "--until", "4s", "--kind", "crashed,restarted,booted,note,accepted,suspected"];
-    compare!("zone", binary::trace(&format!("{}{triggers}", chat_with_racks()), &arguments));
+    assert_golden!("faults/zone.txt", binary::trace(&format!("{}{triggers}", chat_with_racks()), &arguments));
 }
 
 #[test]
@@ -267,7 +272,7 @@ at = \"1s\"
 then = [{ isolate = { node = \"rack-a\" } }]
 ";
     let arguments = ["--from", "1s", "--until", "2s", "--node", "sender-1"];
-    compare!("zone-isolated", binary::trace(&format!("{}{triggers}", chat_with_racks()), &arguments));
+    assert_golden!("faults/zone-isolated.txt", binary::trace(&format!("{}{triggers}", chat_with_racks()), &arguments));
 }
 
 #[test]
@@ -284,7 +289,7 @@ round_trip = [\"90ms\", \"0s\"]
 ";
     // Links take 10 ms, plus 45 ms between regions. The primary is in the sender's region and the backup is not.
     let arguments = ["--from", "1300ms", "--until", "1600ms", "--node", "history"];
-    compare!("regions", binary::trace(&format!("{}{regions}", chat_with_racks()), &arguments));
+    assert_golden!("faults/regions.txt", binary::trace(&format!("{}{regions}", chat_with_racks()), &arguments));
 }
 
 #[test]
@@ -300,7 +305,10 @@ up = \"1s\"
 from = \"1s\"
 ";
     let kinds = "note,crashed,restarted,booted,paused,resumed,disk-full,disk-freed,lying,honest,clock-set,sync-lost,sync-kept,unsynced";
-    compare!("plan", binary::trace(&format!("{CHAT}{plan}"), &["--from", "1s", "--until", "20s", "--kind", kinds]));
+    assert_golden!(
+        "faults/plan.txt",
+        binary::trace(&format!("{CHAT}{plan}"), &["--from", "1s", "--until", "20s", "--kind", kinds])
+    );
 }
 
 #[test]
@@ -319,7 +327,7 @@ from = \"1s\"
     for fault in ["cut-outgoing", "cut-incoming", "slow-links", "lossy-links"] {
         assert!(output.contains(&format!("bad lines: {fault} on sender-")), "{fault}: {output}");
     }
-    compare!("plan-links", output);
+    assert_golden!("faults/plan-links.txt", output);
 }
 
 #[test]
@@ -337,12 +345,11 @@ then = [
   { partition = { sides = [[\"gateway\"], [\"supervisor\", \"balancer\"]] } },
 ]
 ";
-    let (output, _) = binary::run_with_stdin(&["svg", "-", "--at", "1200ms"], &format!("{CHAT}{triggers}"));
-    let picture = String::from_utf8(output.stdout).expect("UTF-8");
+    let picture = binary::run_with_stdin(&["svg", "-", "--at", "1200ms"], &format!("{CHAT}{triggers}")).stdout;
     for label in ["disk full", "fsync ignored", "gray failure"] {
         assert!(picture.contains(label), "{label}");
     }
-    golden::compare("faults/stage.svg", include_str!("../../golden/faults/stage.svg"), &picture);
+    assert_golden!("faults/stage.svg", picture);
 }
 
 /// Returns the transcript of a server that gets 4 requests of 300 ms each, one per second.
@@ -352,36 +359,48 @@ fn single_server_transcript(triggers: &[(u64, &str)]) -> String {
 
 #[test]
 fn node_is_crashed_paused_slowed_or_removed() {
-    compare!("crash", single_server_transcript(&[(2_200, "{ kill.node = 's' }"), (3_500, "{ restart.node = 's' }")]));
-    compare!("pause", single_server_transcript(&[(2_200, PAUSE), (3_500, RESUME)]));
-    compare!("slow", single_server_transcript(&[(1_900, "{ slow = { node = 's', factor = 5 } }")]));
-    compare!("replace", single_server_transcript(&[(2_200, "{ remove.node = 's' }, { add.what = 's' }")]));
+    assert_golden!(
+        "faults/crash.txt",
+        single_server_transcript(&[(2_200, "{ kill.node = 's' }"), (3_500, "{ restart.node = 's' }")])
+    );
+    assert_golden!("faults/pause.txt", single_server_transcript(&[(2_200, PAUSE), (3_500, RESUME)]));
+    assert_golden!("faults/slow.txt", single_server_transcript(&[(1_900, "{ slow = { node = 's', factor = 5 } }")]));
+    assert_golden!(
+        "faults/replace.txt",
+        single_server_transcript(&[(2_200, "{ remove.node = 's' }, { add.what = 's' }")])
+    );
 }
 
 #[test]
 fn crash_can_lose_the_disk() {
     let actions = "{ kill = { node = 'person-1', disk = true } }, { restart.node = 'person-1' }";
-    compare!("lost-disk", transcript("2600ms", actions, &["--from", "2s", "--until", "3500ms", "--node", "person-1"]));
+    assert_golden!(
+        "faults/lost-disk.txt",
+        transcript("2600ms", actions, &["--from", "2s", "--until", "3500ms", "--node", "person-1"])
+    );
 }
 
 #[test]
 fn link_is_cut_held_lossy_or_given_empirical_latency() {
     let heal = (3_500, "{ heal-all = {} }");
-    compare!("cut", single_server_transcript(&[(1_900, "{ cut.between = ['a', 's'] }"), heal]));
-    compare!(
-        "cut-one-way",
+    assert_golden!("faults/cut.txt", single_server_transcript(&[(1_900, "{ cut.between = ['a', 's'] }"), heal]));
+    assert_golden!(
+        "faults/cut-one-way.txt",
         single_server_transcript(&[(1_900, "{ cut = { between = ['s', 'a'], one_way = true } }"), heal])
     );
-    compare!("hold", single_server_transcript(&[(1_900, HOLD), (3_500, RELEASE)]));
-    compare!("loss", single_server_transcript(&[(1_900, "{ link = { between = ['a', 's'], loss = 0.5 } }")]));
+    assert_golden!("faults/hold.txt", single_server_transcript(&[(1_900, HOLD), (3_500, RELEASE)]));
+    assert_golden!(
+        "faults/loss.txt",
+        single_server_transcript(&[(1_900, "{ link = { between = ['a', 's'], loss = 0.5 } }")])
+    );
     let empirical = "{ link = { between = ['a', 's'], delay.empirical = ['10ms', '20ms', '400ms'] } }";
-    compare!("empirical", single_server_transcript(&[(1_900, empirical)]));
+    assert_golden!("faults/empirical.txt", single_server_transcript(&[(1_900, empirical)]));
 }
 
 #[test]
 fn work_is_preempted_or_canceled() {
     let run = |machine, clients: &[String]| binary::trace(&single_server(machine, clients, &[]), &["--from", "1s"]);
     let (long, short) = (client_config(1, 1_000, 2_000), client_config(1, 1_500, 300));
-    compare!("preempted", run("discipline = 'shortest-remaining'", &[long.clone(), short.clone()]));
-    compare!("recalled", run("", &[long + ", cancel = true, timeout = '1s'", short]));
+    assert_golden!("faults/preempted.txt", run("discipline = 'shortest-remaining'", &[long.clone(), short.clone()]));
+    assert_golden!("faults/recalled.txt", run("", &[long + ", cancel = true, timeout = '1s'", short]));
 }

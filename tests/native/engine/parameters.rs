@@ -1,12 +1,12 @@
 //! Changes parameters and settings repeatedly across their ranges. Time must keep advancing, and the run must replay.
 
-use std::rc::Rc;
-
 use faultline::model::kind;
 use faultline::player::Slider;
-use faultline::scenario::{Document, SimAction, builtin, builtins, parameter_range};
-use faultline::sim::{Field, FieldKind, RngPurpose, RngStream, Time, Value};
+use faultline::scenario::{Document, SimAction, builtins, parameter_range};
+use faultline::sim::{Field, FieldKind, RngStream, Time, Value};
 use faultline::timeline::{Cursor, Timeline};
+
+use crate::shared::sim::{choose, scenario, seeded_rng};
 
 /// The number of changes and the interval between them.
 const CHANGES: u64 = 100;
@@ -37,10 +37,6 @@ fn random_value(field: &Field, range: Option<(f64, f64)>, rng: &mut RngStream) -
     }
 }
 
-fn choose<'a, T>(items: &'a [T], rng: &mut RngStream) -> Option<&'a T> {
-    items.get(rng.below(items.len().max(1) as u64) as usize)
-}
-
 /// Changes a parameter or a component's setting.
 fn random_change(document: &Document, timeline: &Timeline, rng: &mut RngStream) -> Option<SimAction> {
     let fields = |group: &str| {
@@ -64,9 +60,9 @@ fn random_change(document: &Document, timeline: &Timeline, rng: &mut RngStream) 
 #[test]
 fn random_parameter_changes_make_progress_and_replay() {
     for name in builtins() {
-        let document = Rc::new(builtin(name).expect("it is built in"));
-        let mut rng = RngStream::new(7, RngPurpose::Faults);
-        let mut timeline = Timeline::new(document.clone(), 1, Vec::new()).expect("it has no problems");
+        let document = scenario(name);
+        let mut rng = seeded_rng(7);
+        let mut timeline = Timeline::new(document.clone(), 1, Vec::new()).unwrap();
         for change in 1..=CHANGES {
             let before = timeline.now();
             if !timeline.advance(Time(change * CHANGE_INTERVAL), MAX_STEPS) {

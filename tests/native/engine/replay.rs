@@ -6,16 +6,14 @@ use faultline::model::{Record, RecordKind, World, kind};
 use faultline::scenario::{Document, FaultKind, FaultPlan, Run, SimAction, builtin, builtins};
 use faultline::sim::{
     Choice, Command, CommandError, Discipline, Dist, DropReason, MAX_LINKS_PER_NODE, Micros, NodeId, RecordId,
-    RngPurpose, RngStream, Time, Value,
+    RngStream, Time, Value,
 };
 use faultline::timeline::{Cursor, Moment, TimedAction, Timeline};
 
+use crate::shared::sim::{cursor_at, kill, scenario, seeded_rng};
+
 const SEEDS: u64 = 50;
 const UNTIL: Time = Time(6_000_000);
-
-fn chat() -> Rc<Document> {
-    Rc::new(builtin("chat").unwrap())
-}
 
 /// The chat service in two zones, with fault plans and links that duplicate and reorder.
 fn chat_with_faults() -> Rc<Document> {
@@ -117,7 +115,7 @@ fn random_actions(rng: &mut RngStream) -> Vec<TimedAction> {
 }
 
 fn random_moment(seed: u64, rng: &mut RngStream) -> Moment {
-    let document = if seed.is_multiple_of(2) { chat() } else { chat_with_faults() };
+    let document = if seed.is_multiple_of(2) { scenario("chat") } else { chat_with_faults() };
     Moment { document, seed, settings: Vec::new(), acts: random_actions(rng), cursor: Cursor::default() }
 }
 
@@ -125,18 +123,14 @@ fn open(moment: &Moment) -> Timeline {
     Timeline::at_moment(moment.document.clone(), moment).unwrap()
 }
 
-fn cursor_at(at: Time) -> Cursor {
-    Cursor { at, steps: None }
-}
-
 #[test]
 fn two_runs_have_the_same_records() {
     for seed in 0..SEEDS {
         let records = || {
-            let mut run = Run::new(chat(), seed).unwrap();
+            let mut run = Run::new(scenario("chat"), seed).unwrap();
             let mut records: Vec<Record> = Vec::new();
             run.run_until(Time(UNTIL.0 / 2), &mut records);
-            run.act(&SimAction::Kill { node: "senders".to_owned(), disk: false }, &mut records).unwrap();
+            run.act(&kill("senders"), &mut records).unwrap();
             run.run_until(UNTIL, &mut records);
             (run.digest(), records)
         };
@@ -151,7 +145,7 @@ fn two_runs_have_the_same_records() {
 #[test]
 fn step_size_does_not_affect_the_run() {
     for seed in 0..SEEDS {
-        let mut rng = RngStream::new(seed, RngPurpose::Faults);
+        let mut rng = seeded_rng(seed);
         let moment = random_moment(seed, &mut rng);
         let mut direct = open(&moment);
         assert!(direct.advance(UNTIL, u64::MAX));
@@ -183,7 +177,7 @@ fn step_size_does_not_affect_the_run() {
 #[test]
 fn seeking_back_and_forth_reaches_the_same_states() {
     for seed in 0..SEEDS {
-        let mut rng = RngStream::new(seed, RngPurpose::Faults);
+        let mut rng = seeded_rng(seed);
         let moment = random_moment(seed, &mut rng);
         assert_seeks_are_repeatable(&moment, &mut rng);
     }
@@ -209,34 +203,34 @@ fn assert_seeks_are_repeatable(moment: &Moment, rng: &mut RngStream) {
 
 #[test]
 fn each_link_direction_keeps_its_unchanged_settings() {
-    let mut document = Document::from_toml(include_str!("../../references/redundancy.toml")).expect("it is right");
+    let mut document = Document::from_toml(include_str!("../../references/redundancy.toml")).unwrap();
     document.links[0].back = Some(Dist::Constant(Micros::ms(30)));
-    let mut run = Run::new(Rc::new(document), 1).expect("it runs");
+    let mut run = Run::new(Rc::new(document), 1).unwrap();
     let directions = |run: &Run| {
-        let [flag, other] = ["customers-1", "roots-1"].map(|name| run.world.find(name).expect("it is there"));
-        [(flag, other), (other, flag)].map(|(from, to)| {
-            let profile = &run.world.node(from).and_then(|node| node.link(to)).expect("they are linked").profile;
+        let [a, b] = ["customers-1", "roots-1"].map(|name| run.world.find(name).unwrap());
+        [(a, b), (b, a)].map(|(from, to)| {
+            let profile = &run.world.node(from).and_then(|node| node.link(to)).expect("the nodes are linked").profile;
             (profile.delay.median(), profile.loss)
         })
     };
-    let link = |delay, loss, flag| {
+    let link = |delay, loss, is_one_way| {
         let mut action = SimAction::link("customers", "roots").with_delay_and_loss(delay, loss);
         if let SimAction::Link { one_way, .. } = &mut action {
-            *one_way = flag;
+            *one_way = is_one_way;
         }
         action
     };
     run.run_until(Time(1_000), &mut ());
-    run.act(&link(None, Some(0.5), false), &mut ()).expect("it changes both ways");
+    run.act(&link(None, Some(0.5), false), &mut ()).unwrap();
     assert_eq!(directions(&run), [(Micros::ZERO, 0.5), (Micros::ms(30), 0.5)]);
-    run.act(&link(Some(Dist::Constant(Micros::ms(7))), None, true), &mut ()).expect("it changes one way");
+    run.act(&link(Some(Dist::Constant(Micros::ms(7))), None, true), &mut ()).unwrap();
     assert_eq!(directions(&run), [(Micros::ms(7), 0.5), (Micros::ms(30), 0.5)]);
 }
 
 /// Servers that get requests two at a time, with preemption, cancellation and failures.
 #[test]
 fn preemption_and_cancellation_replay_identically() {
-    let document = Document::from_toml(include_str!("../../references/redundancy.toml")).expect("it is right");
+    let document = Document::from_toml(include_str!("../../references/redundancy.toml")).unwrap();
     for (discipline, seed) in Discipline::ALL.iter().zip(0..) {
         let mut document = document.clone();
         document.plans = chat_with_faults().plans[..1].to_vec();
@@ -250,14 +244,14 @@ fn preemption_and_cancellation_replay_identically() {
         direct.advance(UNTIL, u64::MAX);
         let is_canceled = |record: &&Record| matches!(record.what, RecordKind::Lost { why: DropReason::Recalled, .. });
         assert!(direct.log().iter().filter(is_canceled).count() > 100, "{discipline:?}");
-        assert_seeks_are_repeatable(&moment, &mut RngStream::new(seed, RngPurpose::Faults));
+        assert_seeks_are_repeatable(&moment, &mut seeded_rng(seed));
     }
 }
 
 #[test]
 fn every_step_back_undoes_one_step() {
     for seed in 0..SEEDS / 5 {
-        let mut rng = RngStream::new(seed, RngPurpose::Faults);
+        let mut rng = seeded_rng(seed);
         let moment = random_moment(seed, &mut rng);
         let mut timeline = open(&moment);
         timeline.advance(Time(rng.below(UNTIL.0)), u64::MAX);
@@ -278,7 +272,7 @@ fn every_step_back_undoes_one_step() {
 fn random_actions_mostly_apply_and_clones_stay_identical() {
     let (mut applied, mut message_actions) = (0, 0);
     for seed in 0..SEEDS {
-        let mut rng = RngStream::new(seed, RngPurpose::Faults);
+        let mut rng = seeded_rng(seed);
         let mut run = Run::new(chat_with_faults(), seed).unwrap();
         for step in 0..60 {
             run.run_until(Time(100_000 * step), &mut ());
@@ -293,7 +287,13 @@ fn random_actions_mostly_apply_and_clones_stay_identical() {
                 },
                 None => random_action(&mut rng),
             };
-            let targets_message = action.describe().contains('#');
+            let targets_message = matches!(
+                action,
+                SimAction::Delay { .. }
+                    | SimAction::Drop { .. }
+                    | SimAction::Duplicate { .. }
+                    | SimAction::Hurry { .. }
+            );
             let is_valid = action.check(run.document(), &run.world).is_ok();
             let succeeded = run.act(&action, &mut ()).is_ok();
             // Another event in the same microsecond may invalidate the action.
@@ -345,8 +345,8 @@ fn assert_snapshots_resume(
 #[test]
 fn snapshot_resumes_identically_under_random_actions() {
     for seed in 0..SEEDS {
-        let mut rng = RngStream::new(seed, RngPurpose::Faults);
-        let document = if seed.is_multiple_of(2) { chat() } else { chat_with_faults() };
+        let mut rng = seeded_rng(seed);
+        let document = if seed.is_multiple_of(2) { scenario("chat") } else { chat_with_faults() };
         assert_snapshots_resume(document, seed, 40, || (rng.below(2) == 0).then(|| random_action(&mut rng)));
     }
 }
@@ -363,7 +363,7 @@ fn snapshot_resumes_identically_in_every_scenario() {
 #[test]
 fn chat_delivers_messages_within_the_test_duration() {
     // Guards the tests above against a scenario that is idle.
-    let mut run = Run::new(chat(), 1).unwrap();
+    let mut run = Run::new(scenario("chat"), 1).unwrap();
     let mut records: Vec<Record> = Vec::new();
     run.run_until(Time(Micros::secs(6).0), &mut records);
     assert!(run.metrics.total("shown").is_some_and(|metric| metric.count > 20));

@@ -3,23 +3,22 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::rc::Rc;
 
-use crate::shared::golden;
-use crate::shared::station::{client_config, single_server};
 use faultline::model::{Event, Record, RecordKind};
-use faultline::scenario::{Document, Run, SimAction, builtin};
+use faultline::scenario::{Run, SimAction};
 use faultline::sim::Time;
 use faultline::trace::export::{EPOCH, ExportInput, LEAD_IN, chrome, csv, jsonl, otlp, shiviz};
 use faultline::trace::{KIND_NAMES, WINDOW};
 use serde_json::Value as Json;
 
+use crate::shared::assert_golden;
+use crate::shared::sim::{kill, pair, parse_document, scenario, secs, simulate_with_actions};
+use crate::shared::station::{client_config, single_server};
+
 /// The chat service with many faults, run for 10 s.
 fn run_with_faults(seed: u64) -> (Vec<Record>, Run) {
-    let mut run = Run::new(Rc::new(builtin("chat").expect("it is there")), seed).expect("it has no problems");
-    let pair = |a: &str, b: &str| (a.to_owned(), b.to_owned());
-    let mut records = Vec::new();
     let actions = [
         (2, SimAction::Slow { node: "history".to_owned(), factor: 60.0 }),
-        (3, SimAction::Kill { node: "sender-1".to_owned(), disk: false }),
+        (3, kill("sender-1")),
         (4, SimAction::Pause { node: "gateway-1".to_owned() }),
         (5, SimAction::Cut { between: pair("sender-2", "history"), one_way: false }),
         (6, SimAction::Resume { node: "gateway-1".to_owned() }),
@@ -27,11 +26,7 @@ fn run_with_faults(seed: u64) -> (Vec<Record>, Run) {
         (8, SimAction::Kill { node: "history-1".to_owned(), disk: true }),
         (9, SimAction::Remove { node: "gateway-2".to_owned() }),
     ];
-    for (second, action) in &actions {
-        run.run_until(Time(second * 1_000_000), &mut records);
-        run.act(action, &mut records).expect("it can be done");
-    }
-    run.run_until(Time(10_000_000), &mut records);
+    let (run, records) = simulate_with_actions(scenario("chat"), seed, &actions, secs(10));
     (records, run)
 }
 
@@ -63,7 +58,7 @@ fn number(value: &Json, field: &str) -> u64 {
 #[test]
 fn chrome_slices_nest_and_flows_end_or_are_marked_unfinished() {
     for_each_run(|records, run, from| {
-        let json: Json = serde_json::from_str(&export_from(records, run, from, chrome)).expect("JSON");
+        let json: Json = serde_json::from_str(&export_from(records, run, from, chrome)).unwrap();
         let events = json["traceEvents"].as_array().expect("events");
         let mut named_threads = BTreeSet::new();
         // Per thread: the latest timestamp and the open slices.
@@ -135,7 +130,7 @@ fn chrome_slices_nest_and_flows_end_or_are_marked_unfinished() {
 #[test]
 fn otlp_spans_have_parents_that_began_before_them() {
     for_each_run(|records, run, from| {
-        let json: Json = serde_json::from_str(&export_from(records, run, from, otlp)).expect("JSON");
+        let json: Json = serde_json::from_str(&export_from(records, run, from, otlp)).unwrap();
         let mut spans: BTreeMap<&str, (&Json, &str)> = BTreeMap::new();
         for resource in json["resourceSpans"].as_array().expect("resources") {
             let attributes = resource["resource"]["attributes"].as_array().expect("attributes");
@@ -149,7 +144,7 @@ fn otlp_spans_have_parents_that_began_before_them() {
             );
             let instance = value("service.instance.id");
             for span in
-                resource["scopeSpans"].as_array().expect("scopes").iter().flat_map(|record| record["spans"].as_array())
+                resource["scopeSpans"].as_array().expect("scopes").iter().flat_map(|scope| scope["spans"].as_array())
             {
                 for span in span {
                     assert!(spans.insert(text(span, "spanId"), (span, instance)).is_none(), "span IDs are unique");
@@ -220,7 +215,7 @@ fn parse_csv(text: &str) -> Vec<Vec<String>> {
     let mut chars = text.chars().peekable();
     while let Some(c) = chars.next() {
         match (c, quoted) {
-            ('"', true) if chars.peek() == Some(&'"') => field.push(chars.next().expect("it was seen")),
+            ('"', true) if chars.peek() == Some(&'"') => field.push(chars.next().unwrap()),
             ('"', _) => quoted = !quoted,
             (',', false) => row.push(std::mem::take(&mut field)),
             ('\r', false) => {
@@ -248,7 +243,7 @@ fn csv_rows_match_the_header_and_add_up() {
         let starts: Vec<u64> = rows[1..].iter().map(|row| number(&row[0])).collect();
         let expected: Vec<u64> = (first..run.world.now().0).step_by(WINDOW.0 as usize).collect();
         assert_eq!(starts, expected);
-        let column = |name: &str| header.iter().position(|header| header == name).expect(name);
+        let column = |name: &str| header.iter().position(|column| column == name).expect(name);
         let sum = |name: &str| -> u64 { rows[1..].iter().map(|row| number(&row[column(name)])).sum() };
         if rows.len() == 1 {
             return;
@@ -259,7 +254,7 @@ fn csv_rows_match_the_header_and_add_up() {
         };
         assert_eq!(sum("messages sent count"), count(|kind| matches!(kind, RecordKind::Sent { .. })));
         assert_eq!(sum("messages lost count"), count(|kind| matches!(kind, RecordKind::Lost { .. })));
-        let find_node = |name: &str| run.world.find(name).expect("it is there");
+        let find_node = |name: &str| run.world.find(name).unwrap();
         let sender = find_node("sender-2");
         let served = records.iter().filter(is_in_range).filter(|record| record.node == sender);
         let served = served.filter(|record| matches!(record.what, RecordKind::Served { .. })).count() as u64;
@@ -274,7 +269,7 @@ fn json_lines_has_one_line_per_record() {
         let expected: Vec<&Record> = records.iter().filter(|record| record.at.0 >= from).collect();
         assert_eq!(output.lines().count(), expected.len());
         for (line, record) in output.lines().zip(expected) {
-            let json: Json = serde_json::from_str(line).expect("JSON");
+            let json: Json = serde_json::from_str(line).unwrap();
             let fields: Vec<&str> = json.as_object().expect("an object").keys().map(String::as_str).collect();
             for field in ["id", "at_us", "cause", "node", "kind", "text"] {
                 assert!(fields.contains(&field), "{line}");
@@ -293,28 +288,24 @@ fn json_lines_has_one_line_per_record() {
 
 #[test]
 fn each_format_matches_its_golden_file() {
-    let mut run = Run::new(Rc::new(builtin("chat").expect("it is there")), 20260).expect("no problems");
+    let mut run = Run::new(scenario("chat"), 20260).unwrap();
     let mut records = Vec::new();
     run.run_until(Time(1_060_000), &mut records);
     let export = |export: fn(&ExportInput) -> String, from: u64| export_from(&records, &run, from, export);
     let from = 1_000_000;
-    golden::compare(
-        "derived/chat.chrome.json",
-        include_str!("../../golden/derived/chat.chrome.json"),
-        &export(chrome, from),
-    );
-    golden::compare("derived/chat.otlp.json", include_str!("../../golden/derived/chat.otlp.json"), &export(otlp, from));
-    golden::compare("derived/chat.jsonl", include_str!("../../golden/derived/chat.jsonl"), &export(jsonl, from));
-    golden::compare("derived/chat.csv", include_str!("../../golden/derived/chat.csv"), &export(csv, 0));
+    assert_golden!("derived/chat.chrome.json", export(chrome, from),);
+    assert_golden!("derived/chat.otlp.json", export(otlp, from));
+    assert_golden!("derived/chat.jsonl", export(jsonl, from));
+    assert_golden!("derived/chat.csv", export(csv, 0));
     let first = records.partition_point(|record| record.at.0 < from);
     let log = export_from(&records[first..], &run, from, shiviz);
-    golden::compare("derived/chat.shiviz.log", include_str!("../../golden/derived/chat.shiviz.log"), &log);
+    assert_golden!("derived/chat.shiviz.log", log);
 }
 
 /// Runs a document and exports an interval, given in milliseconds.
 fn export_document(text: &str, (from, until): (u64, u64), export: fn(&ExportInput) -> String) -> String {
-    let document = Document::from_toml(text).unwrap_or_else(|problems| panic!("{problems:?}"));
-    let (mut run, mut records) = (Run::new(Rc::new(document), 1).expect("it runs"), Vec::new());
+    let document = parse_document(text);
+    let (mut run, mut records) = (Run::new(Rc::new(document), 1).unwrap(), Vec::new());
     run.run_until(Time(until * 1_000), &mut records);
     export_from(&records, &run, from * 1_000, export)
 }
@@ -325,7 +316,7 @@ fn chrome_has_one_thread_per_core_and_orders_ties_causally() {
     let client = "limit = 2000, gap.exponential.mean = '1us'".to_owned();
     let document = single_server("cores = 4\ninbox = 1\nservice.exponential.mean = '4us'", &[client], &[]);
     let json = export_document(&document.replace("100ms", "0us"), (0, 1_000), chrome);
-    let json: Json = serde_json::from_str(&json).expect("JSON");
+    let json: Json = serde_json::from_str(&json).unwrap();
     let (mut open, mut flows) = (BTreeMap::<_, u32>::new(), BTreeSet::new());
     for event in json["traceEvents"].as_array().expect("events") {
         let depth = open.entry((number(event, "pid"), number(event, "tid"))).or_default();

@@ -8,8 +8,10 @@ use faultline::link::{
     self, DecodedLink, ENGINE, LengthClass, LinkError, LinkErrorKind, ScenarioCatalog, SelectedItem, ViewState,
 };
 use faultline::scenario::{Document, SimAction, Tree, builtin, builtins, schema};
-use faultline::sim::{Dist, MAX_DURATION, Micros, RngPurpose, RngStream, Time, Value};
+use faultline::sim::{Dist, MAX_DURATION, Micros, Time, Value};
 use faultline::timeline::{Cursor, MAX_ACTIONS, Moment, TimedAction, Timeline};
+
+use crate::shared::sim::{scenario, seeded_rng};
 
 /// Fixture documents, independent of the built-in scenarios.
 struct FixtureCatalog(Vec<Document>);
@@ -28,7 +30,7 @@ fn document(name: &str) -> Document {
     Document::from_json(&json).expect("a document")
 }
 
-/// `catalog` is a prefix of `town-hall`: a link truncated there must not open the other scenario.
+/// `town` is a prefix of `town-hall`: a link truncated there must not open the other scenario.
 fn catalog() -> FixtureCatalog {
     FixtureCatalog(["harbour", "town", "town-hall"].map(document).into())
 }
@@ -70,13 +72,13 @@ fn assert_error(link: &str, kind: LinkErrorKind, expected_texts: &[&str]) {
 fn an_unmodified_scenario_is_encoded_as_its_name() {
     let link = write(&moment("town"), &ViewState::default());
     assert_eq!(link, link::Link { fragment: "1.town".to_owned(), length: 6, budget: LengthClass::Short });
-    let opened = read("#1.town").expect("it is there");
+    let opened = read("#1.town").unwrap();
     assert_eq!(opened.moment, moment("town"));
     assert_eq!((opened.shown, opened.steps, opened.notes), (ViewState::default(), 0, Vec::new()));
     // Its prefix is another scenario's name, so only a checksum can distinguish the two.
     let hall = write(&moment("town-hall"), &ViewState::default()).fragment;
     assert!(hall.starts_with(&format!("1~town-hall.r~3.e~{ENGINE}.k~")), "{hall}");
-    assert_eq!(read(&hall).expect("it is there").moment, moment("town-hall"));
+    assert_eq!(read(&hall).unwrap().moment, moment("town-hall"));
 }
 
 #[test]
@@ -99,10 +101,10 @@ fn a_moment_is_encoded_as_a_readable_link() {
          .at~12405ms.play.d~0123456789abcdef"
     );
     assert_eq!(link.rsplit_once(".k~").map(|(body, _)| body), Some(&*body));
-    let opened = read(&link).expect("what was written");
+    let opened = read(&link).unwrap();
     assert_eq!((opened.moment, opened.shown), (moment.clone(), view_state.clone()));
     // A handwritten link has the explicit end marker in place of the checksum.
-    let opened = read(&format!("{body}.end")).expect("what was written");
+    let opened = read(&format!("{body}.end")).unwrap();
     assert_eq!((opened.moment, opened.shown), (moment, view_state));
 }
 
@@ -112,27 +114,21 @@ fn long_histories_and_edited_documents_are_packed() {
     long.acts = (0..25).map(|n| kill(&format!("gateway-{n}"), Time(n * 1_000))).collect();
     let link = write(&long, &ViewState::default());
     assert!(link.fragment.starts_with("1z~town~"), "{}", link.fragment);
-    assert_eq!(
-        (link.budget, read(&link.fragment).expect("what was written").moment),
-        (LengthClass::Short, long.clone())
-    );
+    assert_eq!((link.budget, read(&link.fragment).unwrap().moment), (LengthClass::Short, long.clone()));
 
     // Names that deflate cannot compress.
-    let mut rng = RngStream::new(1, RngPurpose::Faults);
+    let mut rng = seeded_rng(1);
     long.acts = (0..400).map(|n| kill(&format!("{:x}", rng.bits()), Time(n))).collect();
     let link = write(&long, &ViewState::default());
-    assert_eq!(
-        (link.budget, read(&link.fragment).expect("what was written").moment),
-        (LengthClass::Amber, long.clone())
-    );
+    assert_eq!((link.budget, read(&link.fragment).unwrap().moment), (LengthClass::Amber, long.clone()));
     long.acts = (0..2_000).map(|n| kill(&format!("{:x}", rng.bits()), Time(n))).collect();
     let link = write(&long, &ViewState::default());
-    assert_eq!((link.budget, read(&link.fragment).expect("what was written").moment), (LengthClass::Long, long));
+    assert_eq!((link.budget, read(&link.fragment).unwrap().moment), (LengthClass::Long, long));
 
     let mut edited = moment("town");
     Rc::make_mut(&mut edited.document).title = "Another town".to_owned();
     let link = write(&edited, &ViewState::default());
-    assert_eq!(read(&link.fragment).expect("what was written").moment, edited);
+    assert_eq!(read(&link.fragment).unwrap().moment, edited);
 }
 
 #[test]
@@ -271,7 +267,7 @@ fn a_long_replay_is_flagged() {
     let open_at = |at: Time, steps| {
         let mut moment = moment("town");
         moment.cursor = Cursor { at, steps };
-        read(&write(&moment, &ViewState { digest: Some(1), ..ViewState::default() }).fragment).expect("it opens")
+        read(&write(&moment, &ViewState { digest: Some(1), ..ViewState::default() }).fragment).unwrap()
     };
     // A document without components has nothing to replay.
     let opened = open_at(Time(MAX_DURATION.0), None);
@@ -343,14 +339,14 @@ fn every_built_in_scenario_has_its_link() {
 
 #[test]
 fn a_shared_moment_replays_to_the_same_digest() {
-    let document = Rc::new(builtin("chat").expect("it is built in"));
+    let document = scenario("chat");
     let settings =
         vec![("rate".to_owned(), Value::Number(2.5)), ("acknowledge".to_owned(), Value::text("before-store"))];
-    let mut timeline = Timeline::new(document.clone(), 0xfeed, settings).expect("settings of the dials");
+    let mut timeline = Timeline::new(document.clone(), 0xfeed, settings).expect("parameter values");
     timeline.advance(Time(4_000_000), u64::MAX);
-    timeline.act(SimAction::Kill { node: "sender-1".to_owned(), disk: false }).expect("it is up");
+    timeline.act(SimAction::Kill { node: "sender-1".to_owned(), disk: false }).unwrap();
     timeline.advance(Time(5_123_457), u64::MAX);
-    timeline.act(SimAction::Dial { dial: "rate".to_owned(), value: Value::Number(0.75) }).expect("a dial");
+    timeline.act(SimAction::Dial { dial: "rate".to_owned(), value: Value::Number(0.75) }).expect("a known parameter");
     for _ in 0..77 {
         timeline.step();
     }
@@ -359,25 +355,25 @@ fn a_shared_moment_replays_to_the_same_digest() {
     {
         let link = link::write(&timeline.moment(), &view_state);
         assert!(link.fragment.contains(".with~rate~2_5.with~acknowledge~before-store.kill~sender-1~4s."), "{link:?}");
-        let opened = link::read(&link.fragment).expect("what was written");
+        let opened = link::read(&link.fragment).unwrap();
         assert_eq!((opened.notes.len(), &opened.shown), (0, &view_state));
-        let replayed = Timeline::at_moment(opened.moment.document.clone(), &opened.moment).expect("it runs");
+        let replayed = Timeline::at_moment(opened.moment.document.clone(), &opened.moment).unwrap();
         assert_eq!(replayed.run().digest(), timeline.run().digest());
     }
     // An edited scenario is included in full and runs identically.
     let mut edited = timeline.moment();
     Rc::make_mut(&mut edited.document).groups[0].count = 7;
-    let opened = link::read(&link::write(&edited, &ViewState::default()).fragment).expect("what was written");
+    let opened = link::read(&link::write(&edited, &ViewState::default()).fragment).unwrap();
     assert_eq!(opened.moment, edited);
 }
 
 #[test]
 fn a_large_scenario_is_not_replayed_without_confirmation() {
-    let mut document = builtin("chat").expect("it is built in");
+    let mut document = builtin("chat").unwrap();
     document.groups[0].count = 5_000;
     let cursor = Cursor { at: Time(600_000_000), steps: None };
     let large = Moment { seed: 1, document: Rc::new(document), cursor, ..moment("town") };
-    let opened = link::read(&link::write(&large, &ViewState::default()).fragment).expect("it opens");
+    let opened = link::read(&link::write(&large, &ViewState::default()).fragment).unwrap();
     assert_eq!((opened.moment.cursor, opened.steps), (Cursor::default(), 0));
     assert!(opened.notes[0].contains("600 s") && opened.notes[0].contains("minutes"), "{:?}", opened.notes);
 }
@@ -398,7 +394,7 @@ fn a_truncated_link_never_opens_a_different_run() {
 #[test]
 fn a_link_with_a_wrong_character_never_opens_a_different_run() {
     for link in checksummed_links() {
-        let opened = read(&link).expect("what was written");
+        let opened = read(&link).unwrap();
         for index in 0..link.len() {
             for character in (0..128).map(char::from).chain(['é', '\u{202e}', '～']) {
                 let mut changed = link.clone();
@@ -537,7 +533,7 @@ fn mutated_links_open_or_give_a_short_error() {
     seeds.push(packed_link(r#"{"acts": [{"at": "1s", "act": {"slow": {"node": "a", "factor": 1.5}}}], "seed": 5}"#));
     let originals: Vec<DecodedLink> = seeds.iter().filter_map(|seed| read(seed).ok()).collect();
     let characters: Vec<char> = ('\0'..'\u{7f}').chain("._~-.~.~%#é\u{202e}".chars()).collect();
-    let mut rng = RngStream::new(2_026, RngPurpose::Faults);
+    let mut rng = seeded_rng(2_026);
     let mut opened = 0;
     for _ in 0..100_000 {
         let mut link: Vec<char> = seeds[rng.below(seeds.len() as u64) as usize].chars().collect();
@@ -578,7 +574,7 @@ fn links_of_every_version_still_open() {
     for fixture in fixtures {
         let link = fixture["link"].as_str().expect("a link");
         let DecodedLink { moment, shown: view_state, .. } = read(link).expect(link);
-        let tree = |name: &str| Tree::from_json(&fixture[name].to_string()).expect("it is JSON");
+        let tree = |name: &str| Tree::from_json(&fixture[name].to_string()).unwrap();
         let optional = |name: &str| fixture.get(name).map(|_| tree(name));
         let embedded = match &fixture["document"] {
             serde_json::Value::String(name) => document(name),
@@ -595,9 +591,9 @@ fn links_of_every_version_still_open() {
             selection: fixture["selection"].as_str().map(|name| SelectedItem::Node(name.to_owned())),
             views: Vec::new(),
             step: None,
-            playing: fixture["playing"].as_bool().expect("playing"),
+            playing: fixture["playing"].as_bool().unwrap(),
             layout: None,
-            moved: schema::read(&tree("moved")).expect("moved"),
+            moved: schema::read(&tree("moved")).unwrap(),
             // Fields that older links omit.
             from: optional("from").map(|tree| schema::read(&tree).expect("a time")),
             camera: optional("camera").map(|tree| schema::read(&tree).expect("a camera")),
@@ -615,7 +611,7 @@ fn links_of_every_version_still_open() {
                 assert_eq!(reencoded.rsplit_once("k~").map(|(reencoded, _)| reencoded), Some(&*body));
             } else {
                 assert!(reencoded.len().abs_diff(link.len()) < 8, "{reencoded}\n{link}");
-                let reencoded = read(&reencoded).expect("what was written");
+                let reencoded = read(&reencoded).unwrap();
                 assert_eq!((reencoded.moment, reencoded.shown), (moment, view_state));
             }
         }

@@ -10,7 +10,9 @@ use std::thread;
 use faultline::link::{self, LinkError};
 use faultline::player::Player;
 use faultline::scenario::{Document, builtin, builtins, is_invisible, recording, schema};
-use faultline::sim::{RngPurpose, RngStream};
+use faultline::sim::RngStream;
+
+use crate::shared::sim::seeded_rng;
 
 /// The default number of inputs.
 const DEFAULT_INPUTS: u64 = 10_000;
@@ -282,7 +284,7 @@ fn fuzz_range(first: u64, count: u64) -> (u64, u128) {
     let seeds = seed_inputs();
     let (mut opened, mut longest) = (0, 0);
     for case in first..first + count {
-        let mut rng = RngStream::new(case, RngPurpose::Faults);
+        let mut rng = seeded_rng(case);
         let seed = choose(&mut rng, &seeds);
         let text = mutate(seed, &mut rng);
         let result = catch_unwind(AssertUnwindSafe(|| {

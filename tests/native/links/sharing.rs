@@ -1,25 +1,20 @@
 //! A recipient sees what was shared: playback to a moment, the camera, bookmarks and branches. Also covers QR codes
 //! and remote scenarios.
 
-use std::rc::Rc;
-
 use faultline::link::{self, LengthClass, QrImage, ViewState};
 use faultline::player::{Action, Player, Severity, ShareOption, branch_rows, share_options};
-use faultline::scenario::{SimAction, builtin, schema};
+use faultline::scenario::{builtin, schema};
 use faultline::scene::Point;
 use faultline::sim::Time;
+
+use crate::shared::player::{kill, open};
 
 const FRAME: f64 = 1.0 / 60.0;
 
 fn chat() -> Player {
-    let mut player = Player::new(Rc::new(builtin("chat").expect("it is built in"))).expect("it has no problems");
-    player.dispatch(Action::Resize(900.0, 640.0));
+    let mut player = open("chat");
     player.dispatch(Action::Pause);
     player
-}
-
-fn kill(name: &str) -> Action {
-    Action::Act(SimAction::Kill { node: name.to_owned(), disk: false })
 }
 
 /// A run in which a sender is killed at 2 s, viewed 4 s later.
@@ -35,8 +30,8 @@ fn fragment(player: &Player, option: &ShareOption) -> String {
     player.link(&option.moment, &option.shown).0.fragment
 }
 
-fn open(fragment: &str) -> Player {
-    let mut player = Player::from_link(fragment, false).expect("it opens");
+fn open_link(fragment: &str) -> Player {
+    let mut player = Player::from_link(fragment, false).unwrap();
     player.dispatch(Action::Resize(900.0, 640.0));
     player
 }
@@ -53,9 +48,9 @@ fn the_recipient_sees_what_the_sender_shared() {
     let names: Vec<&str> = options.iter().map(|option| option.name).collect();
     assert_eq!(names, ["This moment", "Shortly before", "From the start", "Only the scenario"]);
     // Play for 5 s at quarter speed.
-    let start = [6_000_000, 4_750_000, 0].map(Time);
-    for (option, start) in options.iter().zip(start) {
-        let mut recipient = open(&fragment(&player, option));
+    let starts = [6_000_000, 4_750_000, 0].map(Time);
+    for (option, start) in options.iter().zip(starts) {
+        let mut recipient = open_link(&fragment(&player, option));
         assert_eq!(
             (recipient.timeline().now(), recipient.playing()),
             (start, start < Time(6_000_000)),
@@ -79,7 +74,10 @@ fn the_recipient_sees_what_the_sender_shared() {
             option.name
         );
         assert!(
-            notices(&recipient).iter().any(|notice| notice.contains("with the same digest")),
+            recipient
+                .notices()
+                .iter()
+                .any(|notice| notice.tone == Severity::Good && notice.told.contains(&format!("{digest:016x}"))),
             "{:?}",
             notices(&recipient)
         );
@@ -96,7 +94,7 @@ fn the_recipient_sees_what_the_sender_shared() {
 #[test]
 fn a_user_action_cancels_playback_to_the_shared_moment() {
     let player = player_after_kill();
-    let mut recipient = open(&fragment(&player, &share_options(&player)[1]));
+    let mut recipient = open_link(&fragment(&player, &share_options(&player)[1]));
     for _ in 0..60 {
         recipient.frame(FRAME);
     }
@@ -109,7 +107,7 @@ fn a_user_action_cancels_playback_to_the_shared_moment() {
         "playback continues on the new branch"
     );
     // Rewinding does not cancel playback to the shared moment.
-    let mut recipient = open(&fragment(&player, &share_options(&player)[1]));
+    let mut recipient = open_link(&fragment(&player, &share_options(&player)[1]));
     recipient.dispatch(Action::Seek(Time(4_000_000)));
     for _ in 0..600 {
         recipient.frame(FRAME);
@@ -121,16 +119,16 @@ fn a_user_action_cancels_playback_to_the_shared_moment() {
 fn the_camera_shows_the_same_area_on_any_screen() {
     let mut player = player_after_kill();
     assert_eq!(player.display_state().camera, None, "the default camera shows everything");
-    let node = player.timeline().run().world.find("gateway-2").expect("it is there");
-    let at = player.node_position(node).expect("it has a place");
+    let node = player.timeline().run().world.find("gateway-2").unwrap();
+    let at = player.node_position(node).unwrap();
     player.dispatch(Action::Pan(450.0 - at.x, 320.0 - at.y));
     player.dispatch(Action::Zoom(2.5, 450.0, 320.0));
     let link = fragment(&player, &share_options(&player)[0]);
     assert!(link.contains(".camera~gateway-2~2_5"), "{link}");
     for (width, height) in [(900.0, 640.0), (360.0, 620.0), (1_600.0, 900.0)] {
-        let mut recipient = open(&link);
+        let mut recipient = open_link(&link);
         recipient.dispatch(Action::Resize(width, height));
-        let at = recipient.node_position(node).expect("it has a place");
+        let at = recipient.node_position(node).unwrap();
         let distance = at.distance(Point::new(width * 0.5, height * 0.5));
         assert!(distance < 40.0, "{distance} pixels from the middle of {width} × {height}");
         assert_eq!(fragment(&recipient, &share_options(&recipient)[0]), link, "resharing gives the same link");
@@ -150,10 +148,9 @@ fn links_carry_bookmarks_and_other_branches() {
     let link = fragment(&player, &share_options(&player)[0]);
     assert!(link.contains(".bookmark~6s.course~1~6s."), "{link}");
 
-    let mut recipient = open(&link);
+    let mut recipient = open_link(&link);
     assert_eq!(recipient.bookmarks(), [Time(6_000_000)]);
-    let branches: Vec<_> =
-        branch_rows(&recipient).into_iter().map(|lane| (lane.name, lane.until, lane.current)).collect();
+    let branches: Vec<_> = branch_rows(&recipient).into_iter().map(|row| (row.name, row.until, row.current)).collect();
     assert_eq!((branches.len(), branches[0].2, branches[1].1), (2, true, Time(6_000_000)), "{branches:?}");
     assert_eq!(fragment(&recipient, &share_options(&recipient)[0]), link, "resharing gives the same link");
     let id = branch_rows(&recipient)[1].id;
@@ -170,9 +167,9 @@ fn links_carry_bookmarks_and_other_branches() {
 fn sharing_a_past_moment_keeps_later_actions_as_a_branch() {
     let mut player = player_after_kill();
     player.dispatch(Action::Seek(Time(1_000_000)));
-    let recipient = open(&fragment(&player, &share_options(&player)[0]));
+    let recipient = open_link(&fragment(&player, &share_options(&player)[0]));
     assert_eq!(recipient.timeline().run().digest(), player.timeline().run().digest());
-    let names: Vec<String> = branch_rows(&recipient).into_iter().map(|lane| lane.name).collect();
+    let names: Vec<String> = branch_rows(&recipient).into_iter().map(|row| row.name).collect();
     assert_eq!(names, ["original run", "kill sender-1"]);
 }
 
@@ -191,7 +188,7 @@ fn decode_qr(code: &QrImage) -> String {
     let mut picture = rqrr::PreparedImage::prepare_from_greyscale(side * SCALE, side * SCALE, luminance);
     let grids = picture.detect_grids();
     assert_eq!(grids.len(), 1, "one QR code in the image");
-    grids[0].decode().expect("it can be read").1
+    grids[0].decode().unwrap().1
 }
 
 #[test]
@@ -203,7 +200,7 @@ fn a_qr_code_decodes_to_its_url() {
     };
     for length in [0, 130, 400, link::MAX_QR_BYTES] {
         let url = url(length);
-        let code = link::qr_code(&url).expect("it is short enough");
+        let code = link::qr_code(&url).unwrap();
         assert_eq!(decode_qr(&code), url);
     }
     assert_eq!(link::qr_code(&url(link::MAX_QR_BYTES + 1)), None);
@@ -211,25 +208,25 @@ fn a_qr_code_decodes_to_its_url() {
 
 #[test]
 fn a_remote_scenario_loads_and_shows_its_host() {
-    let mut document = builtin("chat").expect("it is built in");
+    let mut document = builtin("chat").unwrap();
     (document.name, document.title) = ("my-town".to_owned(), "My town".to_owned());
     let json = schema::json(&document);
     let response = |fragment: &str| format!("src\nexample.org\n{fragment}\n{json}");
 
-    let player = open(&response(""));
+    let player = open_link(&response(""));
     assert_eq!(player.timeline().document().title, "My town");
     assert_eq!(notices(&player), ["“My town” comes from example.org, not from Faultline."]);
     // A link to a moment needs only the scenario's name, because the scenario is fetched.
-    let player = open(&response("#1~my-town.kill~sender-1~2s.at~4s.end"));
+    let player = open_link(&response("#1~my-town.kill~sender-1~2s.at~4s.end"));
     assert_eq!(player.timeline().now(), Time(4_000_000));
     let (moment, view_state) = player.share();
     let (short, by_source) = player.link(&moment, &view_state);
     assert!(by_source && short.fragment.starts_with("1~my-town.") && short.budget == LengthClass::Short, "{short:?}");
-    assert_eq!(open(&response(&short.fragment)).timeline().run().digest(), player.timeline().run().digest());
+    assert_eq!(open_link(&response(&short.fragment)).timeline().run().digest(), player.timeline().run().digest());
     // Without a source, the link includes the whole scenario.
     assert!(link::write(&moment, &ViewState::default()).fragment.starts_with("1z~my-town~"));
 
-    let player = open(&response("#1~my-twon.end"));
+    let player = open_link(&response("#1~my-twon.end"));
     assert_eq!(player.timeline().document().title, "My town");
     assert!(notices(&player)[0].contains("did you mean \"my-town\""), "{:?}", notices(&player));
     for (response, expected) in [
@@ -238,7 +235,7 @@ fn a_remote_scenario_loads_and_shows_its_host() {
         ("src\n\n\nexample.org did not answer.".to_owned(), "example.org did not answer. Opened “"),
         ("src\n".to_owned(), "Opened “"),
     ] {
-        let player = open(&response);
+        let player = open_link(&response);
         assert_eq!(player.timeline().document().name, "chat");
         let notice = &player.notices()[0];
         assert!(notice.tone == Severity::Warn && notice.told.contains(expected), "{}", notice.told);

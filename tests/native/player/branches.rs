@@ -4,26 +4,16 @@
 use std::rc::Rc;
 
 use faultline::model::{Event, RecordKind};
-use faultline::scenario::{Document, SimAction, builtin};
-use faultline::sim::{Micros, Payload, RngPurpose, RngStream, Time, Value};
+use faultline::scenario::SimAction;
+use faultline::sim::{Micros, Payload, Time, Value};
 use faultline::timeline::{Cursor, MAX_BRANCHES, MAX_SNAPSHOT_BYTES, MarkKind, Timeline};
+
+use crate::shared::sim::{cursor_at, kill, scenario, seeded_rng};
 
 const SEEDS: u64 = 200;
 
-fn chat() -> Rc<Document> {
-    Rc::new(builtin("chat").unwrap())
-}
-
 fn timeline(seed: u64) -> Timeline {
-    Timeline::new(chat(), seed, Vec::new()).unwrap()
-}
-
-fn cursor_at(micros: u64) -> Cursor {
-    Cursor { at: Time(micros), steps: None }
-}
-
-fn kill(node: &str) -> SimAction {
-    SimAction::Kill { node: node.to_owned(), disk: false }
+    Timeline::new(scenario("chat"), seed, Vec::new()).unwrap()
 }
 
 /// Replays the same actions in a fresh run.
@@ -52,7 +42,7 @@ fn any_navigation_matches_a_direct_run() {
     let names = ["gateway-1", "gateway-2", "sender-1", "sender-2", "history-1", "history-2", "supervisor-1"];
     let (mut branched, mut undone, mut redone, mut visited) = (0, 0, 0, 0);
     for seed in 0..SEEDS {
-        let mut rng = RngStream::new(seed, RngPurpose::Faults);
+        let mut rng = seeded_rng(seed);
         let mut timeline = timeline(seed);
         for _ in 0..24 {
             let name = names[rng.below(names.len() as u64) as usize];
@@ -68,7 +58,7 @@ fn any_navigation_matches_a_direct_run() {
                     let _ = timeline.act(action);
                     branched += timeline.branches().len() - before;
                 }
-                4 => timeline.seek(cursor_at(rng.below(timeline.reached().0 + 1))),
+                4 => timeline.seek(cursor_at(Time(rng.below(timeline.reached().0 + 1)))),
                 5 => {
                     timeline.step_back();
                 }
@@ -105,7 +95,7 @@ fn acting_in_the_past_keeps_the_old_branch() {
     let mut timeline = timeline(3);
     timeline.advance(Time(4_000_000), u64::MAX);
     let old_digest = timeline.run().digest();
-    timeline.seek(cursor_at(2_000_000));
+    timeline.seek(cursor_at(Time(2_000_000)));
     timeline.act(kill("sender-1")).unwrap();
     timeline.advance(Time(4_000_000), u64::MAX);
     let names = |timeline: &Timeline| timeline.branches().iter().map(|branch| branch.name()).collect::<Vec<_>>();
@@ -133,7 +123,7 @@ fn future_events_name_nodes_that_are_added_later() {
     timeline.act(add("late")).unwrap();
     let late = timeline.run().world.find("late").unwrap();
     timeline.advance(Time(2_000_000), u64::MAX);
-    timeline.seek(cursor_at(500_000));
+    timeline.seek(cursor_at(Time(500_000)));
     assert!(timeline.run().world.find("late").is_none());
     assert_eq!(timeline.run().world.name(late), "late", "future events can still name the node");
     timeline.act(add("later")).unwrap();
@@ -145,7 +135,7 @@ fn future_events_name_nodes_that_are_added_later() {
 fn a_branch_is_named_after_the_final_slider_value() {
     let mut timeline = timeline(3);
     timeline.advance(Time(4_000_000), u64::MAX);
-    timeline.seek(cursor_at(2_000_000));
+    timeline.seek(cursor_at(Time(2_000_000)));
     let parameter = "rate".to_owned();
     let set_rate = |value: f64| SimAction::Dial { dial: parameter.clone(), value: Value::Number(value) };
     for (index, value) in [2.0, 3.0, 4.0].into_iter().enumerate() {
@@ -239,7 +229,7 @@ fn an_action_on_a_message_is_labeled_with_that_message() {
     timeline.advance(Time(3_000_000), u64::MAX);
     assert_eq!(timeline.describe_undo().as_deref(), Some(&*label), "the label outlives the message");
 
-    let reopened = Timeline::at_moment(chat(), &timeline.moment()).unwrap();
+    let reopened = Timeline::at_moment(scenario("chat"), &timeline.moment()).unwrap();
     assert_eq!(reopened.describe_undo().as_deref(), Some(&*label), "the label survives a link round trip");
 }
 
@@ -248,7 +238,7 @@ fn the_oldest_branch_is_evicted_first_and_leaves_no_orphans() {
     let mut timeline = timeline(1);
     timeline.advance(Time(500_000), u64::MAX);
     for round in 0..80u64 {
-        timeline.seek(cursor_at(1_000 * (round % 7) + 100_000));
+        timeline.seek(cursor_at(Time(1_000 * (round % 7) + 100_000)));
         let action = if round % 2 == 0 { kill("sender-1") } else { kill("gateway-1") };
         // If that node is already down, it was killed before the time that was rewound to.
         let _ = timeline.act(action);
@@ -265,8 +255,8 @@ fn the_oldest_branch_is_evicted_first_and_leaves_no_orphans() {
 
 #[test]
 fn a_long_run_stays_within_its_memory_budget() {
-    let mut document = (*chat()).clone();
-    document.groups.iter_mut().find(|group| group.kind == "client").expect("people write").count = 150;
+    let mut document = Rc::unwrap_or_clone(scenario("chat"));
+    document.groups.iter_mut().find(|group| group.kind == "client").expect("clients send messages").count = 150;
     let mut timeline = Timeline::new(Rc::new(document), 2, Vec::new()).unwrap();
     timeline.advance(Time(Micros::secs(30).0), u64::MAX);
     assert!(
@@ -275,9 +265,9 @@ fn a_long_run_stays_within_its_memory_budget() {
         timeline.snapshot_bytes(),
         timeline.snapshot_count()
     );
-    timeline.seek(cursor_at(17_000_000));
+    timeline.seek(cursor_at(Time(17_000_000)));
     let digest = timeline.run().digest();
-    timeline.seek(cursor_at(29_000_000));
-    timeline.seek(cursor_at(17_000_000));
+    timeline.seek(cursor_at(Time(29_000_000)));
+    timeline.seek(cursor_at(Time(17_000_000)));
     assert_eq!(timeline.run().digest(), digest);
 }

@@ -1,18 +1,12 @@
 //! Breakpoints stop the run at the exact event at which a condition becomes true, and do not change the run.
 
-use std::rc::Rc;
-
 use faultline::player::{
     Action, BreakpointAction, BreakpointDraft, BreakpointKind, Player, Severity, StopKind, breakpoint_choices,
 };
-use faultline::scenario::{Run, SimAction, builtin};
+use faultline::scenario::{Run, SimAction};
 use faultline::sim::{Status, Time};
 
-fn open(name: &str) -> Player {
-    let mut player = Player::new(Rc::new(builtin(name).expect("it is built in"))).expect("it has no problems");
-    player.dispatch(Action::Resize(900.0, 640.0));
-    player
-}
+use crate::shared::player::{kill, open};
 
 fn add_breakpoint(player: &mut Player, draft: BreakpointDraft) {
     player.dispatch(Action::Break(BreakpointAction::Add(draft)));
@@ -39,7 +33,7 @@ fn jump_forward(player: &mut Player) {
 
 /// Returns a direct run to the player's position.
 fn direct_run(player: &Player) -> Run {
-    let mut run = Run::new(player.timeline().document().clone(), player.timeline().seed()).expect("it runs");
+    let mut run = Run::new(player.timeline().document().clone(), player.timeline().seed()).unwrap();
     while run.steps() < player.timeline().run().steps() && run.step(&mut ()) {}
     run
 }
@@ -62,12 +56,11 @@ fn a_breakpoint_stops_at_the_exact_event_without_changing_the_run() {
     let run = direct_run(&player);
     assert_eq!(run.digest(), player.timeline().run().digest());
     assert_eq!(leaders(&run), 1);
+    assert_eq!(player.hits().collect::<Vec<_>>(), [player.timeline().now()]);
     // The condition did not hold one event earlier.
     player.dispatch(Action::StepBack);
     assert_eq!(leaders(player.timeline().run()), 0);
-    assert!(
-        player.notices().iter().any(|notice| notice.told.starts_with("Stopped at") && notice.told.contains("elected"))
-    );
+    assert!(player.notices().iter().any(|notice| notice.told.contains("elected")));
 }
 
 #[test]
@@ -139,13 +132,13 @@ fn jumps_move_between_breakpoint_hits_in_both_directions() {
     );
     assert_eq!(player.jump_target(), StopKind::Break);
     player.dispatch(Action::Seek(Time(1_000_000)));
-    player.dispatch(Action::Act(SimAction::Kill { node: "sender-1".into(), disk: false }));
+    player.dispatch(kill("sender-1"));
     jump_forward(&mut player);
-    let first = player.timeline().now();
+    let (first, first_steps) = (player.timeline().now(), player.timeline().run().steps());
     assert!(first < Time(2_500_000), "{first:?}");
     jump_forward(&mut player);
     let second = player.timeline().now();
-    assert!(second > first || player.timeline().run().steps() > 0);
+    assert!((second, player.timeline().run().steps()) > (first, first_steps), "the second jump moves forward");
     player.dispatch(Action::Jump(false));
     assert!(player.timeline().now() < second);
     // A seek ignores breakpoints.

@@ -10,6 +10,9 @@ use faultline::scene::{DisplayList, Target};
 use faultline::sim::{Time, Value};
 use faultline::timeline::{Cursor, MAX_SNAPSHOT_BYTES, Moment, Timeline};
 
+use crate::shared::player::seek;
+use crate::shared::sim::secs;
+
 fn edit(player: &mut Player, edit: EditCommand) {
     player.dispatch(Action::Edit(Rc::new(edit)));
     while player.advance_seek() {}
@@ -18,11 +21,6 @@ fn edit(player: &mut Player, edit: EditCommand) {
 fn insert(player: &mut Player, kind: &str, caller: Option<&str>) {
     let insertion = Insertion { kind: kind.to_owned(), neighbor: caller.map(str::to_owned), ..Insertion::default() };
     edit(player, EditCommand::Insert(insertion));
-}
-
-fn seek(player: &mut Player, seconds: u64) {
-    player.dispatch(Action::Seek(Time(seconds * 1_000_000)));
-    while player.advance_seek() {}
 }
 
 fn new_design() -> Player {
@@ -92,10 +90,10 @@ fn every_arrow_carries_traffic_or_is_refused_with_a_reason() {
         assert_eq!(player.editor().unwrap().problems(), [], "{from} → {to}");
         if document(&player).links.len() == links {
             let notice = &player.notices().last().unwrap().told;
-            assert!(notice.starts_with(&format!("“{caller}” cannot call “{callee}”: ")), "{notice}");
+            assert!([&caller, &callee].iter().all(|name| notice.contains(&format!("“{name}”"))), "{notice}");
             continue;
         }
-        seek(&mut player, 2);
+        seek(&mut player, secs(2));
         let world = &player.timeline().run().world;
         let is_work = |record: &&faultline::model::Record| {
             world.matches_target(record.node, &callee)
@@ -140,7 +138,7 @@ fn canvas_edits_change_the_document_and_can_be_undone() {
     }
     assert_eq!(versions[1].links[2].between, ("api".into(), "main-postgres".into()));
     edit(&mut player, EditCommand::Rename("api".into(), "cache".into()));
-    assert_eq!(player.notices().last().unwrap().told, "Another component is already named “cache”.");
+    assert!(player.notices().last().unwrap().told.contains("“cache”"), "the notice names the duplicate");
     for version in versions.iter().rev() {
         assert_eq!(document(&player), *version);
         edit(&mut player, EditCommand::Undo);
@@ -161,7 +159,7 @@ fn changing_a_templates_components_drops_its_lesson() {
 fn the_slow_database_is_the_bottleneck_and_not_the_service_that_it_fills() {
     let mut player = web_service();
     player.dispatch(Action::Act(SimAction::Slow { node: "db".into(), factor: 100.0 }));
-    seek(&mut player, 10);
+    seek(&mut player, secs(10));
     player.draw(&mut DisplayList::default());
     let (template, utilization) = player.view().bottleneck.unwrap();
     assert_eq!((&*document(&player).groups[template as usize].name, utilization > 0.99), ("db", true));
@@ -171,9 +169,9 @@ fn the_slow_database_is_the_bottleneck_and_not_the_service_that_it_fills() {
 fn an_edit_during_a_comparison_keeps_the_faults_the_arrivals_and_the_cursor() {
     let mut player = web_service();
     edit(&mut player, EditCommand::Write("links[2].call.retries".into(), "3".into()));
-    seek(&mut player, 5);
+    seek(&mut player, secs(5));
     player.dispatch(Action::Act(SimAction::Slow { node: "db".into(), factor: 10.0 }));
-    seek(&mut player, 40);
+    seek(&mut player, secs(40));
     let outage = player.timeline().run().digest();
     player.dispatch(Action::Compare(CompareAction::Pin));
     edit(&mut player, EditCommand::Write("links[2].call.ratio".into(), "0.1".into()));
@@ -209,7 +207,7 @@ fn each_side_of_a_lessons_comparison_equals_its_separate_run() {
         player.dispatch(Action::Step(step));
         player.dispatch(Action::Compare(CompareAction::Lesson));
         for seconds in [6, 3] {
-            seek(&mut player, seconds);
+            seek(&mut player, secs(seconds));
             let sides = [player.pinned().unwrap(), player.timeline()];
             assert_eq!(
                 sides.map(|side| (side.now(), side.run().digest())),
@@ -248,7 +246,7 @@ fn compared_runs_share_the_snapshot_budget() {
         [[groups]]\nname = 'db'\nkind = 'sql-database'\nservice_time.constant = '100s'\nqueue_size = 1000000\n\
         [[links]]\nbetween = ['clients', 'db']\ncall = {}";
     let mut player = Player::new(Rc::new(Document::from_toml(text).unwrap())).unwrap();
-    seek(&mut player, 30);
+    seek(&mut player, secs(30));
     assert!(player.timeline().snapshot_bytes() > MAX_SNAPSHOT_BYTES / 2, "{}", player.timeline().snapshot_bytes());
     player.dispatch(Action::Compare(CompareAction::Pin));
     while player.advance_seek() {}

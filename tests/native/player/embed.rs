@@ -1,16 +1,16 @@
 //! The commands that a host page can send to an embed, and the snippets that create one.
 
-use std::rc::Rc;
-
 use faultline::link;
 use faultline::player::embedding::{AutoplayMode, Controls, EmbedOptions, EmbedTheme, SnippetFormat, StartTime};
 use faultline::player::{Action, Player};
-use faultline::scenario::builtin;
 use faultline::scene::{DisplayList, Target};
 use faultline::sim::{Choice, Micros, Status, Time};
 
+use crate::shared::player::status;
+use crate::shared::sim::scenario;
+
 fn embed_player() -> Player {
-    let mut player = Player::new(Rc::new(builtin("chat").expect("it is built in"))).expect("it has no problems");
+    let mut player = Player::new(scenario("chat")).unwrap();
     player.dispatch(Action::Resize(800.0, 500.0));
     player
 }
@@ -26,16 +26,11 @@ fn drawn_node_names(player: &mut Player) -> Vec<String> {
     nodes.collect()
 }
 
-fn status(player: &Player, name: &str) -> Status {
-    let world = &player.timeline().run().world;
-    world.node(world.find(name).expect("it is there")).expect("it is there").status
-}
-
 #[test]
 fn drawing_a_subset_of_nodes_does_not_change_the_run() {
     let (mut partial, mut full) = (embed_player(), embed_player());
     let all = drawn_node_names(&mut full);
-    partial.run_command("reveal", "clients, gateways", "").expect("these are its groups");
+    partial.run_command("reveal", "clients, gateways", "").unwrap();
     for player in [&mut partial, &mut full] {
         player.run_command("seek", "5", "").expect("seconds");
     }
@@ -51,10 +46,10 @@ fn drawing_a_subset_of_nodes_does_not_change_the_run() {
     // Only messages between the drawn nodes are shown in flight.
     let world = &partial.timeline().run().world;
     for dot in &list.dots {
-        let flight = world.flight(dot.record).expect("it is under way");
+        let flight = world.flight(dot.record).expect("the message is in flight");
         assert!([flight.from, flight.to].iter().all(|end| drawn.iter().any(|name| name == world.name(*end))));
     }
-    partial.run_command("reveal", "", "").expect("all");
+    partial.run_command("reveal", "", "").unwrap();
     assert_eq!(drawn_node_names(&mut partial).len(), all.len());
     let error = partial.run_command("reveal", "gatways", "").expect_err("a misspelled group");
     assert!(error.contains("did you mean \"gateways\"?"), "{error}");
@@ -64,16 +59,16 @@ fn drawing_a_subset_of_nodes_does_not_change_the_run() {
 fn a_passage_shows_the_same_state_in_any_reading_order() {
     let mut player = embed_player();
     let passage = "kill sender-1 5s, at 8s";
-    player.run_command("show", passage, "").expect("words of a link");
+    player.run_command("show", passage, "").unwrap();
     let digest = player.timeline().run().digest();
     assert_eq!(player.timeline().now(), Time(8_000_000));
-    player.run_command("act", "kill gateway-1", "").expect("by hand");
-    player.run_command("show", "at 2.5s", "#1.chat").expect("words of a link");
+    player.run_command("act", "kill gateway-1", "").unwrap();
+    player.run_command("show", "at 2.5s", "#1.chat").unwrap();
     assert_eq!((player.timeline().now(), status(&player, "sender-1")), (Time(2_500_000), Status::Up));
-    player.run_command("show", passage, "#1.chat").expect("words of a link");
+    player.run_command("show", passage, "#1.chat").unwrap();
     assert_eq!(player.timeline().run().digest(), digest);
     // The actions in the embed's own link stay applied.
-    player.run_command("show", "kill sender-2 3.2s, at 3.4s", "#1~chat.kill~sender-1~3s.end").expect("words of a link");
+    player.run_command("show", "kill sender-2 3.2s, at 3.4s", "#1~chat.kill~sender-1~3s.end").unwrap();
     assert_eq!([status(&player, "sender-1"), status(&player, "sender-2")], [Status::Crashed; 2]);
 }
 
@@ -127,7 +122,7 @@ fn every_embed_command_succeeds_or_returns_an_error() {
 #[test]
 fn the_host_page_receives_each_mark_once_and_an_end_event() {
     let mut player = embed_player();
-    player.run_command("show", "kill sender-1 2s, at 4s", "").expect("words of a link");
+    player.run_command("show", "kill sender-1 2s, at 4s", "").unwrap();
     let status = player.embed_status(Time::ZERO);
     assert_eq!((status.at, status.scenario.as_str(), status.playing), (4.0, "chat", true));
     assert!(status.marks.iter().any(|mark| mark.kind == "fault" && mark.node == "sender-1" && mark.at == 2.0));
@@ -156,7 +151,7 @@ fn every_embed_snippet_links_to_the_current_moment() {
             page,
             "https://example.org/app/?embed=1&autoplay=0&theme=dark&controls=min&caption=Two%20%22words%22%20%26%20more"
         );
-        let opened = link::read(fragment).expect("it opens");
+        let opened = link::read(fragment).unwrap();
         assert_eq!((opened.moment.cursor.at, opened.shown.playing), (Time(at * 1_000_000), true));
         for form in SnippetFormat::ALL {
             embedding.form = *form;
@@ -175,7 +170,7 @@ fn captions_and_titles_are_escaped_in_every_snippet() {
         title: markup.to_owned(),
         ..faultline::scenario::builtin("chat").expect("chat")
     };
-    let mut embedding = EmbedOptions::new(&Player::new(document.into()).expect("it is valid"));
+    let mut embedding = EmbedOptions::new(&Player::new(document.into()).unwrap());
     embedding.caption = markup.to_owned();
     for form in SnippetFormat::ALL {
         embedding.form = *form;

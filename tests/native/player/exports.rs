@@ -1,29 +1,24 @@
 //! Exported files describe the current moment, and exporting does not change the run.
-#![expect(clippy::disallowed_methods, reason = "the tests read files")]
-
-use std::fs;
-use std::path::{Path, PathBuf};
-use std::process::{Command, Output};
-use std::rc::Rc;
 
 use faultline::link;
 use faultline::player::{Action, AnimationSpec, ExportFormat, MAX_FRAMES, Player};
-use faultline::scenario::{Document, SimAction, builtin};
+use faultline::scenario::{Document, SimAction};
 use faultline::scene::View;
 use faultline::sim::{Time, Value};
 use faultline::trace::export::MAX_LINES;
 use faultline::views::ViewKind;
 
+use crate::shared::player::open;
+
 const PAGE_URL: &str = "https://example.org/faultline/";
 
 /// A chat run in which senders acknowledge too early, up to the crash of two of them.
 fn player_with_violation() -> Player {
-    let mut player = Player::new(Rc::new(builtin("chat").expect("it is built in"))).expect("it has no problems");
-    player.dispatch(Action::Resize(900.0, 640.0));
+    let mut player = open("chat");
     player.dispatch(Action::Seek(Time(500_000)));
     player.dispatch(Action::Turn(0, Value::text("before-store")));
-    for (replay, node) in [(2_000_000, "sender-1"), (3_000_000, "sender-2")] {
-        player.dispatch(Action::Seek(Time(replay)));
+    for (at, node) in [(2_000_000, "sender-1"), (3_000_000, "sender-2")] {
+        player.dispatch(Action::Seek(Time(at)));
         player.dispatch(Action::Act(SimAction::Kill { node: node.into(), disk: false }));
     }
     player.dispatch(Action::Seek(Time(8_000_000)));
@@ -51,7 +46,7 @@ fn every_export_matches_its_file_type_and_leaves_the_run_unchanged() {
             "image/svg+xml" => assert!(file.text.starts_with("<svg") && file.text.ends_with("</svg>\n"), "{name}"),
             "text/csv" => {
                 let width = |line: &str| line.split(',').count();
-                let header = file.text.lines().next().expect("it has a head");
+                let header = file.text.lines().next().expect("the report has a header");
                 assert!(file.text.lines().all(|line| width(line) == width(header)), "{name}");
             }
             _ => {}
@@ -83,7 +78,7 @@ fn a_report_describes_the_violation_and_links_to_it() {
         url.strip_prefix(PAGE_URL).and_then(|rest| rest.strip_prefix('#')).expect("the link points to the page");
     let opened = link::read(fragment).expect("the link opens");
     assert_eq!(opened.moment.cursor.at, violation.at);
-    let replay = Player::at_moment(&opened.moment).expect("it runs");
+    let replay = Player::at_moment(&opened.moment).unwrap();
     assert!(replay.timeline().run().violations().iter().any(|other| other.told == violation.told));
 }
 
@@ -122,7 +117,7 @@ fn an_animation_matches_the_run_and_leaves_it_unchanged() {
     let mut player = player_with_violation();
     player.dispatch(Action::Speed(1.0));
     let before = player.timeline().run().digest();
-    let mut animation = player.animation(animation_spec(&player)).expect("it can be filmed");
+    let mut animation = player.animation(animation_spec(&player)).unwrap();
     assert_eq!(animation.frames(), 6);
     let mut draw = |frame: u32| {
         loop {
@@ -143,59 +138,8 @@ fn an_animation_matches_the_run_and_leaves_it_unchanged() {
     let long = error_for(AnimationSpec { to: Time(9_000_000_000), rate: 50, ..animation_spec(&player) });
     assert!(long.contains(&MAX_FRAMES.to_string()), "{long}");
     for view in [ViewKind::SpaceTime, ViewKind::Trace, ViewKind::Charts] {
-        let mut animation =
-            player.animation(AnimationSpec { view: Some(view), ..animation_spec(&player) }).expect("it can be filmed");
-        let list = animation.draw(5).expect("it is near");
+        let mut animation = player.animation(AnimationSpec { view: Some(view), ..animation_spec(&player) }).unwrap();
+        let list = animation.draw(5).unwrap();
         assert!(!list.ground.texts.is_empty() || !list.live.texts.is_empty(), "{view:?}");
     }
-}
-
-/// Runs `faultline animation` on that chat run, writing to a file of this name.
-fn run_film(out: &Path, extra: &[&str]) -> Output {
-    let link = "1~chat.kill~sender-1~2s.at~1500ms.end";
-    let mut command = Command::new(env!("CARGO_BIN_EXE_faultline"));
-    command.args(["film", link, "--to", "2s", "--fps", "10", "--speed", "1", "--width", "320"]);
-    command.args(extra).arg("--out").arg(out).output().expect("the binary runs")
-}
-
-fn output_path(name: &str) -> PathBuf {
-    let folder = Path::new(env!("CARGO_TARGET_TMPDIR")).join("films");
-    fs::create_dir_all(&folder).expect("a folder");
-    folder.join(name)
-}
-
-#[test]
-fn exporting_the_same_interval_gives_an_identical_file() {
-    let [first, second] = ["one.gif", "two.gif"].map(|name| {
-        let output = run_film(&output_path(name), &["--theme", "dark"]);
-        assert!(output.status.success(), "{}", String::from_utf8_lossy(&output.stderr));
-        assert!(String::from_utf8_lossy(&output.stderr).contains("6 frames of 320×200, 0.6 s, about "));
-        fs::read(output_path(name)).expect("it is there")
-    });
-    assert!(first == second);
-    let mut decoder = gif::DecodeOptions::new().read_info(&first[..]).expect("it is a GIF");
-    assert_eq!((decoder.width(), decoder.height()), (320, 200));
-    let mut frames = Vec::new();
-    while let Some(frame) = decoder.read_next_frame().expect("it is whole") {
-        frames.push((frame.delay, frame.buffer.len()));
-    }
-    assert_eq!(frames.len(), 6);
-    assert!(
-        frames.iter().all(|(delay, area)| *delay == 10 && *area > 1),
-        "each frame differs from the previous one: {frames:?}"
-    );
-}
-
-#[test]
-fn frames_are_written_to_a_folder_and_video_requires_ffmpeg() {
-    let folder = output_path("pictures");
-    let output = run_film(&folder, &["--view", "space-time"]);
-    assert!(String::from_utf8_lossy(&output.stdout).starts_with("ffmpeg -framerate 10 -i "), "{output:?}");
-    for frame in 0..6 {
-        let png = fs::read(folder.join(format!("{frame:05}.png"))).expect("it is there");
-        assert_eq!((&png[1..4], &png[16..24]), (&b"PNG"[..], &[0, 0, 1, 64, 0, 0, 0, 200][..]));
-    }
-    let rejected = run_film(&output_path("film.mov"), &[]);
-    assert_eq!(rejected.status.code(), Some(2));
-    assert!(String::from_utf8_lossy(&rejected.stderr).contains("expected a name ending in .gif"), "{rejected:?}");
 }

@@ -7,15 +7,18 @@ use faultline::scenario::{SimAction, builtin};
 use faultline::sim::{Time, Value};
 use faultline::timeline::{Counterexample, Cursor, FaultSearch, Moment, TimedAction, Timeline};
 
+use crate::shared::player::open;
+use crate::shared::sim::kill;
+
 /// Opens a scenario at time 0 with the given parameter values.
 fn scenario(name: &str, parameters: &[(&str, &str)]) -> Moment {
-    let document = Rc::new(builtin(name).expect("it is built in"));
+    let document = Rc::new(builtin(name).unwrap());
     let settings = parameters.iter().map(|(parameter, value)| ((*parameter).to_owned(), Value::text(value))).collect();
     Moment { seed: document.seed, document, settings, acts: Vec::new(), cursor: Cursor::default() }
 }
 
 fn run_search(moment: &Moment) -> Option<Counterexample> {
-    let mut search = FaultSearch::new(moment).expect("it runs");
+    let mut search = FaultSearch::new(moment).unwrap();
     while !search.advance(10_000) {}
     search.counterexample()
 }
@@ -23,7 +26,7 @@ fn run_search(moment: &Moment) -> Option<Counterexample> {
 /// Returns whether a run with these actions violates the property that the search found.
 fn reproduces(failure: &Counterexample, actions: Vec<TimedAction>) -> bool {
     let moment = Moment { acts: actions, ..failure.moment.clone() };
-    let timeline = Timeline::at_moment(moment.document.clone(), &moment).expect("it runs");
+    let timeline = Timeline::at_moment(moment.document.clone(), &moment).unwrap();
     timeline.run().violations().iter().any(|violation| violation.check == failure.broken.check)
 }
 
@@ -51,19 +54,18 @@ fn a_found_failure_reproduces_and_needs_all_its_faults() {
 #[test]
 fn a_changed_parameter_applies_from_the_start_of_a_fault_search() {
     let set_parameter = SimAction::Dial { dial: "acknowledge".into(), value: Value::text("before-store") };
-    let manual_kill = SimAction::Kill { node: "sender-1".into(), disk: false };
+    let manual_kill = kill("sender-1");
     let actions = [set_parameter, manual_kill].map(|action| TimedAction { at: Time(5_000_000), act: action }).to_vec();
     let moment = Moment { acts: actions, ..scenario("chat", &[]) };
     let failure = run_search(&moment).expect("the early acknowledgment is detected");
     assert_eq!(failure.moment.settings.len(), 1);
-    let expected = run_search(&scenario("chat", &[("acknowledge", "before-store")])).expect("as before");
+    let expected = run_search(&scenario("chat", &[("acknowledge", "before-store")])).unwrap();
     assert_eq!(failure.moment, expected.moment, "manual faults are not part of the search");
 }
 
 #[test]
 fn the_player_searches_shows_the_failure_and_can_return() {
-    let mut player = Player::new(Rc::new(builtin("chat").expect("it is built in"))).expect("it runs");
-    player.dispatch(Action::Resize(900.0, 640.0));
+    let mut player = open("chat");
     player.dispatch(Action::Act(SimAction::Dial { dial: "acknowledge".into(), value: Value::text("before-store") }));
     let before = player.moment();
     player.dispatch(Action::Hunt);
@@ -88,7 +90,7 @@ fn the_player_searches_shows_the_failure_and_can_return() {
     player.dispatch(Action::Act(SimAction::Dial { dial: "acknowledge".into(), value: Value::text("before-store") }));
     // Canceling after a violation was found shows that violation, although fewer faults might suffice.
     player.dispatch(Action::Hunt);
-    while !player.search_status().is_some_and(|notices| notices.starts_with("Found a violation")) {
+    while !player.search_status().is_some_and(|status| status.starts_with("Found a violation")) {
         assert!(player.frame(0.016));
     }
     player.dispatch(Action::Hunt);

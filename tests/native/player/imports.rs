@@ -26,7 +26,7 @@ fn final_verdict(mut player: Player) -> (OverallVerdict, String) {
     while player.timeline().now().0 < document.length.0 {
         player.frame(0.1);
     }
-    verdict(&document, &player).expect("it has a check")
+    verdict(&document, &player).unwrap()
 }
 
 fn notices(player: &Player) -> String {
@@ -61,8 +61,8 @@ fn warnings_about_a_log_are_shown() {
 
 #[test]
 fn a_skipped_action_is_shown() {
-    let link = String::from_utf8(read_input("act-passed-over.txt")).expect("UTF-8");
-    let mut player = Player::from_link(link.trim(), false).expect("it opens");
+    let link = String::from_utf8(read_input("act-passed-over.txt")).unwrap();
+    let mut player = Player::from_link(link.trim(), false).unwrap();
     while player.timeline().now() < Time(20_000_000) {
         player.frame(0.1);
     }
@@ -71,13 +71,10 @@ fn a_skipped_action_is_shown() {
 
 #[test]
 fn a_check_of_an_unreported_metric_is_never_green() {
-    let document = Document::from_toml(&String::from_utf8(read_input("false-green.toml")).expect("UTF-8"));
-    let document = Rc::new(document.expect("it runs"));
+    let document = Document::from_toml(&String::from_utf8(read_input("false-green.toml")).unwrap());
+    let document = Rc::new(document.unwrap());
     assert!(Editor::new(document.clone()).warnings()[0].told.contains("did you mean \"timed out\""));
-    assert_eq!(
-        final_verdict(Player::new(document).expect("it runs")),
-        (OverallVerdict::Unknown, "not checked".to_owned())
-    );
+    assert_eq!(final_verdict(Player::new(document).unwrap()), (OverallVerdict::Unknown, "not checked".to_owned()));
 }
 
 #[test]

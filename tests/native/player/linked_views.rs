@@ -1,21 +1,20 @@
 //! The linked views: their content, checked against an independent computation, and their interactions.
 
-use std::rc::Rc;
-
 use faultline::model::{Record, RecordKind};
 use faultline::player::{Action, LogCategory, LogFilter, Player, ViewAction, log_rows, menu};
-use faultline::scenario::{SimAction, builtin};
+use faultline::scenario::SimAction;
 use faultline::scene::{ColorRole, DisplayList, HitArea, Item, Point, Target};
 use faultline::sim::{DropReason, Micros, NodeId, RecordId, Time};
 use faultline::timeline::Cursor;
 use faultline::trace::clocks::Clocks;
 use faultline::views::ViewKind;
 
+use crate::shared::player::{kill, open};
+
 const SIZE: (f32, f32) = (1_000.0, 400.0);
 
-fn open(name: &str, at: Micros) -> Player {
-    let mut player = Player::new(Rc::new(builtin(name).expect("it is built in"))).expect("it has no problems");
-    player.dispatch(Action::Resize(900.0, 640.0));
+fn open_paused_at(name: &str, at: Micros) -> Player {
+    let mut player = open(name);
     player.dispatch(Action::Pause);
     player.dispatch(Action::Seek(Time(at.0)));
     player
@@ -44,12 +43,12 @@ fn lifeline_y(list: &DisplayList, node: NodeId) -> Option<f32> {
 }
 
 fn find_last(player: &Player, is_match: impl Fn(&Record) -> bool) -> Record {
-    player.timeline().log().iter().rev().find(|record| is_match(record)).cloned().expect("it is in the log")
+    player.timeline().log().iter().rev().find(|record| is_match(record)).cloned().expect("the record is in the log")
 }
 
 #[test]
 fn a_message_arrow_runs_from_its_send_to_its_delivery() {
-    let mut player = open("raft", Micros::secs(3));
+    let mut player = open_paused_at("raft", Micros::secs(3));
     let list = draw(&mut player);
     let (left, right) = (player.diagram_x_of(player.diagram_time_at(0.0).unwrap_or(Time(0))), SIZE.0 - 10.0);
     // The view spans 2 s at quarter speed, 90% of it before the cursor.
@@ -63,7 +62,7 @@ fn a_message_arrow_runs_from_its_send_to_its_delivery() {
     assert!(arrows.len() > 40, "{}", arrows.len());
     let mut arrived = 0;
     for (record, start, end) in &arrows {
-        let sent = log.get(*record).expect("it was sent");
+        let sent = log.get(*record).unwrap();
         let RecordKind::Sent { to, due, .. } = &sent.what else { panic!("{record:?} is not a message") };
         assert!(near(start.x, x(sent.at)) && Some(start.y) == lifeline_y(&list, sent.node), "{sent:?}");
         let arrival =
@@ -77,7 +76,7 @@ fn a_message_arrow_runs_from_its_send_to_its_delivery() {
 
 #[test]
 fn a_lost_message_ends_in_a_cross_before_its_receiver() {
-    let mut player = open("raft", Micros::secs(2));
+    let mut player = open_paused_at("raft", Micros::secs(2));
     let leader =
         find_last(&player, |record| matches!(&record.what, RecordKind::Fact(event) if event.name() == "elected")).node;
     let name = player.timeline().run().world.name(leader).to_owned();
@@ -85,7 +84,7 @@ fn a_lost_message_ends_in_a_cross_before_its_receiver() {
     player.dispatch(Action::Seek(Time(2_600_000)));
     let lost = find_last(&player, |record| matches!(record.what, RecordKind::Lost { why: DropReason::Down, .. }));
     let list = draw(&mut player);
-    let (.., end) = *message_arrows(&list).iter().find(|(record, ..)| *record == lost.cause).expect("it is drawn");
+    let (.., end) = *message_arrows(&list).iter().find(|(record, ..)| *record == lost.cause).unwrap();
     assert_eq!(Some(end.y), lifeline_y(&list, leader), "the arrow reaches the receiver");
     let crosses = list.live.items.iter().filter(|item| match item {
         Item::Line { from, to, pen } => pen.ink == ColorRole::Warn && from.mix(*to, 0.5).distance(end) < 0.01,
@@ -93,7 +92,7 @@ fn a_lost_message_ends_in_a_cross_before_its_receiver() {
     });
     assert_eq!(crosses.count(), 2);
     // The leader's line is dotted from its crash on.
-    let y = lifeline_y(&list, leader).expect("it is there");
+    let y = lifeline_y(&list, leader).unwrap();
     let dotted = list.live.items.iter().any(|item| match item {
         Item::Line { from, to, pen } => {
             pen.ink == ColorRole::Warn && pen.dash == faultline::scene::Dash::Dotted && from.y == y && to.y == y
@@ -105,7 +104,7 @@ fn a_lost_message_ends_in_a_cross_before_its_receiver() {
 
 #[test]
 fn faded_messages_are_concurrent_according_to_vector_clocks() {
-    let mut player = open("chat", Micros::secs(4));
+    let mut player = open_paused_at("chat", Micros::secs(4));
     let arrows = message_arrows(&draw(&mut player));
     let (selected, ..) = arrows[arrows.len() / 2];
     player.dispatch(Action::Select(Some(Target::Flight(selected))));
@@ -113,7 +112,7 @@ fn faded_messages_are_concurrent_according_to_vector_clocks() {
     let mut clocks = Clocks::default();
     let log: Vec<Record> = player.timeline().log().iter().cloned().collect();
     let stamps: Vec<_> = log.iter().map(|record| (record.id, clocks.observe(record))).collect();
-    let stamp = |id: RecordId| &stamps.iter().find(|(record, _)| *record == id).expect("it has a stamp").1;
+    let stamp = |id: RecordId| &stamps.iter().find(|(record, _)| *record == id).unwrap().1;
     let selected_stamp = stamp(selected);
     let (mut faded, mut opaque) = (0, 0);
     for (record, start, end) in message_arrows(&list).iter().filter(|(record, ..)| *record != selected) {
@@ -134,7 +133,7 @@ fn faded_messages_are_concurrent_according_to_vector_clocks() {
 
 #[test]
 fn dragging_a_delivered_message_delays_it_in_a_new_branch() {
-    let mut player = open("raft", Micros::secs(3));
+    let mut player = open_paused_at("raft", Micros::secs(3));
     let before = player.timeline().run().digest();
     draw(&mut player);
     let sent = find_last(&player, |record| {
@@ -158,7 +157,7 @@ fn dragging_a_delivered_message_delays_it_in_a_new_branch() {
     // A direct run with the same action gives the same result.
     let actions = player.timeline().actions().to_vec();
     assert_eq!(actions.len(), 1);
-    let mut direct = open("raft", Micros(actions[0].at.0));
+    let mut direct = open_paused_at("raft", Micros(actions[0].at.0));
     direct.dispatch(Action::Act(actions[0].act.clone()));
     direct.dispatch(Action::Seek(Time(3_000_000)));
     assert_eq!(player.timeline().run().digest(), direct.timeline().run().digest());
@@ -174,7 +173,7 @@ fn dragging_a_delivered_message_delays_it_in_a_new_branch() {
 #[test]
 fn dragging_an_in_flight_message_sets_its_delivery_time() {
     for later in [true, false] {
-        let mut player = open("raft", Micros::secs(3));
+        let mut player = open_paused_at("raft", Micros::secs(3));
         draw(&mut player);
         let flight = player.timeline().run().world.flights().max_by_key(|flight| flight.due).cloned();
         let flight = flight.expect("a message in flight");
@@ -193,28 +192,28 @@ fn dragging_an_in_flight_message_sets_its_delivery_time() {
 
 #[test]
 fn paths_through_hidden_lifelines_are_dashed() {
-    let mut player = open("chat", Micros::secs(4));
+    let mut player = open_paused_at("chat", Micros::secs(4));
     let count = |list: &DisplayList| {
         let dashed = |item: &&Item| matches!(item, Item::Line { pen, .. } if pen.ink == ColorRole::Muted && pen.dash == faultline::scene::Dash::Dashed);
         list.live.items.iter().filter(dashed).count()
     };
     assert_eq!(count(&draw(&mut player)), 0);
     for name in ["gateway-1", "gateway-2"] {
-        let id = player.timeline().run().world.find(name).expect("it is there");
+        let id = player.timeline().run().world.find(name).unwrap();
         player.dispatch(Action::Look(ViewAction::Hide(id)));
     }
     let list = draw(&mut player);
     assert!(count(&list) > 10);
-    assert!(lifeline_y(&list, player.timeline().run().world.find("gateway-1").expect("it is there")).is_none());
+    assert!(lifeline_y(&list, player.timeline().run().world.find("gateway-1").unwrap()).is_none());
     player.dispatch(Action::Look(ViewAction::Reset));
     assert_eq!(count(&draw(&mut player)), 0);
 }
 
 #[test]
 fn lifelines_can_be_reordered() {
-    let mut player = open("raft", Micros::secs(3));
+    let mut player = open_paused_at("raft", Micros::secs(3));
     let world = &player.timeline().run().world;
-    let (first, last) = (world.find("client-1").expect("it is there"), world.find("server-5").expect("it is there"));
+    let (first, last) = (world.find("client-1").unwrap(), world.find("server-5").unwrap());
     let list = draw(&mut player);
     assert!(lifeline_y(&list, first) < lifeline_y(&list, last));
     player.dispatch(Action::Look(ViewAction::Raise(last, -100)));
@@ -224,7 +223,7 @@ fn lifelines_can_be_reordered() {
 
 #[test]
 fn views_toggle_and_stay_open_across_scenarios() {
-    let mut player = open("raft", Micros::secs(1));
+    let mut player = open_paused_at("raft", Micros::secs(1));
     player.dispatch(Action::Look(ViewAction::Open(ViewKind::SpaceTime)));
     player.dispatch(Action::Look(ViewAction::Open(ViewKind::Log)));
     assert_eq!(player.views(), [ViewKind::SpaceTime, ViewKind::Log]);
@@ -235,9 +234,18 @@ fn views_toggle_and_stay_open_across_scenarios() {
 }
 
 #[test]
+fn opening_a_third_view_closes_the_oldest() {
+    let mut player = open_paused_at("raft", Micros::secs(1));
+    for view in [ViewKind::SpaceTime, ViewKind::Log, ViewKind::Trace] {
+        player.dispatch(Action::Look(ViewAction::Open(view)));
+    }
+    assert_eq!(player.views(), [ViewKind::Log, ViewKind::Trace]);
+}
+
+#[test]
 fn the_log_shows_only_entries_that_match_the_filter() {
-    let mut player = open("chat", Micros::secs(3));
-    player.dispatch(Action::Act(SimAction::Kill { node: "gateway-1".to_owned(), disk: false }));
+    let mut player = open_paused_at("chat", Micros::secs(3));
+    player.dispatch(kill("gateway-1"));
     player.dispatch(Action::Seek(Time(5_000_000)));
     let accept_all = |_: &str| true;
     let lost = log_rows(&player, &LogFilter { sort: LogCategory::Losses, ..LogFilter::default() }, &accept_all, 100);
@@ -260,7 +268,7 @@ fn the_log_shows_only_entries_that_match_the_filter() {
 
 #[test]
 fn a_delivered_message_can_be_rewound_and_dropped() {
-    let mut player = open("raft", Micros::secs(3));
+    let mut player = open_paused_at("raft", Micros::secs(3));
     let sent =
         find_last(&player, |record| matches!(record.what, RecordKind::Sent { .. }) && record.at < Time(2_800_000));
     let rewind_menu = menu(&player, Target::Flight(sent.id));

@@ -3,17 +3,14 @@
 use faultline::model::RecordKind;
 use faultline::player::{Action, MenuEntry, Player, SelectionAction, Severity, key_action, menu};
 use faultline::scene::Target;
-use faultline::sim::{NodeId, Status, Time};
+use faultline::sim::{Status, Time};
 use faultline::trace::is_notable;
 
 use super::time_travel::open;
+use crate::shared::player::node;
 
-/// The keys that the page handles before the player sees them (`ui::stage::key`).
+/// The keys that the page handles before the player sees them.
 const PAGE_KEYS: &str = "?LBm";
-
-fn node(player: &Player, name: &str) -> NodeId {
-    player.timeline().run().world.find(name).unwrap_or_else(|| panic!("no node named {name}"))
-}
 
 fn find_entry(player: &Player, target: Target, group: &str, label: &str) -> Option<MenuEntry> {
     menu(player, target).into_iter().find(|entry| entry.group == group && entry.label == label)

@@ -2,6 +2,7 @@
 
 mod branches;
 mod breakpoints;
+mod charts;
 mod design;
 mod embed;
 mod exports;

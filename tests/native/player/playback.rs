@@ -9,15 +9,12 @@ use faultline::player::{
 };
 use faultline::scenario::{ChartLineSpec, Document, SimAction, builtin};
 use faultline::scene::{DisplayList, Target};
-use faultline::sim::{NodeId, Status, Time};
+use faultline::sim::{Status, Time};
 use faultline::timeline::MarkKind;
 use faultline::trace::Stat;
 
-fn chat() -> Player {
-    let mut player = Player::new(Rc::new(builtin("chat").expect("it is built in"))).expect("it has no problems");
-    player.dispatch(Action::Resize(900.0, 640.0));
-    player
-}
+use crate::shared::player::{kill, node, open};
+use crate::shared::sim::scenario;
 
 /// Plays frames of 1/60 s each.
 fn play_frames(player: &mut Player, frames: u32) {
@@ -26,17 +23,20 @@ fn play_frames(player: &mut Player, frames: u32) {
     }
 }
 
-fn node(player: &Player, name: &str) -> NodeId {
-    player.timeline().run().world.find(name).unwrap_or_else(|| panic!("no node named {name}"))
+fn last_notice(player: &Player) -> Option<String> {
+    player.notices().last().map(|notice| notice.told.to_string())
 }
 
-fn kill(name: &str) -> Action {
-    Action::Act(SimAction::Kill { node: name.to_owned(), disk: false })
+/// Asserts that a new notice has appeared since `previous`.
+#[track_caller]
+fn assert_explained(player: &Player, previous: Option<String>) {
+    let notice = last_notice(player);
+    assert!(notice.is_some() && notice != previous, "no notice explains why nothing happened");
 }
 
 #[test]
 fn frames_advance_time_at_the_requested_speed() {
-    let mut player = chat();
+    let mut player = open("chat");
     player.dispatch(Action::Speed(0.5));
     play_frames(&mut player, 120);
     let now = player.timeline().now().0;
@@ -53,10 +53,10 @@ fn frames_advance_time_at_the_requested_speed() {
 #[test]
 fn frame_rate_does_not_change_the_run() {
     let until = Time(6_000_000);
-    let mut one_seek = chat();
+    let mut one_seek = open("chat");
     one_seek.dispatch(kill("sender-1"));
     one_seek.dispatch(Action::Seek(until));
-    let mut many_frames = chat();
+    let mut many_frames = open("chat");
     many_frames.dispatch(kill("sender-1"));
     many_frames.dispatch(Action::Speed(0.3));
     while many_frames.timeline().now() < until {
@@ -70,7 +70,7 @@ fn frame_rate_does_not_change_the_run() {
 
 #[test]
 fn a_rejected_action_shows_a_notice_and_changes_nothing() {
-    let mut player = chat();
+    let mut player = open("chat");
     let before = player.timeline().run().digest();
     let restart = Action::Act(SimAction::Restart { node: "sender-1".to_owned() });
     for (attempt, expected) in [(restart, "has not crashed"), (kill("sneder-1"), "did you mean \"sender-1\"")] {
@@ -85,11 +85,11 @@ fn a_rejected_action_shows_a_notice_and_changes_nothing() {
 
 #[test]
 fn shortcuts_and_menu_agree_and_disable_no_op_actions() {
-    let mut player = chat();
+    let mut player = open("chat");
     let sender = Target::Node(node(&player, "sender-1"));
     player.dispatch(Action::Select(Some(sender)));
     let is_disabled = |player: &Player, key: char| {
-        menu(player, sender).iter().find(|entry| entry.key == Some(key)).expect("it is in the menu").idle.is_some()
+        menu(player, sender).iter().find(|entry| entry.key == Some(key)).expect("the menu has the item").idle.is_some()
     };
     assert!(!is_disabled(&player, 'k') && is_disabled(&player, 'r'));
     let action = key_action(&player, "k", false).expect("k does something");
@@ -101,7 +101,7 @@ fn shortcuts_and_menu_agree_and_disable_no_op_actions() {
 
 #[test]
 fn acting_in_the_past_forks_and_keeps_the_old_branch() {
-    let mut player = chat();
+    let mut player = open("chat");
     player.dispatch(Action::Seek(Time(2_000_000)));
     player.dispatch(kill("sender-1"));
     player.dispatch(Action::Seek(Time(8_000_000)));
@@ -116,7 +116,7 @@ fn acting_in_the_past_forks_and_keeps_the_old_branch() {
 
 #[test]
 fn a_step_back_undoes_exactly_one_step() {
-    let mut player = chat();
+    let mut player = open("chat");
     player.dispatch(Action::Seek(Time(1_500_000)));
     let mut digests = vec![player.timeline().run().digest()];
     for _ in 0..30 {
@@ -131,7 +131,7 @@ fn a_step_back_undoes_exactly_one_step() {
 
 #[test]
 fn lesson_tasks_can_be_completed_and_stay_completed() {
-    let mut player = chat();
+    let mut player = open("chat");
     player.dispatch(Action::Seek(Time(4_000_000)));
     // A task counts only after its step has been opened.
     player.dispatch(Action::Step(1));
@@ -147,7 +147,7 @@ fn lesson_tasks_can_be_completed_and_stay_completed() {
 
 #[test]
 fn early_acknowledgment_causes_a_violation_that_names_the_message() {
-    let mut player = chat();
+    let mut player = open("chat");
     player.dispatch(Action::Turn(0, faultline::sim::Value::text("before-store")));
     let mut at = 3_000_000;
     for kill_at in 1..=12 {
@@ -170,7 +170,7 @@ fn early_acknowledgment_causes_a_violation_that_names_the_message() {
 
 #[test]
 fn an_added_node_is_selected_and_awaits_links() {
-    let mut player = chat();
+    let mut player = open("chat");
     player.dispatch(Action::Act(SimAction::Add { what: "gateway".to_owned(), name: None }));
     let Some(Target::Node(id)) = player.view().selected else { panic!("the new node is not selected") };
     assert_eq!(player.view().wire.map(|wire| wire.from), Some(id));
@@ -185,14 +185,14 @@ fn an_added_node_is_selected_and_awaits_links() {
 
 #[test]
 fn everything_on_the_canvas_can_be_inspected() {
-    let mut player = chat();
+    let mut player = open("chat");
     player.dispatch(Action::Seek(Time(3_000_000)));
     let world = &player.timeline().run().world;
     let mut targets: Vec<Target> = world.nodes().map(|(id, _)| Target::Node(id)).collect();
     targets.extend(world.flights().map(|flight| Target::Flight(flight.record)));
     targets.extend(world.nodes().flat_map(|(id, node)| node.links.iter().map(move |link| Target::Link(id, link.to))));
     for target in targets {
-        let panel = inspector(&player, target).expect("it is there");
+        let panel = inspector(&player, target).unwrap();
         assert!(!panel.title.is_empty() && !panel.lines.is_empty(), "{panel:?}");
     }
     assert!(scenario_charts(&player).iter().all(|chart| !chart.lines.is_empty() && chart.top > 0.0));
@@ -203,7 +203,7 @@ fn everything_on_the_canvas_can_be_inspected() {
 
 #[test]
 fn a_link_restores_the_shared_view() {
-    let mut player = chat();
+    let mut player = open("chat");
     player.dispatch(Action::Seek(Time(2_000_000)));
     player.dispatch(kill("sender-1"));
     player.dispatch(Action::Pause);
@@ -211,8 +211,8 @@ fn a_link_restores_the_shared_view() {
     player.dispatch(Action::Select(Some(Target::Node(node(&player, "gateway-2")))));
     player.dispatch(Action::Move(node(&player, "gateway-2"), 300.0, 200.0));
     let link = faultline::link::write(&player.moment(), &player.display_state());
-    let opened = faultline::link::read(&link.fragment).expect("it was written just now");
-    let mut other = Player::at_moment(&opened.moment).expect("it runs");
+    let opened = faultline::link::read(&link.fragment).unwrap();
+    let mut other = Player::at_moment(&opened.moment).unwrap();
     other.apply_display_state(&opened.shown);
     assert_eq!(other.timeline().run().digest(), player.timeline().run().digest());
     assert_eq!(opened.shown.digest, Some(player.timeline().run().digest()));
@@ -223,22 +223,24 @@ fn a_link_restores_the_shared_view() {
 
 #[test]
 fn a_long_seek_spans_frames_and_reaches_the_same_digest() {
-    let mut source = chat();
+    let mut source = open("chat");
     source.dispatch(Action::Seek(Time(400_000)));
     source.dispatch(kill("sender-1"));
     let mut moment = source.moment();
     moment.cursor.at = Time(900_000_000);
     moment.cursor.steps = None;
-    let run = faultline::timeline::Timeline::at_moment(moment.document.clone(), &moment).expect("it runs");
+    let run = faultline::timeline::Timeline::at_moment(moment.document.clone(), &moment).unwrap();
     let digest = run.run().digest();
     let view_state = faultline::link::ViewState { digest: Some(digest), playing: false, ..Default::default() };
     let link = faultline::link::write(&moment, &view_state);
 
-    let mut player = Player::from_link(&link.fragment, false).expect("it opens");
+    let mut player = Player::from_link(&link.fragment, false).unwrap();
     let (fraction, to) = player.seek_progress().expect("a 15-minute seek takes more than one frame");
     assert!(fraction < 0.9 && to == Time(900_000_000), "{fraction} of the way to {to:?}");
+    let (action_count, notice) = (player.timeline().actions().len(), last_notice(&player));
     player.dispatch(kill("sender-2"));
-    assert!(player.notices().last().is_some_and(|notice| notice.told.contains("Still seeking")));
+    assert_eq!(player.timeline().actions().len(), action_count, "actions are rejected during a seek");
+    assert_explained(&player, notice);
     let mut frames = 0;
     while player.frame(1.0 / 60.0) {
         frames += 1;
@@ -249,7 +251,7 @@ fn a_long_seek_spans_frames_and_reaches_the_same_digest() {
     assert!(player.notices().last().is_some_and(|notice| notice.tone == Severity::Good), "{:?}", player.notices());
 
     // A canceled seek stays at the time that it has reached.
-    let mut player = Player::from_link(&link.fragment, false).expect("it opens");
+    let mut player = Player::from_link(&link.fragment, false).unwrap();
     player.dispatch(Action::Toggle);
     assert!(player.seek_progress().is_none() && !player.frame(1.0 / 60.0));
     assert!(player.timeline().now() < Time(900_000_000));
@@ -257,10 +259,10 @@ fn a_long_seek_spans_frames_and_reaches_the_same_digest() {
 
 #[test]
 fn an_unmodified_start_is_shared_as_the_scenario_name() {
-    let player = chat();
+    let player = open("chat");
     let (moment, view_state) = player.share();
     assert_eq!(faultline::link::write(&moment, &view_state).fragment, "1.chat");
-    let mut player = chat();
+    let mut player = open("chat");
     player.dispatch(Action::Pause);
     player.dispatch(Action::Seek(Time(1_000_000)));
     player.dispatch(Action::StepBack);
@@ -270,7 +272,7 @@ fn an_unmodified_start_is_shared_as_the_scenario_name() {
 
 #[test]
 fn undo_and_redo_keep_the_cursor_in_place() {
-    let mut player = chat();
+    let mut player = open("chat");
     player.dispatch(Action::Seek(Time(1_000_000)));
     player.dispatch(kill("sender-1"));
     player.dispatch(Action::Seek(Time(2_000_000)));
@@ -278,15 +280,17 @@ fn undo_and_redo_keep_the_cursor_in_place() {
     let status = |player: &Player| player.timeline().run().world.node(sender).unwrap().status;
     player.dispatch(Action::Undo);
     assert_eq!((status(&player), player.timeline().now()), (Status::Up, Time(2_000_000)));
+    let (digest, notice) = (player.timeline().run().digest(), last_notice(&player));
     player.dispatch(Action::Undo);
-    assert!(player.notices().last().unwrap().told.starts_with("No action to undo"));
+    assert_eq!(player.timeline().run().digest(), digest, "there is nothing left to undo");
+    assert_explained(&player, notice);
     player.dispatch(Action::Redo);
     assert_eq!((status(&player), player.timeline().run().digest()), (Status::Crashed, with_kill));
 }
 
 #[test]
 fn the_tree_shows_each_branch_below_its_parent() {
-    let mut player = chat();
+    let mut player = open("chat");
     assert!(branch_rows(&player).is_empty(), "a single branch is not shown");
     player.dispatch(Action::Seek(Time(4_000_000)));
     for (at, name) in [(1_000_000, "sender-1"), (3_000_000, "gateway-1"), (2_000_000, "history-1")] {
@@ -295,7 +299,7 @@ fn the_tree_shows_each_branch_below_its_parent() {
         player.dispatch(Action::Seek(Time(4_000_000)));
     }
     let branches: Vec<_> =
-        branch_rows(&player).into_iter().map(|lane| (lane.name, lane.from, lane.parent, lane.current)).collect();
+        branch_rows(&player).into_iter().map(|row| (row.name, row.from, row.parent, row.current)).collect();
     let row = |name: &str, at: u64, parent, current| (name.to_owned(), Time(at), parent, current);
     assert_eq!(
         branches,
@@ -314,7 +318,7 @@ fn the_tree_shows_each_branch_below_its_parent() {
 
 #[test]
 fn jumps_move_between_notable_events() {
-    let mut player = chat();
+    let mut player = open("chat");
     player.dispatch(Action::Seek(Time(1_000_000)));
     player.dispatch(kill("sender-1"));
     player.dispatch(Action::Seek(Time(1_100_000)));
@@ -339,48 +343,50 @@ fn jumps_move_between_notable_events() {
     player.dispatch(Action::LookFor(StopKind::Bookmark));
     player.dispatch(Action::Jump(false));
     assert_eq!((player.timeline().now(), player.bookmarks()), (Time(500_000), &[Time(500_000)][..]));
+    let notice = last_notice(&player);
     player.dispatch(Action::Jump(false));
-    assert!(player.notices().last().unwrap().told.contains("No bookmark before"));
+    assert_eq!(player.timeline().now(), Time(500_000), "there is no earlier bookmark");
+    assert_explained(&player, notice);
 }
 
 #[test]
 fn an_election_is_a_jump_target() {
-    let mut player = Player::new(Rc::new(builtin("raft").expect("it is built in"))).expect("it has no problems");
+    let mut player = Player::new(scenario("raft")).unwrap();
     player.dispatch(Action::Jump(true));
     while player.seek_progress().is_some() {
         player.frame(1.0 / 60.0);
     }
     let now = player.timeline().now();
-    let mark = player.timeline().marks().marks().iter().find(|mark| mark.at == now).expect("there is one");
+    let mark = player.timeline().marks().marks().iter().find(|mark| mark.at == now).unwrap();
     assert_eq!(mark.kind, MarkKind::News);
     assert!(now < Time(2_000_000), "{now:?}");
 }
 
 #[test]
 fn links_can_be_selected_and_cut_by_keyboard() {
-    let mut player = chat();
+    let mut player = open("chat");
     let gateway = node(&player, "gateway-1");
     player.dispatch(Action::Select(Some(Target::Node(gateway))));
-    let links = player.timeline().run().world.node(gateway).expect("it is there").links.len();
+    let links = player.timeline().run().world.node(gateway).unwrap().links.len();
     let mut visited = Vec::new();
     for _ in 0..links {
         player.dispatch(key_action(&player, "ArrowDown", false).expect("there is a link"));
-        visited.push(player.view().selected.expect("it is selected"));
+        visited.push(player.view().selected.unwrap());
     }
     visited.dedup();
     assert_eq!(visited.len(), links, "each link is visited once");
     player.dispatch(key_action(&player, "ArrowDown", false).expect("there is a link"));
     assert_eq!(player.view().selected, visited.first().copied(), "the selection wraps around");
-    player.dispatch(key_action(&player, "c", false).expect("it can be cut"));
+    player.dispatch(key_action(&player, "c", false).unwrap());
     let Some(Target::Link(from, to)) = player.view().selected else { panic!("no link is selected") };
-    assert!(player.timeline().run().world.node(from).and_then(|node| node.link(to)).expect("it is there").cut);
-    let neighbors = inspector(&player, Target::Node(gateway)).expect("it is there").wired;
+    assert!(player.timeline().run().world.node(from).and_then(|node| node.link(to)).unwrap().cut);
+    let neighbors = inspector(&player, Target::Node(gateway)).unwrap().wired;
     assert_eq!(neighbors.iter().filter(|neighbor| neighbor.told.ends_with(", cut")).count(), 1);
 }
 
 #[test]
 fn switching_scenarios_keeps_the_previous_run() {
-    let mut player = chat();
+    let mut player = open("chat");
     play_frames(&mut player, 60);
     player.dispatch(kill("gateway-1"));
     let digest = player.timeline().run().digest();
@@ -397,7 +403,7 @@ fn switching_scenarios_keeps_the_previous_run() {
 
 #[test]
 fn reverse_playback_passes_the_same_times_back_to_the_start() {
-    let mut player = chat();
+    let mut player = open("chat");
     player.dispatch(Action::Speed(1.0));
     player.dispatch(Action::Seek(Time(1_000_000)));
     player.dispatch(Action::PlayBack);
@@ -405,7 +411,7 @@ fn reverse_playback_passes_the_same_times_back_to_the_start() {
         assert!(player.frame(0.1));
     }
     assert_eq!(player.timeline().now(), Time(500_000));
-    let mut direct = chat();
+    let mut direct = open("chat");
     direct.dispatch(Action::Seek(Time(500_000)));
     assert_eq!(player.timeline().run().digest(), direct.timeline().run().digest());
     for _ in 0..20 {
@@ -416,7 +422,7 @@ fn reverse_playback_passes_the_same_times_back_to_the_start() {
 
 #[test]
 fn rewinding_before_a_violation_clears_its_notice() {
-    let mut player = chat();
+    let mut player = open("chat");
     let early_ack = faultline::sim::Value::Text("before-store".into());
     player.dispatch(Action::Act(SimAction::Dial { dial: "acknowledge".to_owned(), value: early_ack }));
     player.dispatch(Action::Pause);
@@ -442,7 +448,7 @@ fn rewinding_before_a_violation_clears_its_notice() {
 
 #[test]
 fn a_violation_notice_shows_its_time_and_expires() {
-    let open = || Player::new(Rc::new(builtin("one-computer").expect("it is built in"))).expect("it has no problems");
+    let open = || Player::new(scenario("one-computer")).unwrap();
     let violation_notices = |player: &Player| {
         let text = player.notices().iter().map(|notice| notice.told.clone());
         text.filter(|text| text.starts_with("Property violated")).collect::<Vec<_>>()
@@ -466,7 +472,7 @@ fn a_violation_notice_shows_its_time_and_expires() {
     let at = player.timeline().run().violations()[0].at;
     let text = format!("Property violated at {} s: No request fails or times out", faultline::sim::format_time(at));
     assert!(
-        matches!(&violation_notices(&player)[..], [open] if open.starts_with(&text)),
+        matches!(&violation_notices(&player)[..], [notice] if notice.starts_with(&text)),
         "{:?}",
         violation_notices(&player)
     );
@@ -487,8 +493,7 @@ fn a_violation_notice_shows_its_time_and_expires() {
 
 #[test]
 fn responses_never_outnumber_requests() {
-    let mut player =
-        Player::new(Rc::new(builtin("one-computer").expect("it is built in"))).expect("it has no problems");
+    let mut player = Player::new(scenario("one-computer")).unwrap();
     for second in 1..30u64 {
         player.dispatch(Action::Seek(Time(second * 1_000_000)));
         // Requests queued at slow servers are answered once the servers recover.
@@ -510,12 +515,12 @@ fn responses_never_outnumber_requests() {
 
 #[test]
 fn lines_of_different_units_share_no_axis() {
-    let mut document = builtin("chat").expect("it is built in");
+    let mut document = builtin("chat").unwrap();
     // Delivery latency is in milliseconds, and delivery throughput is a rate.
     let rate = ChartLineSpec { stat: Stat::Rate, ..document.vitals[0].lines[0].clone() };
     document.vitals.truncate(1);
     document.vitals[0].lines.push(rate);
-    let mut player = Player::new(Rc::new(document)).expect("it has no problems");
+    let mut player = Player::new(Rc::new(document)).unwrap();
     player.dispatch(Action::Pause);
     player.dispatch(Action::Seek(Time(9_000_000)));
     let small = scenario_charts(&player);

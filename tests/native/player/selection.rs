@@ -1,27 +1,16 @@
 //! Actions on several selected nodes, moving and duplicating them, and the inspector's view of one node.
 
-use std::rc::Rc;
-
 use faultline::player::{Action, Player, SelectionAction, inspector, key_action, menu};
-use faultline::scenario::{Document, SimAction, builtin};
+use faultline::scenario::{SimAction, builtin};
 use faultline::scene::{Point, Target};
 use faultline::sim::{NodeId, Status, Time, Value};
 
-fn open(document: Document) -> Player {
-    let mut player = Player::new(Rc::new(document)).expect("it has no problems");
-    player.dispatch(Action::Resize(900.0, 640.0));
-    player
-}
+use crate::shared::player::{node, open, open_document, status};
 
 fn chat() -> Player {
-    let mut player = open(builtin("chat").expect("it is built in"));
+    let mut player = open("chat");
     player.dispatch(Action::Seek(Time(2_000_000)));
     player
-}
-
-fn node(player: &Player, name: &str) -> NodeId {
-    let world = &player.timeline().run().world;
-    world.nodes().find(|(_, node)| &*node.name == name).unwrap_or_else(|| panic!("no node named {name}")).0
 }
 
 fn select(player: &mut Player, names: &[&str]) {
@@ -36,12 +25,8 @@ fn press(player: &mut Player, key: &str) {
     player.dispatch(action);
 }
 
-fn status(player: &Player, name: &str) -> Status {
-    player.timeline().run().world.node(node(player, name)).expect("it is there").status
-}
-
 fn position(player: &Player, name: &str) -> Point {
-    player.node_position(node(player, name)).expect("it stands somewhere")
+    player.node_position(node(player, name)).expect("the node has a position")
 }
 
 #[test]
@@ -54,7 +39,7 @@ fn an_action_applies_to_every_selected_node() {
     assert_eq!(status(&player, "gateway-2"), Status::Up);
     // The action would change no node, and the menu entry says why.
     let entries = menu(&player, Target::Node(node(&player, "sender-2")));
-    let kill = entries.iter().find(|entry| entry.key == Some('k')).expect("it is there");
+    let kill = entries.iter().find(|entry| entry.key == Some('k')).unwrap();
     assert!(kill.idle.is_some(), "{kill:?}");
     press(&mut player, "z");
     press(&mut player, "z");
@@ -66,7 +51,7 @@ fn an_action_applies_to_every_selected_node() {
 
 #[test]
 fn a_partitioned_selection_keeps_its_internal_links() {
-    let mut player = open(builtin("raft").expect("it is built in"));
+    let mut player = open_document(builtin("raft").unwrap());
     player.dispatch(Action::Seek(Time(2_000_000)));
     select(&mut player, &["server-1", "server-2"]);
     press(&mut player, "c");
@@ -123,11 +108,11 @@ fn a_duplicate_has_the_settings_and_links_of_its_original() {
     press(&mut player, "Y");
     let world = &player.timeline().run().world;
     assert_eq!(world.nodes().count(), before + 1);
-    let (id, copy) = world.nodes().last().expect("it is there");
+    let (id, copy) = world.nodes().last().unwrap();
     assert_eq!(player.view().selected, Some(Target::Node(id)));
     assert_eq!(copy.get("rate"), Some(Value::Number(3.0)));
     let neighbors = |id: NodeId| {
-        let node = world.node(id).expect("it is there");
+        let node = world.node(id).unwrap();
         let mut names: Vec<&str> = node.links.iter().map(|link| world.name(link.to)).collect();
         names.sort_unstable();
         names.into_iter().map(str::to_owned).collect::<Vec<_>>()
@@ -135,7 +120,7 @@ fn a_duplicate_has_the_settings_and_links_of_its_original() {
     assert_eq!(neighbors(id), neighbors(node(&player, "client-2")));
     // The run equals a fresh run with the same actions.
     let moment = player.moment();
-    let replay = Player::at_moment(&moment).expect("it opens");
+    let replay = Player::at_moment(&moment).unwrap();
     assert_eq!(replay.timeline().run().digest(), player.timeline().run().digest());
 }
 
@@ -164,7 +149,7 @@ fn duplicates_are_linked_to_each_other() {
 
 #[test]
 fn the_inspector_shows_a_components_state() {
-    let mut player = open(builtin("overload").expect("it is built in"));
+    let mut player = open_document(builtin("overload").unwrap());
     let busy_node = |player: &Player| {
         let world = &player.timeline().run().world;
         world.nodes().find(|(_, node)| node.waiting() > 9).map(|(id, _)| id)
@@ -175,8 +160,8 @@ fn the_inspector_shows_a_components_state() {
         player.dispatch(Action::Seek(Time(second * 500_000)));
     }
     let id = busy_node(&player).expect("a node with a long queue");
-    let model = inspector(&player, Target::Node(id)).expect("it is there");
-    let node = player.timeline().run().world.node(id).expect("it is there");
+    let model = inspector(&player, Target::Node(id)).unwrap();
+    let node = player.timeline().run().world.node(id).unwrap();
     let served = node.serving().count();
     assert_eq!(model.kept.iter().filter(|request| request.served).count(), served);
     assert_eq!(model.kept.len() - served + model.more, node.waiting());
@@ -184,10 +169,10 @@ fn the_inspector_shows_a_components_state() {
     let sent = player.timeline().log().get(first.message.expect("the log has it")).expect("the log has it");
     assert!(sent.what.as_send().is_some_and(|(to, ..)| to == id), "the entry refers to the send record");
     // Arrivals and queueing match the records.
-    let queue = model.charts.iter().find(|chart| chart.title == "queue").expect("it is drawn");
+    let queue = model.charts.iter().find(|chart| chart.title == "queue").unwrap();
     let max = queue.lines[0].points.iter().filter_map(|(_, value)| *value).fold(0.0, f64::max);
     assert!(max >= 9.0, "{max}");
-    let link = node.links.first().expect("it is linked").to;
-    let model = inspector(&player, Target::Link(link, id)).expect("it is there");
+    let link = node.links.first().unwrap().to;
+    let model = inspector(&player, Target::Link(link, id)).unwrap();
     assert_eq!(model.charts.len(), 2, "one chart per direction");
 }

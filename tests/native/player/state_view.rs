@@ -6,18 +6,16 @@ use faultline::model::state::{Fill, Grid, Label, Panel, Widget};
 use faultline::player::{Action, Player, StateMode, ViewAction, steps};
 use faultline::scenario::{SimAction, builtin, builtins};
 use faultline::scene::{DisplayList, Point, Target, Text};
-use faultline::sim::{Status, Time};
+use faultline::sim::Status;
 use faultline::views::ViewKind;
 
-fn seek(player: &mut Player, millis: u64) {
-    player.dispatch(Action::Seek(Time(millis * 1_000)));
-    while player.advance_seek() {}
-}
+use crate::shared::player::seek;
+use crate::shared::sim::millis;
 
-fn open_at(name: &str, millis: u64) -> Player {
+fn open_at(name: &str, at_ms: u64) -> Player {
     let mut player = Player::new(Rc::new(builtin(name).unwrap())).unwrap();
     player.dispatch(Action::Resize(700.0, 600.0));
-    seek(&mut player, millis);
+    seek(&mut player, millis(at_ms));
     player
 }
 
@@ -37,7 +35,7 @@ fn open_after_fault(name: &str) -> Player {
     }
     // Five seconds as a viewer would watch them.
     let later = player.timeline().now().0 / 1_000 + (5_000.0 * player.timeline().document().speed.min(1.0)) as u64;
-    seek(&mut player, later);
+    seek(&mut player, millis(later));
     player.dispatch(Action::Pause);
     player
 }
@@ -105,7 +103,7 @@ fn every_view_follows_a_crash_and_time_travel_without_changing_the_run() {
         let mut player = open_at(name, 5_000);
         let before = player.state_view();
         assert!(before.iter().any(|panel| !panel.describe().is_empty()), "{name} has no text form");
-        seek(&mut player, 6_000);
+        seek(&mut player, millis(6_000));
         let world = &player.timeline().run().world;
         let labeled = before.iter().flat_map(labels).filter_map(|label| label.node);
         let candidates: Vec<_> = labeled.chain(world.nodes().map(|(id, _)| id)).collect();
@@ -117,14 +115,14 @@ fn every_view_follows_a_crash_and_time_travel_without_changing_the_run() {
             let node = label.node.and_then(|id| player.timeline().run().world.node(id));
             assert!(node.is_none_or(|node| label.down == (node.status != Status::Up)), "{name}: {label:?}");
         }
-        seek(&mut player, 8_000);
+        seek(&mut player, millis(8_000));
         player.draw_view(ViewKind::State, (600.0, 400.0), &mut DisplayList::default());
 
         let mut unwatched = open_at(name, 6_000);
         unwatched.dispatch(kill);
-        seek(&mut unwatched, 8_000);
+        seek(&mut unwatched, millis(8_000));
         assert_eq!(player.timeline().run().digest(), unwatched.timeline().run().digest(), "{name}");
-        seek(&mut player, 5_000);
+        seek(&mut player, millis(5_000));
         assert_eq!(player.state_view(), before, "{name} after seeking back");
     }
 }
@@ -134,7 +132,7 @@ fn raft_logs_match_the_servers_and_diverge_across_a_partition() {
     let mut player = open_at("raft", 6_000);
     let leader = first_grid(&player).rows.iter().find(|row| row.label.star).unwrap().label.text.clone();
     player.dispatch(Action::Act(SimAction::Isolate { node: leader.clone() }));
-    seek(&mut player, 9_000);
+    seek(&mut player, millis(9_000));
     let (grid, world) = (first_grid(&player), &player.timeline().run().world);
     assert_eq!(grid.rows.iter().filter(|row| row.partitioned).count(), 1);
     let last_committed = |name: &str| {
@@ -151,7 +149,7 @@ fn raft_logs_match_the_servers_and_diverge_across_a_partition() {
 fn queues_match_the_servers() {
     let mut player = open_at("balancing", 3_000);
     player.dispatch(Action::Act(SimAction::Slow { node: "server-1".to_owned(), factor: 50.0 }));
-    seek(&mut player, 9_000);
+    seek(&mut player, millis(9_000));
     let bars = |panel: Panel| if let Widget::Bars(bars) = panel.widget { Some(bars) } else { None };
     let bars = player.state_view().into_iter().find_map(bars).unwrap();
     let queued: Vec<usize> = bars.iter().map(|bar| bar.queue.as_ref().unwrap().len()).collect();

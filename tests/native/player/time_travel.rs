@@ -7,9 +7,12 @@ use faultline::player::{
 };
 use faultline::scenario::{SimAction, builtins};
 use faultline::scene::{DisplayList, Target};
-use faultline::sim::{RngPurpose, RngStream, Time};
+use faultline::sim::{RngStream, Time};
 use faultline::timeline::{MAX_BRANCHES, Mark, MarkKind, Timeline};
 use faultline::trace::describe_record;
+
+use crate::shared::player::kill;
+use crate::shared::sim::{choose, seeded_rng};
 
 const TWO_KILLS: &str = "1~chat.kill~sender-1~2s.kill~gateway-1~6s.at~10s.end";
 
@@ -32,10 +35,6 @@ fn dispatch_all(player: &mut Player, actions: impl IntoIterator<Item = Action>) 
 
 fn seek(seconds: u64) -> Action {
     Action::Seek(Time(seconds * 1_000_000))
-}
-
-fn kill(name: &str) -> Action {
-    Action::Act(SimAction::Kill { node: name.to_owned(), disk: false })
 }
 
 fn share_link(player: &Player) -> String {
@@ -68,12 +67,6 @@ fn assert_matches_direct_run(player: &Player) {
     assert!(history.highlights().records().len() > 1_000 || actual == expected, "{}", share_link(player));
 }
 
-fn choose<T>(items: impl IntoIterator<Item = T>, rng: &mut RngStream) -> Option<T> {
-    let items: Vec<T> = items.into_iter().collect();
-    let index = rng.below(items.len() as u64) as usize;
-    items.into_iter().nth(index)
-}
-
 /// Returns an action that a user could take next.
 fn random_action(player: &Player, rng: &mut RngStream) -> Option<Action> {
     let world = &player.timeline().run().world;
@@ -98,7 +91,7 @@ fn random_action(player: &Player, rng: &mut RngStream) -> Option<Action> {
 #[test]
 fn random_user_actions_match_a_direct_run_in_every_scenario() {
     for (seed, name) in (0..).zip(builtins()) {
-        let mut rng = RngStream::new(seed, RngPurpose::Faults);
+        let mut rng = seeded_rng(seed);
         let mut player = open(&format!("1.{name}"));
         for round in 1..=60 {
             let (since, action) = (player.timeline().now(), random_action(&player, &mut rng));
@@ -192,11 +185,11 @@ fn changing_the_title_keeps_the_history() {
     let branches = branch_rows(&player);
     dispatch_all(&mut player, [edit(EditCommand::Write("title".into(), "Mine".into()))]);
     assert_eq!((&*player.timeline().document().title, branch_rows(&player)), ("Mine", branches));
-    for (action, actions) in
+    for (action, expected_count) in
         [(Action::Redo, 2), (Action::Redo, 4), (Action::Undo, 2), (Action::Undo, 1), (Action::Undo, 0)]
     {
         dispatch_all(&mut player, [action]);
-        assert_eq!(player.timeline().actions().len(), actions);
+        assert_eq!(player.timeline().actions().len(), expected_count);
         assert_matches_direct_run(&player);
     }
 }

@@ -10,6 +10,8 @@ use faultline::player::{Action, Player, StepModel, TextSpan, parse_markup, steps
 use faultline::scenario::{builtin, builtins};
 use faultline::sim::Time;
 
+use crate::shared::sim::scenario;
+
 const CHINESE_DIR: &str = "static/lang/zh-Hans";
 
 fn list_files(folder: impl AsRef<Path>) -> Vec<PathBuf> {
@@ -67,7 +69,7 @@ fn every_interface_entry_is_still_in_the_source() {
 #[test]
 fn a_translation_changes_no_run_and_no_link() {
     let run = |name: &str| {
-        let mut player = Player::new(Rc::new(builtin(name).unwrap())).unwrap();
+        let mut player = Player::new(scenario(name)).unwrap();
         player.dispatch(Action::Seek(Time(15_000_000)));
         while player.advance_seek() {}
         (player.timeline().run().digest(), player.link(&player.moment(), &player.display_state()).0.fragment)

@@ -1,22 +1,16 @@
 //! Navigation from a violation to its time and message, notable events that outlive the log, and links that carry
 //! the open views and the selection.
 
-use std::rc::Rc;
-
 use faultline::link::{self, SelectedItem};
 use faultline::model::RecordKind;
 use faultline::player::{Action, LogCategory, LogFilter, Player, ViewAction, log_lines, log_rows, property_results};
-use faultline::scenario::{SimAction, builtin};
+use faultline::scenario::SimAction;
 use faultline::scene::Target;
 use faultline::sim::{Time, Value};
 use faultline::trace::LOG_CAPACITY;
 use faultline::views::ViewKind;
 
-fn open(name: &str) -> Player {
-    let mut player = Player::new(Rc::new(builtin(name).expect("it is built in"))).expect("it has no problems");
-    player.dispatch(Action::Resize(900.0, 640.0));
-    player
-}
+use crate::shared::player::{kill, open};
 
 fn seek(player: &mut Player, at: Time) {
     player.dispatch(Action::Seek(at));
@@ -70,13 +64,13 @@ fn a_violation_leads_to_the_message_that_caused_it() {
     let first = evidence
         .iter()
         .flat_map(|property| &property.broken)
-        .find(|violations| violations.which == 0)
+        .find(|violation| violation.which == 0)
         .expect("the first violation is listed");
     assert!(!first.evidence.is_empty(), "the violation has evidence");
 
     // A shared link opens at the same point.
-    let (moment, view_state) = player.share_violation(0).expect("it is a moment");
-    let mut recipient = Player::from_link(&link::write(&moment, &view_state).fragment, false).expect("it opens");
+    let (moment, view_state) = player.share_violation(0).unwrap();
+    let mut recipient = Player::from_link(&link::write(&moment, &view_state).fragment, false).unwrap();
     while recipient.seek_progress().is_some() {
         recipient.frame(1.0 / 60.0);
     }
@@ -99,13 +93,13 @@ fn a_property_that_holds_has_no_violation_to_show() {
 fn notable_events_outlive_the_log_and_remain_after_rewinding() {
     let mut player = open("chat");
     seek(&mut player, Time(1_000_000));
-    player.dispatch(Action::Act(SimAction::Kill { node: "gateway-1".to_owned(), disk: false }));
+    player.dispatch(kill("gateway-1"));
     let accept_all = |_: &str| true;
     let find_crash = |rows: &[faultline::player::LogRow]| {
         rows.iter().find(|row| row.node == "gateway-1" && row.text.contains("crash")).cloned()
     };
     seek(&mut player, Time(240_000_000));
-    assert!(player.timeline().log().len() == LOG_CAPACITY || player.timeline().log().iter().next().is_some());
+    assert!(player.timeline().log().len() <= LOG_CAPACITY);
     assert!(player.timeline().log().since(Time(0)).next().is_some_and(|first| first.at > Time(2_000_000)));
     let row = find_crash(&log_rows(&player, &LogFilter::default(), &accept_all, 10_000))
         .expect("notable events include the crash");
@@ -153,7 +147,7 @@ fn a_link_carries_the_open_views_and_the_selection() {
         player.dispatch(Action::Select(Some(target)));
         let (moment, view_state) = player.share();
         let fragment = link::write(&moment, &view_state).fragment;
-        let mut recipient = Player::from_link(&fragment, false).expect("it opens");
+        let mut recipient = Player::from_link(&fragment, false).unwrap();
         while recipient.seek_progress().is_some() {
             recipient.frame(1.0 / 60.0);
         }
@@ -166,7 +160,7 @@ fn a_link_carries_the_open_views_and_the_selection() {
         // The link overrides the views that are already open.
         let mut existing = open("chat");
         existing.dispatch(Action::Look(ViewAction::Open(ViewKind::Log)));
-        existing.replace_with(Player::from_link(&fragment, false).expect("it opens"));
+        existing.replace_with(Player::from_link(&fragment, false).unwrap());
         assert_eq!(existing.views(), [ViewKind::Trace, ViewKind::SpaceTime]);
     }
     let view_names: Vec<&str> = ViewKind::ALL.iter().map(|(.., name)| *name).collect();
@@ -174,6 +168,6 @@ fn a_link_carries_the_open_views_and_the_selection() {
     // An item that no longer exists is not selected.
     let mut view_state = player.share().1;
     view_state.selection = Some(SelectedItem::Message(u64::MAX));
-    let recipient = Player::from_link(&link::write(&player.moment(), &view_state).fragment, false).expect("it opens");
+    let recipient = Player::from_link(&link::write(&player.moment(), &view_state).fragment, false).unwrap();
     assert_eq!(recipient.view().selected, None);
 }

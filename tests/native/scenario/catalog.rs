@@ -7,11 +7,13 @@
 
 use std::rc::Rc;
 
-use crate::shared::{binary, golden};
 use faultline::model::{Record, RecordKind};
 use faultline::scenario::{Document, Run, builtins};
 use faultline::sim::{Micros, Time, Value};
 use toml::{Table, Value as Toml};
+
+use crate::shared::sim::{load_scenario, parse_document};
+use crate::shared::{binary, golden};
 
 /// Concepts and systems. Their IDs are the names of their scenarios.
 const ARTICLE_TOPICS: [&str; 20] = [
@@ -107,11 +109,6 @@ fn read_file(path: &str) -> String {
     std::fs::read_to_string(&path).unwrap_or_else(|error| panic!("{path}: {error}"))
 }
 
-fn load_scenario(name: &str) -> Document {
-    let text = read_file(&format!("static/scenarios/{name}.toml"));
-    Document::from_toml(&text).unwrap_or_else(|problems| panic!("{name}: {problems:?}"))
-}
-
 fn load_walkthroughs(name: &str) -> Table {
     toml::from_str(&read_file(&format!("tests/catalogue/{name}.toml")))
         .unwrap_or_else(|error| panic!("{name}: {error}"))
@@ -149,7 +146,7 @@ fn every_catalog_entry_is_complete() {
         assert!(!document.summary.is_empty() && !document.hint.is_empty(), "{name} has no summary or no hint");
         let sources = document.simplifications.iter().filter(|simplification| !simplification.source.is_empty());
         assert!(sources.count() >= 2, "{name} cites fewer than 2 sources");
-        let swarm: Table = toml::from_str(&read_file(&format!("tests/swarm/{name}.toml"))).expect("a sheet");
+        let swarm: Table = toml::from_str(&read_file(&format!("tests/swarm/{name}.toml"))).expect("a suite");
         let expects_violation = |case: &Toml| case.get("breaks").is_some();
         assert!(list(&swarm, "cases").iter().any(expects_violation), "{name} has no case with an injected bug");
     }
@@ -159,7 +156,7 @@ fn every_catalog_entry_is_complete() {
 fn every_scenario_shows_activity_within_two_seconds() {
     for name in builtins() {
         let document = load_scenario(name);
-        let mut run = Run::new(Rc::new(document.clone()), document.seed).expect("it has no problems");
+        let mut run = Run::new(Rc::new(document.clone()), document.seed).unwrap();
         let mut records: Vec<Record> = Vec::new();
         run.run_until(Time(2_000_000), &mut records);
         let sent = records.iter().filter(|record| matches!(record.what, RecordKind::Sent { .. })).count();
@@ -178,12 +175,12 @@ fn to_setting(value: &Toml) -> Value {
 }
 
 fn load_table(name: &str) -> Table {
-    toml::from_str(&read_file(&format!("static/scenarios/{name}.toml"))).expect("it is TOML")
+    toml::from_str(&read_file(&format!("static/scenarios/{name}.toml"))).unwrap()
 }
 
 fn to_document(table: &Table) -> Document {
-    let text = toml::to_string(table).expect("it is TOML");
-    Document::from_toml(&text).unwrap_or_else(|problems| panic!("{problems:?}"))
+    let text = toml::to_string(table).unwrap();
+    parse_document(&text)
 }
 
 /// Returns the scenario with a walkthrough's parameter values, and scheduled events in place of the reader's actions.
@@ -209,21 +206,21 @@ fn run_walkthrough(name: &str, walkthrough: &Table) -> Run {
 #[test]
 fn lesson_tasks_can_be_completed_with_only_the_expected_violations() {
     for name in WITH_WALKTHROUGH {
-        let steps = load_scenario(name).lesson.expect("it has a lesson").steps;
+        let steps = load_scenario(name).lesson.expect("the scenario has a lesson").steps;
         let mut remaining: Vec<Vec<&str>> =
             steps.iter().map(|step| step.tasks.iter().map(|task| task.text.as_str()).collect()).collect();
         let walkthroughs = load_walkthroughs(name);
         for walkthrough in
-            list(&walkthroughs, "walks").iter().map(|walkthrough| walkthrough.as_table().expect("a walk"))
+            list(&walkthroughs, "walks").iter().map(|walkthrough| walkthrough.as_table().expect("a walkthrough"))
         {
-            let title = text(walkthrough, "name").expect("a walk has a name");
+            let title = text(walkthrough, "name").expect("a walkthrough has a name");
             let run = run_walkthrough(name, walkthrough);
             for (step, remaining) in remaining.iter_mut().enumerate() {
                 let done = run.tasks(step).iter().zip(&steps[step].tasks).filter(|(done, _)| done.is_some());
                 let done: Vec<&str> = done.map(|(_, task)| task.text.as_str()).collect();
                 remaining.retain(|task| !done.contains(task));
             }
-            let mut violated: Vec<&str> = run.violations().iter().map(|violated| &*violated.check).collect();
+            let mut violated: Vec<&str> = run.violations().iter().map(|violation| &*violation.check).collect();
             violated.sort_unstable();
             violated.dedup();
             let expected: Vec<&str> = list(walkthrough, "breaks").iter().filter_map(Toml::as_str).collect();
@@ -231,7 +228,7 @@ fn lesson_tasks_can_be_completed_with_only_the_expected_violations() {
                 violated,
                 expected,
                 "{name}, {title}: {:?}",
-                run.violations().first().map(|violated| &violated.told)
+                run.violations().first().map(|violation| &violation.told)
             );
         }
         assert!(remaining.iter().all(Vec::is_empty), "{name}: no walkthrough completes {remaining:?}");
@@ -254,7 +251,7 @@ fn transcripts_match_golden_files() {
         for case in list(&walkthroughs, "stories").iter().map(|case| case.as_table().expect("a story")) {
             let mut table = load_table(name);
             table.insert("events".to_owned(), Toml::Array(list(case, "cues").to_vec()));
-            let text = toml::to_string(&table).expect("it is TOML");
+            let text = toml::to_string(&table).unwrap();
             let golden_name = format!("{name}-{}", self::text(case, "name").expect("a story has a name"));
             assert_transcript(&text, list(case, "trace"), &golden_name);
         }

@@ -6,17 +6,18 @@ use faultline::scenario::schema::{self, Schema};
 use faultline::scenario::{
     Condition, Document, FaultKind, Problem, Property, SHELVES, SimAction, Tree, builtin, builtins, manual,
 };
-use faultline::sim::{Dist, RngPurpose, RngStream};
+use faultline::sim::Dist;
 use proptest::prelude::*;
 use proptest::test_runner::RngSeed;
 use serde_json::{Value, json};
 
 use crate::shared::length::quick_or_long;
+use crate::shared::sim::{parse_document, seeded_rng};
 
 #[test]
 fn every_built_in_document_is_valid() {
     let mut count = 0;
-    for entry in std::fs::read_dir("static/scenarios").expect("a folder").flatten() {
+    for entry in std::fs::read_dir("static/scenarios").unwrap().flatten() {
         let path = entry.path();
         let text = std::fs::read_to_string(&path).expect("a file");
         let document =
@@ -24,8 +25,8 @@ fn every_built_in_document_is_valid() {
         let name = path.file_stem().expect("a name").to_string_lossy().into_owned();
         assert_eq!(document.name, name, "a document is named after its file");
         // The page gets the same document from the JSON that the build generates.
-        assert_eq!(builtin(&name).expect("built in"), document);
-        assert_eq!(Document::from_json(&schema::json(&document)).expect("as a link has it"), document);
+        assert_eq!(builtin(&name).unwrap(), document);
+        assert_eq!(Document::from_json(&schema::json(&document)).unwrap(), document);
         assert!(!document.summary.is_empty() && !document.hint.is_empty(), "{name} has no summary or no hint");
         count += 1;
     }
@@ -76,7 +77,7 @@ fn write_reference() {
 }
 
 fn read<T: Schema>(value: &Value) -> Result<T, Vec<Problem>> {
-    schema::read(&Tree::from_json(&value.to_string()).expect("it is JSON"))
+    schema::read(&Tree::from_json(&value.to_string()).unwrap())
 }
 
 #[test]
@@ -182,7 +183,7 @@ fn requests_are_forwarded_only_to_existing_groups_that_serve_them() {
 
 #[test]
 fn errors_give_their_location_and_suggest_the_right_name() {
-    Document::from_toml(VALID).unwrap_or_else(|errors| panic!("{errors:#?}"));
+    parse_document(VALID);
     let duplicate_group =
         "name = \"history\"\nkind = \"database\"\n[[groups]]\nname = \"history\"\nkind = \"database\"";
     let cases: &[(&str, &str, &str, &[&str])] = &[
@@ -298,24 +299,28 @@ fn errors_give_their_location_and_suggest_the_right_name() {
 
 #[test]
 fn errors_name_the_exceeded_limit() {
-    let errors = |toml: &str, at: &str, parts: &[&str]| {
+    let assert_error = |toml: &str, at: &str, parts: &[&str]| {
         let errors = problems(toml);
         assert!(errors[0].at == at && parts.iter().all(|part| errors[0].told.contains(part)), "{errors:#?}");
     };
     let header = "name = \"a\"\ntitle = \"A\"\n";
     let large_group = |name: usize| format!("[[groups]]\nname = \"g{name}\"\nkind = \"client\"\ncount = 20000\n");
-    errors(
+    assert_error(
         &format!("{header}{}{}{}", large_group(1), large_group(2), large_group(3)),
         "groups",
         &["60000 nodes", "50000"],
     );
     let link = "[[links]]\nbetween = [\"g1\", \"g2\"]\n";
-    errors(&format!("{header}{}{}{link}", large_group(1), large_group(2)), "links", &["400000000 pairs", "400000"]);
+    assert_error(
+        &format!("{header}{}{}{link}", large_group(1), large_group(2)),
+        "links",
+        &["400000000 pairs", "400000"],
+    );
     let groups: String = (0..65).map(large_group).collect();
-    errors(&format!("{header}{groups}"), "groups", &["65", "64"]);
-    errors(&format!("{header}{}", "[[cues]]\nat = \"1s\"\n".repeat(257)), "cues", &["257", "256"]);
-    errors(&format!("{header}summary = \"{}\"", "a".repeat(4_001)), "summary", &["4000"]);
-    errors(&format!("{header}# {}", "a".repeat(262_144)), "", &["262144"]);
+    assert_error(&format!("{header}{groups}"), "groups", &["65", "64"]);
+    assert_error(&format!("{header}{}", "[[cues]]\nat = \"1s\"\n".repeat(257)), "cues", &["257", "256"]);
+    assert_error(&format!("{header}summary = \"{}\"", "a".repeat(4_001)), "summary", &["4000"]);
+    assert_error(&format!("{header}# {}", "a".repeat(262_144)), "", &["262144"]);
 
     let json = |text: &str, parts: &[&str]| {
         let errors = Document::from_json(text).expect_err("an invalid document");
@@ -357,7 +362,7 @@ fn json_pointers(value: &Value, pointer: &str, pointers: &mut Vec<String>) {
 
 #[test]
 fn mutated_json_trees_never_panic() {
-    let valid: Value = serde_json::from_str(&schema::json(&builtin("chat").expect("built in"))).expect("JSON");
+    let valid: Value = serde_json::from_str(&schema::json(&builtin("chat").unwrap())).unwrap();
     let mut pointers = Vec::new();
     json_pointers(&valid, "", &mut pointers);
     let leaves = [
@@ -377,7 +382,7 @@ fn mutated_json_trees_never_panic() {
         json!({"lognormal": {"median": "0s", "p99": "1s"}}),
         json!({"then": []}),
     ];
-    let mut rng = RngStream::new(11, RngPurpose::Faults);
+    let mut rng = seeded_rng(11);
     let mut pick = |count: usize| rng.below(count as u64) as usize;
     let (mut valid_count, mut invalid_count) = (0, 0);
     let cases = quick_or_long(4_000, 20_000);
@@ -387,7 +392,7 @@ fn mutated_json_trees_never_panic() {
             let replacement = if pick(2) == 0 {
                 leaves[pick(leaves.len())].clone()
             } else {
-                valid.pointer(&pointers[pick(pointers.len())]).cloned().expect("a place of it")
+                valid.pointer(&pointers[pick(pointers.len())]).cloned().unwrap()
             };
             if let Some(slot) = tree.pointer_mut(&pointers[pick(pointers.len())]) {
                 *slot = replacement;

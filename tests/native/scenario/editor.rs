@@ -4,16 +4,14 @@ use std::rc::Rc;
 
 use faultline::editor::{Control, EditCommand, Editor, FormRow, Page, RunNames, SECTIONS, Start, templates};
 use faultline::player::{Action, Player};
-use faultline::scenario::{Document, Run, SimAction, builtin, schema};
+use faultline::scenario::{Document, Run, SimAction, schema};
 use faultline::sim::{Time, Value};
 
-fn chat_document() -> Rc<Document> {
-    Rc::new(builtin("chat").expect("it is built in"))
-}
+use crate::shared::sim::{kill, scenario};
 
 /// Opens the editor on a template.
 fn open_editor(template: &str) -> Editor {
-    let mut editor = Editor::new(chat_document());
+    let mut editor = Editor::new(scenario("chat"));
     editor.edit(&EditCommand::Start(Start::Template(template.to_owned()))).expect("there is such a template");
     editor
 }
@@ -27,7 +25,7 @@ fn write(path: &str, text: &str) -> EditCommand {
 }
 
 fn run_for(document: &Document, seconds: u64) -> Run {
-    let mut run = Run::new(Rc::new(document.clone()), document.seed).expect("it has no problems");
+    let mut run = Run::new(Rc::new(document.clone()), document.seed).unwrap();
     run.run_until(Time(seconds * 1_000_000), &mut ());
     run
 }
@@ -48,7 +46,7 @@ fn templates_run_without_violations_and_their_tasks_can_be_demonstrated() {
         let run = run_for(document, 30);
         assert_eq!(run.violation_count(), 0, "{}: {:?}", template.name, run.violations());
         // The template's lesson demonstrates a failure or its consequences.
-        let mut player = Player::new(document.clone()).expect("it has no problems");
+        let mut player = Player::new(document.clone()).unwrap();
         let tasks = document.lesson.as_ref().map_or(0, |lesson| lesson.steps[0].tasks.len());
         assert!(tasks > 0, "{} has no tasks", template.name);
         player.dispatch(Action::Seek(Time(5_000_000)));
@@ -189,7 +187,7 @@ fn check_edit(
 #[test]
 fn components_added_one_by_one_work_together() {
     let build = |kinds: &[&str]| {
-        let mut editor = Editor::new(chat_document());
+        let mut editor = Editor::new(scenario("chat"));
         edit(&mut editor, EditCommand::Start(Start::Empty));
         assert_eq!(editor.page(), Page::Parts, "an empty document opens on the components page");
         for kind in kinds {
@@ -217,7 +215,7 @@ fn components_added_one_by_one_work_together() {
 
 #[test]
 fn a_group_reports_its_missing_dependencies() {
-    let mut editor = Editor::new(chat_document());
+    let mut editor = Editor::new(scenario("chat"));
     edit(&mut editor, EditCommand::Start(Start::Empty));
     edit(&mut editor, EditCommand::Place("queue".to_owned()));
     let missing = |editor: &Editor, group: &str| {
@@ -235,7 +233,7 @@ fn a_group_reports_its_missing_dependencies() {
 
 /// Returns the rows of an item that are visible initially.
 fn visible_rows(editor: &Editor, path: &str) -> Vec<String> {
-    let row = editor.form(path, &RunNames::default()).expect("it is there");
+    let row = editor.form(path, &RunNames::default()).unwrap();
     let Control::Rows(rows) = row.holds else { panic!("{path} has no rows") };
     rows.into_iter().filter(|row| row.first).map(|row| row.name).collect()
 }
@@ -295,7 +293,7 @@ fn an_error_keeps_the_input_and_is_shown_in_place() {
     edit(&mut editor, write("groups[2].count", "many"));
     assert_eq!(editor.problems()[0].at, "groups[2].count");
     assert!(Rc::ptr_eq(editor.document(), &valid_document));
-    let row = editor.form("groups[2].count", &RunNames::default()).expect("it is there");
+    let row = editor.form("groups[2].count", &RunNames::default()).unwrap();
     assert!(matches!(&row.holds, Control::Line { text, .. } if text == "many") && row.wrong.len() == 1);
     let error = &editor.line_errors()[0];
     assert_eq!(editor.breadcrumb(&error.at), "Components › consumers › count");
@@ -315,7 +313,7 @@ fn an_error_keeps_the_input_and_is_shown_in_place() {
 }
 
 fn player_editing(template: &str) -> Player {
-    let mut player = Player::new(chat_document()).expect("it has no problems");
+    let mut player = Player::new(scenario("chat")).unwrap();
     player.dispatch(Action::Edit(Rc::new(EditCommand::Begin)));
     assert!(player.editor().is_some_and(|editor| editor.page() == Page::Start));
     assert_eq!(player.timeline().document().name, "chat", "no template is chosen yet");
@@ -331,7 +329,7 @@ fn apply_edit(player: &mut Player, editing: EditCommand) {
 fn only_edits_that_change_behavior_restart_the_run() {
     let mut player = player_editing("balanced");
     assert_eq!(player.timeline().document().name, "balanced");
-    player.dispatch(Action::Act(SimAction::Kill { node: "server-2".to_owned(), disk: false }));
+    player.dispatch(Action::Act(kill("server-2")));
     player.dispatch(Action::Seek(Time(7_000_000)));
     let digest = player.timeline().run().digest();
     apply_edit(&mut player, write("title", "Mine"));
@@ -350,7 +348,7 @@ fn only_edits_that_change_behavior_restart_the_run() {
 fn manual_actions_can_be_saved_into_the_scenario() {
     let mut player = player_editing("replicated");
     player.dispatch(Action::Seek(Time(3_000_000)));
-    player.dispatch(Action::Act(SimAction::Kill { node: "replica-1".to_owned(), disk: false }));
+    player.dispatch(Action::Act(kill("replica-1")));
     player.dispatch(Action::Seek(Time(9_000_000)));
     let digest = player.timeline().run().world.digest();
     apply_edit(&mut player, EditCommand::Keep(Vec::new()));
@@ -403,7 +401,7 @@ fn a_draft_survives_opening_another_scenario() {
     assert!(last_notice(&player).contains("previous scenario was replaced"), "{}", last_notice(&player));
     // The draft also survives a page reload.
     let draft = player.draft("");
-    let mut reloaded = Player::new(chat_document()).expect("it has no problems");
+    let mut reloaded = Player::new(scenario("chat")).unwrap();
     reloaded.draft(&draft);
     apply_edit(&mut reloaded, EditCommand::Begin);
     let saved = reloaded.editor().and_then(|editor| editor.earlier_drafts().next().cloned()).expect("a saved draft");

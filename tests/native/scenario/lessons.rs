@@ -1,16 +1,14 @@
 //! Autoplay completes every task of every built-in lesson, whichever step it starts from. The scenarios are read
 //! from their files, so that a lesson's author does not have to rebuild.
 
-#![expect(clippy::disallowed_methods, reason = "the tests read the scenario files")]
 
-use std::fs;
-use std::path::Path;
-use std::rc::Rc;
-
-use crate::shared::length::quick_or_long;
 use faultline::player::{Action, Player, Severity, Slider, parameters, step_parameters};
 use faultline::scenario::{Document, LessonStep, builtins};
 use faultline::sim::{Micros, Time, Value};
+
+use crate::shared::length::quick_or_long;
+use crate::shared::player::open_document;
+use crate::shared::sim::load_scenario;
 
 /// The length of a frame, in wall-clock seconds.
 const FRAME: f64 = 0.1;
@@ -52,19 +50,7 @@ fn steps(document: &Document) -> &[LessonStep] {
     document.lesson.as_ref().map_or(&[], |lesson| &lesson.steps)
 }
 
-fn open(document: &Document) -> Player {
-    let mut player = Player::new(Rc::new(document.clone())).expect("it has no problems");
-    player.dispatch(Action::Resize(900.0, 640.0));
-    player
-}
-
-fn load_scenario(name: &str) -> Document {
-    let path = Path::new(env!("CARGO_MANIFEST_DIR")).join(format!("static/scenarios/{name}.toml"));
-    let text = fs::read_to_string(&path).unwrap_or_else(|message| panic!("{}: {message}", path.display()));
-    Document::from_toml(&text).unwrap_or_else(|problems| panic!("{name}: {}", problems[0]))
-}
-
-/// Returns the notices other than violations.
+/// Adds the notices other than violations to `warnings`.
 fn collect_warnings(player: &mut Player, warnings: &mut Vec<String>) {
     let notices = player
         .notices()
@@ -93,7 +79,7 @@ fn incomplete_tasks(player: &Player, only: Option<usize>) -> Vec<String> {
 
 /// Autoplays the whole lesson and returns the problems found.
 fn autoplay(name: &str, document: &Document, speedup: f64) -> Vec<String> {
-    let mut player = open(document);
+    let mut player = open_document(document.clone());
     let speed = player.speed() * speedup;
     player.dispatch(Action::Speed(speed));
     player.dispatch(Action::Lecture(true));
@@ -131,7 +117,7 @@ fn each_step_can_be_demonstrated_from_a_fresh_run() {
     for name in builtins() {
         let document = load_scenario(name);
         for (step, spec) in steps(&document).iter().enumerate() {
-            let mut player = open(&document);
+            let mut player = open_document(document.clone());
             player.dispatch(Action::Speed(TASK_SPEED));
             player.dispatch(Action::Step(step));
             for (task, spec) in spec.tasks.iter().enumerate() {
@@ -167,7 +153,7 @@ fn a_slow_reader_can_complete_every_task_and_none_completes_early() {
     let mut failures = Vec::new();
     for name in builtins() {
         let document = load_scenario(name);
-        let mut player = open(&document);
+        let mut player = open_document(document.clone());
         player.dispatch(Action::Speed(FAST_SPEED));
         player.dispatch(Action::Seek(SLOW_READER_DELAY));
         while player.timeline().now() < SLOW_READER_DELAY {
@@ -210,7 +196,7 @@ fn tasks_do_not_complete_without_their_actions() {
     let mut failures = Vec::new();
     for name in builtins() {
         let document = load_scenario(name);
-        let mut player = open(&without_demonstrations(name));
+        let mut player = open_document(without_demonstrations(name));
         player.dispatch(Action::Seek(IDLE_DURATION));
         while player.timeline().now() < IDLE_DURATION {
             player.frame(FRAME);
@@ -254,9 +240,9 @@ fn lesson_with_demonstration(actions: &str) -> String {
 
 #[test]
 fn a_lesson_action_without_a_target_is_reported_or_rejected() {
-    let document = Document::from_toml(&lesson_with_demonstration("[{ act = { kill = { node = \"@leader\" } } }]"))
-        .expect("it is well");
-    let mut player = open(&document);
+    let document =
+        Document::from_toml(&lesson_with_demonstration("[{ act = { kill = { node = \"@leader\" } } }]")).unwrap();
+    let mut player = open_document(document.clone());
     player.dispatch(Action::Speed(1.0));
     player.dispatch(Action::ShowTask(0));
     let mut warnings = Vec::new();
@@ -278,7 +264,7 @@ fn a_lesson_action_without_a_target_is_reported_or_rejected() {
 #[test]
 fn a_lesson_skips_restarting_nodes_that_are_running() {
     let actions = r#"[{ act = { restart = { node = "stores" } } }, { wait = "2s", act = { kill = { node = "@stores:store" } } }]"#;
-    let mut player = open(&Document::from_toml(&lesson_with_demonstration(actions)).expect("it is well"));
+    let mut player = open_document(Document::from_toml(&lesson_with_demonstration(actions)).unwrap());
     player.dispatch(Action::Speed(FAST_SPEED));
     player.dispatch(Action::ShowTask(0));
     player.frame(FRAME);
@@ -316,7 +302,7 @@ text = "Two"
 tasks = [
     { text = "See it start again", done = { happened = { what = "restarted" } } },
     { text = "Kill one", done = { happened = { what = "crashed" } }, show = [{ act = { kill = { node = "store-2" } } }] },
-    { text = "Do it anew", anew = true, done = { happened = { what = "crashed", count = 2 } }, show = [{ act = { kill = { node = "store-2" } } }] },
+    { text = "Do it again", anew = true, done = { happened = { what = "crashed", count = 2 } }, show = [{ act = { kill = { node = "store-2" } } }] },
 ]
 "#;
 
@@ -328,7 +314,7 @@ fn play_until(player: &mut Player, seconds: u64) {
 
 #[test]
 fn a_task_counts_from_when_its_step_is_opened() {
-    let mut player = open(&Document::from_toml(TWO_STEP_LESSON).expect("it is well"));
+    let mut player = open_document(Document::from_toml(TWO_STEP_LESSON).unwrap());
     player.dispatch(Action::Speed(1.0));
     play_until(&mut player, 10);
     assert!(player.is_task_complete(0, 0));
@@ -356,12 +342,12 @@ fn a_task_counts_from_when_its_step_is_opened() {
 
 #[test]
 fn lesson_progress_survives_a_page_reload() {
-    let document = Document::from_toml(TWO_STEP_LESSON).expect("it is well");
-    let mut player = open(&document);
+    let document = Document::from_toml(TWO_STEP_LESSON).unwrap();
+    let mut player = open_document(document.clone());
     player.dispatch(Action::Speed(1.0));
     play_until(&mut player, 2);
     let progress = player.serialize_progress();
-    let mut reloaded = open(&document);
+    let mut reloaded = open_document(document.clone());
     reloaded.restore_progress(&format!("{progress},1.0,9.9,x"));
     assert!(
         reloaded.is_task_complete(0, 0) && reloaded.is_task_complete(1, 0) && reloaded.completed_task_count() == 2,
@@ -373,7 +359,7 @@ fn lesson_progress_survives_a_page_reload() {
 fn a_step_shows_the_parameters_that_it_mentions() {
     let parameters_of = |name: &str, step: usize| {
         let document = load_scenario(name);
-        let mut player = open(&document);
+        let mut player = open_document(document.clone());
         player.dispatch(Action::Step(step - 1));
         step_parameters(&player)
             .iter()
@@ -419,10 +405,13 @@ fn a_slider_has_every_value_that_a_lesson_sets() {
     };
     for name in builtins() {
         let document = load_scenario(name);
-        let parameters = parameters(&open(&document));
+        let parameters = parameters(&open_document(document.clone()));
         let actions = steps(&document).iter().flat_map(|step| &step.tasks).flat_map(|task| &task.show);
         for (parameter, value) in actions.filter_map(|action| action.act.parameter_change()) {
-            let model = parameters.iter().find(|model| document.dials[model.place].name == parameter).expect("a dial");
+            let model = parameters
+                .iter()
+                .find(|model| document.dials[model.place].name == parameter)
+                .expect("a known parameter");
             let Some(slider) = Slider::of(model.field.kind, model.range) else { continue };
             let nearest = slider.value(slider.notch(&value));
             assert!(

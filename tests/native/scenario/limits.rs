@@ -48,8 +48,7 @@ fn large_groups_are_created_quickly() {
             group
         })
         .collect();
-    let run =
-        within_time_limit("one prefix", || Run::new(valid_document(json!({"groups": groups})), 1).expect("it runs"));
+    let run = within_time_limit("one prefix", || Run::new(valid_document(json!({"groups": groups})), 1).unwrap());
     assert_eq!((run.world.name(faultline::sim::NodeId(0)), run.world.nodes().count()), ("same-1", 49_920));
     assert!(run.world.find("same-49920").is_some());
     // Many rules that link nothing: adding a node must not scan all nodes.
@@ -57,11 +56,11 @@ fn large_groups_are_created_quickly() {
     groups.extend((0..63).map(|index| group(&format!("g{index}"), "gateway", 0)));
     let links: Vec<Json> = (0..63).map(|index| json!({"between": ["crowd", format!("g{index}")]})).collect();
     let document = valid_document(json!({"groups": groups, "links": links}));
-    within_time_limit("many rules", || Run::new(document, 1).expect("it runs"));
+    within_time_limit("many rules", || Run::new(document, 1).unwrap());
     // 1,024 cores per machine: this would need 2.5 GB if idle cores used memory.
     let mut idle = group("crowd", "client", 20_000);
     idle["cores"] = json!(1_024);
-    within_time_limit("many cores", || Run::new(valid_document(json!({"groups": [idle]})), 1).expect("it runs"));
+    within_time_limit("many cores", || Run::new(valid_document(json!({"groups": [idle]})), 1).unwrap());
 }
 
 #[test]
@@ -71,7 +70,7 @@ fn node_names_are_never_reused() {
     let add =
         |label: &str, name: Option<&str>| SimAction::Add { what: label.to_owned(), name: name.map(str::to_owned) };
     let actions = vec![add("a", Some("a-4")), add("b", None), add("a", None), add("a", None)];
-    let timeline = Timeline::at_moment(two.clone(), &moment(two, actions, Micros::ms(2))).expect("it runs");
+    let timeline = Timeline::at_moment(two.clone(), &moment(two, actions, Micros::ms(2))).unwrap();
     let names: Vec<&str> = timeline.run().world.nodes().map(|(_, node)| &*node.name).collect();
     assert_eq!(names, ["a-1", "a-2", "a-4", "a-3", "a-5", "a-6"]);
 }
@@ -83,7 +82,7 @@ fn actions_on_large_groups_cost_only_what_they_change() {
     let wire = SimAction::Wire { between: between() };
     let cuts = vec![SimAction::Cut { between: between(), one_way: false }; 100];
     let timeline = within_time_limit("nothing to cut", || {
-        Timeline::at_moment(crowd.clone(), &moment(crowd.clone(), cuts, Micros::ms(2))).expect("it runs")
+        Timeline::at_moment(crowd.clone(), &moment(crowd.clone(), cuts, Micros::ms(2))).unwrap()
     });
     let error = rejection(&timeline, &wire);
     assert_eq!(error, "wire.between: this would connect 400000000 pairs of nodes; 400000 is the limit");
@@ -99,7 +98,7 @@ fn actions_on_large_groups_cost_only_what_they_change() {
         "links": [{"between": ["a", "b"]}, {"between": ["a", "c"]}],
     }));
     let cut = SimAction::Cut { between: ("a".to_owned(), "b".to_owned()), one_way: true };
-    let timeline = Timeline::at_moment(small.clone(), &moment(small, vec![cut], Micros::ms(2))).expect("it runs");
+    let timeline = Timeline::at_moment(small.clone(), &moment(small, vec![cut], Micros::ms(2))).unwrap();
     let nodes = timeline.run().world.nodes();
     let cut: Vec<usize> = nodes.map(|(_, node)| node.links.iter().filter(|link| link.cut).count()).collect();
     assert_eq!(cut, [2, 2, 2, 0, 0, 0]);
@@ -116,7 +115,7 @@ fn the_total_number_of_links_is_limited() {
     let wire = |index: usize| SimAction::Wire { between: (format!("g{index}"), format!("g{}", index + 1)) };
     let actions = (0..7).map(wire).collect();
     let timeline = within_time_limit("wiring", || {
-        Timeline::at_moment(document.clone(), &moment(document, actions, Micros::ms(2))).expect("it runs")
+        Timeline::at_moment(document.clone(), &moment(document, actions, Micros::ms(2))).unwrap()
     });
     let world = &timeline.run().world;
     let links: usize = world.nodes().map(|(_, node)| node.links.len()).sum();
@@ -141,7 +140,7 @@ fn large_states_keep_few_snapshots() {
         "groups": [clients, group("b", "balancer", 1)],
         "links": [{"between": ["crowd", "b"], "delay": {"constant": "744h"}}],
     }));
-    let mut timeline = Timeline::new(document, 1, Vec::new()).expect("it runs");
+    let mut timeline = Timeline::new(document, 1, Vec::new()).unwrap();
     timeline.advance(Time(10_000_000), u64::MAX);
     assert!(timeline.run().world.in_flight() > 200_000);
     assert!(
@@ -200,8 +199,8 @@ fn fault_lists_are_limited() {
     assert_eq!(error_for(regions([json!([]), json!(["0s", "1s", "2s"])])), expected);
     let mut named = group("a", "client", 2);
     named["zones"] = json!(["b"]);
-    let error_for = error_for(json!({"groups": [named, group("b", "balancer", 1)]}));
-    assert_eq!(error_for, "a group and a zone are both called \"b\"");
+    let error = error_for(json!({"groups": [named, group("b", "balancer", 1)]}));
+    assert_eq!(error, "a group and a zone are both called \"b\"");
 }
 
 #[test]
@@ -220,7 +219,7 @@ fn faults_on_large_groups_cost_only_what_they_change() {
         SimAction::HealAll {},
     ];
     let timeline = within_time_limit("a crowd and a plan", || {
-        Timeline::at_moment(document.clone(), &moment(document, actions, Micros::ms(400))).expect("it runs")
+        Timeline::at_moment(document.clone(), &moment(document, actions, Micros::ms(400))).unwrap()
     });
     assert!(timeline.run().world.nodes().filter(|(_, node)| node.lies.is_some()).count() == 10_000);
 }
@@ -232,9 +231,8 @@ fn negative_zero_survives_a_round_trip() {
         "links": [{"between": ["a", "b"], "loss": -0.0}],
     }));
     let original = moment(document, Vec::new(), Micros::secs(2));
-    let digest =
-        |moment: &Moment| Timeline::at_moment(moment.document.clone(), moment).expect("it runs").run().digest();
-    let opened = link::read(&link::write(&original, &ViewState::default()).fragment).expect("what was written");
+    let digest = |moment: &Moment| Timeline::at_moment(moment.document.clone(), moment).unwrap().run().digest();
+    let opened = link::read(&link::write(&original, &ViewState::default()).fragment).unwrap();
     assert_eq!(digest(&opened.moment), digest(&original));
 }
 
@@ -242,7 +240,7 @@ fn negative_zero_survives_a_round_trip() {
 fn byte_order_marks_and_line_endings_are_ignored() {
     let json = "{\"name\":\"a\",\"title\":\"A\",\"summary\":\"one\\ntwo\"}";
     let toml = "name = \"a\"\ntitle = \"A\"\nsummary = \"\"\"one\ntwo\"\"\"\n";
-    let read = Document::from_json(json).expect("JSON");
+    let read = Document::from_json(json).unwrap();
     for text in [toml.to_owned(), toml.replace('\n', "\r\n"), format!("\u{feff}{toml}")] {
         assert_eq!(Document::from_toml(&text).as_ref(), Ok(&read), "{text:?}");
     }
@@ -281,7 +279,7 @@ fn replay_cost_estimate_includes_added_nodes() {
     let empty = valid_document(json!({"groups": [group("crowd", "client", 0)]}));
     let add = SimAction::Add { what: "crowd".to_owned(), name: None };
     let distant = moment(empty, vec![add; 100], Micros::secs(1_000_000));
-    let opened = link::read(&link::write(&distant, &ViewState::default()).fragment).expect("what was written");
+    let opened = link::read(&link::write(&distant, &ViewState::default()).fragment).unwrap();
     assert_eq!((opened.moment.cursor, opened.notes.len()), (Cursor::default(), 1));
 }
 
@@ -294,11 +292,11 @@ fn errors_quote_strings_that_resemble_other_types() {
     };
     assert!(error_for(json!({"missed": "2"})).ends_with("from 1 to 20, found \"2\""));
     assert!(error_for(json!({"replace": "true"})).ends_with("true or false, found \"true\""));
-    let error_for =
+    let error =
         document(json!({"groups": [{"name": "a", "kind": "client", "disk": "5ms"}]})).expect_err("not a distribution");
-    assert!(error_for.contains("as in { constant = … }, found \"5ms\""), "{error_for}");
-    let error_for = link::read("1~chat.kill~sender-1~5.end").expect_err("no unit").told;
-    assert!(error_for.contains("TIME needs a unit, as in 5s"), "{error_for}");
+    assert!(error.contains("as in { constant = … }, found \"5ms\""), "{error}");
+    let error = link::read("1~chat.kill~sender-1~5.end").expect_err("no unit").told;
+    assert!(error.contains("TIME needs a unit, as in 5s"), "{error}");
 }
 
 #[test]

@@ -7,6 +7,7 @@ use faultline::scenario::{Document, Run, SimAction, builtin, builtins};
 use faultline::sim::{RecordKind, Time};
 
 use crate::shared::length::quick_or_long;
+use crate::shared::sim::scenario;
 
 #[test]
 fn every_built_in_document_validates_and_runs() {
@@ -31,18 +32,17 @@ fn every_built_in_document_validates_and_runs() {
 #[test]
 fn every_kind_can_be_added_to_any_scenario() {
     for (index, name) in builtins().enumerate() {
-        let document = Rc::new(builtin(name).expect("the test above says so"));
+        let document = scenario(name);
         // Each scenario gets a different sample of the kinds.
         let stride = quick_or_long(9, 3);
         for kind in KINDS.iter().skip(index % stride).step_by(stride) {
-            let mut run = Run::new(document.clone(), 1).expect("the test above says so");
+            let mut run = Run::new(document.clone(), 1).unwrap();
             let mut records = Vec::new();
             run.run_until(Time(1_000_000), &mut ());
             let action = SimAction::Add { what: document.standalone_name(kind.name), name: None };
             run.act(&action, &mut records).unwrap_or_else(|error| panic!("{}: {error}", kind.name));
-            let placed =
-                records.iter().find(|record| matches!(record.what, RecordKind::Placed)).expect("it was placed");
-            let node = run.world.node(placed.node).expect("it is there");
+            let placed = records.iter().find(|record| matches!(record.what, RecordKind::Placed)).unwrap();
+            let node = run.world.node(placed.node).unwrap();
             assert_eq!((node.kind, node.links.len()), (kind.name, 0), "a lone node has no links");
             run.run_until(Time(20_000_000), &mut ());
             assert_eq!(run.violation_count(), 0, "{name} with {}: {:?}", kind.name, run.violations());
@@ -71,7 +71,7 @@ fn kinds_and_checks_have_unique_names_and_descriptions() {
 fn an_empty_document_is_valid() {
     let document =
         Document::from_json(r#"{"name": "empty", "title": "Nothing yet"}"#).expect("all other fields have defaults");
-    let mut run = Run::new(Rc::new(document), 1).expect("it has no problems");
+    let mut run = Run::new(Rc::new(document), 1).unwrap();
     run.run_until(Time(5_000_000), &mut ());
     assert_eq!(run.world.now(), Time(5_000_000));
 }

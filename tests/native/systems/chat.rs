@@ -4,9 +4,9 @@ use std::collections::BTreeMap;
 use std::rc::Rc;
 
 use faultline::model::{CHECKS, Check, Event, Message, Record, RecordKind, Settings, Violation, World, kind};
-use faultline::sim::{
-    Command, Dist, LinkProfile, Micros, NodeId, RecordId, RngPurpose, RngStream, Status, Template, Time, Value,
-};
+use faultline::sim::{Command, Dist, LinkProfile, Micros, NodeId, RecordId, RngStream, Status, Template, Time, Value};
+
+use crate::shared::sim::seeded_rng;
 
 /// The kind and size of each group.
 pub(super) const GROUPS: [(&str, u32); 6] =
@@ -168,10 +168,6 @@ pub(super) fn busy_chat(seed: u64, profile: LinkProfile) -> World {
     chat(seed, profile, &[("client", "rate", number(1.0))])
 }
 
-pub(super) fn seeded_rng(seed: u64) -> RngStream {
-    RngStream::new(seed, RngPurpose::Faults)
-}
-
 pub(super) fn random_duration(rng: &mut RngStream, from: u64, to: u64) -> Micros {
     Micros(from * 1000 + rng.below((to - from) * 1000))
 }
@@ -288,7 +284,7 @@ fn tolerates_five_percent_message_loss_during_a_crash() {
     }
 }
 
-/// Kills a sender with acknowledgment policy `policy` once a second, and returns the check's findings.
+/// Kills a sender three times, 2 to 4 s apart, under the given acknowledgment policy.
 fn kill_senders(seed: u64, policy: &str) -> CheckedRun {
     let rate = ("client", "rate", number(2.0));
     let mut run = CheckedRun::new(chat(seed, link_profile(), &[rate, ("sender", "acknowledge", Value::text(policy))]));

@@ -8,8 +8,9 @@ use faultline::sim::{Command, Dist, LinkProfile, Micros, NodeChange, NodeId, Rec
 
 use super::chat::{
     CheckedRun, GROUPS, assert_all_clients_progress, busy_chat, link_profile, number, random_duration, seed_count,
-    seeded_rng, sized_chat,
+    sized_chat,
 };
+use crate::shared::sim::seeded_rng;
 
 /// Returns a random command on a message that may or may not be in flight.
 fn random_message_command(rng: &mut RngStream, world: &World) -> Command {

@@ -3,11 +3,13 @@
 
 use std::rc::Rc;
 
-use crate::shared::{binary, golden};
 use faultline::model::{Event, RecordKind};
-use faultline::scenario::{Document, Run};
+use faultline::scenario::Run;
 use faultline::sim::Time;
 use faultline::systems::lease::protocol::LeaseEvent;
+
+use crate::shared::sim::parse_document;
+use crate::shared::{assert_golden, binary};
 
 /// Two buyers, with 10 ms links and 2 ms writes. The first lease holder pauses for 3 s in its critical section.
 const TWO_BUYERS: &str = r#"
@@ -52,16 +54,6 @@ fn transcript(document: &str) -> String {
     binary::trace(document, &["--from", "100ms", "--until", "4500ms"])
 }
 
-macro_rules! compare {
-    ($name:literal, $found:expr) => {
-        golden::compare(
-            concat!("commit/", $name, ".txt"),
-            include_str!(concat!("../../golden/commit/", $name, ".txt")),
-            &$found,
-        )
-    };
-}
-
 /// The first buyer pauses in its critical section. The other buyer is idle until then.
 const PAUSE_HOLDER: &str = r#"
 [[cues]]
@@ -74,17 +66,20 @@ then = [{ resume = { node = "buyer-1" } }, { set = { node = "buyer", field = "ra
 
 #[test]
 fn a_holder_paused_past_its_lease_sells_the_ticket_twice() {
-    compare!("lease-paused", transcript(&two_buyers("lease", "before-thinking", 2_000, PAUSE_HOLDER)));
+    assert_golden!("commit/lease-paused.txt", transcript(&two_buyers("lease", "before-thinking", 2_000, PAUSE_HOLDER)));
 }
 
 #[test]
 fn a_fencing_token_stops_a_holder_paused_past_its_lease() {
-    compare!("lease-fenced", transcript(&two_buyers("fencing-token", "before-thinking", 2_000, PAUSE_HOLDER)));
+    assert_golden!(
+        "commit/lease-fenced.txt",
+        transcript(&two_buyers("fencing-token", "before-thinking", 2_000, PAUSE_HOLDER))
+    );
 }
 
 fn violations(document: &str) -> Vec<String> {
-    let document = Document::from_toml(document).unwrap_or_else(|problems| panic!("{problems:?}"));
-    let mut run = Run::new(Rc::new(document), 3).expect("it has no problems");
+    let document = parse_document(document);
+    let mut run = Run::new(Rc::new(document), 3).unwrap();
     let mut records = Vec::new();
     run.run_until(Time(60_000_000), &mut records);
     let sold =
@@ -136,7 +131,7 @@ fn violations_with_clocks(drift: u32, clocks: &str) -> Vec<String> {
 fn slow_holder_clock_needs_a_drift_margin() {
     let slow = "{ clock = { node = \"buyer-1\", drift = -100000 } }";
     let messages = violations_with_clocks(0, slow);
-    assert!(messages.iter().any(|messages| messages.starts_with("double sale")), "{messages:?}");
+    assert!(messages.iter().any(|message| message.starts_with("double sale")), "{messages:?}");
     assert_eq!(violations_with_clocks(100_000, slow), [""; 0]);
     assert_eq!(violations_with_clocks(0, "{ heal-all = {} }"), [""; 0], "accurate clocks need no margin");
 }
@@ -145,7 +140,7 @@ fn slow_holder_clock_needs_a_drift_margin() {
 fn fast_grantor_clock_needs_a_drift_margin() {
     let fast = "{ clock = { node = \"lock-service-1\", drift = 200000 } }";
     let messages = violations_with_clocks(0, fast);
-    assert!(messages.iter().any(|messages| messages.starts_with("double sale")), "{messages:?}");
+    assert!(messages.iter().any(|message| message.starts_with("double sale")), "{messages:?}");
     assert_eq!(violations_with_clocks(200_000, fast), [""; 0]);
 }
 

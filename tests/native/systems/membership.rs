@@ -3,11 +3,13 @@
 
 use std::rc::Rc;
 
-use crate::shared::{binary, golden};
 use faultline::model::{Event, Record, RecordKind, Violation};
 use faultline::scenario::{Document, Run};
 use faultline::sim::{NodeId, Time};
 use faultline::systems::membership::swim::MemberStatus;
+
+use crate::shared::sim::parse_document;
+use crate::shared::{assert_golden, binary};
 
 /// Builds a document of members that all know one another, with these settings and extra text.
 fn member_group(count: u32, config: &str, extra: &str) -> String {
@@ -25,8 +27,8 @@ fn scheduled_action(at: &str, action: &str) -> String {
 
 /// Runs a document up to the given time.
 fn run(text: &str, seed: u64, until: u64) -> (Run, Vec<Record>) {
-    let document = Document::from_toml(text).unwrap_or_else(|problems| panic!("{problems:?}"));
-    let mut run = Run::new(Rc::new(document), seed).expect("it is in order");
+    let document = parse_document(text);
+    let mut run = Run::new(Rc::new(document), seed).unwrap();
     let mut records = Vec::new();
     run.run_until(Time(until * 1_000_000), &mut records);
     (run, records)
@@ -243,10 +245,10 @@ fn crash_detection_time_matches_the_swim_paper() {
         let text = member_group(count, config, &scheduled_action("3500ms", "{ kill = { node = \"m-1\" } }"))
             .replace("checks = [\"membership\", \"messages\"]", "checks = []")
             .replace("{ median = \"20ms\", p99 = \"50ms\" }", "{ median = \"1ms\", p99 = \"2ms\" }");
-        let document = Rc::new(Document::from_toml(&text).expect("it is in order"));
+        let document = Rc::new(Document::from_toml(&text).unwrap());
         let mut periods = Vec::new();
         for seed in 1..=runs {
-            let mut run = Run::new(document.clone(), seed).expect("it is in order");
+            let mut run = Run::new(document.clone(), seed).unwrap();
             let mut records = Vec::new();
             while detections(&records, MemberStatus::Faulty).is_empty() {
                 records.clear();
@@ -267,16 +269,6 @@ fn transcript(text: &str, arguments: &[&str]) -> String {
     binary::trace(text, &[&["--kind", kinds], arguments].concat())
 }
 
-macro_rules! compare {
-    ($name:literal, $found:expr) => {
-        golden::compare(
-            concat!("membership/", $name, ".txt"),
-            include_str!(concat!("../../golden/membership/", $name, ".txt")),
-            &$found,
-        )
-    };
-}
-
 /// Five members with constant delays.
 fn five_members(config: &str, actions: &str) -> String {
     member_group(5, &format!("period = \"1s\", timeout = \"300ms\", patience = 1, {config}"), actions)
@@ -286,28 +278,34 @@ fn five_members(config: &str, actions: &str) -> String {
 #[test]
 fn transcript_of_a_crash() {
     let text = five_members("", &scheduled_action("2s", "{ kill = { node = \"m-3\" } }"));
-    compare!("crash", transcript(&text, &["--from", "2s", "--until", "7s"]));
+    assert_golden!("membership/crash.txt", transcript(&text, &["--from", "2s", "--until", "7s"]));
 }
 
 #[test]
 fn transcript_of_a_pause_and_refutation() {
     let actions = scheduled_action("2s", "{ pause = { node = \"m-3\" } }")
         + &scheduled_action("4200ms", "{ resume = { node = \"m-3\" } }");
-    compare!("refuted", transcript(&five_members("", &actions), &["--from", "2s", "--until", "5s"]));
+    assert_golden!(
+        "membership/refuted.txt",
+        transcript(&five_members("", &actions), &["--from", "2s", "--until", "5s"])
+    );
 }
 
 #[test]
 fn transcript_of_an_indirect_probe_around_a_cut_link() {
     let actions = scheduled_action("2s", "{ cut = { between = [\"m-2\", \"m-3\"] } }");
-    compare!("indirect", transcript(&five_members("indirect = 2", &actions), &["--from", "2s", "--until", "5s"]));
+    assert_golden!(
+        "membership/indirect.txt",
+        transcript(&five_members("indirect = 2", &actions), &["--from", "2s", "--until", "5s"])
+    );
 }
 
 #[test]
 fn transcript_of_a_member_rejoining_after_being_declared_failed() {
     let actions = scheduled_action("2s", "{ isolate = { node = \"m-3\" } }")
         + &scheduled_action("9s", "{ rejoin = { node = \"m-3\" } }");
-    compare!(
-        "comes-back",
+    assert_golden!(
+        "membership/comes-back.txt",
         transcript(&five_members("", &actions), &["--from", "9s", "--until", "14s", "--node", "m-3"])
     );
 }
@@ -329,7 +327,7 @@ fn gossip_transcript(text: &str, until: &str) -> String {
 
 #[test]
 fn anti_entropy_repairs_what_gossip_missed() {
-    compare!("rumour", gossip_transcript(&six_peers("k = 1, exchange = \"9s\"", ""), "12s"));
+    assert_golden!("membership/rumour.txt", gossip_transcript(&six_peers("k = 1, exchange = \"9s\"", ""), "12s"));
 }
 
 #[test]
@@ -337,7 +335,7 @@ fn tombstone_prevents_resurrection_of_a_deleted_value() {
     let actions = scheduled_action("7s", "{ isolate = { node = \"p-4\" } }")
         + &scheduled_action("14s", "{ rejoin = { node = \"p-4\" } }");
     let text = six_peers("k = 3, exchange = \"5s\", ends = \"8s\"", &actions);
-    compare!("death-certificate", gossip_transcript(&text, "20s"));
+    assert_golden!("membership/death-certificate.txt", gossip_transcript(&text, "20s"));
     let (with_tombstones, _) = run(&text, 1, 60);
     assert_eq!(violation_messages(&with_tombstones), Vec::<String>::new());
     let (without_tombstones, _) = run(&text.replace("ends =", "deletion = \"nothing\", ends ="), 1, 60);
@@ -352,7 +350,7 @@ fn tombstone_prevents_resurrection_of_a_deleted_value() {
 fn completed_tasks(text: &str, triggers: &str) -> Vec<Vec<bool>> {
     let offset = text.find("# ------").expect("a separator between tables");
     let text = format!("{}{triggers}\n{}", &text[..offset], &text[offset..]);
-    let document = Document::from_toml(&text).unwrap_or_else(|problems| panic!("{problems:?}"));
+    let document = parse_document(&text);
     let steps = document.lesson.as_ref().map_or(0, |lesson| lesson.steps.len());
     let (run, _) = run(&text, document.seed, 60);
     (0..steps).map(|step| run.tasks(step).iter().map(Option::is_some).collect()).collect()

@@ -4,14 +4,16 @@
 use std::collections::BTreeMap;
 use std::rc::Rc;
 
-use crate::shared::{binary, golden};
 use faultline::common::state_machine::{Command, Member};
-use faultline::model::{Event, Message as Said, OpPhase, Record, RecordKind};
+use faultline::model::{Event, Message as ModelMessage, OpPhase, Record, RecordKind};
 use faultline::scenario::{Document, Run};
 use faultline::sim::{Micros, NodeId, Port, RngPurpose, RngStream, Time};
 use faultline::systems::raft::protocol::{
     Entry, InjectedBug, Log, Message, RaftConfig, ReadMode, Role, Server, Snapshot, Store, Timer, Write,
 };
+
+use crate::shared::sim::seeded_rng;
+use crate::shared::{assert_golden, binary};
 
 /// A client and servers with constant delays: 10 ms links, 2 ms writes, and no service time.
 fn cluster(servers: u32, client: &str, server: &str, triggers: &str) -> String {
@@ -50,22 +52,11 @@ delay.constant = "10ms"
 #[track_caller]
 fn transcript(document: &str, arguments: &[&str]) -> String {
     let text = binary::trace(document, arguments);
-    let mut run =
-        Run::new(Rc::new(Document::from_toml(document).expect("it is right")), 1).expect("it has no problems");
+    let mut run = Run::new(Rc::new(Document::from_toml(document).unwrap()), 1).unwrap();
     run.run_until(Time(10_000_000), &mut ());
     assert_eq!(run.violations()[..], [], "the run has no violations");
     // The last line has the digest, which any new setting of a component changes.
     text.rsplit_once("\n\n").expect("a last line").0.to_owned() + "\n"
-}
-
-macro_rules! compare {
-    ($name:literal, $found:expr) => {
-        golden::compare(
-            concat!("raft/", $name, ".txt"),
-            include_str!(concat!("../../golden/raft/", $name, ".txt")),
-            &$found,
-        )
-    };
 }
 
 /// 3 of 4 servers become candidates at once and split the vote 2-1-1. One wins the next term.
@@ -73,7 +64,10 @@ macro_rules! compare {
 fn transcript_of_a_split_vote() {
     let config = r#"election_min = "150ms", election_max = "170ms", pre_vote = false"#;
     let document = cluster(4, "rate = 0.0", config, "");
-    compare!("split-vote", transcript(&document, &["--from", "100ms", "--until", "370ms", "--node", "servers"]));
+    assert_golden!(
+        "raft/split-vote.txt",
+        transcript(&document, &["--from", "100ms", "--until", "370ms", "--node", "servers"])
+    );
 }
 
 /// The leader is partitioned from its peers but not from its client. Its new entries stay uncommitted, another
@@ -91,7 +85,7 @@ then = [{ heal-all = {} }]
     let client =
         r#"rate = 20.0, reads = 0.2, compares = 0.0, asks = "last", timeout = "80ms", attempts = 8, pause = "30ms""#;
     let document = cluster(3, client, "check_quorum = false, reads = \"log\"", triggers);
-    compare!("cut-off", transcript(&document, &["--from", "500ms", "--until", "930ms"]));
+    assert_golden!("raft/cut-off.txt", transcript(&document, &["--from", "500ms", "--until", "930ms"]));
 }
 
 /// A fourth server joins. The leader crashes just after appending the new configuration;
@@ -110,7 +104,10 @@ at = "1500ms"
 then = [{ restart = { node = "server-1" } }]
 "#;
     let document = cluster(3, "rate = 0.0", "", triggers);
-    compare!("membership", transcript(&document, &["--from", "1090ms", "--until", "1850ms", "--node", "servers"]));
+    assert_golden!(
+        "raft/membership.txt",
+        transcript(&document, &["--from", "1090ms", "--until", "1850ms", "--node", "servers"])
+    );
 }
 
 /// A server was down while the others compacted the entries that it lacks.
@@ -126,7 +123,7 @@ then = [{ restart = { node = "server-1" } }]
 "#;
     let client = r#"rate = 20.0, reads = 0.0, compares = 0.0, asks = "last", timeout = "80ms", attempts = 8"#;
     let document = cluster(3, client, "compaction = 5", triggers);
-    compare!("snapshot", transcript(&document, &["--from", "990ms", "--until", "1250ms"]));
+    assert_golden!("raft/snapshot.txt", transcript(&document, &["--from", "990ms", "--until", "1250ms"]));
 }
 
 /// The user requests a transfer. The leader brings the target up to date and has it start an election at once.
@@ -138,7 +135,10 @@ at = "1s"
 then = [{ set = { node = "server-2", field = "wish", value = "lead" } }]
 "#;
     let client = r#"rate = 20.0, reads = 0.5, asks = "last", timeout = "80ms", attempts = 8"#;
-    compare!("transfer", transcript(&cluster(3, client, "", triggers), &["--from", "980ms", "--until", "1120ms"]));
+    assert_golden!(
+        "raft/transfer.txt",
+        transcript(&cluster(3, client, "", triggers), &["--from", "980ms", "--until", "1120ms"])
+    );
 }
 
 /// A pending event for a server.
@@ -259,7 +259,7 @@ fn downtimes(min: u64, max: u64) -> Vec<f64> {
         mistake: InjectedBug::None,
     };
     let downtime = |trial: u64| {
-        let crashed = RngStream::new(trial, RngPurpose::Faults).unit() * min as f64 / 2.0;
+        let crashed = seeded_rng(trial).unit() * min as f64 / 2.0;
         election_time(&config, trial).0 as f64 / 1000.0 - crashed
     };
     let mut times: Vec<f64> = (0..1_000).map(downtime).collect();
@@ -295,12 +295,12 @@ fn write_costs_two_messages_per_follower() {
     let client = r#"rate = 5.0, reads = 0.0, compares = 0.0, asks = "last", attempts = 1000, timeout = "20s""#;
     let server = r#"election_min = "10s", election_max = "12s", compaction = 1000"#;
     let text = cluster(5, client, server, "").replace("heartbeat = \"60ms\"", "heartbeat = \"5s\"");
-    let mut run = Run::new(Rc::new(Document::from_toml(&text).expect("it is right")), 1).expect("it has no problems");
+    let mut run = Run::new(Rc::new(Document::from_toml(&text).unwrap()), 1).unwrap();
     let mut records: Vec<Record> = Vec::new();
     run.run_until(Time(60_000_000), &mut records);
     let sent = |is_match: fn(&Message) -> bool| {
-        let count = |record: &&Record| matches!(&record.what, RecordKind::Sent { message: Said::Raft(message), .. } if is_match(message));
-        records.iter().filter(count).count()
+        let is_sent = |record: &&Record| matches!(&record.what, RecordKind::Sent { message: ModelMessage::Raft(message), .. } if is_match(message));
+        records.iter().filter(is_sent).count()
     };
     let entries = sent(|message| matches!(message, Message::AppendEntries { entries, .. } if !entries.is_empty()));
     let replies = sent(|message| matches!(message, Message::AppendEntriesReply { beat: false, .. }));

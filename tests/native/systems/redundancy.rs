@@ -1,32 +1,13 @@
 //! Majority voting and Byzantine generals: published results and golden transcripts.
 //! `UPDATE_GOLDEN=1 cargo test --test native redundancy` accepts the current transcripts; review them first.
 
-use std::rc::Rc;
-
-use crate::shared::{binary, golden};
 use faultline::model::{Event, Record, RecordKind};
-use faultline::scenario::{Document, Run};
 use faultline::sim::Time;
 use faultline::systems::generals;
 use faultline::systems::voting::protocol::VoteEvent;
 
-macro_rules! compare {
-    ($name:literal, $found:expr) => {
-        golden::compare(
-            concat!("commit/", $name, ".txt"),
-            include_str!(concat!("../../golden/commit/", $name, ".txt")),
-            &$found,
-        )
-    };
-}
-
-fn simulate(document: &str, seed: u64, seconds: u64) -> (Run, Vec<Record>) {
-    let document = Document::from_toml(document).unwrap_or_else(|problems| panic!("{problems:?}"));
-    let mut run = Run::new(Rc::new(document), seed).expect("it has no problems");
-    let mut records = Vec::new();
-    run.run_until(Time(seconds * 1_000_000), &mut records);
-    (run, records)
-}
+use crate::shared::sim::{parse_document, secs, simulate};
+use crate::shared::{assert_golden, binary};
 
 /// Sensors that always read 10 000, and a voter.
 fn sensors_and_voter(count: u32, sensor: &str, voter: &str) -> String {
@@ -64,8 +45,11 @@ fn voter_outputs(records: &[Record]) -> impl Iterator<Item = (u64, Option<i64>, 
 fn tmr_reliability_matches_lyons_and_vanderkulk() {
     for (count, failure_rate, reliability) in [(1, 0.1, 0.9), (3, 0.1, 0.972), (3, 0.3, 0.784), (5, 0.3, 0.83692)] {
         let sensor = format!("period = \"100ms\", error = 0, wrong = {failure_rate}");
-        let (_, records) =
-            simulate(&sensors_and_voter(count, &sensor, "rule = \"exact-majority\", window = \"50ms\""), 7, 800);
+        let (_, records) = simulate(
+            parse_document(&sensors_and_voter(count, &sensor, "rule = \"exact-majority\", window = \"50ms\"")),
+            7,
+            secs(800),
+        );
         let rounds = voter_outputs(&records).count() as f64;
         let fraction = voter_outputs(&records).filter(|(_, value, _)| *value == Some(10_000)).count() as f64 / rounds;
         let tolerance = 3.0 * (reliability * (1.0 - reliability) / rounds).sqrt();
@@ -84,7 +68,7 @@ fn slow_triple_redundancy_has_five_sixths_of_the_mean_life_and_breaks_even_at_ln
     let runs = 300u32;
     let (mut lifetimes, mut at_ln_2) = (Vec::new(), 0u32);
     for seed in 0..runs {
-        let (_, records) = simulate(&document, u64::from(seed), 4_500);
+        let (_, records) = simulate(parse_document(&document), u64::from(seed), secs(4_500));
         let end = voter_outputs(&records).find(|(_, value, _)| *value != Some(10_000));
         let lifetime = end.map_or(4_500.0, |(_, _, at)| (at.0 as f64 / 1e6 - 1.0) / 1_000.0);
         lifetimes.push(lifetime);
@@ -104,9 +88,9 @@ fn transcript_of_one_faulty_sensor_in_three() {
         "[[links]]",
         "[[cues]]\nat = \"1500ms\"\nthen = [{ set = { node = \"sensor-2\", field = \"fault\", value = \"hard-over\" } }]\n[[links]]",
     );
-    compare!("voter-median", binary::trace(&document, &["--until", "3s", "--from", "900ms"]));
+    assert_golden!("commit/voter-median.txt", binary::trace(&document, &["--until", "3s", "--from", "900ms"]));
     let mean = document.replace("\"median\"", "\"mean\"");
-    compare!("voter-mean", binary::trace(&mean, &["--until", "3s", "--from", "900ms"]));
+    assert_golden!("commit/voter-mean.txt", binary::trace(&mean, &["--until", "3s", "--from", "900ms"]));
 }
 
 /// Generals configured to tolerate a given number of traitors, with one battle per second.
@@ -133,7 +117,7 @@ delay = {{ constant = "10ms" }}
 #[test]
 fn byzantine_generals_message_counts_match_the_paper() {
     for (count, m, messages) in [(4, 1, 9), (7, 2, 156), (4, 0, 3)] {
-        let (run, records) = simulate(&generals(count, m, ""), 1, 5);
+        let (run, records) = simulate(parse_document(&generals(count, m, "")), 1, secs(5));
         let sent = records.iter().filter(|record| matches!(record.what, RecordKind::Sent { .. })).count();
         assert_eq!(run.violations()[..], []);
         let is_decision = |record: &&Record| {
@@ -149,7 +133,13 @@ fn byzantine_generals_message_counts_match_the_paper() {
 fn transcript_of_a_traitorous_commander() {
     let traitor =
         "[[cues]]\nat = \"500ms\"\nthen = [{ set = { node = \"general-1\", field = \"traitor\", value = true } }]\n";
-    compare!("generals", binary::trace(&generals(4, 1, traitor), &["--from", "400ms", "--until", "1500ms"]));
+    assert_golden!(
+        "commit/generals.txt",
+        binary::trace(&generals(4, 1, traitor), &["--from", "400ms", "--until", "1500ms"])
+    );
     let too_few_rounds = generals(4, 1, traitor).replace("m = 1", "m = 1, rounds = \"one-too-few\"");
-    compare!("generals-one-round", binary::trace(&too_few_rounds, &["--from", "400ms", "--until", "1500ms"]));
+    assert_golden!(
+        "commit/generals-one-round.txt",
+        binary::trace(&too_few_rounds, &["--from", "400ms", "--until", "1500ms"])
+    );
 }

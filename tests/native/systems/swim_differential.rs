@@ -8,12 +8,14 @@ use std::rc::Rc;
 use std::time::Duration;
 
 use faultline::model::{Event, RecordKind};
-use faultline::scenario::{Document, Run};
+use faultline::scenario::Run;
 use faultline::sim::Time;
 use faultline::systems::membership::swim::MemberStatus;
 use foca::{AccumulatingRuntime, Config, Foca, Member, NoCustomBroadcast, PostcardCodec, State, Timer};
 use rand::SeedableRng;
 use rand::rngs::StdRng;
+
+use crate::shared::sim::parse_document;
 
 const MEMBERS: u16 = 5;
 const CRASHED: u16 = 3;
@@ -47,8 +49,8 @@ fn run_faultline(seed: u64) -> Outcome {
         [[cues]]\nat = \"10s\"\nthen = [{ kill = { node = \"m-3\" } }]\n\
         [[cues]]\nat = \"20s\"\nthen = [{ pause = { node = \"m-4\" } }]\n\
         [[cues]]\nat = \"22200ms\"\nthen = [{ resume = { node = \"m-4\" } }]\n";
-    let document = Document::from_toml(text).unwrap_or_else(|problems| panic!("{problems:?}"));
-    let mut run = Run::new(Rc::new(document), seed).expect("it is in order");
+    let document = parse_document(text);
+    let mut run = Run::new(Rc::new(document), seed).unwrap();
     let mut outcome = Outcome { views: Vec::new(), declared: BTreeSet::new(), refuted: BTreeSet::new() };
     let mut views = Views::new();
     for checkpoint in CHECKPOINTS {
@@ -98,8 +100,8 @@ fn run_foca(seed: u64) -> Outcome {
     let mut config = Config::simple();
     config.probe_period = Duration::from_secs(1);
     config.probe_rtt = Duration::from_millis(300);
-    config.num_indirect_probes = NonZeroUsize::new(3).expect("three");
-    config.max_transmissions = NonZeroU8::new(10).expect("ten");
+    config.num_indirect_probes = NonZeroUsize::new(3).unwrap();
+    config.max_transmissions = NonZeroU8::new(10).unwrap();
     config.suspect_to_down_after = Duration::from_secs(3);
     let mut nodes: Vec<FocaNode> = (1..=MEMBERS)
         .map(|id| {
@@ -127,7 +129,7 @@ fn run_foca(seed: u64) -> Outcome {
     for me in 1..=MEMBERS {
         let mut runtime = AccumulatingRuntime::default();
         let others = (1..=MEMBERS).filter(|id| *id != me).map(|id| Member::alive(address(id)));
-        nodes[usize::from(me) - 1].apply_many(others, false, &mut runtime).expect("they are taken in");
+        nodes[usize::from(me) - 1].apply_many(others, false, &mut runtime).unwrap();
         drain(&mut queue, me, u64::from(me) * 150, &mut runtime);
     }
     let mut checkpoints = CHECKPOINTS.into_iter().peekable();

@@ -1,36 +1,18 @@
 //! Load balancing, retry storms, queues, scaling and caches. Each protection works, and its absence is detected.
 
-use std::process::Command;
 use std::rc::Rc;
 
-use crate::shared::golden;
 use faultline::model::{Event, Record, RecordKind};
 use faultline::scenario::{FaultPlan, Run, SimAction, Sink, Tree, builtin, schema};
 use faultline::sim::{Time, Value};
 
-/// Returns the CLI's output.
-fn stdout(arguments: &[&str]) -> String {
-    let output = Command::new(env!("CARGO_BIN_EXE_faultline")).args(arguments).output().expect("the binary runs");
-    let stderr = String::from_utf8(output.stderr).expect("UTF-8");
-    assert!(stderr.is_empty(), "{arguments:?}: {stderr}");
-    String::from_utf8(output.stdout).expect("UTF-8")
-}
-
-fn secs(n: u64) -> Time {
-    Time(n * 1_000_000)
-}
+use crate::shared::assert_golden;
+use crate::shared::binary::stdout;
+use crate::shared::sim::{scenario, secs, simulate, violated_checks};
 
 /// Runs a built-in scenario with these parameters until the given time.
 fn run(name: &str, parameters: &[(&str, Value)], seed: u64, until: u64) -> (Run, Vec<Record>) {
     run_with_faults(name, parameters, "[]", seed, until)
-}
-
-/// Returns the violated properties.
-fn violated_checks(run: &Run) -> Vec<String> {
-    let mut names: Vec<String> = run.violations().iter().map(|violation| violation.check.to_string()).collect();
-    names.sort();
-    names.dedup();
-    names
 }
 
 /// Counts the samples of a metric.
@@ -99,9 +81,9 @@ fn chat_keeps_its_properties_and_throughput_at_fifty_times_the_load() {
     // 300 clients send 450 messages/s and poll 100 times/s. The history leader handles 1000 requests/s, so not every
     // request can be retried. Half of the messages must get through.
     for (name, min_rate) in [("chat", 225), ("chat-pair", 0)] {
-        let mut document = builtin(name).expect("it is there");
-        document.groups.iter_mut().find(|group| group.name == "clients").expect("people").count = 300;
-        let mut run = Run::new(Rc::new(document), 20260).expect("it has no problems");
+        let mut document = builtin(name).unwrap();
+        document.groups.iter_mut().find(|group| group.name == "clients").unwrap().count = 300;
+        let mut run = Run::new(Rc::new(document), 20260).unwrap();
         let mut acks = AckCounter { from: secs(5), count: 0 };
         run.run_until(secs(15), &mut acks);
         assert!(violated_checks(&run).is_empty(), "{name}: {:?}", run.violations().first());
@@ -114,13 +96,13 @@ fn expired_requests_are_dropped_only_when_deadlines_are_enforced() {
     let parameters = [("ratio", Value::Number(0.0)), ("deadline", Value::text("1s"))];
     let (_, records) = run("overload", &parameters, 1, 45);
     assert!(count_samples(&records, "too late") > 40, "requests held for over 1 s expire");
-    let mut document = builtin("overload").expect("it is there");
+    let mut document = builtin("overload").unwrap();
     let server = document.groups.iter_mut().find(|group| group.name == "server").expect("a server");
     server.config.insert("heed".to_owned(), Value::Flag(false));
-    let mut run = Run::new(Rc::new(document), 1).expect("it has no problems");
+    let mut run = Run::new(Rc::new(document), 1).unwrap();
     let mut records = Vec::new();
     for (parameter, value) in parameters {
-        run.act(&SimAction::Dial { dial: parameter.to_owned(), value }, &mut records).expect("it turns");
+        run.act(&SimAction::Dial { dial: parameter.to_owned(), value }, &mut records).unwrap();
     }
     run.run_until(secs(45), &mut records);
     assert_eq!(count_samples(&records, "too late"), 0);
@@ -140,20 +122,17 @@ fn circuit_breaker_opens_half_opens_and_closes() {
         "--kind",
         "note,held,released",
     ]);
-    golden::compare("traffic/breaker.txt", include_str!("../../golden/traffic/breaker.txt"), &actual);
+    assert_golden!("traffic/breaker.txt", actual);
 }
 
 /// Returns the built-in scenario with parameters and fault plans, as in swarm testing.
 fn run_with_faults(name: &str, parameters: &[(&str, Value)], plans: &str, seed: u64, until: u64) -> (Run, Vec<Record>) {
     let settings: Vec<_> =
         parameters.iter().map(|(parameter, value)| ((*parameter).to_owned(), value.clone())).collect();
-    let mut document = builtin(name).expect("it is there").with_settings(&settings).expect("dials");
-    let plans: Vec<FaultPlan> = schema::read(&Tree::from_json(plans).expect("JSON")).expect("plans");
+    let mut document = builtin(name).unwrap().with_settings(&settings).expect("known parameters");
+    let plans: Vec<FaultPlan> = schema::read(&Tree::from_json(plans).unwrap()).expect("plans");
     document.plans.extend(plans);
-    let mut run = Run::new(Rc::new(document), seed).expect("it has no problems");
-    let mut records = Vec::new();
-    run.run_until(secs(until), &mut records);
-    (run, records)
+    simulate(document, seed, secs(until))
 }
 
 fn count_processed(records: &[Record]) -> usize {
@@ -205,7 +184,7 @@ fn poison_messages_go_to_the_dead_letter_queue() {
 #[test]
 fn an_autoscaler_follows_the_load_and_loses_nothing() {
     for seed in 1..=5 {
-        let mut run = Run::new(Rc::new(builtin("autoscaling").expect("it is there")), seed).expect("in order");
+        let mut run = Run::new(scenario("autoscaling"), seed).unwrap();
         let servers = |run: &Run| run.world.nodes().filter(|(_, node)| node.kind == "server").count();
         run.run_until(secs(11), &mut ());
         assert!((2..=8).contains(&servers(&run)), "seed {seed}: {}", servers(&run));
@@ -275,11 +254,11 @@ fn small_cache_retains_popular_keys() {
 #[test]
 fn message_is_redelivered_after_a_consumer_crash() {
     let actual = stdout(&["trace", "queue", "--from", "4s", "--until", "12s", "--kind", "crashed,lost,worked,note"]);
-    golden::compare("traffic/queue.txt", include_str!("../../golden/traffic/queue.txt"), &actual);
+    assert_golden!("traffic/queue.txt", actual);
 }
 
 #[test]
 fn autoscaler_adds_servers_under_load_and_removes_idle_ones() {
     let actual = stdout(&["trace", "autoscaling", "--until", "70s", "--kind", "note,booted,removed"]);
-    golden::compare("traffic/autoscaling.txt", include_str!("../../golden/traffic/autoscaling.txt"), &actual);
+    assert_golden!("traffic/autoscaling.txt", actual);
 }

@@ -1,13 +1,12 @@
 //! Two-phase commit: its cost, its behavior under crashes, and the property that each injected bug violates.
 //! `UPDATE_GOLDEN=1 cargo test --test native commit` accepts the current transcripts; review them first.
 
-use std::rc::Rc;
-
-use crate::shared::{binary, golden};
 use faultline::model::{Event, Record, RecordKind};
-use faultline::scenario::{Document, Run};
-use faultline::sim::Time;
+use faultline::scenario::Run;
 use faultline::systems::two_phase::protocol::Step;
+
+use crate::shared::sim::{parse_document, secs, simulate};
+use crate::shared::{assert_golden, binary};
 
 /// One coordinator runs one transfer between two single-account banks. Links take 10 ms and writes 4 ms.
 const ONE_TRANSFER: &str = r#"
@@ -52,16 +51,6 @@ fn transcript(document: &str) -> String {
     binary::trace(document, &["--from", "100ms"])
 }
 
-macro_rules! compare {
-    ($name:literal, $found:expr) => {
-        golden::compare(
-            concat!("commit/", $name, ".txt"),
-            include_str!(concat!("../../golden/commit/", $name, ".txt")),
-            &$found,
-        )
-    };
-}
-
 /// The coordinator crashes after both banks vote Yes, then restarts.
 const COORDINATOR_CRASH: &str = r#"
 [[cues]]
@@ -74,7 +63,10 @@ then = [{ restart = { node = "coordinator-1" } }]
 
 #[test]
 fn coordinator_crash_after_prepare_blocks_yes_voters() {
-    compare!("coordinator-lost", transcript(&one_transfer("ask-coordinator", "forced", COORDINATOR_CRASH)));
+    assert_golden!(
+        "commit/coordinator-lost.txt",
+        transcript(&one_transfer("ask-coordinator", "forced", COORDINATOR_CRASH))
+    );
 }
 
 #[test]
@@ -88,7 +80,7 @@ then = [{ cut = { between = ["coordinator-1", "bank-2"], one_way = true } }]
 when.happened = { what = "tx-committed", at = "bank-1" }
 then = [{ kill = { node = "coordinator-1" } }]
 "#;
-    compare!("cooperative", transcript(&one_transfer("ask-everyone", "forced", triggers)));
+    assert_golden!("commit/cooperative.txt", transcript(&one_transfer("ask-everyone", "forced", triggers)));
 }
 
 #[test]
@@ -107,7 +99,7 @@ then = [{ kill = { node = "coordinator-1" } }]
 at = "1100ms"
 then = [{ restart = { node = "coordinator-1" } }, { heal = { between = ["coordinator-1", "bank-2"] } }]
 "#;
-    compare!("decision-not-forced", transcript(&one_transfer("ask-coordinator", "forced", triggers)));
+    assert_golden!("commit/decision-not-forced.txt", transcript(&one_transfer("ask-coordinator", "forced", triggers)));
 }
 
 #[test]
@@ -120,7 +112,7 @@ then = [{ kill = { node = "bank-2" } }]
 at = "1s"
 then = [{ restart = { node = "bank-2" } }]
 "#;
-    compare!("vote-not-forced", transcript(&one_transfer("ask-coordinator", "not-forced", triggers)));
+    assert_golden!("commit/vote-not-forced.txt", transcript(&one_transfer("ask-coordinator", "not-forced", triggers)));
 }
 
 #[test]
@@ -130,18 +122,16 @@ fn unilateral_abort_while_in_doubt_is_detected() {
 when.happened = { what = "voted-yes", count = 2 }
 then = [{ cut = { between = ["coordinator-1", "bank-2"], one_way = true } }]
 "#;
-    let (run, _) = simulate(&one_transfer("abort-alone", "forced", triggers), 3);
+    let (run, _) = run_document(&one_transfer("abort-alone", "forced", triggers), 3);
     let message = &run.violations()[0].told;
     assert!(message.starts_with("AC1: bank-2 decides Abort on T1 of coordinator-1, but"), "{message}");
 }
 
-fn simulate(document: &str, seconds: u64) -> (Run, Vec<Record>) {
-    let document = Document::from_toml(document).unwrap_or_else(|problems| panic!("{problems:?}"));
+/// Runs a document with its own seed.
+fn run_document(toml: &str, seconds: u64) -> (Run, Vec<Record>) {
+    let document = parse_document(toml);
     let seed = document.seed;
-    let mut run = Run::new(Rc::new(document), seed).expect("it has no problems");
-    let mut records = Vec::new();
-    run.run_until(Time(seconds * 1_000_000), &mut records);
-    (run, records)
+    simulate(document, seed, secs(seconds))
 }
 
 /// Returns the commits, aborts, messages and forced writes in 20 s of transfers.
@@ -172,10 +162,10 @@ field = "rate"
 steps = [{{ at = "20s", value = 0.0 }}]
 "#
     );
-    let (run, records) = simulate(&text, 25);
+    let (run, records) = run_document(&text, 25);
     assert_eq!(run.violations()[..], []);
     let count = |is_match: &dyn Fn(&RecordKind) -> bool| records.iter().filter(|record| is_match(&record.what)).count();
-    let coordinator = records.iter().find(|record| matches!(&record.what, RecordKind::Booted)).expect("it boots").node;
+    let coordinator = records.iter().find(|record| matches!(&record.what, RecordKind::Booted)).unwrap().node;
     let decided = |wanted: bool| {
         let own_records = records.iter().filter(|record| record.node == coordinator);
         let is_match = |record: &&Record| match &record.what {

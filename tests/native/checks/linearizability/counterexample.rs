@@ -70,7 +70,7 @@ pub fn is_violation(model: Model, violation: &Violation) -> Option<bool> {
         Some(text) => vec![parse_state(model, text)],
         None => {
             let observed_states = calls.iter().filter_map(|call| match &call.op {
-                Op::Read(observed_states) => Some(observed_states.clone()),
+                Op::Read(state) => Some(state.clone()),
                 Op::Cas(from, _) => Some(vec![*from]),
                 _ => None,
             });

@@ -33,7 +33,7 @@ fn parse_history(model: Model, lines: &[&str]) -> History {
         });
         let kind = EventType::parse(kind).expect("a valid event type");
         let (op, line) = (Some(op), line as u32 + 1);
-        history.push(&HistoryEvent { process, kind, op, key: None, value, result, line }).expect("it is well formed");
+        history.push(&HistoryEvent { process, kind, op, key: None, value, result, line }).unwrap();
     }
     history
 }
@@ -168,7 +168,7 @@ fn linearizability_is_local_to_each_object() {
         let (key, value) =
             (Some(values.atom(key)), value.map(|text| if text == "null" { Value::NULL } else { values.atom(text) }));
         let (op, line) = (Some(op), line as u32 + 1);
-        history.push(&HistoryEvent { process, kind, op, key, value, result: None, line }).expect("it is well formed");
+        history.push(&HistoryEvent { process, kind, op, key, value, result: None, line }).unwrap();
     }
     let Ok(Verdict::Violated(violation)) = history.check(None, &mut |_| true) else {
         panic!("the stale read of y is a violation")

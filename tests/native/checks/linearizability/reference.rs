@@ -308,13 +308,13 @@ pub fn to_history(model: linear::Model, calls: &[Call]) -> History {
         }
         if !is_return {
             // A process whose call never returned continues under a new ID.
-            let crash_counts = &mut crash_counts[call.process as usize];
-            names[index] = format!("{}.{crash_counts}", call.process);
-            *crash_counts += u32::from(call.returned_at.is_none());
+            let crash_count = &mut crash_counts[call.process as usize];
+            names[index] = format!("{}.{crash_count}", call.process);
+            *crash_count += u32::from(call.returned_at.is_none());
         }
         let event =
             HistoryEvent { process: &names[index], kind, op: Some(op), key, value, result, line: line as u32 + 1 };
-        history.push(&event).expect("it is well formed");
+        history.push(&event).unwrap();
     }
     history
 }

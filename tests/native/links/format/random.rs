@@ -152,7 +152,7 @@ fn edited_documents() -> impl Strategy<Value = Document> {
     (text(), any::<u64>(), 0.001..100.0f64, 0.0..50.0f64, proptest::collection::vec(trigger, 0..3), steps).prop_map(
         |(summary, seed, speed, rate, triggers, steps)| {
             let group = r#"{"name": "clients", "prefix": "client", "kind": "client"}"#;
-            let mut group: Group = schema::read(&Tree::from_json(group).expect("JSON")).expect("a group");
+            let mut group: Group = schema::read(&Tree::from_json(group).unwrap()).expect("a group");
             group.config.insert("rate".to_owned(), Value::Number(rate));
             Document {
                 summary,
@@ -249,7 +249,7 @@ proptest! {
         prop_assert_eq!(format!("{:?}", opened.moment), format!("{:?}", moment));
         prop_assert_eq!(opened.shown, view_state);
         prop_assert_eq!(opened.notes, Vec::<String>::new());
-        prop_assert_eq!(write(&opened.moment, &read(&link.fragment).expect("as before").shown), link);
+        prop_assert_eq!(write(&opened.moment, &read(&link.fragment).unwrap().shown), link);
     }
 
     #[test]
