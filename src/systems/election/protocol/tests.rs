@@ -8,7 +8,7 @@ use super::*;
 
 type Cluster = TestCluster<Elector>;
 
-pub(crate) struct Setup {
+pub struct Setup {
     config: ElectionConfig,
     members: Vec<NodeId>,
 }
