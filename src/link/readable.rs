@@ -226,6 +226,7 @@ pub(super) fn can_encode<'a>(mut actions: impl Iterator<Item = &'a TimedAction>)
     };
     actions.all(|timed| match &timed.act {
         SimAction::Link { delay, detour, .. } => delay.iter().chain(detour).all(is_supported),
+        SimAction::Disk { latency, .. } => latency.iter().all(is_supported),
         _ => true,
     })
 }
@@ -643,8 +644,9 @@ mod tests {
         for (dist, expected) in
             [("constant\": \"1us\"", true), ("erlang\": { \"shape\": 2, \"mean\": \"1us\" }", false)]
         {
-            for field in ["delay", "detour"] {
-                let json = format!("{{\"link\": {{\"between\": [\"a\", \"b\"], \"{field}\": {{\"{dist}}}}}}}");
+            let (link, disk) = (r#""link": {"between": ["a", "b"]"#, r#""disk": {"node": "a""#);
+            for (action, field) in [(link, "delay"), (link, "detour"), (disk, "latency")] {
+                let json = format!("{{{action}, \"{field}\": {{\"{dist}}}}}}}");
                 let action = schema::read(&Tree::from_json(&json).expect("valid JSON")).expect("valid action");
                 assert_eq!(can_encode([TimedAction { at: Time::ZERO, act: action }].iter()), expected, "{json}");
             }

@@ -132,6 +132,17 @@ fn long_histories_and_edited_documents_are_packed() {
 }
 
 #[test]
+fn a_disk_latency_without_a_readable_form_is_packed() {
+    let json = r#"{"disk": {"node": "gateway-1", "latency": {"pareto": {"min": "1ms", "shape": 1.5}}}}"#;
+    let action = schema::read(&Tree::from_json(json).unwrap()).unwrap();
+    let mut slow_disk = moment("town");
+    slow_disk.acts = vec![TimedAction { at: Time::ZERO, act: action }];
+    let link = write(&slow_disk, &ViewState::default());
+    assert!(link.fragment.starts_with("1z~town~"), "{}", link.fragment);
+    assert_eq!(read(&link.fragment).unwrap().moment, slow_disk);
+}
+
+#[test]
 fn a_sloppily_pasted_link_still_opens() {
     let mut moment = moment("town");
     moment.acts = vec![kill("gateway-1", Time(10_000_000))];
