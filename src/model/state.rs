@@ -1,6 +1,6 @@
 //! The data of the state view: what a system's nodes hold, as panels that a few generic widgets draw.
 //!
-//! Each system builds its panels in its own `state.rs`, from a read-only [`Scope`]. Panels are a pure function of the
+//! Each system builds its panels in its own `state.rs`, from a read-only `Scope`. Panels are a pure function of the
 //! world and the last [`LOG_WINDOW_DURATION`] of the log, so they follow time travel and cannot change a run.
 
 mod partition;

@@ -1,4 +1,4 @@
-//! The schema of documents and links. [`schema!`] declares a struct or an enum once, and derives how it is read from a
+//! The schema of documents and links. `schema!` declares a struct or an enum once, and derives how it is read from a
 //! [`Tree`], how it is written, and the [`Shape`] that drives the editor's forms.
 //!
 //! Reading does not use `Deserialize`, which stops at the first error: a [`Reader`] collects every problem with its

@@ -156,7 +156,7 @@ impl DisplayList {
         self.ground_key = 1;
     }
 
-    /// Returns the target under a pointer. The priority is: a message within [`DOT_PRIORITY_RADIUS`], a node, a
+    /// Returns the target under a pointer. The priority is: a message within `DOT_PRIORITY_RADIUS`, a node, a
     /// nearby message, a link. Among targets of one kind, the nearest wins.
     pub fn hit(&self, x: f32, y: f32, touch: bool) -> Option<Target> {
         let at = Point::new(x, y);

@@ -32,7 +32,7 @@ pub enum Dist {
     Empirical(Rc<[Micros]>),
     /// A sum of exponential phases: 1 phase is exponential, and many are nearly constant.
     Erlang {
-        /// How many phases; 1 to [`MAX_ERLANG_SHAPE`].
+        /// How many phases; 1 to `MAX_ERLANG_SHAPE`.
         shape: u32,
         /// The mean of the sum.
         mean: Micros,

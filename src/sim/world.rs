@@ -67,7 +67,7 @@ pub enum HaltReason {
         "{MAX_EVENTS_PER_MICROSECOND} events occurred in one microsecond: two nodes are replying to each other with zero delay"
     )]
     Instant,
-    /// More links than [`MAX_LINKS`].
+    /// More links than `MAX_LINKS`.
     #[error("the run has {MAX_LINKS} links, counting each direction, which is the limit")]
     Links,
     /// More links at one node than [`MAX_LINKS_PER_NODE`].
