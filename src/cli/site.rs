@@ -91,7 +91,7 @@ fn insert_cards(template: &str, cards: &str) -> Option<String> {
     Some(format!("{before}{}{cards}{}{after}", MARKERS.0, MARKERS.1))
 }
 
-/// Pauses a scenario at [`POSTER_TIME`].
+/// Sets the poster's size and theme, and pauses the scenario at [`POSTER_TIME`].
 fn seek_to_poster_time(player: &mut Player, (width, height): (f32, f32), theme: Theme) {
     player.dispatch(Action::Resize(width, height));
     player.dispatch(Action::Theme(theme));

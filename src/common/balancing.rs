@@ -70,6 +70,7 @@ crate::config! {
 #[derive(Clone, Copy, Debug)]
 pub struct BalancingRule<'a> {
     pub policy: BalancingPolicy,
+    /// The policy's configuration.
     pub with: &'a BalancingConfig,
     /// The eligible servers. Empty means all.
     pub among: &'a [NodeId],

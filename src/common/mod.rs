@@ -25,4 +25,4 @@ pub(crate) mod test_cluster;
 pub(crate) mod testing;
 pub mod token_bucket;
 
-pub(crate) use component::{BOOTSTRAP_DEADLINE, log_unexpected_message, store_machine};
+pub(crate) use component::{BOOTSTRAP_DEADLINE, log_unexpected_message, schedule_poisson, store_machine};

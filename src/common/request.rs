@@ -29,6 +29,7 @@ pub enum Message {
     Request {
         /// The attempt's ID, unique per caller.
         attempt: u64,
+        /// The request's metadata.
         about: RequestMeta,
     },
     /// The request succeeded.

@@ -63,6 +63,7 @@ crate::config! {
 /// The policy for calls: the retry settings and the load-balancing rule.
 #[derive(Clone, Copy, Debug)]
 pub struct CallPolicy<'a> {
+    /// The timeout and retry configuration.
     pub calling: &'a RpcConfig,
     pub rule: BalancingRule<'a>,
 }

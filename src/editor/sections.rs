@@ -57,7 +57,7 @@ pub struct SectionItem {
     pub more: String,
     /// The component kind, if the item is a group.
     pub kind: Option<&'static KindInfo>,
-    /// Whether it has an error.
+    /// Whether the item has an error.
     pub wrong: bool,
     /// Its form, if it is expanded.
     pub open: Option<FormRow>,

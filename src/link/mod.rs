@@ -224,9 +224,9 @@ schema! {
     /// Side A of a comparison. It has the scenario and the seed of side B unless it states its own.
     #[derive(Debug, Default)]
     struct BaselinePayload {
-        /// The scenario.
+        /// The scenario, if it differs from the main run's.
         document: Option<Rc<Document>> [silent],
-        /// The seed.
+        /// The seed, if it differs from the main run's.
         seed: Option<u64> [silent],
         /// The parameter values set before the run starts.
         with: Vec<(String, Value)> [silent],
@@ -613,6 +613,7 @@ fn suggest_scenario(name: &str, catalog: &dyn ScenarioCatalog) -> Option<String>
 fn fallback_scenario(text: &str, catalog: &dyn ScenarioCatalog) -> Option<String> {
     let rest = text.trim_start_matches(|c: char| c.is_ascii_digit());
     let rest = rest.strip_prefix("z~").or_else(|| rest.strip_prefix(['.', '~'])).unwrap_or(rest);
+    // One more than the longest valid name, so that a longer one does not match by its prefix.
     let name: String = rest.chars().take(41).take_while(|c| c.is_ascii_alphanumeric() || *c == '-').collect();
     suggest_scenario(&name, catalog).filter(|_| !name.is_empty())
 }

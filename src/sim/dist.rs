@@ -67,7 +67,9 @@ pub enum Dist {
     Mixture(Rc<[(f64, Dist)]>),
     /// A distribution plus a constant.
     Shifted {
+        /// The constant offset.
         by: Micros,
+        /// The underlying distribution.
         law: Rc<Dist>,
     },
 }

@@ -1,4 +1,4 @@
-//! Breakpoints, which stop a run when a condition becomes true. They are not part of a history and never affect it.
+//! Breakpoints, which stop a run when a condition becomes true. They never change the run itself.
 
 use crate::model::Record;
 use crate::scenario::{Condition, ConditionWatcher, POLL_INTERVAL, Run};
@@ -51,7 +51,7 @@ struct BreakpointState {
     violation_count: u64,
 }
 
-/// The breakpoints of a history.
+/// The breakpoints of a timeline.
 #[derive(Default)]
 pub(super) struct BreakpointSet {
     states: Vec<BreakpointState>,
@@ -65,7 +65,7 @@ pub(super) struct BreakpointSet {
 }
 
 impl BreakpointSet {
-    /// Replaces the breakpoints.
+    /// Replaces the breakpoints, and leaves them disabled.
     pub fn set(&mut self, breakpoints: &[BreakCondition], run: &Run) {
         self.states = breakpoints.iter().map(|condition| BreakpointState::new(condition, run)).collect();
         (self.hit, self.enabled) = (None, false);

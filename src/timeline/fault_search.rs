@@ -69,6 +69,7 @@ struct ShrinkState {
 pub struct Counterexample {
     /// The shrunk run, with its cursor at the violation.
     pub moment: Moment,
+    /// The violation that the run reproduces.
     pub broken: Violation,
     /// The action that starts each remaining fault.
     pub faults: Vec<TimedAction>,

@@ -143,20 +143,13 @@ const MILESTONES: &[&str] = &[
 
 /// Returns whether messages sent by a timer of this name are retries.
 pub fn is_retry_timer(timer: &str) -> bool {
+    // "retransmi" matches both "retransmit" and "retransmission".
     ["retry", "retransmi"].iter().any(|name| timer.contains(name))
         || matches!(timer, "hedge" | "backoff" | "unanswered" | "timeout")
 }
 
 /// Describes a record in one line, without its time.
 pub fn describe_record(record: &Record, world: &World) -> String {
-    match &record.what {
-        // A healthy run needs only notes. The other sentences are separate so that the page can load them later.
-        RecordKind::Note(line) => tr!("{}: {}", world.name(record.node), world.expand_names(line)),
-        _ => describe_kind(record, world),
-    }
-}
-
-fn describe_kind(record: &Record, world: &World) -> String {
     let node_name = world.name(record.node);
     let name = |id| world.name(id);
     match &record.what {
@@ -224,7 +217,7 @@ fn describe_kind(record: &Record, world: &World) -> String {
         RecordKind::Unsynced { writes: 1 } => tr!("{node_name} lost 1 write that its disk had acknowledged"),
         RecordKind::Unsynced { writes } => tr!("{node_name} lost {writes} writes that its disk had acknowledged"),
         RecordKind::Spoilt { from, name: message } => tr!("{node_name} corrupted {message} from {}", name(*from)),
-        RecordKind::Note(line) => tr!("{node_name}: {}", world.expand_names(line)),
+        RecordKind::Note(line) => tr!("{}: {}", node_name, world.expand_names(line)),
         RecordKind::Measure { name, value } => {
             let declared = world.node(record.node).and_then(|node| kind(node.kind)?.metric(name));
             let unit = declared.map(|metric| metric.unit).or_else(|| metric_unit(name));

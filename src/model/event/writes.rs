@@ -74,6 +74,7 @@ pub struct CompletedRead<'a> {
     pub key: u64,
     /// The key's tracked state.
     pub of: &'a mut KeyHistory,
+    /// When the read was invoked.
     pub began: HistoryPosition,
     pub value: Option<u64>,
 }

@@ -1,5 +1,4 @@
-//! The kinds of data that a panel can show. They hold no pixel sizes and no colors.
-#![allow(missing_docs, reason = "fields are documented where the name is not enough")]
+//! The kinds of data that a panel can show. The painter chooses their layout and colors.
 
 use crate::sim::{NodeId, Time};
 
@@ -38,7 +37,7 @@ impl Widget {
     }
 }
 
-/// What a color means. Text or a shape always repeats it.
+/// The meaning of a color. Color is never the only cue: a text or a shape has the same meaning.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Hash)]
 pub enum Hue {
     #[default]
@@ -62,12 +61,15 @@ impl Hue {
     }
 }
 
-/// How settled something is: committed or busy, present, or tentative.
+/// How a box is filled, which shows how final its content is.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub enum Fill {
+    /// Committed, or busy.
     Solid,
+    /// Present.
     #[default]
     Light,
+    /// Tentative.
     Dashed,
 }
 

@@ -139,7 +139,7 @@ pub struct Server {
     outputs: Vec<Output>,
 }
 
-/// A port that can host a server.
+/// A [`Port`] with this protocol's types.
 pub trait ChainPort: Port<Message = Message, Timer = Timer, Write = Write> {}
 impl<P: Port<Message = Message, Timer = Timer, Write = Write>> ChainPort for P {}
 

@@ -8,6 +8,7 @@
 use crate::common::backoff::Backoff;
 use crate::common::health;
 use crate::common::post::{Page, Post, PostText, author_seq, item};
+use crate::common::schedule_poisson;
 use crate::model::{ComponentKind, Event, Family, Glyph, Message, Metric};
 use crate::sim::{
     Appearance, Component, Context, Discipline, Disk, Dist, ItemId, LogCell, Machine, Micros, NodeId, SkipIfDefault,
@@ -240,14 +241,8 @@ impl Client {
     }
 
     fn schedule_write(cx: &mut Context<Self>) {
-        // Poisson arrivals. Sample even at rate 0, so that the random stream does not depend on the rate.
-        let uniform = cx.load_rng().unit();
         let rate = cx.config().rate;
-        if rate > 0.0 {
-            cx.set(Timer::Write, Micros::from_f64(-libm::log(1.0 - uniform) / rate * 1e6));
-        } else {
-            cx.cancel(&Timer::Write);
-        }
+        schedule_poisson(cx, Timer::Write, rate);
     }
 
     fn write_message(&mut self, cx: &mut Context<Self>) {

@@ -1,5 +1,6 @@
 //! A time client: corrects a drifting oscillator by polling time servers, and timestamps its writes with the result.
 
+use crate::common::schedule_poisson;
 use crate::model::{ComponentKind, Event, Family, Glyph, Message, Metric};
 use crate::sim::{Appearance, Component, Context, Micros, NodeId, PortAdapter, Work};
 
@@ -105,14 +106,8 @@ fn drift(cx: &Context<TimeClient>) -> i64 {
 
 impl TimeClient {
     fn schedule_write(cx: &mut Context<Self>) {
-        // Poisson arrivals. Sample even at rate 0, so that the random stream does not depend on the rate.
-        let uniform = cx.load_rng().unit();
         let rate = cx.config().rate;
-        if rate > 0.0 {
-            cx.set(Timer::Write, Micros::from_f64(-libm::log(1.0 - uniform) / rate * 1e6));
-        } else {
-            cx.cancel(&Timer::Write);
-        }
+        schedule_poisson(cx, Timer::Write, rate);
     }
     fn read_oscillator(&self, cx: &Context<Self>) -> Reading {
         self.oscillator.read(cx.now().0 as i64)

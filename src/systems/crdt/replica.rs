@@ -5,6 +5,7 @@ use std::rc::Rc;
 
 use crate::common::health;
 use crate::common::kv::{self, Op};
+use crate::common::schedule_poisson;
 use crate::model::{ComponentKind, Event, Family, Glyph, Message, Metric};
 use crate::sim::{Appearance, Component, Context, Disk, Machine, Micros, NodeId, SkipIfDefault, SortedMap, Work};
 
@@ -79,14 +80,8 @@ const MAX_CLIENTS: usize = 4_096;
 
 impl CrdtReplica {
     fn schedule_update(cx: &mut Context<Self>) {
-        // Poisson arrivals. The random number is consumed even at rate 0, to keep the stream aligned.
-        let uniform = cx.load_rng().unit();
         let rate = cx.config().rate;
-        if rate > 0.0 {
-            cx.set(Timer::NextUpdate, Micros::from_f64(-libm::log(1.0 - uniform) / rate * 1e6));
-        } else {
-            cx.cancel(&Timer::NextUpdate);
-        }
+        schedule_poisson(cx, Timer::NextUpdate, rate);
     }
 
     fn options(cx: &Context<Self>) -> CrdtOptions {

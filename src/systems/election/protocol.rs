@@ -16,8 +16,8 @@
 //! ```
 //!
 //! Both depose the old coordinator before there is a new one: the bully algorithm with Halt, and the ring because a
-//! node that forwards a higher ID stops following. This is the paper's Assertion 1. Like any such election, it needs
-//! the paper's two assumptions: running nodes reply within the timeout, and nodes do not pause.
+//! node that forwards a higher ID stops following. So no two nodes follow different coordinators at once
+//! (Garcia-Molina's Assertion 1), provided that running nodes reply within the timeout and do not pause.
 //! [`InjectedBug::NoHalt`] is the common textbook version of the bully algorithm, which has two coordinators for one
 //! message delay.
 //!
@@ -167,13 +167,14 @@ pub struct Elector {
     outputs: Vec<Output>,
 }
 
-/// The port that an elector needs.
+/// A [`Port`] with this protocol's types.
 pub trait ElectionPort: Port<Message = Message, Timer = Timer> {}
 impl<P: Port<Message = Message, Timer = Timer>> ElectionPort for P {}
 
 /// The environment of an elector's handlers.
 pub struct HandlerEnv<'a, P: ElectionPort> {
     pub port: &'a mut P,
+    /// The elector's configuration.
     pub rules: &'a ElectionConfig,
     /// All electors, including this one, in ascending order.
     pub members: &'a [NodeId],
@@ -261,7 +262,7 @@ impl Elector {
         }
     }
 
-    /// Gives up the current coordinator and yields to the candidate `candidate`.
+    /// Gives up the current coordinator and yields to `candidate`.
     fn yield_to<P: ElectionPort>(&mut self, env: &mut HandlerEnv<'_, P>, candidate: NodeId) {
         if self.coordinator.take().is_some() || self.halted_by != Some(candidate) {
             self.emit(ElectionEvent::Aside { of: Some(candidate).filter(|candidate| *candidate != self.me) });
@@ -276,7 +277,8 @@ impl Elector {
     fn await_result<P: ElectionPort>(&mut self, env: &mut HandlerEnv<'_, P>) {
         self.phase = Phase::Waiting;
         env.port.cancel(&Timer::Answers);
-        // Bully takes at most three timeouts. The ring takes one per failed node, plus the trip around.
+        // Wait longer than an election can take. Bully takes at most three timeouts; the ring takes one per failed
+        // node, plus the trip around.
         let timeouts = match env.rules.algorithm {
             Algorithm::Bully => 4,
             Algorithm::Ring => env.members.len() as u64 + 3,

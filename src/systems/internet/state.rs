@@ -11,7 +11,7 @@ pub(super) const VIEW: StateView = StateView { panels, ..StateView::NONE };
 /// The number of destinations and of senders that are shown.
 const MAX_HOSTS: usize = 6;
 
-/// Returns a router's next hop, which is `None` for a directly attached host, and the route's cost.
+/// Returns the next hop and cost of a router's route to `to`, if it has one. A directly attached host has no next hop.
 fn route(router: &Instance<Router>, to: NodeId) -> Option<(Option<NodeId>, u32)> {
     let state = router.state?;
     match &state.routing {

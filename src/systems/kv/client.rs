@@ -11,6 +11,7 @@
 
 use crate::common::incarnation::IncarnationCounter;
 use crate::common::kv::{self, Op};
+use crate::common::schedule_poisson;
 use crate::model::{ComponentKind, Event, Family, Glyph, Message, Metric, OpPhase, OpValue};
 use crate::sim::{Appearance, Component, Context, Micros, NodeId, SkipIfDefault, SortedMap, Time, Work};
 
@@ -143,14 +144,8 @@ const IDS_PER_INCARNATION: u64 = 1 << 32;
 
 impl KvClient {
     fn schedule_next(cx: &mut Context<Self>) {
-        // Poisson arrivals. The random number is consumed even at rate 0, to keep the stream aligned.
-        let unit = cx.load_rng().unit();
         let rate = cx.config().rate;
-        if rate > 0.0 {
-            cx.set(Timer::NextOperation, Micros::from_f64(-libm::log(1.0 - unit) / rate * 1e6));
-        } else {
-            cx.cancel(&Timer::NextOperation);
-        }
+        schedule_poisson(cx, Timer::NextOperation, rate);
     }
 
     fn start_random_operation(&mut self, cx: &mut Context<Self>) {

@@ -2,6 +2,7 @@
 //! paused between any two steps, and its clock may be wrong.
 
 use crate::common::incarnation::IncarnationCounter;
+use crate::common::schedule_poisson;
 use crate::model::{ComponentKind, Family, Glyph, Message, Metric};
 use crate::sim::{Appearance, Component, Context, Dist, Machine, Micros, NodeId, Time, Work};
 
@@ -81,14 +82,8 @@ pub struct Buyer {
 
 impl Buyer {
     fn schedule_next(cx: &mut Context<Self>) {
-        // Poisson arrivals. The random number is consumed even at rate 0, to keep the stream aligned.
-        let uniform = cx.load_rng().unit();
         let rate = cx.config().rate;
-        if rate > 0.0 {
-            cx.set(Timer::NextPurchase, Micros::from_f64(-libm::log(1.0 - uniform) / rate * 1e6));
-        } else {
-            cx.cancel(&Timer::NextPurchase);
-        }
+        schedule_poisson(cx, Timer::NextPurchase, rate);
     }
 
     fn uses_lease(cx: &Context<Self>) -> bool {

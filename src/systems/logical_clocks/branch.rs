@@ -2,6 +2,7 @@
 
 use std::rc::Rc;
 
+use crate::common::schedule_poisson;
 use crate::model::{ComponentKind, Event, Family, Glyph, Message, Metric};
 use crate::sim::{Appearance, Component, Context, Machine, Micros, NodeId, PortAdapter, Work};
 
@@ -69,14 +70,8 @@ fn options<'a>(config: &BranchConfig, peers: &'a (Vec<NodeId>, Vec<NodeId>)) -> 
 
 impl Branch {
     fn schedule_transfer(cx: &mut Context<Self>) {
-        // Poisson arrivals. Sample even at rate 0, so that the random stream does not depend on the rate.
-        let uniform = cx.load_rng().unit();
         let rate = cx.config().rate;
-        if rate > 0.0 {
-            cx.set(Timer::NextTransfer, Micros::from_f64(-libm::log(1.0 - uniform) / rate * 1e6));
-        } else {
-            cx.cancel(&Timer::NextTransfer);
-        }
+        schedule_poisson(cx, Timer::NextTransfer, rate);
     }
 
     fn emit_events(&mut self, cx: &mut Context<Self>) {

@@ -167,7 +167,7 @@ pub struct Branch {
     pub told: Vec<BankEvent>,
 }
 
-/// A port that can host a branch.
+/// A [`Port`] with this protocol's types.
 pub trait BranchPort: Port<Message = Message, Timer = Timer, Write = Rc<BranchDisk>> {}
 impl<P: Port<Message = Message, Timer = Timer, Write = Rc<BranchDisk>>> BranchPort for P {}
 

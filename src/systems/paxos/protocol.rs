@@ -178,7 +178,7 @@ pub struct Server {
     outputs: Vec<Output>,
 }
 
-/// The port that a node needs.
+/// A [`Port`] with this protocol's types.
 pub trait PaxosPort: Port<Message = Message, Timer = Timer, Write = Write> {}
 impl<P: Port<Message = Message, Timer = Timer, Write = Write>> PaxosPort for P {}
 

@@ -23,7 +23,7 @@ pub const MAX_RETAINED: usize = 1_024;
 /// The first observation at a key: the request, the replica and the record.
 type Observation = (Command, NodeId, RecordId);
 
-/// The replicas of one group.
+/// The requests that one group's correct replicas have prepared and executed.
 #[derive(Clone, Debug, Default)]
 struct Cluster {
     executed: SortedMap<Seq, Rc<Observation>>,

@@ -5,6 +5,7 @@
 
 use crate::common::incarnation::IncarnationCounter;
 use crate::common::kv::{self, Op};
+use crate::common::schedule_poisson;
 use crate::common::state_machine::Command;
 use crate::model::{ComponentKind, Event, Family, Glyph, Message, Metric, OpPhase, OpValue};
 use crate::sim::{Appearance, Component, Context, Micros, NodeId, SortedMap, Time, Work};
@@ -62,14 +63,8 @@ fn replicas(cx: &Context<PbftClient>) -> Vec<NodeId> {
 
 impl PbftClient {
     fn schedule_next(cx: &mut Context<Self>) {
-        // Poisson arrivals. Consumes a random number even if the rate is 0.
-        let unit = cx.load_rng().unit();
         let rate = cx.config().rate;
-        if rate > 0.0 {
-            cx.set(Timer::NextOperation, Micros::from_f64(-libm::log(1.0 - unit) / rate * 1e6));
-        } else {
-            cx.cancel(&Timer::NextOperation);
-        }
+        schedule_poisson(cx, Timer::NextOperation, rate);
     }
 
     fn start_operation(&mut self, cx: &mut Context<Self>) {

@@ -157,7 +157,7 @@ pub struct Replica {
     outputs: Vec<Output>,
 }
 
-/// The port that a replica needs.
+/// A [`Port`] with this protocol's types.
 pub trait PbftPort: Port<Message = Message, Timer = Timer, Write = Write> {}
 impl<P: Port<Message = Message, Timer = Timer, Write = Write>> PbftPort for P {}
 
@@ -278,7 +278,7 @@ impl Replica {
         }
     }
 
-    /// Runs a backup's view change timer while requests are pending. `restart` restarts it.
+    /// Runs a backup's view change timer while requests are pending.
     fn update_view_timer<P: PbftPort>(&mut self, port: &mut P, config: &PbftConfig, restart: bool) {
         if self.state.changing {
             return;
@@ -440,7 +440,7 @@ impl Replica {
         self.advance(port, config, seq);
     }
 
-    /// Checks whether the request at `seq` is now prepared or committed.
+    /// Broadcasts COMMIT once the request at `seq` is prepared, and executes it once it is committed.
     fn advance<P: PbftPort>(&mut self, port: &mut P, config: &PbftConfig, seq: Seq) {
         let (view, primary, me) = (self.state.view, self.primary(), self.me);
         // An equivocating primary has already sent its commits.

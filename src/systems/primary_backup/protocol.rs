@@ -226,7 +226,7 @@ pub struct Server {
     lease_expiry: Time,
 }
 
-/// The port that a replica needs.
+/// A [`Port`] with this protocol's types.
 pub trait ReplicaPort: Port<Message = Message, Timer = Timer, Write = Write> {}
 
 impl<P: Port<Message = Message, Timer = Timer, Write = Write>> ReplicaPort for P {}

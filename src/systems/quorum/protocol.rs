@@ -179,7 +179,7 @@ pub struct Node {
     pub(super) ring: HashRing,
 }
 
-/// The port that a node needs.
+/// A [`Port`] with this protocol's types.
 pub trait QuorumPort: Port<Message = Message, Timer = Timer, Write = Write> {}
 
 impl<P: Port<Message = Message, Timer = Timer, Write = Write>> QuorumPort for P {}

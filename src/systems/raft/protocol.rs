@@ -246,7 +246,7 @@ pub struct Server {
     outputs: Vec<Output>,
 }
 
-/// The port that a server needs.
+/// A [`Port`] with this protocol's types.
 pub trait RaftPort: Port<Message = Message, Timer = Timer, Write = Write> {}
 impl<P: Port<Message = Message, Timer = Timer, Write = Write>> RaftPort for P {}
 

@@ -1,5 +1,6 @@
 //! A [saga](super::protocol) orchestrator component: calls each linked service to execute or compensate its step.
 
+use crate::common::schedule_poisson;
 use crate::model::{ComponentKind, Event, Family, Glyph, Message, Metric};
 use crate::sim::{Appearance, Component, Context, Dist, Machine, Micros, NodeId, PortAdapter, SortedMap, Time, Work};
 
@@ -71,14 +72,8 @@ fn services(cx: &Context<SagaCoordinator>) -> Vec<NodeId> {
 
 impl SagaCoordinator {
     fn schedule_next(cx: &mut Context<Self>) {
-        // Poisson arrivals. Consumes a random number even if the rate is 0.
-        let unit = cx.load_rng().unit();
         let rate = cx.config().rate;
-        if rate > 0.0 {
-            cx.set(Timer::NextSaga, Micros::from_f64(-libm::log(1.0 - unit) / rate * 1e6));
-        } else {
-            cx.cancel(&Timer::NextSaga);
-        }
+        schedule_poisson(cx, Timer::NextSaga, rate);
     }
 
     fn flush_outputs(&mut self, cx: &mut Context<Self>) {

@@ -215,7 +215,7 @@ pub struct Coordinator {
     pub told: Vec<SagaEvent>,
 }
 
-/// The port that a coordinator needs.
+/// A [`Port`] with this protocol's types.
 pub trait SagaPort: Port<Message = Message, Timer = Timer, Write = LogRecord> {}
 impl<P: Port<Message = Message, Timer = Timer, Write = LogRecord>> SagaPort for P {}
 

@@ -165,8 +165,8 @@ impl MidValueSelector {
     pub fn excluded(&self) -> &[NodeId] {
         &self.excluded
     }
-    /// Selects a round's value. Returns `None` if only two inputs remain and they disagree, since either could be
-    /// wrong.
+    /// Selects a round's value. Returns `None` if no input remains, or if only two remain and they disagree, since
+    /// either could be wrong.
     pub fn select(&mut self, inputs: &[(NodeId, i64)], tolerance: Tolerance) -> Option<i64> {
         let in_use: Vec<(NodeId, i64)> =
             inputs.iter().copied().filter(|(input, _)| !self.excluded.contains(input)).collect();

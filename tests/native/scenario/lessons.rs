@@ -1,7 +1,6 @@
 //! Autoplay completes every task of every built-in lesson, whichever step it starts from. The scenarios are read
 //! from their files, so that a lesson's author does not have to rebuild.
 
-
 use faultline::player::{Action, Player, Severity, Slider, parameters, step_parameters};
 use faultline::scenario::{Document, LessonStep, builtins};
 use faultline::sim::{Micros, Time, Value};

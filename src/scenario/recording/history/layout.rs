@@ -21,9 +21,9 @@ const EVENT_SPACING: Micros = Micros::ms(10);
 const MAX_LEAD_TIME: Micros = Micros::secs(60);
 /// The operations per second that a viewer can follow.
 const READABLE_RATE: f64 = 4.0;
-/// The number of operations drawn after a violation that lies too deep for the beginning to be drawn with it.
+/// The number of operations replayed after a violation, if the replay is too short to reach it from the start.
 const OPS_AFTER_VIOLATION: usize = 10;
-/// The number of operations that a stored violation points to.
+/// The maximum number of operations that a stored violation cites, besides the one that cannot be linearized.
 const MAX_EVIDENCE: usize = 12;
 /// The number of characters kept of a verdict's reason.
 const MAX_REASON_CHARS: usize = 1_000;
@@ -41,7 +41,7 @@ struct HistoryLayout<'a> {
     history: &'a History,
     times: Vec<u64>,
     items: Vec<Item>,
-    /// Whether operations are also reported as events, which can hold only integers.
+    /// Whether all values are integers. Only then can the replay emit its operations as events.
     numeric: bool,
 }
 

@@ -63,7 +63,7 @@ pub struct Master {
     pub told: Vec<ChainEvent>,
 }
 
-/// A port that can host a master.
+/// A [`Port`] with this protocol's types.
 pub trait MasterPort: Port<Message = Message, Timer = Timer, Write = View> {}
 impl<P: Port<Message = Message, Timer = Timer, Write = View>> MasterPort for P {}
 

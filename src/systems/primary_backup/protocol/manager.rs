@@ -105,7 +105,7 @@ pub struct Manager {
     lease_expiry: Time,
 }
 
-/// The port that a manager needs.
+/// A [`Port`] with this protocol's types.
 pub trait ManagerPort: Port<Message = Message, Timer = Timer, Write = Write> {}
 
 impl<P: Port<Message = Message, Timer = Timer, Write = Write>> ManagerPort for P {}

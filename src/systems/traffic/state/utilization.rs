@@ -10,7 +10,7 @@ const WINDOW: Micros = Micros::secs(3);
 /// From this utilization on, a group limits throughput.
 pub const SATURATION_THRESHOLD: f32 = 0.85;
 
-/// The use of a group's threads or connections, as fractions of those that are up.
+/// The use of a group's cores (its threads or connections), as fractions of those that are up.
 struct GroupLoad {
     template: u32,
     working: f32,
@@ -88,7 +88,8 @@ fn group_loads(scope: &Scope) -> Vec<GroupLoad> {
     (0..templates.len()).filter(does_work).map(load).collect()
 }
 
-/// A slow dependency also fills its callers, so among saturated groups the one that is busy with its own work wins.
+/// Returns the bottleneck. A slow dependency also blocks its callers' threads, so among saturated groups this is the
+/// one that spends the most time on its own work.
 fn busiest(loads: &[GroupLoad]) -> Option<&GroupLoad> {
     let score = |load: &GroupLoad| if load.total() >= SATURATION_THRESHOLD { 1.0 + load.working } else { load.total() };
     loads.iter().filter(|load| load.total() > 0.0).max_by(|a, b| score(a).total_cmp(&score(b)))

@@ -106,7 +106,7 @@ pub struct Coordinator {
     pub news: Output,
 }
 
-/// The port that a coordinator needs.
+/// A [`Port`] with this protocol's types.
 pub trait CoordinatorPort: Port<Message = Message, Timer = CoordinatorTimer, Write = CoordinatorWrite> {}
 
 impl<P: Port<Message = Message, Timer = CoordinatorTimer, Write = CoordinatorWrite>> CoordinatorPort for P {}

@@ -164,7 +164,7 @@ pub struct Participant {
     pub news: Output,
 }
 
-/// The port that a participant needs.
+/// A [`Port`] with this protocol's types.
 pub trait ParticipantPort: Port<Message = Message, Timer = ParticipantTimer, Write = ParticipantWrite> {}
 
 impl<P: Port<Message = Message, Timer = ParticipantTimer, Write = ParticipantWrite>> ParticipantPort for P {}

@@ -4,12 +4,12 @@ use crate::model::WireMessage;
 
 use super::*;
 
-/// Returns three servers, of which 2 was partitioned while the leader compacted the entries that it needs.
+/// Returns three servers. Server 2 was partitioned while the leader compacted the entries that it needs.
 fn cluster_with_lagging_follower() -> Cluster {
     let mut cluster = Cluster::new(RaftConfig { compaction: 4, ..default_config() }, 3);
     cluster.isolate(&[2]);
     assert!(cluster.elect(0));
-    cluster.advance(Micros::ms(301));
+    cluster.advance(default_config().election_max + Micros::ms(1));
     for number in 1..=10 {
         cluster.request(0, number, Op::Write(number));
     }
@@ -78,7 +78,8 @@ fn a_snapshot_is_resent_only_when_lost() {
     for _ in 0..5 {
         assert_eq!((send_heartbeats(&mut cluster, 1), reject_current_round(&mut cluster)), (0, 0));
     }
-    // A round begins an election timeout after the send. A rejection in that round means the snapshot was lost.
+    // An election timeout after sending the snapshot, the leader starts a new heartbeat round. A rejection from that
+    // round means that the snapshot was lost.
     let stale_rejection = rejection(1);
     assert_eq!(send_heartbeats(&mut cluster, 1), 0);
     let before = cluster.snapshots_sent();
@@ -92,8 +93,8 @@ fn a_snapshot_is_resent_only_when_lost() {
 fn a_follower_with_the_last_included_entry_needs_no_snapshot() {
     let mut cluster = Cluster::new(RaftConfig { compaction: 4, ..default_config() }, 3);
     assert!(cluster.elect(0));
-    cluster.advance(Micros::ms(301));
-    // 2 receives everything, but its replies are lost. 1 receives it later and replies.
+    cluster.advance(default_config().election_max + Micros::ms(1));
+    // Server 2 receives everything, but its replies are lost. Server 1 receives it later and replies.
     cluster.isolate(&[1, 2]);
     for number in 1..=3 {
         cluster.request(0, number, Op::Write(number));
