@@ -16,7 +16,7 @@ macro_rules! later_text {
 pub mod components {
     pub use crate::model::{
         ComponentKind as Placeable, Event as Fact, Glyph, KINDS, KindInfo as Kind, Message, Node, OpPhase as Step,
-        OpValue as Datum, Record, RecordKind as What, SettingError as Unfit, Settings, World, kind,
+        OpValue as Datum, Record, RecordKind as What, SettingError as Unfit, Settings, World, find_kind as kind,
     };
     pub use crate::systems::traffic::{SERVING_KINDS as SERVES, needs_backend as delegates};
 
@@ -149,7 +149,7 @@ pub mod protocols {
     pub mod flight {
         pub use crate::systems::aircraft::protocol::{
             FlightEvent as Told, MAX_DEFLECTION as TRAVEL, MAX_SAFE_PITCH as ENVELOPE, RoundBuffer as Rounds,
-            SampleOutcome as Taken, next_pitch as airframe, *,
+            SampleOutcome as Taken, control_law as law, next_pitch as airframe, *,
         };
     }
 
@@ -438,9 +438,9 @@ pub mod player {
         ParameterModel as DialModel, PropertyResult as Promised, RelatedItem as WiredModel, SPEED_RANGE as SPEEDS,
         SelectionAction as Choosing, Severity as Tone, ShareOption as Sight, StopKind as Stop, TextSpan as Wordy,
         TraceAction as Tracing, ViewAction as Looking, ViolationModel as Broken, branch_rows as lanes,
-        breakpoint_choices as offered, layout_menu as arrangements, parameters as dials, parse_markup as prose,
-        property_results as promises, recent_event_announcement as news, scenario_charts as vitals,
-        share_options as sights, space_time_key as view_key, state_announcements as heard,
+        breakpoint_choices as offered, layout_menu as arrangements, lesson_steps as steps, parameters as dials,
+        parse_markup as prose, property_results as promises, recent_event_announcement as news,
+        scenario_charts as vitals, share_options as sights, space_time_key as view_key, state_announcements as heard,
         state_summary as state_in_words, step_parameters as step_dials,
     };
 }
@@ -459,7 +459,7 @@ pub mod scenario {
         MAX_CONDITION_DEPTH as MAX_DEPTH, MAX_DOCUMENT_BYTES as MAX_DOCUMENT, MAX_PENDING_DEADLINES as MAX_WAITING,
         MIN_CHECK_INTERVAL as LEAST_EVERY, MIN_FAULT_INTERVAL as MIN_EVERY, POLL_INTERVAL as GLANCE, Parameter as Dial,
         Property as Promise, RunPosition as Place, SimAction as Act, Trigger as Cue, UnresolvedAction as Meant,
-        is_invisible as hidden, parameter_range as dial_range,
+        builtins_by_category as in_order, is_invisible as hidden, parameter_range as dial_range,
     };
 }
 
@@ -474,7 +474,7 @@ pub mod scenario_schema {
 pub mod scene {
     pub use crate::scene::{
         Aspect as Form, ColorRole as Ink, DraggedLink as Wire, HitArea as Area, LostMessage as Loss, MapArea as Patch,
-        clamp as between, glyph_for_kind as sign,
+        clamp as between, draw_tooltip as note, glyph_for_kind as sign,
     };
 }
 

@@ -26,7 +26,7 @@ pub const MAX_PENDING: usize = 4_096;
 struct Counter {
     invoked: u64,
     /// The number of acknowledged increments that are not in `recent`. `last` is the record of the latest one.
-    settled: u64,
+    older_acked: u64,
     last: RecordId,
     /// The recent acknowledgments, which a read may still miss.
     recent: VecDeque<(Time, RecordId)>,
@@ -51,11 +51,11 @@ fn is_healthy(world: &World) -> bool {
 }
 
 impl Counter {
-    /// Moves the acknowledgments up to `cutoff` from `recent` to `settled`.
+    /// Moves the acknowledgments up to `cutoff` from `recent` to `older_acked`.
     fn settle(&mut self, cutoff: Time) {
         while let Some((_, record)) = self.recent.front().copied().filter(|(at, _)| *at <= cutoff) {
             self.recent.pop_front();
-            self.settled += 1;
+            self.older_acked += 1;
             self.last = record;
         }
     }
@@ -89,13 +89,13 @@ impl LostUpdateCheck {
                 return None;
             }
             counter.settle(cutoff);
-            if count >= counter.settled {
+            if count >= counter.older_acked {
                 return None;
             }
-            let lost = counter.settled - count;
+            let lost = counter.older_acked - count;
             let message = tr!(
                 "{client} read {count}, but {} increments were acknowledged {MAX_LAG} earlier: {lost} lost",
-                counter.settled
+                counter.older_acked
             );
             (message, vec![counter.last, record.id])
         };

@@ -110,7 +110,7 @@ fn print_result(checked: &CheckOutcome, history: &History, in_time: bool, out: &
         }
     }
     out.line(format_args!("{assumption} Use --initial to set it."))?;
-    history.describe_disorder().map_or(Ok(()), |disorder| out.line(disorder))
+    history.ordering_warning().map_or(Ok(()), |disorder| out.line(disorder))
 }
 
 fn as_json(checked: &CheckOutcome, history: &History) -> Json {
@@ -136,7 +136,7 @@ fn as_json(checked: &CheckOutcome, history: &History) -> Json {
         "reason": verdict.is_none().then_some(reason),
         "violation": violation,
         "undecided": undecided,
-        "disorder": history.describe_disorder(),
+        "disorder": history.ordering_warning(),
         "warnings": history.warnings.iter().map(ToString::to_string).collect::<Vec<_>>(),
     })
 }

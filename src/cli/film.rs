@@ -107,7 +107,7 @@ fn open_encoder(
     (width, height): (u32, u32),
 ) -> Result<(Encoder, String), CliError> {
     let path = Path::new(out);
-    let fps = animation.shot().rate;
+    let fps = animation.spec().rate;
     let size_note = |bytes: usize| format!(", about {:.1} MB", bytes as f64 / 1e6);
     match &*extension(out) {
         "gif" => {

@@ -91,7 +91,7 @@ fn kinds(document: &Document) -> Vec<&str> {
 /// Returns the setting that a parameter controls, and its value in the document.
 pub(super) fn setting_of(document: &Document, parameter: &Parameter) -> Option<(&'static Field, Value)> {
     let group = document.groups.iter().find(|group| group.name == parameter.group)?;
-    model::kind(&group.kind)?.setting(&parameter.field, &group.config)
+    model::find_kind(&group.kind)?.setting(&parameter.field, &group.config)
 }
 
 fn as_json(document: &Document) -> Json {

@@ -60,7 +60,7 @@ pub fn override_fields(mut document: Table, overrides: &Table) -> Result<String,
                 entry.insert(field.to_owned(), value.clone());
                 continue;
             }
-            let kind = entry.get("kind").and_then(Value::as_str).and_then(crate::model::kind);
+            let kind = entry.get("kind").and_then(Value::as_str).and_then(crate::model::find_kind);
             let released = |name: &str| Some(kind?.field(name)?.name);
             let config = entry.entry("config").or_insert_with(|| Value::Table(Table::new()));
             let config = config.as_table_mut().ok_or("config: expected a table")?;

@@ -1,14 +1,14 @@
 //! `faultline site`: generates the parts of the website that derive from the scenarios: light and dark posters, a
 //! static page per scenario, the gallery cards, the search index and the glossary.
 
-mod cards;
 mod glossary;
+mod social_previews;
 
 use std::fs;
 use std::path::Path;
 
-use crate::player::{Action, Player, TaskModel, TextSpan, property_results, steps};
-use crate::scenario::{Difficulty, SearchIndex, builtin, difficulty, in_order, paper, title};
+use crate::player::{Action, Player, TaskModel, TextSpan, lesson_steps, property_results};
+use crate::scenario::{Difficulty, SearchIndex, builtin, builtins_by_category, difficulty, paper, title};
 use crate::scene::svg::Escaped;
 use crate::scene::{self, DisplayList, Theme, family_name};
 use crate::sim::Time;
@@ -34,7 +34,7 @@ const POSTER_TIME: Time = Time(12_300_000);
 pub fn main(args: &Args, out: &mut Output) -> Result<Exit, CliError> {
     let folder = Path::new(&args.folder);
     if let Some(site) = &args.published {
-        cards::write_all(folder, site)?;
+        social_previews::write_all(folder, site)?;
         return Ok(Exit::Success);
     }
     let gallery = folder.join("gallery.html");
@@ -44,7 +44,7 @@ pub fn main(args: &Args, out: &mut Output) -> Result<Exit, CliError> {
         }
         read => read.map_err(|error| io_error(&gallery, &error))?,
     };
-    let order: Vec<_> = in_order().collect();
+    let order: Vec<_> = builtins_by_category().collect();
     let mut cards = String::new();
     let mut last = "";
     for (index, (category, name)) in order.iter().enumerate() {
@@ -127,7 +127,7 @@ fn poster_html(name: &str, root: &str) -> String {
 fn card_html(player: &Player, name: &str) -> String {
     let document = player.timeline().document();
     let (number, level) = difficulty_label(name);
-    let tasks: usize = steps(player).iter().map(|step| step.tasks.len()).sum();
+    let tasks: usize = lesson_steps(player).iter().map(|step| step.tasks.len()).sum();
     format!(
         "        <li class=\"card\" data-name=\"{name}\" data-level=\"{number}\" data-tasks=\"{tasks}\">\n          \
          <a class=\"stage\" href=\"./#1.{name}\">{}<h3>{}</h3></a>\n          \
@@ -161,7 +161,7 @@ fn task_html(task: &TaskModel) -> String {
 /// Returns a scenario's static page, which serves link previews and can be read without running the simulation.
 fn scenario_page(player: &Player, name: &str, [before, after]: [Option<&str>; 2]) -> String {
     let document = player.timeline().document();
-    let lesson: String = steps(player)
+    let lesson: String = lesson_steps(player)
         .iter()
         .map(|step| {
             let text = step.text_paragraphs();

@@ -67,7 +67,7 @@ pub fn main(args: &Args, out: &mut Output) -> Result<Exit, CliError> {
     let input = args.scenario.load()?;
     let mut transcript = Transcript {
         args,
-        out,
+        output: out,
         counts: MessageCounts::default(),
         origins: VecDeque::new(),
         last_setup_record: RecordId(0),
@@ -78,7 +78,7 @@ pub fn main(args: &Args, out: &mut Output) -> Result<Exit, CliError> {
         printed_records: 0,
         clocks: Clocks::default(),
     };
-    run::print_header(&input.moment, transcript.out)?;
+    run::print_header(&input.moment, transcript.output)?;
     let run = play(&input.moment, input.until(args.until), &mut transcript)?;
     let (counts, printed) = (transcript.counts, transcript.printed_records);
     for name in &args.nodes {
@@ -123,7 +123,7 @@ struct Origin {
 
 struct Transcript<'a> {
     args: &'a Args,
-    out: &'a mut Output,
+    output: &'a mut Output,
     counts: MessageCounts,
     /// Sorted by ID.
     origins: VecDeque<Origin>,
@@ -148,8 +148,8 @@ impl Observer for Transcript<'_> {
             1 => group.name.clone(),
             count => format!("{count} × {}", group.name),
         });
-        self.out.line(members.collect::<Vec<_>>().join(", "))?;
-        self.out.line("")
+        self.output.line(members.collect::<Vec<_>>().join(", "))?;
+        self.output.line("")
     }
 
     fn on_action(&mut self, description: &str, run: &Run) -> Result<(), CliError> {
@@ -171,7 +171,7 @@ impl Observer for Transcript<'_> {
         }
         self.print_triggers(run)?;
         for violation in run.violations().iter().skip(self.printed_violations) {
-            self.out.line(format_args!(
+            self.output.line(format_args!(
                 "{:>11}  ✗ {}: {}",
                 violation.at.to_string(),
                 violation.check,
@@ -190,7 +190,7 @@ impl Transcript<'_> {
         if now < Time(self.args.from.0) {
             return Ok(());
         }
-        self.out.line(format_args!("{:>11}  ── {description}", now.to_string()))
+        self.output.line(format_args!("{:>11}  ── {description}", now.to_string()))
     }
 
     fn print_triggers(&mut self, run: &Run) -> Result<(), CliError> {
@@ -258,7 +258,7 @@ impl Transcript<'_> {
             return Ok(());
         }
         self.printed_records += 1;
-        self.out.line(format_args!(
+        self.output.line(format_args!(
             "{:>11}  {:<7} {:indent$}{}{tail}{times}",
             record.at.to_string(),
             format!("#{}", record.id.0),

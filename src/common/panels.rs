@@ -1,7 +1,9 @@
 //! Parts of the state view that several systems share.
 
-use crate::model::state::{Chip, Column, Grid, Hue, Label, Panel, Rank, Row, Scope, Series, Widget, format_duration};
-use crate::model::{Unit, kind};
+use crate::model::state::{
+    Chip, Column, Grid, Hue, Label, Panel, PanelPriority, Row, Scope, Series, Widget, format_duration,
+};
+use crate::model::{Unit, find_kind};
 use crate::sim::{SortedMap, Time};
 
 use super::kv::Op;
@@ -59,7 +61,7 @@ pub fn latencies(scope: &Scope) -> Vec<u64> {
 /// Returns a plot with a dot for each recent request, if the world has clients that measure their latency.
 pub fn latency_panel(scope: &Scope) -> Option<Panel> {
     let reports_duration = |kind_name: &str, names: &[&str]| {
-        let metrics = kind(kind_name).map_or(&[][..], |kind| kind.metrics);
+        let metrics = find_kind(kind_name).map_or(&[][..], |kind| kind.metrics);
         metrics.iter().any(|metric| metric.unit == Unit::Duration && names.contains(&metric.name))
     };
     scope
@@ -71,7 +73,7 @@ pub fn latency_panel(scope: &Scope) -> Option<Panel> {
         let is_timed = |id| scope.world.node(id).is_none_or(|node| reports_duration(node.kind, metrics));
         let samples = scope.samples(metrics).filter(|(_, id, _)| is_timed(*id));
         let points: Vec<(Time, f64)> = samples.map(|(at, _, micros)| (at, micros as f64)).collect();
-        Series { name: name.to_owned(), hue, points, joined: false }
+        Series { name: name.to_owned(), hue, points, is_line: false }
     };
     let failed = Some(dots("failed", Hue::Bad, &FAILED_METRICS)).filter(|failed| !failed.points.is_empty());
     let series = [dots("completed", Hue::Series(0), &COMPLETED_METRICS)].into_iter().chain(failed).collect();
@@ -80,5 +82,5 @@ pub fn latency_panel(scope: &Scope) -> Option<Panel> {
         (Some(p50), Some(p99)) => tr!("p50 {} · p99 {}", format_duration(p50), format_duration(p99)),
         _ => "No request has completed in the last 10 s".to_owned(),
     };
-    Some(Panel::new(Rank::General, "Client latency", note, scope.plot("µs", series)))
+    Some(Panel::new(PanelPriority::General, "Client latency", note, scope.plot("µs", series)))
 }

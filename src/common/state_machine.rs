@@ -44,7 +44,7 @@ pub enum Command {
 
 impl Command {
     /// Returns a short label for a log cell.
-    pub fn short(&self) -> String {
+    pub fn short_label(&self) -> String {
         match self {
             Command::Noop => "no-op".to_owned(),
             Command::Configuration(members) => tr!("{} members", members.len()),

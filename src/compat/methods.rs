@@ -236,6 +236,8 @@ impl StopKind {
 
 impl Player {
     renamed! {
+        opening => open_default() -> Result<Player, Problem>;
+        touched => is_modified(self: &Self) -> bool;
         asked => run_command(self: &mut Self, name: &str, argument: &str, own_link: &str) -> Result<(), String>;
         become_player => replace_with(self: &mut Self, player: Player);
         charted_at => chart_time_at(self: &Self, at: Point) -> Option<Time>;
@@ -530,6 +532,7 @@ impl Tissue {
 
 impl systems::chain::protocol::Server {
     renamed! {
+        weigh => add_memory_usage(self: &Self, usage: &mut MemoryUsage);
         ask => on_client_request[P: ChainPort](
             self: &mut Self, port: &mut P, config: &ChainConfig, client: NodeId, number: u64, key: u32, op: Op
         );
@@ -583,6 +586,7 @@ impl State {
 
 impl Elector {
     renamed! {
+        coordinates => is_coordinator(self: &Self) -> bool;
         calls => elections_started(self: &Self) -> u64;
         news => take_outputs(self: &mut Self) -> Vec<systems::election::protocol::Output>;
         number => election_id(self: &Self, shuffle: u32) -> u32;
@@ -760,6 +764,7 @@ impl RequestCounters {
 
 impl systems::paxos::protocol::Server {
     renamed! {
+        weigh => add_memory_usage(self: &Self, usage: &mut MemoryUsage);
         ask => on_client_request[P: PaxosPort](
             self: &mut Self, port: &mut P, config: &PaxosConfig, client: NodeId, number: u64, key: u32, op: Op
         );
@@ -770,6 +775,8 @@ impl systems::paxos::protocol::Server {
 
 impl systems::pbft::protocol::Replica {
     renamed! {
+        core => persistent_state(self: &Self) -> &systems::pbft::protocol::PersistentState;
+        weigh => add_memory_usage(self: &Self, usage: &mut MemoryUsage);
         news => take_outputs(self: &mut Self) -> Vec<systems::pbft::protocol::Output>;
         waiting => pending_requests(self: &Self) -> usize;
     }
@@ -856,6 +863,8 @@ impl systems::quorum::protocol::Write {
 
 impl systems::raft::protocol::Server {
     renamed! {
+        commit => commit_index(self: &Self) -> u64;
+        weigh => add_memory_usage(self: &Self, usage: &mut MemoryUsage);
         ask => on_client_request[P: RaftPort](
             self: &mut Self, port: &mut P, config: &RaftConfig, client: NodeId, number: u64, key: u32, op: Op
         );
@@ -865,6 +874,7 @@ impl systems::raft::protocol::Server {
 
 impl Log {
     renamed! {
+        weigh => add_memory_usage(self: &Self, usage: &mut MemoryUsage);
         from => entries_from(self: &Self, index: u64, max: usize) -> &[Entry];
     }
 }
@@ -1064,5 +1074,42 @@ impl Request {
     renamed! {
         over => finished_at(self: &Self) -> Option<Time>;
         took => latency(self: &Self, now: Time) -> Micros;
+    }
+}
+
+impl Entry {
+    renamed! {
+        weigh => add_memory_usage(self: &Self, usage: &mut MemoryUsage);
+    }
+}
+
+impl systems::pbft::protocol::PersistentState {
+    renamed! {
+        weigh => add_memory_usage(self: &Rc<Self>, usage: &mut MemoryUsage);
+    }
+}
+
+impl Animation {
+    renamed! {
+        shot => spec(self: &Self) -> &AnimationSpec;
+    }
+}
+
+impl<P: Payload> crate::sim::Node<P> {
+    renamed! {
+        look => appearance(self: &Self) -> crate::sim::Appearance;
+        waiting => queue_len(self: &Self) -> usize;
+    }
+}
+
+impl crate::sim::Occupancy {
+    renamed! {
+        waiting => queue_len(self: Self) -> u32;
+    }
+}
+
+impl Command {
+    renamed! {
+        short => short_label(self: &Self) -> String;
     }
 }

@@ -1,7 +1,7 @@
 //! The catalogs of components and checks. Suggestions come first: components that work with those in the draft, and
 //! checks that built-in scenarios use with similar components.
 
-use crate::model::{CHECKS, CheckKind, Family, KINDS, KindInfo, kind};
+use crate::model::{CHECKS, CheckKind, Family, KINDS, KindInfo, find_kind};
 use crate::scenario::{Tree, builtin, builtins};
 use crate::systems::traffic::SERVING_KINDS;
 
@@ -168,7 +168,8 @@ impl Editor {
         let required = REQUIRED_KINDS
             .iter()
             .filter(|(dependent, other)| *dependent == kind.name && neighbors.iter().all(|kind| kind.name != *other));
-        let required: Vec<&'static KindInfo> = required.filter_map(|(_, other)| crate::model::kind(other)).collect();
+        let required: Vec<&'static KindInfo> =
+            required.filter_map(|(_, other)| crate::model::find_kind(other)).collect();
         if !required.is_empty() {
             return Some(("A required component is missing. Add it:", required));
         }
@@ -184,7 +185,7 @@ impl Editor {
     /// Adds a group of a kind and links it to compatible groups. Clients and gateways are inserted before their
     /// backends, and all other kinds at the end.
     pub(super) fn add_group(&mut self, name: &str) -> Result<(), String> {
-        let kind = kind(name).ok_or_else(|| tr!("Unknown component kind “{name}”."))?;
+        let kind = find_kind(name).ok_or_else(|| tr!("Unknown component kind “{name}”."))?;
         let groups = draft_groups(self.tree());
         let name = defaults::unique_name(kind.name, groups.iter().map(|group| group.name));
         // Requests flow from earlier groups to later ones.

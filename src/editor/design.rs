@@ -1,6 +1,6 @@
 //! The edits that the canvas makes to an architecture, and the short forms for a selected component or arrow.
 
-use crate::model::{KindInfo, kind};
+use crate::model::{KindInfo, find_kind};
 use crate::scenario::schema::Schema;
 use crate::scenario::{Tree, name_error};
 use crate::systems::traffic::{has_call_settings, why_cannot_call};
@@ -89,7 +89,7 @@ fn group_index(tree: &Tree, name: &str) -> Option<usize> {
 }
 
 fn kind_of(tree: &Tree, name: &str) -> Option<&'static KindInfo> {
-    kind(path::text(&items(tree, "groups")[group_index(tree, name)?], "kind"))
+    find_kind(path::text(&items(tree, "groups")[group_index(tree, name)?], "kind"))
 }
 
 fn is_call(link: &Tree) -> bool {
@@ -269,7 +269,8 @@ impl Editor {
 
     pub(super) fn insert(&mut self, insertion: &Insertion) -> Result<(), String> {
         let unknown = || tr!("Unknown component kind “{}”.", insertion.kind);
-        let (preset, new_kind) = Preset::for_kind(&insertion.kind).zip(kind(&insertion.kind)).ok_or_else(unknown)?;
+        let (preset, new_kind) =
+            Preset::for_kind(&insertion.kind).zip(find_kind(&insertion.kind)).ok_or_else(unknown)?;
         // A hyphen and a number would be the name of a node of the first group.
         let candidates =
             std::iter::once(preset.name.to_owned()).chain((2..).map(|number| format!("{}{number}", preset.name)));

@@ -262,7 +262,7 @@ fn rename_references(tree: &mut Tree, path: &str, key_path: &str, from: &str, to
 /// Removes the settings that a group's new kind does not have.
 fn remove_unknown_settings(tree: &mut Tree, path: &str) {
     let group = path::parent(path).to_owned();
-    let Some(kind) = crate::model::kind(path::text(tree, path)) else { return };
+    let Some(kind) = crate::model::find_kind(path::text(tree, path)) else { return };
     if let Some(Tree::Fields(settings)) = path::get(tree, &format!("{group}.config")) {
         let unknown = |name: &String| kind.fields().iter().all(|field| field.name != name);
         let unknown: Vec<String> = settings.iter().map(|(name, _)| name.clone()).filter(unknown).collect();

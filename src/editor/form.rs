@@ -94,7 +94,7 @@ impl Editor {
             return call_settings_kind().setting_name(key);
         }
         if let Some(group) = table.strip_suffix(".config") {
-            let kind = crate::model::kind(path::text(self.tree(), &format!("{group}.kind")));
+            let kind = crate::model::find_kind(path::text(self.tree(), &format!("{group}.kind")));
             return kind.map_or(key, |kind| kind.setting_name(key));
         }
         let Some((Shape::Fields(specs) | Shape::Choice(specs), _)) = shape_at(table) else { return key };
@@ -213,7 +213,7 @@ impl Editor {
     /// Returns a row for each setting of a group or a call.
     fn setting_rows(&self, path: &str, run_names: &RunNames) -> Vec<FormRow> {
         let dist_spec = FieldSpec { name: "", help: "", need: Presence::Silent, shape: Dist::shape, usual: None };
-        let kind = crate::model::kind(path::text(self.tree(), &format!("{}.kind", path::parent(path))));
+        let kind = crate::model::find_kind(path::text(self.tree(), &format!("{}.kind", path::parent(path))));
         let row = |(index, field): (usize, &'static Field)| {
             let path = format!("{path}.{}", field.name);
             let stored = path::get(self.tree(), &path);

@@ -4,7 +4,7 @@ use std::borrow::Cow;
 
 use crate::check::linear::Model;
 use crate::model::names::Vocabulary;
-use crate::model::{CHECKS, Event, KINDS, KindInfo, engine_metrics, kind};
+use crate::model::{CHECKS, Event, KINDS, KindInfo, engine_metrics, find_kind};
 use crate::scenario::schema::{Schema, Shape};
 use crate::scenario::{Document, STATES, Tree, is_member_name};
 use crate::sim::{Field, FieldKind};
@@ -130,7 +130,7 @@ pub fn draft_groups(tree: &Tree) -> Vec<DraftGroup<'_>> {
         let count = if let Some(Tree::Number(count)) = path::get(group, "count") { count.parse().ok() } else { None };
         DraftGroup {
             name,
-            kind: kind(path::text(group, "kind")),
+            kind: find_kind(path::text(group, "kind")),
             prefix: if prefix.is_empty() { name } else { prefix },
             count: count.unwrap_or(1),
         }

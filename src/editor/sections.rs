@@ -85,7 +85,7 @@ impl Editor {
             let path = format!("{}[{index}]", section.at);
             let (name, details) = summarize_item(section.at, tree, self.tree());
             SectionItem {
-                kind: if section.at == "groups" { crate::model::kind(path::text(tree, "kind")) } else { None },
+                kind: if section.at == "groups" { crate::model::find_kind(path::text(tree, "kind")) } else { None },
                 wrong: self.problems().iter().any(|problem| path::is_within(&problem.at, &path)),
                 open: (self.expanded.1 == path).then(|| self.form(&path, run_names)).flatten(),
                 at: path,
@@ -123,7 +123,7 @@ fn summarize_item(section: &str, tree: &Tree, document: &Tree) -> (String, Strin
     let text = |path: &str| path::text(tree, path).to_owned();
     match section {
         "groups" => {
-            let kind = crate::model::kind(path::text(tree, "kind"));
+            let kind = crate::model::find_kind(path::text(tree, "kind"));
             let count = match path::get(tree, "count") {
                 Some(Tree::Number(count) | Tree::Text(count)) => count,
                 _ => "1",

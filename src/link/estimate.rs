@@ -1,6 +1,6 @@
 //! Estimates the cost of replaying a link up to its cursor, before the run is built.
 
-use crate::model::kind;
+use crate::model::find_kind;
 use crate::scenario::{Document, SimAction};
 use crate::sim::{Time, Value};
 use crate::timeline::TimedAction;
@@ -21,7 +21,7 @@ pub fn estimate_steps(document: &Document, at: Time) -> u64 {
     let mut rate = 0.0;
     for group in &document.groups {
         let mut request_rate = 0.0;
-        let fields = kind(&group.kind).map_or(&[][..], |kind| kind.fields());
+        let fields = find_kind(&group.kind).map_or(&[][..], |kind| kind.fields());
         let is_steady = group.config.get("shape").is_none_or(|shape| *shape == Value::text("steady"));
         let rates = fields.iter().filter(|field| field.unit == "1/s" || field.unit == "Hz");
         for field in rates.filter(|field| field.name != "peak_rate" || !is_steady) {

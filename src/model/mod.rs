@@ -22,7 +22,7 @@ pub use message::Message;
 pub(crate) use metric::{MESSAGE_COUNTERS, engine_metrics};
 pub use metric::{Metric, Unit, metric_unit};
 pub(crate) use registry::System;
-pub use registry::{CHECKS, KINDS, kind};
+pub use registry::{CHECKS, KINDS, find_kind};
 pub(crate) use verdict::{DISK_LOSS_REASON, LimitTracker};
 pub use verdict::{Inconclusive, OverallVerdict, Verdict};
 pub(crate) use wire::summarize;

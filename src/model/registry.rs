@@ -51,7 +51,7 @@ pub static CHECKS: &[CheckKind] = &{
 };
 
 /// Looks up a component kind by its name in documents.
-pub fn kind(name: &str) -> Option<&'static KindInfo> {
+pub fn find_kind(name: &str) -> Option<&'static KindInfo> {
     KINDS.iter().find(|kind| kind.name == name)
 }
 

@@ -11,8 +11,8 @@ mod widget;
 pub(crate) use partition::Partition;
 pub(crate) use scope::{Instance, Scope};
 pub use widget::{
-    Arrow, Bar, Bubble, Chip, Column, Diagram, Fault, Fill, Grid, Hue, Label, Lane, Lanes, Marker, Plot, Ring, Row,
-    Screen, Series, Shape, Span, Widget,
+    Arrow, Bar, Bubble, ChatScreen, Chip, Column, Diagram, Fault, Fill, Grid, Hue, Label, Lane, Lanes, Marker, Plot,
+    Ring, Row, Series, Shape, Span, Widget,
 };
 
 use crate::sim::{Micros, NodeId, Time, Value, fixed};
@@ -34,7 +34,7 @@ pub struct Panel {
     /// A legend or a headline figure, below the title.
     pub note: String,
     /// Panels are shown in this order, as far as there is room.
-    pub rank: Rank,
+    pub priority: PanelPriority,
     /// The data.
     pub widget: Widget,
     /// A button that goes with the panel.
@@ -43,7 +43,7 @@ pub struct Panel {
 
 /// The importance of a panel.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
-pub enum Rank {
+pub enum PanelPriority {
     /// Explains a combination of systems, so it precedes each system's own panels.
     Overview,
     /// A system's central idea.
@@ -68,8 +68,13 @@ pub struct Control {
 }
 
 impl Panel {
-    pub(crate) fn new(rank: Rank, title: impl Into<String>, note: impl Into<String>, widget: Widget) -> Panel {
-        Panel { title: title.into(), note: note.into(), rank, widget, control: None }
+    pub(crate) fn new(
+        priority: PanelPriority,
+        title: impl Into<String>,
+        note: impl Into<String>,
+        widget: Widget,
+    ) -> Panel {
+        Panel { title: title.into(), note: note.into(), priority, widget, control: None }
     }
 }
 
@@ -129,8 +134,11 @@ pub(crate) fn panels(scope: &Scope) -> Vec<Panel> {
     let mut panels: Vec<Panel> = systems.flat_map(|system| (system.view.panels)(scope)).collect();
     panels.extend(crate::common::panels::latency_panel(scope));
     panels.retain(|panel| !panel.widget.is_empty());
-    let ranks = [Rank::Overview, Rank::Main, Rank::Detail, Rank::General];
-    ranks.iter().flat_map(|rank| panels.extract_if(.., |panel| panel.rank == *rank).collect::<Vec<_>>()).collect()
+    let ranks = [PanelPriority::Overview, PanelPriority::Main, PanelPriority::Detail, PanelPriority::General];
+    ranks
+        .iter()
+        .flat_map(|priority| panels.extract_if(.., |panel| panel.priority == *priority).collect::<Vec<_>>())
+        .collect()
 }
 
 /// Returns the badge function for a component kind.
@@ -140,7 +148,7 @@ pub(crate) fn badge_of(kind: &str) -> BadgeFn {
 }
 
 /// Returns the number at the end of a node's name, or else the whole name.
-pub(crate) fn ordinal(name: &str) -> &str {
+pub(crate) fn name_suffix(name: &str) -> &str {
     name.rsplit_once('-').map(|(_, number)| number).filter(|number| number.parse::<u32>().is_ok()).unwrap_or(name)
 }
 

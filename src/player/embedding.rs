@@ -107,7 +107,7 @@ pub struct EmbedOptions {
     pub content: EmbedContent,
     /// The simulated time at which it stops or loops. `None` for the end of the scenario.
     pub end: Option<Time>,
-    pub at_end: EndBehavior,
+    pub end_behavior: EndBehavior,
     /// The autoplay mode.
     pub runs: AutoplayMode,
     /// The color theme.
@@ -148,7 +148,7 @@ impl EmbedOptions {
         EmbedOptions {
             content: EmbedContent::Canvas,
             end: None,
-            at_end: EndBehavior::Stop,
+            end_behavior: EndBehavior::Stop,
             form: SnippetFormat::Frame,
             begins: StartTime::Here,
             runs: AutoplayMode::Seen,
@@ -184,7 +184,7 @@ impl EmbedOptions {
             ),
             ("panel", (self.content == EmbedContent::State).then(|| "state-only".to_owned())),
             ("end", self.end.map(|end| format!("{}ms", end.0 / 1_000))),
-            ("loop", (self.at_end == EndBehavior::Loop).then(|| "1".to_owned())),
+            ("loop", (self.end_behavior == EndBehavior::Loop).then(|| "1".to_owned())),
             ("caption", (!self.caption.is_empty()).then(|| self.caption.clone())),
         ];
         options.into_iter().filter_map(|(name, value)| Some((name, value?))).collect()

@@ -46,7 +46,9 @@ pub use panels::charts::{CHART_CAPTION, ChartLine, ChartModel, scenario_charts};
 pub use panels::comparison::{ComparisonModel, ComparisonRow, comparison, format_change};
 pub use panels::inspector::{InboxItem, InspectorModel, NodeLogEntry, RelatedItem, inspector};
 pub use panels::keys::{charts_key, key_action, space_time_key, trace_key};
-pub use panels::lesson::{StepModel, TaskModel, TextSpan, parse_markup, step_comparison, step_parameters, steps};
+pub use panels::lesson::{
+    StepModel, TaskModel, TextSpan, lesson_steps, parse_markup, step_comparison, step_parameters,
+};
 pub use panels::log::{LogCategory, LogFilter, LogLine, LogRow, latest_events, log_lines, log_rows};
 pub use panels::menu::{MenuEntry, layout_menu, menu, palette};
 pub use panels::parameters::{FieldModel, ParameterModel, field_model, parameters};

@@ -48,7 +48,7 @@ pub fn titles() -> impl Iterator<Item = (&'static str, &'static str)> + Clone {
 }
 
 /// Returns the category and name of every built-in scenario, in teaching order: the fundamentals come first.
-pub fn in_order() -> impl Iterator<Item = (&'static str, &'static str)> + Clone {
+pub fn builtins_by_category() -> impl Iterator<Item = (&'static str, &'static str)> + Clone {
     SHELVES.iter().flat_map(|(category, names)| names.iter().map(|name| (*category, *name)))
 }
 

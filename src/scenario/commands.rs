@@ -170,7 +170,7 @@ impl SimAction {
             SimAction::Delay { message, by } => Ok(vec![Command::Delay { message: RecordId(*message), by: *by }]),
             SimAction::Duplicate { message } => Ok(vec![Command::Duplicate { message: RecordId(*message) }]),
             SimAction::Set { node, field, value } => {
-                let kind_of = |node| world.node(node).and_then(|node| crate::model::kind(node.kind));
+                let kind_of = |node| world.node(node).and_then(|node| crate::model::find_kind(node.kind));
                 if let Some(kind) = resolve_name(world, node)?.first().copied().and_then(kind_of) {
                     kind.check_setting(field, value).map_err(|message| Problem::new("set", message))?;
                 }

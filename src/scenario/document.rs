@@ -1,7 +1,7 @@
 //! The scenario document, which authors write in TOML and links carry as JSON. `docs/scenario.md` describes it for
 //! authors, and a test keeps the two consistent.
 
-use crate::model::{KindInfo, Settings, kind};
+use crate::model::{KindInfo, Settings, find_kind};
 use crate::sim::{Discipline, Dist, Micros, Time};
 use crate::systems::traffic;
 use crate::trace::Stat;
@@ -79,7 +79,7 @@ impl Document {
 
     /// Returns the component kind of a group.
     pub(crate) fn kind_of(&self, group: &str) -> Option<&'static KindInfo> {
-        kind(&self.groups.iter().find(|candidate| candidate.name == group)?.kind)
+        find_kind(&self.groups.iter().find(|candidate| candidate.name == group)?.kind)
     }
 
     /// Returns the name that actions use for a standalone component of this kind: the kind's name, prefixed with

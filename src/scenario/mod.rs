@@ -38,7 +38,7 @@ mod validate;
 
 pub use action::{SimAction, UnresolvedAction};
 pub use builtin::{
-    DEFAULT_SCENARIO, Difficulty, Paper, SHELVES, builtin, builtins, difficulty, in_order, keywords, paper,
+    DEFAULT_SCENARIO, Difficulty, Paper, SHELVES, builtin, builtins, builtins_by_category, difficulty, keywords, paper,
     search_builtins, title, titles,
 };
 pub use checker::MAX_PENDING_DEADLINES;

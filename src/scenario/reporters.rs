@@ -5,7 +5,7 @@
 //! no verdict.
 
 use crate::model::names::{Vocabulary, choice_name};
-use crate::model::{Event, KindInfo, MESSAGE_COUNTERS, Metric, Unit, World, engine_metrics, kind};
+use crate::model::{Event, KindInfo, MESSAGE_COUNTERS, Metric, Unit, World, engine_metrics, find_kind};
 use crate::sim::{Value, nearest};
 use crate::trace::{KIND_NAMES, Metrics, READ_METRICS, Stat};
 
@@ -72,10 +72,10 @@ impl Document {
 impl<'a> Reporters<'a> {
     /// Collects the document's groups and the components that its triggers add.
     pub fn new(document: &'a Document) -> Reporters<'a> {
-        let groups = document.groups.iter().filter_map(|group| Some((kind(&group.kind)?, Some(group))));
+        let groups = document.groups.iter().filter_map(|group| Some((find_kind(&group.kind)?, Some(group))));
         let added = document.cues.iter().flat_map(|trigger| &trigger.then).filter_map(|action| match action {
             SimAction::Add { what: name, .. } => {
-                kind(name.strip_prefix("lone-").unwrap_or(name)).map(|kind| (kind, None))
+                find_kind(name.strip_prefix("lone-").unwrap_or(name)).map(|kind| (kind, None))
             }
             _ => None,
         });
@@ -87,7 +87,7 @@ impl<'a> Reporters<'a> {
         let mut reporters = Reporters { sampled: Some(metrics), ..Reporters::new(document) };
         let standalone = world.templates().iter().enumerate().skip(document.groups.len());
         let present = standalone.filter(|(template, _)| !world.members(*template).is_empty());
-        reporters.kinds.extend(present.filter_map(|(_, template)| Some((kind(template.kind)?, None))));
+        reporters.kinds.extend(present.filter_map(|(_, template)| Some((find_kind(template.kind)?, None))));
         reporters
     }
 

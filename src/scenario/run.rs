@@ -7,7 +7,7 @@ mod verdicts;
 
 use std::rc::Rc;
 
-use crate::model::{Inconclusive, Record, RecordKind, Violation, World, kind};
+use crate::model::{Inconclusive, Record, RecordKind, Violation, World, find_kind};
 use crate::sim::{Digest, RecordId, Time};
 use crate::trace::Metrics;
 
@@ -566,7 +566,7 @@ impl Run {
 
 /// Returns whether the component that reported a metric or an event declares it.
 fn is_declared(record: &Record, world: &World) -> bool {
-    let reporter = || kind(world.node(record.node)?.kind);
+    let reporter = || find_kind(world.node(record.node)?.kind);
     match &record.what {
         RecordKind::Measure { name, .. } => reporter().is_none_or(|kind| kind.metric(name).is_some()),
         RecordKind::Fact(event) => reporter().is_none_or(|kind| kind.events.contains(&event.name())),

@@ -4,7 +4,7 @@
 //! in the other.
 
 use crate::model::names::{Spelling, Vocabulary, spell_value};
-use crate::model::{KindInfo, kind};
+use crate::model::{KindInfo, find_kind};
 use crate::sim::Value;
 
 pub(crate) use super::schema::standard_key;
@@ -108,7 +108,7 @@ impl NameConverter {
             Some((
                 name.to_owned(),
                 if prefix.is_empty() { name } else { prefix }.to_owned(),
-                kind(text_field(group, "kind"))?,
+                find_kind(text_field(group, "kind"))?,
             ))
         };
         let parameter = |parameter: &Tree| ["name", "group", "field"].map(|key| text_field(parameter, key).to_owned());
@@ -137,7 +137,7 @@ impl NameConverter {
             return items.iter_mut().for_each(|item| self.convert(key, item));
         }
         match key {
-            "groups" => return self.convert_config(kind(text_field(tree, "kind")), "config", tree),
+            "groups" => return self.convert_config(find_kind(text_field(tree, "kind")), "config", tree),
             "links" => return self.convert_config(Some(crate::systems::traffic::call_settings_kind()), "call", tree),
             "dials" | "load" => self.convert_setting(
                 self.kind_of(text_field(tree, "group")),
@@ -194,7 +194,7 @@ impl SimAction {
                 let prefix = node.rsplit_once('-')?.0;
                 document.groups.iter().find(|group| group.prefix.as_ref().unwrap_or(&group.name) == prefix)
             });
-            Some(kind(&group?.kind)?.spell_setting(field, value, Spelling::Standard))
+            Some(find_kind(&group?.kind)?.spell_setting(field, value, Spelling::Standard))
         };
         let converted = match self {
             SimAction::Set { node, field, value } => to_standard(node, field, value)

@@ -3,7 +3,7 @@
 use std::rc::Rc;
 
 use crate::model::names::Spelling;
-use crate::model::{KINDS, KindInfo, Message, Settings, kind};
+use crate::model::{KINDS, KindInfo, Message, Settings, find_kind};
 use crate::sim::{LinkProfile, MAX_ZONES, Machine, Micros, Template, Zone, Zones};
 use crate::systems::traffic::{call_settings_kind, is_replicated};
 
@@ -18,7 +18,7 @@ impl Document {
         let mut templates = Vec::new();
         for (index, group) in self.groups.iter().enumerate() {
             let path = |field: &str| format!("groups[{index}].{field}");
-            let kind = kind(&group.kind).ok_or_else(|| {
+            let kind = find_kind(&group.kind).ok_or_else(|| {
                 Problem::unknown(path("kind"), "component kind", &group.kind, KINDS.iter().map(|kind| kind.name))
             })?;
             let template = build_template(group, kind);

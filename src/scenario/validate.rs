@@ -5,7 +5,7 @@ mod calls;
 mod properties;
 mod zones;
 
-use crate::model::{KINDS, kind};
+use crate::model::{KINDS, find_kind};
 use crate::sim::{
     Dist, FieldKind, FieldType, MAX_BANDWIDTH, MAX_DURATION, MAX_LINKS_PER_NODE, MAX_ZONES, PlainNumber, Shares,
     SortedMap,
@@ -182,7 +182,7 @@ impl Document {
         }
         check_distribution("service", group.service.as_ref(), reader);
         check_distribution("disk", group.disk.as_ref(), reader);
-        let Some(kind) = kind(&group.kind) else {
+        let Some(kind) = find_kind(&group.kind) else {
             let names = &mut KINDS.iter().map(|kind| kind.name);
             return reader.report_unknown_in("kind", "component kind", &group.kind, names);
         };
@@ -240,7 +240,7 @@ impl Document {
     /// group needs no link to itself.
     fn check_shares(&self, index: usize, reader: &mut Reader) {
         let group = &self.groups[index];
-        let fields = kind(&group.kind).map_or(&[][..], |kind| kind.fields());
+        let fields = find_kind(&group.kind).map_or(&[][..], |kind| kind.fields());
         for field in fields.iter().filter(|field| (field.kind)() == FieldKind::Shares) {
             let Some(value) = group.config.get(field.name) else { continue };
             let path = format!("config.{}", field.name);

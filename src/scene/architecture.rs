@@ -1,6 +1,6 @@
 //! What an architecture adds to the canvas: arrowheads, the bottleneck, and the handles from which arrows are dragged.
 
-use crate::model::kind;
+use crate::model::find_kind;
 use crate::model::state::format_percent;
 use crate::sim::NodeId;
 use crate::systems::traffic::{SATURATION_THRESHOLD, can_call, has_call};
@@ -17,7 +17,7 @@ const HANDLE_RADIUS: f32 = 8.0;
 /// Draws the links that are calls as arrows.
 pub(super) fn draw_call_arrows(scene: &Scene, layer: &mut Layer) {
     let world = scene.world;
-    for (id, node) in world.nodes().filter(|_| scene.detailed) {
+    for (id, node) in world.nodes().filter(|_| scene.is_detailed) {
         let is_called =
             |to: &NodeId| world.node(*to).is_some_and(|to| has_call(world.templates(), node.template, to.template));
         for path in node.links.iter().map(|link| link.to).filter(is_called).filter_map(|to| scene.path(id, to)) {
@@ -31,7 +31,7 @@ pub(super) fn draw_call_arrows(scene: &Scene, layer: &mut Layer) {
 
 /// Highlights every link of the selected arrow, because its settings apply to all of them.
 pub(super) fn draw_selected_arrow(scene: &Scene, layer: &mut Layer) {
-    let Some(Target::Link(a, b)) = scene.view.selected.filter(|_| scene.view.designing && scene.detailed) else {
+    let Some(Target::Link(a, b)) = scene.view.selected.filter(|_| scene.view.designing && scene.is_detailed) else {
         return;
     };
     let group = |id| scene.world.node(id).map_or(&[][..], |node| scene.world.members(node.template as usize));
@@ -42,7 +42,7 @@ pub(super) fn draw_selected_arrow(scene: &Scene, layer: &mut Layer) {
 
 /// Rings the nodes of the bottleneck, and labels one of them.
 pub(super) fn draw_bottleneck(scene: &Scene, placer: &mut TextPlacer, layer: &mut Layer) {
-    let Some((template, utilization)) = scene.view.bottleneck.filter(|_| scene.detailed) else { return };
+    let Some((template, utilization)) = scene.view.bottleneck.filter(|_| scene.is_detailed) else { return };
     let is_saturated = utilization >= SATURATION_THRESHOLD;
     let (ring_color, color) =
         if is_saturated { (ColorRole::Warn, ColorRole::WarnText) } else { (ColorRole::Line, ColorRole::Muted) };
@@ -66,7 +66,7 @@ pub(super) fn draw_bottleneck(scene: &Scene, placer: &mut TextPlacer, layer: &mu
 pub(super) fn draw_handles(scene: &Scene, list: &mut DisplayList) {
     list.handles.clear();
     let templates = scene.world.templates().iter().enumerate().filter(|_| scene.view.designing);
-    for (index, _) in templates.filter(|(_, template)| kind(template.kind).is_some_and(can_call)) {
+    for (index, _) in templates.filter(|(_, template)| find_kind(template.kind).is_some_and(can_call)) {
         let members = scene.world.members(index);
         let Some((id, sprite)) = members.get(members.len() / 2).and_then(|id| Some((*id, scene.sprite(*id)?))) else {
             continue;

@@ -99,7 +99,7 @@ impl CollapsedGroups {
             group.center = group.center.offset(at.x, at.y, 1.0);
             group.node_count += 1;
             group.up_count += u32::from(node.status == Status::Up);
-            group.queue_len += node.waiting();
+            group.queue_len += node.queue_len();
             collapsed.group_by_node.resize(id.0 as usize, None);
             collapsed.group_by_node.push(Some(index));
         }

@@ -1,6 +1,6 @@
 //! The state that all layers of a frame share: the screen positions of nodes, their badges and the level of detail.
 
-use crate::model::state::{Badge, badge_of, ordinal};
+use crate::model::state::{Badge, badge_of, name_suffix};
 use crate::model::{Family, Glyph, World};
 use crate::sim::{NodeId, SortedMap, Status};
 
@@ -51,7 +51,7 @@ pub(super) struct Scene<'a> {
     /// The scale factor of glyphs.
     pub scale: f32,
     /// Whether names, timers, queues and stars are drawn.
-    pub detailed: bool,
+    pub is_detailed: bool,
     /// Set when zoomed out so far that each group is drawn as one shape.
     pub collapsed: Option<CollapsedGroups>,
     /// The state to show on each running node. Empty if there are too many nodes.
@@ -61,12 +61,20 @@ pub(super) struct Scene<'a> {
 impl<'a> Scene<'a> {
     pub fn new(world: &'a World, view: &'a View, layout: &'a Layout, sprites: &'a [Option<Sprite>]) -> Scene<'a> {
         let scale = scale_for_zoom((view.camera.zoom * layout.glyph_scale()).min(view.camera.zoom.max(0.8)));
-        let mut scene =
-            Scene { world, view, layout, sprites, scale, detailed: false, collapsed: None, badges: SortedMap::new() };
+        let mut scene = Scene {
+            world,
+            view,
+            layout,
+            sprites,
+            scale,
+            is_detailed: false,
+            collapsed: None,
+            badges: SortedMap::new(),
+        };
         let visible_count = sprites.iter().flatten().filter(|sprite| scene.is_visible(sprite.at, 0.0)).count();
         scene.collapsed = CollapsedGroups::if_zoomed_out(world, view, layout, sprites);
-        scene.detailed = scale >= MIN_DETAILED_SCALE && visible_count <= MAX_DETAILED && scene.collapsed.is_none();
-        if sprites.len() <= MAX_DETAILED || scene.detailed {
+        scene.is_detailed = scale >= MIN_DETAILED_SCALE && visible_count <= MAX_DETAILED && scene.collapsed.is_none();
+        if sprites.len() <= MAX_DETAILED || scene.is_detailed {
             let badges: Vec<_> = world.templates().iter().map(|template| badge_of(template.kind)).collect();
             let visible = |id| scene.sprite(id).is_some_and(|sprite| scene.is_visible(sprite.at, 60.0));
             let running =
@@ -77,7 +85,7 @@ impl<'a> Scene<'a> {
                     if !layout.is_packed(id) {
                         return Some((id, badge?));
                     }
-                    Some((id, Badge { value: ordinal(&node.name).to_owned(), ..badge.unwrap_or_default() }))
+                    Some((id, Badge { value: name_suffix(&node.name).to_owned(), ..badge.unwrap_or_default() }))
                 })
                 .collect();
         }
@@ -126,7 +134,7 @@ impl<'a> Scene<'a> {
                 (distance * 0.49, distance * 0.49)
             };
             let (from, to) = (a.at.offset(ux, uy, start_inset), b.at.offset(-ux, -uy, end_inset));
-            return Some(Path { from, control: from.mix(to, 0.5), to, straight: true });
+            return Some(Path { from, control: from.mix(to, 0.5), to, is_straight: true });
         }
         let via = middle.offset(-uy, ux, bend * 2.0);
         let exit_point = |sprite: &Sprite| {
@@ -138,6 +146,6 @@ impl<'a> Scene<'a> {
                 (edge_distance(sprite.glyph, dx / distance, dy / distance) * self.scale).min(distance),
             )
         };
-        Some(Path { from: exit_point(a), control: via, to: exit_point(b), straight: false })
+        Some(Path { from: exit_point(a), control: via, to: exit_point(b), is_straight: false })
     }
 }

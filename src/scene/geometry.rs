@@ -81,13 +81,13 @@ pub(super) struct Path {
     pub from: Point,
     pub control: Point,
     pub to: Point,
-    pub straight: bool,
+    pub is_straight: bool,
 }
 
 impl Path {
     /// Returns the point at `t` and the unit tangent there.
     pub fn at(&self, t: f32) -> (Point, f32, f32) {
-        let (point, dx, dy) = if self.straight {
+        let (point, dx, dy) = if self.is_straight {
             (self.from.mix(self.to, t), self.to.x - self.from.x, self.to.y - self.from.y)
         } else {
             let (early, late) = (self.from.mix(self.control, t), self.control.mix(self.to, t));
@@ -98,7 +98,7 @@ impl Path {
     }
     /// Returns the approximate length.
     pub fn length(&self) -> f32 {
-        if self.straight {
+        if self.is_straight {
             self.from.distance(self.to)
         } else {
             let middle = bezier(self.from, self.control, self.to, 0.5);
@@ -110,8 +110,8 @@ impl Path {
         let (left, right) = (self.from.mix(self.control, t), self.control.mix(self.to, t));
         let middle = left.mix(right, t);
         (
-            Path { from: self.from, control: left, to: middle, straight: self.straight },
-            Path { from: middle, control: right, to: self.to, straight: self.straight },
+            Path { from: self.from, control: left, to: middle, is_straight: self.is_straight },
+            Path { from: middle, control: right, to: self.to, is_straight: self.is_straight },
         )
     }
 }

@@ -1,6 +1,6 @@
 //! The outlines of nodes: a rounded square for a client and a circle for anything else. An icon inside shows the kind.
 
-use crate::model::{Family, Glyph, kind};
+use crate::model::{Family, Glyph, find_kind};
 
 use super::geometry::{Point, length};
 use super::layer::{Layer, Pen};
@@ -16,7 +16,7 @@ pub(super) struct Sprite {
 
 /// Returns the glyph and color family of a component kind. An unknown kind is drawn as a worker.
 pub fn glyph_for_kind(name: &str) -> (Glyph, Family) {
-    kind(name).map_or((Glyph::Worker, Family::Work), |kind| (kind.glyph, kind.family))
+    find_kind(name).map_or((Glyph::Worker, Family::Work), |kind| (kind.glyph, kind.family))
 }
 
 /// Half the width and half the height of a glyph, in world units.

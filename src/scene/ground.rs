@@ -47,7 +47,7 @@ pub(super) fn build(scene: &Scene, list: &mut DisplayList) {
     draw_headings(scene, &mut list.ground);
     let link_count: usize = scene.world.nodes().map(|(_, node)| node.links.len()).sum();
     // Links fade as their number grows, so that their total brightness stays about the same.
-    let link_alpha = if scene.detailed {
+    let link_alpha = if scene.is_detailed {
         (6_000 / link_count.max(1)).clamp(36, 120)
     } else {
         (60_000 / link_count.max(1)).clamp(12, 110)
@@ -81,10 +81,10 @@ pub(super) fn build(scene: &Scene, list: &mut DisplayList) {
             continue;
         }
         draw_body(scene, &mut list.ground, sprite, node, scene.badges.get(&id));
-        if scene.detailed {
+        if scene.is_detailed {
             list.placer.reserve(sprite.at.offset(-0.9, -0.9, radius), sprite.at.offset(0.9, 0.9, radius));
         }
-        if node.links.is_empty() && scene.detailed {
+        if node.links.is_empty() && scene.is_detailed {
             let pen = Pen::new(ColorRole::Muted, 1.25).dash(Dash::Dashed);
             list.ground.circle(sprite.at, radius + 9.0 * scene.scale, None, Some(pen));
         }
@@ -95,7 +95,7 @@ pub(super) fn build(scene: &Scene, list: &mut DisplayList) {
         list.placer.place(&mut list.ground, heading);
     }
     draw_names(scene, list, &lines);
-    if scene.detailed {
+    if scene.is_detailed {
         // Status lines are drawn later but have priority, so reserve their space.
         let mut placer = list.placer.clone();
         for status in list.status_lines.iter().filter(|status| status.width > 0.0) {
@@ -133,7 +133,7 @@ fn cache_key(scene: &Scene) -> u64 {
         for link in &node.links {
             let flags = u64::from(link.cut) << 2 | u64::from(link.held) << 1 | u64::from(is_unreliable(link));
             hasher.write_word(u64::from(link.to.0) << 3 | flags);
-            if scene.detailed {
+            if scene.is_detailed {
                 link.profile.delay.hash(&mut hasher);
             }
         }

@@ -190,7 +190,7 @@ impl Layer {
         self.items.push(Item::Line { from, to, pen });
     }
     pub(super) fn path(&mut self, path: &Path, pen: Pen) {
-        let Path { from, control: via, to, straight } = *path;
+        let Path { from, control: via, to, is_straight: straight } = *path;
         self.items.push(if straight { Item::Line { from, to, pen } } else { Item::Curve { from, via, to, pen } });
     }
 

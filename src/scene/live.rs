@@ -18,7 +18,7 @@ use super::messages::{draw_losses, draw_retransmissions, label_messages, progres
 use super::placer::TextPlacer;
 use super::text::{shorten, text_width};
 use super::theme::ColorRole;
-use super::tooltip::{TOOLTIP_GAP, note};
+use super::tooltip::{TOOLTIP_GAP, draw_tooltip};
 
 /// Shorter timers would only flicker.
 const MIN_TIMER: Micros = Micros::ms(50);
@@ -37,12 +37,12 @@ pub(super) fn build(scene: &Scene, traffic: Option<&TrafficMatrix>, list: &mut D
         return;
     }
     let mut placer = list.placer.clone();
-    if scene.detailed {
+    if scene.is_detailed {
         for (id, node) in scene.world.nodes() {
             let Some(sprite) = scene.sprite(id) else { continue };
             if scene.is_visible(sprite.at, 60.0) {
                 draw_node_state(scene, &mut list.live, sprite, node, scene.badges.get(&id));
-                if matches!(node.status, Status::Up | Status::Paused) && node.waiting() > 0 {
+                if matches!(node.status, Status::Up | Status::Paused) && node.queue_len() > 0 {
                     let is_name_on_left = list
                         .status_lines
                         .iter()
@@ -61,7 +61,7 @@ pub(super) fn build(scene: &Scene, traffic: Option<&TrafficMatrix>, list: &mut D
     list.status_lines = status_lines;
     super::architecture::draw_selected_arrow(scene, &mut list.live);
     super::architecture::draw_bottleneck(scene, &mut placer, &mut list.live);
-    for (id, badge) in scene.badges.iter().filter(|_| scene.detailed) {
+    for (id, badge) in scene.badges.iter().filter(|_| scene.is_detailed) {
         if let Some((sprite, waited)) = scene.sprite(*id).zip(badge.waiting.filter(|waited| *waited >= NOTICEABLE_WAIT))
         {
             let label = Text::label(
@@ -151,7 +151,7 @@ fn draw_node_state(scene: &Scene, layer: &mut Layer, sprite: &Sprite, node: &Nod
     if !node.clock.is_accurate(now) || node.disk != Default::default() {
         draw_fault_icons(scene, layer, sprite, node);
     }
-    if node.status == Status::Up && !badge.is_some_and(|badge| badge.no_star) && node.look().star {
+    if node.status == Status::Up && !badge.is_some_and(|badge| badge.no_star) && node.appearance().star {
         let (_, h) = scene.half_size(sprite);
         glyph::draw_star(layer, Point::new(sprite.at.x, sprite.at.y - h - 3.0 * scene.scale), 10.0 * scene.scale);
     }
@@ -181,7 +181,7 @@ fn draw_fault_icons(scene: &Scene, layer: &mut Layer, sprite: &Sprite, node: &No
 /// Draws a square per waiting message to the left (`side` −1) or right (1) of a node, in the warning color if the queue
 /// is full.
 fn draw_queue(scene: &Scene, layer: &mut Layer, sprite: &Sprite, node: &Node, side: f32) {
-    let waiting = node.waiting();
+    let waiting = node.queue_len();
     let color = if waiting >= node.machine.inbox as usize { ColorRole::Warn } else { ColorRole::Family(sprite.family) };
     let (pitch, rows) = (7.0 * scene.scale.min(1.1), waiting.min(QUEUE_ROWS));
     let start_x = sprite.at.x + side * (scene.radius(sprite) + 1.0) - pitch * 0.4;
@@ -222,8 +222,8 @@ fn draw_status_line(scene: &Scene, placer: &mut TextPlacer, layer: &mut Layer, s
 
 /// Returns the long form, short form and color of a running node's status line: its role, queue length and slowdown.
 fn running_status(scene: &Scene, node: &Node, badge: Option<&Badge>) -> (String, String, ColorRole) {
-    let appearance = node.look();
-    let waiting = node.waiting();
+    let appearance = node.appearance();
+    let waiting = node.queue_len();
     let is_full = waiting >= node.machine.inbox as usize && waiting > 0;
     let status = match waiting {
         0 => match badge.and_then(|badge| badge.caption.clone()) {
@@ -406,7 +406,13 @@ fn draw_target_tooltip(scene: &Scene, list: &mut DisplayList, target: Target) {
                 tr!("sent {} · due {} s", format_time(flight.sent), format_time(flight.due))
             };
             let at = tooltip_anchor(scene, at);
-            note(&mut list.over, canvas, at, &[&title, &route, &times], ColorRole::Family(flight.message.family()));
+            draw_tooltip(
+                &mut list.over,
+                canvas,
+                at,
+                &[&title, &route, &times],
+                ColorRole::Family(flight.message.family()),
+            );
         }
         Target::Link(a, b) => {
             let Some(path) = scene.path(a, b) else { return };
@@ -447,16 +453,22 @@ fn draw_target_tooltip(scene: &Scene, list: &mut DisplayList, target: Target) {
                 _ if link.profile.fifo => "in order (FIFO)".to_owned(),
                 _ => "may reorder messages".to_owned(),
             };
-            note(&mut list.over, canvas, tooltip_anchor(scene, path.at(0.5).0), &[&title, &status], ColorRole::Line);
+            draw_tooltip(
+                &mut list.over,
+                canvas,
+                tooltip_anchor(scene, path.at(0.5).0),
+                &[&title, &status],
+                ColorRole::Line,
+            );
         }
         Target::Node(id) => {
             // A node needs a tooltip only if its name is hidden or truncated.
             let is_name_visible =
                 list.status_lines.iter().any(|status_line| status_line.node == id && status_line.is_name_complete);
             let (Some(node), Some(sprite), false) = (world.node(id), scene.sprite(id), is_name_visible) else { return };
-            let appearance = node.look();
+            let appearance = node.appearance();
             let role = Vocabulary::Role.standard(&appearance.role);
-            note(&mut list.over, canvas, sprite.at, &[&node.name, &role], ColorRole::Family(sprite.family));
+            draw_tooltip(&mut list.over, canvas, sprite.at, &[&node.name, &role], ColorRole::Family(sprite.family));
         }
     }
 }

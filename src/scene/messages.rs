@@ -163,7 +163,7 @@ pub(super) fn draw_losses(scene: &Scene, placer: &mut TextPlacer, list: &mut Dis
             continue;
         }
         // One cross stands for all the messages that reach a node that is down.
-        if loss.why == DropReason::Down && scene.detailed {
+        if loss.why == DropReason::Down && scene.is_detailed {
             if marked.contains(&loss.to) {
                 continue;
             }
@@ -181,7 +181,7 @@ pub(super) fn draw_losses(scene: &Scene, placer: &mut TextPlacer, list: &mut Dis
         let is_down =
             loss.why == DropReason::Down && scene.world.node(loss.to).is_some_and(|node| node.status != Status::Up);
         let is_partitioned = loss.why == DropReason::Cut && !list.boundary.is_empty();
-        if scene.detailed
+        if scene.is_detailed
             && !is_down
             && !is_partitioned
             && receiver_drop_label(loss).is_none()
@@ -197,7 +197,7 @@ pub(super) fn draw_losses(scene: &Scene, placer: &mut TextPlacer, list: &mut Dis
 
 /// Labels messages with their name and first fields, when paused or when there are few.
 pub(super) fn label_messages(scene: &Scene, placer: &mut TextPlacer, list: &mut DisplayList) {
-    if !scene.detailed || list.dots.len() > MAX_HIGHLIGHTED {
+    if !scene.is_detailed || list.dots.len() > MAX_HIGHLIGHTED {
         return;
     }
     let flights = list.dots.iter().filter_map(|dot| Some((dot, scene.world.flight(dot.record)?)));

@@ -55,7 +55,7 @@ pub(crate) use placer::TextPlacer;
 pub(crate) use text::{abbreviate, bold_factor, node_label};
 pub use text::{shorten, text_width};
 pub use theme::{ColorRole, FAMILIES, Rgba, Theme, family_name};
-pub use tooltip::note;
+pub use tooltip::draw_tooltip;
 pub use view::{Camera, DraggedLink, FIT_ZOOM, Insets, LostMessage, MAX_ZOOM, MIN_ZOOM, View};
 
 use crate::model::World;

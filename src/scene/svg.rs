@@ -15,25 +15,25 @@ pub const FONTS: &str = "system-ui, -apple-system, 'Segoe UI', Roboto, 'Noto San
 
 /// Renders a display list as an SVG document, with a title and a description for screen readers.
 pub fn paint(list: &DisplayList, view: &View, title: &str, desc: &str) -> String {
-    let mut svg = SvgWriter { out: String::with_capacity(16 * 1024), theme: view.theme };
+    let mut svg = SvgWriter { output: String::with_capacity(16 * 1024), theme: view.theme };
     let (w, h) = (Number(view.width), Number(view.height));
     let _ = writeln!(
-        svg.out,
+        svg.output,
         "<svg xmlns=\"http://www.w3.org/2000/svg\" width=\"{w}\" height=\"{h}\" viewBox=\"0 0 {w} {h}\" role=\"img\" \
          font-family=\"{FONTS}\" stroke-linecap=\"round\" stroke-linejoin=\"round\">"
     );
-    let _ = writeln!(svg.out, "<title>{}</title>\n<desc>{}</desc>", Escaped(title), Escaped(desc));
-    let _ = writeln!(svg.out, "<rect width=\"{w}\" height=\"{h}\" fill=\"{}\"/>", svg.color(ColorRole::Paper));
+    let _ = writeln!(svg.output, "<title>{}</title>\n<desc>{}</desc>", Escaped(title), Escaped(desc));
+    let _ = writeln!(svg.output, "<rect width=\"{w}\" height=\"{h}\" fill=\"{}\"/>", svg.color(ColorRole::Paper));
     svg.write_layer("ground", &list.ground);
     svg.write_layer("live", &list.live);
-    svg.out.push_str("<g id=\"dots\">\n");
+    svg.output.push_str("<g id=\"dots\">\n");
     for dot in &list.dots {
         svg.write_dot(dot);
     }
-    svg.out.push_str("</g>\n");
+    svg.output.push_str("</g>\n");
     svg.write_layer("over", &list.over);
-    svg.out.push_str("</svg>\n");
-    svg.out
+    svg.output.push_str("</svg>\n");
+    svg.output
 }
 
 /// A number with at most two decimals. Anything that is not finite is zero.
@@ -76,7 +76,7 @@ impl std::fmt::Display for Escaped<'_> {
 }
 
 struct SvgWriter {
-    out: String,
+    output: String,
     theme: Theme,
 }
 
@@ -86,49 +86,49 @@ impl SvgWriter {
     }
 
     fn write_layer(&mut self, id: &str, layer: &Layer) {
-        let _ = writeln!(self.out, "<g id=\"{id}\">");
+        let _ = writeln!(self.output, "<g id=\"{id}\">");
         for item in &layer.items {
             self.write_item(layer, item);
         }
         for text in &layer.texts {
             self.write_text(text);
         }
-        self.out.push_str("</g>\n");
+        self.output.push_str("</g>\n");
     }
 
     fn write_stroke(&mut self, pen: Pen) {
-        let _ = write!(self.out, " stroke=\"{}\" stroke-width=\"{}\"", self.color(pen.ink), Number(pen.width));
+        let _ = write!(self.output, " stroke=\"{}\" stroke-width=\"{}\"", self.color(pen.ink), Number(pen.width));
         if let [on, off] = pen.dash.lengths() {
-            let _ = write!(self.out, " stroke-dasharray=\"{} {}\"", Number(*on), Number(*off));
+            let _ = write!(self.output, " stroke-dasharray=\"{} {}\"", Number(*on), Number(*off));
         }
         if pen.dash.offset() > 0.0 {
-            let _ = write!(self.out, " stroke-dashoffset=\"{}\"", Number(pen.dash.offset()));
+            let _ = write!(self.output, " stroke-dashoffset=\"{}\"", Number(pen.dash.offset()));
         }
         if pen.alpha < 255 {
-            let _ = write!(self.out, " stroke-opacity=\"{}\"", Number(f32::from(pen.alpha) / 255.0));
+            let _ = write!(self.output, " stroke-opacity=\"{}\"", Number(f32::from(pen.alpha) / 255.0));
         }
     }
 
     fn finish_element(&mut self, fill: Option<ColorRole>, pen: Option<Pen>) {
         let _ = match fill {
-            Some(color) => write!(self.out, " fill=\"{}\"", self.color(color)),
-            None => write!(self.out, " fill=\"none\""),
+            Some(color) => write!(self.output, " fill=\"{}\"", self.color(color)),
+            None => write!(self.output, " fill=\"none\""),
         };
         if let Some(pen) = pen {
             self.write_stroke(pen);
         }
-        self.out.push_str("/>\n");
+        self.output.push_str("/>\n");
     }
 
     fn write_item(&mut self, layer: &Layer, item: &Item) {
         match *item {
             Item::Line { from, to, pen } => {
-                let _ = write!(self.out, "<path d=\"M{} L{}\"", Coordinates(from), Coordinates(to));
+                let _ = write!(self.output, "<path d=\"M{} L{}\"", Coordinates(from), Coordinates(to));
                 self.finish_element(None, Some(pen));
             }
             Item::Curve { from, via, to, pen } => {
                 let _ =
-                    write!(self.out, "<path d=\"M{} Q{} {}\"", Coordinates(from), Coordinates(via), Coordinates(to));
+                    write!(self.output, "<path d=\"M{} Q{} {}\"", Coordinates(from), Coordinates(via), Coordinates(to));
                 self.finish_element(None, Some(pen));
             }
             Item::Arc { at, radius, turn, pen } => {
@@ -144,11 +144,11 @@ impl SvgWriter {
     }
 
     fn write_points(&mut self, element: &str, points: &[Point]) {
-        let _ = write!(self.out, "<{element} points=\"");
+        let _ = write!(self.output, "<{element} points=\"");
         for (index, point) in points.iter().enumerate() {
-            let _ = write!(self.out, "{}{}", if index > 0 { " " } else { "" }, Coordinates(*point));
+            let _ = write!(self.output, "{}{}", if index > 0 { " " } else { "" }, Coordinates(*point));
         }
-        self.out.push('"');
+        self.output.push('"');
     }
 
     /// Writes an arc, clockwise from twelve o'clock. It stops short of a full turn, which SVG would draw as nothing.
@@ -159,14 +159,14 @@ impl SvgWriter {
         let end = Point::new(at.x + libm::sinf(angle) * radius, at.y - libm::cosf(angle) * radius);
         let large = u8::from(turn > 0.5);
         let r = Number(radius);
-        let _ = write!(self.out, "<path d=\"M{} A{r} {r} 0 {large} 1 {}\"", Coordinates(start), Coordinates(end));
+        let _ = write!(self.output, "<path d=\"M{} A{r} {r} 0 {large} 1 {}\"", Coordinates(start), Coordinates(end));
     }
 
     fn write_shape(&mut self, layer: &Layer, outline: Outline, fill: Option<ColorRole>, pen: Option<Pen>) {
         match outline {
             Outline::Circle { at, radius } => {
                 let _ = write!(
-                    self.out,
+                    self.output,
                     "<circle cx=\"{}\" cy=\"{}\" r=\"{}\"",
                     Number(at.x),
                     Number(at.y),
@@ -175,7 +175,7 @@ impl SvgWriter {
             }
             Outline::Rect { at, width, height, radius } => {
                 let _ = write!(
-                    self.out,
+                    self.output,
                     "<rect x=\"{}\" y=\"{}\" width=\"{}\" height=\"{}\" rx=\"{}\"",
                     Number(at.x),
                     Number(at.y),
@@ -191,7 +191,7 @@ impl SvgWriter {
                 let (rx, ry) = (Number(half_width), Number(lid));
                 // The lid's front rim also runs clockwise, so that the nonzero fill rule fills it.
                 let _ = write!(
-                    self.out,
+                    self.output,
                     "<path d=\"M{} A{rx} {ry} 0 0 1 {} L{} A{rx} {ry} 0 0 1 {} Z M{} A{rx} {ry} 0 0 1 {}\"",
                     Coordinates(Point::new(left, top)),
                     Coordinates(Point::new(right, top)),
@@ -212,7 +212,7 @@ impl SvgWriter {
             Anchor::End => "end",
         };
         let _ = write!(
-            self.out,
+            self.output,
             "<text x=\"{}\" y=\"{}\" font-size=\"{}\" text-anchor=\"{anchor}\" fill=\"{}\"",
             Number(text.at.x),
             Number(text.at.y),
@@ -220,19 +220,19 @@ impl SvgWriter {
             self.color(text.ink)
         );
         if text.weight != 400 {
-            let _ = write!(self.out, " font-weight=\"{}\"", text.weight);
+            let _ = write!(self.output, " font-weight=\"{}\"", text.weight);
         }
         if text.alpha < 255 {
-            let _ = write!(self.out, " opacity=\"{}\"", Number(f32::from(text.alpha) / 255.0));
+            let _ = write!(self.output, " opacity=\"{}\"", Number(f32::from(text.alpha) / 255.0));
         }
         if text.halo {
             let _ = write!(
-                self.out,
+                self.output,
                 " stroke=\"{}\" stroke-width=\"3.5\" paint-order=\"stroke\"",
                 self.color(ColorRole::Paper)
             );
         }
-        let _ = writeln!(self.out, ">{}</text>", Escaped(&text.text));
+        let _ = writeln!(self.output, ">{}</text>", Escaped(&text.text));
     }
 
     fn write_dot(&mut self, dot: &Dot) {
@@ -242,14 +242,14 @@ impl SvgWriter {
             for (fraction, alpha) in [(1.0, 45), (0.66, 60), (0.33, 75)] {
                 let end = at.offset(-dot.dx, -dot.dy, dot.radius + dot.tail * fraction);
                 let pen = Pen::new(dot.ink, dot.radius * 0.7).alpha(alpha);
-                let _ = write!(self.out, "<path d=\"M{} L{}\"", Coordinates(at), Coordinates(end));
+                let _ = write!(self.output, "<path d=\"M{} L{}\"", Coordinates(at), Coordinates(end));
                 self.finish_element(None, Some(pen));
             }
         }
         if dot.arrow {
             let [tip, left, right] = dot.arrowhead();
             let _ = write!(
-                self.out,
+                self.output,
                 "<polygon points=\"{} {} {}\"",
                 Coordinates(tip),
                 Coordinates(left),
@@ -262,18 +262,18 @@ impl SvgWriter {
         } else {
             (dot.ink, None, dot.radius)
         };
-        let _ = write!(self.out, "<circle cx=\"{}\" cy=\"{}\" r=\"{}\"", Number(at.x), Number(at.y), Number(radius));
+        let _ = write!(self.output, "<circle cx=\"{}\" cy=\"{}\" r=\"{}\"", Number(at.x), Number(at.y), Number(radius));
         self.finish_element(Some(fill), pen);
         let half = dot.radius * 0.5;
         let mark_pen = Pen::new(dot.ink, 1.25);
         if dot.mark != Mark::None {
             let (left, right) = (Point::new(at.x - half, at.y), Point::new(at.x + half, at.y));
-            let _ = write!(self.out, "<path d=\"M{} L{}\"", Coordinates(left), Coordinates(right));
+            let _ = write!(self.output, "<path d=\"M{} L{}\"", Coordinates(left), Coordinates(right));
             self.finish_element(None, Some(mark_pen));
         }
         if dot.mark == Mark::Plus {
             let (top, bottom) = (Point::new(at.x, at.y - half), Point::new(at.x, at.y + half));
-            let _ = write!(self.out, "<path d=\"M{} L{}\"", Coordinates(top), Coordinates(bottom));
+            let _ = write!(self.output, "<path d=\"M{} L{}\"", Coordinates(top), Coordinates(bottom));
             self.finish_element(None, Some(mark_pen));
         }
     }

@@ -382,7 +382,7 @@ impl<P: Payload> Node<P> {
         !self.writes.is_empty()
     }
     /// Returns the component's visible state, which is empty while the node is down.
-    pub fn look(&self) -> Appearance {
+    pub fn appearance(&self) -> Appearance {
         self.actor.appearance()
     }
     /// Returns the component's memory, configuration and disk if it is a `C`. A node that is down has no memory.
@@ -398,7 +398,7 @@ impl<P: Payload> Node<P> {
         self.actor.get_setting(field)
     }
     /// Returns the queue length.
-    pub fn waiting(&self) -> usize {
+    pub fn queue_len(&self) -> usize {
         self.inbox.len()
     }
     /// Returns the queue length and the number of busy cores.

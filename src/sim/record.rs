@@ -35,7 +35,7 @@ impl Occupancy {
         Occupancy(NonZeroU32::MIN.saturating_add(waiting.min(u32::MAX >> Self::BUSY_BITS) << Self::BUSY_BITS | busy))
     }
     /// Returns the queue length.
-    pub fn waiting(self) -> u32 {
+    pub fn queue_len(self) -> u32 {
         (self.0.get() - 1) >> Self::BUSY_BITS
     }
     /// Returns the number of busy cores.

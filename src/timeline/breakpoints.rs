@@ -76,10 +76,10 @@ impl BreakpointSet {
         if self.states.is_empty() {
             return;
         }
-        self.rearm(enabled, run);
+        self.apply_enabled(enabled, run);
     }
 
-    fn rearm(&mut self, enabled: bool, run: &Run) {
+    fn apply_enabled(&mut self, enabled: bool, run: &Run) {
         if enabled && !self.enabled {
             self.states.iter_mut().for_each(|state| state.reset(run));
             self.last_poll = run.world.now().0 / POLL_INTERVAL.0;
@@ -147,7 +147,7 @@ impl BreakpointState {
 
     fn reset(&mut self, run: &Run) {
         self.violation_count = run.violation_count();
-        self.was_true = self.holds(run);
+        self.was_true = self.poll(run);
     }
 
     fn becomes_true(&mut self, records: &[Record], poll: bool, run: &Run) -> bool {
@@ -161,18 +161,18 @@ impl BreakpointState {
             BreakCondition::State { .. } => !poll && records.is_empty(),
             BreakCondition::Measure { .. } => !poll,
             // Every new violation triggers.
-            BreakCondition::Broken(_) => return self.holds(run),
+            BreakCondition::Broken(_) => return self.poll(run),
             _ => false,
         };
         if is_unchanged {
             return false;
         }
         let was_true = std::mem::replace(&mut self.was_true, false);
-        self.was_true = self.holds(run);
+        self.was_true = self.poll(run);
         self.was_true && !was_true
     }
 
-    fn holds(&mut self, run: &Run) -> bool {
+    fn poll(&mut self, run: &Run) -> bool {
         match &self.condition {
             BreakCondition::At(at) => run.world.now() >= *at,
             BreakCondition::Event { .. } => false,

@@ -3,7 +3,7 @@
 
 use std::rc::Rc;
 
-use crate::model::{Glyph, OverallVerdict, Violation, kind};
+use crate::model::{Glyph, OverallVerdict, Violation, find_kind};
 use crate::scenario::{Document, FaultKind, MAX_PLANS, Problem, SimAction};
 use crate::sim::{Dist, Micros, PlainNumber, RngPurpose, RngStream, Time, Value};
 
@@ -117,7 +117,7 @@ impl FaultSearch {
         let timeline = Timeline::new(moment.document.clone(), moment.seed, settings.clone())?;
         let world = &timeline.run().world;
         let is_client = |template: u32| {
-            let component = world.templates().get(template as usize).and_then(|template| kind(template.kind));
+            let component = world.templates().get(template as usize).and_then(|template| find_kind(template.kind));
             component.is_some_and(|kind| kind.glyph == Glyph::Client)
         };
         let targets =

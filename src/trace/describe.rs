@@ -1,7 +1,7 @@
 //! Describes records in text, for the log, the transcript and the timeline.
 
 use crate::model::names::{Spelling, Vocabulary};
-use crate::model::{Event, Family, Message, OpPhase, Record, RecordKind, Unit, World, kind, metric_unit};
+use crate::model::{Event, Family, Message, OpPhase, Record, RecordKind, Unit, World, find_kind, metric_unit};
 use crate::sim::{DropReason, Micros, Payload, PlainNumber, format_time};
 use crate::systems::queue::protocol::label;
 
@@ -174,7 +174,7 @@ pub fn describe_record(record: &Record, world: &World) -> String {
         RecordKind::Released { to } => tr!("the link {node_name} → {} releases its messages", name(*to)),
         RecordKind::Relinked { to, does: profile } => tr!("the link {node_name} → {} now has {profile}", name(*to)),
         RecordKind::Dialled { field, value } => {
-            let kind = world.node(record.node).and_then(|node| kind(node.kind));
+            let kind = world.node(record.node).and_then(|node| find_kind(node.kind));
             let standard = kind.map(|kind| kind.spell_setting(field, value, Spelling::Standard));
             let (field, value) = standard.unwrap_or_else(|| (field.to_string(), value.clone()));
             tr!("{field} of {node_name} is now {value}")
@@ -219,7 +219,7 @@ pub fn describe_record(record: &Record, world: &World) -> String {
         RecordKind::Spoilt { from, name: message } => tr!("{node_name} corrupted {message} from {}", name(*from)),
         RecordKind::Note(line) => tr!("{}: {}", node_name, world.expand_names(line)),
         RecordKind::Measure { name, value } => {
-            let declared = world.node(record.node).and_then(|node| kind(node.kind)?.metric(name));
+            let declared = world.node(record.node).and_then(|node| find_kind(node.kind)?.metric(name));
             let unit = declared.map(|metric| metric.unit).or_else(|| metric_unit(name));
             let name = Vocabulary::Metric.standard(name);
             match unit {

@@ -92,7 +92,7 @@ fn intervals(records: &[&Record], world: &World, from: Time) -> Vec<Interval> {
 pub fn queue_lengths(records: &[&Record], world: &World, from: Time) -> Vec<QueueLength> {
     let mut lengths: Vec<QueueLength> = Vec::new();
     for Interval { node, from: at, occupancy, .. } in intervals(records, world, from) {
-        let waiting = occupancy.map_or(0, Occupancy::waiting);
+        let waiting = occupancy.map_or(0, Occupancy::queue_len);
         if lengths.last().filter(|last| last.node == node).map_or(0, |last| last.waiting) != waiting {
             lengths.push(QueueLength { at, node, waiting });
         }
@@ -113,7 +113,7 @@ pub fn windows(records: &[&Record], world: &World, from: Time, width: Micros) ->
         if intervals
             .iter()
             .filter_map(|interval| interval.occupancy)
-            .all(|occupancy| occupancy.busy() == 0 && occupancy.waiting() == 0)
+            .all(|occupancy| occupancy.busy() == 0 && occupancy.queue_len() == 0)
         {
             continue;
         }
@@ -127,8 +127,8 @@ pub fn windows(records: &[&Record], world: &World, from: Time, width: Micros) ->
                 load.busy.0 += overlap * u64::from(occupancy.busy());
                 // A removed core counts until it finishes its work.
                 load.capacity.0 += overlap * u64::from(interval.cores.unwrap_or(0).max(occupancy.busy()));
-                load.waited.0 += overlap * u64::from(occupancy.waiting());
-                load.most = load.most.max(occupancy.waiting());
+                load.waited.0 += overlap * u64::from(occupancy.queue_len());
+                load.most = load.most.max(occupancy.queue_len());
             }
         }
     }

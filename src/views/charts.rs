@@ -2,7 +2,9 @@
 //! series share one time cursor.
 
 use crate::model::Family;
-use crate::scene::{Anchor, ColorRole, Dash, DisplayList, Layer, Pen, Point, Text, clamp, note, shorten, text_width};
+use crate::scene::{
+    Anchor, ColorRole, Dash, DisplayList, Layer, Pen, Point, Text, clamp, draw_tooltip, shorten, text_width,
+};
 use crate::sim::{Time, fixed, format_time};
 
 use super::{Axis, plain_text};
@@ -407,7 +409,13 @@ impl ChartPainter<'_> {
             let total: u64 = histogram.bins.iter().map(|bin| bin.2).sum();
             let share = tr!("{} of {total}, {} %", count, format_value(*count as f64 * 100.0 / total.max(1) as f64));
             let range = tr!("{} to {}", format_with_unit(*from, unit), format_with_unit(*to, unit));
-            note(&mut list.over, (self.input.size.0, 0.0), pointer, &[&range, &share], ColorRole::Family(Family::Edge));
+            draw_tooltip(
+                &mut list.over,
+                (self.input.size.0, 0.0),
+                pointer,
+                &[&range, &share],
+                ColorRole::Family(Family::Edge),
+            );
         }
     }
 }

@@ -4,7 +4,7 @@
 use crate::model::{Family, MessageRole, Record, RecordKind, Violation, World};
 use crate::scene::{
     Anchor, ColorRole, Dash, DisplayList, Hit, HitArea, Layer, Pen, Point, Target, abbreviate, clamp, draw_glyph,
-    glyph_for_kind, node_label, note, shorten, text_width,
+    draw_tooltip, glyph_for_kind, node_label, shorten, text_width,
 };
 use crate::sim::{Micros, NodeId, Payload, RecordId, Time, format_time};
 use crate::trace::causal_graph::CausalGraph;
@@ -625,7 +625,7 @@ impl Diagram<'_> {
             }
             let lines: Vec<&str> = lines.iter().map(|line| &**line).collect();
             let color = self.family(first.node).map_or(ColorRole::Muted, ColorRole::Family);
-            return note(layer, (self.input.size.0, 0.0), at, &lines, color);
+            return draw_tooltip(layer, (self.input.size.0, 0.0), at, &lines, color);
         }
         // A selected message gets no tooltip: the inspector describes it, and a tooltip would cover its neighbors.
         let Some(Target::Flight(record)) = self.input.hovered else { return };
@@ -642,7 +642,7 @@ impl Diagram<'_> {
         let title = tr!("{} {}", message.name(), world.expand_names(&message.summary()));
         let route = format!("{} → {}", world.name(arrow.from), world.name(arrow.to));
         let times = tr!("sent {} · {outcome}", format_time(arrow.left));
-        note(
+        draw_tooltip(
             layer,
             (self.input.size.0, 0.0),
             at,

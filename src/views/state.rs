@@ -45,7 +45,7 @@ pub(crate) fn draw(panels: &[Panel], area: Rect, selected: Option<NodeId>, layer
         column.iter().map(|(_, heights)| (heights.min + heights.preferred) * 0.5 + GAP).sum()
     };
     for panel in panels {
-        let heights = panel_heights_for(panel, width);
+        let heights = measure_panel(panel, width);
         let emptiest = columns.iter_mut().min_by(|a, b| used(a).total_cmp(&used(b)));
         if let Some(column) = emptiest.filter(|column| column.is_empty() || used(column) + heights.min <= inner.height)
         {
@@ -83,7 +83,7 @@ fn distribute_height(panels: &[Heights], available: f32) -> Vec<f32> {
     allocated
 }
 
-fn panel_heights_for(panel: &Panel, width: f32) -> Heights {
+fn measure_panel(panel: &Panel, width: f32) -> Heights {
     let rows = |count: usize, extra: f32, max_pitch: f32| {
         let count = count as f32;
         (count.min(8.0) * rows::MIN_PITCH + extra, count.min(12.0) * 29.0 + extra, count * max_pitch + extra)

@@ -5,7 +5,7 @@ use crate::model::names::Vocabulary;
 use crate::model::{Family, Glyph, MessageRole, Record, World};
 use crate::scene::{
     Anchor, ColorRole, Dash, DisplayList, Hit, HitArea, Layer, Pen, Point, Target, Text, clamp, draw_glyph,
-    glyph_for_kind, note, shorten, text_width,
+    draw_tooltip, glyph_for_kind, shorten, text_width,
 };
 use crate::sim::{Micros, NodeId, RecordId, Time, fixed, format_time};
 use crate::trace::Log;
@@ -657,7 +657,7 @@ impl<'a> Waterfall<'a> {
             (None, None) => String::new(),
         };
         let color = ColorRole::Family(self.node_glyph(span.node).1);
-        note(layer, (self.input.size.0, 0.0), at, &[&title, &breakdown, &outcome], color);
+        draw_tooltip(layer, (self.input.size.0, 0.0), at, &[&title, &breakdown, &outcome], color);
     }
 }
 

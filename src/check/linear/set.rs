@@ -227,7 +227,7 @@ struct SetSearch<'a> {
     state_hash: u128,
     undo_log: Vec<Undo>,
     /// The furthest event at which a read failed, and the element that made it fail.
-    stuck: (usize, Option<Value>),
+    furthest_failure: (usize, Option<Value>),
 }
 
 /// Returns whether a set history is linearizable, or `None` if `limit` steps do not decide it or more than 64 calls are
@@ -236,7 +236,7 @@ pub(super) fn decide(store: &mut StateStore, partition: &Partition, budget: &mut
     let first_limit = limit.min(FIRST_SEARCH_STEPS + 4 * partition.operations.len() as u64);
     let mut search = SetSearch::new(&mut store.sets, partition)?;
     let verdict = search.search(budget, first_limit);
-    let stuck = search.stuck.1;
+    let stuck = search.furthest_failure.1;
     if verdict.is_some() || budget.exhausted {
         return verdict;
     }
@@ -244,7 +244,7 @@ pub(super) fn decide(store: &mut StateStore, partition: &Partition, budget: &mut
         return Some(false);
     }
     let mut search = SetSearch::new(&mut store.sets, partition)?;
-    let (verdict, stuck_again) = (search.search(budget, limit), search.stuck.1);
+    let (verdict, stuck_again) = (search.search(budget, limit), search.furthest_failure.1);
     if verdict.is_none() && stuck_again != stuck && element_is_violated(store, partition, stuck_again, budget) {
         return Some(false);
     }
@@ -259,7 +259,7 @@ pub(super) fn find_violating_element(
 ) -> Option<Value> {
     let mut search = SetSearch::new(&mut store.sets, partition)?;
     search.search(budget, FIRST_SEARCH_STEPS + 4 * partition.operations.len() as u64);
-    let stuck = search.stuck.1;
+    let stuck = search.furthest_failure.1;
     stuck.filter(|_| element_is_violated(store, partition, stuck, budget))
 }
 
@@ -350,7 +350,7 @@ impl<'a> SetSearch<'a> {
         let (position, base, state_hash) = (0, partition.initial, 0);
         let stuck = (0, None);
         Some(SetSearch {
-            stuck,
+            furthest_failure: stuck,
             sets,
             operations,
             slots,
@@ -436,8 +436,8 @@ impl<'a> SetSearch<'a> {
             let Ok(index) = self.tracks.binary_search_by_key(&value, |track| track.value) else { return false };
             let (track, present) = (&self.tracks[index], self.sets.contains(observed, value));
             let cases = track.after_observing(&self.cases.lists[track.cases as usize], present);
-            if cases.is_empty() && self.position >= self.stuck.0 {
-                self.stuck = (self.position, Some(value));
+            if cases.is_empty() && self.position >= self.furthest_failure.0 {
+                self.furthest_failure = (self.position, Some(value));
             }
             if !self.set_cases(index as u32, cases) {
                 return false;

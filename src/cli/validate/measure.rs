@@ -79,7 +79,8 @@ fn derived_quantity(
 
 /// Sums the value labeled `name` over the displayed state of all load generators.
 fn sum_displayed(world: &World, name: &str) -> u64 {
-    let lines = world.nodes().filter(|(_, node)| node.kind == "generator").flat_map(|(_, node)| node.look().lines);
+    let lines =
+        world.nodes().filter(|(_, node)| node.kind == "generator").flat_map(|(_, node)| node.appearance().lines);
     lines.filter(|(line, _)| *line == name).filter_map(|(_, value)| value.parse::<u64>().ok()).sum()
 }
 

@@ -46,8 +46,8 @@ impl<'a> Scope<'a> {
     }
 
     /// Returns the number at the end of a node's name, or else the whole name.
-    pub fn ordinal(&self, id: NodeId) -> &'a str {
-        super::ordinal(self.name(id))
+    pub fn name_suffix(&self, id: NodeId) -> &'a str {
+        super::name_suffix(self.name(id))
     }
 
     fn of_kind(&self, kind: &'a str) -> impl Iterator<Item = NodeId> + use<'a> {
@@ -92,7 +92,7 @@ impl<'a> Scope<'a> {
     }
 
     /// Returns the time from which the log is complete, but at most `duration` ago.
-    pub fn known_since(&self, duration: Micros) -> Time {
+    pub fn window_start(&self, duration: Micros) -> Time {
         let first = self.records.iter().find_map(|part| part.first());
         first.map_or(self.ago(duration), |first| first.at.max(self.ago(duration)))
     }
@@ -135,7 +135,7 @@ impl<'a> Scope<'a> {
         while let Some(next) = rows.first().map(side) {
             let first = grouped.len();
             grouped.extend(rows.extract_if(.., |row| side(row) == next));
-            grouped[first].partitioned = first > 0;
+            grouped[first].has_partition_above = first > 0;
         }
         grouped
     }
@@ -210,7 +210,7 @@ impl<'a> Scope<'a> {
     /// Returns how many samples of these metrics there were in each of the last whole seconds.
     pub fn rate(&self, name: &str, hue: Hue, metrics: &[&str]) -> Series {
         const SECOND: u64 = 1_000_000;
-        let first = self.known_since(LOG_WINDOW_DURATION).0.div_ceil(SECOND);
+        let first = self.window_start(LOG_WINDOW_DURATION).0.div_ceil(SECOND);
         let mut points: Vec<(Time, f64)> =
             (first..self.now().0 / SECOND).map(|at| (Time((at + 1) * SECOND), 0.0)).collect();
         for (at, ..) in self.samples(metrics) {
@@ -220,6 +220,6 @@ impl<'a> Scope<'a> {
                 *count += 1.0;
             }
         }
-        Series { name: name.to_owned(), hue, points, joined: true }
+        Series { name: name.to_owned(), hue, points, is_line: true }
     }
 }

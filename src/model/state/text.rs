@@ -18,7 +18,7 @@ impl Panel {
                         let title = grid.columns.get(index).map_or("", |column| &column.title);
                         [title.to_owned(), chip.text.clone(), dashed_suffix(chip).to_owned()]
                     };
-                    let partition = if row.partitioned { "across the partition" } else { "" };
+                    let partition = if row.has_partition_above { "across the partition" } else { "" };
                     let cells = last_items(cells.collect()).flat_map(cell);
                     [partition.to_owned()].into_iter().chain(heading(&row.label)).chain(cells).collect()
                 })

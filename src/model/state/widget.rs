@@ -19,7 +19,7 @@ pub enum Widget {
     /// Labeled markers at given positions: trees, maps and instruments.
     Diagram(Diagram),
     /// The screens of people who chat.
-    Screens(Vec<Screen>),
+    Screens(Vec<ChatScreen>),
 }
 
 impl Widget {
@@ -29,7 +29,7 @@ impl Widget {
             Widget::Bars(bars) => bars.is_empty(),
             Widget::Lanes(lanes) => lanes.lanes.is_empty(),
             Widget::Plot(plot) => plot.series.is_empty(),
-            Widget::Ring(ring) => ring.keys.is_empty() && ring.arcs.is_empty(),
+            Widget::Ring(ring) => ring.keys.is_empty() && ring.tokens.is_empty(),
             Widget::Diagram(diagram) => diagram.markers.is_empty(),
             Widget::Screens(screens) => screens.is_empty(),
             Widget::Histogram(_) => false,
@@ -78,14 +78,14 @@ pub enum Fill {
 pub struct Chip {
     pub text: String,
     /// Shown where `text` does not fit.
-    pub short: String,
+    pub short_text: String,
     pub hue: Hue,
     pub fill: Fill,
 }
 
 impl Chip {
     pub(crate) fn new(text: impl ToString, hue: Hue, fill: Fill) -> Chip {
-        Chip { text: text.to_string(), short: String::new(), hue, fill }
+        Chip { text: text.to_string(), short_text: String::new(), hue, fill }
     }
 
     pub(crate) fn solid(text: impl ToString, hue: Hue) -> Chip {
@@ -100,8 +100,8 @@ impl Chip {
         Chip::new(text, hue, Fill::Dashed)
     }
 
-    pub(crate) fn with_short(self, short: impl ToString) -> Chip {
-        Chip { short: short.to_string(), ..self }
+    pub(crate) fn with_short_text(self, short: impl ToString) -> Chip {
+        Chip { short_text: short.to_string(), ..self }
     }
 }
 
@@ -155,12 +155,12 @@ pub struct Row {
     pub label: Label,
     pub cells: Vec<Option<Chip>>,
     /// Whether a network partition separates it from the row above.
-    pub partitioned: bool,
+    pub has_partition_above: bool,
 }
 
 impl Row {
     pub(crate) fn new(label: Label, cells: impl IntoIterator<Item = impl Into<Option<Chip>>>) -> Row {
-        Row { label, cells: cells.into_iter().map(Into::into).collect(), partitioned: false }
+        Row { label, cells: cells.into_iter().map(Into::into).collect(), has_partition_above: false }
     }
 }
 
@@ -187,14 +187,14 @@ pub struct Bar {
     /// The value in words.
     pub text: String,
     /// A threshold or a reference value.
-    pub mark: Option<f32>,
+    pub threshold: Option<f32>,
     /// The requests that wait, oldest first, if the row has a queue.
     pub queue: Option<Vec<Hue>>,
 }
 
 impl Bar {
     pub(crate) fn new(label: Label, share: f32, hue: Hue, text: impl ToString) -> Bar {
-        Bar { label, range: (0.0, share), hue, text: text.to_string(), mark: None, queue: None }
+        Bar { label, range: (0.0, share), hue, text: text.to_string(), threshold: None, queue: None }
     }
 }
 
@@ -238,7 +238,7 @@ pub struct Arrow {
     pub to: (usize, Time),
     pub hue: Hue,
     /// Whether it is part of a cut, and not a message.
-    pub cut: bool,
+    pub is_snapshot_cut: bool,
 }
 
 #[derive(Clone, Debug, PartialEq)]
@@ -258,7 +258,7 @@ pub struct Series {
     pub hue: Hue,
     pub points: Vec<(Time, f64)>,
     /// Whether the points form a line.
-    pub joined: bool,
+    pub is_line: bool,
 }
 
 /// An interval in which a node or its links were faulty.
@@ -267,7 +267,7 @@ pub struct Fault {
     pub node: NodeId,
     pub from: Time,
     pub to: Time,
-    /// `down`, `paused`, `slow`, `link cut` or `link held`.
+    /// `down`, `paused`, `slow`, `link is_snapshot_cut` or `link held`.
     pub name: &'static str,
 }
 
@@ -275,7 +275,7 @@ pub struct Fault {
 #[derive(Clone, Debug, Default, PartialEq)]
 pub struct Ring {
     /// The tokens in order. Each owns the arc that ends at it.
-    pub arcs: Vec<(f32, Chip)>,
+    pub tokens: Vec<(f32, Chip)>,
     pub keys: Vec<(f32, Chip)>,
     /// The lines of text in the middle.
     pub center: Vec<String>,
@@ -344,7 +344,7 @@ impl Marker {
 }
 
 #[derive(Clone, Debug, PartialEq)]
-pub struct Screen {
+pub struct ChatScreen {
     pub label: Label,
     /// Oldest first.
     pub bubbles: Vec<Bubble>,

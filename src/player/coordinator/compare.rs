@@ -95,7 +95,7 @@ impl Player {
             Ok(timeline) => self.continue_with(timeline),
             Err(problem) => self.notices.warn(problem.to_string()),
         }
-        self.touched = true;
+        self.is_modified = true;
     }
 }
 

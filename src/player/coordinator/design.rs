@@ -1,7 +1,7 @@
 //! Translates gestures on the canvas into edits of the document.
 
 use crate::editor::{EditCommand, Insertion, Page, Position};
-use crate::model::kind;
+use crate::model::find_kind;
 use crate::scenario::Document;
 use crate::scene::{Point, Target};
 use crate::sim::NodeId;
@@ -38,8 +38,8 @@ impl Player {
     /// called by the selected group if that is possible.
     pub fn insert_edit(&self, kind_name: &str, at: Option<Point>) -> EditCommand {
         let can_connect = |id: &NodeId| {
-            let selected = self.timeline.run().world.node(*id).and_then(|node| kind(node.kind));
-            selected.zip(kind(kind_name)).is_some_and(|(selected, new)| why_cannot_call(selected, new).is_none())
+            let selected = self.timeline.run().world.node(*id).and_then(|node| find_kind(node.kind));
+            selected.zip(find_kind(kind_name)).is_some_and(|(selected, new)| why_cannot_call(selected, new).is_none())
         };
         let neighbor = match (at, self.view().selected) {
             (Some(at), _) => self.node_near(at, None),

@@ -1,7 +1,7 @@
 //! Routes actions and embed commands to the parts.
 
 use crate::editor::{EditCommand, Start, are_compatible};
-use crate::model::{World, kind};
+use crate::model::{World, find_kind};
 use crate::player::action::{Action, BreakpointAction, SelectionAction, StopKind, ViewAction};
 use crate::player::host::command::{Command, CommandContext};
 use crate::player::parts::{Reschedule, SearchSession};
@@ -293,7 +293,7 @@ impl Player {
 
     pub(super) fn try_perform(&mut self, sim_action: SimAction) -> Result<(), String> {
         let result = self.timeline.act(sim_action.clone());
-        self.touched |= result.is_ok();
+        self.is_modified |= result.is_ok();
         if result.is_ok() && self.playback.is_backward() {
             // The next frame would rewind past the action.
             self.playback.stop(&mut self.timeline);
@@ -319,7 +319,7 @@ impl Player {
         self.sync();
         match pasted {
             Ok(nodes) => {
-                self.touched = true;
+                self.is_modified = true;
                 self.viewport.selection().select_added(nodes);
             }
             Err(reason) => self.notices.reject(&reason),
@@ -335,7 +335,7 @@ impl Player {
         self.playback.set_playing(false);
         match self.timeline.act(change.action.clone()) {
             Ok(()) => {
-                self.touched = true;
+                self.is_modified = true;
                 self.notices.info(change.confirmation(&self.timeline.run().world));
             }
             Err(reason) => self.notices.reject(&reason),
@@ -377,13 +377,13 @@ impl Player {
         self.notices.info(notice);
         self.viewport.selection().drop_messages();
         self.playback.reset_clock();
-        self.touched = true;
+        self.is_modified = true;
         self.replay_to(cursor);
     }
 }
 
 /// Returns whether the kinds of two named nodes have no protocol in common.
 fn never_communicate(world: &World, a: &str, b: &str) -> bool {
-    let kind_of = |name: &str| kind(world.node(world.find(name)?)?.kind);
+    let kind_of = |name: &str| find_kind(world.node(world.find(name)?)?.kind);
     kind_of(a).zip(kind_of(b)).is_some_and(|(a, b)| !are_compatible(a, b))
 }

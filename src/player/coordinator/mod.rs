@@ -64,7 +64,7 @@ pub struct Player {
     /// The caption of exported images and animations.
     caption: String,
     /// Whether the user has changed the run.
-    touched: bool,
+    is_modified: bool,
     /// Whether anything has changed since the last frame.
     dirty: bool,
 }
@@ -82,8 +82,8 @@ impl Player {
     }
 
     /// Returns whether the user has changed the run.
-    pub fn touched(&self) -> bool {
-        self.touched
+    pub fn is_modified(&self) -> bool {
+        self.is_modified
     }
 
     /// Returns whether playback is running, in either direction.

@@ -31,7 +31,7 @@ impl Player {
     ///
     /// # Errors
     /// Fails only if that built-in scenario is invalid.
-    pub fn opening() -> Result<Player, Problem> {
+    pub fn open_default() -> Result<Player, Problem> {
         Player::new(Rc::new(builtin(DEFAULT_SCENARIO)?))
     }
 
@@ -41,7 +41,7 @@ impl Player {
     /// Fails if the moment's document or settings are invalid.
     pub fn at_moment(moment: &Moment) -> Result<Player, Problem> {
         let mut player = Player::from_timeline(Timeline::at_moment(moment.document.clone(), moment)?);
-        player.touched = !moment.acts.is_empty();
+        player.is_modified = !moment.acts.is_empty();
         Ok(player)
     }
 
@@ -109,7 +109,7 @@ impl Player {
         // The default scenario starts before its first step. Seeking to a link's cursor would run the events at time 0.
         let trimmed = fragment.trim_start_matches('#');
         if trimmed.is_empty() || trimmed.strip_prefix("1.") == Some(DEFAULT_SCENARIO) {
-            return Player::opening();
+            return Player::open_default();
         }
         if let Some(fetched) = FetchResult::parse(fragment) {
             return Player::from_fetched(&fetched, quiet);
@@ -117,7 +117,7 @@ impl Player {
         link::read(fragment).and_then(|link| Player::from_decoded_link(&link, quiet)).or_else(|error| {
             let mut player = match error.safe.as_deref().map(builtin) {
                 Some(Ok(document)) => Player::new(Rc::new(document))?,
-                _ => Player::opening()?,
+                _ => Player::open_default()?,
             };
             let title = &player.timeline.document().title;
             player.notices.warn(tr!("{} Opened “{title}” from the start.", error.told));
@@ -131,7 +131,7 @@ impl Player {
         let (host, mut player) = match result {
             Ok(opened) => opened,
             Err(reason) => {
-                let mut player = Player::opening()?;
+                let mut player = Player::open_default()?;
                 let title = &player.timeline.document().title;
                 player.notices.warn(tr!("{reason} Opened “{title}” instead."));
                 return Ok(player);
@@ -164,7 +164,7 @@ impl Player {
             safe: None,
         })?;
         let mut player = Player::from_timeline(timeline);
-        player.touched = !moment.acts.is_empty();
+        player.is_modified = !moment.acts.is_empty();
         player.apply_display_state(&link.shown);
         for note in &link.notes {
             player.notices.info(note);
@@ -198,7 +198,7 @@ impl Player {
             fetched_document: None,
             history_text: None,
             caption: String::new(),
-            touched: false,
+            is_modified: false,
             dirty: true,
         };
         player.sync();

@@ -40,7 +40,7 @@ impl Player {
             Err(problem) => return self.notices.warn(problem.to_string()),
         };
         // Arrow keys in the scenario list open one scenario after another. Keep the last run that the user changed.
-        let previous = if self.touched { Some(self.save_run()) } else { self.previous_run.take() };
+        let previous = if self.is_modified { Some(self.save_run()) } else { self.previous_run.take() };
         self.replace_with(player);
         if let Some(previous) = previous {
             let text = tr!("Your run of “{}” is still available.", previous.timeline.moment.document.title);
@@ -181,7 +181,7 @@ impl Player {
             Err(problem) => return self.notices.warn(problem.to_string()),
         }
         self.playback.set_playing(false);
-        self.touched = true;
+        self.is_modified = true;
         self.replay_to(cursor);
     }
 

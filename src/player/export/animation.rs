@@ -84,7 +84,7 @@ impl Animation {
     }
 
     /// Returns the interval and format.
-    pub fn shot(&self) -> &AnimationSpec {
+    pub fn spec(&self) -> &AnimationSpec {
         &self.spec
     }
 

@@ -1,7 +1,7 @@
 //! The inspector, which describes the selected node, link or message.
 
 use crate::model::names::Vocabulary;
-use crate::model::{Family, Node, Record, RecordKind, World, kind};
+use crate::model::{Family, Node, Record, RecordKind, World, find_kind};
 use crate::player::Player;
 use crate::scene::Target;
 use crate::sim::{
@@ -97,8 +97,8 @@ fn format_age(now: Time, then: Time) -> String {
 
 fn node_inspector(player: &Player, world: &World, id: NodeId) -> Option<InspectorModel> {
     let node = world.node(id)?;
-    let info = kind(node.kind)?;
-    let appearance = node.look();
+    let info = find_kind(node.kind)?;
+    let appearance = node.appearance();
     let now = world.now();
     let faults = gray_failures(world, node);
     let state = match node.status {
@@ -124,7 +124,7 @@ fn node_inspector(player: &Player, world: &World, id: NodeId) -> Option<Inspecto
     if node.blocked > 0 {
         lines.push(("blocked threads".to_owned(), node.blocked.to_string()));
     }
-    lines.push(("queue".to_owned(), tr!("{} of {}", node.waiting(), node.machine.inbox)));
+    lines.push(("queue".to_owned(), tr!("{} of {}", node.queue_len(), node.machine.inbox)));
     lines.extend(appearance.lines.into_iter().map(|(name, value)| (name.to_owned(), world.expand_names(&value))));
     for timer in node.timers().iter().take(4) {
         let remaining = if timer.due > now { timer.due.since(now) } else { Micros::ZERO };
@@ -364,5 +364,5 @@ fn inbox_items(node: &Node, world: &World, log: &Log) -> (Vec<InboxItem>, usize)
         }
     };
     let listed = node.serving().chain(node.inbox().take(MAX_LISTED_MESSAGES)).map(to_item).collect();
-    (listed, node.waiting().saturating_sub(MAX_LISTED_MESSAGES))
+    (listed, node.queue_len().saturating_sub(MAX_LISTED_MESSAGES))
 }

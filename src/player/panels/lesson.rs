@@ -1,7 +1,7 @@
 //! The lesson panel.
 
 use crate::model::names::Spelling;
-use crate::model::{Family, kind};
+use crate::model::{Family, find_kind};
 use crate::player::Player;
 use crate::scenario::{Document, Parameter, Task, Term};
 use crate::sim::Value;
@@ -93,7 +93,7 @@ pub fn parse_markup(text: &str) -> Vec<TextSpan> {
         let Some((markup, next)) = after.split_once('}') else { break };
         let (name, label) = markup.split_once('|').unwrap_or((markup, markup));
         push_with_terms(&mut spans, before);
-        spans.push(match kind(name) {
+        spans.push(match find_kind(name) {
             Some(kind) => TextSpan::Kind(label.to_owned(), kind.name, kind.family),
             None => TextSpan::Plain(label.to_owned()),
         });
@@ -104,7 +104,7 @@ pub fn parse_markup(text: &str) -> Vec<TextSpan> {
 }
 
 /// Returns the steps of the scenario's lesson.
-pub fn steps(player: &Player) -> Vec<StepModel> {
+pub fn lesson_steps(player: &Player) -> Vec<StepModel> {
     let lesson = player.timeline().document().lesson.iter();
     let steps = lesson.flat_map(|lesson| &lesson.steps).enumerate();
     steps
@@ -179,5 +179,5 @@ fn uses_parameter(task: &Task, parameter: &Parameter, document: &Document) -> bo
 fn initial_value(document: &Document, name: &str) -> Option<Value> {
     let parameter = document.dials.iter().find(|parameter| parameter.name == name)?;
     let group = document.groups.iter().find(|group| group.name == parameter.group)?;
-    kind(&group.kind)?.setting(&parameter.field, &group.config).map(|(_, value)| value)
+    find_kind(&group.kind)?.setting(&parameter.field, &group.config).map(|(_, value)| value)
 }

@@ -1,6 +1,6 @@
 //! Controls for component settings and scenario parameters.
 
-use crate::model::{KindInfo, kind};
+use crate::model::{KindInfo, find_kind};
 use crate::player::Player;
 use crate::scenario::parameter_range;
 use crate::sim::{Field, FieldKind, Value};
@@ -67,7 +67,7 @@ pub fn parameters(player: &Player) -> Vec<ParameterModel> {
     let (world, document) = (&timeline.run().world, timeline.document());
     let model = |(index, parameter): (usize, &crate::scenario::Parameter)| {
         let group = document.groups.iter().position(|group| group.name == parameter.group)?;
-        let kind = kind(&document.groups[group].kind)?;
+        let kind = find_kind(&document.groups[group].kind)?;
         let field = kind.fields().iter().find(|field| field.name == parameter.field)?;
         let member = world.nodes().find(|(_, node)| node.template as usize == group);
         // An empty group shows the value that its next member would get.

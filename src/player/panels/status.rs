@@ -84,7 +84,7 @@ pub fn state_announcements(player: &Player) -> Vec<String> {
     }
     match player.view().selected {
         Some(Target::Node(id)) => {
-            let role = world.node(id).map(|node| Vocabulary::Role.standard(&node.look().role).into_owned());
+            let role = world.node(id).map(|node| Vocabulary::Role.standard(&node.appearance().role).into_owned());
             lines.extend(role.filter(|role| !role.is_empty()));
         }
         Some(Target::Link(a, b)) => lines.extend([link_title(world, a, b), link_state(world, a, b).0]),

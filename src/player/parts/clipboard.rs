@@ -1,6 +1,6 @@
 //! Copy and paste of nodes.
 
-use crate::model::{World, kind};
+use crate::model::{World, find_kind};
 use crate::scenario::SimAction;
 use crate::scene::Point;
 use crate::sim::{NodeId, Value};
@@ -35,7 +35,7 @@ impl Clipboard {
     pub fn copy(&mut self, viewport: &Viewport, world: &World, notices: &mut Notices) {
         let copy = |id: NodeId| {
             let node = world.node(id)?;
-            let fields = kind(node.kind)?.fields().iter();
+            let fields = find_kind(node.kind)?.fields().iter();
             Some(CopiedNode {
                 template: world.templates().get(node.template as usize)?.name.to_string(),
                 name: node.name.to_string(),

@@ -1,7 +1,7 @@
 //! The series that can be plotted in the charts view, and their data.
 
 use crate::model::names::Vocabulary;
-use crate::model::{Settings, kind};
+use crate::model::{Settings, find_kind};
 use crate::player::action::ChartSeries;
 use crate::scenario::{ChartLineSpec, Group, SimAction};
 use crate::scene::Target;
@@ -61,7 +61,7 @@ pub fn available_series(
         (0..document.dials.len()).filter(|index| initial_parameter(timeline, *index).is_some()).map(ChartSeries::Dial),
     );
     for node in nodes {
-        let fields = timeline.run().world.node(node).and_then(|node| kind(node.kind));
+        let fields = timeline.run().world.node(node).and_then(|node| find_kind(node.kind));
         let fields = fields.iter().flat_map(|kind| kind.fields().iter()).map(|field| field.name);
         let numeric = fields.filter(|field| initial_setting(timeline, node, field).is_some());
         series.extend(numeric.map(|field| ChartSeries::Setting(node, field)));
@@ -84,7 +84,7 @@ fn caption(timeline: &Timeline, plotted: ChartSeries) -> String {
             document.dials.get(index).map_or_else(String::new, |parameter| parameter.title.clone())
         }
         ChartSeries::Setting(node, field) => {
-            let kind = world.node(node).and_then(|node| kind(node.kind));
+            let kind = world.node(node).and_then(|node| find_kind(node.kind));
             let setting = kind.map_or(field, |kind| kind.setting_name(field));
             tr!("{}: {}", world.name(node), setting.replace('_', " "))
         }
@@ -254,7 +254,7 @@ fn step_chart(
 
 /// Returns the unit and value that a numeric setting has in the document.
 fn initial_value(group: Option<&Group>, kind_name: &str, field: &str) -> Option<(&'static str, f64)> {
-    let (field, value) = kind(kind_name)?.setting(field, group.map_or(&Settings::new(), |group| &group.config))?;
+    let (field, value) = find_kind(kind_name)?.setting(field, group.map_or(&Settings::new(), |group| &group.config))?;
     (field.kind)().range()?;
     as_number(&value).map(|(is_duration, number)| (if is_duration { " ms" } else { "" }, number))
 }

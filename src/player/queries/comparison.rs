@@ -2,7 +2,7 @@
 
 use crate::common::panels::{COMPLETED_METRICS, FAILED_METRICS};
 use crate::model::names::{Spelling, spell_value};
-use crate::model::{Unit, Verdict, kind};
+use crate::model::{Unit, Verdict, find_kind};
 use crate::scenario::{ChartLineSpec, Document, Run, Tree};
 use crate::sim::{Micros, SortedMap};
 use crate::timeline::Timeline;
@@ -157,7 +157,7 @@ fn settings(document: &Document) -> SortedMap<String, SortedMap<String, String>>
         values
     };
     let defaults = |name: &str| {
-        let fields = kind(name).into_iter().flat_map(|kind| kind.fields().iter().map(move |field| (kind, field)));
+        let fields = find_kind(name).into_iter().flat_map(|kind| kind.fields().iter().map(move |field| (kind, field)));
         let standard = |field| {
             spell_value(field, &(field.default)(), Spelling::Standard).to_string().trim_end_matches(".0").to_owned()
         };

@@ -93,9 +93,9 @@ fn select_node(selector: &str, world: &World) -> Option<NodeId> {
     let state = &*Vocabulary::Role.released(state);
     let in_group = |id: NodeId| group.is_none_or(|group| world.matches_target(id, group));
     let matches = |node: &crate::model::Node| match state {
-        STAR => node.status == Status::Up && node.look().star,
+        STAR => node.status == Status::Up && node.appearance().star,
         // A node that is down may still have the role on its disk.
-        state => is_in_state(node, state) && (node.status == Status::Up || *node.look().role != *state),
+        state => is_in_state(node, state) && (node.status == Status::Up || *node.appearance().role != *state),
     };
     world.nodes().find(|(id, node)| in_group(*id) && matches(node)).map(|(id, _)| id)
 }

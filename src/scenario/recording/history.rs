@@ -92,7 +92,7 @@ impl History {
     }
 
     /// Describes the first pair of consecutive events whose `time` and `index`, where present, both decrease.
-    pub fn describe_disorder(&self) -> Option<String> {
+    pub fn ordering_warning(&self) -> Option<String> {
         let clients = || self.events.iter().filter(|event| event.is_client());
         clients().zip(clients().skip(1)).find_map(|(before, after)| {
             let (times, indices) = (before.time.zip(after.time), before.index.zip(after.index));

@@ -1,6 +1,6 @@
 //! Validates triggers, their actions and fault plans, as far as is possible before the run.
 
-use crate::model::{KINDS, kind};
+use crate::model::{KINDS, find_kind};
 use crate::scenario::action::selector_scope;
 use crate::scenario::commands::{check_pairs, check_sides};
 use crate::scenario::limits::MAX_LIST_LEN;
@@ -61,7 +61,7 @@ impl Document {
         };
         match action {
             SimAction::Add { what, name } => {
-                if !self.groups.iter().any(|group| group.name == *what) && kind(what).is_none() {
+                if !self.groups.iter().any(|group| group.name == *what) && find_kind(what).is_none() {
                     let names = &mut self.group_names().chain(KINDS.iter().map(|kind| kind.name));
                     reader.report_unknown_in("what", "group or kind", what, names);
                 }

@@ -74,7 +74,7 @@ pub(super) fn draw_body(scene: &Scene, layer: &mut Layer, sprite: &Sprite, node:
         Some(_) => (sprite.at.offset(0.0, -0.36, half), half * 0.68),
         None => (sprite.at, half * 1.1),
     };
-    if scene.detailed || scene.sprites.len() <= MAX_DETAILED {
+    if scene.is_detailed || scene.sprites.len() <= MAX_DETAILED {
         Icon::for_kind(node.kind, sprite.glyph).draw(
             layer,
             at,

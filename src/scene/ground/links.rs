@@ -18,7 +18,7 @@ const CLIENT_DEGREE: usize = 4;
 /// Returns whether the delay of a link has been raised above the scenario's.
 fn is_slowed(scene: &Scene, from: NodeId, link: &Link) -> bool {
     let default = || profile_between(scene.world, from, link.to);
-    scene.detailed
+    scene.is_detailed
         && default().is_some_and(|default| {
             default.delay != link.profile.delay && default.delay.median() <= link.profile.delay.median()
         })
@@ -104,7 +104,7 @@ pub(super) fn draw_link(
         (false, false) => Dash::Solid,
     };
     // With thousands of links, thin and pale lines keep the overall structure visible.
-    let (width, alpha) = (if scene.detailed { 1.25 } else { 0.75 }, link_alpha);
+    let (width, alpha) = (if scene.is_detailed { 1.25 } else { 0.75 }, link_alpha);
     let is_hidden = is_in_mesh(scene, from, link.to);
     let layer = &mut list.ground;
     let (forward_cut, reverse_cut) = (link.cut, reverse.is_some_and(|reverse| reverse.cut));
@@ -144,7 +144,7 @@ pub(super) fn draw_link(
     if is_hidden {
         return;
     }
-    if path.straight {
+    if path.is_straight {
         lines.push((path.from, path.to));
     } else {
         let top = path.at(0.5).0;

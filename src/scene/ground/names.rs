@@ -115,7 +115,7 @@ pub(super) fn draw_map_areas(scene: &Scene, layer: &mut Layer) {
 }
 
 pub(super) fn draw_names(scene: &Scene, list: &mut DisplayList, lines: &[(Point, Point)]) {
-    if !scene.detailed {
+    if !scene.is_detailed {
         return;
     }
     // A tooltip shows whatever is truncated.

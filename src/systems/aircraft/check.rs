@@ -13,7 +13,7 @@ use crate::sim::{MemoryUsage, RecordId, SortedMap};
 use crate::systems::voting::check_state::{self, ByzantineNodes};
 use crate::systems::voting::protocol::VoteEvent;
 
-use super::protocol::{FlightEvent, degrees, law};
+use super::protocol::{FlightEvent, control_law, degrees};
 
 const NAME: &str = "steered";
 const PROPERTY: &str = "While fewer than half of the components in each stage (sensors, computers, actuators) are \
@@ -69,7 +69,7 @@ impl ElevatorCheck {
         let correct_commands = round
             .targets
             .iter()
-            .flat_map(|target| round.correct_readings.iter().map(|(pitch, _)| law(*target, *pitch)));
+            .flat_map(|target| round.correct_readings.iter().map(|(pitch, _)| control_law(*target, *pitch)));
         let (low, high) = (correct_commands.clone().min()?, correct_commands.max()?);
         if (low..=high).contains(&surface) {
             return None;

@@ -12,7 +12,7 @@ use crate::systems::voting::protocol::{MidValueSelector, Sample, Tolerance, Voti
 
 use super::actuator::Actuator;
 use super::lane::{self, InputSelection, Timer};
-use super::protocol::{self, FlightEvent, MAX_DEFLECTION, MAX_SAFE_PITCH, RoundBuffer, law};
+use super::protocol::{self, FlightEvent, MAX_DEFLECTION, MAX_SAFE_PITCH, RoundBuffer, control_law};
 
 crate::choice! {
     /// A flight computer's failure mode.
@@ -78,7 +78,7 @@ impl FlightComputer {
         self.pitch = vote(config.rule, &samples, expected, &mut self.monitor, tolerance);
         let Some(pitch) = self.pitch else { return cx.measure("no command", 1) };
         let target = to_millidegrees(config.wish);
-        let correct_command = law(target, pitch);
+        let correct_command = control_law(target, pitch);
         let has_flaw = config.designs == SoftwareDiversity::Alike || protocol::lane(cx.id()) == 0;
         let flaw_triggered = has_flaw && config.flaw_above > 0.0 && pitch > to_millidegrees(config.flaw_above);
         let command = match config.fault {

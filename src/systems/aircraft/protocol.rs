@@ -21,7 +21,7 @@ pub const MAX_SAFE_PITCH: i64 = 30_000;
 const MAX_PITCH: i64 = 90_000;
 
 /// The control law. Returns the elevator command that halves the error between `pitch` and `target`.
-pub fn law(target: i64, pitch: i64) -> i64 {
+pub fn control_law(target: i64, pitch: i64) -> i64 {
     // The next pitch is 1.1 × pitch + surface, and it should equal target + (pitch − target) ÷ 2.
     ((5 * target - 6 * pitch) / 10).clamp(-MAX_DEFLECTION, MAX_DEFLECTION)
 }
@@ -183,17 +183,17 @@ mod tests {
         for (start, target) in [(0, 5_000), (8_000, -4_000), (-10_000, 0)] {
             let mut pitch = start;
             for _ in 0..20 {
-                pitch = next_pitch(pitch, law(target, pitch), 0);
+                pitch = next_pitch(pitch, control_law(target, pitch), 0);
             }
             assert!(pitch.abs_diff(target) < 50, "from {start} to {target}: {pitch}");
         }
-        assert_eq!(next_pitch(10_000, law(10_000, 10_000), 0), 10_000, "the target is a fixed point");
+        assert_eq!(next_pitch(10_000, control_law(10_000, 10_000), 0), 10_000, "the target is a fixed point");
     }
 
     #[test]
     fn control_law_is_monotonic() {
         for target in [-10_000, 0, 7_000] {
-            let commands: Vec<i64> = (-60..60).map(|pitch| law(target, pitch * 1_000)).collect();
+            let commands: Vec<i64> = (-60..60).map(|pitch| control_law(target, pitch * 1_000)).collect();
             assert!(commands.is_sorted_by(|previous, next| previous >= next), "the command falls as the pitch rises");
             assert!(commands.iter().all(|command| command.abs() <= MAX_DEFLECTION));
         }

@@ -1,6 +1,8 @@
 //! The state view of flight control: the attitude indicator, and the vote at each stage.
 
-use crate::model::state::{Chip, Diagram, Fill, Hue, Instance, Marker, Panel, Rank, Scope, Shape, StateView, Widget};
+use crate::model::state::{
+    Chip, Diagram, Fill, Hue, Instance, Marker, Panel, PanelPriority, Scope, Shape, StateView, Widget,
+};
 use crate::systems::voting::state::{LaneOutput, badge, readings, stages_diagram};
 
 use super::actuator::Actuator;
@@ -27,7 +29,7 @@ fn panels(scope: &Scope) -> Vec<Panel> {
         .filter(|stage| !stage.is_empty())
         .collect();
     let votes = Panel::new(
-        Rank::Main,
+        PanelPriority::Main,
         "Triple modular redundancy",
         "Pitch, command and deflection · red: outvoted",
         stages_diagram(scope, &stage_outputs, OUTLIER_THRESHOLD, degrees),
@@ -57,7 +59,7 @@ fn attitude_panel(airframe: &Instance<Airframe>) -> Option<Panel> {
     ];
     let note = if state.departed { "Outside the flight envelope" } else { "The pitch is within the flight envelope" };
     Some(Panel::new(
-        Rank::Main,
+        PanelPriority::Main,
         "Attitude indicator",
         note,
         Widget::Diagram(Diagram { aspect: (1.0, 1.0), shapes, markers }),

@@ -1,6 +1,8 @@
 //! The state view of the body: the oxygen in each organ, and the levels in the blood that are regulated.
 
-use crate::model::state::{Bar, Chip, Diagram, Fill, Hue, Label, Marker, Panel, Rank, Scope, Shape, StateView, Widget};
+use crate::model::state::{
+    Bar, Chip, Diagram, Fill, Hue, Label, Marker, Panel, PanelPriority, Scope, Shape, StateView, Widget,
+};
 use crate::sim::NodeId;
 
 use super::brain::Brain;
@@ -37,9 +39,9 @@ fn panels(scope: &Scope) -> Vec<Panel> {
     let mut add_organ = |id: NodeId, position: (f32, f32), text: String, failing: bool| {
         let label = scope.label(id);
         let chip = match label.down {
-            true => Chip::dashed(tr!("{}: {}", scope.world.group(id), label.note), Hue::Bad).with_short("×"),
+            true => Chip::dashed(tr!("{}: {}", scope.world.group(id), label.note), Hue::Bad).with_short_text("×"),
             false => Chip::new(text, Hue::Series(3).bad_if(failing), if failing { Fill::Solid } else { Fill::Light })
-                .with_short(scope.world.group(id)),
+                .with_short_text(scope.world.group(id)),
         };
         shapes.push(Shape::line(HEART_POSITION, position, Hue::Series(3), 1.0));
         markers.push(Marker::new(position, chip).for_node(id, ""));
@@ -77,7 +79,8 @@ fn panels(scope: &Scope) -> Vec<Panel> {
         });
     }
     let body = Widget::Diagram(Diagram { aspect: (0.9, 1.3), shapes, markers });
-    let body = Panel::new(Rank::Main, "Organs", "Oxygen in ml per liter of blood · red: short of oxygen", body);
+    let body =
+        Panel::new(PanelPriority::Main, "Organs", "Oxygen in ml per liter of blood · red: short of oxygen", body);
     [body].into_iter().chain(brains.first().and_then(|brain| brain.state).map(blood_panel)).collect()
 }
 
@@ -97,7 +100,7 @@ fn blood_panel(brain: &Brain) -> Panel {
             Hue::Good.bad_if(!healthy.contains(&value)),
             tr!("{value} {unit}"),
         );
-        Bar { mark: Some(0.5), ..bar }
+        Bar { threshold: Some(0.5), ..bar }
     });
-    Panel::new(Rank::Main, "Blood levels", "The line is the level at rest", Widget::Bars(bars.into()))
+    Panel::new(PanelPriority::Main, "Blood levels", "The line is the level at rest", Widget::Bars(bars.into()))
 }

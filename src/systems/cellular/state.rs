@@ -1,7 +1,7 @@
 //! The state view of a cellular network: phones on the ring road, and the cells that they move through.
 
 use crate::model::state::{
-    Badge, Chip, Diagram, Fill, Hue, Marker, Panel, Rank, Scope, Shape, StateView, Widget, point_on_circle,
+    Badge, Chip, Diagram, Fill, Hue, Marker, Panel, PanelPriority, Scope, Shape, StateView, Widget, point_on_circle,
 };
 use crate::model::{Event, Node};
 use crate::sim::{Micros, NodeId, Time};
@@ -64,11 +64,11 @@ fn panels(scope: &Scope) -> Vec<Panel> {
             .extend(serving.filter(|_| in_call).map(|index| Shape::line(position, site(index), Hue::nth(index), 2.0)));
         let caption = if dropped.contains(&phone.id) { "call dropped" } else { "" };
         let hue = serving.map_or(Hue::Bad, Hue::nth).bad_if(!caption.is_empty());
-        let chip = Chip::new(scope.ordinal(phone.id), hue, if in_call { Fill::Solid } else { Fill::Light });
+        let chip = Chip::new(scope.name_suffix(phone.id), hue, if in_call { Fill::Solid } else { Fill::Light });
         markers.push(Marker::new(position, chip).for_node(phone.id, caption));
     }
     let map = Widget::Diagram(Diagram { aspect: (1.0, 1.7), shapes, markers });
-    vec![Panel::new(Rank::Main, "Cells and moving phones", "solid: in a call · color: the serving tower", map)]
+    vec![Panel::new(PanelPriority::Main, "Cells and moving phones", "solid: in a call · color: the serving tower", map)]
 }
 
 fn badge(node: &Node, _: Time) -> Option<Badge> {

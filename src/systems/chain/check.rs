@@ -74,7 +74,7 @@ impl ChainCheck {
         match predecessor.get(position) {
             Some((other, _)) if other == value => None,
             Some((other, evidence)) => {
-                let (value, other) = (value.short(), other.short());
+                let (value, other) = (value.short_label(), other.short_label());
                 Some((tr!("{node_name} applied {value} as update {position}, but {name} applied {other}"), *evidence))
             }
             None if position > predecessor.last_position => {

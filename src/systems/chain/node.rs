@@ -141,7 +141,7 @@ impl Component for ChainNode {
             Role::Alone => "head and tail",
         };
         let cell = |(position, value): &(u64, crate::common::state_machine::Command)| LogCell {
-            text: tr!("{position} {}", value.short()),
+            text: tr!("{position} {}", value.short_label()),
             settled: false,
         };
         let log = server.sent().iter().rev().take(8).rev().map(cell).collect();
@@ -167,7 +167,7 @@ impl Component for ChainNode {
     }
 
     fn weigh(&self, disk: &Store, usage: &mut MemoryUsage) {
-        self.server.weigh(usage);
+        self.server.add_memory_usage(usage);
         disk.machine.add_memory_usage(usage);
     }
 }

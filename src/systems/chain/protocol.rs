@@ -197,7 +197,7 @@ impl Server {
         }
     }
     /// Adds the memory that clones share to `usage`.
-    pub fn weigh(&self, usage: &mut MemoryUsage) {
+    pub fn add_memory_usage(&self, usage: &mut MemoryUsage) {
         self.machine.add_memory_usage(usage);
     }
     fn view_number(&self) -> u64 {

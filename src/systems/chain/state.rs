@@ -3,7 +3,7 @@
 use crate::common::panels::{log_matrix, log_window};
 use crate::model::Node;
 use crate::model::state::{
-    Badge, Chip, Diagram, Fill, Hue, Instance, Marker, Panel, Rank, Scope, Shape, StateView, Widget,
+    Badge, Chip, Diagram, Fill, Hue, Instance, Marker, Panel, PanelPriority, Scope, Shape, StateView, Widget,
 };
 use crate::sim::{NodeId, Time};
 
@@ -26,8 +26,8 @@ fn panels(scope: &Scope) -> Vec<Panel> {
     for (index, server) in members.iter().enumerate() {
         let chip = match (server.state.is_some(), index == 0, index + 1 == members.len()) {
             (false, ..) => Chip::dashed("down", Hue::Bad),
-            (_, _, true) => Chip::solid("tail: reads", Hue::Good).with_short("tail"),
-            (_, true, _) => Chip::solid("head: writes", Hue::Series(0)).with_short("head"),
+            (_, _, true) => Chip::solid("tail: reads", Hue::Good).with_short_text("tail"),
+            (_, true, _) => Chip::solid("head: writes", Hue::Series(0)).with_short_text("head"),
             _ => Chip::light("middle", Hue::Series(0)),
         };
         markers.push(Marker::new(at(index), chip).for_node(server.id, scope.name(server.id)));
@@ -49,8 +49,18 @@ fn panels(scope: &Scope) -> Vec<Panel> {
     let updates = log_matrix(scope, members.iter().chain(&servers).map(row).collect());
     let note = view.map_or(String::new(), |view| tr!("view {}", view.number));
     vec![
-        Panel::new(Rank::Main, "Chain", note, Widget::Diagram(Diagram { aspect: (6.0, 9.0), shapes, markers })),
-        Panel::new(Rank::Main, "Updates, from head to tail", "solid: committed · dashed: not yet at the tail", updates),
+        Panel::new(
+            PanelPriority::Main,
+            "Chain",
+            note,
+            Widget::Diagram(Diagram { aspect: (6.0, 9.0), shapes, markers }),
+        ),
+        Panel::new(
+            PanelPriority::Main,
+            "Updates, from head to tail",
+            "solid: committed · dashed: not yet at the tail",
+            updates,
+        ),
     ]
 }
 

@@ -428,12 +428,12 @@ impl Check for ChatCheck {
     fn doubt(&self) -> Option<Inconclusive> {
         self.limit.0
     }
-    fn weigh(&self, scale: &mut MemoryUsage) {
-        self.stored.add_memory_usage(scale);
-        self.windows.values().for_each(|window| window.displayed.add_memory_usage(scale));
+    fn weigh(&self, usage: &mut MemoryUsage) {
+        self.stored.add_memory_usage(usage);
+        self.windows.values().for_each(|window| window.displayed.add_memory_usage(usage));
         let tables = self.ever_stored.bytes() + self.last_seq.bytes() + self.readers.bytes() + self.windows.bytes();
         let lists = size_of_val(&*self.at_risk) + size_of_val(&*self.stored_before_ack);
-        scale.add_exclusive(500 + tables + lists);
+        usage.add_exclusive(500 + tables + lists);
     }
     fn clone_box(&self) -> Box<dyn Check> {
         Box::new(self.clone())

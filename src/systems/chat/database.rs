@@ -190,9 +190,9 @@ impl Component for Database {
         self.server.carries(item)
     }
 
-    fn weigh(&self, disk: &Store, scale: &mut MemoryUsage) {
-        self.server.logs().add_memory_usage(scale);
-        disk.logs.add_memory_usage(scale);
+    fn weigh(&self, disk: &Store, usage: &mut MemoryUsage) {
+        self.server.logs().add_memory_usage(usage);
+        disk.logs.add_memory_usage(usage);
     }
 }
 

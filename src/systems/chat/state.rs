@@ -3,7 +3,7 @@
 use crate::common::panels::{log_matrix, log_window};
 use crate::common::post::{Post, author};
 use crate::model::state::{
-    Badge, Bubble, Chip, Control, Fill, Hue, Instance, Panel, Rank, Scope, Screen, StateView, Widget,
+    Badge, Bubble, ChatScreen, Chip, Control, Fill, Hue, Instance, Panel, PanelPriority, Scope, StateView, Widget,
 };
 use crate::model::{Event, Node};
 use crate::sim::{ItemId, Time, Value};
@@ -34,7 +34,7 @@ fn panels(scope: &Scope) -> Vec<Panel> {
     let control = Some(Control { label: "Send a message", node: first.id, field: "extra", value });
     let screens = Widget::Screens(screens.into_iter().flatten().collect());
     vec![
-        Panel { control, ..Panel::new(Rank::Main, "Conversation", note, screens) },
+        Panel { control, ..Panel::new(PanelPriority::Main, "Conversation", note, screens) },
         replicas_panel(scope, conversation(first)),
     ]
 }
@@ -60,9 +60,9 @@ fn stored_post<'a>(scope: &Scope<'a>, conversation: u32, seq: u64) -> Option<&'a
     })
 }
 
-fn screen(scope: &Scope, client: &Instance<Client>, reader: Option<&Instance<Client>>, lost: &[ItemId]) -> Screen {
+fn screen(scope: &Scope, client: &Instance<Client>, reader: Option<&Instance<Client>>, lost: &[ItemId]) -> ChatScreen {
     let label = scope.label(client.id);
-    let Some(state) = client.state else { return Screen { label, bubbles: Vec::new() } };
+    let Some(state) = client.state else { return ChatScreen { label, bubbles: Vec::new() } };
     let own_bubble = |text: &str, fill, hue, status: &str| Bubble {
         chip: Chip::new(text, hue, fill),
         own: true,
@@ -109,7 +109,7 @@ fn screen(scope: &Scope, client: &Instance<Client>, reader: Option<&Instance<Cli
     } else {
         ("connecting", Hue::Caution)
     };
-    Screen { label: label.note(note, hue), bubbles }
+    ChatScreen { label: label.note(note, hue), bubbles }
 }
 
 /// Returns the copies of a conversation in the primary-backup databases.
@@ -133,7 +133,7 @@ fn replicas_panel(scope: &Scope, conversation: u32) -> Panel {
         (scope.label(database.id).note(note, Hue::Plain).star(primary), cells)
     };
     let logs = log_matrix(scope, scope.all().into_iter().map(row).collect());
-    Panel::new(Rank::Main, "Primary and backup", "dashed: not yet on the backup", logs)
+    Panel::new(PanelPriority::Main, "Primary and backup", "dashed: not yet on the backup", logs)
 }
 
 fn badge(node: &Node, now: Time) -> Option<Badge> {

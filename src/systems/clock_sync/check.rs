@@ -132,8 +132,8 @@ impl Check for ClockBoundsCheck {
             evidence,
         });
     }
-    fn weigh(&self, scale: &mut MemoryUsage) {
-        scale.add_exclusive(size_of::<Self>() + self.last_readings.bytes() + self.last_fault.bytes());
+    fn weigh(&self, usage: &mut MemoryUsage) {
+        usage.add_exclusive(size_of::<Self>() + self.last_readings.bytes() + self.last_fault.bytes());
     }
     fn clone_box(&self) -> Box<dyn Check> {
         Box::new(self.clone())

@@ -1,6 +1,8 @@
 //! The state view of clock synchronization: each clock's offset from true time, and its error bound.
 
-use crate::model::state::{Badge, Bar, Hue, Instance, Panel, Rank, Scope, Series, StateView, Widget, format_duration};
+use crate::model::state::{
+    Badge, Bar, Hue, Instance, Panel, PanelPriority, Scope, Series, StateView, Widget, format_duration,
+};
 use crate::model::{Event, Node};
 use crate::sim::{Micros, NodeId, Time};
 
@@ -53,7 +55,7 @@ fn panels(scope: &Scope) -> Vec<Panel> {
             ),
             None => (tr!("{}, unsynced", format_signed(offset)), Hue::Caution),
         };
-        Bar { range: (range(-1), range(1)), mark: Some(0.5), ..Bar::new(scope.label(id), 0.0, hue, text) }
+        Bar { range: (range(-1), range(1)), threshold: Some(0.5), ..Bar::new(scope.label(id), 0.0, hue, text) }
     };
     let history = |(index, client): (usize, &Instance<TimeClient>)| {
         let points = scope.events().filter_map(|(at, node, event)| match event {
@@ -63,22 +65,22 @@ fn panels(scope: &Scope) -> Vec<Panel> {
             _ => None,
         });
         Series {
-            name: scope.ordinal(client.id).to_owned(),
+            name: scope.name_suffix(client.id).to_owned(),
             hue: Hue::nth(index),
             points: points.collect(),
-            joined: true,
+            is_line: true,
         }
     };
     let bars = Widget::Bars(clocks.into_iter().map(bar).collect());
     vec![
         Panel::new(
-            Rank::Main,
+            PanelPriority::Main,
             "Clock offsets and error bounds",
             "Each interval should contain the true time (the vertical line)",
             bars,
         ),
         Panel::new(
-            Rank::Detail,
+            PanelPriority::Detail,
             "Offset over time",
             "",
             scope.plot("µs", clients.iter().take(8).enumerate().map(history).collect()),

@@ -219,21 +219,21 @@ impl Check for CrdtCheck {
     fn doubt(&self) -> Option<Inconclusive> {
         self.limit.0
     }
-    fn weigh(&self, scale: &mut MemoryUsage) {
+    fn weigh(&self, usage: &mut MemoryUsage) {
         // Each version vector is a separate allocation with one entry per replica.
         let version_bytes = RC_HEADER_BYTES + self.updates.len() * size_of::<(NodeId, u64)>();
         for updates in self.updates.values() {
-            scale.add_shared(
+            usage.add_shared(
                 Rc::as_ptr(updates).addr(),
                 RC_HEADER_BYTES + updates.capacity() * (size_of::<TrackedUpdate>() + version_bytes),
             );
         }
-        scale.add_shared(
+        usage.add_shared(
             Rc::as_ptr(&self.states).addr(),
             self.states.capacity() * (size_of::<ObservedState>() + version_bytes),
         );
-        scale.add_shared(Rc::as_ptr(&self.elements).addr(), self.elements.capacity() * 8);
-        scale.add_exclusive(500 + self.updates.len() * 32);
+        usage.add_shared(Rc::as_ptr(&self.elements).addr(), self.elements.capacity() * 8);
+        usage.add_exclusive(500 + self.updates.len() * 32);
     }
     fn clone_box(&self) -> Box<dyn Check> {
         Box::new(self.clone())

@@ -1,7 +1,7 @@
 //! The state view of CRDTs: the state of each replica, and whether it is the merge of all.
 
 use crate::model::Node;
-use crate::model::state::{Badge, Chip, Fill, Grid, Hue, Instance, Panel, Rank, Row, Scope, StateView};
+use crate::model::state::{Badge, Chip, Fill, Grid, Hue, Instance, Panel, PanelPriority, Row, Scope, StateView};
 use crate::sim::{NodeId, Time};
 
 use super::protocol::State;
@@ -46,7 +46,7 @@ fn panels(scope: &Scope) -> Vec<Panel> {
         };
         Row::new(label(replica), (0..3).map(|column| Chip::light(&own_texts[column], hue(column))))
     };
-    let columns = replicas.iter().take(8).map(|replica| scope.ordinal(replica.id)).chain(["sum"]);
+    let columns = replicas.iter().take(8).map(|replica| scope.name_suffix(replica.id)).chain(["sum"]);
     let counter = Grid::table(columns, scope.group_by_side(replicas.iter().map(counter).collect()));
     let values = Grid::table(
         ["PN-counter", "OR-set", "LWW register"],
@@ -54,12 +54,12 @@ fn panels(scope: &Scope) -> Vec<Panel> {
     );
     vec![
         Panel::new(
-            Rank::Main,
+            PanelPriority::Main,
             "G-counter: one entry per replica",
             "A merge takes each maximum · dashed: behind its owner",
             counter,
         ),
-        Panel::new(Rank::Main, "Other CRDTs", "green: all replicas agree", values),
+        Panel::new(PanelPriority::Main, "Other CRDTs", "green: all replicas agree", values),
     ]
 }
 

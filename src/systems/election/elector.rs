@@ -101,7 +101,7 @@ impl Component for Elector {
     }
 
     fn look(&self, config: &ElectorConfig) -> Appearance {
-        let is_coordinator = self.state.phase() == Phase::Normal && self.state.coordinates();
+        let is_coordinator = self.state.phase() == Phase::Normal && self.state.is_coordinator();
         let role = match self.state.phase() {
             Phase::Normal if is_coordinator => "coordinator",
             Phase::Normal if self.state.coordinator().is_some() => "follows",

@@ -239,7 +239,7 @@ impl Elector {
         election_id(self.me, shuffle)
     }
     /// Returns whether this node considers itself the coordinator.
-    pub fn coordinates(&self) -> bool {
+    pub fn is_coordinator(&self) -> bool {
         self.coordinator == Some(self.me)
     }
     fn emit(&mut self, event: ElectionEvent) {
@@ -326,7 +326,7 @@ impl Elector {
                 self.start_election(env);
             }
         } else {
-            if self.coordinates() {
+            if self.is_coordinator() {
                 self.yield_to(env, from);
                 self.await_result(env);
             }
@@ -355,7 +355,7 @@ impl Elector {
                 env.port.cancel(&Timer::Unpassed(serial));
             }
             Message::AreYouNormal => self.on_are_you_normal(env, from),
-            Message::NotNormal if self.coordinates() => self.start_election(env),
+            Message::NotNormal if self.is_coordinator() => self.start_election(env),
             Message::Up | Message::NotNormal => {}
         }
     }
@@ -363,7 +363,7 @@ impl Elector {
     /// Handles an expired timer.
     pub fn on_timer<P: ElectionPort>(&mut self, env: &mut HandlerEnv<'_, P>, timer: Timer) {
         match timer {
-            Timer::Beat if self.coordinates() => {
+            Timer::Beat if self.is_coordinator() => {
                 for other in env.members.iter().filter(|other| **other != self.me) {
                     env.port.send(*other, Message::AreYouNormal);
                 }

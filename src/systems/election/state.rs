@@ -1,7 +1,7 @@
 //! The state view of leader election: which node each node considers the leader.
 
 use crate::model::Node;
-use crate::model::state::{Badge, Chip, Fill, Grid, Hue, Instance, Panel, Rank, Row, Scope, StateView};
+use crate::model::state::{Badge, Chip, Fill, Grid, Hue, Instance, Panel, PanelPriority, Row, Scope, StateView};
 use crate::sim::Time;
 
 use super::elector::Elector;
@@ -33,14 +33,15 @@ fn panels(scope: &Scope) -> Vec<Panel> {
     let grid = Grid::table(["ID", "known leader", "role"], scope.group_by_side(nodes.iter().map(row).collect()));
     let title =
         if first.config.algorithm == Algorithm::Bully { "Leader election (bully)" } else { "Leader election (ring)" };
-    vec![Panel::new(Rank::Main, title, "The running node with the highest ID wins", grid)]
+    vec![Panel::new(PanelPriority::Main, title, "The running node with the highest ID wins", grid)]
 }
 
 fn badge(node: &Node, _: Time) -> Option<Badge> {
     let (elector, config, _) = node.component::<Elector>()?;
     let state = &elector?.state;
     let is_settled = state.phase() == Phase::Normal && state.coordinator().is_some();
-    let (hue, is_leader) = (if is_settled { Hue::Series(0) } else { Hue::Caution }, is_settled && state.coordinates());
+    let (hue, is_leader) =
+        (if is_settled { Hue::Series(0) } else { Hue::Caution }, is_settled && state.is_coordinator());
     Some(Badge {
         timer: "leader timeout",
         ..Badge::value(tr!("ID {}", state.election_id(config.shuffle)))

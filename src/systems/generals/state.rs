@@ -1,7 +1,8 @@
 //! The state view of the Byzantine generals: who relayed which order, and the majority that each lieutenant took.
 
 use crate::model::state::{
-    Badge, Chip, Diagram, Grid, Hue, LOG_WINDOW_DURATION, Marker, Panel, Rank, Row, Scope, Shape, StateView, Widget,
+    Badge, Chip, Diagram, Grid, Hue, LOG_WINDOW_DURATION, Marker, Panel, PanelPriority, Row, Scope, Shape, StateView,
+    Widget,
 };
 use crate::model::{Event, Message, Node, RecordKind};
 use crate::sim::{NodeId, Time};
@@ -56,8 +57,8 @@ fn panels(scope: &Scope) -> Vec<Panel> {
         let direct = |message: &OrderMessage| message.path.len() <= 2 && message.path.last() == Some(&from);
         match arrivals.iter().find(|(node, message)| *node == receiver && direct(message)) {
             Some((_, message)) => Chip::light(order_name(message.order), hue(message.order))
-                .with_short(order_name(message.order)[..1].to_uppercase()),
-            None => Chip::dashed("silent", Hue::Bad).with_short("–"),
+                .with_short_text(order_name(message.order)[..1].to_uppercase()),
+            None => Chip::dashed("silent", Hue::Bad).with_short_text("–"),
         }
     };
     let lieutenants: Vec<NodeId> = generals.iter().map(|general| general.id).filter(|id| *id != commander).collect();
@@ -84,12 +85,12 @@ fn panels(scope: &Scope) -> Vec<Panel> {
         Row::new(label(*id), cells.chain([decision]))
     };
     let columns =
-        generals.iter().map(|general| tr!("from {}", scope.ordinal(general.id))).chain(["majority".to_owned()]);
+        generals.iter().map(|general| tr!("from {}", scope.name_suffix(general.id))).chain(["majority".to_owned()]);
     let tree = Widget::Diagram(Diagram { aspect: (3.0, 5.0), shapes, markers });
     vec![
-        Panel::new(Rank::Main, tr!("Orders in battle {battle}"), "", tree),
+        Panel::new(PanelPriority::Main, tr!("Orders in battle {battle}"), "", tree),
         Panel::new(
-            Rank::Main,
+            PanelPriority::Main,
             "Relayed orders",
             "Each lieutenant obeys the majority of its row",
             Grid::table(columns, lieutenants.iter().map(row).collect()),

@@ -277,13 +277,13 @@ impl Check for GossipCheck {
     fn doubt(&self) -> Option<Inconclusive> {
         self.limit.0
     }
-    fn weigh(&self, scale: &mut MemoryUsage) {
+    fn weigh(&self, usage: &mut MemoryUsage) {
         for peer in self.peers.values() {
             let tables = peer.versions.bytes() + peer.own_writes.bytes() + peer.reported_missing.bytes();
-            scale.add_shared(Rc::as_ptr(peer).addr(), 200 + tables);
+            usage.add_shared(Rc::as_ptr(peer).addr(), 200 + tables);
         }
-        scale.add_shared(Rc::as_ptr(&self.published).addr(), self.published.bytes());
-        scale.add_exclusive(500 + self.peers.bytes() + self.just_booted.capacity() * 16);
+        usage.add_shared(Rc::as_ptr(&self.published).addr(), self.published.bytes());
+        usage.add_exclusive(500 + self.peers.bytes() + self.just_booted.capacity() * 16);
     }
     fn clone_box(&self) -> Box<dyn Check> {
         Box::new(self.clone())

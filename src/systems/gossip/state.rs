@@ -1,7 +1,8 @@
 //! The state view of gossip: how far the newest update has spread.
 
 use crate::model::state::{
-    Badge, Chip, Fill, Grid, Hue, Instance, LOG_WINDOW_DURATION, Label, Panel, Rank, Row, Scope, Series, StateView,
+    Badge, Chip, Fill, Grid, Hue, Instance, LOG_WINDOW_DURATION, Label, Panel, PanelPriority, Row, Scope, Series,
+    StateView,
 };
 use crate::model::{Event, Node};
 use crate::sim::Time;
@@ -28,9 +29,11 @@ fn panels(scope: &Scope) -> Vec<Panel> {
     let chip = |peer: &Instance<Peer>| {
         let spreading = newest.zip(peer.state).is_some_and(|(newest, peer)| peer.site.infective(newest.key));
         match (scope.label(peer.id).down, hops(peer)) {
-            (true, _) => Chip::dashed(format!("× {}", scope.ordinal(peer.id)), Hue::Bad).with_short("×"),
-            (_, None) => Chip::dashed(scope.ordinal(peer.id), Hue::Plain),
-            _ => Chip::new(scope.ordinal(peer.id), Hue::Series(0), if spreading { Fill::Solid } else { Fill::Light }),
+            (true, _) => Chip::dashed(format!("× {}", scope.name_suffix(peer.id)), Hue::Bad).with_short_text("×"),
+            (_, None) => Chip::dashed(scope.name_suffix(peer.id), Hue::Plain),
+            _ => {
+                Chip::new(scope.name_suffix(peer.id), Hue::Series(0), if spreading { Fill::Solid } else { Fill::Light })
+            }
         }
     };
     let row = |distance: Option<u32>| {
@@ -56,13 +59,18 @@ fn panels(scope: &Scope) -> Vec<Panel> {
             count = (count - 1.0).max(0.0);
         }
     }
-    points.push((scope.known_since(LOG_WINDOW_DURATION), count));
+    points.push((scope.window_start(LOG_WINDOW_DURATION), count));
     points.reverse();
-    let curve = Series { name: "peers with the update".to_owned(), hue: Hue::Series(0), points, joined: true };
+    let curve = Series { name: "peers with the update".to_owned(), hue: Hue::Series(0), points, is_line: true };
     let title = tr!("Gossip: {reached} of {} peers have the update", peers.len());
     vec![
-        Panel::new(Rank::Main, title, "solid: infected and spreading · pale: stopped spreading", Grid::lists(rows)),
-        Panel::new(Rank::Detail, "Epidemic curve", "", scope.plot("", vec![curve])),
+        Panel::new(
+            PanelPriority::Main,
+            title,
+            "solid: infected and spreading · pale: stopped spreading",
+            Grid::lists(rows),
+        ),
+        Panel::new(PanelPriority::Detail, "Epidemic curve", "", scope.plot("", vec![curve])),
     ]
 }
 

@@ -1,6 +1,6 @@
 //! The state view of the internet: routing tables and the congestion window.
 
-use crate::model::state::{Chip, Fill, Grid, Hue, Instance, Panel, Rank, Row, Scope, Series, StateView};
+use crate::model::state::{Chip, Fill, Grid, Hue, Instance, Panel, PanelPriority, Row, Scope, Series, StateView};
 use crate::sim::NodeId;
 
 use super::host::{Host, HostRole};
@@ -32,14 +32,14 @@ fn panels(scope: &Scope) -> Vec<Panel> {
     hosts.truncate(MAX_HOSTS);
     let row = |router: &Instance<Router>| {
         let cell = |host: &Instance<Host>| match route(router, host.id) {
-            None => Chip::dashed("no route", Hue::Bad).with_short("×"),
-            Some((None, _)) => Chip::solid("direct", Hue::Plain).with_short("0"),
+            None => Chip::dashed("no route", Hue::Bad).with_short_text("×"),
+            Some((None, _)) => Chip::solid("direct", Hue::Plain).with_short_text("0"),
             Some((Some(via), cost)) => {
                 let is_down = scope.label(via).down || router.node.link(via).is_none_or(|link| link.cut);
                 let hue = Hue::nth(routers.iter().position(|other| other.id == via).unwrap_or(0)).bad_if(is_down);
-                let name = scope.ordinal(via);
+                let name = scope.name_suffix(via);
                 Chip::new(tr!("R{name} ({cost})"), hue, if is_down { Fill::Dashed } else { Fill::Light })
-                    .with_short(format!("R{name}"))
+                    .with_short_text(format!("R{name}"))
             }
         };
         Row::new(scope.label(router.id), hosts.iter().filter(|_| router.state.is_some()).map(cell))
@@ -48,11 +48,11 @@ fn panels(scope: &Scope) -> Vec<Panel> {
     let window = |(index, host): (usize, &Instance<Host>)| {
         let samples = scope.samples(&["window"]).filter(|(_, node, _)| *node == host.id);
         let points = samples.map(|(at, _, segments)| (at, segments as f64)).collect();
-        Series { name: scope.name(host.id).to_owned(), hue: Hue::nth(index), points, joined: false }
+        Series { name: scope.name(host.id).to_owned(), hue: Hue::nth(index), points, is_line: false }
     };
     let windows = hosts.iter().filter(|host| host.config.role == HostRole::Server).enumerate().map(window).collect();
     vec![
-        Panel::new(Rank::Main, "Routing tables", "The next hop toward each host, and the cost", tables),
-        Panel::new(Rank::Main, "TCP congestion window", "", scope.plot("", windows)),
+        Panel::new(PanelPriority::Main, "Routing tables", "The next hop toward each host, and the cost", tables),
+        Panel::new(PanelPriority::Main, "TCP congestion window", "", scope.plot("", windows)),
     ]
 }

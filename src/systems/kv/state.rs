@@ -1,6 +1,6 @@
 //! The state view of key-value stores: the value of one key on every replica of every kind.
 
-use crate::model::state::{Badge, Chip, Grid, Hue, Label, Panel, Rank, Row, Scope, StateView};
+use crate::model::state::{Badge, Chip, Grid, Hue, Label, Panel, PanelPriority, Row, Scope, StateView};
 use crate::model::{ComponentKind, Node};
 use crate::sim::{Status, Time};
 use crate::systems::{crdt, primary_backup, raft};
@@ -48,7 +48,7 @@ fn panels(scope: &Scope) -> Vec<Panel> {
     let width = rows.iter().map(|row| row.cells.len()).max().unwrap_or(0);
     let title = if is_counter { "One shared counter on each replica" } else { "The value of k0 on each replica" };
     let grid = Grid::table((1..=width).map(|replica| tr!("replica {replica}")), rows);
-    vec![Panel::new(Rank::Overview, title, "dashed: differs from the highest value", grid)]
+    vec![Panel::new(PanelPriority::Overview, title, "dashed: differs from the highest value", grid)]
 }
 
 fn badge(node: &Node, now: Time) -> Option<Badge> {

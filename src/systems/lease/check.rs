@@ -131,11 +131,11 @@ impl Check for MutualExclusion {
             });
         }
     }
-    fn weigh(&self, scale: &mut MemoryUsage) {
+    fn weigh(&self, usage: &mut MemoryUsage) {
         for office in self.offices.values() {
-            scale.add_shared(Rc::as_ptr(office).addr(), 100 + office.sold.bytes());
+            usage.add_shared(Rc::as_ptr(office).addr(), 100 + office.sold.bytes());
         }
-        scale.add_exclusive(500 + self.last_grant.bytes() + self.offices.bytes());
+        usage.add_exclusive(500 + self.last_grant.bytes() + self.offices.bytes());
     }
     fn clone_box(&self) -> Box<dyn Check> {
         Box::new(self.clone())

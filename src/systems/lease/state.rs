@@ -1,7 +1,7 @@
 //! The state view of mutual exclusion: leases, critical sections and sales over time.
 
 use crate::model::state::{
-    Badge, Chip, Hue, Instance, LOG_WINDOW_DURATION, Lane, Panel, Rank, Scope, Span, StateView, Widget,
+    Badge, Chip, Hue, Instance, LOG_WINDOW_DURATION, Lane, Panel, PanelPriority, Scope, Span, StateView, Widget,
 };
 use crate::model::{Event, Message, Node, RecordKind};
 use crate::sim::{Micros, NodeId, Time};
@@ -32,7 +32,7 @@ fn panels(scope: &Scope) -> Vec<Panel> {
         Guard::CompareAndSet => "Read-modify-write with compare-and-set",
     };
     let note = "A buyer's bar lasts from its read to its write · ×: rejected";
-    vec![Panel::new(Rank::Main, title, note, Widget::Lanes(scope.lanes(WINDOW, lanes)))]
+    vec![Panel::new(PanelPriority::Main, title, note, Widget::Lanes(scope.lanes(WINDOW, lanes)))]
 }
 
 fn lease_lane(scope: &Scope, service: &Instance<LockService>, hue: &dyn Fn(NodeId) -> Hue) -> Lane {
@@ -43,7 +43,7 @@ fn lease_lane(scope: &Scope, service: &Instance<LockService>, hue: &dyn Fn(NodeI
                 spans.push(Span::new(
                     record.at,
                     scope.now(),
-                    Chip::solid(tr!("token {token}"), hue(*to)).with_short(token),
+                    Chip::solid(tr!("token {token}"), hue(*to)).with_short_text(token),
                 ));
                 held_token = Some(*token);
                 false

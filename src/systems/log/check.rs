@@ -104,9 +104,9 @@ impl Check for LogCheck {
             violations.extend(self.on_event(record, event, world));
         }
     }
-    fn weigh(&self, scale: &mut MemoryUsage) {
-        scale.add_shared(Rc::as_ptr(&self.locations).addr(), self.locations.bytes());
-        scale.add_exclusive(500 + self.partitions.len() * 32);
+    fn weigh(&self, usage: &mut MemoryUsage) {
+        usage.add_shared(Rc::as_ptr(&self.locations).addr(), self.locations.bytes());
+        usage.add_exclusive(500 + self.partitions.len() * 32);
     }
     fn clone_box(&self) -> Box<dyn Check> {
         Box::new(self.clone())

@@ -2,7 +2,7 @@
 
 use crate::model::Node;
 use crate::model::state::{
-    Badge, Bar, Chip, Fill, Grid, Hue, Instance, Label, Panel, Rank, Row, Scope, StateView, Widget, ratio,
+    Badge, Bar, Chip, Fill, Grid, Hue, Instance, Label, Panel, PanelPriority, Row, Scope, StateView, Widget, ratio,
 };
 use crate::sim::{NodeId, Time};
 
@@ -38,7 +38,8 @@ fn panels(scope: &Scope) -> Vec<Panel> {
             None => ("no consumer", Hue::Bad),
         };
         let lag = end - committed;
-        let summary = Chip::light(tr!("lag {lag}"), Hue::Plain.bad_if(lag > HIGH_LAG)).with_short(format!("+{lag}"));
+        let summary =
+            Chip::light(tr!("lag {lag}"), Hue::Plain.bad_if(lag > HIGH_LAG)).with_short_text(format!("+{lag}"));
         let first = committed.saturating_sub(OFFSET_WINDOW.0).max(start);
         let record = |offset| Chip::new(offset, hue, if offset < committed { Fill::Solid } else { Fill::Dashed });
         let records = (first..end.min(committed + OFFSET_WINDOW.1)).map(record);
@@ -53,8 +54,13 @@ fn panels(scope: &Scope) -> Vec<Panel> {
     let lags = Widget::Bars(partitions.iter().map(bar).collect());
     let rows = Grid::lists(partitions.into_iter().map(|(row, ..)| row).collect());
     vec![
-        Panel::new(Rank::Main, "Partitions and the consumer group", "Offsets · solid: committed · color: owner", rows),
-        Panel::new(Rank::Detail, "Consumer lag", "Records after the committed offset", lags),
+        Panel::new(
+            PanelPriority::Main,
+            "Partitions and the consumer group",
+            "Offsets · solid: committed · color: owner",
+            rows,
+        ),
+        Panel::new(PanelPriority::Detail, "Consumer lag", "Records after the committed offset", lags),
     ]
 }
 

@@ -135,13 +135,13 @@ impl Check for ClockCheck {
     fn doubt(&self) -> Option<Inconclusive> {
         self.limit.0
     }
-    fn weigh(&self, scale: &mut MemoryUsage) {
+    fn weigh(&self, usage: &mut MemoryUsage) {
         let footprint = |event: &Rc<TrackedEvent>| {
             (Rc::as_ptr(event).addr(), size_of::<TrackedEvent>() + event.true_clock.len() * 32)
         };
         let events = self.last_events.values().chain(self.in_flight.values()).chain(&self.window).map(footprint);
-        events.for_each(|(address, bytes)| scale.add_shared(address, bytes));
-        scale.add_exclusive(self.last_events.bytes() + self.in_flight.bytes() + self.window.capacity() * 8);
+        events.for_each(|(address, bytes)| usage.add_shared(address, bytes));
+        usage.add_exclusive(self.last_events.bytes() + self.in_flight.bytes() + self.window.capacity() * 8);
     }
     fn clone_box(&self) -> Box<dyn Check> {
         Box::new(self.clone())

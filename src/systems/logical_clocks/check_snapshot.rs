@@ -218,13 +218,13 @@ impl Check for SnapshotCheck {
     fn doubt(&self) -> Option<Inconclusive> {
         self.limit.0
     }
-    fn weigh(&self, scale: &mut MemoryUsage) {
-        scale.add_exclusive(self.channels.bytes() + self.opening_balances.bytes() + self.snapshots.bytes());
+    fn weigh(&self, usage: &mut MemoryUsage) {
+        usage.add_exclusive(self.channels.bytes() + self.opening_balances.bytes() + self.snapshots.bytes());
         for transfers in self.channels.values() {
-            scale.add_shared(Rc::as_ptr(transfers).addr(), transfers.bytes());
+            usage.add_shared(Rc::as_ptr(transfers).addr(), transfers.bytes());
         }
         for locals in self.snapshots.values() {
-            scale.add_exclusive(locals.bytes() + locals.values().map(|local| local.channels.len() * 16).sum::<usize>());
+            usage.add_exclusive(locals.bytes() + locals.values().map(|local| local.channels.len() * 16).sum::<usize>());
         }
     }
     fn clone_box(&self) -> Box<dyn Check> {

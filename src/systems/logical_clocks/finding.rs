@@ -10,7 +10,7 @@ pub(super) type Finding = (&'static str, String, RecordId);
 
 /// Builds the violation for a finding that `check` made at `record`.
 pub(super) fn to_violation(check: &str, finding: Finding, record: &Record, world: &World) -> Violation {
-    let (property, event, other_record) = finding;
+    let (property, description, other_record) = finding;
     let mut evidence = vec![other_record, record.id];
     evidence.dedup();
     Violation {
@@ -18,7 +18,7 @@ pub(super) fn to_violation(check: &str, finding: Finding, record: &Record, world
         at: record.at,
         record: record.id,
         node: record.node,
-        told: Rc::from(world.expand_names(&tr!("{property} is violated: {event}"))),
+        told: Rc::from(world.expand_names(&tr!("{property} is violated: {description}"))),
         evidence,
     }
 }

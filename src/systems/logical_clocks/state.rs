@@ -1,7 +1,7 @@
 //! The state view of logical clocks: timestamps on a space-time diagram, and the cut of a snapshot.
 
 use crate::model::state::{
-    Arrow, Badge, Chip, Fill, Grid, Hue, Instance, Panel, Rank, Row, Scope, Span, StateView, Widget,
+    Arrow, Badge, Chip, Fill, Grid, Hue, Instance, Panel, PanelPriority, Row, Scope, Span, StateView, Widget,
 };
 use crate::model::{Event, Node};
 use crate::sim::{Micros, NodeId, SortedMap, Time};
@@ -33,7 +33,7 @@ fn panels(scope: &Scope) -> Vec<Panel> {
                     from: (from, sent_at),
                     to: (row, at),
                     hue: Hue::nth(from).bad_if(violates_causality),
-                    cut: false,
+                    is_snapshot_cut: false,
                 }));
                 events[row].push(Span::event(at, Chip::light(stamp.lamport, Hue::nth(row).bad_if(violates_causality))));
             }
@@ -46,7 +46,7 @@ fn panels(scope: &Scope) -> Vec<Panel> {
         from: (a.1, *from),
         to: (b.1, *to),
         hue: Hue::Good,
-        cut: true,
+        is_snapshot_cut: true,
     }));
     let lanes = branches.iter().zip(events).map(|(branch, spans)| scope.lane(scope.label(branch.id), spans)).collect();
     let mut diagram = scope.lanes(WINDOW, lanes);
@@ -63,15 +63,20 @@ fn panels(scope: &Scope) -> Vec<Panel> {
         Row::new(scope.label(branch.id), branches.iter().enumerate().map(cell))
     };
     let vectors =
-        Grid::table(branches.iter().map(|branch| scope.ordinal(branch.id)), branches.iter().map(vector).collect());
+        Grid::table(branches.iter().map(|branch| scope.name_suffix(branch.id)), branches.iter().map(vector).collect());
     vec![
         Panel::new(
-            Rank::Main,
+            PanelPriority::Main,
             "Lamport timestamps",
             "solid: send · pale: receive · dashed line: a snapshot's cut",
             Widget::Lanes(diagram),
         ),
-        Panel::new(Rank::Main, "Vector clocks", "Each row is one node's vector, with one counter per node", vectors),
+        Panel::new(
+            PanelPriority::Main,
+            "Vector clocks",
+            "Each row is one node's vector, with one counter per node",
+            vectors,
+        ),
     ]
 }
 

@@ -303,11 +303,11 @@ impl Check for MembershipCheck {
     fn doubt(&self) -> Option<Inconclusive> {
         self.limit.0
     }
-    fn weigh(&self, scale: &mut MemoryUsage) {
+    fn weigh(&self, usage: &mut MemoryUsage) {
         for member in self.members.values() {
-            scale.add_shared(Rc::as_ptr(&member.beliefs).addr(), member.beliefs.bytes());
+            usage.add_shared(Rc::as_ptr(&member.beliefs).addr(), member.beliefs.bytes());
         }
-        scale.add_exclusive(500 + self.members.bytes() + self.outages.bytes() + self.deadlines.capacity() * 8);
+        usage.add_exclusive(500 + self.members.bytes() + self.outages.bytes() + self.deadlines.capacity() * 8);
     }
     fn clone_box(&self) -> Box<dyn Check> {
         Box::new(self.clone())

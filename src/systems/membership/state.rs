@@ -1,7 +1,9 @@
 //! The state view of failure detectors: what each member believes about every other.
 
 use crate::model::Node;
-use crate::model::state::{Badge, Bar, Chip, Grid, Hue, Instance, Label, Panel, Rank, Row, Scope, StateView, Widget};
+use crate::model::state::{
+    Badge, Bar, Chip, Grid, Hue, Instance, Label, Panel, PanelPriority, Row, Scope, StateView, Widget,
+};
 use crate::sim::{NodeId, Status, Time};
 
 use super::member::{DetectorKind, Member, RunningDetector};
@@ -41,19 +43,19 @@ fn matrix_panel(scope: &Scope, group: &[Instance<Member>]) -> Panel {
         let cell = |subject: &Instance<Member>| {
             Some(match belief(observer, subject.id).filter(|_| subject.id != observer.id)? {
                 MemberStatus::Alive => Chip::light("", Hue::Good),
-                MemberStatus::Suspect => Chip::solid("suspect", Hue::Caution).with_short("?"),
-                MemberStatus::Faulty => Chip::solid("failed", Hue::Bad).with_short("×"),
-                MemberStatus::Left => Chip::dashed("left", Hue::Plain).with_short("–"),
+                MemberStatus::Suspect => Chip::solid("suspect", Hue::Caution).with_short_text("?"),
+                MemberStatus::Faulty => Chip::solid("failed", Hue::Bad).with_short_text("×"),
+                MemberStatus::Left => Chip::dashed("left", Hue::Plain).with_short_text("–"),
             })
         };
         Row::new(scope.label(observer.id), group.iter().map(cell))
     };
     let grid = Grid::table(
-        group.iter().map(|member| scope.ordinal(member.id)),
+        group.iter().map(|member| scope.name_suffix(member.id)),
         scope.group_by_side(group.iter().map(row).collect()),
     );
     let title = tr!("Membership lists ({})", detector_name(group[0].config.detector));
-    Panel::new(Rank::Main, title, "One list per row · green: alive · ?: suspect · ×: failed", grid)
+    Panel::new(PanelPriority::Main, title, "One list per row · green: alive · ?: suspect · ×: failed", grid)
 }
 
 /// Shows, for each detector, how many members suspect each peer or have declared it failed.
@@ -65,8 +67,8 @@ fn comparison_panel(scope: &Scope, groups: &[&[Instance<Member>]]) -> Panel {
             };
             let up = subject.node.status == Status::Up;
             match (count(MemberStatus::Faulty), count(MemberStatus::Suspect)) {
-                (0, 0) if up => Chip::light("alive", Hue::Good).with_short(" "),
-                (0, 0) => Chip::dashed("missed", Hue::Bad).with_short("!"),
+                (0, 0) if up => Chip::light("alive", Hue::Good).with_short_text(" "),
+                (0, 0) => Chip::dashed("missed", Hue::Bad).with_short_text("!"),
                 (0, suspects) => Chip::solid(format!("? {suspects}"), Hue::Caution),
                 (failed, _) => Chip::solid(format!("× {failed}"), Hue::Bad),
             }
@@ -78,7 +80,7 @@ fn comparison_panel(scope: &Scope, groups: &[&[Instance<Member>]]) -> Panel {
     let width = groups.iter().map(|group| group.len()).max().unwrap_or(0);
     let grid = Grid::table(1..=width, groups.iter().map(row).collect());
     Panel::new(
-        Rank::Main,
+        PanelPriority::Main,
         "Failure detectors compared",
         "Peers that suspect a member (?) or declare it failed (×)",
         grid,
@@ -98,13 +100,13 @@ fn phi_panel(scope: &Scope, members: &[Instance<Member>]) -> Option<Panel> {
             .map_or(0.0, |last_heartbeat| peer.window.phi(now.since(last_heartbeat), observer.config.deviation));
         let text = if phi < 100.0 { format!("φ {}", crate::sim::fixed(phi, 1)) } else { "φ > 100".to_owned() };
         Bar {
-            mark: Some(0.5),
+            threshold: Some(0.5),
             ..Bar::new(scope.label(*id), (phi / threshold / 2.0) as f32, Hue::Good.bad_if(phi >= threshold), text)
         }
     });
     let title = tr!("Suspicion level at {}", scope.name(observer.id));
     Some(Panel::new(
-        Rank::Main,
+        PanelPriority::Main,
         title,
         "φ grows until the next heartbeat; the line is the threshold",
         Widget::Bars(bars.collect()),

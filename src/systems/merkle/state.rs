@@ -1,7 +1,9 @@
 //! The state view of anti-entropy: the Merkle trees of two replicas, and the paths on which they differ.
 
 use crate::model::Node;
-use crate::model::state::{Badge, Chip, Diagram, Hue, Instance, Marker, Panel, Rank, Scope, Shape, StateView, Widget};
+use crate::model::state::{
+    Badge, Chip, Diagram, Hue, Instance, Marker, Panel, PanelPriority, Scope, Shape, StateView, Widget,
+};
 use crate::sim::Time;
 
 use super::replica::MerkleReplica;
@@ -33,7 +35,12 @@ fn panels(scope: &Scope) -> Vec<Panel> {
             0 => tr!("Equal to {}: the roots match", scope.name(other.id)),
             count => tr!("{count} of {} leaves differ from {}", ours.leaves(), scope.name(other.id)),
         };
-        Some(Panel::new(Rank::Main, tr!("Merkle tree of {}", scope.name(replica.id)), note, diagram(ours, theirs)))
+        Some(Panel::new(
+            PanelPriority::Main,
+            tr!("Merkle tree of {}", scope.name(replica.id)),
+            note,
+            diagram(ours, theirs),
+        ))
     };
     [panel(first, second), panel(second, first)].into_iter().flatten().collect()
 }

@@ -2,7 +2,8 @@
 
 use crate::model::Node;
 use crate::model::state::{
-    Badge, Bar, Chip, Diagram, Fill, Hue, Marker, Panel, Rank, Scope, Shape, StateView, Widget, format_duration, ratio,
+    Badge, Bar, Chip, Diagram, Fill, Hue, Marker, Panel, PanelPriority, Scope, Shape, StateView, Widget,
+    format_duration, ratio,
 };
 use crate::sim::{Micros, Time};
 
@@ -35,13 +36,13 @@ fn panels(scope: &Scope) -> Vec<Panel> {
         shapes.push(Shape::Area { points, hue: hue.bad_if(down), fill: if down { Fill::Dashed } else { Fill::Light } });
         let chip = match zone.state.filter(|_| !down) {
             Some(state) => Chip::solid(tr!("{} players", state.handover.players().len()), hue)
-                .with_short(state.handover.players().len()),
+                .with_short_text(state.handover.players().len()),
             None => Chip::dashed("down", Hue::Bad),
         };
         markers.push(Marker::new(((left + right) / 2.0, 0.06), chip).for_node(zone.id, scope.name(zone.id)));
         let (tick_duration, budget) = (zone.state.map_or(Micros::ZERO, |state| state.tick_duration), zone.config.tick);
         ticks.push(Bar {
-            mark: Some(0.5),
+            threshold: Some(0.5),
             ..Bar::new(
                 scope.label(zone.id),
                 ratio(tick_duration.0, 2 * budget.0),
@@ -72,8 +73,13 @@ fn panels(scope: &Scope) -> Vec<Panel> {
     }
     let map = Widget::Diagram(Diagram { aspect: (1.6, 3.0), shapes, markers });
     vec![
-        Panel::new(Rank::Main, "Game world, split into zones", "Dots are players · hollow: on no zone server", map),
-        Panel::new(Rank::Detail, "Work per tick", "The line is the tick budget", Widget::Bars(ticks)),
+        Panel::new(
+            PanelPriority::Main,
+            "Game world, split into zones",
+            "Dots are players · hollow: on no zone server",
+            map,
+        ),
+        Panel::new(PanelPriority::Detail, "Work per tick", "The line is the tick budget", Widget::Bars(ticks)),
     ]
 }
 

@@ -2,8 +2,8 @@
 
 use crate::common::request::Message as Request;
 use crate::model::state::{
-    Bar, Chip, Diagram, Fill, Grid, Hue, Instance, Label, Marker, Panel, Rank, Row, Scope, Shape, StateView, Widget,
-    format_percent, ratio,
+    Bar, Chip, Diagram, Fill, Grid, Hue, Instance, Label, Marker, Panel, PanelPriority, Row, Scope, Shape, StateView,
+    Widget, format_percent, ratio,
 };
 use crate::model::{Event, Message, Node, RecordKind};
 use crate::sim::{FieldType, Micros, NodeId, SortedMap};
@@ -59,10 +59,12 @@ fn rollout_panels(scope: &Scope, deployer: &Instance<Deployer>) -> Vec<Panel> {
     let out_of_rotation = deployer.state.map_or(&[][..], |state| &state.out_of_rotation);
     let instances = |&(group, name, hue): &(usize, &str, Hue)| {
         let chip = |id: &NodeId| match scope.label(*id) {
-            label if label.down => Chip::dashed(scope.ordinal(*id), hue.bad_if(label.hue == Hue::Bad)),
-            _ => {
-                Chip::new(scope.ordinal(*id), hue, if out_of_rotation.contains(id) { Fill::Light } else { Fill::Solid })
-            }
+            label if label.down => Chip::dashed(scope.name_suffix(*id), hue.bad_if(label.hue == Hue::Bad)),
+            _ => Chip::new(
+                scope.name_suffix(*id),
+                hue,
+                if out_of_rotation.contains(id) { Fill::Light } else { Fill::Solid },
+            ),
         };
         Row::new(Label::new(name), scope.world.members(group).iter().take(32).map(chip))
     };
@@ -77,7 +79,7 @@ fn rollout_panels(scope: &Scope, deployer: &Instance<Deployer>) -> Vec<Panel> {
             Bar::new(Label::new("error rate"), errors, Hue::Plain.bad_if(errors > 0.0), format_percent(errors));
         [
             Bar::new(Label::new(name), share, hue, format_percent(share)),
-            Bar { mark: Some(deployer.config.limit as f32), ..error_rate },
+            Bar { threshold: Some(deployer.config.limit as f32), ..error_rate },
         ]
     };
     let rolled_back =
@@ -86,13 +88,13 @@ fn rollout_panels(scope: &Scope, deployer: &Instance<Deployer>) -> Vec<Panel> {
         tr!("Deployment: {}{}", deployer.config.strategy.to_value(), if rolled_back { ", rolled back" } else { "" });
     vec![
         Panel::new(
-            Rank::Overview,
+            PanelPriority::Overview,
             title,
             "solid: serving · pale: drained · dashed: not running",
             Grid::lists(versions.clone().map(instances).collect()),
         ),
         Panel::new(
-            Rank::Overview,
+            PanelPriority::Overview,
             "Traffic share and error rate",
             "An error rate above the line triggers a rollback",
             Widget::Bars(versions.flat_map(bars).collect()),
@@ -135,7 +137,7 @@ fn service_graph_panel(scope: &Scope, investigator: &Instance<Investigator>) -> 
         let chip = match errors {
             _ if scope.label(id).down => Chip::dashed(name, Hue::Bad),
             0 => Chip::light(name, Hue::Good),
-            _ => Chip::solid(tr!("{name} {}", format_percent(ratio(errors, requests))), Hue::Bad).with_short(name),
+            _ => Chip::solid(tr!("{name} {}", format_percent(ratio(errors, requests))), Hue::Bad).with_short_text(name),
         };
         let caption = match investigation {
             Some(investigation) if investigation.inspecting == Some(id) => "examining",
@@ -145,7 +147,12 @@ fn service_graph_panel(scope: &Scope, investigator: &Instance<Investigator>) -> 
         markers.push(Marker::new(position(index), chip).for_node(id, caption));
     }
     let note = tr!("Error rate per service and call · telemetry: {}", investigator.config.tools.to_value());
-    Panel::new(Rank::Overview, "Service graph", note, Widget::Diagram(Diagram { aspect: (1.3, 2.4), shapes, markers }))
+    Panel::new(
+        PanelPriority::Overview,
+        "Service graph",
+        note,
+        Widget::Diagram(Diagram { aspect: (1.3, 2.4), shapes, markers }),
+    )
 }
 
 fn supervised_panel(scope: &Scope, operator: &Instance<Operator>) -> Panel {
@@ -165,5 +172,5 @@ fn supervised_panel(scope: &Scope, operator: &Instance<Operator>) -> Panel {
         )
     };
     let rows = operator.state.into_iter().flat_map(|state| state.senders.iter()).map(row).collect();
-    Panel::new(Rank::Overview, "Supervised instances", "", Grid::table(["group", "state", "checks"], rows))
+    Panel::new(PanelPriority::Overview, "Supervised instances", "", Grid::table(["group", "state", "checks"], rows))
 }

@@ -96,8 +96,8 @@ impl Cluster {
         (*chosen_ballot < ballot && chosen != value).then(|| {
             let description = tr!(
                 "{node_name} proposed {} in instance {instance}, ballot {ballot}, but {} was chosen in ballot {chosen_ballot}",
-                value.short(),
-                chosen.short()
+                value.short_label(),
+                chosen.short_label()
             );
             ("P2b", description, *evidence)
         })
@@ -117,7 +117,7 @@ impl Cluster {
         {
             let description = tr!(
                 "{node_name} accepted {} in instance {instance}, ballot {ballot}, after promising ballot {promised}",
-                value.short()
+                value.short_label()
             );
             findings.push(("P1a", description, *evidence));
         }
@@ -127,7 +127,7 @@ impl Cluster {
             decree.proposals.iter().position(|proposal| proposal.ballot == ballot && proposal.value == *value)
         else {
             let description =
-                tr!("{node_name} accepted {} in instance {instance}, but no node proposed it", value.short());
+                tr!("{node_name} accepted {} in instance {instance}, but no node proposed it", value.short_label());
             return findings.push(("Nontriviality", description, record.id));
         };
         let proposal = &mut decree.proposals[position];
@@ -143,8 +143,8 @@ impl Cluster {
                 if let Some(later) = later {
                     let description = tr!(
                         "{} was chosen in instance {instance}, ballot {ballot}, but {} was proposed in later ballot {}",
-                        value.short(),
-                        later.value.short(),
+                        value.short_label(),
+                        later.value.short_label(),
                         later.ballot
                     );
                     findings.push(("P2b", description, later.record));
@@ -154,8 +154,8 @@ impl Cluster {
             Some((chosen_ballot, chosen, evidence)) if chosen != value => {
                 let description = tr!(
                     "instance {instance} chose both {} in ballot {chosen_ballot} and {} in ballot {ballot}",
-                    chosen.short(),
-                    value.short()
+                    chosen.short_label(),
+                    value.short_label()
                 );
                 findings.push(("Consistency", description, *evidence));
             }
@@ -168,7 +168,7 @@ impl Cluster {
         match &decree.chosen {
             Some((_, chosen, _)) if chosen == value => None,
             Some((ballot, chosen, evidence)) => {
-                let (value, chosen) = (value.short(), chosen.short());
+                let (value, chosen) = (value.short_label(), chosen.short_label());
                 let description = tr!(
                     "{node_name} learned {value} in instance {instance}, but {chosen} was chosen in ballot {ballot}"
                 );
@@ -177,7 +177,7 @@ impl Cluster {
             None => {
                 let description = tr!(
                     "{node_name} learned {} in instance {instance}, but no majority of the acceptors accepted it",
-                    value.short()
+                    value.short_label()
                 );
                 Some(("Learner safety", description, record.id))
             }

@@ -128,11 +128,11 @@ impl Component for PaxosNode {
         if let Phase::Preparing { ballot, promised, .. } = server.phase() {
             lines.push(("promises received", tr!("{} for ballot {ballot}", promised.len())));
         }
-        let chosen = server.recent().iter().map(|(instance, value)| (tr!("{instance} {}", value.short()), true));
+        let chosen = server.recent().iter().map(|(instance, value)| (tr!("{instance} {}", value.short_label()), true));
         let accepted = server
             .accepted()
             .iter()
-            .map(|(instance, (ballot, value))| (tr!("{instance} {} by {}", value.short(), ballot.round), false));
+            .map(|(instance, (ballot, value))| (tr!("{instance} {} by {}", value.short_label(), ballot.round), false));
         let log = chosen.chain(accepted).map(|(text, settled)| LogCell { text, settled }).collect();
         Appearance { role: role.into(), star, ready: !server.acceptors().is_empty(), lines, log }
     }
@@ -155,7 +155,7 @@ impl Component for PaxosNode {
     }
 
     fn weigh(&self, disk: &Store, usage: &mut MemoryUsage) {
-        self.server.weigh(usage);
+        self.server.add_memory_usage(usage);
         disk.machine.add_memory_usage(usage);
     }
 }

@@ -249,7 +249,7 @@ impl Server {
         &self.machine
     }
     /// Adds the state machine's shared memory to `usage`.
-    pub fn weigh(&self, usage: &mut MemoryUsage) {
+    pub fn add_memory_usage(&self, usage: &mut MemoryUsage) {
         self.machine.add_memory_usage(usage);
     }
 

@@ -2,7 +2,7 @@
 
 use crate::common::panels::{command_label, log_matrix};
 use crate::model::Node;
-use crate::model::state::{Badge, Bar, Chip, Hue, Instance, Panel, Rank, Scope, StateView, Widget, ratio};
+use crate::model::state::{Badge, Bar, Chip, Hue, Instance, Panel, PanelPriority, Scope, StateView, Widget, ratio};
 use crate::sim::Time;
 
 use super::node::PaxosNode;
@@ -15,13 +15,14 @@ fn panels(scope: &Scope) -> Vec<Panel> {
     let row = |paxos: &Instance<PaxosNode>| {
         let server = paxos.state.map(|state| &state.server);
         let chosen = server.into_iter().flat_map(|server| server.recent());
-        let chosen =
-            chosen.map(|(instance, value)| (*instance, Chip::solid(command_label(value), Hue::Good).with_short("c")));
+        let chosen = chosen
+            .map(|(instance, value)| (*instance, Chip::solid(command_label(value), Hue::Good).with_short_text("c")));
         let accepted = server.map_or(&paxos.disk.accepted, |server| server.accepted()).iter();
         let accepted = accepted.map(|(instance, (ballot, value))| {
             (
                 *instance,
-                Chip::dashed(command_label(value), Hue::nth(ballot.round)).with_short(format!("b{}", ballot.round)),
+                Chip::dashed(command_label(value), Hue::nth(ballot.round))
+                    .with_short_text(format!("b{}", ballot.round)),
             )
         });
         let promised = server.map_or(paxos.disk.promised, |server| server.promised().0).round;
@@ -45,19 +46,24 @@ fn panels(scope: &Scope) -> Vec<Panel> {
             Hue::nth(ballot.round),
             tr!("{phase}: {votes} of {acceptor_count}"),
         );
-        Some(Bar { mark: Some(ratio(acceptor_count as u64 / 2 + 1, acceptor_count as u64)), ..bar })
+        Some(Bar { threshold: Some(ratio(acceptor_count as u64 / 2 + 1, acceptor_count as u64)), ..bar })
     };
     let idle = |paxos: &Instance<PaxosNode>| Bar::new(scope.label(paxos.id), 0.0, Hue::Plain, "idle");
     let proposers = nodes.iter().map(|paxos| proposer(paxos).unwrap_or_else(|| idle(paxos))).collect();
     let instances = log_matrix(scope, nodes.iter().map(row).collect());
     vec![
         Panel::new(
-            Rank::Main,
+            PanelPriority::Main,
             "Acceptors, by instance",
             "solid: chosen · dashed: only accepted · color: ballot",
             instances,
         ),
-        Panel::new(Rank::Detail, "Proposers", "Each phase needs replies from a majority", Widget::Bars(proposers)),
+        Panel::new(
+            PanelPriority::Detail,
+            "Proposers",
+            "Each phase needs replies from a majority",
+            Widget::Bars(proposers),
+        ),
     ]
 }
 

@@ -25,14 +25,14 @@ type Observation = (Command, NodeId, RecordId);
 
 /// The requests that one group's correct replicas have prepared and executed.
 #[derive(Clone, Debug, Default)]
-struct Cluster {
+struct GroupObservations {
     executed: SortedMap<Seq, Rc<Observation>>,
     prepared: SortedMap<(View, Seq), Rc<Observation>>,
 }
 
 #[derive(Clone, Debug, Default)]
 struct PbftCheck {
-    clusters: SortedMap<u32, Cluster>,
+    clusters: SortedMap<u32, GroupObservations>,
     /// The properties already reported as violated. Each is reported once.
     reported: Vec<&'static str>,
 }
@@ -76,14 +76,15 @@ impl Check for PbftCheck {
         let (property, earlier, description) = match event {
             PbftEvent::Executed { seq, value, honest: true } => {
                 let Some(earlier) = record_or_conflict(&mut cluster.executed, *seq, value, record) else { return };
-                let description = tr!("{node_name} executed {} at sequence number {seq}", value.short());
+                let description = tr!("{node_name} executed {} at sequence number {seq}", value.short_label());
                 ("Safety", earlier, description)
             }
             PbftEvent::Prepared { view, seq, value, honest: true } => {
                 let Some(earlier) = record_or_conflict(&mut cluster.prepared, (*view, *seq), value, record) else {
                     return;
                 };
-                let description = tr!("{node_name} prepared {} at sequence number {seq} in view {view}", value.short());
+                let description =
+                    tr!("{node_name} prepared {} at sequence number {seq} in view {view}", value.short_label());
                 ("The prepare invariant", earlier, description)
             }
             _ => return,
@@ -94,14 +95,14 @@ impl Check for PbftCheck {
         self.reported.push(property);
         let (value, other, other_record) = &*earlier;
         let description =
-            tr!("{property} is violated: {description}, but {} has {} there", world.name(*other), value.short());
+            tr!("{property} is violated: {description}, but {} has {} there", world.name(*other), value.short_label());
         let (check, description, at) = (Rc::from(NAME), Rc::from(world.expand_names(&description)), record.at);
         let evidence = vec![*other_record, record.id];
         violations.push(Violation { check, at, record: record.id, node: record.node, told: description, evidence });
     }
     fn weigh(&self, usage: &mut MemoryUsage) {
         for cluster in self.clusters.values() {
-            usage.add_exclusive(size_of::<Cluster>() + cluster.executed.bytes() + cluster.prepared.bytes());
+            usage.add_exclusive(size_of::<GroupObservations>() + cluster.executed.bytes() + cluster.prepared.bytes());
             for observation in cluster.executed.values().chain(cluster.prepared.values()) {
                 usage.add_shared(Rc::as_ptr(observation).addr(), size_of::<Observation>());
             }

@@ -193,7 +193,7 @@ impl Replica {
         std::mem::take(&mut self.outputs)
     }
     /// Returns the state that the replica persists.
-    pub fn core(&self) -> &PersistentState {
+    pub fn persistent_state(&self) -> &PersistentState {
         &self.state
     }
     /// Returns the primary of the current view.
@@ -209,9 +209,9 @@ impl Replica {
         self.pending_requests.len()
     }
     /// Adds the replica's shared memory to `usage`.
-    pub fn weigh(&self, usage: &mut MemoryUsage) {
-        self.state.weigh(usage);
-        self.persisted.weigh(usage);
+    pub fn add_memory_usage(&self, usage: &mut MemoryUsage) {
+        self.state.add_memory_usage(usage);
+        self.persisted.add_memory_usage(usage);
     }
 
     fn primary_of(&self, view: View) -> Option<NodeId> {

@@ -104,7 +104,7 @@ impl Component for PbftReplica {
     }
 
     fn look(&self, config: &PbftReplicaConfig) -> Appearance {
-        let state = self.replica.core();
+        let state = self.replica.persistent_state();
         let role = match config.lies {
             _ if state.replicas.is_empty() => "stands by",
             _ if state.changing => "changes view",
@@ -124,7 +124,7 @@ impl Component for PbftReplica {
         ];
         let cells = state.slots.iter().filter_map(|(seq, slot)| {
             let (_, value, _) = slot.proposal.as_ref()?;
-            Some(LogCell { text: tr!("{seq} {}", value.short()), settled: *seq <= state.executed })
+            Some(LogCell { text: tr!("{seq} {}", value.short_label()), settled: *seq <= state.executed })
         });
         let mut log: Vec<LogCell> = cells.collect();
         log.drain(..log.len().saturating_sub(DISPLAYED_SLOTS));
@@ -148,8 +148,8 @@ impl Component for PbftReplica {
     }
 
     fn weigh(&self, disk: &Store, usage: &mut MemoryUsage) {
-        self.replica.weigh(usage);
-        disk.0.weigh(usage);
+        self.replica.add_memory_usage(usage);
+        disk.0.add_memory_usage(usage);
     }
 }
 

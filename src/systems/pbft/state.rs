@@ -2,7 +2,7 @@
 
 use crate::common::panels::{command_label, log_matrix, log_window};
 use crate::model::Node;
-use crate::model::state::{Badge, Chip, Fill, Grid, Hue, Instance, Label, Panel, Rank, Row, Scope, StateView};
+use crate::model::state::{Badge, Chip, Fill, Grid, Hue, Instance, Label, Panel, PanelPriority, Row, Scope, StateView};
 use crate::sim::{NodeId, SortedMap, Time};
 
 use super::client::PbftClient;
@@ -12,7 +12,7 @@ use super::replica::PbftReplica;
 pub(super) const VIEW: StateView = StateView { panels, badge };
 
 fn persistent_state<'a>(replica: &Instance<'a, PbftReplica>) -> &'a PersistentState {
-    replica.state.map_or(&replica.disk.0, |state| state.replica.core())
+    replica.state.map_or(&replica.disk.0, |state| state.replica.persistent_state())
 }
 
 fn label(scope: &Scope, replica: &Instance<PbftReplica>) -> Label {
@@ -37,9 +37,9 @@ fn panels(scope: &Scope) -> Vec<Panel> {
             Some((slot, (view, value, _))) => {
                 let prepared = if slot.prepared.is_some() { Fill::Light } else { Fill::Dashed };
                 let fill = if slot.committed.is_some() { Fill::Solid } else { prepared };
-                Some((seq, Chip::new(command_label(value), Hue::nth(*view), fill).with_short(format!("v{view}"))))
+                Some((seq, Chip::new(command_label(value), Hue::nth(*view), fill).with_short_text(format!("v{view}"))))
             }
-            None => (seq <= persistent.executed).then(|| (seq, Chip::solid("stable", Hue::Plain).with_short("s"))),
+            None => (seq <= persistent.executed).then(|| (seq, Chip::solid("stable", Hue::Plain).with_short_text("s"))),
         };
         (label(scope, replica), log_window(last_seq(persistent)).filter_map(cell).collect())
     };
@@ -67,12 +67,17 @@ fn panels(scope: &Scope) -> Vec<Panel> {
     let logs = log_matrix(scope, replicas.iter().map(log).collect());
     vec![
         Panel::new(
-            Rank::Main,
+            PanelPriority::Main,
             tr!("Quorums for request {latest}"),
             "A request needs 2f prepares and 2f + 1 commits",
             quorums,
         ),
-        Panel::new(Rank::Main, "Replica logs", "dashed: pre-prepared · pale: prepared · solid: committed", logs),
+        Panel::new(
+            PanelPriority::Main,
+            "Replica logs",
+            "dashed: pre-prepared · pale: prepared · solid: committed",
+            logs,
+        ),
     ]
 }
 
@@ -82,7 +87,7 @@ fn badge(node: &Node, now: Time) -> Option<Badge> {
     }
     let (state, config, _) = node.component::<PbftReplica>()?;
     let replica = &state?.replica;
-    let view = replica.core().view;
+    let view = replica.persistent_state().view;
     Some(
         Badge::value(tr!("view {view}"))
             .colored(Hue::nth(view).bad_if(config.lies != ByzantineBehavior::None), replica.is_primary()),

@@ -2,7 +2,7 @@
 
 use crate::common::panels::{log_matrix, log_window};
 use crate::model::Node;
-use crate::model::state::{Badge, Chip, Fill, Grid, Hue, Instance, Panel, Rank, Row, Scope, StateView};
+use crate::model::state::{Badge, Chip, Fill, Grid, Hue, Instance, Panel, PanelPriority, Row, Scope, StateView};
 use crate::sim::{SortedMap, Time};
 
 use super::protocol::Role;
@@ -44,9 +44,9 @@ fn panels(scope: &Scope) -> Vec<Panel> {
             let mut others = replicas.iter().filter_map(|other| other.disk.state.held.get(key));
             let stale = others.any(|(_, other)| order(other) > order(written));
             Some(if stale {
-                Chip::dashed(value, Hue::Bad).with_short("stale")
+                Chip::dashed(value, Hue::Bad).with_short_text("stale")
             } else {
-                Chip::light(value, Hue::Good).with_short("ok")
+                Chip::light(value, Hue::Good).with_short_text("ok")
             })
         };
         Row::new(label(replica), keys.iter().map(cell))
@@ -55,12 +55,12 @@ fn panels(scope: &Scope) -> Vec<Panel> {
     let logs = log_matrix(scope, replicas.iter().map(log).collect());
     vec![
         Panel::new(
-            Rank::Main,
+            PanelPriority::Main,
             "Writes on the primary and its backups",
             "Copies of each write · dashed: on one disk only",
             logs,
         ),
-        Panel::new(Rank::Detail, "Replica values", "dashed: stale", values),
+        Panel::new(PanelPriority::Detail, "Replica values", "dashed: stale", values),
     ]
 }
 

@@ -117,10 +117,10 @@ impl Check for AtLeastOnce {
     fn doubt(&self) -> Option<Inconclusive> {
         self.limit.0
     }
-    fn weigh(&self, scale: &mut MemoryUsage) {
-        scale.add_shared(Rc::as_ptr(&self.at_risk).addr(), self.at_risk.bytes());
-        scale.add_shared(Rc::as_ptr(&self.processed).addr(), self.processed.bytes());
-        scale.add_exclusive(500);
+    fn weigh(&self, usage: &mut MemoryUsage) {
+        usage.add_shared(Rc::as_ptr(&self.at_risk).addr(), self.at_risk.bytes());
+        usage.add_shared(Rc::as_ptr(&self.processed).addr(), self.processed.bytes());
+        usage.add_exclusive(500);
     }
     fn clone_box(&self) -> Box<dyn Check> {
         Box::new(self.clone())
@@ -159,8 +159,8 @@ impl Check for AtMostOnce {
             evidence: vec![first, record.id],
         });
     }
-    fn weigh(&self, scale: &mut MemoryUsage) {
-        scale.add_shared(Rc::as_ptr(&self.processed).addr(), self.processed.bytes());
+    fn weigh(&self, usage: &mut MemoryUsage) {
+        usage.add_shared(Rc::as_ptr(&self.processed).addr(), self.processed.bytes());
     }
     fn clone_box(&self) -> Box<dyn Check> {
         Box::new(self.clone())

@@ -1,7 +1,9 @@
 //! The state view of a message queue: visible, in-flight and dead-lettered messages.
 
 use crate::model::Node;
-use crate::model::state::{Badge, Chip, Fill, Grid, Hue, Label, Panel, Rank, Row, Scope, StateView, format_duration};
+use crate::model::state::{
+    Badge, Chip, Fill, Grid, Hue, Label, Panel, PanelPriority, Row, Scope, StateView, format_duration,
+};
 use crate::sim::{ItemId, Time};
 
 use super::broker::Queue;
@@ -17,13 +19,13 @@ const MAX_LISTED: usize = 24;
 fn panels(scope: &Scope) -> Vec<Panel> {
     let queues = scope.all::<Queue>();
     let Some(queue) = scope.focus(&queues, |_| true) else { return Vec::new() };
-    let name = |item: ItemId| format!("{}.{}", scope.ordinal(producer(item)), number(item) % 1_000);
+    let name = |item: ItemId| format!("{}.{}", scope.name_suffix(producer(item)), number(item) % 1_000);
     let chip = |item: ItemId, fill: Fill| match queue.disk.messages.get(&item).copied().unwrap_or(0)
         + u32::from(fill != Fill::Solid)
     {
         0 | 1 => Chip::new(name(item), Hue::Series(0), fill),
         delivery => {
-            Chip::new(format!("{} ×{delivery}", name(item)), Hue::Caution, fill).with_short(format!("×{delivery}"))
+            Chip::new(format!("{} ×{delivery}", name(item)), Hue::Caution, fill).with_short_text(format!("×{delivery}"))
         }
     };
     let broker = queue.state.map(|state| &state.broker);
@@ -54,7 +56,7 @@ fn panels(scope: &Scope) -> Vec<Panel> {
         rows.extend((!duplicates.is_empty()).then(|| Row::new(Label::new("applied twice"), duplicates)));
     }
     let note = tr!("Visibility timeout {} · ×2: redelivered", format_duration(queue.config.visibility));
-    vec![Panel::new(Rank::Main, "Message queue", note, Grid::lists(rows))]
+    vec![Panel::new(PanelPriority::Main, "Message queue", note, Grid::lists(rows))]
 }
 
 fn badge(node: &Node, _: Time) -> Option<Badge> {

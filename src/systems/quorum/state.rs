@@ -3,7 +3,9 @@
 use crate::common::kv::Op;
 use crate::common::ring::{hash_key, to_turn_fraction};
 use crate::model::Node;
-use crate::model::state::{Badge, Chip, Fill, Grid, Hue, Instance, Panel, Rank, Ring, Row, Scope, StateView, Widget};
+use crate::model::state::{
+    Badge, Chip, Fill, Grid, Hue, Instance, Panel, PanelPriority, Ring, Row, Scope, StateView, Widget,
+};
 use crate::sim::{NodeId, SortedMap, Time};
 
 use super::node::QuorumNode;
@@ -33,19 +35,23 @@ fn panels(scope: &Scope) -> Vec<Panel> {
     let row = |node: &Instance<QuorumNode>| {
         let cell = |key: &u32| {
             if let Some((replica, ..)) = node.disk.hints().find(|(_, hinted, _)| hinted == key) {
-                return Some(Chip::dashed(tr!("hint for {}", scope.ordinal(replica)), Hue::Caution).with_short("hint"));
+                return Some(
+                    Chip::dashed(tr!("hint for {}", scope.name_suffix(replica)), Hue::Caution).with_short_text("hint"),
+                );
             }
             let versions = node.disk.get(*key);
             let latest = nodes.iter().filter_map(|other| newest(other.disk.get(*key))).max();
             replicas_of(*key).contains(&node.id).then(|| match versions {
-                [_, _, ..] => Chip::solid(tr!("{} siblings", versions.len()), Hue::Caution).with_short(versions.len()),
-                [version] if newest(versions) == latest => Chip::solid(version.value, Hue::Good).with_short("new"),
+                [_, _, ..] => {
+                    Chip::solid(tr!("{} siblings", versions.len()), Hue::Caution).with_short_text(versions.len())
+                }
+                [version] if newest(versions) == latest => Chip::solid(version.value, Hue::Good).with_short_text("new"),
                 _ => Chip::dashed("stale", Hue::Bad),
             })
         };
         let target = read.and_then(|read| Some((read.key, read.targets.iter().find(|target| target.node == node.id)?)));
         let in_read = target.map(|(key, target)| match target.digest {
-            Some(_) => Chip::light(tr!("read k{key}"), Hue::Series(0)).with_short(format!("k{key}")),
+            Some(_) => Chip::light(tr!("read k{key}"), Hue::Series(0)).with_short_text(format!("k{key}")),
             None => Chip::dashed("queried", Hue::Series(0)),
         });
         Row::new(scope.label(node.id), keys.iter().map(cell).chain([in_read]))
@@ -60,15 +66,15 @@ fn panels(scope: &Scope) -> Vec<Panel> {
         Chip::new(text, Hue::nth(index), if scope.label(id).down { Fill::Dashed } else { Fill::Solid })
     };
     let focus = keys.first().copied().unwrap_or(0);
-    let replicas: Vec<&str> = replicas_of(focus).into_iter().map(|id| scope.ordinal(id)).collect();
-    let token = |(at, id): (f32, NodeId)| match chip(id, scope.ordinal(id)) {
+    let replicas: Vec<&str> = replicas_of(focus).into_iter().map(|id| scope.name_suffix(id)).collect();
+    let token = |(at, id): (f32, NodeId)| match chip(id, scope.name_suffix(id)) {
         chip if chip.fill == Fill::Solid && !replicas.contains(&&*chip.text) => {
             (at, Chip { fill: Fill::Light, ..chip })
         }
         chip => (at, chip),
     };
     let ring = Ring {
-        arcs: coordinator.ring.tokens().map(token).collect(),
+        tokens: coordinator.ring.tokens().map(token).collect(),
         keys: (keys.iter())
             .filter_map(|key| {
                 Some((
@@ -80,11 +86,11 @@ fn panels(scope: &Scope) -> Vec<Panel> {
         center: vec![tr!("k{focus} is on nodes"), replicas.join(", ")],
     };
     // In a larger system the store is one part among several.
-    let rank = if scope.has_kind("generator") { Rank::Detail } else { Rank::Main };
+    let rank = if scope.has_kind("generator") { PanelPriority::Detail } else { PanelPriority::Main };
     vec![
         Panel::new(rank, tr!("Quorum replicas: N = {n}, R = {r}, W = {w}"), overlap, values),
         Panel::new(
-            Rank::Detail,
+            PanelPriority::Detail,
             "Preference lists",
             "A key is stored on the next N nodes clockwise",
             Widget::Ring(ring),

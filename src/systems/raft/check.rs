@@ -424,9 +424,9 @@ impl Check for RaftCheck {
     }
     fn weigh(&self, usage: &mut MemoryUsage) {
         for cluster in self.clusters.values() {
-            cluster.entries.rows.weigh(usage);
-            cluster.committed.rows.weigh(usage);
-            cluster.logs.values().for_each(|log| log.entries.weigh(usage));
+            cluster.entries.rows.add_memory_usage(usage);
+            cluster.committed.rows.add_memory_usage(usage);
+            cluster.logs.values().for_each(|log| log.entries.add_memory_usage(usage));
             usage.add_exclusive(
                 size_of::<Cluster>() + cluster.leaders.len() * 48 + cluster.logs.len() * size_of::<MirroredLog>(),
             );

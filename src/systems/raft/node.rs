@@ -227,7 +227,7 @@ impl Component for RaftNode {
             Role::Leader(_) => "leader",
         };
         let name = |node: Option<NodeId>| node.map_or("none".to_owned(), |node| node.to_string());
-        let (log, commit) = (server.log(), server.commit());
+        let (log, commit) = (server.log(), server.commit_index());
         let snapshot = log.snapshot();
         let names: Vec<String> = server.members().iter().map(|member| member.node.to_string()).collect();
         let mut lines = vec![
@@ -263,7 +263,7 @@ impl Component for RaftNode {
         let first = log.last().saturating_sub(DISPLAYED_ENTRIES).max(snapshot.index) + 1;
         let cell = |index: u64| {
             let entry = log.get(index)?;
-            let text = tr!("{index} t{} {}", entry.term, entry.command.short());
+            let text = tr!("{index} t{} {}", entry.term, entry.command.short_label());
             Some(LogCell { text, settled: index <= commit })
         };
         let star = matches!(server.role(), Role::Leader(_));
@@ -294,8 +294,8 @@ impl Component for RaftNode {
     }
 
     fn weigh(&self, disk: &Store, usage: &mut MemoryUsage) {
-        self.server.weigh(usage);
-        disk.log.weigh(usage);
+        self.server.add_memory_usage(usage);
+        disk.log.add_memory_usage(usage);
     }
 }
 

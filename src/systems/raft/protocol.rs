@@ -312,7 +312,7 @@ impl Server {
         self.leader
     }
     /// commitIndex.
-    pub fn commit(&self) -> u64 {
+    pub fn commit_index(&self) -> u64 {
         self.commit_index
     }
     pub fn log(&self) -> &Log {
@@ -338,9 +338,9 @@ impl Server {
         self.members().contains(&self.me)
     }
     /// Adds the memory used by the log and the state machine to `usage`.
-    pub fn weigh(&self, usage: &mut MemoryUsage) {
+    pub fn add_memory_usage(&self, usage: &mut MemoryUsage) {
         self.machine.add_memory_usage(usage);
-        self.log.weigh(usage);
+        self.log.add_memory_usage(usage);
     }
     /// Takes the output events produced since the last call.
     pub fn take_outputs(&mut self) -> Vec<Output> {

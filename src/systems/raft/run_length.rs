@@ -59,7 +59,7 @@ impl<A: Copy + PartialEq, B: Copy> RunLengthVec<A, B> {
     }
 
     /// Adds the sequence's memory to `usage`.
-    pub fn weigh(&self, usage: &mut MemoryUsage) {
+    pub fn add_memory_usage(&self, usage: &mut MemoryUsage) {
         usage.add_exclusive(size_of_val(&*self.runs));
         self.values.add_memory_usage(usage);
     }

@@ -2,7 +2,9 @@
 
 use crate::common::panels::{command_label, log_matrix, log_window};
 use crate::common::post::Post;
-use crate::model::state::{Badge, Chip, Fill, Hue, Instance, LOG_WINDOW_DURATION, Panel, Rank, Scope, StateView};
+use crate::model::state::{
+    Badge, Chip, Fill, Hue, Instance, LOG_WINDOW_DURATION, Panel, PanelPriority, Scope, StateView,
+};
 use crate::model::{Message, Node, RecordKind};
 use crate::sim::{SortedMap, Time};
 
@@ -22,16 +24,16 @@ fn panels(scope: &Scope) -> Vec<Panel> {
         let log = server.map_or(&raft.disk.log, |server| server.log());
         let snapshot = log.snapshot().index;
         // The commit index is volatile. Of a server that is down, only the snapshot is known to be committed.
-        let commit = server.map_or(snapshot, |server| server.commit());
+        let commit = server.map_or(snapshot, |server| server.commit_index());
         let cell = |index: u64| {
             let Some(entry) = log.get(index).or(compacted.get(&index).copied().filter(|_| index <= snapshot)) else {
-                return (index, Chip::light("snapshot", Hue::Plain).with_short("snap"));
+                return (index, Chip::light("snapshot", Hue::Plain).with_short_text("snap"));
             };
             let fill = if index <= commit { Fill::Solid } else { Fill::Dashed };
             (
                 index,
                 Chip::new(command_label(&entry.command), term_hue(entry.term), fill)
-                    .with_short(format!("t{}", entry.term)),
+                    .with_short_text(format!("t{}", entry.term)),
             )
         };
         let mut label = scope.label(raft.id);
@@ -45,7 +47,12 @@ fn panels(scope: &Scope) -> Vec<Panel> {
         (label, log_window(log.last()).map(cell).collect())
     };
     let logs = log_matrix(scope, scope.all().into_iter().map(row).collect());
-    vec![Panel::new(Rank::Main, "Replicated logs", "solid: committed · dashed: uncommitted · color: term", logs)]
+    vec![Panel::new(
+        PanelPriority::Main,
+        "Replicated logs",
+        "solid: committed · dashed: uncommitted · color: term",
+        logs,
+    )]
 }
 
 /// Returns the highest-term entry recently sent for each index. For a compacted index, that is the committed entry.

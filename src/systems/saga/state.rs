@@ -1,7 +1,7 @@
 //! The state view of sagas: the steps and compensations of the most recent sagas.
 
 use crate::model::Node;
-use crate::model::state::{Badge, Chip, Grid, Hue, Instance, Label, Panel, Rank, Row, Scope, StateView};
+use crate::model::state::{Badge, Chip, Grid, Hue, Instance, Label, Panel, PanelPriority, Row, Scope, StateView};
 use crate::sim::{SortedMap, Time};
 
 use super::coordinator::SagaCoordinator;
@@ -34,7 +34,7 @@ fn panels(scope: &Scope) -> Vec<Panel> {
         let cell = |(step, service): (&Option<StepOutcome>, &Instance<SagaService>)| match step {
             Some(StepOutcome::Done) => Some(Chip::solid("done", Hue::Good)),
             Some(StepOutcome::Declined) => Some(Chip::solid("declined", Hue::Bad)),
-            Some(StepOutcome::Undone) => Some(Chip::light("compensated", Hue::Caution).with_short("undone")),
+            Some(StepOutcome::Undone) => Some(Chip::light("compensated", Hue::Caution).with_short_text("undone")),
             None if !open.contains_key(number) => None,
             None if scope.label(service.id).down => Some(Chip::dashed("down", Hue::Bad)),
             None => Some(Chip::dashed("pending", Hue::Plain)),
@@ -47,7 +47,7 @@ fn panels(scope: &Scope) -> Vec<Panel> {
         rows.push(Row::new(scope.label(coordinator.id), [None]));
     }
     let grid = Grid::table(services.iter().map(|service| scope.name(service.id)), rows);
-    vec![Panel::new(Rank::Main, "Sagas", "If a step is declined, the earlier steps are compensated", grid)]
+    vec![Panel::new(PanelPriority::Main, "Sagas", "If a step is declined, the earlier steps are compensated", grid)]
 }
 
 fn badge(node: &Node, _: Time) -> Option<Badge> {

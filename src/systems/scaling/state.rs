@@ -1,7 +1,7 @@
 //! The state view of scaling: the cores of each machine, and the instances that an autoscaler runs.
 
 use crate::model::Node;
-use crate::model::state::{Badge, Chip, Fill, Grid, Hue, Instance, Label, Panel, Rank, Row, Scope, StateView};
+use crate::model::state::{Badge, Chip, Fill, Grid, Hue, Instance, Label, Panel, PanelPriority, Row, Scope, StateView};
 use crate::sim::{NodeId, Status, Time};
 
 use super::autoscaler::Autoscaler;
@@ -35,7 +35,7 @@ fn machines_panel(scope: &Scope) -> Panel {
     };
     let rows = scope.all::<MulticoreMachine>().into_iter().map(row).collect();
     Panel::new(
-        Rank::Overview,
+        PanelPriority::Overview,
         "Scaling up and scaling out",
         "solid: busy core · pale: idle core · dashed: waiting request",
         Grid::lists(rows),
@@ -54,7 +54,7 @@ fn instances_panel(scope: &Scope, autoscaler: &Instance<Autoscaler>) -> Panel {
                 .iter()
                 .filter(|id| predicate(id))
                 .take(MAX_LISTED)
-                .map(|id| Chip::new(scope.ordinal(*id), hue, fill)),
+                .map(|id| Chip::new(scope.name_suffix(*id), hue, fill)),
         )
     };
     let rows = vec![
@@ -64,7 +64,7 @@ fn instances_panel(scope: &Scope, autoscaler: &Instance<Autoscaler>) -> Panel {
     ];
     let (config, in_flight) = (autoscaler.config, autoscaler.state.map_or(0, |state| state.in_flight));
     let note = tr!("{in_flight} requests in flight · {} to {} instances", config.least, config.most);
-    Panel::new(Rank::Overview, tr!("Autoscaler: {} instances", members.len()), note, Grid::lists(rows))
+    Panel::new(PanelPriority::Overview, tr!("Autoscaler: {} instances", members.len()), note, Grid::lists(rows))
 }
 
 fn badge(node: &Node, _: Time) -> Option<Badge> {

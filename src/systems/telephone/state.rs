@@ -1,7 +1,7 @@
 //! The state view of a telephone network: the busy circuits of each trunk.
 
 use crate::model::state::{
-    Chip, Diagram, Hue, Marker, Panel, Rank, Scope, Shape, StateView, Widget, point_on_circle, ratio,
+    Chip, Diagram, Hue, Marker, Panel, PanelPriority, Scope, Shape, StateView, Widget, point_on_circle, ratio,
 };
 
 use super::exchange::Exchange;
@@ -21,8 +21,10 @@ fn panels(scope: &Scope) -> Vec<Panel> {
         } else {
             Chip::dashed("down", Hue::Bad)
         };
-        markers
-            .push(Marker::new(position(index), chip.with_short(scope.ordinal(exchange.id))).for_node(exchange.id, ""));
+        markers.push(
+            Marker::new(position(index), chip.with_short_text(scope.name_suffix(exchange.id)))
+                .for_node(exchange.id, ""),
+        );
     }
     for (a, exchange) in exchanges.iter().enumerate() {
         for (b, other) in exchanges.iter().enumerate().skip(a + 1) {
@@ -45,11 +47,11 @@ fn panels(scope: &Scope) -> Vec<Panel> {
     let map = Widget::Diagram(Diagram { aspect: (1.3, 2.2), shapes, markers });
     vec![
         Panel::new(
-            Rank::Main,
+            PanelPriority::Main,
             "Trunks between telephone exchanges",
             "Busy circuits · a full trunk blocks or reroutes calls",
             map,
         ),
-        Panel::new(Rank::Detail, "Calls", "", scope.plot("/s", calls)),
+        Panel::new(PanelPriority::Detail, "Calls", "", scope.plot("/s", calls)),
     ]
 }

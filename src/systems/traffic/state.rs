@@ -9,7 +9,7 @@ mod zones;
 pub(crate) use utilization::{SATURATION_THRESHOLD, bottleneck};
 
 use crate::model::Node;
-use crate::model::state::{Badge, Hue, Panel, Rank, Scope, StateView, format_percent, ratio};
+use crate::model::state::{Badge, Hue, Panel, PanelPriority, Scope, StateView, format_percent, ratio};
 use crate::sim::{PlainNumber, Time};
 
 use super::cache::Cache;
@@ -22,7 +22,7 @@ pub(super) const VIEW: StateView = StateView { panels, badge };
 
 fn panels(scope: &Scope) -> Vec<Panel> {
     if scope.world.has_calls() {
-        return vec![utilization::panel(scope), load::goodput_panel(scope, Rank::Overview, true)];
+        return vec![utilization::panel(scope), load::goodput_panel(scope, PanelPriority::Overview, true)];
     }
     let servers = scope.all::<Server>();
     let mut panels = caches::panels(scope);
@@ -53,7 +53,7 @@ fn badge(node: &Node, now: Time) -> Option<Badge> {
         let Cache { hits, misses, .. } = cache?;
         return Some(Badge::default().caption(tr!("{} hits", format_percent(ratio(*hits, hits + misses)))));
     }
-    let (waiting, busy) = (node.waiting(), node.occupancy().busy());
+    let (waiting, busy) = (node.queue_len(), node.occupancy().busy());
     let hue = if waiting >= load::LONG_QUEUE { Hue::Bad } else { Hue::Caution };
     let (busy, cores) = (busy + node.blocked, node.machine.cores);
     let badge = if let Some((database, ..)) = node.component::<Database>() {

@@ -171,9 +171,9 @@ fn check_decision(
         }
     }
     if let Some(other) = observed.decisions.iter().find(|other| other.commit != commit) {
-        let (voter, other_decision) = (world.name(other.node), decision_name(other.commit));
+        let (other_name, other_decision) = (world.name(other.node), decision_name(other.commit));
         return Some(tr!(
-            "AC1: {node_name} decides {decision_text} on {tx_name}, but {voter} has decided {other_decision}"
+            "AC1: {node_name} decides {decision_text} on {tx_name}, but {other_name} has decided {other_decision}"
         ));
     }
     let has_voted_yes = |node: &NodeId| observed.yes_votes.iter().any(|(id, _)| id == node);

@@ -1,6 +1,6 @@
 //! The state view of two-phase commit: the phase of each coordinator and participant over time.
 
-use crate::model::state::{Badge, Chip, Hue, Panel, Rank, Scope, Span, StateView, Widget};
+use crate::model::state::{Badge, Chip, Hue, Panel, PanelPriority, Scope, Span, StateView, Widget};
 use crate::model::{Event, Node};
 use crate::sim::{Micros, NodeId, Time};
 
@@ -41,7 +41,7 @@ fn panels(scope: &Scope) -> Vec<Panel> {
         let mut label = scope.label(participant.id);
         if let Some(protocol) = participant.state.map(|state| &state.protocol) {
             let open = |in_doubt: bool| protocol.prepared.values().filter(move |open| open.in_doubt == in_doubt);
-            let blocked = Chip::solid("in doubt: blocked, locks held", Hue::Bad).with_short("blocked");
+            let blocked = Chip::solid("in doubt: blocked, locks held", Hue::Bad).with_short_text("blocked");
             spans.extend(open(false).map(|open| Span::new(open.since, scope.now(), prepared.clone())));
             spans.extend(open(true).map(|open| open.since).min().map(|since| Span::new(since, scope.now(), blocked)));
             label = label.note(tr!("{} locked", protocol.locks().len()), Hue::Plain.bad_if(open(true).count() > 0));
@@ -49,7 +49,7 @@ fn panels(scope: &Scope) -> Vec<Panel> {
         lanes.push(scope.lane(label, spans));
     }
     let note = "blue: collecting votes · amber: prepared · C: commit · A: abort";
-    vec![Panel::new(Rank::Main, "Two-phase commit", note, Widget::Lanes(scope.lanes(WINDOW, lanes)))]
+    vec![Panel::new(PanelPriority::Main, "Two-phase commit", note, Widget::Lanes(scope.lanes(WINDOW, lanes)))]
 }
 
 fn badge(node: &Node, _: Time) -> Option<Badge> {

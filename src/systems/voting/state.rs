@@ -1,7 +1,7 @@
 //! The state view of redundant computers: each lane's output, and which lanes are outvoted.
 
 use crate::model::state::{
-    Badge, Chip, Diagram, Fill, Hue, Instance, Marker, Panel, Rank, Scope, Series, Shape, StateView, Widget,
+    Badge, Chip, Diagram, Fill, Hue, Instance, Marker, Panel, PanelPriority, Scope, Series, Shape, StateView, Widget,
 };
 use crate::model::{Event, Node};
 use crate::sim::FieldType;
@@ -81,7 +81,7 @@ fn panels(scope: &Scope) -> Vec<Panel> {
         let point = |(at, node, event): (Time, NodeId, &Event)| {
             if let Event::Vote(event) = event { Some((at, pick(node, event)? as f64)) } else { None }
         };
-        Series { name: name.to_owned(), hue, points: scope.events().filter_map(point).collect(), joined }
+        Series { name: name.to_owned(), hue, points: scope.events().filter_map(point).collect(), is_line: joined }
     };
     let last = voters.last().map(|voter| voter.id);
     let history = vec![
@@ -94,12 +94,12 @@ fn panels(scope: &Scope) -> Vec<Panel> {
     ];
     let note = tr!("Rule: {} · red: outvoted", first.config.rule.to_value());
     vec![
-        Panel::new(Rank::Main, "Redundant lanes and voters", note, diagram),
-        Panel::new(Rank::Detail, "Readings and the voted output", "", scope.plot("", history)),
+        Panel::new(PanelPriority::Main, "Redundant lanes and voters", note, diagram),
+        Panel::new(PanelPriority::Detail, "Readings and the voted output", "", scope.plot("", history)),
     ]
 }
 
 /// Colors a faulty unit.
 pub(in crate::systems) fn badge(node: &Node, _: Time) -> Option<Badge> {
-    (!node.look().ready).then(|| Badge::default().colored(Hue::Bad, false))
+    (!node.appearance().ready).then(|| Badge::default().colored(Hue::Bad, false))
 }

@@ -2,8 +2,8 @@
 
 use yew::prelude::*;
 
-use crate::player::{Action, CompareAction, StepModel, TaskModel, step_comparison, step_parameters, steps};
-use crate::scenario::{in_order, paper, title};
+use crate::player::{Action, CompareAction, StepModel, TaskModel, lesson_steps, step_comparison, step_parameters};
+use crate::scenario::{builtins_by_category, paper, title};
 use crate::ui::hooks::{LayoutAction, use_language, use_layout, use_session, use_session_handle};
 
 use super::widgets::{Button, Parameters, Prose};
@@ -15,7 +15,7 @@ pub fn Lesson() -> Html {
     let session = use_session();
     let player = session.player();
     let document = player.timeline().document();
-    let (steps, index) = (steps(&player), player.lesson_step());
+    let (steps, index) = (lesson_steps(&player), player.lesson_step());
     let parameters = step_parameters(&player);
 
     html! {
@@ -140,7 +140,8 @@ fn StepNavigation(StepNavigationProps { scenario, index, count }: &StepNavigatio
     let lang = use_language();
     let session = use_session_handle();
     let is_last = index + 1 >= *count;
-    let next_scenario = in_order().map(|(_, name)| name).skip_while(|name| scenario != name).nth(1).filter(|_| is_last);
+    let next_scenario =
+        builtins_by_category().map(|(_, name)| name).skip_while(|name| scenario != name).nth(1).filter(|_| is_last);
 
     let back = index.checked_sub(1).map(Action::Step);
     let next = match next_scenario {
@@ -170,7 +171,7 @@ pub fn TaskBar() -> Html {
     let layout = use_layout();
     let session = use_session();
     let player = session.player();
-    let (steps, index) = (steps(&player), player.lesson_step());
+    let (steps, index) = (lesson_steps(&player), player.lesson_step());
     let Some(StepModel { tasks, .. }) = steps.get(index) else { return Html::default() };
 
     let pending = tasks.iter().find(|task| !task.done);

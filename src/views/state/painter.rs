@@ -125,8 +125,8 @@ impl<'a> PanelPainter<'a> {
     pub fn chip_text(&mut self, area: Rect, chip: &Chip, prefer_short: bool) -> bool {
         let color = if chip.fill == Fill::Solid { ColorRole::Paper } else { ColorRole::Text };
         let (font, max_width) = (Font::CHIP.with_color(color), area.width - 2.0);
-        let use_short = !chip.short.is_empty() && (prefer_short || font.width(&chip.text) > max_width);
-        let text = if use_short { &chip.short } else { &chip.text };
+        let use_short = !chip.short_text.is_empty() && (prefer_short || font.width(&chip.text) > max_width);
+        let text = if use_short { &chip.short_text } else { &chip.text };
         // A number that is cut short would be read as another number.
         let fits = font.width(text) <= max_width || max_width >= 44.0;
         fits && area.height >= 11.0 && self.text(area.center(), Anchor::Middle, font, max_width, text)

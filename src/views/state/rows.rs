@@ -65,7 +65,7 @@ pub(super) fn header_height(grid: &Grid) -> f32 {
 }
 
 fn chip_width(chip: &Chip, short: bool) -> f32 {
-    let text = if short && !chip.short.is_empty() { &chip.short } else { &chip.text };
+    let text = if short && !chip.short_text.is_empty() { &chip.short_text } else { &chip.text };
     (Font::CHIP.width(text) + 9.0).max(19.0)
 }
 
@@ -99,7 +99,7 @@ pub(super) fn draw_grid(painter: &mut PanelPainter, grid: &Grid, area: Rect) {
         if grid.columns.is_empty() {
             draw_chip_list(painter, &row.cells.iter().flatten().collect::<Vec<_>>(), *cells);
         }
-        if row.partitioned {
+        if row.has_partition_above {
             let pen = Pen::new(ColorRole::Warn, 2.0).dash(Dash::Dashed);
             painter.layer.line(Point::new(area.x, cells.y), Point::new(area.right(), cells.y), pen);
         }
@@ -174,7 +174,7 @@ pub(super) fn draw_bars(painter: &mut PanelPainter, bars: &[Bar], area: Rect) {
                 None,
             );
         }
-        if let Some(mark) = bar.mark.map(x) {
+        if let Some(mark) = bar.threshold.map(x) {
             let ends = (Point::new(mark, track.y - 2.5), Point::new(mark, track.bottom() + 2.5));
             painter.layer.line(ends.0, ends.1, Pen::new(ColorRole::Text, 1.5));
         }

@@ -1,6 +1,6 @@
 //! The widgets in which position has a meaning: hash rings, diagrams and chat screens.
 
-use crate::model::state::{Chip, Diagram, Fill, Hue, MAX_NAMED_TOKENS, Ring, Screen, Shape, point_on_circle};
+use crate::model::state::{ChatScreen, Chip, Diagram, Fill, Hue, MAX_NAMED_TOKENS, Ring, Shape, point_on_circle};
 use crate::scene::{Anchor, ColorRole, Dash, Pen, Point};
 
 use super::painter::{Font, PanelPainter, Rect, chip_style};
@@ -17,13 +17,13 @@ pub(super) fn draw_ring(painter: &mut PanelPainter, ring: &Ring, area: Rect) {
         painter.text(Point::new(center.x, y), Anchor::Middle, font, 2.0 * radius - 40.0, line);
     }
     painter.layer.circle(center, radius, None, Some(Pen::new(ColorRole::Line, 1.0)));
-    let mut from = ring.arcs.last().map_or(0.0, |(turn, _)| turn - 1.0);
+    let mut from = ring.tokens.last().map_or(0.0, |(turn, _)| turn - 1.0);
     let mut labeled: Vec<&str> = Vec::new();
-    for (to, chip) in &ring.arcs {
+    for (to, chip) in &ring.tokens {
         let steps = ((to - from) * 72.0) as u16 + 1;
         let edge = |step: u16, radius| at(from + (to - from) * f32::from(step) / f32::from(steps), radius);
         let outer = (0..=steps).map(|step| edge(step, radius + 5.0));
-        let has_few_tokens = ring.arcs.len() <= MAX_NAMED_TOKENS;
+        let has_few_tokens = ring.tokens.len() <= MAX_NAMED_TOKENS;
         let (fill, pen) = chip_style(chip);
         let pen = pen.filter(|_| has_few_tokens || chip.fill == Fill::Dashed);
         painter.layer.polygon(outer.chain((0..=steps).rev().map(|step| edge(step, radius - 5.0))), Some(fill), pen);
@@ -93,7 +93,7 @@ pub(super) fn draw_diagram(painter: &mut PanelPainter, diagram: &Diagram, area: 
             let x = bounds.center().x.min(area.right() - width * 0.5).max(area.x + width * 0.5);
             Rect::centered_at(Point::new(x, bounds.center().y), width, CHIP_HEIGHT)
         };
-        let texts = [&chip.text, &chip.short].into_iter().filter(|text| !text.is_empty());
+        let texts = [&chip.text, &chip.short_text].into_iter().filter(|text| !text.is_empty());
         match texts.map(|text| fitted(text)).find(|area| painter.is_free(*area)) {
             Some(area) => {
                 painter.chip(area, chip, false);
@@ -116,7 +116,7 @@ pub(super) fn draw_diagram(painter: &mut PanelPainter, diagram: &Diagram, area: 
 }
 
 /// Draws the screens side by side, each with its newest messages.
-pub(super) fn draw_screens(painter: &mut PanelPainter, screens: &[Screen], area: Rect) {
+pub(super) fn draw_screens(painter: &mut PanelPainter, screens: &[ChatScreen], area: Rect) {
     const HEADER: f32 = 24.0;
     const PITCH: f32 = 23.0;
     let width = area.width / screens.len() as f32;

@@ -42,7 +42,11 @@ pub(super) fn draw_lanes(painter: &mut PanelPainter, lanes: &Lanes, area: Rect) 
         let end = |(lane, at): (usize, Time)| Some(Point::new(x(at), rows.get(lane)?.center().y));
         let Some((from, to)) = end(arrow.from).zip(end(arrow.to)) else { continue };
         let pen = Pen::new(ColorRole::from_hue(arrow.hue), 1.25);
-        painter.layer.line(from, to, if arrow.cut { Pen { width: 2.5, ..pen }.dash(Dash::Dashed) } else { pen });
+        painter.layer.line(
+            from,
+            to,
+            if arrow.is_snapshot_cut { Pen { width: 2.5, ..pen }.dash(Dash::Dashed) } else { pen },
+        );
     }
     for (lane, row) in lanes.lanes.iter().zip(&rows) {
         let band = row.inset(0.0, (row.height * 0.5 - 14.0).max(1.5));
@@ -118,7 +122,7 @@ pub(super) fn draw_plot(painter: &mut PanelPainter, plot: &Plot, area: Rect) {
     for series in &plot.series {
         let visible = series.points.iter().filter(|(at, _)| (plot.from..=plot.to).contains(at));
         let point = |(at, value): &(Time, f64)| Point::new(axis.x(*at), y(*value));
-        if series.joined {
+        if series.is_line {
             painter.layer.polyline(visible.map(point), Pen::new(ColorRole::from_hue(series.hue), 2.0));
             continue;
         }

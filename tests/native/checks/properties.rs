@@ -82,7 +82,7 @@ fn invariant_violation_is_reported_once_until_it_recovers() {
 
 /// Counts the databases that consider themselves primary.
 fn count_primaries(run: &Run) -> usize {
-    run.world.nodes().filter(|(_, node)| node.status == Status::Up && *node.look().role == *"primary").count()
+    run.world.nodes().filter(|(_, node)| node.status == Status::Up && *node.appearance().role == *"primary").count()
 }
 
 #[test]

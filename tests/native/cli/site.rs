@@ -7,7 +7,7 @@ use std::path::{Path, PathBuf};
 use std::process::Command;
 use std::sync::LazyLock;
 
-use faultline::scenario::{SHELVES, builtin, builtins, in_order};
+use faultline::scenario::{SHELVES, builtin, builtins, builtins_by_category};
 use faultline::scene::svg::Escaped;
 
 /// The generated files, shared by the tests because generating them runs every scenario.
@@ -52,7 +52,7 @@ fn every_scenario_has_its_own_poster_in_both_themes() {
 
 #[test]
 fn every_scenario_has_a_page_that_embeds_it_and_links_to_its_neighbors() {
-    let order: Vec<&str> = in_order().map(|(_, name)| name).collect();
+    let order: Vec<&str> = builtins_by_category().map(|(_, name)| name).collect();
     for (index, name) in order.iter().enumerate() {
         let document = builtin(name).expect("a scenario");
         let page = read(&SITE.join(format!("s/{name}/index.html")));
@@ -70,7 +70,7 @@ fn every_scenario_has_a_page_that_embeds_it_and_links_to_its_neighbors() {
 #[test]
 fn gallery_has_one_card_per_scenario_in_order() {
     let gallery = read(&SITE.join("gallery.html"));
-    let order: Vec<&str> = in_order().map(|(_, name)| name).collect();
+    let order: Vec<&str> = builtins_by_category().map(|(_, name)| name).collect();
     assert_eq!(substrings_between(&gallery, "data-name=\"", "\""), order);
     assert_eq!(substrings_between(&gallery, "<img src=\"posters/", "-light.svg"), order);
     assert_eq!(substrings_between(&gallery, "<a href=\"s/", "/"), order);
@@ -90,7 +90,7 @@ fn search_index_has_the_words_of_every_lesson() {
 
 #[test]
 fn order_lists_each_scenario_once_with_concepts_first() {
-    let order: Vec<&str> = in_order().map(|(_, name)| name).collect();
+    let order: Vec<&str> = builtins_by_category().map(|(_, name)| name).collect();
     let sorted = |mut names: Vec<&'static str>| {
         names.sort_unstable();
         names

@@ -326,7 +326,7 @@ fn queue_lengths_from_spans_match_the_world() {
     let mut samples: Vec<(Time, Vec<(NodeId, u32)>)> = Vec::new();
     while run.next_at().is_some_and(|at| at <= Time(6_000_000)) {
         run.step(&mut records);
-        let lengths: Vec<(NodeId, u32)> = run.world.nodes().map(|(id, node)| (id, node.waiting() as u32)).collect();
+        let lengths: Vec<(NodeId, u32)> = run.world.nodes().map(|(id, node)| (id, node.queue_len() as u32)).collect();
         if samples.last().is_some_and(|(at, _)| *at == run.world.now()) {
             samples.pop();
         }
@@ -363,7 +363,7 @@ fn queue_lengths_from_spans_match_the_world() {
             expected += u64::from(waiting) * pair[1].0.since(pair[0].0).0;
         }
         let last = samples.last().expect("at least one event");
-        expected += u64::from(node.waiting() as u32) * end.since(last.0).0;
+        expected += u64::from(node.queue_len() as u32) * end.since(last.0).0;
         assert_eq!(area, expected, "{}", node.name);
         for load in node_loads {
             let is_in_window = |at: &Time| *at >= load.start && *at < load.start + width;

@@ -210,7 +210,7 @@ fn queue_length_and_utilization_match_per_step_counts() {
             let (server, since) = (run.world.node(NodeId(2)).unwrap(), run.world.now());
             let cores = if *discipline == "sharing" { server.machine.cores as usize } else { usize::MAX };
             let busy = if server.status == Status::Up { server.serving().count().min(cores) } else { 0 };
-            let waiting = server.waiting();
+            let waiting = server.queue_len();
             run.step(&mut records);
             let elapsed = run.world.now().since(since).0;
             counted = (counted.0 + busy as u64 * elapsed, counted.1 + waiting as u64 * elapsed);

@@ -1,6 +1,6 @@
 //! Changes parameters and settings repeatedly across their ranges. Time must keep advancing, and the run must replay.
 
-use faultline::model::kind;
+use faultline::model::find_kind;
 use faultline::player::Slider;
 use faultline::scenario::{Document, SimAction, builtins, parameter_range};
 use faultline::sim::{Field, FieldKind, RngStream, Time, Value};
@@ -41,7 +41,7 @@ fn random_value(field: &Field, range: Option<(f64, f64)>, rng: &mut RngStream) -
 fn random_change(document: &Document, timeline: &Timeline, rng: &mut RngStream) -> Option<SimAction> {
     let fields = |group: &str| {
         let group = document.groups.iter().find(|other| other.name == group)?;
-        Some(kind(&group.kind)?.fields())
+        Some(find_kind(&group.kind)?.fields())
     };
     if rng.bits().is_multiple_of(2) {
         let parameter = choose(&document.dials, rng)?;

@@ -2,7 +2,7 @@
 
 use std::rc::Rc;
 
-use faultline::model::{Record, RecordKind, World, kind};
+use faultline::model::{Record, RecordKind, World, find_kind};
 use faultline::scenario::{Document, FaultKind, FaultPlan, Run, SimAction, builtin, builtins};
 use faultline::sim::{
     Choice, Command, CommandError, Discipline, Dist, DropReason, MAX_LINKS_PER_NODE, Micros, NodeId, RecordId,
@@ -373,7 +373,7 @@ fn chat_delivers_messages_within_the_test_duration() {
 fn prepending_a_template_does_not_change_digests() {
     let digest = |prepend: bool| {
         let make = |name: &str| {
-            let kind = kind(name).unwrap();
+            let kind = find_kind(name).unwrap();
             kind.template(name, name, (kind.machine)(), &Default::default()).unwrap()
         };
         let mut templates = vec![make("client"), make("balancer")];
@@ -392,7 +392,7 @@ fn prepending_a_template_does_not_change_digests() {
 
 #[test]
 fn exceeding_the_link_limit_is_an_error() {
-    let client = kind("client").unwrap();
+    let client = find_kind("client").unwrap();
     let template = client.template("client", "client", (client.machine)(), &Default::default()).unwrap();
     let mut world = World::new(1, vec![template]);
     let wire = |world: &mut World| {

@@ -116,10 +116,10 @@ fn chrome_slices_nest_and_flows_end_or_are_marked_unfinished() {
         for (id, node) in run.world.nodes() {
             let last = waiting.get(&(u64::from(id.0) + 1)).copied().unwrap_or(0);
             assert!(
-                last == node.waiting() as u64 || from > 0,
+                last == node.queue_len() as u64 || from > 0,
                 "{} has {} waiting, not {last}",
                 node.name,
-                node.waiting()
+                node.queue_len()
             );
         }
         assert_eq!(events.is_empty(), from > run.world.now().0);

@@ -52,7 +52,7 @@ fn a_breakpoint_stops_at_the_exact_event_without_changing_the_run() {
     let mut player = open("raft");
     add_breakpoint(&mut player, event_breakpoint("elected", ""));
     play_until_paused(&mut player);
-    let leaders = |run: &Run| run.world.nodes().filter(|(_, node)| &*node.look().role == "leader").count();
+    let leaders = |run: &Run| run.world.nodes().filter(|(_, node)| &*node.appearance().role == "leader").count();
     let run = direct_run(&player);
     assert_eq!(run.digest(), player.timeline().run().digest());
     assert_eq!(leaders(&run), 1);
@@ -69,7 +69,7 @@ fn a_breakpoint_detects_two_leaders() {
     player.dispatch(Action::Seek(Time(3_000_000)));
     let leader = {
         let world = &player.timeline().run().world;
-        world.nodes().find(|(_, node)| &*node.look().role == "leader").expect("a leader").1.name.to_string()
+        world.nodes().find(|(_, node)| &*node.appearance().role == "leader").expect("a leader").1.name.to_string()
     };
     player.dispatch(Action::Turn(4, faultline::sim::Value::Flag(false)));
     player.dispatch(Action::Act(SimAction::Isolate { node: leader }));
@@ -85,7 +85,7 @@ fn a_breakpoint_detects_two_leaders() {
     play_until_paused(&mut player);
     let leaders = |player: &Player| {
         let world = &player.timeline().run().world;
-        world.nodes().filter(|(_, node)| node.status == Status::Up && &*node.look().role == "leader").count()
+        world.nodes().filter(|(_, node)| node.status == Status::Up && &*node.appearance().role == "leader").count()
     };
     assert_eq!(leaders(&player), 2);
     player.dispatch(Action::StepBack);

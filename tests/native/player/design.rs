@@ -24,7 +24,7 @@ fn insert(player: &mut Player, kind: &str, caller: Option<&str>) {
 }
 
 fn new_design() -> Player {
-    let mut player = Player::opening().unwrap();
+    let mut player = Player::open_default().unwrap();
     player.dispatch(Action::Resize(900.0, 600.0));
     edit(&mut player, EditCommand::Start(Start::Design));
     player
@@ -147,7 +147,7 @@ fn canvas_edits_change_the_document_and_can_be_undone() {
 
 #[test]
 fn changing_a_templates_components_drops_its_lesson() {
-    let mut player = Player::opening().unwrap();
+    let mut player = Player::open_default().unwrap();
     edit(&mut player, EditCommand::Start(Start::Template("balanced".into())));
     insert(&mut player, "cache", None);
     assert_eq!((document(&player).lesson.is_some(), player.editor().unwrap().problems()), (false, &[][..]));

@@ -4,8 +4,8 @@ use std::rc::Rc;
 
 use faultline::model::{Event, RecordKind};
 use faultline::player::{
-    Action, Player, Severity, StopKind, branch_rows, inspector, key_action, log_lines, menu, palette, scenario_charts,
-    steps,
+    Action, Player, Severity, StopKind, branch_rows, inspector, key_action, lesson_steps, log_lines, menu, palette,
+    scenario_charts,
 };
 use faultline::scenario::{ChartLineSpec, Document, SimAction, builtin};
 use faultline::scene::{DisplayList, Target};
@@ -80,7 +80,7 @@ fn a_rejected_action_shows_a_notice_and_changes_nothing() {
         assert!(notice.told.contains(expected) && notice.tone == Severity::Warn, "{notice:?}");
     }
     assert_eq!(player.timeline().run().digest(), before);
-    assert!(!player.touched());
+    assert!(!player.is_modified());
 }
 
 #[test]
@@ -137,12 +137,12 @@ fn lesson_tasks_can_be_completed_and_stay_completed() {
     player.dispatch(Action::Step(1));
     player.dispatch(kill("sender-1"));
     player.dispatch(Action::Seek(Time(12_000_000)));
-    let lesson = steps(&player);
+    let lesson = lesson_steps(&player);
     assert!(lesson[0].tasks.iter().all(|task| task.done), "{:?}", lesson[0].tasks);
     assert!(lesson[1].tasks.iter().all(|task| task.done), "{:?}", lesson[1].tasks);
     player.dispatch(Action::Seek(Time::ZERO));
-    assert_eq!(steps(&player)[1], lesson[1], "rewinding keeps tasks completed");
-    assert!(!steps(&player)[4].tasks.iter().any(|task| task.done));
+    assert_eq!(lesson_steps(&player)[1], lesson[1], "rewinding keeps tasks completed");
+    assert!(!lesson_steps(&player)[4].tasks.iter().any(|task| task.done));
 }
 
 #[test]

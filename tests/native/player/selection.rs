@@ -152,7 +152,7 @@ fn the_inspector_shows_a_components_state() {
     let mut player = open_document(builtin("overload").unwrap());
     let busy_node = |player: &Player| {
         let world = &player.timeline().run().world;
-        world.nodes().find(|(_, node)| node.waiting() > 9).map(|(id, _)| id)
+        world.nodes().find(|(_, node)| node.queue_len() > 9).map(|(id, _)| id)
     };
     let mut second = 0;
     while busy_node(&player).is_none() && second < 120 {
@@ -164,7 +164,7 @@ fn the_inspector_shows_a_components_state() {
     let node = player.timeline().run().world.node(id).unwrap();
     let served = node.serving().count();
     assert_eq!(model.kept.iter().filter(|request| request.served).count(), served);
-    assert_eq!(model.kept.len() - served + model.more, node.waiting());
+    assert_eq!(model.kept.len() - served + model.more, node.queue_len());
     let first = model.kept.iter().find(|request| !request.served).expect("a queued request");
     let sent = player.timeline().log().get(first.message.expect("the log has it")).expect("the log has it");
     assert!(sent.what.as_send().is_some_and(|(to, ..)| to == id), "the entry refers to the send record");

@@ -76,7 +76,7 @@ fn non_empty<T>(items: Vec<T>) -> Vec<T> {
 }
 
 fn inspector_values(node: &Node, key: &str) -> Vec<String> {
-    node.look().lines.into_iter().filter(|(name, _)| *name == key).map(|(_, value)| value).collect()
+    node.appearance().lines.into_iter().filter(|(name, _)| *name == key).map(|(_, value)| value).collect()
 }
 
 fn inspector_value(node: &Node, key: &str) -> String {
@@ -121,7 +121,7 @@ fn paxos_shows_promised_ballots() {
         for (row, node) in frame.rows("Acceptors") {
             assert_eq!(
                 (numbers_in(&row.label.note)[0], row.label.star),
-                (inspector_number(node, "promised ballot"), node.look().star)
+                (inspector_number(node, "promised ballot"), node.appearance().star)
             );
         }
     });
@@ -156,11 +156,11 @@ fn chain_and_backups_show_their_last_update() {
 fn chat_shows_the_primary() {
     check_frames("chat-pair.kill~history-1~6s", |frame| {
         for (row, node) in frame.rows("Primary and backup") {
-            assert_eq!(row.label.star, &*node.look().role == "primary");
+            assert_eq!(row.label.star, &*node.appearance().role == "primary");
         }
         let Widget::Screens(screens) = &frame.panel("Conversation").widget else { panic!("no screens") };
         for screen in screens {
-            assert_eq!(screen.label.note == "online", frame.node(&screen.label).unwrap().look().ready);
+            assert_eq!(screen.label.note == "online", frame.node(&screen.label).unwrap().appearance().ready);
         }
     });
 }
@@ -201,7 +201,7 @@ fn merkle_trees_show_root_hashes() {
             let Widget::Diagram(tree) = &panel.widget else { panic!("no tree") };
             let node =
                 frame.running_nodes("merkle-replica").into_iter().find(|node| panel.title.ends_with(&*node.name));
-            assert_eq!(tree.markers[0].chip.text, node.unwrap().look().lines[0].1[..2]);
+            assert_eq!(tree.markers[0].chip.text, node.unwrap().appearance().lines[0].1[..2]);
         }
     });
 }
@@ -219,7 +219,8 @@ fn membership_shows_suspects() {
 #[test]
 fn gossip_counts_the_peers_with_the_update() {
     check_frames("gossip.kill~peer-9~6s", |frame| {
-        let informed = frame.world().nodes().filter(|(_, node)| node.status == Status::Up && node.look().star).count();
+        let informed =
+            frame.world().nodes().filter(|(_, node)| node.status == Status::Up && node.appearance().star).count();
         assert_eq!(numbers_in(&frame.panels[0].title), [informed as u64, 16]);
     });
 }
@@ -241,7 +242,7 @@ fn election_shows_each_nodes_leader() {
 fn generals_show_who_is_a_traitor() {
     check_frames("generals.kill~general-4~6s", |frame| {
         for (row, node) in frame.rows("Relayed orders") {
-            assert_eq!(row.label.note == "loyal", node.look().ready);
+            assert_eq!(row.label.note == "loyal", node.appearance().ready);
         }
     });
 }
@@ -263,8 +264,8 @@ fn clocks_show_their_offsets() {
     check_frames("clock-synchronisation.kill~server-1~6s", |frame| {
         for bar in frame.bars("Clock offsets").iter().filter(|bar| bar.label.text.starts_with("computer")) {
             let node = frame.node(&bar.label).unwrap();
-            assert_eq!(bar.text.contains('±'), node.look().ready);
-            assert_eq!(bar.hue == Hue::Good, (bar.range.0..=bar.range.1).contains(&0.5) && node.look().ready);
+            assert_eq!(bar.text.contains('±'), node.appearance().ready);
+            assert_eq!(bar.hue == Hue::Good, (bar.range.0..=bar.range.1).contains(&0.5) && node.appearance().ready);
         }
     });
 }
@@ -285,7 +286,7 @@ fn log_and_queue_show_their_backlog() {
     });
     check_frames("queue.kill~consumer-1~6s", |frame| {
         let (row, queue) = frame.rows("Message queue")[0];
-        assert_eq!(numbers_in(&row.label.note), [numbers_in(&queue.look().lines[0].1)[0]]);
+        assert_eq!(numbers_in(&row.label.note), [numbers_in(&queue.appearance().lines[0].1)[0]]);
     });
 }
 
@@ -294,13 +295,13 @@ fn transactions_show_blocked_and_open_work() {
     check_frames("two-phase-commit.kill~coordinators~6s", |frame| {
         let Widget::Lanes(lanes) = &frame.panels[0].widget else { panic!("no lanes") };
         for (lane, node) in lanes.lanes.iter().filter_map(|lane| Some((lane, frame.node(&lane.label)?))) {
-            let blocked = lane.spans.iter().any(|span| span.chip.short == "blocked");
+            let blocked = lane.spans.iter().any(|span| span.chip.short_text == "blocked");
             assert_eq!(blocked, !inspector_values(node, "in doubt").is_empty());
         }
     });
     check_frames("saga.kill~airline-1~6s", |frame| {
         let open = frame.all_rows("Sagas").iter().filter(|row| matches!(&*row.label.note, "running" | "compensating"));
-        let reported = numbers_in(&frame.running_nodes("saga-coordinator")[0].look().lines[0].1)[0];
+        let reported = numbers_in(&frame.running_nodes("saga-coordinator")[0].appearance().lines[0].1)[0];
         assert_eq!(open.count() as u64, reported.min(7));
     });
     check_frames("lease.pause~buyer-1~6s", |frame| {

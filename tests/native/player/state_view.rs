@@ -3,7 +3,7 @@
 use std::rc::Rc;
 
 use faultline::model::state::{Fill, Grid, Label, Panel, Widget};
-use faultline::player::{Action, Player, StateMode, ViewAction, steps};
+use faultline::player::{Action, Player, StateMode, ViewAction, lesson_steps};
 use faultline::scenario::{SimAction, builtin, builtins};
 use faultline::scene::{DisplayList, Point, Target, Text};
 use faultline::sim::Status;
@@ -22,7 +22,7 @@ fn open_at(name: &str, at_ms: u64) -> Player {
 /// Runs a scenario until shortly after the first fault that its lesson demonstrates.
 fn open_after_fault(name: &str) -> Player {
     let mut player = open_at(name, 6_000);
-    let tasks = steps(&player).into_iter().enumerate();
+    let tasks = lesson_steps(&player).into_iter().enumerate();
     let mut tasks = tasks.filter_map(|(step, model)| Some((step, model.tasks.iter().position(|task| task.shows)?)));
     let (step, task) = tasks.next().expect("the lesson demonstrates a task");
     player.dispatch(Action::Step(step));
@@ -134,13 +134,13 @@ fn raft_logs_match_the_servers_and_diverge_across_a_partition() {
     player.dispatch(Action::Act(SimAction::Isolate { node: leader.clone() }));
     seek(&mut player, millis(9_000));
     let (grid, world) = (first_grid(&player), &player.timeline().run().world);
-    assert_eq!(grid.rows.iter().filter(|row| row.partitioned).count(), 1);
+    assert_eq!(grid.rows.iter().filter(|row| row.has_partition_above).count(), 1);
     let last_committed = |name: &str| {
         let row = grid.rows.iter().find(|row| row.label.text == name).unwrap();
         row.cells.iter().rposition(|cell| cell.as_ref().is_some_and(|chip| chip.fill == Fill::Solid))
     };
     for row in &grid.rows {
-        assert_eq!(row.label.star, world.node(row.label.node.unwrap()).unwrap().look().star);
+        assert_eq!(row.label.star, world.node(row.label.node.unwrap()).unwrap().appearance().star);
         assert!(row.label.text == leader || last_committed(&row.label.text) > last_committed(&leader));
     }
 }
@@ -154,7 +154,7 @@ fn queues_match_the_servers() {
     let bars = player.state_view().into_iter().find_map(bars).unwrap();
     let queued: Vec<usize> = bars.iter().map(|bar| bar.queue.as_ref().unwrap().len()).collect();
     let world = &player.timeline().run().world;
-    let waiting: Vec<usize> = bars.iter().map(|bar| world.node(bar.label.node.unwrap()).unwrap().waiting()).collect();
+    let waiting: Vec<usize> = bars.iter().map(|bar| world.node(bar.label.node.unwrap()).unwrap().queue_len()).collect();
     assert_eq!(queued, waiting);
     assert!(queued[0] > 0);
 }

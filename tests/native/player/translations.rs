@@ -6,7 +6,7 @@ use std::fs;
 use std::path::{Path, PathBuf};
 use std::rc::Rc;
 
-use faultline::player::{Action, Player, StepModel, TextSpan, parse_markup, steps};
+use faultline::player::{Action, Player, StepModel, TextSpan, lesson_steps, parse_markup};
 use faultline::scenario::{builtin, builtins};
 use faultline::sim::Time;
 
@@ -39,7 +39,7 @@ fn every_lesson_is_translated_in_its_own_file() {
         let mut texts =
             vec![parse_markup(&document.title), parse_markup(&document.summary), parse_markup(&document.hint)];
         texts.extend(document.dials.iter().map(|parameter| parse_markup(&parameter.title)));
-        for step in steps(&Player::new(Rc::new(document)).unwrap()) {
+        for step in lesson_steps(&Player::new(Rc::new(document)).unwrap()) {
             texts.extend(StepModel::text_paragraphs(&step).into_iter().chain([parse_markup(&step.title)]));
             texts.extend(step.tasks.into_iter().map(|task| task.text));
         }

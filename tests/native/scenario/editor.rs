@@ -31,7 +31,7 @@ fn run_for(document: &Document, seconds: u64) -> Run {
 }
 
 fn known_names(run: &Run) -> RunNames {
-    let roles = run.world.nodes().map(|(_, node)| node.look().role.to_string()).collect();
+    let roles = run.world.nodes().map(|(_, node)| node.appearance().role.to_string()).collect();
     RunNames { measures: run.metrics.names().collect(), roles }
 }
 

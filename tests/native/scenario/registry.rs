@@ -2,7 +2,7 @@
 
 use std::rc::Rc;
 
-use faultline::model::{CHECKS, KINDS, kind};
+use faultline::model::{CHECKS, KINDS, find_kind};
 use faultline::scenario::{Document, Run, SimAction, builtin, builtins};
 use faultline::sim::{RecordKind, Time};
 
@@ -55,7 +55,11 @@ fn kinds_and_checks_have_unique_names_and_descriptions() {
     for (index, entry) in KINDS.iter().enumerate() {
         assert!(KINDS[..index].iter().all(|other| other.name != entry.name), "{} is registered twice", entry.name);
         assert!(!entry.title.is_empty() && entry.about.ends_with('.'), "{} has no description", entry.name);
-        assert!(entry.talks_to.iter().all(|name| kind(name).is_some()), "{} refers to an unknown kind", entry.name);
+        assert!(
+            entry.talks_to.iter().all(|name| find_kind(name).is_some()),
+            "{} refers to an unknown kind",
+            entry.name
+        );
         for field in entry.fields() {
             assert!(field.help.trim().ends_with('.'), "{}.{} has no description", entry.name, field.name);
         }

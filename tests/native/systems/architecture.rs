@@ -155,8 +155,12 @@ fn a_replica_takes_over_writes_after_the_failover_time() {
     let mut until = |millis: u64| {
         let mut samples = Samples::default();
         run.run_until(Time(millis * 1_000), &mut samples);
-        let primaries: Vec<_> =
-            run.world.nodes().filter(|(_, node)| node.look().star).map(|(_, node)| node.name.to_string()).collect();
+        let primaries: Vec<_> = run
+            .world
+            .nodes()
+            .filter(|(_, node)| node.appearance().star)
+            .map(|(_, node)| node.name.to_string())
+            .collect();
         (primaries.join(" "), samples.count("sojourn"))
     };
     assert_eq!(until(4_900).0, "db-1");

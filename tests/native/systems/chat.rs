@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 use std::rc::Rc;
 
-use faultline::model::{CHECKS, Check, Event, Message, Record, RecordKind, Settings, Violation, World, kind};
+use faultline::model::{CHECKS, Check, Event, Message, Record, RecordKind, Settings, Violation, World, find_kind};
 use faultline::sim::{Command, Dist, LinkProfile, Micros, NodeId, RecordId, RngStream, Status, Template, Time, Value};
 
 use crate::shared::sim::seeded_rng;
@@ -33,7 +33,7 @@ pub(super) fn sized_chat(
     let templates: Vec<Template<Message>> = GROUPS
         .iter()
         .map(|(name, _)| {
-            let kind = kind(name).unwrap();
+            let kind = find_kind(name).unwrap();
             let settings: Settings = overrides
                 .iter()
                 .filter(|(group, _, _)| group == name)
@@ -187,7 +187,7 @@ pub(super) fn assert_all_clients_progress(run: &CheckedRun, since: Micros, label
                 eprintln!("{at} {}: {}", run.world.name(*node), run.world.expand_names(line));
             }
             for (_, node) in run.world.nodes() {
-                let appearance = node.look();
+                let appearance = node.appearance();
                 eprintln!("{} {:?} {} {:?}", node.name, node.status, appearance.role, appearance.lines);
             }
         }
@@ -411,10 +411,10 @@ fn a_stale_database_never_serves_when_it_comes_back() {
         let mut run = CheckedRun::new(busy_chat(seed, link_profile()));
         run.run_until(Micros::secs(4));
         let (old, new) = (run.world.find("database-1").unwrap(), run.world.find("database-2").unwrap());
-        assert!(run.world.node(old).unwrap().look().star);
+        assert!(run.world.node(old).unwrap().appearance().star);
         run.command(&Command::Kill { node: old, lose_disk: false });
         run.run_until(Micros::secs(9));
-        assert!(run.world.node(new).unwrap().look().star);
+        assert!(run.world.node(new).unwrap().appearance().star);
         let since = run.accepted.len();
         assert!(since > 0);
         // Only the database that missed 5 s of writes is left. It must not serve its stale state.
@@ -422,14 +422,14 @@ fn a_stale_database_never_serves_when_it_comes_back() {
         run.command(&Command::Restart { node: old });
         let before = run.accepted.len();
         run.run_until(Micros::secs(15));
-        assert!(!run.world.node(old).unwrap().look().star);
+        assert!(!run.world.node(old).unwrap().appearance().star);
         assert_eq!(run.accepted.iter().filter(|(at, _)| at.0 > 9_100_000).count(), 0);
         assert!(run.accepted.len() <= before + 6);
         run.command(&Command::Restart { node: new });
         run.run_until(Micros::secs(30));
         run.assert_no_violations("stale");
         assert_all_clients_progress(&run, Micros::secs(18), "stale");
-        assert!(run.world.node(new).unwrap().look().star);
+        assert!(run.world.node(new).unwrap().appearance().star);
     }
 }
 
@@ -468,13 +468,14 @@ fn state_stays_bounded_over_a_simulated_hour() {
     let mut samples = Vec::new();
     for quarter in 1..=4u64 {
         world.run_until(Time(quarter * 900_000_000), &mut ());
-        let (_, database) = world.nodes().find(|(_, node)| node.look().star).unwrap();
-        samples.push((world.in_flight(), database.look().lines.len()));
-        let pending = world.nodes().map(|(_, node)| node.timers().len() + node.waiting()).sum::<usize>();
+        let (_, database) = world.nodes().find(|(_, node)| node.appearance().star).unwrap();
+        samples.push((world.in_flight(), database.appearance().lines.len()));
+        let pending = world.nodes().map(|(_, node)| node.timers().len() + node.queue_len()).sum::<usize>();
         assert!(world.in_flight() < 200 && pending < 400, "{samples:?} {pending}");
     }
     // 6 clients × 2 messages/s × 3600 s = 43,200 messages, of which a history keeps only a window.
-    let (_, database) = world.nodes().find(|(_, node)| node.look().star).unwrap();
-    let stored: u64 = database.look().lines.iter().find(|(name, _)| *name == "messages").unwrap().1.parse().unwrap();
+    let (_, database) = world.nodes().find(|(_, node)| node.appearance().star).unwrap();
+    let stored: u64 =
+        database.appearance().lines.iter().find(|(name, _)| *name == "messages").unwrap().1.parse().unwrap();
     assert!((41_000..45_500).contains(&stored), "{stored}");
 }

@@ -119,7 +119,7 @@ fn random_commands_never_panic_or_halt() {
         run.run_until(time + Micros::secs(5));
         violating_runs += u32::from(!run.violations.is_empty());
         for (_, node) in run.world.nodes() {
-            assert!(node.look().lines.len() < 80);
+            assert!(node.appearance().lines.len() < 80);
             node.timers();
         }
         assert!(run.world.in_flight() < 20_000 && run.world.nodes().count() < 120);

@@ -28,7 +28,7 @@ fn equal_election_timeouts_split_the_vote_with_every_seed() {
         while !player.is_task_complete(3, 0) && player.timeline().now() < Time(20_000_000) {
             player.frame(0.1);
         }
-        let roles = player.timeline().run().world.nodes().map(|(_, node)| node.look().role);
+        let roles = player.timeline().run().world.nodes().map(|(_, node)| node.appearance().role);
         assert!(roles.filter(|role| &**role == "candidate").count() >= 3, "seed {seed}");
     }
 }
@@ -36,7 +36,7 @@ fn equal_election_timeouts_split_the_vote_with_every_seed() {
 #[test]
 fn locks_that_are_still_held_count_as_locked() {
     let mut run = start("two-phase-commit");
-    while !run.world.nodes().any(|(_, node)| &*node.look().role == "prepared") {
+    while !run.world.nodes().any(|(_, node)| &*node.appearance().role == "prepared") {
         assert!(run.step(&mut ()));
     }
     run.act(&SimAction::Kill { node: "coordinators".to_owned(), disk: false }, &mut ()).expect("it is up");

@@ -122,7 +122,8 @@ fn each_injected_bug_is_detected() {
 fn non_alive_entries(run: &Run) -> Vec<String> {
     let mut entries = Vec::new();
     for (_, node) in run.world.nodes() {
-        for (name, value) in node.look().lines.iter().filter(|(name, _)| ["suspected", "failed", "left"].contains(name))
+        for (name, value) in
+            node.appearance().lines.iter().filter(|(name, _)| ["suspected", "failed", "left"].contains(name))
         {
             entries.push(format!("{}: {name} {}", node.name, run.world.expand_names(value)));
         }

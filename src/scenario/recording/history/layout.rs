@@ -33,7 +33,7 @@ struct Item {
     event: usize,
     completion: Option<usize>,
     /// The event that opened its lane. A process that replaces a crashed one continues in the same lane.
-    lane: usize,
+    lane_opener: usize,
 }
 
 /// A history with the time of each event.
@@ -58,11 +58,11 @@ impl History {
 
         let witness = layout.witness(outcome);
         let drawn = layout.drawn_range(witness.last().copied());
-        let (mut replay, evidence) = layout.draw(drawn.clone(), &witness);
+        let (mut replay, evidence) = layout.build_replay(drawn.clone(), &witness);
         replay.summary = self.summary();
         replay.check = Some(stored_verdict(outcome, evidence));
         replay.warnings = self.warnings.clone();
-        replay.warnings.extend(self.describe_disorder().map(|message| Problem::new("", message)));
+        replay.warnings.extend(self.ordering_warning().map(|message| Problem::new("", message)));
         if drawn.len() < layout.items.len() {
             let line = |item: usize| self.events[layout.items[item].event].line;
             let (first, last) = (line(drawn.start), line(drawn.end - 1));
@@ -114,12 +114,16 @@ impl History {
                 items.push(Item {
                     event: index,
                     completion: None,
-                    lane: *lanes.entry(&event.process).or_insert(index),
+                    lane_opener: *lanes.entry(&event.process).or_insert(index),
                 });
             } else if event.kind == EventType::Invoke {
                 let lane = *lanes.entry(&event.process).or_insert_with(|| vacated.pop_front().unwrap_or(index));
                 vacated.retain(|free| *free != lane);
-                items.push(Item { event: index, completion: operations.next().and_then(|op| op.completion), lane });
+                items.push(Item {
+                    event: index,
+                    completion: operations.next().and_then(|op| op.completion),
+                    lane_opener: lane,
+                });
             } else if event.kind == EventType::Info && event.process.parse::<u64>().is_ok() {
                 // Jepsen retires the process and continues its thread under a higher number.
                 vacated.extend(lanes.get(&*event.process));
@@ -186,9 +190,9 @@ impl HistoryLayout<'_> {
         capacity.add_lane("system");
         let fits = |index: &usize| {
             let item = &self.items[*index];
-            let is_new = !lanes.contains(&item.lane);
-            lanes.extend(is_new.then_some(item.lane));
-            let name = || sanitize(&self.history.events[item.lane].process, MAX_PROCESS_NAME_CHARS);
+            let is_new = !lanes.contains(&item.lane_opener);
+            lanes.extend(is_new.then_some(item.lane_opener));
+            let name = || sanitize(&self.history.events[item.lane_opener].process, MAX_PROCESS_NAME_CHARS);
             (!is_new || capacity.add_lane(&name()) && capacity.add_link(&name(), "system"))
                 && capacity.add_step(Time(self.times[item.event]), &self.script_step(item))
         };
@@ -196,7 +200,7 @@ impl HistoryLayout<'_> {
     }
 
     /// Returns the replay of some items, and the node and time of each call and return of the witness in it.
-    fn draw(&self, range: Range<usize>, witness: &[usize]) -> (Replay, Vec<(String, Time)>) {
+    fn build_replay(&self, range: Range<usize>, witness: &[usize]) -> (Replay, Vec<(String, Time)>) {
         let (events, items) = (&self.history.events, &self.items[range.clone()]);
         let first = self.times[items[0].event];
         let shift = if range.start > 0 || first > MAX_LEAD_TIME.0 { first.saturating_sub(EVENT_SPACING.0) } else { 0 };
@@ -204,7 +208,7 @@ impl HistoryLayout<'_> {
 
         // Clients by number, then the nemesis.
         let order = |lane: usize| (!events[lane].is_client(), events[lane].process.len(), &events[lane].process, lane);
-        let openers: std::collections::BTreeSet<_> = items.iter().map(|item| order(item.lane)).collect();
+        let openers: std::collections::BTreeSet<_> = items.iter().map(|item| order(item.lane_opener)).collect();
         let mut lanes = vec![Lane { name: "system".to_owned(), title: "system", tier: 1, steps: Vec::new() }];
         let mut lane_index = BTreeMap::new();
         for (is_nemesis, _, process, opener) in openers {
@@ -214,12 +218,12 @@ impl HistoryLayout<'_> {
             lanes.push(Lane { name: unique_name(&name, &lanes), title, tier, steps: Vec::new() });
         }
         for item in items {
-            lanes[lane_index[&item.lane]].steps.push((time(item.event), self.script_step(item)));
+            lanes[lane_index[&item.lane_opener]].steps.push((time(item.event), self.script_step(item)));
         }
 
         let visible_witness = witness.iter().filter(|index| range.contains(index)).map(|index| &self.items[*index]);
         let evidence = visible_witness.flat_map(|item| {
-            let name = &lanes[lane_index[&item.lane]].name;
+            let name = &lanes[lane_index[&item.lane_opener]].name;
             [item.event].into_iter().chain(item.completion).map(|event| (name.clone(), time(event)))
         });
         let evidence = evidence.collect();

@@ -130,7 +130,7 @@ impl WireMessage for Message {
         let number = |name, number: &u64| (name, number.to_string());
         match self {
             Message::Update { view, position, value } => {
-                vec![number("view", view), number("update", position), ("value", value.short())]
+                vec![number("view", view), number("update", position), ("value", value.short_label())]
             }
             Message::Ack { view, position } | Message::Transfer { view, position, .. } => {
                 vec![number("view", view), number("up to update", position)]
@@ -221,9 +221,11 @@ impl ChainEvent {
     pub fn sentence(&self) -> String {
         match self {
             ChainEvent::Formed { view } => tr!("announces view {view}"),
-            ChainEvent::Took { position, value, from: None } => tr!("applies update {position}, {}", value.short()),
+            ChainEvent::Took { position, value, from: None } => {
+                tr!("applies update {position}, {}", value.short_label())
+            }
             ChainEvent::Took { position, value, from: Some(from) } => {
-                tr!("applies update {position}, {}, from {from}", value.short())
+                tr!("applies update {position}, {}, from {from}", value.short_label())
             }
             ChainEvent::Transferred { from, position } => tr!("installs the state of {from}, up to update {position}"),
         }

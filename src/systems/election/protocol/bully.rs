@@ -27,7 +27,7 @@ impl Elector {
 
     pub(super) fn on_are_you_up<P: ElectionPort>(&mut self, env: &mut HandlerEnv<'_, P>, from: NodeId) {
         self.send(env, from, Message::Up);
-        if self.phase == Phase::Normal && !self.coordinates() {
+        if self.phase == Phase::Normal && !self.is_coordinator() {
             self.start_election(env);
         }
     }

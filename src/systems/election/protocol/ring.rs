@@ -76,7 +76,7 @@ impl Elector {
             // It wins only if this is the current attempt and no higher ID has passed since.
             if attempt == self.started_at
                 && (forwards_all || self.highest_candidate == Some((own_id, self.me)))
-                && !self.coordinates()
+                && !self.is_coordinator()
             {
                 self.become_coordinator(env);
                 self.forward(env, self.me, Message::Elected { number: own_id, owner, hops: 0, serial: 0 });
@@ -110,7 +110,7 @@ impl Elector {
             return;
         }
         if election_id < self.election_id(env.rules.shuffle) {
-            if self.phase != Phase::Waiting && !self.coordinates() {
+            if self.phase != Phase::Waiting && !self.is_coordinator() {
                 self.start_election(env);
             }
             return;

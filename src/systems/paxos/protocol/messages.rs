@@ -106,16 +106,16 @@ impl WireMessage for Message {
             Message::Promise { ballot, first, accepted } => {
                 let mut fields = vec![("ballot", ballot.to_string()), ("from instance", first.to_string())];
                 fields.extend(accepted.iter().map(|(instance, ballot, value)| {
-                    ("accepted", tr!("{} in instance {instance}, ballot {ballot}", value.short()))
+                    ("accepted", tr!("{} in instance {instance}, ballot {ballot}", value.short_label()))
                 }));
                 fields
             }
             Message::Accept { ballot, instance, value } => {
-                vec![("ballot", ballot.to_string()), instance_field(instance), ("value", value.short())]
+                vec![("ballot", ballot.to_string()), instance_field(instance), ("value", value.short_label())]
             }
             Message::Accepted { ballot, instance } => vec![("ballot", ballot.to_string()), instance_field(instance)],
             Message::Refused { ballot } => vec![("promised", ballot.to_string())],
-            Message::Chosen { instance, value } => vec![instance_field(instance), ("value", value.short())],
+            Message::Chosen { instance, value } => vec![instance_field(instance), ("value", value.short_label())],
             Message::Alive { first } | Message::Learn { first } | Message::Everything { first, .. } => {
                 vec![("from instance", first.to_string())]
             }
@@ -213,13 +213,13 @@ impl PaxosEvent {
             PaxosEvent::Founded { acceptors } => tr!("is one of {} acceptors", acceptors.len()),
             PaxosEvent::Promised { ballot } => tr!("promises to reject ballots below {ballot}"),
             PaxosEvent::Proposed { ballot, instance, value } => {
-                tr!("proposes {} in instance {instance}, ballot {ballot}", value.short())
+                tr!("proposes {} in instance {instance}, ballot {ballot}", value.short_label())
             }
             PaxosEvent::Accepted { ballot, instance, value } => {
-                tr!("accepts {} in instance {instance}, ballot {ballot}", value.short())
+                tr!("accepts {} in instance {instance}, ballot {ballot}", value.short_label())
             }
             PaxosEvent::Learnt { instance, value } => {
-                tr!("learns that {} is chosen in instance {instance}", value.short())
+                tr!("learns that {} is chosen in instance {instance}", value.short_label())
             }
         }
     }

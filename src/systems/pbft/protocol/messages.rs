@@ -153,10 +153,10 @@ impl WireMessage for Message {
     fn fields(&self) -> Vec<(&'static str, String)> {
         let position_fields = |view: &View, seq: &Seq| vec![("view", view.to_string()), ("n", seq.to_string())];
         match self {
-            Message::Request { command } => vec![("o", command.short())],
+            Message::Request { command } => vec![("o", command.short_label())],
             Message::PrePrepare { view, seq, command } => {
                 let mut fields = position_fields(view, seq);
-                fields.push(("m", command.short()));
+                fields.push(("m", command.short_label()));
                 fields
             }
             Message::Prepare { view, seq, mark: digest } | Message::Commit { view, seq, mark: digest } => {
@@ -256,7 +256,7 @@ fn certificates_size(prepared: &[PreparedCertificate]) -> usize {
 
 impl PersistentState {
     /// Adds this state's shared memory to `usage`.
-    pub fn weigh(self: &Rc<PersistentState>, usage: &mut MemoryUsage) {
+    pub fn add_memory_usage(self: &Rc<PersistentState>, usage: &mut MemoryUsage) {
         for slot in self.slots.values() {
             let signers = slot.prepared.as_ref().map_or(0, |prepared| prepared.signers.capacity());
             let heap_bytes = slot.prepares.bytes() + slot.commits.bytes() + signers * size_of::<NodeId>();
@@ -353,13 +353,15 @@ impl PbftEvent {
     pub fn sentence(&self) -> String {
         match self {
             PbftEvent::Prepared { view, seq, value, .. } => {
-                tr!("prepares {} at sequence number {seq} in view {view}", value.short())
+                tr!("prepares {} at sequence number {seq} in view {view}", value.short_label())
             }
-            PbftEvent::Executed { seq, value, .. } => tr!("executes {} at sequence number {seq}", value.short()),
+            PbftEvent::Executed { seq, value, .. } => tr!("executes {} at sequence number {seq}", value.short_label()),
             PbftEvent::Stable { seq } => tr!("has a stable checkpoint at sequence number {seq}"),
             PbftEvent::Fetched { seq } => tr!("completes a state transfer up to sequence number {seq}"),
             PbftEvent::Changes { view } => tr!("suspects the primary and starts a view change to view {view}"),
-            PbftEvent::Enters { view, anew: restart } => tr!("enters view {view} (re-proposed requests: {restart})"),
+            PbftEvent::Enters { view, anew: reproposed } => {
+                tr!("enters view {view} (re-proposed requests: {reproposed})")
+            }
         }
     }
 }

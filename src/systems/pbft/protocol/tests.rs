@@ -76,14 +76,14 @@ impl Cluster {
     /// Returns the requests that a replica executed, in order.
     fn executed(&self, replica: u32) -> Vec<String> {
         let request = |(id, event)| match event {
-            PbftEvent::Executed { value, .. } if id == replica => Some(value.short()),
+            PbftEvent::Executed { value, .. } if id == replica => Some(value.short_label()),
             _ => None,
         };
         self.events().into_iter().filter_map(request).collect()
     }
 
     fn views(&self) -> Vec<View> {
-        self.running().map(|replica| replica.core().view).collect()
+        self.running().map(|replica| replica.persistent_state().view).collect()
     }
 }
 
@@ -128,8 +128,8 @@ fn a_stable_checkpoint_advances_the_watermarks() {
         cluster.run_until(number * 400);
     }
     for replica in cluster.running() {
-        assert_eq!([replica.core().stable.seq, replica.core().executed], [4, 5]);
-        assert_eq!(replica.core().slots.keys().copied().collect::<Vec<_>>(), [5]);
+        assert_eq!([replica.persistent_state().stable.seq, replica.persistent_state().executed], [4, 5]);
+        assert_eq!(replica.persistent_state().slots.keys().copied().collect::<Vec<_>>(), [5]);
     }
 }
 
@@ -222,7 +222,7 @@ fn a_restarted_replica_catches_up_at_the_next_checkpoint() {
     }
     assert!(cluster.events().contains(&(3, PbftEvent::Fetched { seq: 4 })));
     assert_eq!(cluster.executed(3), ["4:=5", "4:=6"]);
-    let machines: Vec<_> = cluster.running().map(|replica| digest_of(&*replica.core().machine)).collect();
+    let machines: Vec<_> = cluster.running().map(|replica| digest_of(&*replica.persistent_state().machine)).collect();
     assert!(machines.windows(2).all(|pair| pair[0] == pair[1]));
 }
 

@@ -32,7 +32,7 @@ impl Entry {
         (self.term, self.command_hash)
     }
     /// Adds the entry's memory to `usage`.
-    pub fn weigh(&self, usage: &mut MemoryUsage) {
+    pub fn add_memory_usage(&self, usage: &mut MemoryUsage) {
         usage.add_shared(Rc::as_ptr(&self.0).addr(), RC_HEADER_BYTES + size_of::<EntryData>());
     }
 }
@@ -88,11 +88,11 @@ impl Log {
         Log { snapshot, entries }
     }
     /// Adds the log's memory to `usage`.
-    pub fn weigh(&self, usage: &mut MemoryUsage) {
+    pub fn add_memory_usage(&self, usage: &mut MemoryUsage) {
         usage.add_shared(Rc::as_ptr(&self.snapshot).addr(), RC_HEADER_BYTES + size_of::<Snapshot>());
         self.snapshot.machine.add_memory_usage(usage);
         usage.add_exclusive(size_of_val(&*self.entries));
-        self.entries.iter().for_each(|entry| entry.weigh(usage));
+        self.entries.iter().for_each(|entry| entry.add_memory_usage(usage));
     }
     pub fn snapshot(&self) -> &Rc<Snapshot> {
         &self.snapshot

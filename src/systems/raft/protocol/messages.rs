@@ -199,7 +199,7 @@ const MAX_LISTED_ENTRIES: usize = 3;
 /// Formats entries for display. `2|3:=7` is an entry of term 2 that writes 7 to key 3.
 fn format_entries(entries: &[Entry]) -> String {
     let names =
-        entries.iter().take(MAX_LISTED_ENTRIES).map(|entry| format!("{}|{}", entry.term, entry.command.short()));
+        entries.iter().take(MAX_LISTED_ENTRIES).map(|entry| format!("{}|{}", entry.term, entry.command.short_label()));
     let more = entries.len().saturating_sub(MAX_LISTED_ENTRIES);
     let rest = (more > 0).then(|| tr!("and {more} more"));
     names.chain(rest).collect::<Vec<_>>().join(" ")

@@ -137,8 +137,8 @@ impl Cluster {
     fn members(&self, id: usize) -> Vec<u32> {
         self.nodes[id].state.members().iter().map(|member| member.node.0).collect()
     }
-    fn commit(&self, id: usize) -> u64 {
-        self.nodes[id].state.commit()
+    fn commit_index(&self, id: usize) -> u64 {
+        self.nodes[id].state.commit_index()
     }
 }
 
@@ -160,7 +160,7 @@ fn figure_7_logs_converge_to_the_leader() {
     for (id, _) in FIGURE_7.iter().enumerate() {
         assert_eq!(cluster.terms(id), [1, 1, 1, 4, 4, 5, 5, 6, 6, 6, 8], "{id}");
     }
-    assert_eq!(cluster.commit(0), 11);
+    assert_eq!(cluster.commit_index(0), 11);
 }
 
 #[test]
@@ -188,7 +188,7 @@ fn figure_8(bug: InjectedBug) -> (bool, Cluster) {
     // Deliver the reply and nothing after it.
     cluster.step();
     assert_eq!(cluster.terms(2)[..2], [1, 2], "the entry is on a majority");
-    let committed = cluster.commit(0) >= 2;
+    let committed = cluster.commit_index(0) >= 2;
     cluster.isolate(&[0]);
     cluster.nodes.iter_mut().for_each(|node| drop(node.port.take_sent()));
     for id in 1..5 {
@@ -357,7 +357,7 @@ fn a_post_rejected_as_full_is_not_appended() {
         cluster.fire(0, Timer::Heartbeat);
         cluster.fire(0, Timer::Heartbeat);
         assert_eq!(
-            (cluster.commit(0), cluster.take_chat_replies()),
+            (cluster.commit_index(0), cluster.take_chat_replies()),
             (before, vec![]),
             "no appended post is rejected later"
         );
@@ -515,7 +515,7 @@ fn membership_change_waits_for_a_commit_in_the_current_term() {
         }
     }
     cluster.isolate(&[1, 2, 3]);
-    assert!(cluster.is_leader(0) && cluster.commit(0) < cluster.nodes[0].state.log().last());
+    assert!(cluster.is_leader(0) && cluster.commit_index(0) < cluster.nodes[0].state.log().last());
     cluster.deliver(3, 0, Message::RemoveServer { server: NodeId(3) });
     assert_eq!(cluster.members(0), [0, 1, 2, 3], "the 2015 correction blocks the change");
 }

@@ -4,8 +4,8 @@ use crate::common::balancing::BalancingPolicy;
 use crate::common::ring::{HashRing, hash_key, jump, to_turn_fraction};
 use crate::model::ComponentKind;
 use crate::model::state::{
-    Bar, Chip, Fill, Hue, Instance, Label, MAX_NAMED_TOKENS, Panel, Rank, Ring, Scope, Widget, format_duration,
-    format_percent, ratio,
+    Bar, Chip, Fill, Hue, Instance, Label, MAX_NAMED_TOKENS, Panel, PanelPriority, Ring, Scope, Widget,
+    format_duration, format_percent, ratio,
 };
 use crate::sim::{Micros, NodeId, SortedMap};
 
@@ -26,7 +26,7 @@ pub fn panels(scope: &Scope) -> Vec<Panel> {
         .flatten()
         .collect();
     if let Some(cache) = scope.focus(&caches, |_| true) {
-        let rank = if panels.is_empty() { Rank::Main } else { Rank::Detail };
+        let rank = if panels.is_empty() { PanelPriority::Main } else { PanelPriority::Detail };
         let rates = vec![scope.rate("hits", Hue::Good, &["hits"]), scope.rate("misses", Hue::Bad, &["misses"])];
         panels.extend([
             entries_panel(scope, cache, rank),
@@ -36,7 +36,7 @@ pub fn panels(scope: &Scope) -> Vec<Panel> {
     panels
 }
 
-fn entries_panel(scope: &Scope, cache: &Instance<Cache>, rank: Rank) -> Panel {
+fn entries_panel(scope: &Scope, cache: &Instance<Cache>, rank: PanelPriority) -> Panel {
     let title = tr!("Entries of {}", scope.name(cache.id));
     let Some(state) = cache.state.map(|state| &state.cache) else {
         return Panel::new(
@@ -111,21 +111,28 @@ fn sharding_panels(scope: &Scope, balancer: &Instance<LoadBalancer>) -> Option<[
     let is_dense = ring_with.tokens().nth(MAX_NAMED_TOKENS).is_some();
     let token = |(at, id): (f32, NodeId)| {
         let fill = if is_dense && id != focus { Fill::Light } else { Fill::Solid };
-        (at, Chip::new(scope.ordinal(id), hue(id), if scope.label(id).down && !is_dense { Fill::Dashed } else { fill }))
+        (
+            at,
+            Chip::new(
+                scope.name_suffix(id),
+                hue(id),
+                if scope.label(id).down && !is_dense { Fill::Dashed } else { fill },
+            ),
+        )
     };
     let ring = Ring {
-        arcs: ring_with.tokens().map(token).collect(),
+        tokens: ring_with.tokens().map(token).collect(),
         keys: (0..SAMPLE_KEYS).filter_map(key).collect(),
         center: vec![tr!("{} of keys move", format_percent(share(&moves))), tr!("without {}", scope.name(focus))],
     };
     let bar = |id: &NodeId| {
         let share = share(&|key| owners[key as usize] == Some(*id));
         Bar {
-            mark: Some(0.5),
+            threshold: Some(0.5),
             ..Bar::new(scope.label(*id), share * servers.len() as f32 / 2.0, hue(*id), format_percent(share))
         }
     };
-    let rank = if scope.has_kind(Cache::KIND) { Rank::Main } else { Rank::Detail };
+    let rank = if scope.has_kind(Cache::KIND) { PanelPriority::Main } else { PanelPriority::Detail };
     let title = if on_ring { "Consistent hashing ring" } else { "Keys by hash, without a ring" };
     Some([
         Panel::new(rank, title, "Dots are keys · solid: would move · color: owner", Widget::Ring(ring)),

@@ -3,7 +3,7 @@
 use crate::common::balancing::BalancingPolicy;
 use crate::common::panels::latencies;
 use crate::model::state::{
-    Bar, Hue, Instance, Label, Panel, Rank, Scope, Widget, format_duration, format_percent, ratio,
+    Bar, Hue, Instance, Label, Panel, PanelPriority, Scope, Widget, format_duration, format_percent, ratio,
 };
 use crate::sim::{Micros, NodeId, Payload};
 
@@ -26,13 +26,13 @@ pub fn panels(scope: &Scope, servers: &[Instance<Server>]) -> Vec<Panel> {
     if has_classes {
         panels.push(class_latency_panel(scope, &generators));
     } else if !overload {
-        panels.push(Panel::new(Rank::Detail, "Response time", "", Widget::Histogram(latencies(scope))));
+        panels.push(Panel::new(PanelPriority::Detail, "Response time", "", Widget::Histogram(latencies(scope))));
     }
-    panels.push(goodput_panel(scope, if overload { Rank::Main } else { Rank::General }, retries));
+    panels.push(goodput_panel(scope, if overload { PanelPriority::Main } else { PanelPriority::General }, retries));
     panels
 }
 
-pub fn goodput_panel(scope: &Scope, rank: Rank, with_retries: bool) -> Panel {
+pub fn goodput_panel(scope: &Scope, rank: PanelPriority, with_retries: bool) -> Panel {
     let mut series =
         vec![scope.rate("offered", Hue::Series(0), &["arrivals"]), scope.rate("goodput", Hue::Good, &["sojourn"])];
     series.extend(with_retries.then(|| scope.rate("retries", Hue::Bad, &["retries"])));
@@ -75,7 +75,7 @@ fn queues_panel(
             return Bar { queue: Some(Vec::new()), ..Bar::new(label(server.id), 0.0, Hue::Plain, "–") };
         }
         let utilization = ratio(times.working(server.id, node), times.capacity(node)).min(1.0);
-        let backlog = Hue::Caution.bad_if(node.waiting() >= LONG_QUEUE);
+        let backlog = Hue::Caution.bad_if(node.queue_len() >= LONG_QUEUE);
         let queue =
             node.inbox().map(|request| if has_classes { Hue::nth(request.message.class()) } else { backlog }).collect();
         Bar {
@@ -97,7 +97,7 @@ fn queues_panel(
     } else {
         "Queued requests and utilization"
     };
-    Panel::new(Rank::Main, title, note, Widget::Bars(servers.iter().map(bar).collect()))
+    Panel::new(PanelPriority::Main, title, note, Widget::Bars(servers.iter().map(bar).collect()))
 }
 
 fn class_latency_panel(scope: &Scope, generators: &[Instance<LoadGenerator>]) -> Panel {
@@ -114,7 +114,7 @@ fn class_latency_panel(scope: &Scope, generators: &[Instance<LoadGenerator>]) ->
         Bar::new(label, ratio(latency.0, scale), Hue::nth(generator.config.class), format_duration(latency))
     };
     Panel::new(
-        Rank::Main,
+        PanelPriority::Main,
         "Response time by class",
         "p90 of the last 10 s",
         Widget::Bars(generators.iter().zip(latencies).map(bar).collect()),

@@ -1,7 +1,7 @@
 //! The tasks that a server fans out to others, over time.
 
 use crate::model::RecordKind;
-use crate::model::state::{Chip, Hue, Instance, Panel, Rank, Scope, Span, Widget};
+use crate::model::state::{Chip, Hue, Instance, Panel, PanelPriority, Scope, Span, Widget};
 use crate::sim::{DropReason, Micros, NodeId, SortedMap, Time};
 
 use super::super::server::Server;
@@ -62,7 +62,7 @@ pub fn panel(scope: &Scope, servers: &[Instance<Server>]) -> Option<Panel> {
         () => tr!("Fan-out to {} of {} servers", (config.fanout as usize).min(workers.len()), workers.len()),
     };
     Some(Panel::new(
-        Rank::Main,
+        PanelPriority::Main,
         title,
         "Each bar is a task · red: straggler · ×: canceled copy",
         Widget::Lanes(scope.lanes(WINDOW, lanes)),

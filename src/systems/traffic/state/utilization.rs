@@ -1,6 +1,6 @@
 //! The utilization of each group in an architecture, and its bottleneck.
 
-use crate::model::state::{Bar, Hue, Label, Panel, Rank, Scope, Widget, format_percent, ratio};
+use crate::model::state::{Bar, Hue, Label, Panel, PanelPriority, Scope, Widget, format_percent, ratio};
 use crate::model::{Node, RecordKind};
 use crate::sim::{Micros, NodeId, SortedMap, Status, Time};
 use crate::systems::queue::Queue;
@@ -31,17 +31,17 @@ pub struct BusyTimes {
     /// The service time of finished requests.
     served: SortedMap<NodeId, u64>,
     /// The time that finished requests waited for dependencies.
-    waited: SortedMap<NodeId, u64>,
+    blocked: SortedMap<NodeId, u64>,
 }
 
 impl BusyTimes {
     pub fn measure(scope: &Scope) -> BusyTimes {
-        let from = scope.known_since(WINDOW);
-        let mut times = BusyTimes { from, now: scope.now(), served: SortedMap::new(), waited: SortedMap::new() };
+        let from = scope.window_start(WINDOW);
+        let mut times = BusyTimes { from, now: scope.now(), served: SortedMap::new(), blocked: SortedMap::new() };
         for record in scope.records(WINDOW) {
             let (totals, micros) = match record.what {
                 RecordKind::Served { took, .. } => (&mut times.served, took.0),
-                RecordKind::Measure { name: "blocked time", value } => (&mut times.waited, value),
+                RecordKind::Measure { name: "blocked time", value } => (&mut times.blocked, value),
                 _ => continue,
             };
             *totals.or_default(record.node) += micros.min(record.at.since(from).0);
@@ -56,7 +56,7 @@ impl BusyTimes {
 
     /// Returns the time spent waiting for dependencies, including threads still blocked.
     fn blocked(&self, id: NodeId, node: &Node) -> u64 {
-        self.waited.get(&id).copied().unwrap_or(0) + self.elapsed(super::super::blocked_since(node))
+        self.blocked.get(&id).copied().unwrap_or(0) + self.elapsed(super::super::blocked_since(node))
     }
 
     /// Returns the core time available in the window.
@@ -118,12 +118,12 @@ pub fn panel(scope: &Scope) -> Panel {
         };
         let hue = if is_blocked { Hue::Caution } else { Hue::Series(0).bad_if(load.total() >= SATURATION_THRESHOLD) };
         let backlog = |node: &Node| node.component::<Queue>().and_then(|(queue, ..)| queue).map_or(0, Queue::backlog);
-        let queue = vec![hue; nodes().map(|node| node.waiting() + backlog(node)).sum()];
+        let queue = vec![hue; nodes().map(|node| node.queue_len() + backlog(node)).sum()];
         Bar { queue: Some(queue), ..Bar::new(label, load.total(), hue, format_percent(load.total())) }
     };
     let note = busiest(&loads).map_or(String::new(), |load| match load.total() >= SATURATION_THRESHOLD {
         true => tr!("Bottleneck: {}", name(load)),
         false => tr!("Next bottleneck: {}", name(load)),
     });
-    Panel::new(Rank::Overview, "Queues and utilization", note, Widget::Bars(loads.iter().map(bar).collect()))
+    Panel::new(PanelPriority::Overview, "Queues and utilization", note, Widget::Bars(loads.iter().map(bar).collect()))
 }

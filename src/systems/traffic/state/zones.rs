@@ -2,7 +2,7 @@
 
 use crate::model::ComponentKind;
 use crate::model::state::{
-    Bar, Chip, Fill, Grid, Hue, Instance, LOG_WINDOW_DURATION, Label, Panel, Rank, Row, Scope, Span, Widget,
+    Bar, Chip, Fill, Grid, Hue, Instance, LOG_WINDOW_DURATION, Label, Panel, PanelPriority, Row, Scope, Span, Widget,
     format_percent, ratio,
 };
 use crate::sim::{NodeId, SortedMap, Time};
@@ -37,7 +37,7 @@ pub fn panels(scope: &Scope, servers: &[Instance<Server>]) -> Vec<Panel> {
         Some(Row::new(label, members.iter().map(chip)))
     };
     let rows = Grid::lists(zones.iter().filter_map(row).collect());
-    let domains = Panel::new(Rank::Main, "Failure domains", "The nodes of each zone can fail together", rows);
+    let domains = Panel::new(PanelPriority::Main, "Failure domains", "The nodes of each zone can fail together", rows);
     [domains].into_iter().chain(availability_panels(scope, servers)).collect()
 }
 
@@ -47,7 +47,7 @@ fn availability_panels(scope: &Scope, servers: &[Instance<Server>]) -> Vec<Panel
     if front.config.quorum != 1 || (front.config.fanout as usize) < replicas.len() {
         return Vec::new();
     }
-    let from = scope.known_since(LOG_WINDOW_DURATION);
+    let from = scope.window_start(LOG_WINDOW_DURATION);
     let is_down = |id: NodeId, at: Time| {
         scope
             .faults()
@@ -72,9 +72,9 @@ fn availability_panels(scope: &Scope, servers: &[Instance<Server>]) -> Vec<Panel
         scope.lane(scope.label(replica.id), vec![Span::new(from, scope.now(), Chip::light("", Hue::Good))])
     };
     vec![
-        Panel::new(Rank::Main, "Availability", note, Widget::Bars(bars)),
+        Panel::new(PanelPriority::Main, "Availability", note, Widget::Bars(bars)),
         Panel::new(
-            Rank::Main,
+            PanelPriority::Main,
             "Outages",
             "",
             Widget::Lanes(scope.lanes(LOG_WINDOW_DURATION, replicas.iter().map(lane).collect())),

@@ -30,7 +30,7 @@ pub fn EmbedDialog() -> Html {
 
     let (src, code) = (embed.address(&url::base()), embed.code(&url::base()));
     let set_start = embed.update(|embed, start| embed.begins = start);
-    let set_at_end = embed.update(|embed, at_end| embed.at_end = at_end);
+    let set_at_end = embed.update(|embed, at_end| embed.end_behavior = at_end);
     let set_content = embed.update(|embed, content| embed.content = content);
     let set_autoplay = embed.update(|embed, autoplay| embed.runs = autoplay);
     let set_theme = embed.update(|embed, theme| embed.light = theme);
@@ -61,7 +61,7 @@ pub fn EmbedDialog() -> Html {
                         <span>{ lang.text("End (seconds)") }</span>
                         <input id="embed-end" inputmode="decimal" autocomplete="off" onchange={set_end} />
                     </label>
-                    { choice(lang, "Playback", embed.at_end, set_at_end, None) }
+                    { choice(lang, "Playback", embed.end_behavior, set_at_end, None) }
                     { choice(lang, "View", embed.content, set_content, None) }
                     { choice(lang, "Play", embed.runs, set_autoplay, None) }
                     { choice(lang, "Theme", embed.light, set_theme, None) }

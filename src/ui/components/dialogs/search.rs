@@ -3,7 +3,7 @@
 use yew::prelude::*;
 
 use crate::player::Action;
-use crate::scenario::{SearchIndex, in_order, title};
+use crate::scenario::{SearchIndex, builtins_by_category, title};
 use crate::ui::browser::dom;
 use crate::ui::components::widgets::{Button, Dialog};
 use crate::ui::hooks::{use_language, use_overlay, use_session_handle};
@@ -21,8 +21,11 @@ pub fn SearchDialog() -> Html {
     let mut matches = index.search(&query);
     if matches.is_empty() {
         // An empty query lists all scenarios, and one in another language matches their translated titles.
-        matches
-            .extend(in_order().map(|(_, name)| name).filter(|name| lang.translate(title(name)).contains(query.trim())));
+        matches.extend(
+            builtins_by_category()
+                .map(|(_, name)| name)
+                .filter(|name| lang.translate(title(name)).contains(query.trim())),
+        );
     }
     let open = Callback::from(move |name: &'static str| {
         overlay.close();
@@ -36,7 +39,8 @@ pub fn SearchDialog() -> Html {
         }
     };
     let oninput = move |event: InputEvent| query.set(dom::input_value(&event));
-    let category = |name: &str| in_order().find(|(_, other)| *other == name).map_or("", |(category, _)| category);
+    let category =
+        |name: &str| builtins_by_category().find(|(_, other)| *other == name).map_or("", |(category, _)| category);
 
     html! {
         <Dialog title="Find a scenario" initial_focus={&field}>

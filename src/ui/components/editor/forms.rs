@@ -42,7 +42,7 @@ pub fn FormsPage() -> Html {
             if editor.home_page() != Page::Design {
                 <p><Button id="draw" class="way" text="Edit on the canvas" onclick={send(&edit, EditCommand::Turn(Page::Design))} /></p>
             }
-            for index in 0..SECTIONS.len() { <FormSection {index} known={&known} /> }
+            for index in 0..SECTIONS.len() { <FormSection {index} run_names={&known} /> }
             <p class="about">
                 { lang.text("Share this scenario as a link, or as a file that also runs on the command line. ") }
                 <Button class="way" text="Share" onclick={overlay.open_callback(Overlay::Share)} />
@@ -56,11 +56,11 @@ struct FormSectionProps {
     /// An index into [`SECTIONS`].
     index: usize,
     /// The metrics and roles that the run has produced, for suggestions.
-    known: Rc<RunNames>,
+    run_names: Rc<RunNames>,
 }
 
 #[component]
-fn FormSection(FormSectionProps { index, known }: &FormSectionProps) -> Html {
+fn FormSection(FormSectionProps { index, run_names: known }: &FormSectionProps) -> Html {
     let lang = use_language();
     let edit = use_edit();
     let session = use_session();

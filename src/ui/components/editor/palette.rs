@@ -4,7 +4,7 @@ use web_sys::Element;
 use yew::prelude::*;
 
 use crate::editor::{EditCommand, Page, Preset};
-use crate::model::kind;
+use crate::model::find_kind;
 use crate::player::Action;
 use crate::scene::{Icon, Point};
 use crate::ui::browser::dom;
@@ -73,7 +73,7 @@ fn Tile(&TileProps { name, title }: &TileProps) -> Html {
     // Where the pointer went down, and whether it has been dragged since.
     let press = use_mut_ref(|| None::<(Point, bool)>);
     let ghost = use_state(|| None::<Point>);
-    let Some(kind) = kind(name) else { return Html::default() };
+    let Some(kind) = find_kind(name) else { return Html::default() };
 
     let onpointerdown = {
         let (press, button) = (press.clone(), button.clone());

@@ -56,7 +56,7 @@ pub fn Stage(&StageProps { embed }: &StageProps) -> Html {
             }
             if let Some(tool) = stage.tool() {
                 <ToolHint {tool} />
-            } else if !embed && !player.touched() && player.lesson_step() == 0 && player.pinned().is_none() {
+            } else if !embed && !player.is_modified() && player.lesson_step() == 0 && player.pinned().is_none() {
                 <ScenarioHint text={player.timeline().document().hint.clone()} />
             }
         </div>

@@ -2,7 +2,7 @@
 
 use yew::prelude::*;
 
-use crate::model::{Family, Glyph, KindInfo, kind};
+use crate::model::{Family, Glyph, KindInfo, find_kind};
 use crate::player::{Action, TextSpan};
 use crate::scene::family_name;
 use crate::ui::hooks::{use_language, use_session_handle};
@@ -27,7 +27,7 @@ pub fn Prose(ProseProps { parts }: &ProseProps) -> Html {
         TextSpan::Kind(text, name, family) => html! {
             <b
                 {lang}
-                class={classes!("word", family_class(*family), kind(name).map(|kind| shape_class(kind.glyph)))}
+                class={classes!("word", family_class(*family), find_kind(name).map(|kind| shape_class(kind.glyph)))}
                 onpointerenter={session.callback(Action::Light(Some(name)))}
                 onpointerleave={session.callback(Action::Light(None))}
             >

@@ -24,11 +24,11 @@ pub fn serve(embed: &Rc<Embed>) -> Vec<EventListener> {
         embed: embed.clone(),
         queue: RefCell::default(),
         busy: Cell::default(),
-        touched: Cell::default(),
+        is_modified: Cell::default(),
     });
     let on_input = |event| {
         let server = server.clone();
-        EventListener::new(&window(), event, move |_| server.touched.set(true))
+        EventListener::new(&window(), event, move |_| server.is_modified.set(true))
     };
     let listeners = vec![
         on_input("pointerdown"),
@@ -54,7 +54,7 @@ struct Server {
     /// Whether a task is draining the queue.
     busy: Cell<bool>,
     /// Whether the reader or the host has changed anything that is worth restoring when the embed is reloaded.
-    touched: Cell<bool>,
+    is_modified: Cell<bool>,
 }
 
 impl Server {
@@ -82,14 +82,14 @@ impl Server {
     async fn handle(&self, request: Request) {
         let command = request.command.as_str();
         if !matches!(command, "leave" | "state" | "watch" | "theme" | "light") {
-            self.touched.set(true);
+            self.is_modified.set(true);
         }
         // These commands refer to the moment at which a seek ends.
-        if self.touched.get() && matches!(command, "act" | "pick" | "link" | "leave") {
+        if self.is_modified.get() && matches!(command, "act" | "pick" | "link" | "leave") {
             finish_seek(&self.embed).await;
         }
         match command {
-            "leave" if !self.touched.get() => request.reply_with_link(""),
+            "leave" if !self.is_modified.get() => request.reply_with_link(""),
             "leave" | "link" => request.reply_with_link(&self.embed.session.fragment()),
             _ => match self.embed.execute(command, &request.argument) {
                 // The reply waits for the seek, but the queue does not: the next request may seek elsewhere.

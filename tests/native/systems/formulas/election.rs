@@ -4,7 +4,9 @@ use faultline::scenario::Run;
 use faultline::sim::{Time, Value as Setting};
 use toml::Table;
 
-use super::harness::{Samples, assert_near, bare_scenario, run, run_into_sink, schedule, set_config, set_count};
+use super::harness::{
+    Samples, assert_near, run, run_into_sink, scenario_without_events, schedule, set_config, set_count,
+};
 
 #[test]
 fn ring_election_averages_n_times_harmonic_n_messages() {
@@ -13,7 +15,7 @@ fn ring_election_averages_n_times_harmonic_n_messages() {
         let message_counts: Vec<f64> = (1..=orders)
             .map(|shuffle| {
                 let settings = [("algorithm", Setting::text("ring"))];
-                let document = bare_scenario("election", &settings, |table| {
+                let document = scenario_without_events("election", &settings, |table| {
                     set_count(table, "nodes", n);
                     set_config(table, "nodes", &format!("shuffle = {shuffle}"));
                 });
@@ -62,7 +64,7 @@ fn bully_election_costs_between_n_minus_2_and_quadratic_messages() {
             [(1, size * (size - 1.0) / 2.0, (size - 1.0) * (size - 2.0) / 2.0), (n - 1, 1.0, 0.0)]
         {
             // The coordinator crashes, and then one node starts an election.
-            let document = bare_scenario("election", &[], |table| {
+            let document = scenario_without_events("election", &[], |table| {
                 configure(table);
                 schedule(table, "2s", &format!("kill = {{ node = 'node-{n}' }}"));
                 let trigger = format!("set = {{ node = 'node-{first}', field = 'patience', value = '59s' }}");

@@ -87,7 +87,7 @@ pub fn edited_scenario(name: &str, settings: &[(&str, Setting)], edit: impl Fn(&
 }
 
 /// Returns a modified built-in scenario without its scheduled events, lesson and checks, to save time.
-pub fn bare_scenario(name: &str, settings: &[(&str, Setting)], edit: impl Fn(&mut Table)) -> Rc<Document> {
+pub fn scenario_without_events(name: &str, settings: &[(&str, Setting)], edit: impl Fn(&mut Table)) -> Rc<Document> {
     edited_scenario(name, settings, |table| {
         for key in ["cues", "checks", "lesson"] {
             table.remove(key);
@@ -103,14 +103,14 @@ pub fn run_into_sink<S: Sink + Default>(document: Rc<Document>, seed: u64, secon
     sink
 }
 
-/// Runs a [`bare_scenario`] with seed 1.
+/// Runs a [`scenario_without_events`] with seed 1.
 pub fn run(name: &str, seconds: u64, settings: &[(&str, Setting)], edit: impl Fn(&mut Table)) -> Samples {
-    run_into_sink(bare_scenario(name, settings, edit), 1, seconds as f64)
+    run_into_sink(scenario_without_events(name, settings, edit), 1, seconds as f64)
 }
 
-/// Runs a [`bare_scenario`] without its load, parameters and charts, so that `edit` may remove groups.
+/// Runs a [`scenario_without_events`] without its load, parameters and charts, so that `edit` may remove groups.
 pub fn run_stripped(name: &str, seed: u64, seconds: u64, edit: impl Fn(&mut Table)) -> Samples {
-    let document = bare_scenario(name, &[], |table| {
+    let document = scenario_without_events(name, &[], |table| {
         for key in ["load", "dials", "vitals"] {
             table.remove(key);
         }
@@ -219,7 +219,7 @@ pub fn assert_near(label: &str, actual: f64, expected: f64, tolerance: f64) {
 
 /// Returns a modified built-in scenario with no load, scheduled events, checks or link delay.
 pub fn zero_delay_scenario(name: &str, settings: &[(&str, Setting)], edit: impl Fn(&mut Table)) -> Rc<Document> {
-    bare_scenario(name, settings, |table| {
+    scenario_without_events(name, settings, |table| {
         table.remove("load");
         set_link_delays(table, "0s");
         edit(table);

@@ -6,7 +6,7 @@ use faultline::model::{Record, RecordKind};
 use faultline::scenario::{Run, Sink};
 use faultline::sim::{Payload, Time, Value as Setting};
 
-use super::harness::{assert_near, bare_scenario, run, schedule, set_count};
+use super::harness::{assert_near, run, scenario_without_events, schedule, set_count};
 
 #[test]
 fn consistent_hashing_moves_one_in_n_keys_and_modulo_moves_the_rest() {
@@ -78,7 +78,7 @@ fn bounded_load_hashing_caps_requests_in_flight() {
             ("rate", Setting::Number(220.0)),
             ("bound", Setting::Number(bound as f64)),
         ];
-        let document = bare_scenario("consistent-hashing", &settings, |_| ());
+        let document = scenario_without_events("consistent-hashing", &settings, |_| ());
         let mut run = Run::new(document, 1).expect("it has no problems");
         let caches = (1..=5).map(|index| run.world.find(&format!("cache-{index}")).expect("a cache").0);
         let mut in_flight = InFlight { per_cache: caches.map(|id| (id, 0)).collect(), peak: 0.0, bound };

@@ -2,13 +2,13 @@
 
 use faultline::sim::Value as Setting;
 
-use super::harness::{Samples, assert_near, bare_scenario, mean, run_into_sink, schedule};
+use super::harness::{Samples, assert_near, mean, run_into_sink, scenario_without_events, schedule};
 
 /// Runs a built-in scenario whose only scheduled event is `action` at time `at`.
 fn run_with_action(name: &str, seed: u64, seconds: u64, settings: &[(&str, &str)], at: &str, action: &str) -> Samples {
     let value = |text: &str| text.parse().map_or_else(|_| Setting::text(text), Setting::Number);
     let settings: Vec<_> = settings.iter().map(|(parameter, text)| (*parameter, value(text))).collect();
-    run_into_sink(bare_scenario(name, &settings, |table| schedule(table, at, action)), seed, seconds as f64)
+    run_into_sink(scenario_without_events(name, &settings, |table| schedule(table, at, action)), seed, seconds as f64)
 }
 
 /// Injects faults at 20 offsets within the probe interval.

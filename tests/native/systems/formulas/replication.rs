@@ -7,8 +7,8 @@ use faultline::sim::Value as Setting;
 use toml::{Table, Value};
 
 use super::harness::{
-    Samples, assert_near, bare_scenario, constant, group, groups, links, run, run_into_sink, set_config, set_count,
-    set_link_delays,
+    Samples, assert_near, constant, group, groups, links, run, run_into_sink, scenario_without_events, set_config,
+    set_count, set_link_delays,
 };
 
 /// Sets links to 40 ms, disk writes to 2 ms and all other delays to zero, with one client and the given group sizes.
@@ -121,7 +121,7 @@ fn pbft_request_latency_and_message_count_match_the_formulas() {
 
 /// The counters scenario with constant link delays, clients that only increment, and no faults.
 fn counter_scenario() -> Rc<Document> {
-    bare_scenario("shared-state", &[], |table| {
+    scenario_without_events("shared-state", &[], |table| {
         for group in groups(table) {
             if group["kind"].as_str() == Some("kv-client") {
                 group["config"].as_table_mut().expect("settings").insert("reads".to_owned(), Value::Float(0.0));

@@ -59,7 +59,7 @@ fn coordinator_only_node_stores_no_replicas() {
     run.run_until(Time(20_000_000), &mut ());
     assert!(run.violations().is_empty(), "{:?}", run.violations());
     let keys = |name: &str| {
-        let node = run.world.nodes().find(|(_, node)| *node.name == *name).map(|(_, node)| node.look().lines);
+        let node = run.world.nodes().find(|(_, node)| *node.name == *name).map(|(_, node)| node.appearance().lines);
         node.expect(name).into_iter().find(|(line, _)| *line == "keys").map(|(_, keys)| keys)
     };
     let key_counts = ["writers-1", "readers-1", "replicas-1", "replicas-2", "replicas-3"].map(keys);

@@ -8,10 +8,10 @@ use super::*;
 fn run_competing_changes(bug: InjectedBug) -> [Option<Command>; 2] {
     let mut cluster = Cluster::new(RaftConfig { mistake: bug, ..default_config() }, 4);
     assert!(cluster.elect(0));
-    let common = cluster.commit(0);
+    let common = cluster.commit_index(0);
     cluster.isolate(&[1, 2, 3]);
     join(&mut cluster, 4, 0);
-    assert_eq!((cluster.members(0), cluster.commit(0)), (vec![0, 1, 2, 3, 4], common));
+    assert_eq!((cluster.members(0), cluster.commit_index(0)), (vec![0, 1, 2, 3, 4], common));
 
     cluster.isolate(&[0, 4]);
     cluster.advance(Micros::ms(400));
@@ -32,7 +32,7 @@ fn run_competing_changes(bug: InjectedBug) -> [Option<Command>; 2] {
     (0..4).for_each(|_| cluster.fire(0, Timer::Heartbeat));
     [0, 1].map(|id| {
         let server = &cluster.nodes[id].state;
-        let next = server.log().get(common + 1).filter(|_| server.commit() > common);
+        let next = server.log().get(common + 1).filter(|_| server.commit_index() > common);
         next.map(|entry| entry.command.clone())
     })
 }

@@ -32,7 +32,7 @@ fn a_lagging_follower_installs_a_snapshot() {
     let mut cluster = cluster_with_lagging_follower();
     cluster.isolated.clear();
     assert_eq!(send_heartbeats(&mut cluster, 1), 1, "the follower's reply triggers a snapshot");
-    assert_eq!((cluster.commit(2), cluster.terms(2).len()), (11, 3));
+    assert_eq!((cluster.commit_index(2), cluster.terms(2).len()), (11, 3));
     assert_eq!(cluster.nodes[2].state.machine(), cluster.nodes[0].state.machine());
     cluster.nodes[2].restart();
     assert_eq!(cluster.nodes[2].state.machine().read(1), Some(7), "the snapshot is on its disk");
@@ -117,5 +117,5 @@ fn a_follower_with_the_last_included_entry_needs_no_snapshot() {
     assert_eq!(leader.others.get(&NodeId(2)).map(|progress| progress.next), Some(2), "as far as the leader knows");
     assert_eq!(cluster.nodes[0].state.log().snapshot().index, 4);
     assert_eq!(send_heartbeats(&mut cluster, 2), 0);
-    assert_eq!(cluster.commit(2), 4);
+    assert_eq!(cluster.commit_index(2), 4);
 }
