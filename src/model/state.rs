@@ -35,7 +35,6 @@ pub struct Panel {
     pub note: String,
     /// Panels are shown in this order, as far as there is room.
     pub priority: PanelPriority,
-    /// The data.
     pub widget: Widget,
     /// A button that goes with the panel.
     pub control: Option<Control>,

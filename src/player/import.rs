@@ -16,7 +16,7 @@ pub struct FetchResult<'a> {
 }
 
 impl FetchResult<'_> {
-    /// Parses `src\n<host>\n<fragment>\n<body>`, which the released entry points accept in place of a fragment.
+    /// Parses `src\n<host>\n<fragment>\n<body>`, which a caller may pass in place of a URL fragment.
     /// Without a host, the body is an error message.
     pub fn parse(text: &str) -> Option<FetchResult<'_>> {
         let mut lines = text.strip_prefix("src\n")?.splitn(3, '\n');

@@ -33,7 +33,7 @@ pub struct Dot {
     pub radius: f32,
     /// The length of the fading tail behind it; 0 for none.
     pub tail: f32,
-    /// The color.
+    /// The color role.
     pub ink: ColorRole,
     /// Whether the dot is drawn as a ring, which marks a reply.
     pub hollow: bool,

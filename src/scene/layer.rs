@@ -41,7 +41,7 @@ impl Dash {
 /// A stroke style. Line caps are round.
 #[derive(Clone, Copy, Debug, PartialEq)]
 pub struct Pen {
-    /// The color.
+    /// The color role.
     pub ink: ColorRole,
     pub width: f32,
     pub dash: Dash,
@@ -145,7 +145,7 @@ pub struct Text {
     pub size: f32,
     /// The font weight: 400 or 600.
     pub weight: u16,
-    /// The color.
+    /// The color role.
     pub ink: ColorRole,
     /// The opacity, from 0 to 255.
     pub alpha: u8,

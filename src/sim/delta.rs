@@ -13,7 +13,7 @@ use super::{MemoryUsage, Micros, Node, Payload, RecordId, RngStream, Template, T
 /// A node with this many handler calls since the last snapshot will probably change again before the next.
 const BUSY_HANDLER_CALLS: u32 = 8;
 
-/// The fields in which a node differs from its base.
+/// The fields of a node that can change while it shares a base.
 pub(super) struct NodeDelta<P: Payload> {
     actor: Box<dyn Actor<P>>,
     rng: RngStream,
@@ -26,7 +26,7 @@ pub(super) struct NodeDelta<P: Payload> {
     inbox: VecDeque<Envelope<P>>,
     cores: Vec<Option<Job<P>>>,
     writes: Vec<(u32, RecordId)>,
-    /// The index, random stream and last arrival time of each link that has carried a message.
+    /// The index, random stream and last arrival time of each link that has carried a message since the base.
     links: Box<[(u32, RngStream, Time)]>,
 }
 

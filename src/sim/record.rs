@@ -17,6 +17,7 @@ pub struct Record<P: Payload> {
     /// The record that caused this one.
     pub cause: RecordId,
     pub node: NodeId,
+    /// The kind of record, with its details.
     pub what: RecordKind<P>,
     /// The node's previous occupancy, if this event may change it. For a lost message, the receiver's.
     pub before: Option<Occupancy>,
@@ -241,6 +242,7 @@ pub enum RecordKind<P: Payload> {
     Lost {
         to: NodeId,
         message: P,
+        /// The reason for the drop.
         why: DropReason,
     },
     /// A timer fired.

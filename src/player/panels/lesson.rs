@@ -126,7 +126,7 @@ pub fn lesson_steps(player: &Player) -> Vec<StepModel> {
         .collect()
 }
 
-/// Describes the parameter values that the open step offers to compare with the scenario's own.
+/// Describes the open step's comparison: the parameter values to run beside the scenario's defaults.
 pub fn step_comparison(player: &Player) -> Option<String> {
     let document = player.timeline().document();
     let step = document.lesson.as_ref()?.steps.get(player.lesson_step())?;

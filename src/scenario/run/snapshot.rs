@@ -5,9 +5,9 @@ use crate::sim::MemoryUsage;
 
 use super::Run;
 
-/// The estimated bytes of a clone, excluding its world, metrics and checks, and of each watched condition. Both were
-/// measured, and `tests/memory.rs` checks them.
+/// The measured size of a clone, excluding its world, metrics and checks. `tests/memory.rs` checks it.
 const BASE_BYTES: usize = if cfg!(target_pointer_width = "32") { 1_500 } else { 4_000 };
+/// The measured size of each watched condition.
 const BYTES_PER_WATCHER: usize = 200;
 
 impl Clone for Run {
@@ -17,7 +17,7 @@ impl Clone for Run {
 }
 
 impl Run {
-    /// Clones everything but the world, which the caller supplies.
+    /// Clones the run around another world. Scratch buffers start empty.
     fn clone_with_world(&self, world: World) -> Run {
         Run {
             world,

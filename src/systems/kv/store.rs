@@ -1,16 +1,17 @@
 //! A single-machine key-value store that replies once a write is durable and copies it to connected stores.
 //!
-//! A lone store is linearizable, even across crashes. Writes reach the disk in order, and each takes effect and is
-//! acknowledged at that moment. A failed compare-and-set waits its turn too, because the value that it saw may not be
-//! durable yet. Duplicate requests are applied once. Two options break linearizability: replying before a write is
-//! durable, and connecting several stores, which replicate asynchronously and reply independently.
+//! Within `MAX_KEYS` and `MAX_CLIENTS`, a lone store is linearizable, even across crashes. Writes reach the disk in
+//! order, and each takes effect and is acknowledged at that moment. A failed compare-and-set waits its turn too,
+//! because the value that it saw may not be durable yet. Duplicate requests are applied once. Two options break
+//! linearizability: replying before a write is durable, and connecting several stores, which replicate asynchronously
+//! and reply independently.
 
 use crate::common::health;
 use crate::common::kv::{self, Op};
 use crate::model::{ComponentKind, Family, Glyph, Message};
 use crate::sim::{Appearance, Component, Context, Disk, Machine, NodeId, SortedMap, Work};
 
-/// The maximum number of keys in a store. Writes to further keys are not stored.
+/// The maximum number of keys in a store. Writes to further keys are acknowledged but not stored.
 pub const MAX_KEYS: usize = 65_536;
 /// The maximum number of clients whose last request is remembered. Duplicates from further clients go undetected.
 pub const MAX_CLIENTS: usize = 4_096;

@@ -23,8 +23,8 @@ fn tree<'a>(replica: &Instance<'a, MerkleReplica>) -> Option<&'a Tree> {
 fn panels(scope: &Scope) -> Vec<Panel> {
     let mut replicas = scope.all::<MerkleReplica>();
     replicas.retain(|replica| replica.state.is_some());
-    // The replica that is furthest from the first one makes the steadiest comparison.
     let Some(first) = scope.focus(&replicas, |_| true) else { return Vec::new() };
+    // Compare with the replica that differs most, so that the pair changes as rarely as possible.
     let distance =
         |other: &Instance<MerkleReplica>| tree(first).zip(tree(other)).map_or(0, |(a, b)| differing_leaves(a, b));
     let second =

@@ -1,4 +1,4 @@
-//! Fault search finds injected bugs, shrinks the faults to a minimal set, and finds nothing in a correct system.
+//! Fault search finds injected bugs and shrinks the faults to a minimal set, and the player shows the result.
 
 use std::rc::Rc;
 

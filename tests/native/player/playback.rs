@@ -306,7 +306,6 @@ fn the_tree_shows_each_branch_below_its_parent() {
         [
             row("original run", 0, None, false),
             row("kill sender-1", 1_000_000, Some(0), false),
-            // An action at the end of a branch does not fork, and gateway-1 was killed at the end of this one.
             row("kill gateway-1", 3_000_000, Some(1), false),
             row("kill history-1", 2_000_000, Some(1), true),
         ]

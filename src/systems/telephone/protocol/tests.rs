@@ -155,7 +155,7 @@ fn late_release_clears_both_ends() {
     assert_eq!(one.busy(TWO), 1);
     one.on_trunk(&mut port1, &POLICY, TWO, IsupMessage::Rlc { cic: 1 });
     assert_eq!(one.busy(TWO), 0);
-    // A REL retransmitted for the old call hits the new one: the peer frees the circuit and sends RLC.
+    // An RLC arrives during a new call, as it does when the peer answers a retransmitted REL of the old call.
     one.on_trunk(&mut port1, &POLICY, TWO, iam(1, 8, 0));
     transcript(&mut port1);
     one.on_trunk(&mut port1, &POLICY, TWO, IsupMessage::Rlc { cic: 1 });
