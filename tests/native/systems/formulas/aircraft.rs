@@ -30,6 +30,7 @@ fn mission_success_rate(length: f64, settings: &[(&str, Setting)], edit: impl Fn
         set_config(table, "sensors", "error = 0");
         edit(table);
     });
+    // The mean lifetime is 100 s. The extra 1 s is one control round, since the surface moves only once per round.
     // A round ends 0.25 s after the second in which it begins.
     let end = length * 100.0 + 1.0;
     let successes = (0..MISSIONS).filter(|seed| {
@@ -42,7 +43,9 @@ fn mission_success_rate(length: f64, settings: &[(&str, Setting)], edit: impl Fn
 
 #[test]
 fn mission_reliability_matches_lyons_and_vanderkulk() {
+    // Lifetimes are exponential, so a computer survives with probability r = exp(−length). 0.10536 is −ln 0.9.
     for (length, r) in [(0.105_36, 0.9_f64), (std::f64::consts::LN_2, 0.5)] {
+        // "life" is the mean lifetime of a computer.
         let lifetime = [("life", Setting::text(MEAN_LIFETIME))];
         let (redundant, runs) = mission_success_rate(length, &lifetime, |_| ());
         let expected = 3.0 * r * r - 2.0 * r.powi(3);
@@ -54,6 +57,7 @@ fn mission_reliability_matches_lyons_and_vanderkulk() {
 
 #[test]
 fn per_stage_voting_beats_three_independent_lanes() {
+    // Each component survives with probability r = exp(−length). 0.22314 is −ln 0.8.
     let (length, r) = (0.223_14, 0.8_f64);
     let set_lifetimes = |table: &mut Table| {
         set_config(table, "computers", &format!("life = '{MEAN_LIFETIME}'"));
@@ -62,6 +66,7 @@ fn per_stage_voting_beats_three_independent_lanes() {
     let (voted, runs) = mission_success_rate(length, &[], set_lifetimes);
     let expected = (3.0 * r * r - 2.0 * r.powi(3)).powi(2);
     assert_near("voting before each of two stages", voted, expected, three_sigma(expected, runs));
+    // The "-hear" parameters select the inputs. Without voting, a lane needs both stages, so it survives with r².
     let own_lane = [("computers-hear", Setting::text("own-lane")), ("actuators-hear", Setting::text("own-lane"))];
     let (lanes, runs) = mission_success_rate(length, &own_lane, set_lifetimes);
     let expected = 3.0 * r.powi(4) - 2.0 * r.powi(6);

@@ -16,8 +16,10 @@ fn availability_matches_formulas_for_independent_and_correlated_failures() {
                 plan.remove("until");
             }
         });
+        // "sojourn" is the response time, so its count is the number of successful requests.
         samples.count("sojourn") / samples.count("arrivals")
     };
+    // On average, a replica fails after 15 s and is repaired in 5 s. Availability is MTTF / (MTTF + MTTR).
     let a = 15.0 / 20.0_f64;
     assert_near("one of three", availability(1, false), 1.0 - (1.0 - a).powi(3), 0.01);
     assert_near("two of three", availability(2, false), 3.0 * a * a - 2.0 * a.powi(3), 0.03);
@@ -47,6 +49,7 @@ fn slow_availability_of_series_and_parallel_parts_matches_the_formulas() {
     let a = 0.8_f64;
     let seconds = 30_000;
     let shop_availability = |hosts: u32| {
+        // "hosts" limits the backends in use. The first 2 are in north-a, and the others in north-b and north-c.
         let samples = run("cloud", seconds, &[("hosts", number(hosts))], add_zone_failures);
         samples.count("sojourn of class 0") / samples.count("arrivals")
     };

@@ -37,10 +37,13 @@ fn resting_body_matches_textbook_values() {
 
 #[test]
 fn blood_flow_meets_muscle_demand_when_running() {
+    // "work" is the oxygen demand of the muscles, in ml/min.
     let samples = run("the-body", 600, &[("work", number(2_500))], |_| ());
     // Muscles extract 150 ml per liter. Other organs' demand is fixed, and the heart needs 1/24 of the total.
+    // At rest, the muscles receive 750 ml/min of blood.
     let flow = (4_800.0 - 750.0 + 2_500.0 / 0.150) * 25.0 / 24.0;
     assert_near("cardiac output", steady_state_mean(&samples, "blood a minute"), flow, 0.07 * flow);
+    // The muscles use 2500 ml/min instead of the resting 50. The heart uses 5.4 ml per extra liter that it pumps.
     let oxygen = 250.0 - 50.0 + 2_500.0 + 5.4 * (flow / 1e3 - 5.0);
     assert_near("oxygen uptake", steady_state_mean(&samples, "oxygen taken up"), oxygen, 0.02 * oxygen);
 }
@@ -48,7 +51,9 @@ fn blood_flow_meets_muscle_demand_when_running() {
 #[test]
 fn urea_settles_where_clearance_equals_production() {
     // A well-mixed organ with intrinsic clearance c and blood flow q has an effective clearance of q·c / (q + c).
+    // For one kidney, q is 550 ml/min and c is 570 ml/min.
     let clearance = |scale: f64| 550.0 * scale * 570.0 * scale / ((550.0 + 570.0) * scale);
+    // "reserve" is the extra clearance available on demand, as a fraction of the normal clearance.
     let reserve = |fraction: f64| [("reserve", Setting::Number(fraction))];
     let kidneys = |count: i64| move |table: &mut Table| set_count(table, "kidneys", count);
     for (name, count, fraction, clearance) in [
@@ -57,6 +62,7 @@ fn urea_settles_where_clearance_equals_production() {
         ("one without reserve", 1, 0.0, clearance(1.0)),
     ] {
         let samples = run("the-body", 10_800, &reserve(fraction), kidneys(count));
+        // The liver produces 136 mg of urea per minute.
         let expected = 136.0 / clearance * 1e3;
         assert_near(name, steady_state_mean(&samples, "urea in blood"), expected, 0.05 * expected);
     }

@@ -54,6 +54,7 @@ fn guard_channel_model(channels: u32, guard: u32, new: f64, handovers: f64) -> (
 fn guard_channel_blocking_matches_hong_and_rappaport() {
     assert_near("no guard channels gives Erlang B", guard_channel_model(5, 0, 1.0, 2.0).0, erlang_b(5, 3.0), 1e-9);
     for guard in [0, 2] {
+        // "guard" is the number of guard channels per tower, which only handovers may use.
         let settings = [("guard", number(guard)), ("rate", number(0.012)), ("speed", number(20.0))];
         let document = zero_delay_scenario("cellular", &settings, |table| {
             set_config(table, "towers", "channels = 10");

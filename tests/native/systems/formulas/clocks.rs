@@ -19,6 +19,7 @@ fn snapshot_costs_one_marker_per_directed_channel_and_four_hops() {
             set_link_delays(table, "200ms");
             set_count(table, "branches", branches);
         });
+        // An audit is a snapshot, taken every 6 s: 100 in 600 s. "audits that add up" counts consistent snapshots.
         let (audits, n) = (counts.count("audits"), branches as f64);
         assert_near(&format!("{branches} branches: audits"), audits, 100.0, 0.5);
         assert_near("  balanced audits", counts.count("audits that add up"), audits, 0.0);
@@ -32,14 +33,18 @@ fn snapshot_costs_one_marker_per_directed_channel_and_four_hops() {
 /// is a compound Poisson sum with mean m·E[a] and variance m·E[a²], where m is the mean number of payments in flight.
 #[test]
 fn naive_snapshot_misses_payments_in_flight() {
+    // "same-time" takes each snapshot at an agreed wall-clock time, and "every" is the snapshot interval.
     let settings = [("method", Setting::text("same-time")), ("every", Setting::text("2s"))];
     let counts = run("logical-clocks", 6_000, &settings, |table| {
         set_link_delays(table, "400ms");
+        // "opens" is the initial balance. "notice" is how far in advance a snapshot is announced.
         set_config(table, "branches", "opens = 1000000");
         set_config(table, "auditors", "notice = '1s'");
     });
+    // Mean number of payments in flight: 4 branches × 0.8 payments/s each × 0.4 s of link delay.
     let (audits, in_flight) = (counts.count("audits"), 4.0 * 0.8 * 0.4);
     assert!(audits > 2_900.0, "{audits} audits");
+    // Amounts are uniform from 1 to 100, so E[a] is 50.5. `square` is E[a²].
     let square = (1..=100).map(|amount| f64::from(amount * amount)).sum::<f64>() / 100.0;
     let tolerance = 4.0 * (in_flight * square / audits).sqrt();
     assert_near("mean missing amount", counts.sum("money missing") / audits, in_flight * 50.5, tolerance);
@@ -53,6 +58,7 @@ fn naive_snapshot_misses_payments_in_flight() {
 fn clock_skew_above_link_delay_orders_effects_before_causes() {
     for branches in [2, 4, 8] {
         let run_with = |compares: &str| {
+            // "compares" selects the timestamp by which the auditor orders events.
             let settings = [("compares", Setting::text(compares)), ("rate", Setting::Number(2.0))];
             run("logical-clocks", 900, &settings, |table| {
                 set_link_delays(table, "300ms");
@@ -111,6 +117,7 @@ fn clock_errors(seconds: u64, delay: &str, settings: &[(&str, Setting)], edit: i
 #[test]
 fn clock_error_is_half_the_path_asymmetry() {
     for extra_return_delay in [0, 40, 100, 300] {
+        // "way_back" is the path asymmetry: the extra delay of a reply compared with a request.
         let settings =
             [("drift", Setting::Number(0.0)), ("way_back", Setting::text(format!("{extra_return_delay}ms")))];
         let errors = clock_errors(60, "constant = \"30ms\"", &settings, |_| {});
@@ -138,6 +145,7 @@ fn clock_skew_is_bounded_by_twice_the_drift_per_poll() {
         for error in errors.per_node.values().flatten() {
             (min, max) = (min.min(*error), max.max(*error));
         }
+        // 1 ppm of drift is 1 μs per second, and 0.01 s is the link delay d.
         let (spread, bound) = ((max - min) as f64, 2.0 * drift * (poll + 0.01));
         assert_near(&format!("{drift} ppm, every {poll} s: skew, μs"), spread, bound, 6.0);
     }

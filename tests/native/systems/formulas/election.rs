@@ -17,6 +17,7 @@ fn ring_election_averages_n_times_harmonic_n_messages() {
                 let settings = [("algorithm", Setting::text("ring"))];
                 let document = scenario_without_events("election", &settings, |table| {
                     set_count(table, "nodes", n);
+                    // "shuffle" is the seed for assigning random node IDs.
                     set_config(table, "nodes", &format!("shuffle = {shuffle}"));
                 });
                 run_into_sink::<Samples>(document, 1, 2.5).sent("Election")
@@ -54,7 +55,7 @@ fn bully_election_costs_between_n_minus_2_and_quadratic_messages() {
         let size = f64::from(n);
         let configure = |table: &mut Table| {
             set_count(table, "nodes", n);
-            // No node detects the failure on its own.
+            // "patience" is the leader timeout. It is so long that no node detects the failure on its own.
             set_config(table, "nodes", "patience = '60s'");
         };
         let start = run("election", 1, &[], configure);

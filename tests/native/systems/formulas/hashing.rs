@@ -17,6 +17,7 @@ fn consistent_hashing_moves_one_in_n_keys_and_modulo_moves_the_rest() {
             ("consistent-hash", fraction, fraction * 0.12),
             ("remainder", 1.0 - fraction, 1e-6),
         ] {
+            // "choice" is the routing policy ("remainder" is hash mod n). "places" is the number of virtual nodes.
             let settings = [("choice", Setting::text(choice)), ("places", Setting::Number(1000.0))];
             let moved = |action: &str, count: u32| {
                 let counts = run("consistent-hashing", 12, &settings, |table| {
@@ -74,6 +75,7 @@ fn bounded_load_hashing_caps_requests_in_flight() {
     let peak = |choice: &str, bound: u64| {
         let settings = [
             ("choice", Setting::text(choice)),
+            // Keys follow a Zipf distribution.
             ("about", Setting::text("popular")),
             ("rate", Setting::Number(220.0)),
             ("bound", Setting::Number(bound as f64)),

@@ -4,9 +4,11 @@ use super::harness::{assert_near, mean, run_stripped, schedule, set_config};
 
 #[test]
 fn rebalance_follows_the_session_timeout_and_join_delay() {
+    // "session" is the session timeout, and "gather" is the rebalance timeout.
     for (session, gather) in [(1.0, 0.4), (2.0, 0.7), (4.0, 0.7)] {
         let delays: Vec<f64> = (0..24)
             .map(|index| {
+                // Spreads the 24 crashes evenly over 1 s.
                 let at = 12_000_000 + index * 41_667;
                 let samples = run_stripped("log", 1 + index, 22, |table| {
                     schedule(table, &format!("{at}us"), "kill = { node = 'consumer-2' }");

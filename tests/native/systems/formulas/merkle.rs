@@ -4,6 +4,7 @@ use super::harness::{assert_near, keep_groups, links, mean, run_stripped, schedu
 
 #[test]
 fn merkle_comparison_visits_only_nodes_under_differing_parents() {
+    // The tree has 2⁹ = 512 leaves.
     let depth = 9;
     let (mut actual, mut expected) = (Vec::new(), Vec::new());
     for seed in 1..=12 {

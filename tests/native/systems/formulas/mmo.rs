@@ -11,6 +11,7 @@ fn updates_grow_quadratically_for_broadcast_and_linearly_for_nearest() {
     let last = |samples: &Samples| *samples.values("states").last().expect("a tick") as f64;
     for n in [9_u32, 18, 36] {
         let set_players = |table: &mut Table| set_count(table, "players", n);
+        // "stripes" is the number of zones. "crowd" is the fraction of players who gather at the center of the world.
         let crowd = [("stripes", number(1)), ("crowd", number(1))];
         let n = f64::from(n);
         assert_near("broadcast", last(&run("mmo", 60, &crowd, set_players)), n * (n - 1.0), 0.0);
@@ -24,6 +25,7 @@ fn updates_grow_quadratically_for_broadcast_and_linearly_for_nearest() {
     let samples = run("mmo", 600, &[("stripes", number(1))], |table| {
         set_config(table, "zones", "pace = 10000");
     });
+    // "states" counts the updates sent per tick, and 1e6 undoes the conversion to seconds. There are 36 players.
     assert_near("players in range", samples.mean("states") * 1e6, 36.0 * 35.0 * pairs / (a * b * a * b), 6.5);
 }
 

@@ -33,6 +33,7 @@ fn tcp_throughput_follows_the_mathis_formula() {
     // Mathis, Semke, Mahdavi and Ott, The Macroscopic Behavior of the TCP Congestion Avoidance Algorithm,
     // CCR 27(3), 1997: if every segment is acknowledged, throughput is √(3 / 2p) segments per round trip.
     for loss in [0.001, 0.002, 0.005, 0.01] {
+        // The client starts at 2 s, which leaves 1198 s. A round trip takes 0.1 s.
         let actual = run_into_sink::<Samples>(lossy_path(loss), 1, 1_200.0).count("delivered") / 1_198.0 * 0.1;
         let expected = (1.5 / loss).sqrt();
         println!("loss {loss}: {actual:.2} segments per round trip, expected {expected:.2}");

@@ -14,6 +14,7 @@ fn run_with_action(name: &str, seed: u64, seconds: u64, settings: &[(&str, &str)
 /// Injects faults at 20 offsets within the probe interval.
 #[test]
 fn detection_time_matches_probe_threshold_and_interval() {
+    // "missed" is the number of failed probes after which the operator suspects a sender.
     for missed in [3, 4, 6] {
         let detection: Vec<f64> = (0..20)
             .map(|index| {
@@ -37,10 +38,13 @@ fn detection_time_matches_probe_threshold_and_interval() {
 
 /// Returns how many requests reach the new version, averaged over several seeds.
 fn exposed_requests(strategy: &str, min_requests: &str) -> f64 {
+    // "wants" is the target version, and "next" is the new version.
     let deploy = "set = { node = 'deployer', field = 'wants', value = 'next' }";
     let runs: Vec<f64> = (1..=30)
         .map(|seed| {
+            // "enough" is the minimum number of requests before evaluation. "fails" is the new version's error rate.
             let settings = [("strategy", strategy), ("enough", min_requests), ("fails", "0.5")];
+            // "met a mistake" counts exposed requests: all that the buggy version handles, whether or not they fail.
             run_with_action("deployment", seed, 60, &settings, "6s", deploy).count("met a mistake")
         })
         .collect();
@@ -49,14 +53,17 @@ fn exposed_requests(strategy: &str, min_requests: &str) -> f64 {
 
 #[test]
 fn requests_exposed_to_a_bad_release_match_the_formula() {
-    // Half a check interval, plus the delay to the load balancer. Requests in flight to or inside the servers by
-    // then also reach the new version: 0.25 + 0.03 + 0.03 + 0.04 + 0.08 s.
+    // Clients send 40 requests/s. The reaction time is the sum of:
+    // - 0.25 s, half of the deployer's 500 ms scrape interval;
+    // - 0.03 s for the counters to reach the deployer, and 0.03 s for the rollback to reach the load balancer;
+    // - 0.04 s of link delay and 0.08 s of service time, for requests already sent to a server but not yet counted.
     let (rate, reaction_time) = (40.0, 0.43);
     // A mean of 30 runs. Arrivals are Poisson, and the offset within the interval adds rate × 0.5 / √12.
     let tolerance = |fraction: f64| {
         let rate = rate * fraction;
         4.0 * ((rate * reaction_time + (rate * 0.5).powi(2) / 12.0) / 30.0).sqrt() + 0.5
     };
+    // The canary is 1 of 9 servers, beside the 8 old ones. Blue-green sends all traffic to the new version.
     for min_requests in [20.0, 60.0] {
         for (strategy, fraction) in [("canary", 1.0 / 9.0), ("blue-green", 1.0)] {
             let expected = min_requests + fraction * rate * reaction_time;
@@ -64,17 +71,19 @@ fn requests_exposed_to_a_bad_release_match_the_formula() {
             assert_near(&format!("{strategy}, evaluated after {min_requests}"), actual, expected, tolerance(fraction));
         }
     }
-    // A rollback takes the server startup time plus, on average, one check interval. Old servers that are still
-    // running take traffic again, so the result is somewhat lower.
+    // This rollback must also start old servers (2 s) and wait for the deployer's next tick (0.25 s, half an interval).
+    // Old servers that are still running take traffic again, so the result is somewhat lower.
     let expected = 20.0 + rate * (reaction_time + 2.0 + 0.25);
     assert_near("all at once", exposed_requests("all-at-once", "20"), expected, 25.0);
 }
 
 /// Returns the time to find the root cause and the number of services inspected, over several runs.
 fn diagnose(tools: &str, seeds: u64, sampling_rate: &str) -> (Vec<f64>, Vec<f64>) {
+    // Sets the parameter "tax", the error rate of the tax service.
     let fault = "dial = { dial = 'tax', value = 0.5 }";
     let (mut times, mut inspections) = (Vec::new(), Vec::new());
     for seed in 1..=seeds {
+        // "tools" is the available telemetry, and "sampled" is the fraction of requests that are traced.
         let settings = [("tools", tools), ("sampled", sampling_rate)];
         let samples = run_with_action("observability", seed, 240, &settings, "5s", fault);
         times.extend(samples.values("time to find").first().map(|duration| *duration as f64 / 1e6));

@@ -18,6 +18,8 @@ fn erlang_c_matches_published_tables() {
 
 #[test]
 fn load_balancing_latency_matches_queueing_theory() {
+    // "sojourn" is the response time, here divided by the mean service time of 0.5 s.
+    // The utilization is 11.2 requests/s × 0.5 s / 8 workers = 0.7.
     let response_time = |settings: &[(&str, Setting)]| {
         run("task-delegation", 4_000, settings, |table| set_link_delays(table, "0s")).mean("sojourn") / 0.5
     };
@@ -29,6 +31,7 @@ fn load_balancing_latency_matches_queueing_theory() {
     assert_near("two choices", response_time(&[choice("choices")]), two_choices, 0.12);
     assert_near(
         "shared queue",
+        // "window" limits the requests in flight per worker, so the others wait at the load balancer.
         response_time(&[choice("least-connections"), ("window", number(1))]),
         mean_response_time(8, 0.7),
         0.04,
@@ -38,6 +41,8 @@ fn load_balancing_latency_matches_queueing_theory() {
 #[test]
 fn splitting_a_service_costs_a_hop_and_pooled_capacity() {
     let samples = run("specialised-parts", 4_000, &[], |_| ());
+    // Class 0 uses the monolith (10 requests/s, 3 cores). Classes 3 and 5 use single-core services (4 and 2
+    // requests/s). The mean service time is 0.15 s. Links add 0.1 s per round trip, or 0.2 s through a load balancer.
     assert_near("monolith", samples.mean("sojourn of class 0"), 0.1 + 0.15 * mean_response_time(3, 0.5), 0.01);
     assert_near("browse service", samples.mean("sojourn of class 3"), 0.2 + 0.15 * mean_response_time(1, 0.6), 0.03);
     assert_near("payment service", samples.mean("sojourn of class 5"), 0.2 + 0.15 * mean_response_time(1, 0.3), 0.02);
@@ -51,10 +56,12 @@ fn noisy_neighbor_slowdown_matches_processor_sharing() {
             set_config(table, group, "timeout = '0s'\nbreaker = 0");
         }
     });
+    // The mean service time of a host is 30 ms.
     let time = |utilization: f64| 0.030 / (1.0 - utilization);
     // Each of the 4 hosts gets a quarter of 30 requests/s. Those in north-a also get half of 40 requests/s.
     let (home, away) = (time((7.5 + 20.0) * 0.030), time(7.5 * 0.030));
     // The round trip: 0.5 ms between machines, 0.5 ms more between zones, and the load balancer itself.
+    // "gathered" is the fan-out latency at the front ends. Class 2 is the neighbor's traffic.
     assert_near("shop with a noisy neighbor", samples.mean("gathered"), (home + away) / 2.0 + 0.0021, 0.008);
     assert_near("noisy neighbor", samples.mean("sojourn of class 2"), home + 0.024, 0.012);
 }
@@ -69,6 +76,7 @@ fn slow_waiting_times_match_erlang_c_for_a_shared_queue_and_mm1_for_separate_que
         let scaled_up = run_stripped("scaling", 1, seconds, |table| {
             keep_groups(table, &[("crowd", 1), ("one", 1)], &[]);
             set_config(table, "crowd", &format!("rate = {rate:?}"));
+            // "share" is the serial fraction of each request.
             set_config(table, "one", &format!("cores = {cores}\nshare = 0.0\nresize = '0s'"));
         });
         let expected = erlang_c(cores, utilization * f64::from(cores)) / (f64::from(cores) / work - rate);

@@ -32,6 +32,7 @@ fn paxos_takes_two_round_trips_or_one_with_a_distinguished_proposer() {
         let others = f64::from(nodes as u32 - 1);
         for (proposes, hops, writes) in [("everyone", 6.0, 3.0), ("one", 4.0, 1.0)] {
             let settings = [
+                // Either every node proposes, or only the leader ("one"). The client uses the last successful node.
                 ("proposes", Setting::text(proposes)),
                 ("asks", Setting::text("last")),
                 ("rate", Setting::Number(2.0)),
@@ -70,6 +71,7 @@ fn paxos_takes_two_round_trips_or_one_with_a_distinguished_proposer() {
 fn chain_write_latency_grows_per_server_and_reads_take_one_round_trip() {
     for servers in 2..=6 {
         let n = f64::from(servers as u32);
+        // "reads" is the read fraction. A write takes n + 1 hops of 40 ms and n disk writes of 2 ms.
         for (reads, expected) in [(0.0, (n + 1.0) * 40.0 + n * 2.0), (1.0, 80.0)] {
             let settings = [("reads", Setting::Number(reads))];
             let counts =
@@ -99,6 +101,7 @@ fn pbft_request_latency_and_message_count_match_the_formulas() {
         });
         let (completed, size) = (counts.count("latency"), f64::from(n));
         assert!(completed > 100.0, "{completed} requests");
+        // Each of the 5 message types below adds one hop of 40 ms.
         assert_near(&format!("{n} replicas: time"), counts.mean("latency") * 1e3, 200.0, 0.1);
         let mut total = 0.0;
         for (name, per_request) in [
@@ -113,6 +116,7 @@ fn pbft_request_latency_and_message_count_match_the_formulas() {
             assert_near(&format!("{n} replicas: {name}"), counts.sent(name), completed * per_request, per_request);
         }
         assert_near(&format!("{n} replicas: total"), total, 2.0 * size * size - size + 1.0, 0.0);
+        // The checkpoint interval is 8 requests.
         let checkpoints = (completed / 8.0).floor() * size * (size - 1.0);
         assert_near(&format!("{n} replicas: CHECKPOINT"), counts.sent("CHECKPOINT"), checkpoints, size * size);
         assert_near(&format!("{n} replicas: VIEW-CHANGE"), counts.sent("VIEW-CHANGE"), 0.0, 0.0);

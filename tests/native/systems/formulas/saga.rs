@@ -15,6 +15,7 @@ fn saga_completes_or_compensates_every_finished_step() {
             }
         });
         let [a, b, c] = declined;
+        // "sagas undone" and "steps undone" count compensated sagas and steps.
         let (completed, compensated) = (counts.count("sagas done"), counts.count("sagas undone"));
         let sagas = completed + compensated;
         let success_rate = (1.0 - a) * (1.0 - b) * (1.0 - c);

@@ -11,12 +11,15 @@ fn capacity(machines: i64) -> f64 {
             &[("shared", "100us")],
         );
         let rate = machines as f64 / 20.0;
+        // Sends one batch with sequential keys ("about"). "limit" is the total number of requests.
         let crowd =
             format!("rate = {rate:?}\nbatch = {machines}\nspacing = 'regular'\nabout = 'in-turn'\nlimit = {machines}");
         set_config(table, "same-crowd", &crowd);
         set_config(table, "balancer", "choice = 'round-robin'");
+        // "spread" is the distribution of the service time, and "share" is the serial fraction.
         set_config(table, "many", "spread = 'constant'\nwork = '200ms'\nshare = 0.05");
     });
+    // The response times of "same-crowd", in μs. One request alone needs 200,000 μs of work.
     let response_times = samples.values("sojourn of class 1");
     assert_eq!(response_times.len() as i64, machines);
     machines as f64 * 200_000.0 / response_times.iter().copied().max().expect("not empty") as f64

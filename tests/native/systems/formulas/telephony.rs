@@ -17,6 +17,8 @@ const TRUNK_GROUPS: f64 = 10.0;
 
 /// Returns the fraction of calls blocked and the number of calls.
 fn blocking_rate(circuits: u32, load: f64, detours: u32, reserve: u32, seconds: f64) -> (f64, f64) {
+    // "detours" is the number of alternate routes that a call may try. "reserve" is the number of idle circuits per
+    // trunk that only direct calls may use. "mass" is the mass call rate.
     let settings = [
         ("circuits", number(circuits.min(20))),
         ("detours", number(detours)),
