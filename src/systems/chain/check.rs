@@ -143,8 +143,8 @@ impl Check for ChainCheck {
 }
 
 pub(super) const CHECK: CheckKind =
-    CheckKind { name: NAME, brief: "updates propagate in order", promise: PROPERTY, make: new_check };
+    CheckKind { name: NAME, brief: "updates propagate in order", promise: PROPERTY, make };
 
-fn new_check() -> Box<dyn Check> {
+fn make() -> Box<dyn Check> {
     Box::new(ChainCheck::default())
 }

@@ -444,8 +444,8 @@ const PROPERTY: &str = "No acknowledged message is lost, no client displays a me
     conversation in the same order, without gaps.";
 
 pub(super) const CHECK: CheckKind =
-    CheckKind { name: NAME, brief: "no loss, duplicates or reordering", promise: PROPERTY, make: new_check };
+    CheckKind { name: NAME, brief: "no loss, duplicates or reordering", promise: PROPERTY, make };
 
-fn new_check() -> Box<dyn Check> {
+fn make() -> Box<dyn Check> {
     Box::new(ChatCheck::default())
 }

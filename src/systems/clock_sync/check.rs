@@ -140,13 +140,9 @@ impl Check for ClockBoundsCheck {
     }
 }
 
-pub(super) const CHECK: CheckKind = CheckKind {
-    name: NAME,
-    brief: "clocks stay within bounds and never go backward",
-    promise: PROPERTY,
-    make: new_check,
-};
+pub(super) const CHECK: CheckKind =
+    CheckKind { name: NAME, brief: "clocks stay within bounds and never go backward", promise: PROPERTY, make };
 
-fn new_check() -> Box<dyn Check> {
+fn make() -> Box<dyn Check> {
     Box::new(ClockBoundsCheck::default())
 }

@@ -241,8 +241,8 @@ impl Check for CrdtCheck {
 }
 
 pub(super) const CHECK: CheckKind =
-    CheckKind { name: NAME, brief: "strong eventual consistency", promise: PROPERTY, make: new_check };
+    CheckKind { name: NAME, brief: "strong eventual consistency", promise: PROPERTY, make };
 
-fn new_check() -> Box<dyn Check> {
+fn make() -> Box<dyn Check> {
     Box::new(CrdtCheck::default())
 }

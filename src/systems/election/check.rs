@@ -248,8 +248,8 @@ impl Check for ElectionCheck {
 }
 
 pub(super) const CHECK: CheckKind =
-    CheckKind { name: NAME, brief: "one leader, with the highest running ID", promise: PROPERTY, make: new_check };
+    CheckKind { name: NAME, brief: "one leader, with the highest running ID", promise: PROPERTY, make };
 
-fn new_check() -> Box<dyn Check> {
+fn make() -> Box<dyn Check> {
     Box::new(ElectionCheck { next_check: Time::ZERO + CHECK_INTERVAL, ..ElectionCheck::default() })
 }

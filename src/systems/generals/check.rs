@@ -93,9 +93,8 @@ impl Check for GeneralsCheck {
     }
 }
 
-pub(super) const CHECK: CheckKind =
-    CheckKind { name: NAME, brief: "loyal generals agree", promise: PROPERTY, make: new_check };
+pub(super) const CHECK: CheckKind = CheckKind { name: NAME, brief: "loyal generals agree", promise: PROPERTY, make };
 
-fn new_check() -> Box<dyn Check> {
+fn make() -> Box<dyn Check> {
     Box::new(GeneralsCheck::default())
 }

@@ -291,9 +291,9 @@ impl Check for GossipCheck {
 }
 
 pub(super) const CHECK: CheckKind =
-    CheckKind { name: NAME, brief: "replicas converge and deletions persist", promise: PROPERTY, make: new_check };
+    CheckKind { name: NAME, brief: "replicas converge and deletions persist", promise: PROPERTY, make };
 
-fn new_check() -> Box<dyn Check> {
+fn make() -> Box<dyn Check> {
     Box::new(GossipCheck {
         peers: SortedMap::new(),
         published: Rc::default(),

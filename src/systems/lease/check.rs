@@ -143,8 +143,8 @@ impl Check for MutualExclusion {
 }
 
 pub(super) const CHECK: CheckKind =
-    CheckKind { name: NAME, brief: "no double sales or stale writes", promise: PROPERTY, make: new_check };
+    CheckKind { name: NAME, brief: "no double sales or stale writes", promise: PROPERTY, make };
 
-fn new_check() -> Box<dyn Check> {
+fn make() -> Box<dyn Check> {
     Box::new(MutualExclusion::default())
 }

@@ -114,8 +114,8 @@ impl Check for LogCheck {
 }
 
 pub(super) const CHECK: CheckKind =
-    CheckKind { name: NAME, brief: "records are processed in order, none skipped", promise: PROPERTY, make: new_check };
+    CheckKind { name: NAME, brief: "records are processed in order, none skipped", promise: PROPERTY, make };
 
-fn new_check() -> Box<dyn Check> {
+fn make() -> Box<dyn Check> {
     Box::new(LogCheck::default())
 }

@@ -149,9 +149,9 @@ impl Check for ClockCheck {
 }
 
 pub(super) const CHECK: CheckKind =
-    CheckKind { name: NAME, brief: "timestamps respect causality", promise: PROPERTY, make: new_check };
+    CheckKind { name: NAME, brief: "timestamps respect causality", promise: PROPERTY, make };
 
-fn new_check() -> Box<dyn Check> {
+fn make() -> Box<dyn Check> {
     Box::new(ClockCheck::default())
 }
 

@@ -233,9 +233,9 @@ impl Check for SnapshotCheck {
 }
 
 pub(super) const CHECK: CheckKind =
-    CheckKind { name: NAME, brief: "every snapshot is consistent", promise: PROPERTY, make: new_check };
+    CheckKind { name: NAME, brief: "every snapshot is consistent", promise: PROPERTY, make };
 
-fn new_check() -> Box<dyn Check> {
+fn make() -> Box<dyn Check> {
     Box::new(SnapshotCheck::default())
 }
 

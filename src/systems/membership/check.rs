@@ -319,8 +319,8 @@ fn is_member(node: NodeId, world: &World) -> bool {
 }
 
 pub(super) const CHECK: CheckKind =
-    CheckKind { name: NAME, brief: "failure detection is complete and accurate", promise: PROPERTY, make: new_check };
+    CheckKind { name: NAME, brief: "failure detection is complete and accurate", promise: PROPERTY, make };
 
-fn new_check() -> Box<dyn Check> {
+fn make() -> Box<dyn Check> {
     Box::new(MembershipCheck::default())
 }

@@ -241,9 +241,9 @@ impl Check for PaxosCheck {
 }
 
 pub(super) const CHECK: CheckKind =
-    CheckKind { name: NAME, brief: "at most one value is chosen per instance", promise: PROPERTY, make: new_check };
+    CheckKind { name: NAME, brief: "at most one value is chosen per instance", promise: PROPERTY, make };
 
-fn new_check() -> Box<dyn Check> {
+fn make() -> Box<dyn Check> {
     Box::new(PaxosCheck::default())
 }
 

@@ -114,8 +114,8 @@ impl Check for PbftCheck {
 }
 
 pub(super) const CHECK: CheckKind =
-    CheckKind { name: NAME, brief: "correct replicas agree on the order", promise: PROPERTY, make: new_check };
+    CheckKind { name: NAME, brief: "correct replicas agree on the order", promise: PROPERTY, make };
 
-fn new_check() -> Box<dyn Check> {
+fn make() -> Box<dyn Check> {
     Box::new(PbftCheck::default())
 }

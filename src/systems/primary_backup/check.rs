@@ -134,8 +134,8 @@ impl Check for PrimaryCheck {
 }
 
 pub(super) const CHECK: CheckKind =
-    CheckKind { name: NAME, brief: "one primary, no lost writes", promise: PROPERTY, make: new_check };
+    CheckKind { name: NAME, brief: "one primary, no lost writes", promise: PROPERTY, make };
 
-fn new_check() -> Box<dyn Check> {
+fn make() -> Box<dyn Check> {
     Box::new(PrimaryCheck::default())
 }

@@ -438,9 +438,9 @@ impl Check for RaftCheck {
 }
 
 pub(super) const CHECK: CheckKind =
-    CheckKind { name: NAME, brief: "Raft's five safety properties", promise: PROPERTY, make: new_check };
+    CheckKind { name: NAME, brief: "Raft's five safety properties", promise: PROPERTY, make };
 
-fn new_check() -> Box<dyn Check> {
+fn make() -> Box<dyn Check> {
     Box::new(RaftCheck::default())
 }
 

@@ -200,9 +200,9 @@ impl Check for SagaCheck {
 }
 
 pub(super) const CHECK: CheckKind =
-    CheckKind { name: NAME, brief: "every saga completes or is compensated", promise: PROPERTY, make: new_check };
+    CheckKind { name: NAME, brief: "every saga completes or is compensated", promise: PROPERTY, make };
 
-fn new_check() -> Box<dyn Check> {
+fn make() -> Box<dyn Check> {
     Box::new(SagaCheck {
         sagas: SortedMap::new(),
         last_fault: Time::ZERO,

@@ -287,9 +287,9 @@ impl Check for AtomicCommitCheck {
 }
 
 pub(super) const CHECK: CheckKind =
-    CheckKind { name: NAME, brief: "all participants commit or all abort", promise: PROPERTY, make: new_check };
+    CheckKind { name: NAME, brief: "all participants commit or all abort", promise: PROPERTY, make };
 
-fn new_check() -> Box<dyn Check> {
+fn make() -> Box<dyn Check> {
     Box::new(AtomicCommitCheck {
         transactions: SortedMap::new(),
         last_fault: Time::ZERO,
