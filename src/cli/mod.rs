@@ -171,6 +171,9 @@ impl ScenarioArgs {
 
     /// Applies the seed, the fault plans and the settings, followed by `extra_settings`.
     fn apply(&self, input: &mut ResolvedInput, extra_settings: &[String]) -> Result<(), CliError> {
+        if let Some(link) = input.link.as_ref().filter(|link| link.is_from_other_version) {
+            play::warn_if_replay_differs(link)?;
+        }
         let settings = self.settings.iter().chain(extra_settings).map(|text| input::parse_setting(text));
         input.apply_settings(self.seed, &settings.collect::<Result<Vec<_>, _>>().map_err(CliError::new)?)?;
         input::add_plans(&mut input.moment, &self.plans)?;

@@ -3,6 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::rc::Rc;
 
+use crate::link::DecodedLink;
 use crate::model::{Record, RecordKind, World};
 use crate::scenario::Run;
 use crate::sim::{DropReason, RecordId};
@@ -66,6 +67,16 @@ pub fn play(moment: &Moment, until: Cursor, observer: &mut impl Observer) -> Res
     run.conclude();
     observer.on_step(&records, &run)?;
     Ok(run)
+}
+
+/// Replays a link to its cursor, and warns on stderr if the digest is not the link's.
+pub fn warn_if_replay_differs(link: &DecodedLink) -> Result<(), CliError> {
+    let Some(expected) = link.shown.digest else { return Ok(()) };
+    if play(&link.moment, link.moment.cursor, &mut MessageCounts::default())?.digest() != expected {
+        let warning = "warning: this run differs from the shared run, because Faultline or the scenario has changed";
+        print_errors([&warning.to_owned()]);
+    }
+    Ok(())
 }
 
 /// Lists the skipped actions on stderr, for commands whose output has no place for them.

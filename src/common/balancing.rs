@@ -8,8 +8,9 @@
 //! the estimate decays over time. Among a few random servers, it picks the one with the lowest estimate times requests
 //! in flight, as Finagle does. So a new or long-unused server gets tried.
 
-use crate::sim::{Micros, NodeId, RngStream, SkipIfDefault, Time};
+use crate::sim::{Micros, NodeId, RngStream, SkipIfDefault, SortedMap, Time, Unhashed};
 
+use super::failure::FailureReason;
 use super::ring::{HashRing, capacity, hash_key, jump};
 
 /// The maximum number of servers sampled for one choice.
@@ -41,6 +42,13 @@ crate::choice! {
         Remainder = "remainder",
         /// Picks a server at random, with probability proportional to its weight.
         WeightedRandom = "weighted-random",
+    }
+}
+
+impl BalancingPolicy {
+    /// Returns whether the policy reads the servers' weights.
+    pub(crate) fn is_weighted(self) -> bool {
+        matches!(self, BalancingPolicy::Weighted | BalancingPolicy::WeightedRandom)
     }
 }
 
@@ -118,6 +126,8 @@ pub struct ServerSelector {
     round_robin_count: usize,
     ring: HashRing,
     ring_virtual_nodes: u32,
+    /// The announced weights other than 1, including those of servers that are not in rotation.
+    weights: Unhashed<SortedMap<NodeId, u32>>,
 }
 
 /// Returns the decay factor exp(−elapsed/decay) in fixed point with 32 fractional bits.
@@ -139,8 +149,12 @@ impl Server {
 
     /// Returns whether the circuit breaker and the window both allow a request.
     fn is_available(&self, config: &BalancingConfig, now: Time) -> bool {
-        let closed = config.breaker == 0 || self.breaker.0.open_until.is_none_or(|until| until <= now);
-        closed && self.has_capacity(config)
+        !self.is_ejected(config, now) && self.has_capacity(config)
+    }
+
+    /// Returns whether the circuit breaker blocks requests.
+    fn is_ejected(&self, config: &BalancingConfig, now: Time) -> bool {
+        config.breaker > 0 && self.breaker.0.open_until.is_some_and(|until| until > now)
     }
 
     fn has_capacity(&self, config: &BalancingConfig) -> bool {
@@ -169,7 +183,7 @@ impl ServerSelector {
         let old = std::mem::take(&mut self.servers);
         self.servers.extend(servers.map(|id| match old.iter().find(|server| server.id == id) {
             Some(server) => server.clone(),
-            None => Server::new(id),
+            None => Server { weight: self.weights.0.get(&id).copied().unwrap_or(1), ..Server::new(id) },
         }));
         self.ring = HashRing::default();
         true
@@ -199,6 +213,10 @@ impl ServerSelector {
     }
 
     pub fn set_weight(&mut self, id: NodeId, weight: u32) {
+        match weight {
+            1 => _ = self.weights.0.remove(&id),
+            _ => self.weights.0.insert(id, weight),
+        }
         if let Some(index) = self.index_of(id) {
             (self.servers[index].weight, self.servers[index].current_weight) = (weight, 0);
         }
@@ -281,6 +299,23 @@ impl ServerSelector {
         self.servers.iter().any(|server| rule.is_eligible(server) && !server.has_capacity(rule.with))
     }
 
+    /// Returns whether a server is known to be unable to take a request.
+    pub(crate) fn is_blocked(&self, config: &BalancingConfig, id: NodeId, now: Time) -> bool {
+        self.index_of(id).is_some_and(|index| !self.servers[index].is_available(config, now))
+    }
+
+    /// Returns why no eligible server can take a request: they are busy, they are ejected, or there are none.
+    pub(crate) fn unavailability(&self, rule: BalancingRule<'_>, now: Time) -> FailureReason {
+        let mut eligible = self.servers.iter().filter(|server| rule.is_eligible(server)).peekable();
+        if eligible.peek().is_none() {
+            FailureReason::NoServer
+        } else if eligible.all(|server| server.is_ejected(rule.with, now)) {
+            FailureReason::CircuitOpen
+        } else {
+            FailureReason::NoFreeSlot
+        }
+    }
+
     /// Chooses a server for `key`, always consuming one random number. Servers with an open breaker or a full window
     /// are never chosen. Those in `avoid` are chosen only if no other is available.
     pub fn choose(
@@ -332,11 +367,10 @@ impl ServerSelector {
             }
             BalancingPolicy::ConsistentHash => {
                 self.ensure_ring(rule.with.virtual_nodes);
-                let owner = self.ring.owner(key).filter(|owner| !avoid.contains(owner));
-                let owner = owner.and_then(|owner| self.index_of(owner)).filter(|index| candidates.contains(index));
-                owner.unwrap_or(candidates[rng.below(count as u64) as usize])
+                let is_candidate = |node| self.index_of(node).is_some_and(|index| candidates.contains(&index));
+                self.index_of(self.ring.clockwise(key).find(|node| is_candidate(*node))?)?
             }
-            BalancingPolicy::JumpHash => candidates[jump(key, count as u64) as usize],
+            BalancingPolicy::JumpHash => self.bucket_owner(rule, key, &candidates, jump),
             BalancingPolicy::WeightedRandom => {
                 let weight = |index: &usize| u64::from(self.servers[*index].weight);
                 let mut remaining = rng.below(candidates.iter().map(weight).sum::<u64>().max(1));
@@ -347,9 +381,24 @@ impl ServerSelector {
                 };
                 candidates.iter().copied().find(hit).unwrap_or(candidates[0])
             }
-            BalancingPolicy::Remainder => candidates[(hash_key(key) % count as u64) as usize],
+            BalancingPolicy::Remainder => self.bucket_owner(rule, key, &candidates, |key, count| hash_key(key) % count),
         };
         Some(self.servers[index].id)
+    }
+
+    /// Maps a key to one of all eligible servers. Only if that one is not a candidate does the key move, so that the
+    /// other servers keep their keys while one is ejected or busy.
+    fn bucket_owner(
+        &self,
+        rule: BalancingRule<'_>,
+        key: u64,
+        candidates: &[usize],
+        bucket: fn(u64, u64) -> u64,
+    ) -> usize {
+        let mut eligible = (0..self.servers.len()).filter(|index| rule.is_eligible(&self.servers[*index]));
+        let owner = bucket(key, eligible.clone().count() as u64) as usize;
+        let fallback = || candidates[(hash_key(key) % candidates.len() as u64) as usize];
+        eligible.nth(owner).filter(|index| candidates.contains(index)).unwrap_or_else(fallback)
     }
 
     /// Builds the hash ring if it is missing or outdated. Returns whether a nonempty ring was built.

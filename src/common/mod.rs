@@ -9,6 +9,7 @@ pub mod chat_log;
 pub mod chat_store;
 pub(crate) mod check_support;
 mod component;
+pub(crate) mod failure;
 pub mod health;
 pub(crate) mod incarnation;
 pub mod kv;

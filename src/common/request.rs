@@ -3,8 +3,13 @@
 //! Each attempt has its own number, so a caller can recognize a response that arrives after a timeout or a retry. A
 //! server still processes an abandoned request, unless the request has a deadline or the caller cancels it.
 
+use std::hash::{Hash, Hasher};
+
 use crate::model::{Family, MessageRole, WireMessage};
 use crate::sim::{Micros, SkipIfDefault, Time};
+
+pub use super::failure::FailureReason;
+use super::failure::RequestResult;
 
 /// A request's metadata, which servers propagate to downstream calls.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Hash)]
@@ -24,7 +29,7 @@ pub struct RequestMeta {
 }
 
 /// A message between a caller and a server.
-#[derive(Clone, Debug, PartialEq, Eq, Hash)]
+#[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Message {
     Request {
         /// The attempt's ID, unique per caller.
@@ -34,7 +39,7 @@ pub enum Message {
     },
     /// The request succeeded.
     Response { attempt: u64 },
-    /// The request was rejected, for lack of capacity or of a server.
+    /// The request failed for an unstated reason. The built-in components send [`Message::Failed`].
     Refused { attempt: u64 },
     /// The server started processing a tied request.
     Begun { attempt: u64 },
@@ -55,6 +60,46 @@ pub enum Message {
         /// The key to cache.
         key: u64,
     },
+    /// The request was rejected or failed. In logs and digests, it is the same as [`Message::Refused`].
+    Failed { attempt: u64, reason: FailureReason },
+}
+
+impl Message {
+    /// Returns the response that reports a result.
+    pub(crate) fn reply(attempt: u64, result: RequestResult) -> Message {
+        result.map_or_else(|reason| Message::Failed { attempt, reason }, |()| Message::Response { attempt })
+    }
+
+    /// Returns the attempt that this message ends, and its result, if it is a response.
+    pub(crate) fn as_reply(&self) -> Option<(u64, RequestResult)> {
+        match *self {
+            Message::Response { attempt } | Message::Miss { attempt } => Some((attempt, Ok(()))),
+            Message::Refused { attempt } => Some((attempt, Err(FailureReason::default()))),
+            Message::Failed { attempt, reason } => Some((attempt, Err(reason))),
+            _ => None,
+        }
+    }
+}
+
+/// Hashes as the derive would, except that a failure's reason is left out, so that released digests stay the same.
+impl Hash for Message {
+    fn hash<H: Hasher>(&self, state: &mut H) {
+        if let Message::Failed { attempt, .. } = *self {
+            return Message::Refused { attempt }.hash(state);
+        }
+        std::mem::discriminant(self).hash(state);
+        match self {
+            Message::Request { attempt, about } => (attempt, about).hash(state),
+            Message::Weight { weight } => weight.hash(state),
+            Message::Response { attempt: number }
+            | Message::Refused { attempt: number }
+            | Message::Failed { attempt: number, .. }
+            | Message::Begun { attempt: number }
+            | Message::Cancel { attempt: number }
+            | Message::Miss { attempt: number }
+            | Message::Store { key: number } => number.hash(state),
+        }
+    }
 }
 
 impl WireMessage for Message {
@@ -63,7 +108,7 @@ impl WireMessage for Message {
         match self {
             Message::Request { .. } => "Request",
             Message::Response { .. } => "Response",
-            Message::Refused { .. } => "Refused",
+            Message::Refused { .. } | Message::Failed { .. } => "Refused",
             Message::Begun { .. } => "Begun",
             Message::Cancel { .. } => "Cancel",
             Message::Weight { .. } => "Weight",
@@ -75,7 +120,7 @@ impl WireMessage for Message {
         match self {
             Message::Request { .. } | Message::Cancel { .. } => MessageRole::Request,
             Message::Response { .. } | Message::Miss { .. } => MessageRole::Accept,
-            Message::Refused { .. } => MessageRole::Refuse,
+            Message::Refused { .. } | Message::Failed { .. } => MessageRole::Refuse,
             Message::Begun { .. } | Message::Weight { .. } | Message::Store { .. } => MessageRole::Beat,
         }
     }
@@ -106,6 +151,9 @@ impl WireMessage for Message {
             | Message::Begun { attempt }
             | Message::Miss { attempt }
             | Message::Cancel { attempt } => vec![("number", attempt.to_string())],
+            Message::Failed { attempt, reason } => {
+                vec![("number", attempt.to_string()), ("reason", reason.label().to_owned())]
+            }
             Message::Weight { weight } => vec![("weight", weight.to_string())],
             Message::Store { key } => vec![("key", key.to_string())],
         }

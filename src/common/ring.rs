@@ -64,7 +64,7 @@ impl HashRing {
     }
 
     /// Returns the node of every token, clockwise from the key's position.
-    fn clockwise(&self, key: u64) -> impl Iterator<Item = NodeId> {
+    pub(crate) fn clockwise(&self, key: u64) -> impl Iterator<Item = NodeId> {
         let start = hash_key(key);
         let first = self.tokens.partition_point(|(position, _)| *position < start);
         self.tokens[first..].iter().chain(&self.tokens[..first]).map(|(_, node)| *node)

@@ -11,13 +11,17 @@
 //!
 //! The deadline is sent with every attempt and propagated downstream, so that servers can skip expired work. If the
 //! requests in flight per server are limited, calls queue here until a response frees a slot (backpressure).
+//!
+//! Every attempt frees its slot in the end: through its response, its timeout, its cancellation or the call's deadline.
+//! An attempt that its call no longer needs, such as the loser of a hedge, is tracked until one of these.
 
 use std::collections::VecDeque;
 
-use crate::sim::{Micros, NodeId, Port, SkipIfDefault, SortedMap, Time};
+use crate::sim::{Micros, NodeId, Port, SkipIfDefault, SortedMap, Time, Unhashed};
 
 use super::backoff::{Backoff, Jitter};
 use super::balancing::{BalancingConfig, BalancingPolicy, BalancingRule, BreakerTransition, ServerSelector};
+use super::failure::{FailureReason, RequestResult};
 use super::request::{Message, RequestMeta};
 use super::token_bucket::TokenBucket;
 
@@ -28,6 +32,10 @@ pub const MAX_CALLS: usize = 1_000_000;
 pub const MAX_ATTEMPTS: usize = 2_000_000;
 /// The maximum number of tokens that a ratio budget can accumulate.
 const MAX_RATIO_TOKENS: u64 = 10;
+/// How long an attempt without a timeout keeps its slot once its call has ended.
+const ABANDONED_ATTEMPT_TIMEOUT: Micros = Micros::secs(10);
+/// The distance between the first IDs of two incarnations of a node.
+const IDS_PER_INCARNATION: u64 = 10_000_000;
 
 crate::config! {
     /// Timeout, retry and hedging settings for outgoing requests.
@@ -57,6 +65,8 @@ crate::config! {
         cancel: bool = false, in 0, 0, "";
         /// Whether to tie requests: as soon as one server starts on its copy, the other copies are canceled.
         tied: bool = false, in 0, 0, "";
+        /// The longest time that a request is queued because of `max_in_flight` before it fails; 0 waits forever.
+        max_wait: Micros = Micros::secs(30), in 0, 86400, "";
     }
 }
 
@@ -85,6 +95,8 @@ pub enum Timer {
     Hedge(u64),
     /// The deadline of a call.
     Over(u64),
+    /// The end of a call's wait for a slot.
+    WaitLimit(u64),
 }
 
 impl Timer {
@@ -94,6 +106,7 @@ impl Timer {
             Timer::Again(_) => "retry",
             Timer::Hedge(_) => "hedge",
             Timer::Over(_) => "deadline",
+            Timer::WaitLimit(_) => "wait limit",
         }
     }
 }
@@ -110,7 +123,7 @@ pub enum CallOutcome {
     Answered(u64),
     /// A call failed permanently: its last attempt was rejected, or no server is available.
     Refused(u64),
-    /// A call failed permanently: its last attempt timed out, or its deadline passed.
+    /// A call failed permanently: its last attempt or its wait for a slot timed out, or its deadline passed.
     Expired(u64),
     /// A response arrived for an abandoned attempt.
     Late,
@@ -135,13 +148,30 @@ struct Call {
     /// The outstanding attempts and their servers.
     outstanding: Vec<(u64, NodeId)>,
     tried: Vec<NodeId>,
+    /// The message ID under which a queue stores the request, if the servers are queues.
+    job_id: Unhashed<Option<u64>>,
 }
 
 impl Call {
-    /// Returns the load-balancing rule, restricted to this call's eligible servers.
+    /// Returns the load-balancing rule, restricted to the servers that can take this call's next attempt.
     fn rule<'a>(&'a self, policy: &CallPolicy<'a>) -> BalancingRule<'a> {
-        BalancingRule { among: &self.eligible.0, ..policy.rule }
+        let among = if self.first_server.is_some() { self.first_server.as_slice() } else { &self.eligible.0 };
+        BalancingRule { among, ..policy.rule }
     }
+
+    /// Returns the time after which to hedge. A job is never hedged, because a second queue would store it again.
+    fn hedge_delay(&self, config: &RpcConfig) -> Option<Micros> {
+        Some(config.hedge).filter(|delay| delay.0 > 0 && self.job_id.0.is_none())
+    }
+}
+
+/// Where a call goes, beyond what the load-balancing rule says.
+#[derive(Clone, Copy, Debug, Default)]
+pub(crate) struct CallTarget {
+    /// A fixed server for the first attempt.
+    pub first_server: Option<NodeId>,
+    /// For a call to a queue: the ID by which the queue recognizes a retry. It replaces the request's key.
+    pub job_id: Option<u64>,
 }
 
 /// An outstanding attempt: its call, its server and, for peak EWMA, its send time.
@@ -152,6 +182,8 @@ struct Attempt {
     sent_at: SkipIfDefault<Option<Time>>,
     /// Whether it is the trial request of a half-open circuit breaker.
     is_trial: SkipIfDefault<bool>,
+    /// Whether it was sent with a timeout. The setting may have changed since.
+    has_timeout: Unhashed<bool>,
 }
 
 /// A caller's open calls and their attempts. The host forwards messages and timers to it.
@@ -165,9 +197,18 @@ pub struct RpcClient {
     budget: TokenBucket,
     /// Calls queued by backpressure, in FIFO order.
     queued: SkipIfDefault<VecDeque<u64>>,
+    /// The offset of this incarnation's IDs.
+    first_id: Unhashed<u64>,
+    last_failure: Unhashed<FailureReason>,
 }
 
 impl RpcClient {
+    /// Creates the client of a node that has restarted this often. Its attempts get new IDs, so that it does not mistake a
+    /// response to its predecessor for its own.
+    pub(crate) fn for_incarnation(restarts: u64) -> RpcClient {
+        RpcClient { first_id: Unhashed(restarts * IDS_PER_INCARNATION), ..RpcClient::default() }
+    }
+
     /// Returns the number of open calls.
     pub fn open(&self) -> usize {
         self.calls.len()
@@ -180,6 +221,24 @@ impl RpcClient {
     pub fn queued(&self) -> usize {
         self.queued.0.len()
     }
+    /// Returns whether no call is open and every slot is free.
+    #[cfg(test)]
+    pub(crate) fn is_idle(&self) -> bool {
+        let no_slot_taken = self.chooser.servers().all(|server| self.chooser.in_flight(server) == 0);
+        self.calls.is_empty() && self.attempts.is_empty() && self.queued.0.is_empty() && no_slot_taken
+    }
+    /// Turns a number that starts again after a crash into one that does not.
+    pub(crate) fn unique_id(&self, number: u64) -> u64 {
+        self.first_id.0 + number
+    }
+    /// Returns the call that the latest outcome ends, and its result.
+    pub(crate) fn result_of(&self, outcome: CallOutcome) -> Option<(u64, RequestResult)> {
+        match outcome {
+            CallOutcome::Answered(call_id) => Some((call_id, Ok(()))),
+            CallOutcome::Refused(call_id) | CallOutcome::Expired(call_id) => Some((call_id, Err(self.last_failure.0))),
+            _ => None,
+        }
+    }
 
     /// Starts a call with a unique `call_id`. The first attempt goes to `first_server` if that is given. The rule's
     /// `among` list is fixed for the lifetime of the call.
@@ -188,12 +247,26 @@ impl RpcClient {
         port: &mut RpcPort,
         policy: &CallPolicy,
         call_id: u64,
-        mut meta: RequestMeta,
+        meta: RequestMeta,
         first_server: Option<NodeId>,
     ) -> CallOutcome {
+        self.start_to(port, policy, call_id, meta, CallTarget { first_server, job_id: None })
+    }
+
+    /// Like [`RpcClient::start`], for any target.
+    pub(crate) fn start_to(
+        &mut self,
+        port: &mut RpcPort,
+        policy: &CallPolicy,
+        call_id: u64,
+        mut meta: RequestMeta,
+        target: CallTarget,
+    ) -> CallOutcome {
         if self.calls.len() >= MAX_CALLS {
-            return CallOutcome::Refused(call_id);
+            return self.fail(port, policy, call_id, FailureReason::NoFreeSlot);
         }
+        // A server may have become available without a response, and older calls go first.
+        self.send_queued(port, policy);
         let (config, now) = (policy.calling, port.now());
         if config.deadline.0 > 0 {
             let local = now + config.deadline;
@@ -205,14 +278,20 @@ impl RpcClient {
         if config.ratio > 0.0 {
             self.budget.deposit((config.ratio * 1000.0 + 0.5) as u64);
         }
-        let (eligible, outstanding, tried) = (SkipIfDefault(policy.rule.among.to_vec()), Vec::new(), Vec::new());
-        self.calls.insert(
-            call_id,
-            Call { meta, first_server, eligible, failures: 0, last_backoff: config.base, outstanding, tried },
-        );
-        if config.hedge.0 > 0 {
-            port.set(Timer::Hedge(call_id), config.hedge);
+        let call = Call {
+            meta,
+            first_server: target.first_server,
+            eligible: SkipIfDefault(policy.rule.among.to_vec()),
+            failures: 0,
+            last_backoff: config.base,
+            outstanding: Vec::new(),
+            tried: Vec::new(),
+            job_id: Unhashed(target.job_id),
+        };
+        if let Some(delay) = call.hedge_delay(config) {
+            port.set(Timer::Hedge(call_id), delay);
         }
+        self.calls.insert(call_id, call);
         self.send_attempt(port, policy, call_id)
     }
 
@@ -220,48 +299,60 @@ impl RpcClient {
     fn send_attempt(&mut self, port: &mut RpcPort, policy: &CallPolicy, call_id: u64) -> CallOutcome {
         let Some(call) = self.calls.get_mut(&call_id) else { return CallOutcome::Nothing };
         let now = port.now();
-        let chosen = self.chooser.choose(call.rule(policy), call.meta.key, &call.tried, now, port.rng());
-        let Some(to) = call.first_server.take().or(chosen) else {
-            return self.queue_or_fail(port, policy, call_id);
-        };
+        let rule = BalancingRule { among: &call.eligible.0, ..policy.rule };
+        let chosen = self.chooser.choose(rule, call.meta.key, &call.tried, now, port.rng());
+        let target = call.first_server.or(chosen).filter(|to| !self.chooser.is_blocked(rule.with, *to, now));
+        let Some(to) = target else { return self.queue_or_fail(port, policy, call_id) };
+        call.first_server = None;
         self.last_attempt += 1;
-        let attempt = self.last_attempt;
+        let attempt = self.first_id.0 + self.last_attempt;
         call.outstanding.push((attempt, to));
         if !call.tried.contains(&to) {
             call.tried.push(to);
         }
+        let key = call.job_id.0.unwrap_or(call.meta.key);
+        let meta = RequestMeta { key, tied: SkipIfDefault(policy.calling.tied), ..call.meta };
         if self.attempts.len() >= MAX_ATTEMPTS {
             let oldest = self.attempts.keys().next().copied();
-            oldest.and_then(|oldest| self.attempts.remove(&oldest));
+            oldest.and_then(|oldest| self.release(oldest));
         }
         let sent_at = SkipIfDefault((policy.rule.policy == BalancingPolicy::PeakEwma).then_some(now));
         let is_trial = self.chooser.sent(policy.rule.with, to, now);
-        self.attempts.insert(attempt, Attempt { call_id, to, sent_at, is_trial: SkipIfDefault(is_trial) });
+        let has_timeout = Unhashed(policy.calling.timeout.0 > 0);
+        self.attempts.insert(attempt, Attempt { call_id, to, sent_at, is_trial: SkipIfDefault(is_trial), has_timeout });
         if is_trial {
             port.note(tr!("circuit breaker for {to} is half-open: sending a trial request"));
         }
-        let meta = RequestMeta { tied: SkipIfDefault(policy.calling.tied), ..call.meta };
         port.send(to, Message::Request { attempt, about: meta });
-        if policy.calling.timeout.0 > 0 {
+        if has_timeout.0 {
             port.set(Timer::Expired(attempt), policy.calling.timeout);
         }
         CallOutcome::Nothing
     }
 
-    /// Queues a call if a server's window is full and the queue has space; otherwise fails it. Hedges are not queued.
+    /// Stops tracking an attempt and frees its slot.
+    fn release(&mut self, attempt: u64) -> Option<Attempt> {
+        self.attempts.remove(&attempt).inspect(|attempt| self.chooser.done(attempt.to))
+    }
+
+    /// Queues a call if it can wait for a slot, and otherwise fails it. Hedges are not queued.
     fn queue_or_fail(&mut self, port: &mut RpcPort, policy: &CallPolicy, call_id: u64) -> CallOutcome {
         let Some(call) = self.calls.get(&call_id).filter(|call| call.outstanding.is_empty()) else {
             return CallOutcome::Nothing;
         };
-        if !self.chooser.is_full(call.rule(policy)) || self.queued() >= policy.calling.hold as usize {
-            return self.finish(port, policy, call_id, CallOutcome::Refused(call_id));
+        let reason = self.chooser.unavailability(call.rule(policy), port.now());
+        if reason != FailureReason::NoFreeSlot || self.queued() >= policy.calling.hold as usize {
+            return self.fail(port, policy, call_id, reason);
         }
         self.queued.0.push_back(call_id);
+        if policy.calling.max_wait.0 > 0 {
+            port.set(Timer::WaitLimit(call_id), policy.calling.max_wait);
+        }
         CallOutcome::Nothing
     }
 
-    /// Sends the queued calls for which a server is available.
-    fn send_queued(&mut self, port: &mut RpcPort, policy: &CallPolicy) {
+    /// Sends the queued calls for which a server is available. The host calls it after a change of its settings.
+    pub(crate) fn send_queued(&mut self, port: &mut RpcPort, policy: &CallPolicy) {
         let now = port.now();
         while !self.queued.0.is_empty() && self.chooser.has_available(policy.rule, now) {
             let can_send = |queued_id: &u64| {
@@ -271,22 +362,43 @@ impl RpcClient {
             else {
                 return;
             };
+            port.cancel(&Timer::WaitLimit(next));
             // A server is available, so there is no outcome yet.
             self.send_attempt(port, policy, next);
-            if policy.calling.hedge.0 > 0 {
-                port.set(Timer::Hedge(next), policy.calling.hedge);
+            if let Some(delay) = self.calls.get(&next).and_then(|call| call.hedge_delay(policy.calling)) {
+                port.set(Timer::Hedge(next), delay);
             }
         }
     }
 
+    /// Ends the wait of the queued calls whose servers are all ejected. Each fails through its own timer, because the
+    /// host takes one outcome at a time.
+    fn expire_hopeless_waits(&self, port: &mut RpcPort, policy: &CallPolicy) {
+        let now = port.now();
+        let is_hopeless =
+            |call: &Call| self.chooser.unavailability(call.rule(policy), now) != FailureReason::NoFreeSlot;
+        for call_id in self.queued.0.iter().filter(|call_id| self.calls.get(call_id).is_some_and(is_hopeless)) {
+            port.set(Timer::WaitLimit(*call_id), Micros::ZERO);
+        }
+    }
+
+    /// Fails a queued call that can wait no longer.
+    fn on_wait_limit(&mut self, port: &mut RpcPort, policy: &CallPolicy, call_id: u64) -> CallOutcome {
+        let Some(call) = self.calls.get(&call_id) else { return CallOutcome::Nothing };
+        let reason = self.chooser.unavailability(call.rule(policy), port.now());
+        let outcome = self.fail(port, policy, call_id, reason);
+        if reason == FailureReason::NoFreeSlot { CallOutcome::Expired(call_id) } else { outcome }
+    }
+
     /// Handles a message from a server.
     pub fn on_message(&mut self, port: &mut RpcPort, policy: &CallPolicy, message: &Message) -> CallOutcome {
-        match *message {
-            Message::Response { attempt } | Message::Miss { attempt } => self.on_response(port, policy, attempt, true),
-            Message::Refused { attempt } => self.on_response(port, policy, attempt, false),
-            Message::Begun { attempt } => self.on_begun(port, attempt),
+        let outcome = match (message, message.as_reply()) {
+            (_, Some((attempt, result))) => self.on_response(port, policy, attempt, result),
+            (Message::Begun { attempt }, _) => self.on_begun(port, *attempt),
             _ => CallOutcome::Nothing,
-        }
+        };
+        self.send_queued(port, policy);
+        outcome
     }
 
     /// Handles the start of a tied attempt: cancels the call's other attempts and its pending hedge.
@@ -304,48 +416,34 @@ impl RpcClient {
     fn cancel_attempts(&mut self, port: &mut RpcPort, attempts: Vec<(u64, NodeId)>) {
         for (attempt, to) in attempts {
             port.cancel(&Timer::Expired(attempt));
-            // The answered attempt has already been removed, so it gets no `Cancel`.
-            if self.attempts.remove(&attempt).is_some() {
-                self.chooser.done(to);
+            // The answered attempt has already been released, so it gets no `Cancel`.
+            if self.release(attempt).is_some() {
                 port.send(to, Message::Cancel { attempt });
             }
         }
     }
 
-    /// Handles a response (`succeeded`) or a rejection.
-    fn on_response(&mut self, port: &mut RpcPort, policy: &CallPolicy, attempt: u64, succeeded: bool) -> CallOutcome {
-        let Some(Attempt { call_id, to, sent_at, is_trial }) = self.attempts.remove(&attempt) else {
-            return CallOutcome::Late;
-        };
-        self.chooser.done(to);
-        let outcome = self.complete_attempt(port, policy, call_id, attempt, succeeded);
-        if outcome != CallOutcome::Late {
-            let sent_at = sent_at.0.filter(|_| succeeded);
-            self.update_server_stats(port, policy, to, sent_at, is_trial.0, succeeded);
-        }
-        self.send_queued(port, policy);
-        outcome
-    }
-
-    fn complete_attempt(
+    /// Handles a response or a rejection.
+    fn on_response(
         &mut self,
         port: &mut RpcPort,
         policy: &CallPolicy,
-        call_id: u64,
         attempt: u64,
-        succeeded: bool,
+        result: RequestResult,
     ) -> CallOutcome {
-        if !self.calls.get(&call_id).is_some_and(|call| call.outstanding.iter().any(|(id, _)| *id == attempt)) {
+        let Some(Attempt { call_id, to, sent_at, is_trial, has_timeout }) = self.release(attempt) else {
             return CallOutcome::Late;
-        }
-        if policy.calling.timeout.0 > 0 {
+        };
+        if has_timeout.0 || !self.calls.contains_key(&call_id) {
             port.cancel(&Timer::Expired(attempt));
         }
-        if succeeded {
-            self.finish(port, policy, call_id, CallOutcome::Answered(call_id))
-        } else {
-            self.on_attempt_failed(port, policy, call_id, attempt)
-        }
+        let outcome = match (self.calls.get(&call_id), result) {
+            (None, _) => CallOutcome::Late,
+            (Some(_), Ok(())) => self.finish(port, policy, call_id, CallOutcome::Answered(call_id)),
+            (Some(_), Err(reason)) => self.on_attempt_failed(port, policy, call_id, attempt, reason),
+        };
+        self.update_server_stats(port, policy, to, sent_at.0.filter(|_| result.is_ok()), is_trial.0, result.is_ok());
+        outcome
     }
 
     /// Updates a server's latency estimate and circuit breaker with the result of an attempt.
@@ -369,33 +467,54 @@ impl RpcClient {
             None => {}
             Some(BreakerTransition::Open(failures)) => {
                 port.note(tr!("circuit breaker for {to} opened (consecutive failures: {failures})"));
+                self.expire_hopeless_waits(port, policy);
             }
             Some(BreakerTransition::Closed) => port.note(tr!("circuit breaker for {to} closed")),
         }
     }
 
     pub fn on_timer(&mut self, port: &mut RpcPort, policy: &CallPolicy, timer: Timer) -> CallOutcome {
-        match timer {
-            Timer::Expired(attempt) => {
-                let Some(Attempt { call_id, to, sent_at, is_trial }) = self.attempts.remove(&attempt) else {
-                    return CallOutcome::Nothing;
-                };
-                self.chooser.done(to);
-                if policy.calling.cancel {
-                    port.send(to, Message::Cancel { attempt });
-                }
-                self.update_server_stats(port, policy, to, sent_at.0, is_trial.0, false);
-                let outcome = match self.on_attempt_failed(port, policy, call_id, attempt) {
-                    CallOutcome::Refused(call_id) => CallOutcome::Expired(call_id),
-                    other => other,
-                };
-                self.send_queued(port, policy);
-                outcome
-            }
+        let outcome = match timer {
+            Timer::Expired(attempt) => self.on_timeout(port, policy, attempt),
             Timer::Again(call_id) => self.send_extra_attempt(port, policy, call_id, CallOutcome::Retried),
             Timer::Hedge(call_id) => self.send_hedge(port, policy, call_id),
-            Timer::Over(call_id) => self.finish(port, policy, call_id, CallOutcome::Expired(call_id)),
+            Timer::Over(call_id) => self.on_deadline(port, policy, call_id),
+            Timer::WaitLimit(call_id) => self.on_wait_limit(port, policy, call_id),
+        };
+        self.send_queued(port, policy);
+        outcome
+    }
+
+    fn on_timeout(&mut self, port: &mut RpcPort, policy: &CallPolicy, attempt: u64) -> CallOutcome {
+        let Some(Attempt { call_id, to, sent_at, is_trial, has_timeout }) = self.release(attempt) else {
+            return CallOutcome::Nothing;
+        };
+        if policy.calling.cancel {
+            port.send(to, Message::Cancel { attempt });
         }
+        // Without a timeout of its own, the attempt is only forgotten: the server may just be slow.
+        if has_timeout.0 {
+            self.update_server_stats(port, policy, to, sent_at.0, is_trial.0, false);
+        }
+        match self.on_attempt_failed(port, policy, call_id, attempt, FailureReason::TimedOut) {
+            CallOutcome::Refused(call_id) => CallOutcome::Expired(call_id),
+            other => other,
+        }
+    }
+
+    /// Fails a call. Each outstanding attempt ends as if it had timed out.
+    fn on_deadline(&mut self, port: &mut RpcPort, policy: &CallPolicy, call_id: u64) -> CallOutcome {
+        let outstanding = self.calls.get_mut(&call_id).map(|call| std::mem::take(&mut call.outstanding));
+        for (attempt, _) in outstanding.unwrap_or_default() {
+            let Some(Attempt { to, sent_at, is_trial, .. }) = self.release(attempt) else { continue };
+            port.cancel(&Timer::Expired(attempt));
+            if policy.calling.cancel || policy.calling.tied {
+                port.send(to, Message::Cancel { attempt });
+            }
+            self.update_server_stats(port, policy, to, sent_at.0, is_trial.0, false);
+        }
+        self.fail(port, policy, call_id, FailureReason::TimedOut);
+        CallOutcome::Expired(call_id)
     }
 
     /// Sends a hedge, or postpones it while all windows are full. A queued call's hedge delay starts when it is sent.
@@ -407,8 +526,10 @@ impl RpcClient {
         }
         let Some(call) = self.calls.get(&call_id) else { return CallOutcome::Nothing };
         let rule = call.rule(policy);
-        if self.chooser.is_full(rule) && !self.chooser.has_available(rule, now) {
-            port.set(Timer::Hedge(call_id), policy.calling.hedge);
+        if !self.chooser.has_available(rule, now) {
+            if self.chooser.is_full(rule) {
+                port.set(Timer::Hedge(call_id), policy.calling.hedge);
+            }
             return CallOutcome::Nothing;
         }
         match self.take_retry_token(now, policy) {
@@ -440,6 +561,7 @@ impl RpcClient {
         policy: &CallPolicy,
         call_id: u64,
         attempt: u64,
+        reason: FailureReason,
     ) -> CallOutcome {
         let now = port.now();
         let Some(call) = self.calls.get_mut(&call_id) else { return CallOutcome::Nothing };
@@ -450,7 +572,7 @@ impl RpcClient {
         call.failures += 1;
         let (failures, last_backoff) = (call.failures, call.last_backoff);
         if failures > policy.calling.retries || !self.take_retry_token(now, policy) {
-            return self.finish(port, policy, call_id, CallOutcome::Refused(call_id));
+            return self.fail(port, policy, call_id, reason);
         }
         let backoff = Backoff { base: policy.calling.base, cap: policy.calling.cap };
         let delay = backoff.delay(policy.calling.backoff, failures, last_backoff, port.rng());
@@ -480,24 +602,35 @@ impl RpcClient {
     /// Abandons a call. Responses to its outstanding attempts count as late.
     pub fn give_up(&mut self, port: &mut RpcPort, policy: &CallPolicy, call_id: u64) {
         self.finish(port, policy, call_id, CallOutcome::Nothing);
+        self.send_queued(port, policy);
+    }
+
+    fn fail(&mut self, port: &mut RpcPort, policy: &CallPolicy, call_id: u64, reason: FailureReason) -> CallOutcome {
+        self.last_failure.0 = reason;
+        self.finish(port, policy, call_id, CallOutcome::Refused(call_id))
     }
 
     fn finish(&mut self, port: &mut RpcPort, policy: &CallPolicy, call_id: u64, outcome: CallOutcome) -> CallOutcome {
-        if let Some(call) = self.calls.remove(&call_id) {
-            if policy.calling.cancel || policy.calling.tied {
-                self.cancel_attempts(port, call.outstanding);
-            } else {
-                call.outstanding.iter().for_each(|(attempt, _)| port.cancel(&Timer::Expired(*attempt)));
+        let Some(call) = self.calls.remove(&call_id) else { return outcome };
+        if policy.calling.cancel || policy.calling.tied {
+            self.cancel_attempts(port, call.outstanding);
+        } else {
+            // The server still works on the other attempts, so each keeps its slot until its response or its timeout.
+            for (attempt, _) in call.outstanding {
+                if self.attempts.get(&attempt).is_some_and(|attempt| !attempt.has_timeout.0) {
+                    port.set(Timer::Expired(attempt), ABANDONED_ATTEMPT_TIMEOUT);
+                }
             }
-            if call.meta.deadline.0.is_some() {
-                port.cancel(&Timer::Over(call_id));
-            }
-            if !self.queued.0.is_empty() {
-                self.queued.0.retain(|queued_id| *queued_id != call_id);
-            }
-            port.cancel(&Timer::Hedge(call_id));
-            port.cancel(&Timer::Again(call_id));
         }
+        if call.meta.deadline.0.is_some() {
+            port.cancel(&Timer::Over(call_id));
+        }
+        if let Some(index) = self.queued.0.iter().position(|queued_id| *queued_id == call_id) {
+            self.queued.0.remove(index);
+            port.cancel(&Timer::WaitLimit(call_id));
+        }
+        port.cancel(&Timer::Hedge(call_id));
+        port.cancel(&Timer::Again(call_id));
         outcome
     }
 }

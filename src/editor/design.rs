@@ -58,8 +58,7 @@ const DEFAULT_CHARTS: &str = r#"[
         {"measure":"sojourn","stat":"rate","name":"goodput"}]},
     {"title":"Response time","lines":[{"measure":"sojourn","stat":"p50"},{"measure":"sojourn","stat":"p90"},
         {"measure":"sojourn","stat":"p99"}]},
-    {"title":"Errors by reason","lines":[{"measure":"abandoned","stat":"rate"},{"measure":"refused","stat":"rate"},
-        {"measure":"inbox full","stat":"rate","name":"queue full"},{"measure":"receiver down","stat":"rate"}]}]"#;
+    {"title":"Errors by reason","lines":[{"measure":"errors by reason","stat":"rate"}]}]"#;
 
 /// The distances between groups that are placed next to each other.
 const COLUMN_SPACING: f64 = 190.0;

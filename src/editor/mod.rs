@@ -10,6 +10,8 @@ mod edits;
 mod form;
 mod palette;
 mod path;
+#[cfg(test)]
+mod random_designs;
 mod references;
 mod sections;
 mod start;

@@ -120,7 +120,7 @@ pub const PALETTE: &[Preset] = &[
         settings: [
             ("service", "Mean job time"),
             ("config.poll", "Poll interval"),
-            ("config.patience", "Job timeout"),
+            ("config.patience", "Timeout for a job's calls"),
             ("config.poison", "Fail every nth job"),
             ("startup", "Startup time"),
         ],

@@ -36,7 +36,7 @@ pub use crate::compat::link::*;
 pub const VERSION: u32 = 1;
 /// The revision of the engine and components. Increment it whenever the same document, seed and actions may produce a
 /// different run.
-pub const ENGINE: u32 = 5;
+pub const ENGINE: u32 = 6;
 /// The maximum length of a link, in bytes. A link that exceeds it is rejected.
 pub const MAX_LINK_BYTES: usize = 200_000;
 /// The length, in characters, up to which a link fits in every messenger.
@@ -89,6 +89,9 @@ pub struct DecodedLink {
     pub steps: u64,
     /// Notices for the user, as sentences.
     pub notes: Vec<String>,
+    /// Whether the link was created with another revision of the engine or the scenario. If it has a digest, there is
+    /// no note about that: compare the digest with the replay's.
+    pub is_from_other_version: bool,
 }
 
 /// The kind of a [`LinkError`].
@@ -495,20 +498,7 @@ fn resolve(name: &str, payload: Payload, catalog: &dyn ScenarioCatalog) -> Resul
         None => Rc::new(catalog.find(name).ok_or_else(|| unknown_scenario(name, catalog))?),
     };
     let same_revision = is_embedded || payload.revision.is_none_or(|revision| revision == document.revision);
-    if !same_revision {
-        notes.push(tr!(
-            "This link was created with revision {} of the scenario, and this is revision {}. The run may differ from \
-             what the sender saw.",
-            payload.revision.unwrap_or_default(),
-            document.revision
-        ));
-    }
-    if let Some(engine) = payload.engine.filter(|engine| *engine != ENGINE) {
-        notes.push(tr!(
-            "This link was created with revision {engine} of the engine, and this is revision {ENGINE}. The run may differ \
-             from what the sender saw."
-        ));
-    }
+    let version_notes = version_notes(payload.engine, payload.revision.filter(|_| !same_revision), &document);
     let mut settings = payload.with;
     if !same_revision {
         // A parameter may no longer exist in this revision. The rest of the link is still usable.
@@ -545,6 +535,12 @@ fn resolve(name: &str, payload: Payload, catalog: &dyn ScenarioCatalog) -> Resul
             "This link points to {seconds} s, which takes about {} seconds to replay.",
             steps / REPLAY_EVENTS_PER_SECOND
         ));
+    }
+    // A digest shows whether the replay differs, but only for side B of a comparison.
+    let is_comparable = digest.is_some() && payload.pinned.is_none();
+    let is_from_other_version = !version_notes.is_empty();
+    if !is_comparable {
+        notes.splice(..0, version_notes);
     }
     let steps = if cursor == Cursor::default() { 0 } else { steps };
     let seed = payload.seed.unwrap_or(document.seed);
@@ -585,7 +581,26 @@ fn resolve(name: &str, payload: Payload, catalog: &dyn ScenarioCatalog) -> Resul
         charts,
         pinned,
     };
-    Ok(DecodedLink { moment, shown: view_state, steps, notes })
+    Ok(DecodedLink { moment, shown: view_state, steps, notes, is_from_other_version })
+}
+
+/// Returns a warning for each version of a link that is not the current one: its scenario's and its engine's.
+fn version_notes(engine: Option<u32>, other_revision: Option<u32>, document: &Document) -> Vec<String> {
+    let scenario = other_revision.map(|revision| {
+        tr!(
+            "This link was created with revision {} of the scenario, and this is revision {}. The run may differ from \
+             what the sender saw.",
+            revision,
+            document.revision
+        )
+    });
+    let engine = engine.filter(|engine| *engine != ENGINE).map(|engine| {
+        tr!(
+            "This link was created with revision {engine} of the engine, and this is revision {ENGINE}. The run may differ \
+             from what the sender saw."
+        )
+    });
+    scenario.into_iter().chain(engine).collect()
 }
 
 /// Truncates untrusted text and removes invisible characters, for quoting in a message.

@@ -4,7 +4,7 @@ use crate::sim::{Component, ComponentFactory, Config, Field, Machine, SortedMap,
 use crate::systems::recorded::process::RecordedProcess;
 
 use super::names::Spelling;
-use super::{Family, Message, Metric};
+use super::{Advisor, Family, Message, Metric};
 
 /// The icon of a component kind. The scene decides how to draw it.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
@@ -70,6 +70,7 @@ pub struct KindInfo {
     fields: &'static [Field],
     build: BuildFn,
     factory: fn() -> ComponentFactory<Message>,
+    pub(crate) advisor: &'static Advisor,
 }
 
 /// Settings by name, as a document gives them.
@@ -101,6 +102,7 @@ impl KindInfo {
             fields: C::Config::FIELDS,
             build: build::<C>,
             factory: ComponentFactory::of::<C>,
+            advisor: &Advisor::SILENT,
         }
     }
 
@@ -112,6 +114,11 @@ impl KindInfo {
     /// Returns whether users can place this kind. A trace replayer would do nothing without its trace.
     pub fn is_placeable(&self) -> bool {
         self.name != RecordedProcess::KIND
+    }
+
+    /// Declares how the kind explains that it, or one of its settings, has no effect.
+    pub(crate) const fn with_advisor(self, advisor: &'static Advisor) -> KindInfo {
+        KindInfo { advisor, ..self }
     }
 
     /// Returns the declaration of a metric that this kind reports.

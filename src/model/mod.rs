@@ -4,6 +4,7 @@
 //! This dependency cycle is deliberate: with one payload type the engine is compiled once, and any component can be
 //! connected to any other.
 
+mod advice;
 mod check;
 mod event;
 mod kind;
@@ -15,6 +16,7 @@ pub mod state;
 mod verdict;
 mod wire;
 
+pub(crate) use advice::{Advisor, Site};
 pub use check::{Check, CheckKind, Violation};
 pub use event::{Event, OpPhase, OpValue, writes};
 pub use kind::{ComponentKind, Glyph, KindInfo, SettingError, Settings};

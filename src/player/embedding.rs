@@ -133,11 +133,14 @@ impl EmbedOptions {
         let (moment, display) = player.share();
         let document = moment.document.clone();
         let link = |at: Option<Time>, with_state: bool| {
+            // With the digest of the shared moment, a later engine can tell whether it replays the same run.
+            let is_shared_moment = at == Some(moment.cursor.at) && moment.cursor.steps.is_none();
+            let digest = display.digest.filter(|_| is_shared_moment);
             let cursor = at.map_or(Cursor::default(), |at| Cursor { at, steps: None });
             let views = player.views().iter().chain(with_state.then_some(&ViewKind::State));
             let views = views.map(|kind| kind.name().to_owned()).collect();
             // An embed keeps playing, and has no lesson.
-            let display = ViewState { digest: None, views, step: None, playing: true, ..display.clone() };
+            let display = ViewState { digest, views, step: None, playing: true, ..display.clone() };
             link::write(&Moment { cursor, ..moment.clone() }, &display).fragment
         };
         let at = moment.cursor.at;

@@ -19,6 +19,7 @@ mod condition;
 mod document;
 mod fault_plan;
 mod glossary;
+mod ineffective;
 pub(crate) mod input;
 mod limits;
 pub mod manual;

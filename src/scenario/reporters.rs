@@ -31,7 +31,8 @@ pub(super) struct Reporters<'a> {
 }
 
 impl Document {
-    /// Returns the checks, triggers, tasks and charts that read something that no component here reports.
+    /// Returns the checks, triggers, tasks and charts that read something that no component here reports, and the
+    /// groups and settings that can have no effect.
     pub fn warnings(&self) -> Vec<Problem> {
         let reporters = Reporters::new(self);
         let mut warnings = Vec::new();
@@ -55,6 +56,7 @@ impl Document {
                 warn(format!("vitals[{chart_index}].lines[{index}]"), missing);
             }
         }
+        warnings.extend(self.ineffective_parts());
         warnings
     }
 

@@ -513,6 +513,9 @@ impl Run {
             );
             self.metrics.observe(record);
         }
+        if let Some(tallies) = self.world.take_tallies() {
+            tallies.iter().for_each(|(name, count)| self.metrics.add_count(name, *count));
+        }
         if !self.unobserved.is_empty() {
             self.update_unobserved();
         }

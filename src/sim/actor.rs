@@ -8,8 +8,11 @@ use std::rc::Rc;
 
 use super::config::{Config, HashedConfig, Value};
 use super::memory::BYTES_PER_WORD;
+use super::node::{Envelope, Job};
 use super::slots::{ArmedTimer, PendingOps, PendingWrite};
-use super::{Clock, Digest, Discipline, MemoryUsage, Micros, NodeId, Peer, QueueState, RngStream, Template, Time};
+use super::{
+    Clock, Digest, Discipline, MemoryUsage, Micros, Node, NodeId, Peer, QueueState, RngStream, Status, Template, Time,
+};
 
 /// The ID of something that must be neither lost nor duplicated, such as a chat message or a ticket.
 pub type ItemId = u64;
@@ -200,6 +203,7 @@ pub(super) enum Effect<P: Payload> {
     Emit(P::Fact),
     Note(Rc<str>),
     Measure { name: &'static str, value: u64 },
+    Tally(&'static str),
 }
 
 /// A handler's environment: the state that it borrows from the engine, and its effect queue.
@@ -212,6 +216,10 @@ pub(super) struct HandlerEnv<'a, P: Payload> {
     pub load_rng: &'a mut RngStream,
     pub peers: &'a [Peer],
     pub templates: &'a [Template<P>],
+    pub inbox: &'a VecDeque<Envelope<P>>,
+    pub cores: &'a Vec<Option<Job<P>>>,
+    /// The nodes with lower IDs and those with higher IDs.
+    pub others: [&'a [Option<Rc<Node<P>>>]; 2],
     pub effects: &'a mut VecDeque<Effect<P>>,
     /// Numbers timers and writes across all incarnations, so that one set before a crash never fires after it.
     pub generation: &'a mut u32,
@@ -225,6 +233,17 @@ pub struct Context<'a, C: Component> {
     env: EnvRef<'a, C::Message>,
     config: &'a C::Config,
     pending: &'a mut PendingOps<C>,
+    boots: BootCount,
+}
+
+/// How often a node has booted. Digests omit it, because it follows from the node's records.
+#[derive(Clone, Copy, Default)]
+struct BootCount {
+    total: u32,
+    /// The value of `total` at the last crash that lost acknowledged writes.
+    at_data_loss: u32,
+    /// Whether the latest boot was after the start of the run.
+    is_late: bool,
 }
 
 impl<'a, C: Component> Context<'a, C> {
@@ -238,6 +257,20 @@ impl<'a, C: Component> Context<'a, C> {
     /// Returns the time on this node's clock, which may be skewed.
     pub fn now(&self) -> Time {
         self.env.clock.read(self.env.now)
+    }
+    /// Returns the true time, for an ID that must increase across restarts even if the clock is set back. It stands in
+    /// for an epoch that a server assigns. Protocols must not use it to measure time.
+    pub(crate) fn true_now(&self) -> Time {
+        self.env.now
+    }
+    /// Returns the number of earlier boots. It stands in for an operating system's boot ID, which lets a component
+    /// without a disk keep its IDs unique.
+    pub(crate) fn restarts(&self) -> u64 {
+        u64::from(self.boots.total - 1)
+    }
+    /// Returns the number of boots before the disk last lost data, or 0 if it never has.
+    pub(crate) fn forgotten_boots(&self) -> u64 {
+        u64::from(self.boots.at_data_loss)
     }
     /// Returns this node's current configuration.
     pub fn config(&self) -> &'a C::Config {
@@ -266,6 +299,30 @@ impl<'a, C: Component> Context<'a, C> {
     /// Returns the template index of the group called `name`.
     pub fn group(&self, name: &str) -> Option<u32> {
         self.env.templates.iter().position(|template| *template.name == *name).map(|index| index as u32)
+    }
+    /// Returns whether this node was added or restarted during the run, and so may have missed announcements.
+    pub(crate) fn started_late(&self) -> bool {
+        self.boots.is_late
+    }
+    /// Returns whether this node has a message that is queued or in service.
+    pub(crate) fn has_work(&self) -> bool {
+        !self.env.inbox.is_empty() || self.env.cores.iter().any(Option::is_some)
+    }
+    /// Returns another node's status out of band, like a cloud provider's status check. Only a control plane that can
+    /// also [`terminate`](Context::terminate) nodes may use it; a protocol must detect failures with timers.
+    pub(crate) fn probe(&self, node: NodeId) -> Option<Status> {
+        self.other(node).map(|node| node.status)
+    }
+    /// Returns whether the link between two other nodes is cut in either direction. Like [`Context::probe`], it is only
+    /// for a control plane.
+    pub(crate) fn probe_cut(&self, a: NodeId, b: NodeId) -> bool {
+        let is_cut = |from, to| self.other(from).and_then(|node| node.link(to)).is_some_and(|link| link.cut);
+        is_cut(a, b) || is_cut(b, a)
+    }
+    fn other(&self, NodeId(id): NodeId) -> Option<&'a Node<C::Message>> {
+        let [lower, higher] = self.env.others;
+        let slot = lower.get(id as usize).or_else(|| higher.get((id as usize).checked_sub(lower.len() + 1)?));
+        slot?.as_deref()
     }
     /// Sends a message. Without a link to `to`, the message is lost and the loss is logged. A message to this node
     /// itself needs no link: it arrives immediately and is queued like any other.
@@ -326,6 +383,11 @@ impl<'a, C: Component> Context<'a, C> {
     /// Adds a value to the metric `name`: a count, or a length of time in microseconds.
     pub fn measure(&mut self, name: &'static str, value: u64) {
         self.env.effects.push_back(Effect::Measure { name, value });
+    }
+    /// Adds 1 to the counter `name` without a record, so that the digest stays the same. It breaks down an event that
+    /// already has a record, such as an error by its reason.
+    pub(crate) fn tally(&mut self, name: &'static str) {
+        self.env.effects.push_back(Effect::Tally(name));
     }
 }
 
@@ -405,6 +467,7 @@ pub(super) trait Actor<P: Payload> {
     /// Sets whether acknowledged writes are durable from now on.
     fn set_durable(&mut self, durable: bool);
     fn boot<'a>(&'a mut self, env: EnvRef<'a, P>);
+    fn has_booted(&self) -> bool;
     fn on_message<'a>(&'a mut self, env: EnvRef<'a, P>, from: NodeId, message: P);
     /// Fires the timer and returns its name, or `None` if it is no longer set.
     fn on_timer<'a>(&'a mut self, env: EnvRef<'a, P>, slot: u32, generation: u32) -> Option<&'static str>;
@@ -441,6 +504,7 @@ struct ComponentActor<C: Component> {
     unsynced: Option<Box<(C::Disk, u64)>>,
     state: Option<C>,
     pending: PendingOps<C>,
+    boots: BootCount,
 }
 
 /// Returns an actor's memory, configuration and disk if it hosts a `C`.
@@ -459,6 +523,7 @@ pub(super) fn new_actor<C: Component>(config: Rc<C::Config>) -> Box<dyn Actor<C:
         unsynced: None,
         state: None,
         pending: PendingOps::new(),
+        boots: BootCount::default(),
     })
 }
 
@@ -466,7 +531,7 @@ impl<C: Component> ComponentActor<C> {
     /// Runs a handler, unless the component is down.
     fn handle<'a>(&'a mut self, env: EnvRef<'a, C::Message>, handler: impl FnOnce(&mut C, &mut Context<C>)) {
         if let Some(state) = &mut self.state {
-            handler(state, &mut Context { env, config: &*self.config, pending: &mut self.pending });
+            handler(state, &mut Context { env, config: &*self.config, pending: &mut self.pending, boots: self.boots });
         }
     }
 }
@@ -479,6 +544,7 @@ impl<C: Component> Actor<C::Message> for ComponentActor<C> {
             unsynced: self.unsynced.clone(),
             state: self.state.clone(),
             pending: self.pending.clone(),
+            boots: self.boots,
         })
     }
     fn crash(&mut self, lose_disk: bool) -> u64 {
@@ -488,6 +554,9 @@ impl<C: Component> Actor<C::Message> for ComponentActor<C> {
         if let Some(unsynced) = &mut self.unsynced {
             self.disk = unsynced.0.clone();
             lost_writes = std::mem::take(&mut unsynced.1);
+        }
+        if lose_disk || lost_writes > 0 {
+            self.boots.at_data_loss = self.boots.total;
         }
         if lose_disk {
             self.disk = C::Disk::default();
@@ -500,8 +569,13 @@ impl<C: Component> Actor<C::Message> for ComponentActor<C> {
         self.unsynced = (!durable).then(|| Box::new((self.disk.clone(), 0)));
     }
     fn boot<'a>(&'a mut self, env: EnvRef<'a, C::Message>) {
-        let mut cx = Context { env, config: &*self.config, pending: &mut self.pending };
+        self.boots.total += 1;
+        self.boots.is_late = env.now > Time::ZERO;
+        let mut cx = Context { env, config: &*self.config, pending: &mut self.pending, boots: self.boots };
         self.state = Some(C::boot(&mut cx, &self.disk));
+    }
+    fn has_booted(&self) -> bool {
+        self.boots.total > 0
     }
     fn on_message<'a>(&'a mut self, env: EnvRef<'a, C::Message>, from: NodeId, message: C::Message) {
         self.handle(env, |state, cx| state.on_message(cx, from, message));

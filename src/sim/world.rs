@@ -8,7 +8,7 @@ use super::actor::{Actor, Effect, EnvRef, HandlerEnv};
 use super::node::OverdueEvent;
 use super::{
     Digest, DropReason, EventQueue, ItemId, Node, NodeId, Occupancy, PartitionSides, Payload, Record, RecordId,
-    RecordKind, Recorder, Status, Template, Time, Value, Zones,
+    RecordKind, Recorder, SortedMap, Status, Template, Time, Value, Zones,
 };
 use event::ScheduledEvent;
 pub use topology::NodeNames;
@@ -116,6 +116,8 @@ pub struct World<P: Payload> {
     effects: VecDeque<Effect<P>>,
     /// The occupancy to attach to the next record. Always `None` between events.
     saved_occupancy: Option<Occupancy>,
+    /// The increments of each counter since [`World::take_tallies`] was last called. Not part of the digest.
+    tallies: SortedMap<&'static str, u64>,
 }
 
 // Queries.
@@ -267,6 +269,7 @@ impl<P: Payload> World<P> {
             links_changed: false,
             effects: VecDeque::new(),
             saved_occupancy: None,
+            tallies: SortedMap::new(),
         }
     }
 
@@ -279,6 +282,12 @@ impl<P: Payload> World<P> {
     /// Writes a human-readable line to the log, such as the reason for an action.
     pub fn log_note<R: Recorder<P>>(&mut self, node: NodeId, line: &str, recorder: &mut R) {
         self.emit(recorder, RecordId(0), node, 0, || RecordKind::Note(Rc::from(line)));
+    }
+
+    /// Returns and resets the increments from [`Context::tally`](super::Context::tally), if there are any.
+    #[inline]
+    pub(crate) fn take_tallies(&mut self) -> Option<SortedMap<&'static str, u64>> {
+        (!self.tallies.is_empty()).then(|| std::mem::take(&mut self.tallies))
     }
 
     /// Advances the clock to `until` without running events; see [`World::run_until`].
@@ -417,7 +426,8 @@ impl<P: Payload> World<P> {
     #[inline]
     fn run_handler(&mut self, id: NodeId, handler: impl for<'a> FnOnce(&'a mut dyn Actor<P>, EnvRef<'a, P>)) {
         let now = self.now;
-        if let Some(node) = make_mut(&mut self.nodes, id) {
+        let Some((lower, [own, higher @ ..])) = self.nodes.split_at_mut_checked(id.0 as usize) else { return };
+        if let Some(node) = own.as_mut().map(make_node_mut) {
             node.handler_calls = node.handler_calls.wrapping_add(1);
             let mut env = HandlerEnv {
                 id,
@@ -428,6 +438,9 @@ impl<P: Payload> World<P> {
                 load_rng: &mut node.load_rng,
                 peers: node.peers.as_slice(),
                 templates: &self.templates,
+                inbox: &node.inbox,
+                cores: &node.cores,
+                others: [lower, higher],
                 effects: &mut self.effects,
                 generation: &mut node.generation,
             };
@@ -475,6 +488,7 @@ impl<P: Payload> World<P> {
                 Effect::Measure { name, value } => {
                     self.emit(recorder, cause, id, value, || RecordKind::Measure { name, value });
                 }
+                Effect::Tally(name) => *self.tallies.or_default(name) += 1,
             }
         }
         if freed_core {
@@ -523,11 +537,15 @@ impl<P: Payload> World<P> {
 /// Returns a node for writing (copy-on-write), unless it was removed.
 #[inline]
 fn make_mut<P: Payload>(nodes: &mut [Option<Rc<Node<P>>>], id: NodeId) -> Option<&mut Node<P>> {
-    let node = nodes.get_mut(id.0 as usize)?.as_mut()?;
+    nodes.get_mut(id.0 as usize)?.as_mut().map(make_node_mut)
+}
+
+#[inline]
+fn make_node_mut<P: Payload>(node: &mut Rc<Node<P>>) -> &mut Node<P> {
     if Rc::get_mut(node).is_none() {
-        return Some(unshare(node));
+        return unshare(node);
     }
-    Rc::get_mut(node)
+    Rc::get_mut(node).expect("the node is not shared")
 }
 
 /// Runs once per node and snapshot. Out of line, because `Rc::make_mut` prepares a copy before it knows if it needs

@@ -274,6 +274,13 @@ impl Metrics {
         self.add(name, value, is_counter);
     }
 
+    /// Adds occurrences to a counter that has no records.
+    pub(crate) fn add_count(&mut self, name: &'static str, count: u64) {
+        if !self.is_disabled {
+            (0..count).for_each(|_| self.add(name, 1, true));
+        }
+    }
+
     fn add(&mut self, name: &'static str, value: u64, is_counter: bool) {
         // A name is usually the same static string each time, so comparing addresses is enough.
         let slot = name.as_ptr().addr() % INDEX_CACHE_SIZE;

@@ -62,7 +62,7 @@ fn timeout_retries_on_another_server_then_fails() {
     assert_eq!(client.on_timer(&mut port, &policy, Timer::Again(7)), CallOutcome::Retried);
     assert_eq!(take_attempts(&mut port), [(2, 2)]);
     // The response to the first attempt is late.
-    assert_eq!(client.on_response(&mut port, &policy, 1, true), CallOutcome::Late);
+    assert_eq!(client.on_response(&mut port, &policy, 1, Ok(())), CallOutcome::Late);
     assert_eq!(client.on_timer(&mut port, &policy, Timer::Expired(2)), CallOutcome::Expired(7));
     assert_eq!((client.open(), take_attempts(&mut port)), (0, vec![]));
 }
@@ -75,8 +75,8 @@ fn hedge_goes_to_another_server_and_first_response_wins() {
     assert_eq!(client.on_timer(&mut port, &policy, Timer::Hedge(7)), CallOutcome::Hedged);
     assert_eq!(take_attempts(&mut port), [(2, 1), (1, 2)]);
     // One rejection does not fail the call while the other attempt is outstanding.
-    assert_eq!(client.on_response(&mut port, &policy, 1, false), CallOutcome::Nothing);
-    assert_eq!(client.on_response(&mut port, &policy, 2, true), CallOutcome::Answered(7));
+    assert_eq!(client.on_response(&mut port, &policy, 1, Err(FailureReason::ServerError)), CallOutcome::Nothing);
+    assert_eq!(client.on_response(&mut port, &policy, 2, Ok(())), CallOutcome::Answered(7));
     assert_eq!(port.timers, [], "no timer remains");
     assert_eq!((client.chooser.in_flight(NodeId(1)), client.chooser.in_flight(NodeId(2))), (0, 0));
 }
@@ -89,10 +89,10 @@ fn unneeded_attempts_are_canceled() {
     client.start(&mut port, &policy, 7, META, None);
     client.on_timer(&mut port, &policy, Timer::Hedge(7));
     assert_eq!(take_attempts(&mut port), [(1, 1), (2, 2)]);
-    assert_eq!(client.on_response(&mut port, &policy, 2, true), CallOutcome::Answered(7));
+    assert_eq!(client.on_response(&mut port, &policy, 2, Ok(())), CallOutcome::Answered(7));
     assert_eq!(port.take_sent(), [(NodeId(1), Message::Cancel { attempt: 1 })], "only the other attempt is canceled");
     assert_eq!(
-        client.on_response(&mut port, &policy, 1, true),
+        client.on_response(&mut port, &policy, 1, Ok(())),
         CallOutcome::Late,
         "the response was already in flight"
     );
@@ -136,7 +136,7 @@ fn retry_budget_limits_retries() {
             let call_id = second * 10 + call;
             client.start(&mut port, &policy, call_id, META, None);
             let (_, attempt) = take_attempts(&mut port)[0];
-            let outcome = client.on_response(&mut port, &policy, attempt, false);
+            let outcome = client.on_response(&mut port, &policy, attempt, Err(FailureReason::ServerError));
             retries += u32::from(outcome == CallOutcome::Retried);
             take_attempts(&mut port);
         }
@@ -161,7 +161,7 @@ fn retry_ratio_limits_retries() {
         client.start(&mut port, &policy, call_id, META, None);
         // However many attempts a call gets, all are refused.
         while let Some((_, attempt)) = take_attempts(&mut port).first().copied() {
-            let outcome = client.on_response(&mut port, &policy, attempt, false);
+            let outcome = client.on_response(&mut port, &policy, attempt, Err(FailureReason::ServerError));
             retries += u32::from(outcome == CallOutcome::Retried);
         }
     }
@@ -191,7 +191,7 @@ fn deadline_is_propagated_and_ends_the_call() {
     assert!(port.timers.contains(&(Timer::Over(7), Time(150_000))));
     port.now = Time(150_000);
     assert_eq!(client.on_timer(&mut port, &policy, Timer::Over(7)), CallOutcome::Expired(7));
-    assert_eq!(client.on_response(&mut port, &policy, 4, true), CallOutcome::Late);
+    assert_eq!(client.on_response(&mut port, &policy, 4, Ok(())), CallOutcome::Late);
 }
 
 #[test]
@@ -205,10 +205,10 @@ fn full_window_queues_calls_up_to_the_limit() {
     }
     assert_eq!(start(&mut client, &mut port, 5), CallOutcome::Refused(5), "2 in flight and 2 queued");
     assert_eq!((take_attempts(&mut port), client.queued()), (vec![(1, 1), (2, 2)], 2));
-    assert_eq!(client.on_response(&mut port, &policy, 2, true), CallOutcome::Answered(2));
+    assert_eq!(client.on_response(&mut port, &policy, 2, Ok(())), CallOutcome::Answered(2));
     assert_eq!((take_attempts(&mut port), client.queued()), (vec![(2, 3)], 1), "a response frees a slot");
     client.give_up(&mut port, &policy, 4);
-    assert_eq!(client.on_response(&mut port, &policy, 1, true), CallOutcome::Answered(1));
+    assert_eq!(client.on_response(&mut port, &policy, 1, Ok(())), CallOutcome::Answered(1));
     assert_eq!((take_attempts(&mut port), client.queued()), (vec![], 0), "an abandoned call leaves the queue");
 }
 
@@ -226,10 +226,10 @@ fn hedge_waits_for_a_free_window_slot() {
     assert_eq!(client.on_timer(&mut port, &policy, Timer::Hedge(1)), CallOutcome::Nothing, "all windows are full");
     assert!(port.timers.contains(&(Timer::Hedge(1), Time(40_000))), "the hedge is postponed: {:?}", port.timers);
     assert_eq!((take_attempts(&mut port), client.queued()), (vec![], 1));
-    assert_eq!(client.on_response(&mut port, &policy, 2, true), CallOutcome::Answered(2));
+    assert_eq!(client.on_response(&mut port, &policy, 2, Ok(())), CallOutcome::Answered(2));
     assert_eq!(take_attempts(&mut port), [(2, 3)]);
     assert!(port.timers.contains(&(Timer::Hedge(3), Time(40_000))), "{:?}", port.timers);
-    assert_eq!(client.on_response(&mut port, &policy, 3, true), CallOutcome::Answered(3));
+    assert_eq!(client.on_response(&mut port, &policy, 3, Ok(())), CallOutcome::Answered(3));
     assert_eq!(client.on_timer(&mut port, &policy, Timer::Hedge(1)), CallOutcome::Hedged);
     assert_eq!(take_attempts(&mut port), [(2, 4)]);
 }
@@ -260,7 +260,7 @@ fn open_breaker_fails_fast_then_allows_one_trial() {
     port.now = Time(5_000_000);
     assert_eq!(client.start(&mut port, &policy, 4, META, None), CallOutcome::Nothing);
     assert_eq!(client.start(&mut port, &policy, 5, META, None), CallOutcome::Refused(5));
-    assert_eq!(client.on_response(&mut port, &policy, 3, true), CallOutcome::Answered(4));
+    assert_eq!(client.on_response(&mut port, &policy, 3, Ok(())), CallOutcome::Answered(4));
     assert_eq!(
         port.notes,
         [
@@ -282,16 +282,16 @@ fn only_the_trial_request_closes_a_breaker() {
     for call_id in 1..=4 {
         client.start(&mut port, &policy, call_id, META, None);
     }
-    client.on_response(&mut port, &policy, 1, false);
-    assert_eq!(client.on_response(&mut port, &policy, 2, true), CallOutcome::Answered(2));
+    client.on_response(&mut port, &policy, 1, Err(FailureReason::ServerError));
+    assert_eq!(client.on_response(&mut port, &policy, 2, Ok(())), CallOutcome::Answered(2));
     assert_eq!(client.chooser.open(), 1, "a late success leaves it open");
 
     port.now = Time(5_000_000);
     client.start(&mut port, &policy, 5, META, None);
-    client.on_response(&mut port, &policy, 3, true);
-    client.on_response(&mut port, &policy, 4, false);
+    client.on_response(&mut port, &policy, 3, Ok(()));
+    client.on_response(&mut port, &policy, 4, Err(FailureReason::ServerError));
     assert!(client.chooser.is_half_open(NodeId(1)), "late responses leave it half open");
-    client.on_response(&mut port, &policy, 5, true);
+    client.on_response(&mut port, &policy, 5, Ok(()));
     assert_eq!(client.chooser.open(), 0);
 }
 

@@ -306,7 +306,11 @@ impl Player {
             SimAction::Wire { between: (a, b) } if never_communicate(world, &a, &b) => {
                 self.notices.info(tr!("{a} and {b} are connected, but never exchange messages."));
             }
-            _ => {}
+            _ => {
+                if let Some(message) = sim_action.why_ineffective(self.timeline.document(), world) {
+                    self.notices.reject(&message);
+                }
+            }
         }
         Ok(())
     }

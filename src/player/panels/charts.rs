@@ -1,6 +1,7 @@
 //! The small charts beside the canvas.
 
 use crate::player::Player;
+use crate::player::queries::error_chart::split_by_reason;
 use crate::player::queries::metrics::{line_name, series, unit, units};
 use crate::scenario::{ChartLineSpec, ChartSpec, Term};
 use crate::sim::{Micros, Time, fixed};
@@ -48,7 +49,9 @@ pub struct ChartLine {
 pub fn scenario_charts(player: &Player) -> Vec<ChartModel> {
     let timeline = player.timeline();
     let (metrics, frame) = (&timeline.run().metrics, ChartFrame::new(player));
+    let runs: Vec<_> = [timeline].into_iter().chain(player.pinned()).map(|timeline| &timeline.run().metrics).collect();
     let build_charts = |spec: &ChartSpec| {
+        let spec = &*split_by_reason(spec, &runs);
         let chart_for_unit = |unit| {
             let lines = spec.lines.iter().filter(|line| self::unit(line) == unit);
             let mut terms: Vec<_> = lines.clone().filter_map(|line| Term::for_metric(&line.measure)).collect();

@@ -157,6 +157,7 @@ pub fn build(
 /// Returns one chart per unit for a chart that the scenario defines.
 fn scenario_charts(timeline: &Timeline, index: usize, empty: Chart) -> Vec<Chart> {
     let Some(spec) = timeline.document().vitals.get(index) else { return vec![empty] };
+    let spec = &*super::error_chart::split_by_reason(spec, &[&timeline.run().metrics]);
     let build_line = |line_spec: &ChartLineSpec| {
         smoothed_line(line_name(line_spec, spec), line_spec, &timeline.run().metrics, empty.span.0)
     };

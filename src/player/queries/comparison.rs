@@ -8,6 +8,7 @@ use crate::sim::{Micros, SortedMap};
 use crate::timeline::Timeline;
 use crate::trace::Stat;
 
+use super::error_chart::split_by_reason;
 use super::metrics::{divisor, line_name, unit};
 
 /// One metric of both runs. A value is `None` if its run has no samples.
@@ -83,6 +84,7 @@ pub fn compare_metrics(a: &Run, b: &Run) -> Vec<MetricComparison> {
         None => Some(run_stat(run, &line.measure, line.stat)? / divisor(line)),
     };
     for chart in &b.document().vitals {
+        let chart = &*split_by_reason(chart, &[&a.metrics, &b.metrics]);
         for line in chart.lines.iter().filter(|line| latency != Some(&line.measure)) {
             let name = match line_name(line, chart) {
                 name if name.is_empty() => chart.title.clone(),

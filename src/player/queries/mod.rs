@@ -3,6 +3,7 @@
 pub mod breakpoints;
 pub mod charts;
 pub mod comparison;
+pub mod error_chart;
 pub mod metrics;
 pub mod overlays;
 pub mod properties;

@@ -2,16 +2,16 @@
 //! automatically if too many requests fail.
 //!
 //! A version is a group of servers, and the new version is the group after the old one. Like an autoscaler, the
-//! deployer tells the load balancer which servers to drain and terminates a server only once it is idle. The strategies
+//! deployer tells every load balancer which servers to drain, and terminates a server only once all report it idle.
+//! The strategies
 //! follow Humble and Farley ("Continuous Delivery", 2010).
 //!
 //! The deployer has no durable state. If it restarts during a rollout and finds servers of both versions, it has lost
 //! its observations of the new version and rolls back.
 
-use std::rc::Rc;
-
 use crate::model::{ComponentKind, Event, Family, Glyph, Message, Metric};
-use crate::sim::{Appearance, Component, Context, Micros, NodeId, SortedMap, Time, Work};
+use crate::sim::{Appearance, Component, Context, Micros, NodeId, SkipIfDefault, SortedMap, Time, Work};
+use crate::systems::scaling::load_reports::LoadReports;
 use crate::systems::scaling::protocol::Message as Scaling;
 
 use super::protocol::OperationsEvent;
@@ -98,6 +98,7 @@ pub struct Deployer {
     terminated_counters: RequestCounters,
     /// The new version's counters at the start of this rollout.
     baseline: RequestCounters,
+    reports: SkipIfDefault<LoadReports>,
 }
 
 impl Deployer {
@@ -252,11 +253,15 @@ impl Deployer {
         Deployer::spawn(cx, old, self.fleet_size.saturating_sub(remaining.len()));
     }
 
-    /// Polls the load balancer for idle servers and scrapes each server's counters.
+    /// Returns the groups of the old and the new version.
+    fn groups(&self) -> Vec<u32> {
+        self.old_group.map_or_else(Vec::new, |old| vec![old, old + 1])
+    }
+
+    /// Polls the load balancers for idle servers and scrapes each server's counters.
     fn poll(&mut self, cx: &mut Context<Self>) {
-        if let Some(balancer) = cx.peers_of(crate::systems::traffic::LoadBalancer::KIND).next() {
-            cx.send(balancer, Scaling::Ask { draining: Rc::from(&*self.out_of_rotation) }.into());
-        }
+        let groups = self.groups();
+        self.reports.0.poll(cx, &groups, &self.out_of_rotation);
         // Skip servers awaiting termination, so that no message is in flight to them when they stop.
         for server in self.ready.keys().filter(|server| !self.terminating.contains(server)) {
             cx.send(*server, Telemetry::Scrape.into());
@@ -313,8 +318,10 @@ impl Component for Deployer {
 
     fn on_message(&mut self, cx: &mut Context<Self>, from: NodeId, message: Message) {
         match message {
-            Message::Scaling(Scaling::Load { idle, .. }) => {
-                for server in idle.iter().copied() {
+            Message::Scaling(Scaling::Load { under_way: in_flight, idle }) => {
+                let groups = self.groups();
+                let total = self.reports.0.record(cx, &groups, from, (in_flight, idle));
+                for server in total.into_iter().flat_map(|total| total.idle) {
                     if let Some(index) = self.terminating.iter().position(|pending| *pending == server) {
                         self.terminating.remove(index);
                         cx.emit(Event::Operations(OperationsEvent::Ended { node: server, left: Some(0) }));

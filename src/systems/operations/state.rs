@@ -1,6 +1,5 @@
 //! The state view of operations: rollouts, the service graph with its error rates, and replaced instances.
 
-use crate::common::request::Message as Request;
 use crate::model::state::{
     Bar, Chip, Diagram, Fill, Grid, Hue, Instance, Label, Marker, Panel, PanelPriority, Row, Scope, Shape, StateView,
     Widget, format_percent, ratio,
@@ -29,15 +28,12 @@ fn panels(scope: &Scope) -> Vec<Panel> {
 fn response_counts(scope: &Scope) -> SortedMap<(NodeId, NodeId), (u64, u64)> {
     let mut counts: SortedMap<(NodeId, NodeId), (u64, u64)> = SortedMap::new();
     for record in scope.records(ERROR_RATE_WINDOW) {
-        if let RecordKind::Sent {
-            to,
-            message: Message::Request(response @ (Request::Response { .. } | Request::Refused { .. })),
-            ..
-        } = &record.what
+        if let RecordKind::Sent { to, message: Message::Request(message), .. } = &record.what
+            && let Some((_, result)) = message.as_reply()
         {
             let (requests, errors) = counts.or_default((record.node, *to));
             *requests += 1;
-            *errors += u64::from(matches!(response, Request::Refused { .. }));
+            *errors += u64::from(result.is_err());
         }
     }
     counts

@@ -1,6 +1,7 @@
 //! The queue component, which hosts a [`Broker`]. Producers enqueue a message by sending a request, and receive the
 //! response once the message is durable.
 
+use crate::common::failure::FailureReason;
 use crate::common::request::Message as Request;
 use crate::model::{ComponentKind, Event, Family, Glyph, Message, Metric};
 use crate::sim::{Appearance, Component, Context, Dist, ItemId, Machine, Micros, NodeId, PortAdapter, Work};
@@ -99,7 +100,7 @@ impl Component for Queue {
                 let item = ItemId::from(from.0) << 32 | protocol::number(about.key);
                 let outcome = self.broker.put(&mut port(cx), &config, item, from, attempt);
                 if outcome == Outcome::Full {
-                    cx.send(from, Request::Refused { attempt }.into());
+                    cx.send(from, Request::Failed { attempt, reason: FailureReason::QueueFull }.into());
                 }
                 outcome
             }
@@ -126,9 +127,7 @@ impl Component for Queue {
     }
 
     fn on_full(&mut self, cx: &mut Context<Self>, from: NodeId, message: &Message) {
-        if let Message::Request(Request::Request { attempt, .. }) = message {
-            cx.send(from, Request::Refused { attempt: *attempt }.into());
-        }
+        crate::systems::traffic::refuse_when_full(cx, from, message);
     }
 
     fn look(&self, _: &QueueConfig) -> Appearance {

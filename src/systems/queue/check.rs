@@ -4,10 +4,12 @@
 use std::rc::Rc;
 
 use crate::common::check_support::evict_older_half;
-use crate::model::{Check, CheckKind, Event, Inconclusive, LimitTracker, Record, RecordKind, Violation, World};
+use crate::model::{
+    Check, CheckKind, Event, Inconclusive, LimitTracker, Message, Record, RecordKind, Violation, World,
+};
 use crate::sim::{ItemId, MemoryUsage, RecordId, SortedMap, Time, format_time};
 
-use super::protocol::label;
+use super::protocol::{Message as QueueMessage, label};
 
 /// The maximum number of accepted messages that are tracked. Beyond it, the check is inconclusive.
 const MAX_AT_RISK: usize = 8_192;
@@ -69,7 +71,9 @@ impl Check for AtLeastOnce {
             {
                 Rc::make_mut(&mut self.at_risk).insert(*item, (record.id, record.at));
             }
-            RecordKind::Fact(Event::Worked { item }) => {
+            // A consumer without a ledger reports no event, but deletes a message only after processing it.
+            RecordKind::Fact(Event::Worked { item })
+            | RecordKind::Sent { message: Message::Queue(QueueMessage::Delete { item }), .. } => {
                 mark_processed(&mut self.processed, *item, record.id);
                 if self.at_risk.contains_key(item) {
                     Rc::make_mut(&mut self.at_risk).remove(item);

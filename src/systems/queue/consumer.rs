@@ -19,7 +19,8 @@ crate::config! {
     pub struct ConsumerConfig {
         /// The delay before polling again after finding the queue empty.
         poll: Micros = Micros::ms(300), in 0.001, 60, "";
-        /// The time to wait for a reply, including processing time, before polling for another message.
+        /// The time to wait for the queue, the ledger or a job's calls before giving up and polling again. It does not
+        /// limit the processing time.
         patience: Micros = Micros::secs(8), in 0.01, 3600, "";
         /// The interval between poison messages: a message fails if its number is a multiple of this. 0 means none.
         poison: u32 = 0, in 0, 1000000, "";
@@ -48,32 +49,61 @@ impl Caller for Consumer {
     }
 }
 
-#[derive(Clone, Debug, Hash)]
+#[derive(Clone, Debug, Default, Hash)]
 pub struct Consumer {
     /// The message whose effect the ledger is recording, and the queue that it came from.
     applying: Option<(ItemId, NodeId)>,
     processed: u64,
     failed: u64,
     pub(in crate::systems) dependencies: Dependencies,
+    /// The queues that have been polled since the last job or pause, if there are several.
+    polled: SkipIfDefault<Vec<NodeId>>,
 }
 
 impl Consumer {
-    fn poll_queue(cx: &mut Context<Self>) {
-        let (templates, template) = (cx.templates(), cx.template());
+    /// Returns the queues that deliver to this consumer: those with an arrow to it, or else those that it does not call.
+    fn sources(cx: &Context<Self>) -> (Vec<NodeId>, bool) {
+        let (templates, own_group) = (cx.templates(), cx.template());
         let queues = cx.peers().iter().filter(|peer| peer.kind == super::broker::Queue::KIND);
-        let sources: Vec<_> = queues.clone().filter(|queue| has_call(templates, queue.template, template)).collect();
-        let queue = match sources.len() {
-            0 => queues.clone().find(|queue| !has_call(templates, template, queue.template)),
-            count => Some(sources[cx.rng().below(count as u64) as usize]),
+        let has_arrows = queues.clone().any(|queue| has_call(templates, queue.template, own_group));
+        let is_source = |group| match has_arrows {
+            true => has_call(templates, group, own_group),
+            false => !has_call(templates, own_group, group),
         };
-        if let Some(queue) = queue {
-            cx.send(queue.id, QueueMessage::Receive.into());
+        (queues.filter(|queue| is_source(queue.template)).map(|queue| queue.id).collect(), has_arrows)
+    }
+
+    /// Polls a random queue that has not been found empty yet, unless a job is waiting or in progress.
+    fn poll_queue(&mut self, cx: &mut Context<Self>) {
+        let (mut queues, has_arrows) = Consumer::sources(cx);
+        let has_several = queues.len() > 1;
+        if queues.iter().all(|queue| self.polled.0.contains(queue)) {
+            self.polled.0.clear();
+        }
+        queues.retain(|queue| !self.polled.0.contains(queue));
+        if !queues.is_empty() && !cx.has_work() {
+            let index = if has_arrows || has_several { cx.rng().below(queues.len() as u64) as usize } else { 0 };
+            self.polled.0.extend(has_several.then_some(queues[index]));
+            cx.send(queues[index], QueueMessage::Receive.into());
         }
         cx.set(Timer::Poll, cx.config().patience);
     }
 
+    /// Tries another queue, or pauses if all are empty.
+    fn on_empty(&mut self, cx: &mut Context<Self>) {
+        // A late reply must not cut short the wait for the current job's calls.
+        if self.applying.is_some() || self.dependencies.waiting_count() > 0 {
+            return;
+        }
+        if !self.polled.0.is_empty() && Consumer::sources(cx).0.iter().any(|queue| !self.polled.0.contains(queue)) {
+            return self.poll_queue(cx);
+        }
+        cx.set(Timer::Poll, cx.config().poll);
+    }
+
     /// Continues with a delivered message once its service time has elapsed.
     fn process(&mut self, cx: &mut Context<Self>, item: ItemId, from: NodeId) {
+        self.polled.0.clear();
         let poison = u64::from(cx.config().poison);
         if poison > 0 && number(item).is_multiple_of(poison) {
             return self.fail(cx, item);
@@ -88,10 +118,10 @@ impl Consumer {
 
     /// Continues with a message that is no longer waiting for dependencies.
     fn resume(&mut self, cx: &mut Context<Self>, finished: FinishedTask) {
-        if let Some((task, succeeded)) = finished {
+        if let Some((task, result)) = finished {
             let (queue, item) = task.origin;
             cx.measure("blocked time", cx.now().since(task.started_at).0);
-            if succeeded { self.apply(cx, item, queue) } else { self.fail(cx, item) }
+            if result.is_ok() { self.apply(cx, item, queue) } else { self.fail(cx, item) }
         }
         cx.block(self.dependencies.waiting_count());
     }
@@ -118,7 +148,7 @@ impl Consumer {
         self.processed += 1;
         self.applying = None;
         cx.send(queue, QueueMessage::Delete { item }.into());
-        Consumer::poll_queue(cx);
+        self.poll_queue(cx);
     }
 }
 
@@ -129,9 +159,11 @@ impl Component for Consumer {
     type Timer = Timer;
 
     fn boot(cx: &mut Context<Self>, (): &()) -> Self {
-        Consumer::poll_queue(cx);
         let dependencies = Dependencies::new(cx, &Default::default(), &Default::default());
-        Consumer { applying: None, processed: 0, failed: 0, dependencies }
+        dependencies.request_weights(cx);
+        let mut consumer = Consumer { dependencies, ..Consumer::default() };
+        consumer.poll_queue(cx);
+        consumer
     }
 
     fn on_message(&mut self, cx: &mut Context<Self>, from: NodeId, message: Message) {
@@ -141,7 +173,7 @@ impl Component for Consumer {
         }
         match message {
             Message::Queue(QueueMessage::Deliver { item, .. }) => self.process(cx, item, from),
-            Message::Queue(QueueMessage::Empty) => cx.set(Timer::Poll, cx.config().poll),
+            Message::Queue(QueueMessage::Empty) => self.on_empty(cx),
             Message::Queue(QueueMessage::Applied { item }) => {
                 if let Some((_, queue)) = self.applying.filter(|(applying, _)| *applying == item) {
                     self.finish(cx, item, queue);
@@ -156,11 +188,16 @@ impl Component for Consumer {
             let finished = self.dependencies.on_timer(cx, timer);
             return self.resume(cx, finished);
         }
-        if let Some(task) = self.dependencies.cancel(cx, |_| true) {
-            return self.resume(cx, Some((task, false)));
+        // The timer was set before the job was processed, so its calls may have time left.
+        let calls_deadline = self.dependencies.waiting_since().next().map(|since| since + cx.config().patience);
+        if let Some(deadline) = calls_deadline.filter(|deadline| *deadline > cx.now()) {
+            return cx.set(Timer::Poll, deadline.since(cx.now()));
+        }
+        if let finished @ Some(_) = self.dependencies.cancel(cx, |_| true) {
+            return self.resume(cx, finished);
         }
         self.applying = None;
-        Consumer::poll_queue(cx);
+        self.poll_queue(cx);
     }
 
     fn look(&self, _: &ConsumerConfig) -> Appearance {

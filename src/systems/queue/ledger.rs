@@ -4,9 +4,9 @@
 use crate::model::{ComponentKind, Event, Family, Glyph, Message, Metric};
 use crate::sim::{Appearance, Component, Context, Disk, Dist, ItemId, Machine, Micros, NodeId, SortedMap};
 
-use super::protocol::{Message as QueueMessage, label};
+use super::protocol::{Message as QueueMessage, label, producer};
 
-/// The maximum number of message IDs that are remembered. At the limit, the lowest is evicted.
+/// The maximum number of message IDs that are remembered. At the limit, the older half of each producer's is evicted.
 pub const MAX_EFFECTS: usize = 65_536;
 
 crate::config! {
@@ -23,12 +23,26 @@ pub struct Effects {
     pub(super) counts: SortedMap<ItemId, u32>,
 }
 
+impl Effects {
+    fn evict_older_half(&mut self) {
+        let mut remaining: SortedMap<NodeId, usize> = SortedMap::new();
+        self.counts.keys().for_each(|item| *remaining.or_default(producer(*item)) += 1);
+        remaining.values_mut().for_each(|count| *count = count.div_ceil(2));
+        // IDs are sorted by producer, and then by age.
+        self.counts.retain(|item, _| {
+            let to_evict = remaining.or_default(producer(*item));
+            let keep = *to_evict == 0;
+            *to_evict = to_evict.saturating_sub(1);
+            keep
+        });
+    }
+}
+
 impl Disk for Effects {
     type Write = ItemId;
     fn apply(&mut self, item: ItemId) {
         if self.counts.len() >= MAX_EFFECTS && !self.counts.contains_key(&item) {
-            let oldest = self.counts.keys().next().copied();
-            oldest.and_then(|oldest| self.counts.remove(&oldest));
+            self.evict_older_half();
         }
         *self.counts.or_default(item) += 1;
     }

@@ -2,6 +2,7 @@
 //!
 //! The queue delivers each accepted message at least once, and the ledger applies its effect at most once.
 
+mod advice;
 mod broker;
 mod check;
 mod consumer;
@@ -16,7 +17,11 @@ pub(super) use ledger::Ledger;
 use crate::model::{KindInfo, System};
 
 pub(super) const SYSTEM: System = System {
-    components: &[(17, KindInfo::of::<Queue>()), (18, KindInfo::of::<Consumer>()), (19, KindInfo::of::<Ledger>())],
+    components: &[
+        (17, KindInfo::of::<Queue>().with_advisor(&advice::QUEUE)),
+        (18, KindInfo::of::<Consumer>().with_advisor(&advice::CONSUMER)),
+        (19, KindInfo::of::<Ledger>()),
+    ],
     checks: &[check::AT_LEAST_ONCE, check::AT_MOST_ONCE],
     view: state::VIEW,
 };

@@ -20,8 +20,9 @@ use crate::sim::{Disk, ItemId, Micros, NodeId, Port, SortedMap, Time};
 pub const MAX_MESSAGES: usize = 100_000;
 /// The number of recent message IDs that are kept for deduplication.
 pub const DEDUP_WINDOW: usize = 4_096;
-/// The maximum number of dead letters. At the limit, the one with the lowest ID is evicted.
-pub const MAX_DEAD_LETTERS: usize = 4_096;
+/// The maximum number of dead letters. Further ones are discarded. It exceeds the number of messages that the
+/// at-least-once check tracks, so the check never takes a discarded one for a lost one.
+pub const MAX_DEAD_LETTERS: usize = 16_384;
 
 /// A message between a broker, a consumer and a ledger.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
@@ -180,11 +181,9 @@ impl Disk for QueueDisk {
             Write::Gone(item) => _ = self.messages.remove(&item),
             Write::Dead(item) => {
                 let receives = self.messages.remove(&item).unwrap_or(0);
-                if self.dead_letters.len() >= MAX_DEAD_LETTERS {
-                    let oldest = self.dead_letters.keys().next().copied();
-                    oldest.and_then(|oldest| self.dead_letters.remove(&oldest));
+                if self.dead_letters.len() < MAX_DEAD_LETTERS {
+                    self.dead_letters.insert(item, receives);
                 }
-                self.dead_letters.insert(item, receives);
             }
         }
     }

@@ -1,15 +1,23 @@
-//! An autoscaler: periodically polls the load balancer for the number of requests in flight, and launches or terminates
-//! servers accordingly. It drains a server first: the load balancer stops routing to it, and its requests complete.
+//! An autoscaler: periodically polls the load balancers for the number of requests in flight, and launches or terminates
+//! servers accordingly. It drains a server first: every balancer stops routing to it, and its requests complete. While a
+//! balancer's report is missing, it only scales out.
+//!
+//! A server that fails its health check does not count as capacity, and is terminated after several failed checks in a
+//! row. The check is out of band, like a cloud provider's status check, so it sends no messages and is never wrong.
 //!
 //! It has no durable state, so after a crash, draining servers return to service, which is harmless. It manages one
-//! load balancer and one group of servers: the first of each that it is linked to.
-
-use std::rc::Rc;
+//! group of servers: the first that it is linked to.
 
 use crate::model::{ComponentKind, Family, Glyph, Message, Metric};
-use crate::sim::{Appearance, Component, Context, Micros, NodeId, Work};
+use crate::sim::{Appearance, Component, Context, Micros, NodeId, SkipIfDefault, SortedMap, Status, Work};
+use crate::systems::traffic::is_server;
 
+use super::load_reports::{LoadReports, TotalLoad, balancers_of};
+use super::machine::MulticoreMachine;
 use super::protocol::{MAX_DRAINING, Message as Scaling, Scaler, ScalingDecision, ScalingPolicy};
+
+/// The consecutive failed health checks after which a server is terminated, as with Kubernetes' `failureThreshold`.
+const MAX_FAILED_CHECKS: u32 = 3;
 
 crate::config! {
     /// Settings of an autoscaler.
@@ -49,6 +57,14 @@ pub struct Autoscaler {
     launched: u64,
     terminated: u64,
     pub(super) in_flight: u32,
+    reports: SkipIfDefault<LoadReports>,
+    /// The consecutive failed health checks of each unhealthy server.
+    pub(super) failed_checks: SkipIfDefault<SortedMap<NodeId, u32>>,
+}
+
+/// Returns whether an autoscaler can launch nodes of this kind.
+pub(super) fn is_scalable(kind: &str) -> bool {
+    is_server(kind) || kind == MulticoreMachine::KIND
 }
 
 fn policy(config: &AutoscalerConfig) -> ScalingPolicy {
@@ -57,22 +73,52 @@ fn policy(config: &AutoscalerConfig) -> ScalingPolicy {
 }
 
 impl Autoscaler {
-    /// Returns the servers that are not draining.
+    fn members<'a>(&self, cx: &Context<'a, Self>) -> impl Iterator<Item = NodeId> + use<'a> {
+        let group = self.template;
+        cx.peers().iter().filter(move |peer| Some(peer.template) == group).map(|peer| peer.id)
+    }
+
+    /// Returns the servers that count as capacity: those that are healthy or starting, and not draining.
     fn servers(&self, cx: &Context<Self>) -> Vec<NodeId> {
-        let in_group = |peer: &&crate::sim::Peer| Some(peer.template) == self.template;
-        let members = cx.peers().iter().filter(in_group).map(|peer| peer.id);
-        members.filter(|id| !self.draining.contains(id)).collect()
+        self.members(cx).filter(|id| !self.draining.contains(id) && self.is_healthy(cx, *id)).collect()
+    }
+
+    /// Returns whether a server is running or starting, and is not cut off from all its balancers.
+    fn is_healthy(&self, cx: &Context<Self>, server: NodeId) -> bool {
+        let balancers = balancers_of(cx, self.template.as_slice());
+        let is_cut_off = !balancers.is_empty() && balancers.iter().all(|balancer| cx.probe_cut(*balancer, server));
+        matches!(cx.probe(server), Some(Status::Up | Status::Starting)) && !is_cut_off
     }
 
     fn poll_load(&mut self, cx: &mut Context<Self>) {
-        let kinds = [crate::systems::traffic::Server::KIND, super::machine::MulticoreMachine::KIND];
-        let is_server = |peer: &&crate::sim::Peer| kinds.contains(&peer.kind);
-        self.template = self.template.or(cx.peers().iter().find(is_server).map(|peer| peer.template));
+        let templates = cx.templates();
+        let linked_groups = templates[cx.template() as usize].links.iter().map(|(group, _)| *group);
+        let mut groups = cx.peers().iter().map(|peer| peer.template).chain(linked_groups);
+        self.template = self.template.or_else(|| groups.find(|group| is_scalable(templates[*group as usize].kind)));
         self.draining.retain(|id| cx.peers().iter().any(|peer| peer.id == *id));
-        if let Some(balancer) = cx.peers_of(crate::systems::traffic::LoadBalancer::KIND).next() {
-            cx.send(balancer, Scaling::Ask { draining: Rc::from(&*self.draining) }.into());
+        self.check_health(cx);
+        if let Some(in_flight) = self.reports.0.poll(cx, self.template.as_slice(), &self.draining) {
+            let policy = policy(cx.config());
+            let least = policy.least.max(self.servers(cx).len() as u32);
+            self.decide(cx, &ScalingPolicy { least, most: policy.most.max(least), ..policy }, in_flight);
         }
         cx.set(Timer::Poll, cx.config().every);
+    }
+
+    /// Counts each server's failed health checks, and terminates those that have reached the limit.
+    fn check_health(&mut self, cx: &mut Context<Self>) {
+        let previous = std::mem::take(&mut self.failed_checks.0);
+        for server in self.members(cx) {
+            match previous.get(&server).map_or(1, |failures| failures + 1) {
+                _ if self.is_healthy(cx, server) => {}
+                MAX_FAILED_CHECKS.. => {
+                    cx.note(tr!("{server} has failed {MAX_FAILED_CHECKS} health checks"));
+                    self.draining.retain(|draining| *draining != server);
+                    self.terminate(cx, server);
+                }
+                failures => self.failed_checks.0.insert(server, failures),
+            }
+        }
     }
 
     fn terminate(&mut self, cx: &mut Context<Self>, server: NodeId) {
@@ -89,9 +135,9 @@ impl Autoscaler {
         }
     }
 
-    fn decide(&mut self, cx: &mut Context<Self>, in_flight: u32) {
+    fn decide(&mut self, cx: &mut Context<Self>, policy: &ScalingPolicy, in_flight: u32) {
         let servers = self.servers(cx);
-        let (decision, reversed) = self.scaler.decide(&policy(cx.config()), cx.now(), servers.len() as u32, in_flight);
+        let (decision, reversed) = self.scaler.decide(policy, cx.now(), servers.len() as u32, in_flight);
         if reversed {
             cx.measure("turns", 1);
         }
@@ -116,7 +162,8 @@ impl Autoscaler {
     fn scale_out(&mut self, cx: &mut Context<Self>, count: u32, in_flight: u32) {
         cx.measure("scaled out", 1);
         for _ in 0..count {
-            if let Some(restored) = self.draining.pop() {
+            if let Some(index) = self.draining.iter().rposition(|server| self.is_healthy(cx, *server)) {
+                let restored = self.draining.remove(index);
                 cx.note(tr!("{in_flight} in flight: returns {restored} to service"));
             } else if let Some(template) = self.template {
                 self.launched += 1;
@@ -140,11 +187,15 @@ impl Component for Autoscaler {
     }
 
     fn on_message(&mut self, cx: &mut Context<Self>, from: NodeId, message: Message) {
-        let (in_flight, idle) = match message {
+        let report = match message {
             Message::Scaling(Scaling::Load { under_way: in_flight, idle }) => (in_flight, idle),
             Message::Scaling(Scaling::Gone) => return self.on_drained(cx, from),
             Message::Scaling(_) => return,
             other => return crate::common::log_unexpected_message(cx, from, &other),
+        };
+        let Some(TotalLoad { in_flight, idle }) = self.reports.0.record(cx, self.template.as_slice(), from, report)
+        else {
+            return;
         };
         self.in_flight = in_flight;
         for server in idle.iter() {
@@ -155,7 +206,7 @@ impl Component for Autoscaler {
                 cx.send(*server, Scaling::Leave.into());
             }
         }
-        self.decide(cx, in_flight);
+        self.decide(cx, &policy(cx.config()), in_flight);
     }
 
     fn on_timer(&mut self, cx: &mut Context<Self>, Timer::Poll: Timer) {

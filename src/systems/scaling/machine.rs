@@ -7,6 +7,7 @@
 
 use std::collections::VecDeque;
 
+use crate::common::failure::FailureReason;
 use crate::common::request::Message as Request;
 use crate::model::{ComponentKind, Family, Glyph, Message, Metric};
 use crate::sim::{Appearance, Component, Context, Machine, Micros, NodeId, SortedMap, Time, Work};
@@ -107,9 +108,8 @@ impl MulticoreMachine {
     }
 
     fn announce_ready(cx: &mut Context<Self>) {
-        let own_group = cx.template();
-        for peer in cx.peers().iter().filter(|peer| peer.template < own_group) {
-            cx.send(peer.id, Scaling::Ready.into());
+        for caller in crate::systems::traffic::callers(cx) {
+            cx.send(caller, Scaling::Ready.into());
         }
     }
 
@@ -249,7 +249,8 @@ impl Component for MulticoreMachine {
             }
             Message::Request(Request::Request { attempt, about: meta }) => {
                 if !self.warm || self.waiting.len() >= MAX_WAITING {
-                    return cx.send(from, Request::Refused { attempt }.into());
+                    let reason = if self.warm { FailureReason::QueueFull } else { FailureReason::NoServer };
+                    return cx.send(from, Request::Failed { attempt, reason }.into());
                 }
                 if self.leave_requested_by.take().is_some() {
                     // The sessions are parked, so they must be fetched again.

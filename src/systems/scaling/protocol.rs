@@ -1,5 +1,6 @@
 //! Target-tracking autoscaling, as in the Kubernetes Horizontal Pod Autoscaler. The desired server count is the number
-//! of requests in flight divided by the per-server target. Nothing changes within a 10% tolerance or during a cooldown.
+//! of requests in flight divided by the per-server target. Nothing changes within a 10% tolerance, or during a cooldown
+//! unless there are fewer servers than the minimum.
 //!
 //! A new server takes time to start, so it receives no requests until it announces that it is ready. A server is
 //! drained before termination: it receives no new requests, and is terminated once none is in flight to it.
@@ -17,7 +18,7 @@ pub const MAX_STEP: u32 = 16;
 /// A message between an autoscaler, a load balancer and servers.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub enum Message {
-    /// A newly started load balancer requests `Ready` from its servers.
+    /// A caller requests a server's announcements: `Ready`, and its weight.
     Hello,
     /// A server announces that it can serve requests.
     Ready,
@@ -125,7 +126,8 @@ impl Scaler {
         let capacity = policy.target * u64::from(servers);
         let within_tolerance =
             load.abs_diff(capacity) * 10 <= capacity && (policy.least..=policy.most).contains(&servers);
-        let in_cooldown = self.last_action.is_some_and(|(at, _)| now.since(at) < policy.cooldown);
+        let in_cooldown =
+            self.last_action.is_some_and(|(at, _)| now.since(at) < policy.cooldown) && servers >= policy.least;
         let (recommended, recommendations) =
             (if within_tolerance { servers } else { desired }, &mut self.recommendations.0);
         recommendations.retain(|(count, expires_at)| *count > recommended && *expires_at > now);

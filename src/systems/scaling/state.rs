@@ -57,11 +57,14 @@ fn instances_panel(scope: &Scope, autoscaler: &Instance<Autoscaler>) -> Panel {
                 .map(|id| Chip::new(scope.name_suffix(*id), hue, fill)),
         )
     };
-    let rows = vec![
+    let is_unhealthy = |id: &NodeId| autoscaler.state.is_some_and(|state| state.failed_checks.0.contains_key(id));
+    let is_serving = |id: &NodeId| status(id) == Some(Status::Up) && !draining.contains(id) && !is_unhealthy(id);
+    let mut rows = vec![
         row("booting", Hue::Caution, Fill::Dashed, &|id| status(id) == Some(Status::Starting)),
-        row("serving", Hue::Good, Fill::Solid, &|id| status(id) == Some(Status::Up) && !draining.contains(id)),
+        row("serving", Hue::Good, Fill::Solid, &is_serving),
         row("draining", Hue::Plain, Fill::Light, &|id| draining.contains(id)),
     ];
+    rows.extend(members.iter().any(is_unhealthy).then(|| row("unhealthy", Hue::Bad, Fill::Light, &is_unhealthy)));
     let (config, in_flight) = (autoscaler.config, autoscaler.state.map_or(0, |state| state.in_flight));
     let note = tr!("{in_flight} requests in flight · {} to {} instances", config.least, config.most);
     Panel::new(PanelPriority::Overview, tr!("Autoscaler: {} instances", members.len()), note, Grid::lists(rows))

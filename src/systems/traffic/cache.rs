@@ -4,8 +4,9 @@
 //! it reports a miss, and its caller loads the key and stores it.
 
 use crate::common::balancing::{BalancingConfig, BalancingPolicy};
+use crate::common::failure::FailureReason;
 use crate::common::request::{self, Message as Request, RequestMeta};
-use crate::common::rpc::{self, CallOutcome, CallPolicy, RpcClient, RpcConfig};
+use crate::common::rpc::{self, CallOutcome, CallPolicy, CallTarget, RpcClient, RpcConfig};
 use crate::model::{ComponentKind, Family, Glyph, Message, Metric};
 use crate::sim::{
     Appearance, Component, Context, Machine, Micros, NodeId, PortAdapter, SkipIfDefault, SortedMap, Work,
@@ -42,7 +43,7 @@ pub enum Timer {
 #[derive(Clone, Debug, Default, Hash)]
 pub struct Cache {
     pub(super) cache: caching::Cache,
-    calls: RpcClient,
+    pub(super) calls: RpcClient,
     pub(super) hits: u64,
     pub(super) misses: u64,
     /// The sender and attempt ID of each write in progress, by call ID.
@@ -107,34 +108,35 @@ impl Cache {
                 cx.measure("loads at once", concurrent_loads);
                 self.start_load(cx, load, meta);
             }
-            Lookup::Full => cx.send(from, Request::Refused { attempt }.into()),
+            Lookup::Full => cx.send(from, Request::Failed { attempt, reason: FailureReason::QueueFull }.into()),
         }
     }
 
     fn start_load(&mut self, cx: &mut Context<Self>, load: u64, meta: RequestMeta) {
         self.calls.chooser.set_servers(super::backends(cx));
         let policy = call_policy(cx.config());
-        let outcome = self.calls.start(&mut port(cx), &policy, load, meta, None);
+        // Loads and writes are numbered separately, so they take turns in the job IDs.
+        let number = 2 * (load & !WRITE_FLAG) + u64::from(load >= WRITE_FLAG);
+        let target = CallTarget { first_server: None, job_id: super::job_id(cx, &self.calls, number) };
+        let outcome = self.calls.start_to(&mut port(cx), &policy, load, meta, target);
         self.handle_outcome(cx, outcome);
     }
 
     fn handle_outcome(&mut self, cx: &mut Context<Self>, outcome: CallOutcome) {
-        let (load, succeeded) = match outcome {
-            CallOutcome::Nothing | CallOutcome::Begun(_) => return,
-            CallOutcome::Late => return cx.measure("late answers", 1),
-            CallOutcome::Retried => return cx.measure("retries", 1),
-            CallOutcome::Hedged => return cx.measure("hedges", 1),
-            CallOutcome::Answered(load) => (load, true),
-            CallOutcome::Refused(load) | CallOutcome::Expired(load) => (load, false),
-        };
+        match outcome {
+            CallOutcome::Late => cx.measure("late answers", 1),
+            CallOutcome::Retried => cx.measure("retries", 1),
+            CallOutcome::Hedged => cx.measure("hedges", 1),
+            _ => {}
+        }
+        let Some((load, result)) = self.calls.result_of(outcome) else { return };
         let cache_policy = cache_policy(cx.config());
-        let (waiting, age) = self.cache.finish_load(&cache_policy, load, cx.now(), succeeded);
+        let (waiting, age) = self.cache.finish_load(&cache_policy, load, cx.now(), result.is_ok());
         for (to, attempt) in waiting.into_iter().chain(self.writes.0.remove(&load)) {
-            if succeeded && load < WRITE_FLAG {
+            if result.is_ok() && load < WRITE_FLAG {
                 cx.measure("age", age.0);
             }
-            let response = if succeeded { Request::Response { attempt } } else { Request::Refused { attempt } };
-            cx.send(to, response.into());
+            cx.send(to, Request::reply(attempt, result).into());
         }
     }
 }
@@ -145,8 +147,9 @@ impl Component for Cache {
     type Disk = ();
     type Timer = Timer;
 
-    fn boot(_: &mut Context<Self>, (): &()) -> Self {
-        Cache::default()
+    fn boot(cx: &mut Context<Self>, (): &()) -> Self {
+        super::request_weights(cx, cx.config().choice);
+        Cache { calls: RpcClient::for_incarnation(cx.restarts()), ..Cache::default() }
     }
 
     fn on_message(&mut self, cx: &mut Context<Self>, from: NodeId, message: Message) {
@@ -176,9 +179,14 @@ impl Component for Cache {
     }
 
     fn on_full(&mut self, cx: &mut Context<Self>, from: NodeId, message: &Message) {
-        if let Message::Request(Request::Request { attempt, .. }) = message {
-            cx.send(from, Request::Refused { attempt: *attempt }.into());
-        }
+        super::refuse_when_full(cx, from, message);
+    }
+
+    fn on_dial(&mut self, cx: &mut Context<Self>) {
+        self.cache.evict(cx.config().size);
+        super::request_weights(cx, cx.config().choice);
+        let policy = call_policy(cx.config());
+        self.calls.send_queued(&mut port(cx), &policy);
     }
 
     fn look(&self, _: &CacheConfig) -> Appearance {

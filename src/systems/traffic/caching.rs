@@ -193,7 +193,7 @@ impl Cache {
         self.lru.insert(self.clock, key);
     }
 
-    fn evict(&mut self, size: u32) {
+    pub(super) fn evict(&mut self, size: u32) {
         while self.entries.len() > size.clamp(1, MAX_ENTRIES) as usize {
             let Some((last_used, key)) = self.lru.iter().next().map(|(last_used, key)| (*last_used, *key)) else {
                 return;

@@ -5,9 +5,11 @@
 //! [bully algorithm](crate::systems::election::protocol), preferring the first node.
 //!
 //! Only load and availability are modeled: there is no data, and therefore no replication lag and no lost write. The
-//! `replication` scenario shows those.
+//! `primary-backup` scenario shows those. The bully algorithm needs no majority, so a partition leaves one primary on
+//! each side (split brain). All callers share a node's connections, as they do behind a pooling proxy.
 
 use crate::common::balancing::{BalancingConfig, BalancingPolicy};
+use crate::common::failure::FailureReason;
 use crate::common::request::{Message as Request, RequestMeta};
 use crate::common::rpc::{self, CallOutcome, CallPolicy, RpcClient, RpcConfig};
 use crate::model::{ComponentKind, Family, Glyph, Message};
@@ -43,7 +45,7 @@ pub struct Database {
     id: NodeId,
     /// `None` for a node without replicas, which is always the primary.
     elector: Option<Elector>,
-    forwards: RpcClient,
+    pub(super) forwards: RpcClient,
     /// The sender and attempt ID of each forwarded write, by call ID.
     forwarded_by: crate::sim::SortedMap<u64, (NodeId, u64)>,
     last_forward: u64,
@@ -89,7 +91,7 @@ impl Database {
         self.elector.as_ref().map_or(Some(self.id), |elector| elector.coordinator().map(mirror_id))
     }
 
-    fn is_primary(&self) -> bool {
+    pub(super) fn is_primary(&self) -> bool {
         self.primary() == Some(self.id)
     }
 
@@ -106,7 +108,7 @@ impl Database {
         }
         // A write is forwarded at most once, so nodes that disagree about the primary cannot pass it around.
         let Some(primary) = self.primary().filter(|_| replicas(cx).all(|replica| replica != from)) else {
-            return cx.send(from, Request::Refused { attempt }.into());
+            return cx.send(from, Request::Failed { attempt, reason: FailureReason::NoServer }.into());
         };
         self.last_forward += 1;
         let call_id = self.last_forward;
@@ -123,15 +125,11 @@ impl Database {
         let (choosing, calling) =
             (BalancingConfig::default(), RpcConfig { timeout: cx.config().failover_time, ..RpcConfig::default() });
         let mut port = PortAdapter { cx, message: Message::Request, timer: Timer::Forward, write: |()| () };
-        let (call_id, succeeded) =
-            match action(&mut self.forwards, &mut port, &CallPolicy::new(BalancingPolicy::Random, &choosing, &calling))
-            {
-                CallOutcome::Answered(call_id) => (call_id, true),
-                CallOutcome::Refused(call_id) | CallOutcome::Expired(call_id) => (call_id, false),
-                _ => return,
-            };
+        let policy = CallPolicy::new(BalancingPolicy::Random, &choosing, &calling);
+        let outcome = action(&mut self.forwards, &mut port, &policy);
+        let Some((call_id, result)) = self.forwards.result_of(outcome) else { return };
         if let Some((to, attempt)) = self.forwarded_by.remove(&call_id) {
-            cx.send(to, if succeeded { Request::Response { attempt } } else { Request::Refused { attempt } }.into());
+            cx.send(to, Request::reply(attempt, result).into());
         }
     }
 }
@@ -144,7 +142,8 @@ impl Component for Database {
 
     fn boot(cx: &mut Context<Self>, (): &()) -> Self {
         let elector = replicas(cx).next().map(|_| with_election(cx, join_election));
-        let (forwards, forwarded_by) = Default::default();
+        let forwards = RpcClient::for_incarnation(cx.restarts());
+        let forwarded_by = Default::default();
         let mut database =
             Database { id: cx.id(), elector, forwards, forwarded_by, last_forward: 0, reads: 0, writes: 0 };
         database.report_election(cx);
@@ -183,9 +182,7 @@ impl Component for Database {
     }
 
     fn on_full(&mut self, cx: &mut Context<Self>, from: NodeId, message: &Message) {
-        if let Message::Request(Request::Request { attempt, .. }) = message {
-            cx.send(from, Request::Refused { attempt: *attempt }.into());
-        }
+        super::refuse_when_full(cx, from, message);
     }
 
     fn work(&self, message: &Message) -> Work {

@@ -11,8 +11,9 @@ use std::hash::{Hash, Hasher};
 use std::rc::Rc;
 
 use crate::common::balancing::{BalancingConfig, BalancingPolicy};
+use crate::common::failure::{FailureReason, RequestResult};
 use crate::common::request::{Message as Request, RequestMeta};
-use crate::common::rpc::{self, CallOutcome, CallPolicy, RpcClient, RpcConfig};
+use crate::common::rpc::{self, CallOutcome, CallPolicy, CallTarget, RpcClient, RpcConfig};
 use crate::model::{ComponentKind, Message, Settings};
 use crate::sim::{Component, Config, Context, Micros, NodeId, Port, RngStream, SkipIfDefault, SortedMap, Time};
 use crate::systems::queue::Queue;
@@ -60,6 +61,12 @@ crate::config! {
 }
 
 impl CallConfig {
+    /// Returns the default settings of calls to a component kind.
+    pub fn for_callee(kind: &str) -> CallConfig {
+        let defaults = CallConfig::default();
+        if kind == Cache::KIND { CallConfig { choice: BalancingPolicy::ConsistentHash, ..defaults } } else { defaults }
+    }
+
     fn call_policy(&self) -> CallPolicy<'_> {
         CallPolicy::new(self.choice, &self.choosing, &self.calling)
     }
@@ -110,8 +117,8 @@ pub struct Task {
     stale_caches: Vec<NodeId>,
 }
 
-/// A finished task, and whether it succeeded.
-pub type FinishedTask = Option<(Task, bool)>;
+/// A finished task, and its result.
+pub type FinishedTask = Option<(Task, RequestResult)>;
 
 #[derive(Clone, Debug, Default)]
 pub struct Dependencies {
@@ -142,10 +149,8 @@ impl Dependencies {
         let templates = cx.templates();
         let dependency = |(template, settings): &(u32, Settings)| {
             let callee = &templates[*template as usize];
-            let mut config = CallConfig { choosing: choosing.clone(), calling: calling.clone(), ..Default::default() };
-            if callee.kind == Cache::KIND {
-                config.choice = BalancingPolicy::ConsistentHash;
-            }
+            let defaults = CallConfig::for_callee(callee.kind);
+            let mut config = CallConfig { choosing: choosing.clone(), calling: calling.clone(), ..defaults };
             // The document's validation has accepted these settings.
             settings.iter().for_each(|(name, value)| _ = config.set(name, value));
             let kind = match callee.kind {
@@ -153,7 +158,8 @@ impl Dependencies {
                 Queue::KIND => DependencyKind::Queue,
                 _ => DependencyKind::Other,
             };
-            Dependency { template: *template, kind, config: Rc::new(config), calls: RpcClient::default() }
+            let calls = RpcClient::for_incarnation(cx.restarts());
+            Dependency { template: *template, kind, config: Rc::new(config), calls }
         };
         let mut entries: Vec<Dependency> = templates[cx.template() as usize].calls.iter().map(dependency).collect();
         entries.sort_by_key(|dependency| dependency.kind != DependencyKind::CacheAside);
@@ -162,10 +168,26 @@ impl Dependencies {
     }
 
     /// Applies new defaults. Calls in progress continue.
-    pub fn reconfigure<C: Caller>(&mut self, cx: &Context<C>, choosing: &BalancingConfig, calling: &RpcConfig) {
-        for (dependency, updated) in self.entries.iter_mut().zip(Dependencies::new(cx, choosing, calling).entries) {
-            dependency.config = updated.config;
+    pub fn reconfigure<C: Caller>(&mut self, cx: &mut Context<C>, choosing: &BalancingConfig, calling: &RpcConfig) {
+        for (index, updated) in Dependencies::new(cx, choosing, calling).entries.into_iter().enumerate() {
+            self.entries[index].config = updated.config;
+            if self.entries[index].calls.queued() > 0 {
+                self.with_calls(cx, index, |calls, port, policy| calls.send_queued(port, policy));
+            }
         }
+    }
+
+    /// Requests the weights of the servers, if a call needs them. See [`super::request_weights`].
+    pub fn request_weights<C: Caller>(&self, cx: &mut Context<C>) {
+        if let Some(policy) = self.entries.iter().map(|entry| entry.config.choice).find(|policy| policy.is_weighted()) {
+            super::request_weights(cx, policy);
+        }
+    }
+
+    /// Returns whether no request waits for a dependency and every slot is free.
+    #[cfg(test)]
+    pub fn is_idle(&self) -> bool {
+        self.tasks.is_empty() && self.entries.iter().all(|dependency| dependency.calls.is_idle())
     }
 
     pub fn is_empty(&self) -> bool {
@@ -247,39 +269,38 @@ impl Dependencies {
     }
 
     /// Abandons the first task whose origin matches.
-    pub fn cancel<C: Caller>(&mut self, cx: &mut Context<C>, matches: impl Fn((NodeId, u64)) -> bool) -> Option<Task> {
+    pub fn cancel<C: Caller>(&mut self, cx: &mut Context<C>, matches: impl Fn((NodeId, u64)) -> bool) -> FinishedTask {
         let task_id = *self.tasks.iter().find(|(_, task)| matches(task.origin))?.0;
-        self.finish(cx, task_id, false).map(|(task, _)| task)
+        self.finish(cx, task_id, Err(FailureReason::TimedOut))
     }
 
     fn resume<C: Caller>(&mut self, cx: &mut Context<C>, index: usize, outcome: CallOutcome) -> FinishedTask {
         match self.record_outcome(cx, index, outcome)? {
-            (task_id, true) => self.advance(cx, task_id),
-            (task_id, false) => self.finish(cx, task_id, false),
+            (task_id, Ok(())) => self.advance(cx, task_id),
+            (task_id, failure) => self.finish(cx, task_id, failure),
         }
     }
 
-    /// Records an outcome. If it ends a call, returns the task's ID and whether the task can continue.
+    /// Records an outcome. If it ends a call, returns the task's ID, with an error if the task cannot continue.
     fn record_outcome<C: Caller>(
         &mut self,
         cx: &mut Context<C>,
         index: usize,
         outcome: CallOutcome,
-    ) -> Option<(u64, bool)> {
-        let (metric, ended) = match outcome {
-            CallOutcome::Nothing | CallOutcome::Begun(_) => (None, None),
-            CallOutcome::Late => (Some("late answers"), None),
-            CallOutcome::Retried => (Some("retries"), None),
-            CallOutcome::Hedged => (Some("hedges"), None),
-            CallOutcome::Answered(task_id) => (None, Some((task_id, true))),
-            CallOutcome::Refused(task_id) => (Some("call errors"), Some((task_id, false))),
-            CallOutcome::Expired(task_id) => (Some("call timeouts"), Some((task_id, false))),
-        };
-        metric.into_iter().for_each(|name| cx.measure(name, 1));
-        let (task_id, succeeded) = ended?;
-        self.tasks.get_mut(&task_id)?.outstanding.retain(|pending| *pending != index);
+    ) -> Option<(u64, RequestResult)> {
+        match outcome {
+            CallOutcome::Nothing | CallOutcome::Begun(_) | CallOutcome::Answered(_) => {}
+            CallOutcome::Late => cx.measure("late answers", 1),
+            CallOutcome::Retried => cx.measure("retries", 1),
+            CallOutcome::Hedged => cx.measure("hedges", 1),
+            CallOutcome::Refused(_) => cx.measure("call errors", 1),
+            CallOutcome::Expired(_) => cx.measure("call timeouts", 1),
+        }
         let dependency = &self.entries[index];
-        Some((task_id, succeeded || dependency.config.optional || dependency.kind == DependencyKind::CacheAside))
+        let (task_id, result) = dependency.calls.result_of(outcome)?;
+        self.tasks.get_mut(&task_id)?.outstanding.retain(|pending| *pending != index);
+        let is_optional = dependency.config.optional || dependency.kind == DependencyKind::CacheAside;
+        Some((task_id, if is_optional { Ok(()) } else { result }))
     }
 
     /// Makes a task's next calls, or finishes it if there are none.
@@ -293,7 +314,7 @@ impl Dependencies {
                 return None;
             }
             let Some(dependency) = self.entries.get(index) else {
-                return if task.outstanding.is_empty() { self.finish(cx, task_id, true) } else { None };
+                return if task.outstanding.is_empty() { self.finish(cx, task_id, Ok(())) } else { None };
             };
             task.next_dependency += 1;
             if dependency.kind == DependencyKind::CacheAside && task.meta.write.0 {
@@ -308,28 +329,26 @@ impl Dependencies {
                 continue;
             }
             task.outstanding.push(index);
-            let meta = if dependency.kind == DependencyKind::Queue {
-                RequestMeta { key: task_id, ..task.meta }
-            } else {
-                task.meta
-            };
+            let job_id = (dependency.kind == DependencyKind::Queue).then_some(task_id);
+            let meta = RequestMeta { key: job_id.unwrap_or(task.meta.key), ..task.meta };
+            let target = CallTarget { first_server: None, job_id };
             let outcome =
-                self.with_calls(cx, index, |calls, port, policy| calls.start(port, policy, task_id, meta, None));
-            if let Some((_, false)) = self.record_outcome(cx, index, outcome) {
-                return self.finish(cx, task_id, false);
+                self.with_calls(cx, index, |calls, port, policy| calls.start_to(port, policy, task_id, meta, target));
+            if let Some((_, failure @ Err(_))) = self.record_outcome(cx, index, outcome) {
+                return self.finish(cx, task_id, failure);
             }
         }
     }
 
-    fn finish<C: Caller>(&mut self, cx: &mut Context<C>, task_id: u64, succeeded: bool) -> FinishedTask {
+    fn finish<C: Caller>(&mut self, cx: &mut Context<C>, task_id: u64, result: RequestResult) -> FinishedTask {
         let task = self.tasks.remove(&task_id)?;
         for index in &task.outstanding {
             self.with_calls(cx, *index, |calls, port, policy| calls.give_up(port, policy, task_id));
         }
-        for cache in task.stale_caches.iter().filter(|_| succeeded) {
+        for cache in task.stale_caches.iter().filter(|_| result.is_ok()) {
             cx.send(*cache, Request::Store { key: task.meta.key }.into());
         }
-        Some((task, succeeded))
+        Some((task, result))
     }
 
     fn with_calls<C: Caller, T>(

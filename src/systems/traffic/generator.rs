@@ -4,18 +4,24 @@
 //! clients. With a `population` it is closed-loop: each user thinks, sends a request and waits for the response.
 //!
 //! Each request is counted once on arrival (`arrivals`) and once on departure, with its time in the system: completed
-//! (`sojourn`), `refused` or `abandoned`. Arrivals therefore equal departures plus the requests in flight.
+//! (`sojourn`), `refused` or `abandoned`. Arrivals therefore equal departures plus the requests in flight. A
+//! request that fails is also counted under its [reason](FailureReason).
 
 use crate::common::balancing::{BalancingConfig, BalancingPolicy};
+use crate::common::failure::{ERRORS_BY_REASON, FailureReason};
 use crate::common::request::{self, Message as Request, RequestMeta};
-use crate::common::rpc::{self, CallOutcome, CallPolicy, RpcClient, RpcConfig};
+use crate::common::rpc::{self, CallOutcome, CallPolicy, CallTarget, RpcClient, RpcConfig};
 use crate::model::{ComponentKind, Family, Glyph, Message, Metric};
 use crate::sim::{
     Appearance, Component, Context, Micros, NodeId, OptionalDist, PortAdapter, RngStream, SkipIfDefault, SortedMap,
-    Time, Work, short_branch_probability,
+    Time, Unhashed, Work, short_branch_probability,
 };
 
 use super::rate_profile::{RateProfile, RateShape};
+
+/// The shortest pause of a user whose request failed at once, as it does behind an open circuit breaker. Without it, a
+/// user with no think time would send endless requests within one microsecond.
+const MIN_PAUSE_AFTER_FAILURE: Micros = Micros::ms(1);
 
 crate::choice! {
     /// The distribution of interarrival times or think times around their mean.
@@ -98,9 +104,9 @@ crate::config! {
     with calling: RpcConfig;
 }
 
-/// Defines the metrics, with one pair per request class.
-macro_rules! metrics_by_class {
-    ($($class:literal),+) => {
+/// Defines the metrics, with one pair per request class and one counter per failure reason.
+macro_rules! define_metrics {
+    (classes: $($class:literal),+; reasons: $($reason:literal),+) => {
         const RESPONSE_TIME_BY_CLASS: &[&str] = &[$(concat!("sojourn of class ", $class)),+];
         /// The time until a request of each class was refused or abandoned.
         const FAILURES_BY_CLASS: &[&str] = &[$(concat!("failed of class ", $class)),+];
@@ -114,6 +120,8 @@ macro_rules! metrics_by_class {
             Metric::count("hedges"),
             Metric::count("throughput"),
             Metric::amount("error rate", "%"),
+            Metric::count(ERRORS_BY_REASON),
+            $(FailureReason::ALL[$reason].metric(),)+
             $(Metric::duration(RESPONSE_TIME_BY_CLASS[$class])
                 .requiring(&[("apart", "true"), ("class", stringify!($class))]),)+
             $(Metric::duration(FAILURES_BY_CLASS[$class])
@@ -122,7 +130,7 @@ macro_rules! metrics_by_class {
     };
 }
 
-metrics_by_class!(0, 1, 2, 3, 4, 5, 6, 7, 8, 9);
+define_metrics!(classes: 0, 1, 2, 3, 4, 5, 6, 7, 8, 9; reasons: 0, 1, 2, 3, 4, 5, 6, 7);
 
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub enum Timer {
@@ -140,7 +148,7 @@ pub(super) struct PendingRequest {
     user: Option<u32>,
 }
 
-#[derive(Clone, Debug, Hash)]
+#[derive(Clone, Debug, Default, Hash)]
 pub struct LoadGenerator {
     pub(super) calls: RpcClient,
     pub(super) in_flight: SortedMap<u64, PendingRequest>,
@@ -148,6 +156,10 @@ pub struct LoadGenerator {
     completed: u64,
     refused: u64,
     abandoned: u64,
+    /// The number of users that have been started.
+    users: Unhashed<u32>,
+    /// The start time for which the generator waits.
+    starts_at: Unhashed<Option<Micros>>,
 }
 
 fn port<'c, 'a>(
@@ -202,9 +214,16 @@ impl LoadGenerator {
 
     /// Sets the timer of the next arrival, or of a user's next request.
     fn schedule_next(&mut self, cx: &mut Context<Self>, timer: Timer) {
+        match Self::sample_gap(cx, matches!(timer, Timer::ThinkTime(_))) {
+            Some(gap) => cx.set(timer, gap),
+            None => cx.cancel(&timer),
+        }
+    }
+
+    /// Samples a think time, or the time until the next arrival. Returns `None` if no more requests arrive.
+    fn sample_gap(cx: &mut Context<Self>, is_think_time: bool) -> Option<Micros> {
         let config = cx.config();
         let unit_interval = sample_unit_interval(config.spacing, config.cv2, cx.load_rng());
-        let is_think_time = matches!(timer, Timer::ThinkTime(_));
         let mean = if is_think_time { config.think.0 as f64 } else { 1e6 * f64::from(config.batch) / config.rate };
         let custom_gap = config.gap.sample(cx.load_rng());
         if !is_think_time && config.shape != RateShape::Steady {
@@ -216,14 +235,11 @@ impl LoadGenerator {
                 peak_duration: duration,
                 ..
             } = *config;
-            match (RateProfile { shape, base, peak, start, duration })
-                .time_for(cx.now(), unit_interval * f64::from(config.batch))
-            {
-                Some(gap) => cx.set(timer, custom_gap.unwrap_or(gap)),
-                None => cx.cancel(&timer),
-            }
-        } else if is_think_time || config.rate > 0.0 {
-            cx.set(timer, custom_gap.unwrap_or_else(|| Micros::from_f64(unit_interval * mean)));
+            let profile = RateProfile { shape, base, peak, start, duration };
+            profile.time_for(cx.now(), unit_interval * f64::from(config.batch)).map(|gap| custom_gap.unwrap_or(gap))
+        } else {
+            let sampled = || custom_gap.unwrap_or_else(|| Micros::from_f64(unit_interval * mean));
+            (is_think_time || config.rate > 0.0).then(sampled)
         }
     }
 
@@ -257,7 +273,8 @@ impl LoadGenerator {
         let deadline = SkipIfDefault(config.patience.sample(cx.load_rng()).map(|timeout| cx.now() + timeout));
         let write = SkipIfDefault(config.write_fraction > 0.0 && cx.load_rng().unit() < config.write_fraction);
         let meta = RequestMeta { key, class: config.class, deadline, work, tied: SkipIfDefault(false), write };
-        let outcome = self.calls.start(&mut port(cx), &call_policy(config), request_id, meta, None);
+        let target = CallTarget { first_server: None, job_id: super::job_id(cx, &self.calls, request_id - 1) };
+        let outcome = self.calls.start_to(&mut port(cx), &call_policy(config), request_id, meta, target);
         self.handle_outcome(cx, outcome);
     }
 
@@ -278,22 +295,51 @@ impl LoadGenerator {
         if has_calls(cx) {
             cx.measure("error rate", if metric == "sojourn" { 0 } else { 100 });
         }
+        let failure = self.calls.result_of(outcome).and_then(|(_, result)| result.err());
+        if let Some(reason) = failure {
+            cx.tally(ERRORS_BY_REASON);
+            cx.tally(reason.metric().name);
+        }
         if cx.config().apart {
             let names = if metric == "sojourn" { RESPONSE_TIME_BY_CLASS } else { FAILURES_BY_CLASS };
             names.get(cx.config().class as usize).into_iter().for_each(|name| cx.measure(name, elapsed));
         }
-        if let Some(user) = request.user {
-            self.schedule_next(cx, Timer::ThinkTime(user));
+        if let Some(user) = request.user.filter(|user| *user < cx.config().population) {
+            let think_time = Self::sample_gap(cx, true).unwrap_or_default();
+            let is_spinning = failure.is_some() && elapsed == 0 && think_time == Micros::ZERO;
+            cx.set(Timer::ThinkTime(user), if is_spinning { MIN_PAUSE_AFTER_FAILURE } else { think_time });
         }
     }
 
-    /// Schedules the first arrival, or starts every user's first think time.
-    fn start(&mut self, cx: &mut Context<Self>) {
-        if cx.config().population == 0 {
+    /// Makes the timers match the settings: waits for the start time, schedules the next arrival, or starts and stops
+    /// users. A user who is no longer needed still waits for the current response.
+    fn schedule_load(&mut self, cx: &mut Context<Self>) {
+        let until_start = Time(cx.config().start.0).since(cx.now());
+        let users = if until_start > Micros::ZERO { 0 } else { cx.config().population };
+        for user in users..std::mem::replace(&mut self.users.0, users) {
+            cx.cancel(&Timer::ThinkTime(user));
+        }
+        if until_start > Micros::ZERO {
+            if self.starts_at.0.replace(cx.config().start) != Some(cx.config().start) {
+                cx.set(Timer::Arrival, until_start);
+            }
+            return;
+        }
+        self.starts_at.0 = None;
+        if users == 0 {
+            // Resampling the next arrival at a new rate is exact for Poisson arrivals, and approximate otherwise.
             return self.schedule_next(cx, Timer::Arrival);
         }
-        for user in 0..cx.config().population {
-            self.schedule_next(cx, Timer::ThinkTime(user));
+        cx.cancel(&Timer::Arrival);
+        if self.is_finished(cx) {
+            return;
+        }
+        let waiting: SortedMap<u32, ()> =
+            self.in_flight.values().filter_map(|request| Some((request.user?, ()))).collect();
+        for user in (0..users).filter(|user| !waiting.contains_key(user)) {
+            if !cx.is_set(&Timer::ThinkTime(user)) {
+                self.schedule_next(cx, Timer::ThinkTime(user));
+            }
         }
     }
 }
@@ -305,13 +351,10 @@ impl Component for LoadGenerator {
     type Timer = Timer;
 
     fn boot(cx: &mut Context<Self>, (): &()) -> Self {
-        let (calls, in_flight) = (RpcClient::default(), SortedMap::new());
-        let mut generator = LoadGenerator { calls, in_flight, arrivals: 0, completed: 0, refused: 0, abandoned: 0 };
-        if cx.now() < Time(cx.config().start.0) {
-            cx.set(Timer::Arrival, Time(cx.config().start.0).since(cx.now()));
-        } else {
-            generator.start(cx);
-        }
+        let calls = RpcClient::for_incarnation(cx.restarts());
+        let mut generator = LoadGenerator { calls, ..LoadGenerator::default() };
+        generator.schedule_load(cx);
+        super::request_weights(cx, cx.config().choice);
         generator
     }
 
@@ -327,7 +370,9 @@ impl Component for LoadGenerator {
                 }
                 response
             }
-            Message::Request(response @ (Request::Refused { .. } | Request::Begun { .. })) => response,
+            Message::Request(response @ (Request::Refused { .. } | Request::Failed { .. } | Request::Begun { .. })) => {
+                response
+            }
             other => return crate::common::log_unexpected_message(cx, from, &other),
         };
         let policy = call_policy(cx.config());
@@ -337,8 +382,9 @@ impl Component for LoadGenerator {
 
     fn on_timer(&mut self, cx: &mut Context<Self>, timer: Timer) {
         match timer {
-            Timer::Arrival if cx.config().population > 0 => self.start(cx),
+            Timer::Arrival if cx.config().population > 0 => self.schedule_load(cx),
             Timer::Arrival => {
+                self.starts_at.0 = None;
                 if !self.is_finished(cx) {
                     self.schedule_next(cx, Timer::Arrival);
                 }
@@ -357,14 +403,10 @@ impl Component for LoadGenerator {
     }
 
     fn on_dial(&mut self, cx: &mut Context<Self>) {
-        // Resample the next arrival at the new rate. This is exact for Poisson arrivals and approximate otherwise.
-        let has_started = cx.now() >= Time(cx.config().start.0);
-        if cx.config().population == 0 && has_started {
-            self.schedule_next(cx, Timer::Arrival);
-            if cx.config().rate == 0.0 && cx.config().shape == RateShape::Steady {
-                cx.cancel(&Timer::Arrival);
-            }
-        }
+        self.schedule_load(cx);
+        super::request_weights(cx, cx.config().choice);
+        let policy = call_policy(cx.config());
+        self.calls.send_queued(&mut port(cx), &policy);
     }
 
     fn look(&self, _: &LoadGeneratorConfig) -> Appearance {

@@ -4,15 +4,24 @@
 //! only through timeouts, if configured. It can also limit the rate with a token bucket, and hold back requests for
 //! which no backend has capacity.
 
+use std::rc::Rc;
+
 use crate::common::balancing::{BalancingConfig, BalancingPolicy};
+use crate::common::failure::{FailureReason, RequestResult};
 use crate::common::request::{self, Message as Request, RequestMeta};
 use crate::common::ring::{HashRing, remainders_moved};
-use crate::common::rpc::{self, CallOutcome, CallPolicy, RpcClient, RpcConfig};
+use crate::common::rpc::{self, CallOutcome, CallPolicy, CallTarget, RpcClient, RpcConfig};
 use crate::common::token_bucket::TokenBucket;
 use crate::model::names::choice_name;
 use crate::model::{ComponentKind, Family, Glyph, Message, Metric};
-use crate::sim::{Appearance, Component, Context, Machine, NodeId, PortAdapter, SkipIfDefault, SortedMap, Work};
+use crate::sim::{
+    Appearance, Component, Context, Machine, Micros, NodeId, PortAdapter, SkipIfDefault, SortedMap, Time, Unhashed,
+    Work,
+};
 use crate::systems::scaling::protocol::Message as Scaling;
+
+/// How long a backend's readiness announcement may be overdue before the balancer asks for it, in case it was lost.
+const READINESS_RETRY_INTERVAL: Micros = Micros::secs(5);
 
 crate::config! {
     /// The settings of a load balancer.
@@ -48,6 +57,12 @@ pub struct LoadBalancer {
     /// The servers that have announced that they are ready.
     ready: SkipIfDefault<Vec<NodeId>>,
     draining: SkipIfDefault<Vec<NodeId>>,
+    /// The part of `draining` that each autoscaler or deployer has requested.
+    draining_by: Unhashed<SortedMap<NodeId, Rc<[NodeId]>>>,
+    /// When to ask each backend that has not announced that it is ready.
+    ask_again_at: Unhashed<SortedMap<NodeId, Time>>,
+    /// Whether the balancer has asked all backends for their readiness.
+    has_greeted: Unhashed<bool>,
 }
 
 fn port<'c, 'a>(
@@ -103,13 +118,38 @@ impl LoadBalancer {
                 self.refresh_backends(cx);
             }
             Scaling::Ask { draining } => {
-                self.draining.0 = draining.to_vec();
+                self.draining_by.0.retain(|controller, _| cx.peers().iter().any(|peer| peer.id == *controller));
+                self.draining_by.0.insert(from, draining.clone());
+                self.draining.0 = self.draining_by.0.values().flat_map(|servers| servers.iter().copied()).collect();
                 self.refresh_backends(cx);
                 let idle = draining.iter().copied().filter(|server| self.calls.in_flight_to(*server) == 0);
                 let load = Scaling::Load { under_way: self.in_flight.len() as u32, idle: idle.collect() };
                 cx.send(from, load.into());
             }
             Scaling::Hello | Scaling::Load { .. } | Scaling::Leave | Scaling::Gone => {}
+        }
+    }
+
+    /// Asks all backends whether they are ready, once `wait_for_ready` is on.
+    fn greet_backends(&mut self, cx: &mut Context<Self>) {
+        if cx.config().announced && !std::mem::replace(&mut self.has_greeted.0, true) {
+            super::backends(cx).for_each(|server| cx.send(server, Scaling::Hello.into()));
+        } else {
+            super::request_weights(cx, cx.config().choice);
+        }
+    }
+
+    /// Asks the backends whose readiness announcement is overdue.
+    fn ask_overdue_backends(&mut self, cx: &mut Context<Self>) {
+        let unready: Vec<NodeId> = super::backends(cx).filter(|server| !self.ready.0.contains(server)).collect();
+        self.ask_again_at.0.retain(|server, _| unready.contains(server));
+        for peer in cx.peers().iter().filter(|peer| unready.contains(&peer.id)) {
+            let startup = cx.templates()[peer.template as usize].machine.startup;
+            let due = self.ask_again_at.0.or_insert_with(peer.id, || cx.now() + startup + READINESS_RETRY_INTERVAL);
+            if *due <= cx.now() {
+                *due = cx.now() + READINESS_RETRY_INTERVAL;
+                cx.send(peer.id, Scaling::Hello.into());
+            }
         }
     }
 
@@ -129,12 +169,16 @@ impl LoadBalancer {
     fn forward_request(&mut self, cx: &mut Context<Self>, from: NodeId, attempt: u64, meta: RequestMeta) {
         if !self.try_admit(cx) {
             cx.measure("limited", 1);
-            return self.refuse(cx, from, attempt);
+            return self.respond(cx, from, attempt, Err(FailureReason::RateLimited));
+        }
+        if cx.config().announced {
+            self.ask_overdue_backends(cx);
         }
         self.last_call_id += 1;
         self.in_flight.insert(self.last_call_id, (from, attempt));
         let policy = call_policy(cx.config());
-        let outcome = self.calls.start(&mut port(cx), &policy, self.last_call_id, meta, None);
+        let target = CallTarget { first_server: None, job_id: super::job_id(cx, &self.calls, self.last_call_id) };
+        let outcome = self.calls.start_to(&mut port(cx), &policy, self.last_call_id, meta, target);
         self.handle_outcome(cx, outcome);
     }
 
@@ -149,23 +193,20 @@ impl LoadBalancer {
         }
     }
 
-    fn refuse(&mut self, cx: &mut Context<Self>, to: NodeId, attempt: u64) {
-        self.refused += 1;
-        cx.send(to, Request::Refused { attempt }.into());
+    fn respond(&mut self, cx: &mut Context<Self>, to: NodeId, attempt: u64, result: RequestResult) {
+        self.refused += u64::from(result.is_err());
+        cx.send(to, Request::reply(attempt, result).into());
     }
 
     fn handle_outcome(&mut self, cx: &mut Context<Self>, outcome: CallOutcome) {
-        let (id, succeeded) = match outcome {
-            CallOutcome::Nothing | CallOutcome::Late | CallOutcome::Begun(_) => return,
-            CallOutcome::Retried => return cx.measure("retries", 1),
-            CallOutcome::Hedged => return cx.measure("hedges", 1),
-            CallOutcome::Answered(id) => (id, true),
-            CallOutcome::Refused(id) | CallOutcome::Expired(id) => (id, false),
-        };
-        let Some((from, attempt)) = self.in_flight.remove(&id) else { return };
-        match succeeded {
-            true => cx.send(from, Request::Response { attempt }.into()),
-            false => self.refuse(cx, from, attempt),
+        match outcome {
+            CallOutcome::Retried => cx.measure("retries", 1),
+            CallOutcome::Hedged => cx.measure("hedges", 1),
+            _ => {}
+        }
+        let Some((id, result)) = self.calls.result_of(outcome) else { return };
+        if let Some((from, attempt)) = self.in_flight.remove(&id) {
+            self.respond(cx, from, attempt, result);
         }
     }
 }
@@ -177,13 +218,10 @@ impl Component for LoadBalancer {
     type Timer = Timer;
 
     fn boot(cx: &mut Context<Self>, (): &()) -> Self {
-        let mut balancer = LoadBalancer::default();
+        let calls = RpcClient::for_incarnation(cx.restarts());
+        let mut balancer = LoadBalancer { calls, ..LoadBalancer::default() };
         balancer.refresh_backends(cx);
-        if cx.config().announced {
-            for server in super::backends(cx) {
-                cx.send(server, Scaling::Hello.into());
-            }
-        }
+        balancer.greet_backends(cx);
         balancer
     }
 
@@ -213,8 +251,14 @@ impl Component for LoadBalancer {
 
     fn on_full(&mut self, cx: &mut Context<Self>, from: NodeId, message: &Message) {
         if let Message::Request(Request::Request { attempt, .. }) = message {
-            self.refuse(cx, from, *attempt);
+            self.respond(cx, from, *attempt, Err(FailureReason::QueueFull));
         }
+    }
+
+    fn on_dial(&mut self, cx: &mut Context<Self>) {
+        self.greet_backends(cx);
+        let policy = call_policy(cx.config());
+        self.calls.send_queued(&mut port(cx), &policy);
     }
 
     fn look(&self, config: &LoadBalancerConfig) -> Appearance {

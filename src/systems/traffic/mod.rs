@@ -1,5 +1,6 @@
 //! Request traffic: load generators, load balancers, servers, caches and databases, wired into any topology.
 
+pub(crate) mod advice;
 mod cache;
 pub mod caching;
 mod database;
@@ -11,11 +12,14 @@ mod server;
 mod state;
 mod wiring;
 
+#[cfg(test)]
+pub(crate) use wiring::is_idle;
 pub(crate) use wiring::{
-    MAX_REPLICAS, call_settings_kind, can_call, has_call, has_call_settings, is_replicated, why_cannot_call,
+    MAX_REPLICAS, call_settings_kind, callers, can_call, has_call, has_call_settings, is_balancer, is_replicated,
+    is_server, refuse_when_full, sends_to, why_cannot_call,
 };
 pub use wiring::{SERVING_KINDS, needs_backend};
-use wiring::{backends, backpressure_lines, blocked_since, callers, serving_peers};
+use wiring::{backends, backpressure_lines, blocked_since, job_id, request_weights, serving_peers};
 
 pub(crate) use dependencies::CallConfig;
 pub(crate) use state::{SATURATION_THRESHOLD, bottleneck};
@@ -27,14 +31,14 @@ use crate::model::{KindInfo, System};
 
 pub(super) const SYSTEM: System = System {
     components: &[
-        (6, KindInfo::of::<generator::LoadGenerator>()),
-        (7, KindInfo::of::<LoadBalancer>()),
-        (8, KindInfo::of::<Server>()),
-        (21, KindInfo::of::<cache::Cache>()),
-        (73, KindInfo::of::<database::Database>()),
+        (6, KindInfo::of::<generator::LoadGenerator>().with_advisor(&advice::GENERATOR)),
+        (7, KindInfo::of::<LoadBalancer>().with_advisor(&advice::BALANCER)),
+        (8, KindInfo::of::<Server>().with_advisor(&advice::SERVER)),
+        (21, KindInfo::of::<cache::Cache>().with_advisor(&advice::CACHE)),
+        (73, KindInfo::of::<database::Database>().with_advisor(&advice::DATABASE)),
         (
             74,
-            KindInfo::of::<LoadBalancer>().variant(
+            KindInfo::of::<LoadBalancer>().with_advisor(&advice::BALANCER).variant(
                 wiring::RATE_LIMITER,
                 "Rate limiter",
                 "Admits requests at a fixed average rate with a token bucket, and rejects the rest.",
@@ -42,7 +46,7 @@ pub(super) const SYSTEM: System = System {
         ),
         (
             75,
-            KindInfo::of::<Server>().variant(
+            KindInfo::of::<Server>().with_advisor(&advice::SERVER).variant(
                 wiring::EXTERNAL_API,
                 "External API",
                 "A third-party service with its own latency, concurrency limit and error rate.",

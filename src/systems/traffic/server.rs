@@ -14,12 +14,13 @@
 use std::hash::{Hash, Hasher};
 
 use crate::common::balancing::{BalancingConfig, BalancingPolicy};
+use crate::common::failure::{FailureReason, RequestResult};
 use crate::common::request::{self, Message as Request, RequestMeta};
-use crate::common::rpc::{self, CallOutcome, CallPolicy, RpcClient, RpcConfig};
+use crate::common::rpc::{self, CallOutcome, CallPolicy, CallTarget, RpcClient, RpcConfig};
 use crate::model::{ComponentKind, Event, Family, Glyph, Message, Metric};
 use crate::sim::{
     Appearance, Component, Context, Discipline, Dist, Machine, Micros, NodeId, PortAdapter, QueueState, Shares,
-    SkipIfDefault, SortedMap, Time, Work,
+    SkipIfDefault, SortedMap, Time, Unhashed, Work,
 };
 use crate::systems::operations::protocol::OperationsEvent;
 use crate::systems::operations::telemetry::{Message as Telemetry, RequestCounters, is_sampled};
@@ -138,6 +139,8 @@ pub struct Server {
     queue_empty_at: SkipIfDefault<Time>,
     instrumentation: SkipIfDefault<Instrumentation>,
     pub(super) dependencies: Dependencies,
+    /// Whether the callers have been notified that the server is ready.
+    has_announced: Unhashed<bool>,
 }
 
 fn port<'c, 'a>(cx: &'c mut Context<'a, Server>) -> PortAdapter<'c, 'a, Server, request::Message, rpc::Timer, ()> {
@@ -189,10 +192,9 @@ impl Server {
         }
     }
 
-    fn respond(&mut self, cx: &mut Context<Self>, to: NodeId, attempt: u64, succeeded: bool) {
-        *(if succeeded { &mut self.served } else { &mut self.refused }) += 1;
-        let response = if succeeded { Request::Response { attempt } } else { Request::Refused { attempt } };
-        cx.send(to, response.into());
+    fn respond(&mut self, cx: &mut Context<Self>, to: NodeId, attempt: u64, result: RequestResult) {
+        *(if result.is_ok() { &mut self.served } else { &mut self.refused }) += 1;
+        cx.send(to, Request::reply(attempt, result).into());
     }
 
     /// Returns whether the injected bug fails this request.
@@ -241,13 +243,13 @@ impl Server {
         let downstream_meta = RequestMeta { work: SkipIfDefault(None), ..meta };
         match route {
             Some(Some(group)) => match &Server::members(cx, group)[..] {
-                [] => self.respond(cx, from, attempt, false),
+                [] => self.respond(cx, from, attempt, Err(FailureReason::NoServer)),
                 candidates => self.start_fan_out(cx, from, attempt, downstream_meta, candidates),
             },
             None if calls_backends => self.start_fan_out(cx, from, attempt, downstream_meta, &[]),
             None | Some(None) => {
                 self.send_telemetry(cx, from, meta.key, cx.now(), true);
-                self.respond(cx, from, attempt, true);
+                self.respond(cx, from, attempt, Ok(()));
             }
         }
     }
@@ -255,13 +257,13 @@ impl Server {
     /// Responds to a request that is no longer waiting for dependencies, and updates the thread pool.
     fn complete(&mut self, cx: &mut Context<Self>, finished: FinishedTask) {
         let blocking = cx.config().blocking;
-        if let Some((task, succeeded)) = finished {
+        if let Some((task, result)) = finished {
             let (from, attempt) = task.origin;
             if blocking {
                 cx.measure("blocked time", cx.now().since(task.started_at).0);
             }
-            self.send_telemetry(cx, from, task.meta.key, task.started_at, succeeded);
-            self.respond(cx, from, attempt, succeeded);
+            self.send_telemetry(cx, from, task.meta.key, task.started_at, result.is_ok());
+            self.respond(cx, from, attempt, result);
         }
         cx.block(if blocking { self.dependencies.waiting_count() } else { 0 });
     }
@@ -288,7 +290,7 @@ impl Server {
         let quorum = cx.config().quorum;
         let responses_needed = if quorum == 0 { width as u32 } else { quorum };
         if width == 0 || responses_needed as usize > width {
-            return self.respond(cx, from, attempt, false);
+            return self.respond(cx, from, attempt, Err(FailureReason::NoServer));
         }
         let mut targets: Vec<Option<NodeId>> = Vec::new();
         if parts > 0 {
@@ -302,9 +304,13 @@ impl Server {
         } else {
             let (mut chosen, now) = (Vec::new(), cx.now());
             for _ in 0..width {
-                chosen.extend(self.calls.chooser.choose(policy.rule, meta.key, &chosen, now, cx.rng()));
+                let next = self.calls.chooser.choose(policy.rule, meta.key, &chosen, now, cx.rng());
+                chosen.extend(next.filter(|next| !chosen.contains(next)));
             }
-            targets.extend(chosen.into_iter().map(Some));
+            // If too few backends are available, the remaining calls wait for a slot or fail at an open breaker.
+            let is_unused = |id: &NodeId| (candidates.is_empty() || candidates.contains(id)) && !chosen.contains(id);
+            let unavailable = self.calls.chooser.servers().filter(is_unused);
+            targets.extend(chosen.iter().copied().chain(unavailable).take(width).map(Some));
         }
         self.last_id += 1;
         let request = self.last_id;
@@ -325,27 +331,31 @@ impl Server {
             },
         );
         for (leg, to) in legs.into_iter().zip(targets) {
+            // An earlier call may have failed the request.
+            if !self.fan_outs.contains_key(&request) {
+                break;
+            }
             self.request_of_leg.insert(leg, request);
-            let outcome = self.calls.start(&mut port(cx), &policy, leg, meta, to);
+            let target = CallTarget { first_server: to, job_id: super::job_id(cx, &self.calls, leg) };
+            let outcome = self.calls.start_to(&mut port(cx), &policy, leg, meta, target);
             self.handle_outcome(cx, outcome);
         }
     }
 
     fn handle_outcome(&mut self, cx: &mut Context<Self>, outcome: CallOutcome) {
-        let (leg, answered) = match outcome {
-            CallOutcome::Nothing => return,
-            CallOutcome::Late => return cx.measure("late answers", 1),
-            CallOutcome::Retried => return cx.measure("retries", 1),
-            CallOutcome::Hedged => return cx.measure("hedges", 1),
-            CallOutcome::Begun(leg) => return self.on_leg_started(cx, leg),
-            CallOutcome::Answered(leg) => (leg, true),
-            CallOutcome::Refused(leg) | CallOutcome::Expired(leg) => (leg, false),
-        };
+        match outcome {
+            CallOutcome::Late => cx.measure("late answers", 1),
+            CallOutcome::Retried => cx.measure("retries", 1),
+            CallOutcome::Hedged => cx.measure("hedges", 1),
+            CallOutcome::Begun(leg) => self.on_leg_started(cx, leg),
+            _ => {}
+        }
+        let Some((leg, result)) = self.calls.result_of(outcome) else { return };
         let Some(request) = self.request_of_leg.remove(&leg) else { return };
         let Some(fan_out) = self.fan_outs.get_mut(&request) else { return };
         fan_out.legs.retain(|other| *other != leg);
         fan_out.started_legs.0.retain(|other| *other != leg);
-        fan_out.responses_needed -= u32::from(answered);
+        fan_out.responses_needed -= u32::from(result.is_ok());
         let succeeded = fan_out.responses_needed == 0;
         if !succeeded && fan_out.responses_needed as usize <= fan_out.legs.len() {
             return;
@@ -358,7 +368,8 @@ impl Server {
         if let Some(key) = fan_out.key.0 {
             self.send_telemetry(cx, fan_out.from, key, fan_out.started_at, succeeded);
         }
-        self.respond(cx, fan_out.from, fan_out.attempt, succeeded);
+        // The last call decides: its success completes the quorum, or its failure makes the quorum impossible.
+        self.respond(cx, fan_out.from, fan_out.attempt, result);
     }
 
     /// Records that a backend has started a tied call. Once enough calls have started, cancels the others.
@@ -379,8 +390,8 @@ impl Server {
     /// Cancels a request that its sender no longer waits for.
     fn cancel_request(&mut self, cx: &mut Context<Self>, from: NodeId, attempt: u64) {
         cx.abandon(from, attempt);
-        if let Some(task) = self.dependencies.cancel(cx, |origin| origin == (from, attempt)) {
-            self.complete(cx, Some((task, false)));
+        if let finished @ Some(_) = self.dependencies.cancel(cx, |origin| origin == (from, attempt)) {
+            self.complete(cx, finished);
         }
         let is_match = |fan_out: &FanOut| (fan_out.from, fan_out.attempt) == (from, attempt);
         let request = self.fan_outs.iter().find(|(_, fan_out)| is_match(fan_out)).map(|(request, _)| *request);
@@ -405,6 +416,21 @@ impl Server {
             cx.send(caller, Request::Weight { weight }.into());
         }
     }
+
+    fn announce_ready(cx: &mut Context<Self>) {
+        for caller in super::callers(cx) {
+            cx.send(caller, Scaling::Ready.into());
+        }
+    }
+
+    /// Returns whether no request waits for a backend and every slot is free.
+    #[cfg(test)]
+    pub(super) fn is_idle(&self) -> bool {
+        self.fan_outs.is_empty()
+            && self.request_of_leg.is_empty()
+            && self.calls.is_idle()
+            && self.dependencies.is_idle()
+    }
 }
 
 impl Component for Server {
@@ -418,15 +444,16 @@ impl Component for Server {
             Server::announce_weight(cx);
         }
         if cx.config().announce {
-            for caller in super::callers(cx) {
-                cx.send(caller, Scaling::Ready.into());
-            }
+            Server::announce_ready(cx);
         }
         let (fan_outs, request_of_leg) = (SortedMap::new(), SortedMap::new());
         let (queue_empty_at, instrumentation) = (SkipIfDefault::default(), SkipIfDefault::default());
         let dependencies = Dependencies::new(cx, &cx.config().choosing, &cx.config().calling);
+        dependencies.request_weights(cx);
+        super::request_weights(cx, cx.config().choice);
         Server {
-            calls: RpcClient::default(),
+            calls: RpcClient::for_incarnation(cx.restarts()),
+            has_announced: Unhashed(cx.config().announce),
             fan_outs,
             request_of_leg,
             last_id: 0,
@@ -447,7 +474,7 @@ impl Component for Server {
             Message::Request(Request::Request { attempt, about: meta }) => {
                 if self.injects_failure(cx) {
                     self.send_telemetry(cx, from, meta.key, cx.now(), false);
-                    return self.respond(cx, from, attempt, false);
+                    return self.respond(cx, from, attempt, Err(FailureReason::ServerError));
                 }
                 return self.on_served(cx, from, attempt, meta);
             }
@@ -461,8 +488,13 @@ impl Component for Server {
                 if cx.config().announce {
                     cx.send(from, Scaling::Ready.into());
                 }
+                if cx.config().weight != 1 {
+                    cx.send(from, Request::Weight { weight: cx.config().weight }.into());
+                }
                 return;
             }
+            // A server holds no sessions, so it has nothing to hand over.
+            Message::Scaling(Scaling::Leave) => return cx.send(from, Scaling::Gone.into()),
             // A backend's announcement, which only load balancers use.
             Message::Scaling(_) => return,
             Message::Telemetry(message) => return self.on_telemetry(cx, from, message),
@@ -497,7 +529,7 @@ impl Component for Server {
         if let Message::Request(Request::Request { attempt, .. }) = message
             && cx.config().refuse
         {
-            self.respond(cx, from, *attempt, false);
+            self.respond(cx, from, *attempt, Err(FailureReason::QueueFull));
         }
     }
 
@@ -529,7 +561,8 @@ impl Component for Server {
         let is_expired = meta.deadline.0.is_some_and(|deadline| deadline <= cx.now());
         cx.measure(if is_expired { "too late" } else { "shed" }, 1);
         if cx.config().refuse {
-            self.respond(cx, from, *attempt, false);
+            let reason = if is_expired { FailureReason::TimedOut } else { FailureReason::Shed };
+            self.respond(cx, from, *attempt, Err(reason));
         }
     }
 
@@ -538,6 +571,12 @@ impl Component for Server {
         self.dependencies.reconfigure(cx, &cx.config().choosing, &cx.config().calling);
         self.complete(cx, None);
         Server::announce_weight(cx);
+        if cx.config().announce && !std::mem::replace(&mut self.has_announced.0, true) {
+            Server::announce_ready(cx);
+        }
+        super::request_weights(cx, cx.config().choice);
+        let policy = call_policy(cx.config());
+        self.calls.send_queued(&mut port(cx), &policy);
     }
 
     fn look(&self, _: &ServerConfig) -> Appearance {

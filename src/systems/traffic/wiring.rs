@@ -1,10 +1,14 @@
 //! Which neighbors of a component serve its requests.
 
+use crate::common::balancing::BalancingPolicy;
+use crate::common::failure::FailureReason;
+use crate::common::request::Message as Request;
 use crate::common::rpc::RpcClient;
 use crate::model::{ComponentKind, KindInfo, Message, Node, Settings};
 use crate::sim::{Component, Context, NodeId, Peer, Template, Time, Value};
 use crate::systems::queue::{Consumer, Queue};
 use crate::systems::scaling::MulticoreMachine;
+use crate::systems::scaling::protocol::Message as Scaling;
 
 use super::cache::Cache;
 use super::database::Database;
@@ -34,7 +38,7 @@ pub(crate) fn has_call(templates: &[Template<Message>], from: u32, to: u32) -> b
 }
 
 /// Returns whether requests go from one group to another. Over a link that is not a call, they go to the later group.
-fn sends_to(templates: &[Template<Message>], from: u32, to: u32) -> bool {
+pub(crate) fn sends_to(templates: &[Template<Message>], from: u32, to: u32) -> bool {
     if to > from { !has_call(templates, to, from) } else { has_call(templates, from, to) }
 }
 
@@ -47,11 +51,48 @@ pub(super) fn backends<'a, C: Component<Message = Message>>(
 }
 
 /// Returns the neighbors from which a node may receive requests.
-pub(super) fn callers<'a, C: Component<Message = Message>>(
+pub(crate) fn callers<'a, C: Component<Message = Message>>(
     cx: &Context<'a, C>,
 ) -> impl Iterator<Item = NodeId> + use<'a, C> {
     let (templates, own_group) = (cx.templates(), cx.template());
     cx.peers().iter().filter(move |peer| sends_to(templates, peer.template, own_group)).map(|peer| peer.id)
+}
+
+/// Returns the ID under which a queue stores a caller's request with this number, or `None` if it calls no queue.
+/// The request's key cannot serve as the ID, because different requests share a key.
+pub(super) fn job_id<C: Component<Message = Message>>(cx: &Context<C>, calls: &RpcClient, number: u64) -> Option<u64> {
+    let is_backend = |queue| calls.chooser.servers().any(|server| server == queue);
+    cx.peers_of(Queue::KIND).any(is_backend).then(|| calls.unique_id(number))
+}
+
+/// Requests the weights of the servers if the policy needs them. A server announces its weight only when it starts or
+/// changes, so a caller that starts later has to ask.
+pub(super) fn request_weights<C: Component<Message = Message>>(cx: &mut Context<C>, policy: BalancingPolicy) {
+    if cx.started_late() && policy.is_weighted() {
+        let (templates, own_group) = (cx.templates(), cx.template());
+        for peer in
+            cx.peers().iter().filter(|peer| is_server(peer.kind) && sends_to(templates, own_group, peer.template))
+        {
+            cx.send(peer.id, Scaling::Hello.into());
+        }
+    }
+}
+
+/// Refuses a request that found the node's queue full.
+pub(crate) fn refuse_when_full<C: Component<Message = Message>>(cx: &mut Context<C>, from: NodeId, message: &Message) {
+    if let Message::Request(Request::Request { attempt, .. }) = *message {
+        cx.send(from, Request::Failed { attempt, reason: FailureReason::QueueFull }.into());
+    }
+}
+
+/// Returns whether a kind is a server, under any of its names.
+pub(crate) fn is_server(kind: &str) -> bool {
+    matches!(kind, Server::KIND | EXTERNAL_API)
+}
+
+/// Returns whether a kind is a load balancer, under any of its names.
+pub(crate) fn is_balancer(kind: &str) -> bool {
+    matches!(kind, LoadBalancer::KIND | RATE_LIMITER)
 }
 
 /// Returns whether a kind can be the caller of a call.
@@ -94,6 +135,23 @@ pub(super) fn blocked_since(node: &Node) -> impl Iterator<Item = Time> {
     let server = node.component::<Server>().and_then(|(state, ..)| Some(&state?.dependencies));
     let dependencies = server.or_else(|| Some(&node.component::<Consumer>()?.0?.dependencies));
     dependencies.into_iter().flat_map(|dependencies| dependencies.waiting_since()).take(node.blocked as usize)
+}
+
+/// Returns whether a node has no request, call, slot or thread in use.
+#[cfg(test)]
+pub(crate) fn is_idle(node: &Node) -> bool {
+    fn holds<C: Component<Message = Message>>(node: &Node, is_idle: impl Fn(&C) -> bool) -> bool {
+        node.component::<C>().and_then(|(state, ..)| state).is_none_or(is_idle)
+    }
+    let is_request = |job: crate::sim::MessageView<Message>| matches!(job.message, Message::Request(_));
+    node.blocked == 0
+        && !node.inbox().chain(node.serving()).any(is_request)
+        && holds(node, |clients: &LoadGenerator| clients.in_flight.is_empty() && clients.calls.is_idle())
+        && holds(node, |balancer: &LoadBalancer| balancer.calls.is_idle())
+        && holds(node, Server::is_idle)
+        && holds(node, |cache: &Cache| cache.cache.loads.is_empty() && cache.calls.is_idle())
+        && holds(node, |database: &Database| database.forwards.is_idle())
+        && holds(node, |worker: &Consumer| worker.dependencies.is_idle())
 }
 
 /// Returns whether a component of this kind and with these settings needs a backend to serve requests.

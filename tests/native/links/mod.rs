@@ -2,4 +2,5 @@
 
 mod format;
 mod fuzz;
+mod older_engines;
 mod sharing;

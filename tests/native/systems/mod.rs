@@ -3,6 +3,7 @@
 mod architecture;
 mod chat;
 mod chat_random_faults;
+mod everyday_components;
 mod formulas;
 mod leases;
 mod lesson_faults;

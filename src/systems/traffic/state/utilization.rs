@@ -4,6 +4,7 @@ use crate::model::state::{Bar, Hue, Label, Panel, PanelPriority, Scope, Widget, 
 use crate::model::{Node, RecordKind};
 use crate::sim::{Micros, NodeId, SortedMap, Status, Time};
 use crate::systems::queue::Queue;
+use crate::systems::traffic::database::Database;
 
 /// The interval over which utilization is measured.
 const WINDOW: Micros = Micros::secs(3);
@@ -111,7 +112,11 @@ pub fn panel(scope: &Scope) -> Panel {
         let label =
             Label { node: running.or(members.first().copied()), down: running.is_none(), ..Label::new(name(load)) };
         let is_blocked = load.total() >= SATURATION_THRESHOLD && load.blocked > load.working;
+        let is_primary =
+            |node: &&Node| node.component::<Database>().is_some_and(|(db, ..)| db.is_some_and(Database::is_primary));
+        let primaries = nodes().filter(is_primary).count();
         let label = match nodes().filter(|node| node.status != Status::Up).count() {
+            _ if primaries > 1 => label.note(tr!("split brain: {primaries} primaries"), Hue::Bad),
             0 if is_blocked => label.note("blocked", Hue::Caution),
             0 => label,
             down => label.note(tr!("{down} down"), Hue::Bad),

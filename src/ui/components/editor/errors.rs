@@ -23,7 +23,7 @@ pub fn ErrorSummary() -> Html {
     let mut errors = editor.line_errors();
     let heading = match (errors.len(), editor.warnings().len()) {
         (0, 0) => return Html::default(),
-        (0, _) => "The scenario runs, but it refers to a name that no component reports.".to_owned(),
+        (0, _) => "The scenario runs, but a part of it has no effect.".to_owned(),
         (1, _) => "1 error. The canvas shows the last valid version of the scenario.".to_owned(),
         (count, _) => tr!("{count} errors. The canvas shows the last valid version of the scenario."),
     };

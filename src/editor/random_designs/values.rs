@@ -1,0 +1,43 @@
+//! The values that the tests try for each setting.
+
+use serde_json::{Value as Json, json};
+
+use crate::sim::{Field, FieldKind, RngStream};
+
+pub fn pick<T: Clone>(rng: &mut RngStream, items: &[T]) -> T {
+    items[rng.below(items.len() as u64) as usize].clone()
+}
+
+pub fn chance(rng: &mut RngStream, probability: f64) -> bool {
+    rng.unit() < probability
+}
+
+/// Returns values that matter in a run of a few seconds, or none if the setting cannot be changed during a run.
+pub fn candidates(kind: &str, field: &Field) -> Vec<Json> {
+    let values = match ((field.kind)(), kind, field.name) {
+        (FieldKind::Flag, ..) => json!([true, false]),
+        (FieldKind::Choice(choices), ..) => json!(choices),
+        (FieldKind::Law | FieldKind::Shares | FieldKind::Script, ..) => json!([]),
+        (_, "generator", "limit") => json!([0, 150]),
+        (_, "generator", "start") => json!(["1s", "5s"]),
+        (_, "generator", "stop") => json!(["0s", "4s"]),
+        (_, "autoscaler", "target") => json!([0.1, 1, 20]),
+        (.., "rate" | "peak_rate" | "limit") => json!([15, 40, 90]),
+        (.., "population") => json!([0, 2, 12]),
+        (.., "timeout" | "deadline" | "patience") => json!(["60ms", "300ms", "1s"]),
+        (.., "hedge" | "base" | "cap" | "target" | "interval") => json!(["5ms", "40ms", "200ms"]),
+        (.., "think" | "poll" | "max_wait" | "open" | "decay" | "every") => json!(["20ms", "300ms", "2s"]),
+        (.., "ttl" | "grace" | "visibility" | "failover_time") => json!(["200ms", "1s", "3s"]),
+        (.., "cooldown" | "stabilization") => json!(["0s", "3s"]),
+        (.., "peak_start" | "peak_duration") => json!(["1s", "4s"]),
+        (.., "write_fraction" | "fails" | "ratio" | "contention" | "coherency" | "share") => json!([0, 0.1, 0.6]),
+        (.., "cv2" | "beta" | "budget") => json!([0.5, 4, 30]),
+        (.., "retries" | "breaker" | "window" | "hold" | "longest" | "lifo" | "poison") => json!([0, 1, 3]),
+        (.., "fanout" | "quorum" | "parts" | "uses" | "max_receives" | "class") => json!([0, 1, 2]),
+        (.., "batch" | "choices" | "weight" | "burst" | "least" | "most") => json!([1, 2, 4]),
+        (.., "keys" | "size" | "capacity" | "virtual_nodes") => json!([2, 20, 500]),
+        (.., "bound") => json!([100, 400]),
+        (.., name) => panic!("add values for the setting {name} of a {kind}"),
+    };
+    values.as_array().cloned().unwrap_or_default()
+}
