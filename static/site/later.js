@@ -60,8 +60,12 @@
     offered = true;
     const take = () => {
       // Only who asks for it is loaded anew: other windows go on with the version that they have.
-      navigator.serviceWorker.addEventListener("controllerchange", () => location.reload());
-      registration.waiting?.postMessage("take over");
+      const { waiting } = registration;
+      // The new worker is already active if another tab took the update, or if the old one controlled no tab.
+      if (!waiting) return location.reload();
+      // A tab that no worker controls gets no `controllerchange`. The navigation waits until the activation is complete.
+      waiting.addEventListener("statechange", () => location.reload(), { once: true });
+      waiting.postMessage("take over");
     };
     tell("A new version is available.", element("button", { onclick: take }, "Reload"));
   };
