@@ -6,6 +6,7 @@ import { join } from "node:path";
 import { gzipSync } from "node:zlib";
 import { buildSync, transformSync } from "esbuild";
 import { addSiteFiles } from "./site-files.mjs";
+import { addVersion } from "./version.mjs";
 
 const WASM = "faultline_bg.wasm";
 const CATALOGS = "static/lang";
@@ -71,19 +72,16 @@ edit("later.js", (script) => script.replace('"@engine@"', engine));
 write("engine.json", `[${engine}]\n`);
 write("engines.json", "[]\n");
 
-// A version in the URLs of code and styles keeps caches from mixing two builds.
-const version = shortHash(Buffer.concat(files().filter((path) => /\.(wasm|js|css)$/.test(path)).map(read)));
 edit("index.html", (html) =>
-  html
-    .replace(/(src|href|data-wasm)="([\w-]+\.(?:js|css|wasm))"/g, `$1="$2?v=${version}"`)
-    .replace("@wasm-bytes@", String(wasm.length))
-    .replace("@scenarios@", readdirSync(join(bundle, "s")).sort().join(" ")),
+  html.replace("@wasm-bytes@", String(wasm.length)).replace("@scenarios@", readdirSync(join(bundle, "s")).sort().join(" ")),
 );
 
 // Tags that need the site's absolute URL are removed when it is unknown.
 for (const page of files().filter((path) => path.endsWith(".html"))) {
   edit(page, (html) => (siteUrl ? html.replaceAll("@site@", siteUrl) : html.replace(/^.*@site@.*\n/gm, "")));
 }
+
+const version = addVersion(bundle, files());
 
 // A development build must not be served from a cache, so its service worker only removes an earlier one.
 if (release) {

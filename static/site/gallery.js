@@ -1,5 +1,7 @@
 // The gallery: finding, cards that run while one points at them, and what of the lessons is done.
 (() => {
+  // The query of this script's URL identifies the build. Files that are loaded later must be from the same one.
+  const { search: version } = new URL(document.currentScript.src);
   const cards = [...document.querySelectorAll(".card")];
   const form = document.querySelector(".find");
   const told = form.querySelector("output");
@@ -29,7 +31,7 @@
   form.addEventListener("input", show);
   const listen = async () => {
     try {
-      index = await (await fetch("search.json")).json();
+      index = await (await fetch(`search.json${version}`)).json();
       show();
     } catch {
       // A page from a folder finds what its cards say.
@@ -127,7 +129,7 @@
       // A frame without storage.
     }
     if (!language || /^en/.test(language)) return;
-    await new Promise((onload, onerror) => document.head.append(Object.assign(document.createElement("script"), { src: "lang.js", onload, onerror })));
+    await new Promise((onload, onerror) => document.head.append(Object.assign(document.createElement("script"), { src: `lang.js${version}`, onload, onerror })));
     await window.faultlineSpeak(language);
     translate(document.body);
     tick();

@@ -20,21 +20,35 @@ const fits = async (path, bytes) => {
 
 /**
  * Returns whether a downloaded file may be cached for this version. Hosts rewrite HTML and recompress images, so their
- * checksums prove nothing. index.html only has to request this version's code.
+ * checksums prove nothing. index.html has to request this version's code, and no page may request only another version's.
  * @param {string} path
  * @param {ArrayBuffer} bytes
  */
 async function belongs(path, bytes) {
   if (VERSIONED.test(path)) return fits(path, bytes);
-  return path !== "index.html" || new TextDecoder().decode(bytes).includes(`?v=${VERSION}`);
+  if (!path.endsWith(".html")) return true;
+  const html = new TextDecoder().decode(bytes);
+  return html.includes(`?v=${VERSION}`) || (path !== "index.html" && !html.includes("?v="));
+}
+
+/**
+ * Downloads a file by a URL that no earlier version has used, because a shared cache may ignore `no-cache`. Such a cache
+ * keeps the wrong file under that URL if it was requested during an upload, so a mismatch is retried by a unique URL.
+ * @param {string} path
+ */
+async function download(path) {
+  // Some hosts redirect index.html to its folder.
+  const url = `./${path.replace(/(^|\/)index\.html$/, "$1")}?v=${VERSION}`;
+  const response = await fetch(url, { cache: "no-cache" });
+  if (await fits(path, await response.clone().arrayBuffer())) return response;
+  return fetch(`${url}&retry=${crypto.randomUUID()}`, { cache: "no-store" });
 }
 
 /** Keeps a file: from an earlier version where it has not changed, or else from the host. */
 async function keep(cache, path) {
   const old = (await cache.match(path)) ?? (await caches.match(path));
   if (old && (await fits(path, await old.clone().arrayBuffer()))) return cache.put(path, old);
-  // Some hosts send whoever asks for index.html on to its folder.
-  const response = await fetch(path.replace(/(^|\/)index\.html$/, "$1") || "./", { cache: "no-cache" });
+  const response = await download(path);
   const bytes = await response.arrayBuffer();
   // Half of the files are new already: the browser tries again another time.
   if (!response.ok || !(await belongs(path, bytes))) throw new Error(`${path} is of another version`);
@@ -65,15 +79,28 @@ addEventListener("activate", (event) => {
 
 addEventListener("message", ({ data }) => data === "take over" && skipWaiting());
 
+/**
+ * Returns the key in FILES that a URL refers to, or undefined if this version has no such file.
+ * @param {string} url
+ */
+function pathOf(url) {
+  if (!url.startsWith(registration.scope)) return undefined;
+  const bare = decodeURI(url.slice(registration.scope.length).replace(/[?#].*/, ""));
+  return [bare, `${bare}index.html`, `${bare}.html`].find((path) => path in FILES);
+}
+
 addEventListener("fetch", (event) => {
   const { url, method } = event.request;
-  if (method !== "GET" || !url.startsWith(registration.scope)) return;
-  const bare = decodeURI(url.slice(registration.scope.length).replace(/[?#].*/, ""));
-  const path = [bare, `${bare}index.html`, `${bare}.html`].find((path) => path in FILES);
+  const path = method === "GET" && pathOf(url);
   if (!path) return;
   // Scripts, styles and wasm are asked for by version, and are never had of another.
   const version = VERSIONED.test(path) ? new URL(url).searchParams.get("v") : null;
   const kept = caches.match(path, { cacheName: cacheOf(version ?? VERSION) });
-  const other = () => (version && version !== VERSION ? Response.error() : fetch(event.request));
+  const other = async () => {
+    if (!version || version === VERSION) return fetch(event.request);
+    // A page that this version lacks came from the host, so the host's code matches it.
+    const page = await clients.get(event.clientId);
+    return page && !pathOf(page.url) ? fetch(event.request) : Response.error();
+  };
   event.respondWith(kept.then((found) => found ?? other()));
 });
