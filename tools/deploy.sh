@@ -1,5 +1,6 @@
 #!/bin/sh
-# deploy.sh DIST MESSAGE: publishes the bundle in DIST to the gh-pages branch of this repository's origin.
+# deploy.sh DIST MESSAGE: adds the bundle in DIST to the gh-pages branch of this repository's origin, which holds the whole
+# site. The `deploy` job of .github/workflows/ci.yml then uploads that branch to GitHub Pages.
 # The branch has a single commit, because earlier engines are folders in it (tools/publish.sh), not history.
 set -eu
 dist=$1 message=$2

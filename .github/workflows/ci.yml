@@ -1,6 +1,5 @@
-# Tests every push. A tag such as v0.1.0 is a release: its archive, and the page at GITHUB_OWNER.github.io/REPOSITORY/ (or at
-# the address in the variable SITE), with the last build of each earlier engine beside it. docs/hosting.md tells how to set
-# that up.
+# Tests every push. A tag such as v0.1.0 also creates a release and deploys the site to GitHub Pages, with the last build of
+# each earlier engine. docs/hosting.md lists the repository settings that this needs.
 name: CI
 on:
   push:
@@ -45,7 +44,7 @@ jobs:
     runs-on: ubuntu-latest
     timeout-minutes: 60
     permissions:
-      contents: write # the release, and the branch that the page is served from
+      contents: write # the release, and the gh-pages branch
     concurrency:
       group: publish
     steps:
@@ -69,8 +68,42 @@ jobs:
           SITE: ${{ vars.SITE }}
         run: |
           FAULTLINE_SITE="${SITE:-https://${GITHUB_REPOSITORY_OWNER}.github.io/${GITHUB_REPOSITORY#*/}/}" make build
-      - name: Publish
+      - name: Add the build to the gh-pages branch
         run: |
           git config user.name "$GITHUB_ACTOR"
           git config user.email "$GITHUB_ACTOR@users.noreply.github.com"
           sh tools/deploy.sh dist "$GITHUB_REF_NAME"
+
+  # A push with GITHUB_TOKEN starts no Pages build, so the branch is only the archive, and this job deploys its contents.
+  # It reads the branch's latest commit, so running it late or again never rolls the site back.
+  deploy:
+    needs: publish
+    runs-on: ubuntu-latest
+    timeout-minutes: 20
+    permissions:
+      contents: read
+      pages: write
+      id-token: write # lets Pages verify which ref the deployment comes from
+    environment:
+      name: github-pages
+      url: ${{ steps.deployment.outputs.page_url }}
+    concurrency:
+      group: pages
+      cancel-in-progress: false
+    env:
+      # A rerun keeps the earlier attempt's artifact, and deploy-pages rejects two with the same name.
+      ARTIFACT: github-pages-${{ github.run_attempt }}
+    steps:
+      - uses: actions/checkout@v4
+        with:
+          ref: gh-pages
+          path: site
+          persist-credentials: false
+      - uses: actions/upload-pages-artifact@v3
+        with:
+          name: ${{ env.ARTIFACT }}
+          path: site
+      - id: deployment
+        uses: actions/deploy-pages@v4
+        with:
+          artifact_name: ${{ env.ARTIFACT }}
