@@ -69,10 +69,9 @@ addEventListener("install", (event) => {
 addEventListener("activate", (event) => {
   const clean = async () => {
     const old = (await caches.keys()).filter((name) => name.startsWith(OURS) && name !== cacheOf(VERSION));
-    // Another window may still show the version before: what it asks for later has to fit.
+    // Another window may still show any earlier version, and what it requests later has to match.
     const windows = await clients.matchAll({ type: "window", includeUncontrolled: true });
-    if (windows.length > 1) old.pop();
-    await Promise.all(old.map((name) => caches.delete(name)));
+    if (windows.length <= 1) await Promise.all(old.map((name) => caches.delete(name)));
   };
   event.waitUntil(clean());
 });

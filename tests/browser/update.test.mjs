@@ -150,6 +150,19 @@ test("Reload works in an uncontrolled tab while a controlled tab keeps the new w
   assert.equal(await runningVersion(controlled), OLD, "a tab reloads only on request");
 });
 
+test("a tab of the old version still gets its files after a failed and then a successful update", async (t) => {
+  const site = await hostSite(t);
+  const first = await controlledTab(site);
+  const second = await site.openTab();
+  site.files = release("3".repeat(16)).set("film.js", site.files.get("film.js"));
+  assert(!(await installUpdate(first)));
+  site.files = release(NEW);
+  assert(await installUpdate(first));
+  assert.equal(await acceptUpdate(first), NEW);
+  const script = await second.evaluate(async (url) => (await fetch(url)).text(), `film.js?v=${OLD}`);
+  assert.equal(script, release(OLD).get("film.js").toString());
+});
+
 test("every file is updated behind a shared cache that ignores no-cache", async (t) => {
   const site = await hostSite(t, allButEntryPoints);
   const tab = await controlledTab(site);
