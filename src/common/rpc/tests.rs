@@ -205,10 +205,10 @@ fn full_window_queues_calls_up_to_the_limit() {
     }
     assert_eq!(start(&mut client, &mut port, 5), CallOutcome::Refused(5), "2 in flight and 2 queued");
     assert_eq!((take_attempts(&mut port), client.queued()), (vec![(1, 1), (2, 2)], 2));
-    assert_eq!(client.on_response(&mut port, &policy, 2, Ok(())), CallOutcome::Answered(2));
+    assert_eq!(client.on_message(&mut port, &policy, &Message::Response { attempt: 2 }), CallOutcome::Answered(2));
     assert_eq!((take_attempts(&mut port), client.queued()), (vec![(2, 3)], 1), "a response frees a slot");
     client.give_up(&mut port, &policy, 4);
-    assert_eq!(client.on_response(&mut port, &policy, 1, Ok(())), CallOutcome::Answered(1));
+    assert_eq!(client.on_message(&mut port, &policy, &Message::Response { attempt: 1 }), CallOutcome::Answered(1));
     assert_eq!((take_attempts(&mut port), client.queued()), (vec![], 0), "an abandoned call leaves the queue");
 }
 
@@ -226,10 +226,10 @@ fn hedge_waits_for_a_free_window_slot() {
     assert_eq!(client.on_timer(&mut port, &policy, Timer::Hedge(1)), CallOutcome::Nothing, "all windows are full");
     assert!(port.timers.contains(&(Timer::Hedge(1), Time(40_000))), "the hedge is postponed: {:?}", port.timers);
     assert_eq!((take_attempts(&mut port), client.queued()), (vec![], 1));
-    assert_eq!(client.on_response(&mut port, &policy, 2, Ok(())), CallOutcome::Answered(2));
+    assert_eq!(client.on_message(&mut port, &policy, &Message::Response { attempt: 2 }), CallOutcome::Answered(2));
     assert_eq!(take_attempts(&mut port), [(2, 3)]);
     assert!(port.timers.contains(&(Timer::Hedge(3), Time(40_000))), "{:?}", port.timers);
-    assert_eq!(client.on_response(&mut port, &policy, 3, Ok(())), CallOutcome::Answered(3));
+    assert_eq!(client.on_message(&mut port, &policy, &Message::Response { attempt: 3 }), CallOutcome::Answered(3));
     assert_eq!(client.on_timer(&mut port, &policy, Timer::Hedge(1)), CallOutcome::Hedged);
     assert_eq!(take_attempts(&mut port), [(2, 4)]);
 }

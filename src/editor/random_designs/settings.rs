@@ -108,7 +108,9 @@ fn a_change_before_the_load_equals_the_same_value_from_the_start() {
         };
         let comparable: Vec<_> = settings(&design).into_iter().filter(is_comparable).collect();
         let (group, field, values) = pick(&mut design.rng, &comparable);
-        let (value, faults) = (pick(&mut design.rng, &values), faults(&mut design));
+        let (value, mut faults) = (pick(&mut design.rng, &values), faults(&mut design));
+        // A server announces its weight after any change, which shifts the random losses of its links.
+        faults.retain(|(_, fault)| !matches!(fault, SimAction::Link { .. }));
         let change = (Time(500_000), set(&design, group, field, &value));
         let actions = [vec![change], faults].concat();
         let changed = behavior(&design, actions.clone());
@@ -124,7 +126,8 @@ fn a_setting_that_gets_a_warning_has_no_effect() {
         let mut design = Design::generate(seed, Style::Wild);
         let (faults, warnings) = (faults(&mut design), design.document().warnings());
         let expected = behavior(&design, faults.clone());
-        for (group, field, _) in settings(&design) {
+        // A tied request without a hedge has nothing to cancel, but its server still reports that it has begun.
+        for (group, field, _) in settings(&design).into_iter().filter(|(_, field, _)| field.name != "tied") {
             if warnings.iter().any(|warning| warning.at == format!("groups[{group}].config.{}", field.name)) {
                 let config = design.groups[group]["config"].as_object_mut().expect("the setting is given");
                 let value = config.remove(field.name).expect("the setting is given");

@@ -9,8 +9,10 @@
 //! The deployer has no durable state. If it restarts during a rollout and finds servers of both versions, it has lost
 //! its observations of the new version and rolls back.
 
-use crate::model::{ComponentKind, Event, Family, Glyph, Message, Metric};
-use crate::sim::{Appearance, Component, Context, Micros, NodeId, SkipIfDefault, SortedMap, Time, Work};
+use crate::model::{Advisor, ComponentKind, Event, Family, Glyph, Message, Metric};
+use crate::sim::{
+    Appearance, Component, Context, Micros, NodeId, SkipIfDefault, SortedMap, Status, Time, Unhashed, Work,
+};
 use crate::systems::scaling::load_reports::LoadReports;
 use crate::systems::scaling::protocol::Message as Scaling;
 
@@ -61,6 +63,17 @@ crate::config! {
     }
 }
 
+pub(super) const ADVISOR: Advisor = Advisor {
+    why_idle: |site| {
+        let mut servers =
+            site.neighbors().filter(|group| group.template().kind == crate::systems::traffic::Server::KIND);
+        servers
+            .any(|group| group.is_off("announce"))
+            .then_some("it waits for new servers to report that they are ready, and their announce_ready is off")
+    },
+    ..Advisor::SILENT
+};
+
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub enum Timer {
     Tick,
@@ -99,6 +112,8 @@ pub struct Deployer {
     /// The new version's counters at the start of this rollout.
     baseline: RequestCounters,
     reports: SkipIfDefault<LoadReports>,
+    /// The running servers that had not reported ready at the last tick.
+    unannounced: Unhashed<Vec<NodeId>>,
 }
 
 impl Deployer {
@@ -268,6 +283,16 @@ impl Deployer {
         }
     }
 
+    /// Asks the servers whose readiness announcement is overdue. It may have been lost, or sent only to their callers.
+    fn ask_unannounced(&mut self, cx: &mut Context<Self>) {
+        let servers = [self.old_servers(cx), self.new_servers(cx)].concat().into_iter();
+        let unannounced = servers.filter(|id| !self.ready.contains_key(id) && cx.probe(*id) == Some(Status::Up));
+        let before = std::mem::replace(&mut self.unannounced.0, unannounced.collect());
+        for server in self.unannounced.0.iter().filter(|server| before.contains(server)) {
+            cx.send(*server, Scaling::Hello.into());
+        }
+    }
+
     fn discover_peers(&mut self, cx: &mut Context<Self>) {
         let servers = cx.peers().iter().filter(|peer| peer.kind == crate::systems::traffic::Server::KIND);
         self.old_group = self.old_group.or(servers.map(|peer| peer.template).min());
@@ -289,6 +314,7 @@ impl Deployer {
             }
         }
         self.advance(cx);
+        self.ask_unannounced(cx);
         self.poll(cx);
         cx.set(Timer::Tick, cx.config().every);
     }

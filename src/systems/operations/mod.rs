@@ -12,7 +12,7 @@ use crate::model::{KindInfo, System};
 pub(super) const SYSTEM: System = System {
     components: &[
         (33, KindInfo::of::<operator::Operator>()),
-        (34, KindInfo::of::<deployer::Deployer>()),
+        (34, KindInfo::of::<deployer::Deployer>().with_advisor(&deployer::ADVISOR)),
         (35, KindInfo::of::<investigator::Investigator>()),
     ],
     checks: &[],

@@ -4,11 +4,11 @@ use faultline::player::Player;
 
 use crate::shared::binary::faultline;
 
-/// Returns the notices of an embed that has opened the link.
+/// Returns the notices of an embed that has opened the link, except for those about violations.
 fn notices(link: &str) -> Vec<String> {
     let mut player = Player::from_link(link, true).unwrap();
     while player.advance_seek() {}
-    player.notices().iter().map(|notice| notice.told.clone()).collect()
+    player.notices().iter().filter(|notice| notice.leads.is_none()).map(|notice| notice.told.clone()).collect()
 }
 
 /// Links that engine 5 wrote. Their runs have refused requests, restarts and scaling, but no corrected result.

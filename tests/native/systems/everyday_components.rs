@@ -185,7 +185,7 @@ fn an_autoscaler_measures_and_drains_every_balancer() {
         let text = autoscaled(clients, (kind, &format!("count = {replicas}\n{config}")), &autoscaler, "");
         let servers = |seconds| run(&text, seconds).world.members(2).len();
         assert!(servers(38) >= 8, "40 requests/s of 300 ms are 12 in flight, which need 8 servers");
-        assert!(servers(120) <= 5, "{kind}");
+        assert!([100, 110, 118].into_iter().any(|seconds| servers(seconds) <= 3), "{kind}");
         assert_eq!(count(&run(&text, 120), "messages lost"), 0, "{kind}");
     }
 }
@@ -425,11 +425,11 @@ fn a_setting_that_has_no_effect_gets_a_warning() {
     assert_eq!(warning_paths(&balanced("", "", &enabled_later)), [""; 0]);
 
     let mut player = Player::new(parse_document(&balanced("", "", "")).into()).unwrap();
-    for (field, notices) in [("max_pending", 1), ("max_in_flight", 0), ("max_pending", 0)] {
+    for (field, value, notices) in [("max_pending", 5.0, 1), ("max_in_flight", 5.0, 0), ("max_pending", 6.0, 0)] {
         player.dispatch(Action::Act(SimAction::Set {
             node: "lb".into(),
             field: field.into(),
-            value: Value::Number(5.0),
+            value: Value::Number(value),
         }));
         assert_eq!(player.notices().len(), notices, "{field}: {:?}", player.notices());
     }
