@@ -172,7 +172,7 @@ impl Rasterizer {
         if dot.hollow {
             self.stroke(pixmap, circle.as_ref(), Pen::new(dot.ink, 1.75));
         }
-        let mark_pen = Pen::new(if dot.hollow { dot.ink } else { ColorRole::Paper }, 1.25);
+        let mark_pen = Pen::new(dot.mark_color(), 1.25);
         let half = dot.radius * 0.5;
         if dot.mark != Mark::None {
             let ends = [Point::new(at.x - half, at.y), Point::new(at.x + half, at.y)];

@@ -45,6 +45,11 @@ pub struct Dot {
 }
 
 impl Dot {
+    /// Returns the color of the mark, which contrasts with the dot's fill.
+    pub(crate) fn mark_color(&self) -> ColorRole {
+        if self.hollow { self.ink } else { ColorRole::Paper }
+    }
+
     /// Returns the corners of the arrowhead, tip first.
     pub fn arrowhead(&self) -> [Point; 3] {
         let at = Point::new(self.x, self.y);

@@ -265,7 +265,7 @@ impl SvgWriter {
         let _ = write!(self.output, "<circle cx=\"{}\" cy=\"{}\" r=\"{}\"", Number(at.x), Number(at.y), Number(radius));
         self.finish_element(Some(fill), pen);
         let half = dot.radius * 0.5;
-        let mark_pen = Pen::new(dot.ink, 1.25);
+        let mark_pen = Pen::new(dot.mark_color(), 1.25);
         if dot.mark != Mark::None {
             let (left, right) = (Point::new(at.x - half, at.y), Point::new(at.x + half, at.y));
             let _ = write!(self.output, "<path d=\"M{} L{}\"", Coordinates(left), Coordinates(right));
@@ -290,6 +290,35 @@ impl std::fmt::Display for Coordinates {
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn a_mark_contrasts_with_the_fill_of_its_dot() {
+        let colors = |hollow: bool| {
+            let mut svg = SvgWriter { output: String::new(), theme: Theme::Light };
+            svg.write_dot(&Dot {
+                x: 0.0,
+                y: 0.0,
+                dx: 1.0,
+                dy: 0.0,
+                radius: 5.0,
+                tail: 0.0,
+                ink: ColorRole::Text,
+                hollow,
+                arrow: false,
+                mark: Mark::Minus,
+                record: crate::sim::RecordId(1),
+            });
+            let attribute = |element: &str, name: &str| {
+                let (_, element) = svg.output.split_once(element)?;
+                Some(element.split_once(name)?.1.split('"').nth(1)?.to_owned())
+            };
+            (attribute("<circle", " fill=").expect("a fill"), attribute("<path", " stroke=").expect("a mark"))
+        };
+        let (ink, filled_mark) = colors(false);
+        let (paper, hollow_mark) = colors(true);
+        assert_ne!(ink, paper);
+        assert_eq!((filled_mark, hollow_mark), (paper, ink));
+    }
 
     #[test]
     fn numbers_are_short_and_exact() {

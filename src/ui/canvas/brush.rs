@@ -299,7 +299,7 @@ impl Brush {
                 self.cx.fill();
             }
             if dot.mark != Mark::None {
-                self.set_pen(Pen::new(if dot.hollow { dot.ink } else { ColorRole::Paper }, 1.4));
+                self.set_pen(Pen::new(dot.mark_color(), 1.4));
                 let half = dot.radius * 0.5;
                 self.cx.begin_path();
                 self.move_to(Point::new(at.x - half, at.y));

@@ -38,15 +38,15 @@ pub fn TracePane() -> Html {
             />
             <Button
                 text="‹"
-                label="Next request"
-                title="Next request (Shift+↓)"
-                onclick={trace(TraceAction::Request(1))}
-            />
-            <Button
-                text="›"
                 label="Previous request"
                 title="Previous request (Shift+↑)"
                 onclick={trace(TraceAction::Request(-1))}
+            />
+            <Button
+                text="›"
+                label="Next request"
+                title="Next request (Shift+↓)"
+                onclick={trace(TraceAction::Request(1))}
             />
             <Button text="−" label="Zoom out" title="Zoom out (u)" onclick={trace(TraceAction::Zoom(2.0, None))} />
             <Button text="+" label="Zoom in" title="Zoom in (i)" onclick={trace(TraceAction::Zoom(0.5, None))} />
