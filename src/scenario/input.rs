@@ -17,6 +17,9 @@ const SIGNATURES: [(&[u8], &str); 4] = [
     (b"\x89PNG", "a PNG image"),
 ];
 
+/// The start of a terminal's control sequence.
+const CONTROL_SEQUENCE: &str = "\u{1b}[";
+
 const EXPECTED: &str = "expected a scenario (TOML or JSON), a Jepsen or Maelstrom history, or a ShiViz log";
 
 /// The format of a file, as far as its content shows.
@@ -68,16 +71,29 @@ fn decode_windows_1252(bytes: &[u8]) -> Result<String, Problem> {
     Ok(bytes.iter().map(|byte| special(*byte).unwrap_or(char::from(*byte))).collect())
 }
 
-/// Drops byte order marks, which concatenated files have in the middle too, and turns `\r\n` and `\r` into `\n`. A
-/// Markdown code fence around the whole text is dropped without changing the line numbers.
+/// Drops byte order marks, which concatenated files have in the middle too, and turns `\r\n` and `\r` into `\n`.
+/// Terminal colors and a Markdown code fence around the whole text are dropped without changing the line numbers.
 fn normalize(text: &str) -> Cow<'_, str> {
     let text = text.trim_start_matches('\u{feff}');
     let fenced = text.trim().strip_prefix("```").and_then(|rest| rest.strip_suffix("```"));
     let text = fenced.map_or(text, |body| body.trim_start_matches(char::is_alphanumeric));
-    if text.contains('\r') || text.contains("\n\u{feff}") {
-        return text.replace("\r\n", "\n").replace('\r', "\n").replace("\n\u{feff}", "\n").into();
+    if text.contains('\r') || text.contains("\n\u{feff}") || text.contains(CONTROL_SEQUENCE) {
+        return strip_colors(text).replace("\r\n", "\n").replace('\r', "\n").replace("\n\u{feff}", "\n").into();
     }
     text.into()
+}
+
+/// Removes the sequences that set a terminal's colors, such as `ESC [1;32m`.
+fn strip_colors(text: &str) -> String {
+    let mut pieces = text.split(CONTROL_SEQUENCE);
+    let mut plain = pieces.next().unwrap_or_default().to_owned();
+    for piece in pieces {
+        match piece.trim_start_matches(|c: char| c.is_ascii_digit() || c == ';').strip_prefix('m') {
+            Some(rest) => plain.push_str(rest),
+            None => plain.extend([CONTROL_SEQUENCE, piece]),
+        }
+    }
+    plain
 }
 
 impl Format {

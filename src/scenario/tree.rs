@@ -2,6 +2,8 @@
 
 pub(super) mod json;
 
+use crate::sim::{read_flag, read_number, read_whole};
+
 use super::Problem;
 
 /// The maximum depth of nested lists and objects, so that untrusted input cannot exhaust the stack. For JSON, this is
@@ -30,6 +32,29 @@ impl Tree {
         fields.iter().find(|(field, _)| field == name).map(|(_, tree)| tree)
     }
 
+    /// Returns the value of a number, with or without quotes.
+    pub(crate) fn as_number(&self) -> Option<f64> {
+        read_number(self.numeral()?)
+    }
+
+    /// Returns the value of a whole number in the range of `T`, with or without quotes or a decimal point.
+    pub(crate) fn as_whole<T: TryFrom<i128>>(&self) -> Option<T> {
+        read_whole(self.numeral()?)?.try_into().ok()
+    }
+
+    fn numeral(&self) -> Option<&str> {
+        if let Tree::Number(text) | Tree::Text(text) = self { Some(text.trim()) } else { None }
+    }
+
+    /// Returns the value of `true` or `false`, with or without quotes.
+    pub(crate) fn as_flag(&self) -> Option<bool> {
+        match self {
+            Tree::Flag(flag) => Some(*flag),
+            Tree::Text(text) => read_flag(text),
+            _ => None,
+        }
+    }
+
     /// Parses JSON.
     ///
     /// # Errors
@@ -53,7 +78,7 @@ impl Tree {
             match value {
                 toml::Value::Boolean(flag) => Tree::Flag(flag),
                 toml::Value::Integer(number) => Tree::Number(number.to_string()),
-                // Keep the decimal point, so that 2.0 is rejected as an integer, as it is in JSON.
+                // Keep the decimal point, so that a float that has lost digits is not taken for an exact integer.
                 toml::Value::Float(number) if number == number.trunc() && number.is_finite() => {
                     Tree::Number(format!("{number}.0"))
                 }

@@ -23,6 +23,11 @@ impl Value {
     }
 }
 
+/// Parses `true` or `false`, in any letter case.
+pub(crate) fn read_flag(text: &str) -> Option<bool> {
+    text.trim().to_ascii_lowercase().parse().ok()
+}
+
 impl Hash for Value {
     fn hash<H: Hasher>(&self, state: &mut H) {
         match self {

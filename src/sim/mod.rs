@@ -33,6 +33,7 @@ pub use actor::{Appearance, Component, Context, Disk, ItemId, LogCell, Payload, 
 pub use block_list::BlockList;
 pub use change::{Clock, DRIFT_RANGE, GrayFailure, MAX_CORES, NodeChange};
 pub use command::{Command, CommandError, PartitionSides};
+pub(crate) use config::read_flag;
 pub use config::{
     Choice, Config, Field, FieldKind, FieldType, HashedConfig, Shares, Value, count, digest_later, is_invisible,
     joined, nearest, nearest_hint, unknown_field,
@@ -45,6 +46,7 @@ pub use memory::{MemoryUsage, RC_HEADER_BYTES};
 pub use node::{
     ComponentFactory, Discipline, DiskState, Machine, MessageView, Node, NodeId, QueueState, Status, Template,
 };
+pub(crate) use number::read_whole;
 pub use number::{PlainNumber, Scientific, digits, fixed, read as read_number};
 pub use peers::Peer;
 pub use queue::{EventQueue, PackedEvent};

@@ -29,6 +29,14 @@ pub fn read(text: &str) -> Option<f64> {
     text.parse().ok().filter(|number: &f64| number.is_finite())
 }
 
+/// Parses a whole number, which may be written as `3`, `3.0` or `3e0`. Only the first form may reach 2⁵³, from where a
+/// float may have lost digits.
+pub(crate) fn read_whole(text: &str) -> Option<i128> {
+    const FIRST_INEXACT: f64 = (1u64 << f64::MANTISSA_DIGITS) as f64;
+    let is_whole = |number: &f64| *number == number.trunc() && number.abs() < FIRST_INEXACT;
+    text.parse().ok().or_else(|| read(text).filter(is_whole).map(|number| number as i128))
+}
+
 /// Returns the shortest digits that round-trip a finite number, and the position of the decimal point among them:
 /// 12.5 is `("125", 2)`, 0.003 is `("3", -2)`, and 0 is `("0", 1)`.
 pub fn digits(number: f64) -> (String, i32) {

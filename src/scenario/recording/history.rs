@@ -15,6 +15,9 @@ use super::problem_at_line;
 pub(crate) use check::CheckOutcome;
 pub(crate) use syntax::Syntax;
 
+/// The process that injects faults, or the prefix of several such processes.
+const NEMESIS: &str = "nemesis";
+
 /// One line of a history: the invocation or the completion of an operation.
 #[derive(Debug)]
 struct Event {
@@ -37,7 +40,7 @@ struct Event {
 impl Event {
     /// Returns whether a client performed it, as opposed to the nemesis that injects faults.
     fn is_client(&self) -> bool {
-        !self.process.starts_with("nemesis")
+        !self.process.get(..NEMESIS.len()).is_some_and(|prefix| prefix.eq_ignore_ascii_case(NEMESIS))
     }
 
     fn op(&self) -> &str {

@@ -3,13 +3,13 @@
 use std::collections::BTreeSet;
 use std::rc::Rc;
 
-use crate::check::linear::EventType;
+use crate::check::linear::{EventType, Model};
 use crate::scenario::recording::edn::EdnParser;
 use crate::scenario::recording::{LineCounter, pluralize, problem_at_line};
 use crate::scenario::tree::json;
 use crate::scenario::{Problem, Tree, is_invisible};
 
-use super::Event;
+use super::{Event, NEMESIS};
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Syntax {
@@ -39,8 +39,8 @@ impl Syntax {
         }
         let first = &rest[..json_length(rest).unwrap_or(rest.len())];
         let has_key = |key: &str| match Tree::from_json(first) {
-            Ok(object) => object.field(key).is_some(),
-            Err(_) => first.split(&format!("\"{key}\"")).skip(1).any(|after| after.trim_start().starts_with(':')),
+            Ok(Tree::Fields(fields)) => fields.iter().any(|(name, _)| is_keyword(name, key)),
+            _ => first.split(&format!("\"{key}\"")).skip(1).any(|after| after.trim_start().starts_with(':')),
         };
         (tag.is_empty() && (in_list || has_key("process") || has_key("type") && !has_key("groups")))
             .then_some(Syntax::Json)
@@ -126,13 +126,24 @@ impl HistoryParser {
         // A log has other lines between the operations. In a bare table they are suspicious.
         let is_log = text.lines().find_map(Row::parse).is_some_and(|row| row.prefixed);
         let mut skipped = Vec::new();
-        for (text, line) in text.lines().map(str::trim).zip(1..) {
+        let (mut unread, mut lines) = (text, LineCounter::new(text));
+        while !unread.is_empty() {
+            let (start, line) = (unread, lines.line_of(unread));
+            let (text, following) = split_line(start);
+            let text = text.trim_end();
+            unread = following;
             if let Some(row) = Row::parse(text) {
-                let event = self.parse_row(&row, line).map_err(|message| problem_at_line(line, message))?;
+                // The value is the end of the row, and may continue up to the next row.
+                let value_start = text.len() - row.rest.len();
+                let continuation = following.split_inclusive('\n').take_while(|line| Row::parse(line).is_none());
+                let value_end = start.len() - following.len() + continuation.map(str::len).sum::<usize>();
+                let parsed = self.parse_row(&row, &start[value_start..value_end], line);
+                let (event, length) = parsed.map_err(|message| problem_at_line(line, message))?;
                 self.events.push(event);
+                unread = split_line(&start[value_start + length..]).1;
             } else if let Some(message) = Row::diagnose(text) {
                 return Err(problem_at_line(line, message));
-            } else if !is_log && !text.is_empty() && !text.starts_with(['#', ';']) {
+            } else if !is_log && !text.is_empty() && !text.trim_start().starts_with(['#', ';']) {
                 skipped.push(line);
             }
         }
@@ -143,16 +154,24 @@ impl HistoryParser {
         Ok(())
     }
 
-    fn parse_row(&mut self, row: &Row, line: u32) -> Result<Event, String> {
-        let (process, op) = (self.intern(row.process), Some(self.intern(row.op)));
+    /// Parses a row whose value starts `text`, which extends to the next row. Also returns the length of a value that
+    /// does not fit in its column, and otherwise 0.
+    fn parse_row(&mut self, row: &Row, text: &str, line: u32) -> Result<(Event, usize), String> {
+        let (process, op) = (self.intern(row.process), Some(self.intern_operation(row.op)));
         let (kind, key, result, time, index) = (row.kind, None, None, None, None);
         let mut event = Event { line, process, kind, op, key, value: None, result, error: None, time, index };
-        let (column, error) = row.rest.split_once('\t').unwrap_or((row.rest, ""));
-        let mut edn = EdnParser::new(column);
+        let (column, mut error) = row.rest.split_once('\t').unwrap_or((row.rest, ""));
+        let (mut edn, mut overflow) = (EdnParser::new(column), EdnParser::new(text));
+        let mut length = 0;
         let (value, rest) = match edn.next() {
             // Old versions of Jepsen print strings without their quotes.
             Ok(Some(Tree::Text(_))) if row.tabbed && !column.starts_with([':', '"']) => (Some(text_tree(column)), ""),
             Ok(value) => (value, edn.rest()),
+            Err(_) if let Ok(value) = overflow.next() => {
+                length = text.len() - overflow.rest().len();
+                error = split_line(overflow.rest()).0;
+                (value, "")
+            }
             Err(cause) if event.is_client() && matches!(kind, EventType::Invoke | EventType::Ok) => {
                 return Err(format!("invalid value: {cause}"));
             }
@@ -160,7 +179,7 @@ impl HistoryParser {
         };
         event.value = value;
         event.error = Some(format!("{rest} {error}").trim()).filter(|error| !error.is_empty()).map(Box::from);
-        Ok(event)
+        Ok((event, length))
     }
 
     /// Adds the event that an EDN map or a JSON object describes.
@@ -169,7 +188,8 @@ impl HistoryParser {
             return Err(format!("expected an operation with a process, a type and an f, found {}", map.describe()));
         };
         let mut take = |name: &str| {
-            let index = fields.iter().position(|(key, _)| key.trim_start_matches(':') == name)?;
+            let index = fields.iter().position(|(key, _)| key.trim_start_matches(':') == name);
+            let index = index.or_else(|| fields.iter().position(|(key, _)| is_keyword(key, name)))?;
             Some(fields.swap_remove(index).1)
         };
         let present = |value: &Tree| *value != Tree::Nothing;
@@ -177,16 +197,14 @@ impl HistoryParser {
             Tree::Text(text) | Tree::Number(text) => Ok(text),
             other => Err(format!("expected a name as \"{name}\", found {}", other.describe())),
         };
-        let number = |value: Option<Tree>| match value? {
-            Tree::Number(number) | Tree::Text(number) => crate::sim::read_number(&number),
-            _ => None,
-        };
+        let number = |value: Option<Tree>| value?.as_number();
         let process = take("process").ok_or("no \"process\"; expected a number or a name")?;
-        let process = self.intern(name_of("process", process)?.trim_end_matches(".0"));
+        let process = self.intern(name_of("process", process)?.trim().trim_end_matches(".0"));
         let kind = take("type").ok_or("no \"type\"; expected invoke, ok, fail or info")?;
-        let kind = EventType::parse(&name_of("type", kind)?.trim_start_matches(':').to_ascii_lowercase())?;
+        let kind = EventType::parse(&name_of("type", kind)?.trim().trim_start_matches(':').to_ascii_lowercase())?;
         let op = take("f").filter(present).or_else(|| take("op")).filter(present);
-        let op = op.map(|op| name_of("f", op.clone()).unwrap_or_else(|_| op.json())).map(|op| self.intern(&op));
+        let op =
+            op.map(|op| name_of("f", op.clone()).unwrap_or_else(|_| op.json())).map(|op| self.intern_operation(&op));
         let error =
             take("error").filter(present).map(|error| name_of("", error.clone()).unwrap_or_else(|_| error.json()));
         self.events.push(Event {
@@ -196,12 +214,16 @@ impl HistoryParser {
             op,
             key: take("key").filter(present),
             value: take("value"),
-            result: take("result").and_then(|result| if let Tree::Flag(flag) = result { Some(flag) } else { None }),
+            result: take("result").and_then(|result| result.as_flag()),
             error: error.map(String::into_boxed_str),
             time: number(take("time")),
             index: number(take("index")),
         });
         Ok(())
+    }
+
+    fn intern_operation(&mut self, name: &str) -> Rc<str> {
+        self.intern(known_operation(name).unwrap_or(name))
     }
 
     /// Interns a name, without the colon of a keyword. Invisible characters are escaped, so names stay distinct.
@@ -217,6 +239,20 @@ impl HistoryParser {
             name
         })
     }
+}
+
+/// Returns whether a word is `name`, ignoring letter case, a keyword's colon and surrounding spaces.
+fn is_keyword(text: &str, name: &str) -> bool {
+    text.trim().trim_start_matches(':').eq_ignore_ascii_case(name)
+}
+
+/// Returns the models' spelling of an operation, such as `read` for `Read`.
+fn known_operation(text: &str) -> Option<&'static str> {
+    Model::ALL.iter().flat_map(|model| model.operations()).copied().find(|operation| is_keyword(text, operation))
+}
+
+fn split_line(text: &str) -> (&str, &str) {
+    text.split_once('\n').unwrap_or((text, ""))
 }
 
 fn text_tree(text: &str) -> Tree {
@@ -266,12 +302,14 @@ impl<'a> Row<'a> {
         let (mut first, mut prefixed) = (true, false);
         while !rest.is_empty() {
             let (word, after_kind) = split_word(rest);
-            let kind = EventType::NAMES.iter().find(|(name, _)| *name == word.trim_start_matches(':'));
+            let kind = EventType::NAMES.iter().find(|(name, _)| is_keyword(word, name));
             if let Some((_, kind)) = kind {
                 let (op, after) = split_word(after_kind);
                 let keywords = word.starts_with(':') && op.starts_with(':');
-                let is_process = is_integer(process) || process.trim_start_matches(':') == "nemesis";
-                if !op.is_empty() && (is_process && (keywords || !prefixed) || first && keywords) {
+                let is_process = is_integer(process) || is_keyword(process, NEMESIS);
+                // In `12 INFO starting`, the second word is a logger's level.
+                let is_level = word.starts_with(char::is_uppercase) && known_operation(op).is_none();
+                if !op.is_empty() && !is_level && (is_process && (keywords || !prefixed) || first && keywords) {
                     let tabbed = after.trim_start_matches(' ').starts_with('\t');
                     return Some(Row { prefixed, process, kind: *kind, op, tabbed, rest: after.trim_start() });
                 }
@@ -288,6 +326,10 @@ impl<'a> Row<'a> {
         let logged = line.split_once("jepsen.util").map(|(_, rest)| rest.trim_start_matches([' ', '-', ':']));
         let (process, rest) = split_word(logged.unwrap_or(line));
         let kind = split_word(rest).0.strip_prefix(':').filter(|_| is_integer(process))?;
-        Some(EventType::parse(kind).err().unwrap_or("the operation is missing; the file may be cut short".to_owned()))
+        Some(
+            EventType::parse(&kind.to_ascii_lowercase())
+                .err()
+                .unwrap_or("the operation is missing; the file may be cut short".to_owned()),
+        )
     }
 }

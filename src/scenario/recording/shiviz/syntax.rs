@@ -1,5 +1,6 @@
 //! Finds the events of a ShiViz log, with the parser expression on its first line or else by recognizing the clocks.
 
+use std::borrow::Cow;
 use std::collections::BTreeMap;
 
 use regex_lite::{Regex, RegexBuilder};
@@ -59,7 +60,7 @@ pub fn parse(text: &str) -> Result<Log, Problem> {
             body.split_inclusive('\n').take_while(|line| !is_delimiter(line.trim())).map(str::len).sum();
         let (block, first) = (&body[..length], lines.line_of(body));
         let events = match &pattern {
-            Some(pattern) => parser.parse_with_expression(block, first, pattern)?,
+            Some(pattern) => parser.parse_with_expression(&trim_line_ends(block, pattern), first, pattern)?,
             None => parser.parse_by_clocks(block, first)?,
         };
         body = after_line(&body[length..]);
@@ -82,6 +83,17 @@ pub fn parse(text: &str) -> Result<Log, Problem> {
         return Err(problem_at_line(1, message));
     }
     Ok(Log { hosts: parser.hosts, blocks, warnings: parser.warnings })
+}
+
+/// Removes the spaces at the ends of lines, unless the parser expression needs them to match as many events.
+fn trim_line_ends<'a>(block: &'a str, pattern: &Regex) -> Cow<'a, str> {
+    let trimmed = block.split('\n').map(str::trim_end).collect::<Vec<_>>().join("\n");
+    let count_events = |text: &str| pattern.find_iter(&format!("{text}\n")).count();
+    if trimmed.len() < block.len() && count_events(&trimmed) >= count_events(block) {
+        trimmed.into()
+    } else {
+        block.into()
+    }
 }
 
 fn first_line(text: &str) -> &str {
@@ -259,10 +271,7 @@ fn is_malformed_clock(line: &str) -> bool {
 fn parse_clock(text: &str) -> Option<Clock> {
     let parsed = Tree::from_json(text).or_else(|_| Tree::from_json(&text.replace("\\\"", "\"")));
     let Ok(Tree::Fields(fields)) = parsed else { return None };
-    let entry = |(host, count): (String, Tree)| match count {
-        Tree::Number(count) => Some((host, count.parse().ok()?)),
-        _ => None,
-    };
+    let entry = |(host, count): (String, Tree)| Some((host, count.as_whole()?));
     fields.into_iter().map(entry).collect::<Option<Clock>>().filter(|clock| !clock.is_empty())
 }
 
