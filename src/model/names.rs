@@ -7,7 +7,7 @@ mod tables;
 
 use std::borrow::Cow;
 
-use crate::sim::{Field, FieldKind, Value};
+use crate::sim::{Field, FieldKind, Value, read_flag, read_number};
 
 use super::KindInfo;
 
@@ -78,15 +78,21 @@ pub fn choice_name<'a>(setting: &str, choice: &'a str) -> &'a str {
     tables::CHOICES.iter().find(|entry| (entry.0, entry.1) == (setting, choice)).map_or(choice, |entry| entry.2)
 }
 
-/// Converts a setting's value from either spelling. Only choices have two.
+/// Converts a setting's value from either spelling. Only choices have two. A number or a flag may be in quotes.
 pub fn spell_value(field: &Field, value: &Value, spelling: Spelling) -> Value {
-    let (FieldKind::Choice(choices), Value::Text(text)) = ((field.kind)(), value) else { return value.clone() };
-    let choice = choices.iter().find(|choice| **choice == &**text || choice_name(field.name, choice) == &**text);
-    match (choice, spelling) {
-        (None, _) => value.clone(),
-        (Some(choice), Spelling::Released) => Value::text(choice),
-        (Some(choice), Spelling::Standard) => Value::text(choice_name(field.name, choice)),
-    }
+    let Value::Text(text) = value else { return value.clone() };
+    let converted = match (field.kind)() {
+        FieldKind::Number { .. } | FieldKind::Whole { .. } => read_number(text.trim()).map(Value::Number),
+        FieldKind::Flag => read_flag(text).map(Value::Flag),
+        FieldKind::Choice(choices) => spell_choice(field, choices, text, spelling).map(Value::text),
+        _ => None,
+    };
+    converted.unwrap_or_else(|| value.clone())
+}
+
+fn spell_choice<'a>(field: &Field, choices: &[&'a str], text: &str, spelling: Spelling) -> Option<&'a str> {
+    let choice = choices.iter().find(|choice| **choice == text || choice_name(field.name, choice) == text)?;
+    Some(if spelling == Spelling::Standard { choice_name(field.name, choice) } else { choice })
 }
 
 impl KindInfo {

@@ -82,6 +82,27 @@ impl Document {
         find_kind(&self.groups.iter().find(|candidate| candidate.name == group)?.kind)
     }
 
+    /// Returns the groups to which an action's target can belong: a group, a node, or a zone that only one group uses.
+    /// There are several if groups share a prefix.
+    pub(crate) fn groups_of(&self, target: &str) -> Vec<&Group> {
+        let added_to = self.cues.iter().flat_map(|trigger| &trigger.then).find_map(|action| match action {
+            SimAction::Add { what: group, name: Some(name) } if name == target => Some(&**group),
+            _ => None,
+        });
+        if let Some(group) = self.groups.iter().find(|group| group.name == added_to.unwrap_or(target)) {
+            return vec![group];
+        }
+        let in_zone: Vec<&Group> =
+            self.groups.iter().filter(|group| group.zones.iter().any(|zone| zone == target)).collect();
+        if in_zone.len() == 1 {
+            return in_zone;
+        }
+        // `api-db-1` belongs to `api-db`, not to `api`.
+        let matching = || self.groups.iter().filter(|group| is_member_name(target, group.node_prefix()));
+        let longest = matching().map(|group| group.node_prefix().len()).max();
+        matching().filter(|group| Some(group.node_prefix().len()) == longest).collect()
+    }
+
     /// Returns the name that actions use for a standalone component of this kind: the kind's name, prefixed with
     /// `lone-` if a group already has that name.
     pub fn standalone_name(&self, kind: &str) -> String {
@@ -188,7 +209,11 @@ schema! {
 impl Group {
     /// Returns whether `name` is the name of this group or of a current or future member.
     pub(super) fn matches_name(&self, name: &str) -> bool {
-        self.name == name || is_member_name(name, self.prefix.as_ref().unwrap_or(&self.name))
+        self.name == name || is_member_name(name, self.node_prefix())
+    }
+
+    fn node_prefix(&self) -> &str {
+        self.prefix.as_ref().unwrap_or(&self.name)
     }
 }
 

@@ -1,7 +1,7 @@
 //! Looks up a document's parameters, validates their values, and sets them before a run starts.
 
 use crate::model::names::Spelling;
-use crate::model::{KindInfo, Settings};
+use crate::model::{KindInfo, Settings, find_kind};
 use crate::sim::{FieldKind, Machine, Micros, PlainNumber, Value};
 
 use super::{Document, Parameter, Problem, SimAction};
@@ -17,30 +17,39 @@ impl Document {
             .unwrap_or_else(|| parameter.name.clone())
     }
 
+    /// Finds a parameter by its own name or by its standard name.
+    pub(crate) fn find_parameter(&self, name: &str) -> Option<&Parameter> {
+        let exact = self.dials.iter().find(|parameter| parameter.name == name);
+        exact.or_else(|| self.dials.iter().find(|parameter| self.parameter_name(parameter) == name))
+    }
+
+    /// Returns whether two names, in either spelling, refer to the same parameter.
+    pub(crate) fn is_same_parameter(&self, first: &str, second: &str) -> bool {
+        first == second || self.find_parameter(first).is_some_and(|found| self.find_parameter(second) == Some(found))
+    }
+
     /// Finds a parameter by either of its names, and converts a value for it to the released spelling.
     ///
     /// # Errors
     /// There is no such parameter, or it does not accept the value.
     pub fn parameter(&self, name: &str, value: &Value) -> Result<(&Parameter, Value), Problem> {
-        let exact = self.dials.iter().find(|parameter| parameter.name == name);
-        let Some(parameter) =
-            exact.or_else(|| self.dials.iter().find(|parameter| self.parameter_name(parameter) == name))
-        else {
+        let Some(parameter) = self.find_parameter(name) else {
             let names: Vec<String> = self.dials.iter().map(|parameter| self.parameter_name(parameter)).collect();
             return Err(Problem::unknown("", "parameter", name, names.iter().map(String::as_str)));
         };
-        let kind = self.kind_of(&parameter.group);
-        let checked = parameter
-            .check_value(value)
-            .and_then(|()| kind.map_or(Ok(()), |kind| check_setting(kind, &parameter.field, value)));
-        checked.map_err(|message| Problem::new(tr!("parameter {name}"), message))?;
-        Ok((
-            parameter,
-            kind.map_or_else(
-                || value.clone(),
-                |kind| kind.spell_setting(&parameter.field, value, Spelling::Released).1,
-            ),
-        ))
+        let value = self.parameter_value(parameter, value);
+        Ok((parameter, value.map_err(|message| Problem::new(tr!("parameter {name}"), message))?))
+    }
+
+    /// Validates a value for a parameter, and converts it to the released spelling.
+    pub(super) fn parameter_value(&self, parameter: &Parameter, value: &Value) -> Result<Value, String> {
+        let Some(kind) = self.kind_of(&parameter.group) else {
+            return parameter.check_value(value).map(|()| value.clone());
+        };
+        let (_, value) = kind.spell_setting(&parameter.field, value, Spelling::Released);
+        parameter.check_value(&value)?;
+        check_setting(kind, &parameter.field, &value)?;
+        Ok(value)
     }
 
     /// Returns the document with parameters set before the start. Scheduled changes to those parameters are removed,
@@ -55,7 +64,7 @@ impl Document {
             for group in document.groups.iter_mut().filter(|group| group.name == parameter.group) {
                 group.config.insert(parameter.field.clone(), value.clone());
             }
-            remove_scheduled_changes(&mut document, parameter);
+            remove_scheduled_changes(&mut document, self, parameter);
         }
         if !settings.is_empty() {
             document.templates()?;
@@ -66,7 +75,7 @@ impl Document {
 
 impl Parameter {
     /// Checks a value against the parameter's own `min` and `max`. The setting validates everything else.
-    pub(super) fn check_value(&self, value: &Value) -> Result<(), String> {
+    fn check_value(&self, value: &Value) -> Result<(), String> {
         let (min, max) = (self.min.unwrap_or(f64::MIN), self.max.unwrap_or(f64::MAX));
         let in_range = |number: f64| number >= min && number <= max;
         match value {
@@ -105,20 +114,19 @@ pub(super) fn check_setting(kind: &KindInfo, field: &str, value: &Value) -> Resu
 }
 
 /// Removes a document's scheduled changes to a parameter that the user set before the start.
-fn remove_scheduled_changes(document: &mut Document, parameter: &Parameter) {
-    let same_setting = |other: &Parameter| other.group == parameter.group && other.field == parameter.field;
-    let aliases = |other: &Parameter| [other.name.clone(), document.parameter_name(other)];
-    let names: Vec<String> = document.dials.iter().filter(|other| same_setting(other)).flat_map(aliases).collect();
-    let groups = &document.groups;
+fn remove_scheduled_changes(document: &mut Document, original: &Document, parameter: &Parameter) {
+    let Some(kind) = original.kind_of(&parameter.group) else { return };
+    let is_setting = |name: &str| is_name_of(kind, name, &parameter.field);
     let changes_setting = |action: &SimAction| match action {
-        SimAction::Dial { dial: name, .. } => names.contains(name),
+        SimAction::Dial { dial: name, .. } => original
+            .find_parameter(name)
+            .is_some_and(|other| other.group == parameter.group && is_setting(&other.field)),
         SimAction::Set { node, field, .. } => {
-            *field == parameter.field
-                && groups.iter().any(|group| group.name == parameter.group && group.matches_name(node))
+            is_setting(field) && original.groups_of(node).iter().any(|group| group.name == parameter.group)
         }
         _ => false,
     };
-    document.load.retain(|load| load.group != parameter.group || load.field != parameter.field);
+    document.load.retain(|load| load.group != parameter.group || !is_setting(&load.field));
     for trigger in document.cues.iter_mut().filter(|trigger| trigger.then.iter().any(changes_setting)) {
         trigger.then.retain(|action| !changes_setting(action));
         if trigger.then.is_empty() {
@@ -128,15 +136,25 @@ fn remove_scheduled_changes(document: &mut Document, parameter: &Parameter) {
     }
 }
 
-/// Returns whether a load step or an event changes a setting with this name during the run.
-pub(super) fn schedules_change_of(document: &Document, field: &str) -> bool {
+/// Returns whether a load step or an event changes a setting with this released name during the run. `kind` has the
+/// setting, and interprets the name in a change whose target belongs to no known group.
+pub(super) fn schedules_change_of(document: &Document, kind: &KindInfo, field: &str) -> bool {
+    let is_setting = |target: &str, name: &str| {
+        let target_kind = document.groups_of(target).first().and_then(|group| find_kind(&group.kind));
+        is_name_of(target_kind.unwrap_or(kind), name, field)
+    };
     let changes_field = |action: &SimAction| match action {
-        SimAction::Set { field: other, .. } => other == field,
-        SimAction::Dial { dial: parameter, .. } => {
-            document.dials.iter().any(|other| other.name == *parameter && other.field == field)
+        SimAction::Set { node, field: name, .. } => is_setting(node, name),
+        SimAction::Dial { dial: name, .. } => {
+            document.find_parameter(name).is_some_and(|parameter| is_setting(&parameter.group, &parameter.field))
         }
         _ => false,
     };
-    document.load.iter().any(|load| load.field == field)
+    document.load.iter().any(|load| is_setting(&load.group, &load.field))
         || document.cues.iter().flat_map(|trigger| &trigger.then).any(changes_field)
+}
+
+/// Returns whether `name` is either name of the setting with the released name `field`.
+fn is_name_of(kind: &KindInfo, name: &str, field: &str) -> bool {
+    kind.field(name).map_or(name, |setting| setting.name) == field
 }

@@ -160,7 +160,7 @@ impl<'a> Reporters<'a> {
                     .dials
                     .iter()
                     .any(|parameter| parameter.group == group.name && parameter.field == *setting)
-                || schedules_change_of(self.document, setting)
+                || schedules_change_of(self.document, kind, setting)
         };
         let has_samples = || self.sampled.is_some_and(|metrics| metrics.names().any(|name| name == metric.name));
         metric.requires.iter().all(satisfied) || has_samples()

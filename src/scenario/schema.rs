@@ -13,7 +13,7 @@ pub(crate) use keys::standard_key;
 pub use shape::{FieldSpec, Shape};
 pub(super) use values::keyword_schema;
 
-use crate::sim::{Micros, read_number};
+use crate::sim::Micros;
 
 use super::Problem;
 use super::tree::{Path, Tree};
@@ -272,8 +272,7 @@ impl Reader {
     }
 
     fn integer(&mut self, tree: &Tree, max: u64) -> u64 {
-        let number = if let Tree::Number(number) = tree { number.parse().ok() } else { None };
-        let number = number.filter(|number| *number <= max);
+        let number = tree.as_whole().filter(|number| *number <= max);
         if number.is_none() {
             self.expected(&tr!("a whole number from 0 to {max}"), tree);
         }
@@ -281,7 +280,7 @@ impl Reader {
     }
 
     fn number(&mut self, tree: &Tree) -> f64 {
-        let number = if let Tree::Number(number) = tree { read_number(number) } else { None };
+        let number = tree.as_number();
         if number.is_none() {
             self.expected("a number", tree);
         }

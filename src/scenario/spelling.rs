@@ -1,11 +1,13 @@
 //! Converts a document's tree between the released and the standard spelling (see [`crate::model::names`]).
 //!
 //! The conversion renames keys and names in place and never reorders anything, so a path in one tree has a counterpart
-//! in the other.
+//! in the other. It also removes the quotes around a number or a flag where a setting or a threshold expects one.
+
+use std::cmp::Reverse;
 
 use crate::model::names::{Spelling, Vocabulary, spell_value};
-use crate::model::{KindInfo, find_kind};
-use crate::sim::Value;
+use crate::model::{KindInfo, Unit, find_kind, metric_unit};
+use crate::sim::{Field, Value, read_number};
 
 pub(crate) use super::schema::standard_key;
 use super::schema::{Schema, Shape};
@@ -91,13 +93,30 @@ fn text_field<'a>(tree: &'a Tree, key: &str) -> &'a str {
     if let Some(Tree::Text(text)) = tree.field(key) { text } else { "" }
 }
 
-fn texts_mut<'a>(tree: &'a mut Tree, key: &'a str) -> impl Iterator<Item = &'a mut String> {
+/// Returns the value of a field, or its items if it is a list.
+fn values_mut<'a>(tree: &'a mut Tree, key: &'a str) -> impl Iterator<Item = &'a mut Tree> {
     let fields = if let Tree::Fields(fields) = tree { &mut fields[..] } else { &mut [] };
-    let values = fields.iter_mut().filter(move |field| field.0 == key).flat_map(|(_, value)| match value {
+    fields.iter_mut().filter(move |field| field.0 == key).flat_map(|(_, value)| match value {
         Tree::List(items) => &mut items[..],
         value => std::slice::from_mut(value),
-    });
-    values.filter_map(|value| if let Tree::Text(text) = value { Some(text) } else { None })
+    })
+}
+
+fn texts_mut<'a>(tree: &'a mut Tree, key: &'a str) -> impl Iterator<Item = &'a mut String> {
+    values_mut(tree, key).filter_map(|value| if let Tree::Text(text) = value { Some(text) } else { None })
+}
+
+/// Converts the thresholds of a metric condition from text to numbers, unless they must be durations.
+fn unquote_thresholds(condition: &mut Tree) {
+    let unit = metric_unit(&Vocabulary::Metric.released(text_field(condition, "name")));
+    if unit == Some(Unit::Duration) && !matches!(text_field(condition, "stat"), "count" | "rate") {
+        return;
+    }
+    for key in ["above", "below"] {
+        if let Some(number) = read_number(text_field(condition, key).trim()) {
+            values_mut(condition, key).for_each(|threshold| *threshold = number.to_tree());
+        }
+    }
 }
 
 impl NameConverter {
@@ -123,7 +142,11 @@ impl NameConverter {
     fn kind_of(&self, node: &str) -> Option<&'static KindInfo> {
         let node = super::action::selector_scope(node)?;
         let group = self.groups.iter().find(|(name, ..)| name == node);
-        group.or_else(|| self.groups.iter().find(|(_, prefix, _)| is_member_name(node, prefix))).map(|group| group.2)
+        let by_prefix = || {
+            let matching = self.groups.iter().filter(|(_, prefix, _)| is_member_name(node, prefix));
+            matching.min_by_key(|(_, prefix, _)| Reverse(prefix.len()))
+        };
+        group.or_else(by_prefix).map(|group| group.2)
     }
 
     /// Recursively converts the value of `key`.
@@ -154,7 +177,10 @@ impl NameConverter {
                     self.convert_setting(self.kind_of(group), field.clone(), tree);
                 }
             }
-            "measure" => vocabulary(tree, &["name"], Vocabulary::Metric),
+            "measure" => {
+                vocabulary(tree, &["name"], Vocabulary::Metric);
+                unquote_thresholds(tree);
+            }
             "lines" => vocabulary(tree, &["measure", "of"], Vocabulary::Metric),
             "happened" => vocabulary(tree, &["what"], Vocabulary::Event),
             "is" => vocabulary(tree, &["state"], Vocabulary::Role),
@@ -170,19 +196,30 @@ impl NameConverter {
         let (Some(kind), Tree::Fields(fields)) = (kind, owner) else { return };
         let Some((_, Tree::Fields(settings))) = fields.iter_mut().find(|(key, _)| key == table) else { return };
         for (name, value) in settings {
-            if let (Some(field), Tree::Text(text)) = (kind.field(name), value) {
-                *text = spell_value(field, &Value::text(&text), self.spelling).to_string();
+            if let Some(field) = kind.field(name) {
+                self.convert_value(field, value);
             }
             *name = kind.spell_setting(name, &Value::Flag(false), self.spelling).0;
         }
     }
 
-    /// Converts the `field` and the `value` of a table that refers to a setting.
+    /// Converts the `field` of a table that refers to a setting, and its `value` or the values of its `steps`.
     fn convert_setting(&self, kind: Option<&KindInfo>, setting: String, tree: &mut Tree) {
-        let Some(kind) = kind else { return };
-        let convert = |value: &str| kind.spell_setting(&setting, &Value::text(value), self.spelling);
-        texts_mut(tree, "field").for_each(|name| *name = convert("").0);
-        texts_mut(tree, "value").for_each(|value| *value = convert(value).1.to_string());
+        let Some((kind, field)) = kind.and_then(|kind| Some((kind, kind.field(&setting)?))) else { return };
+        let name = if self.spelling == Spelling::Standard { kind.setting_name(field.name) } else { field.name };
+        texts_mut(tree, "field").for_each(|text| name.clone_into(text));
+        values_mut(tree, "value").for_each(|value| self.convert_value(field, value));
+        for step in values_mut(tree, "steps") {
+            values_mut(step, "value").for_each(|value| self.convert_value(field, value));
+        }
+    }
+
+    fn convert_value(&self, field: &Field, value: &mut Tree) {
+        let Tree::Text(text) = value else { return };
+        *value = match spell_value(field, &Value::text(text), self.spelling) {
+            Value::Text(text) => Tree::Text(text.to_string()),
+            unquoted => unquoted.to_tree(),
+        };
     }
 }
 
@@ -190,11 +227,7 @@ impl SimAction {
     /// Returns the action with standard setting, parameter and choice names, for display.
     pub fn with_standard_names(&self, document: &Document) -> SimAction {
         let to_standard = |node: &str, field: &str, value: &Value| {
-            let group = document.groups.iter().find(|group| group.name == node).or_else(|| {
-                let prefix = node.rsplit_once('-')?.0;
-                document.groups.iter().find(|group| group.prefix.as_ref().unwrap_or(&group.name) == prefix)
-            });
-            Some(find_kind(&group?.kind)?.spell_setting(field, value, Spelling::Standard))
+            Some(find_kind(&document.groups_of(node).first()?.kind)?.spell_setting(field, value, Spelling::Standard))
         };
         let converted = match self {
             SimAction::Set { node, field, value } => to_standard(node, field, value)

@@ -5,7 +5,7 @@ use std::rc::Rc;
 use crate::link::BaselineRun;
 use crate::player::action::CompareAction;
 use crate::player::parts::{Baseline, SHARED_SNAPSHOT_BUDGET, build_timeline};
-use crate::scenario::{Document, Parameter, Problem, SimAction};
+use crate::scenario::{Document, Problem, SimAction};
 use crate::sim::Value;
 use crate::timeline::{MAX_SNAPSHOT_BYTES, Timeline};
 
@@ -100,11 +100,7 @@ impl Player {
 }
 
 fn remove_parameter(run: &mut BaselineRun, name: &str) {
-    let document = &run.document;
-    let is_named =
-        |parameter: &Parameter, name: &str| parameter.name == name || document.parameter_name(parameter) == name;
-    let parameter = document.dials.iter().find(|parameter| is_named(parameter, name));
-    let is_parameter = |name: &str| parameter.is_some_and(|parameter| is_named(parameter, name));
+    let is_parameter = |other: &str| run.document.is_same_parameter(other, name);
     run.settings.retain(|(other, _)| !is_parameter(other));
     run.actions.retain(|timed| !matches!(&timed.act, SimAction::Dial { dial: name, .. } if is_parameter(name)));
 }

@@ -165,8 +165,9 @@ fn uses_parameter(task: &Task, parameter: &Parameter, document: &Document) -> bo
     let (mut changes_other, mut is_last_change) = (false, false);
     for action in &task.show {
         let Some((name, value)) = action.act.parameter_change() else { continue };
-        is_last_change = name == parameter.name;
-        let differs = initial_value(document, name).as_ref() != Some(&value);
+        let Ok((changed, value)) = document.parameter(name, &value) else { continue };
+        is_last_change = changed == parameter;
+        let differs = initial_value(document, changed) != Some(value);
         if differs && is_last_change {
             return true;
         }
@@ -176,8 +177,7 @@ fn uses_parameter(task: &Task, parameter: &Parameter, document: &Document) -> bo
 }
 
 /// Returns a parameter's value when the scenario opens.
-fn initial_value(document: &Document, name: &str) -> Option<Value> {
-    let parameter = document.dials.iter().find(|parameter| parameter.name == name)?;
+fn initial_value(document: &Document, parameter: &Parameter) -> Option<Value> {
     let group = document.groups.iter().find(|group| group.name == parameter.group)?;
     find_kind(&group.kind)?.setting(&parameter.field, &group.config).map(|(_, value)| value)
 }

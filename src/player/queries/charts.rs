@@ -1,6 +1,6 @@
 //! The series that can be plotted in the charts view, and their data.
 
-use crate::model::names::Vocabulary;
+use crate::model::names::{Spelling, Vocabulary};
 use crate::model::{Settings, find_kind};
 use crate::player::action::ChartSeries;
 use crate::scenario::{ChartLineSpec, Group, SimAction};
@@ -195,11 +195,9 @@ fn initial_parameter(timeline: &Timeline, index: usize) -> Option<(&'static str,
 
 /// Returns the value to which an action sets a parameter.
 fn parameter_change(timeline: &Timeline, action: &SimAction, index: usize) -> Option<Value> {
-    let parameter = timeline.document().dials.get(index)?;
-    match action {
-        SimAction::Dial { dial: name, value } if *name == parameter.name => Some(value.clone()),
-        _ => None,
-    }
+    let SimAction::Dial { dial: name, value } = action else { return None };
+    let (parameter, value) = timeline.document().parameter(name, value).ok()?;
+    (parameter == timeline.document().dials.get(index)?).then_some(value)
 }
 
 /// Returns the unit and initial value of a node's numeric setting.
@@ -213,17 +211,14 @@ fn initial_setting(timeline: &Timeline, node: NodeId, field: &str) -> Option<(&'
 fn setting_change(timeline: &Timeline, action: &SimAction, node: NodeId, field: &str) -> Option<Value> {
     let (document, world) = (timeline.document(), &timeline.run().world);
     match action {
-        SimAction::Set { node: name, field: changed_field, value }
-            if *name == world.name(node) && changed_field == field =>
-        {
-            Some(value.clone())
+        SimAction::Set { node: target, field: name, value } if world.belongs(node, target) => {
+            let (name, value) = find_kind(world.node(node)?.kind)?.spell_setting(name, value, Spelling::Released);
+            (name == field).then_some(value)
         }
-        SimAction::Dial { dial: parameter_name, value } => {
+        SimAction::Dial { dial: name, value } => {
             let group = document.groups.get(world.node(node)?.template as usize)?;
-            let is_changed = |parameter: &&crate::scenario::Parameter| {
-                parameter.name == *parameter_name && parameter.group == group.name
-            };
-            document.dials.iter().find(is_changed).filter(|parameter| parameter.field == field).map(|_| value.clone())
+            let (parameter, value) = document.parameter(name, value).ok()?;
+            (parameter.group == group.name && parameter.field == field).then_some(value)
         }
         _ => None,
     }

@@ -124,9 +124,13 @@ pub fn describe_changes(a: &Timeline, b: &Timeline) -> Vec<String> {
         }
     }
     changes.extend(after.keys().filter(|owner| !before.contains_key(*owner)).map(|owner| tr!("with {owner}")));
+    let standard_actions = |timeline: &Timeline| -> Vec<_> {
+        timeline.actions().iter().map(|timed| (timed.at, timed.act.with_standard_names(timeline.document()))).collect()
+    };
     let only_in = |own: &Timeline, other: &Timeline| {
-        let actions = own.actions().iter().filter(|action| !other.actions().contains(action));
-        actions.map(|action| action.act.with_standard_names(own.document()).describe()).collect::<Vec<_>>()
+        let others = standard_actions(other);
+        let actions = standard_actions(own).into_iter().filter(|timed| !others.contains(timed));
+        actions.map(|(_, action)| action.describe()).collect::<Vec<_>>()
     };
     changes.extend(only_in(b, a));
     changes.extend(only_in(a, b).into_iter().map(|action| tr!("only in A: {action}")));

@@ -3,7 +3,7 @@
 use std::hash::Hasher;
 use std::rc::Rc;
 
-use crate::model::{Record, World};
+use crate::model::{Record, World, find_kind};
 use crate::scenario::parameters::schedules_change_of;
 use crate::scenario::{Document, Problem, SimAction};
 use crate::sim::{Command, Digest, NodeId};
@@ -27,12 +27,15 @@ impl Overrides {
             return;
         }
         for command in action.commands(document, world).unwrap_or_default() {
-            let (scope, field) = match command {
-                Command::Dial { node, field, .. } => (Scope::Node(node), field),
-                Command::Preset { template, field, .. } => (Scope::Group(template), field),
+            let (scope, kind, field) = match command {
+                Command::Dial { node, field, .. } => (Scope::Node(node), world.node(node).map(|node| node.kind), field),
+                Command::Preset { template, field, .. } => {
+                    (Scope::Group(template), world.templates().get(template as usize).map(|group| group.kind), field)
+                }
                 _ => continue,
             };
-            if schedules_change_of(document, &field) && !self.0.contains(&(scope, field.clone())) {
+            let is_scheduled = kind.and_then(find_kind).is_some_and(|kind| schedules_change_of(document, kind, &field));
+            if is_scheduled && !self.0.contains(&(scope, field.clone())) {
                 Rc::make_mut(&mut self.0).push((scope, field));
             }
         }

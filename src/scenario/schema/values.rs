@@ -38,10 +38,11 @@ macro_rules! scalar_schema {
 scalar_schema! {
     bool, Flag, false,
         |tree, reader| {
-            if !matches!(tree, Tree::Flag(_)) {
+            let flag = tree.as_flag();
+            if flag.is_none() {
                 reader.expected("true or false", tree);
             }
-            *tree == Tree::Flag(true)
+            flag.unwrap_or(false)
         },
         |flag| Tree::Flag(*flag), |flag| !flag;
     u32, Whole, 0, |tree, reader| reader.integer(tree, u64::from(u32::MAX)) as u32,
@@ -49,7 +50,7 @@ scalar_schema! {
     u64, Whole, 0, |tree, reader| reader.integer(tree, u64::MAX), |number| Tree::Number(number.to_string()), |_| false;
     i32, Whole, 0,
         |tree, reader| {
-            let number = if let Tree::Number(number) = tree { number.parse().ok() } else { None };
+            let number = tree.as_whole();
             if number.is_none() {
                 reader.expected("a whole number", tree);
             }

@@ -131,16 +131,11 @@ impl Document {
                 }
             }
             SimAction::Dial { dial: name, value } => {
-                let Some(parameter) =
-                    self.dials.iter().find(|other| other.name == *name || self.parameter_name(other) == *name)
-                else {
+                let Some(parameter) = self.find_parameter(name) else {
                     let names: Vec<String> = self.dials.iter().map(|other| self.parameter_name(other)).collect();
                     return reader.report_unknown_in("dial", "parameter", name, &mut names.iter().map(String::as_str));
                 };
-                let fits = || {
-                    self.kind_of(&parameter.group).map_or(Ok(()), |kind| check_setting(kind, &parameter.field, value))
-                };
-                if let Err(message) = parameter.check_value(value).and_then(|()| fits()) {
+                if let Err(message) = self.parameter_value(parameter, value) {
                     reader.report_in("value", &message);
                 }
             }

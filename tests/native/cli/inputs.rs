@@ -231,3 +231,107 @@ fn scenarios_are_found_by_keyword_and_in_any_case() {
     }
     faultline(&["run", "rafft"]).expect(2, &["did you mean \"raft\""]);
 }
+
+/// Returns the digest and the verdicts of a run of a file with this content.
+fn run_result(content: &str) -> (serde_json::Value, serde_json::Value) {
+    let run = run_on_content(&["run", "--json"], content).json();
+    (run["digest"].clone(), run["checks"].clone())
+}
+
+/// Rewrites every number and flag in a JSON value.
+fn map_scalars(json: &mut serde_json::Value, rewrite: fn(&serde_json::Value) -> serde_json::Value) {
+    match json {
+        serde_json::Value::Array(items) => items.iter_mut().for_each(|item| map_scalars(item, rewrite)),
+        serde_json::Value::Object(fields) => fields.values_mut().for_each(|value| map_scalars(value, rewrite)),
+        serde_json::Value::Number(_) | serde_json::Value::Bool(_) => *json = rewrite(json),
+        _ => {}
+    }
+}
+
+#[test]
+fn numbers_may_have_a_decimal_point_or_quotes() {
+    let with_point = read_input("whole-with-point.toml");
+    for spelling in ["3.0", "3e0", "\"3\"", "\" 3.0 \""] {
+        assert_eq!(
+            run_result(&with_point.replace("3.0 }", &format!("{spelling} }}"))),
+            run_result(&with_point.replace("3.0 }", "3 }"))
+        );
+    }
+    let clean = faultline(&["convert", "numbers.toml", "--to", "json"]);
+    let rewrites: [fn(&serde_json::Value) -> serde_json::Value; 2] =
+        [|scalar| scalar.as_f64().map_or(scalar.clone(), Into::into), |scalar| scalar.to_string().into()];
+    for rewrite in rewrites {
+        let mut json = clean.json();
+        map_scalars(&mut json, rewrite);
+        assert_eq!(run_result(&json.to_string()), run_result(&clean.stdout), "{json}");
+        assert_eq!(run_on_content(&["convert", "--to", "json"], json.to_string()).json(), clean.json());
+    }
+}
+
+#[test]
+fn a_number_in_another_form_is_still_validated() {
+    for (clean, invalid, message) in [
+        ("count = 3", "count = 3.5", "found 3.5"),
+        ("count = 3", "count = \"three\"", "found \"three\""),
+        ("count = 3", "count = -3.0", "found -3.0"),
+        ("seed = 7", "seed = 9007199254740993.0", "expected a whole number"),
+        ("value = 0.5", "value = \"0.95\"", "to 0.9, found 0.95"),
+    ] {
+        run_on_content(&["check"], read_input("numbers.toml").replace(clean, invalid)).expect(2, &[message]);
+    }
+}
+
+#[test]
+fn a_value_in_a_history_may_span_lines() {
+    let history = read_input("value-on-two-lines.txt");
+    assert_eq!(run_on_content(&["check-history"], &history).expect(0, &["2 operations are linearizable"]).stderr, "");
+    run_on_content(&["check-history"], history.replace("\n :b 2", "\n\t:b\n3")).expect(0, &["linearizable"]);
+    let stale_read = history.clone() + "1\t:invoke\t:read\tnil\n1\t:ok\t:read\t{:a 1,\n :b 3}\n";
+    run_on_content(&["check-history"], stale_read).expect(1, &["lines 6 to 7"]);
+    let strings =
+        "0\t:invoke\t:write\t\"a\tb\nc\"\n0\t:ok\t:write\tnil\n1\t:invoke\t:read\tnil\n1\t:ok\t:read\t\"a\\tb\\nc\"\n";
+    run_on_content(&["check-history"], strings).expect(0, &["linearizable"]);
+    run_on_content(&["check-history"], history.replace(" :b 2}\n1", "1")).expect(2, &["line 2", "cut short"]);
+}
+
+#[test]
+fn letter_case_and_colors_do_not_change_a_history() {
+    let table = "0\t:invoke\t:write\t1\n0\t:ok\t:write\t1\n1\t:invoke\t:read\tnil\n1\t:ok\t:read\t2\n";
+    let histories =
+        [table.to_owned(), table.replace(':', ""), read_input("only-null-left.edn"), read_input("history-array.json")];
+    for clean in histories {
+        let capitalize = |words: &[&str], convert: fn(&str) -> String| {
+            words.iter().fold(clean.clone(), |text, word| text.replace(word, &convert(word)))
+        };
+        let words = ["read", "write", "invoke", "ok", "process", "type", "value"];
+        for variant in [
+            capitalize(&words, |word| word[..1].to_uppercase() + &word[1..]),
+            capitalize(&words, str::to_uppercase),
+            clean.lines().map(|line| format!("\u{1b}[1;32m{line}\u{1b}[0m\n")).collect(),
+        ] {
+            assert_eq!(run_result(&variant), run_result(&clean), "{variant}");
+        }
+        assert_eq!(run_result(&clean).1[0]["verdict"], "violated");
+    }
+    run_on_content(&["check-history"], format!("12 INFO starting\n{table}")).expect(1, &["only 1 was possible"]);
+}
+
+#[test]
+fn the_result_of_a_cas_may_be_in_quotes() {
+    let history = r#"{"process": 0, "type": "invoke", "op": "cas", "value": [1, 2]}
+{"process": 0, "type": "ok", "op": "cas", "value": [1, 2], "result": "false"}"#;
+    run_on_content(&["check-history"], history).expect(0, &["linearizable"]);
+}
+
+#[test]
+fn trailing_spaces_and_number_forms_do_not_change_a_shiviz_log() {
+    let events = "a {\"a\":1}\nsends x\nb {\"a\":1, \"b\":1}\ngets x\n";
+    for clean in [format!("(?<host>\\S*) (?<clock>{{.*}})\\n(?<event>.*)\n\n{events}"), events.to_owned()] {
+        let expected = run_on_content(&["trace"], &clean).expect(0, &["a: sends x", "b: gets x"]).text();
+        for (from, to) in [("\n", " \n"), ("\n", "\t\n"), (":1", ":1.0"), (":1", ":\"1\"")] {
+            assert_eq!(run_on_content(&["trace"], clean.replace(from, to)).text(), expected, "{to:?}");
+        }
+    }
+    let needs_spaces = "(?<host>\\S*) (?<clock>{.*}) (?<event>.*)\n\na {\"a\":1} \nb {\"a\":1, \"b\":1} gets x\n";
+    run_on_content(&["run"], needs_spaces).expect(0, &["2 events of 2 processes, and 1 message"]);
+}
