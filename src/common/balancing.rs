@@ -5,8 +5,8 @@
 //! 2007). With one server, callers then fail fast. With several, this is what proxies call outlier ejection.
 //!
 //! Peak EWMA estimates each server's latency. A higher sample replaces the estimate, a lower one is averaged in, and
-//! the estimate decays over time. Among a few random servers, it picks the one with the lowest estimate times requests
-//! in flight, as Finagle does. So a new or long-unused server gets tried.
+//! the estimate decays over time. Among a few random servers, it picks the one with the lowest estimate × (requests
+//! in flight + 1), as Finagle does. So a new or long-unused server gets tried.
 
 use crate::sim::{Micros, NodeId, RngStream, SkipIfDefault, Time};
 
@@ -32,7 +32,7 @@ crate::choice! {
         ConsistentHash = "consistent-hash",
         /// Maps the key to a server with jump consistent hashing, which needs no ring (Lamping and Veach 2014).
         JumpHash = "jump-hash",
-        /// Samples a few servers and picks the one with the lowest recent latency times requests in flight (Finagle).
+        /// Samples a few servers and picks the one with the lowest recent latency × (requests in flight + 1), as in Finagle.
         PeakEwma = "peak-ewma",
         /// Picks the first server after the key on the hash ring that is below the load bound (Mirrokni, Thorup and
         /// Zadimoghaddam 2018).

@@ -81,6 +81,10 @@ impl Checker {
     pub fn is_waiting(&self) -> bool {
         matches!(self, Checker::Monitor(monitor) if monitor.is_waiting())
     }
+    /// See [`PropertyMonitor::was_triggered`].
+    pub fn was_triggered(&self) -> Option<bool> {
+        if let Checker::Monitor(monitor) = self { monitor.was_triggered() } else { None }
+    }
     /// Returns the next time at which the check must run even if no event occurs.
     pub fn next_due(&self) -> Option<Time> {
         match self {

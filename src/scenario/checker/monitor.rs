@@ -56,9 +56,17 @@ enum State {
     },
     Eventually {
         deadlines: Vec<Deadline>,
-        /// The `after` condition and whether it is currently true. Each time it becomes true, a deadline starts.
-        trigger: Option<(TracedCondition, bool)>,
+        trigger: Option<TriggerState>,
     },
+}
+
+/// The `after` condition of a liveness property. Each time it becomes true, a deadline starts.
+#[derive(Clone)]
+struct TriggerState {
+    condition: TracedCondition,
+    /// Whether the condition was true when it was last evaluated.
+    was_true: bool,
+    has_fired: bool,
 }
 
 /// A watched condition, with the records that serve as evidence for its value.
@@ -115,7 +123,11 @@ impl PropertyMonitor {
         let state = if is_invariant {
             State::Always { condition: TracedCondition::new(&spec.holds), violated: false, started: from == Time::ZERO }
         } else {
-            let trigger = spec.after.as_ref().map(|after| (TracedCondition::new(after), false));
+            let trigger = spec.after.as_ref().map(|after| TriggerState {
+                condition: TracedCondition::new(after),
+                was_true: false,
+                has_fired: false,
+            });
             let deadlines = if trigger.is_some() {
                 Vec::new()
             } else {
@@ -148,6 +160,12 @@ impl PropertyMonitor {
     /// Returns whether a liveness property has a deadline open.
     pub fn is_waiting(&self) -> bool {
         matches!(&self.state, State::Eventually { deadlines, .. } if !deadlines.is_empty())
+    }
+
+    /// Returns whether the trigger has fired, or `None` if the property has no trigger.
+    pub fn was_triggered(&self) -> Option<bool> {
+        let State::Eventually { trigger, .. } = &self.state else { return None };
+        trigger.as_ref().map(|trigger| trigger.has_fired)
     }
 
     /// Estimates the size of a clone, in bytes.
@@ -194,18 +212,16 @@ impl PropertyMonitor {
                     deadlines.retain_mut(|deadline| {
                         !(deadline.condition.observe(record, cx) && deadline.condition.watcher.holds(cx))
                     });
-                    let Some((traced, was_true)) = trigger else { continue };
-                    if traced.observe(record, cx) {
-                        self.inconclusive =
-                            self.inconclusive.or(spec.on_trigger(traced, was_true, Some(record), deadlines, cx));
+                    let Some(trigger) = trigger else { continue };
+                    if trigger.condition.observe(record, cx) {
+                        self.inconclusive = self.inconclusive.or(spec.on_trigger(trigger, Some(record), deadlines, cx));
                     }
                 }
                 if poll {
                     deadlines.retain_mut(|deadline| !deadline.condition.poll_holds(cx));
-                    if let Some((traced, was_true)) = trigger {
-                        traced.watcher.poll(cx);
-                        self.inconclusive =
-                            self.inconclusive.or(spec.on_trigger(traced, was_true, None, deadlines, cx));
+                    if let Some(trigger) = trigger {
+                        trigger.condition.watcher.poll(cx);
+                        self.inconclusive = self.inconclusive.or(spec.on_trigger(trigger, None, deadlines, cx));
                     }
                 }
             }
@@ -288,13 +304,14 @@ impl PropertySpec {
     /// Starts a deadline if the trigger has just become true. Returns `Inconclusive` if there is no room for it.
     fn on_trigger(
         &self,
-        traced: &mut TracedCondition,
-        was_true: &mut bool,
+        trigger: &mut TriggerState,
         record: Option<&Record>,
         deadlines: &mut Vec<Deadline>,
         cx: &EvalContext,
     ) -> Option<Inconclusive> {
+        let TriggerState { condition: traced, was_true, has_fired } = trigger;
         let (holds, mut inconclusive) = (traced.watcher.holds(cx), None);
+        *has_fired |= holds;
         if holds && !*was_true && deadlines.len() >= MAX_PENDING_DEADLINES {
             // A pending deadline without any progress covers this one too: it needs the same events, and sooner.
             if deadlines.last().is_some_and(|last| last.condition.watcher.has_progress()) {
@@ -369,7 +386,12 @@ impl TracedCondition {
     fn observe(&mut self, record: &Record, cx: &EvalContext) -> bool {
         let is_counted = self.watcher.observe(record, cx);
         // A metric is evaluated when its window ends. Its samples are kept only as evidence.
-        let is_sample = matches!(record.what, RecordKind::Measure { name, .. } if self.metrics.iter().any(|metric| **metric == *name));
+        let sampled_metric = match record.what {
+            RecordKind::Measure { name, .. } => Some(name),
+            RecordKind::Lost { why: reason, .. } if !self.metrics.is_empty() => Some(reason.label()),
+            _ => None,
+        };
+        let is_sample = sampled_metric.is_some_and(|name| self.metrics.iter().any(|metric| **metric == *name));
         if is_counted || is_sample {
             if self.recent_records.len() >= MAX_EVIDENCE_RECORDS {
                 self.recent_records.remove(0);

@@ -79,3 +79,15 @@ fn an_empty_document_is_valid() {
     run.run_until(Time(5_000_000), &mut ());
     assert_eq!(run.world.now(), Time(5_000_000));
 }
+
+#[test]
+fn a_goodput_chart_plots_only_responses_that_arrive_in_time() {
+    let documents = builtins().map(|name| builtin(name).unwrap());
+    let charts: Vec<_> =
+        documents.flat_map(|document| document.vitals).filter(|chart| chart.title.contains("goodput")).collect();
+    assert!(charts.len() >= 4);
+    for chart in charts {
+        // `sojourn` is the released name of the response time, which a late response does not enter.
+        assert_eq!(chart.lines.last().unwrap().measure, "sojourn", "{}", chart.title);
+    }
+}
