@@ -63,8 +63,15 @@ pub fn main(args: &Args, out: &mut Output) -> Result<Exit, CliError> {
         let metrics = metrics.iter().map(|row| {
             json!({ "name": row.name, "unit": row.unit.trim(), "a": row.values[0], "b": row.values[1], "change_percent": row.change() })
         });
-        let properties =
-            properties.iter().map(|(name, [a, b])| json!({ "name": name, "a": verdict_name(a), "b": verdict_name(b) }));
+        let properties = properties.iter().map(|(name, [a, b])| {
+            json!({
+                "name": name,
+                "a": verdict_name(a),
+                "b": verdict_name(b),
+                "a_triggered": run_a.was_triggered(name),
+                "b_triggered": run_b.was_triggered(name),
+            })
+        });
         out.json(&json!({
             "a": run::as_json(&a, &run_a, &counts_a),
             "b": run::as_json(&b, &run_b, &counts_b),
@@ -84,9 +91,9 @@ pub fn main(args: &Args, out: &mut Output) -> Result<Exit, CliError> {
             rows.push(vec![row.name.clone(), a, b, row.change().map_or(String::new(), format_change)]);
         }
         for (name, [a, b]) in &properties {
-            rows.push(
-                [name, verdict_name(a).unwrap_or("–"), verdict_name(b).unwrap_or("–")].map(str::to_owned).to_vec(),
-            );
+            let [a, b] = [(&run_a, a), (&run_b, b)]
+                .map(|(run, verdict)| verdict.as_ref().map_or("–", |verdict| run.verdict_label(name, verdict)));
+            rows.push([name, a, b].map(str::to_owned).to_vec());
         }
         rows.push(vec!["digest".into(), format!("{:016x}", run_a.digest()), format!("{:016x}", run_b.digest())]);
         out.line(format_args!("\n{}\n{}", format_table(&rows), link::for_markdown(&link)))?;

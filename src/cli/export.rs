@@ -101,7 +101,7 @@ pub fn main(args: &Args, out: &mut Output) -> Result<Exit, CliError> {
     let lead_in = if is_self_contained { Micros::ZERO } else { LEAD_IN };
     let start = Time(from.0.saturating_sub(lead_in.0));
     let mut collector = RecordCollector { from: start, records: VecDeque::new(), is_csv: args.format == Format::Csv };
-    let run = play(&input.moment, input.until(args.to), &mut collector)?;
+    let run = play(&input.moment, input.until_after(args.from, args.to)?, &mut collector)?;
     warn_of_skipped(&run);
     let epoch = match args.epoch {
         None => EPOCH,

@@ -11,7 +11,7 @@ use crate::model::{OverallVerdict, Violation};
 use crate::scenario::schema::{self, Schema};
 use crate::scenario::{Run, Tree};
 use crate::sim::{Micros, Time, format_time};
-use crate::timeline::{Counterexample, Cursor, FaultSearch, MAX_RUNS, Moment};
+use crate::timeline::{Counterexample, Cursor, FaultSearch, MAX_RUNS, Moment, PassedRun, UntriggeredChecks};
 
 use super::output::{CliError, Output, to_json};
 use super::{Exit, ScenarioArgs, input, pool, run};
@@ -62,7 +62,11 @@ pub fn main(args: &Args, out: &mut Output) -> Result<Exit, CliError> {
     let mut search = FaultSearch::new(&input.moment)?.ending_at(args.until.map(|duration| Time(duration.0)));
     let passed = passing_runs(&input.moment, search.until(), &indices, args.jobs)?;
     let failure = indices.get(passed.len()).and_then(|index| search.shrink(*index));
-    let inconclusive = passed.iter().filter(|verdict| **verdict == OverallVerdict::Unknown).count();
+    let inconclusive = passed.iter().filter(|run| run.verdict == OverallVerdict::Unknown).count();
+    let mut untriggered = UntriggeredChecks::default();
+    if failure.is_none() {
+        passed.iter().for_each(|run| untriggered.add_run(&run.untriggered));
+    }
     let (exit, verdict) = match (&failure, inconclusive) {
         (Some(_), _) => (Exit::Violated, "violated"),
         (None, 0) if !passed.is_empty() => (Exit::Success, "holds"),
@@ -92,6 +96,7 @@ pub fn main(args: &Args, out: &mut Output) -> Result<Exit, CliError> {
             "shard": format!("{shard}/{shards}"),
             "runs": passed.len() + usize::from(failure.is_some()),
             "inconclusive": inconclusive,
+            "never_triggered": untriggered.names(),
             "verdict": verdict,
             "violation": violation,
         }))?;
@@ -112,17 +117,13 @@ pub fn main(args: &Args, out: &mut Output) -> Result<Exit, CliError> {
             out.line(format_args!("no violation found in {description}; inconclusive runs: {inconclusive}"))?
         }
     }
+    untriggered.describe().map_or(Ok(()), |sentence| out.line(sentence))?;
     Ok(exit)
 }
 
-/// Tries the runs with these indices in parallel, and returns the verdicts of those before the first violation. A run
+/// Tries the runs with these indices in parallel, and returns the results of those before the first violation. A run
 /// depends only on its index, so the result does not depend on the number or speed of the threads.
-fn passing_runs(
-    start: &Moment,
-    until: Time,
-    indices: &[u32],
-    jobs: Option<u16>,
-) -> Result<Vec<OverallVerdict>, CliError> {
+fn passing_runs(start: &Moment, until: Time, indices: &[u32], jobs: Option<u16>) -> Result<Vec<PassedRun>, CliError> {
     let start = SharedMoment::new(start);
     let first_violation = AtomicU32::new(u32::MAX);
     let try_run = |job: usize| {
@@ -132,19 +133,15 @@ fn passing_runs(
             return None;
         }
         let search = start.to_moment().and_then(|start| FaultSearch::new(&start).ok());
-        let verdict = search.and_then(|search| search.ending_at(Some(until)).try_run(index, is_needed));
-        if verdict.is_none() {
+        let passed = search.and_then(|search| search.ending_at(Some(until)).try_run(index, is_needed));
+        if passed.is_none() {
             first_violation.fetch_min(index, Ordering::Relaxed);
         }
-        verdict
+        passed
     };
     let threads = rayon::ThreadPoolBuilder::new().num_threads(jobs.map_or(0, usize::from)).build();
     let threads = threads.map_err(|error| CliError::new(format!("--jobs: {error}")))?;
-    Ok(threads
-        .install(|| pool::map_parallel(indices.len(), try_run))
-        .into_iter()
-        .map_while(|verdict| verdict)
-        .collect())
+    Ok(threads.install(|| pool::map_parallel(indices.len(), try_run)).into_iter().map_while(|passed| passed).collect())
 }
 
 /// The inputs of a search in a form that threads can share. A [`Moment`] holds `Rc`s, so each job builds its own.

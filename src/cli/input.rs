@@ -38,6 +38,19 @@ impl ResolvedInput {
         if requested.is_none() && self.moment.cursor == Cursor::default() { length } else { self.at(requested) }
     }
 
+    /// Returns the end of a run of which only the part from `from` on is reported.
+    ///
+    /// # Errors
+    /// Fails if that part is empty, because the run ends earlier.
+    pub fn until_after(&self, from: Micros, requested: Option<Micros>) -> Result<Cursor, CliError> {
+        let until = self.until(requested);
+        let end = Micros(until.at.0);
+        if end < from {
+            return Err(CliError::new(format!("--from {from} is later than the end of the run, {end}; set --until")));
+        }
+        Ok(until)
+    }
+
     /// Returns the time to show: `requested` if given, else the link's cursor, else time 0.
     pub fn at(&self, requested: Option<Micros>) -> Cursor {
         requested.map_or(self.moment.cursor, |duration| Cursor { at: Time(duration.0), steps: None })
@@ -103,7 +116,7 @@ impl ResolvedInput {
             moment.document = Rc::new(with_group_fields(&moment.document, &group_fields)?);
         }
         for (parameter, value) in parameters {
-            moment.settings.retain(|(other, _)| other != parameter);
+            moment.settings.retain(|(other, _)| !moment.document.is_same_parameter(other, parameter));
             moment.settings.push((parameter.clone(), value.clone()));
         }
         // Report a setting that matches no parameter before anything runs.

@@ -68,7 +68,7 @@ impl Observer for RunObserver {
 pub fn main(args: &Args, out: &mut Output) -> Result<Exit, CliError> {
     let input = args.scenario.load()?;
     let stats = args.from.map(|from| ExactStats::new(Time(from.0)));
-    let until = input.until(args.until);
+    let until = input.until_after(args.from.unwrap_or_default(), args.until)?;
     let mut observer =
         RunObserver { counts: MessageCounts::default(), stats, progress: progress_bar(until.at.0 / 1_000_000) };
     let run = play(&input.moment, until, &mut observer)?;
@@ -210,7 +210,10 @@ fn print_checks(run: &Run, out: &mut Output) -> Result<(), CliError> {
                 out.line(format_args!("  {name} IS VIOLATED at {}: {}{more}", first.at, first.told))?;
             }
             (_, Some(reason)) => out.line(format_args!("  {name} IS {}: {reason}", verdict.label().to_uppercase()))?,
-            (_, None) => out.line(format_args!("  {name} holds: {}", rule.description()))?,
+            (_, None) => {
+                out.line(format_args!("  {name} {}: {}", run.verdict_label(name, &verdict), rule.description()))?;
+                run.verdict_note(name, &verdict).map_or(Ok(()), |note| out.line(format_args!("    {note}")))?;
+            }
         }
     }
     Ok(())
@@ -276,6 +279,7 @@ pub fn as_json(input: &ResolvedInput, run: &Run, counts: &MessageCounts) -> Json
             "verdict": verdict.label(),
             "reason": verdict.reason(),
             "holds": verdict.reason().is_none().then_some(verdict == Verdict::Holds),
+            "triggered": run.was_triggered(name),
             "doubt": inconclusive,
             "violations": count,
             "first": first,

@@ -39,10 +39,7 @@ impl SuiteArgs {
         let empty_message =
             |input: &str| format!("there is no test suite in {input}; expected a *.toml file with [[cases]]");
         let mut suites = read_all(&self.inputs, has_cases, empty_message, read)?;
-        retain_matching(&mut suites, self.only.as_deref());
-        if suites.is_empty() {
-            return Err(CliError::new("no case matches --only"));
-        }
+        retain_matching(&mut suites, self.only.as_deref())?;
         Ok(suites)
     }
 }
@@ -58,13 +55,20 @@ pub trait Suite {
 }
 
 /// Keeps the cases whose name or suite name contains `only`, and drops the suites that become empty.
-pub fn retain_matching<S: Suite>(suites: &mut Vec<S>, only: Option<&str>) {
+///
+/// # Errors
+/// Fails if no case is left, because running none would look like a pass.
+pub fn retain_matching<S: Suite>(suites: &mut Vec<S>, only: Option<&str>) -> Result<(), CliError> {
     let is_match = |text: &str| only.is_none_or(|only| text.contains(only));
     for suite in &mut *suites {
         let suite_matches = suite.names().into_iter().any(is_match);
         suite.cases().retain(|case| suite_matches || is_match(S::name(case)));
     }
     suites.retain_mut(|suite| !suite.cases().is_empty());
+    if suites.is_empty() {
+        return Err(CliError::new(if only.is_some() { "no case matches --only" } else { "there are no cases" }));
+    }
+    Ok(())
 }
 
 /// Reads each input file, and the files in each input folder that satisfy `is_suite`, in name order.

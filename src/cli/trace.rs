@@ -65,6 +65,7 @@ pub fn main(args: &Args, out: &mut Output) -> Result<Exit, CliError> {
         return Err(CliError::new(format!("--from {} is later than --until {until}", args.from)));
     }
     let input = args.scenario.load()?;
+    let until = input.until_after(args.from, args.until)?;
     let mut transcript = Transcript {
         args,
         output: out,
@@ -79,7 +80,7 @@ pub fn main(args: &Args, out: &mut Output) -> Result<Exit, CliError> {
         clocks: Clocks::default(),
     };
     run::print_header(&input.moment, transcript.output)?;
-    let run = play(&input.moment, input.until(args.until), &mut transcript)?;
+    let run = play(&input.moment, until, &mut transcript)?;
     let (counts, printed) = (transcript.counts, transcript.printed_records);
     for name in &args.nodes {
         check_name_exists(name, &run.world)?;

@@ -37,7 +37,7 @@ pub fn main(args: &Args, out: &mut Output) -> Result<Exit, CliError> {
         let runs = |case: &Case| args.runs.unwrap_or(if args.long { case.long_runs } else { case.runs });
         suite.cases.iter_mut().for_each(|case| case.runs = runs(case).max(1));
     }
-    suites::retain_matching(&mut suites, args.only.as_deref());
+    suites::retain_matching(&mut suites, args.only.as_deref())?;
     let results = run_all(&suites)?;
     let mut passed = true;
     for (suite, results) in suites.iter().zip(&results) {

@@ -36,6 +36,9 @@ pub trait ComponentKind: Component<Message = Message> {
     const EVENTS: &'static [&'static str] = &[];
     /// Every [`role`](crate::sim::Appearance::role) that it shows, or `None` if the role is free text.
     const ROLES: Option<&'static [&'static str]> = None;
+    /// Whether it only generates load or takes measurements, and is not part of the system under test. The fault search
+    /// leaves it alone, because a fault in it would distort the measurements instead of testing the system.
+    const IS_TEST_HARNESS: bool = false;
     /// Returns the default machine.
     fn machine() -> Machine {
         Machine::default()
@@ -67,6 +70,8 @@ pub struct KindInfo {
     pub machine: fn() -> Machine,
     /// The name of the kind that implements it, which differs from its own for a [variant](KindInfo::variant).
     pub(crate) component: &'static str,
+    /// See [`ComponentKind::IS_TEST_HARNESS`].
+    pub(crate) is_test_harness: bool,
     fields: &'static [Field],
     build: BuildFn,
     factory: fn() -> ComponentFactory<Message>,
@@ -98,6 +103,7 @@ impl KindInfo {
             roles: C::ROLES,
             machine: C::machine,
             component: C::KIND,
+            is_test_harness: C::IS_TEST_HARNESS,
             fields: C::Config::FIELDS,
             build: build::<C>,
             factory: ComponentFactory::of::<C>,

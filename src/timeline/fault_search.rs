@@ -25,7 +25,7 @@ const SHRINK_SLACK: Micros = Micros::secs(2);
 /// The injected faults: recoverable ones that every real system must tolerate.
 const FAULT_KINDS: [FaultKind; 3] = [FaultKind::Kill, FaultKind::Isolate, FaultKind::Pause];
 
-/// A node that faults may hit.
+/// A node that faults may hit: any that is not part of the test harness.
 struct Target {
     name: Rc<str>,
     /// Clients are only paused, because without clients a service's properties hold trivially.
@@ -47,11 +47,42 @@ pub struct FaultSearch {
     until: Time,
     runs: u32,
     inconclusive_runs: u32,
+    untriggered: UntriggeredChecks,
     /// The run in progress, and its faults.
     timeline: Timeline,
     faults: Vec<Fault>,
     shrinking: Option<ShrinkState>,
     finished: bool,
+}
+
+/// The liveness properties whose trigger has fired in none of the finished runs.
+#[derive(Default)]
+pub(crate) struct UntriggeredChecks(Option<Vec<String>>);
+
+impl UntriggeredChecks {
+    /// Adds a finished run, given its untriggered properties.
+    pub fn add_run(&mut self, untriggered: &[impl AsRef<str>]) {
+        let in_run = || untriggered.iter().map(AsRef::as_ref);
+        let names = self.0.get_or_insert_with(|| in_run().map(str::to_owned).collect());
+        names.retain(|name| in_run().any(|other| other == name));
+    }
+
+    pub fn names(&self) -> &[String] {
+        self.0.as_deref().unwrap_or_default()
+    }
+
+    /// Lists the properties in a sentence, if there are any.
+    pub fn describe(&self) -> Option<String> {
+        (!self.names().is_empty()).then(|| tr!("Never triggered, and so not tested: {}.", self.names().join(", ")))
+    }
+}
+
+/// The result of a run without a violation.
+#[cfg(not(target_arch = "wasm32"))]
+pub(crate) struct PassedRun {
+    pub verdict: OverallVerdict,
+    /// The liveness properties whose trigger did not fire.
+    pub untriggered: Vec<String>,
 }
 
 /// The state of shrinking: a violation and the smallest set of faults known to cause it.
@@ -107,7 +138,7 @@ impl FaultSearch {
             match &timed.act {
                 // A parameter has its latest value from the start.
                 SimAction::Dial { dial: name, value } => {
-                    settings.retain(|(other, _)| other != name);
+                    settings.retain(|(other, _)| !moment.document.is_same_parameter(other, name));
                     settings.push((name.clone(), value.clone()));
                 }
                 action if is_edit(action) => edits.push(timed.clone()),
@@ -116,12 +147,10 @@ impl FaultSearch {
         }
         let timeline = Timeline::new(moment.document.clone(), moment.seed, settings.clone())?;
         let world = &timeline.run().world;
-        let is_client = |template: u32| {
-            let component = world.templates().get(template as usize).and_then(|template| find_kind(template.kind));
-            component.is_some_and(|kind| kind.glyph == Glyph::Client)
-        };
-        let targets =
-            world.nodes().map(|(_, node)| Target { name: node.name.clone(), is_client: is_client(node.template) });
+        let targets = world.nodes().filter_map(|(_, node)| {
+            let kind = find_kind(node.kind).filter(|kind| !kind.is_test_harness)?;
+            Some(Target { name: node.name.clone(), is_client: kind.glyph == Glyph::Client })
+        });
         let mut search = FaultSearch {
             document: moment.document.clone(),
             first_seed: moment.seed,
@@ -131,6 +160,7 @@ impl FaultSearch {
             until: Time(moment.document.length.0.min(MAX_RUN_DURATION.0)),
             runs: 0,
             inconclusive_runs: 0,
+            untriggered: UntriggeredChecks::default(),
             timeline,
             faults: Vec::new(),
             shrinking: None,
@@ -148,6 +178,10 @@ impl FaultSearch {
     /// Returns the number of inconclusive runs.
     pub fn inconclusive_runs(&self) -> u32 {
         self.inconclusive_runs
+    }
+
+    pub(crate) fn untriggered(&self) -> &UntriggeredChecks {
+        &self.untriggered
     }
 
     /// Returns the maximum number of concurrent faults in the current run.
@@ -185,6 +219,7 @@ impl FaultSearch {
             self.timeline.conclude();
             self.inconclusive_runs +=
                 u32::from(self.shrinking.is_none() && self.timeline.run().outcome() == OverallVerdict::Unknown);
+            self.untriggered.add_run(&self.timeline.run().untriggered_checks());
         }
         let violations = self.timeline.run().violations();
         let is_same_property = |violation: &Violation| {
@@ -280,9 +315,9 @@ impl FaultSearch {
         self.until
     }
 
-    /// Executes only the run with this index, from 0, and returns its verdict. Returns `None` as soon as a property is
+    /// Executes only the run with this index, from 0, and returns its result. Returns `None` as soon as a property is
     /// violated or `is_needed` returns false.
-    pub(crate) fn try_run(mut self, index: u32, is_needed: impl Fn() -> bool) -> Option<OverallVerdict> {
+    pub(crate) fn try_run(mut self, index: u32, is_needed: impl Fn() -> bool) -> Option<PassedRun> {
         /// Steps between two polls of `is_needed`: a few milliseconds.
         const BATCH: u64 = 10_000;
         self.runs = index;
@@ -296,7 +331,9 @@ impl FaultSearch {
                 break;
             }
             if finished {
-                return Some(self.timeline.run().outcome());
+                let run = self.timeline.run();
+                let untriggered = run.untriggered_checks().into_iter().map(str::to_owned).collect();
+                return Some(PassedRun { verdict: run.outcome(), untriggered });
             }
         }
         None

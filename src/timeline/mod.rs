@@ -15,6 +15,8 @@ mod undo;
 pub use branches::{Branch, BranchId, MAX_BRANCHES};
 pub use breakpoints::{BreakCondition, MAX_BREAKPOINTS};
 pub use fault_search::{Counterexample, FaultSearch, MAX_RUNS};
+#[cfg(not(target_arch = "wasm32"))]
+pub(crate) use fault_search::{PassedRun, UntriggeredChecks};
 pub use highlights::{Highlights, MAX_HIGHLIGHTS};
 pub use marks::{Mark, MarkKind, MarkTrack};
 pub use moment::{Cursor, DocumentSource, MAX_ACTIONS, Moment, SavedBranch, TimedAction};

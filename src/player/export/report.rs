@@ -65,14 +65,15 @@ pub fn report(timeline: &Timeline, display: &ViewState, base_url: &str) -> Strin
     if results.is_empty() {
         out.push_str("**Not checked:** this scenario has no properties.\n");
     }
-    for property in &results {
+    for (property, name) in results.iter().zip(run.document().check_names()) {
+        let note = run.verdict_note(name, &property.verdict);
         let verdict = match (&property.verdict, property.broken.len() + property.more) {
-            (Verdict::Holds, _) => "holds so far".to_owned(),
+            (Verdict::Holds, _) if note.is_none() => "holds so far".to_owned(),
             (Verdict::Violated, count @ 2..) => format!("**violated {count} times**"),
-            (verdict, _) => format!("**{}**", verdict.label()),
+            (verdict, _) => format!("**{}**", run.verdict_label(name, verdict)),
         };
         let _ = writeln!(out, "- {}: {verdict}. {}", MarkdownText(&property.brief), MarkdownText(&property.promise));
-        out.extend(property.verdict.reason().map(|reason| format!("  {}\n", MarkdownText(reason))));
+        out.extend(note.map(|note| format!("  {}\n", MarkdownText(note))));
     }
     let mut replays_left = MAX_REPLAYS;
     for violation in results.iter().flat_map(|property| &property.broken) {

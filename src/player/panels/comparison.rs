@@ -33,15 +33,21 @@ pub struct ComparisonRow {
 /// Returns the comparison if a run is pinned.
 pub fn comparison(player: &Player) -> Option<ComparisonModel> {
     let (a, b) = (player.pinned()?, player.timeline());
-    let verdict_row = |(name, verdicts): (String, [Option<Verdict>; 2])| ComparisonRow {
-        name,
-        is_better: match verdicts {
-            [Some(Verdict::Violated), Some(Verdict::Holds)] => Some(true),
-            [Some(Verdict::Holds), Some(Verdict::Violated)] => Some(false),
-            _ => None,
-        },
-        values: verdicts.map(|verdict| verdict.map_or("–", |verdict| verdict.label()).to_owned()),
-        change: String::new(),
+    let verdict_row = |(name, [verdict_a, verdict_b]): (String, [Option<Verdict>; 2])| {
+        let sides = [(a.run(), &verdict_a), (b.run(), &verdict_b)];
+        let is_tested = sides.iter().all(|(run, _)| run.was_triggered(&name) != Some(false));
+        ComparisonRow {
+            is_better: match (&verdict_a, &verdict_b) {
+                (Some(Verdict::Violated), Some(Verdict::Holds)) if is_tested => Some(true),
+                (Some(Verdict::Holds), Some(Verdict::Violated)) if is_tested => Some(false),
+                _ => None,
+            },
+            values: sides.map(|(run, verdict)| {
+                verdict.as_ref().map_or("–", |verdict| run.verdict_label(&name, verdict)).to_owned()
+            }),
+            change: String::new(),
+            name,
+        }
     };
     let mut rows: Vec<_> = compare_verdicts(a.run(), b.run()).into_iter().map(verdict_row).collect();
     rows.extend(compare_metrics(a.run(), b.run()).iter().map(metric_row));

@@ -48,6 +48,9 @@ impl SearchSession {
                 0 => notices.push(Severity::Good, tr!("All properties held in {tried}.")),
                 unknown => notices.info(tr!("No violation found in {tried}. Inconclusive runs: {unknown}.")),
             }
+            if let Some(sentence) = search.untriggered().describe() {
+                notices.info(sentence);
+            }
         }
         failure
     }

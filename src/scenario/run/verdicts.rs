@@ -39,6 +39,35 @@ impl Run {
         checks.map(move |(index, (rule, check))| (rule, self.verdict(index, rule, check, &reporters)))
     }
 
+    /// Returns whether the trigger of the named liveness property has fired, or `None` if it has no trigger.
+    pub(crate) fn was_triggered(&self, check: &str) -> Option<bool> {
+        self.checks.iter().find(|checker| checker.name() == check)?.was_triggered()
+    }
+
+    /// Returns the names of the liveness properties that hold only because their trigger has not fired.
+    pub(crate) fn untriggered_checks(&self) -> Vec<&str> {
+        let is_untriggered = |(rule, verdict): &(&CheckRule, Verdict)| {
+            *verdict == Verdict::Holds && self.was_triggered(rule.name()) == Some(false)
+        };
+        self.verdicts().filter(is_untriggered).map(|(rule, _)| rule.name()).collect()
+    }
+
+    /// Returns the label of a check's verdict for people, which says if the check was never triggered.
+    pub(crate) fn verdict_label(&self, check: &str, verdict: &Verdict) -> &'static str {
+        match (verdict, self.was_triggered(check)) {
+            (Verdict::Holds, Some(false)) => "holds (never triggered)",
+            _ => verdict.label(),
+        }
+    }
+
+    /// Explains a check's verdict, unless it is a violation or a plain pass.
+    pub(crate) fn verdict_note<'a>(&self, check: &str, verdict: &'a Verdict) -> Option<&'a str> {
+        match (verdict, self.was_triggered(check)) {
+            (Verdict::Holds, Some(false)) => Some("Its trigger has never fired, so no deadline has been tested."),
+            _ => verdict.reason(),
+        }
+    }
+
     /// Returns the worst of all verdicts.
     pub fn outcome(&self) -> OverallVerdict {
         match self.violation_count {

@@ -71,6 +71,7 @@ impl ComponentKind for TimeObserver {
     const TITLE: &'static str = "Clock observer";
     const ABOUT: &'static str = "Measures the error of each client's clock against the true time.";
     const GLYPH: Glyph = Glyph::Client;
+    const IS_TEST_HARNESS: bool = true;
     const FAMILY: Family = Family::People;
     const TALKS_TO: &'static [&'static str] = &["time-client"];
     const METRICS: &'static [Metric] = &[Metric::duration("clock error"), Metric::duration("spread of clocks")];

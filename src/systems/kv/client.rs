@@ -500,6 +500,7 @@ impl ComponentKind for KvClient {
     const ABOUT: &'static str =
         "Issues reads, writes and compare-and-set operations one at a time, and records them for consistency checks.";
     const GLYPH: Glyph = Glyph::Client;
+    const IS_TEST_HARNESS: bool = true;
     const FAMILY: Family = Family::People;
     const TALKS_TO: &'static [&'static str] = STORES;
     const METRICS: &'static [Metric] = METRICS;

@@ -276,6 +276,7 @@ impl ComponentKind for Callers {
     const ABOUT: &'static str =
         "The subscribers of all exchanges. They call each other and can flood a single number with mass calls.";
     const GLYPH: Glyph = Glyph::Client;
+    const IS_TEST_HARNESS: bool = true;
     const FAMILY: Family = Family::People;
     const TALKS_TO: &'static [&'static str] = &["exchange"];
     const METRICS: &'static [Metric] = &[

@@ -399,6 +399,7 @@ impl ComponentKind for LoadGenerator {
     const ABOUT: &'static str =
         "Simulates clients: sends requests at a given rate or from a fixed set of users, and measures response times.";
     const GLYPH: Glyph = Glyph::Client;
+    const IS_TEST_HARNESS: bool = true;
     const FAMILY: Family = Family::People;
     const TALKS_TO: &'static [&'static str] = &["dispatcher", "server", "machine"];
     const METRICS: &'static [Metric] = METRICS;

@@ -10,6 +10,8 @@ mod inputs;
 mod install;
 mod manual;
 mod outputs;
+mod overrides;
 mod references;
 mod site;
 mod swarm;
+mod vacuous;

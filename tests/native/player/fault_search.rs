@@ -8,7 +8,7 @@ use faultline::sim::{Time, Value};
 use faultline::timeline::{Counterexample, Cursor, FaultSearch, Moment, TimedAction, Timeline};
 
 use crate::shared::player::open;
-use crate::shared::sim::kill;
+use crate::shared::sim::{initial_moment, kill, parse_document};
 
 /// Opens a scenario at time 0 with the given parameter values.
 fn scenario(name: &str, parameters: &[(&str, &str)]) -> Moment {
@@ -99,4 +99,47 @@ fn the_player_searches_shows_the_failure_and_can_return() {
     }
     assert!(player.timeline().run().violation_count() > 0);
     assert!(notices(&player).contains("but fewer may be enough: "), "{}", notices(&player));
+}
+
+/// Returns a client group of this kind and its server, with a bound on the client's latency metric.
+fn latency_bound(client: &str, server: &str, metric: &str) -> Moment {
+    initial_moment(parse_document(&format!(
+        r#"
+        name = "bound"
+        title = "A latency bound"
+        duration = "20s"
+        groups = [{{ name = "clients", kind = "{client}" }}, {{ name = "server", kind = "{server}" }}]
+        links = [{{ between = ["clients", "server"], delay.constant = "50ms" }}]
+        checks = [{{ always = {{ name = "fast", holds.not.metric = {{ name = "{metric}", stat = "max", above = "1s" }} }} }}]
+        "#
+    )))
+}
+
+#[test]
+fn a_search_injects_no_fault_into_a_load_generator() {
+    let mut starts =
+        vec![latency_bound("generator", "server", "response time"), latency_bound("kv-client", "kv-store", "latency")];
+    starts.extend(["tied-requests", "specialised-parts"].map(|name| scenario(name, &[])));
+    for start in starts {
+        let generators =
+            start.document.groups.iter().filter(|group| ["generator", "kv-client"].contains(&&*group.kind));
+        let prefixes: Vec<_> = generators.map(|group| group.prefix.as_ref().unwrap_or(&group.name)).collect();
+        for seed in 1..=3 {
+            let faults = run_search(&Moment { seed, ..start.clone() }).map_or(Vec::new(), |failure| failure.faults);
+            for fault in faults.iter().map(|fault| fault.act.describe()) {
+                assert!(!prefixes.iter().any(|prefix| fault.contains(&format!(" {prefix}-"))), "{fault}");
+            }
+        }
+    }
+}
+
+#[test]
+fn a_search_pauses_a_lease_holder() {
+    let failure = run_search(&scenario("lease", &[])).expect("a lease without fencing is unsafe");
+    assert_eq!(&*failure.broken.check, "mutual-exclusion");
+    assert!(
+        failure.faults.iter().any(|fault| fault.act.describe().starts_with("pause buyer-")),
+        "{:?}",
+        failure.faults
+    );
 }

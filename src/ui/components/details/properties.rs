@@ -4,7 +4,7 @@ use yew::prelude::*;
 
 use crate::link;
 use crate::model::Verdict;
-use crate::player::{Action, PropertyResult, ViolationModel, property_results};
+use crate::player::{Action, Player, PropertyResult, ViolationModel, property_results};
 use crate::ui::browser::url;
 use crate::ui::components::widgets::Button;
 use crate::ui::hooks::{LayoutAction, Panel, use_copy, use_language, use_layout, use_session, use_session_handle};
@@ -16,7 +16,7 @@ pub fn PropertyList() -> Html {
     let layout = use_layout();
     let session = use_session();
     let open = layout.properties_open;
-    let properties = open.then(|| property_results(&session.player()));
+    let properties = open.then(|| property_props(&session.player()));
 
     html! {
         <div class="promises">
@@ -30,7 +30,7 @@ pub fn PropertyList() -> Html {
             />
             if let Some(properties) = properties {
                 <div>
-                    <ul>for model in properties { <Property {model} /> }</ul>
+                    <ul>for props in properties { <Property ..props /> }</ul>
                     <p class="ways">
                         <Button
                             text="Find a failure"
@@ -47,10 +47,22 @@ pub fn PropertyList() -> Html {
 #[derive(Properties, PartialEq)]
 struct PropertyProps {
     model: PropertyResult,
+    /// The verdict's label and its explanation, if it needs one.
+    note: Option<(&'static str, String)>,
+}
+
+fn property_props(player: &Player) -> Vec<PropertyProps> {
+    let run = player.timeline().run();
+    let with_note = |(model, name): (PropertyResult, &str)| {
+        let label = run.verdict_label(name, &model.verdict);
+        let note = run.verdict_note(name, &model.verdict).map(|note| (label, note.to_owned()));
+        PropertyProps { model, note }
+    };
+    property_results(player).into_iter().zip(run.document().check_names()).map(with_note).collect()
 }
 
 #[component]
-fn Property(PropertyProps { model }: &PropertyProps) -> Html {
+fn Property(PropertyProps { model, note }: &PropertyProps) -> Html {
     let lang = use_language();
     let (class, symbol) = match model.verdict {
         Verdict::Holds => ("well", "✓ "),
@@ -63,8 +75,8 @@ fn Property(PropertyProps { model }: &PropertyProps) -> Html {
         <li {class}>
             <p class="brief"><span aria-hidden="true">{ symbol }</span>{ lang.text(&model.brief) }</p>
             <p class="promise">{ lang.text(&model.promise) }</p>
-            if let Some(reason) = model.verdict.reason() {
-                <p class="reason"><b>{ lang.text(model.verdict.label()) }{ ": " }</b>{ lang.text(reason) }</p>
+            if let Some((label, reason)) = note {
+                <p class="reason"><b>{ lang.text(label) }{ ": " }</b>{ lang.text(reason) }</p>
             }
             if !model.broken.is_empty() {
                 <ol>

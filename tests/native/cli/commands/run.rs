@@ -25,7 +25,7 @@ fn run_prints_digest_messages_metrics_and_checks() {
     assert!(metric["p50"].as_f64() <= metric["p99"].as_f64() && metric["p99"].as_f64() <= metric["max"].as_f64());
     assert_eq!(
         keys(&run["checks"][0]),
-        ["doubt", "first", "holds", "name", "promise", "reason", "verdict", "violations"]
+        ["doubt", "first", "holds", "name", "promise", "reason", "triggered", "verdict", "violations"]
     );
 }
 
@@ -250,4 +250,16 @@ cues = [{{ at = '{loses_disk}', then = [{{ kill = {{ node = 's', disk = true }} 
 fn long_run_table_starts_with_summary_rows() {
     let table = faultline(&["export", "chat", "--format", "csv", "--to", "21min"]);
     assert!(table.success().lines().nth(1).is_some_and(|row| row.starts_with("0,10000000,")));
+}
+
+#[test]
+fn the_bulkhead_of_the_ebs_lesson_contains_the_outage() {
+    for (settings, verdict, expected) in [(&[][..], "violated", 25.0..35.0), (&["--set", "limit=8"], "holds", 2.0..5.0)]
+    {
+        let run = faultline(&[&["run", "outage-ebs", "--json"], settings].concat()).json();
+        let error_rate = run["measures"].as_array().unwrap().iter().find(|metric| metric["name"] == "error rate");
+        let mean = error_rate.unwrap()["mean"].as_f64().unwrap();
+        assert!(expected.contains(&mean), "{settings:?}: {mean}");
+        assert_eq!(run["checks"][0]["verdict"], verdict);
+    }
 }
