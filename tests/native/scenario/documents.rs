@@ -249,7 +249,7 @@ fn errors_give_their_location_and_suggest_the_right_name() {
         ("max = 8", "max = -8", "dials[0].max", &["below min"]),
         ("min = 0", "min = 100", "dials[0].max", &["below min"]),
         ("min = 0\nmax = 8", "min = 100", "dials[0]", &["no valid value", "min 100, max 50"]),
-        ("revision = 1", "revision = 2.0", "revision", &["whole number", "2.0"]),
+        ("revision = 1", "revision = 2.5", "revision", &["whole number", "2.5"]),
         ("p99 = \"60ms\" }", "p99 = \"6ms\" }", "links[0].delay", &["p99 (6ms) is below the median (30ms)"]),
         ("at = \"10s\"", "at = \"745h\"", "cues[0].at", &["744h"]),
         ("title = \"A pair\"", "title = \"A pair\"\nspeed = 0", "speed", &["0.001 to 100"]),
@@ -290,7 +290,7 @@ fn errors_give_their_location_and_suggest_the_right_name() {
     assert_eq!(errors.len(), 3, "{errors:#?}");
     // That includes parse errors.
     let invalid =
-        VALID.replace("count = 2", "cuont = 2").replace("loss = 0", "loss = \"0\"").replace("min = 0", "min = []");
+        VALID.replace("count = 2", "cuont = 2").replace("loss = 0", "loss = \"none\"").replace("min = 0", "min = []");
     let errors: Vec<String> = problems(&invalid).into_iter().map(|problem| problem.at).collect();
     assert_eq!(errors, ["dials[0].min", "groups[1]", "links[0].loss"]);
     let many = format!("{VALID}{}", "[[links]]\nbetween = [\"x\", \"y\"]\n".repeat(200));

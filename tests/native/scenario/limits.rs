@@ -290,8 +290,8 @@ fn errors_quote_strings_that_resemble_other_types() {
         group["config"] = config;
         document(json!({"groups": [group]})).expect_err("a string")
     };
-    assert!(error_for(json!({"missed": "2"})).ends_with("from 1 to 20, found \"2\""));
-    assert!(error_for(json!({"replace": "true"})).ends_with("true or false, found \"true\""));
+    assert!(error_for(json!({"missed": "2s"})).ends_with("from 1 to 20, found \"2s\""));
+    assert!(error_for(json!({"replace": "1"})).ends_with("true or false, found \"1\""));
     let error =
         document(json!({"groups": [{"name": "a", "kind": "client", "disk": "5ms"}]})).expect_err("not a distribution");
     assert!(error.contains("as in { constant = … }, found \"5ms\""), "{error}");
