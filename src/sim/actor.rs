@@ -225,6 +225,15 @@ pub struct Context<'a, C: Component> {
     env: EnvRef<'a, C::Message>,
     config: &'a C::Config,
     pending: &'a mut PendingOps<C>,
+    boots: BootCount,
+}
+
+/// How often a node has booted. Digests omit it, because it follows from the node's records.
+#[derive(Clone, Copy, Default)]
+struct BootCount {
+    total: u32,
+    /// The value of `total` at the last crash that lost acknowledged writes.
+    at_data_loss: u32,
 }
 
 impl<'a, C: Component> Context<'a, C> {
@@ -238,6 +247,20 @@ impl<'a, C: Component> Context<'a, C> {
     /// Returns the time on this node's clock, which may be skewed.
     pub fn now(&self) -> Time {
         self.env.clock.read(self.env.now)
+    }
+    /// Returns the true time, for an ID that must increase across restarts even if the clock is set back. It stands in
+    /// for an epoch that a server assigns. Protocols must not use it to measure time.
+    pub(crate) fn true_now(&self) -> Time {
+        self.env.now
+    }
+    /// Returns the number of earlier boots. It stands in for an operating system's boot ID, which lets a component
+    /// without a disk keep its IDs unique.
+    pub(crate) fn restarts(&self) -> u64 {
+        u64::from(self.boots.total - 1)
+    }
+    /// Returns the number of boots before the disk last lost data, or 0 if it never has.
+    pub(crate) fn forgotten_boots(&self) -> u64 {
+        u64::from(self.boots.at_data_loss)
     }
     /// Returns this node's current configuration.
     pub fn config(&self) -> &'a C::Config {
@@ -405,6 +428,7 @@ pub(super) trait Actor<P: Payload> {
     /// Sets whether acknowledged writes are durable from now on.
     fn set_durable(&mut self, durable: bool);
     fn boot<'a>(&'a mut self, env: EnvRef<'a, P>);
+    fn has_booted(&self) -> bool;
     fn on_message<'a>(&'a mut self, env: EnvRef<'a, P>, from: NodeId, message: P);
     /// Fires the timer and returns its name, or `None` if it is no longer set.
     fn on_timer<'a>(&'a mut self, env: EnvRef<'a, P>, slot: u32, generation: u32) -> Option<&'static str>;
@@ -441,6 +465,7 @@ struct ComponentActor<C: Component> {
     unsynced: Option<Box<(C::Disk, u64)>>,
     state: Option<C>,
     pending: PendingOps<C>,
+    boots: BootCount,
 }
 
 /// Returns an actor's memory, configuration and disk if it hosts a `C`.
@@ -459,6 +484,7 @@ pub(super) fn new_actor<C: Component>(config: Rc<C::Config>) -> Box<dyn Actor<C:
         unsynced: None,
         state: None,
         pending: PendingOps::new(),
+        boots: BootCount::default(),
     })
 }
 
@@ -466,7 +492,7 @@ impl<C: Component> ComponentActor<C> {
     /// Runs a handler, unless the component is down.
     fn handle<'a>(&'a mut self, env: EnvRef<'a, C::Message>, handler: impl FnOnce(&mut C, &mut Context<C>)) {
         if let Some(state) = &mut self.state {
-            handler(state, &mut Context { env, config: &*self.config, pending: &mut self.pending });
+            handler(state, &mut Context { env, config: &*self.config, pending: &mut self.pending, boots: self.boots });
         }
     }
 }
@@ -479,6 +505,7 @@ impl<C: Component> Actor<C::Message> for ComponentActor<C> {
             unsynced: self.unsynced.clone(),
             state: self.state.clone(),
             pending: self.pending.clone(),
+            boots: self.boots,
         })
     }
     fn crash(&mut self, lose_disk: bool) -> u64 {
@@ -488,6 +515,9 @@ impl<C: Component> Actor<C::Message> for ComponentActor<C> {
         if let Some(unsynced) = &mut self.unsynced {
             self.disk = unsynced.0.clone();
             lost_writes = std::mem::take(&mut unsynced.1);
+        }
+        if lose_disk || lost_writes > 0 {
+            self.boots.at_data_loss = self.boots.total;
         }
         if lose_disk {
             self.disk = C::Disk::default();
@@ -500,8 +530,12 @@ impl<C: Component> Actor<C::Message> for ComponentActor<C> {
         self.unsynced = (!durable).then(|| Box::new((self.disk.clone(), 0)));
     }
     fn boot<'a>(&'a mut self, env: EnvRef<'a, C::Message>) {
-        let mut cx = Context { env, config: &*self.config, pending: &mut self.pending };
+        self.boots.total += 1;
+        let mut cx = Context { env, config: &*self.config, pending: &mut self.pending, boots: self.boots };
         self.state = Some(C::boot(&mut cx, &self.disk));
+    }
+    fn has_booted(&self) -> bool {
+        self.boots.total > 0
     }
     fn on_message<'a>(&'a mut self, env: EnvRef<'a, C::Message>, from: NodeId, message: C::Message) {
         self.handle(env, |state, cx| state.on_message(cx, from, message));

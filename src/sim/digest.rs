@@ -17,6 +17,19 @@ impl<T: Default + PartialEq + Hash> Hash for SkipIfDefault<T> {
     }
 }
 
+/// State that is omitted from digests, because it follows from records that they already cover. It still counts toward
+/// memory use.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+pub(crate) struct Unhashed<T>(pub T);
+
+impl<T: Hash> Hash for Unhashed<T> {
+    fn hash<H: Hasher>(&self, state: &mut H) {
+        if state.finish() == COUNT_ONLY_HASH {
+            self.0.hash(state);
+        }
+    }
+}
+
 /// A 64-bit non-cryptographic hasher. It widens lengths and discriminants, which `derive(Hash)` writes as `usize` and
 /// `isize`, to 64 bits.
 #[derive(Clone, Copy, PartialEq, Eq)]

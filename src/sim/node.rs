@@ -377,6 +377,10 @@ impl<P: Payload> Clone for Node<P> {
 }
 
 impl<P: Payload> Node<P> {
+    /// Returns whether the component has ever run.
+    pub(crate) fn has_booted(&self) -> bool {
+        self.actor.has_booted()
+    }
     /// Returns whether any disk write is pending.
     pub fn writing(&self) -> bool {
         !self.writes.is_empty()
