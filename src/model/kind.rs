@@ -42,6 +42,27 @@ pub trait ComponentKind: Component<Message = Message> {
     }
 }
 
+/// A setting that cannot be changed once a node has started. Every other setting must take effect when it is changed.
+#[derive(Clone, Copy, Debug)]
+pub(crate) struct FixedSetting {
+    /// The field's name in `config!`.
+    pub name: &'static str,
+    /// A clause that follows "because".
+    pub reason: &'static str,
+}
+
+impl FixedSetting {
+    /// Declares a setting that describes only the state in which a node starts.
+    pub const fn initial_state(name: &'static str) -> FixedSetting {
+        FixedSetting { name, reason: "it sets only the initial state" }
+    }
+
+    /// Declares a setting that determines what a node does when it starts.
+    pub const fn startup(name: &'static str) -> FixedSetting {
+        FixedSetting { name, reason: "it takes effect only at startup" }
+    }
+}
+
 type BuildFn = fn(&str, &str, &'static str, Machine, &Settings) -> Result<Template<Message>, SettingError>;
 
 /// A component kind's metadata and constructor: [`ComponentKind`] as a value.
@@ -68,6 +89,7 @@ pub struct KindInfo {
     /// The name of the kind that implements it, which differs from its own for a [variant](KindInfo::variant).
     pub(crate) component: &'static str,
     fields: &'static [Field],
+    fixed_settings: &'static [FixedSetting],
     build: BuildFn,
     factory: fn() -> ComponentFactory<Message>,
 }
@@ -99,6 +121,7 @@ impl KindInfo {
             machine: C::machine,
             component: C::KIND,
             fields: C::Config::FIELDS,
+            fixed_settings: &[],
             build: build::<C>,
             factory: ComponentFactory::of::<C>,
         }
@@ -107,6 +130,17 @@ impl KindInfo {
     /// Returns the same component under another name, which gives it its own icon and palette entry.
     pub(crate) const fn variant(self, name: &'static str, title: &'static str, about: &'static str) -> KindInfo {
         KindInfo { name, title, about, ..self }
+    }
+
+    /// Declares the settings that cannot be changed during a run.
+    pub(crate) const fn with_fixed(self, fixed_settings: &'static [FixedSetting]) -> KindInfo {
+        KindInfo { fixed_settings, ..self }
+    }
+
+    /// Returns the declaration that fixes a setting, given either of the setting's names.
+    pub(crate) fn fixed_setting(&self, name: &str) -> Option<&'static FixedSetting> {
+        let field = self.field(name)?;
+        self.fixed_settings.iter().find(|fixed| fixed.name == field.name)
     }
 
     /// Returns whether users can place this kind. A trace replayer would do nothing without its trace.
@@ -168,4 +202,18 @@ fn build<C: ComponentKind>(
         config.set(field, value).map_err(|message| SettingError { field: field.clone(), told: message })?;
     }
     Ok(Template::new::<C>(name, prefix, kind, machine, config))
+}
+
+#[cfg(test)]
+mod tests {
+    use crate::model::KINDS;
+
+    #[test]
+    fn every_fixed_setting_exists() {
+        for kind in KINDS {
+            for fixed in kind.fixed_settings {
+                assert!(kind.fixed_setting(fixed.name).is_some(), "{}.{}", kind.name, fixed.name);
+            }
+        }
+    }
 }

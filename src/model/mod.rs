@@ -17,6 +17,7 @@ mod wire;
 
 pub use check::{Check, CheckKind, Violation};
 pub use event::{Event, OpPhase, OpValue, writes};
+pub(crate) use kind::FixedSetting;
 pub use kind::{ComponentKind, Glyph, KindInfo, SettingError, Settings};
 pub use message::Message;
 pub(crate) use metric::{MESSAGE_COUNTERS, engine_metrics};

@@ -6,6 +6,7 @@ use crate::model::World;
 use crate::model::names::Spelling;
 use crate::sim::{Clock, Command, CommandError, LinkProfile, NodeChange, NodeId, PlainNumber, RecordId, Time};
 
+use super::fixed_settings::check_changes;
 use super::limits::{MAX_INITIAL_LINKS, MAX_LIST_LEN, name_error};
 use super::{Document, Problem, SimAction};
 
@@ -51,7 +52,7 @@ impl SimAction {
     /// Returns the commands that this action expands to in `world`.
     ///
     /// # Errors
-    /// Fails if a name is unknown, a number is out of range, or the document is a recording.
+    /// Fails if a name is unknown, a number is out of range, a setting is fixed, or the document is a recording.
     pub fn commands(&self, document: &Document, world: &World) -> Result<Vec<Command>, Problem> {
         let for_each_node = |name: &str, command: &dyn Fn(NodeId) -> Command| {
             Ok(resolve_name(world, name)?.into_iter().map(command).collect())
@@ -174,11 +175,13 @@ impl SimAction {
                 if let Some(kind) = resolve_name(world, node)?.first().copied().and_then(kind_of) {
                     kind.check_setting(field, value).map_err(|message| Problem::new("set", message))?;
                 }
-                for_each_node(node, &|node| {
+                let commands: Vec<Command> = for_each_node(node, &|node| {
                     let released = kind_of(node).map(|kind| kind.spell_setting(field, value, Spelling::Released));
                     let (field, value) = released.unwrap_or_else(|| (field.clone(), value.clone()));
                     Command::Dial { node, field: field.into(), value }
-                })
+                })?;
+                check_changes(&commands, world)?;
+                Ok(commands)
             }
             SimAction::Dial { dial: name, value } => {
                 let (parameter, value) = document.parameter(name, value)?;
@@ -188,6 +191,7 @@ impl SimAction {
                     field: field.clone(),
                     value: value.clone(),
                 })?;
+                check_changes(&commands, world)?;
                 // Update the template too, so that members added later, such as replacements, get the same value.
                 let template = world.templates().iter().position(|template| *template.name == *parameter.group);
                 let preset =

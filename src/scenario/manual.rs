@@ -217,7 +217,11 @@ fn setting_row(kind: &KindInfo, field: &Field) -> String {
         Value::Text(text) => format!("`\"{text}\"`"),
         other => format!("`{other}`"),
     };
-    [format_name(kind.setting_name(field.name), field.name), one_line(field.help), values, default].join(" | ")
+    let mut description = one_line(field.help);
+    if let Some(fixed) = kind.fixed_setting(field.name) {
+        description += &format!(" It cannot be changed during a run, because {}.", fixed.reason);
+    }
+    [format_name(kind.setting_name(field.name), field.name), description, values, default].join(" | ")
 }
 
 /// Lists every named check with its property.

@@ -7,7 +7,7 @@
 //!
 //! 1. Syntax: `problem`, `limits`, `tree` and `schema`.
 //! 2. The document's types: `condition`, `action`, `fault_plan`, `property` and `document`.
-//! 3. Their meaning: `templates`, `parameters`, `commands`, `checker` and `reporters`.
+//! 3. Their meaning: `templates`, `parameters`, `fixed_settings`, `commands`, `checker` and `reporters`.
 //! 4. Loading: `spelling`, `validate`, `parse` and `builtin`.
 //! 5. Execution: `run`, and `recording` and `input`, which open other systems' logs as runs.
 
@@ -18,6 +18,7 @@ mod commands;
 mod condition;
 mod document;
 mod fault_plan;
+mod fixed_settings;
 mod glossary;
 pub(crate) mod input;
 mod limits;

@@ -1,7 +1,7 @@
 //! The heart, which pumps venous blood to the lungs and arterial blood to the organs, in proportion to their demand.
 //! Cardiac output is the sum of all demands, up to a maximum (Guyton).
 
-use crate::model::{ComponentKind, Family, Glyph, Message, Metric};
+use crate::model::{ComponentKind, Family, FixedSetting, Glyph, Message, Metric};
 use crate::sim::{Appearance, Component, Context, Micros, NodeId, SortedMap, Time, Work};
 
 use super::lungs::Lungs;
@@ -26,6 +26,8 @@ crate::config! {
         uses: f64 = 5.4, in 0, 100, "ml";
     }
 }
+
+pub(super) const FIXED_SETTINGS: &[FixedSetting] = &[FixedSetting::initial_state("veins")];
 
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub enum Timer {

@@ -2,7 +2,7 @@
 
 use std::collections::VecDeque;
 
-use crate::model::{ComponentKind, Family, Glyph, Message, Metric};
+use crate::model::{ComponentKind, Family, FixedSetting, Glyph, Message, Metric};
 use crate::sim::{Appearance, Component, Context, Micros, NodeId, Time, Work};
 
 use super::metabolism::{self, LedgerRecorder};
@@ -28,6 +28,8 @@ crate::config! {
         volume: u32 = 2400, in 100, 20000, "ml";
     }
 }
+
+pub(super) const FIXED_SETTINGS: &[FixedSetting] = &[FixedSetting::initial_state("volume")];
 
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub enum Timer {

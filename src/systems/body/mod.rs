@@ -15,10 +15,10 @@ use crate::model::{KindInfo, System};
 
 pub(super) const SYSTEM: System = System {
     components: &[
-        (43, KindInfo::of::<heart::Heart>()),
-        (44, KindInfo::of::<lungs::Lungs>()),
+        (43, KindInfo::of::<heart::Heart>().with_fixed(heart::FIXED_SETTINGS)),
+        (44, KindInfo::of::<lungs::Lungs>().with_fixed(lungs::FIXED_SETTINGS)),
         (45, KindInfo::of::<brain::Brain>()),
-        (46, KindInfo::of::<organ::Organ>()),
+        (46, KindInfo::of::<organ::Organ>().with_fixed(organ::FIXED_SETTINGS)),
     ],
     checks: &[check::CHECK],
     view: state::VIEW,

@@ -1,6 +1,6 @@
 //! A generic organ, which consumes oxygen and sugar from the blood and performs one function for the body.
 
-use crate::model::{ComponentKind, Family, Glyph, Message, Metric};
+use crate::model::{ComponentKind, Family, FixedSetting, Glyph, Message, Metric};
 use crate::sim::{Appearance, Component, Context, Micros, NodeId, Work};
 
 use super::brain::Brain;
@@ -89,6 +89,9 @@ crate::config! {
         tells: bool = true, in 0, 0, "";
     }
 }
+
+pub(super) const FIXED_SETTINGS: &[FixedSetting] =
+    &[FixedSetting::initial_state("blood"), FixedSetting::initial_state("water"), FixedSetting::initial_state("store")];
 
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub enum Timer {
