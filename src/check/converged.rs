@@ -1,15 +1,14 @@
 //! Checks convergence: once a key has had no updates and no faults for a while, all its replicas hold the same value
 //! (Vogels, "Eventually Consistent", CACM 2009). Strong eventual consistency requires more.
 //!
-//! Faults are a node that is not up, a link that is cut, held or very lossy, and a disk that is full or stalled on one
-//! write. With a long-tailed disk latency, one write can exceed the 5 s and block all writes behind it. A disk that is
-//! always busy but keeps completing writes does not count as a fault.
+//! Faults are a node that is not up or has a gray failure, a link that is cut, held or lossy, and a disk that is full
+//! or stalled on one write. With a long-tailed disk latency, one write can exceed the 5 s and block all later writes.
 
 use std::rc::Rc;
 
-use crate::common::check_support::is_disruption;
+use crate::common::check_support::{StalledDisks, is_disruption, is_reliable, is_working};
 use crate::model::{Check, CheckKind, Event, Inconclusive, LimitTracker, Record, RecordKind, Violation, World};
-use crate::sim::{MemoryUsage, Micros, NodeId, RecordId, SortedMap, Status, Time};
+use crate::sim::{MemoryUsage, Micros, NodeId, RecordId, SortedMap, Time};
 
 const NAME: &str = "converged";
 const PROPERTY: &str = "All replicas of a key hold the same value 5 s after its last update and the last fault.";
@@ -17,8 +16,6 @@ const PROPERTY: &str = "All replicas of a key hold the same value 5 s after its 
 pub const CONVERGENCE_DEADLINE: Micros = Micros::secs(5);
 /// The interval between checks.
 const CHECK_INTERVAL: Micros = Micros::ms(500);
-/// The loss rate from which a link counts as faulty. Comparing replicas takes many consecutive messages.
-const FAULTY_LOSS_RATE: f64 = 0.25;
 /// The maximum number of tracked keys. With more keys, the verdict is inconclusive.
 pub const MAX_KEYS: usize = 4_096;
 
@@ -47,8 +44,7 @@ pub struct ConvergenceCheck {
     keys: SortedMap<u64, Rc<KeyState>>,
     /// The time of the last fault.
     last_fault: Time,
-    /// The nodes whose disks had a write pending at the last check and have completed none since, in ascending order.
-    writing: Vec<NodeId>,
+    disks: StalledDisks,
     due: Time,
     limit: LimitTracker,
 }
@@ -83,15 +79,6 @@ impl ConvergenceCheck {
         state.values.insert(record.node, value);
     }
 
-    /// Counts a disk as faulty if it is still on the same write as at the previous check.
-    fn detect_stalled_disks(&mut self, now: Time, world: &World) {
-        let writing: Vec<NodeId> = world.nodes().filter(|(_, node)| node.writing()).map(|(id, _)| id).collect();
-        if writing.iter().any(|id| self.writing.binary_search(id).is_ok()) {
-            self.last_fault = now;
-        }
-        self.writing = writing;
-    }
-
     /// Forgets a node's values. The node reports those that survive when it restarts.
     fn forget_node(&mut self, node: NodeId) {
         for state in self.keys.values_mut().filter(|state| state.values.contains_key(&node)) {
@@ -105,16 +92,11 @@ impl ConvergenceCheck {
 /// Returns whether the key's replicas, its intermediate nodes and the links among them are all healthy.
 fn is_healthy(world: &World, state: &KeyState) -> bool {
     let (replicas, intermediaries) = (&state.replicas, &state.intermediaries);
-    let is_up = |id: &NodeId| {
-        world.node(*id).is_some_and(|node| node.status == Status::Up && !node.disk.full && !node.disk.stuck)
-    };
+    let is_up = |id: &NodeId| world.node(*id).is_some_and(is_working);
     let has_healthy_links = |id: &NodeId| {
         let links = world.node(*id).map_or(&[][..], |node| &node.links[..]);
         let is_involved = |to: &NodeId| replicas.contains(to) || intermediaries.contains(to);
-        links
-            .iter()
-            .filter(|link| is_involved(&link.to))
-            .all(|link| !link.cut && !link.held && link.profile.loss < FAULTY_LOSS_RATE)
+        links.iter().filter(|link| is_involved(&link.to)).all(is_reliable)
     };
     replicas.iter().chain(intermediaries.iter()).all(|node| is_up(node) && has_healthy_links(node))
 }
@@ -159,7 +141,7 @@ impl Check for ConvergenceCheck {
                 let value = ReplicaValue { hash: *hash, text: text.clone(), record: record.id };
                 self.record_value(record, *key, value, (replicas, intermediaries));
             }
-            RecordKind::Written { .. } => self.writing.retain(|id| *id != record.node),
+            RecordKind::Written { .. } => self.disks.on_written(record.node),
             RecordKind::Crashed { .. } | RecordKind::Removed { .. } => {
                 self.forget_node(record.node);
                 self.last_fault = record.at;
@@ -175,7 +157,9 @@ impl Check for ConvergenceCheck {
     fn on_due(&mut self, world: &World, violations: &mut Vec<Violation>) {
         let now = self.due;
         self.due = now + CHECK_INTERVAL;
-        self.detect_stalled_disks(now, world);
+        if self.disks.sample(world) {
+            self.last_fault = now;
+        }
         let last_fault = self.last_fault;
         for (key, state) in self.keys.iter_mut() {
             if state.checked
@@ -208,7 +192,7 @@ fn make() -> Box<dyn Check> {
     Box::new(ConvergenceCheck {
         keys: SortedMap::new(),
         last_fault: Time::ZERO,
-        writing: Vec::new(),
+        disks: StalledDisks::default(),
         due: Time(CHECK_INTERVAL.0),
         limit: LimitTracker::default(),
     })

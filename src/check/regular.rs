@@ -19,6 +19,8 @@ const PROPERTY: &str = "A read returns the last write that completed before it b
 #[derive(Clone, Debug, Default)]
 pub struct RegularityCheck {
     writes: WriteTracker,
+    /// Whether a client has requested an increment, whose result is no value that was written.
+    has_increments: bool,
     limit: LimitTracker,
 }
 
@@ -67,9 +69,15 @@ impl Check for RegularityCheck {
     }
     fn observe(&mut self, record: &Record, world: &World, violations: &mut Vec<Violation>) {
         self.limit.mark_if_full(self.writes.overflown, record.at);
+        self.has_increments |= matches!(record.what, RecordKind::Fact(Event::Operation { op: "increment", .. }));
         let Some(CompletedRead { key, of: history, began: (start, _), value }) = self.writes.observe(record) else {
             return;
         };
+        if self.has_increments && value.is_some_and(|value| !history.writes.contains_key(&value)) {
+            return self
+                .limit
+                .mark_inconclusive(record.at, "a read returned a value that an increment may have produced");
+        }
         let Some((message, mut evidence)) = RegularityCheck::check_read(history, start, value) else { return };
         history.silent = true;
         evidence.extend([start, record.id]);

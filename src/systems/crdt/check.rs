@@ -88,7 +88,7 @@ impl CrdtCheck {
         let tracked = TrackedUpdate {
             update,
             version: version.clone(),
-            g_counter: g_counter + if let Update::Count(amount) = update { amount } else { 0 },
+            g_counter: g_counter + update.increment(),
             pn_counter: pn_counter + if let Update::Change(amount) = update { amount } else { 0 },
             register: register.max(write),
             record: record.id,

@@ -9,13 +9,14 @@
 use std::hash::{Hash, Hasher};
 
 use crate::model::{Family, MessageRole, WireMessage};
-use crate::sim::{Digest, NodeId, SortedMap};
+use crate::sim::{Digest, NodeId, SkipIfDefault, SortedMap};
 
 use std::rc::Rc;
 
 /// The maximum number of replicas in a version vector or counter. Merges ignore the entries of further replicas.
 pub const MAX_REPLICAS: usize = 1_024;
-/// The maximum number of tagged elements in a set. Further adds are ignored.
+/// The maximum number of distinct elements in a set, beyond which a replica ignores adds of new ones. A merge never
+/// drops an element, because its result would then depend on the order of merges.
 pub const MAX_ELEMENTS: usize = 4_096;
 
 /// A version vector: the number of known updates from each replica.
@@ -92,7 +93,8 @@ pub struct OrSet {
 impl OrSet {
     /// Adds `element`, tagged with update `number` of replica `me`.
     pub fn insert(&mut self, me: NodeId, number: u64, element: u64) {
-        if self.tags.len() < MAX_ELEMENTS || self.tags.contains_key(&(element, me)) {
+        // An element has a tag from each replica that added it, so the number of tags is only an upper bound.
+        if self.tags.len() < MAX_ELEMENTS || self.contains(element) || self.elements().len() < MAX_ELEMENTS {
             self.tags.insert((element, me), number);
         }
     }
@@ -166,6 +168,13 @@ pub enum Update {
     },
 }
 
+impl Update {
+    /// Returns the amount that the update adds to the G-counter.
+    pub(crate) fn increment(self) -> u64 {
+        if let Update::Count(amount) = self { amount } else { 0 }
+    }
+}
+
 impl std::fmt::Display for Update {
     fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
         match self {
@@ -219,6 +228,8 @@ pub struct State {
     pub stock: PnCounter,
     pub set: OrSet,
     pub register: LwwRegister,
+    /// The share of `counter` that clients added to each key other than 0. The rest belongs to key 0.
+    keyed: SkipIfDefault<SortedMap<u32, GCounter>>,
 }
 
 /// The user-visible values of a state.
@@ -256,12 +267,31 @@ impl State {
             Update::Write { at: timestamp, value } => self.register.write(me, timestamp, value),
         }
     }
+    /// Attributes an increment of the G-counter by replica `me` to a client's key.
+    pub(super) fn attribute_to_key(&mut self, me: NodeId, key: u32, amount: u64) {
+        if key != 0 {
+            self.keyed.0.or_default(key).increment(me, amount);
+        }
+    }
+    /// Returns the count that a client reads for `key`.
+    pub(super) fn count_of_key(&self, key: u32) -> u64 {
+        match key {
+            0 => self.counter.value().saturating_sub(self.keyed.0.values().map(GCounter::value).sum()),
+            _ => self.keyed.0.get(&key).map_or(0, GCounter::value),
+        }
+    }
     /// Merges another replica's state into this one.
     pub fn merge(&mut self, other: &State, options: CrdtOptions) {
         match options.counting {
-            CounterMerge::Merge => self.counter.merge(&other.counter),
+            CounterMerge::Merge => {
+                self.counter.merge(&other.counter);
+                for (key, counter) in other.keyed.0.iter() {
+                    self.keyed.0.or_default(*key).merge(counter);
+                }
+            }
             CounterMerge::Overwrite if other.last_increment > self.last_increment => {
-                self.counter = other.counter.clone()
+                self.counter = other.counter.clone();
+                self.keyed = other.keyed.clone();
             }
             CounterMerge::Overwrite => {}
         }
@@ -310,7 +340,8 @@ impl WireMessage for Message {
     fn bytes(&self) -> u32 {
         let Message::Merge(state) = self;
         let rows = state.seen.len() + state.counter.0.len() + state.stock.plus.0.len() + state.stock.minus.0.len();
-        (32 + 12 * rows + 20 * state.set.tags.len()) as u32
+        let keyed_rows: usize = state.keyed.0.values().map(|counter| counter.0.len()).sum();
+        (32 + 12 * rows + 16 * keyed_rows + 20 * state.set.tags.len()) as u32
     }
     fn fields(&self) -> Vec<(&'static str, String)> {
         let Message::Merge(state) = self;
@@ -429,5 +460,17 @@ mod tests {
         // A write with an older timestamp has no effect.
         c.write(A, 4, 3);
         assert_eq!(c.value(), Some(2));
+    }
+
+    #[test]
+    fn set_limit_counts_elements_rather_than_tags() {
+        let mut set = OrSet::default();
+        for replica in 0..MAX_ELEMENTS as u32 {
+            set.insert(NodeId(replica), 1, 0);
+        }
+        for element in 1..=MAX_ELEMENTS as u64 {
+            set.insert(NodeId(0), element + 1, element);
+        }
+        assert_eq!(set.elements(), (0..MAX_ELEMENTS as u64).collect::<Vec<_>>());
     }
 }

@@ -1,5 +1,9 @@
 //! The CRDT replica component. It applies local updates without coordination and periodically gossips its state to a
 //! random peer.
+//!
+//! Clients increment and read one counter per key. A replica stores each client's request number in the same write as
+//! the increment, so it counts a retry once, even across a crash. A retry at another replica counts twice, because
+//! replicas do not coordinate.
 
 use std::rc::Rc;
 
@@ -7,7 +11,9 @@ use crate::common::health;
 use crate::common::kv::{self, Op};
 use crate::common::schedule_poisson;
 use crate::model::{ComponentKind, Event, Family, Glyph, Message, Metric};
-use crate::sim::{Appearance, Component, Context, Disk, Machine, Micros, NodeId, SkipIfDefault, SortedMap, Work};
+use crate::sim::{
+    Appearance, Component, Context, Disk, Machine, Micros, NodeId, SkipIfDefault, SortedMap, Unhashed, Work,
+};
 
 use super::protocol::{self, CounterMerge, CrdtOptions, SetKind, State, Update};
 
@@ -28,10 +34,22 @@ crate::config! {
 }
 
 #[derive(Clone, Debug, Default, PartialEq, Eq, Hash)]
-pub struct ReplicaDisk(pub(super) Rc<State>);
+pub(super) struct ReplicaDisk {
+    pub(super) state: Rc<State>,
+    /// The number of each client's last increment that `state` includes.
+    last_request: Unhashed<SortedMap<NodeId, u64>>,
+}
+
+/// A client's request to increment a key.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
+pub(super) struct Increment {
+    client: NodeId,
+    number: u64,
+    key: u32,
+}
 
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
-pub enum Write {
+pub(super) enum Write {
     /// Applies a local update.
     Update {
         me: NodeId,
@@ -39,6 +57,8 @@ pub enum Write {
         timestamp: u64,
         update: Update,
         options: CrdtOptions,
+        /// The request that caused the update, or `None` if the replica generated it.
+        request: Unhashed<Option<Increment>>,
     },
     /// Merges another replica's state.
     Merge(Rc<State>, CrdtOptions),
@@ -47,16 +67,22 @@ pub enum Write {
 impl Disk for ReplicaDisk {
     type Write = Write;
     fn apply(&mut self, write: Write) {
-        let state = Rc::make_mut(&mut self.0);
+        let state = Rc::make_mut(&mut self.state);
         match write {
-            Write::Update { me, timestamp, update, options } => state.update(me, timestamp, update, options),
+            Write::Update { me, timestamp, update, options, request } => {
+                state.update(me, timestamp, update, options);
+                if let Some(Increment { client, number, key }) = request.0 {
+                    state.attribute_to_key(me, key, update.increment());
+                    self.last_request.0.insert(client, number);
+                }
+            }
             Write::Merge(other, options) => state.merge(&other, options),
         }
     }
 }
 
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
-pub enum Timer {
+pub(super) enum Timer {
     NextUpdate,
     /// Sends the state to a random peer.
     Gossip,
@@ -67,11 +93,11 @@ pub enum Timer {
 }
 
 #[derive(Clone, Debug, Hash)]
-pub struct CrdtReplica {
+pub(super) struct CrdtReplica {
     /// The durable state, which is the only state that is read or gossiped.
     durable: ReplicaDisk,
     updates: u64,
-    /// The number of each client's last increment request.
+    /// The number of each client's last increment, including those in flight to the disk.
     last_request: SkipIfDefault<SortedMap<NodeId, u64>>,
 }
 
@@ -102,25 +128,27 @@ impl CrdtReplica {
             8 => Update::Remove(element),
             _ => Update::Write { at: timestamp, value: sample },
         };
-        let write = Write::Update { me: cx.id(), timestamp, update, options: CrdtReplica::options(cx) };
+        let options = CrdtReplica::options(cx);
+        let write = Write::Update { me: cx.id(), timestamp, update, options, request: Unhashed(None) };
         cx.persist(write.clone(), Some(Timer::Persisted(write)));
     }
 
     /// Serves a client's increment or read. Other operations cannot be merged and are rejected.
-    fn on_request(&mut self, cx: &mut Context<Self>, from: NodeId, number: u64, op: Op) {
-        // Ignore duplicate requests. The table is in memory, so it does not survive a restart.
+    fn on_request(&mut self, cx: &mut Context<Self>, from: NodeId, number: u64, key: u32, op: Op) {
+        // Ignore duplicate requests.
         if op != Op::Read && self.last_request.0.get(&from).is_some_and(|last| *last >= number) {
             return;
         }
         match op {
             Op::Read => {
-                let value = Some(self.durable.0.values().counter);
+                let value = Some(self.durable.state.count_of_key(key));
                 cx.send(from, kv::Message::Done { number, value }.into());
             }
             Op::Add(amount) if self.last_request.0.len() < MAX_CLIENTS || self.last_request.0.contains_key(&from) => {
                 self.last_request.0.insert(from, number);
                 let (me, timestamp, options) = (cx.id(), cx.now().0, CrdtReplica::options(cx));
-                let write = Write::Update { me, timestamp, update: Update::Count(amount), options };
+                let request = Unhashed(Some(Increment { client: from, number, key }));
+                let write = Write::Update { me, timestamp, update: Update::Count(amount), options, request };
                 cx.persist(write.clone(), Some(Timer::IncrementPersisted(write, from, number)));
             }
             _ => cx.send(from, kv::Message::Unable { number, perhaps: false }.into()),
@@ -129,8 +157,8 @@ impl CrdtReplica {
 
     fn on_persisted(&mut self, cx: &mut Context<Self>, write: Write) {
         if let Write::Update { update, .. } = &write {
-            let number = protocol::count(&self.durable.0.seen, cx.id()) + 1;
-            let version = self.durable.0.seen.iter().map(|(node, count)| (*node, *count)).collect();
+            let number = protocol::count(&self.durable.state.seen, cx.id()) + 1;
+            let version = self.durable.state.seen.iter().map(|(node, count)| (*node, *count)).collect();
             self.updates += 1;
             cx.measure("updates", 1);
             cx.emit(Event::Updated { number, update: *update, seen: version });
@@ -145,7 +173,7 @@ impl CrdtReplica {
 
     /// Emits the current state for the checks.
     fn emit_state(&self, cx: &mut Context<Self>) {
-        let state = &self.durable.0;
+        let state = &self.durable.state;
         let values = Rc::new(state.values());
         let version: Rc<[(NodeId, u64)]> = state.seen.iter().map(|(node, count)| (*node, *count)).collect();
         let hash = state.digest();
@@ -165,7 +193,8 @@ impl Component for CrdtReplica {
     type Timer = Timer;
 
     fn boot(cx: &mut Context<Self>, disk: &ReplicaDisk) -> Self {
-        let replica = CrdtReplica { durable: disk.clone(), updates: 0, last_request: SkipIfDefault::default() };
+        let last_request = SkipIfDefault(disk.last_request.0.clone());
+        let replica = CrdtReplica { durable: disk.clone(), updates: 0, last_request };
         CrdtReplica::schedule_update(cx);
         // Stagger the replicas' gossip.
         let interval = cx.config().gossip.0;
@@ -178,12 +207,12 @@ impl Component for CrdtReplica {
     fn on_message(&mut self, cx: &mut Context<Self>, from: NodeId, message: Message) {
         match message {
             Message::Crdt(protocol::Message::Merge(state)) => {
-                if !self.durable.0.covers(&state) {
+                if !self.durable.state.covers(&state) {
                     let write = Write::Merge(state, CrdtReplica::options(cx));
                     cx.persist(write.clone(), Some(Timer::Persisted(write)));
                 }
             }
-            Message::Kv(kv::Message::Ask { number, key: _, op }) => self.on_request(cx, from, number, op),
+            Message::Kv(kv::Message::Ask { number, key, op }) => self.on_request(cx, from, number, key, op),
             Message::Health(health::Message::Ping { round }) => cx.send(from, health::Message::Pong { round }.into()),
             other => crate::common::log_unexpected_message(cx, from, &other),
         }
@@ -200,7 +229,7 @@ impl Component for CrdtReplica {
                 let sample = cx.rng().bits();
                 if !peers.is_empty() {
                     let peer = peers[(sample % peers.len() as u64) as usize];
-                    cx.send(peer, protocol::Message::Merge(self.durable.0.clone()).into());
+                    cx.send(peer, protocol::Message::Merge(self.durable.state.clone()).into());
                 }
                 cx.set(Timer::Gossip, cx.config().gossip);
             }
@@ -217,7 +246,7 @@ impl Component for CrdtReplica {
     }
 
     fn look(&self, _: &CrdtConfig) -> Appearance {
-        let values = self.durable.0.values();
+        let values = self.durable.state.values();
         let set: Vec<String> = values.set.iter().map(u64::to_string).collect();
         let lines = vec![
             ("G-counter", values.counter.to_string()),
@@ -225,7 +254,7 @@ impl Component for CrdtReplica {
             ("OR-set", if set.is_empty() { "empty".to_owned() } else { set.join(" ") }),
             ("LWW register", values.register.map_or("empty".to_owned(), |value| value.to_string())),
             ("local updates", self.updates.to_string()),
-            ("updates applied", self.durable.0.seen.values().sum::<u64>().to_string()),
+            ("updates applied", self.durable.state.seen.values().sum::<u64>().to_string()),
         ];
         Appearance { role: tr!("count {}", values.counter).into(), star: false, ready: true, lines, log: Vec::new() }
     }

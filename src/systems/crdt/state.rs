@@ -11,7 +11,7 @@ pub(super) const VIEW: StateView = StateView { panels, badge };
 
 fn panels(scope: &Scope) -> Vec<Panel> {
     let replicas = scope.all::<CrdtReplica>();
-    let state = |replica: &Instance<CrdtReplica>| replica.disk.0.clone();
+    let state = |replica: &Instance<CrdtReplica>| replica.disk.state.clone();
     let entry = |state: &State, id: NodeId| state.counter.0.get(&id).copied().unwrap_or(0);
     let label = |replica: &Instance<CrdtReplica>| {
         let is_current = replicas.iter().all(|other| state(replica).covers(&state(other)));
@@ -69,5 +69,5 @@ fn badge(node: &Node, _: Time) -> Option<Badge> {
 
 /// Returns the value of a replica's G-counter.
 pub(in crate::systems) fn counter_value(node: &Node) -> Option<u64> {
-    Some(node.component::<CrdtReplica>()?.2.0.counter.value())
+    Some(node.component::<CrdtReplica>()?.2.state.counter.value())
 }

@@ -4,13 +4,14 @@
 //! - Assertion 2: some time after the last failure, all nodes that can communicate follow the same coordinator. Here,
 //!   that must be the node with the highest ID.
 //!
-//! The paper assumes no partitions and no pauses. After either, two nodes may both be coordinators for a grace period.
+//! The paper assumes no partitions, pauses or lost messages. After any of these, two nodes may both be coordinators for
+//! a grace period.
 //! Nothing is checked where connectivity is not transitive or a link works in only one direction.
 
 use std::rc::Rc;
 
 use crate::model::{Check, CheckKind, Event, Inconclusive, LimitTracker, Record, RecordKind, Violation, World};
-use crate::sim::{MemoryUsage, Micros, NodeId, RecordId, SortedMap, Status, Time};
+use crate::sim::{DropReason, MemoryUsage, Micros, NodeId, RecordId, SortedMap, Status, Time};
 
 use super::protocol::ElectionEvent;
 
@@ -63,6 +64,14 @@ fn is_connected(world: &World, a: NodeId, b: NodeId) -> bool {
 }
 
 impl ElectionCheck {
+    fn start_grace_period(&mut self, nodes: &[NodeId], at: Time) {
+        for node in nodes {
+            if let Some(elector) = self.electors.get_mut(node) {
+                elector.healed_at = Some(at);
+            }
+        }
+    }
+
     fn elector(&mut self, record: &Record, world: &World) -> Option<&mut ObservedElector> {
         if self
             .limit
@@ -196,18 +205,14 @@ impl Check for ElectionCheck {
                     elector.coordinator = None;
                 }
             }
-            RecordKind::Resumed | RecordKind::Healed { .. } | RecordKind::Released { .. } => {
-                let other = if let RecordKind::Healed { to } | RecordKind::Released { to } = &record.what {
-                    *to
-                } else {
-                    record_node
-                };
-                for node in [record_node, other] {
-                    if let Some(elector) = self.electors.get_mut(&node) {
-                        elector.healed_at = Some(record.at);
-                    }
-                }
-            }
+            RecordKind::Resumed => self.start_grace_period(&[record_node], record.at),
+            RecordKind::Healed { to }
+            | RecordKind::Released { to }
+            | RecordKind::Lost {
+                to,
+                why: DropReason::Loss | DropReason::Congested | DropReason::Dropped | DropReason::Swallowed,
+                ..
+            } => self.start_grace_period(&[record_node, *to], record.at),
             RecordKind::Placed
             | RecordKind::Booted
             | RecordKind::Restarted

@@ -31,6 +31,8 @@ struct ObservedBattle {
 #[derive(Clone, Debug, Default)]
 struct GeneralsCheck {
     battles: SortedMap<u64, ObservedBattle>,
+    /// Whether the interval has changed since the last battle began, so that its number may be used again.
+    is_renumbered: bool,
 }
 
 impl Check for GeneralsCheck {
@@ -44,10 +46,16 @@ impl Check for GeneralsCheck {
         &["ordered", "obeyed"]
     }
     fn observe(&mut self, record: &Record, world: &World, violations: &mut Vec<Violation>) {
+        // Battles are numbered by their interval, so a longer interval reuses numbers.
+        if matches!(&record.what, RecordKind::Dialled { field, .. } if &**field == "every") {
+            self.battles.clear();
+            self.is_renumbered = true;
+        }
         let RecordKind::Fact(Event::General(event)) = &record.what else { return };
         let (GeneralsEvent::Ordered { battle: number, order, loyal }
         | GeneralsEvent::Obeyed { battle: number, order, loyal }) = *event;
-        if !loyal || world.node(record.node).is_some_and(|node| node.lies.is_some()) {
+        self.is_renumbered &= !matches!(event, GeneralsEvent::Ordered { .. });
+        if self.is_renumbered || !loyal || world.node(record.node).is_some_and(|node| node.lies.is_some()) {
             return;
         }
         let oldest = self.battles.keys().next().copied();

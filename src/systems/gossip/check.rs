@@ -5,8 +5,9 @@
 
 use std::rc::Rc;
 
+use crate::common::check_support::{is_reliable, is_working, reachable_from};
 use crate::model::{Check, CheckKind, Event, Inconclusive, LimitTracker, Record, RecordKind, Violation, World};
-use crate::sim::{MemoryUsage, Micros, NodeId, RecordId, SortedMap, Status, Time, Value, format_time};
+use crate::sim::{MemoryUsage, Micros, NodeId, RecordId, SortedMap, Time, Value, format_time};
 
 use super::protocol::{Entry, GossipEvent, Timestamp};
 
@@ -157,10 +158,28 @@ impl GossipCheck {
         let is_stable = |(node, peer): &(&NodeId, &Rc<PeerState>)| {
             peer.kind == kind && peer.stable_since + peer.deadline <= now && is_healthy(**node, world)
         };
-        let stable_peers: Vec<(NodeId, Rc<PeerState>)> =
+        let mut unchecked: SortedMap<NodeId, Rc<PeerState>> =
             self.peers.iter().filter(is_stable).map(|(node, peer)| (*node, peer.clone())).collect();
+        // Updates are only due where a path of stable peers leads.
+        while let Some(first) = unchecked.keys().copied().min() {
+            let reachable = reachable_from(world, first, |link| unchecked.contains_key(&link.to));
+            let connected: Vec<(NodeId, Rc<PeerState>)> =
+                reachable.keys().filter_map(|node| Some((*node, unchecked.get(node)?.clone()))).collect();
+            unchecked.retain(|node, _| !reachable.contains_key(node));
+            self.compare_peers(&connected, world, violations);
+        }
+    }
+
+    /// Reports the overdue updates that some of these peers have and others lack.
+    fn compare_peers(
+        &mut self,
+        stable_peers: &[(NodeId, Rc<PeerState>)],
+        world: &World,
+        violations: &mut Vec<Violation>,
+    ) {
+        let now = world.now();
         let mut newest: SortedMap<u32, (NodeId, Version)> = SortedMap::new();
-        for (node, peer) in &stable_peers {
+        for (node, peer) in stable_peers {
             for (key, version) in
                 peer.versions.iter().filter(|(_, version)| version.is_stored && version.since + peer.deadline <= now)
             {
@@ -170,7 +189,7 @@ impl GossipCheck {
             }
         }
         let mut violation_count = 0;
-        for (node, peer) in &stable_peers {
+        for (node, peer) in stable_peers {
             for (key, (source, version)) in newest.iter() {
                 let local_stamp = peer.versions.get(key).map(|version| version.stamp);
                 let reported = peer.reported_missing.get(key).copied();
@@ -209,7 +228,7 @@ fn violation(node: NodeId, at: Time, record: RecordId, description: String, evid
 /// Returns whether a peer is up and all its links work.
 fn is_healthy(node: NodeId, world: &World) -> bool {
     let Some(node) = world.node(node) else { return false };
-    node.status == Status::Up && !node.links.iter().any(|link| link.cut || link.held)
+    is_working(node) && node.links.iter().all(is_reliable)
 }
 
 impl Check for GossipCheck {

@@ -9,5 +9,8 @@ mod state;
 
 use crate::model::{KindInfo, System};
 
-pub(super) const SYSTEM: System =
-    System { components: &[(13, KindInfo::of::<peer::Peer>())], checks: &[check::CHECK], view: state::VIEW };
+pub(super) const SYSTEM: System = System {
+    components: &[(13, KindInfo::of::<peer::Peer>().with_fixed(peer::FIXED_SETTINGS))],
+    checks: &[check::CHECK],
+    view: state::VIEW,
+};

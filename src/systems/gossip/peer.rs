@@ -1,7 +1,7 @@
 //! A peer: a site that holds a database replica and spreads updates by rumors, anti-entropy or flooding.
 
-use crate::model::{ComponentKind, Event, Family, Glyph, Message, Metric};
-use crate::sim::{Appearance, Component, Context, Micros, NodeId, PortAdapter, Time, Work};
+use crate::model::{ComponentKind, Event, Family, FixedSetting, Glyph, Message, Metric};
+use crate::sim::{Appearance, Component, Context, Micros, NodeId, PortAdapter, Time, Unhashed, Work};
 
 use super::protocol::{
     self, Database, DeletionMode, Entry, GossipConfig, GossipEvent, Site, SpreadMode, StopRule, StorageMode,
@@ -48,6 +48,9 @@ crate::config! {
     }
 }
 
+pub(super) const FIXED_SETTINGS: &[FixedSetting] =
+    &[FixedSetting::startup("starts"), FixedSetting::startup("start"), FixedSetting::startup("ends")];
+
 impl PeerConfig {
     fn protocol_config(&self) -> GossipConfig {
         GossipConfig {
@@ -82,6 +85,8 @@ pub enum Timer {
 #[derive(Clone, Debug, Hash)]
 pub struct Peer {
     pub(super) site: Site,
+    /// The mean interval with which the next random update was scheduled.
+    update_interval: Unhashed<Micros>,
 }
 
 type HostPort<'c, 'a> = PortAdapter<'c, 'a, Peer, protocol::Message, protocol::Timer, Write>;
@@ -157,7 +162,7 @@ impl Component for Peer {
                 cx.set(timer, Time(at.0).since(cx.now()));
             }
         }
-        let mut peer = Peer { site: Site::new(disk) };
+        let mut peer = Peer { site: Site::new(disk), update_interval: Unhashed(config.every) };
         peer.site.start_timers(&mut port(cx), &config.protocol_config(), false, false);
         Peer::schedule_update(cx);
         peer.emit_events(cx, 0);
@@ -190,7 +195,8 @@ impl Component for Peer {
         let has_exchange_timer = cx.is_set(&Timer::Site(protocol::Timer::Exchange));
         let config = cx.config().protocol_config();
         self.site.start_timers(&mut port(cx), &config, has_round_timer, has_exchange_timer);
-        if !cx.is_set(&Timer::NextUpdate) || cx.config().every == Micros::ZERO {
+        if self.update_interval.0 != cx.config().every {
+            self.update_interval.0 = cx.config().every;
             Peer::schedule_update(cx);
         }
     }

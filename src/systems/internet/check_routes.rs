@@ -4,7 +4,7 @@
 
 use std::rc::Rc;
 
-use crate::common::check_support::is_disruption;
+use crate::common::check_support::{LOSSY_LINK_RATE, is_disruption};
 use crate::model::{Check, CheckKind, Event, Inconclusive, LimitTracker, Record, RecordKind, Violation, World};
 use crate::sim::{MemoryUsage, Micros, NodeId, RecordId, SortedMap, Status, Time};
 
@@ -15,8 +15,6 @@ const PROPERTY: &str = "Routing converges within 20 s of the last fault: every r
     reachable host, and no route contains a loop.";
 /// The time that routing has to converge after a fault.
 pub const CONVERGENCE_TIME: Micros = Micros::secs(20);
-/// The loss rate at which a link counts as an ongoing fault: its ends repeatedly declare each other failed.
-const FAULTY_LOSS_RATE: f64 = 0.5;
 const CHECK_INTERVAL: Micros = Micros::ms(500);
 /// The maximum number of routers tracked, and of routes per router. Beyond it, the check is inconclusive.
 pub const MAX_ROUTERS: usize = 1_000;
@@ -107,7 +105,7 @@ impl RoutingCheck {
     fn find_violation(&self, world: &World) -> Option<Violation> {
         let (routers, hosts) = (live_nodes(world, "router"), live_nodes(world, "host"));
         let mut links = routers.iter().filter_map(|id| world.node(*id)).flat_map(|router| &router.links);
-        if routers.len() > MAX_ROUTERS || links.any(|link| link.profile.loss >= FAULTY_LOSS_RATE) {
+        if routers.len() > MAX_ROUTERS || links.any(|link| link.profile.loss >= LOSSY_LINK_RATE) {
             return None;
         }
         for host in hosts {

@@ -2,8 +2,8 @@
 //! router and the address of a DNS server.
 
 use crate::common::health;
-use crate::model::{ComponentKind, Event, Family, Glyph, Message, Metric};
-use crate::sim::{Appearance, Component, Context, Micros, NodeId, Port, RngStream, SortedMap, Time, Work};
+use crate::model::{ComponentKind, Event, Family, FixedSetting, Glyph, Message, Metric};
+use crate::sim::{Appearance, Component, Context, Micros, NodeId, Port, RngStream, SortedMap, Time, Unhashed, Work};
 
 use super::protocol::{Message as Packet, NetworkEvent, PacketPayload};
 use super::router::Router;
@@ -66,6 +66,8 @@ crate::config! {
     }
 }
 
+pub(super) const FIXED_SETTINGS: &[FixedSetting] = &[FixedSetting::startup("role"), FixedSetting::startup("start")];
+
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub enum Timer {
     Heartbeat,
@@ -100,6 +102,8 @@ pub struct Host {
     downloads_completed: u64,
     segments_delivered: u64,
     downloads_abandoned: u64,
+    /// The length of the stream that the current download asked for, which a later change of the setting cannot raise.
+    requested_size: Unhashed<u32>,
 }
 
 /// The port for TCP, which wraps segments in packets and sends them through the router.
@@ -195,6 +199,7 @@ impl Host {
             started_at,
             retry_interval: RETRY_INTERVAL,
         };
+        self.requested_size.0 = cx.config().size;
         send(cx, from, PacketPayload::Segment(Segment::Get { connection, size: cx.config().size }));
         cx.cancel(&Timer::QueryRetry);
         cx.set(Timer::RequestRetry, RETRY_INTERVAL);
@@ -209,7 +214,6 @@ impl Host {
     }
 
     fn on_data(&mut self, cx: &mut Context<Self>, from: NodeId, connection: u64, seq: u32) {
-        let size = cx.config().size;
         let (delivered, next, started_at) = match &mut self.state {
             ClientState::Downloading { server, connection: current, receiver, started_at, .. }
                 if *server == from && *current == connection =>
@@ -230,7 +234,7 @@ impl Host {
             cx.emit(Event::Network(NetworkEvent::Handed { from, connection, piece: delivered_seq }));
         }
         send(cx, from, PacketPayload::Segment(Segment::Ack { connection, next }));
-        if size > 0 && next >= size {
+        if [self.requested_size.0, cx.config().size].into_iter().any(|size| size > 0 && next >= size) {
             self.downloads_completed += 1;
             cx.measure("download", cx.now().since(started_at).0);
             cx.emit(Event::Network(NetworkEvent::Complete { from, connection }));
@@ -317,6 +321,7 @@ impl Component for Host {
             downloads_completed: 0,
             segments_delivered: 0,
             downloads_abandoned: 0,
+            requested_size: Unhashed(0),
         }
     }
 
@@ -349,7 +354,7 @@ impl Component for Host {
                 if let ClientState::Downloading { server: from, connection, retry_interval, .. } = &mut self.state {
                     *retry_interval = Micros(2 * retry_interval.0);
                     let (from, retry_interval) = (*from, *retry_interval);
-                    let request = Segment::Get { connection: *connection, size: cx.config().size };
+                    let request = Segment::Get { connection: *connection, size: self.requested_size.0 };
                     send(cx, from, PacketPayload::Segment(request));
                     cx.set(Timer::RequestRetry, retry_interval);
                 }

@@ -15,7 +15,10 @@ pub mod tcp;
 use crate::model::{KindInfo, System};
 
 pub(super) const SYSTEM: System = System {
-    components: &[(55, KindInfo::of::<host::Host>()), (56, KindInfo::of::<router::Router>())],
+    components: &[
+        (55, KindInfo::of::<host::Host>().with_fixed(host::FIXED_SETTINGS)),
+        (56, KindInfo::of::<router::Router>()),
+    ],
     checks: &[check_streams::CHECK, check_routes::CHECK],
     view: state::VIEW,
 };

@@ -8,7 +8,8 @@
 //! - *Incarnations:* only a member itself increments its incarnation.
 //!
 //! Two members can reach each other if their link works in both directions, or if most other members have working links
-//! to both. The two time bounds are member settings ("detects" and "forgives") that only this check reads.
+//! to both. A link that loses half of its messages does not work. The two time bounds are member settings ("detects"
+//! and "forgives") that only this check reads.
 
 mod outages;
 

@@ -3,7 +3,7 @@
 use std::rc::Rc;
 
 use crate::common::incarnation::IncarnationCounter;
-use crate::model::{ComponentKind, Event, Family, Glyph, Message, Metric};
+use crate::model::{ComponentKind, Event, Family, FixedSetting, Glyph, Message, Metric};
 use crate::sim::{Appearance, Component, Context, Micros, NodeId, PortAdapter, Work};
 
 use super::heartbeats::{self, HeartbeatDetector, TimeoutPolicy};
@@ -89,6 +89,8 @@ crate::config! {
         detects: Micros = Micros::secs(30), in 0.1, 3600, "";
     }
 }
+
+pub(super) const FIXED_SETTINGS: &[FixedSetting] = &[FixedSetting::startup("start"), FixedSetting::startup("phase")];
 
 impl MemberConfig {
     fn swim_config(&self) -> swim::SwimConfig {
@@ -296,6 +298,14 @@ impl Component for Member {
         if should_run && (!is_running || detector_changed) {
             self.generation += 1;
             cx.persist(self.generation, Some(Timer::GenerationPersisted));
+        }
+        if let Some(RunningDetector::Swim(swim)) = &self.running {
+            let (config, timer) = (cx.config().swim_config(), Timer::Swim(swim::Timer::Reconnect));
+            if config.reconnect == Micros::ZERO {
+                cx.cancel(&timer);
+            } else if !cx.is_set(&timer) {
+                swim.schedule_reconnect(&mut swim_port(cx), &config);
+            }
         }
     }
 

@@ -11,5 +11,8 @@ pub mod swim;
 
 use crate::model::{KindInfo, System};
 
-pub(super) const SYSTEM: System =
-    System { components: &[(22, KindInfo::of::<member::Member>())], checks: &[check::CHECK], view: state::VIEW };
+pub(super) const SYSTEM: System = System {
+    components: &[(22, KindInfo::of::<member::Member>().with_fixed(member::FIXED_SETTINGS))],
+    checks: &[check::CHECK],
+    view: state::VIEW,
+};

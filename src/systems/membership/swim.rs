@@ -366,7 +366,11 @@ impl Swim {
     }
 
     /// Schedules the next reconnect after 0.5 to 1.5 times the configured interval, so that members do not act in step.
-    fn schedule_reconnect<P: Port<Message = Message, Timer = Timer>>(&self, port: &mut P, config: &SwimConfig) {
+    pub(super) fn schedule_reconnect<P: Port<Message = Message, Timer = Timer>>(
+        &self,
+        port: &mut P,
+        config: &SwimConfig,
+    ) {
         let jitter = port.rng().below(config.reconnect.0);
         if config.reconnect > Micros::ZERO {
             port.set(Timer::Reconnect, Micros(config.reconnect.0 / 2 + jitter));

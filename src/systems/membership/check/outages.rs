@@ -1,10 +1,12 @@
 //! Tracks the outages of members and of the paths between them: when each began and how long it lasted.
 
 use crate::model::{Record, RecordKind, World};
-use crate::sim::{Micros, NodeId, SortedMap, Status, Time, Value};
+use crate::sim::{Link, Micros, NodeId, SortedMap, Status, Time, Value};
 
 /// Number of past outages kept per member or pair. Beyond it, the oldest is dropped.
 pub const MAX_PAST_OUTAGES: usize = 16;
+/// The loss rate from which a link no longer makes its ends reachable. Below it, a false positive is the detector's.
+const UNUSABLE_LINK_RATE: f64 = 0.5;
 
 /// The outages of one member or one pair.
 #[derive(Clone, Debug, Default)]
@@ -60,8 +62,13 @@ fn pair(a: NodeId, b: NodeId) -> (NodeId, NodeId) {
 
 /// Returns whether a link works in both directions.
 fn is_linked(a: NodeId, b: NodeId, world: &World) -> bool {
-    let works = |from, to| world.node(from).and_then(|node| node.link(to)).is_some_and(|link| !link.cut && !link.held);
+    let link = |from, to| world.node(from).and_then(|node| node.link(to));
+    let works = |from, to| link(from, to).is_some_and(|link| !link.cut && !link.held && !loses_most(link));
     works(a, b) && works(b, a)
+}
+
+fn loses_most(link: &Link) -> bool {
+    link.profile.loss >= UNUSABLE_LINK_RATE
 }
 
 fn is_up(node: NodeId, world: &World) -> bool {
@@ -85,8 +92,15 @@ impl OutageTracker {
             RecordKind::Booted => {
                 self.down_since.remove(&node);
             }
-            RecordKind::Paused | RecordKind::Resumed | RecordKind::Dialled { .. } => {}
-            RecordKind::Cut { to }
+            RecordKind::Paused | RecordKind::Resumed | RecordKind::Dialled { .. } | RecordKind::Unwritten { .. } => {}
+            // Ignore a change that neither starts nor ends an outage.
+            RecordKind::Relinked { to, .. }
+                if is_linked(node, *to, world) && !self.pairs.contains_key(&pair(node, *to)) =>
+            {
+                return false;
+            }
+            RecordKind::Relinked { to, .. }
+            | RecordKind::Cut { to }
             | RecordKind::Healed { to }
             | RecordKind::Wired { to }
             | RecordKind::Unwired { to }
@@ -100,7 +114,9 @@ impl OutageTracker {
             _ => return false,
         }
         let is_member = world.node(node).and_then(|node| node.get("member")) != Some(Value::Flag(false));
-        let is_out = !is_up(node, world) || !is_member;
+        // A member cannot join until it has stored its generation.
+        let cannot_write = world.node(node).is_some_and(|node| node.disk.stuck);
+        let is_out = !is_up(node, world) || !is_member || cannot_write;
         let is_new = !self.nodes.contains_key(&node);
         let outages = self.nodes.or_default(node);
         let changed = outages.set(is_out, now);
