@@ -2,7 +2,7 @@
 
 use std::collections::VecDeque;
 
-use crate::model::{ComponentKind, Event, Family, Glyph, Message, Metric};
+use crate::model::{ComponentKind, Event, Family, FixedSetting, Glyph, Message, Metric};
 use crate::sim::{Appearance, Component, Context, Machine, Micros, NodeId, PortAdapter, Time, Work};
 
 use super::protocol::broker::{BrokerDisk, PartitionStore, Timer as BrokerTimer, Write};
@@ -23,12 +23,15 @@ crate::config! {
         keeps: Micros = Micros::secs(60), in 0, 86400, "";
         /// The time without a heartbeat after which a consumer is removed from the group.
         session: Micros = Micros::ms(2_000), in 0.1, 600, "";
-        /// The time that consumers have to rejoin the group during a rebalance.
+        /// The maximum time that a rebalance waits for consumers to rejoin. An empty group waits at most 3 s.
         gather: Micros = Micros::ms(1_000), in 0.05, 600, "";
         /// Rejection of offset commits from older generations. Turning it off is an injected bug.
         fence: bool = true, in 0, 0, "";
     }
 }
+
+pub(super) const FIXED_SETTINGS: &[FixedSetting] =
+    &[FixedSetting { name: "partitions", reason: "it determines the partition of each key" }];
 
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub enum Timer {

@@ -17,7 +17,7 @@ crate::config! {
         most: u32 = 8, in 1, 1000, "";
         /// The processing time per record.
         work: Micros = Micros::ms(100), in 0, 60, "";
-        /// The delay before fetching again after an empty response.
+        /// The delay before fetching again when all assigned partitions are empty.
         poll: Micros = Micros::ms(100), in 0.001, 60, "";
         /// The time between heartbeats to the group coordinator.
         heartbeat: Micros = Micros::ms(500), in 0.01, 60, "";

@@ -15,7 +15,7 @@ use crate::model::{KindInfo, System};
 pub(super) const SYSTEM: System = System {
     components: &[
         (68, KindInfo::of::<producer::LogProducer>()),
-        (69, KindInfo::of::<broker::LogBroker>()),
+        (69, KindInfo::of::<broker::LogBroker>().with_fixed(broker::FIXED_SETTINGS)),
         (70, KindInfo::of::<consumer::LogConsumer>()),
     ],
     checks: &[check::CHECK],

@@ -117,7 +117,7 @@ impl Component for LogProducer {
 
     fn boot(cx: &mut Context<Self>, (): &()) -> Self {
         LogProducer::request_metadata(cx);
-        let seq = cx.now().0 / 1_000;
+        let seq = cx.true_now().0 / 1_000;
         LogProducer {
             partition_count: 0,
             queues: SortedMap::new(),

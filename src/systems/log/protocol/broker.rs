@@ -147,8 +147,9 @@ impl PartitionStore {
         if let Some((last_seq, offset)) = last_seq.filter(|(last_seq, _)| idempotent && number(entry.item) <= *last_seq)
         {
             self.known += 1;
-            // If the original is not durable yet, it is acknowledged when its write completes.
-            if number(entry.item) < last_seq || offset < durable_end {
+            // Only the last record's offset is known. An older record needs no reply, because its producer has moved
+            // on. If the original is not durable yet, it is acknowledged when its write completes.
+            if number(entry.item) == last_seq && offset < durable_end {
                 port.send(from, Message::Produced { item: entry.item, offset });
             }
             return;
@@ -260,5 +261,17 @@ mod tests {
         broker.fetch(&mut port, NodeId(7), 0, 0, 10);
         let entries: Rc<[LogRecord]> = Rc::from([entry(4), entry(5)]);
         assert_eq!(port.take_sent(), [(NodeId(7), Message::Records { partition: 0, from: 3, entries, end: 5 })]);
+    }
+
+    #[test]
+    fn late_retry_is_not_acknowledged_with_a_later_offset() {
+        let (mut port, mut broker) = (TestPort::new(1), PartitionStore::default());
+        for seq in [1, 2, 1, 2] {
+            broker.produce(&mut port, NodeId(5), 0, entry(seq), true);
+            complete_writes(&mut broker, &mut port);
+        }
+        let ack = |seq: u64| (NodeId(5), Message::Produced { item: entry(seq).item, offset: seq - 1 });
+        assert_eq!(port.take_sent(), [ack(1), ack(2), ack(2)]);
+        assert_eq!((broker.end(0), broker.known), (2, 2));
     }
 }

@@ -1,13 +1,16 @@
 //! The consumer protocol: join the group, fetch from the assigned partitions, process records one at a time and commit
 //! offsets.
 //!
+//! The consumer fetches from all its partitions at once and processes the batches in order of arrival. Then it fetches
+//! again. It sleeps only if no reply has any records.
+//!
 //! The time of the commit decides what happens to a record if its consumer crashes midway. With a commit after
 //! processing, another consumer repeats the record (at least once). With a commit before, the record is skipped (at
 //! most once). At-least-once delivery to a sink that deduplicates applies each effect once (effectively once).
 
 use std::collections::VecDeque;
 
-use crate::sim::{ItemId, Micros, NodeId, Port, SortedMap};
+use crate::sim::{ItemId, Micros, NodeId, Port, SortedMap, Time, Unhashed};
 
 use super::{LogEvent, LogRecord, Message};
 
@@ -30,7 +33,7 @@ pub struct ConsumerOptions {
     pub most: u32,
     /// The processing time per record.
     pub work: Micros,
-    /// The delay before the next fetch after an empty one.
+    /// The delay before the next fetch when all partitions are empty.
     pub poll: Micros,
     /// The heartbeat interval.
     pub heartbeat: Micros,
@@ -60,6 +63,9 @@ pub enum Action {
     Apply(ItemId),
 }
 
+/// Consecutive records of one partition, each with its partition and offset.
+type Batch = VecDeque<(u32, u64, LogRecord)>;
+
 /// The protocol state of one consumer.
 #[derive(Clone, Debug, Default, Hash)]
 pub struct Consumer {
@@ -71,12 +77,14 @@ pub struct Consumer {
     committed: SortedMap<u32, u64>,
     /// The last known lag in each partition, in records.
     pub behind: SortedMap<u32, u64>,
-    /// The records fetched but not yet processed, each with its partition and offset.
-    fetched: VecDeque<(u32, u64, LogRecord)>,
+    /// The unprocessed records of the current batch.
+    fetched: Batch,
     /// Whether processing is waiting for a commit to be acknowledged (`CommitPolicy::Before`).
     awaiting_commit: bool,
-    /// The round-robin index of the partition fetched last.
-    poll_index: usize,
+    /// The batches that wait behind the current one, at most one per partition.
+    waiting: VecDeque<Batch>,
+    /// The partitions with a fetch in flight, and when each fetch was sent.
+    in_flight: Unhashed<SortedMap<u32, Time>>,
     /// Events for the host to emit.
     pub told: Vec<LogEvent>,
     /// The number of records processed.
@@ -98,14 +106,20 @@ impl Consumer {
     {
         self.generation = None;
         self.places.clear();
-        self.behind.clear();
-        self.fetched.clear();
-        self.awaiting_commit = false;
+        self.discard_fetches();
         for timer in [Timer::Poll, Timer::Worked, Timer::Unconfirmed, Timer::Heartbeat] {
             port.cancel(&timer);
         }
         port.send(coordinator, Message::JoinGroup);
         port.set(Timer::Join, REQUEST_TIMEOUT);
+    }
+
+    fn discard_fetches(&mut self) {
+        self.behind.clear();
+        self.fetched.clear();
+        self.waiting.clear();
+        self.in_flight.0.clear();
+        self.awaiting_commit = false;
     }
 
     /// Handles a message. `leader` maps a partition to its broker.
@@ -126,9 +140,7 @@ impl Consumer {
                 self.generation = Some(*generation);
                 self.places = partitions.iter().copied().collect();
                 self.committed = self.places.clone();
-                self.behind.clear();
-                self.fetched.clear();
-                self.awaiting_commit = false;
+                self.discard_fetches();
                 port.cancel(&Timer::Worked);
                 port.cancel(&Timer::Unconfirmed);
                 port.cancel(&Timer::Join);
@@ -143,31 +155,25 @@ impl Consumer {
             Message::Records { partition, from, entries, end } => {
                 let current = self.places.get(partition).copied();
                 // Ignore stale replies, such as those to fetches from before a rebalance.
-                if !self.fetched.is_empty() || current.is_none_or(|position| position > *from) {
+                if self.has_batch(*partition) || current.is_none_or(|position| position > *from) {
                     return None;
                 }
+                self.in_flight.0.remove(partition);
                 self.skipped += from - current.unwrap_or(*from);
                 self.places.insert(*partition, *from);
                 self.behind.insert(*partition, end.saturating_sub(*from));
-                if entries.is_empty() {
-                    port.set(Timer::Poll, options.poll);
-                    return None;
+                if !entries.is_empty() {
+                    let records = (*from..).zip(entries.iter());
+                    self.waiting.push_back(records.map(|(offset, entry)| (*partition, offset, *entry)).collect());
                 }
-                let records = entries.iter().enumerate();
-                self.fetched = records.map(|(n, entry)| (*partition, from + n as u64, *entry)).collect();
-                if options.commits == CommitPolicy::Before {
-                    self.awaiting_commit = true;
-                    let (generation, partition) = (self.generation?, *partition);
-                    let offset = from + entries.len() as u64;
-                    self.committed.insert(partition, offset);
-                    port.send(coordinator, Message::Commit { generation, partition, offset });
-                    port.set(Timer::Poll, REQUEST_TIMEOUT);
-                } else {
-                    port.cancel(&Timer::Poll);
-                    port.set(Timer::Worked, options.work);
+                // A later reply with records cancels this timer.
+                if self.fetched.is_empty() && !self.start_batch(port, options, coordinator) {
+                    port.set(Timer::Poll, options.poll);
                 }
             }
-            Message::Committed { .. } if self.awaiting_commit => {
+            Message::Committed { partition, offset }
+                if self.awaiting_commit && self.batch_end() == Some((*partition, *offset)) =>
+            {
                 self.awaiting_commit = false;
                 port.cancel(&Timer::Poll);
                 port.set(Timer::Worked, options.work);
@@ -194,7 +200,9 @@ impl Consumer {
                 // Drop any batch whose commit is still unacknowledged.
                 self.fetched.clear();
                 self.awaiting_commit = false;
-                self.poll(port, options, leader);
+                if !self.start_batch(port, options, coordinator) {
+                    self.poll(port, options, leader);
+                }
             }
             Timer::Worked | Timer::Unconfirmed => {
                 let (_, _, entry) = self.current_record()?;
@@ -236,7 +244,38 @@ impl Consumer {
         if !self.fetched.is_empty() {
             return port.set(Timer::Worked, options.work);
         }
-        self.poll(port, options, leader);
+        if !self.start_batch(port, options, coordinator) {
+            self.poll(port, options, leader);
+        }
+    }
+
+    fn has_batch(&self, partition: u32) -> bool {
+        let mut first_records = self.waiting.iter().chain([&self.fetched]).filter_map(Batch::front);
+        first_records.any(|(other, ..)| *other == partition)
+    }
+
+    /// Returns the current batch's partition and the offset after its last record.
+    fn batch_end(&self) -> Option<(u32, u64)> {
+        self.fetched.back().map(|(partition, offset, _)| (*partition, offset + 1))
+    }
+
+    /// Starts on the next waiting batch. Returns `false` if there is none.
+    fn start_batch<P>(&mut self, port: &mut P, options: &ConsumerOptions, coordinator: NodeId) -> bool
+    where
+        P: Port<Message = Message, Timer = Timer>,
+    {
+        self.fetched = self.waiting.pop_front().unwrap_or_default();
+        let (Some((partition, offset)), Some(generation)) = (self.batch_end(), self.generation) else { return false };
+        if options.commits == CommitPolicy::Before {
+            self.awaiting_commit = true;
+            self.committed.insert(partition, offset);
+            port.send(coordinator, Message::Commit { generation, partition, offset });
+            port.set(Timer::Poll, REQUEST_TIMEOUT);
+        } else {
+            port.cancel(&Timer::Poll);
+            port.set(Timer::Worked, options.work);
+        }
+        true
     }
 
     /// Commits the offset of each partition that has advanced.
@@ -250,21 +289,26 @@ impl Consumer {
         }
     }
 
-    /// Fetches from the next assigned partition, round-robin.
+    /// Fetches from every assigned partition that has no fetch in flight, or one that has timed out.
     fn poll<P>(&mut self, port: &mut P, options: &ConsumerOptions, leader: impl Fn(u32) -> Option<NodeId>)
     where
         P: Port<Message = Message, Timer = Timer>,
     {
-        if self.places.is_empty() {
-            return;
+        let now = port.now();
+        // The range also expires a fetch if the clock has been set back.
+        self.in_flight.0.retain(|_, sent_at| (*sent_at..*sent_at + REQUEST_TIMEOUT).contains(&now));
+        for (partition, offset) in self.places.iter() {
+            if self.in_flight.0.contains_key(partition) {
+                continue;
+            }
+            self.in_flight.0.insert(*partition, now);
+            if let Some(leader) = leader(*partition) {
+                port.send(leader, Message::Fetch { partition: *partition, offset: *offset, most: options.most });
+            }
         }
-        self.poll_index = (self.poll_index + 1) % self.places.len();
-        if let Some((partition, offset)) = self.places.iter().nth(self.poll_index)
-            && let Some(leader) = leader(*partition)
-        {
-            port.send(leader, Message::Fetch { partition: *partition, offset: *offset, most: options.most });
+        if let Some(oldest) = self.in_flight.0.values().min() {
+            port.set(Timer::Poll, (*oldest + REQUEST_TIMEOUT).since(now));
         }
-        port.set(Timer::Poll, REQUEST_TIMEOUT);
     }
 }
 
@@ -339,5 +383,36 @@ mod tests {
         assert!(consumer.current_record().is_some());
         assert_eq!(receive(&mut consumer, &mut port, &OPTIONS, &Message::Fenced), ["JoinGroup"]);
         assert!(consumer.current_record().is_none() && consumer.generation.is_none());
+    }
+
+    #[test]
+    fn batch_waits_for_the_acknowledgment_of_its_own_commit() {
+        let options = ConsumerOptions { commits: CommitPolicy::Before, ..OPTIONS };
+        let (mut port, mut consumer) = (TestPort::new(3), Consumer::default());
+        receive(&mut consumer, &mut port, &options, &Message::Assigned { generation: 4, partitions: [(0, 7)].into() });
+        receive(&mut consumer, &mut port, &options, &records(7));
+        for (partition, offset, starts) in [(0, 7, false), (1, 9, false), (0, 9, true)] {
+            receive(&mut consumer, &mut port, &options, &Message::Committed { partition, offset });
+            assert_eq!(consumer.current_record().is_some(), starts, "offset {offset} of partition {partition}");
+        }
+    }
+
+    #[test]
+    fn consumer_sleeps_only_if_all_partitions_are_empty() {
+        let empty = |partition| Message::Records { partition, from: 0, entries: Rc::from([]), end: 0 };
+        let assigned = Message::Assigned { generation: 4, partitions: [(0, 0), (1, 0)].into() };
+        for (replies, expected) in [
+            ([empty(1), empty(0)], (Timer::Poll, OPTIONS.poll)),
+            ([empty(1), records(0)], (Timer::Worked, OPTIONS.work)),
+            ([records(0), empty(1)], (Timer::Worked, OPTIONS.work)),
+        ] {
+            let (mut port, mut consumer) = (TestPort::new(3), Consumer::default());
+            assert_eq!(receive(&mut consumer, &mut port, &OPTIONS, &assigned), ["Fetch", "Fetch"]);
+            for reply in &replies {
+                receive(&mut consumer, &mut port, &OPTIONS, reply);
+            }
+            port.cancel(&Timer::Heartbeat);
+            assert_eq!(port.timers, [(expected.0, Time::ZERO + expected.1)]);
+        }
     }
 }

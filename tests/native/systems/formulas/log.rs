@@ -5,7 +5,7 @@ use super::harness::{assert_near, mean, run_stripped, schedule, set_config};
 #[test]
 fn rebalance_follows_the_session_timeout_and_join_delay() {
     // "session" is the session timeout, and "gather" is the rebalance timeout.
-    for (session, gather) in [(1.0, 0.4), (2.0, 0.7), (4.0, 0.7)] {
+    for (session, gather) in [(1.0, 0.4), (2.0, 0.7), (4.0, 10.0)] {
         let delays: Vec<f64> = (0..24)
             .map(|index| {
                 // Spreads the 24 crashes evenly over 1 s.
@@ -23,7 +23,9 @@ fn rebalance_follows_the_session_timeout_and_join_delay() {
             })
             .collect();
         // The last heartbeat came up to 0.5 s before the crash, minus link delay. The coordinator checks every 0.25 s.
-        let expected = session - 0.25 + 0.01 + 0.125 + gather;
+        let session_end = session - 0.25 + 0.01;
+        // The survivors heartbeat in step with the crashed member, so they rejoin one interval and a round trip later.
+        let expected = session_end + f64::min(0.125 + gather, 0.5 + 0.02);
         let deviation = ((0.5_f64.powi(2) + 0.25_f64.powi(2)) / 12.0 / 24.0).sqrt();
         assert_near(&format!("rebalance, session {session} s"), mean(&delays), expected, 4.0 * deviation);
     }
