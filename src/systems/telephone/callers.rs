@@ -2,15 +2,17 @@
 //! at the last exchange, which has a few operators.
 
 use crate::model::{ComponentKind, Event, Family, Glyph, Message, Metric};
-use crate::sim::{Appearance, Component, Context, Micros, NodeId, SortedMap, Work};
+use crate::sim::{Appearance, Component, Context, Micros, NodeId, SkipIfDefault, SortedMap, Work};
 
 use super::exchange::Exchange;
-use super::protocol::{CallEvent, Cause, Q931Message};
+use super::protocol::{ALL_CALLS, CallEvent, Cause, Q931Message};
 
 /// The maximum number of concurrent calls. Further ones are not attempted.
 pub const MAX_CALLS: usize = 20_000;
 /// The size of each node's range of call IDs.
 const CALL_IDS_PER_NODE: u64 = 1_000_000_000;
+/// The size of each incarnation's range of call IDs, which holds the ranges of a million nodes.
+const CALL_IDS_PER_INCARNATION: u64 = 1_000_000 * CALL_IDS_PER_NODE;
 
 crate::config! {
     /// Settings of the callers.
@@ -44,6 +46,8 @@ pub enum Timer {
     Timeout(u64),
     /// The callee hangs up after so long that the caller must be gone.
     CalleeTimeout(u64),
+    /// An unacknowledged RESTART is retried.
+    RestartTimeout,
 }
 
 /// The state of an outgoing call.
@@ -62,7 +66,7 @@ struct OutgoingCall {
     state: CallState,
 }
 
-#[derive(Clone, Debug, Hash)]
+#[derive(Clone, Debug, Default, Hash)]
 pub struct Callers {
     calls_placed: u64,
     outgoing: SortedMap<u64, OutgoingCall>,
@@ -70,6 +74,13 @@ pub struct Callers {
     incoming: SortedMap<u64, (NodeId, bool)>,
     connected: u64,
     failed: u64,
+    /// The exchanges that have not acknowledged the last restart, and may still hold calls from before it.
+    unaware_exchanges: SkipIfDefault<Vec<NodeId>>,
+}
+
+/// Returns the ID before the first call of this incarnation.
+fn call_id_base(cx: &Context<Callers>) -> u64 {
+    cx.restarts().wrapping_mul(CALL_IDS_PER_INCARNATION).wrapping_add(u64::from(cx.id().0) * CALL_IDS_PER_NODE)
 }
 
 fn exponential(uniform: f64, mean: f64) -> Micros {
@@ -87,6 +98,17 @@ impl Callers {
         }
     }
 
+    /// Sends RESTART to the exchanges that have not acknowledged it, so that they release the forgotten calls.
+    fn announce_restart(&mut self, cx: &mut Context<Self>) {
+        self.unaware_exchanges.0.retain(|exchange| cx.peers_of(Exchange::KIND).any(|peer| peer == *exchange));
+        for exchange in &self.unaware_exchanges.0 {
+            cx.send(*exchange, Q931Message::Restart.into());
+        }
+        if !self.unaware_exchanges.0.is_empty() {
+            cx.set(Timer::RestartTimeout, cx.config().again);
+        }
+    }
+
     /// Places a call to a subscriber at another exchange.
     fn place_call(&mut self, cx: &mut Context<Self>, mass_call: bool) {
         let exchanges: Vec<NodeId> = cx.peers_of(Exchange::KIND).collect();
@@ -99,7 +121,7 @@ impl Callers {
         let area = if mass_call { count - 1 } else { destination_bits % count };
         let exchange = exchanges[((area + 1 + origin_bits % (count - 1)) % count) as usize];
         self.calls_placed += 1;
-        let call = u64::from(cx.id().0) * CALL_IDS_PER_NODE + self.calls_placed;
+        let call = call_id_base(cx) + self.calls_placed;
         let duration = exponential(uniform, cx.config().talk.0 as f64);
         self.outgoing.insert(call, OutgoingCall { exchange, mass_call, duration, state: CallState::Connecting });
         cx.measure(if mass_call { "mass calls" } else { "calls" }, 1);
@@ -170,7 +192,12 @@ impl Component for Callers {
     fn boot(cx: &mut Context<Self>, (): &()) -> Self {
         Callers::schedule_next_call(cx, false);
         Callers::schedule_next_call(cx, true);
-        Callers { calls_placed: 0, outgoing: SortedMap::new(), incoming: SortedMap::new(), connected: 0, failed: 0 }
+        let mut callers = Callers::default();
+        if cx.restarts() > 0 {
+            callers.unaware_exchanges.0 = cx.peers_of(Exchange::KIND).collect();
+            callers.announce_restart(cx);
+        }
+        callers
     }
 
     fn on_message(&mut self, cx: &mut Context<Self>, from: NodeId, message: Message) {
@@ -181,6 +208,10 @@ impl Component for Callers {
         match signal {
             Q931Message::Setup { call, show: mass_call, .. } => self.on_setup(cx, from, call, mass_call),
             Q931Message::Alerting { .. } | Q931Message::Disconnect { .. } => {}
+            // A SETUP from before the restart arrived after RESTART.
+            Q931Message::Connect { call } if call < call_id_base(cx) => {
+                cx.send(from, Q931Message::Disconnect { call, cause: Cause::Unreachable }.into());
+            }
             Q931Message::Connect { call } => {
                 let Some(outgoing) =
                     self.outgoing.get_mut(&call).filter(|outgoing| outgoing.state == CallState::Connecting)
@@ -193,6 +224,7 @@ impl Component for Callers {
                 cx.cancel(&Timer::Timeout(call));
                 cx.set(Timer::HangUp(call), outgoing.duration);
             }
+            Q931Message::Release { call: ALL_CALLS, .. } => self.unaware_exchanges.0.retain(|other| *other != from),
             Q931Message::Release { call, cause } => {
                 // The caller and the callee are at different exchanges, so the sender identifies the side.
                 if self.outgoing.get(&call).is_some_and(|outgoing| outgoing.exchange == from) {
@@ -232,6 +264,7 @@ impl Component for Callers {
                     cx.send(exchange, Q931Message::Disconnect { call, cause: Cause::Normal }.into());
                 }
             }
+            Timer::RestartTimeout => self.announce_restart(cx),
             Timer::HangUp(call) => self.hang_up(cx, call, Cause::Normal),
             Timer::Timeout(call) => self.hang_up(cx, call, Cause::Unreachable),
         }
@@ -261,6 +294,7 @@ impl Component for Callers {
             Timer::Answer(_) => "answer",
             Timer::HangUp(_) => "end of call",
             Timer::Timeout(_) => "call timeout",
+            Timer::RestartTimeout => "retry",
             Timer::CalleeTimeout(_) => "inactivity timeout",
         }
     }

@@ -8,7 +8,8 @@
 //! If both ends seize a circuit at once (dual seizure, or glare), the exchange that controls it proceeds, and the other
 //! backs off and tries another (2.9.1.4). The higher-numbered exchange controls the even circuits and its peer the odd
 //! ones. Each prefers the circuits that it controls, which makes glare rare. A restarted exchange has lost its state
-//! and resets its circuit groups (GRS, GRA; 2.9.3).
+//! and resets its circuit groups (GRS, GRA; 2.9.3). Restarted telephones send RESTART, and the exchange clears their
+//! calls.
 //!
 //! A call takes a direct circuit if one is idle, and otherwise an alternate route through one transit exchange, which
 //! must forward it directly. If the transit exchange cannot, it releases the call with cause 34, and the originating
@@ -21,7 +22,7 @@
 //! Simplifications: the exchanges are fully meshed, all digits arrive at once, IAM needs no continuity check, and
 //! timers have the shortest values that the standard allows.
 
-use crate::sim::{Micros, NodeId, Port, SortedMap, Time};
+use crate::sim::{Micros, NodeId, Port, SortedMap, Time, Unhashed};
 
 mod messages;
 
@@ -31,6 +32,8 @@ pub use messages::{Cause, IsupMessage, Q931Message};
 pub const MAX_CIRCUITS: u32 = 500;
 /// The maximum number of concurrent calls per exchange. Further ones are rejected.
 pub const MAX_CALLS: usize = 20_000;
+/// The call ID that stands for all calls of a line, like the global call reference of Q.931. No call has it.
+pub(super) const ALL_CALLS: u64 = 0;
 /// The REL retransmission interval (15 to 60 s in Q.764). It must exceed any pause of an exchange: REL and RLC do not
 /// identify their call, so a REL retransmitted while RLC is in flight hits the next call on the circuit.
 pub const T1: Micros = Micros::secs(15);
@@ -157,14 +160,20 @@ enum CircuitState {
     Incoming,
     /// ACM was sent or received.
     Connected,
-    /// REL was sent.
-    Releasing,
+    /// REL was sent with this cause.
+    Releasing(Unhashed<Cause>),
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
 struct Circuit {
     call: u64,
     state: CircuitState,
+}
+
+impl Circuit {
+    fn is_releasing(self) -> bool {
+        matches!(self.state, CircuitState::Releasing(_))
+    }
 }
 
 /// The busy circuits to one other exchange.
@@ -293,7 +302,8 @@ impl Exchange {
                 port.send(from, Signal::Line(Q931Message::Release { call, cause }));
                 self.clear_call(port, policy, call, cause, Some(Leg::Line(from)));
             }
-            Q931Message::Release { .. } | Q931Message::Restart => {}
+            Q931Message::Restart => self.clear_line(port, policy, from),
+            Q931Message::Release { .. } => {}
         }
     }
 
@@ -357,7 +367,7 @@ impl Exchange {
                 port.send(from, Signal::Trunk(IsupMessage::Rlc { cic }));
                 let Some(circuit) = self.circuit(from, cic) else { return };
                 // Both ends are releasing. The circuit becomes idle here when the peer's RLC arrives.
-                if circuit.state == CircuitState::Releasing {
+                if circuit.is_releasing() {
                     return;
                 }
                 port.cancel(&Timer::T7(from, cic));
@@ -375,7 +385,7 @@ impl Exchange {
             IsupMessage::Rlc { cic } => {
                 port.cancel(&Timer::T1(from, cic));
                 match self.circuit(from, cic) {
-                    Some(circuit) if circuit.state == CircuitState::Releasing => self.free(from, cic),
+                    Some(circuit) if circuit.is_releasing() => self.free(from, cic),
                     // The peer considers the circuit idle because a retransmitted REL arrived late (2.9.5.1).
                     Some(circuit) => {
                         self.clear_call(port, policy, circuit.call, Cause::Unreachable, Some(Leg::Circuit(from, cic)));
@@ -398,8 +408,8 @@ impl Exchange {
     pub fn on_timer(&mut self, port: &mut impl ExchangePort, policy: &ExchangePolicy, timer: Timer) {
         match timer {
             Timer::T1(peer, cic) => {
-                if self.circuit(peer, cic).is_some_and(|circuit| circuit.state == CircuitState::Releasing) {
-                    self.release(port, policy, peer, cic, Cause::Normal);
+                if let Some(Circuit { state: CircuitState::Releasing(cause), .. }) = self.circuit(peer, cic) {
+                    self.release(port, policy, peer, cic, cause.0);
                 }
             }
             Timer::T7(peer, cic) => {
@@ -433,7 +443,7 @@ impl Exchange {
     /// Marks a circuit as connected by ACM and returns its call.
     fn connect(&mut self, peer: NodeId, cic: u32) -> Option<u64> {
         let circuit = self.groups.get_mut(&peer)?.busy.get_mut(&cic)?;
-        if circuit.state == CircuitState::Releasing {
+        if circuit.is_releasing() {
             return None;
         }
         circuit.state = CircuitState::Connected;
@@ -560,13 +570,24 @@ impl Exchange {
     fn release(&mut self, port: &mut impl ExchangePort, policy: &ExchangePolicy, peer: NodeId, cic: u32, cause: Cause) {
         let group = self.groups.or_default(peer);
         if let Some(circuit) = group.busy.get_mut(&cic) {
-            circuit.state = CircuitState::Releasing;
+            circuit.state = CircuitState::Releasing(Unhashed(cause));
         }
         port.cancel(&Timer::T7(peer, cic));
         port.send(peer, Signal::Trunk(IsupMessage::Rel { cic, cause }));
         if policy.repeats {
             port.set(Timer::T1(peer, cic), T1);
         }
+    }
+
+    /// Clears all calls of telephones that have restarted, and acknowledges the restart.
+    fn clear_line(&mut self, port: &mut impl ExchangePort, policy: &ExchangePolicy, line: NodeId) {
+        let leg = Leg::Line(line);
+        let calls = self.calls.iter().filter(|(_, state)| state.from == leg || state.to == Some(leg));
+        for call in calls.map(|(call, _)| *call).collect::<Vec<u64>>() {
+            // The line is notified too, because it may have placed the call after its restart.
+            self.clear_call(port, policy, call, Cause::Unreachable, None);
+        }
+        port.send(line, Signal::Line(Q931Message::Release { call: ALL_CALLS, cause: Cause::Normal }));
     }
 
     /// Clears all calls on the circuits to a peer that has restarted.

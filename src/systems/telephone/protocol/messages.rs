@@ -120,7 +120,7 @@ pub enum Q931Message {
     Disconnect { call: u64, cause: Cause },
     /// The exchange ends the call.
     Release { call: u64, cause: Cause },
-    /// The exchange has restarted and lost all calls.
+    /// The sender has restarted and lost all calls. An exchange acknowledges it by releasing call 0.
     Restart,
 }
 

@@ -197,3 +197,13 @@ fn call_gapping_admits_one_mass_call_per_gap() {
     one.on_line(&mut port1, &policy, CALLERS, setup(99, 2));
     assert!(transcript(&mut port1)[0].contains("IAM"), "ordinary calls are not gapped");
 }
+
+#[test]
+fn retransmitted_release_keeps_its_cause() {
+    let (mut two, mut port) = exchange(2);
+    two.on_trunk(&mut port, &POLICY, ONE, iam(1, 7, 1));
+    two.on_line(&mut port, &POLICY, CALLERS, Q931Message::Disconnect { call: 7, cause: Cause::Busy });
+    transcript(&mut port);
+    two.on_timer(&mut port, &POLICY, Timer::T1(ONE, 1));
+    assert_eq!(transcript(&mut port), ["@1 REL cic 1, cause 17 busy"]);
+}
