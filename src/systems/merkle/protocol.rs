@@ -16,6 +16,8 @@
 //! resurrect the value. Tombstones expire, so a replica that is cut off for longer than their retention period does
 //! resurrect the values deleted in the meantime.
 //!
+//! Trees of different shapes cannot be compared, so replicas whose settings differ fall back to comparing all keys.
+//!
 //! Simplifications: all replicas hold the same single key range, timestamps replace vector clocks, and the hashes are
 //! 64 bits wide and not cryptographic.
 
@@ -37,6 +39,8 @@ const VERSION_BYTES: u64 = 20;
 /// The size in bytes of an entry: a key, a version and a 100-byte value.
 const ENTRY_BYTES: u64 = 120;
 const HEADER_BYTES: u64 = 32;
+/// The index of a leaf that no tree has. It lists the versions of all keys.
+const ALL_LEAVES: u32 = u32::MAX;
 
 crate::choice! {
     /// The method by which two replicas find their differences.
@@ -297,7 +301,7 @@ impl Replica {
         self.tree.set(leaf, content);
     }
 
-    fn rebuild_tree(&mut self, config: &AntiEntropyConfig) {
+    pub(super) fn rebuild_tree(&mut self, config: &AntiEntropyConfig) {
         self.tree = Tree::new(config.leaves);
         for leaf in 0..self.tree.leaves() {
             self.rehash_leaf(leaf, config);
@@ -387,7 +391,11 @@ impl Replica {
                 None if *node < self.tree.leaves() => {
                     children.extend([2 * node, 2 * node + 1].map(|node| (node, self.tree.node(node))));
                 }
-                None => {}
+                // The peer's tree is deeper than this one.
+                None => {
+                    leaves = vec![(ALL_LEAVES, self.items().map(|entry| (entry.key, entry.stamp)).collect())];
+                    break;
+                }
             }
         }
         cost.bytes += HEADER_BYTES + payload_bytes(&children, &leaves);
@@ -402,6 +410,13 @@ impl Replica {
         self.leaf_entries(leaf, config).map(|entry| (entry.key, entry.stamp)).collect()
     }
 
+    /// Returns whether a peer's leaves could be those of this replica's tree.
+    fn has_same_shape(&self, leaves: &[(u32, Versions)], config: &AntiEntropyConfig) -> bool {
+        leaves.iter().all(|(leaf, versions)| {
+            *leaf < self.tree.leaves() && versions.iter().all(|(key, _)| self.tree.leaf_of(*key, config.keys) == *leaf)
+        })
+    }
+
     /// Sends the entries that are newer here and requests those that are newer at the peer.
     fn exchange_entries<P>(
         &mut self,
@@ -414,18 +429,22 @@ impl Replica {
     ) where
         P: Port<Message = Message>,
     {
-        let (mut entries, mut wanted_keys) = (Vec::new(), Vec::new());
-        for (leaf, peer_versions) in leaves {
-            for entry in self.leaf_entries(*leaf, config) {
-                let peer_stamp = peer_versions.iter().find(|(key, _)| *key == entry.key).map(|(_, stamp)| *stamp);
-                if peer_stamp.is_none_or(|peer_stamp| peer_stamp < entry.stamp) {
-                    entries.push(*entry);
-                }
-            }
-            let is_newer =
-                |(key, stamp): &&(u32, Timestamp)| self.entries.get(key).is_none_or(|local| local.stamp < *stamp);
-            wanted_keys.extend(peer_versions.iter().filter(is_newer).map(|(key, _)| *key));
-        }
+        let peer_versions = || leaves.iter().flat_map(|(_, versions)| versions.iter().copied());
+        let peer_stamps: SortedMap<u32, Timestamp> = peer_versions().collect();
+        let is_newer_here = |entry: &&Entry| peer_stamps.get(&entry.key).is_none_or(|stamp| *stamp < entry.stamp);
+        let entries: Vec<Entry> = if self.has_same_shape(leaves, config) {
+            leaves
+                .iter()
+                .flat_map(|(leaf, _)| self.leaf_entries(*leaf, config))
+                .filter(is_newer_here)
+                .copied()
+                .collect()
+        } else {
+            self.items().filter(is_newer_here).copied().collect()
+        };
+        let is_newer_there =
+            |(key, stamp): &(u32, Timestamp)| self.entries.get(key).is_none_or(|local| local.stamp < *stamp);
+        let wanted_keys: Vec<u32> = peer_versions().filter(is_newer_there).map(|(key, _)| key).collect();
         cost.bytes += HEADER_BYTES + entries.len() as u64 * ENTRY_BYTES + wanted_keys.len() as u64 * 4;
         cost.keys += entries.len() as u32;
         port.send(from, Message::Entries { round, entries: entries.into(), wants: wanted_keys.into(), spent: *cost });

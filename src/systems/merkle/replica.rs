@@ -4,7 +4,9 @@
 use std::rc::Rc;
 
 use crate::model::{ComponentKind, Event, Family, Glyph, Message, Metric};
-use crate::sim::{Appearance, Component, Context, Digest, Machine, Micros, NodeId, PortAdapter, Work, format_time};
+use crate::sim::{
+    Appearance, Component, Context, Digest, Machine, Micros, NodeId, PortAdapter, Unhashed, Work, format_time,
+};
 use crate::systems::gossip::protocol::{Database, GossipEvent, Write};
 
 use super::protocol::{
@@ -54,6 +56,22 @@ pub struct MerkleReplica {
     pub(super) replica: Replica,
     comparisons: u64,
     keys_repaired: u64,
+    tree_settings: Unhashed<TreeSettings>,
+}
+
+/// The settings that determine the tree. It is rebuilt when they change.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
+struct TreeSettings {
+    keys: u32,
+    leaves: u32,
+    hashes: LeafHashInput,
+    upkeep: TreeUpdatePolicy,
+}
+
+impl TreeSettings {
+    fn of(config: &AntiEntropyConfig) -> TreeSettings {
+        TreeSettings { keys: config.keys, leaves: config.leaves, hashes: config.hashes, upkeep: config.upkeep }
+    }
 }
 
 fn port<'c, 'a>(
@@ -167,7 +185,8 @@ impl Component for MerkleReplica {
         let (rate, rot_rate) = (cx.config().rate, cx.config().rots);
         MerkleReplica::schedule_poisson(cx, Timer::NextWrite, rate);
         MerkleReplica::schedule_poisson(cx, Timer::BitRot, rot_rate);
-        let mut component = MerkleReplica { replica, comparisons: 0, keys_repaired: 0 };
+        let tree_settings = Unhashed(TreeSettings::of(&config));
+        let mut component = MerkleReplica { replica, comparisons: 0, keys_repaired: 0, tree_settings };
         component.emit_outputs(cx);
         component
     }
@@ -205,6 +224,10 @@ impl Component for MerkleReplica {
 
     fn on_dial(&mut self, cx: &mut Context<Self>) {
         let config = protocol_config(cx.config());
+        if self.tree_settings.0 != TreeSettings::of(&config) {
+            self.tree_settings.0 = TreeSettings::of(&config);
+            self.replica.rebuild_tree(&config);
+        }
         self.replica.reset_timers(&mut port(cx), &config);
         let (rate, rot_rate) = (cx.config().rate, cx.config().rots);
         MerkleReplica::schedule_poisson(cx, Timer::NextWrite, rate);
