@@ -35,6 +35,16 @@ struct ObservedSaga {
     ended: bool,
     /// Whether a violation has already been reported for this saga.
     reported: bool,
+    /// Whether the coordinator has crashed since the saga began, perhaps before the saga was in its log.
+    interrupted: bool,
+}
+
+impl ObservedSaga {
+    /// Returns whether the saga still has to end. One that a crash erased before its first step has had no effect.
+    fn is_open(&self) -> bool {
+        let has_effects = !self.committed.is_empty() || !self.compensated.is_empty();
+        !self.ended && !self.reported && (has_effects || !self.interrupted)
+    }
 }
 
 #[derive(Clone, Debug)]
@@ -50,7 +60,7 @@ impl SagaCheck {
     fn on_event(&mut self, record: &Record, event: &SagaEvent, world: &World) -> Option<Violation> {
         if let SagaEvent::Began { saga, steps } = event {
             if self.sagas.len() >= MAX_TRACKED {
-                let finished = self.sagas.iter().filter(|(_, observed)| observed.ended || observed.reported);
+                let finished = self.sagas.iter().filter(|(_, observed)| !observed.is_open());
                 let oldest = finished.min_by_key(|(_, observed)| observed.record).map(|(saga, _)| *saga);
                 self.limit.mark_if_full(oldest.is_none(), record.at);
                 self.sagas.remove(&oldest?);
@@ -68,6 +78,7 @@ impl SagaCheck {
                     net_change: 0,
                     ended: false,
                     reported: false,
+                    interrupted: false,
                 }),
             );
             return None;
@@ -149,6 +160,14 @@ impl Check for SagaCheck {
     fn observe(&mut self, record: &Record, world: &World, violations: &mut Vec<Violation>) {
         match &record.what {
             RecordKind::Fact(Event::Saga(event)) => violations.extend(self.on_event(record, event, world)),
+            RecordKind::Crashed { .. } => {
+                self.last_fault = record.at;
+                for (saga, observed) in self.sagas.iter_mut() {
+                    if saga.coordinator == record.node && observed.is_open() {
+                        Rc::make_mut(observed).interrupted = true;
+                    }
+                }
+            }
             kind if is_disruption_or_loss(kind) => self.last_fault = record.at,
             _ => {}
         }
@@ -161,7 +180,7 @@ impl Check for SagaCheck {
         self.next_check = now + CHECK_INTERVAL;
         let last_fault = self.last_fault;
         let is_overdue = |observed: &ObservedSaga| {
-            !observed.ended && !observed.reported && now.since(observed.started_at.max(last_fault)) > ENDED_WITHIN
+            observed.is_open() && now.since(observed.started_at.max(last_fault)) > ENDED_WITHIN
         };
         if !self.sagas.values().any(|observed| is_overdue(observed)) {
             return;

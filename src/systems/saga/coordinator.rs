@@ -1,11 +1,15 @@
 //! A [saga](super::protocol) orchestrator component: calls each linked service to execute or compensate its step.
 
+use crate::common::incarnation::recover_counter;
 use crate::common::schedule_poisson;
 use crate::model::{ComponentKind, Event, Family, Glyph, Message, Metric};
 use crate::sim::{Appearance, Component, Context, Dist, Machine, Micros, NodeId, PortAdapter, SortedMap, Time, Work};
 
 use super::protocol::{Coordinator, CoordinatorConfig, Log, LogRecord, Message as Saga, SagaEvent, Timer as SagaTimer};
 use super::service::SagaService;
+
+/// More sagas than one incarnation can start.
+const SAGAS_PER_INCARNATION: u64 = 1_000_000_000;
 
 crate::choice! {
     /// The order in which the orchestrator calls the services.
@@ -114,7 +118,8 @@ impl Component for SagaCoordinator {
 
     fn boot(cx: &mut Context<Self>, disk: &Log) -> Self {
         let (services, config) = (services(cx), protocol_config(cx.config()));
-        let coordinator = Coordinator::boot(&mut port(cx), disk, &services, &config);
+        let log = Log { last: recover_counter(cx, disk.last, SAGAS_PER_INCARNATION), open: disk.open.clone() };
+        let coordinator = Coordinator::boot(&mut port(cx), &log, &services, &config);
         SagaCoordinator::schedule_next(cx);
         SagaCoordinator { coordinator, started_at: SortedMap::new(), completed: 0, compensated: 0 }
     }

@@ -388,8 +388,7 @@ impl Disk for Ledger {
     type Write = LedgerWrite;
     fn apply(&mut self, LedgerWrite(saga, outcome, change): LedgerWrite) {
         if self.came.len() >= MAX_RETAINED_OUTCOMES && !self.came.contains_key(&saga) {
-            let oldest = self.came.keys().next().copied();
-            oldest.and_then(|oldest| self.came.remove(&oldest));
+            self.oldest_saga().and_then(|oldest| self.came.remove(&oldest));
         }
         self.came.insert(saga, outcome);
         self.balance += change;
@@ -406,6 +405,17 @@ pub enum ServiceAction {
 }
 
 impl Ledger {
+    /// Returns the saga whose outcome is dropped next. Each coordinator numbers its own sagas, so the lowest numbers can
+    /// be the open sagas of a slow coordinator. A coordinator therefore keeps at least half of an equal share.
+    fn oldest_saga(&self) -> Option<SagaId> {
+        let mut counts: SortedMap<NodeId, usize> = SortedMap::new();
+        for saga in self.came.keys() {
+            *counts.or_default(saga.coordinator) += 1;
+        }
+        let reserved = self.came.len() / (2 * counts.len().max(1));
+        self.came.keys().copied().find(|saga| counts.get(&saga.coordinator).is_some_and(|count| *count > reserved))
+    }
+
     /// Returns the action for a request. `gain` is the step's balance change, and `declines` rejects a new step.
     pub fn handle_request(
         &self,
@@ -565,5 +575,17 @@ mod tests {
         ledger.apply(write);
         let late = ledger.handle_request(Message::Do(saga), 10, false, CompensationPolicy::Once);
         assert_eq!(late, Some(ServiceAction::Answer(Message::Declined(saga))));
+    }
+
+    #[test]
+    fn full_ledger_keeps_the_sagas_of_a_slow_coordinator() {
+        let mut ledger = Ledger::default();
+        let slow = SagaId { number: 1, coordinator: NodeId(8) };
+        ledger.apply(LedgerWrite(slow, StepOutcome::Done, 0));
+        for number in 100..100 + 2 * MAX_RETAINED_OUTCOMES as u64 {
+            ledger.apply(LedgerWrite(SagaId { number, coordinator: NodeId(9) }, StepOutcome::Done, 0));
+        }
+        assert_eq!(ledger.came.len(), MAX_RETAINED_OUTCOMES);
+        assert!(ledger.came.contains_key(&slow));
     }
 }

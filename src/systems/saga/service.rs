@@ -73,6 +73,8 @@ impl Component for SagaService {
         use crate::sim::Disk;
         let LedgerWrite(saga, outcome, change) = write;
         self.writing.remove(&saga);
+        // A compensation that arrives before its step has nothing to undo.
+        let has_step = self.ledger.came.contains_key(&saga);
         self.ledger.apply(write);
         match outcome {
             StepOutcome::Done => {
@@ -86,7 +88,7 @@ impl Component for SagaService {
                 cx.measure("steps declined", 1);
                 cx.emit(Event::Saga(SagaEvent::Declined { saga }));
             }
-            StepOutcome::Undone if change != 0 => {
+            StepOutcome::Undone if has_step => {
                 cx.measure("steps undone", 1);
                 if let Some(committed_at) = self.committed_at.remove(&saga) {
                     cx.measure("held in vain", cx.now().since(committed_at).0);
