@@ -420,9 +420,10 @@ impl Component for Client {
         if let Some(last_seq) = last_seq {
             cx.emit(Event::Joined { conversation, place: last_seq });
         }
-        // A client that lost its disk must not reuse a number, so it resumes from the clock in milliseconds. The count
+        // A client that lost writes must not reuse a number, so it resumes from the clock in milliseconds. The count
         // always trails the clock, because no client writes 1,000 messages per second.
-        let last_number = if disk.last_number == 0 { cx.now().0 / 1000 } else { disk.last_number };
+        let is_reliable = disk.last_number > 0 && cx.forgotten_boots() == 0;
+        let last_number = if is_reliable { disk.last_number } else { disk.last_number.max(cx.true_now().0 / 1000) };
         let mut client = Client {
             conversation,
             connection: Connection::Unassigned,

@@ -167,9 +167,12 @@ impl Sender {
 
     /// Sends the messages that are waiting for a connection, each author's oldest first.
     fn send_queued(&mut self, cx: &mut Context<Self>) {
-        if cx.config().connections == 0 {
-            return;
+        if cx.config().connections > 0 {
+            self.send_unsent(cx);
         }
+    }
+
+    fn send_unsent(&mut self, cx: &mut Context<Self>) {
         let is_queued = |(_, write): &(&ItemId, &PendingWrite)| write.sent_at.is_none() && !write.acked_early;
         let items: Vec<ItemId> = self.writes.iter().filter(is_queued).map(|(item, _)| *item).collect();
         for item in items {
@@ -411,6 +414,13 @@ impl Component for Sender {
                     self.send_append(cx, item);
                 }
             }
+        }
+    }
+
+    fn on_dial(&mut self, cx: &mut Context<Self>) {
+        // Without a pool, nothing else sends the messages that were waiting for a connection.
+        if cx.config().connections == 0 {
+            self.send_unsent(cx);
         }
     }
 

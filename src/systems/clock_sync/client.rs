@@ -1,7 +1,7 @@
 //! A time client: corrects a drifting oscillator by polling time servers, and timestamps its writes with the result.
 
 use crate::common::schedule_poisson;
-use crate::model::{ComponentKind, Event, Family, Glyph, Message, Metric};
+use crate::model::{ComponentKind, Event, Family, FixedSetting, Glyph, Message, Metric};
 use crate::sim::{Appearance, Component, Context, Micros, NodeId, PortAdapter, Work};
 
 use super::observer::TimeObserver;
@@ -39,6 +39,8 @@ crate::config! {
         rate: f64 = 0.0, in 0.0, 1000.0, "1/s";
     }
 }
+
+pub(super) const FIXED_SETTINGS: &[FixedSetting] = &[FixedSetting::initial_state("off")];
 
 impl TimeClientConfig {
     fn protocol_config<'a>(&self, servers: &'a [NodeId]) -> SyncConfig<'a> {

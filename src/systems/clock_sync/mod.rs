@@ -15,7 +15,7 @@ use crate::model::{KindInfo, System};
 pub(super) const SYSTEM: System = System {
     components: &[
         (62, KindInfo::of::<server::TimeServer>()),
-        (63, KindInfo::of::<client::TimeClient>()),
+        (63, KindInfo::of::<client::TimeClient>().with_fixed(client::FIXED_SETTINGS)),
         (64, KindInfo::of::<observer::TimeObserver>()),
         (65, KindInfo::of::<register::StampedRegister>()),
     ],

@@ -51,6 +51,10 @@ impl Component for TimeObserver {
 
     fn on_timer(&mut self, _: &mut Context<Self>, (): ()) {}
 
+    fn on_dial(&mut self, cx: &mut Context<Self>) {
+        self.offsets = std::mem::take(&mut self.offsets).into_iter().take(cx.config().watches as usize).collect();
+    }
+
     fn look(&self, _: &TimeObserverConfig) -> Appearance {
         let offsets = self.offsets.iter().map(|(node, ahead)| ("offset", tr!("{node}: {}", format_offset(*ahead))));
         let lines = offsets.chain([("clock skew", format_offset(self.skew()))]).collect();

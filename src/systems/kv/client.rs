@@ -9,7 +9,7 @@
 //! and `info` in all other cases. Replies do not identify their attempt, so a late rejection of an early attempt proves
 //! nothing about the last one.
 
-use crate::common::incarnation::IncarnationCounter;
+use crate::common::incarnation::{IncarnationCounter, recover_counter};
 use crate::common::kv::{self, Op};
 use crate::common::schedule_poisson;
 use crate::model::{ComponentKind, Event, Family, Glyph, Message, Metric, OpPhase, OpValue};
@@ -401,7 +401,7 @@ impl Component for KvClient {
     type Timer = Timer;
 
     fn boot(cx: &mut Context<Self>, disk: &IncarnationCounter) -> Self {
-        let number = (disk.0 / IDS_PER_INCARNATION + 1) * IDS_PER_INCARNATION;
+        let number = recover_counter(cx, disk.0, IDS_PER_INCARNATION) + IDS_PER_INCARNATION;
         // The client sends nothing until its base request number is durable.
         cx.persist(number, Some(Timer::Ready));
         KvClient {

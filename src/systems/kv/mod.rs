@@ -17,7 +17,7 @@ pub(super) const SYSTEM: System = System {
         (9, KindInfo::of::<client::KvClient>()),
         (10, KindInfo::of::<store::KvStore>()),
         (11, KindInfo::of::<versioned_store::VersionedStore>()),
-        (12, KindInfo::of::<writer::Writer>()),
+        (12, KindInfo::of::<writer::Writer>().with_fixed(writer::FIXED_SETTINGS)),
     ],
     checks: &[],
     view: state::VIEW,

@@ -11,7 +11,7 @@ use crate::common::kv::{self, Op};
 use crate::model::{ComponentKind, Family, Glyph, Message};
 use crate::sim::{Appearance, Component, Context, Disk, Machine, NodeId, SortedMap, Work};
 
-/// The maximum number of keys in a store. Writes to further keys are acknowledged but not stored.
+/// The maximum number of keys in a store. No client can be configured to use more.
 pub const MAX_KEYS: usize = 65_536;
 /// The maximum number of clients whose last request is remembered. Duplicates from further clients go undetected.
 pub const MAX_CLIENTS: usize = 4_096;
@@ -202,5 +202,21 @@ impl ComponentKind for KvStore {
     const ROLES: Option<&'static [&'static str]> = Some(&["store"]);
     fn machine() -> Machine {
         crate::common::store_machine()
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::common::state_machine;
+    use crate::model::find_kind;
+
+    #[test]
+    fn stores_have_room_for_every_key_of_a_client() {
+        for client in ["kv-client", "pbft-client"] {
+            let keys = find_kind(client).and_then(|kind| kind.field("keys")).expect("the client has keys");
+            let (_, max_keys) = (keys.kind)().range().expect("keys is a number");
+            assert!(max_keys as usize <= MAX_KEYS.min(state_machine::MAX_KEYS), "{client}");
+        }
     }
 }

@@ -2,10 +2,13 @@
 //! conflict. Many writers contending for one row show why backoff and jitter matter.
 
 use crate::common::backoff::{Backoff, Jitter};
-use crate::model::{ComponentKind, Family, Glyph, Message, Metric};
+use crate::model::{ComponentKind, Family, FixedSetting, Glyph, Message, Metric};
 use crate::sim::{Appearance, Component, Context, Micros, NodeId, Time, Work};
 
 use super::versioned::Message as Versioned;
+
+/// The range of attempt numbers reserved for each incarnation, so that no reply from before a crash matches a request.
+const ATTEMPTS_PER_INCARNATION: u64 = 1 << 32;
 
 crate::config! {
     /// Settings of an optimistic writer.
@@ -28,6 +31,8 @@ crate::config! {
         cap: Micros = Micros::secs(2), in 0, 86400, "";
     }
 }
+
+pub(super) const FIXED_SETTINGS: &[FixedSetting] = &[FixedSetting::startup("start")];
 
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub enum Timer {
@@ -98,7 +103,7 @@ impl Component for Writer {
         Writer {
             row: 0,
             started_at: None,
-            attempt: 0,
+            attempt: cx.restarts() * ATTEMPTS_PER_INCARNATION,
             failures: 0,
             last_backoff: Micros::ZERO,
             completed: 0,
@@ -143,6 +148,19 @@ impl Component for Writer {
             Timer::NextUpdate => self.start_update(cx),
             Timer::Retry => self.read(cx),
             Timer::RequestTimeout => self.back_off(cx),
+        }
+    }
+
+    fn on_dial(&mut self, cx: &mut Context<Self>) {
+        let WriterConfig { updates, timeout, .. } = *cx.config();
+        if self.started_at.is_none() {
+            let has_more_updates = updates == 0 || self.completed < updates;
+            if has_more_updates && !cx.is_set(&Timer::NextUpdate) {
+                self.start_update(cx);
+            }
+        } else if timeout > Micros::ZERO && !cx.is_set(&Timer::Retry) && !cx.is_set(&Timer::RequestTimeout) {
+            // The request in flight was sent without a timeout.
+            cx.set(Timer::RequestTimeout, timeout);
         }
     }
 

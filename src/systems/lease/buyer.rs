@@ -1,7 +1,7 @@
 //! A buyer, which repeatedly acquires the lock, reads the next ticket number, works and buys that ticket. It may be
 //! paused between any two steps, and its clock may be wrong.
 
-use crate::common::incarnation::IncarnationCounter;
+use crate::common::incarnation::{IncarnationCounter, recover_counter};
 use crate::common::schedule_poisson;
 use crate::model::{ComponentKind, Family, Glyph, Message, Metric};
 use crate::sim::{Appearance, Component, Context, Dist, Machine, Micros, NodeId, Time, Work};
@@ -210,10 +210,11 @@ impl Component for Buyer {
     type Timer = Timer;
 
     fn boot(cx: &mut Context<Self>, disk: &IncarnationCounter) -> Self {
+        let incarnation = recover_counter(cx, disk.0, 1) + 1;
         // The buyer sends nothing until its incarnation number is durable.
-        cx.persist(disk.0 + 1, Some(Timer::IncarnationPersisted));
+        cx.persist(incarnation, Some(Timer::IncarnationPersisted));
         Buyer {
-            request_id: (disk.0 + 1) * IDS_PER_INCARNATION,
+            request_id: incarnation * IDS_PER_INCARNATION,
             phase: Phase::Idle,
             first_request_at: Time::ZERO,
             last_request_at: Time::ZERO,

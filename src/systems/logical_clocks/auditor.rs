@@ -1,5 +1,6 @@
 //! The auditor component: starts snapshots, totals them, and orders the branches' events.
 
+use crate::common::incarnation::recover_counter;
 use crate::model::{ComponentKind, Event, Family, Glyph, Message, Metric};
 use crate::sim::{Appearance, Component, Context, Micros, NodeId, PortAdapter, Work};
 
@@ -8,6 +9,9 @@ use super::protocol::{
     Auditor as AuditorProtocol, AuditorTimer, BankEvent, Comparison, EventOrdering, LastSnapshotId,
     Message as BankMessage, SnapshotMethod,
 };
+
+/// More snapshots than one incarnation can take.
+const SNAPSHOTS_PER_INCARNATION: u64 = 1_000_000_000;
 
 crate::config! {
     /// Settings of an auditor.
@@ -77,7 +81,8 @@ impl Component for Auditor {
         if first_delay > Micros::ZERO {
             cx.set(AuditorTimer::Next, first_delay);
         }
-        Auditor { protocol: AuditorProtocol::boot(*disk), ordered_transfers: 0, causality_violations: 0 }
+        let last_id = LastSnapshotId(recover_counter(cx, disk.0, SNAPSHOTS_PER_INCARNATION));
+        Auditor { protocol: AuditorProtocol::boot(last_id), ordered_transfers: 0, causality_violations: 0 }
     }
 
     fn on_message(&mut self, cx: &mut Context<Self>, from: NodeId, message: Message) {

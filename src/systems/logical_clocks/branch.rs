@@ -3,7 +3,7 @@
 use std::rc::Rc;
 
 use crate::common::schedule_poisson;
-use crate::model::{ComponentKind, Event, Family, Glyph, Message, Metric};
+use crate::model::{ComponentKind, Event, Family, FixedSetting, Glyph, Message, Metric};
 use crate::sim::{Appearance, Component, Context, Machine, Micros, NodeId, PortAdapter, Work};
 
 use super::auditor::Auditor;
@@ -32,6 +32,8 @@ crate::config! {
         page: Micros = Micros::ms(500), in 0.01, 60.0, "";
     }
 }
+
+pub(super) const FIXED_SETTINGS: &[FixedSetting] = &[FixedSetting::initial_state("opens")];
 
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub enum Timer {

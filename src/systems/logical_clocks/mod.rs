@@ -14,7 +14,10 @@ mod state;
 use crate::model::{KindInfo, System};
 
 pub(super) const SYSTEM: System = System {
-    components: &[(60, KindInfo::of::<branch::Branch>()), (61, KindInfo::of::<auditor::Auditor>())],
+    components: &[
+        (60, KindInfo::of::<branch::Branch>().with_fixed(branch::FIXED_SETTINGS)),
+        (61, KindInfo::of::<auditor::Auditor>()),
+    ],
     checks: &[check_clocks::CHECK, check_snapshot::CHECK],
     view: state::VIEW,
 };

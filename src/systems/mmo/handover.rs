@@ -27,7 +27,7 @@ use std::rc::Rc;
 use crate::model::{Family, MessageRole, WireMessage};
 use crate::sim::{Disk, ItemId, Micros, NodeId, Port, SortedMap, Time};
 
-/// The maximum number of players in a zone. Beyond it, the zone admits no player that it has not seen before.
+/// The maximum number of players in a zone. Beyond it, offers go unanswered until a player leaves.
 pub const MAX_PLAYERS: usize = 1_024;
 /// The maximum number of players whose last handover number a zone remembers. Beyond it, new players are not admitted.
 pub const MAX_SEEN: usize = 16_384;
@@ -365,9 +365,9 @@ impl Handover {
     }
 
     fn admit<P: HandoverPort>(&mut self, port: &mut P, player: NodeId, incoming: IncomingHandover) {
-        let is_full =
-            self.state.players.len() + self.incoming.len() >= MAX_PLAYERS || self.state.last_handover.len() >= MAX_SEEN;
-        if is_full && !self.state.last_handover.contains_key(&player) {
+        let is_full = self.state.players.len() + self.incoming.len() >= MAX_PLAYERS;
+        let can_remember = self.state.last_handover.len() < MAX_SEEN || self.state.last_handover.contains_key(&player);
+        if is_full || !can_remember {
             return;
         }
         let write = Write::Entered { player, number: incoming.number, body: incoming.avatar.clone() };

@@ -9,6 +9,7 @@
 use std::rc::Rc;
 
 use crate::common::health;
+use crate::common::incarnation::recover_counter;
 use crate::common::post::{Post, PostText, item};
 use crate::model::{ComponentKind, Event, Family, Glyph, Message, Metric};
 use crate::sim::{Appearance, Component, Context, Disk, Dist, ItemId, Machine, Micros, NodeId, SortedMap, Time, Work};
@@ -25,6 +26,8 @@ static PROBE_TEXT: &str = "is anybody there?";
 const STARTUP_TIMEOUT: Micros = Micros::secs(10);
 /// The probe numbers skipped after a restart. The count is persisted more often than this, so no number is reused.
 const PROBE_ID_RESERVE: u64 = 64;
+/// More probes or route changes than one incarnation makes. Probe IDs have 32 bits.
+const IDS_PER_INCARNATION: u64 = 1 << 24;
 /// The minimum drain time, because messages sent under the old routes may still arrive.
 const MIN_DRAIN_TIME: Micros = Micros::ms(500);
 
@@ -367,8 +370,10 @@ impl Component for Operator {
     fn boot(cx: &mut Context<Self>, disk: &DurableState) -> Self {
         let now = cx.now();
         let restore = |(id, template): (&NodeId, &u32)| (*id, SenderState::new(*template, Lifecycle::Serving, now));
+        let epoch = recover_counter(cx, disk.epoch, IDS_PER_INCARNATION);
+        let probes_sent = recover_counter(cx, disk.probes_sent, IDS_PER_INCARNATION) + PROBE_ID_RESERVE;
         let mut operator = Operator {
-            durable: DurableState { probes_sent: disk.probes_sent + PROBE_ID_RESERVE, ..disk.clone() },
+            durable: DurableState { epoch, probes_sent, ..disk.clone() },
             senders: disk.senders.iter().map(restore).collect(),
             pending_spawns: Vec::new(),
             round: 0,

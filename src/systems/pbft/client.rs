@@ -3,7 +3,7 @@
 //!
 //! It retries with the same request number until it gets a result, so each operation is executed once.
 
-use crate::common::incarnation::IncarnationCounter;
+use crate::common::incarnation::{IncarnationCounter, recover_counter};
 use crate::common::kv::{self, Op};
 use crate::common::schedule_poisson;
 use crate::common::state_machine::Command;
@@ -134,7 +134,7 @@ impl Component for PbftClient {
     type Timer = Timer;
 
     fn boot(cx: &mut Context<Self>, disk: &IncarnationCounter) -> Self {
-        let incarnation = disk.0 + 1;
+        let incarnation = recover_counter(cx, disk.0, 1) + 1;
         // Send no request until the incarnation number is durable.
         cx.persist(incarnation, Some(Timer::Ready));
         let number = incarnation * REQUESTS_PER_INCARNATION;

@@ -16,7 +16,8 @@
 //!
 //! Simplifications: every node knows the ring's membership, which Dynamo gossips. Anti-entropy compares key by key,
 //! which Dynamo's Merkle trees only make cheaper. Clients carry no read context, so a write with version vectors reads
-//! first and supersedes every version that it finds.
+//! first and supersedes every version that it finds. A coordinator remembers request numbers only in memory, so a retry
+//! after its restart, or at another coordinator, is a new write.
 
 use std::hash::{Hash, Hasher};
 use std::rc::Rc;

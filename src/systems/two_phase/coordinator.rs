@@ -2,6 +2,7 @@
 //! [two-phase commit](super::protocol).
 
 use crate::common::health;
+use crate::common::incarnation::recover_counter;
 use crate::model::{ComponentKind, Event, Family, Glyph, Message, Metric};
 use crate::sim::{Appearance, Component, Context, Dist, Machine, Micros, NodeId, PortAdapter, Work};
 
@@ -120,7 +121,9 @@ impl Component for TxCoordinator {
     type Timer = Timer;
 
     fn boot(cx: &mut Context<Self>, disk: &CoordinatorLog) -> Self {
-        let mut coordinator = TxCoordinator { protocol: Coordinator::boot(disk, cx.now()), committed: 0, aborted: 0 };
+        let mut log = disk.clone();
+        log.incarnation = recover_counter(cx, log.incarnation, 1);
+        let mut coordinator = TxCoordinator { protocol: Coordinator::boot(&log, cx.now()), committed: 0, aborted: 0 };
         let config = protocol_config(cx.config());
         coordinator.protocol.start(&mut port(cx), &config);
         coordinator.flush_outputs(cx);

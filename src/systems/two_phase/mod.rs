@@ -11,7 +11,7 @@ use crate::model::{KindInfo, System};
 pub(super) const SYSTEM: System = System {
     components: &[
         (14, KindInfo::of::<coordinator::TxCoordinator>()),
-        (15, KindInfo::of::<participant::TxParticipant>()),
+        (15, KindInfo::of::<participant::TxParticipant>().with_fixed(participant::FIXED_SETTINGS)),
     ],
     checks: &[check::CHECK],
     view: state::VIEW,

@@ -1,7 +1,7 @@
 //! A participant component for [two-phase commit](super::protocol): stores accounts, locks them, and votes.
 
 use crate::common::health;
-use crate::model::{ComponentKind, Event, Family, Glyph, Message, Metric};
+use crate::model::{ComponentKind, Event, Family, FixedSetting, Glyph, Message, Metric};
 use crate::sim::{Appearance, Component, Context, Dist, LogCell, Machine, Micros, NodeId, PortAdapter, Work};
 
 use super::protocol::{
@@ -27,6 +27,8 @@ crate::config! {
         timeout: Micros = Micros::ms(1500), in 0.001, 600.0, "";
     }
 }
+
+pub(super) const FIXED_SETTINGS: &[FixedSetting] = &[FixedSetting::initial_state("opening")];
 
 /// A participant's protocol timer.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]

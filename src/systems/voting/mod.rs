@@ -15,7 +15,10 @@ pub(super) use voter::SoftwareDiversity;
 use crate::model::{KindInfo, System};
 
 pub(super) const SYSTEM: System = System {
-    components: &[(26, KindInfo::of::<Sensor>()), (27, KindInfo::of::<voter::Voter>())],
+    components: &[
+        (26, KindInfo::of::<Sensor>().with_fixed(sensor::FIXED_SETTINGS)),
+        (27, KindInfo::of::<voter::Voter>()),
+    ],
     checks: &[check::CHECK],
     view: state::VIEW,
 };

@@ -4,7 +4,7 @@
 
 use std::hash::{Hash, Hasher};
 
-use crate::model::{ComponentKind, Event, Family, Glyph, Message};
+use crate::model::{ComponentKind, Event, Family, FixedSetting, Glyph, Message};
 use crate::sim::{Appearance, Component, Context, Micros, NodeId, Time, Work};
 use crate::systems::aircraft::Airframe;
 use crate::systems::aircraft::FlightComputer;
@@ -54,6 +54,9 @@ crate::config! {
     }
 }
 
+pub(super) const FIXED_SETTINGS: &[FixedSetting] =
+    &[FixedSetting { name: "period", reason: "the sensors number their rounds by it" }];
+
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub enum Timer {
     /// Takes a sample.
@@ -68,6 +71,8 @@ pub struct Sensor {
     pub(super) reported: i64,
     /// Whether the sensor measures an airframe's pitch, in thousandths of a degree.
     measures_pitch: bool,
+    /// The mean lifetime with which wear-out was scheduled.
+    mean_lifetime: Micros,
 }
 
 impl Hash for Sensor {
@@ -96,6 +101,16 @@ fn current_round(config: &SensorConfig, now: Time) -> u64 {
 }
 
 impl Sensor {
+    /// Samples the remaining lifetime. The distribution is memoryless, so it can be resampled at any time.
+    fn schedule_wear_out(cx: &mut Context<Self>) {
+        let uniform = cx.rng().unit();
+        if cx.config().life.0 > 0 {
+            cx.set(Timer::WearOut, Micros::from_f64(-libm::log(1.0 - uniform) * cx.config().life.0 as f64));
+        } else {
+            cx.cancel(&Timer::WearOut);
+        }
+    }
+
     fn schedule_sample(cx: &mut Context<Self>) {
         if cx.peers_of(Airframe::KIND).next().is_some() {
             return;
@@ -135,12 +150,10 @@ impl Component for Sensor {
     type Timer = Timer;
 
     fn boot(cx: &mut Context<Self>, (): &()) -> Self {
-        let uniform = cx.rng().unit();
-        if cx.config().life.0 > 0 {
-            cx.set(Timer::WearOut, Micros::from_f64(-libm::log(1.0 - uniform) * cx.config().life.0 as f64));
-        }
+        Sensor::schedule_wear_out(cx);
         Sensor::schedule_sample(cx);
-        Sensor { failed: false, reading: 0, reported: 0, measures_pitch: cx.peers_of(Airframe::KIND).next().is_some() }
+        let measures_pitch = cx.peers_of(Airframe::KIND).next().is_some();
+        Sensor { failed: false, reading: 0, reported: 0, measures_pitch, mean_lifetime: cx.config().life }
     }
 
     fn on_message(&mut self, cx: &mut Context<Self>, from: NodeId, message: Message) {
@@ -166,6 +179,10 @@ impl Component for Sensor {
     }
 
     fn on_dial(&mut self, cx: &mut Context<Self>) {
+        if !self.failed && self.mean_lifetime != cx.config().life {
+            self.mean_lifetime = cx.config().life;
+            Sensor::schedule_wear_out(cx);
+        }
         Sensor::schedule_sample(cx);
     }
 

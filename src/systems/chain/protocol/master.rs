@@ -2,11 +2,12 @@
 //!
 //! A server that stops sending heartbeats is removed. This loses nothing as long as one up-to-date server remains. Live
 //! servers outside the view are appended after the tail, one at a time, and count as empty until their state transfer
-//! finishes. A server is declared failed only after any read lease that it holds has expired.
+//! finishes. A server is declared failed only after any read lease that it holds has expired. A server that restarts
+//! with an empty disk is removed too, however soon it returns.
 
 use std::rc::Rc;
 
-use crate::sim::{Disk, Micros, NodeId, Port, SortedMap, Time};
+use crate::sim::{Disk, Micros, NodeId, Port, SkipIfDefault, SortedMap, Time};
 
 use super::{ChainEvent, Heartbeat, Message, View};
 
@@ -59,6 +60,8 @@ pub struct Master {
     deciding: bool,
     booted_at: Time,
     heartbeats: SortedMap<NodeId, (Time, Option<Heartbeat>)>,
+    /// The members of the chain that have lost their disk. They get no view until they have been removed.
+    wiped: SkipIfDefault<Vec<NodeId>>,
     /// Events for the host to emit.
     pub told: Vec<ChainEvent>,
 }
@@ -72,7 +75,8 @@ impl Master {
     pub fn boot(disk: &MasterStore, now: Time) -> Master {
         let members = disk.view.iter().flat_map(|view| view.chain.iter());
         let heartbeats = members.map(|server| (*server, (now, None))).collect();
-        Master { view: disk.view.clone(), deciding: false, booted_at: now, heartbeats, told: Vec::new() }
+        let wiped = SkipIfDefault::default();
+        Master { view: disk.view.clone(), deciding: false, booted_at: now, heartbeats, wiped, told: Vec::new() }
     }
     /// Returns the newest view.
     pub fn view(&self) -> Option<&View> {
@@ -91,13 +95,31 @@ impl Master {
         heartbeat: Heartbeat,
         config: &MasterConfig,
     ) {
+        self.detect_disk_loss(from, heartbeat);
         if self.heartbeats.len() < MAX_SERVERS || self.heartbeats.contains_key(&from) {
             self.heartbeats.insert(from, (port.now(), Some(heartbeat)));
         }
         self.appoint(port, from, config);
     }
 
+    /// Marks a member that no longer has the view that it had installed. It would number its updates from 1 again.
+    fn detect_disk_loss(&mut self, server: NodeId, heartbeat: Heartbeat) {
+        let Some(view) = self.view.as_ref().filter(|view| view.chain.contains(&server)) else { return };
+        let previous = self.heartbeats.get(&server).and_then(|(_, previous)| *previous);
+        let had_view = previous.is_some_and(|previous| previous.held > 0 && previous.sent < heartbeat.sent);
+        if heartbeat.held == 0 && had_view && !self.wiped.0.contains(&server) {
+            self.wiped.0.push(server);
+        }
+        // If no member has any data left, the chain starts over.
+        if self.wiped.0.len() == view.chain.len() {
+            self.wiped.0.clear();
+        }
+    }
+
     fn appoint<P: MasterPort>(&self, port: &mut P, to: NodeId, config: &MasterConfig) {
+        if self.wiped.0.contains(&to) {
+            return;
+        }
         let heartbeat = self.heartbeats.get(&to).and_then(|(_, heartbeat)| *heartbeat);
         if let (false, Some(view), Some(heartbeat)) = (self.deciding, &self.view, heartbeat) {
             port.send(
@@ -138,7 +160,10 @@ impl Master {
             view.joins.filter(|newcomer| installed_view(*newcomer).is_none_or(|installed| installed < view.number)),
         );
         // An established member that reports no installed view has lost its disk.
-        let lost_disk = |server: NodeId| view.joins != Some(server) && number > 1 && installed_view(server) == Some(0);
+        let lost_disk = |server: NodeId| {
+            self.wiped.0.contains(&server)
+                || view.joins != Some(server) && number > 1 && installed_view(server) == Some(0)
+        };
         let survivors: Rc<[NodeId]> =
             view.chain.iter().filter(|server| is_alive(server) && !lost_disk(**server)).copied().collect();
         if survivors.len() < view.chain.len() {
@@ -165,6 +190,7 @@ impl Master {
     /// Announces a view to all known servers once it is durable.
     pub fn on_timer<P: MasterPort>(&mut self, port: &mut P, timer: Timer, config: &MasterConfig) {
         let Timer::Decided(view) = timer;
+        self.wiped.0.retain(|server| view.chain.contains(server));
         self.told.push(ChainEvent::Formed { view: view.clone() });
         (self.view, self.deciding) = (Some(view), false);
         let servers: Vec<NodeId> = self.heartbeats.keys().copied().collect();

@@ -87,9 +87,9 @@ pub struct SnapshotTotals {
 /// The result of comparing two journal entries.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Comparison {
-    /// A transfer's receive is ordered after its send.
+    /// A transfer's receive is ordered after its send, or has the same wall-clock time, as on a link without delay.
     Cause,
-    /// A causality violation: a transfer's receive is not ordered after its send.
+    /// A causality violation: a transfer's receive is ordered before its send, or has the same Lamport timestamp.
     Effect,
     /// One of two events happened before the other.
     Ordered,

@@ -264,3 +264,15 @@ fn wall_clocks_can_violate_causality_but_lamport_clocks_cannot() {
         );
     }
 }
+
+#[test]
+fn equal_timestamps_violate_causality_only_for_lamport_clocks() {
+    let stamp = LogicalTime::default();
+    let entry = |paid| JournalEntry { from: P, to: Q, number: 1, paid, wall: Time(500), stamp: stamp.clone() };
+    for (ordering, expected) in [(EventOrdering::Wall, Comparison::Cause), (EventOrdering::Lamport, Comparison::Effect)]
+    {
+        let mut auditor = Auditor::boot(LastSnapshotId(0));
+        auditor.on_journal_entry(&entry(true), ordering, 7);
+        assert_eq!(auditor.on_journal_entry(&entry(false), ordering, 7)[0], expected);
+    }
+}

@@ -178,3 +178,17 @@ fn unlogged_item_transfer_is_duplicated_by_a_crash() {
         assert_eq!(duplicated, gifts == TradePersistence::WithSnapshot);
     }
 }
+
+#[test]
+fn full_zone_does_not_admit_a_returning_player() {
+    let (mut a, _) = two_zones(CONFIG);
+    a.state.leave(&mut a.port, &CONFIG, P, B);
+    for player in (100..).map(NodeId).take(MAX_PLAYERS) {
+        a.state.create(&mut a.port, player, avatar(player));
+    }
+    a.complete_writes();
+    a.state.on_message(&mut a.port, &CONFIG, B, Message::Offer { player: P, number: 3, body: avatar(P) });
+    a.complete_writes();
+    assert_eq!(a.state.players().len(), MAX_PLAYERS);
+    assert!(!a.state.players().contains_key(&P));
+}

@@ -30,7 +30,7 @@ pub struct DecisionRecord {
 /// The coordinator's persistent log.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Hash)]
 pub struct CoordinatorLog {
-    incarnation: u64,
+    pub(in crate::systems::two_phase) incarnation: u64,
     decided: SortedMap<u64, DecisionRecord>,
 }
 
