@@ -19,6 +19,7 @@ mod wire;
 pub(crate) use advice::{Advisor, Site};
 pub use check::{Check, CheckKind, Violation};
 pub use event::{Event, OpPhase, OpValue, writes};
+pub(crate) use kind::FixedSetting;
 pub use kind::{ComponentKind, Glyph, KindInfo, SettingError, Settings};
 pub use message::Message;
 pub(crate) use metric::{MESSAGE_COUNTERS, engine_metrics};
