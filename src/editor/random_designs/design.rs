@@ -97,7 +97,7 @@ impl Design {
                 group["cores"] = json!(pick(&mut self.rng, &[1, 2]));
                 group["inbox"] = json!(pick(&mut self.rng, &[2, 50]));
                 group["discipline"] = json!(pick(&mut self.rng, &["fifo", "priority"]));
-                if kind != "cache" && chance(&mut self.rng, 0.3) {
+                if kind == "server" && chance(&mut self.rng, 0.3) {
                     group["config"]["longest"] = json!(1);
                 }
             }

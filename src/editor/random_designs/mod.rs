@@ -1,6 +1,6 @@
 //! Property tests of random architectures, drawn from the palette with random settings and faults.
 //!
-//! A failure prints its seed and its document. `FAULTLINE_LONG` tries more seeds.
+//! A failure prints its seed and its document.
 
 mod design;
 mod faults;
@@ -8,9 +8,29 @@ mod requests;
 mod settings;
 mod values;
 
-use std::ops::Range;
+/// Declares two tests of each property: one with few seeds, and one with many for `make test-long`.
+macro_rules! property_tests {
+    ($($module:ident::$property:ident: $quick:literal, $long:literal;)*) => {
+        $(#[test]
+        fn $property() {
+            $module::$property($quick);
+        })*
 
-#[expect(clippy::disallowed_methods, reason = "the variable selects how much is tested, not how a run behaves")]
-fn seeds(quick: u64, long: u64) -> Range<u64> {
-    0..if std::env::var_os("FAULTLINE_LONG").is_some() { long } else { quick }
+        mod slow_sweeps {
+            $(#[test]
+            #[ignore = "slow: make test-long runs it"]
+            fn $property() {
+                super::$module::$property($long);
+            })*
+        }
+    };
+}
+
+property_tests! {
+    requests::every_design_recovers_from_every_fault: 60, 3_000;
+    requests::without_faults_nothing_fails_and_each_job_takes_effect_once: 60, 3_000;
+    requests::every_request_ends_once_and_every_error_has_its_reason: 80, 4_000;
+    settings::a_change_before_the_load_equals_the_same_value_from_the_start: 150, 10_000;
+    settings::a_setting_that_gets_a_warning_has_no_effect: 25, 2_000;
+    settings::a_well_formed_design_has_no_idle_component: 200, 5_000;
 }

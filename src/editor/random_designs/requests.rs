@@ -13,7 +13,6 @@ use crate::systems::traffic::{SERVING_KINDS, is_idle};
 
 use super::design::{Design, Style};
 use super::faults::{action, play, random_faults};
-use super::seeds;
 
 const LOAD_END: Time = Time(12_000_000);
 /// Long enough for every timeout, wait limit and redelivery.
@@ -81,9 +80,8 @@ fn run_and_settle(design: &mut Design, has_faults: bool) -> (Run, Ledger) {
     (run, ledger)
 }
 
-#[test]
-fn every_design_recovers_from_every_fault() {
-    for seed in seeds(60, 3_000) {
+pub fn every_design_recovers_from_every_fault(seeds: u64) {
+    for seed in 0..seeds {
         let mut design = Design::generate(seed, Style::Tight);
         let (mut run, ledger) = run_and_settle(&mut design, true);
         for (_, node) in run.world.nodes() {
@@ -111,9 +109,8 @@ fn every_design_recovers_from_every_fault() {
     }
 }
 
-#[test]
-fn without_faults_nothing_fails_and_each_job_takes_effect_once() {
-    for seed in seeds(60, 3_000) {
+pub fn without_faults_nothing_fails_and_each_job_takes_effect_once(seeds: u64) {
+    for seed in 0..seeds {
         let mut design = Design::generate(seed, Style::Generous);
         let (run, ledger) = run_and_settle(&mut design, false);
         assert!(run.violations().is_empty(), "{:?}; {design}", run.violations());
@@ -124,10 +121,9 @@ fn without_faults_nothing_fails_and_each_job_takes_effect_once() {
     }
 }
 
-#[test]
-fn every_request_ends_once_and_every_error_has_its_reason() {
+pub fn every_request_ends_once_and_every_error_has_its_reason(seeds: u64) {
     let mut seen = BTreeSet::new();
-    for seed in seeds(80, 4_000) {
+    for seed in 0..seeds {
         let mut design = Design::generate(seed, if seed % 2 == 0 { Style::Wild } else { Style::Tight });
         let (run, ledger) = run_and_settle(&mut design, true);
         assert_eq!(run.world.halted(), None, "{design}");

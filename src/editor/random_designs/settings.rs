@@ -12,7 +12,6 @@ use crate::sim::{Digest, Field, Time};
 
 use super::design::{Design, LOAD_START, Style};
 use super::faults::{action, play, random_faults};
-use super::seeds;
 use super::values::{candidates, pick};
 
 const END: Time = Time(7_000_000);
@@ -93,9 +92,8 @@ fn every_setting_takes_effect_when_it_changes_under_load() {
     panic!("no run shows an effect of {unproven:?}");
 }
 
-#[test]
-fn a_change_before_the_load_equals_the_same_value_from_the_start() {
-    for seed in seeds(150, 10_000) {
+pub fn a_change_before_the_load_equals_the_same_value_from_the_start(seeds: u64) {
+    for seed in 0..seeds {
         let mut design = Design::generate(seed, Style::Wild);
         // An autoscaler's new servers get the group's initial settings, and timers that run before the load would have
         // another phase.
@@ -119,15 +117,17 @@ fn a_change_before_the_load_equals_the_same_value_from_the_start() {
     }
 }
 
-#[test]
-fn a_setting_that_gets_a_warning_has_no_effect() {
+pub fn a_setting_that_gets_a_warning_has_no_effect(seeds: u64) {
     let mut checked = 0;
-    for seed in seeds(25, 2_000) {
+    for seed in 0..seeds {
         let mut design = Design::generate(seed, Style::Wild);
         let (faults, warnings) = (faults(&mut design), design.document().warnings());
         let expected = behavior(&design, faults.clone());
         // A tied request without a hedge has nothing to cancel, but its server still reports that it has begun.
-        for (group, field, _) in settings(&design).into_iter().filter(|(_, field, _)| field.name != "tied") {
+        // A maximum below the minimum is raised to it, which is not the same as the default.
+        for (group, field, _) in
+            settings(&design).into_iter().filter(|(_, field, _)| !matches!(field.name, "tied" | "most"))
+        {
             if warnings.iter().any(|warning| warning.at == format!("groups[{group}].config.{}", field.name)) {
                 let config = design.groups[group]["config"].as_object_mut().expect("the setting is given");
                 let value = config.remove(field.name).expect("the setting is given");
@@ -146,9 +146,8 @@ fn a_setting_that_gets_a_warning_has_no_effect() {
     assert!(checked > 50, "{checked}");
 }
 
-#[test]
-fn a_well_formed_design_has_no_idle_component() {
-    for seed in seeds(200, 5_000) {
+pub fn a_well_formed_design_has_no_idle_component(seeds: u64) {
+    for seed in 0..seeds {
         let design = Design::generate(seed, Style::Tight);
         let warnings = design.document().warnings();
         let idle: Vec<_> = warnings.iter().filter(|warning| warning.at.ends_with(']')).collect();
