@@ -26,6 +26,8 @@ impl Sink for Behavior {
         match &record.what {
             _ if record.at < LOAD_START => {}
             RecordKind::Sent { message: Message::Request(Request::Weight { .. }), .. } => {}
+            // A ring is built, and measured, with the first message after a change.
+            RecordKind::Measure { name: "ring share", .. } => {}
             RecordKind::Measure { name, value } => (record.at, record.node, name, value).hash(&mut self.0),
             RecordKind::Sent { to, message: message @ (Message::Request(_) | Message::Queue(_)), .. } => {
                 (record.at, record.node, to, message).hash(&mut self.0);
@@ -42,8 +44,11 @@ fn behavior(design: &Design, mut actions: Vec<(Time, SimAction)>) -> Digest {
     observed.0
 }
 
+/// Returns faults other than random loss, which an extra message such as a weight announcement would shift.
 fn faults(design: &mut Design) -> Vec<(Time, SimAction)> {
-    random_faults(&design.start(), END, &mut design.rng)
+    let mut faults = random_faults(&design.start(), END, &mut design.rng);
+    faults.retain(|(_, fault)| !matches!(fault, SimAction::Link { .. }));
+    faults
 }
 
 fn set(design: &Design, group: usize, field: &Field, value: &Json) -> SimAction {
@@ -106,9 +111,7 @@ pub fn a_change_before_the_load_equals_the_same_value_from_the_start(seeds: u64)
         };
         let comparable: Vec<_> = settings(&design).into_iter().filter(is_comparable).collect();
         let (group, field, values) = pick(&mut design.rng, &comparable);
-        let (value, mut faults) = (pick(&mut design.rng, &values), faults(&mut design));
-        // A server announces its weight after any change, which shifts the random losses of its links.
-        faults.retain(|(_, fault)| !matches!(fault, SimAction::Link { .. }));
+        let (value, faults) = (pick(&mut design.rng, &values), faults(&mut design));
         let change = (Time(500_000), set(&design, group, field, &value));
         let actions = [vec![change], faults].concat();
         let changed = behavior(&design, actions.clone());

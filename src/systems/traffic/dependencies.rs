@@ -329,7 +329,11 @@ impl Dependencies {
                 continue;
             }
             task.outstanding.push(index);
-            let job_id = (dependency.kind == DependencyKind::Queue).then_some(task_id);
+            // A request that writes to several queues creates a different job in each.
+            let queues_before =
+                |end| self.entries[..end].iter().filter(|entry| entry.kind == DependencyKind::Queue).count() as u64;
+            let job_id = (dependency.kind == DependencyKind::Queue)
+                .then(|| task_id * queues_before(self.entries.len()) + queues_before(index));
             let meta = RequestMeta { key: job_id.unwrap_or(task.meta.key), ..task.meta };
             let target = CallTarget { first_server: None, job_id };
             let outcome =

@@ -434,3 +434,21 @@ fn a_setting_that_has_no_effect_gets_a_warning() {
         assert_eq!(player.notices().len(), notices, "{field}: {:?}", player.notices());
     }
 }
+
+#[test]
+fn a_request_that_writes_to_two_queues_creates_two_jobs() {
+    let groups = [
+        ("clients", "generator", "config = { rate = 5, write_fraction = 1, timeout = '2s' }"),
+        ("api", "server", ""),
+        ("emails", "queue", ""),
+        ("invoices", "queue", ""),
+        ("mailer", "consumer", ""),
+        ("biller", "consumer", ""),
+    ];
+    let calls =
+        [("clients", "api"), ("api", "emails"), ("api", "invoices"), ("emails", "mailer"), ("invoices", "biller")];
+    let text = scenario(&groups, &calls.map(|(from, to)| (from, to, "")), "checks = ['at-most-once', 'at-least-once']");
+    let run = run(&text, 20);
+    assert!(count(&run, "sojourn") > 50);
+    assert_eq!(**run.violations(), []);
+}
