@@ -4,12 +4,12 @@ use serde_json::json;
 
 use crate::link::{self, BaselineRun, ViewState};
 use crate::model::Verdict;
-use crate::player::{compare_metrics, compare_verdicts, format_change};
+use crate::player::{Repeats, SeedResult, compare_metrics, compare_verdicts, comparison_rows, seeds_note};
 use crate::sim::Micros;
 use crate::timeline::{Cursor, Moment};
 
 use super::input;
-use super::output::{CliError, Output, format_number, format_table, print_errors};
+use super::output::{CliError, Output, format_table, print_errors};
 use super::play::{MessageCounts, play};
 use super::{Exit, ScenarioArgs, run};
 
@@ -25,6 +25,9 @@ pub struct Args {
     /// End time of both runs, such as 30s [default: the link's time, or the duration of INPUT]
     #[arg(long, visible_alias = "to", value_name = "TIME", value_parser = input::parse_duration)]
     until: Option<Micros>,
+    /// Repeat both runs with this many seeds, and report medians. Only a change on which the seeds agree is marked
+    #[arg(long, value_name = "COUNT", default_value_t = 1, value_parser = clap::value_parser!(u16).range(1..=1000))]
+    seeds: u16,
     /// Print the result as JSON
     #[arg(long)]
     json: bool,
@@ -51,12 +54,16 @@ pub fn main(args: &Args, out: &mut Output) -> Result<Exit, CliError> {
     let (run_a, run_b) = (play(&a.moment, until, &mut counts_a)?, play(&b.moment, until, &mut counts_b)?);
     let (metrics, properties) = (compare_metrics(&run_a, &run_b), compare_verdicts(&run_a, &run_b));
 
-    let Moment { document, seed, settings, acts: actions, .. } = a.moment.clone();
-    let view = ViewState {
-        playing: false,
-        pinned: Some(BaselineRun { document, seed, settings, actions }),
-        ..ViewState::default()
-    };
+    let sides = [&a, &b].map(|side| {
+        let Moment { document, seed, settings, acts: actions, .. } = side.moment.clone();
+        BaselineRun { document, seed, settings, actions }
+    });
+    let view = ViewState { playing: false, pinned: Some(sides[0].clone()), ..ViewState::default() };
+    let mut repeats = (args.seeds > 1).then(|| Repeats::new(sides, until.at, args.seeds.into()));
+    while let Some(repeats) = repeats.as_mut().filter(|repeats| !repeats.is_done()) {
+        repeats.advance(u64::MAX)?;
+    }
+    let seeds = repeats.as_ref().map(Repeats::results);
     let link = link::write(&Moment { cursor: until, ..b.moment.clone() }, &view).fragment;
     let verdict_name = |verdict: &Option<Verdict>| verdict.as_ref().map(Verdict::label);
     if args.json {
@@ -77,6 +84,7 @@ pub fn main(args: &Args, out: &mut Output) -> Result<Exit, CliError> {
             "b": run::as_json(&b, &run_b, &counts_b),
             "differences": metrics.collect::<Vec<_>>(),
             "verdicts": properties.collect::<Vec<_>>(),
+            "seeds": seeds.map(seeds_as_json),
             "link": link,
         }))?;
     } else {
@@ -85,22 +93,33 @@ pub fn main(args: &Args, out: &mut Output) -> Result<Exit, CliError> {
             run::print_header(&input.moment, out)?;
         }
         let mut rows = vec![vec![format!("until {}", Micros(until.at.0)), "A".into(), "B".into(), "change".into()]];
-        for row in &metrics {
-            let [a, b] =
-                row.values.map(|value| value.map_or("–".to_owned(), |value| format_number(value) + row.unit));
-            rows.push(vec![row.name.clone(), a, b, row.change().map_or(String::new(), format_change)]);
-        }
-        for (name, [a, b]) in &properties {
-            let [a, b] = [(&run_a, a), (&run_b, b)]
-                .map(|(run, verdict)| verdict.as_ref().map_or("–", |verdict| run.verdict_label(name, verdict)));
-            rows.push([name, a, b].map(str::to_owned).to_vec());
+        for row in comparison_rows([&run_a, &run_b], seeds) {
+            let judgment = row.is_better.map_or("", |is_better| if is_better { "better" } else { "worse" });
+            rows.push([row.name].into_iter().chain(row.values).chain([row.change, judgment.to_owned()]).collect());
         }
         rows.push(vec!["digest".into(), format!("{:016x}", run_a.digest()), format!("{:016x}", run_b.digest())]);
-        out.line(format_args!("\n{}\n{}", format_table(&rows), link::for_markdown(&link)))?;
+        out.line(format_args!(
+            "\n{}{}\n\n{}",
+            format_table(&rows),
+            seeds_note(args.seeds.into()),
+            link::for_markdown(&link)
+        ))?;
     }
     Ok(match (run::exit_status_with_counts(&run_a, &counts_a), run::exit_status_with_counts(&run_b, &counts_b)) {
         (Exit::Violated, _) | (_, Exit::Violated) => Exit::Violated,
         (Exit::Inconclusive, _) | (_, Exit::Inconclusive) => Exit::Inconclusive,
         (Exit::Success, Exit::Success) => Exit::Success,
     })
+}
+
+fn seeds_as_json(results: &[SeedResult]) -> serde_json::Value {
+    let metrics = SeedResult::summarize(results).into_iter().map(|(row, is_significant)| {
+        let [a, b] = row.values;
+        json!({ "name": row.name, "unit": row.unit.trim(), "a": a, "b": b, "change_percent": row.change(), "significant": is_significant })
+    });
+    let properties = results.iter().take(1).flat_map(|result| &result.verdicts).map(|(name, _)| {
+        let [a, b] = SeedResult::violations(results, name);
+        json!({ "name": name, "a": a, "b": b })
+    });
+    json!({ "count": results.len(), "medians": metrics.collect::<Vec<_>>(), "violations": properties.collect::<Vec<_>>() })
 }

@@ -9,3 +9,9 @@ pub use latency::{
 };
 pub use logs::{command_label, command_matrix, log_matrix, post_label};
 pub use ring::RingSection;
+
+/// The metrics that hold the number of jobs that wait for a worker, and the time that a job waited.
+pub(crate) const BACKLOG_METRICS: [&str; 2] = ["queue length, in messages", "lag, in records"];
+pub(crate) const JOB_DELAY_METRICS: [&str; 1] = ["wait in the queue"];
+/// The metrics of which each sample is harm done, with their labels in a comparison.
+pub(crate) const HARM_METRICS: [(&str, &str); 1] = [("dead letters", "Dead letters")];

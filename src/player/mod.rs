@@ -49,6 +49,8 @@ pub use panels::branches::{BranchRow, branch_rows};
 pub use panels::breakpoints::breakpoint_choices;
 pub use panels::charts::{CHART_CAPTION, ChartLine, ChartModel, scenario_charts};
 pub use panels::comparison::{ComparisonModel, ComparisonRow, comparison, comparison_sides, format_change};
+#[cfg(not(target_arch = "wasm32"))]
+pub(crate) use panels::comparison::{comparison_rows, seeds_note};
 pub use panels::guide::{GuideModel, ResultModel, guide, guide_parameters, guide_tools};
 pub use panels::inspector::{InboxItem, InspectorModel, NodeLogEntry, RelatedItem, inspector};
 pub use panels::keys::{charts_key, key_action, space_time_key, trace_key};
@@ -61,9 +63,15 @@ pub use panels::parameters::{FieldModel, ParameterModel, field_model, parameters
 pub use panels::share::{ShareOption, share_options};
 pub use panels::slider::Slider;
 pub use panels::status::{property_results, recent_event_announcement, state_announcements, state_summary, verdict};
+#[cfg(target_arch = "wasm32")]
+pub(crate) use panels::{comparison::comparison_note, comparison::repeat_progress, incident_charts::incident_charts};
+#[cfg(target_arch = "wasm32")]
+pub(crate) use parts::REPEAT_SEEDS;
 pub use parts::{
     Breakpoint, MAX_CHARTS, MAX_OPEN_VIEWS, MAX_SELECTED, MAX_STEPS_PER_FRAME, Notice, SPEED_RANGE, SPEED_STEPS,
 };
+#[cfg(not(target_arch = "wasm32"))]
+pub(crate) use parts::{Repeats, SeedResult};
 pub use queries::breakpoints::BreakpointChoices;
 pub use queries::comparison::{MetricComparison, compare_metrics, compare_verdicts};
 pub use queries::properties::{MAX_LISTED_VIOLATIONS, PropertyResult, ViolationModel};

@@ -470,11 +470,22 @@ impl Metrics {
     /// Returns a moving percentile over `group_size` windows, with the start of each last window. Covers the windows
     /// that start at or after `from` and whose distributions are kept ([`Metrics::track_percentiles`]).
     pub fn quantiles(&self, name: &str, q: f64, group_size: usize, from: Time) -> Vec<(Time, Option<u64>)> {
+        self.quantiles_at(name, q, group_size, &|start| start >= from)
+    }
+
+    /// Like [`Metrics::quantiles`], for the windows whose start `is_wanted`.
+    pub(crate) fn quantiles_at(
+        &self,
+        name: &str,
+        q: f64,
+        group_size: usize,
+        is_wanted: &dyn Fn(Time) -> bool,
+    ) -> Vec<(Time, Option<u64>)> {
         let series = self.find(name);
         let distributions: Vec<_> = series.into_iter().flat_map(|series| series.distributions.iter(0)).collect();
         let first = self.levels[0].current - distributions.len() as u64;
         let start = |index: usize| Time((first + index as u64) * WINDOW.0);
-        let quantiles = (0..distributions.len()).filter(|index| start(*index) >= from).map(|index| {
+        let quantiles = (0..distributions.len()).filter(|index| is_wanted(start(*index))).map(|index| {
             let window = distributions[(index + 1).saturating_sub(group_size)..=index].iter();
             let window: Vec<&[(u64, u32)]> = window.filter_map(|distribution| distribution.as_deref()).collect();
             (start(index), (!window.is_empty()).then(|| quantile(&window, q)))

@@ -166,6 +166,8 @@ pub enum CompareAction {
     Unpin,
     /// Sets up the comparison of the open lesson step.
     Lesson,
+    /// Repeats both runs up to the cursor with several seeds.
+    Repeat,
 }
 
 /// The severity of a notice.

@@ -4,7 +4,7 @@ use std::rc::Rc;
 
 use crate::link::BaselineRun;
 use crate::player::action::{Action, CompareAction, Severity};
-use crate::player::parts::{Baseline, SHARED_SNAPSHOT_BUDGET, build_timeline, is_same_simulation};
+use crate::player::parts::{Baseline, REPEAT_SEEDS, SHARED_SNAPSHOT_BUDGET, build_timeline, is_same_simulation};
 use crate::scenario::{Document, Problem, SimAction};
 use crate::sim::Value;
 use crate::timeline::{MAX_SNAPSHOT_BYTES, Timeline};
@@ -22,7 +22,27 @@ impl Player {
             CompareAction::Pin => self.pin_current_or_unedited(),
             CompareAction::Unpin => self.pin(None),
             CompareAction::Lesson => self.compare_lesson_step(),
+            CompareAction::Repeat => self.repeat_comparison(REPEAT_SEEDS),
         }
+    }
+
+    pub(in crate::player) fn baseline(&self) -> Option<&Baseline> {
+        self.baseline.as_deref()
+    }
+
+    /// Pauses, and starts to repeat both runs up to the cursor with this many seeds. Frames continue the work.
+    pub(crate) fn repeat_comparison(&mut self, seeds: usize) {
+        self.playback.stop(&mut self.timeline);
+        self.baseline.iter_mut().for_each(|baseline| baseline.start_repeats(&self.timeline, seeds));
+    }
+
+    /// Continues the repeats for one frame. Returns whether there was work to do.
+    pub(crate) fn advance_repeats(&mut self) -> bool {
+        let Some(baseline) = &mut self.baseline else { return false };
+        baseline.advance_repeats(&self.timeline).unwrap_or_else(|problem| {
+            self.notices.warn(problem.to_string());
+            true
+        })
     }
 
     /// Pins the current run, or the same faults in the design from before its edits.

@@ -20,7 +20,10 @@ const NO_MORE_EVENTS: &str = "The simulation has no more events.";
 impl Player {
     /// Advances by `seconds` of wall-clock time. Returns whether another frame is needed even without a further action.
     pub fn frame(&mut self, seconds: f64) -> bool {
-        self.advance(seconds) | self.advance_baseline() | self.advance_guide(seconds.clamp(0.0, MAX_FRAME_SECONDS))
+        self.advance(seconds)
+            | self.advance_baseline()
+            | self.advance_repeats()
+            | self.advance_guide(seconds.clamp(0.0, MAX_FRAME_SECONDS))
     }
 
     fn advance(&mut self, seconds: f64) -> bool {

@@ -1,12 +1,17 @@
 //! The pinned run, A, which follows the cursor of the current run, B.
 
+use std::cell::RefCell;
+use std::rc::Rc;
+
 use crate::link::BaselineRun;
-use crate::scenario::Problem;
+use crate::player::queries::differences::{Difference, design_differences, run_differences};
+use crate::scenario::{Document, Problem};
 use crate::scene::{DisplayList, Insets, View};
 use crate::sim::Time;
 use crate::timeline::{Cursor, MAX_SNAPSHOT_BYTES, Moment, Timeline};
 
 use super::playback::Playback;
+use super::repeats::Repeats;
 use super::seeker::SEEK_STEPS_PER_FRAME;
 use super::viewport::Viewport;
 
@@ -19,13 +24,45 @@ pub struct Baseline {
     viewport: Viewport,
     /// The target time, and whether the run has reached it.
     target: Option<(Time, bool)>,
+    /// The document of B that was last compared with this run's, and the differences.
+    design_differences: RefCell<Option<(Rc<Document>, Vec<Difference>)>>,
+    repeats: Option<Repeats>,
 }
 
 impl Baseline {
     pub fn new(pinned: &BaselineRun) -> Result<Baseline, Problem> {
         let mut timeline = build_timeline(pinned.clone())?;
         timeline.set_snapshot_budget(SHARED_SNAPSHOT_BUDGET);
-        Ok(Baseline { viewport: Viewport::new(&pinned.document), timeline, target: None })
+        let viewport = Viewport::new(&pinned.document);
+        Ok(Baseline { viewport, timeline, target: None, design_differences: RefCell::default(), repeats: None })
+    }
+
+    /// Returns how `b` differs from this run.
+    pub fn differences(&self, b: &Timeline) -> Vec<Difference> {
+        let (document, mut cache) = (b.run().document(), self.design_differences.borrow_mut());
+        cache.take_if(|(compared, _)| !Rc::ptr_eq(compared, document));
+        let compare = || (document.clone(), design_differences(self.timeline.run().document(), document));
+        [cache.get_or_insert_with(compare).1.clone(), run_differences(&self.timeline, b)].concat()
+    }
+
+    /// Starts to repeat the comparison with `b` up to its cursor.
+    pub fn start_repeats(&mut self, b: &Timeline, seeds: usize) {
+        self.repeats = Some(Repeats::new([&self.timeline, b].map(BaselineRun::from_timeline), b.now(), seeds));
+    }
+
+    /// Returns the repeats, unless `b` or its cursor has changed since they started.
+    pub fn repeats(&self, b: &Timeline) -> Option<&Repeats> {
+        self.repeats.as_ref().filter(|repeats| repeats.is_for(b))
+    }
+
+    /// Continues the repeats for one frame. Returns whether there was work to do.
+    pub fn advance_repeats(&mut self, b: &Timeline) -> Result<bool, Problem> {
+        let Some(mut repeats) = self.repeats.take_if(|repeats| !repeats.is_done()) else { return Ok(false) };
+        if repeats.is_for(b) {
+            repeats.advance(SEEK_STEPS_PER_FRAME)?;
+            self.repeats = Some(repeats);
+        }
+        Ok(true)
     }
 
     pub fn timeline(&self) -> &Timeline {

@@ -17,6 +17,17 @@ const MAX_PERCENTILE_WIDTH: Micros = Micros::secs(6);
 /// Returns a line's points since `from`, at the end of each window. Recent points use a moving window of the given
 /// width, which is a multiple of [`WINDOW`], and older ones use the coarser summaries.
 pub fn series(line: &ChartLineSpec, metrics: &Metrics, from: Time, width: Micros) -> Vec<(Time, Option<f64>)> {
+    thinned_series(line, metrics, from, width, 1)
+}
+
+/// Like [`series`], but computes only every `stride`th of the recent points, and the last one.
+pub fn thinned_series(
+    line: &ChartLineSpec,
+    metrics: &Metrics,
+    from: Time,
+    width: Micros,
+    stride: u64,
+) -> Vec<(Time, Option<f64>)> {
     let mut total = if line.stat == Stat::Count { count_before(&line.measure, metrics, from) } else { 0 };
     let divisor = divisor(line);
     let denominators = line.of.as_ref().map(|name| metrics.summaries(name, from));
@@ -33,7 +44,11 @@ pub fn series(line: &ChartLineSpec, metrics: &Metrics, from: Time, width: Micros
         (start + width, value)
     };
     let mut points: Vec<_> = metrics.summaries(&line.measure, from).into_iter().map(summary).collect();
-    points.extend(recent_series(line, metrics, from, width, total));
+    let is_kept = |start: Time| {
+        let number = start.0 / WINDOW.0 + 1;
+        start >= from && (number.is_multiple_of(stride) || number == metrics.finished_windows())
+    };
+    points.extend(recent_series(line, metrics, from, width, total, &is_kept));
     points
 }
 
@@ -42,13 +57,14 @@ fn percent(part: u64, total: u64) -> Option<f64> {
     (total > 0).then(|| 100.0 * part.min(total) as f64 / total as f64)
 }
 
-/// Returns the moving-window points. `total` is the number of samples before them.
+/// Returns the moving-window points of the windows whose start `is_kept`. `total` is the number of samples before them.
 fn recent_series(
     line: &ChartLineSpec,
     metrics: &Metrics,
     from: Time,
     width: Micros,
     mut total: u64,
+    is_kept: &dyn Fn(Time) -> bool,
 ) -> Vec<(Time, Option<f64>)> {
     let divisor = divisor(line);
     let window_count = |width: Micros| (width.0 / WINDOW.0) as usize;
@@ -72,7 +88,7 @@ fn recent_series(
         false => line.of.as_ref().map(|name| windows_of(name)),
     };
     let merged = window_count(width.min(MAX_PERCENTILE_WIDTH));
-    let quantiles = line.stat.quantile().map(|quantile| metrics.quantiles(&line.measure, quantile, merged, from));
+    let quantiles = line.stat.quantile().map(|quantile| metrics.quantiles_at(&line.measure, quantile, merged, is_kept));
     let mut value = |index: usize, start: Time, point: &Summary| {
         let sum = moving_sum(&numerators, index);
         if let Some(denominators) = &denominators {
@@ -94,7 +110,9 @@ fn recent_series(
     };
     let windows =
         denominators.as_ref().unwrap_or(&numerators).iter().enumerate().filter(|(_, (start, _))| *start >= from);
-    windows.map(|(index, (start, point))| (*start + WINDOW, value(index, *start, point))).collect()
+    // A count accumulates over every window, so the points are dropped last.
+    let points = windows.map(|(index, (start, point))| (*start, value(index, *start, point)));
+    points.filter(|(start, _)| is_kept(*start)).map(|(start, value)| (start + WINDOW, value)).collect()
 }
 
 /// Counts a metric's samples before `from`.

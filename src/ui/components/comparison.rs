@@ -2,15 +2,16 @@
 
 use yew::prelude::*;
 
-use crate::player::{Action, CompareAction, ComparisonRow, comparison, comparison_sides, scenario_charts};
+use crate::player::{
+    Action, CompareAction, ComparisonRow, REPEAT_SEEDS, comparison, comparison_note, comparison_sides, incident_charts,
+    repeat_progress,
+};
 use crate::ui::hooks::{use_language, use_session, use_view_canvas};
 use crate::views::ViewKind;
 
 use super::details::Chart;
 use super::widgets::Button;
 
-/// The number of charts above the table.
-const MAX_CHARTS: usize = 2;
 /// The number of changes that are listed.
 const MAX_CHANGES: usize = 4;
 
@@ -58,12 +59,13 @@ pub fn Comparison(ComparisonProps { class, embed }: &ComparisonProps) -> Html {
     let session = use_session();
     let player = session.player();
     let Some(model) = comparison(&player) else { return Html::default() };
+    let repeats = repeat_progress(&player);
 
     let row = |ComparisonRow { name, values: [a, b], change, is_better }: &ComparisonRow| {
         html! {
             <tr class={classes!(is_better.map(|is_better| if is_better { "better" } else { "worse" }))}>
                 <th scope="row">{ lang.text(name) }</th>
-                <td>{ lang.text(a) }</td><td>{ lang.text(b) }</td><td>{ change }</td>
+                <td>{ lang.text(a) }</td><td>{ lang.text(b) }</td><td>{ lang.text(change) }</td>
             </tr>
         }
     };
@@ -81,11 +83,17 @@ pub fn Comparison(ComparisonProps { class, embed }: &ComparisonProps) -> Html {
                     }
                 </p>
                 if !embed {
+                    <Button
+                        text={tr!("{REPEAT_SEEDS} seeds")}
+                        title="Repeat both runs up to now with other seeds, to separate changes from noise"
+                        pressed={repeats.is_some()}
+                        onclick={session.callback(Action::Compare(CompareAction::Repeat))}
+                    />
                     <Button class="icon" text="×" label="End the comparison" onclick={session.callback(Action::Compare(CompareAction::Unpin))} />
                 }
             </header>
             <div class="overlaid">
-                for model in scenario_charts(&player).into_iter().take(MAX_CHARTS) { <Chart {model} /> }
+                for model in incident_charts(&player) { <Chart {model} /> }
             </div>
             <table>
                 <thead>
@@ -98,6 +106,13 @@ pub fn Comparison(ComparisonProps { class, embed }: &ComparisonProps) -> Html {
                 </thead>
                 <tbody>{ for model.rows.iter().map(row) }</tbody>
             </table>
+            <p class="seeds-note" role="status">
+                if let Some((done, seeds)) = repeats.filter(|(done, seeds)| done < seeds) {
+                    { tr!("Running seed {} of {seeds}…", done + 1) }
+                } else {
+                    { comparison_note(&player) }
+                }
+            </p>
         </section>
     }
 }

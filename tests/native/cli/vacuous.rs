@@ -40,7 +40,7 @@ fn a_comparison_reports_a_trigger_that_never_fired() {
     player.dispatch(Action::Act(kill("api-1")));
     player.dispatch(Action::Seek(secs(3)));
     while player.advance_seek() {}
-    let row = &comparison(&player).unwrap().rows[0];
+    let row = comparison(&player).unwrap().rows.into_iter().find(|row| row.values[1] == "violated").unwrap();
     assert_eq!(row.values, ["holds (never triggered)", "violated"]);
     assert_eq!(row.is_better, None, "A was not tested");
 }

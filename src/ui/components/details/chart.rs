@@ -41,6 +41,7 @@ pub fn Chart(ChartProps { model }: &ChartProps) -> Html {
                             if !line.name.is_empty() {
                                 <i class={format!("key line-{index}")}>{ lang.text(&line.name) }</i>
                             }
+                            if let Some(a) = pinned.get(index) { { " A " }<b>{ lang.text(&a.now) }</b>{ " · B" } }
                             { " " }<b>{ lang.text(&line.now) }</b>
                         </span>
                     }
@@ -63,6 +64,11 @@ pub fn Chart(ChartProps { model }: &ChartProps) -> Html {
                 }
             </svg>
             <span class="top">{ lang.text(&format!("{}{unit}", *top as u64)) }</span>
+            if !pinned.is_empty() {
+                <div class="time-axis" aria-hidden="true">
+                    for time in [*start, (start + end) / 2.0, *end] { <span>{ format!("{} s", fixed(time, 0)) }</span> }
+                </div>
+            }
         </div>
     }
 }

@@ -1,0 +1,118 @@
+//! The time to recover, derived from the metrics alone, so that it also covers incidents without a fault, such as a spike.
+//!
+//! The run is cut into intervals. The best tenth of them define what is normal for this design, and an interval is
+//! degraded if its latency, errors or backlog are clearly above that.
+
+use crate::sim::{CompactSort, Time};
+use crate::trace::{Metrics, Summary, WINDOW};
+
+/// The metric that counts the requests that clients start.
+const ARRIVALS: &str = "arrivals";
+/// An interval is long enough for this many requests on average, and at least [`MIN_WINDOWS`] long.
+const MIN_REQUESTS: u64 = 30;
+const MIN_WINDOWS: u64 = 2;
+/// The mean latency or backlog of a degraded interval exceeds the normal one by this factor.
+const DEGRADED_FACTOR: f64 = 2.0;
+/// A backlog that is at most this many jobs above that limit is a random burst.
+const BURST_JOBS: f64 = 10.0;
+/// The error rate of a degraded interval exceeds the normal one by this much.
+const DEGRADED_ERROR_RATE: f64 = 0.05;
+/// A count is beyond chance if it is this many standard deviations from a Poisson mean.
+const MAX_DEVIATIONS: f64 = 4.0;
+
+#[derive(Clone, Default)]
+struct Interval {
+    arrivals: Summary,
+    successes: Summary,
+    failures: Summary,
+    backlog: Summary,
+}
+
+impl Interval {
+    fn ended(&self) -> f64 {
+        (self.successes.count + self.failures.count) as f64
+    }
+
+    fn error_rate(&self) -> Option<f64> {
+        (self.ended() > 0.0).then(|| self.failures.count as f64 / self.ended())
+    }
+
+    fn has_errors(&self, normal_rate: f64) -> bool {
+        let by_chance = normal_rate.max(DEGRADED_ERROR_RATE / 2.0) * self.ended();
+        let limit = (by_chance + MAX_DEVIATIONS * libm::sqrt(by_chance))
+            .max((normal_rate + DEGRADED_ERROR_RATE) * self.ended());
+        self.failures.count as f64 > limit
+    }
+
+    /// Returns whether most requests hang, so that they show in neither latency nor errors.
+    fn is_stalled(&self) -> bool {
+        self.arrivals.count >= MIN_REQUESTS / 2 && self.ended() * DEGRADED_FACTOR < self.arrivals.count as f64
+    }
+}
+
+fn mean(summary: &Summary) -> Option<f64> {
+    (summary.count > 0).then(|| summary.sum as f64 / summary.count as f64)
+}
+
+/// Returns the seconds from the start of the first degraded interval to the end of the last. The result is 0 without an
+/// incident, and infinite if the last interval is still degraded.
+pub fn time_to_recover(metrics: &Metrics, latency: Option<&str>, failures: &[&str], backlog: Option<&str>) -> f64 {
+    let (intervals, seconds) = intervals(metrics, latency, failures, backlog);
+    let normal = |value: &dyn Fn(&Interval) -> Option<f64>| {
+        // The bits of numbers that are not negative sort like the numbers.
+        let mut values: Vec<u64> = intervals.iter().filter_map(value).map(f64::to_bits).collect();
+        values.compact_sort();
+        values.get(values.len() / 10).map_or(0.0, |bits| f64::from_bits(*bits))
+    };
+    let max_latency = DEGRADED_FACTOR * normal(&|interval| mean(&interval.successes));
+    let max_backlog = DEGRADED_FACTOR * normal(&|interval| mean(&interval.backlog)) + BURST_JOBS;
+    let normal_error_rate = normal(&Interval::error_rate);
+    let is_slow =
+        |index: usize| intervals.get(index).and_then(|interval| mean(&interval.successes)) > Some(max_latency);
+    let is_degraded = |index: &usize| {
+        let interval = &intervals[*index];
+        // One slow interval can come from a single request in the tail.
+        let stays_slow = is_slow(*index) && (is_slow(index + 1) || is_slow(index.wrapping_sub(1)));
+        // In the first interval, requests have started but had no time to end.
+        let is_stalled = *index > 0 && interval.is_stalled();
+        stays_slow
+            || is_stalled
+            || interval.has_errors(normal_error_rate)
+            || mean(&interval.backlog) > Some(max_backlog)
+    };
+    let degraded = || (0..intervals.len()).filter(is_degraded);
+    match degraded().next().zip(degraded().next_back()) {
+        None => 0.0,
+        Some((_, last)) if last + 1 == intervals.len() => f64::INFINITY,
+        Some((first, last)) => (last + 1 - first) as f64 * seconds,
+    }
+}
+
+/// Returns the complete intervals of the retained windows, and the length of one in seconds.
+fn intervals(
+    metrics: &Metrics,
+    latency: Option<&str>,
+    failures: &[&str],
+    backlog: Option<&str>,
+) -> (Vec<Interval>, f64) {
+    let from = metrics.retained_from();
+    let window_count = metrics.finished_windows() - from.0 / WINDOW.0;
+    let samples = |name: &str| metrics.windows(name, from).map(|(_, window)| window.count).sum::<u64>();
+    let requests = latency.or(backlog).iter().chain(failures).map(|name| samples(name)).sum::<u64>();
+    let width = (MIN_REQUESTS * window_count).div_ceil(requests.max(1)).max(MIN_WINDOWS);
+    let mut intervals = vec![Interval::default(); (window_count / width) as usize];
+    let mut add = |names: &[&str], part: fn(&mut Interval) -> &mut Summary| {
+        for (start, window) in names.iter().flat_map(|name| metrics.windows(name, from)) {
+            let index = start.since(from).0 / WINDOW.0 / width;
+            if let Some(total) = intervals.get_mut(index as usize).map(part) {
+                total.count += window.count;
+                total.sum = total.sum.saturating_add(window.sum);
+            }
+        }
+    };
+    add(latency.map(|_| ARRIVALS).as_slice(), |interval| &mut interval.arrivals);
+    add(latency.as_slice(), |interval| &mut interval.successes);
+    add(failures, |interval| &mut interval.failures);
+    add(backlog.as_slice(), |interval| &mut interval.backlog);
+    (intervals, Time(width * WINDOW.0).seconds())
+}
