@@ -276,6 +276,10 @@ impl Editor {
     }
 
     pub(super) fn insert(&mut self, insertion: &Insertion) -> Result<(), String> {
+        self.insert_in(insertion, &[])
+    }
+
+    pub(super) fn insert_in(&mut self, insertion: &Insertion, zones: &[String]) -> Result<(), String> {
         let unknown = || tr!("Unknown component kind “{}”.", insertion.kind);
         let (preset, new_kind) =
             Preset::for_kind(&insertion.kind).zip(find_kind(&insertion.kind)).ok_or_else(unknown)?;
@@ -293,7 +297,8 @@ impl Editor {
             set_positions(tree, &insertion.others);
             let step = if is_clients { -COLUMN_SPACING } else { COLUMN_SPACING };
             let position = insertion.position.or_else(|| free_position(tree, insertion.neighbor.as_deref(), step));
-            let group = new_group(&name, preset);
+            let mut group = new_group(&name, preset);
+            zones.iter().for_each(|zone| path::push(&mut group, "zones", text(zone)));
             // A node's arrivals depend on its ID. Clients come first, so that no other edit changes them.
             let is_client = |group: &&Tree| path::text(group, "kind") == "generator";
             let index = items(tree, "groups").iter().take_while(|group| !is_clients || is_client(group)).count();
@@ -355,7 +360,7 @@ impl Editor {
         if let Some(reason) = name_error(&new) {
             return Err(tr!("“{name}” was not renamed: {reason}."));
         }
-        if group_index(self.tree(), &new).is_some() {
+        if self.is_taken(&new) {
             return Err(tr!("Another component is already named “{new}”."));
         }
         self.write_text(&format!("groups[{index}].name"), &new);

@@ -14,6 +14,7 @@ mod path;
 #[cfg(test)]
 mod random_designs;
 mod references;
+mod regions;
 mod sections;
 mod start;
 mod text;
@@ -31,6 +32,7 @@ pub use design::{Insertion, LinkForm, OBJECTIVES, Objective, Position};
 pub use form::{Control, FormRow};
 pub use palette::{PALETTE, Preset};
 pub use references::RunNames;
+pub use regions::RegionEdit;
 pub use sections::{SECTIONS, Section, SectionItem};
 pub use start::{Start, Template, templates};
 pub use text::LineError;
@@ -92,6 +94,15 @@ pub enum EditCommand {
     Position(Vec<(String, Position)>),
     /// Adds the property with this index in [`OBJECTIVES`].
     Objective(usize),
+    /// Changes the regions, or which components are in them.
+    Region(RegionEdit),
+}
+
+impl EditCommand {
+    /// Returns whether this adds a component from the palette.
+    pub(crate) fn is_insertion(&self) -> bool {
+        matches!(self, EditCommand::Insert(_) | EditCommand::Region(RegionEdit::Insert { .. }))
+    }
 }
 
 /// The pages of the editor.
@@ -260,6 +271,7 @@ impl Editor {
             EditCommand::Rename(name, new_name) => self.rename_group(name, new_name)?,
             EditCommand::Position(positions) => self.fix_positions(positions),
             EditCommand::Objective(index) => self.add_objective(*index),
+            EditCommand::Region(edit) => self.edit_regions(edit).map_err(|error| error.to_string())?,
         }
         Ok(())
     }

@@ -252,7 +252,8 @@ pub fn property_name(check: &Tree) -> &str {
     }
 }
 
-fn zones(tree: &Tree) -> Vec<String> {
+/// Returns the names of all zones and regions.
+pub fn zones(tree: &Tree) -> Vec<String> {
     let mut names: Vec<String> = Vec::new();
     for list in ["groups", "regions"] {
         for item in path::items(tree, list) {

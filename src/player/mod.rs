@@ -30,7 +30,7 @@ mod text;
 
 pub use action::{
     Action, BreakpointAction, BreakpointDraft, BreakpointKind, ChartAction, ChartRange, ChartSeries, CompareAction,
-    GuideAction, SelectionAction, Severity, StateMode, StopKind, TraceAction, ViewAction,
+    FaultAction, GuideAction, SelectionAction, Severity, StateMode, StopKind, TraceAction, ViewAction,
 };
 #[cfg(target_arch = "wasm32")]
 pub(crate) use coordinator::PosterState;
@@ -51,6 +51,8 @@ pub use panels::charts::{CHART_CAPTION, ChartLine, ChartModel, scenario_charts};
 pub use panels::comparison::{ComparisonModel, ComparisonRow, comparison, comparison_sides, format_change};
 #[cfg(not(target_arch = "wasm32"))]
 pub(crate) use panels::comparison::{comparison_rows, seeds_note};
+#[cfg(target_arch = "wasm32")]
+pub(crate) use panels::fault_bars::{FaultBar, fault_bars};
 pub use panels::guide::{GuideModel, ResultModel, guide, guide_parameters, guide_tools};
 pub use panels::inspector::{InboxItem, InspectorModel, NodeLogEntry, RelatedItem, inspector};
 pub use panels::keys::{charts_key, key_action, space_time_key, trace_key};
@@ -63,6 +65,8 @@ pub use panels::parameters::{FieldModel, ParameterModel, field_model, parameters
 pub use panels::share::{ShareOption, share_options};
 pub use panels::slider::Slider;
 pub use panels::status::{property_results, recent_event_announcement, state_announcements, state_summary, verdict};
+#[cfg(target_arch = "wasm32")]
+pub(crate) use panels::timed_faults::{region_faults, timed_faults};
 #[cfg(target_arch = "wasm32")]
 pub(crate) use panels::{comparison::comparison_note, comparison::repeat_progress, incident_charts::incident_charts};
 #[cfg(target_arch = "wasm32")]

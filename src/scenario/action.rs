@@ -2,6 +2,7 @@
 //! and expands to engine commands.
 
 mod describe;
+mod repair;
 mod selector;
 
 use crate::sim::{Dist, LinkProfile, Micros, Value};

@@ -57,6 +57,9 @@ impl SimAction {
         let for_each_node = |name: &str, command: &dyn Fn(NodeId) -> Command| {
             Ok(resolve_name(world, name)?.into_iter().map(command).collect())
         };
+        let for_each_victim = |name: &str, command: &dyn Fn(NodeId) -> Command| {
+            Ok(resolve_victims(world, name)?.into_iter().map(command).collect())
+        };
         let endpoints = |(a, b): &(String, String)| {
             let (sources, targets) = (resolve_name(world, a)?, resolve_name(world, b)?);
             if let ([a], [b]) = (&sources[..], &targets[..]) {
@@ -88,10 +91,10 @@ impl SimAction {
                 let name = name.as_ref().map(|name| Rc::from(&**name));
                 Ok(vec![Command::Add { template: template as u32, name }])
             }
-            SimAction::Remove { node } => for_each_node(node, &|node| Command::Remove { node }),
-            SimAction::Kill { node, disk } => for_each_node(node, &|node| Command::Kill { node, lose_disk: *disk }),
+            SimAction::Remove { node } => for_each_victim(node, &|node| Command::Remove { node }),
+            SimAction::Kill { node, disk } => for_each_victim(node, &|node| Command::Kill { node, lose_disk: *disk }),
             SimAction::Restart { node } => for_each_node(node, &|node| Command::Restart { node }),
-            SimAction::Pause { node } => for_each_node(node, &|node| Command::Pause { node }),
+            SimAction::Pause { node } => for_each_victim(node, &|node| Command::Pause { node }),
             SimAction::Resume { node } => for_each_node(node, &|node| Command::Resume { node }),
             SimAction::Slow { node, factor } => {
                 if !(0.001..=1000.0).contains(factor) {
@@ -341,6 +344,19 @@ fn resolve_name(world: &World, name: &str) -> Result<Vec<NodeId>, Problem> {
         return Err(Problem::unknown("", "node", name, names));
     };
     Ok(world.members(template).to_vec())
+}
+
+/// Resolves the target of an outage. An architecture's clients stand for its users, who outlive the loss of their zone
+/// or region, so that their failed requests are counted.
+fn resolve_victims(world: &World, name: &str) -> Result<Vec<NodeId>, Problem> {
+    let mut nodes = resolve_name(world, name)?;
+    let is_client = |id: &NodeId| {
+        world.node(*id).and_then(|node| crate::model::find_kind(node.kind)).is_some_and(|kind| kind.is_test_harness)
+    };
+    if world.has_calls() && world.zones().has(name) && !nodes.iter().all(is_client) {
+        nodes.retain(|id| !is_client(id));
+    }
+    Ok(nodes)
 }
 
 /// Checks that connecting `sources` nodes to `targets` nodes in one action stays within the link limit.

@@ -122,6 +122,11 @@ impl Document {
         self.links.iter().any(|link| link.call.is_some())
     }
 
+    /// Returns whether this is an architecture without a lesson. Its faults form a schedule that the user edits.
+    pub(crate) fn is_design(&self) -> bool {
+        self.lesson.is_none() && self.has_calls()
+    }
+
     /// Returns the caller and the callee of each call.
     pub(crate) fn calls(&self) -> impl Iterator<Item = (&str, &str)> + Clone {
         self.links.iter().filter(|link| link.call.is_some()).map(|link| (&*link.between.0, &*link.between.1))
@@ -256,12 +261,12 @@ schema! {
 
 impl Region {
     /// Returns the region's zones. A region that lists none is a single zone with the region's name.
-    pub(super) fn zones(&self) -> &[String] {
+    pub(crate) fn zones(&self) -> &[String] {
         if self.zones.is_empty() { std::slice::from_ref(&self.name) } else { &self.zones }
     }
 
     /// Returns the one-way delay to the region with this index.
-    pub(super) fn delay_to(&self, index: usize) -> Micros {
+    pub(crate) fn delay_to(&self, index: usize) -> Micros {
         let half = self.round_trip.get(index).map(|round_trip| Micros(round_trip.0 / 2));
         half.or_else(|| self.one_way.get(index).copied()).unwrap_or_default()
     }

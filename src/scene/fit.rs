@@ -97,7 +97,7 @@ pub(super) fn fit(view: &View, layout: &Layout) -> (Camera, Point) {
     let mut x = axis(min.x, max.x, view.width, view.insets.left, view.insets.right);
     let mut y = axis(min.y, max.y, view.height, view.insets.top, view.insets.bottom);
     // A large layout is represented by two nameless nodes at its corners.
-    let corners = [min, max].map(|at| Footprint { at, radius: 26.0, name_width: 0.0, has_status: true });
+    let corners = [min, max].map(Footprint::nameless);
     let footprints = if layout.footprints().is_empty() { &corners } else { layout.footprints() };
     let font = if view.is_small() { Font::COMPACT } else { Font::REGULAR };
     let is_flat_ring = layout.kind() == LayoutKind::Ring && y.length < FLAT_RING_HEIGHT;
@@ -182,7 +182,7 @@ impl Reach {
             true => Reach { side: body, up: top.max(height * 0.5), down: body.max(height * 0.5) },
             false => Reach { side: body.max(width * 0.5), up: top, down: body + height },
         };
-        if !layout.map_areas().is_empty() {
+        if !layout.map_areas().is_empty() || layout.has_lanes() {
             let is_nested = layout.map_areas().iter().any(|area| area.inner);
             let frame = body + if is_nested { REGION_MARGIN } else { ZONE_MARGIN };
             reach.side = reach.side.max(frame - ZONE_MARGIN * 0.5);

@@ -1,6 +1,6 @@
 //! The ground (static background) layer: headings, zones, links, node bodies and names, and their hit areas.
 
-mod areas;
+pub(super) mod areas;
 mod bodies;
 mod headings;
 mod links;
@@ -106,9 +106,7 @@ fn place_texts(scene: &Scene, list: &mut DisplayList, links: &[DrawnLink], areas
         let BoundingBox { min, max } = BoundingBox::around(sprite.at, scene.body_half_size(sprite));
         list.placer.reserve(min, max);
     }
-    // The title of a box around a single node says less than that node's name.
-    let titles =
-        |is_minor: bool| areas.iter().filter(move |area| (area.node_count == 1) == is_minor).map(areas::Area::title);
+    let titles = |is_minor: bool| areas.iter().filter(move |area| area.is_minor == is_minor).map(areas::Area::title);
     for title in headings::texts(scene).into_iter().chain(titles(false)) {
         list.placer.place(&mut list.ground, title);
     }

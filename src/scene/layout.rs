@@ -8,6 +8,7 @@
 mod focus;
 mod footprint;
 mod force;
+mod lanes;
 mod map;
 mod shapes;
 
@@ -23,8 +24,9 @@ use super::glyph;
 use super::hasher::ChangeHasher;
 pub use crate::scenario::Layout as LayoutKind;
 
-pub(crate) use focus::Focus;
+pub(crate) use focus::{Focus, Stacking};
 pub(super) use footprint::Footprint;
+pub(crate) use lanes::region_of;
 pub use map::MapArea;
 
 /// The aspect class of a canvas.
@@ -190,6 +192,7 @@ pub struct Layout {
     /// The slot positions of the force-directed layout. Once computed, they do not change.
     force_positions: Vec<Point>,
     map_areas: Vec<MapArea>,
+    lanes: Vec<lanes::Lane>,
     /// The bend of each link that would otherwise pass through a node, keyed by its endpoints.
     bends: SortedMap<(NodeId, NodeId), f32>,
     bounds: Option<(Point, Point)>,
@@ -275,6 +278,7 @@ impl Layout {
             hasher.write_text(name);
             hasher.write_word(u64::from(east.to_bits()) << 32 | u64::from(north.to_bits()));
         }
+        world.zones().names().for_each(|name| hasher.write_text(name));
         self.focus.hash(&mut hasher);
         let plan_key = hasher.finish();
         // In a large world, links neither affect positions nor bend.
@@ -283,6 +287,7 @@ impl Layout {
             hasher.write_word(u64::from(id.0) << 32 | u64::from(node.template));
             if is_small {
                 hasher.write_text(&node.name);
+                node.zone.hash(&mut hasher);
                 node.links.iter().for_each(|link| hasher.write_word(u64::from(link.to.0)));
             }
         }
@@ -482,9 +487,10 @@ impl Layout {
             LayoutKind::Map => self.layout_map(plan, world, aspect),
         };
         self.bounds = None;
+        let in_lanes = self.layout_lanes(world, aspect);
         // A stack's label would repeat its heading, and so would the names of a step's single nodes.
         let are_single = self.focus.respaces && self.columns.iter().all(|column| column.slots.len() <= 1);
-        if !plan.positions.is_empty() || !self.focus.stacked.is_empty() || are_single {
+        if !plan.positions.is_empty() || !self.focus.stacked.is_empty() || are_single || self.has_lanes() {
             self.headings.clear();
         }
         let centers = self.focus.group_centers(plan);
@@ -500,13 +506,14 @@ impl Layout {
             let members = world.members(node.template as usize);
             let sharing = if self.focus.stacks(node.template) { members } else { std::slice::from_ref(&id) };
             let dragged = sharing.iter().find_map(|id| plan.moved_position(*id, world));
-            let position = match (dragged, centers.get(&node.template)) {
-                (Some((x, y)), _) => Point::new(*x, *y),
-                (None, Some(center)) => {
+            let position = match (dragged, in_lanes.get(&id), centers.get(&node.template)) {
+                (Some((x, y)), ..) => Point::new(*x, *y),
+                (None, Some(at), _) => *at,
+                (None, None, Some(center)) => {
                     let count = self.focus.slot_count(node.template, members.len());
                     aspect.member_position(*center, self.focus.seat(node), count as u32)
                 }
-                (None, None) => positions(column as usize, slot as usize),
+                (None, None, None) => positions(column as usize, slot as usize),
             };
             self.positions[id.0 as usize] = Some(position);
             self.extend_bounds(position);

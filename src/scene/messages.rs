@@ -22,6 +22,8 @@ const DENSE_THRESHOLD: usize = 600;
 const MIN_CURVED_SCALE: f32 = 0.42;
 /// The maximum number of lost messages that are labeled with the reason.
 const MAX_LOSS_LABELS: usize = 6;
+/// Half the width of the cross that marks a loss, in pixels.
+const CROSS_RADIUS: f32 = 4.6;
 /// The minimum radius of a dot, in pixels.
 const MIN_RADIUS: f32 = 1.5;
 /// How far to the right of its link a message travels, in pixels, so that opposite directions do not collide.
@@ -156,6 +158,7 @@ pub(super) fn draw_retransmissions(scene: &Scene, list: &mut DisplayList) {
 /// Draws a fading cross where each message was lost.
 pub(super) fn draw_losses(scene: &Scene, placer: &mut TextPlacer, list: &mut DisplayList) {
     let (mut labeled, mut marked): (Vec<NodeId>, Vec<NodeId>) = Default::default();
+    let mut crosses: Vec<Point> = Vec::new();
     // Only the latest loss per receiver is labeled, because the labels would overlap.
     for loss in scene.view.recent.iter().rev().filter(|loss| loss.age < 1.0) {
         let Some(path) = scene.path(loss.from, loss.to) else { continue };
@@ -172,6 +175,12 @@ pub(super) fn draw_losses(scene: &Scene, placer: &mut TextPlacer, list: &mut Dis
             }
             marked.push(loss.to);
         }
+        // A full queue drops hundreds of messages at one spot, and the latest cross hides the others.
+        let is_covered = crosses.iter().any(|other| other.distance(at) < CROSS_RADIUS * size);
+        if is_covered && scene.view.recent.len() > MAX_LOSS_LABELS {
+            continue;
+        }
+        crosses.push(at);
         let age = loss.age.max(0.0);
         // Opaque while the ring expands, then fading.
         let alpha = (255.0 * (1.0 - (age - 0.35).max(0.0) / 0.65)) as u8;
@@ -179,7 +188,7 @@ pub(super) fn draw_losses(scene: &Scene, placer: &mut TextPlacer, list: &mut Dis
             let ring = Pen::new(ColorRole::Family(loss.family), 1.5).alpha((200.0 * (1.0 - age * 2.0)) as u8);
             list.live.circle(at, (5.0 + 18.0 * age) * size, None, Some(ring));
         }
-        list.live.cross(at, 4.6 * size, Pen::new(ColorRole::Warn, 2.0).alpha(alpha));
+        list.live.cross(at, CROSS_RADIUS * size, Pen::new(ColorRole::Warn, 2.0).alpha(alpha));
         // No label is needed if the receiver's badge, its status or a partition line already shows the reason.
         let is_down =
             loss.why == DropReason::Down && scene.world.node(loss.to).is_some_and(|node| node.status != Status::Up);

@@ -54,8 +54,8 @@ pub use glyph::{draw as draw_glyph, glyph_for_kind};
 #[cfg(target_arch = "wasm32")]
 pub(crate) use icons::Icon;
 pub use layer::{Anchor, Dash, Item, Layer, Outline, Pen, Text};
-pub(crate) use layout::Focus;
 pub use layout::{Aspect, Heading, Layout, LayoutKind, MapArea, Plan, PlanGroup};
+pub(crate) use layout::{Focus, Stacking, region_of};
 pub(crate) use placer::TextPlacer;
 pub(crate) use text::{abbreviate, bold_factor, node_label};
 pub use text::{shorten, text_width};
@@ -84,4 +84,9 @@ pub fn build(world: &World, view: &View, layout: &Layout, list: &mut DisplayList
     live::build(&scene, traffic.as_ref(), list);
     architecture::draw_handles(&scene, list);
     list.sprites = sprites;
+}
+
+/// Returns the region whose lane contains a point in pixels.
+pub(crate) fn region_at(world: &World, view: &View, layout: &Layout, at: Point) -> Option<std::rc::Rc<str>> {
+    ground::areas::name_at(&context::Scene::new(world, view, layout, &[]), at).filter(|_| layout.has_lanes())
 }

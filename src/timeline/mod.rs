@@ -10,6 +10,8 @@ mod highlights;
 mod lesson;
 mod marks;
 mod moment;
+mod revisions;
+mod schedule;
 mod snapshots;
 mod trials;
 mod undo;
@@ -23,6 +25,7 @@ pub use highlights::{Highlights, MAX_HIGHLIGHTS};
 pub(crate) use lesson::{ScriptRunner, StepStart};
 pub use marks::{Mark, MarkKind, MarkTrack};
 pub use moment::{Cursor, DocumentSource, MAX_ACTIONS, Moment, SavedBranch, TimedAction};
+pub(crate) use schedule::FaultSchedule;
 pub use snapshots::{FIRST_SNAPSHOT_STEP, MAX_SNAPSHOT_BYTES, MAX_SNAPSHOTS};
 pub(crate) use trials::{TRIAL_COUNT, Trials};
 pub use undo::SuspendedTimeline;
@@ -63,6 +66,7 @@ pub struct Timeline {
     observed_step: Option<usize>,
     /// The redo stack. A new action clears it.
     redo_stack: Vec<undo::RedoEntry>,
+    revisions: revisions::Revisions,
 }
 
 /// Routes records to the log, the timeline marks and the breakpoints.
@@ -119,6 +123,7 @@ impl Timeline {
             open_step: Default::default(),
             observed_step: None,
             redo_stack: Vec::new(),
+            revisions: Default::default(),
         })
     }
 
@@ -334,6 +339,12 @@ impl Timeline {
     /// # Errors
     /// Fails if the action is impossible or would have no effect. No branch is created in that case.
     pub fn act(&mut self, action: SimAction) -> Result<(), String> {
+        self.apply_action(action)?;
+        self.revisions = Default::default();
+        Ok(())
+    }
+
+    fn apply_action(&mut self, action: SimAction) -> Result<(), String> {
         // Links carry released names.
         let action = action.map_targets(|name| self.run.world.to_released(name).to_owned());
         action.check(&self.document, &self.run.world)?;
@@ -344,7 +355,7 @@ impl Timeline {
             action.check(&self.document, &self.run.world)?;
         }
         if self.next_action >= MAX_ACTIONS {
-            return Err(tr!("this run has reached the limit of {MAX_ACTIONS} actions"));
+            return Err(revisions::TooManyActions.to_string());
         }
         let context = ActionContext::new(&action, &self.run.world);
         if self.next_action < self.actions().len() || self.reached() > now {
@@ -476,13 +487,19 @@ impl Timeline {
         true
     }
 
-    /// Returns the inputs up to the cursor, as a value that can be shared.
+    /// Returns the actions that a link carries: those up to the cursor, or the whole fault schedule of a design.
+    fn shared_actions(&self) -> &[TimedAction] {
+        if self.document.is_design() { self.actions() } else { &self.actions()[..self.next_action] }
+    }
+
+    /// Returns the inputs up to the cursor, as a value that can be shared. An architecture without a lesson includes
+    /// its later actions too.
     pub fn moment(&self) -> Moment {
         Moment {
             document: self.document.clone(),
             seed: self.seed,
             settings: self.settings.to_vec(),
-            acts: self.actions()[..self.next_action].to_vec(),
+            acts: self.shared_actions().to_vec(),
             cursor: self.cursor(),
         }
     }

@@ -53,22 +53,33 @@ impl Timeline {
     pub fn group_for_undo(&mut self, first: usize) {
         let contexts = Rc::make_mut(&mut self.branches.current_mut().contexts);
         contexts.iter_mut().take(self.next_action).skip(first + 1).for_each(|context| context.joins_previous = true);
+        let joined = self.next_action.saturating_sub(first + 1);
+        self.revisions.undo.truncate(self.revisions.undo.len().saturating_sub(joined));
     }
 
     /// Describes what an undo would revert.
     pub fn describe_undo(&self) -> Option<String> {
+        if let Some(revision) = self.revisions.undo.last() {
+            return Some(revision.description.clone());
+        }
         let branch = self.branch();
         Some(branch.describe_group(branch.group_start(self.next_action.checked_sub(1)?), Some(self.document())))
     }
 
     /// Describes what a redo would reapply.
     pub fn describe_redo(&self) -> Option<String> {
-        self.redo_stack.last().map(|entry| entry.description.clone())
+        let revision = self.revisions.redo.last().map(|revision| &revision.description);
+        self.redo_stack.last().map(|entry| &entry.description).or(revision).cloned()
     }
 
     /// Switches to a branch without the last action before the cursor, keeping the old branch. Returns the cursor to
     /// pass to [`Timeline::continue_seek`], or `None` if there is nothing to undo.
     pub fn undo(&mut self) -> Option<Cursor> {
+        if let Some(revision) = self.revisions.undo.pop() {
+            let (cursor, reverse) = self.restore_revision(revision);
+            self.revisions.redo.push(reverse);
+            return Some(cursor);
+        }
         let branch = self.branch().clone();
         let start = branch.group_start(self.next_action.checked_sub(1)?);
         let (remaining, actions) = branch.actions.split_at(start);
@@ -85,7 +96,12 @@ impl Timeline {
     /// Reapplies the last undone actions at their original times. Returns a cursor like [`Timeline::undo`], or `None`
     /// if there is nothing to redo.
     pub fn redo(&mut self) -> Option<Cursor> {
-        let RedoEntry { actions, contexts, .. } = self.redo_stack.pop()?;
+        let Some(RedoEntry { actions, contexts, .. }) = self.redo_stack.pop() else {
+            let revision = self.revisions.redo.pop()?;
+            let (cursor, reverse) = self.restore_revision(revision);
+            self.revisions.undo.push(reverse);
+            return Some(cursor);
+        };
         let (shared, target) = (self.actions().len(), [self.actions(), &actions].concat());
         Some(self.switch_or_fork(&target, |tree| {
             tree.fork(actions[0].at, shared, contexts[0].last_record);
@@ -118,6 +134,7 @@ impl Timeline {
             return None;
         }
         self.redo_stack.clear();
+        self.revisions = Default::default();
         let cursor = Cursor { at: now.min(self.reached()), steps: None };
         self.position_for_seek(cursor, &applied);
         Some(cursor)
@@ -126,14 +143,15 @@ impl Timeline {
     /// Switches to the start of the branch with no actions.
     pub fn restart(&mut self) {
         self.redo_stack.clear();
+        self.revisions = Default::default();
         self.switch_or_fork(&[], |tree| tree.fork(Time::ZERO, 0, RecordId(0)));
         self.seek(Cursor { at: Time::ZERO, steps: Some(0) });
     }
 
     /// Returns the other branches in shareable form: the latest ones that fit within [`MAX_ACTIONS`] actions in total.
-    /// The actions after the cursor count as another branch.
+    /// The actions that the moment leaves out count as another branch.
     pub fn other_branches(&self) -> Vec<SavedBranch> {
-        let applied = &self.actions()[..self.next_action];
+        let applied = self.shared_actions();
         let mut remaining = MAX_ACTIONS - applied.len();
         let other = |branch: &Branch| {
             let shared = branches::common_prefix_len(branch.actions(), applied);

@@ -26,10 +26,10 @@ use std::rc::Rc;
 use crate::scenario::input::Input;
 use crate::scenario::schema::Schema;
 use crate::scenario::{Document, Problem, RecordingOptions, Tree};
-use crate::sim::Micros;
 
 use super::design::{DEFAULT_CHARTS, add_call, new_group, parse, text};
 use super::path;
+use super::regions::{LOCAL_ROUND_TRIP, REGION_ROUND_TRIP};
 use calls::{Design, Note};
 pub(crate) use error::DiagramError;
 use error::ErrorKind;
@@ -37,9 +37,6 @@ pub(crate) use export::to_mermaid;
 use flowchart::Flowchart;
 pub(crate) use guesses::{Guesses, Kind};
 
-/// The round-trip times between two regions and within one.
-const REGION_ROUND_TRIP: Micros = Micros::ms(80);
-const LOCAL_ROUND_TRIP: Micros = Micros::ms(1);
 const MAX_TITLE_CHARS: usize = 80;
 
 /// A flowchart, what was guessed about it, and the architecture that results.

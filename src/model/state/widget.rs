@@ -180,11 +180,20 @@ pub struct Row {
     pub cells: Vec<Option<Chip>>,
     /// Whether a network partition separates it from the row above.
     pub has_partition_above: bool,
+    /// The number of further items of a list, which have no cell.
+    pub omitted: usize,
 }
 
 impl Row {
     pub(crate) fn new(label: Label, cells: impl IntoIterator<Item = impl Into<Option<Chip>>>) -> Row {
-        Row { label, cells: cells.into_iter().map(Into::into).collect(), has_partition_above: false }
+        Row { label, cells: cells.into_iter().map(Into::into).collect(), ..Row::default() }
+    }
+
+    /// Creates a row of a list, with cells for its first items and a count of the rest.
+    pub(crate) fn list<T>(label: Label, mut items: impl Iterator<Item = T>, chip: impl Fn(T) -> Chip) -> Row {
+        const MAX_LISTED: usize = 24;
+        let row = Row::new(label, items.by_ref().take(MAX_LISTED).map(chip));
+        Row { omitted: items.count(), ..row }
     }
 }
 

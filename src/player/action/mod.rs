@@ -11,7 +11,7 @@ use std::rc::Rc;
 use crate::editor::EditCommand;
 use crate::scenario::SimAction;
 use crate::scene::{Insets, LayoutKind, Point, Target, Theme};
-use crate::sim::{NodeId, Time, Value};
+use crate::sim::{Micros, NodeId, Time, Value};
 use crate::timeline::{BranchId, MarkKind};
 
 /// A request to the player. Positions and distances are in canvas pixels.
@@ -38,6 +38,7 @@ pub enum Action {
     /// Moves the cursor by this many simulated seconds, scaled by the speed if that is below 1.
     Skip(i32),
     /// Starts a new branch from the beginning, without the user's actions. The current branch is kept.
+    /// A design plays again with its faults.
     Restart,
     /// Restarts the scenario with another seed.
     Reseed(u64),
@@ -132,6 +133,20 @@ pub enum Action {
     MoveGroup(NodeId, Point),
     /// Acts on the open step of a guided lesson.
     Guide(GuideAction),
+    /// Edits the faults of a design.
+    Fault(FaultAction),
+}
+
+/// An edit of a design's faults. A fault is identified by the index of the timeline action that starts it.
+#[derive(Clone, Debug, PartialEq)]
+#[non_exhaustive]
+pub enum FaultAction {
+    /// Starts a fault at the cursor, and schedules its repair after a duration.
+    Inject(SimAction, Micros),
+    /// Gives a fault another start and end. Without an end, it is never repaired.
+    Move(usize, Time, Option<Time>),
+    /// Removes a fault and its repair.
+    Remove(usize),
 }
 
 /// An action on the open step of a guided lesson.
@@ -162,6 +177,8 @@ pub enum GuideAction {
 pub enum CompareAction {
     /// Pins a copy of the current run as A.
     Pin,
+    /// Pins the design from before the latest edits as A, with the current faults.
+    PinPrevious,
     /// Discards A.
     Unpin,
     /// Sets up the comparison of the open lesson step.

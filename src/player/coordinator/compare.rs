@@ -3,8 +3,8 @@
 use std::rc::Rc;
 
 use crate::link::BaselineRun;
-use crate::player::action::{Action, CompareAction, Severity};
-use crate::player::parts::{Baseline, REPEAT_SEEDS, SHARED_SNAPSHOT_BUDGET, build_timeline, is_same_simulation};
+use crate::player::action::CompareAction;
+use crate::player::parts::{Baseline, REPEAT_SEEDS, SHARED_SNAPSHOT_BUDGET, build_timeline};
 use crate::scenario::{Document, Problem, SimAction};
 use crate::sim::Value;
 use crate::timeline::{MAX_SNAPSHOT_BYTES, Timeline};
@@ -20,6 +20,7 @@ impl Player {
     pub(super) fn dispatch_comparison(&mut self, action: CompareAction) {
         match action {
             CompareAction::Pin => self.pin_current_or_unedited(),
+            CompareAction::PinPrevious => self.pin_previous_version(),
             CompareAction::Unpin => self.pin(None),
             CompareAction::Lesson => self.compare_lesson_step(),
             CompareAction::Repeat => self.repeat_comparison(REPEAT_SEEDS),
@@ -43,22 +44,6 @@ impl Player {
             self.notices.warn(problem.to_string());
             true
         })
-    }
-
-    /// Pins the current run, or the same faults in the design from before its edits.
-    fn pin_current_or_unedited(&mut self) {
-        let mut run = BaselineRun::from_timeline(&self.timeline);
-        if let Some(document) = self.before_edits.take().filter(|before| !is_same_simulation(before, &run.document)) {
-            run.document = document;
-            let text = "A is the design before your edits, with the same faults.";
-            self.notices.push_with_button(
-                Severity::Quiet,
-                text,
-                "Pin this run as A",
-                Action::Compare(CompareAction::Pin),
-            );
-        }
-        self.pin(Some(&run));
     }
 
     pub(super) fn pin(&mut self, pinned: Option<&BaselineRun>) {
@@ -98,6 +83,7 @@ impl Player {
     /// Builds a timeline for an edited document, with the current run's seed, parameters and actions.
     pub(super) fn timeline_for(&self, document: &Rc<Document>) -> Result<Timeline, Problem> {
         let mut run = BaselineRun { document: document.clone(), ..BaselineRun::from_timeline(&self.timeline) };
+        run.actions = self.actions_for(document);
         // An edit of a parameter's setting replaces the parameter's value.
         let initial_value = |document: &Document, name: &str, value: &Value| {
             let (parameter, _) = document.parameter(name, value).ok()?;

@@ -1,9 +1,9 @@
 //! Translates gestures on the canvas into edits of the document.
 
-use crate::editor::{EditCommand, Insertion, Page, Position};
+use crate::editor::{EditCommand, Insertion, Page, Position, RegionEdit};
 use crate::model::find_kind;
 use crate::scenario::Document;
-use crate::scene::{Point, Target};
+use crate::scene::{Point, Target, region_of};
 use crate::sim::NodeId;
 use crate::systems::traffic::why_cannot_call;
 
@@ -46,13 +46,43 @@ impl Player {
             (None, Some(Target::Node(id))) => Some(id).filter(can_connect),
             (None, _) => None,
         };
-        let free_point = at.filter(|_| neighbor.is_none());
-        EditCommand::Insert(Insertion {
+        let free_point = at.filter(|_| neighbor.is_none() && !self.viewport.has_lanes());
+        let insertion = Insertion {
             kind: kind_name.to_owned(),
             neighbor: neighbor.and_then(|id| self.group_of(id)).map(str::to_owned),
             position: free_point.map(|at| self.viewport.document_position(at)),
             others: free_point.map_or_else(Vec::new, |_| self.group_positions()),
-        })
+        };
+        let region = match neighbor {
+            Some(id) => self.region_of(id),
+            None => at.and_then(|at| self.viewport.region_at(at, &self.timeline.run().world)),
+        };
+        match region {
+            Some(region) => EditCommand::Region(RegionEdit::Insert { insertion, region }),
+            None => EditCommand::Insert(insertion),
+        }
+    }
+
+    /// Returns the edit that adds a region. Dropped on a node, it contains that node's group.
+    #[cfg(target_arch = "wasm32")]
+    pub(crate) fn add_region_edit(&self, at: Option<Point>) -> EditCommand {
+        let group = at.and_then(|at| self.group_of(self.node_near(at, None)?));
+        EditCommand::Region(RegionEdit::Add { group: group.map(str::to_owned) })
+    }
+
+    /// Returns the edit that opens the editor: on the running design if there is one, or else on its start page.
+    #[cfg(target_arch = "wasm32")]
+    pub(crate) fn open_edit(&self) -> EditCommand {
+        let document = self.timeline.document();
+        match document.is_design() && self.editor().is_none() {
+            true => EditCommand::Start(crate::editor::Start::Copy(document.clone())),
+            false => EditCommand::Begin,
+        }
+    }
+
+    fn region_of(&self, id: NodeId) -> Option<String> {
+        let world = &self.timeline.run().world;
+        region_of(world, world.node(id)?).map(|name| name.to_string())
     }
 
     /// Returns the edit that makes one node's group call another's.
@@ -60,10 +90,18 @@ impl Player {
         Some(EditCommand::Connect(self.group_of(from)?.to_owned(), self.group_of(to)?.to_owned()))
     }
 
-    /// Returns the edit that ends a drag of a node's group: an arrow if it ends on another group, and otherwise a move.
+    /// Returns the edit that ends a drag of a node's group: an arrow if it ends on another group, and otherwise a move,
+    /// which may be to another region.
     pub fn drop_edit(&self, id: NodeId, at: Point) -> EditCommand {
         let arrow = self.node_near(at, self.group_of(id)).and_then(|to| self.connect_edit(id, to));
-        arrow.unwrap_or_else(|| EditCommand::Position(self.group_positions()))
+        arrow.unwrap_or_else(|| match self.group_of(id).filter(|_| self.viewport.has_lanes()) {
+            Some(group) => EditCommand::Region(RegionEdit::Move {
+                group: group.to_owned(),
+                from: self.region_of(id),
+                to: self.viewport.region_at(at, &self.timeline.run().world),
+            }),
+            None => EditCommand::Position(self.group_positions()),
+        })
     }
 
     /// Returns the edit that removes the selected component or arrow.
@@ -96,7 +134,9 @@ impl Player {
         let first_member =
             |name: &str| world.members(document.groups.iter().position(|group| group.name == name)?).first().copied();
         let added = match edit {
-            EditCommand::Insert(_) | EditCommand::Start(crate::editor::Start::Design) => {
+            // The editor lists the regions while nothing is selected.
+            EditCommand::Region(RegionEdit::Add { .. }) => return self.viewport.selection().clear(),
+            _ if edit.is_insertion() || *edit == EditCommand::Start(crate::editor::Start::Design) => {
                 let is_new = |name: &&str| {
                     matches!(edit, EditCommand::Start(_)) || old_document.groups.iter().all(|old| old.name != *name)
                 };

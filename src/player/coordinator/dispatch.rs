@@ -30,6 +30,7 @@ impl Player {
         if matches!(action, Action::Pause | Action::Toggle) {
             self.guide.set_autoplay(false);
         }
+        let shares_faults = changes_actions(&action) && self.has_shared_faults();
         let world = &self.timeline.run().world;
         match action {
             Action::Play => {
@@ -75,6 +76,7 @@ impl Player {
 
             Action::Act(sim_action) => self.perform(sim_action),
             Action::Acts(sim_actions) => self.perform_all(sim_actions),
+            Action::Fault(action) => self.dispatch_fault(action),
             Action::Divider(line) => self.viewport.set_divider(line),
             Action::Partition(from, to) => {
                 self.viewport.set_divider(None);
@@ -150,6 +152,9 @@ impl Player {
             Action::Tell(severity, text) => self.notices.push(severity, text),
             Action::Dismiss(id) => self.notices.dismiss(id),
         }
+        if shares_faults {
+            self.share_faults();
+        }
     }
 
     /// Runs a command from an embed's host page. `own_link` is the fragment of the embed's own link. `docs/embed.md`
@@ -210,6 +215,7 @@ impl Player {
             }
             A::Act(_)
             | A::Acts(_)
+            | A::Fault(_)
             | A::Turn(..)
             | A::Undo
             | A::Redo
@@ -290,17 +296,21 @@ impl Player {
             self.pin(None);
         }
         // Break, fix and compare is the natural order, so an edit of a design keeps its faults, and its pause.
-        let is_design_edit = self.is_designing() && !matches!(edit, EditCommand::Start(_) | EditCommand::Keep(_));
+        let is_design_edit = (self.is_designing() || old_document.is_design())
+            && !matches!(edit, EditCommand::Start(_) | EditCommand::Keep(_));
         let keeps_faults = is_design_edit && !self.timeline.actions().is_empty();
         if let Some(reload) = self.editor.apply(edit, &self.timeline, &mut self.notices) {
-            let before_edits = self.before_edits.take().unwrap_or_else(|| old_document.clone());
-            self.before_edits = (keeps_faults && self.baseline.is_none()).then_some(before_edits);
+            self.dismiss_version_offer();
+            match is_design_edit {
+                true => self.remember_version(edit, &reload.document),
+                false => self.before_edits = None,
+            }
             if self.reload(&reload.document, keeps_faults || is_design_edit && !self.playing()) {
                 reload.offer_lost_actions(&mut self.notices);
             }
         }
         self.editor.finish_edit(edit, self.timeline.document());
-        if matches!(edit, EditCommand::Connect(..) | EditCommand::Position(_)) {
+        if matches!(edit, EditCommand::Connect(..) | EditCommand::Position(_) | EditCommand::Region(_)) {
             self.viewport.set_wire(None);
             self.viewport.restore_positions(self.timeline.document(), &self.timeline.run().world);
         }
@@ -327,7 +337,7 @@ impl Player {
     }
 
     pub(super) fn try_perform(&mut self, sim_action: SimAction) -> Result<(), String> {
-        let result = self.timeline.act(sim_action.clone());
+        let result = self.timeline.perform(sim_action.clone());
         self.is_modified |= result.is_ok();
         if result.is_ok() && self.playback.is_backward() {
             // The next frame would rewind past the action.
@@ -375,7 +385,7 @@ impl Player {
             self.timeline.seek(Cursor { at: change.at, steps: None });
         }
         self.playback.set_playing(false);
-        match self.timeline.act(change.action.clone()) {
+        match self.timeline.perform(change.action.clone()) {
             Ok(()) => {
                 self.is_modified = true;
                 self.notices.info(change.confirmation(&self.timeline.run().world));
@@ -425,6 +435,13 @@ impl Player {
         self.is_modified = true;
         self.replay_to(cursor);
     }
+}
+
+fn changes_actions(action: &Action) -> bool {
+    matches!(
+        action,
+        Action::Act(_) | Action::Acts(_) | Action::Fault(_) | Action::Undo | Action::Redo | Action::Visit(_)
+    )
 }
 
 /// Returns whether the kinds of two named nodes have no protocol in common.

@@ -8,12 +8,14 @@ mod design;
 #[cfg(target_arch = "wasm32")]
 mod diagram;
 mod dispatch;
+mod faults;
 mod frame;
 mod guide;
 mod open;
 mod replace;
 #[cfg(any(target_arch = "wasm32", test))]
 mod takeover;
+mod versions;
 
 pub use guide::StepPhase;
 #[cfg(target_arch = "wasm32")]
@@ -53,8 +55,8 @@ pub struct Player {
     timeline: Timeline,
     /// The pinned run of a comparison.
     baseline: Option<Box<Baseline>>,
-    /// The design as it was when the user broke it, if it has been edited since. Compare starts from it.
-    before_edits: Option<Rc<Document>>,
+    /// The design from before its latest edits, which Compare offers as A.
+    before_edits: Option<versions::PreviousVersion>,
     playback: Playback,
     seeker: Seeker,
     search: SearchSession,

@@ -7,7 +7,8 @@ use crate::player::action::{Action, GuideAction, Severity};
 use crate::player::parts::{Attempt, is_linked, is_same_simulation};
 use crate::scenario::{Document, Problem, builtin};
 use crate::scene::Target;
-use crate::timeline::{Counterexample, Cursor, Timeline};
+use crate::sim::Time;
+use crate::timeline::{Counterexample, Cursor, Moment, Timeline};
 
 use super::{Player, SavedRun};
 
@@ -57,14 +58,20 @@ impl Player {
         if self.guided_step().is_some() {
             return self.dispatch_guide(GuideAction::Again);
         }
-        self.timeline.restart();
+        match self.timeline.document().is_design() {
+            true => self.timeline.seek(Cursor { at: Time::ZERO, steps: Some(0) }),
+            false => self.timeline.restart(),
+        }
         self.begin_run();
     }
 
     pub(super) fn reseed(&mut self, seed: u64) {
         let previous = self.save_run();
         self.pin(self.pinned().map(|pinned| BaselineRun { seed, ..BaselineRun::from_timeline(pinned) }).as_ref());
-        match Timeline::new(self.timeline.document().clone(), seed, self.timeline.settings().to_vec()) {
+        let mut moment = Moment { seed, ..self.timeline.moment() };
+        // A design keeps its faults. Message IDs mean nothing under another seed.
+        moment.acts.retain(|timed| moment.document.is_design() && timed.act.message().is_none());
+        match Timeline::from_moment(moment.document.clone(), &moment) {
             Ok(timeline) => self.replace_timeline(timeline),
             Err(problem) => self.notices.warn(problem.to_string()),
         }
@@ -183,7 +190,11 @@ impl Player {
 
     /// Returns where a replacement timeline continues. A step count is meaningful only in the same run.
     fn cursor_to_resume(&self, is_same_run: bool) -> Cursor {
-        if is_same_run { self.timeline.cursor() } else { Cursor { at: self.destination(), steps: None } }
+        if is_same_run && !self.seeker.is_seeking() {
+            self.timeline.cursor()
+        } else {
+            Cursor { at: self.destination(), steps: None }
+        }
     }
 
     fn open_paused(&mut self, timeline: Result<Timeline, Problem>, cursor: Cursor) {
@@ -204,7 +215,8 @@ impl Player {
     }
 
     /// Replaces the timeline, and gives the new one the snapshot budget and the breakpoints.
-    pub(super) fn install_timeline(&mut self, timeline: Timeline) {
+    pub(super) fn install_timeline(&mut self, mut timeline: Timeline) {
+        timeline.inherit_revisions(&self.timeline);
         self.timeline = timeline;
         self.share_snapshot_budget();
         self.breakpoints.move_to(&mut self.timeline);

@@ -9,6 +9,8 @@ use crate::scenario::{Document, SimAction, profile_between};
 use crate::scene::{LayoutKind, Target};
 use crate::sim::{Dist, Link, MAX_CORES, Micros, NodeId, RecordId, Status};
 
+use super::timed_faults::{SLOW_FACTOR, region_faults, timed_faults};
+
 /// A menu entry.
 #[derive(Clone, Debug, PartialEq)]
 pub struct MenuEntry {
@@ -37,22 +39,24 @@ impl MenuEntry {
     }
 }
 
-/// The slowdown factor of "Slow down".
-const SLOW_FACTOR: f64 = 10.0;
-
 /// Returns the entries for `target`, or for the multiple selection that contains it.
 pub fn menu(player: &Player, target: Target) -> Vec<MenuEntry> {
     let timeline = player.timeline();
     let (world, document) = (&timeline.run().world, timeline.document());
+    let timed = timed_faults(player, target).into_iter().map(timed_entry);
     match target {
         Target::Node(id) if player.view().also.len() > 1 && player.selected_nodes().contains(&id) => {
             multi_selection_menu(player, &player.selected_nodes())
         }
-        Target::Node(id) => node_menu(world, document, id),
-        Target::Link(a, b) => link_menu(world, document, a, b),
+        Target::Node(id) => timed.chain(node_menu(world, document, id)).collect(),
+        Target::Link(a, b) => timed.chain(link_menu(world, document, a, b)).collect(),
         Target::Flight(record) if world.flight(record).is_none() => past_message_menu(player, record),
         Target::Flight(record) => message_menu(world, document, record),
     }
+}
+
+fn timed_entry((label, action): (String, Action)) -> MenuEntry {
+    MenuEntry { group: String::new(), label, key: None, action, idle: None }
 }
 
 fn action_entry(world: &World, document: &Document, label: &str, key: char, sim_action: SimAction) -> MenuEntry {
@@ -186,11 +190,16 @@ fn group_and_zone_entries(world: &World, document: &Document, node: &Node) -> Ve
         }
     }
     if let Some(zone) = node.zone.and_then(|zone| world.zones().get(zone)) {
-        entries.extend(in_submenu("Zone", entries_for(&zone.name)));
-        entries.extend(in_submenu(
-            "Region",
-            zone.region.iter().flat_map(|region| entries_for(region)).map(without_shortcut),
-        ));
+        let is_whole_region = zone.region.as_ref() == Some(&zone.name);
+        entries.extend(in_submenu(if is_whole_region { "Region" } else { "Zone" }, entries_for(&zone.name)));
+        if let Some(region) = &zone.region {
+            if !is_whole_region {
+                entries.extend(in_submenu("Region", entries_for(region).map(without_shortcut)));
+            }
+            if document.is_design() {
+                entries.extend(in_submenu("Region", region_faults(region).map(timed_entry)));
+            }
+        }
     }
     entries
 }

@@ -7,6 +7,8 @@ pub mod branches;
 pub mod breakpoints;
 pub mod charts;
 pub mod comparison;
+#[cfg(target_arch = "wasm32")]
+pub mod fault_bars;
 pub mod guide;
 #[cfg(any(target_arch = "wasm32", test))]
 pub mod incident_charts;
@@ -19,3 +21,4 @@ pub mod parameters;
 pub mod share;
 pub mod slider;
 pub mod status;
+pub mod timed_faults;

@@ -37,6 +37,7 @@ impl Bookmarks {
     /// Returns the end of the time bar: the scenario's length, doubled until it covers every branch and bookmark.
     pub fn time_bar_end(&self, timeline: &Timeline) -> Time {
         let last = self.0.last().copied().unwrap_or_default();
+        let last = timeline.actions().last().map_or(last, |action| last.max(action.at));
         let furthest = timeline.branches().iter().fold(last, |furthest, branch| furthest.max(branch.reached));
         let mut end = timeline.document().length.0;
         while end < furthest.0 {

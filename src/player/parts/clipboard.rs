@@ -70,13 +70,13 @@ impl Clipboard {
     fn add_nodes(&self, timeline: &mut Timeline, viewport: &mut Viewport) -> Result<Vec<(NodeId, String)>, String> {
         let mut added = Vec::new();
         for original in &self.0 {
-            timeline.act(SimAction::Add { what: original.template.clone(), name: None })?;
+            timeline.perform(SimAction::Add { what: original.template.clone(), name: None })?;
             let Some((id, node)) = timeline.run().world.nodes().last() else { continue };
             let name = timeline.run().world.released_name(id).to_owned();
             let mut changed = original.settings.clone();
             changed.retain(|(field, value)| node.get(field).as_ref() != Some(value));
             for (field, value) in changed {
-                timeline.act(SimAction::Set { node: name.clone(), field: field.to_owned(), value })?;
+                timeline.perform(SimAction::Set { node: name.clone(), field: field.to_owned(), value })?;
             }
             viewport.pin(&name, Point::new(original.position.x + PASTE_OFFSET, original.position.y + PASTE_OFFSET));
             added.push((id, name));
@@ -92,7 +92,7 @@ impl Clipboard {
                 let world = &timeline.run().world;
                 let Some(other) = world.find_released(neighbor) else { continue };
                 if other != *id && !is_linked(world, *id, other) && !is_linked(world, other, *id) {
-                    timeline.act(SimAction::Wire { between: (name.clone(), neighbor.clone()) })?;
+                    timeline.perform(SimAction::Wire { between: (name.clone(), neighbor.clone()) })?;
                 }
             }
         }

@@ -129,14 +129,15 @@ fn count_write_only_calls(document: &Document) -> usize {
 fn changes_structure(edit: &EditCommand) -> bool {
     match edit {
         EditCommand::Remove(path) => path.starts_with("groups"),
-        other => matches!(other, EditCommand::Insert(_) | EditCommand::Connect(..) | EditCommand::Place(_)),
+        other => other.is_insertion() || matches!(other, EditCommand::Connect(..) | EditCommand::Place(_)),
     }
 }
 
-/// Returns the user's actions up to the cursor.
+/// Returns the user's actions up to the cursor, or all those of a design.
 pub fn user_actions(timeline: &Timeline) -> Vec<(Time, SimAction)> {
-    let past = timeline.actions().iter().filter(|action| action.at <= timeline.now());
-    past.map(|action| (action.at, action.act.clone())).collect()
+    let is_design = timeline.document().is_design();
+    let actions = timeline.actions().iter().filter(|action| is_design || action.at <= timeline.now());
+    actions.map(|action| (action.at, action.act.clone())).collect()
 }
 
 /// Returns whether two documents produce the same events, so that they differ only in presentation and checks.

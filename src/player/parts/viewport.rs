@@ -8,7 +8,7 @@ use crate::model::{Node, World};
 use crate::player::queries::{overlays, state_view};
 use crate::scenario::Document;
 use crate::scene::{
-    self, DisplayList, DraggedLink, Focus, Insets, Layout, LayoutKind, Plan, Point, Target, Theme, View,
+    self, DisplayList, DraggedLink, Focus, Insets, Layout, LayoutKind, Plan, Point, Stacking, Target, Theme, View,
 };
 use crate::sim::{CompactSort, NodeId};
 use crate::timeline::Timeline;
@@ -40,6 +40,10 @@ pub struct Viewport {
     link_framing: Option<CameraFraming>,
     /// The metrics window in which the bottleneck was last computed during playback.
     bottleneck_window: Option<u64>,
+    /// The groups that a lesson step or an export hides and stacks.
+    focus: Focus,
+    /// The groups that are stacked otherwise.
+    stacking: Stacking,
 }
 
 impl Viewport {
@@ -55,6 +59,8 @@ impl Viewport {
             auto_fit: true,
             link_framing: None,
             bottleneck_window: None,
+            focus: Focus::default(),
+            stacking: Stacking::of(document),
         }
     }
 
@@ -152,20 +158,26 @@ impl Viewport {
     /// Discards the layout for an edited document. Nodes that were moved by hand keep their positions.
     pub fn reset_layout(&mut self, document: &Document) {
         self.plan = Plan { at: std::mem::take(&mut self.plan.at), ..Plan::from_document(document) };
-        let focus = self.layout.focus().clone();
         self.layout = Layout::default();
-        self.layout.set_focus(focus);
+        self.stacking = Stacking::of(document);
     }
 
     /// Discards the layout and what the user has moved, and fits the next layout into the canvas.
     pub fn start_over(&mut self, document: &Document) {
-        (self.plan, self.layout) = (Plan::from_document(document), Layout::default());
+        self.plan.at.clear();
+        self.focus = Focus::default();
+        self.reset_layout(document);
         (self.auto_fit, self.link_framing) = (true, None);
     }
 
     /// Updates the node positions, and the camera unless the user has moved it.
     pub fn relayout(&mut self, world: &World) {
         self.template_count = world.templates().len() as u32;
+        self.layout.set_focus(if self.focus == Focus::default() {
+            self.stacking.focus(world)
+        } else {
+            self.focus.clone()
+        });
         self.update_drawn_groups();
         self.layout.update(&self.plan, world, self.view.aspect());
         if self.auto_fit {
@@ -286,9 +298,22 @@ impl Viewport {
         Some(self.document_position(positions.first()?.mix(*positions.last()?, 0.5)))
     }
 
+    /// Returns whether regions decide the positions.
+    pub fn has_lanes(&self) -> bool {
+        self.layout.has_lanes()
+    }
+
+    /// Returns the region at a point in pixels.
+    pub fn region_at(&self, at: Point, world: &World) -> Option<String> {
+        scene::region_at(world, &self.view, &self.layout, at).map(|name| name.to_string())
+    }
+
     /// Moves a group so that one of its nodes is at a point in pixels. The other groups stay where they are.
     pub fn move_group(&mut self, id: NodeId, to: Point, world: &World) {
         let Some((node, from)) = world.node(id).zip(self.screen_position(id)) else { return };
+        if self.has_lanes() {
+            return self.move_node(id, to, world);
+        }
         let (from, to) = (self.document_position(from), self.document_position(to));
         let new_position = |template: u32| {
             let (x, y) = self.group_position(template, world)?;
@@ -306,6 +331,10 @@ impl Viewport {
     /// Discards the positions of a drag that did not change the document.
     pub fn restore_positions(&mut self, document: &Document, world: &World) {
         self.plan.positions = Plan::from_document(document).positions;
+        if self.has_lanes() {
+            self.plan.at.clear();
+            self.auto_fit = true;
+        }
         self.relayout(world);
     }
 
@@ -402,8 +431,8 @@ impl Viewport {
 
     /// Changes which groups the layout hides and stacks, and whether it respaces.
     pub fn set_focus(&mut self, focus: Focus) {
-        if focus != *self.layout.focus() {
-            self.layout.set_focus(focus);
+        if focus != self.focus {
+            self.focus = focus;
             self.update_drawn_groups();
             // Every node may move, so a camera that the user has positioned would look at nothing in particular.
             self.auto_fit |= self.link_framing.is_none();
@@ -439,7 +468,7 @@ impl Viewport {
     fn update_drawn_groups(&mut self) {
         /// Keeps the list from being empty, which would mean all groups.
         const NO_GROUP: u32 = u32::MAX;
-        let (focus, drawn) = (self.layout.focus(), &mut self.view.only);
+        let (focus, drawn) = (&self.focus, &mut self.view.only);
         drawn.clone_from(&self.only);
         if !focus.hidden.is_empty() {
             if drawn.is_empty() {

@@ -1,4 +1,6 @@
-//! The boxes of a map's zones and regions.
+//! The boxes of zones and regions, on a map or as lanes.
+
+use std::rc::Rc;
 
 use crate::scene::context::Scene;
 use crate::scene::geometry::{BoundingBox, Point, bounding_box};
@@ -9,17 +11,22 @@ use crate::scene::layout::MapArea;
 use crate::scene::text::text_width;
 use crate::scene::theme::ColorRole;
 
-use super::headings::HEADING_SIZE;
+use super::headings::{HEADING_SIZE, TIER_HALF_WIDTH};
 
 /// The distance between neighboring boxes, and from a zone's box to its region's, in pixels.
 const GAP: f32 = 4.0;
 /// The room for a region's title above the title of its zones.
 const TITLE_ROOM: f32 = 14.0;
+/// The room beside a lane's outermost nodes, in pixels.
+const LANE_PADDING: f32 = 14.0;
+/// The radius of a typical node at a scale of 1.
+const NODE_RADIUS: f32 = 26.0;
 
 /// A zone or a region on the canvas.
 pub(super) struct Area {
-    title: String,
-    pub node_count: usize,
+    name: Rc<str>,
+    /// Whether it is a box around a single node, whose name says more than the title.
+    pub is_minor: bool,
     /// The box around the centers of its nodes.
     centers: BoundingBox,
     bounds: BoundingBox,
@@ -31,7 +38,7 @@ impl Area {
     /// Returns the title, which lies on the top edge.
     pub fn title(&self) -> Text {
         let at = Point::new((self.centers.min.x + self.centers.max.x) * 0.5, self.bounds.min.y + 0.2 * HEADING_SIZE);
-        Text { size: HEADING_SIZE, ..Text::label(at, self.title.clone(), ColorRole::Muted) }
+        Text { size: HEADING_SIZE, ..Text::label(at, self.name.to_uppercase(), ColorRole::Muted) }
     }
 
     pub fn edges(&self) -> [(Point, Point); 4] {
@@ -58,7 +65,8 @@ impl Area {
             }
         }
         let (min, max) = bounding_box(centers.iter().copied())?;
-        let body = (26.0 + ARC_REACH) * scene.scale;
+        let is_single = centers.len() == 1;
+        let body = (NODE_RADIUS + ARC_REACH) * scene.scale;
         let side = (body + 3.0).max(name_width * 0.5 + 3.0);
         let mut bounds = BoundingBox {
             min: min.offset(-side, -body - 4.0, 1.0),
@@ -68,14 +76,30 @@ impl Area {
             bounds = bounds.grow(GAP);
             bounds.min.y -= TITLE_ROOM - GAP;
         }
-        let title = area.title.to_uppercase();
-        Some(Area { title, node_count: centers.len(), centers: BoundingBox { min, max }, bounds, is_inner: area.inner })
+        let centers = BoundingBox { min, max };
+        Some(Area { name: area.title.clone(), is_minor: is_single, centers, bounds, is_inner: area.inner })
+    }
+
+    /// Returns the box of a lane. Unlike a map's, it does not follow a dragged node, which can therefore leave it.
+    fn of_lane(scene: &Scene, name: &Rc<str>, corners: [Point; 2]) -> Area {
+        let font = if scene.view.is_small() { Font::COMPACT } else { Font::REGULAR };
+        let [min, max] = corners.map(|corner| scene.view.to_screen(corner));
+        let body = (NODE_RADIUS + ARC_REACH) * scene.scale;
+        // The box ends halfway to the next tier at the latest.
+        let half_tier = scene.view.aspect().to_world((TIER_HALF_WIDTH, 0.0));
+        let limit = |room: f32, half: f32| if half > 0.0 { room.min(half) } else { room };
+        let side = limit(body + LANE_PADDING, half_tier.x * scene.view.scale().x);
+        let above = limit(body + 2.0 * GAP, half_tier.y * scene.view.scale().y);
+        let below = limit(body + font.height(true), half_tier.y * scene.view.scale().y);
+        let bounds = BoundingBox { min: min.offset(-side, -above, 1.0), max: max.offset(side, below, 1.0) };
+        Area { name: name.clone(), is_minor: false, centers: BoundingBox { min, max }, bounds, is_inner: false }
     }
 }
 
 /// Returns the boxes of the regions, and then those of their zones. Neighbors that would overlap share the room.
 pub(super) fn measure(scene: &Scene) -> Vec<Area> {
     let mut areas: Vec<Area> = scene.layout.map_areas().iter().filter_map(|area| Area::around(scene, area)).collect();
+    areas.extend(scene.layout.lanes().iter().map(|lane| Area::of_lane(scene, &lane.region, lane.corners)));
     for index in 0..areas.len() {
         let (before, rest) = areas.split_at_mut(index);
         let area = &mut rest[0];
@@ -95,6 +119,11 @@ pub(super) fn measure(scene: &Scene) -> Vec<Area> {
         }
     }
     areas
+}
+
+/// Returns the name of the outermost box at a point in pixels.
+pub(in crate::scene) fn name_at(scene: &Scene, at: Point) -> Option<Rc<str>> {
+    measure(scene).into_iter().find(|area| area.bounds.contains(&BoundingBox::around(at, 0.0))).map(|area| area.name)
 }
 
 /// Shrinks two overlapping boxes if the nodes of `first` are left of or above those of `second`.

@@ -3,6 +3,7 @@
 use std::rc::Rc;
 
 use crate::model::{Node, World};
+use crate::scenario::{Document, Group};
 use crate::sim::{CompactSort, SortedMap};
 
 use super::{COLUMN_GAP, Plan, PlanGroup};
@@ -16,6 +17,32 @@ pub(crate) struct Focus {
     pub stacked: Vec<u32>,
     /// Whether tiers, rings and grids are spaced anew when a node is added or removed. A free slot looks lopsided.
     pub respaces: bool,
+}
+
+/// A design stacks a group with more replicas than this, and all groups once it has more nodes than that.
+const MAX_UNSTACKED_REPLICAS: usize = 8;
+const MAX_UNSTACKED_NODES: u32 = 36;
+
+/// The number of replicas above which each group of a design is drawn as a stack, by template.
+#[derive(Clone, Debug)]
+pub(crate) struct Stacking(Vec<usize>);
+
+impl Stacking {
+    pub fn of(document: &Document) -> Stacking {
+        let is_large = document.groups.iter().map(|group| group.count).sum::<u32>() > MAX_UNSTACKED_NODES;
+        let limit = |group: &Group| match group.zones.len() {
+            // A stack could not show which replica is in which region.
+            2.. => usize::MAX,
+            _ if is_large => 1,
+            _ => MAX_UNSTACKED_REPLICAS,
+        };
+        Stacking(document.groups.iter().filter(|_| document.is_design()).map(limit).collect())
+    }
+
+    pub fn focus(&self, world: &World) -> Focus {
+        let stacked = (0..).zip(&self.0).filter(|(template, limit)| world.members(*template as usize).len() > **limit);
+        Focus { stacked: stacked.map(|(template, _)| template).collect(), ..Focus::default() }
+    }
 }
 
 impl Focus {

@@ -23,6 +23,13 @@ pub(in crate::scene) struct Footprint {
     pub has_status: bool,
 }
 
+impl Footprint {
+    /// Returns the room for a typical node without a name.
+    pub fn nameless(at: Point) -> Footprint {
+        Footprint { at, radius: 26.0, name_width: 0.0, has_status: true }
+    }
+}
+
 impl Layout {
     /// Returns the footprint of every shape, or nothing if there are too many to consider each.
     pub(in crate::scene) fn footprints(&self) -> &[Footprint] {
@@ -71,6 +78,10 @@ impl Layout {
                 }
             }
         }
+        // A lane needs its room even where it has no node.
+        let corners = self.lanes.iter().flat_map(|lane| lane.corners);
+        let vacant: Vec<Point> = corners.filter(|at| footprints.iter().all(|node| node.at != *at)).collect();
+        footprints.extend(vacant.into_iter().map(Footprint::nameless));
         self.footprints = footprints;
     }
 }

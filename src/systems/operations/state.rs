@@ -63,7 +63,7 @@ fn rollout_panels(scope: &Scope, deployer: &Instance<Deployer>) -> Vec<Panel> {
                 if out_of_rotation.contains(id) { Fill::Light } else { Fill::Solid },
             ),
         };
-        Row::new(Label::new(name), scope.world.members(group).iter().take(32).map(chip))
+        Row::list(Label::new(name), scope.world.members(group).iter(), chip)
     };
     let counts = response_counts(scope);
     let group_counts =

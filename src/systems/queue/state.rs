@@ -13,9 +13,6 @@ use super::protocol::{DeliveryMode, Message as QueueMessage, number, producer};
 
 pub(super) const VIEW: StateView = StateView { panels, badge, ..StateView::NONE };
 
-/// The number of messages listed per row.
-const MAX_LISTED: usize = 24;
-
 fn panels(scope: &Scope) -> Vec<Panel> {
     let queues = scope.all::<Queue>();
     let Some(queue) = scope.focus(&queues, |_| true) else { return Vec::new() };
@@ -39,11 +36,11 @@ fn panels(scope: &Scope) -> Vec<Panel> {
         None => queue.disk.messages.keys().copied().collect(),
     };
     let label = scope.label(queue.id).note(tr!("{} visible", visible.len()), Hue::Plain);
-    let mut rows = vec![Row::new(label, visible.into_iter().take(MAX_LISTED).map(|item| chip(item, Fill::Light)))];
+    let mut rows = vec![Row::list(label, visible.into_iter(), |item| chip(item, Fill::Light))];
     for consumer in scope.all::<Consumer>() {
         let in_flight =
             broker.into_iter().flat_map(|broker| broker.in_flight.iter()).filter(|(_, holder)| **holder == consumer.id);
-        let in_flight: Vec<ItemId> = in_flight.take(MAX_LISTED).map(|(item, _)| *item).collect();
+        let in_flight: Vec<ItemId> = in_flight.map(|(item, _)| *item).collect();
         // The queue no longer tracks a message that it has deleted, or whose visibility timeout has expired.
         let untracked = unfinished(&consumer, queue.id).into_iter().filter(|item| !in_flight.contains(item));
         let untracked = untracked.map(|item| Chip::dashed(name(item), Hue::Series(0)));
@@ -59,15 +56,11 @@ fn panels(scope: &Scope) -> Vec<Panel> {
         rows.push(Row::new(scope.label(consumer.id).note(note, Hue::Plain), cells));
     }
     let failure_chip = |item: &ItemId| Chip::dashed(name(*item), Hue::Bad);
-    rows.push(Row::new(
-        Label::new("dead letters"),
-        queue.disk.dead_letters.keys().rev().take(MAX_LISTED).map(failure_chip),
-    ));
+    rows.push(Row::list(Label::new("dead letters"), queue.disk.dead_letters.keys().rev(), failure_chip));
     for ledger in scope.all::<Ledger>() {
-        let duplicates =
-            ledger.disk.counts.iter().rev().filter(|(_, count)| **count > 1).map(|(item, _)| failure_chip(item));
-        let duplicates: Vec<Chip> = duplicates.take(MAX_LISTED).collect();
-        rows.extend((!duplicates.is_empty()).then(|| Row::new(Label::new("applied twice"), duplicates)));
+        let duplicates = ledger.disk.counts.iter().rev().filter(|(_, count)| **count > 1).map(|(item, _)| item);
+        let row = Row::list(Label::new("applied twice"), duplicates, failure_chip);
+        rows.extend((!row.cells.is_empty()).then_some(row));
     }
     let note = match queue.config.deletes {
         DeliveryMode::WhenDone => {

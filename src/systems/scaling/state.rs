@@ -9,9 +9,6 @@ use super::machine::MulticoreMachine;
 
 pub(super) const VIEW: StateView = StateView { panels, badge, ..StateView::NONE };
 
-/// The number of cores or waiting requests that a row lists.
-const MAX_LISTED: usize = 32;
-
 fn panels(scope: &Scope) -> Vec<Panel> {
     let machines = machines_panel(scope);
     let autoscaler = scope.all::<Autoscaler>().first().map(|autoscaler| instances_panel(scope, autoscaler));
@@ -31,7 +28,7 @@ fn machines_panel(scope: &Scope) -> Panel {
             () if !state.warm => ("warming up".to_owned(), Hue::Caution),
             () => (tr!("cores: {}", machine.config.cores), Hue::Plain),
         };
-        Row::new(label.note(note, hue), cores.chain(waiting).take(MAX_LISTED))
+        Row::list(label.note(note, hue), cores.chain(waiting), |chip| chip)
     };
     let rows = scope.all::<MulticoreMachine>().into_iter().map(row).collect();
     Panel::new(
@@ -52,14 +49,9 @@ fn instances_panel(scope: &Scope, autoscaler: &Instance<Autoscaler>) -> Panel {
     let draining = autoscaler.state.map_or(&[][..], |state| &state.draining);
     let status = |id: &NodeId| scope.world.node(*id).map(|node| node.status);
     let row = |name: &str, hue, fill, predicate: &dyn Fn(&NodeId) -> bool| {
-        Row::new(
-            Label::new(name),
-            members
-                .iter()
-                .filter(|id| predicate(id))
-                .take(MAX_LISTED)
-                .map(|id| Chip::new(scope.name_suffix(*id), hue, fill)),
-        )
+        Row::list(Label::new(name), members.iter().filter(|id| predicate(id)), |id| {
+            Chip::new(scope.name_suffix(*id), hue, fill)
+        })
     };
     let is_unhealthy = |id: &NodeId| autoscaler.state.is_some_and(|state| state.failed_checks.0.contains_key(id));
     let is_serving = |id: &NodeId| status(id) == Some(Status::Up) && !draining.contains(id) && !is_unhealthy(id);

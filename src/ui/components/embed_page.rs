@@ -16,7 +16,7 @@ use super::notices::Hint;
 use super::overlays::EmbedOverlays;
 use super::stage::{EmbedStage, Stage};
 use super::state_view::StateView;
-use super::timeline::Timeline;
+use super::timeline::CompactTimeline;
 use super::verdict::Verdict;
 
 #[derive(Properties, PartialEq)]
@@ -49,7 +49,7 @@ pub fn EmbedPage(EmbedPageProps { controls, caption }: &EmbedPageProps) -> Html 
                 }
             </div>
             <Dock />
-            if *controls != Controls::Hidden { <Timeline compact=true /> }
+            if *controls != Controls::Hidden { <CompactTimeline /> }
             <figcaption>
                 <span>{ lang.text(caption.as_ref().unwrap_or(&timeline.document().summary)) }</span>
                 if timeline.run().violation_count() > 0 { <Verdict /> }
@@ -74,7 +74,7 @@ pub fn EmbeddedStep() -> Html {
             <aside class="lesson" aria-label={lang.attr("Lesson")}><GuidedStep is_alone=true /></aside>
             <Stage embed=true />
             <Evidence />
-            <Timeline compact=true />
+            <CompactTimeline />
             <OpenInApp />
             <EmbedOverlays><Hint /></EmbedOverlays>
         </figure>

@@ -5,7 +5,6 @@ use std::rc::Rc;
 use web_sys::HtmlSelectElement;
 use yew::prelude::*;
 
-use crate::editor::EditCommand;
 use crate::player::{Action, CompareAction};
 use crate::scenario::{SHELVES, title, titles};
 use crate::ui::hooks::{
@@ -32,7 +31,8 @@ pub fn Header() -> Html {
     let open_editor = {
         let layout = layout.dispatcher();
         move |_| {
-            session.dispatch(Action::Edit(Rc::new(EditCommand::Begin)));
+            let edit = session.player().open_edit();
+            session.dispatch(Action::Edit(Rc::new(edit)));
             layout.dispatch(LayoutAction::ShowTab(Tab::Lesson));
         }
     };

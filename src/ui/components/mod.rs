@@ -1,6 +1,7 @@
 //! Function components. [`Page`] and [`EmbedPage`] are the two layouts, and `widgets` holds the shared building blocks.
 
 mod comparison;
+mod design_summary;
 mod details;
 mod dialogs;
 mod dock;

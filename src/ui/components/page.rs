@@ -11,6 +11,7 @@ use crate::ui::hooks::{
 };
 
 use super::comparison::{Comparison, PinnedRun};
+use super::design_summary::DesignSummary;
 use super::details::Details;
 use super::dock::Dock;
 use super::editor::Editor;
@@ -21,7 +22,7 @@ use super::overlays::Overlays;
 use super::stage::Stage;
 use super::state_view::StateView;
 use super::tabs::Tabs;
-use super::timeline::Timeline;
+use super::timeline::{CompactTimeline, Timeline};
 use super::widgets::Button;
 
 #[component]
@@ -32,6 +33,7 @@ pub fn Page() -> Html {
     let editing = use_session().player().editor().is_some();
     let comparing = use_session().player().pinned().is_some();
     let guided = use_session().player().is_guided();
+    let is_design = use_session().player().timeline().document().is_design();
     let stage = use_stage();
     let (page, lesson, details) = (use_node_ref(), use_node_ref(), use_node_ref());
 
@@ -67,13 +69,13 @@ pub fn Page() -> Html {
                 class={classes!("lesson", (!guided).then(|| layout.sheet_class(Tab::Lesson)))}
                 aria-label={lang.attr("Lesson")}
             >
-                if editing { <Editor /> } else { <Lesson /> }
+                if editing { <Editor /> } else if is_design { <DesignSummary /> } else { <Lesson /> }
             </aside>
             if comparing { <PinnedRun /> }
             <Stage />
             if guided {
                 <Evidence />
-                <Timeline compact=true />
+                <CompactTimeline />
             } else {
                 if comparing {
                     <Comparison class={layout.sheet_class(Tab::State)} />

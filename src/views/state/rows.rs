@@ -143,7 +143,7 @@ pub(super) fn draw_grid(painter: &mut PanelPainter, grid: &Grid, area: Rect) {
     let mut above = None;
     for (index, cells) in &rows {
         if grid.columns.is_empty() {
-            draw_chip_list(painter, &chips(*index).collect::<Vec<_>>(), *cells);
+            draw_chip_list(painter, &chips(*index).collect::<Vec<_>>(), grid.rows[*index].omitted, *cells);
         }
         if above.is_some_and(|above: usize| grid.rows[above + 1..=*index].iter().any(|row| row.has_partition_above)) {
             let pen = Pen::new(ColorRole::Warn, 2.0).dash(Dash::Dashed);
@@ -200,21 +200,26 @@ fn fit_columns(grid: &Grid, max_width: f32) -> (Vec<PlacedColumn>, bool) {
 }
 
 /// Draws chips from the left, and counts those that do not fit.
-fn draw_chip_list(painter: &mut PanelPainter, chips: &[&Chip], row: Rect) {
-    const COUNT_WIDTH: f32 = 28.0;
-    let fits = |short| chips.iter().map(|chip| chip_width(chip, short)).sum::<f32>() <= row.width;
+fn draw_chip_list(painter: &mut PanelPainter, chips: &[&Chip], omitted: usize, row: Rect) {
+    const MIN_COUNT_WIDTH: f32 = 28.0;
+    let mut remaining = chips.len() + omitted;
+    let count_width = (Font::NOTE.width(&format!("+{remaining}")) + 2.0).max(MIN_COUNT_WIDTH);
+    let fits = |short| omitted == 0 && chips.iter().map(|chip| chip_width(chip, short)).sum::<f32>() <= row.width;
     let short = !fits(false);
-    let end = row.right() - if fits(short) { 0.0 } else { COUNT_WIDTH };
+    let end = row.right() - if fits(short) { 0.0 } else { count_width };
     let mut x = row.x;
-    for (index, chip) in chips.iter().enumerate() {
+    for chip in chips {
         let width = chip_width(chip, short).min(end - row.x);
         if x + width > end + 0.1 {
-            let rest = format!("+{}", chips.len() - index);
-            painter.text(Point::new(x + 2.0, row.center().y), Anchor::Start, Font::NOTE, COUNT_WIDTH, &rest);
-            return;
+            break;
         }
         painter.chip(cell_rect(row, x, width), chip, short);
         x += width;
+        remaining -= 1;
+    }
+    if remaining > 0 {
+        let at = Point::new(x + 2.0, row.center().y);
+        painter.text(at, Anchor::Start, Font::NOTE, count_width, &format!("+{remaining}"));
     }
 }
 

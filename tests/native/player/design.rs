@@ -13,12 +13,12 @@ use faultline::timeline::{Cursor, MAX_SNAPSHOT_BYTES, Moment, Timeline};
 use crate::shared::player::seek;
 use crate::shared::sim::secs;
 
-fn edit(player: &mut Player, edit: EditCommand) {
+pub(super) fn edit(player: &mut Player, edit: EditCommand) {
     player.dispatch(Action::Edit(Rc::new(edit)));
     while player.advance_seek() {}
 }
 
-fn insert(player: &mut Player, kind: &str, caller: Option<&str>) {
+pub(super) fn insert(player: &mut Player, kind: &str, caller: Option<&str>) {
     let insertion = Insertion { kind: kind.to_owned(), neighbor: caller.map(str::to_owned), ..Insertion::default() };
     edit(player, EditCommand::Insert(insertion));
 }
@@ -30,7 +30,7 @@ fn new_design() -> Player {
     player
 }
 
-fn web_service() -> Player {
+pub(super) fn web_service() -> Player {
     let mut player = new_design();
     for (kind, caller) in [("dispatcher", "clients"), ("server", "balancer"), ("sql-database", "api"), ("cache", "api")]
     {
@@ -39,16 +39,16 @@ fn web_service() -> Player {
     player
 }
 
-fn document(player: &Player) -> Rc<Document> {
+pub(super) fn document(player: &Player) -> Rc<Document> {
     player.timeline().document().clone()
 }
 
-fn sample_count(timeline: &Timeline, metric: &str) -> u64 {
+pub(super) fn sample_count(timeline: &Timeline, metric: &str) -> u64 {
     timeline.run().metrics.total(metric).map_or(0, |point| point.count)
 }
 
 /// Returns the digest of the same run, simulated on its own.
-fn separate_digest(timeline: &Timeline) -> u64 {
+pub(super) fn separate_digest(timeline: &Timeline) -> u64 {
     let BaselineRun { document, seed, settings, actions } = BaselineRun::from_timeline(timeline);
     let moment = Moment { document, seed, settings, acts: actions, cursor: Cursor { at: timeline.now(), steps: None } };
     Player::at_moment(&moment).unwrap().timeline().run().digest()

@@ -4,6 +4,8 @@ mod branches;
 mod breakpoints;
 mod charts;
 mod design;
+mod design_faults;
+mod design_regions;
 mod embed;
 mod exports;
 mod fault_search;

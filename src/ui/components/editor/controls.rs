@@ -4,6 +4,7 @@ use yew::prelude::*;
 
 use crate::editor::{EditCommand, Preset};
 use crate::model::KindInfo;
+use crate::player::Action;
 use crate::ui::browser::dom;
 use crate::ui::components::widgets::Button;
 use crate::ui::hooks::{use_edit, use_language, use_session};
@@ -26,6 +27,15 @@ pub fn add_component<T: 'static>(
         Some(_) => session.player().insert_edit(kind.name, None),
         None => EditCommand::Place(kind.name.to_owned()),
     })
+}
+
+/// Returns a row of buttons that inject these labeled faults.
+pub fn fault_buttons(session: &Session, faults: Vec<(String, Action)>) -> Html {
+    html! {
+        <p class="break-it">
+            for (text, action) in faults { <Button class="way" {text} onclick={session.callback(action)} /> }
+        </p>
+    }
 }
 
 #[derive(Properties, PartialEq)]
@@ -98,6 +108,9 @@ pub struct TextFieldProps {
     /// The ID of a `<datalist>`.
     #[prop_or_default]
     pub list: Option<AttrValue>,
+    /// Turns the committed text into an edit. By default, it is written to the path.
+    #[prop_or_default]
+    pub commit: Option<Callback<String, EditCommand>>,
 }
 
 /// A text field that commits on Enter or blur. Until then, the editor holds the typed text apart from the document.
@@ -113,7 +126,11 @@ pub fn TextField(props: &TextFieldProps) -> Html {
     let path = props.path.clone();
     let oninput = edit.reform(move |event: InputEvent| EditCommand::Type(path.clone(), dom::input_value(&event)));
     let path = props.path.clone();
-    let onchange = edit.reform(move |event: Event| EditCommand::Write(path.clone(), dom::input_value(&event)));
+    let commit = props.commit.clone();
+    let onchange = edit.reform(move |event: Event| match &commit {
+        Some(commit) => commit.emit(dom::input_value(&event)),
+        None => EditCommand::Write(path.clone(), dom::input_value(&event)),
+    });
 
     html! {
         <@{if props.multiline { "textarea" } else { "input" }}

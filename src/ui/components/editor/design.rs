@@ -3,15 +3,16 @@
 use yew::prelude::*;
 
 use crate::editor::{EditCommand, LinkForm, Page};
-use crate::player::Action;
+use crate::player::{Action, timed_faults};
 use crate::scene::Target;
 use crate::ui::components::widgets::Button;
 use crate::ui::hooks::{use_edit, use_language, use_session};
 
-use super::controls::{TextField, send};
+use super::controls::{IconButton, TextField, fault_buttons, send};
 use super::diagram::ImportGuesses;
 use super::errors::ErrorSummary;
 use super::palette::Palette;
+use super::regions::{Regions, region_choice};
 use super::rows::RowRenderer;
 
 #[component]
@@ -29,6 +30,7 @@ pub fn DesignPage() -> Html {
             if player.view().selected.is_none() { <ImportGuesses /> }
             <Palette />
             <SelectionForm />
+            <Regions />
             <ErrorSummary />
             <section class="whole">
                 <TextField path="title" value={document.title.clone()} class="title" label="Title" />
@@ -38,7 +40,7 @@ pub fn DesignPage() -> Html {
                             { lang.text(objective.title) }
                         </Button>
                     }
-                    if document.groups.iter().any(|group| group.position.is_some()) {
+                    if document.regions.is_empty() && document.groups.iter().any(|group| group.position.is_some()) {
                         <Button class="way" text="Tidy the layout" onclick={send(&edit, EditCommand::Position(Vec::new()))} />
                     }
                     <Button id="all-settings" class="way" text="All settings" onclick={send(&edit, EditCommand::Turn(Page::Forms))} />
@@ -60,10 +62,23 @@ fn SelectionForm() -> Html {
     let component = |id| {
         let name = player.group_of(id)?;
         let form = editor.component_form(name, &player.editor_suggestions())?;
+        let group = editor.document().groups.iter().find(|group| group.name == name)?;
+        let old_name = name.to_owned();
+        let rename = Callback::from(move |name| EditCommand::Rename(old_name.clone(), name));
+        let set_count = |count: u32| EditCommand::Write(format!("{}.count", form.at), count.to_string());
         let arrows = player.arrows_from(id);
         Some(html! {
             <section key={form.at.as_str()} class="selection">
-                <h3><span>{ name }</span><Button class="way" text="Remove" onclick={send(&edit, EditCommand::Remove(form.at.clone()))} /></h3>
+                <h3 class="unseen"><span>{ name }</span></h3>
+                <div class="group-bar">
+                    <TextField path={format!("{}.name", form.at)} value={name.to_owned()} label="Name" commit={rename} />
+                    <IconButton symbol="−" label="Remove a replica" disabled={group.count <= 1} edit={set_count(group.count.max(2) - 1)} />
+                    <b>{ format!("×{}", group.count) }</b>
+                    <IconButton symbol="+" label="Add a replica" edit={set_count(group.count + 1)} />
+                    <Button class="way" text="Remove" onclick={send(&edit, EditCommand::Remove(form.at.clone()))} />
+                </div>
+                { fault_buttons(&session, timed_faults(&player, Target::Node(id))) }
+                { region_choice(editor.document(), group, lang, &edit) }
                 { rows.contents(&form) }
                 if !arrows.is_empty() {
                     <p class="about">
@@ -90,6 +105,7 @@ fn SelectionForm() -> Html {
                     }
                     <Button class="way" text="Remove" onclick={send(&edit, EditCommand::Remove(form.at.clone()))} />
                 </h3>
+                { fault_buttons(&session, timed_faults(&player, Target::Link(a, b))) }
                 if is_shared {
                     <p class="about">{ lang.text(&tr!("“{from}” spreads its requests over all its arrows, which share these call settings.")) }</p>
                 }
@@ -102,5 +118,5 @@ fn SelectionForm() -> Html {
         Some(Target::Link(a, b)) => link(a, b),
         _ => None,
     };
-    form.unwrap_or_else(|| html! { <p class="about selection">{ lang.text("Select a component or an arrow to change its settings.") }</p> })
+    form.unwrap_or_else(|| html! { <p class="about selection">{ lang.text("Select a component or an arrow to break it or change it.") }</p> })
 }

@@ -7,6 +7,7 @@ mod diagram;
 mod errors;
 mod forms;
 mod palette;
+mod regions;
 mod rows;
 mod source;
 mod start;

@@ -13,12 +13,18 @@ use crate::ui::hooks::{is_drag, use_edit, use_language, use_renderer, use_sessio
 
 use super::controls::send;
 
+const REGION_KEYWORDS: [&str; 8] =
+    ["regions", "multi-region", "availability", "zones", "az", "datacenter", "center", "geo"];
+const REGION_ABOUT: &str = "A place whose components fail together, at a distance from other regions.";
+
 #[component]
 pub fn Palette() -> Html {
     let lang = use_language();
     let edit = use_edit();
     let query = use_state(String::new);
     let presets = Preset::search(&query);
+    let is_region_word = |word: &str| REGION_KEYWORDS.iter().any(|keyword| keyword.starts_with(word));
+    let has_region = query.to_lowercase().split_whitespace().all(is_region_word);
     let label = lang.attr("Search: postgres, redis, api…");
 
     html! {
@@ -32,10 +38,11 @@ pub fn Palette() -> Html {
                 oninput={query.setter().to_callback().reform(|event: InputEvent| dom::input_value(&event))}
             />
             <ul class="tiles">
-                for preset in &presets { <Tile key={preset.kind} name={preset.kind} title={preset.title} /> }
+                for preset in &presets { <Tile key={preset.kind} kind={preset.kind} title={preset.title} /> }
+                if has_region { <Tile title="Region" /> }
             </ul>
             <p class="about">
-                if presets.is_empty() {
+                if presets.is_empty() && !has_region {
                     { lang.text("No component matches.") }
                 } else {
                     { lang.text("Drop a component on its caller, or anywhere on the canvas. Drag from → to add a call.") }
@@ -48,8 +55,9 @@ pub fn Palette() -> Html {
 
 #[derive(Properties, PartialEq)]
 struct TileProps {
-    /// The component kind.
-    name: &'static str,
+    /// The component kind, or `None` for a region.
+    #[prop_or_default]
+    kind: Option<&'static str>,
     title: &'static str,
 }
 
@@ -66,14 +74,14 @@ fn canvas_point(canvas: &NodeRef, event: &MouseEvent) -> Option<Point> {
 }
 
 #[component]
-fn Tile(&TileProps { name, title }: &TileProps) -> Html {
+fn Tile(&TileProps { kind, title }: &TileProps) -> Html {
     let lang = use_language();
     let (edit, session, renderer, canvas) = (use_edit(), use_session_handle(), use_renderer(), use_stage().canvas);
     let button = use_node_ref();
     // Where the pointer went down, and whether it has been dragged since.
     let press = use_mut_ref(|| None::<(Point, bool)>);
     let ghost = use_state(|| None::<Point>);
-    let Some(kind) = find_kind(name) else { return Html::default() };
+    let kind = kind.and_then(find_kind);
 
     let onpointerdown = {
         let (press, button) = (press.clone(), button.clone());
@@ -97,7 +105,10 @@ fn Tile(&TileProps { name, title }: &TileProps) -> Html {
     };
     let insert = Callback::from(move |at: Option<Point>| {
         session.dispatch_to_canvas(Action::Hover(None));
-        let insertion = session.player().insert_edit(name, at);
+        let insertion = match kind {
+            Some(kind) => session.player().insert_edit(kind.name, at),
+            None => session.player().add_region_edit(at),
+        };
         edit.emit(insertion);
     });
     let onpointerup = {
@@ -116,14 +127,14 @@ fn Tile(&TileProps { name, title }: &TileProps) -> Html {
             insert.emit(None);
         }
     };
-    let icon = Icon::for_kind(name, kind.glyph);
+    let icon = kind.map_or(Icon::Map, |kind| Icon::for_kind(kind.name, kind.glyph));
 
     html! {
-        <li class={kind_classes(kind)}>
+        <li class={kind.map(kind_classes)}>
             <button
                 ref={button}
-                data-preset={name}
-                title={lang.attr(kind.about)}
+                data-preset={kind.map(|kind| kind.name)}
+                title={lang.attr(kind.map_or(REGION_ABOUT, |kind| kind.about))}
                 {onpointerdown}
                 {onpointermove}
                 {onpointerup}

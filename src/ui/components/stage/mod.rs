@@ -2,7 +2,6 @@
 
 mod accessibility;
 mod callout;
-mod group_bar;
 mod quick_actions;
 mod toolbar;
 
@@ -18,7 +17,6 @@ use super::verdict::Verdict;
 use super::widgets::{Button, SeekProgress};
 use accessibility::{Announcements, NodeButtons};
 use callout::{Callout, PartitionTool, SelectionTools};
-use group_bar::GroupBar;
 use quick_actions::QuickActions;
 use toolbar::Toolbar;
 
@@ -60,10 +58,9 @@ pub fn Stage(&StageProps { embed }: &StageProps) -> Html {
             <SeekProgress />
             if mode.is_none() {
                 if guided || !embed { <Callout /> }
-                if guided { <SelectionTools /> } else { <QuickActions /> }
+                if guided { <SelectionTools /> } else if !player.is_designing() { <QuickActions /> }
             }
             if has_verdict { <Verdict /> }
-            if mode.is_none() && player.is_designing() { <GroupBar /> }
             <super::comparison::SideName side=1 />
             <SearchProgress />
         </div>

@@ -1,6 +1,7 @@
 //! Playback controls, the time slider and the tree of branches.
 
 mod branches;
+mod fault_bars;
 mod scale;
 mod slider;
 mod transport;
@@ -8,23 +9,29 @@ mod transport;
 use yew::prelude::*;
 
 use branches::Branches;
+use fault_bars::FaultBars;
 use slider::TimeSlider;
 use transport::Transport;
 
-#[derive(Properties, PartialEq)]
-pub struct TimelineProps {
-    /// Shows only play, the clock, the speed and the slider.
-    #[prop_or_default]
-    pub compact: bool,
+#[component]
+pub fn Timeline() -> Html {
+    html! {
+        <div class="tape">
+            <Transport compact=false />
+            <TimeSlider />
+            <FaultBars />
+            <Branches />
+        </div>
+    }
 }
 
+/// Shows only play, the clock, the speed and the slider.
 #[component]
-pub fn Timeline(&TimelineProps { compact }: &TimelineProps) -> Html {
+pub fn CompactTimeline() -> Html {
     html! {
-        <div class={classes!("tape", compact.then_some("small"))}>
-            <Transport {compact} />
+        <div class="tape small">
+            <Transport compact=true />
             <TimeSlider />
-            if !compact { <Branches /> }
         </div>
     }
 }

@@ -28,7 +28,7 @@ pub fn Transport(&TransportProps { compact }: &TransportProps) -> Html {
                 <Button
                     text="|◀"
                     label="Start over"
-                    title="Start over without your actions"
+                    title={if player.timeline().document().is_design() { "Start over" } else { "Start over without your actions" }}
                     onclick={session.callback(Action::Restart)}
                 />
                 <Button

@@ -1,0 +1,75 @@
+//! The action that ends a fault.
+
+use crate::model::World;
+use crate::scenario::profile_between;
+use crate::sim::{Micros, NodeId};
+
+use super::SimAction;
+
+fn targets<'a>(world: &'a World, name: &'a str) -> impl Iterator<Item = NodeId> {
+    world.nodes().map(|(id, _)| id).filter(move |id| world.belongs(*id, name))
+}
+
+impl SimAction {
+    /// Returns the action that restores what this one breaks, or `None` if this is not a fault that can be ended.
+    pub(crate) fn repair(&self, world: &World) -> Option<SimAction> {
+        let repair = match self.clone() {
+            SimAction::Kill { node, .. } => SimAction::Restart { node },
+            SimAction::Pause { node } => SimAction::Resume { node },
+            SimAction::Slow { node, factor } if factor > 1.0 => SimAction::Slow { node, factor: 1.0 },
+            SimAction::Lie { node, share, .. } if share > 0.0 => SimAction::Lie { node, share: 0.0, spoil: false },
+            SimAction::Isolate { node } => SimAction::Rejoin { node },
+            SimAction::Partition { .. } => SimAction::HealAll {},
+            SimAction::Cut { between, one_way } => SimAction::Heal { between, one_way },
+            SimAction::Hold { between, one_way } => SimAction::Release { between, one_way },
+            SimAction::Clock { node, .. } => {
+                SimAction::Clock { node, ahead: Some(Micros::ZERO), behind: None, drift: Some(0.0) }
+            }
+            SimAction::Disk { node, latency, full, sync } => {
+                let template = world.node(targets(world, &node).next()?)?.template;
+                let latency = latency.map(|_| world.templates()[template as usize].machine.disk.clone());
+                SimAction::Disk { node, latency, full: full.and(Some(false)), sync: sync.and(Some(true)) }
+            }
+            SimAction::Link { between, delay, loss, duplicate, reorder, detour, bandwidth, queue, one_way } => {
+                let ends = targets(world, &between.0).next().zip(targets(world, &between.1).next());
+                let healthy = ends.and_then(|(a, b)| profile_between(world, a, b)).unwrap_or_default();
+                SimAction::Link {
+                    between,
+                    delay: delay.map(|_| healthy.delay.clone()),
+                    loss: loss.and(Some(healthy.loss)),
+                    duplicate: duplicate.and(Some(healthy.duplicate)),
+                    reorder: reorder.and(Some(healthy.reorder)),
+                    detour: detour.map(|_| healthy.detour.clone()),
+                    bandwidth: bandwidth.and(Some(healthy.bandwidth)),
+                    queue: queue.and(Some(healthy.queue)),
+                    one_way,
+                }
+            }
+            _ => return None,
+        };
+        (repair != *self).then_some(repair)
+    }
+
+    /// Returns whether this action does all that `repair` does, as restarting a group restarts each of its nodes.
+    pub(crate) fn includes(&self, repair: &SimAction, world: &World) -> bool {
+        let covers = |wide: &str, narrow: &str| {
+            let mut nodes = targets(world, narrow).peekable();
+            wide == narrow || nodes.peek().is_some() && nodes.all(|id| world.belongs(id, wide))
+        };
+        let without_targets = |action: &SimAction| action.clone().map_targets(|_| String::new());
+        match (self, repair) {
+            (SimAction::HealAll {}, SimAction::Heal { .. } | SimAction::Rejoin { .. }) => true,
+            (SimAction::Rejoin { node }, SimAction::Heal { between: (a, b), .. }) => covers(node, a) != covers(node, b),
+            // The links within a group stay as they are when the group rejoins.
+            (SimAction::Rejoin { .. }, SimAction::Rejoin { .. }) => self == repair,
+            (SimAction::Heal { between: (a, b), one_way: false }, SimAction::Heal { between: (from, to), .. }) => {
+                covers(a, from) && covers(b, to) || covers(a, to) && covers(b, from)
+            }
+            _ => {
+                self.word() == repair.word()
+                    && without_targets(self) == without_targets(repair)
+                    && self.user_strings().iter().zip(repair.user_strings()).all(|(wide, narrow)| covers(wide, narrow))
+            }
+        }
+    }
+}
