@@ -2,7 +2,7 @@
 
 use crate::model::find_kind;
 use crate::model::state::format_percent;
-use crate::sim::NodeId;
+use crate::sim::{NodeId, Status};
 use crate::systems::traffic::{SATURATION_THRESHOLD, can_call, has_call};
 
 use super::context::Scene;
@@ -52,7 +52,7 @@ pub(super) fn draw_bottleneck(scene: &Scene, placer: &mut TextPlacer, layer: &mu
     let utilization = format_percent(utilization);
     let text = if is_saturated { tr!("bottleneck {utilization}") } else { tr!("busiest {utilization}") };
     let mut is_labeled = false;
-    for (_, _, sprite) in scene.shapes().filter(|(_, node, _)| node.template == template) {
+    for (_, _, sprite) in scene.shapes().filter(|(_, node, _)| node.template == template && node.status == Status::Up) {
         let radius = scene.radius(sprite) + 5.0;
         layer.circle(
             sprite.at,

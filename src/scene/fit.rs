@@ -187,6 +187,10 @@ impl Reach {
             let frame = body + if is_nested { REGION_MARGIN } else { ZONE_MARGIN };
             reach.side = reach.side.max(frame - ZONE_MARGIN * 0.5);
             reach.up = frame;
+            if layout.has_lanes() {
+                reach.side = reach.side.max(frame);
+                reach.down = body + font.height(true);
+            }
             reach.down = reach.down.max(frame - ZONE_MARGIN * 0.5);
         }
         reach

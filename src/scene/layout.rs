@@ -26,6 +26,7 @@ pub use crate::scenario::Layout as LayoutKind;
 
 pub(crate) use focus::{Focus, Stacking};
 pub(super) use footprint::Footprint;
+pub(super) use lanes::MAX_LANE_MARGIN;
 pub(crate) use lanes::region_of;
 pub use map::MapArea;
 

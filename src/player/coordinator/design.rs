@@ -134,7 +134,7 @@ impl Player {
         let first_member =
             |name: &str| world.members(document.groups.iter().position(|group| group.name == name)?).first().copied();
         let added = match edit {
-            // The editor lists the regions while nothing is selected.
+            // A selection's settings would push the list of regions out of view.
             EditCommand::Region(RegionEdit::Add { .. }) => return self.viewport.selection().clear(),
             _ if edit.is_insertion() || *edit == EditCommand::Start(crate::editor::Start::Design) => {
                 let is_new = |name: &&str| {

@@ -1,5 +1,6 @@
 //! The faults that a design offers with a duration, such as "Slow for 20 s".
 
+use crate::model::find_kind;
 use crate::player::{Action, FaultAction, Player};
 use crate::scenario::SimAction;
 use crate::scene::Target;
@@ -21,6 +22,12 @@ pub(crate) fn timed_faults(player: &Player, target: Target) -> Vec<(String, Acti
     let group = |id| player.group_of(id).unwrap_or(world.released_name(id)).to_owned();
     match target {
         _ if !player.timeline().document().is_design() => Vec::new(),
+        // A fault in the clients would only hide the load.
+        Target::Node(id)
+            if world.node(id).and_then(|node| find_kind(node.kind)).is_some_and(|kind| kind.is_test_harness) =>
+        {
+            Vec::new()
+        }
         Target::Node(id) => {
             let mut faults = vec![
                 timed(tr!("Slow for {SECONDS} s"), SimAction::Slow { node: group(id), factor: SLOW_FACTOR }),

@@ -7,11 +7,11 @@ use crate::scene::geometry::{BoundingBox, Point, bounding_box};
 use crate::scene::glyph::ARC_REACH;
 use crate::scene::labels::Font;
 use crate::scene::layer::{Dash, Layer, Pen, Text};
-use crate::scene::layout::MapArea;
+use crate::scene::layout::{MAX_LANE_MARGIN, MapArea};
 use crate::scene::text::text_width;
 use crate::scene::theme::ColorRole;
 
-use super::headings::{HEADING_SIZE, TIER_HALF_WIDTH};
+use super::headings::HEADING_SIZE;
 
 /// The distance between neighboring boxes, and from a zone's box to its region's, in pixels.
 const GAP: f32 = 4.0;
@@ -85,12 +85,10 @@ impl Area {
         let font = if scene.view.is_small() { Font::COMPACT } else { Font::REGULAR };
         let [min, max] = corners.map(|corner| scene.view.to_screen(corner));
         let body = (NODE_RADIUS + ARC_REACH) * scene.scale;
-        // The box ends halfway to the next tier at the latest.
-        let half_tier = scene.view.aspect().to_world((TIER_HALF_WIDTH, 0.0));
-        let limit = |room: f32, half: f32| if half > 0.0 { room.min(half) } else { room };
-        let side = limit(body + LANE_PADDING, half_tier.x * scene.view.scale().x);
-        let above = limit(body + 2.0 * GAP, half_tier.y * scene.view.scale().y);
-        let below = limit(body + font.height(true), half_tier.y * scene.view.scale().y);
+        let margin = scene.view.aspect().to_world(MAX_LANE_MARGIN);
+        let side = (body + LANE_PADDING).min(margin.x * scene.view.scale().x);
+        let above = (body + 2.0 * GAP).min(margin.y * scene.view.scale().y);
+        let below = (body + font.height(true)).min(margin.y * scene.view.scale().y);
         let bounds = BoundingBox { min: min.offset(-side, -above, 1.0), max: max.offset(side, below, 1.0) };
         Area { name: name.clone(), is_minor: false, centers: BoundingBox { min, max }, bounds, is_inner: false }
     }

@@ -13,7 +13,7 @@ pub(super) const HEADING_SIZE: f32 = 11.0;
 /// Headings are hidden below this scale.
 const MIN_SCALE: f32 = 0.5;
 /// The maximum horizontal distance from a heading to its tier's nearest node, in world units: half the tier spacing.
-pub(super) const TIER_HALF_WIDTH: f32 = 95.0;
+const TIER_HALF_WIDTH: f32 = 95.0;
 
 /// Returns the headings of the tiers that have a node to show.
 pub(super) fn texts(scene: &Scene) -> Vec<Text> {

@@ -12,6 +12,8 @@ use super::{Aspect, COLUMN_GAP, Layout, LayoutKind};
 /// The distance between nodes within a lane, and between the nearest nodes of two lanes, in world units.
 const PITCH: f32 = 84.0;
 const LANE_GAP: f32 = 140.0;
+/// How far a box may reach along and across its lane without touching a node outside it.
+pub(in crate::scene) const MAX_LANE_MARGIN: (f32, f32) = (COLUMN_GAP * 0.6, LANE_GAP * 0.6);
 
 /// The place of a region.
 #[derive(Clone, Debug)]

@@ -79,7 +79,6 @@ fn SelectionForm() -> Html {
                 </div>
                 { fault_buttons(&session, timed_faults(&player, Target::Node(id))) }
                 { region_choice(editor.document(), group, lang, &edit) }
-                { rows.contents(&form) }
                 if !arrows.is_empty() {
                     <p class="about">
                         { lang.text("Dependencies") }{ " " }
@@ -90,6 +89,7 @@ fn SelectionForm() -> Html {
                         }
                     </p>
                 }
+                { rows.contents(&form) }
             </section>
         })
     };
