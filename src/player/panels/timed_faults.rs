@@ -1,6 +1,6 @@
 //! The faults that a design offers with a duration, such as "Slow for 20 s".
 
-use crate::model::find_kind;
+use crate::model::{Node, find_kind};
 use crate::player::{Action, FaultAction, Player};
 use crate::scenario::SimAction;
 use crate::scene::Target;
@@ -22,18 +22,17 @@ pub(crate) fn timed_faults(player: &Player, target: Target) -> Vec<(String, Acti
     let group = |id| player.group_of(id).unwrap_or(world.released_name(id)).to_owned();
     match target {
         _ if !player.timeline().document().is_design() => Vec::new(),
-        // A fault in the clients would only hide the load.
-        Target::Node(id)
-            if world.node(id).and_then(|node| find_kind(node.kind)).is_some_and(|kind| kind.is_test_harness) =>
-        {
-            Vec::new()
-        }
         Target::Node(id) => {
-            let mut faults = vec![
-                timed(tr!("Slow for {SECONDS} s"), SimAction::Slow { node: group(id), factor: SLOW_FACTOR }),
-                timed(tr!("Down for {SECONDS} s"), SimAction::Kill { node: group(id), disk: false }),
-            ];
-            if world.node(id).is_some_and(|node| world.members(node.template as usize).len() > 1) {
+            // A fault in the clients would only hide the load.
+            let is_under_test = |node: &&Node| find_kind(node.kind).is_some_and(|kind| !kind.is_test_harness);
+            let Some(node) = world.node(id).filter(is_under_test) else { return Vec::new() };
+            let mut faults = Vec::new();
+            if node.machine.service != Dist::Constant(Micros::ZERO) {
+                faults
+                    .push(timed(tr!("Slow for {SECONDS} s"), SimAction::Slow { node: group(id), factor: SLOW_FACTOR }));
+            }
+            faults.push(timed(tr!("Down for {SECONDS} s"), SimAction::Kill { node: group(id), disk: false }));
+            if world.members(node.template as usize).len() > 1 {
                 let kill = SimAction::Kill { node: world.released_name(id).to_owned(), disk: false };
                 faults.push(timed(tr!("Only {} down for {SECONDS} s", world.name(id)), kill));
             }
