@@ -13,7 +13,7 @@ export PATH := $(shell $(SETUP) where path):$(PATH)
 # Without a terminal, Cargo would print a line per crate.
 export CARGO_TERM_QUIET ?= $(shell [ -t 2 ] && echo false || echo true)
 
-.PHONY: help serve page build release test test-long check check-js firefox fuzz bench seeks painting comparing guided loading embeds \
+.PHONY: help serve page build release test test-long check check-js check-api accept-api firefox fuzz bench seeks painting comparing guided loading embeds \
 	peers validation protocols shot words screens heap bundle clean
 
 help:
@@ -27,7 +27,8 @@ help:
 	@echo 'Test (`cargo test` alone needs only stable Rust)'
 	@echo '  make test        run the checks and the native, wasm and browser tests'
 	@echo '  make test-long   run the long sweeps'
-	@echo '  make check       run rustfmt, Clippy, ESLint and tsc (make check-js: only the last two)'
+	@echo '  make check       run rustfmt, Clippy, ESLint and tsc (check-js), and compare the public items with their list (check-api)'
+	@echo '  make accept-api  add the new public items to tests/public-api.txt'
 	@echo '  make firefox     check that links replay identically in Firefox'
 	@echo '  make fuzz        fuzz links and scenario documents (FUZZ=10000000)'
 	@echo '  make screens     accept the current screenshots; review tests/browser/accepted afterward'
@@ -65,11 +66,17 @@ test:
 test-long:
 	@sh tools/test.sh long
 
-check: check-js
+check: check-js check-api
 	@$(SETUP) wasm
-	cargo fmt --check
+	cargo fmt --all --check
 	cargo clippy --quiet --all-targets -- -D warnings
 	cargo clippy --quiet --target wasm32-unknown-unknown --features site --lib --bins -- -D warnings
+
+check-api:
+	node tools/public-api.mjs
+
+accept-api:
+	node tools/public-api.mjs --accept
 
 check-js:
 	@$(SETUP) js-tools

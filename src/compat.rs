@@ -7,6 +7,7 @@ mod methods;
 
 /// Concatenates string literals.
 #[deprecated(note = "use a string literal, or `concat!`")]
+#[doc(hidden)]
 #[macro_export]
 macro_rules! later_text {
     ($($text:literal),+) => { concat!($($text),+) };

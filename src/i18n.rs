@@ -3,7 +3,10 @@
 //! `tr!` is `format!` for text that people read. Without a catalog, which is the case everywhere but in a page that is
 //! set to another language, the two are the same. A run never depends on such text, and a test checks that.
 
+mod template;
+
 use std::cell::Cell;
+use std::fmt::{Display, Write};
 
 /// Returns the translation of an English template or phrase.
 pub type Catalog = fn(&str) -> Option<String>;
@@ -30,7 +33,7 @@ pub(crate) fn in_english<T>(action: impl FnOnce() -> T) -> T {
 /// A translation refers to an argument by the name that the template gives it, or by its position: `{0}`.
 macro_rules! tr {
     ($template:literal $($arguments:tt)*) => {
-        $crate::i18n::translate($template, format!($template $($arguments)*))
+        faultline_macros::apply_template!($crate::i18n::translate, $template $($arguments)*)
     };
 }
 
@@ -44,57 +47,51 @@ macro_rules! tr_count {
     };
 }
 
-/// Splits a template into the literal text before each placeholder with the placeholder's name, and the rest.
-fn parse_template(template: &str) -> (Vec<(String, String)>, String) {
-    let (mut placeholders, mut literal, mut chars) = (Vec::new(), String::new(), template.chars().peekable());
-    while let Some(c) = chars.next() {
-        if c == '{' && chars.next_if_eq(&'{').is_none() {
-            let spec: String = chars.by_ref().take_while(|c| *c != '}').collect();
-            placeholders.push((std::mem::take(&mut literal), spec.split(':').next().unwrap_or_default().to_owned()));
-        } else {
-            chars.next_if(|next| c == '}' && *next == '}');
-            literal.push(c);
+/// Fills in a template's translation, or else the template. There is one argument per placeholder.
+#[inline(never)]
+pub(crate) fn translate(template: &str, arguments: &[&dyn Display]) -> String {
+    let translated = CATALOG.get().and_then(|catalog| translate_with(catalog, template, arguments));
+    translated.unwrap_or_else(|| fill(template, arguments))
+}
+
+fn fill(template: &str, arguments: &[&dyn Display]) -> String {
+    let mut text = String::with_capacity(template.len());
+    let mut arguments = arguments.iter();
+    for (literal, placeholder) in template::pieces(template) {
+        text.push_str(literal);
+        if let Some(argument) = placeholder.and_then(|_| arguments.next()) {
+            // Writing to a string cannot fail.
+            let _ = write!(text, "{argument}");
         }
     }
-    (placeholders, literal)
+    text
 }
 
-#[inline(never)]
-pub(crate) fn translate(template: &str, english: String) -> String {
-    CATALOG.get().and_then(|catalog| translate_with(catalog, template, &english)).unwrap_or(english)
+fn name_of(placeholder: &str) -> &str {
+    placeholder.split(':').next().unwrap_or_default()
 }
 
-fn translate_with(catalog: Catalog, template: &str, english: &str) -> Option<String> {
-    // A macro cannot see the variables that a template captures, so the arguments are cut out of the formatted text.
-    let (placeholders, end) = parse_template(template);
-    let mut rest = english.strip_suffix(&end)?.strip_prefix(placeholders.first().map_or("", |first| &first.0))?;
-    let mut arguments = Vec::new();
-    for (index, (before, _)) in placeholders.iter().enumerate() {
-        let argument;
-        (argument, rest) =
-            placeholders.get(index + 1).map_or(Some((rest, "")), |next| split_argument(catalog, rest, &next.0))?;
+/// Returns `None` if the translation refers to an argument that the template lacks.
+fn translate_with(catalog: Catalog, template: &str, arguments: &[&dyn Display]) -> Option<String> {
+    let placeholders = template::pieces(template).filter_map(|(before, placeholder)| Some((before, placeholder?)));
+    let mut values: Vec<(&str, String)> = Vec::new();
+    for ((before, placeholder), argument) in placeholders.zip(arguments) {
+        let value = argument.to_string();
         // Quoted text is the user's.
-        let translated = if before.ends_with(['“', '"']) { None } else { catalog(argument) };
-        arguments.push(translated.unwrap_or_else(|| argument.to_owned()));
+        let translated = if before.ends_with(['“', '"']) { None } else { catalog(&value) };
+        values.push((name_of(placeholder), translated.unwrap_or(value)));
     }
-    let (references, end) =
-        catalog(template).map_or_else(|| parse_template(template), |translation| parse_template(&translation));
-    let mut text = String::new();
-    for (position, (literal, name)) in references.iter().enumerate() {
-        let named = || placeholders.iter().position(|placeholder| placeholder.1 == *name);
+    let Some(translation) = catalog(template) else {
+        return Some(fill(template, &values.iter().map(|(_, value)| value as &dyn Display).collect::<Vec<_>>()));
+    };
+    let references = template::pieces(&translation).filter_map(|(_, placeholder)| placeholder.map(name_of));
+    let mut reordered: Vec<&dyn Display> = Vec::new();
+    for (position, name) in references.enumerate() {
+        let named = || values.iter().position(|(own, _)| *own == name);
         let index = if name.is_empty() { position } else { name.parse().ok().or_else(named)? };
-        text.extend([literal, arguments.get(index)?].map(String::as_str));
+        reordered.push(&values.get(index)?.1);
     }
-    Some(text + &end)
-}
-
-/// Splits off an argument at a separator. The argument may contain the separator if it is a phrase of the catalog.
-fn split_argument<'a>(catalog: Catalog, text: &'a str, separator: &str) -> Option<(&'a str, &'a str)> {
-    const MAX_SPLITS_TRIED: usize = 4;
-    let splits = text.match_indices(separator).map(|(at, _)| (&text[..at], &text[at + separator.len()..]));
-    let longer =
-        splits.skip(1).take(MAX_SPLITS_TRIED).filter(|split| !separator.is_empty() && catalog(split.0).is_some());
-    longer.last().or_else(|| text.split_once(separator))
+    Some(fill(&translation, &reordered))
 }
 
 #[cfg(test)]
@@ -114,6 +111,21 @@ mod tests {
         assert_eq!(tr!("{role} · {{{}}}", 7), "领导者 · {7}", "arguments are translated without a template");
         assert_eq!(tr!("{role} lost"), "leader lost", "a faulty translation is ignored");
         assert_eq!(tr!("{} {}", "response time", "3 ms"), "响应时间 3 ms");
+        assert_eq!(tr!("{}{role}", "a "), "a 领导者", "adjacent arguments stay apart");
+        let node = "x” is y";
+        assert_eq!(
+            tr!("“{node}” is {role} in term {:02}", 3),
+            "任期 03：“x” is y”是领导者",
+            "an argument may look like the template"
+        );
         super::set_catalog(None);
+    }
+
+    #[test]
+    fn english_is_formatted_as_by_format() {
+        let mut numbers = 10..;
+        let text = tr!("{{{0}}} {0:x} {name:?} {name}", numbers.next().unwrap(), name = "{}");
+        assert_eq!(text, "{10} a \"{}\" {}");
+        assert_eq!(numbers.start, 11, "the argument was evaluated once");
     }
 }

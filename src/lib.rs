@@ -1,65 +1,84 @@
 //! Faultline: see how distributed systems work, and how they fail.
 //!
 //! A deterministic simulator with its scenario documents, drawings and links. It behaves identically natively and in the
-//! browser. ARCHITECTURE.md maps the modules and their dependencies.
-//!
-//! # Example
-//!
-//! Load a scenario, inject a fault, and read the verdicts:
+//! browser.
 //!
 //! ```
-//! use std::rc::Rc;
+//! use faultline::{Micros, Scenario, Verdict};
 //!
-//! use faultline::model::Verdict;
-//! use faultline::scenario::{SimAction, Run, builtin};
-//! use faultline::sim::Time;
-//!
-//! let document = Rc::new(builtin("raft").expect("a built-in scenario"));
-//! let mut run = Run::new(document, 42).expect("a valid scenario");
-//!
-//! // Times are in microseconds. `()` discards the event log; a `Vec` would collect it.
-//! run.run_until(Time(5_000_000), &mut ());
-//! run.act(&SimAction::Kill { node: "server-1".to_owned(), disk: false }, &mut ()).expect("a running node");
-//! run.run_until(Time(20_000_000), &mut ());
-//! run.conclude();
+//! let mut simulation = Scenario::builtin("raft")?.with_seed(42).start()?;
+//! simulation.run_for(Micros::secs(5))?;
+//! simulation.kill("server-1")?;
+//! simulation.run_for(Micros::secs(15))?;
 //!
 //! // Raft tolerates the loss of 1 of its 5 servers.
-//! let (_, verdict) = run.verdicts().find(|(property, _)| property.name() == "raft").expect("a property");
-//! assert_eq!(verdict, Verdict::Holds);
+//! assert_eq!(simulation.check().verdict("raft"), Some(&Verdict::Holds));
+//! # Ok::<(), faultline::Error>(())
 //! ```
 //!
-//! # Modules
-//!
-//! | Module | Purpose |
+//! | To | Use |
 //! |---|---|
-//! | [`sim`] | The discrete-event engine: nodes, links, timers, disks and random streams |
-//! | [`model`], [`common`], [`systems`] | The simulated components and their protocols |
-//! | [`check`], [`trace`] | Generic checkers such as linearizability; metrics and the event log |
-//! | [`scenario`] | Documents, their validation, and a [`Run`](scenario::Run) of one |
-//! | [`timeline`], [`link`] | Time travel, branches and fault search; URLs that replay a run |
-//! | [`scene`], [`views`] | Drawing, as display lists |
-//! | [`editor`], [`player`] | The app's state, without a browser |
+//! | Load | [`Scenario::builtin`], [`Scenario::parse`] |
+//! | Run | [`Scenario::start`], [`Simulation::run_for`], [`Simulation::seek`] |
+//! | Inject | [`Simulation::kill`], [`Simulation::partition`], [`Simulation::inject`] |
+//! | Observe | [`Simulation::nodes`], [`Simulation::events`], [`Simulation::metric`] |
+//! | Check | [`Simulation::check`], [`Scenario::find_failure`] |
+//! | Link | [`Simulation::link`], [`Simulation::from_link`] |
+//! | Draw | [`Simulation::svg`] |
+//!
+//! The `examples` folder has complete programs: try `cargo run --example leader_election`.
+//!
+//! These pages show the supported API. The modules behind it are hidden, but stay public for the programs that use
+//! them. ARCHITECTURE.md maps them.
 
 #[macro_use]
+#[doc(hidden)]
 pub mod i18n;
 
+mod api;
+#[doc(hidden)]
 pub mod check;
 #[cfg(not(target_arch = "wasm32"))]
+#[doc(hidden)]
 pub mod cli;
+#[doc(hidden)]
 pub mod common;
 mod compat;
+#[doc(hidden)]
 pub mod editor;
+#[doc(hidden)]
 pub mod link;
+#[doc(hidden)]
 pub mod model;
+#[doc(hidden)]
 pub mod player;
+#[doc(hidden)]
 pub mod scenario;
+#[doc(hidden)]
 pub mod scene;
+#[doc(hidden)]
 pub mod sim;
+#[doc(hidden)]
 pub mod systems;
+#[doc(hidden)]
 pub mod timeline;
+#[doc(hidden)]
 pub mod trace;
 #[cfg(target_arch = "wasm32")]
+#[doc(hidden)]
 pub mod ui;
+#[doc(hidden)]
 pub mod views;
 
+pub use api::{Error, Event, Node, Report, Scenario, Simulation};
+#[doc(inline)]
+pub use {
+    link::{LinkError, LinkErrorKind},
+    model::{Verdict, Violation},
+    scenario::{Problem, SimAction},
+    sim::{Dist, Micros, Status, Time, Value},
+    trace::Summary,
+};
+
+#[doc(hidden)]
 pub use compat::{components, protocols};

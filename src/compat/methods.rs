@@ -1113,3 +1113,12 @@ impl Command {
         short => short_label(self: &Self) -> String;
     }
 }
+
+impl crate::player::Player {
+    /// Loads a stored draft, and returns the current one.
+    #[deprecated(note = "use `load_draft` and `save_draft`")]
+    pub fn draft(&mut self, stored: &str) -> String {
+        self.load_draft(stored);
+        self.save_draft()
+    }
+}

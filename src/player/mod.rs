@@ -38,6 +38,7 @@ pub use coordinator::{Player, StepPhase};
 pub use export::animation::{Animation, AnimationSpec, FRAME_RATES, MAX_FRAMES};
 #[cfg(target_arch = "wasm32")]
 pub(crate) use export::clip::default_clip;
+pub(crate) use export::files::canvas_svg;
 pub use export::files::{ExportFormat, ExportedFile};
 pub(crate) use export::svg_recorder::SvgRecorder;
 #[cfg(target_arch = "wasm32")]

@@ -65,7 +65,7 @@ impl Icon {
     /// Returns the data of an SVG path.
     #[cfg(target_arch = "wasm32")]
     pub fn svg_path(self) -> String {
-        let point = |(index, (x, y)): (usize, &(u8, u8))| tr!("{}{x} {y}", if index == 0 { 'M' } else { 'L' });
+        let point = |(index, (x, y)): (usize, &(u8, u8))| format!("{}{x} {y}", if index == 0 { 'M' } else { 'L' });
         self.0.iter().flat_map(|line| line.iter().enumerate().map(point)).collect()
     }
 }

@@ -144,6 +144,8 @@ pub fn is_invisible(c: char) -> bool {
 pub trait FieldType: Sized {
     /// The explanation of each value of a choice.
     const CHOICES: &'static [&'static str] = &[];
+    /// Whether a setting of this type must declare its minimum and maximum.
+    const HAS_RANGE: bool = false;
     /// Returns the accepted values. `min` and `max` are in the field's unit, or seconds for durations.
     fn kind(min: f64, max: f64) -> FieldKind;
     /// Converts to a document value.
@@ -158,6 +160,7 @@ pub trait FieldType: Sized {
 }
 
 impl FieldType for f64 {
+    const HAS_RANGE: bool = true;
     fn kind(min: f64, max: f64) -> FieldKind {
         FieldKind::Number { min, max }
     }
@@ -179,6 +182,7 @@ impl FieldType for f64 {
 }
 
 impl FieldType for u32 {
+    const HAS_RANGE: bool = true;
     fn kind(min: f64, max: f64) -> FieldKind {
         FieldKind::Whole { min: min as u64, max: max as u64 }
     }
@@ -216,6 +220,7 @@ impl FieldType for bool {
 }
 
 impl FieldType for Micros {
+    const HAS_RANGE: bool = true;
     fn kind(min: f64, max: f64) -> FieldKind {
         FieldKind::Span { min: Micros::from_f64(min * 1e6), max: Micros::from_f64(max * 1e6) }
     }
@@ -358,6 +363,8 @@ impl<C: Config> Hash for HashedConfig<'_, C> {
 
 /// Declares a configuration struct whose fields are described once, for documents, parameters, the inspector and links.
 ///
+/// A number or a duration (in seconds) has a range, and may have a unit. Other settings have neither.
+///
 /// A shared configuration is embedded after the closing brace: `with rpc: RpcConfig;`. Documents see its fields
 /// alongside the others. Fields after `later:` are omitted from the digest at their defaults, so adding one does not
 /// change released digests.
@@ -369,7 +376,9 @@ impl<C: Config> Hash for HashedConfig<'_, C> {
 ///         /// The heart rate.
 ///         rate: f64 = 70.0, in 20.0, 220.0, "1/min";
 ///         /// The duration of one beat.
-///         beat: faultline::sim::Micros = faultline::sim::Micros::ms(300), in 0.1, 1.0, "";
+///         beat: faultline::sim::Micros = faultline::sim::Micros::ms(300), in 0.1, 1.0;
+///         /// Whether it paces only when the heart misses a beat.
+///         on_demand: bool = true;
 ///     }
 /// }
 /// use faultline::sim::{Config, Value};
@@ -377,12 +386,13 @@ impl<C: Config> Hash for HashedConfig<'_, C> {
 /// assert!(heart.set("rate", &Value::Number(300.0)).is_err());
 /// assert!(heart.set("raet", &Value::Number(90.0)).unwrap_err().contains("did you mean \"rate\""));
 /// ```
+#[doc(hidden)]
 #[macro_export]
 macro_rules! config {
     ($(#[$meta:meta])* pub struct $name:ident {
-        $($(#[doc = $help:literal])+ $field:ident: $type:ty = $default:expr, in $min:expr, $max:expr, $unit:literal;)*
+        $($(#[doc = $help:literal])+ $field:ident: $type:ty = $default:expr $(, in $min:expr, $max:expr $(, $unit:literal)?)?;)*
         $(later: $($(#[doc = $lhelp:literal])+
-            $lfield:ident: $ltype:ty = $ldefault:expr, in $lmin:expr, $lmax:expr, $lunit:literal;)*)?
+            $lfield:ident: $ltype:ty = $ldefault:expr $(, in $lmin:expr, $lmax:expr $(, $lunit:literal)?)?;)*)?
     } $(with $part:ident: $ptype:ty;)*) => {
         $(#[$meta])*
         #[derive(Clone, Debug)]
@@ -405,8 +415,8 @@ macro_rules! config {
         impl $crate::sim::Config for $name {
             const FIELDS: &'static [$crate::sim::Field] = {
                 const OWN: &[$crate::sim::Field] = &[
-                    $($crate::config!(@field $type, $field, [$($help),+], $default, $min, $max, $unit),)*
-                    $($($crate::config!(@field $ltype, $lfield, [$($lhelp),+], $ldefault, $lmin, $lmax, $lunit),)*)?
+                    $($crate::config!(@field $type, $field, [$($help),+], $default $(, $min, $max $(, $unit)?)?),)*
+                    $($($crate::config!(@field $ltype, $lfield, [$($lhelp),+], $ldefault $(, $lmin, $lmax $(, $lunit)?)?),)*)?
                 ];
                 const PARTS: &[&[$crate::sim::Field]] = &[OWN, $(<$ptype as $crate::sim::Config>::FIELDS,)*];
                 const ALL: [$crate::sim::Field; $crate::sim::count(PARTS)] = $crate::sim::joined(PARTS);
@@ -428,12 +438,12 @@ macro_rules! config {
             fn set(&mut self, name: &str, value: &$crate::sim::Value) -> Result<(), String> {
                 match name {
                     $(stringify!($field) => {
-                        let kind = <$type as $crate::sim::FieldType>::kind($min as f64, $max as f64);
+                        let kind = $crate::config!(@kind $type $(, $min, $max)?);
                         self.$field = $crate::sim::FieldType::from_value(value, kind)?;
                         return Ok(());
                     })*
                     $($(stringify!($lfield) => {
-                        let kind = <$ltype as $crate::sim::FieldType>::kind($lmin as f64, $lmax as f64);
+                        let kind = $crate::config!(@kind $ltype $(, $lmin, $lmax)?);
                         self.$lfield = $crate::sim::FieldType::from_value(value, kind)?;
                         return Ok(());
                     })*)?
@@ -456,13 +466,20 @@ macro_rules! config {
             }
         }
     };
-    (@field $type:ty, $field:ident, [$($help:literal),+], $default:expr, $min:expr, $max:expr, $unit:literal) => {
+    (@kind $type:ty, $min:expr, $max:expr) => {
+        <$type as $crate::sim::FieldType>::kind($min as f64, $max as f64)
+    };
+    (@kind $type:ty) => {{
+        const _: () = assert!(!<$type as $crate::sim::FieldType>::HAS_RANGE, "this setting needs a range: `in MIN, MAX`");
+        $crate::config!(@kind $type, 0, 0)
+    }};
+    (@field $type:ty, $field:ident, [$($help:literal),+], $default:expr $(, $min:expr, $max:expr $(, $unit:literal)?)?) => {
         $crate::sim::Field {
             name: stringify!($field),
             help: concat!($($help),+),
-            unit: $unit,
+            unit: concat!($($($unit)?)?),
             choices: <$type as $crate::sim::FieldType>::CHOICES,
-            kind: || <$type as $crate::sim::FieldType>::kind($min as f64, $max as f64),
+            kind: || $crate::config!(@kind $type $(, $min, $max)?),
             default: || {
                 let value: $type = $default;
                 $crate::sim::FieldType::to_value(&value)
@@ -474,6 +491,7 @@ macro_rules! config {
 }
 
 /// Declares an enum whose variants are keywords in documents.
+#[doc(hidden)]
 #[macro_export]
 macro_rules! choice {
     (@doc doc = $line:literal) => { $line };

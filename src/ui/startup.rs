@@ -164,7 +164,10 @@ pub fn learnt() -> String {
 /// Returns the editor's draft, after restoring it from `stored` if that is not empty and the editor has none.
 #[deprecated(note = "the app saves the draft itself")]
 pub fn draft(stored: &str) -> String {
-    with_idle_session(|session| session.update(|player| player.draft(stored)))
+    with_idle_session(|session| {
+        session.update(|player| player.load_draft(stored));
+        session.player().save_draft()
+    })
 }
 
 fn with_idle_session(read: impl FnOnce(&Session) -> String) -> String {

@@ -25,6 +25,7 @@ const LAYERS: &[(&str, &[&[&str]])] = &[
     ("player", &[MODEL, BELOW_PLAYER]),
     ("ui", &[MODEL, BELOW_PLAYER, &["player"]]),
     ("cli", &[MODEL, BELOW_PLAYER, &["player"]]),
+    ("api", &[MODEL, BELOW_PLAYER, &["player"]]),
     ("compat", &[MODEL, BELOW_PLAYER, &["player"]]),
     // Released paths, which only programs outside the crate use.
     ("protocols", &[]),

@@ -420,10 +420,13 @@ impl Player {
         user_actions(&self.timeline).len()
     }
 
-    /// Returns the editor's draft for browser storage, or an empty string if there is none. The draft in `stored` is
-    /// loaded first, unless the user has already started another.
-    pub fn draft(&mut self, stored: &str) -> String {
+    /// Loads the result of [`Player::save_draft`], unless the user has already started another draft.
+    pub fn load_draft(&mut self, stored: &str) {
         self.editor.restore_draft(stored, self.timeline.document());
+    }
+
+    /// Returns the editor's draft for browser storage, or an empty string if there is none.
+    pub fn save_draft(&self) -> String {
         self.editor.draft()
     }
 }

@@ -108,6 +108,15 @@ pub fn file_stem(timeline: &Timeline, view: Option<ViewKind>) -> String {
     format!("{}-{}s{suffix}", timeline.document().name, format_time(timeline.now()))
 }
 
+/// Draws a run's canvas alone, at a size in pixels.
+pub(crate) fn canvas_svg(timeline: &Timeline, (width, height): (f32, f32)) -> String {
+    let mut viewport = crate::player::parts::Viewport::new(timeline.document());
+    let mut list = DisplayList::default();
+    viewport.resize(width, height, &timeline.run().world);
+    viewport.draw(timeline, timeline.document().speed, true, &mut list);
+    render_svg(timeline, None, &list, viewport.view())
+}
+
 fn render_svg(timeline: &Timeline, kind: Option<ViewKind>, list: &DisplayList, view: &View) -> String {
     let document = timeline.document();
     let title = tr!("{} at {} s", document.title, format_time(timeline.now()));

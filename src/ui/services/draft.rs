@@ -21,11 +21,12 @@ pub fn track(session: &Session) -> Subscription {
     session.subscribe(move |event| match event {
         Event::BeforeEdit if synced.borrow().is_empty() => {
             if let Some(stored) = load() {
-                synced.replace(handle.with_player_mut(|player| player.draft(&stored)));
+                handle.with_player_mut(|player| player.load_draft(&stored));
+                synced.replace(handle.player().save_draft());
             }
         }
         Event::Edited => {
-            let draft = handle.with_player_mut(|player| player.draft(""));
+            let draft = handle.player().save_draft();
             if !draft.is_empty() && draft != *synced.borrow() {
                 save(&draft);
                 synced.replace(draft);

@@ -400,9 +400,9 @@ fn a_draft_survives_opening_another_scenario() {
     apply_edit(&mut player, EditCommand::Start(Start::Template("queued".to_owned())));
     assert!(last_notice(&player).contains("previous scenario was replaced"), "{}", last_notice(&player));
     // The draft also survives a page reload.
-    let draft = player.draft("");
+    let draft = player.save_draft();
     let mut reloaded = Player::new(scenario("chat")).unwrap();
-    reloaded.draft(&draft);
+    reloaded.load_draft(&draft);
     apply_edit(&mut reloaded, EditCommand::Begin);
     let saved = reloaded.editor().and_then(|editor| editor.earlier_drafts().next().cloned()).expect("a saved draft");
     apply_edit(&mut reloaded, EditCommand::Start(Start::Copy(saved)));
