@@ -409,6 +409,12 @@ impl Player {
         self.editor.editor(self.timeline.document())
     }
 
+    /// Returns a number that changes whenever the editor does.
+    #[cfg(target_arch = "wasm32")]
+    pub(crate) fn edit_count(&self) -> usize {
+        self.editor.edit_count
+    }
+
     /// Returns the declared metrics and the roles seen in the run, which the editor suggests.
     pub fn editor_suggestions(&self) -> RunNames {
         let run = self.timeline.run();

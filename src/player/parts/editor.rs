@@ -18,6 +18,8 @@ pub struct EditorSession {
     editor: Option<Box<Editor>>,
     /// The editor is visible only while this exact document is running.
     open_for: Option<Rc<Document>>,
+    /// The number of commands handled and drafts loaded, which identifies the state of the editor.
+    pub edit_count: usize,
     /// The ID of the notice that explains why the last edit was refused.
     error_notice: Option<u64>,
     /// The imported flowchart with each set of guesses that the user has tried, so that Undo finds the earlier ones.
@@ -58,6 +60,7 @@ impl EditorSession {
     pub fn restore_draft(&mut self, stored: &str, running: &Rc<Document>) {
         if !stored.is_empty() && self.started_editor().is_none() {
             self.editor = Some(Box::new(Editor::restore(running.clone(), stored)));
+            self.edit_count += 1;
         }
     }
 
@@ -113,6 +116,7 @@ impl EditorSession {
 
     /// Keeps the editor open for the document that runs after `edit`, unless the edit closed it.
     pub fn finish_edit(&mut self, edit: &EditCommand, running: &Rc<Document>) {
+        self.edit_count += 1;
         self.open_for = (*edit != EditCommand::Leave).then(|| running.clone());
     }
 

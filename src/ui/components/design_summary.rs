@@ -7,7 +7,7 @@ use yew::prelude::*;
 use crate::editor::Preset;
 use crate::player::{Action, fault_bars};
 use crate::scenario::Group;
-use crate::ui::hooks::{use_language, use_session};
+use crate::ui::hooks::{use_document, use_language, use_selector, use_session_handle};
 
 use super::lesson::Simplifications;
 use super::widgets::Button;
@@ -15,10 +15,9 @@ use super::widgets::Button;
 #[component]
 pub fn DesignSummary() -> Html {
     let lang = use_language();
-    let session = use_session();
-    let player = session.player();
-    let document = player.timeline().document();
-    let faults = fault_bars(&player);
+    let session = use_session_handle();
+    let document = use_document();
+    let faults = use_selector(fault_bars);
 
     let component = |group: &Group| {
         let kind = document.kind_of(&group.name).map(|kind| kind.title);
@@ -35,7 +34,7 @@ pub fn DesignSummary() -> Html {
         <div class="lesson-body design-summary">
             <h2>{ lang.text(&document.title) }</h2>
             if !document.summary.is_empty() { <p>{ lang.text(&document.summary) }</p> }
-            <Button class="invitation" text="Edit this design" onclick={session.callback(Action::Edit(Rc::new(player.open_edit())))} />
+            <Button class="invitation" text="Edit this design" onclick={session.callback(Action::Edit(Rc::new(session.player().open_edit())))} />
             if !faults.is_empty() {
                 <h3>{ lang.text("Faults") }</h3>
                 <ul>for fault in &faults { <li>{ lang.text(&fault.describe()) }</li> }</ul>

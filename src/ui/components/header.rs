@@ -8,7 +8,8 @@ use yew::prelude::*;
 use crate::player::{Action, CompareAction};
 use crate::scenario::{SHELVES, title, titles};
 use crate::ui::hooks::{
-    LayoutAction, MenuKind, Overlay, Panel, Tab, use_language, use_layout, use_overlay, use_session, use_session_handle,
+    LayoutAction, MenuKind, Overlay, Panel, Tab, use_document, use_language, use_layout, use_overlay, use_selector,
+    use_session_handle,
 };
 
 use super::guide::ModeSwitch;
@@ -20,13 +21,13 @@ pub fn Header() -> Html {
     let lang = use_language();
     let layout = use_layout();
     let overlay = use_overlay();
-    let session = use_session();
-    let document = session.player().timeline().document().clone();
+    let session = use_session_handle();
+    let document = use_document();
 
     let toggle = |panel| layout.dispatcher().to_callback().reform(move |_| LayoutAction::Toggle(panel));
     let can_search = !document.checks.is_empty() && !document.is_recording();
     let find_failure = session.callback(Action::Hunt);
-    let comparing = session.player().pinned().is_some();
+    let comparing = use_selector(|player| player.pinned().is_some());
     let compare = session.callback(Action::Compare(if comparing { CompareAction::Unpin } else { CompareAction::Pin }));
     let open_editor = {
         let layout = layout.dispatcher();

@@ -2,23 +2,28 @@
 
 use yew::prelude::*;
 
-use crate::player::{Action, CompareAction, StepModel, TaskModel, lesson_steps, step_comparison, step_parameters};
+use crate::player::{
+    Action, CompareAction, Player, StepModel, TaskModel, lesson_steps, step_comparison, step_parameters,
+};
 use crate::scenario::{builtins_by_category, paper, title};
-use crate::ui::hooks::{LayoutAction, use_language, use_layout, use_session, use_session_handle};
+use crate::ui::hooks::{
+    LayoutAction, use_document, use_language, use_layout, use_selector, use_session, use_session_handle,
+};
 
 use super::guide::{GuidedStep, ModeSwitch};
 use super::widgets::{Button, Parameters, Prose};
 
 #[component]
 pub fn Lesson() -> Html {
-    let session = use_session();
-    let player = session.player();
+    let document = use_document();
+    let is_in_step = use_selector(|player| player.guided_step().is_some());
+    let is_guided = use_selector(Player::is_guided);
 
     html! {
-        if player.guided_step().is_some() {
+        if is_in_step {
             <GuidedStep />
-            if !player.is_guided() { <Presenting /> }
-        } else if player.timeline().document().guided_steps().is_empty() {
+            if !is_guided { <Presenting /> }
+        } else if document.guided_steps().is_empty() {
             <TaskLesson />
         } else {
             <Invitation />
@@ -30,9 +35,9 @@ pub fn Lesson() -> Html {
 #[component]
 fn Invitation() -> Html {
     let lang = use_language();
-    let session = use_session();
-    let player = session.player();
-    let (document, step) = (player.timeline().document(), player.lesson_step());
+    let session = use_session_handle();
+    let document = use_document();
+    let step = use_selector(Player::lesson_step);
     let text = if step == 0 { "Start the lesson".to_owned() } else { tr!("Go to step {} of the lesson", step + 1) };
 
     html! {
@@ -50,8 +55,8 @@ fn Invitation() -> Html {
 #[component]
 fn Presenting() -> Html {
     let layout = use_layout();
-    let session = use_session();
-    let player = session.player();
+    let session = use_session_handle();
+    let is_autoplaying = use_selector(Player::is_autoplaying);
 
     html! {
         <p class="ways">
@@ -60,8 +65,8 @@ fn Presenting() -> Html {
                 id="hands-free"
                 text="▶ Autoplay"
                 title="Play the lesson and perform its tasks automatically"
-                pressed={player.is_autoplaying()}
-                onclick={session.callback(Action::Lecture(!player.is_autoplaying()))}
+                pressed={is_autoplaying}
+                onclick={session.callback(Action::Lecture(!is_autoplaying))}
             />
             <Button
                 id="lecture"
@@ -77,7 +82,7 @@ fn Presenting() -> Html {
 #[component]
 pub fn Simplifications() -> Html {
     let lang = use_language();
-    let document = use_session().player().timeline().document().clone();
+    let document = use_document();
 
     html! {
         if !document.simplifications.is_empty() {

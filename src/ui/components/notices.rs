@@ -3,7 +3,9 @@
 use yew::prelude::*;
 
 use crate::player::{Action, Notice, Severity, inspector, menu, parse_markup};
-use crate::ui::hooks::{Tool, use_language, use_pointer_wording, use_session, use_stage};
+use crate::ui::hooks::{
+    Tool, use_document, use_language, use_pointer_wording, use_selector, use_session, use_session_handle, use_stage,
+};
 
 use super::widgets::{Button, Prose};
 
@@ -18,10 +20,9 @@ pub struct NoticesProps {
 #[component]
 pub fn Notices(NoticesProps { children }: &NoticesProps) -> Html {
     let lang = use_language();
-    let session = use_session();
+    let session = use_session_handle();
     let word = use_pointer_wording();
-    let player = session.player();
-    let notices = player.notices();
+    let notices = &use_selector(|player| player.notices().to_vec());
     // A violation stays in front of everything but the report of the fault search that found it.
     let rank = |notice: &&Notice| match notice.leads {
         Some((_, Action::Return)) if notice.tone != Severity::Quiet => (2, notice.id),
@@ -54,16 +55,20 @@ pub fn Notices(NoticesProps { children }: &NoticesProps) -> Html {
 /// Explains the active tool, or else shows the scenario's hint until the user has done something.
 #[component]
 pub fn Hint() -> Html {
-    let session = use_session();
     let stage = use_stage();
-    let player = session.player();
-    let (hint, has_notice) = (&player.timeline().document().hint, !player.notices().is_empty());
-    let is_untouched = !player.is_modified() && player.lesson_step() == 0 && player.pinned().is_none();
+    let hint = &use_document().hint;
+    let has_notice = use_selector(|player| !player.notices().is_empty());
+    let is_untouched = use_selector(|player| {
+        !player.is_modified()
+            && player.lesson_step() == 0
+            && player.pinned().is_none()
+            && player.guided_step().is_none()
+    });
 
     html! {
         if let Some(tool) = stage.tool() {
             <ToolHint {tool} is_brief={has_notice} />
-        } else if is_untouched && !hint.is_empty() && player.guided_step().is_none() && !has_notice {
+        } else if is_untouched && !hint.is_empty() && !has_notice {
             <p class="hint"><Prose parts={parse_markup(hint)} /></p>
         }
     }

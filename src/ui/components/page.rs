@@ -7,7 +7,7 @@ use crate::player::Player;
 use crate::ui::browser::dom;
 use crate::ui::hooks::{
     ScrollTarget, Tab, use_autofocus, use_document_theme, use_document_title, use_focus_recovery, use_language,
-    use_layout, use_session, use_shortcuts, use_stage, use_tab_follows_player,
+    use_layout, use_selector, use_shortcuts, use_stage, use_tab_follows_player,
 };
 
 use super::comparison::{Comparison, PinnedRun};
@@ -27,22 +27,29 @@ use super::widgets::Button;
 
 #[component]
 pub fn Page() -> Html {
+    // These hooks watch every update, so they are kept apart from the layout, which rarely changes.
+    use_focus_recovery();
+    use_tab_follows_player();
+    use_document_title();
+
+    html! { <PageLayout /> }
+}
+
+#[component]
+fn PageLayout() -> Html {
     let lang = use_language();
     let layout = use_layout();
     let shortcuts = use_shortcuts(Player::remove_edit);
-    let editing = use_session().player().editor().is_some();
-    let comparing = use_session().player().pinned().is_some();
-    let guided = use_session().player().is_guided();
-    let is_design = use_session().player().timeline().document().is_design();
+    let editing = use_selector(|player| player.editor().is_some());
+    let comparing = use_selector(|player| player.pinned().is_some());
+    let guided = use_selector(Player::is_guided);
+    let is_design = use_selector(|player| player.timeline().document().is_design());
     let stage = use_stage();
     let (page, lesson, details) = (use_node_ref(), use_node_ref(), use_node_ref());
 
     // The page itself is focusable, so shortcuts work from the start and after a click on empty space.
     use_autofocus(&page);
-    use_focus_recovery();
-    use_tab_follows_player();
     use_panel_scrolling(&lesson, &details);
-    use_document_title();
     use_document_theme();
 
     let class = classes!(
@@ -98,7 +105,7 @@ pub fn Page() -> Html {
 /// Carries out the layout's scroll requests, and scrolls to the inspector when the selection changes.
 #[hook]
 fn use_panel_scrolling(lesson: &NodeRef, details: &NodeRef) {
-    let selected = use_session().player().view().selected;
+    let selected = use_selector(|player| player.view().selected);
     use_effect_with((selected, details.clone()), |(_, details)| {
         if let Some(details) = details.cast::<Element>().filter(|details| !dom::matches(details, ":focus-within")) {
             details.set_scroll_top(0);

@@ -10,14 +10,14 @@ use crate::scene::Theme;
 use crate::ui::browser::url;
 
 use super::language::use_language;
-use super::session::use_session;
+use super::session::{use_selector, use_session};
 
 const HOME_TITLE: &str = "Faultline: see how distributed systems work, and how they fail";
 
 /// Applies the canvas's colors to the page as CSS variables.
 #[hook]
 pub fn use_document_theme() {
-    let theme = use_session().player().view().theme;
+    let theme = use_selector(|player| player.view().theme);
     use_effect_with(theme, |theme| {
         let root: HtmlElement = document_element().unchecked_into();
         root.style().set_css_text(&theme.css());

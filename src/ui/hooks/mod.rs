@@ -27,7 +27,9 @@ pub use layout::{LayoutAction, Panel, ScrollTarget, Tab, use_layout, use_tab_fol
 pub use media::{NARROW, use_media_query, use_pointer_wording};
 pub use overlay::{MenuAnchor, MenuKind, Overlay, use_overlay};
 pub use pointer::is_drag;
-pub use session::{SessionProvider, use_edit, use_session, use_session_handle};
+pub use session::{
+    SessionProvider, use_document, use_edit, use_editor_session, use_selector, use_session, use_session_handle,
+};
 pub use shortcuts::use_shortcuts;
 pub use stage::{TOOLS, Tool, use_stage};
 pub use stage_pointer::use_stage_pointer;

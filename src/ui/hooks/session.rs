@@ -5,20 +5,9 @@ use std::rc::Rc;
 use yew::prelude::*;
 
 use crate::editor::EditCommand;
-use crate::player::Action;
+use crate::player::{Action, Player};
+use crate::scenario::Document;
 use crate::ui::session::{Event, Session};
-
-/// Counts the session's updates. It is a separate context, so that a component can dispatch without subscribing.
-#[derive(Clone, Copy, Default, PartialEq)]
-struct Revision(u64);
-
-impl Reducible for Revision {
-    type Action = ();
-
-    fn reduce(self: Rc<Self>, (): ()) -> Rc<Self> {
-        Rc::new(Self(self.0 + 1))
-    }
-}
 
 #[derive(Properties, PartialEq)]
 pub struct SessionProviderProps {
@@ -28,28 +17,59 @@ pub struct SessionProviderProps {
 
 #[component]
 pub fn SessionProvider(SessionProviderProps { session, children }: &SessionProviderProps) -> Html {
-    let revision = use_reducer(Revision::default);
+    html! { <ContextProvider<Session> context={session}>{ children.clone() }</ContextProvider<Session>> }
+}
+
+/// Tests whether the player differs from what a component last showed.
+type IsStale = Box<dyn Fn(&Player) -> bool>;
+
+/// Renders the component again after an update of the session that makes it stale.
+#[hook]
+fn use_subscription(is_stale: IsStale) {
+    let render = use_force_update();
+    let latest = use_mut_ref(|| None::<IsStale>);
+    latest.replace(Some(is_stale));
     // Subscribing during the first render, not in an effect, catches the updates from the children's effects.
-    use_memo(session.clone(), |session| {
-        let revision = revision.dispatcher();
+    use_memo(use_session_handle(), |session| {
+        let handle = session.clone();
         session.subscribe(move |event| {
-            if event == Event::Updated {
-                revision.dispatch(());
+            if event == Event::Updated && latest.borrow().as_ref().is_some_and(|is_stale| is_stale(&handle.player())) {
+                render.force_update();
             }
         })
     });
-
-    html! {
-        <ContextProvider<Session> context={session}>
-            <ContextProvider<Revision> context={*revision}>{ children.clone() }</ContextProvider<Revision>>
-        </ContextProvider<Session>>
-    }
 }
 
-/// Returns the session, and re-renders the component after each action and a few times per second during playback.
+/// Returns a value from the player, and renders the component again only when that value changes.
+#[hook]
+pub fn use_selector<T: Clone + PartialEq + 'static>(select: fn(&Player) -> T) -> T {
+    let value = select(&use_session_handle().player());
+    let shown = value.clone();
+    use_subscription(Box::new(move |player| select(player) != shown));
+    value
+}
+
+/// Selects the running document. Documents are immutable, so they are compared by identity.
+#[hook]
+pub fn use_document() -> Rc<Document> {
+    let document = use_session_handle().player().timeline().document().clone();
+    let shown = document.clone();
+    use_subscription(Box::new(move |player| !Rc::ptr_eq(player.timeline().document(), &shown)));
+    document
+}
+
+/// Returns the session for a component that shows the editor, which changes with each edit but not during playback.
+#[hook]
+pub fn use_editor_session() -> Session {
+    use_selector(Player::edit_count);
+    use_session_handle()
+}
+
+/// Returns the session for a component that follows the run, such as the clock or a chart. It renders again after each
+/// action, and a few times per second during playback. Any other component should use [`use_selector`].
 #[hook]
 pub fn use_session() -> Session {
-    use_context::<Revision>();
+    use_subscription(Box::new(|_| true));
     use_session_handle()
 }
 

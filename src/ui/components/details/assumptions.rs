@@ -3,18 +3,19 @@
 use yew::prelude::*;
 
 use crate::check::linear::Model;
-use crate::player::Severity;
+use crate::player::{Player, Severity};
 use crate::ui::browser::dom;
 use crate::ui::components::widgets::{Select, options};
-use crate::ui::hooks::{use_language, use_session};
+use crate::ui::hooks::{use_language, use_selector, use_session_handle};
 
 #[component]
 pub fn Assumptions() -> Html {
     let lang = use_language();
-    let session = use_session();
+    let session = use_session_handle();
+    let has_history = use_selector(Player::has_history);
     let model = use_state(|| None::<Model>);
     let initial = use_state(String::new);
-    if !session.player().has_history() {
+    if !has_history {
         return Html::default();
     }
 

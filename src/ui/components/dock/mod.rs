@@ -12,7 +12,7 @@ use yew::prelude::*;
 
 use crate::player::{Action, LogFilter, ViewAction};
 use crate::ui::browser::dom;
-use crate::ui::hooks::{LayoutAction, Panel, use_language, use_layout, use_session, use_session_handle};
+use crate::ui::hooks::{LayoutAction, Panel, use_language, use_layout, use_selector, use_session_handle};
 use crate::views::ViewKind;
 
 use super::widgets::Button;
@@ -38,7 +38,7 @@ pub struct DockProps {
 #[component]
 pub fn Dock(DockProps { class }: &DockProps) -> Html {
     let lang = use_language();
-    let open = use_session().player().views().to_vec();
+    let open = use_selector(|player| player.views().to_vec());
     let height = use_state_eq(initial_height);
     let filter = use_state_eq(LogFilter::default);
     if open.is_empty() {

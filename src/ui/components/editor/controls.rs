@@ -7,7 +7,7 @@ use crate::model::KindInfo;
 use crate::player::Action;
 use crate::ui::browser::dom;
 use crate::ui::components::widgets::Button;
-use crate::ui::hooks::{use_edit, use_language, use_session};
+use crate::ui::hooks::{use_edit, use_editor_session, use_language};
 use crate::ui::session::Session;
 
 /// Returns a callback that ignores its input and sends `editing`.
@@ -118,7 +118,7 @@ pub struct TextFieldProps {
 pub fn TextField(props: &TextFieldProps) -> Html {
     let lang = use_language();
     let edit = use_edit();
-    let session = use_session();
+    let session = use_editor_session();
     let player = session.player();
     let Some(editor) = player.editor() else { return Html::default() };
     let value = editor.input_text(&props.path, &props.value).to_owned();

@@ -6,7 +6,7 @@ use crate::editor::{EditCommand, LinkForm, Page};
 use crate::player::{Action, timed_faults};
 use crate::scene::Target;
 use crate::ui::components::widgets::Button;
-use crate::ui::hooks::{use_edit, use_language, use_session};
+use crate::ui::hooks::{use_edit, use_editor_session, use_language, use_selector};
 
 use super::controls::{IconButton, TextField, fault_buttons, send};
 use super::diagram::ImportGuesses;
@@ -19,7 +19,8 @@ use super::rows::RowRenderer;
 pub fn DesignPage() -> Html {
     let lang = use_language();
     let edit = use_edit();
-    let session = use_session();
+    let session = use_editor_session();
+    let selected = use_selector(|player| player.view().selected);
     let player = session.player();
     let Some(editor) = player.editor() else { return Html::default() };
     let document = editor.document();
@@ -27,7 +28,7 @@ pub fn DesignPage() -> Html {
     html! {
         <>
             // The settings of a selection take the place of the guesses.
-            if player.view().selected.is_none() { <ImportGuesses /> }
+            if selected.is_none() { <ImportGuesses /> }
             <Palette />
             <SelectionForm />
             <Regions />
@@ -52,9 +53,12 @@ pub fn DesignPage() -> Html {
 
 #[component]
 fn SelectionForm() -> Html {
+    // The buttons for faults and arrows refer to nodes, which an autoscaler adds and removes.
+    use_selector(|player| player.timeline().run().world.nodes().count());
     let lang = use_language();
     let edit = use_edit();
-    let session = use_session();
+    let session = use_editor_session();
+    let selected = use_selector(|player| player.view().selected);
     let player = session.player();
     let Some(editor) = player.editor() else { return Html::default() };
     let rows = RowRenderer { lang, edit: &edit };
@@ -113,7 +117,7 @@ fn SelectionForm() -> Html {
             </section>
         })
     };
-    let form = match player.view().selected {
+    let form = match selected {
         Some(Target::Node(id)) => component(id),
         Some(Target::Link(a, b)) => link(a, b),
         _ => None,

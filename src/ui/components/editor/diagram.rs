@@ -10,7 +10,7 @@ use crate::editor::mermaid::{Diagram, Guesses, Kind};
 use crate::player::{Action, Severity};
 use crate::scenario::schema;
 use crate::ui::components::widgets::{Button, Select, options};
-use crate::ui::hooks::{use_language, use_session, use_session_handle};
+use crate::ui::hooks::{use_editor_session, use_language, use_selector, use_session_handle};
 use crate::ui::services::open_flowchart;
 use crate::ui::session::Session;
 
@@ -45,7 +45,8 @@ pub fn FlowchartInput() -> Html {
 #[component]
 pub fn ImportGuesses() -> Html {
     let lang = use_language();
-    let session = use_session();
+    let session = use_editor_session();
+    use_selector(|player| player.diagram().map(Rc::as_ptr));
     let Some(diagram) = session.player().diagram().cloned() else { return Html::default() };
     let row = |title: &str, choices: &[&'static str], value: usize, index: usize, correction: Correction| {
         let (session, diagram) = (Session::clone(&session), diagram.clone());

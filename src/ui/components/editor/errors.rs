@@ -5,7 +5,7 @@ use yew::prelude::*;
 use crate::editor::{EditCommand, LineError, Page};
 use crate::scenario::Problem;
 use crate::ui::components::widgets::Button;
-use crate::ui::hooks::{use_edit, use_language, use_session};
+use crate::ui::hooks::{use_edit, use_editor_session, use_language};
 
 use super::controls::send;
 
@@ -17,7 +17,7 @@ const MAX_LISTED: usize = 3;
 pub fn ErrorSummary() -> Html {
     let lang = use_language();
     let edit = use_edit();
-    let session = use_session();
+    let session = use_editor_session();
     let player = session.player();
     let Some(editor) = player.editor() else { return Html::default() };
     let mut errors = editor.line_errors();

@@ -8,7 +8,7 @@ use crate::editor::{Control, EditCommand, Page, RunNames, SECTIONS, SectionItem}
 use crate::player::{Action, Player};
 use crate::scene::Target;
 use crate::ui::components::widgets::{Button, kind_classes};
-use crate::ui::hooks::{Overlay, use_edit, use_language, use_overlay, use_session};
+use crate::ui::hooks::{Overlay, use_edit, use_editor_session, use_language, use_overlay, use_selector};
 use crate::ui::i18n::Language;
 use crate::ui::session::Session;
 
@@ -24,10 +24,10 @@ pub fn FormsPage() -> Html {
     let lang = use_language();
     let edit = use_edit();
     let overlay = use_overlay();
-    let session = use_session();
+    let known = Rc::new(use_selector(Player::editor_suggestions));
+    let session = use_editor_session();
     let player = session.player();
     let Some(editor) = player.editor() else { return Html::default() };
-    let known = Rc::new(player.editor_suggestions());
     let title = editor.form("title", &known).map(|row| match row.holds {
         Control::Line { text, .. } => (row.at, text),
         _ => (row.at, String::new()),
@@ -63,7 +63,8 @@ struct FormSectionProps {
 fn FormSection(FormSectionProps { index, run_names: known }: &FormSectionProps) -> Html {
     let lang = use_language();
     let edit = use_edit();
-    let session = use_session();
+    let action_count = use_selector(Player::user_action_count);
+    let session = use_editor_session();
     let player = session.player();
     let Some(editor) = player.editor() else { return Html::default() };
 
@@ -71,7 +72,7 @@ fn FormSection(FormSectionProps { index, run_names: known }: &FormSectionProps) 
     let is_root = section.at.is_empty();
     let (count, has_errors) = editor.count(section);
     let items = editor.is_open(section).then(|| editor.items(section, known));
-    let manual_actions = if section.at == "cues" { player.user_action_count() } else { 0 };
+    let manual_actions = if section.at == "cues" { action_count } else { 0 };
     let add = match section.at {
         "" => None,
         "groups" => Some(EditCommand::Turn(Page::Parts)),

@@ -16,7 +16,7 @@ use yew::prelude::*;
 
 use crate::editor::{EditCommand, Page};
 use crate::ui::browser::dom;
-use crate::ui::hooks::{use_edit, use_language, use_session};
+use crate::ui::hooks::{use_edit, use_editor_session, use_language};
 
 use catalog::{CheckCatalog, ComponentCatalog};
 use controls::IconButton;
@@ -29,7 +29,7 @@ use start::StartPage;
 pub fn Editor() -> Html {
     let lang = use_language();
     let edit = use_edit();
-    let session = use_session();
+    let session = use_editor_session();
     let player = session.player();
     let Some(editor) = player.editor() else { return Html::default() };
 

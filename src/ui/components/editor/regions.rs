@@ -6,7 +6,7 @@ use crate::editor::{EditCommand, RegionEdit};
 use crate::player::region_faults;
 use crate::scenario::{Document, Group, Region};
 use crate::sim::Micros;
-use crate::ui::hooks::{use_language, use_session};
+use crate::ui::hooks::{use_document, use_language, use_session_handle};
 use crate::ui::i18n::Language;
 
 use super::controls::{IconButton, TextField, fault_buttons, send};
@@ -17,8 +17,8 @@ const MAX_PAIRED_REGIONS: usize = 8;
 #[component]
 pub fn Regions() -> Html {
     let lang = use_language();
-    let session = use_session();
-    let document = session.player().timeline().document().clone();
+    let session = use_session_handle();
+    let document = use_document();
     let regions = &document.regions;
 
     let region_row = |index: usize| {

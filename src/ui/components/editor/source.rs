@@ -3,7 +3,7 @@
 use yew::prelude::*;
 
 use crate::ui::components::widgets::Button;
-use crate::ui::hooks::{use_language, use_session};
+use crate::ui::hooks::{use_editor_session, use_language};
 
 use super::controls::TextField;
 use super::errors::ErrorSummary;
@@ -12,7 +12,7 @@ use super::errors::ErrorSummary;
 #[component]
 pub fn SourcePage() -> Html {
     let lang = use_language();
-    let session = use_session();
+    let session = use_editor_session();
     let Some(value) = session.player().editor().map(|editor| editor.text()) else { return Html::default() };
 
     html! {

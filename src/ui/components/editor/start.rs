@@ -3,7 +3,7 @@
 use yew::prelude::*;
 
 use crate::editor::{EditCommand, Start, templates};
-use crate::ui::hooks::{use_language, use_session};
+use crate::ui::hooks::{use_editor_session, use_language};
 
 use super::controls::Card;
 use super::diagram::FlowchartInput;
@@ -12,7 +12,7 @@ use super::diagram::FlowchartInput;
 #[component]
 pub fn StartPage() -> Html {
     let lang = use_language();
-    let session = use_session();
+    let session = use_editor_session();
     let player = session.player();
     let Some(editor) = player.editor() else { return Html::default() };
     let open = player.timeline().document();

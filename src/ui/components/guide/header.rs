@@ -5,20 +5,20 @@ use std::rc::Rc;
 use yew::prelude::*;
 
 use crate::editor::EditCommand;
-use crate::player::{Action, GuideAction};
+use crate::player::{Action, GuideAction, Player};
 use crate::scenario::DEFAULT_SCENARIO;
 use crate::ui::components::widgets::Button;
-use crate::ui::hooks::{Overlay, use_language, use_overlay, use_session};
+use crate::ui::hooks::{Overlay, use_document, use_language, use_overlay, use_selector, use_session_handle};
 use crate::ui::services::remember_mode;
 
 #[component]
 pub fn GuidedHeader() -> Html {
     let lang = use_language();
     let overlay = use_overlay();
-    let session = use_session();
-    let player = session.player();
-    let document = player.timeline().document();
-    let is_home = document.name == DEFAULT_SCENARIO && player.lesson_step() == 0;
+    let session = use_session_handle();
+    let document = use_document();
+    let step = use_selector(Player::lesson_step);
+    let is_home = document.name == DEFAULT_SCENARIO && step == 0;
 
     html! {
         <header class="top">
@@ -43,12 +43,13 @@ pub struct ModeSwitchProps {
 /// Renders nothing unless the scenario has a guided lesson.
 #[component]
 pub fn ModeSwitch(&ModeSwitchProps { id }: &ModeSwitchProps) -> Html {
-    let session = use_session();
-    let player = session.player();
-    if player.timeline().document().guided_steps().is_empty() || player.editor().is_some() {
+    let session = use_session_handle();
+    let is_guided = use_selector(Player::is_guided);
+    let is_hidden =
+        use_selector(|player| player.timeline().document().guided_steps().is_empty() || player.editor().is_some());
+    if is_hidden {
         return Html::default();
     }
-    let is_guided = player.is_guided();
     let (text, title) = match is_guided {
         true => ("All controls", "Keep this run, and show every tool and panel"),
         false => ("Guided", "Show only what the lesson's step needs"),

@@ -2,19 +2,21 @@
 
 use yew::prelude::*;
 
-use crate::player::{Action, GuideAction, StepPhase, guide};
+use crate::player::{Action, GuideAction, Player, StepPhase, guide};
 use crate::scenario::{builtins_by_category, title};
 use crate::ui::components::widgets::{Button, Select, options};
-use crate::ui::hooks::{use_language, use_session};
+use crate::ui::hooks::{use_document, use_language, use_selector, use_session, use_session_handle};
 
 /// A dot for each step, which opens the list of steps.
 #[component]
 pub fn StepPicker() -> Html {
     let lang = use_language();
-    let session = use_session();
-    let player = session.player();
-    let (steps, current) = (player.timeline().document().guided_steps(), player.lesson_step());
-    let is_finished = |index: usize| player.finished_steps().contains(&index);
+    let session = use_session_handle();
+    let document = use_document();
+    let steps = document.guided_steps();
+    let current = use_selector(Player::lesson_step);
+    let finished = use_selector(|player| player.finished_steps().to_vec());
+    let is_finished = |index: usize| finished.contains(&index);
     let label = |index: usize| {
         format!("{}. {}{}", index + 1, lang.translate(&steps[index].title), if is_finished(index) { " ✓" } else { "" })
     };

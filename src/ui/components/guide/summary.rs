@@ -2,19 +2,18 @@
 
 use yew::prelude::*;
 
-use crate::player::parse_markup;
+use crate::player::{Player, parse_markup};
 use crate::scenario::{Term, paper};
 use crate::ui::components::lesson::Simplifications;
 use crate::ui::components::widgets::Prose;
-use crate::ui::hooks::{use_language, use_session};
+use crate::ui::hooks::{use_document, use_language, use_selector};
 
 #[component]
 pub fn Summary() -> Html {
     let lang = use_language();
-    let session = use_session();
-    let player = session.player();
-    let document = player.timeline().document();
-    let takeaways = player.guided_step().map_or(&[][..], |step| &step.takeaways);
+    let document = use_document();
+    let takeaways =
+        document.guided_steps().get(use_selector(Player::lesson_step)).map_or(&[][..], |step| &step.takeaways);
     let terms: Vec<&Term> =
         document.lesson.iter().flat_map(|lesson| &lesson.further).filter_map(|name| Term::find(name)).collect();
 

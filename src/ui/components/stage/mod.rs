@@ -7,10 +7,11 @@ mod toolbar;
 
 use yew::prelude::*;
 
-use crate::player::Action;
+use crate::player::{Action, Player};
 use crate::scenario::LessonTool;
 use crate::ui::hooks::{
-    StageCover, use_language, use_session, use_shortcuts, use_stage, use_stage_canvas, use_stage_pointer,
+    StageCover, use_document, use_language, use_selector, use_session_handle, use_shortcuts, use_stage,
+    use_stage_canvas, use_stage_pointer,
 };
 
 use super::verdict::Verdict;
@@ -32,33 +33,35 @@ pub struct StageProps {
 
 #[component]
 pub fn Stage(&StageProps { embed }: &StageProps) -> Html {
-    let session = use_session();
     let stage = use_stage();
     let shortcuts = use_shortcuts(|_| None);
-    let player = session.player();
-    let guided = player.is_guided();
-    let has_verdict = guided && player.screen().is_some_and(|screen| screen.verdict);
-    let has_partition = guided && player.guided_step().is_some_and(|step| step.has_tool(LessonTool::Partition));
+    let guided = use_selector(Player::is_guided);
+    let designing = use_selector(Player::is_designing);
+    let read_only = use_document().is_recording();
+    let has_verdict = use_selector(|player| player.is_guided() && player.screen().is_some_and(|screen| screen.verdict));
+    let has_partition = use_selector(|player| {
+        player.is_guided() && player.guided_step().is_some_and(|step| step.has_tool(LessonTool::Partition))
+    });
     let cover = match (guided, has_verdict || has_partition) {
         (false, _) => StageCover::AllControls,
         (true, false) => StageCover::Step,
         (true, true) => StageCover::StepWithBar,
     };
-    let wiring = player.view().wire.is_some();
+    let wiring = use_selector(|player| player.view().wire.is_some());
     let mode = if wiring { Some("wiring") } else { stage.tool().map(|_| "tooling") };
 
     html! {
         // In the full app, the page handles shortcuts. An embed handles them only while its stage has the focus.
         <div class={classes!("stage", mode)} onkeydown={embed.then_some(shortcuts.onkeydown)}>
             if guided { <PartitionTool /> }
-            if !embed && !guided { <Toolbar {wiring} designing={player.is_designing()} read_only={player.timeline().document().is_recording()} /> }
+            if !embed && !guided { <Toolbar {wiring} {designing} {read_only} /> }
             <StageCanvas {embed} {cover} />
             <NodeButtons />
             <Announcements {embed} />
             <SeekProgress />
             if mode.is_none() {
                 if guided || !embed { <Callout /> }
-                if guided { <SelectionTools /> } else if !player.is_designing() { <QuickActions /> }
+                if guided { <SelectionTools /> } else if !designing { <QuickActions /> }
             }
             if has_verdict { <Verdict /> }
             <super::comparison::SideName side=1 />
@@ -72,7 +75,7 @@ pub fn Stage(&StageProps { embed }: &StageProps) -> Html {
 #[component]
 pub fn EmbedStage() -> Html {
     let shortcuts = use_shortcuts(|_| None);
-    let wiring = use_session().player().view().wire.is_some();
+    let wiring = use_selector(|player| player.view().wire.is_some());
 
     html! {
         <div class={classes!("stage", wiring.then_some("wiring"))} onkeydown={shortcuts.onkeydown}>
@@ -91,13 +94,13 @@ pub fn EmbedStage() -> Html {
 #[component]
 fn SearchProgress() -> Html {
     let lang = use_language();
-    let session = use_session();
-    let player = session.player();
+    let session = use_session_handle();
+    let status = use_selector(Player::search_status);
 
     html! {
-        if player.is_searching() {
+        if let Some(status) = status {
             <p class="journey hunt" role="status">
-                { lang.text(&player.search_status().unwrap_or_default()) }
+                { lang.text(&status) }
                 <Button text="Stop" onclick={session.callback(Action::Hunt)} />
             </p>
         }

@@ -3,11 +3,11 @@
 use web_sys::Element;
 use yew::prelude::*;
 
-use crate::player::{Action, FaultAction, FaultBar, fault_bars};
+use crate::player::{Action, FaultAction, FaultBar, Player, fault_bars};
 use crate::sim::{CompactSort, Micros, Time};
 use crate::ui::browser::dom;
 use crate::ui::components::widgets::Button;
-use crate::ui::hooks::{use_language, use_session};
+use crate::ui::hooks::{use_language, use_selector, use_session_handle};
 
 use super::scale::Scale;
 
@@ -66,13 +66,13 @@ fn key_action(bar: &FaultBar, event: &KeyboardEvent, right_edge: Time) -> Option
 #[component]
 pub fn FaultBars() -> Html {
     let lang = use_language();
-    let session = use_session();
+    let session = use_session_handle();
     let track = use_node_ref();
     let drag = use_mut_ref(|| None::<Drag>);
     let preview = use_state_eq(|| None::<FaultBar>);
-    let player = session.player();
-    let scale = Scale { start: player.time_bar().start, end: player.time_bar().end };
-    let mut bars = fault_bars(&player);
+    let times = use_selector(Player::time_bar);
+    let scale = Scale { start: times.start, end: times.end };
+    let mut bars = use_selector(fault_bars);
     let Some(last_row) = bars.iter().map(|bar| bar.row).max() else { return Html::default() };
     // A bar keeps its element, and so the focus, when it is moved past another.
     bars.compact_sort_by(|a, b| a.label.cmp(&b.label));

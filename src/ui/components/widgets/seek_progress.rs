@@ -2,15 +2,15 @@
 
 use yew::prelude::*;
 
+use crate::player::Player;
 use crate::sim::format_time;
-use crate::ui::hooks::{use_language, use_session};
+use crate::ui::hooks::{use_language, use_selector};
 
 /// A progress bar, shown while a seek takes more than one frame.
 #[component]
 pub fn SeekProgress() -> Html {
     let lang = use_language();
-    let session = use_session();
-    let Some((fraction, destination)) = session.player().seek_progress() else { return Html::default() };
+    let Some((fraction, destination)) = use_selector(Player::seek_progress) else { return Html::default() };
     let status = tr!("Replaying to {} s", format_time(destination));
 
     html! {
