@@ -16,7 +16,7 @@ cat <<'HEAD'
 
 Each case in `tests/swarm` runs with 1,000 seeds. A run injects random faults for a while and then repairs everything. A
 correct protocol must satisfy every property with every seed. A case with an injected bug must violate the property that
-targets that bug, and stops at the first seed that does. [cli.md](../cli.md#swarm) describes the file format and the command.
+targets that bug, and stops at the first seed that does. [test-suites.md](../test-suites.md#swarm) describes the file format and the command.
 
 The Facebook outage's property is a threshold on a random error rate. With some seeds, that rate is still slightly above it.
 HEAD
@@ -30,7 +30,7 @@ cat <<'COST'
 The cases of each suite in `tests/cost` share the same clients, links, disks and faults, and run with 100 seeds. Messages,
 bytes and disk writes are totals over all nodes, minus those of an idle run, per acknowledged operation. Round trips are
 sequential and include the client's. Availability is the fraction of time at which a request would have been answered
-within 100 ms. [cli.md](../cli.md#cost) defines each metric.
+within 100 ms. [test-suites.md](../test-suites.md#cost) defines each metric.
 
 How to read the tables, for n servers:
 

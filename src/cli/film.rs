@@ -1,4 +1,4 @@
-//! `faultline film`: renders an interval of a run as an animation of the canvas or another view.
+//! `faultline animate`: renders an interval of a run as an animation of the canvas or another view.
 
 use std::fs;
 use std::io::Write;

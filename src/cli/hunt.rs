@@ -1,4 +1,4 @@
-//! `faultline hunt`: tries random seeds and faults until a property is violated, shrinks the faults, and prints a link
+//! `faultline find-failure`: tries random seeds and faults until a property is violated, shrinks the faults, and prints a link
 //! to the violation.
 
 use std::rc::Rc;

@@ -12,7 +12,7 @@ pub const MAX_SEEDS: u32 = 1_000_000;
 /// The arguments of the commands that run test suites over many seeds.
 #[derive(clap::Args)]
 pub struct SuiteArgs {
-    /// Test suites (TOML files with `[[cases]]`), or folders of them. See docs/cli.md for the format
+    /// Test suites (TOML files with `[[cases]]`), or folders of them. See docs/test-suites.md for the format
     #[arg(required = true)]
     pub inputs: Vec<String>,
     /// Number of seeds per case [default: the number in the suite]

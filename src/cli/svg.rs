@@ -135,7 +135,7 @@ pub fn main(args: &Args, path: Option<&str>, out: &mut Output) -> Result<Exit, C
     if OTHER_FORMATS.contains(&&*extension) {
         let path = path.unwrap_or_default();
         return Err(CliError::new(format!(
-            "{path}: expected a name ending in .svg or .png; `faultline film` makes animations"
+            "{path}: expected a name ending in .svg or .png; `faultline animate` makes animations"
         )));
     }
     let input = args.scenario.load()?;

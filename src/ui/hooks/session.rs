@@ -26,11 +26,12 @@ type IsStale = Box<dyn Fn(&Player) -> bool>;
 /// Renders the component again after an update of the session that makes it stale.
 #[hook]
 fn use_subscription(is_stale: IsStale) {
+    let session = use_session_handle();
     let render = use_force_update();
     let latest = use_mut_ref(|| None::<IsStale>);
     latest.replace(Some(is_stale));
     // Subscribing during the first render, not in an effect, catches the updates from the children's effects.
-    use_memo(use_session_handle(), |session| {
+    use_memo(session, |session| {
         let handle = session.clone();
         session.subscribe(move |event| {
             if event == Event::Updated && latest.borrow().as_ref().is_some_and(|is_stale| is_stale(&handle.player())) {

@@ -34,7 +34,7 @@ pub fn PropertyList() -> Html {
                     <p class="ways">
                         <Button
                             text="Find a failure"
-                            title="Try random seeds, crashes, pauses and link cuts until a property is violated, then minimize the faults"
+                            title="Try random seeds, crashes, pauses and isolated nodes until a property is violated, then minimize the faults"
                             onclick={session.callback(Action::Hunt)}
                         />
                     </p>
