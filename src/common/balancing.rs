@@ -8,6 +8,8 @@
 //! the estimate decays over time. Among a few random servers, it picks the one with the lowest estimate × (requests
 //! in flight + 1), as Finagle does. So a new or long-unused server gets tried.
 
+mod health;
+
 use crate::sim::{Micros, NodeId, RngStream, SkipIfDefault, SortedMap, Time, Unhashed};
 
 use super::failure::FailureReason;
@@ -42,6 +44,9 @@ crate::choice! {
         Remainder = "remainder",
         /// Picks a server at random, with probability proportional to its weight.
         WeightedRandom = "weighted-random",
+        /// Picks the least busy server in the nearest zone. After 3 failures in a row, a server gets only a trial request
+        /// every `breaker_cooldown`, so traffic fails over to farther servers and returns afterward.
+        Nearest = "nearest",
     }
 }
 
@@ -71,6 +76,11 @@ crate::config! {
         window: u32 = 0, in 0, 1000000, "";
         /// The limit on a server's requests in flight under bounded-load-hash, as a percentage of the average.
         bound: u32 = 125, in 100, 10000, "%";
+        /// The share of servers with an open circuit breaker at which no further breaker opens.
+        max_ejection_percent: u32 = 100, in 0, 100, "%";
+        /// The share of healthy servers below which circuit breakers are ignored and all servers get requests; 0
+        /// disables this.
+        panic_threshold: u32 = 0, in 0, 100, "%";
     }
 }
 
@@ -100,6 +110,11 @@ struct Server {
     /// The latency estimate and when it was updated.
     latency: SkipIfDefault<(Micros, Time)>,
     breaker: SkipIfDefault<CircuitBreaker>,
+    suspicion: SkipIfDefault<health::Suspicion>,
+    /// The size of the caller's connection pool for this server, if it has one.
+    connections: SkipIfDefault<Option<u32>>,
+    /// The delay to its zone.
+    distance: Unhashed<Micros>,
 }
 
 /// A circuit breaker: consecutive failures, the time until which requests are blocked, and whether it is half-open.
@@ -144,12 +159,10 @@ impl Server {
             in_flight: 0,
             latency: SkipIfDefault::default(),
             breaker: SkipIfDefault::default(),
+            suspicion: SkipIfDefault::default(),
+            connections: SkipIfDefault::default(),
+            distance: Unhashed::default(),
         }
-    }
-
-    /// Returns whether the circuit breaker and the window both allow a request.
-    fn is_available(&self, config: &BalancingConfig, now: Time) -> bool {
-        !self.is_ejected(config, now) && self.has_capacity(config)
     }
 
     /// Returns whether the circuit breaker blocks requests.
@@ -158,7 +171,8 @@ impl Server {
     }
 
     fn has_capacity(&self, config: &BalancingConfig) -> bool {
-        config.window == 0 || self.in_flight < config.window
+        (config.window == 0 || self.in_flight < config.window)
+            && self.connections.0.is_none_or(|connections| self.in_flight < connections)
     }
 
     /// Returns the peak EWMA cost: the decayed latency times (requests in flight + 1). A server with requests in flight
@@ -187,6 +201,21 @@ impl ServerSelector {
         }));
         self.ring = HashRing::default();
         true
+    }
+
+    pub(crate) fn set_distances(&mut self, distance_to: &dyn Fn(NodeId) -> Micros) {
+        self.servers.iter_mut().for_each(|server| server.distance.0 = distance_to(server.id));
+    }
+
+    /// Gives each server without a connection pool an empty one.
+    pub(crate) fn require_connections(&mut self) {
+        self.servers.iter_mut().for_each(|server| _ = server.connections.0.get_or_insert(0));
+    }
+
+    pub(crate) fn set_connections(&mut self, id: NodeId, connections: u32) {
+        if let Some(index) = self.index_of(id) {
+            self.servers[index].connections.0 = Some(connections);
+        }
     }
 
     /// Returns the servers in ascending ID order.
@@ -226,7 +255,10 @@ impl ServerSelector {
         let Some(index) = self.index_of(id) else { return false };
         let server = &mut self.servers[index];
         server.in_flight += 1;
-        let is_trial = config.breaker > 0 && server.breaker.0.open_until.is_some();
+        server.suspicion.0.postpone_trial(config, now);
+        // A request that panic mode sends to an ejected server does not end its ejection.
+        let is_forced = config.panic_threshold > 0 && server.is_ejected(config, now);
+        let is_trial = config.breaker > 0 && server.breaker.0.open_until.is_some() && !is_forced;
         if is_trial {
             (server.breaker.0.open_until, server.breaker.0.half_open) = (Some(now + config.open), true);
         }
@@ -257,6 +289,7 @@ impl ServerSelector {
         succeeded: bool,
     ) -> Option<BreakerTransition> {
         let index = self.index_of(id).filter(|_| config.breaker > 0)?;
+        let may_eject = !succeeded && self.may_eject_another(config);
         let breaker = &mut self.servers[index].breaker.0;
         if succeeded {
             // A late response to a request from before the breaker opened says nothing about the server now.
@@ -267,7 +300,8 @@ impl ServerSelector {
             return previous.open_until.map(|_| BreakerTransition::Closed);
         }
         breaker.failures = breaker.failures.saturating_add(1);
-        if breaker.open_until.is_some() && !breaker.half_open || breaker.failures < config.breaker {
+        let may_open = if breaker.open_until.is_some() { breaker.half_open } else { may_eject };
+        if !may_open || breaker.failures < config.breaker {
             return None;
         }
         (breaker.open_until, breaker.half_open) = (Some(now + config.open), false);
@@ -292,7 +326,7 @@ impl ServerSelector {
 
     /// Returns whether any eligible server can take a request.
     pub fn has_available(&self, rule: BalancingRule<'_>, now: Time) -> bool {
-        self.servers.iter().any(|server| rule.is_eligible(server) && server.is_available(rule.with, now))
+        self.servers.iter().any(self.availability(rule, now))
     }
     /// Returns whether some eligible server has a full window, so that a response will free a slot.
     pub fn is_full(&self, rule: BalancingRule<'_>) -> bool {
@@ -301,7 +335,8 @@ impl ServerSelector {
 
     /// Returns whether a server is known to be unable to take a request.
     pub(crate) fn is_blocked(&self, config: &BalancingConfig, id: NodeId, now: Time) -> bool {
-        self.index_of(id).is_some_and(|index| !self.servers[index].is_available(config, now))
+        let Some(server) = self.index_of(id).map(|index| &self.servers[index]) else { return false };
+        !server.has_capacity(config) || server.is_ejected(config, now) && !self.is_panicking(config, now)
     }
 
     /// Returns why no eligible server can take a request: they are busy, they are ejected, or there are none.
@@ -309,7 +344,7 @@ impl ServerSelector {
         let mut eligible = self.servers.iter().filter(|server| rule.is_eligible(server)).peekable();
         if eligible.peek().is_none() {
             FailureReason::NoServer
-        } else if eligible.all(|server| server.is_ejected(rule.with, now)) {
+        } else if eligible.all(|server| server.is_ejected(rule.with, now)) && !self.is_panicking(rule.with, now) {
             FailureReason::CircuitOpen
         } else {
             FailureReason::NoFreeSlot
@@ -327,12 +362,15 @@ impl ServerSelector {
         rng: &mut RngStream,
     ) -> Option<NodeId> {
         let mut rng = rng.fork();
-        let is_available = |server: &Server| rule.is_eligible(server) && server.is_available(rule.with, now);
+        let is_available = self.availability(rule, now);
         let available: Vec<usize> =
             (0..self.servers.len()).filter(|index| is_available(&self.servers[*index])).collect();
         let candidates: Vec<usize> =
             available.iter().copied().filter(|index| !avoid.contains(&self.servers[*index].id)).collect();
-        let candidates = if candidates.is_empty() { available } else { candidates };
+        let mut candidates = if candidates.is_empty() { available } else { candidates };
+        if rule.policy == BalancingPolicy::Nearest {
+            self.keep_nearest(&mut candidates, now);
+        }
         let count = candidates.len();
         if count == 0 {
             return None;
@@ -344,7 +382,7 @@ impl ServerSelector {
                 candidates[(self.round_robin_count - 1) % count]
             }
             BalancingPolicy::Random => candidates[rng.below(count as u64) as usize],
-            BalancingPolicy::LeastConnections => {
+            BalancingPolicy::LeastConnections | BalancingPolicy::Nearest => {
                 // Start at a random offset to break ties evenly.
                 let from = rng.below(count as u64) as usize;
                 least_loaded(&[&candidates[from..], &candidates[..from]].concat())?

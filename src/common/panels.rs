@@ -13,5 +13,9 @@ pub use ring::RingSection;
 /// The metrics that hold the number of jobs that wait for a worker, and the time that a job waited.
 pub(crate) const BACKLOG_METRICS: [&str; 2] = ["queue length, in messages", "lag, in records"];
 pub(crate) const JOB_DELAY_METRICS: [&str; 1] = ["wait in the queue"];
+pub(crate) const STALE_READS: &str = "stale reads";
+/// The released name of `lost writes`.
+pub(crate) const LOST_WRITES: &str = "writes lost to what they came after";
 /// The metrics of which each sample is harm done, with their labels in a comparison.
-pub(crate) const HARM_METRICS: [(&str, &str); 1] = [("dead letters", "Dead letters")];
+pub(crate) const HARM_METRICS: [(&str, &str); 3] =
+    [("dead letters", "Dead letters"), (STALE_READS, "Stale reads"), (LOST_WRITES, "Lost writes")];

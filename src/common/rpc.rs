@@ -460,6 +460,9 @@ impl RpcClient {
         if let Some(sent_at) = sent_at {
             self.chooser.record_latency(balancing, to, now, now.since(sent_at));
         }
+        if policy.rule.policy == BalancingPolicy::Nearest && self.chooser.record_health(balancing, to, now, succeeded) {
+            port.note(tr!("suspects {to}, and prefers other servers"));
+        }
         if !is_trial && self.chooser.is_half_open(to) {
             return;
         }

@@ -3,12 +3,13 @@
 use crate::model::{KindInfo, find_kind};
 use crate::scenario::schema::Schema;
 use crate::scenario::{Tree, name_error};
-use crate::systems::traffic::{has_call_settings, why_cannot_call};
+use crate::systems::scaling::can_scale;
+use crate::systems::traffic::{has_call_settings, is_job_source, why_cannot_call};
 
 use super::palette::Preset;
 use super::path::items;
 use super::references::{RunNames, draft_groups, link_ends, link_index};
-use super::{Control, Editor, FormRow, Page, are_compatible, path};
+use super::{Control, Editor, FormRow, Page, are_compatible, autoscaling, path};
 
 /// A group's center on the canvas, as [`Group::position`](crate::scenario::Group::position).
 pub type Position = (f64, f64);
@@ -65,7 +66,7 @@ const COLUMN_SPACING: f64 = 190.0;
 const ROW_SPACING: f64 = 130.0;
 
 /// The settings of an arrow that are shown first, with their labels.
-const ARROW_SETTINGS: [(&str, &str); 7] = [
+const ARROW_SETTINGS: [(&str, &str); 8] = [
     ("timeout", "Timeout"),
     ("retries", "Retries"),
     ("backoff", "Backoff"),
@@ -73,7 +74,11 @@ const ARROW_SETTINGS: [(&str, &str); 7] = [
     ("breaker", "Circuit breaker (failures in a row)"),
     ("requests", "Requests"),
     ("optional", "Ignore failures"),
+    ("choice", "Policy"),
 ];
+/// The further settings of an arrow to a database.
+const POOL_SETTINGS: [(&str, &str); 2] =
+    [("pool_size", "Connection pool per instance"), ("max_wait", "Max wait for a connection")];
 
 pub(super) fn parse(json: &str) -> Tree {
     Tree::from_json(json).unwrap_or(Tree::Nothing)
@@ -83,7 +88,7 @@ pub(super) fn text(text: &str) -> Tree {
     Tree::Text(text.to_owned())
 }
 
-fn group_index(tree: &Tree, name: &str) -> Option<usize> {
+pub(super) fn group_index(tree: &Tree, name: &str) -> Option<usize> {
     items(tree, "groups").iter().position(|group| path::text(group, "name") == name)
 }
 
@@ -139,8 +144,11 @@ pub(super) fn add_call(tree: &mut Tree, from: &str, to: &str) {
     match callee.name {
         _ if !has_call_settings(caller) => call = parse("{}"),
         "cache" => path::set(&mut call, "timeout", text("1s")),
-        "sql-database" => path::set(&mut call, "requests", text("cache-misses")),
-        "queue" if has_writes => path::set(&mut call, "requests", text("writes")),
+        "sql-database" => {
+            path::set(&mut call, "requests", text("cache-misses"));
+            path::set(&mut call, "choice", text("nearest"));
+        }
+        kind if is_job_source(kind) && has_writes => path::set(&mut call, "requests", text("writes")),
         _ => path::set(&mut call, "timeout", text("1s")),
     }
     let index = link_index(tree, from, to).unwrap_or_else(|| {
@@ -227,11 +235,15 @@ impl Editor {
         };
         let mut rows = self.rows_at(&path, names);
         let featured = preset
-            .settings
-            .iter()
+            .featured(path::get(self.tree(), &path)?)
             .filter_map(|(setting, label)| feature_row(&mut rows, &format!("{path}.{setting}"), label));
         let mut featured: Vec<FormRow> = featured.collect();
-        featured.extend(feature_row(&mut rows, &format!("{path}.count"), "Replicas"));
+        featured.extend(match autoscaling::scaled_group(self.tree(), name) {
+            Some(scaled) => {
+                feature_row(&mut self.rows_at(&scaled, names), &format!("{scaled}.startup"), "Startup time")
+            }
+            None => feature_row(&mut rows, &format!("{path}.count"), "Replicas"),
+        });
         rows.retain(|row| {
             !row.wrong.is_empty() || !["name", "kind"].iter().any(|key| row.at == format!("{path}.{key}"))
         });
@@ -252,9 +264,11 @@ impl Editor {
                 false => (format!("{group}.config"), Some(self.rows_at(&group, names))),
             };
             let source = shared.as_mut().unwrap_or(&mut rows);
+            let has_pool = has_own_settings && kind_of(self.tree(), to).is_some_and(|kind| kind.name == "sql-database");
             featured.extend(
                 ARROW_SETTINGS
                     .iter()
+                    .chain(POOL_SETTINGS.iter().filter(|_| has_pool))
                     .filter_map(|(name, label)| feature_row(source, &format!("{table}.{name}"), label)),
             );
         }
@@ -286,7 +300,10 @@ impl Editor {
         let is_clients = preset.kind == "generator";
         let neighbor = insertion.neighbor.as_deref().and_then(|name| Some((name, kind_of(self.tree(), name)?)));
         let new = (&*name, new_kind);
-        let call = neighbor.map(|neighbor| if is_clients { (new, neighbor) } else { (neighbor, new) });
+        let scaled = neighbor.filter(|(_, kind)| can_scale(new_kind.name, kind.name));
+        let call = neighbor
+            .filter(|_| scaled.is_none())
+            .map(|neighbor| if is_clients { (new, neighbor) } else { (neighbor, new) });
         let refusal =
             call.and_then(|(from, to)| Some(cannot_call_message(from.0, to.0, why_cannot_call(from.1, to.1)?)));
         self.restructure(|tree| {
@@ -305,6 +322,9 @@ impl Editor {
             if let (Some((from, to)), None) = (call, &refusal) {
                 add_call(tree, from.0, to.0);
             }
+            if let Some((scaled, _)) = scaled {
+                autoscaling::attach(tree, &name, scaled);
+            }
             if is_clients && items(tree, "vitals").is_empty() {
                 path::set(tree, "vitals", parse(DEFAULT_CHARTS));
             }
@@ -316,10 +336,18 @@ impl Editor {
     pub(super) fn connect(&mut self, from: &str, to: &str) -> Result<(), String> {
         let kinds = kind_of(self.tree(), from).zip(kind_of(self.tree(), to));
         let (caller, callee) = kinds.ok_or("Fix the errors in the scenario first.")?;
+        let (autoscaler, scaled) = if can_scale(caller.name, callee.name) { (from, to) } else { (to, from) };
+        if can_scale(caller.name, callee.name) || can_scale(callee.name, caller.name) {
+            self.restructure(|tree| autoscaling::attach(tree, autoscaler, scaled));
+            return Ok(());
+        }
         let has_caller = self.last_valid.calls().any(|(_, callee)| callee == from);
         // An arrow from an idle worker to a queue means that it should consume from it.
-        let (from, to) =
-            if (caller.name, callee.name) == ("consumer", "queue") && !has_caller { (to, from) } else { (from, to) };
+        let (from, to) = if caller.name == "consumer" && is_job_source(callee.name) && !has_caller {
+            (to, from)
+        } else {
+            (from, to)
+        };
         let is_linked = link_index(self.tree(), from, to).is_some();
         match self.last_valid.why_cannot_call(from, to) {
             None if self.last_valid.calls().any(|call| call == (from, to)) => {
@@ -329,7 +357,9 @@ impl Editor {
             Some(_)
                 if !is_linked
                     && are_compatible(caller, callee)
-                    && [caller, callee].iter().any(|kind| Preset::for_kind(kind.name).is_none()) =>
+                    && [caller, callee]
+                        .iter()
+                        .any(|kind| Preset::for_kind(kind.name).is_none() || kind.name == "autoscaler") =>
             {
                 let link = Tree::Fields(vec![("between".into(), Tree::List(vec![text(from), text(to)]))]);
                 self.restructure(|tree| path::push(tree, "links", link));

@@ -3,11 +3,14 @@
 //!
 //! The editor derives its forms from the schema and the component descriptions.
 
+mod autoscaling;
 mod catalog;
 mod defaults;
 mod design;
 mod edits;
 mod form;
+#[cfg(test)]
+mod incident_tests;
 pub(crate) mod mermaid;
 mod palette;
 mod path;

@@ -1,6 +1,9 @@
 //! The common components of an architecture, as presets of the component kinds.
 
+use crate::scenario::Tree;
 use crate::sim::CompactSort;
+
+use super::path;
 
 /// A component in the palette.
 pub struct Preset {
@@ -14,8 +17,8 @@ pub struct Preset {
     keywords: &'static str,
     /// The group's initial fields, as JSON.
     pub(super) fields: &'static str,
-    /// The five most useful settings: their paths within the group, and their labels.
-    pub(super) settings: [(&'static str, &'static str); 5],
+    /// The most useful settings: their paths within the group, and their labels.
+    pub(super) settings: &'static [(&'static str, &'static str)],
 }
 
 const SERVICE_TIME: (&str, &str) = ("service", "Mean service time");
@@ -25,6 +28,15 @@ const POLICY: (&str, &str) = ("config.choice", "Policy");
 const TIMEOUT: (&str, &str) = ("config.timeout", "Timeout");
 const RETRIES: (&str, &str) = ("config.retries", "Retries");
 
+/// The settings that are featured only while another has one of some values: the setting, the other and the values.
+const CONDITIONS: [(&str, &str, &[&str]); 5] = [
+    ("config.peak_start", "config.shape", &["ramp", "spike"]),
+    ("config.peak_duration", "config.shape", &["ramp", "spike"]),
+    ("config.target", "config.metric", &["", "in-flight"]),
+    ("config.target_utilization", "config.metric", &["utilization"]),
+    ("config.target_queue_depth", "config.metric", &["queue-depth"]),
+];
+
 /// The palette, in the order in which a request meets the components.
 pub const PALETTE: &[Preset] = &[
     Preset {
@@ -33,10 +45,12 @@ pub const PALETTE: &[Preset] = &[
         name: "clients",
         keywords: "users traffic load generator browser mobile producer steady ramp spike",
         fields: r#"{"config":{"rate":100,"keys":1000,"about":"popular","write_fraction":0.1,"timeout":"2s"}}"#,
-        settings: [
+        settings: &[
             ("config.rate", "Requests per second"),
             ("config.shape", "Traffic shape"),
             ("config.peak_rate", "Peak requests per second"),
+            ("config.peak_start", "Spike or ramp start"),
+            ("config.peak_duration", "Spike or ramp duration"),
             ("config.write_fraction", "Fraction of writes"),
             TIMEOUT,
         ],
@@ -45,13 +59,15 @@ pub const PALETTE: &[Preset] = &[
         kind: "dispatcher",
         title: "Load balancer",
         name: "balancer",
-        keywords: "lb nginx haproxy envoy elb alb reverse proxy api gateway ingress router",
+        keywords: "lb nginx haproxy envoy elb alb reverse proxy api gateway ingress router outlier ejection panic threshold nearest geo",
         fields: r#"{"config":{"choice":"least-connections","timeout":"2s"}}"#,
-        settings: [
+        settings: &[
             POLICY,
             TIMEOUT,
             RETRIES,
             ("config.breaker", "Eject after failures"),
+            ("config.max_ejection_percent", "Max ejected"),
+            ("config.panic_threshold", "Panic threshold"),
             ("config.window", "Connections per server"),
         ],
     },
@@ -61,7 +77,7 @@ pub const PALETTE: &[Preset] = &[
         name: "limiter",
         keywords: "throttle token bucket quota admission control api gateway",
         fields: r#"{"config":{"limit":150,"burst":30,"choice":"least-connections","timeout":"2s"}}"#,
-        settings: [("config.limit", "Requests per second"), ("config.burst", "Burst"), POLICY, TIMEOUT, RETRIES],
+        settings: &[("config.limit", "Requests per second"), ("config.burst", "Burst"), POLICY, TIMEOUT, RETRIES],
     },
     Preset {
         kind: "server",
@@ -69,7 +85,7 @@ pub const PALETTE: &[Preset] = &[
         name: "api",
         keywords: "api web app application server backend microservice thread pool",
         fields: r#"{"count":2,"cores":16,"service":{"exponential":{"mean":"5ms"}},"inbox":100}"#,
-        settings: [("cores", "Threads"), SERVICE_TIME, QUEUE_SIZE, ("config.call_order", "Call order"), COHERENCY],
+        settings: &[("cores", "Threads"), SERVICE_TIME, QUEUE_SIZE, ("config.call_order", "Call order"), COHERENCY],
     },
     Preset {
         kind: "cache",
@@ -77,7 +93,7 @@ pub const PALETTE: &[Preset] = &[
         name: "cache",
         keywords: "redis memcached valkey cdn varnish lru",
         fields: r#"{"cores":4,"service":{"exponential":{"mean":"1ms"}},"config":{"ttl":"60s","size":200,"timeout":"1s"}}"#,
-        settings: [
+        settings: &[
             ("config.ttl", "Time to live"),
             ("config.size", "Entries"),
             ("config.protection", "Stampede protection"),
@@ -89,23 +105,28 @@ pub const PALETTE: &[Preset] = &[
         kind: "sql-database",
         title: "SQL database",
         name: "db",
-        keywords: "db postgres postgresql mysql mariadb rds aurora connection pool primary read replica failover storage",
-        fields: r#"{"cores":10,"service":{"exponential":{"mean":"20ms"}},"inbox":200}"#,
-        settings: [
-            ("cores", "Connection pool"),
+        keywords: "db postgres postgresql mysql mariadb rds aurora connection pool primary read replica failover storage \
+                   hikaricp replication lag stale majority quorum split brain",
+        fields: r#"{"cores":10,"service":{"exponential":{"mean":"20ms"}},"inbox":200,"config":{"replication":"asynchronous"}}"#,
+        settings: &[
+            ("cores", "Concurrent queries"),
+            ("config.max_connections", "Connection limit"),
             ("service", "Mean query time"),
             QUEUE_SIZE,
             COHERENCY,
+            ("config.replication", "Replication"),
+            ("config.replication_lag", "Replication lag"),
             ("config.failover_time", "Failover time"),
+            ("config.majority", "Failover needs a majority"),
         ],
     },
     Preset {
         kind: "queue",
         title: "Queue",
         name: "queue",
-        keywords: "message job task broker sqs rabbitmq kafka pubsub",
+        keywords: "message job task broker sqs rabbitmq pubsub",
         fields: "{}",
-        settings: [
+        settings: &[
             ("config.capacity", "Capacity"),
             ("config.visibility", "Visibility timeout"),
             ("config.max_receives", "Dead-letter after deliveries"),
@@ -114,12 +135,20 @@ pub const PALETTE: &[Preset] = &[
         ],
     },
     Preset {
+        kind: "topic",
+        title: "Partitioned log",
+        name: "log",
+        keywords: "kafka kinesis redpanda pulsar topic event stream partitions",
+        fields: "{}",
+        settings: &[("config.partitions", "Partitions"), ("config.session_timeout", "Session timeout")],
+    },
+    Preset {
         kind: "consumer",
         title: "Worker",
         name: "worker",
         keywords: "workers consumer background job sidekiq celery",
         fields: r#"{"count":2,"service":{"exponential":{"mean":"50ms"}},"config":{"poll":"100ms"}}"#,
-        settings: [
+        settings: &[
             ("service", "Mean job time"),
             ("config.poll", "Poll interval"),
             ("config.patience", "Timeout for a job's calls"),
@@ -133,7 +162,7 @@ pub const PALETTE: &[Preset] = &[
         name: "external",
         keywords: "third party payment provider stripe saas vendor http s3 object store blob bucket",
         fields: r#"{"cores":100,"service":{"exponential":{"mean":"80ms"}},"inbox":100}"#,
-        settings: [
+        settings: &[
             ("service", "Mean latency"),
             ("config.fails", "Error rate"),
             ("cores", "Concurrency limit"),
@@ -141,9 +170,34 @@ pub const PALETTE: &[Preset] = &[
             COHERENCY,
         ],
     },
+    Preset {
+        kind: "autoscaler",
+        title: "Autoscaler",
+        name: "autoscaler",
+        keywords: "autoscaling scale scaling hpa kubernetes k8s keda horizontal pod",
+        fields: r#"{"config":{"metric":"utilization","most":10,"every":"5s","stabilization":"30s"}}"#,
+        settings: &[
+            ("config.metric", "Scale on"),
+            ("config.target", "Target requests in flight"),
+            ("config.target_utilization", "Target utilization"),
+            ("config.target_queue_depth", "Target queue depth per replica"),
+            ("config.least", "Min replicas"),
+            ("config.most", "Max replicas"),
+            ("config.every", "Decision interval"),
+            ("config.stabilization", "Wait before scaling in"),
+        ],
+    },
 ];
 
 impl Preset {
+    /// Returns the settings to feature for a group of this kind.
+    pub(super) fn featured(&self, group: &Tree) -> impl Iterator<Item = &(&'static str, &'static str)> {
+        self.settings.iter().filter(move |(setting, _)| {
+            let condition = CONDITIONS.iter().find(|(conditional, ..)| conditional == setting);
+            condition.is_none_or(|(_, other, values)| values.contains(&path::text(group, other)))
+        })
+    }
+
     /// Returns the preset of a component kind.
     pub fn for_kind(kind: &str) -> Option<&'static Preset> {
         PALETTE.iter().find(|preset| preset.kind == kind)

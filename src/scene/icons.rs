@@ -26,7 +26,7 @@ impl Icon {
             ("organ", _) => Icon::Activity,
             ("zone-server", _) => Icon::Map,
             ("queue", _) => Icon::Inbox,
-            ("log-broker", _) => Icon::Rows3,
+            ("log-broker" | "topic", _) => Icon::Rows3,
             ("time-server" | "time-client", _) => Icon::Clock,
             ("sender" | "log-producer", _) => Icon::Send,
             ("client" | "phone", _) => Icon::Smartphone,

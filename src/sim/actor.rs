@@ -11,7 +11,8 @@ use super::memory::BYTES_PER_WORD;
 use super::node::{Envelope, Job};
 use super::slots::{ArmedTimer, PendingOps, PendingWrite};
 use super::{
-    Clock, Digest, Discipline, MemoryUsage, Micros, Node, NodeId, Peer, QueueState, RngStream, Status, Template, Time,
+    Clock, Digest, Discipline, Link, MemoryUsage, Micros, Node, NodeId, Peer, QueueState, RngStream, Rotation, Status,
+    Template, Time,
 };
 
 /// The ID of something that must be neither lost nor duplicated, such as a chat message or a ticket.
@@ -196,7 +197,8 @@ pub(super) enum Effect<P: Payload> {
     Send { to: NodeId, message: P },
     Timer { slot: u32, generation: u32, due: Time },
     Write { slot: u32, generation: u32 },
-    Spawn { template: u32 },
+    Spawn { template: u32, rotation: Rotation },
+    Withdraw { node: NodeId },
     Terminate { node: NodeId },
     CancelRequest { from: NodeId, request_id: u64 },
     Block { cores: u32 },
@@ -211,6 +213,8 @@ pub(super) struct HandlerEnv<'a, P: Payload> {
     pub id: NodeId,
     pub template: u32,
     pub now: Time,
+    pub rotation: Rotation,
+    pub links: &'a Vec<Link>,
     pub clock: &'a Clock,
     pub rng: &'a mut RngStream,
     pub load_rng: &'a mut RngStream,
@@ -311,15 +315,33 @@ impl<'a, C: Component> Context<'a, C> {
     /// Returns another node's status out of band, like a cloud provider's status check. Only a control plane that can
     /// also [`terminate`](Context::terminate) nodes may use it; a protocol must detect failures with timers.
     pub(crate) fn probe(&self, node: NodeId) -> Option<Status> {
-        self.other(node).map(|node| node.status)
+        self.inspect(node).map(|node| node.status)
     }
     /// Returns whether the link between two other nodes is cut in either direction. Like [`Context::probe`], it is only
     /// for a control plane.
     pub(crate) fn probe_cut(&self, a: NodeId, b: NodeId) -> bool {
-        let is_cut = |from, to| self.other(from).and_then(|node| node.link(to)).is_some_and(|link| link.cut);
+        let is_cut = |from, to| self.inspect(from).and_then(|node| node.link(to)).is_some_and(|link| link.cut);
         is_cut(a, b) || is_cut(b, a)
     }
-    fn other(&self, NodeId(id): NodeId) -> Option<&'a Node<C::Message>> {
+    /// Returns whether service discovery lists another node. It does not detect failures.
+    pub(crate) fn is_listed(&self, node: NodeId) -> bool {
+        self.inspect(node).is_none_or(|node| match node.rotation {
+            Rotation::Listed => true,
+            Rotation::ListedOnceBooted => node.has_booted(),
+            Rotation::Withdrawn => false,
+        })
+    }
+    /// Returns whether this node is about to be terminated, and should take no new work.
+    pub(crate) fn is_withdrawn(&self) -> bool {
+        self.env.rotation == Rotation::Withdrawn
+    }
+    /// Returns the one-way delay between this node's zone and a peer's.
+    pub(crate) fn distance_to(&self, peer: NodeId) -> Micros {
+        let links = self.env.links;
+        links.binary_search_by_key(&peer, |link| link.to).map_or(Micros::ZERO, |index| links[index].zone_delay())
+    }
+    /// Returns another node out of band. It is only for a control plane, and for metrics that no real node could report.
+    pub(crate) fn inspect(&self, NodeId(id): NodeId) -> Option<&'a Node<C::Message>> {
         let [lower, higher] = self.env.others;
         let slot = lower.get(id as usize).or_else(|| higher.get((id as usize).checked_sub(lower.len() + 1)?));
         slot?.as_deref()
@@ -357,7 +379,15 @@ impl<'a, C: Component> Context<'a, C> {
     }
     /// Starts a new node with the links of its group. It boots after the template's startup time.
     pub fn spawn(&mut self, template: u32) {
-        self.env.effects.push_back(Effect::Spawn { template });
+        self.env.effects.push_back(Effect::Spawn { template, rotation: Rotation::Listed });
+    }
+    /// Like [`Context::spawn`], but service discovery lists the node only once it has booted.
+    pub(crate) fn spawn_unready(&mut self, template: u32) {
+        self.env.effects.push_back(Effect::Spawn { template, rotation: Rotation::ListedOnceBooted });
+    }
+    /// Removes a node from service discovery.
+    pub(crate) fn withdraw(&mut self, node: NodeId) {
+        self.env.effects.push_back(Effect::Withdraw { node });
     }
     /// Removes a node permanently and out of band, like a cloud control plane. The node need not be responsive.
     pub fn terminate(&mut self, node: NodeId) {

@@ -106,6 +106,7 @@ impl<P: Payload> Node<P> {
     fn same_static_state(&self, base: &Node<P>) -> bool {
         let Node {
             status, disk, peers, links, clock, machine, slow, since, since_record, shares_updated_at, service_times, overdue,
+            rotation,
             // In `NodeDelta`.
             actor: _, rng: _, load_rng: _, service_rng: _, generation: _, busy: _, disk_free_at: _, inbox: _, cores: _, writes: _,
             blocked: _,
@@ -116,6 +117,7 @@ impl<P: Payload> Node<P> {
         } = self;
         (*status, *disk, *clock, *slow) == (base.status, base.disk, base.clock, base.slow)
             && (*since, *since_record, *shares_updated_at) == (base.since, base.since_record, base.shares_updated_at)
+            && *rotation == base.rotation
             && Rc::ptr_eq(machine, &base.machine)
             && (service_times, overdue) == (&base.service_times, &base.overdue)
             && peers.as_slice() == base.peers.as_slice()

@@ -47,6 +47,7 @@ pub(crate) use dist::short_branch_probability;
 pub use dist::{Dist, MAX_QUANTILES, OptionalDist};
 pub use link::{Link, LinkProfile, MAX_BANDWIDTH};
 pub use memory::{MemoryUsage, RC_HEADER_BYTES};
+pub(crate) use node::Rotation;
 pub use node::{
     ComponentFactory, Discipline, DiskState, Machine, MessageView, Node, NodeId, QueueState, Status, Template,
 };

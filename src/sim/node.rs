@@ -37,6 +37,15 @@ pub enum Status {
     Crashed,
 }
 
+/// Whether service discovery lists a node, so that it gets new work. Digests omit it, because it follows from the records
+/// of the autoscaler that sets it.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) enum Rotation {
+    Listed,
+    ListedOnceBooted,
+    Withdrawn,
+}
+
 crate::choice! {
     /// The order in which a node processes queued messages.
     #[derive(Default)]
@@ -256,6 +265,7 @@ pub(super) struct ServiceTime {
 pub struct Node<P: Payload> {
     pub status: Status,
     pub disk: DiskState,
+    pub(crate) rotation: Rotation,
     pub(crate) id: NodeId,
     /// The template that it was made from.
     pub template: u32,
@@ -353,6 +363,7 @@ impl<P: Payload> Clone for Node<P> {
             machine: self.machine.clone(),
             clock: self.clock,
             disk: self.disk,
+            rotation: self.rotation,
             lies: self.lies.clone(),
             links: self.links.clone(),
             busy: self.busy,

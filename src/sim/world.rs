@@ -444,6 +444,8 @@ impl<P: Payload> World<P> {
                 id,
                 template: node.template,
                 now,
+                rotation: node.rotation,
+                links: &node.links,
                 clock: &node.clock,
                 rng: &mut node.rng,
                 load_rng: &mut node.load_rng,
@@ -477,8 +479,17 @@ impl<P: Payload> World<P> {
                     node.writes.push((generation, cause));
                     self.queue.push(due, ScheduledEvent::WriteDone { node: id, slot, generation });
                 }
-                Effect::Spawn { template } => {
-                    self.place(template, None, true, cause, recorder);
+                Effect::Spawn { template, rotation } => {
+                    if let Some(node) =
+                        self.place(template, None, true, cause, recorder).and_then(|id| self.node_mut(id))
+                    {
+                        node.rotation = rotation;
+                    }
+                }
+                Effect::Withdraw { node } => {
+                    if let Some(node) = self.node_mut(node) {
+                        node.rotation = super::Rotation::Withdrawn;
+                    }
                 }
                 Effect::Terminate { node } => {
                     self.remove(node, cause, recorder);

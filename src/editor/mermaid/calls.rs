@@ -3,6 +3,7 @@
 
 use std::fmt;
 
+use crate::editor::Preset;
 use crate::model::find_kind;
 use crate::sim::CompactSort;
 use crate::systems::traffic::why_cannot_call;
@@ -18,7 +19,9 @@ const DEFAULT_WORKERS: u32 = 2;
 pub struct Group {
     pub name: String,
     pub title: String,
+    /// Its [role](Kind::role).
     pub kind: Kind,
+    pub preset: &'static Preset,
     pub count: u32,
     /// The subgraph of each replica's region, round-robin.
     pub regions: Vec<usize>,
@@ -90,7 +93,8 @@ impl Design {
         let groups = guesses.nodes.iter().enumerate().map(|(index, guess)| Group {
             name: guess.name.clone(),
             title: guess.title.clone(),
-            kind: guess.kind,
+            kind: guess.kind.role(),
+            preset: guess.kind.preset(),
             count: guess.count.unwrap_or(default_count(guess.kind)),
             regions: region_of(index).into_iter().collect(),
             line: flowchart.nodes[index].line,
@@ -122,6 +126,14 @@ impl Design {
 
     pub fn callees(&self, group: usize) -> impl Iterator<Item = usize> {
         self.calls.iter().filter(move |call| call.from == group).map(|call| call.to)
+    }
+
+    /// Returns whether a group balances over callees in several regions, and so should prefer the nearest.
+    pub fn balances_across_regions(&self, group: usize) -> bool {
+        let mut regions = self.callees(group).flat_map(|callee| &self.groups[callee].regions);
+        let first = regions.next();
+        matches!(self.groups[group].kind, Kind::Clients | Kind::Balancer | Kind::Limiter | Kind::Cache)
+            && regions.any(|region| Some(region) != first)
     }
 
     fn is_used(&self, group: usize) -> bool {
@@ -218,7 +230,7 @@ impl Design {
             self.calls.extend([Call { from, to: added, line }, Call { from: added, to, line }]);
             return Ok(());
         }
-        let [caller, callee] = [from, to].map(|end| find_kind(self.groups[end].kind.preset().kind));
+        let [caller, callee] = [from, to].map(|end| find_kind(self.groups[end].preset.kind));
         if let Some(reason) = caller.zip(callee).and_then(|(caller, callee)| why_cannot_call(caller, callee)) {
             return Err(Refusal::Kinds(reason));
         }
@@ -259,7 +271,15 @@ impl Design {
     fn add_group(&mut self, kind: Kind, neighbor: usize, line: usize, note: NoteKind) -> usize {
         let name = unique_name(&[kind.preset().name], &mut self.names);
         let regions = self.groups[neighbor].regions.iter().take(1).copied().collect();
-        self.groups.push(Group { title: name.clone(), name, kind, count: default_count(kind), regions, line });
+        self.groups.push(Group {
+            title: name.clone(),
+            name,
+            kind,
+            preset: kind.preset(),
+            count: default_count(kind),
+            regions,
+            line,
+        });
         self.note(line, note);
         self.groups.len() - 1
     }

@@ -3,6 +3,7 @@
 use std::fmt::Write;
 
 use crate::scenario::{Document, Group, Tree};
+use crate::systems::scaling::can_scale;
 
 use super::guesses::Kind;
 
@@ -13,8 +14,12 @@ pub fn to_mermaid(document: &Document) -> String {
         let zone = group.zones.first()?;
         document.regions.iter().position(|region| region.name == *zone || region.zones.contains(zone))
     };
+    // In an architecture, an autoscaler is a setting of its group. As a node, it would import as a service.
+    let is_drawn = |group: &Group| !(document.has_calls() && can_scale(&group.kind, Kind::Service.preset().kind));
     let write_nodes = |text: &mut String, region: Option<usize>, indent: &str| {
-        for (index, group) in document.groups.iter().enumerate().filter(|(_, group)| region_of(group) == region) {
+        for (index, group) in
+            document.groups.iter().enumerate().filter(|(_, group)| is_drawn(group) && region_of(group) == region)
+        {
             let _ = writeln!(text, "{indent}n{index}{}", node(group));
         }
     };
@@ -24,7 +29,7 @@ pub fn to_mermaid(document: &Document) -> String {
         write_nodes(&mut text, Some(index), "    ");
         text.push_str("  end\n");
     }
-    let index_of = |name: &str| document.groups.iter().position(|group| group.name == name);
+    let index_of = |name: &str| document.groups.iter().position(|group| group.name == name && is_drawn(group));
     for link in &document.links {
         if let Some((from, to)) = index_of(&link.between.0).zip(index_of(&link.between.1)) {
             let _ = writeln!(text, "  n{from} {} n{to}", if link.call.is_some() { "-->" } else { "---" });
@@ -39,7 +44,7 @@ fn node(group: &Group) -> String {
     let (opening, closing) = match kind {
         Some(Kind::Clients) => ("((", "))"),
         Some(Kind::Cache | Kind::Database) => ("[(", ")]"),
-        Some(Kind::Queue) => ("[[", "]]"),
+        Some(Kind::Queue | Kind::Log) => ("[[", "]]"),
         Some(Kind::External) => ("{{", "}}"),
         _ => ("[", "]"),
     };

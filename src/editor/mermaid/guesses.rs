@@ -9,7 +9,7 @@ const MAX_NAME_CHARS: usize = 24;
 /// The maximum replicas that a label can ask for. It is that of a database.
 pub const MAX_REPLICAS: u32 = 16;
 
-/// The components of the palette, in its order.
+/// The components of the palette that make or take calls, in its order.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Kind {
     Clients,
@@ -19,12 +19,13 @@ pub enum Kind {
     Cache,
     Database,
     Queue,
+    Log,
     Worker,
     External,
 }
 
 impl Kind {
-    pub const ALL: [Kind; 9] = [
+    pub const ALL: [Kind; 10] = [
         Kind::Clients,
         Kind::Balancer,
         Kind::Limiter,
@@ -32,9 +33,15 @@ impl Kind {
         Kind::Cache,
         Kind::Database,
         Kind::Queue,
+        Kind::Log,
         Kind::Worker,
         Kind::External,
     ];
+
+    /// Returns the kind whose rules for arrows apply. A log is connected like a queue.
+    pub(super) fn role(self) -> Kind {
+        if self == Kind::Log { Kind::Queue } else { self }
+    }
 
     pub fn preset(self) -> &'static Preset {
         &PALETTE[self as usize]
@@ -58,7 +65,7 @@ const NOUNS: [(Kind, &str); 9] = [
 ];
 
 /// Products, which outrank a vague noun: a "Redis server" is a cache.
-const PRODUCTS: [(Kind, &str); 6] = [
+const PRODUCTS: [(Kind, &str); 7] = [
     (Kind::Balancer, "nginx haproxy envoy traefik caddy kong elb alb nlb cloudfront cloudflare route53"),
     (Kind::Cache, "redis memcached memcache valkey varnish elasticache"),
     (
@@ -66,7 +73,8 @@ const PRODUCTS: [(Kind, &str); 6] = [
         "postgres postgresql pg mysql mariadb sqlite mssql oracle rds aurora mongo mongodb cassandra dynamodb cockroachdb \
          spanner firestore elasticsearch opensearch clickhouse influxdb neo4j",
     ),
-    (Kind::Queue, "kafka rabbitmq rabbit sqs sns nats pubsub kinesis pulsar activemq eventbridge bullmq"),
+    (Kind::Queue, "rabbitmq rabbit sqs sns nats pubsub activemq eventbridge bullmq"),
+    (Kind::Log, "kafka kinesis pulsar redpanda msk"),
     (Kind::Worker, "celery sidekiq"),
     (Kind::External, "s3 gcs minio stripe paypal adyen twilio sendgrid mailgun ses slack openai auth0 okta firebase"),
 ];
@@ -106,10 +114,14 @@ impl Guesses {
     pub(super) fn new(flowchart: &Flowchart) -> Guesses {
         let mut names = Vec::new();
         let by_text: Vec<Kind> = (0..flowchart.nodes.len()).map(|node| kind_by_text(flowchart, node)).collect();
+        let roles: Vec<Kind> = by_text.iter().map(|kind| kind.role()).collect();
         let nodes = flowchart.nodes.iter().enumerate().map(|(index, node)| {
             let label = if node.label.is_empty() { &node.id } else { &node.label };
             let title = label.lines().next().unwrap_or_default().to_owned();
-            let kind = declared_kind(&node.classes).unwrap_or_else(|| kind_by_arrows(flowchart, index, &by_text));
+            let kind = declared_kind(&node.classes).unwrap_or_else(|| match by_text[index] {
+                Kind::Log => Kind::Log,
+                _ => kind_by_arrows(flowchart, index, &roles),
+            });
             let name = unique_name(&[&title, &node.id, kind.preset().name], &mut names);
             NodeGuess { title, name, kind, count: replicas(label) }
         });
@@ -136,7 +148,9 @@ fn kind_by_text(flowchart: &Flowchart, index: usize) -> Kind {
     let is_external =
         flowchart.subgraphs_of(index).any(|around| has_word(&flowchart.subgraphs[around].title, "external third"));
     match (by_words, node.shape) {
-        (Some(kind @ (Kind::Cache | Kind::Queue | Kind::External)), _) => kind,
+        // "Event bus (Kafka)" names the product later.
+        (Some(Kind::Queue), _) if phrases.any(|phrase| kind_by_words(phrase) == Some(Kind::Log)) => Kind::Log,
+        (Some(kind @ (Kind::Cache | Kind::Queue | Kind::Log | Kind::External)), _) => kind,
         (_, Shape::Cylinder) => Kind::Database,
         (None | Some(Kind::Service | Kind::Worker), _) if is_external => Kind::External,
         (Some(kind), _) => kind,
@@ -155,6 +169,7 @@ fn kind_by_words(phrase: &str) -> Option<Kind> {
     let is_client_app = has_word(phrase, "mobile ios android client") && has_word(phrase, "app application");
     match (last_in(&NOUNS), last_in(&PRODUCTS)) {
         (None | Some(Kind::Service | Kind::Database), Some(product)) => Some(product),
+        (Some(Kind::Queue), Some(Kind::Log)) => Some(Kind::Log),
         (Some(Kind::Service), _) if has_word(phrase, "external party") => Some(Kind::External),
         (Some(Kind::Service), _) if is_client_app => Some(Kind::Clients),
         (noun, _) => noun,

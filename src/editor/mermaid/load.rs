@@ -23,7 +23,7 @@ const ROUND_TRIP: Micros = Micros::ms(10);
 /// Returns the requests per second of each client node.
 pub fn sustainable_rate(design: &Design) -> f64 {
     let groups = &design.groups;
-    let presets: Vec<_> = groups.iter().map(|group| new_group("", group.kind.preset())).collect();
+    let presets: Vec<_> = groups.iter().map(|group| new_group("", group.preset)).collect();
     let mean_service = |preset| path::get(preset, "service.exponential.mean").and_then(|mean| schema::read(mean).ok());
     let service_times: Vec<f64> = presets.iter().map(|preset| mean_service(preset).map_or(0.0, seconds)).collect();
     let shares: Vec<f64> = design.calls.iter().map(|call| share(design, call.from, call.to)).collect();
@@ -61,9 +61,15 @@ pub fn sustainable_rate(design: &Design) -> f64 {
 
 /// Returns the fraction of a caller's requests that go to a callee.
 fn share(design: &Design, from: usize, to: usize) -> f64 {
+    let is_local = |callee: &usize| design.groups[*callee].regions == design.groups[from].regions;
     match (design.groups[from].kind, design.groups[to].kind) {
         (Kind::Service | Kind::External, Kind::Queue) => WRITE_FRACTION,
         (Kind::Service | Kind::External | Kind::Worker, _) => 1.0,
+        // Every consumer group gets every record.
+        _ if design.groups[from].preset.kind == Kind::Log.preset().kind => 1.0,
+        _ if design.balances_across_regions(from) && is_local(&to) => {
+            1.0 / design.callees(from).filter(is_local).count() as f64
+        }
         _ => 1.0 / design.callees(from).count() as f64,
     }
 }

@@ -28,7 +28,7 @@ use crate::scenario::schema::Schema;
 use crate::scenario::{Document, Problem, RecordingOptions, Tree};
 use crate::sim::Micros;
 
-use super::design::{DEFAULT_CHARTS, add_call, new_group, parse, text};
+use super::design::{DEFAULT_CHARTS, add_call, group_index, new_group, parse, text};
 use super::path;
 use calls::{Design, Note};
 pub(crate) use error::DiagramError;
@@ -100,7 +100,7 @@ fn to_tree(flowchart: &Flowchart, guesses: &Guesses, design: &Design) -> Tree {
     // As in the editor, clients come first.
     let (clients, others): (Vec<_>, Vec<_>) = design.used_groups().partition(|group| group.kind == Kind::Clients);
     for group in clients.into_iter().chain(others) {
-        let mut fields = new_group(&group.name, group.kind.preset());
+        let mut fields = new_group(&group.name, group.preset);
         path::set(&mut fields, "count", group.count.to_tree());
         // A name has only ASCII letters.
         if group.title.contains(|c: char| c.is_alphabetic() && !c.is_ascii()) {
@@ -126,6 +126,11 @@ fn to_tree(flowchart: &Flowchart, guesses: &Guesses, design: &Design) -> Tree {
     }
     for call in &design.calls {
         add_call(&mut tree, &design.groups[call.from].name, &design.groups[call.to].name);
+    }
+    for group in (0..design.groups.len()).filter(|group| design.balances_across_regions(*group)) {
+        if let Some(index) = group_index(&tree, &design.groups[group].name) {
+            path::set(&mut tree, &format!("groups[{index}].config.choice"), text("nearest"));
+        }
     }
     path::set(&mut tree, "vitals", parse(DEFAULT_CHARTS));
     tree

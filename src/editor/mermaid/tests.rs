@@ -78,7 +78,7 @@ fn shapes_and_names_give_the_kinds() {
     let groups = diagram.document.groups.iter().map(|group| (&*group.name, &*group.kind, group.count));
     assert_eq!(groups.collect::<Vec<_>>(), expected);
     assert_eq!((diagram.notes.len(), diagram.document.warnings()), (0, Vec::new()));
-    assert_eq!((Kind::Limiter.preset().kind, Kind::ALL.len()), ("rate-limiter", PALETTE.len()));
+    assert_eq!((Kind::Limiter.preset().kind, PALETTE[Kind::ALL.len()].kind), ("rate-limiter", "autoscaler"));
 }
 
 #[test]

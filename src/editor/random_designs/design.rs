@@ -102,6 +102,11 @@ impl Design {
                 }
             }
         }
+        if kind == "sql-database" {
+            group["config"]["replication"] = json!(pick(&mut self.rng, &["untracked", "asynchronous", "synchronous"]));
+            group["config"]["replication_lag"] = json!("5ms");
+            group["config"]["majority"] = json!(chance(&mut self.rng, 0.5));
+        }
         self.groups.push(group);
         self.groups.len() - 1
     }
@@ -110,6 +115,10 @@ impl Design {
         let mut link = json!({ "between": [self.name(from), self.name(to)], "delay": { "constant": "1ms" } });
         if let Some(call) = call {
             link["call"] = call;
+            let can_pool = matches!((self.kind(from), self.kind(to)), ("server" | "consumer", "sql-database"));
+            if can_pool && chance(&mut self.rng, 0.5) {
+                link["call"]["pool_size"] = json!(if self.style == Style::Generous { 10 } else { 2 });
+            }
         }
         self.links.push(link);
     }
@@ -122,13 +131,15 @@ impl Design {
         let (has_timeout, has_deadline) = pick(rng, &[(true, false), (true, false), (true, true), (false, true)]);
         settings.insert("timeout".into(), json!(if has_timeout { pick(rng, limits) } else { "0s" }));
         settings.insert("deadline".into(), json!(if has_deadline { pick(rng, limits) } else { "0s" }));
-        let policies = ["round-robin", "least-connections", "peak-ewma", "consistent-hash", "jump-hash", "weighted"];
+        let policies =
+            ["round-robin", "least-connections", "peak-ewma", "consistent-hash", "jump-hash", "weighted", "nearest"];
         let options = [
             json!({ "choice": pick(rng, &policies) }),
             json!({ "retries": 1 + rng.below(2), "backoff": pick(rng, &["none", "full"]) }),
             json!({ "hedge": pick(rng, &["10ms", "50ms"]), "tied": chance(rng, 0.3) }),
             json!({ "window": if is_generous { 16 } else { 2 + rng.below(3) } }),
             json!({ "breaker": 1 + rng.below(3), "open": pick(rng, &["500ms", "5s"]) }),
+            json!({ "max_ejection_percent": pick(rng, &[10, 100]), "panic_threshold": pick(rng, &[0, 50]) }),
             json!({ "cancel": true }),
         ];
         for option in options.iter().filter(|_| chance(rng, 0.4)) {
@@ -148,21 +159,28 @@ impl Design {
 
     /// Adds a component that serves requests, with everything that it calls.
     fn add_callee(&mut self, depth: u32) -> usize {
-        let inner = ["dispatcher", "dispatcher", "rate-limiter", "server", "server", "server", "cache", "queue"];
+        let inner =
+            ["dispatcher", "dispatcher", "rate-limiter", "server", "server", "server", "cache", "queue", "topic"];
         let is_leaf = depth > 1 && self.rng.below(u64::from(MAX_DEPTH)) < u64::from(depth);
         let kind = pick(&mut self.rng, if is_leaf { &["server", "sql-database", "external-api"] } else { &inner });
         let group = self.add(kind);
         match kind {
             _ if is_leaf => {}
             "server" => self.add_dependencies(group, depth),
-            "queue" => self.add_workers(group),
+            "queue" | "topic" => self.add_workers(group),
             "cache" => _ = self.add_pool(group, depth),
             _ => {
                 let backend = self.add_pool(group, depth);
-                if matches!(self.kind(backend), "server" | "external-api") && chance(&mut self.rng, 0.5) {
+                if matches!(self.kind(backend), "server" | "external-api")
+                    && !self.is_scaled(backend)
+                    && chance(&mut self.rng, 0.5)
+                {
                     self.add_autoscaler(group, backend);
                 }
             }
+        }
+        if kind == "server" && chance(&mut self.rng, 0.15) {
+            self.add_replica_autoscaler(group);
         }
         group
     }
@@ -191,7 +209,14 @@ impl Design {
         // Some jobs outlast the worker's timeout. None outlasts its visibility timeout.
         let is_long = self.style == Style::Generous && chance(&mut self.rng, 0.3);
         self.groups[workers]["service"] = json!({ "constant": if is_long { "9s" } else { "5ms" } });
-        self.configure(queue, json!({ "visibility": if is_long { "30s" } else { "5s" } }));
+        let is_log = self.kind(queue) == "topic";
+        if !is_log {
+            self.configure(queue, json!({ "visibility": if is_long { "30s" } else { "5s" } }));
+        }
+        // A rebalance repeats the records in progress, which only a deduplicating ledger hides.
+        if !(is_log && self.style == Style::Generous) && chance(&mut self.rng, 0.3) {
+            self.add_replica_autoscaler(workers);
+        }
         self.configure(ledger, json!({ "unique": self.style != Style::Generous }));
         self.link(queue, workers, Some(json!({})));
         self.link(workers, ledger, None);
@@ -201,10 +226,26 @@ impl Design {
         }
     }
 
+    pub fn is_scaled(&self, group: usize) -> bool {
+        let is_linked = |autoscaler| {
+            self.links.iter().any(|link| link["between"] == json!([self.name(autoscaler), self.name(group)]))
+        };
+        !matches!(self.kind(group), "dispatcher" | "rate-limiter") && self.of_kind("autoscaler").any(is_linked)
+    }
+
+    fn add_replica_autoscaler(&mut self, group: usize) {
+        let autoscaler = self.add("autoscaler");
+        let metric = pick(&mut self.rng, &["utilization", "queue-depth"]);
+        self.configure(autoscaler, json!({ "metric": metric, "most": 4, "every": "1s", "stabilization": "2s" }));
+        self.configure(autoscaler, json!({ "target_utilization": 2, "target_queue_depth": 1 }));
+        self.groups[group]["startup"] = json!("500ms");
+        self.link(autoscaler, group, None);
+    }
+
     fn add_autoscaler(&mut self, balancer: usize, servers: usize) {
         let autoscaler = self.add("autoscaler");
         let target = pick(&mut self.rng, &[0.2, 2.0]);
-        self.configure(autoscaler, json!({ "target": target, "least": 2, "most": 5, "cooldown": "2s" }));
+        self.groups[autoscaler]["config"] = json!({ "target": target, "least": 2, "most": 5, "cooldown": "2s" });
         self.configure(balancer, json!({ "announced": true }));
         self.configure(servers, json!({ "announce": true }));
         self.groups[servers]["startup"] = json!("500ms");

@@ -2,6 +2,7 @@
 //!
 //! A failure prints its seed and its document.
 
+mod databases;
 mod design;
 mod faults;
 mod requests;
@@ -27,6 +28,7 @@ macro_rules! property_tests {
 }
 
 property_tests! {
+    databases::one_primary_remains_and_only_asynchronous_writes_are_lost: 60, 2_000;
     requests::every_design_recovers_from_every_fault: 60, 3_000;
     requests::without_faults_nothing_fails_and_each_job_takes_effect_once: 60, 3_000;
     requests::every_request_ends_once_and_every_error_has_its_reason: 80, 4_000;

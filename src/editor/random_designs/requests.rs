@@ -144,7 +144,7 @@ pub fn every_request_ends_once_and_every_error_has_its_reason(seeds: u64) {
                 FailureReason::Shed => count(&run, "shed") > 0,
                 FailureReason::RateLimited => count(&run, "limited") > 0,
                 FailureReason::CircuitOpen => is_configured("breaker"),
-                FailureReason::NoFreeSlot => is_configured("window"),
+                FailureReason::NoFreeSlot => is_configured("window") || is_configured("pool_size"),
                 FailureReason::ServerError => count(&run, "met a mistake") > 0,
                 FailureReason::TimedOut | FailureReason::NoServer => true,
             };

@@ -66,7 +66,7 @@ fn settings(design: &Design) -> Vec<(usize, &'static Field, Vec<Json>)> {
 
 #[test]
 fn every_setting_takes_effect_when_it_changes_under_load() {
-    let kinds = PALETTE.iter().map(|preset| preset.kind).chain(["autoscaler"]).filter_map(find_kind);
+    let kinds = PALETTE.iter().map(|preset| preset.kind).filter_map(find_kind);
     let changeable = |kind: &'static crate::model::KindInfo| {
         let fields = kind.fields().iter().filter(|field| !candidates(kind.component, field).is_empty());
         fields.map(|field| (kind.component, field.name))
@@ -103,11 +103,11 @@ pub fn a_change_before_the_load_equals_the_same_value_from_the_start(seeds: u64)
         // An autoscaler's new servers get the group's initial settings, and timers that run before the load would have
         // another phase.
         let is_comparable = |(group, field, _): &(usize, &Field, _)| {
-            let is_scaled = design.groups[*group]["config"]["announce"] == true || design.kind(*group) == "autoscaler";
+            let is_scaled = design.is_scaled(*group) || design.kind(*group) == "autoscaler";
             let has_backend = design.links.iter().any(|link| link["between"][0] == design.name(*group));
             !is_scaled
                 && (has_backend || !matches!(field.name, "fanout" | "parts"))
-                && !matches!(field.name, "poll" | "patience" | "failover_time")
+                && !matches!(field.name, "poll" | "patience" | "failover_time" | "max_connections")
         };
         let comparable: Vec<_> = settings(&design).into_iter().filter(is_comparable).collect();
         let (group, field, values) = pick(&mut design.rng, &comparable);

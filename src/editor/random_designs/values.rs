@@ -15,6 +15,7 @@ pub fn chance(rng: &mut RngStream, probability: f64) -> bool {
 /// Returns values that matter in a run of a few seconds, or none if the setting cannot be changed during a run.
 pub fn candidates(kind: &str, field: &Field) -> Vec<Json> {
     let values = match ((field.kind)(), kind, field.name) {
+        (.., "replication" | "metric" | "partitions") => json!([]),
         (FieldKind::Flag, ..) => json!([true, false]),
         (FieldKind::Choice(choices), ..) => json!(choices),
         (FieldKind::Law | FieldKind::Shares | FieldKind::Script, ..) => json!([]),
@@ -30,12 +31,19 @@ pub fn candidates(kind: &str, field: &Field) -> Vec<Json> {
         (.., "ttl" | "grace" | "visibility" | "failover_time") => json!(["200ms", "1s", "3s"]),
         (.., "cooldown" | "stabilization") => json!(["0s", "3s"]),
         (.., "peak_start" | "peak_duration") => json!(["1s", "4s"]),
-        (.., "write_fraction" | "fails" | "ratio" | "contention" | "coherency" | "share") => json!([0, 0.1, 0.6]),
+        (.., "write_fraction" | "fails" | "ratio" | "contention" | "coherency" | "share" | "tolerance") => {
+            json!([0, 0.1, 0.6])
+        }
         (.., "cv2" | "beta" | "budget") => json!([0.5, 4, 30]),
         (.., "retries" | "breaker" | "window" | "hold" | "longest" | "lifo" | "poison") => json!([0, 1, 3]),
         (.., "fanout" | "quorum" | "parts" | "uses" | "max_receives" | "class") => json!([0, 1, 2]),
         (.., "batch" | "choices" | "weight" | "burst" | "least" | "most") => json!([1, 2, 4]),
         (.., "keys" | "size" | "capacity" | "virtual_nodes") => json!([2, 20, 500]),
+        (.., "max_ejection_percent" | "panic_threshold") => json!([0, 50, 100]),
+        (.., "replication_lag") => json!(["0s", "50ms", "1s"]),
+        (.., "max_connections") => json!([1, 5, 100]),
+        (.., "session_timeout") => json!(["1s", "10s"]),
+        (.., "target_utilization" | "target_queue_depth") => json!([1, 10, 90]),
         (.., "bound") => json!([100, 400]),
         (.., name) => panic!("add values for the setting {name} of a {kind}"),
     };

@@ -5,6 +5,7 @@ use crate::model::find_kind;
 use crate::scenario::Document;
 use crate::scene::{Point, Target};
 use crate::sim::NodeId;
+use crate::systems::scaling::can_scale;
 use crate::systems::traffic::why_cannot_call;
 
 use super::Player;
@@ -39,7 +40,9 @@ impl Player {
     pub fn insert_edit(&self, kind_name: &str, at: Option<Point>) -> EditCommand {
         let can_connect = |id: &NodeId| {
             let selected = self.timeline.run().world.node(*id).and_then(|node| find_kind(node.kind));
-            selected.zip(find_kind(kind_name)).is_some_and(|(selected, new)| why_cannot_call(selected, new).is_none())
+            selected.zip(find_kind(kind_name)).is_some_and(|(selected, new)| {
+                why_cannot_call(selected, new).is_none() || can_scale(new.name, selected.name)
+            })
         };
         let neighbor = match (at, self.view().selected) {
             (Some(at), _) => self.node_near(at, None),

@@ -207,6 +207,7 @@ impl<P: Payload> World<P> {
             machine: spec.machine.clone(),
             clock: Clock::default(),
             disk: DiskState::default(),
+            rotation: crate::sim::Rotation::Listed,
             lies: None,
             links: Vec::new(),
             busy: Micros::ZERO,

@@ -25,7 +25,7 @@ crate::config! {
 }
 
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
-pub struct Timer(ConsumerTimer);
+pub struct Timer(pub(super) ConsumerTimer);
 
 /// Hosts a [`Consumer`] in the simulation.
 #[derive(Clone, Debug, Hash)]

@@ -9,6 +9,8 @@ mod consumer;
 mod producer;
 pub mod protocol;
 mod state;
+pub(crate) mod subscriptions;
+pub(crate) mod topic;
 
 use crate::model::{KindInfo, System};
 
@@ -17,6 +19,7 @@ pub(super) const SYSTEM: System = System {
         (68, KindInfo::of::<producer::LogProducer>()),
         (69, KindInfo::of::<broker::LogBroker>().with_fixed(broker::FIXED_SETTINGS)),
         (70, KindInfo::of::<consumer::LogConsumer>()),
+        (76, KindInfo::of::<topic::Topic>().with_advisor(&topic::ADVISOR).with_fixed(broker::FIXED_SETTINGS)),
     ],
     checks: &[check::CHECK],
     view: state::VIEW,

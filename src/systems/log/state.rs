@@ -1,6 +1,7 @@
 //! The state view of a partitioned log: the offsets, owner and lag of each partition.
 
 mod progress;
+mod topics;
 
 use crate::model::Node;
 use crate::model::state::{
@@ -11,6 +12,7 @@ use crate::sim::{NodeId, Time};
 use super::broker::LogBroker;
 use super::consumer::LogConsumer;
 use super::protocol::leader;
+use super::topic::Topic;
 use progress::{PartitionProgress, Progress};
 
 pub(super) const VIEW: StateView =
@@ -35,6 +37,10 @@ fn partition_name(partition: u32) -> String {
 }
 
 fn panels(scope: &Scope) -> Vec<Panel> {
+    broker_panels(scope).into_iter().chain(topics::panel(scope)).collect()
+}
+
+fn broker_panels(scope: &Scope) -> Vec<Panel> {
     let (brokers, consumers) = (scope.all::<LogBroker>(), scope.all::<LogConsumer>());
     let Some(coordinator) = brokers.first() else { return Vec::new() };
     let partitions: Vec<PartitionView> =
@@ -105,6 +111,9 @@ fn view(
 }
 
 fn badge(node: &Node, _: Time) -> Option<Badge> {
+    if let Some((topic, ..)) = node.component::<Topic>() {
+        return topic?.backlog.map(|lag| Badge::default().caption(tr!("lag {lag}")));
+    }
     let consumer = &node.component::<LogConsumer>()?.0?.protocol;
     let owned: Vec<String> = consumer.places.keys().copied().map(partition_name).collect();
     Some(

@@ -20,7 +20,10 @@ pub(super) const QUEUE: Advisor = Advisor {
 };
 
 pub(super) const CONSUMER: Advisor = Advisor {
-    why_idle: |site| (!site.neighbors().any(|queue| delivers(queue, site))).then_some("no queue delivers jobs to it"),
+    why_idle: |site| {
+        let is_source = |source: Site| delivers(source, site) || has_call(site.templates, source.group, site.group);
+        (!site.neighbors().any(is_source)).then_some("no queue delivers jobs to it")
+    },
     why_call_ignores: |call, callee, setting| match setting {
         "timeout" if call.duration("patience").is_some_and(|limit| call.duration("timeout") > Some(limit)) => {
             Some("the worker's own timeout is shorter")
@@ -41,7 +44,8 @@ pub(super) const CONSUMER: Advisor = Advisor {
 /// Returns whether a worker polls a linked queue. One that has an arrow from any queue polls only those queues.
 fn delivers(queue: Site, worker: Site) -> bool {
     let has_arrow = |from: Site, to: Site| has_call(queue.templates, from.group, to.group);
-    let has_other_source = || worker.neighbors().any(|other| has_arrow(other, worker));
+    let has_other_source =
+        || worker.neighbors().any(|other| other.template().kind == Queue::KIND && has_arrow(other, worker));
     (queue.template().kind, worker.template().kind) == (Queue::KIND, Consumer::KIND)
         && (has_arrow(queue, worker) || !has_arrow(worker, queue) && !has_other_source())
 }

@@ -3,14 +3,16 @@
 //! and only the ledger can prevent a duplicate effect.
 //!
 //! If it has dependencies, it calls them for each message, as a write. After a failed call, the message is redelivered.
+//! It can also take its jobs from a partitioned log, through [`Subscriptions`].
 
 use std::hash::{Hash, Hasher};
 
 use crate::common::request::RequestMeta;
 use crate::model::{ComponentKind, Family, Glyph, Message, Metric};
 use crate::sim::{Appearance, Component, Context, Dist, ItemId, Machine, Micros, NodeId, SkipIfDefault, Work};
+use crate::systems::log::subscriptions::{self, Subscriptions};
 use crate::systems::traffic::dependencies::{self, CallOrder, Caller, Dependencies, FinishedTask};
-use crate::systems::traffic::has_call;
+use crate::systems::traffic::{SqlMessage, has_call};
 
 use super::protocol::{Message as QueueMessage, label, number};
 
@@ -32,13 +34,16 @@ pub enum Timer {
     /// The next poll is due, or the queue, the ledger or a dependency has not responded in time.
     Poll,
     Dependency(dependencies::Timer),
+    Log(subscriptions::Timer),
 }
 
 /// Omits the discriminant so that released digests stay the same.
 impl Hash for Timer {
     fn hash<H: Hasher>(&self, state: &mut H) {
-        if let Timer::Dependency(timer) = self {
-            timer.hash(state);
+        match self {
+            Timer::Poll => {}
+            Timer::Dependency(timer) => timer.hash(state),
+            Timer::Log(timer) => timer.hash(state),
         }
     }
 }
@@ -58,9 +63,22 @@ pub struct Consumer {
     pub(in crate::systems) dependencies: Dependencies,
     /// The queues that have been polled since the last job or pause, if there are several.
     polled: SkipIfDefault<Vec<NodeId>>,
+    subscriptions: Subscriptions,
 }
 
 impl Consumer {
+    /// Returns whether the current job waits for a dependency or the ledger.
+    pub(crate) fn is_waiting(&self) -> bool {
+        self.applying.is_some() || self.dependencies.waiting_count() > 0
+    }
+
+    /// Starts on a record of a log, unless a job is waiting or in progress.
+    fn take_record(&mut self, cx: &mut Context<Self>) {
+        if !(self.subscriptions.is_empty() || self.is_waiting() || cx.has_work() || cx.is_withdrawn()) {
+            self.subscriptions.deliver_next(cx);
+        }
+    }
+
     /// Returns the queues that deliver to this consumer: those with an arrow to it, or else those that it does not call.
     fn sources(cx: &Context<Self>) -> (Vec<NodeId>, bool) {
         let (templates, own_group) = (cx.templates(), cx.template());
@@ -81,7 +99,7 @@ impl Consumer {
             self.polled.0.clear();
         }
         queues.retain(|queue| !self.polled.0.contains(queue));
-        if !queues.is_empty() && !cx.has_work() {
+        if !queues.is_empty() && !cx.has_work() && !cx.is_withdrawn() {
             let index = if has_arrows || has_several { cx.rng().below(queues.len() as u64) as usize } else { 0 };
             self.polled.0.extend(has_several.then_some(queues[index]));
             cx.send(queues[index], QueueMessage::Receive.into());
@@ -92,7 +110,7 @@ impl Consumer {
     /// Tries another queue, or pauses if all are empty.
     fn on_empty(&mut self, cx: &mut Context<Self>) {
         // A late reply must not cut short the wait for the current job's calls.
-        if self.applying.is_some() || self.dependencies.waiting_count() > 0 {
+        if self.is_waiting() {
             return;
         }
         if !self.polled.0.is_empty() && Consumer::sources(cx).0.iter().any(|queue| !self.polled.0.contains(queue)) {
@@ -147,8 +165,13 @@ impl Consumer {
     fn finish(&mut self, cx: &mut Context<Self>, item: ItemId, queue: NodeId) {
         self.processed += 1;
         self.applying = None;
-        cx.send(queue, QueueMessage::Delete { item }.into());
+        if queue == cx.id() {
+            self.subscriptions.commit(cx, item);
+        } else {
+            cx.send(queue, QueueMessage::Delete { item }.into());
+        }
         self.poll_queue(cx);
+        self.take_record(cx);
     }
 }
 
@@ -160,8 +183,8 @@ impl Component for Consumer {
 
     fn boot(cx: &mut Context<Self>, (): &()) -> Self {
         let dependencies = Dependencies::new(cx, &Default::default(), &Default::default());
-        dependencies.request_weights(cx);
-        let mut consumer = Consumer { dependencies, ..Consumer::default() };
+        dependencies.connect(cx);
+        let mut consumer = Consumer { dependencies, subscriptions: Subscriptions::join(cx), ..Consumer::default() };
         consumer.poll_queue(cx);
         consumer
     }
@@ -179,11 +202,17 @@ impl Component for Consumer {
                     self.finish(cx, item, queue);
                 }
             }
+            Message::Log(message) => self.subscriptions.on_message(cx, from, &message),
+            Message::Sql(SqlMessage::Connected { granted }) => self.dependencies.on_connected(cx, from, granted),
             other => crate::common::log_unexpected_message(cx, from, &other),
         }
     }
 
     fn on_timer(&mut self, cx: &mut Context<Self>, timer: Timer) {
+        if let Timer::Log(timer) = timer {
+            self.subscriptions.on_timer(cx, timer);
+            return self.take_record(cx);
+        }
         if let Timer::Dependency(timer) = timer {
             let finished = self.dependencies.on_timer(cx, timer);
             return self.resume(cx, finished);
@@ -209,6 +238,7 @@ impl Component for Consumer {
     fn timer_name(timer: &Timer) -> &'static str {
         match timer {
             Timer::Poll => "poll",
+            Timer::Log(timer) => timer.name(),
             Timer::Dependency(timer) => timer.name(),
         }
     }
@@ -231,7 +261,7 @@ impl ComponentKind for Consumer {
     const ABOUT: &'static str = "Receives messages from a queue one at a time, processes them and acknowledges them.";
     const GLYPH: Glyph = Glyph::Worker;
     const FAMILY: Family = Family::Work;
-    const TALKS_TO: &'static [&'static str] = &["queue", "ledger"];
+    const TALKS_TO: &'static [&'static str] = &["queue", "ledger", "topic"];
     const METRICS: &'static [Metric] = &[
         Metric::count("failed"),
         Metric::count("late answers"),
@@ -240,6 +270,7 @@ impl ComponentKind for Consumer {
         Metric::count("call errors"),
         Metric::count("call timeouts"),
         Metric::duration("blocked time"),
+        Metric::duration("wait in the queue"),
     ];
     const ROLES: Option<&'static [&'static str]> = Some(&["consumer"]);
     fn machine() -> Machine {

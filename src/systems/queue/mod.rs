@@ -11,7 +11,7 @@ pub mod protocol;
 mod state;
 
 pub(super) use broker::Queue;
-pub(super) use consumer::Consumer;
+pub(super) use consumer::{Consumer, Timer as WorkerTimer};
 pub(super) use ledger::Ledger;
 
 use crate::model::{KindInfo, System};

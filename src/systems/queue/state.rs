@@ -40,7 +40,7 @@ fn panels(scope: &Scope) -> Vec<Panel> {
     };
     let label = scope.label(queue.id).note(tr!("{} visible", visible.len()), Hue::Plain);
     let mut rows = vec![Row::new(label, visible.into_iter().take(MAX_LISTED).map(|item| chip(item, Fill::Light)))];
-    for consumer in scope.all::<Consumer>() {
+    for consumer in scope.all::<Consumer>().into_iter().filter(|consumer| queue.node.link(consumer.id).is_some()) {
         let in_flight =
             broker.into_iter().flat_map(|broker| broker.in_flight.iter()).filter(|(_, holder)| **holder == consumer.id);
         let in_flight: Vec<ItemId> = in_flight.take(MAX_LISTED).map(|(item, _)| *item).collect();

@@ -7,17 +7,34 @@
 //!
 //! It has no durable state, so after a crash, draining servers return to service, which is harmless. It manages one
 //! group of servers: the first that it is linked to.
+//!
+//! With any `metric` other than requests in flight, a [`ReplicaSet`] does the work instead.
 
-use crate::model::{ComponentKind, Family, Glyph, Message, Metric};
+use crate::model::{ComponentKind, Family, FixedSetting, Glyph, Message, Metric};
 use crate::sim::{Appearance, Component, Context, Micros, NodeId, SkipIfDefault, SortedMap, Status, Work};
 use crate::systems::traffic::is_server;
 
 use super::load_reports::{LoadReports, TotalLoad, balancers_of};
 use super::machine::MulticoreMachine;
 use super::protocol::{MAX_DRAINING, Message as Scaling, Scaler, ScalingDecision, ScalingPolicy};
+use super::replica_set::{ReplicaSet, SAMPLE_INTERVAL, is_workload};
 
 /// The consecutive failed health checks after which a server is terminated, as with Kubernetes' `failureThreshold`.
 const MAX_FAILED_CHECKS: u32 = 3;
+
+pub(super) const FIXED_SETTINGS: &[FixedSetting] = &[FixedSetting::startup("metric")];
+
+crate::choice! {
+    /// The measurement on which an autoscaler acts.
+    pub enum ScalingMetric {
+        /// The requests in flight per server, as reported by the load balancers that the autoscaler is linked to.
+        InFlight = "in-flight",
+        /// The share of threads that are in use, including those that wait for a dependency.
+        Utilization = "utilization",
+        /// The requests or jobs that wait, per replica. For workers, this is the backlog of their queue or log.
+        QueueDepth = "queue-depth",
+    }
+}
 
 crate::config! {
     /// Settings of an autoscaler.
@@ -39,6 +56,14 @@ crate::config! {
         handover: bool = false, in 0, 0, "";
         /// Stabilization window: how long the load must stay low before scaling in. With 0, one low sample is enough.
         stabilization: Micros = Micros::ZERO, in 0, 86400, "";
+        /// The measurement on which an autoscaler acts.
+        metric: ScalingMetric = ScalingMetric::InFlight, in 0, 0, "";
+        /// The mean utilization to maintain.
+        target_utilization: u32 = 60, in 1, 100, "%";
+        /// The number of waiting requests or jobs per replica to maintain.
+        target_queue_depth: u32 = 10, in 1, 1000000, "";
+        /// The relative deviation from the target utilization or queue depth that causes no scaling; 0.1 is 10%.
+        tolerance: f64 = 0.1, in 0.0, 1.0, "";
     }
 }
 
@@ -60,6 +85,12 @@ pub struct Autoscaler {
     reports: SkipIfDefault<LoadReports>,
     /// The consecutive failed health checks of each unhealthy server.
     pub(super) failed_checks: SkipIfDefault<SortedMap<NodeId, u32>>,
+    pub(super) replica_set: SkipIfDefault<ReplicaSet>,
+}
+
+/// Returns whether one kind can scale another on utilization or queue depth.
+pub(crate) fn can_scale(controller: &str, target: &str) -> bool {
+    controller == Autoscaler::KIND && is_workload(target)
 }
 
 /// Returns whether an autoscaler can launch nodes of this kind.
@@ -90,7 +121,31 @@ impl Autoscaler {
         matches!(cx.probe(server), Some(Status::Up | Status::Starting)) && !is_cut_off
     }
 
+    fn run_replica_set(&mut self, cx: &mut Context<Self>) {
+        self.template = self.template.or_else(|| Some(cx.peers().iter().find(|peer| is_workload(peer.kind))?.template));
+        if let Some(group) = self.template {
+            self.launched += u64::from(self.replica_set.0.sample(cx, group));
+            for replica in self.replica_set.0.drained(cx, group) {
+                self.terminate(cx, replica);
+            }
+            self.draining = self.replica_set.0.draining.keys().copied().collect();
+        }
+        cx.set(Timer::Poll, SAMPLE_INTERVAL.min(cx.config().every));
+    }
+
+    /// Returns the name and the last value of the metric.
+    pub(super) fn reading(&self, config: &AutoscalerConfig) -> (&'static str, String) {
+        match config.metric {
+            ScalingMetric::InFlight => ("requests in flight", self.in_flight.to_string()),
+            ScalingMetric::Utilization => ("utilization", format!("{}%", self.replica_set.0.reading)),
+            ScalingMetric::QueueDepth => ("waiting per replica", self.replica_set.0.reading.to_string()),
+        }
+    }
+
     fn poll_load(&mut self, cx: &mut Context<Self>) {
+        if cx.config().metric != ScalingMetric::InFlight {
+            return self.run_replica_set(cx);
+        }
         let templates = cx.templates();
         let linked_groups = templates[cx.template() as usize].links.iter().map(|(group, _)| *group);
         let mut groups = cx.peers().iter().map(|peer| peer.template).chain(linked_groups);
@@ -213,9 +268,9 @@ impl Component for Autoscaler {
         self.poll_load(cx);
     }
 
-    fn look(&self, _: &AutoscalerConfig) -> Appearance {
+    fn look(&self, config: &AutoscalerConfig) -> Appearance {
         let lines = vec![
-            ("requests in flight", self.in_flight.to_string()),
+            self.reading(config),
             ("draining", self.draining.len().to_string()),
             ("launched", self.launched.to_string()),
             ("terminated", self.terminated.to_string()),
@@ -235,7 +290,7 @@ impl Component for Autoscaler {
 impl ComponentKind for Autoscaler {
     const KIND: &'static str = "autoscaler";
     const TITLE: &'static str = "Autoscaler";
-    const ABOUT: &'static str = "Adds and removes servers to keep in-flight requests per server near a target.";
+    const ABOUT: &'static str = "Adds and removes servers or workers to keep their utilization, queue depth or requests in flight near a target.";
     const GLYPH: Glyph = Glyph::Supervisor;
     const FAMILY: Family = Family::Control;
     const TALKS_TO: &'static [&'static str] = &["dispatcher", "server", "machine"];

@@ -4,8 +4,9 @@ use crate::model::Node;
 use crate::model::state::{Badge, Chip, Fill, Grid, Hue, Instance, Label, Panel, PanelPriority, Row, Scope, StateView};
 use crate::sim::{NodeId, Status, Time};
 
-use super::autoscaler::{Autoscaler, is_scalable};
+use super::autoscaler::{Autoscaler, ScalingMetric, is_scalable};
 use super::machine::MulticoreMachine;
+use super::replica_set::is_workload;
 
 pub(super) const VIEW: StateView = StateView { panels, badge, ..StateView::NONE };
 
@@ -14,7 +15,8 @@ const MAX_LISTED: usize = 32;
 
 fn panels(scope: &Scope) -> Vec<Panel> {
     let machines = machines_panel(scope);
-    let autoscaler = scope.all::<Autoscaler>().first().map(|autoscaler| instances_panel(scope, autoscaler));
+    let autoscaler =
+        scope.focus(&scope.all::<Autoscaler>(), |_| true).map(|autoscaler| instances_panel(scope, autoscaler));
     [machines].into_iter().chain(autoscaler).collect()
 }
 
@@ -46,7 +48,8 @@ fn machines_panel(scope: &Scope) -> Panel {
 fn instances_panel(scope: &Scope, autoscaler: &Instance<Autoscaler>) -> Panel {
     // The instances outlive a crash of the autoscaler.
     let mut neighbors = autoscaler.node.links.iter().filter_map(|link| scope.world.node(link.to));
-    let linked_group = neighbors.find(|node| is_scalable(node.kind)).map(|node| node.template);
+    let linked_group =
+        neighbors.find(|node| is_scalable(node.kind) || is_workload(node.kind)).map(|node| node.template);
     let group = autoscaler.state.and_then(|state| state.template).or(linked_group);
     let members = group.map_or(&[][..], |group| scope.world.members(group as usize));
     let draining = autoscaler.state.map_or(&[][..], |state| &state.draining);
@@ -70,13 +73,18 @@ fn instances_panel(scope: &Scope, autoscaler: &Instance<Autoscaler>) -> Panel {
     ];
     rows.extend(members.iter().any(is_unhealthy).then(|| row("unhealthy", Hue::Bad, Fill::Light, &is_unhealthy)));
     let (config, in_flight) = (autoscaler.config, autoscaler.state.map_or(0, |state| state.in_flight));
-    let note = tr_count!(
-        in_flight,
-        "{} request in flight · {} to {} instances",
-        "{} requests in flight · {} to {} instances",
-        config.least,
-        config.most
-    );
+    let reading =
+        autoscaler.state.filter(|_| config.metric != ScalingMetric::InFlight).map(|state| state.reading(config));
+    let note = match reading {
+        Some((metric, value)) => tr!("{metric}: {value} · {} to {} instances", config.least, config.most),
+        None => tr_count!(
+            in_flight,
+            "{} request in flight · {} to {} instances",
+            "{} requests in flight · {} to {} instances",
+            config.least,
+            config.most
+        ),
+    };
     Panel::new(
         "autoscaler",
         PanelPriority::Overview,

@@ -3,11 +3,12 @@
 use crate::common::balancing::BalancingConfig;
 use crate::common::rpc::RpcConfig;
 use crate::model::{Advisor, ComponentKind, Site, find_kind};
-use crate::sim::{Config, FieldKind, FieldType, Shares};
+use crate::sim::{Config, FieldKind, FieldType, Shares, Value};
 use crate::systems::queue::Queue;
 use crate::systems::scaling::MulticoreMachine;
 
 use super::cache::Cache;
+use super::database::Database;
 use super::generator::LoadGenerator;
 use super::wiring::{RATE_LIMITER, SERVING_KINDS, has_call, has_call_settings, is_balancer, is_server, sends_to};
 
@@ -53,8 +54,12 @@ pub(super) const CACHE: Advisor = Advisor {
     ..Advisor::SILENT
 };
 
-pub(super) const DATABASE: Advisor =
-    Advisor { why_idle: why_uncalled, why_unused: why_disk_is_unused, ..Advisor::SILENT };
+pub(super) const DATABASE: Advisor = Advisor {
+    why_idle: why_uncalled,
+    why_ignored: why_database_ignores,
+    why_unused: |field| (field == "disk").then_some("the query time includes the disk"),
+    ..Advisor::SILENT
+};
 
 /// Returns whether one group sends requests to a linked one.
 fn calls(caller: Site, callee: Site) -> bool {
@@ -158,6 +163,20 @@ fn is_downstream(site: Site, peer: Site) -> bool {
     SERVING_KINDS.contains(&peer.template().kind) && sends_to(site.templates, site.group, peer.group)
 }
 
+fn why_database_ignores(site: Site, setting: &str) -> Option<&'static str> {
+    let has_pool = |caller: Site| {
+        let call = caller.template().calls.iter().find(|(callee, _)| *callee == site.group);
+        call.and_then(|(_, settings)| settings.get("pool_size")).is_some_and(|size| *size != Value::Number(0.0))
+    };
+    match setting {
+        "replication_lag" | "majority" if site.is_none_of("replication", &["asynchronous", "synchronous"]) => {
+            Some("replication is untracked")
+        }
+        "max_connections" if !callers(site).any(has_pool) => Some("no arrow to it has a connection pool (pool_size)"),
+        _ => None,
+    }
+}
+
 fn why_cache_ignores(site: Site, setting: &str) -> Option<&'static str> {
     let is_cache_aside = backends(site).next().is_none();
     match setting {
@@ -176,6 +195,10 @@ pub(crate) fn why_call_ignores(call: Site, callee: Site, setting: &str) -> Optio
     let is_cache_aside = callee.template().kind == Cache::KIND && callee.template().calls.is_empty();
     match setting {
         "requests" | "optional" if is_cache_aside => Some("every read tries the cache, and a failed lookup is a miss"),
+        "pool_size" if callee.template().kind != Database::KIND => Some("only calls to a SQL database use a pool"),
+        "hold" | "max_wait" if callee.template().kind == Database::KIND && call.is_off("window") => {
+            call.is_off("pool_size").then_some("pool_size is 0")
+        }
         "hedge" if callee.template().kind == Queue::KIND => Some(JOBS_ARE_NOT_HEDGED),
         _ => why_calls_ignore(call, setting),
     }
@@ -217,7 +240,8 @@ fn why_calls_ignore(site: Site, setting: &str) -> Option<&'static str> {
         "hedge" if hedges_too_late() => Some("the attempt times out first"),
         "tied" if site.is_off("hedge") => Some("hedge_after is 0, so a request has only one copy"),
         "hold" | "max_wait" if site.is_off("window") => Some("max_in_flight is 0"),
-        "open" if site.is_off("breaker") => Some("breaker_threshold is 0"),
+        "open" if !policy_is_none_of(&["nearest"]) => None,
+        "open" | "max_ejection_percent" | "panic_threshold" if site.is_off("breaker") => Some("breaker_threshold is 0"),
         "choices" if policy_is_none_of(&["choices", "peak-ewma"]) => Some(POLICY_DOES_NOT_USE_IT),
         "virtual_nodes" if policy_is_none_of(&["consistent-hash", "bounded-hash"]) => Some(POLICY_DOES_NOT_USE_IT),
         "decay" if policy_is_none_of(&["peak-ewma"]) => Some(POLICY_DOES_NOT_USE_IT),

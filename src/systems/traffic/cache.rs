@@ -113,7 +113,7 @@ impl Cache {
     }
 
     fn start_load(&mut self, cx: &mut Context<Self>, load: u64, meta: RequestMeta) {
-        self.calls.chooser.set_servers(super::backends(cx));
+        super::discover(cx, &mut self.calls.chooser, super::backends(cx));
         let policy = call_policy(cx.config());
         // Loads and writes are numbered separately, so they take turns in the job IDs.
         let number = 2 * (load & !WRITE_FLAG) + u64::from(load >= WRITE_FLAG);
@@ -172,7 +172,7 @@ impl Component for Cache {
     }
 
     fn on_timer(&mut self, cx: &mut Context<Self>, Timer::Call(timer): Timer) {
-        self.calls.chooser.set_servers(super::backends(cx));
+        super::discover(cx, &mut self.calls.chooser, super::backends(cx));
         let policy = call_policy(cx.config());
         let outcome = self.calls.on_timer(&mut port(cx), &policy, timer);
         self.handle_outcome(cx, outcome);

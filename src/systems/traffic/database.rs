@@ -1,26 +1,53 @@
-//! A SQL database: a primary with read replicas, each with a fixed number of connections.
+//! A SQL database: a primary with read replicas, each of which runs a fixed number of queries at once.
 //!
-//! The connections are the machine's cores and the pool's wait queue is its inbox, so one node is an M/M/c queue under
-//! Poisson arrivals. Any node serves reads. A replica forwards writes to the primary, which the nodes choose with the
-//! [bully algorithm](crate::systems::election::protocol), preferring the first node.
+//! The queries run on the machine's cores and wait in its inbox, so one node is an M/M/c queue under Poisson arrivals.
+//! Any node serves reads. A replica forwards writes to the primary. Callers with a pool also hold [`connections`].
 //!
-//! Only load and availability are modeled: there is no data, and therefore no replication lag and no lost write. The
-//! `primary-backup` scenario shows those. The bully algorithm needs no majority, so a partition leaves one primary on
-//! each side (split brain). All callers share a node's connections, as they do behind a pooling proxy.
+//! With [`replication`], the nodes track which writes each has. Without it, only load and availability are modeled, and
+//! the nodes choose the primary with the [bully algorithm](crate::systems::election::protocol), preferring the first.
+
+mod audit;
+mod connections;
+pub(super) mod protocol;
+mod replication;
+
+use std::hash::{Hash, Hasher};
 
 use crate::common::balancing::{BalancingConfig, BalancingPolicy};
 use crate::common::failure::FailureReason;
+use crate::common::panels::{LOST_WRITES, STALE_READS};
 use crate::common::request::{Message as Request, RequestMeta};
 use crate::common::rpc::{self, CallOutcome, CallPolicy, RpcClient, RpcConfig};
-use crate::model::{ComponentKind, Family, Glyph, Message};
+use crate::model::{ComponentKind, Family, FixedSetting, Glyph, Message, Metric};
 use crate::sim::{
     Appearance, CompactSort, Component, Context, Dist, Machine, Micros, NodeId, Port, PortAdapter, QueueState,
-    RngStream, Time, Work,
+    RngStream, SkipIfDefault, Time, Unhashed, Work,
 };
 use crate::systems::election::protocol::{self as election, ElectionConfig, Elector, HandlerEnv, Output};
 
+use connections::Connections;
+pub(super) use connections::KEEPALIVE_INTERVAL;
+use protocol::Message as SqlMessage;
+use replication::{Replica, Stored};
+
 /// The largest group. Its nodes form a full mesh without a link in the document.
 pub const MAX_REPLICAS: u32 = 16;
+/// The number of heartbeats within `failover_time`.
+const HEARTBEATS_PER_TIMEOUT: u64 = 5;
+
+pub(super) const FIXED_SETTINGS: &[FixedSetting] = &[FixedSetting::startup("replication")];
+
+crate::choice! {
+    /// The way in which writes reach the replicas.
+    pub enum ReplicationMode {
+        /// Writes are not tracked, so no read is stale and no write is lost.
+        Untracked = "untracked",
+        /// The primary acknowledges a write at once. A failover loses the writes that no replica has yet.
+        Asynchronous = "asynchronous",
+        /// The primary acknowledges a write once a majority of the nodes has it, so a failover loses none.
+        Synchronous = "synchronous",
+    }
+}
 
 crate::config! {
     /// The settings of a SQL database.
@@ -32,6 +59,15 @@ crate::config! {
         /// The slowdown per pair of active connections (κ of the Universal Scalability Law). Above 0, throughput falls
         /// once there are more than about 1/√κ of them.
         coherency: f64 = 0.0, in 0.0, 1.0, "";
+        later:
+        /// The way in which writes reach the replicas.
+        replication: ReplicationMode = ReplicationMode::Untracked, in 0, 0, "";
+        /// The time until a write reaches the replicas, in addition to the network delay.
+        replication_lag: Micros = Micros::ms(100), in 0, 3600, "";
+        /// Whether a primary needs a majority of the nodes. This prevents split brain, but 2 nodes cannot fail over.
+        majority: bool = false, in 0, 0, "";
+        /// The connections that each node accepts from all pools together (`pool_size` on arrows); 0 for no limit.
+        max_connections: u32 = 100, in 0, 100000, "";
     }
 }
 
@@ -39,12 +75,26 @@ crate::config! {
 pub enum Timer {
     Election(election::Timer),
     Forward(rpc::Timer),
+    Heartbeat,
+    /// The replication lag of a write has passed.
+    Replicate,
 }
 
-#[derive(Clone, Debug, Hash)]
+/// The replication state, unless the node is alone or writes are untracked.
+#[derive(Clone, Debug, Default)]
+struct OptionalReplica(Option<Replica>);
+
+/// Omits the discriminant so that released digests stay the same.
+impl Hash for OptionalReplica {
+    fn hash<H: Hasher>(&self, state: &mut H) {
+        self.0.iter().for_each(|replica| replica.hash(state));
+    }
+}
+
+#[derive(Clone, Debug, Default, Hash)]
 pub struct Database {
     id: NodeId,
-    /// `None` for a node without replicas, which is always the primary.
+    /// Used only if writes are untracked. A node without replicas has none, and is always the primary.
     elector: Option<Elector>,
     pub(super) forwards: RpcClient,
     /// The sender and attempt ID of each forwarded write, by call ID.
@@ -52,6 +102,10 @@ pub struct Database {
     last_forward: u64,
     reads: u64,
     writes: u64,
+    replica: OptionalReplica,
+    pub(super) connections: SkipIfDefault<Connections>,
+    /// For display: whether another node was a primary at this node's last timer.
+    pub(super) has_rival: Unhashed<bool>,
 }
 
 /// Converts between a node's ID and its election ID. The highest election ID wins, and that should be the first node.
@@ -73,7 +127,7 @@ fn with_election<T>(
     let timeout = cx.config().failover_time;
     let config = ElectionConfig {
         algorithm: election::Algorithm::Bully,
-        beat: Micros(timeout.0 / 5),
+        beat: Micros(timeout.0 / HEARTBEATS_PER_TIMEOUT),
         patience: timeout,
         timeout: Micros(timeout.0 / 10),
         direction: election::Direction::default(),
@@ -89,6 +143,9 @@ fn join_election(env: &mut HandlerEnv<'_, ElectionPort<'_, '_>>) -> Elector {
 
 impl Database {
     fn primary(&self) -> Option<NodeId> {
+        if let Some(replica) = &self.replica.0 {
+            return replica.primary();
+        }
         self.elector.as_ref().map_or(Some(self.id), |elector| elector.coordinator().map(mirror_id))
     }
 
@@ -105,6 +162,11 @@ impl Database {
     fn execute(&mut self, cx: &mut Context<Self>, from: NodeId, attempt: u64, meta: RequestMeta) {
         if !meta.write.0 || self.is_primary() {
             *(if meta.write.0 { &mut self.writes } else { &mut self.reads }) += 1;
+            match &mut self.replica.0 {
+                Some(replica) if meta.write.0 => return replica.write(cx, from, attempt, meta.key),
+                Some(replica) => replica.read(cx, meta.key),
+                None => {}
+            }
             return cx.send(from, Request::Response { attempt }.into());
         }
         // A write is forwarded at most once, so nodes that disagree about the primary cannot pass it around.
@@ -125,7 +187,12 @@ impl Database {
     ) {
         let (choosing, calling) =
             (BalancingConfig::default(), RpcConfig { timeout: cx.config().failover_time, ..RpcConfig::default() });
-        let mut port = PortAdapter { cx, message: Message::Request, timer: Timer::Forward, write: |()| () };
+        let mut port = PortAdapter {
+            cx,
+            message: Message::Request,
+            timer: Timer::Forward,
+            write: |()| unreachable!("calls write nothing to disk"),
+        };
         let policy = CallPolicy::new(BalancingPolicy::Random, &choosing, &calling);
         let outcome = action(&mut self.forwards, &mut port, &policy);
         let Some((call_id, result)) = self.forwards.result_of(outcome) else { return };
@@ -138,15 +205,18 @@ impl Database {
 impl Component for Database {
     type Message = Message;
     type Config = DatabaseConfig;
-    type Disk = ();
+    type Disk = SkipIfDefault<Stored>;
     type Timer = Timer;
 
-    fn boot(cx: &mut Context<Self>, (): &()) -> Self {
-        let elector = replicas(cx).next().map(|_| with_election(cx, join_election));
+    fn boot(cx: &mut Context<Self>, disk: &SkipIfDefault<Stored>) -> Self {
         let forwards = RpcClient::for_incarnation(cx.restarts());
-        let forwarded_by = Default::default();
-        let mut database =
-            Database { id: cx.id(), elector, forwards, forwarded_by, last_forward: 0, reads: 0, writes: 0 };
+        let mut database = Database { id: cx.id(), forwards, ..Database::default() };
+        match cx.config().replication {
+            _ if replicas(cx).next().is_none() => {}
+            ReplicationMode::Untracked => database.elector = Some(with_election(cx, join_election)),
+            _ if cx.started_late() => database.replica.0 = Some(Replica::rejoin(cx, disk.0.clone())),
+            _ => database.replica.0 = Some(Replica::bootstrap(cx)),
+        }
         database.report_election(cx);
         database
     }
@@ -165,6 +235,16 @@ impl Component for Database {
                 });
                 self.report_election(cx);
             }
+            Message::Sql(SqlMessage::Status(status)) => {
+                self.replica.0.get_or_insert_with(|| Replica::bootstrap(cx)).on_status(cx, from, status);
+            }
+            Message::Sql(SqlMessage::Connect { wanted }) => {
+                let granted = self.connections.0.grant(from, wanted, cx.config().max_connections, cx.now());
+                if granted < wanted {
+                    cx.measure("connections refused", 1);
+                }
+                cx.send(from, SqlMessage::Connected { granted }.into());
+            }
             other => crate::common::log_unexpected_message(cx, from, &other),
         }
     }
@@ -179,7 +259,14 @@ impl Component for Database {
                 self.report_election(cx);
             }
             (Timer::Election(_), None) => {}
+            (Timer::Heartbeat, _) => self.replica.0.iter_mut().for_each(|replica| replica.on_heartbeat(cx)),
+            (Timer::Replicate, _) => self.replica.0.iter_mut().for_each(|replica| replica.send_due_writes(cx)),
         }
+        self.has_rival.0 = self.is_primary() && audit::has_other_primary(cx);
+    }
+
+    fn on_dial(&mut self, cx: &mut Context<Self>) {
+        self.replica.0.iter_mut().for_each(|replica| replica.send_due_writes(cx));
     }
 
     fn on_full(&mut self, cx: &mut Context<Self>, from: NodeId, message: &Message) {
@@ -202,13 +289,14 @@ impl Component for Database {
     fn look(&self, _: &DatabaseConfig) -> Appearance {
         let lines = vec![("reads", self.reads.to_string()), ("writes", self.writes.to_string())];
         let role = if self.is_primary() { "primary" } else { "replica" };
-        let star = self.is_primary() && self.elector.is_some();
+        let star = self.is_primary() && (self.elector.is_some() || self.replica.0.is_some());
         Appearance { role: role.into(), star, ready: true, lines, ..Appearance::default() }
     }
 
     fn timer_name(timer: &Timer) -> &'static str {
         match timer {
-            Timer::Election(election::Timer::Beat) => "heartbeat",
+            Timer::Election(election::Timer::Beat) | Timer::Heartbeat => "heartbeat",
+            Timer::Replicate => "replication lag",
             Timer::Election(_) => "failover",
             Timer::Forward(timer) => timer.name(),
         }
@@ -222,6 +310,8 @@ impl ComponentKind for Database {
     const GLYPH: Glyph = Glyph::Database;
     const FAMILY: Family = Family::Storage;
     const TALKS_TO: &'static [&'static str] = &["generator", "dispatcher", "server", "cache"];
+    const METRICS: &'static [Metric] =
+        &[Metric::duration(STALE_READS), Metric::count(LOST_WRITES), Metric::count("connections refused")];
     const ROLES: Option<&'static [&'static str]> = Some(&["primary", "replica"]);
     fn machine() -> Machine {
         Machine {

@@ -18,9 +18,12 @@ use crate::model::{ComponentKind, Message, Settings};
 use crate::sim::{
     CompactSort, Component, Config, Context, Micros, NodeId, Port, RngStream, SkipIfDefault, SortedMap, Time,
 };
+use crate::systems::log::topic::Topic;
 use crate::systems::queue::Queue;
 
+use super::SqlMessage;
 use super::cache::Cache;
+use super::database::{Database, KEEPALIVE_INTERVAL};
 
 crate::choice! {
     /// The requests that need a dependency.
@@ -57,6 +60,10 @@ crate::config! {
         optional: bool = false, in 0, 0, "";
         /// The load balancing policy for choosing a replica. Calls to a cache default to consistent-hash.
         choice: BalancingPolicy = BalancingPolicy::LeastConnections, in 0, 0, "";
+        later:
+        /// The connections that each instance of the caller keeps open to each database node. A query waits for a free one
+        /// for at most `max_wait`. With 0, callers share the database's connections, as through a pooling proxy.
+        pool_size: u32 = 0, in 0, 10000, "";
     }
     with choosing: BalancingConfig;
     with calling: RpcConfig;
@@ -66,7 +73,11 @@ impl CallConfig {
     /// Returns the default settings of calls to a component kind.
     pub fn for_callee(kind: &str) -> CallConfig {
         let defaults = CallConfig::default();
-        if kind == Cache::KIND { CallConfig { choice: BalancingPolicy::ConsistentHash, ..defaults } } else { defaults }
+        match kind {
+            Cache::KIND => CallConfig { choice: BalancingPolicy::ConsistentHash, ..defaults },
+            Topic::KIND => CallConfig { choice: BalancingPolicy::Remainder, ..defaults },
+            _ => defaults,
+        }
     }
 
     fn call_policy(&self) -> CallPolicy<'_> {
@@ -74,16 +85,29 @@ impl CallConfig {
     }
 }
 
-/// A timer of the calls to one dependency.
-#[derive(Clone, Debug, PartialEq, Eq, Hash)]
-pub struct Timer {
-    dependency: u32,
-    timer: rpc::Timer,
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub enum Timer {
+    /// A timer of the calls to one dependency.
+    Call { dependency: u32, timer: rpc::Timer },
+    /// Renews the connection pools.
+    Keepalive,
+}
+
+/// Omits the discriminant so that released digests stay the same.
+impl Hash for Timer {
+    fn hash<H: Hasher>(&self, state: &mut H) {
+        if let Timer::Call { dependency, timer } = self {
+            (dependency, timer).hash(state);
+        }
+    }
 }
 
 impl Timer {
     pub fn name(&self) -> &'static str {
-        self.timer.name()
+        match self {
+            Timer::Call { timer, .. } => timer.name(),
+            Timer::Keepalive => "pool keepalive",
+        }
     }
 }
 
@@ -91,6 +115,7 @@ impl Timer {
 enum DependencyKind {
     CacheAside,
     Queue,
+    PooledDatabase,
     Other,
 }
 
@@ -158,6 +183,7 @@ impl Dependencies {
             let kind = match callee.kind {
                 Cache::KIND if callee.calls.is_empty() => DependencyKind::CacheAside,
                 Queue::KIND => DependencyKind::Queue,
+                Database::KIND if config.pool_size > 0 => DependencyKind::PooledDatabase,
                 _ => DependencyKind::Other,
             };
             let calls = RpcClient::for_incarnation(cx.restarts());
@@ -179,11 +205,36 @@ impl Dependencies {
         }
     }
 
-    /// Requests the weights of the servers, if a call needs them. See [`super::request_weights`].
-    pub fn request_weights<C: Caller>(&self, cx: &mut Context<C>) {
+    /// Opens the connection pools, and [requests the weights](super::request_weights) if a call needs them.
+    pub fn connect<C: Caller>(&self, cx: &mut Context<C>) {
+        self.renew_pools(cx);
         if let Some(policy) = self.entries.iter().map(|entry| entry.config.choice).find(|policy| policy.is_weighted()) {
             super::request_weights(cx, policy);
         }
+    }
+
+    fn renew_pools<C: Caller>(&self, cx: &mut Context<C>) {
+        for pool in self.entries.iter().filter(|entry| entry.kind == DependencyKind::PooledDatabase) {
+            for node in cx.peers().iter().filter(|peer| peer.template == pool.template) {
+                cx.send(node.id, SqlMessage::Connect { wanted: pool.config.pool_size }.into());
+            }
+            cx.set(C::wrap_timer(Timer::Keepalive), KEEPALIVE_INTERVAL);
+        }
+    }
+
+    /// Resizes the pool for a database node to the connections that it has granted.
+    pub fn on_connected<C: Caller>(&mut self, cx: &mut Context<C>, from: NodeId, granted: u32) {
+        let Some(index) = self.index_of(cx, from) else { return };
+        self.with_calls(cx, index, |calls, port, policy| {
+            calls.chooser.set_connections(from, granted);
+            calls.send_queued(port, policy);
+        });
+    }
+
+    /// Returns the number of queries that wait for a connection.
+    pub fn pool_waiters(&self) -> usize {
+        let pools = self.entries.iter().filter(|entry| entry.kind == DependencyKind::PooledDatabase);
+        pools.map(|pool| pool.calls.queued()).sum()
     }
 
     /// Returns whether no request waits for a dependency and every slot is free.
@@ -264,7 +315,11 @@ impl Dependencies {
         self.resume(cx, index, outcome)
     }
 
-    pub fn on_timer<C: Caller>(&mut self, cx: &mut Context<C>, Timer { dependency, timer }: Timer) -> FinishedTask {
+    pub fn on_timer<C: Caller>(&mut self, cx: &mut Context<C>, timer: Timer) -> FinishedTask {
+        let Timer::Call { dependency, timer } = timer else {
+            self.renew_pools(cx);
+            return None;
+        };
         let index = dependency as usize;
         let outcome = self.with_calls(cx, index, |calls, port, policy| calls.on_timer(port, policy, timer));
         self.resume(cx, index, outcome)
@@ -363,8 +418,11 @@ impl Dependencies {
         index: usize,
         action: impl FnOnce(&mut RpcClient, &mut rpc::RpcPort, &CallPolicy) -> T,
     ) -> T {
-        let Dependency { template, config, calls, .. } = &mut self.entries[index];
-        calls.chooser.set_servers(cx.peers().iter().filter(|peer| peer.template == *template).map(|peer| peer.id));
+        let Dependency { template, config, calls, kind } = &mut self.entries[index];
+        let servers = cx.peers().iter().filter(|peer| peer.template == *template).map(|peer| peer.id);
+        if super::discover(cx, &mut calls.chooser, servers) && *kind == DependencyKind::PooledDatabase {
+            calls.chooser.require_connections();
+        }
         action(calls, &mut DependencyPort { cx, dependency: index as u32 }, &config.call_policy())
     }
 }
@@ -407,10 +465,10 @@ impl<C: Caller> Port for DependencyPort<'_, '_, C> {
         self.cx.send(to, message.into());
     }
     fn set(&mut self, timer: rpc::Timer, delay: Micros) {
-        self.cx.set(C::wrap_timer(Timer { dependency: self.dependency, timer }), delay);
+        self.cx.set(C::wrap_timer(Timer::Call { dependency: self.dependency, timer }), delay);
     }
     fn cancel(&mut self, timer: &rpc::Timer) {
-        self.cx.cancel(&C::wrap_timer(Timer { dependency: self.dependency, timer: timer.clone() }));
+        self.cx.cancel(&C::wrap_timer(Timer::Call { dependency: self.dependency, timer: timer.clone() }));
     }
     fn persist(&mut self, (): (), _: Option<rpc::Timer>) {}
     fn note(&mut self, line: String) {

@@ -209,7 +209,7 @@ fn sample_unit_interval(spacing: ArrivalProcess, cv2: f64, rng: &mut RngStream) 
 impl LoadGenerator {
     /// Refreshes the set of targets. A generator has no callers, so every neighbor that serves requests is a target.
     fn refresh_backends(&mut self, cx: &Context<Self>) {
-        self.calls.chooser.set_servers(super::serving_peers(cx.peers()).map(|peer| peer.id));
+        super::discover(cx, &mut self.calls.chooser, super::serving_peers(cx.peers()).map(|peer| peer.id));
     }
 
     /// Sets the timer of the next arrival, or of a user's next request.

@@ -86,7 +86,7 @@ impl LoadBalancer {
         let is_eligible = |id: &NodeId| (!config.announced || ready.contains(id)) && !draining.contains(id);
         let is_modulo = config.choice == BalancingPolicy::Remainder;
         let old: Vec<NodeId> = if is_modulo { chooser.servers().collect() } else { Vec::new() };
-        let changed = chooser.set_servers(super::backends(cx).filter(is_eligible));
+        let changed = super::discover(cx, chooser, super::backends(cx).filter(is_eligible));
         if changed && !old.is_empty() {
             let new: Vec<NodeId> = chooser.servers().collect();
             let (moved, moved_between_survivors) = remainders_moved(&old, &new);

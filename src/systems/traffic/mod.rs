@@ -15,12 +15,13 @@ mod wiring;
 #[cfg(test)]
 pub(crate) use wiring::is_idle;
 pub(crate) use wiring::{
-    MAX_REPLICAS, call_settings_kind, callers, can_call, has_call, has_call_settings, is_balancer, is_replicated,
-    is_server, refuse_when_full, sends_to, why_cannot_call,
+    MAX_REPLICAS, awaits_responses, call_settings_kind, callers, can_call, has_call, has_call_settings, is_balancer,
+    is_job_source, is_replicated, is_server, refuse_when_full, sends_to, why_cannot_call,
 };
 pub use wiring::{SERVING_KINDS, needs_backend};
-use wiring::{backends, backpressure_lines, blocked_since, job_id, request_weights, serving_peers};
+use wiring::{backends, backpressure_lines, blocked_since, discover, job_id, request_weights, serving_peers};
 
+pub use database::protocol::Message as SqlMessage;
 pub(crate) use dependencies::CallConfig;
 pub(crate) use state::{SATURATION_THRESHOLD, bottleneck};
 
@@ -35,7 +36,7 @@ pub(super) const SYSTEM: System = System {
         (7, KindInfo::of::<LoadBalancer>().with_advisor(&advice::BALANCER)),
         (8, KindInfo::of::<Server>().with_advisor(&advice::SERVER)),
         (21, KindInfo::of::<cache::Cache>().with_advisor(&advice::CACHE)),
-        (73, KindInfo::of::<database::Database>().with_advisor(&advice::DATABASE)),
+        (73, KindInfo::of::<database::Database>().with_advisor(&advice::DATABASE).with_fixed(database::FIXED_SETTINGS)),
         (
             74,
             KindInfo::of::<LoadBalancer>().with_advisor(&advice::BALANCER).variant(

@@ -212,7 +212,7 @@ impl Server {
         match cx.group(group) {
             Some(own_group) if own_group == cx.template() => vec![cx.id()],
             group => super::serving_peers(cx.peers())
-                .filter(|peer| Some(peer.template) == group)
+                .filter(|peer| Some(peer.template) == group && cx.is_listed(peer.id))
                 .map(|peer| peer.id)
                 .collect(),
         }
@@ -222,12 +222,12 @@ impl Server {
     fn refresh_backends(&mut self, cx: &Context<Self>, max_backends: usize) {
         let onward = &cx.config().onward.0;
         if onward.is_empty() {
-            self.calls.chooser.set_servers(super::backends(cx).take(max_backends));
+            super::discover(cx, &mut self.calls.chooser, super::backends(cx).take(max_backends));
             return;
         }
         let mut backends: Vec<NodeId> = onward.keys().flat_map(|group| Server::members(cx, group)).collect();
         backends.compact_sort();
-        self.calls.chooser.set_servers(backends.into_iter());
+        super::discover(cx, &mut self.calls.chooser, backends.into_iter());
     }
 
     /// Continues a served request: calls dependencies or backends, routes it according to `onward`, or responds.
@@ -423,6 +423,11 @@ impl Server {
         }
     }
 
+    /// Returns the number of requests that wait for a backend or a dependency.
+    pub(super) fn waiting_count(&self) -> usize {
+        self.fan_outs.len() + self.dependencies.waiting_count() as usize
+    }
+
     /// Returns whether no request waits for a backend and every slot is free.
     #[cfg(test)]
     pub(super) fn is_idle(&self) -> bool {
@@ -449,7 +454,7 @@ impl Component for Server {
         let (fan_outs, request_of_leg) = (SortedMap::new(), SortedMap::new());
         let (queue_empty_at, instrumentation) = (SkipIfDefault::default(), SkipIfDefault::default());
         let dependencies = Dependencies::new(cx, &cx.config().choosing, &cx.config().calling);
-        dependencies.request_weights(cx);
+        dependencies.connect(cx);
         super::request_weights(cx, cx.config().choice);
         Server {
             calls: RpcClient::for_incarnation(cx.restarts()),
@@ -497,6 +502,9 @@ impl Component for Server {
             Message::Scaling(Scaling::Leave) => return cx.send(from, Scaling::Gone.into()),
             // A backend's announcement, which only load balancers use.
             Message::Scaling(_) => return,
+            Message::Sql(super::SqlMessage::Connected { granted }) => {
+                return self.dependencies.on_connected(cx, from, granted);
+            }
             Message::Telemetry(message) => return self.on_telemetry(cx, from, message),
             other => return crate::common::log_unexpected_message(cx, from, &other),
         };
@@ -581,7 +589,7 @@ impl Component for Server {
 
     fn look(&self, _: &ServerConfig) -> Appearance {
         let mut lines = vec![("served", self.served.to_string()), ("refused", self.refused.to_string())];
-        let awaiting = self.fan_outs.len() + self.dependencies.waiting_count() as usize;
+        let awaiting = self.waiting_count();
         if awaiting > 0 {
             lines.push(("awaiting backends", awaiting.to_string()));
         }

@@ -1,6 +1,7 @@
 //! The state view of request traffic. The topology decides which panels come first.
 
 mod caches;
+mod databases;
 mod load;
 mod tail;
 mod tasks;
@@ -34,7 +35,11 @@ fn count_requests(record: &Record, world: &World, tracks: &mut Tracks) {
 
 fn panels(scope: &Scope) -> Vec<Panel> {
     if scope.world.has_calls() {
-        return vec![utilization::panel(scope), load::goodput_panel(scope, PanelPriority::Overview, true)];
+        return vec![
+            utilization::panel(scope),
+            databases::panel(scope),
+            load::goodput_panel(scope, PanelPriority::Overview, true),
+        ];
     }
     let servers = scope.all::<Server>();
     let mut panels = caches::panels(scope);
@@ -55,6 +60,9 @@ fn badge(node: &Node, now: Time) -> Option<Badge> {
         0 => Badge::default(),
         open => Badge::default().caption(tr!("breakers open: {open}")).colored(Hue::Bad, false),
     };
+    if let Some(warning) = databases::warning_badge(node, now) {
+        return Some(warning);
+    }
     if let Some((generator, ..)) = node.component::<LoadGenerator>() {
         let oldest = generator?.in_flight.values().next();
         return Some(Badge {
@@ -64,6 +72,8 @@ fn badge(node: &Node, now: Time) -> Option<Badge> {
     }
     if let Some((balancer, config, _)) = node.component::<LoadBalancer>() {
         let badge = open_breakers(&balancer?.calls);
+        let is_panicking = balancer?.calls.chooser.is_panicking(&config.choosing, now);
+        let badge = if is_panicking { badge.caption(tr!("panic mode")) } else { badge };
         let waiting = balancer?.calls.queued();
         let badge = if waiting > 0 && badge.caption.is_none() { badge.caption(tr!("queue {waiting}")) } else { badge };
         let is_limiter = node.kind == super::wiring::RATE_LIMITER && badge.caption.is_none();
@@ -77,12 +87,18 @@ fn badge(node: &Node, now: Time) -> Option<Badge> {
     let (waiting, busy) = (node.queue_len(), node.occupancy().busy());
     let (busy, cores) = (busy + node.blocked, node.machine.cores);
     let badge = if let Some((database, ..)) = node.component::<Database>() {
-        database.map(|_| Badge::default().caption(tr!("{busy}/{cores} connections")))?
+        Badge::default().caption(match database?.connections.0.open(now) {
+            0 => tr!("{busy}/{cores} connections"),
+            _ => tr!("{busy}/{cores} queries"),
+        })
     } else {
         let Server { calls, dependencies, .. } = node.component::<Server>()?.0?;
         match dependencies.open_breakers() {
             _ if node.kind == super::wiring::EXTERNAL_API => Badge::default().caption(tr!("{busy} in progress")),
             0 if dependencies.is_empty() => open_breakers(calls),
+            0 if dependencies.pool_waiters() > 0 => {
+                Badge::default().caption(tr!("pool: {} waiting", dependencies.pool_waiters()))
+            }
             0 => Badge::default().caption(tr!("{busy}/{cores} threads")),
             open => Badge::default().caption(tr!("breakers open: {open}")),
         }

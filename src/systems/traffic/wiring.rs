@@ -1,14 +1,15 @@
 //! Which neighbors of a component serve its requests.
 
-use crate::common::balancing::BalancingPolicy;
+use crate::common::balancing::{BalancingPolicy, ServerSelector};
 use crate::common::failure::FailureReason;
 use crate::common::request::Message as Request;
 use crate::common::rpc::RpcClient;
 use crate::model::{ComponentKind, KindInfo, Message, Node, Settings};
 use crate::sim::{Component, Context, NodeId, Peer, Template, Time, Value};
+use crate::systems::log::topic::Topic;
 use crate::systems::queue::{Consumer, Queue};
-use crate::systems::scaling::MulticoreMachine;
 use crate::systems::scaling::protocol::Message as Scaling;
+use crate::systems::scaling::{Autoscaler, MulticoreMachine};
 
 use super::cache::Cache;
 use super::database::Database;
@@ -30,6 +31,7 @@ pub const SERVING_KINDS: &[&str] = &[
     Database::KIND,
     RATE_LIMITER,
     EXTERNAL_API,
+    Topic::KIND,
 ];
 
 /// Returns whether the document declares a call from one group to another.
@@ -48,6 +50,19 @@ pub(super) fn backends<'a, C: Component<Message = Message>>(
 ) -> impl Iterator<Item = NodeId> + Clone + use<'a, C> {
     let (templates, own_group) = (cx.templates(), cx.template());
     serving_peers(cx.peers()).filter(move |peer| sends_to(templates, own_group, peer.template)).map(|peer| peer.id)
+}
+
+/// Gives a selector those of these servers that service discovery lists. Returns whether its servers changed.
+pub(super) fn discover<C: Component<Message = Message>>(
+    cx: &Context<C>,
+    selector: &mut ServerSelector,
+    servers: impl Iterator<Item = NodeId> + Clone,
+) -> bool {
+    let changed = selector.set_servers(servers.filter(|server| cx.is_listed(*server)));
+    if changed {
+        selector.set_distances(&|server| cx.distance_to(server));
+    }
+    changed
 }
 
 /// Returns the neighbors from which a node may receive requests.
@@ -95,10 +110,15 @@ pub(crate) fn is_balancer(kind: &str) -> bool {
     matches!(kind, LoadBalancer::KIND | RATE_LIMITER)
 }
 
+/// Returns whether a kind stores requests as jobs for workers.
+pub(crate) fn is_job_source(kind: &str) -> bool {
+    matches!(kind, Queue::KIND | Topic::KIND)
+}
+
 /// Returns whether a kind can be the caller of a call.
 pub(crate) fn can_call(kind: &KindInfo) -> bool {
     has_call_settings(kind)
-        || matches!(kind.component, LoadGenerator::KIND | LoadBalancer::KIND | Cache::KIND | Queue::KIND)
+        || matches!(kind.component, LoadGenerator::KIND | LoadBalancer::KIND | Cache::KIND | Queue::KIND | Topic::KIND)
 }
 
 /// Returns whether each call of a kind has its own settings. Other kinds balance over all their callees as one pool.
@@ -113,15 +133,19 @@ pub(crate) fn call_settings_kind() -> &'static KindInfo {
 
 /// Returns whether the nodes of a group are linked to each other even if the document has no such link.
 pub(crate) fn is_replicated(kind: &str) -> bool {
-    kind == Database::KIND
+    matches!(kind, Database::KIND | Topic::KIND)
 }
 
 /// Returns why one kind cannot call another, if it cannot.
 pub(crate) fn why_cannot_call(from: &KindInfo, to: &KindInfo) -> Option<&'static str> {
     match (from.name, to.name) {
-        (Queue::KIND, Consumer::KIND) => None,
+        (Queue::KIND | Topic::KIND, Consumer::KIND) => None,
+        (_, Autoscaler::KIND) | (Autoscaler::KIND, _) => {
+            Some("an autoscaler attaches to a service or a worker, and makes no calls")
+        }
         (_, LoadGenerator::KIND) => Some("clients only send requests"),
         (Queue::KIND, _) => Some("a queue delivers only to workers"),
+        (Topic::KIND, _) => Some("a log delivers only to workers"),
         (_, Consumer::KIND) => Some("a worker takes its jobs from a queue, so put a queue in between"),
         (Database::KIND, _) => Some("a database only answers queries"),
         _ if !can_call(from) => Some("the caller has its own protocol and sends no requests"),
@@ -135,6 +159,13 @@ pub(super) fn blocked_since(node: &Node) -> impl Iterator<Item = Time> {
     let server = node.component::<Server>().and_then(|(state, ..)| Some(&state?.dependencies));
     let dependencies = server.or_else(|| Some(&node.component::<Consumer>()?.0?.dependencies));
     dependencies.into_iter().flat_map(|dependencies| dependencies.waiting_since()).take(node.blocked as usize)
+}
+
+/// Returns whether a service or a worker has a request or a job that waits for another node.
+pub(crate) fn awaits_responses(node: &Node) -> bool {
+    let server = node.component::<Server>().and_then(|(state, ..)| state);
+    let worker = node.component::<Consumer>().and_then(|(state, ..)| state);
+    server.is_some_and(|server| server.waiting_count() > 0) || worker.is_some_and(Consumer::is_waiting)
 }
 
 /// Returns whether a node has no request, call, slot or thread in use.

@@ -5,7 +5,7 @@
 
 use std::rc::Rc;
 
-use crate::sim::{BlockList, Disk, ItemId, NodeId, Port, SortedMap};
+use crate::sim::{BlockList, Disk, ItemId, MemoryUsage, NodeId, Port, SortedMap};
 use crate::systems::queue::protocol::{number, producer};
 
 use super::{LogEvent, LogRecord, MAX_PARTITIONS, Message};
@@ -28,6 +28,10 @@ impl Partition {
     /// Returns the offset that the next record will get.
     pub fn end(&self) -> u64 {
         self.start + self.records.len() as u64
+    }
+
+    pub(crate) fn add_memory_usage(&self, usage: &mut MemoryUsage) {
+        self.records.add_memory_usage(usage);
     }
 
     fn append(&mut self, entry: LogRecord) {

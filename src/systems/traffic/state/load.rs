@@ -59,6 +59,7 @@ fn policy_name(policy: BalancingPolicy) -> &'static str {
         BalancingPolicy::BoundedHash => "bounded-load hashing",
         BalancingPolicy::Remainder => "hash mod N",
         BalancingPolicy::WeightedRandom => "weighted random",
+        BalancingPolicy::Nearest => "nearest",
     }
 }
 

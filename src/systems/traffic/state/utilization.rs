@@ -3,6 +3,7 @@
 use crate::model::state::{Bar, Hue, Label, Panel, PanelPriority, Scope, Widget, format_percent, ratio};
 use crate::model::{Node, RecordKind};
 use crate::sim::{Micros, NodeId, SortedMap, Status, Time};
+use crate::systems::log::topic::Topic;
 use crate::systems::queue::Queue;
 use crate::systems::traffic::database::Database;
 
@@ -123,7 +124,8 @@ pub fn panel(scope: &Scope) -> Panel {
         };
         let hue = if is_blocked { Hue::Caution } else { Hue::Series(0).bad_if(load.total() >= SATURATION_THRESHOLD) };
         let backlog = |node: &Node| node.component::<Queue>().and_then(|(queue, ..)| queue).map_or(0, Queue::backlog);
-        let queue = vec![hue; nodes().map(|node| node.queue_len() + backlog(node)).sum()];
+        let lag = |node: &Node| node.component::<Topic>().and_then(|(topic, ..)| topic?.backlog).unwrap_or(0) as usize;
+        let queue = vec![hue; nodes().map(|node| node.queue_len() + backlog(node) + lag(node)).sum()];
         Bar { queue: Some(queue), ..Bar::new(label, load.total(), hue, format_percent(load.total())) }
     };
     let note = busiest(&loads).map_or(String::new(), |load| match load.total() >= SATURATION_THRESHOLD {
