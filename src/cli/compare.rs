@@ -1,17 +1,27 @@
-//! `faultline compare`: runs two variants of a scenario and prints their differences.
+//! `faultline compare`: runs two variants of a scenario and prints their differences, or writes a report.
 
 use serde_json::json;
 
 use crate::link::{self, BaselineRun, ViewState};
 use crate::model::Verdict;
-use crate::player::{Repeats, SeedResult, compare_metrics, compare_verdicts, comparison_rows, seeds_note};
-use crate::sim::Micros;
+use crate::player::{
+    Analysis, Horizon, Report, ReportBuilder, ReportFormat, SeedResult, compare_metrics, compare_verdicts,
+    comparison_rows, seeds_note,
+};
+use crate::scene::DisplayList;
+use crate::sim::{Micros, Time};
 use crate::timeline::{Cursor, Moment};
 
+use super::destination::extension;
+use super::fault::Fault;
 use super::input;
 use super::output::{CliError, Output, format_table, print_errors};
 use super::play::{MessageCounts, play};
+use super::raster::Rasterizer;
 use super::{Exit, ScenarioArgs, run};
+
+/// Image pixels per CSS pixel, enough for print.
+const PNG_SCALE: f32 = 2.0;
 
 #[derive(clap::Args)]
 pub struct Args {
@@ -22,19 +32,28 @@ pub struct Args {
     /// Set a parameter in run B only, after --set has been applied to both. May be repeated
     #[arg(long = "set-b", value_name = "PARAMETER=VALUE")]
     settings_b: Vec<String>,
-    /// End time of both runs, such as 30s [default: the link's time, or the duration of INPUT]
+    /// Give both runs a fault: slow, kill or pause, as in "slow db x10 at 10s for 20s". May be repeated
+    #[arg(long = "fault", value_name = "FAULT")]
+    faults: Vec<String>,
+    /// End time of both runs, such as 30s [default: the link's time, or the duration of INPUT; for a report or with
+    /// --fault, not before the recovery]
     #[arg(long, visible_alias = "to", value_name = "TIME", value_parser = input::parse_duration)]
     until: Option<Micros>,
     /// Repeat both runs with this many seeds, and report medians. Only a change on which the seeds agree is marked
     #[arg(long, value_name = "COUNT", default_value_t = 1, value_parser = clap::value_parser!(u16).range(1..=1000))]
     seeds: u16,
+    /// The simulator's URL, used for the link in a report
+    #[arg(long, value_name = "URL", default_value = "", hide_default_value = true)]
+    page: String,
     /// Print the result as JSON
     #[arg(long)]
     json: bool,
 }
 
-pub fn main(args: &Args, out: &mut Output) -> Result<Exit, CliError> {
+pub fn main(args: &Args, path: Option<&str>, out: &mut Output) -> Result<Exit, CliError> {
     let scenario = &args.scenario;
+    let parse = |text: &String| text.parse().map_err(|error| CliError::new(format!("--fault \"{text}\": {error}")));
+    let faults: Vec<Fault> = args.faults.iter().map(parse).collect::<Result<_, _>>()?;
     // Standard input can be read only once.
     let first = scenario.read(&scenario.input)?;
     let mut b = args.input_b.as_ref().map_or_else(|| Ok(first.clone()), |input| scenario.read(input))?;
@@ -42,28 +61,29 @@ pub fn main(args: &Args, out: &mut Output) -> Result<Exit, CliError> {
     let until = Cursor { steps: None, ..until };
     if let Some(pinned) = a.link.as_ref().and_then(|link| link.shown.pinned.clone()).filter(|_| args.input_b.is_none())
     {
-        let BaselineRun { document, seed, settings, actions } = pinned;
-        a.moment = Moment { document, seed, settings, acts: actions, cursor: until };
+        a.moment = pinned.into_moment(until);
     }
     scenario.apply(&mut a, &[])?;
     scenario.apply(&mut b, &args.settings_b)?;
     if a.moment.seed != b.moment.seed {
         print_errors([&"warning: the runs have different seeds; --seed sets both".to_owned()]);
     }
+    for fault in &faults {
+        fault.add_to(&mut a.moment);
+        fault.add_to(&mut b.moment);
+    }
+    let sides = [&a, &b].map(|side| BaselineRun::from_moment(side.moment.clone()));
+    let view = ViewState { playing: false, pinned: Some(sides[0].clone()), ..ViewState::default() };
+    let format = path.filter(|_| !args.json).and_then(report_format);
+    let builder = analyze(args, sides, until.at, format.is_some())?;
+    let analysis = builder.as_ref().map(ReportBuilder::analysis);
+    let until = Cursor { at: analysis.map_or(until.at, Analysis::until), steps: None };
+    let seeds = analysis.map(Analysis::results).filter(|results| results.len() > 1);
+
     let (mut counts_a, mut counts_b) = (MessageCounts::default(), MessageCounts::default());
     let (run_a, run_b) = (play(&a.moment, until, &mut counts_a)?, play(&b.moment, until, &mut counts_b)?);
+    faults.iter().try_for_each(|fault| fault.check_applied([&run_a, &run_b], until.at))?;
     let (metrics, properties) = (compare_metrics(&run_a, &run_b), compare_verdicts(&run_a, &run_b));
-
-    let sides = [&a, &b].map(|side| {
-        let Moment { document, seed, settings, acts: actions, .. } = side.moment.clone();
-        BaselineRun { document, seed, settings, actions }
-    });
-    let view = ViewState { playing: false, pinned: Some(sides[0].clone()), ..ViewState::default() };
-    let mut repeats = (args.seeds > 1).then(|| Repeats::new(sides, until.at, args.seeds.into()));
-    while let Some(repeats) = repeats.as_mut().filter(|repeats| !repeats.is_done()) {
-        repeats.advance(u64::MAX)?;
-    }
-    let seeds = repeats.as_ref().map(Repeats::results);
     let link = link::write(&Moment { cursor: until, ..b.moment.clone() }, &view).fragment;
     let verdict_name = |verdict: &Option<Verdict>| verdict.as_ref().map(Verdict::label);
     if args.json {
@@ -87,6 +107,10 @@ pub fn main(args: &Args, out: &mut Output) -> Result<Exit, CliError> {
             "seeds": seeds.map(seeds_as_json),
             "link": link,
         }))?;
+    } else if let Some(format) = format
+        && let Some(builder) = builder
+    {
+        write_report(&builder.finish(&args.page)?, format, out)?;
     } else {
         for (side, input) in [("A: ", &a), ("B: ", &b)] {
             out.text(side)?;
@@ -110,6 +134,40 @@ pub fn main(args: &Args, out: &mut Output) -> Result<Exit, CliError> {
         (Exit::Inconclusive, _) | (_, Exit::Inconclusive) => Exit::Inconclusive,
         (Exit::Success, Exit::Success) => Exit::Success,
     })
+}
+
+/// Runs the whole incident and every seed, unless two plain runs to `until` are all that the options need.
+fn analyze(
+    args: &Args,
+    sides: [BaselineRun; 2],
+    until: Time,
+    is_report: bool,
+) -> Result<Option<ReportBuilder>, CliError> {
+    let covers_incident = args.until.is_none() && (is_report || !args.faults.is_empty());
+    if !is_report && !covers_incident && args.seeds == 1 {
+        return Ok(None);
+    }
+    let horizon = if covers_incident { Horizon::AtLeast(until) } else { Horizon::Exactly(until) };
+    let mut builder = ReportBuilder::new(Analysis::new(sides, horizon, args.seeds.into())?, None);
+    while !builder.advance(u64::MAX)? {}
+    Ok(Some(builder))
+}
+
+fn report_format(path: &str) -> Option<ReportFormat> {
+    ReportFormat::ALL.into_iter().find(|format| format.extension() == extension(path))
+}
+
+fn write_report(report: &Report, format: ReportFormat, out: &mut Output) -> Result<(), CliError> {
+    match format {
+        ReportFormat::Html => out.text(&report.html("en")),
+        ReportFormat::Markdown => out.text(&report.markdown()),
+        ReportFormat::Svg => out.text(&report.svg()),
+        ReportFormat::Png => {
+            let mut list = DisplayList::default();
+            let view = report.draw_for_pixels(&mut list);
+            out.bytes(&Rasterizer::new((view.width, view.height), PNG_SCALE, view.theme)?.png(&list)?)
+        }
+    }
 }
 
 fn seeds_as_json(results: &[SeedResult]) -> serde_json::Value {

@@ -21,6 +21,8 @@ use super::{Exit, ScenarioArgs, input};
 /// The length of the interval if `--to` is not given.
 const DEFAULT_LENGTH: Micros = Micros::ms(5_000);
 const DEFAULT_FRAME_RATE: u32 = 20;
+/// The height that two canvases need, in pixels.
+const MIN_COMPARISON_HEIGHT: u32 = 540;
 /// The allowed widths, in pixels.
 const WIDTHS: std::ops::RangeInclusive<i64> = 200..=3_840;
 
@@ -40,7 +42,7 @@ pub struct Args {
     /// Simulated seconds per second of playback [default: the link's or the scenario's speed]
     #[arg(long)]
     speed: Option<f64>,
-    /// Width in pixels. The height is 5/8 of the width
+    /// Width in pixels. The height is 5/8 of the width, and at least 540 for a comparison
     #[arg(long, default_value_t = 960, value_parser = clap::value_parser!(u32).range(WIDTHS))]
     width: u32,
     /// Color theme [default: light; an SVG follows its reader's]
@@ -66,8 +68,10 @@ pub fn main(args: &Args, path: Option<&str>, out: &mut Output) -> Result<Exit, C
     let path =
         path.ok_or_else(|| CliError::new("film needs --out: a name ending in .svg, .gif, .webm or .mp4, or a folder"))?;
     let input = args.scenario.load()?;
+    let is_comparison = input.link.as_ref().is_some_and(|link| link.shown.pinned.is_some());
+    let min_height = if is_comparison { MIN_COMPARISON_HEIGHT } else { 0 };
     // Video encoders require an even width and height.
-    let (width, height) = (args.width & !1, (args.width * 5 / 8) & !1);
+    let (width, height) = (args.width & !1, (args.width * 5 / 8).max(min_height) & !1);
     let size = (width as f32, height as f32);
     let start = input.at(args.from);
     let to = args.to.map_or(start.at + DEFAULT_LENGTH, |to| Time(to.0));

@@ -16,6 +16,7 @@ mod cost;
 mod destination;
 mod exact_stats;
 mod export;
+mod fault;
 mod film;
 mod hunt;
 mod input;
@@ -72,7 +73,7 @@ enum Command {
     List(list::Args),
     /// Run a scenario and print its digest, message counts, metrics and verdicts
     Run(run::Args),
-    /// Run two variants with the same seed, and compare their latency, goodput, message cost and verdicts
+    /// Run two variants with the same seed, and compare them. With -o NAME.md, .html, .svg or .png, write a report
     Compare(compare::Args),
     /// Print a run's events, one per line, each with its cause
     Trace(trace::Args),
@@ -226,7 +227,7 @@ fn execute(cli: &Cli, inputs: &[String]) -> Result<Exit, CliError> {
     let exit = match &cli.command {
         Command::List(args) => list::main(args, &mut out),
         Command::Run(args) => run::main(args, &mut out),
-        Command::Compare(args) => compare::main(args, &mut out),
+        Command::Compare(args) => compare::main(args, path, &mut out),
         Command::Trace(args) => trace::main(args, &mut out),
         Command::Export(args) => export::main(args, &mut out),
         Command::Svg(args) => svg::main(args, path, &mut out),

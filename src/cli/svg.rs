@@ -125,6 +125,8 @@ pub fn player_at(
     // A link also carries the selection and the positions of moved nodes.
     if let Some(decoded) = &input.link {
         player.apply_display_state(&decoded.shown);
+        // The pinned run of a comparison has yet to reach the cursor.
+        while player.advance_seek() {}
     }
     Ok(player)
 }

@@ -14,4 +14,5 @@ pub use ring::RingSection;
 pub(crate) const BACKLOG_METRICS: [&str; 2] = ["queue length, in messages", "lag, in records"];
 pub(crate) const JOB_DELAY_METRICS: [&str; 1] = ["wait in the queue"];
 /// The metrics of which each sample is harm done, with their labels in a comparison.
-pub(crate) const HARM_METRICS: [(&str, &str); 1] = [("dead letters", "Dead letters")];
+pub(crate) const HARM_METRICS: [(&str, &str); 3] =
+    [("lost writes", "Lost writes"), ("stale reads", "Stale reads"), ("dead letters", "Dead letters")];

@@ -32,6 +32,8 @@ pub struct Objective {
     pub name: &'static str,
     /// The label of its button.
     pub title: &'static str,
+    /// The component kind that reports its metric.
+    kind: &'static str,
     json: &'static str,
 }
 
@@ -40,14 +42,30 @@ pub const OBJECTIVES: &[Objective] = &[
     Objective {
         name: "p99-under-500ms",
         title: "p99 under 500 ms",
+        kind: "generator",
         json: r#"{"always":{"name":"p99-under-500ms","promise":"p99 under 500 ms","from":"5s",
             "holds":{"not":{"measure":{"name":"sojourn","stat":"p99","above":"500ms","over":"5s"}}}}}"#,
     },
     Objective {
         name: "errors-under-1-percent",
         title: "Error rate under 1%",
+        kind: "generator",
         json: r#"{"always":{"name":"errors-under-1-percent","promise":"Error rate under 1%","from":"5s",
             "holds":{"not":{"measure":{"name":"error rate","stat":"mean","above":1,"over":"5s"}}}}}"#,
+    },
+    Objective {
+        name: "job-delay-under-5s",
+        title: "Job delay under 5 s",
+        kind: "queue",
+        json: r#"{"always":{"name":"job-delay-under-5s","promise":"Job delay under 5 s","from":"5s",
+            "holds":{"not":{"measure":{"name":"wait in the queue","stat":"p99","above":"5s","over":"5s"}}}}}"#,
+    },
+    Objective {
+        name: "backlog-under-100",
+        title: "Backlog under 100 jobs",
+        kind: "queue",
+        json: r#"{"always":{"name":"backlog-under-100","promise":"Backlog under 100 jobs","from":"5s",
+            "holds":{"not":{"measure":{"name":"queue length, in messages","stat":"max","above":99,"over":"5s"}}}}}"#,
     },
 ];
 
@@ -65,7 +83,7 @@ const COLUMN_SPACING: f64 = 190.0;
 const ROW_SPACING: f64 = 130.0;
 
 /// The settings of an arrow that are shown first, with their labels.
-const ARROW_SETTINGS: [(&str, &str); 7] = [
+pub(super) const ARROW_SETTINGS: [(&str, &str); 7] = [
     ("timeout", "Timeout"),
     ("retries", "Retries"),
     ("backoff", "Backoff"),
@@ -214,9 +232,11 @@ impl Editor {
     /// Returns the objectives that the document lacks, by their index in [`OBJECTIVES`].
     pub fn objectives(&self) -> impl Iterator<Item = (usize, &'static Objective)> {
         let existing: Vec<_> = items(self.tree(), "checks").iter().map(super::references::property_name).collect();
-        let has_clients =
-            draft_groups(self.tree()).iter().any(|group| group.kind.is_some_and(|kind| kind.name == "generator"));
-        OBJECTIVES.iter().enumerate().filter(move |(_, objective)| has_clients && !existing.contains(&objective.name))
+        let kinds: Vec<_> = draft_groups(self.tree()).iter().filter_map(|group| Some(group.kind?.name)).collect();
+        OBJECTIVES
+            .iter()
+            .enumerate()
+            .filter(move |(_, objective)| kinds.contains(&objective.kind) && !existing.contains(&objective.name))
     }
 
     /// Returns the form of a group, with the most useful settings of its kind first.

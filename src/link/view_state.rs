@@ -5,7 +5,7 @@ use std::rc::Rc;
 use crate::scenario::schema::schema;
 use crate::scenario::{Document, Layout};
 use crate::sim::{SortedMap, Time, Value};
-use crate::timeline::{SavedBranch, TimedAction, Timeline};
+use crate::timeline::{Cursor, Moment, SavedBranch, TimedAction, Timeline};
 
 /// The maximum number of views that a link may open beside the canvas. A link that exceeds it is rejected.
 pub const MAX_VIEWS: usize = 2;
@@ -37,6 +37,23 @@ impl BaselineRun {
     pub fn from_timeline(timeline: &Timeline) -> BaselineRun {
         let (document, seed) = (timeline.document().clone(), timeline.seed());
         BaselineRun { document, seed, settings: timeline.settings().to_vec(), actions: timeline.actions().to_vec() }
+    }
+
+    #[cfg(not(target_arch = "wasm32"))]
+    pub(crate) fn from_moment(Moment { document, seed, settings, acts: actions, .. }: Moment) -> BaselineRun {
+        BaselineRun { document, seed, settings, actions }
+    }
+
+    pub(crate) fn into_moment(self, cursor: Cursor) -> Moment {
+        Moment { document: self.document, seed: self.seed, settings: self.settings, acts: self.actions, cursor }
+    }
+
+    /// Returns whether a timeline still has these inputs. Documents are compared by identity, so it is cheap.
+    pub(crate) fn is_run_of(&self, timeline: &Timeline) -> bool {
+        Rc::ptr_eq(&self.document, timeline.document())
+            && self.seed == timeline.seed()
+            && self.settings == timeline.settings()
+            && self.actions == timeline.actions()
     }
 }
 

@@ -38,6 +38,7 @@ pub use coordinator::{Player, StepPhase};
 pub use export::animation::{Animation, AnimationSpec, FRAME_RATES, MAX_FRAMES};
 #[cfg(target_arch = "wasm32")]
 pub(crate) use export::clip::default_clip;
+pub(crate) use export::comparison_report::{Report, ReportBuilder, ReportFormat};
 pub use export::files::{ExportFormat, ExportedFile};
 pub(crate) use export::svg_recorder::SvgRecorder;
 #[cfg(target_arch = "wasm32")]
@@ -48,9 +49,7 @@ pub(crate) use import::FetchResult;
 pub use panels::branches::{BranchRow, branch_rows};
 pub use panels::breakpoints::breakpoint_choices;
 pub use panels::charts::{CHART_CAPTION, ChartLine, ChartModel, scenario_charts};
-pub use panels::comparison::{ComparisonModel, ComparisonRow, comparison, comparison_sides, format_change};
-#[cfg(not(target_arch = "wasm32"))]
-pub(crate) use panels::comparison::{comparison_rows, seeds_note};
+pub use panels::comparison::{ComparisonModel, comparison, comparison_sides};
 pub use panels::guide::{GuideModel, ResultModel, guide, guide_parameters, guide_tools};
 pub use panels::inspector::{InboxItem, InspectorModel, NodeLogEntry, RelatedItem, inspector};
 pub use panels::keys::{charts_key, key_action, space_time_key, trace_key};
@@ -64,17 +63,21 @@ pub use panels::share::{ShareOption, share_options};
 pub use panels::slider::Slider;
 pub use panels::status::{property_results, recent_event_announcement, state_announcements, state_summary, verdict};
 #[cfg(target_arch = "wasm32")]
-pub(crate) use panels::{comparison::comparison_note, comparison::repeat_progress, incident_charts::incident_charts};
-#[cfg(target_arch = "wasm32")]
 pub(crate) use parts::REPEAT_SEEDS;
+#[cfg(not(target_arch = "wasm32"))]
+pub(crate) use parts::{Analysis, Horizon};
 pub use parts::{
     Breakpoint, MAX_CHARTS, MAX_OPEN_VIEWS, MAX_SELECTED, MAX_STEPS_PER_FRAME, Notice, SPEED_RANGE, SPEED_STEPS,
 };
-#[cfg(not(target_arch = "wasm32"))]
-pub(crate) use parts::{Repeats, SeedResult};
 pub use queries::breakpoints::BreakpointChoices;
 pub use queries::comparison::{MetricComparison, compare_metrics, compare_verdicts};
+pub use queries::comparison_rows::{ComparisonRow, format_change};
+pub(crate) use queries::outcome::seeds_note;
 pub use queries::properties::{MAX_LISTED_VIOLATIONS, PropertyResult, ViolationModel};
+#[cfg(not(target_arch = "wasm32"))]
+pub(crate) use queries::{comparison_rows::comparison_rows, seeds::SeedResult};
+#[cfg(target_arch = "wasm32")]
+pub(crate) use queries::{outcome::Outcome, outcome::SIDE_LETTERS, paired_charts::PairedChart};
 
 pub use crate::link::MAX_BOOKMARKS;
 

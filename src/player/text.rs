@@ -7,3 +7,8 @@ pub fn sentence_case(text: &str) -> String {
     let end = if text.ends_with(['.', '?', '!']) { "" } else { "." };
     format!("{first}{}{end}", chars.as_str())
 }
+
+/// Returns a fixed phrase in the page's language, for output that does not pass through the UI.
+pub fn translated(phrase: &str) -> String {
+    tr!("{phrase}")
+}

@@ -18,6 +18,7 @@
 mod architecture;
 mod boundary;
 mod collapsed;
+mod compose;
 mod context;
 mod display_list;
 mod fit;

@@ -71,7 +71,8 @@ test("an outage and its fix take fewer than 20 actions", async (t) => {
   await page.keyboard.press("Escape");
   const arrived = (shown) => shown.waitForFunction(() => !document.querySelector(".journey") && /^45/.test(document.querySelector("#clock").textContent));
   await arrived(page);
-  await page.locator(".changes").getByText("api → db: retry ratio default → 0.1").waitFor();
+  await page.locator(".changes").getByText("api → db: retry budget (0.1 = 10%) 0 → 0.1").waitFor();
+  await page.locator(".comparison:not(.analyzing)").waitFor();
   const [outage, fixed] = await row(page, "Goodput");
   assert.ok(outage < 75 && fixed > 90, `goodput ${outage} and ${fixed}`);
   await screenshot(page, "design-compared");

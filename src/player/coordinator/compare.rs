@@ -4,7 +4,7 @@ use std::rc::Rc;
 
 use crate::link::BaselineRun;
 use crate::player::action::{Action, CompareAction, Severity};
-use crate::player::parts::{Baseline, REPEAT_SEEDS, SHARED_SNAPSHOT_BUDGET, build_timeline, is_same_simulation};
+use crate::player::parts::{Baseline, SHARED_SNAPSHOT_BUDGET, build_timeline, is_same_simulation};
 use crate::scenario::{Document, Problem, SimAction};
 use crate::sim::Value;
 use crate::timeline::{MAX_SNAPSHOT_BYTES, Timeline};
@@ -22,27 +22,8 @@ impl Player {
             CompareAction::Pin => self.pin_current_or_unedited(),
             CompareAction::Unpin => self.pin(None),
             CompareAction::Lesson => self.compare_lesson_step(),
-            CompareAction::Repeat => self.repeat_comparison(REPEAT_SEEDS),
+            CompareAction::Repeat => self.repeat_comparison(),
         }
-    }
-
-    pub(in crate::player) fn baseline(&self) -> Option<&Baseline> {
-        self.baseline.as_deref()
-    }
-
-    /// Pauses, and starts to repeat both runs up to the cursor with this many seeds. Frames continue the work.
-    pub(crate) fn repeat_comparison(&mut self, seeds: usize) {
-        self.playback.stop(&mut self.timeline);
-        self.baseline.iter_mut().for_each(|baseline| baseline.start_repeats(&self.timeline, seeds));
-    }
-
-    /// Continues the repeats for one frame. Returns whether there was work to do.
-    pub(crate) fn advance_repeats(&mut self) -> bool {
-        let Some(baseline) = &mut self.baseline else { return false };
-        baseline.advance_repeats(&self.timeline).unwrap_or_else(|problem| {
-            self.notices.warn(problem.to_string());
-            true
-        })
     }
 
     /// Pins the current run, or the same faults in the design from before its edits.
@@ -78,13 +59,17 @@ impl Player {
         });
     }
 
-    /// Moves the pinned run toward the cursor. Returns whether it is still behind.
-    pub(super) fn advance_baseline(&mut self) -> bool {
+    /// Moves the pinned run toward the cursor.
+    pub(super) fn advance_baseline(&mut self) {
         let at = self.destination();
-        self.baseline.as_mut().is_some_and(|baseline| {
+        if let Some(baseline) = &mut self.baseline {
             baseline.follow(at);
-            baseline.is_behind()
-        })
+            baseline.update_findings(&self.timeline);
+        }
+    }
+
+    pub(super) fn is_baseline_behind(&self) -> bool {
+        self.baseline.as_deref().is_some_and(Baseline::is_behind)
     }
 
     /// Sets a parameter from the start of the run, so that the two sides differ over their whole length.

@@ -20,9 +20,14 @@ const NO_MORE_EVENTS: &str = "The simulation has no more events.";
 impl Player {
     /// Advances by `seconds` of wall-clock time. Returns whether another frame is needed even without a further action.
     pub fn frame(&mut self, seconds: f64) -> bool {
-        self.advance(seconds)
-            | self.advance_baseline()
-            | self.advance_repeats()
+        let is_moving = self.advance(seconds);
+        // A frame that changed anything has already moved the pinned run, in `sync`.
+        if !self.dirty {
+            self.advance_baseline();
+        }
+        is_moving
+            | self.is_baseline_behind()
+            | self.advance_analysis()
             | self.advance_guide(seconds.clamp(0.0, MAX_FRAME_SECONDS))
     }
 
@@ -71,8 +76,12 @@ impl Player {
     /// Continues a seek without playing, for an embed that is off screen. Returns whether the seek is still in
     /// progress.
     pub fn advance_seek(&mut self) -> bool {
-        self.continue_seek();
-        self.advance_baseline() | self.seeker.is_seeking()
+        if self.seeker.is_seeking() {
+            self.continue_seek();
+        } else {
+            self.advance_baseline();
+        }
+        self.is_baseline_behind() || self.seeker.is_seeking()
     }
 
     /// Brings the parts up to date after the run or the cursor has changed.

@@ -8,6 +8,7 @@ mod design;
 #[cfg(target_arch = "wasm32")]
 mod diagram;
 mod dispatch;
+mod findings;
 mod frame;
 mod guide;
 mod open;
@@ -37,6 +38,7 @@ use super::action::{ChartRange, ChartSeries, StateMode, StopKind};
 use super::export::animation::{Animation, AnimationSpec, CLIP_SECONDS, playback_time};
 use super::export::files::{self, ExportFormat, ExportedFile, VIEW_IMAGE_SIZE};
 use super::export::image::{self, ImageComposer};
+use super::export::paired_image::PAIR_IMAGE_SIZE;
 use super::export::{links, report};
 use super::host::status::{self, EmbedStatus};
 use super::import::FetchedCatalog;
@@ -483,7 +485,7 @@ impl Player {
         let mut list = DisplayList::default();
         let view =
             if let ExportFormat::Picture(kind) = format { self.draw_image(kind, &mut list) } else { View::default() };
-        files::create(format, &self.timeline, &self.display_state(), base_url, &list, &view)
+        files::create(format, &self.timeline, &|| self.report(base_url), &list, &view)
     }
 
     /// Returns a file name without its extension, such as `chat-12.5s-space-time`.
@@ -504,13 +506,22 @@ impl Player {
 
     /// Returns the size of an image or an animation of the main canvas, in CSS pixels.
     pub(crate) fn canvas_image_size(&self) -> (f32, f32) {
+        if self.baseline.is_some() {
+            return PAIR_IMAGE_SIZE;
+        }
         image::canvas_image_size(&self.viewport, &self.timeline.run().world)
     }
 
     /// Like [`Player::draw_image`], at a size in CSS pixels.
     pub fn draw_image_sized(&self, view: Option<ViewKind>, size: (f32, f32), list: &mut DisplayList) -> View {
         let mut composer = self.image_composer(view, size);
-        composer.draw(&self.timeline, &self.playback, true, list);
+        match self.pinned().zip(self.pair_composer(view, size)) {
+            Some((pinned, mut pair)) => {
+                pair.draw([pinned, &self.timeline], &self.playback, list);
+                composer.draw_footer(&self.timeline, &mut list.over);
+            }
+            None => composer.draw(&self.timeline, &self.playback, true, list),
+        }
         composer.view()
     }
 
@@ -532,7 +543,8 @@ impl Player {
     pub fn animation(&self, spec: AnimationSpec) -> Result<Animation, String> {
         let mut composer = self.image_composer(spec.view, spec.size);
         composer.set_default_caption(&self.timeline.document().title);
-        Animation::new(spec, &self.timeline, self.playback.speed(), composer)
+        let pinned = self.pinned().zip(self.pair_composer(spec.view, spec.size));
+        Animation::new(spec, &self.timeline, self.playback.speed(), composer, pinned)
     }
 
     /// Returns the built-in poster of a run that has just been opened. That of a paused lesson step has one frame.
@@ -565,9 +577,14 @@ impl Player {
         })
     }
 
-    /// Returns a Markdown report of the properties and their violations. Links in it start with `base_url`.
+    /// Returns a Markdown report of the comparison, or else of the properties and their violations. Links in it
+    /// start with `base_url`.
     pub fn report(&self, base_url: &str) -> String {
-        report::report(&self.timeline, &self.display_state(), base_url)
+        match self.start_report().map(|builder| builder?.finish(base_url)) {
+            Some(Ok(report)) => report.markdown(),
+            Some(Err(problem)) => problem.to_string(),
+            None => report::report(&self.timeline, &self.display_state(), base_url),
+        }
     }
 
     /// Completes the checks that run only periodically, for a run that ends at the cursor.

@@ -2,14 +2,16 @@
 
 use std::ops::RangeInclusive;
 
-use crate::player::parts::{Playback, SEEK_STEPS_PER_FRAME};
+use crate::link::BaselineRun;
+use crate::player::parts::{Playback, SEEK_STEPS_PER_FRAME, build_timeline};
 use crate::scene::DisplayList;
 use crate::sim::{Micros, Time, format_time};
-use crate::timeline::{Cursor, Moment, Timeline};
+use crate::timeline::{Cursor, Timeline};
 use crate::trace::describe_record;
 use crate::views::ViewKind;
 
 use super::image::ImageComposer;
+use super::paired_image::PairComposer;
 
 /// The maximum number of frames in an animation. A longer one is refused.
 pub const MAX_FRAMES: u32 = 3_000;
@@ -49,6 +51,8 @@ pub struct Animation {
     timeline: Timeline,
     playback: Playback,
     composer: ImageComposer,
+    /// Run A of a comparison, and the composer that draws both runs.
+    pinned: Option<(Timeline, PairComposer)>,
     list: DisplayList,
     /// The frame that the timeline is seeking to.
     seek_frame: Option<u32>,
@@ -60,6 +64,7 @@ impl Animation {
         source: &Timeline,
         speed: f64,
         composer: ImageComposer,
+        pinned: Option<(&Timeline, PairComposer)>,
     ) -> Result<Animation, String> {
         if spec.to <= spec.from {
             return Err(tr!("The animation must end after its start at {} s.", format_time(spec.from)));
@@ -73,9 +78,12 @@ impl Animation {
                  higher speed."
             ));
         };
-        let moment = Moment { acts: source.actions().to_vec(), ..source.moment() };
-        let timeline =
-            Timeline::from_moment(moment.document.clone(), &moment).map_err(|problem| problem.to_string())?;
+        let replay = |source| build_timeline(BaselineRun::from_timeline(source)).map_err(|problem| problem.to_string());
+        let timeline = replay(source)?;
+        let pinned = match pinned {
+            Some((source, composer)) => Some((replay(source)?, composer)),
+            None => None,
+        };
         Ok(Animation {
             spec,
             frame_count: frames,
@@ -83,6 +91,7 @@ impl Animation {
             playback: Playback::new(speed),
             composer,
             timeline,
+            pinned,
             list: DisplayList::default(),
             seek_frame: None,
         })
@@ -132,13 +141,20 @@ impl Animation {
         if self.seek_frame != Some(frame) {
             self.seek_frame = Some(frame);
             self.timeline.begin_seek(cursor);
+            self.pinned.iter_mut().for_each(|(pinned, _)| pinned.begin_seek(cursor));
         }
-        if !self.timeline.continue_seek(cursor, SEEK_STEPS_PER_FRAME) {
+        let sides = self.pinned.iter_mut().map(|(pinned, _)| pinned).chain([&mut self.timeline]);
+        if sides.map(|side| side.continue_seek(cursor, SEEK_STEPS_PER_FRAME)).any(|has_arrived| !has_arrived) {
             return None;
         }
         self.seek_frame = None;
-        self.composer.follow_cursor();
-        self.composer.draw(&self.timeline, &self.playback, false, &mut self.list);
+        if let Some((pinned, pair)) = &mut self.pinned {
+            pair.draw([pinned, &self.timeline], &self.playback, &mut self.list);
+            self.composer.draw_footer(&self.timeline, &mut self.list.over);
+        } else {
+            self.composer.follow_cursor();
+            self.composer.draw(&self.timeline, &self.playback, false, &mut self.list);
+        }
         Some(&self.list)
     }
 }

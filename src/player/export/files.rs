@@ -1,6 +1,5 @@
 //! Downloadable files: images, the scenario, and the log in the formats of other tools.
 
-use crate::link::ViewState;
 use crate::model::Record;
 use crate::scenario::schema;
 use crate::scene::{DisplayList, View, svg};
@@ -8,8 +7,6 @@ use crate::sim::{Time, format_time};
 use crate::timeline::Timeline;
 use crate::trace::export::{ExportInput, LEAD_IN, chrome, csv, jsonl, mermaid, otlp, shiviz};
 use crate::views::ViewKind;
-
-use super::report::report;
 
 /// The size of an exported image of a linked view, in pixels.
 pub const VIEW_IMAGE_SIZE: (f32, f32) = (1200.0, 720.0);
@@ -74,19 +71,18 @@ pub struct ExportedFile {
     pub text: String,
 }
 
-/// Creates a file. Links in a report start with `base_url`. For an image, `list` and `view` hold the drawing.
+/// Creates a file. For an image, `list` and `view` hold the drawing.
 pub fn create(
     format: ExportFormat,
     timeline: &Timeline,
-    display: &ViewState,
-    base_url: &str,
+    report: &dyn Fn() -> String,
     list: &DisplayList,
     view: &View,
 ) -> ExportedFile {
     let (media, suffix, text) = match format {
         ExportFormat::Picture(kind) => ("image/svg+xml", ".svg", render_svg(timeline, kind, list, view)),
         ExportFormat::Scenario => ("application/json", ".json", schema::json(&**timeline.document())),
-        ExportFormat::Report => ("text/markdown", "-report.md", report(timeline, display, base_url)),
+        ExportFormat::Report => ("text/markdown", "-report.md", report()),
         ExportFormat::Mermaid => ("text/plain", ".mmd", export_log(timeline, mermaid)),
         ExportFormat::Measures => ("text/csv", ".csv", export_log(timeline, csv)),
         ExportFormat::Records => ("application/jsonl", ".jsonl", export_log(timeline, jsonl)),

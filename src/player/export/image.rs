@@ -124,7 +124,7 @@ impl ImageComposer {
         ids.iter().filter_map(with_id).map(|panel| Panel { control: None, ..panel.clone() }).collect()
     }
 
-    fn draw_footer(&self, timeline: &Timeline, layer: &mut Layer) {
+    pub fn draw_footer(&self, timeline: &Timeline, layer: &mut Layer) {
         let (width, height) = self.size;
         clear_area(layer, Rect { x: 0.0, y: height - FOOTER_HEIGHT, width, height: FOOTER_HEIGHT });
         let time = format!("t = {} s", format_time(timeline.now()));
@@ -140,7 +140,7 @@ impl ImageComposer {
 }
 
 /// Returns the areas of the main view and of the state view, if the subject includes it.
-fn split_areas(subject: Option<ViewKind>, (width, height): (f32, f32)) -> (Rect, Option<Rect>) {
+pub(super) fn split_areas(subject: Option<ViewKind>, (width, height): (f32, f32)) -> (Rect, Option<Rect>) {
     let area = Rect::from_size((width, height - FOOTER_HEIGHT));
     match subject {
         Some(ViewKind::State) => (area, Some(area)),

@@ -3,9 +3,14 @@
 pub mod animation;
 #[cfg(any(target_arch = "wasm32", test))]
 pub mod clip;
+pub mod comparison_report;
 pub mod files;
 pub mod image;
 pub mod links;
 pub mod markdown;
+pub mod paired_image;
+mod paired_plot;
 pub mod report;
+mod sheet;
 pub mod svg_recorder;
+mod table;

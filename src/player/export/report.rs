@@ -76,7 +76,9 @@ pub fn report(timeline: &Timeline, display: &ViewState, base_url: &str) -> Strin
         out.extend(note.map(|note| format!("  {}\n", MarkdownText(note))));
     }
     let mut replays_left = MAX_REPLAYS;
-    for violation in results.iter().flat_map(|property| &property.broken) {
+    let mut violations: Vec<_> = results.iter().flat_map(|property| &property.broken).collect();
+    violations.compact_sort_by_key(|violation| (run.violations()[violation.which].at, violation.which));
+    for violation in violations {
         let _ = writeln!(out, "\n## Violation at {} s\n\n{}", violation.at, MarkdownText(&violation.told));
         if let Some((moment, display)) = links::to_violation(timeline, violation.which, display.clone()) {
             let _ = writeln!(out, "\n[Replay the violation]({}).", url(&link::write(&moment, &display).fragment));

@@ -2,10 +2,11 @@
 
 use crate::model::{Record, RecordKind};
 use crate::player::Player;
+use crate::player::queries::metrics::format_value;
 use crate::sim::{NodeId, Time};
 use crate::trace::WINDOW;
 
-use super::charts::{CHART_DURATION, ChartFrame, ChartLine, ChartModel, format_value};
+use super::charts::{CHART_DURATION, ChartFrame, ChartLine, ChartModel};
 
 /// Returns charts of a node's incoming messages and, if any had to wait, its queue length.
 pub fn node_charts(player: &Player, id: NodeId) -> Vec<ChartModel> {

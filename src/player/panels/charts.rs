@@ -1,16 +1,13 @@
 //! The small charts beside the canvas.
 
-use std::borrow::Cow;
-
 use crate::player::Player;
 use crate::player::queries::error_chart::split_by_reason;
 use crate::player::queries::hidden_lines::without_hidden_lines;
-use crate::player::queries::metrics::{MOVING_WINDOW, line_name, thinned_series, unit, units};
+use crate::player::queries::metrics::{MOVING_WINDOW, format_value, line_name, round_up_scale, series, unit, units};
 use crate::scenario::{ChartLineSpec, ChartSpec, Term};
-use crate::sim::{Micros, Time, fixed};
+use crate::sim::{Micros, Time};
 use crate::timeline::MarkKind;
 use crate::trace::{MAX_WINDOWS, Metrics, Stat, WINDOW};
-use crate::views::to_display_unit;
 
 /// The time range of a small chart.
 pub const CHART_DURATION: Micros = Micros::secs(20);
@@ -59,20 +56,29 @@ pub struct ChartLine {
 
 /// Returns the charts that the scenario defines.
 pub fn scenario_charts(player: &Player) -> Vec<ChartModel> {
-    let frame = ChartFrame::new(player);
-    shown_specs(player).iter().flat_map(|spec| frame.charts(player, spec)).collect()
-}
-
-/// Returns the charts that the scenario defines, or those that a guided step shows.
-pub(super) fn shown_specs(player: &Player) -> Vec<Cow<'_, ChartSpec>> {
     let timeline = player.timeline();
+    let (metrics, frame) = (&timeline.run().metrics, ChartFrame::new(player));
+    let runs: Vec<_> = [timeline].into_iter().chain(player.pinned()).map(|timeline| &timeline.run().metrics).collect();
+    let build_charts = |spec: &ChartSpec| {
+        let spec = &*split_by_reason(spec, &runs);
+        let chart_for_unit = |unit| {
+            let lines = spec.lines.iter().filter(|line| self::unit(line) == unit);
+            let mut terms: Vec<_> = lines.clone().filter_map(|line| Term::for_metric(&line.measure)).collect();
+            terms.dedup();
+            let lines_from = |metrics| lines.clone().map(|line| chart_line(line, spec, metrics, &frame)).collect();
+            let pinned: Vec<_> = player.pinned().map_or_else(Vec::new, |pinned| lines_from(&pinned.run().metrics));
+            let chart = frame.chart(spec.title.clone(), unit, lines_from(metrics));
+            ChartModel { metrics: terms, top: chart.top.max(y_max(&pinned)), pinned, ..chart }
+        };
+        units(spec).into_iter().map(chart_for_unit).collect::<Vec<_>>()
+    };
     let all = &timeline.document().vitals;
     match player.screen() {
         Some(screen) => {
             let shown = screen.charts.iter().filter_map(|title| all.iter().find(|chart| chart.title == *title));
-            shown.map(|chart| Cow::Owned(without_hidden_lines(chart, timeline.run(), &screen.hidden))).collect()
+            shown.flat_map(|chart| build_charts(&without_hidden_lines(chart, timeline.run(), &screen.hidden))).collect()
         }
-        None => all.iter().map(Cow::Borrowed).collect(),
+        None => all.iter().flat_map(build_charts).collect(),
     }
 }
 
@@ -80,26 +86,19 @@ pub(super) fn shown_specs(player: &Player) -> Vec<Cow<'_, ChartSpec>> {
 pub struct ChartFrame {
     pub from: Time,
     moving_window: Micros,
-    /// The number of metrics windows from one point to the next.
-    stride: u64,
     x_range: (f64, f64),
     faults: Vec<f64>,
 }
 
 impl ChartFrame {
     pub fn new(player: &Player) -> ChartFrame {
-        ChartFrame::since(player, Time(player.timeline().now().0.saturating_sub(CHART_DURATION.0)), u64::MAX)
-    }
-
-    /// Returns a frame from `from` to the cursor, or a guided step's own, with about `max_points` per line at most.
-    pub(super) fn since(player: &Player, from: Time, max_points: u64) -> ChartFrame {
         let timeline = player.timeline();
         let now = timeline.now();
-        let (from, right, moving_window) =
-            experiment_range(player).unwrap_or((from, now.max(Time(CHART_DURATION.0)), MOVING_WINDOW));
-        let stride = (right.since(from).0 / WINDOW.0).div_ceil(max_points).max(1);
-        // A wider gap between points than the moving window would skip a short outage.
-        let moving_window = moving_window.max(Micros(stride * WINDOW.0));
+        let (from, right, moving_window) = experiment_range(player).unwrap_or((
+            Time(now.0.saturating_sub(CHART_DURATION.0)),
+            now.max(Time(CHART_DURATION.0)),
+            MOVING_WINDOW,
+        ));
         let is_visible_fault =
             |mark: &&crate::timeline::Mark| mark.kind == MarkKind::Fault && mark.at >= from && mark.at <= now;
         let faults = timeline.marks().marks().iter().filter(is_visible_fault).map(|mark| mark.at);
@@ -107,24 +106,7 @@ impl ChartFrame {
         let actions =
             timeline.reader_actions().iter().map(|timed| timed.at).filter(|at| *at >= from && player.is_guided());
         let faults = faults.chain(actions).map(Time::seconds).collect();
-        ChartFrame { from, moving_window, stride, x_range: (from.seconds(), right.seconds()), faults }
-    }
-
-    /// Returns one chart for each unit among the lines of `spec`.
-    pub(super) fn charts(&self, player: &Player, spec: &ChartSpec) -> Vec<ChartModel> {
-        let runs: Vec<_> =
-            [player.timeline()].into_iter().chain(player.pinned()).map(|side| &side.run().metrics).collect();
-        let spec = &*split_by_reason(spec, &runs);
-        let chart_for_unit = |unit| {
-            let lines = spec.lines.iter().filter(|line| self::unit(line) == unit);
-            let mut terms: Vec<_> = lines.clone().filter_map(|line| Term::for_metric(&line.measure)).collect();
-            terms.dedup();
-            let lines_from = |metrics| lines.clone().map(|line| chart_line(line, spec, metrics, self)).collect();
-            let pinned: Vec<_> = runs.get(1).copied().map_or_else(Vec::new, lines_from);
-            let chart = self.chart(spec.title.clone(), unit, lines_from(runs[0]));
-            ChartModel { metrics: terms, top: chart.top.max(y_max(&pinned)), pinned, ..chart }
-        };
-        units(spec).into_iter().map(chart_for_unit).collect()
+        ChartFrame { from, moving_window, x_range: (from.seconds(), right.seconds()), faults }
     }
 
     pub fn chart(&self, title: String, unit: &'static str, lines: Vec<ChartLine>) -> ChartModel {
@@ -157,7 +139,7 @@ fn y_max(lines: &[ChartLine]) -> f64 {
 }
 
 fn chart_line(line: &ChartLineSpec, spec: &ChartSpec, metrics: &Metrics, frame: &ChartFrame) -> ChartLine {
-    let points = thinned_series(line, metrics, frame.from, frame.moving_window, frame.stride);
+    let points = series(line, metrics, frame.from, frame.moving_window);
     let last = points.iter().rev().take(2).find_map(|(_, value)| *value);
     // Without samples a count or rate is zero, but a latency is undefined.
     let is_counter = line.of.is_none() && matches!(line.stat, Stat::Rate | Stat::Count);
@@ -165,25 +147,4 @@ fn chart_line(line: &ChartLineSpec, spec: &ChartSpec, metrics: &Metrics, frame: 
     let latest = last.map_or_else(|| "–".to_owned(), |value| format_value(value, unit(line)));
     let points = points.into_iter().map(|(at, value)| (at.seconds(), value)).collect();
     ChartLine { name: line_name(line, spec), now: latest, points }
-}
-
-/// Formats a value with its unit, with one decimal below 100, except for zero and for a count.
-pub fn format_value(value: f64, unit: &'static str) -> String {
-    let (value, unit) = to_display_unit(value, unit);
-    let is_whole = value == 0.0 || unit.is_empty() && value.fract() == 0.0;
-    format!("{}{unit}", fixed(value, if is_whole || value >= 99.5 { 0 } else { 1 }))
-}
-
-/// Rounds up to 1, 2 or 5 times a power of ten, so that the scale rarely changes.
-fn round_up_scale(value: f64) -> f64 {
-    let mut power = 1.0;
-    while power < 1e12 {
-        for step in [1.0, 2.0, 5.0] {
-            if step * power >= value {
-                return step * power;
-            }
-        }
-        power *= 10.0;
-    }
-    power
 }

@@ -8,8 +8,6 @@ pub mod breakpoints;
 pub mod charts;
 pub mod comparison;
 pub mod guide;
-#[cfg(any(target_arch = "wasm32", test))]
-pub mod incident_charts;
 pub mod inspector;
 pub mod keys;
 pub mod lesson;

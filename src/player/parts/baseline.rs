@@ -1,17 +1,13 @@
 //! The pinned run, A, which follows the cursor of the current run, B.
 
-use std::cell::RefCell;
-use std::rc::Rc;
-
 use crate::link::BaselineRun;
-use crate::player::queries::differences::{Difference, design_differences, run_differences};
-use crate::scenario::{Document, Problem};
+use crate::scenario::Problem;
 use crate::scene::{DisplayList, Insets, View};
 use crate::sim::Time;
-use crate::timeline::{Cursor, MAX_SNAPSHOT_BYTES, Moment, Timeline};
+use crate::timeline::{Cursor, MAX_SNAPSHOT_BYTES, Timeline};
 
+use super::findings::Findings;
 use super::playback::Playback;
-use super::repeats::Repeats;
 use super::seeker::SEEK_STEPS_PER_FRAME;
 use super::viewport::Viewport;
 
@@ -24,9 +20,7 @@ pub struct Baseline {
     viewport: Viewport,
     /// The target time, and whether the run has reached it.
     target: Option<(Time, bool)>,
-    /// The document of B that was last compared with this run's, and the differences.
-    design_differences: RefCell<Option<(Rc<Document>, Vec<Difference>)>>,
-    repeats: Option<Repeats>,
+    findings: Option<Findings>,
 }
 
 impl Baseline {
@@ -34,35 +28,18 @@ impl Baseline {
         let mut timeline = build_timeline(pinned.clone())?;
         timeline.set_snapshot_budget(SHARED_SNAPSHOT_BUDGET);
         let viewport = Viewport::new(&pinned.document);
-        Ok(Baseline { viewport, timeline, target: None, design_differences: RefCell::default(), repeats: None })
+        Ok(Baseline { viewport, timeline, target: None, findings: None })
     }
 
-    /// Returns how `b` differs from this run.
-    pub fn differences(&self, b: &Timeline) -> Vec<Difference> {
-        let (document, mut cache) = (b.run().document(), self.design_differences.borrow_mut());
-        cache.take_if(|(compared, _)| !Rc::ptr_eq(compared, document));
-        let compare = || (document.clone(), design_differences(self.timeline.run().document(), document));
-        [cache.get_or_insert_with(compare).1.clone(), run_differences(&self.timeline, b)].concat()
+    /// Returns the findings, unless `b` has changed since they were made.
+    pub fn findings(&self, b: &Timeline) -> Option<&Findings> {
+        self.findings.as_ref().filter(|findings| findings.is_for(b))
     }
 
-    /// Starts to repeat the comparison with `b` up to its cursor.
-    pub fn start_repeats(&mut self, b: &Timeline, seeds: usize) {
-        self.repeats = Some(Repeats::new([&self.timeline, b].map(BaselineRun::from_timeline), b.now(), seeds));
-    }
-
-    /// Returns the repeats, unless `b` or its cursor has changed since they started.
-    pub fn repeats(&self, b: &Timeline) -> Option<&Repeats> {
-        self.repeats.as_ref().filter(|repeats| repeats.is_for(b))
-    }
-
-    /// Continues the repeats for one frame. Returns whether there was work to do.
-    pub fn advance_repeats(&mut self, b: &Timeline) -> Result<bool, Problem> {
-        let Some(mut repeats) = self.repeats.take_if(|repeats| !repeats.is_done()) else { return Ok(false) };
-        if repeats.is_for(b) {
-            repeats.advance(SEEK_STEPS_PER_FRAME)?;
-            self.repeats = Some(repeats);
-        }
-        Ok(true)
+    /// Returns this run and the findings, which start over if `b` has changed.
+    pub fn update_findings(&mut self, b: &Timeline) -> (&Timeline, &mut Findings) {
+        self.findings.take_if(|findings| !findings.is_for(b));
+        (&self.timeline, self.findings.get_or_insert_with(|| Findings::new(b)))
     }
 
     pub fn timeline(&self) -> &Timeline {
@@ -102,7 +79,7 @@ impl Baseline {
 }
 
 /// Creates a timeline for a run's inputs, positioned at its beginning.
-pub fn build_timeline(BaselineRun { document, seed, settings, actions }: BaselineRun) -> Result<Timeline, Problem> {
-    let moment = Moment { document, seed, settings, acts: actions, cursor: Cursor::default() };
+pub fn build_timeline(run: BaselineRun) -> Result<Timeline, Problem> {
+    let moment = run.into_moment(Cursor::default());
     Timeline::from_moment(moment.document.clone(), &moment)
 }

@@ -3,6 +3,7 @@
 //! Each part keeps its fields private and borrows only what it needs. When a change affects other parts, the part
 //! returns a value that describes it, and the coordinator applies it.
 
+mod analysis;
 mod announcer;
 mod baseline;
 mod bookmarks;
@@ -10,17 +11,18 @@ mod breakpoints;
 mod clipboard;
 mod editor;
 mod fault_search;
+mod findings;
 mod guide;
 mod lesson;
 mod notices;
 mod playback;
-mod repeats;
 mod seeker;
 mod selection;
 mod stops;
 mod viewport;
 mod views;
 
+pub use analysis::{Analysis, Horizon, REPEAT_SEEDS};
 pub use announcer::{Announcer, MAX_ANNOUNCEMENT_AGE};
 pub use baseline::{Baseline, SHARED_SNAPSHOT_BUDGET, build_timeline};
 pub use bookmarks::Bookmarks;
@@ -28,11 +30,11 @@ pub use breakpoints::{Breakpoint, Breakpoints};
 pub use clipboard::Clipboard;
 pub use editor::{EditorSession, is_same_simulation, user_actions};
 pub use fault_search::SearchSession;
+pub use findings::Findings;
 pub use guide::{Attempt, AutoplayMove, Guide};
 pub use lesson::{AutoplayEvent, DemoPlan, LessonProgress};
 pub use notices::{Notice, Notices};
 pub use playback::{MAX_STEPS_PER_FRAME, Playback, SPEED_RANGE, SPEED_STEPS};
-pub use repeats::{REPEAT_SEEDS, Repeats, SeedResult, min_agreeing};
 pub use seeker::{SEEK_STEPS_PER_FRAME, SeekOutcome, Seeker};
 pub use selection::{MAX_SELECTED, is_linked};
 pub use stops::{JumpPlan, Stops};

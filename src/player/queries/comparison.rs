@@ -2,7 +2,7 @@
 
 use crate::common::panels::{BACKLOG_METRICS, COMPLETED_METRICS, FAILED_METRICS, HARM_METRICS, JOB_DELAY_METRICS};
 use crate::model::{Unit, Verdict};
-use crate::scenario::{ChartLineSpec, Run};
+use crate::scenario::{ChartLineSpec, ChartSpec, Run};
 use crate::sim::Micros;
 use crate::trace::Stat;
 
@@ -24,6 +24,11 @@ pub struct MetricComparison {
 }
 
 impl MetricComparison {
+    /// Returns whether this is the time to recover, and a run has not recovered.
+    pub(crate) fn is_unrecovered(&self) -> bool {
+        self.values.contains(&Some(f64::INFINITY))
+    }
+
     /// Returns the change from A to B in percent, or `None` if A is zero, or a value is missing or infinite.
     pub fn change(&self) -> Option<f64> {
         let (a, b) = self.values[0].zip(self.values[1]).filter(|(a, b)| a.is_finite() && b.is_finite())?;
@@ -120,16 +125,21 @@ pub fn compare_metrics(a: &Run, b: &Run) -> Vec<MetricComparison> {
     for chart in &b.document().vitals {
         let chart = &*split_by_reason(chart, &[&a.metrics, &b.metrics]);
         for line in chart.lines.iter().filter(|line| latency != Some(&line.measure)) {
-            let name = match line_name(line, chart) {
-                name if name.is_empty() => chart.title.clone(),
-                name => tr!("{}: {name}", chart.title),
-            };
+            let name = line_title(line, chart);
             if rows.iter().all(|known| known.name != name) {
                 rows.push(row(&name, unit(line), None, &|run| value(run, line)));
             }
         }
     }
     rows
+}
+
+/// Names a line for use outside its chart.
+pub fn line_title(line: &ChartLineSpec, chart: &ChartSpec) -> String {
+    match line_name(line, chart) {
+        name if name.is_empty() => chart.title.clone(),
+        name => tr!("{}: {name}", chart.title),
+    }
 }
 
 /// Returns what people call a property of one of the runs.

@@ -1,11 +1,18 @@
 //! How the inputs of two runs differ: their settings, components, links, actions and seeds.
 
+use crate::editor::setting_label;
 use crate::model::names::{Spelling, describe_value, spell_value};
 use crate::model::{KindInfo, find_kind};
 use crate::scenario::{Document, Tree};
 use crate::sim::{Config, Field, Micros, SortedMap, Value};
 use crate::systems::traffic::{CallConfig, call_settings_kind};
 use crate::timeline::Timeline;
+
+use super::incident::scheduled_actions;
+use super::outcome::format_seconds;
+
+/// The number of differences that name a side.
+const MAX_NAMED_DIFFERENCES: usize = 2;
 
 /// One way in which B differs from A.
 #[derive(Clone)]
@@ -21,11 +28,11 @@ impl Difference {
         Difference { change: tr!("{name}: {old} → {new}"), sides: [old, new].map(|value| tr!("{name}: {value}")) }
     }
 
-    fn of_setting(owner: &str, key: &str, [old, new]: [&str; 2]) -> Difference {
-        let name = if key == "count" { tr!("replicas") } else { key.replace(['_', '.'], " ") };
+    fn of_setting(owner: &str, name: &str, [old, new]: [&str; 2]) -> Difference {
+        let short_name = name.split(" (").next().unwrap_or(name);
         Difference {
             change: format!("{owner}: {name} {old} → {new}"),
-            sides: [old, new].map(|value| format!("{owner}: {name} {value}")),
+            sides: [old, new].map(|value| format!("{owner}: {short_name} {value}")),
         }
     }
 
@@ -36,14 +43,51 @@ impl Difference {
     }
 }
 
-/// A group's name, or the names of a link's two groups.
+/// A group's or a region's name, or the names of a link's two groups.
 type Owner<'a> = Vec<&'a str>;
 /// Settings by their standard names, formatted for people.
 type SettingTexts = SortedMap<String, String>;
 
-/// Returns how the groups and links of `b` differ from those of `a`.
-pub fn design_differences(a: &Document, b: &Document) -> Vec<Difference> {
-    let (before, after) = (settings(a), settings(b));
+/// Returns how the inputs of B differ from those of A.
+pub fn differences([a, b]: [&Timeline; 2]) -> Vec<Difference> {
+    let mut all = design_differences(a.run().document(), b.run().document());
+    all.extend(run_differences(a, b));
+    all
+}
+
+/// Names A and B by what differs.
+pub fn side_names(differences: &[Difference]) -> [String; 2] {
+    if differences.is_empty() {
+        return ["Pinned run", "Current run"].map(str::to_owned);
+    }
+    [0, 1].map(|side| {
+        let named = differences.iter().take(MAX_NAMED_DIFFERENCES).map(|difference| &*difference.sides[side]);
+        let more = (differences.len() > MAX_NAMED_DIFFERENCES).then_some("…");
+        named.chain(more).collect::<Vec<_>>().join(" · ")
+    })
+}
+
+/// Returns the name of each group, link and region, with the settings that the document gives it.
+pub fn written_settings(document: &Document) -> Vec<[String; 2]> {
+    let describe = |(owner, values): (Owner, SettingTexts)| {
+        let names: Vec<_> = owner.iter().map(|group| document.display_name(group)).collect();
+        let values = values.iter().filter(|(key, _)| !matches!(key.as_str(), "name" | "kind"));
+        let values: Vec<_> = values.map(|(key, value)| format!("{} {value}", label(document, &owner, key))).collect();
+        [names.join(" → "), values.join(", ")]
+    };
+    settings(document, |_, _| SettingTexts::default()).into_iter().map(describe).collect()
+}
+
+/// Returns what the editor calls a setting, for the middle of a phrase.
+fn label(document: &Document, owner: &Owner, key: &str) -> String {
+    match setting_label(document.kind_of(owner[0]).filter(|_| owner.len() == 1), key) {
+        Some(label) => tr!("{label}").to_ascii_lowercase(),
+        None => key.trim_end_matches(".constant").replace(['_', '.'], " "),
+    }
+}
+
+fn design_differences(a: &Document, b: &Document) -> Vec<Difference> {
+    let [before, after] = [a, b].map(|document| SortedMap::from_iter(settings(document, defaults)));
     let has_group = |document: &Document, name: &str| document.groups.iter().any(|group| group.name == name);
     let shown = |owner: &Owner| {
         let ends = owner.iter().map(|group| if has_group(b, group) { b } else { a }.display_name(group));
@@ -69,22 +113,31 @@ pub fn design_differences(a: &Document, b: &Document) -> Vec<Difference> {
             let title = b.setting_title(owner[0], key).filter(|_| owner.len() == 1);
             changes.extend((values[0] != values[1]).then(|| match title {
                 Some(title) => Difference::of_value(title, values),
-                None => Difference::of_setting(&shown(owner), key, values),
+                None => Difference::of_setting(&shown(owner), &label(b, owner, key), values),
             }));
         }
+    }
+    let [triggers_a, triggers_b] = [a, b].map(|document| document.cues.iter().filter(|event| event.when.is_some()));
+    let others =
+        [("Load", a.load != b.load), ("Fault plans", a.plans != b.plans), ("Events", triggers_a.ne(triggers_b))];
+    for (name, _) in others.iter().filter(|(_, differs)| *differs) {
+        changes.push(Difference::of_value(name, ["original", "edited"]));
     }
     changes
 }
 
 /// Returns how the actions and the seed of `b` differ from those of `a`.
-pub fn run_differences(a: &Timeline, b: &Timeline) -> Vec<Difference> {
+fn run_differences(a: &Timeline, b: &Timeline) -> Vec<Difference> {
     let standard_actions = |timeline: &Timeline| -> Vec<_> {
-        timeline.actions().iter().map(|timed| (timed.at, timed.act.with_standard_names(timeline.document()))).collect()
+        let actions = scheduled_actions(timeline).into_iter();
+        actions.map(|(at, action)| (at, action.with_standard_names(timeline.document()))).collect()
     };
-    let only_in = |own: &Timeline, other: &Timeline| {
+    let only_in = |own: &Timeline, other: &Timeline| -> Vec<_> {
         let others = standard_actions(other);
         let actions = standard_actions(own).into_iter().filter(|timed| !others.contains(timed));
-        actions.map(|(_, action)| action.describe_for(own.document())).collect::<Vec<_>>()
+        actions
+            .map(|(at, action)| format!("{} ({})", action.describe_for(own.document()), format_seconds(at)))
+            .collect()
     };
     let quoted = |action: &str| tr!("“{action}”");
     let only_in_b = |action: &String| Difference::of_presence(action.clone(), &quoted(action), true);
@@ -96,8 +149,8 @@ pub fn run_differences(a: &Timeline, b: &Timeline) -> Vec<Difference> {
     changes
 }
 
-/// Returns the settings of each group and link, with the defaults of those that the document omits.
-fn settings(document: &Document) -> SortedMap<Owner<'_>, SettingTexts> {
+/// Returns the settings of each group, link and region, with the `defaults` of those that the document omits.
+fn settings(document: &Document, defaults: fn(&KindInfo, &[Field]) -> SettingTexts) -> Vec<(Owner<'_>, SettingTexts)> {
     let tree = document.to_standard_tree();
     let written = |list: &str, index: usize, mut values: SettingTexts| {
         if let Some(Tree::List(items)) = tree.field(list) {
@@ -113,7 +166,10 @@ fn settings(document: &Document) -> SortedMap<Owner<'_>, SettingTexts> {
         let defaults = link.call.as_ref().map(|_| defaults(call_settings_kind(), CallConfig::FIELDS));
         (vec![&*link.between.0, &*link.between.1], written("links", index, defaults.unwrap_or_default()))
     });
-    groups.chain(links).collect()
+    let regions = document.regions.iter().enumerate();
+    let regions =
+        regions.map(|(index, region)| (vec![&*region.name], written("regions", index, SettingTexts::default())));
+    regions.chain(groups).chain(links).collect()
 }
 
 fn defaults(kind: &KindInfo, fields: &[Field]) -> SettingTexts {
@@ -137,6 +193,7 @@ fn flatten(key: &str, tree: &Tree, values: &mut SettingTexts) {
         }
         Tree::Text(text) | Tree::Number(text) => values.insert(key.to_owned(), tidy(text)),
         Tree::Flag(on) => values.insert(key.to_owned(), describe_value(&Value::Flag(*on))),
-        other => values.insert(key.to_owned(), other.json().replace('"', "")),
+        other => values
+            .insert(key.to_owned(), other.json().replace('"', "").split_whitespace().collect::<Vec<_>>().join(" ")),
     }
 }

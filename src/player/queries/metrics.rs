@@ -3,8 +3,9 @@
 use crate::model::names::Vocabulary;
 use crate::model::{Unit, metric_unit};
 use crate::scenario::{ChartLineSpec, ChartSpec};
-use crate::sim::{Micros, Time};
+use crate::sim::{Micros, Time, fixed};
 use crate::trace::{Metrics, Stat, Summary, WINDOW};
+use crate::views::to_display_unit;
 
 use super::finished_requests;
 
@@ -189,4 +190,25 @@ pub fn unit_and_divisor(name: &str) -> (&'static str, f64) {
         Some(Unit::Amount("%")) => (" %", 1.0),
         _ => ("", 1.0),
     }
+}
+
+/// Formats a value with its unit, with one decimal below 100, except for zero and for a count.
+pub fn format_value(value: f64, unit: &'static str) -> String {
+    let (value, unit) = to_display_unit(value, unit);
+    let is_whole = value == 0.0 || unit.is_empty() && value.fract() == 0.0;
+    format!("{}{unit}", fixed(value, if is_whole || value >= 99.5 { 0 } else { 1 }))
+}
+
+/// Rounds up to 1, 2 or 5 times a power of ten, so that the scale rarely changes.
+pub fn round_up_scale(value: f64) -> f64 {
+    let mut power = 1.0;
+    while power < 1e12 {
+        for step in [1.0, 2.0, 5.0] {
+            if step * power >= value {
+                return step * power;
+            }
+        }
+        power *= 10.0;
+    }
+    power
 }

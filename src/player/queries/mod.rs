@@ -3,12 +3,17 @@
 pub mod breakpoints;
 pub mod charts;
 pub mod comparison;
+pub mod comparison_rows;
 pub mod differences;
 pub mod error_chart;
 mod finished_requests;
 pub mod hidden_lines;
+pub mod incident;
 pub mod metrics;
+pub mod outcome;
 pub mod overlays;
+pub mod paired_charts;
 pub mod properties;
 mod recovery;
+pub mod seeds;
 pub mod state_view;

@@ -1,7 +1,7 @@
 //! The time to recover, derived from the metrics alone, so that it also covers incidents without a fault, such as a spike.
 //!
-//! The run is cut into intervals. The best tenth of them define what is normal for this design, and an interval is
-//! degraded if its latency, errors or backlog are clearly above that.
+//! The run is cut into intervals. The best tenth of them, or the first ones if those are better, define what is normal
+//! for this design. An interval is degraded if its latency, errors or backlog are clearly above that.
 
 use crate::sim::{CompactSort, Time};
 use crate::trace::{Metrics, Summary, WINDOW};
@@ -17,6 +17,10 @@ const DEGRADED_FACTOR: f64 = 2.0;
 const BURST_JOBS: f64 = 10.0;
 /// The error rate of a degraded interval exceeds the normal one by this much.
 const DEGRADED_ERROR_RATE: f64 = 0.05;
+/// A design that never does better than this is degraded from its start.
+const MAX_NORMAL_ERROR_RATE: f64 = 0.25;
+/// The number of intervals at the start that show what is normal, if an incident takes up the rest of the run.
+const FIRST_INTERVALS: usize = 2;
 /// A count is beyond chance if it is this many standard deviations from a Poisson mean.
 const MAX_DEVIATIONS: f64 = 4.0;
 
@@ -61,12 +65,13 @@ pub fn time_to_recover(metrics: &Metrics, latency: Option<&str>, failures: &[&st
     let normal = |value: &dyn Fn(&Interval) -> Option<f64>| {
         // The bits of numbers that are not negative sort like the numbers.
         let mut values: Vec<u64> = intervals.iter().filter_map(value).map(f64::to_bits).collect();
+        let first = values.iter().take(FIRST_INTERVALS).max().copied();
         values.compact_sort();
-        values.get(values.len() / 10).map_or(0.0, |bits| f64::from_bits(*bits))
+        values.get(values.len() / 10).copied().min(first).map_or(0.0, f64::from_bits)
     };
     let max_latency = DEGRADED_FACTOR * normal(&|interval| mean(&interval.successes));
     let max_backlog = DEGRADED_FACTOR * normal(&|interval| mean(&interval.backlog)) + BURST_JOBS;
-    let normal_error_rate = normal(&Interval::error_rate);
+    let normal_error_rate = normal(&Interval::error_rate).min(MAX_NORMAL_ERROR_RATE);
     let is_slow =
         |index: usize| intervals.get(index).and_then(|interval| mean(&interval.successes)) > Some(max_latency);
     let is_degraded = |index: &usize| {

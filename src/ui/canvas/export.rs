@@ -8,7 +8,7 @@ use web_sys::HtmlCanvasElement;
 
 use crate::player::{Animation, AnimationSpec, Player};
 use crate::scene::gif::{FrameSamples, GifEncoder};
-use crate::scene::{DisplayList, Theme};
+use crate::scene::{DisplayList, Theme, View};
 use crate::sim::Time;
 use crate::ui::browser::dom::create_canvas;
 use crate::ui::i18n::Language;
@@ -21,6 +21,8 @@ const PNG_SCALE: f64 = 2.0;
 
 /// The size of an animation in CSS pixels. Its text stays legible in an article's column and on a slide.
 pub const ANIMATION_SIZE: (f32, f32) = (800.0, 450.0);
+/// The size of a GIF or an SVG of a comparison: tall enough for two canvases, and narrow enough for a phone.
+const COMPARISON_SIZE: (f32, f32) = (480.0, 560.0);
 /// Video pixels per CSS pixel, for 1280×720.
 const VIDEO_SCALE: f64 = 1.6;
 /// The H.264 configuration that a video of that size needs.
@@ -69,11 +71,21 @@ pub async fn can_encode_mp4() -> bool {
 pub fn png(player: &mut Player, view: Option<ViewKind>, language: Language) -> Option<String> {
     let mut list = DisplayList::default();
     let viewport = player.draw_image(view, &mut list);
+    paint_png(&list, &viewport, language)
+}
+
+/// Returns a PNG data URL of a display list.
+pub fn paint_png(list: &DisplayList, viewport: &View, language: Language) -> Option<String> {
     let canvas = create_canvas()?;
     let mut painter = Painter::new(&canvas)?;
     painter.resize(viewport.width, viewport.height, PNG_SCALE);
-    painter.paint(&list, viewport.theme, language);
+    painter.paint(list, viewport.theme, language);
     canvas.to_data_url().ok()
+}
+
+/// Returns the size of a GIF or an animated SVG.
+pub fn animated_image_size(player: &Player) -> (f32, f32) {
+    if player.pinned().is_some() { COMPARISON_SIZE } else { ANIMATION_SIZE }
 }
 
 /// Returns the file name of an animation without its extension, such as `raft-from-2.5s`.
@@ -91,6 +103,8 @@ pub fn start_animation(
     format: AnimationFormat,
     language: Language,
 ) -> Result<(), String> {
+    let is_gif = format == AnimationFormat::Gif;
+    let spec = AnimationSpec { size: if is_gif { animated_image_size(player) } else { spec.size }, ..spec };
     let AnimationSpec { from, rate, size, .. } = spec;
     let animation = player.animation(spec)?;
     let frames = animation.frames();
@@ -98,7 +112,6 @@ pub fn start_animation(
     let unsupported = || "This browser cannot export animations.".to_owned();
     let canvas = create_canvas().ok_or_else(unsupported)?;
     let mut painter = Painter::for_reading(&canvas).ok_or_else(unsupported)?;
-    let is_gif = format == AnimationFormat::Gif;
     painter.resize(size.0, size.1, if is_gif { 1.0 } else { VIDEO_SCALE });
     let mut recorder = Recorder {
         samples: if is_gif { animation.samples() } else { Vec::new() },

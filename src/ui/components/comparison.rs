@@ -1,12 +1,15 @@
 //! A comparison: the canvas of the pinned run, and the table of differences.
 
+use std::rc::Rc;
+
 use yew::prelude::*;
 
 use crate::player::{
-    Action, CompareAction, ComparisonRow, REPEAT_SEEDS, comparison, comparison_note, comparison_sides, incident_charts,
-    repeat_progress,
+    Action, ChartLine, ChartModel, CompareAction, ComparisonRow, Outcome, PairedChart, REPEAT_SEEDS, SIDE_LETTERS,
+    comparison_sides, seeds_note,
 };
-use crate::ui::hooks::{use_language, use_session, use_view_canvas};
+use crate::sim::fixed;
+use crate::ui::hooks::{Overlay, use_language, use_overlay, use_session, use_view_canvas};
 use crate::views::ViewKind;
 
 use super::details::Chart;
@@ -41,7 +44,7 @@ pub fn SideName(&SideNameProps { side }: &SideNameProps) -> Html {
     let session = use_session();
     let Some(names) = comparison_sides(&session.player()) else { return Html::default() };
 
-    html! { <p class="side-name"><b>{ ["A", "B"][side] }</b>{ lang.text(&names[side]) }</p> }
+    html! { <p class="side-name"><b>{ SIDE_LETTERS[side] }</b>{ lang.text(&names[side]) }</p> }
 }
 
 #[derive(Properties, PartialEq)]
@@ -57,10 +60,58 @@ pub struct ComparisonProps {
 pub fn Comparison(ComparisonProps { class, embed }: &ComparisonProps) -> Html {
     let lang = use_language();
     let session = use_session();
+    let overlay = use_overlay();
     let player = session.player();
-    let Some(model) = comparison(&player) else { return Html::default() };
-    let repeats = repeat_progress(&player);
+    let Some((changes, outcome)) = player.differences().zip(player.comparison_outcome()) else {
+        return Html::default();
+    };
+    let status = player.analysis_status();
+    let cursor = (player.destination().seconds() / outcome.until.seconds()).min(1.0);
 
+    html! {
+        <section
+            class={classes!("state-view", "comparison", status.is_some().then_some("analyzing"), class.clone())}
+            style={format!("--cursor:{}%", fixed(100.0 * cursor, 1))}
+            aria-label={lang.attr("Comparison of two runs")}
+            tabindex="0"
+        >
+            <header>
+                <p class="changes">
+                    if changes.is_empty() {
+                        { lang.text("B is the same as A. Change a parameter, a fault or the design.") }
+                    } else {
+                        <b>{ "B" }</b>
+                        for difference in changes.iter().take(MAX_CHANGES) { <span>{ lang.text(&difference.change) }</span> }
+                        if changes.len() > MAX_CHANGES { <span>{ "…" }</span> }
+                    }
+                </p>
+                if !embed {
+                    <Button id="report" text="Report" onclick={overlay.open_callback(Overlay::Report)} />
+                    <Button
+                        id="repeat-seeds"
+                        text={tr!("{REPEAT_SEEDS} seeds")}
+                        title="Repeat both runs with other seeds, to separate changes from noise"
+                        pressed={outcome.seeds > 1}
+                        onclick={session.callback(Action::Compare(CompareAction::Repeat))}
+                    />
+                    <Button class="icon" text="×" label="End the comparison" onclick={session.callback(Action::Compare(CompareAction::Unpin))} />
+                }
+            </header>
+            <p class="seeds-note" role="status">{ status.clone().unwrap_or_else(|| seeds_note(outcome.seeds)) }</p>
+            <Results outcome={outcome.clone()} />
+        </section>
+    }
+}
+
+#[derive(Properties, PartialEq)]
+struct ResultsProps {
+    outcome: Rc<Outcome>,
+}
+
+/// The charts and the table, which render again only for another outcome.
+#[component]
+fn Results(ResultsProps { outcome }: &ResultsProps) -> Html {
+    let lang = use_language();
     let row = |ComparisonRow { name, values: [a, b], change, is_better }: &ComparisonRow| {
         html! {
             <tr class={classes!(is_better.map(|is_better| if is_better { "better" } else { "worse" }))}>
@@ -71,48 +122,39 @@ pub fn Comparison(ComparisonProps { class, embed }: &ComparisonProps) -> Html {
     };
 
     html! {
-        <section class={classes!("state-view", "comparison", class.clone())} aria-label={lang.attr("Comparison of two runs")} tabindex="0">
-            <header>
-                <p class="changes">
-                    if model.changes.is_empty() {
-                        { lang.text("B is the same as A. Change a parameter, a fault or the design.") }
-                    } else {
-                        <b>{ "B" }</b>
-                        for change in model.changes.iter().take(MAX_CHANGES) { <span>{ lang.text(change) }</span> }
-                        if model.changes.len() > MAX_CHANGES { <span>{ "…" }</span> }
-                    }
-                </p>
-                if !embed {
-                    <Button
-                        text={tr!("{REPEAT_SEEDS} seeds")}
-                        title="Repeat both runs up to now with other seeds, to separate changes from noise"
-                        pressed={repeats.is_some()}
-                        onclick={session.callback(Action::Compare(CompareAction::Repeat))}
-                    />
-                    <Button class="icon" text="×" label="End the comparison" onclick={session.callback(Action::Compare(CompareAction::Unpin))} />
-                }
-            </header>
+        <>
             <div class="overlaid">
-                for model in incident_charts(&player) { <Chart {model} /> }
+                for chart in &outcome.charts { <Chart model={chart_model(chart, outcome)} /> }
             </div>
             <table>
                 <thead>
                     <tr>
-                        <th scope="col">{ lang.text("Whole run so far") }</th>
+                        <th scope="col">{ outcome.interval() }</th>
                         <th scope="col"><i class="pale" />{ "A" }</th>
                         <th scope="col"><i />{ "B" }</th>
                         <th scope="col">{ lang.text("Change") }</th>
                     </tr>
                 </thead>
-                <tbody>{ for model.rows.iter().map(row) }</tbody>
+                <tbody>{ for outcome.rows.iter().map(row) }</tbody>
             </table>
-            <p class="seeds-note" role="status">
-                if let Some((done, seeds)) = repeats.filter(|(done, seeds)| done < seeds) {
-                    { tr!("Running seed {} of {seeds}…", done + 1) }
-                } else {
-                    { comparison_note(&player) }
-                }
-            </p>
-        </section>
+        </>
+    }
+}
+
+/// Returns a chart whose legend has each run's worst value.
+fn chart_model(chart: &PairedChart, outcome: &Outcome) -> ChartModel {
+    let [pinned, lines] = [0, 1].map(|side| {
+        let points = chart.lines[side].iter().map(|(at, value)| (at.seconds(), *value)).collect();
+        vec![ChartLine { name: String::new(), now: chart.extreme(side), points }]
+    });
+    ChartModel {
+        title: tr!("{} ({})", chart.title, chart.extreme_name()),
+        unit: chart.unit,
+        lines,
+        span: (0.0, outcome.until.seconds().max(1.0)),
+        top: chart.top(),
+        faults: outcome.faults.iter().map(|at| at.seconds()).collect(),
+        metrics: Vec::new(),
+        pinned,
     }
 }

@@ -4,7 +4,9 @@ use yew::prelude::*;
 
 use crate::ui::hooks::{Overlay, use_overlay};
 
-use super::dialogs::{BreakpointsDialog, Destination, HelpDialog, LanguageDialog, SearchDialog, ShareDialog};
+use super::dialogs::{
+    BreakpointsDialog, Destination, HelpDialog, LanguageDialog, ReportDialog, SearchDialog, ShareDialog,
+};
 use super::menu::Menu;
 use super::notices::{Hint, Notices};
 
@@ -14,6 +16,7 @@ pub fn Overlays() -> Html {
     let overlay = use_overlay().current().map(|overlay| match overlay {
         Overlay::Share => html! { <ShareDialog destination={Destination::Link} /> },
         Overlay::Embed => html! { <ShareDialog destination={Destination::OwnSite} /> },
+        Overlay::Report => html! { <ReportDialog /> },
         Overlay::Search => html! { <SearchDialog /> },
         Overlay::Languages => html! { <LanguageDialog /> },
         other => embed_overlay(other),
@@ -52,6 +55,6 @@ fn embed_overlay(overlay: Overlay) -> Html {
         Overlay::Help => html! { <HelpDialog /> },
         Overlay::Breakpoints => html! { <BreakpointsDialog /> },
         Overlay::Menu(kind, anchor) => html! { <Menu {kind} {anchor} /> },
-        Overlay::Share | Overlay::Embed | Overlay::Search | Overlay::Languages => Html::default(),
+        Overlay::Share | Overlay::Embed | Overlay::Report | Overlay::Search | Overlay::Languages => Html::default(),
     }
 }

@@ -20,6 +20,7 @@ use super::session::use_session_handle;
 pub enum Overlay {
     Share,
     Embed,
+    Report,
     Search,
     Help,
     Languages,
@@ -137,7 +138,7 @@ impl OverlayHandle {
             let player = self.session.player();
             (player.timeline().document().clone(), player.destination(), player.playing())
         };
-        if matches!(overlay, Some(Overlay::Share | Overlay::Embed)) {
+        if matches!(overlay, Some(Overlay::Share | Overlay::Embed | Overlay::Report)) {
             if playing {
                 self.session.dispatch(Action::Pause);
                 self.paused_at.replace(Some((document, time)));

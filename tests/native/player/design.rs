@@ -182,7 +182,7 @@ fn an_edit_during_a_comparison_keeps_the_faults_the_arrivals_and_the_cursor() {
     assert_eq!(sample_count(a, "arrivals"), sample_count(b, "arrivals"));
     assert!(sample_count(a, "retries") > 3 * sample_count(b, "retries"));
     let model = comparison(&player).unwrap();
-    assert_eq!(model.changes, ["api: replicas 2 → 3", "api → db: retry ratio 0 → 0.1"]);
+    assert_eq!(model.changes, ["api: replicas 2 → 3", "api → db: retry budget (0.1 = 10%) 0 → 0.1"]);
     assert_eq!(model.rows.iter().find(|row| row.name == "Goodput").unwrap().is_better, Some(true));
     assert!(player.charts()[0].pinned.iter().any(|line| line.name == "goodput"));
 

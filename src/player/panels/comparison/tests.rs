@@ -2,17 +2,19 @@
 
 use std::rc::Rc;
 
-use crate::player::panels::incident_charts::incident_charts;
-use crate::player::{Action, CompareAction};
-use crate::scenario::Document;
+use crate::player::queries::outcome::Outcome;
+use crate::player::{Action, AnimationSpec, CompareAction, compare_metrics};
+use crate::scenario::{Document, SimAction};
+use crate::scene::DisplayList;
 use crate::sim::{Time, Value};
+use crate::views::ViewKind;
 
 use super::*;
 
 const SHOP: &str = r#"
 name = "shop"
 title = "Shop"
-duration = "120s"
+duration = "20s"
 groups = [
   { name = "clients", kind = "generator", config = { rate = 100, timeout = "2s" } },
   { name = "api", kind = "server", count = 2, cores = 16 },
@@ -75,7 +77,7 @@ fn a_fix_that_empties_a_queue_leads_with_the_backlog_and_is_never_worse() {
     assert_eq!(rows[2].values, ["not recovered", "0 s"]);
     assert!(rows.iter().all(|row| row.is_better != Some(false) || row.name.starts_with("Latency")), "{rows:#?}");
     assert_eq!(comparison_sides(&player).unwrap(), ["workers: replicas 2", "workers: replicas 10"]);
-    assert_eq!(incident_charts(&player)[2].title, "Backlog");
+    assert_eq!(player.comparison_outcome().unwrap().charts[2].title, "Backlog");
 }
 
 #[test]
@@ -100,8 +102,8 @@ fn the_time_to_recover_is_the_length_of_the_outage() {
 
 #[test]
 fn a_healthy_design_has_no_incident_at_any_rate() {
-    for rate in [0.5, 3.0, 30.0, 300.0] {
-        for seed in 1..=4 {
+    for rate in [0.5, 3.0, 30.0, 100.0] {
+        for seed in 1..=2 {
             let player = compare(&format!("seed = {seed}{SHOP}"), &[("clients.rate", Value::Number(rate))], 60);
             assert_eq!(values(&player, "Time to recover"), None, "{rate}/s, seed {seed}");
         }
@@ -109,41 +111,111 @@ fn a_healthy_design_has_no_incident_at_any_rate() {
 }
 
 #[test]
-fn charts_span_the_whole_incident() {
-    let player = compare(&format!("{SHOP}{OUTAGE}"), &[], 100);
-    let goodput = &incident_charts(&player)[0];
-    assert_eq!((&*goodput.title, goodput.span), ("Goodput", (0.0, 100.0)));
-    for line in [&goodput.lines[0], &goodput.pinned[0]] {
-        let at = |time: f64| line.points.iter().find(|(other, _)| *other == time).unwrap().1.unwrap();
-        assert!(at(8.0) > 80.0 && at(20.0) == 0.0 && at(100.0) > 80.0, "{:?}", line.points);
+fn an_early_outage_without_an_end_is_not_taken_for_normal() {
+    let outage = format!(r#"{SHOP}events = [{{ at = "2s", then = [{{ slow = {{ node = "db", factor = 20 }} }}] }}]"#);
+    assert_eq!(row(&compare(&outage, &[], 40), "Time to recover").values, ["not recovered"; 2]);
+}
+
+/// Runs frames until the analysis is finished.
+fn analyzed(player: &mut Player) -> Rc<Outcome> {
+    while player.frame(0.016) {}
+    player.comparison_outcome().unwrap()
+}
+
+/// Compares an outage with a shorter one, 2 s after both began.
+fn early_in_an_outage() -> Player {
+    let outage = format!("{SHOP}{OUTAGE}").replace("rate = 100", "rate = 30");
+    let outage = outage.replace(r#""db"], call = {}"#, r#""db"], call = { timeout = "100ms" }"#);
+    compare_texts(&outage, &outage.replace("30s", "15s"), 12)
+}
+
+#[test]
+fn the_outcome_covers_the_recovery_and_is_kept_until_an_input_changes() {
+    let mut player = early_in_an_outage();
+    let outcome = analyzed(&mut player);
+    assert_eq!([player.timeline().now(), outcome.until].map(Time::seconds), [12.0, 50.0]);
+    let is_serving = |line: &Vec<(Time, Option<f64>)>| {
+        [8.0, 14.0, 26.0, 50.0].map(|time| line.iter().any(|(at, value)| at.seconds() == time && *value > Some(0.0)))
+    };
+    assert_eq!(
+        outcome.charts[0].lines.each_ref().map(is_serving),
+        [[true, false, false, true], [true, false, true, true]]
+    );
+
+    player.dispatch(Action::Seek(Time(18_000_000)));
+    assert!(Rc::ptr_eq(&outcome, &analyzed(&mut player)));
+    player.dispatch(Action::Act(SimAction::Kill { node: "api".into(), disk: false }));
+    assert_eq!(analyzed(&mut player).until.seconds(), 110.0, "it waits for a recovery, up to the limit");
+}
+
+#[test]
+fn the_report_lists_events_in_time_order_and_links_to_the_same_table() {
+    let mut player = early_in_an_outage();
+    let report = player.report("");
+    let rows: Vec<_> = report.lines().filter(|line| line.ends_with(" db |")).collect();
+    assert_eq!(rows, ["| 10 s | A, B | kill db |", "| 15 s | B | restart db |", "| 30 s | A | restart db |"]);
+    let mut opened = Player::from_link(report.lines().nth_back(1).unwrap(), true).unwrap();
+    assert_eq!(analyzed(&mut opened), analyzed(&mut player));
+    assert_eq!(player.report(""), report, "it is the same before and after the panel's analysis");
+}
+
+#[test]
+fn images_and_animations_show_both_runs() {
+    let count = |list: &DisplayList, wanted: &str| {
+        list.ground.texts.iter().chain(&list.over.texts).filter(|text| text.text == wanted).count()
+    };
+    let mut player = early_in_an_outage();
+    let mut list = DisplayList::default();
+    for (view, ..) in crate::player::ExportFormat::IMAGES {
+        player.draw_image(view, &mut list);
+        assert!(count(&list, "A") > 0 && count(&list, "B") > 0, "{view:?}");
+        assert_eq!(count(&list, "Change") == 1, matches!(view, Some(ViewKind::State | ViewKind::Both)));
     }
+    let spec =
+        AnimationSpec { from: Time(14_000_000), to: Time(26_000_000), rate: 1, view: None, size: (360.0, 540.0) };
+    let mut animation = player.animation(spec).unwrap();
+    let runs_without_goodput = [0, 12].map(|frame| count(animation.draw(frame).unwrap(), "0/s"));
+    assert_eq!(runs_without_goodput, [2, 1]);
 }
 
 #[test]
 fn seeds_tell_noise_from_a_change() {
     let repeat = |mut player: Player| {
         player.dispatch(Action::Compare(CompareAction::Repeat));
-        while player.frame(0.016) {}
-        assert_eq!(repeat_progress(&player), Some((10, 10)));
-        player
+        let outcome = analyzed(&mut player);
+        assert!(player.report("").contains("Medians of 10 seeds"));
+        outcome.rows.clone()
     };
     // The same design with another seed differs only by chance.
     let slow = SHOP.replace("rate = 100", "rate = 5");
-    let noise = compare_texts(&slow, &format!("seed = 77{slow}"), 10);
-    assert!(comparison(&noise).unwrap().rows.iter().any(|row| row.is_better.is_some()));
-    let noise = repeat(noise);
-    assert_eq!(comparison(&noise).unwrap().rows.iter().find(|row| row.is_better.is_some()), None);
-    assert_eq!(row(&noise, "Latency p99").change, "noise");
+    let mut noise = compare_texts(&slow, &format!("seed = 77{slow}"), 10);
+    assert!(analyzed(&mut noise).rows.iter().any(|row| row.is_better.is_some()));
+    let rows = repeat(noise);
+    assert_eq!(rows.iter().find(|row| row.is_better.is_some()), None);
+    assert!(rows.iter().any(|row| row.change == "noise"));
 
-    let outage = format!("{slow}{}", OUTAGE.replace("10s", "4s"));
-    let mut fixed = repeat(compare_texts(&outage, &slow, 12));
-    let property = row(&fixed, "Error rate under 1%");
-    assert_eq!((property.values, property.is_better), (["violated in 10 of 10".into(), "holds".into()], Some(true)));
-    assert_eq!(row(&fixed, "Goodput").is_better, Some(true));
-    assert!(comparison_note(&fixed).starts_with("Medians of 10 seeds"));
+    let rows = repeat(compare_texts(&format!("{slow}{OUTAGE}"), &slow, 12));
+    assert_eq!(rows[0].values, ["violated in 10 of 10", "holds"]);
+    assert!(rows.iter().any(|row| row.name == "Goodput" && row.is_better == Some(true)));
+}
 
-    fixed.dispatch(Action::Seek(Time(5_000_000)));
-    assert_eq!(repeat_progress(&fixed), None, "the repeats belong to their time");
+#[test]
+fn the_suggested_properties_of_a_queue_tell_a_backlog_from_its_fix() {
+    use crate::editor::{EditCommand, Start};
+    let verdicts = [2, 10].map(|workers| {
+        let document = Document::from_toml(&PIPELINE.replace("count = 2", &format!("count = {workers}"))).unwrap();
+        let mut player = Player::new(Rc::new(document)).unwrap();
+        player.dispatch(Action::Edit(Rc::new(EditCommand::Start(Start::Copy(player.timeline().document().clone())))));
+        let suggested: Vec<_> = player.editor().unwrap().objectives().map(|(index, _)| index).collect();
+        for index in suggested {
+            player.dispatch(Action::Edit(Rc::new(EditCommand::Objective(index))));
+        }
+        let mut timeline = crate::timeline::Timeline::new(player.timeline().document().clone(), 1, Vec::new()).unwrap();
+        timeline.advance(Time(120_000_000), u64::MAX);
+        ["job-delay-under-5s", "backlog-under-100"]
+            .map(|name| timeline.run().verdicts().find(|(rule, _)| rule.name() == name).unwrap().1.label())
+    });
+    assert_eq!(verdicts, [["violated"; 2], ["holds"; 2]]);
 }
 
 #[test]

@@ -108,7 +108,8 @@ pub fn ForSlides(ClipProps { clip }: &ClipProps) -> Html {
 #[hook]
 fn use_preview(clip: &UseStateHandle<Clip>) -> (SvgFile, Html) {
     let lang = use_language();
-    let spec = clip.spec(SVG_FRAME_RATE, ANIMATION_SIZE);
+    let session = use_session_handle();
+    let spec = clip.spec(SVG_FRAME_RATE, export::animated_image_size(&session.player()));
     let file = use_svg_file((**clip).clone(), StillFrame::Last, move |player| player.animation(spec));
     let picture = use_memo(file.clone(), |file| match file {
         SvgFile::Ready(svg) => {

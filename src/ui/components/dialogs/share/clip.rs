@@ -26,7 +26,7 @@ impl Clip {
     pub fn new(player: &Player, is_state_open: bool) -> Clip {
         let interval = default_clip(player.timeline(), player.speed());
         let has_state = (is_state_open || player.is_guided()) && !player.state_view().is_empty();
-        let view = has_state.then_some(ViewKind::Both);
+        let view = (has_state && player.pinned().is_none()).then_some(ViewKind::Both);
         Clip { from: interval.start, to: interval.end, view, caption: player.caption().to_owned() }
     }
 

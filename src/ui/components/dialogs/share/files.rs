@@ -21,7 +21,9 @@ pub fn Exports() -> Html {
     let session = use_session_handle();
     let has_state = use_layout().state_open;
     let subject = use_state(|| {
-        let shown = (has_state && !session.player().state_view().is_empty()).then_some(ViewKind::Both);
+        let player = session.player();
+        let shown =
+            (player.pinned().is_some() || has_state && !player.state_view().is_empty()).then_some(ViewKind::Both);
         ExportFormat::IMAGES.iter().position(|(view, ..)| *view == shown).unwrap_or(0)
     });
     // `None` is the stage.

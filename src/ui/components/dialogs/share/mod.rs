@@ -5,6 +5,7 @@ mod clip;
 mod copy_field;
 mod files;
 mod link;
+mod report;
 mod site;
 mod svg_file;
 
@@ -17,6 +18,7 @@ use animation::{ForPlatform, ForReadme, ForSlides};
 use clip::Clip;
 use files::{Exports, OpenFile};
 use link::LinkForm;
+pub use report::ReportDialog;
 use site::SiteForm;
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]

@@ -20,7 +20,7 @@ use crate::ui::session::Session;
 use super::files::report_download;
 
 /// How long the recorder works before the page gets a turn, in milliseconds.
-const SLICE_MS: f64 = 30.0;
+pub(super) const SLICE_MS: f64 = 30.0;
 
 #[derive(Clone, PartialEq)]
 pub enum SvgFile {

@@ -1,16 +1,10 @@
-//! Repeats a comparison with several seeds, a little at a time, to separate a change from noise.
+//! Statistics of a comparison that is repeated with several seeds, to separate a change from noise.
 
-use crate::link::BaselineRun;
 use crate::model::Verdict;
-use crate::player::queries::comparison::{MetricComparison, compare_metrics, compare_verdicts};
-use crate::scenario::Problem;
-use crate::sim::Time;
-use crate::timeline::Timeline;
+use crate::scenario::Run;
+use crate::sim::CompactSort;
 
-use super::baseline::build_timeline;
-
-/// The number of seeds with which the page repeats a comparison.
-pub const REPEAT_SEEDS: usize = 10;
+use super::comparison::{MetricComparison, compare_metrics, compare_verdicts};
 
 /// The result of both sides with one seed.
 pub struct SeedResult {
@@ -18,64 +12,11 @@ pub struct SeedResult {
     pub verdicts: Vec<(String, [Option<Verdict>; 2])>,
 }
 
-/// Both sides with their own seeds, and then with the following ones.
-pub struct Repeats {
-    sides: [BaselineRun; 2],
-    until: Time,
-    seeds: usize,
-    running: Option<Box<[Timeline; 2]>>,
-    results: Vec<SeedResult>,
-}
-
-impl Repeats {
-    pub fn new(sides: [BaselineRun; 2], until: Time, seeds: usize) -> Repeats {
-        Repeats { sides, until, seeds, running: None, results: Vec::new() }
-    }
-
-    /// Returns whether these are the repeats of B as it is now.
-    pub fn is_for(&self, b: &Timeline) -> bool {
-        self.until == b.now() && self.sides[1] == BaselineRun::from_timeline(b)
-    }
-
-    pub fn seeds(&self) -> usize {
-        self.seeds
-    }
-
-    /// Returns the results of the seeds that are finished.
-    pub fn results(&self) -> &[SeedResult] {
-        &self.results
-    }
-
-    pub fn is_done(&self) -> bool {
-        self.results.len() >= self.seeds
-    }
-
-    /// Takes up to `budget` steps on each side.
-    pub fn advance(&mut self, budget: u64) -> Result<(), Problem> {
-        let mut sides = match self.running.take() {
-            Some(sides) => sides,
-            None => Box::new([self.start(0)?, self.start(1)?]),
-        };
-        if sides.each_mut().map(|side| side.advance(self.until, budget)) != [true; 2] {
-            self.running = Some(sides);
-            return Ok(());
-        }
-        sides.iter_mut().for_each(Timeline::conclude);
-        let [a, b] = sides.each_ref().map(Timeline::run);
-        self.results.push(SeedResult { metrics: compare_metrics(a, b), verdicts: compare_verdicts(a, b) });
-        Ok(())
-    }
-
-    fn start(&self, side: usize) -> Result<Timeline, Problem> {
-        let run = &self.sides[side];
-        let seed = run.seed.wrapping_add(self.results.len() as u64);
-        let mut timeline = build_timeline(BaselineRun { seed, ..run.clone() })?;
-        timeline.set_snapshot_budget(0);
-        Ok(timeline)
-    }
-}
-
 impl SeedResult {
+    pub fn new([a, b]: [&Run; 2]) -> SeedResult {
+        SeedResult { metrics: compare_metrics(a, b), verdicts: compare_verdicts(a, b) }
+    }
+
     /// Returns each metric's medians over the seeds, and whether the sign test finds a change. A metric that a seed
     /// lacks counts as unchanged in it.
     pub fn summarize(results: &[SeedResult]) -> Vec<(MetricComparison, bool)> {
@@ -102,9 +43,11 @@ impl SeedResult {
     }
 }
 
-fn median(mut values: Vec<f64>) -> Option<f64> {
-    let middle = values.len().checked_sub(1)? / 2;
-    Some(*values.select_nth_unstable_by(middle, f64::total_cmp).1)
+/// Returns the lower median of values that are not negative, whose bits sort like the numbers.
+fn median(values: Vec<f64>) -> Option<f64> {
+    let mut bits: Vec<u64> = values.iter().map(|value| value.abs().to_bits()).collect();
+    bits.compact_sort();
+    Some(f64::from_bits(bits[bits.len().checked_sub(1)? / 2]))
 }
 
 /// Returns how many of the seeds must change in the same direction for a two-sided sign test at the 5% level. Fewer than

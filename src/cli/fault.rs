@@ -1,0 +1,92 @@
+//! The value of `--fault`: one timed fault, such as `slow db x10 at 10s for 20s`.
+
+use std::ops::RangeInclusive;
+use std::str::FromStr;
+
+use crate::scenario::{Run, SimAction};
+use crate::sim::{Micros, Time};
+use crate::timeline::{Moment, TimedAction};
+
+use super::output::CliError;
+
+/// Leaves time to see the design's normal behavior first.
+const DEFAULT_START: Micros = Micros::secs(10);
+const DEFAULT_FACTOR: f64 = 10.0;
+const FACTORS: RangeInclusive<f64> = 1.0..=1000.0;
+
+#[derive(Clone, Debug, PartialEq)]
+pub struct Fault {
+    start: TimedAction,
+    end: Option<TimedAction>,
+}
+
+#[derive(Debug, PartialEq, thiserror::Error)]
+pub enum FaultError {
+    #[error("expected slow, kill or pause and then a target, such as \"slow db x10 at 10s for 20s\"")]
+    Form,
+    #[error("expected \"at TIME\", \"for DURATION\" or, for slow, a factor from x1 to x1000, found \"{0}\"")]
+    Word(String),
+    #[error("after \"{keyword}\": {reason}")]
+    Time { keyword: String, reason: String },
+}
+
+impl FromStr for Fault {
+    type Err = FaultError;
+
+    fn from_str(text: &str) -> Result<Fault, FaultError> {
+        let mut words = text.split_whitespace();
+        let (kind, target) = words.next().zip(words.next()).ok_or(FaultError::Form)?;
+        let node = || target.to_owned();
+        let [mut start, end] = match kind {
+            "slow" => [DEFAULT_FACTOR, 1.0].map(|factor| SimAction::Slow { node: node(), factor }),
+            "kill" => [SimAction::Kill { node: node(), disk: false }, SimAction::Restart { node: node() }],
+            "pause" => [SimAction::Pause { node: node() }, SimAction::Resume { node: node() }],
+            _ => return Err(FaultError::Form),
+        };
+        let mut at = Time(DEFAULT_START.0);
+        let mut duration = None;
+        while let Some(word) = words.next() {
+            let mut time = || {
+                let time = Micros::parse(words.next().unwrap_or_default());
+                time.map_err(|reason| FaultError::Time { keyword: word.to_owned(), reason })
+            };
+            let number = word.trim_matches(['x', '×']).parse().ok().filter(|number| FACTORS.contains(number));
+            match (word, &mut start, number) {
+                ("at", ..) => at = Time(time()?.0),
+                ("for", ..) => duration = Some(time()?),
+                (_, SimAction::Slow { factor, .. }, Some(number)) => *factor = number,
+                _ => return Err(FaultError::Word(word.to_owned())),
+            }
+        }
+        let end = duration.map(|duration| TimedAction { at: at + duration, act: end });
+        Ok(Fault { start: TimedAction { at, act: start }, end })
+    }
+}
+
+impl Fault {
+    pub fn add_to(&self, moment: &mut Moment) {
+        for action in [&self.start].into_iter().chain(&self.end) {
+            let index = moment.acts.partition_point(|other| other.at <= action.at);
+            moment.acts.insert(index, action.clone());
+        }
+    }
+
+    /// Fails if the fault happened in neither run. One design may lack the target, if that is the change.
+    pub fn check_applied(&self, runs: [&Run; 2], until: Time) -> Result<(), CliError> {
+        let TimedAction { at, act } = &self.start;
+        if *at > until {
+            return Err(CliError::new(format!(
+                "--fault: it starts at {}, after --until {}",
+                Micros(at.0),
+                Micros(until.0)
+            )));
+        }
+        match runs.map(|run| run.skipped().iter().find(|skipped| skipped.at == *at && skipped.action == *act)) {
+            [Some(skipped), Some(_)] => {
+                let groups: Vec<_> = runs[0].document().groups.iter().map(|group| &*group.name).collect();
+                Err(CliError::new(format!("--fault: {skipped} (groups: {})", groups.join(", "))))
+            }
+            _ => Ok(()),
+        }
+    }
+}

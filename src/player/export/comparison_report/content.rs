@@ -1,0 +1,136 @@
+//! What a report says, and in which order.
+
+use crate::link::{self, BaselineRun, ViewState};
+use crate::player::export::table::{Table, TableRow};
+use crate::player::queries::comparison::{compare_verdicts, latency_metric, property_title};
+use crate::player::queries::differences::{differences, written_settings};
+use crate::player::queries::outcome::{Outcome, SIDE_LETTERS, format_seconds, seeds_note};
+use crate::player::text::translated;
+use crate::sim::Time;
+use crate::timeline::{Cursor, Timeline};
+
+use super::figures::{self, Figure};
+use super::{Block, Highlight, Report, events};
+
+pub const MAX_HIGHLIGHTS: usize = 3;
+/// The number of changes, and of rows of settings, that are listed. The link has the rest.
+const MAX_LISTED: usize = 80;
+
+/// Writes the report of two finished runs. `designs` shows them at `drawn_at`.
+pub fn write(sides: [&Timeline; 2], outcome: &Outcome, designs: Vec<Figure>, drawn_at: Time, base_url: &str) -> Report {
+    let results = Table::of_outcome(outcome);
+    let mut blocks = summary(sides, outcome, &results);
+    let mut section = |heading: String, content: Vec<Block>| {
+        blocks.push(Block::Heading(heading));
+        blocks.extend(content);
+    };
+    section(tr!("Changes from A to B"), vec![changes(sides)]);
+    let faults = events::table("Event", sides.map(events::faults));
+    section(tr!("Faults"), vec![faults.map_or_else(|| Block::Paragraph(tr!("No fault was injected.")), Block::Table)]);
+    let charts = outcome.charts.iter().map(|chart| figures::chart(chart, outcome)).collect();
+    section(tr!("Results"), vec![Block::Charts(charts), Block::Table(results), Block::Note(seeds_note(outcome.seeds))]);
+    let designs = designs.into_iter().map(|figure| Block::Design(Box::new(figure))).collect();
+    section(tr!("Both designs at {}", format_seconds(drawn_at)), designs);
+    section(tr!("Properties"), properties(sides));
+    section(tr!("Assumptions"), assumptions(sides));
+    section(tr!("Reproduce"), reproduction(sides, base_url));
+
+    let [a, b] = sides.map(BaselineRun::from_timeline);
+    let title = match a.document.title == b.document.title {
+        true => tr!("{}: before and after", b.document.title),
+        false => format!("{} → {}", translated(&a.document.title), translated(&b.document.title)),
+    };
+    let view = ViewState { playing: false, pinned: Some(a), ..ViewState::default() };
+    let fragment = link::write(&b.into_moment(Cursor { at: outcome.until, steps: None }), &view).fragment;
+    Report { title, blocks, url: link::address(base_url, &fragment) }
+}
+
+fn summary(sides: [&Timeline; 2], outcome: &Outcome, results: &Table) -> Vec<Block> {
+    let mut highlights: Vec<_> = results.rows.iter().filter_map(highlight).collect();
+    let better = highlights.iter().filter(|highlight| highlight.is_better).count();
+    let worse = highlights.len() - better;
+    let scope = tr!("Two simulated runs of {}: A before the changes, and B after them.", format_seconds(outcome.until));
+    let tally = match (better, worse) {
+        (0, 0) => tr!("No result is clearly better or worse."),
+        (_, 0) => tr!("B is better in {better} of the results, and worse in none."),
+        _ => tr!("B is better in {better} of the results, and worse in {worse}."),
+    };
+    // A trade-off shows both of its sides.
+    let opposite = highlights.iter().position(|highlight| highlight.is_better != highlights[0].is_better);
+    if let Some(index) = opposite.filter(|index| *index >= MAX_HIGHLIGHTS) {
+        highlights.swap(MAX_HIGHLIGHTS - 1, index);
+    }
+    highlights.truncate(MAX_HIGHLIGHTS);
+    let mut blocks = vec![Block::Paragraph(format!("{scope} {tally}"))];
+    for (side, letter) in sides.iter().zip(SIDE_LETTERS) {
+        let halt = side.run().world.halted().map(|reason| tr!("The run halted: {reason}."));
+        blocks.extend(halt.map(|halt| Block::Paragraph(format!("{letter}: {halt}"))));
+    }
+    blocks.extend((!highlights.is_empty()).then_some(Block::Highlights(highlights)));
+    blocks
+}
+
+fn highlight(row: &TableRow) -> Option<Highlight> {
+    let [name, a, b, change] = &row.cells[..] else { return None };
+    Some(Highlight {
+        name: name.clone(),
+        values: format!("{a} → {b}"),
+        change: change.clone(),
+        is_better: row.is_better?,
+    })
+}
+
+fn changes(sides: [&Timeline; 2]) -> Block {
+    let all = differences(sides);
+    let mut changes: Vec<_> = all.iter().take(MAX_LISTED).map(|difference| difference.change.clone()).collect();
+    changes.extend(omission(all.len()));
+    if changes.is_empty() { Block::Paragraph(tr!("B is the same as A.")) } else { Block::List(changes) }
+}
+
+fn omission(count: usize) -> Option<String> {
+    (count > MAX_LISTED).then(|| tr!("The link has {} more.", count - MAX_LISTED))
+}
+
+fn properties(sides: [&Timeline; 2]) -> Vec<Block> {
+    let runs = sides.map(Timeline::run);
+    let mut rows = Vec::new();
+    for (name, verdicts) in compare_verdicts(runs[0], runs[1]) {
+        let [a, b] = [0, 1]
+            .map(|side| verdicts[side].as_ref().map_or("–", |verdict| runs[side].verdict_label(&name, verdict)));
+        rows.push([&property_title(&name, runs), a, b].map(translated).into());
+    }
+    if rows.is_empty() {
+        return vec![Block::Paragraph(tr!("No property was checked."))];
+    }
+    let verdicts = Table { is_numeric: true, ..Table::of_text(&["Property", SIDE_LETTERS[0], SIDE_LETTERS[1]], rows) };
+    let violations = events::table("Violation", sides.map(events::violations));
+    [verdicts].into_iter().chain(violations).map(Block::Table).collect()
+}
+
+fn assumptions(sides: [&Timeline; 2]) -> Vec<Block> {
+    let runs = sides.map(Timeline::run);
+    let document = runs[1].document();
+    let mut notes = vec![tr!(
+        "The results come from a model with the settings below, not from a real system. Other settings have their defaults."
+    )];
+    if latency_metric(runs).is_some() {
+        notes.push(tr!("Latency percentiles and goodput count only successful requests."));
+        notes.push(tr!("The time to recover runs from the first to the last interval in which latency, errors or backlog are clearly above normal."));
+    }
+    notes.extend(document.simplifications.iter().map(|simplification| translated(&simplification.what)));
+    let settings = written_settings(document);
+    let omitted = omission(settings.len()).map(Block::Note);
+    let rows = settings.into_iter().take(MAX_LISTED).map(Vec::from).collect();
+    let table = Table::of_text(&["Component or link", "Settings in B"], rows);
+    [Block::List(notes), Block::Table(table)].into_iter().chain(omitted).collect()
+}
+
+fn reproduction([a, b]: [&Timeline; 2], base_url: &str) -> Vec<Block> {
+    let seeds = tr!("The link replays both runs exactly: A with seed {}, and B with seed {}.", a.seed(), b.seed());
+    let mut blocks = vec![Block::Paragraph(seeds)];
+    if base_url.is_empty() {
+        blocks.push(Block::Note(tr!("Append it to the address of a Faultline site, or pass it to faultline compare.")));
+    }
+    blocks.push(Block::Link(tr!("Open the comparison in Faultline")));
+    blocks
+}

@@ -1,0 +1,92 @@
+//! The figures of a report, each as a drawing and as Mermaid source. Lengths are in pixels.
+
+use crate::editor::mermaid::to_mermaid;
+use crate::player::export::paired_image::{NODE_HEIGHT, draw_canvas, draw_name};
+use crate::player::export::paired_plot::{SIDE_PENS, draw_plot, legend};
+use crate::player::export::sheet::Sheet;
+use crate::player::parts::Viewport;
+use crate::player::queries::differences::{differences, side_names};
+use crate::player::queries::incident::fault_times;
+use crate::player::queries::outcome::{Outcome, SIDE_LETTERS};
+use crate::player::queries::paired_charts::PairedChart;
+use crate::player::text::translated;
+use crate::scene::{DisplayList, Point};
+use crate::sim::{Micros, Time, fixed};
+use crate::timeline::Timeline;
+use crate::views::Rect;
+
+use super::Report;
+
+pub const CONTENT_WIDTH: f32 = 840.0;
+const CHART_SIZE: (f32, f32) = (410.0, 190.0);
+/// A canvas has a row for every few nodes, within these heights.
+const NODES_PER_ROW: f32 = 2.5;
+const CANVAS_HEIGHTS: (f32, f32) = (290.0, 560.0);
+/// How long after the first fault the canvases are drawn, so that its effects have spread.
+const SPREAD_TIME: Micros = Micros::secs(10);
+
+pub struct Figure {
+    /// What the figure shows, for screen readers and Markdown.
+    pub caption: String,
+    pub size: (f32, f32),
+    pub list: DisplayList,
+    pub mermaid: String,
+}
+
+/// Returns a time during the first scheduled fault.
+pub fn time_to_draw(sides: [&Timeline; 2]) -> Option<Time> {
+    let times = fault_times(sides);
+    let first = *times.first()?;
+    let halfway = times.get(1).map(|next| Micros(next.since(first).0 / 2));
+    Some(first + halfway.unwrap_or(SPREAD_TIME).min(SPREAD_TIME))
+}
+
+/// Draws both runs at their cursors.
+pub fn designs(sides: [&Timeline; 2]) -> [Figure; 2] {
+    let names = side_names(&differences(sides));
+    let [nodes_a, nodes_b] = sides.map(|side| side.run().world.nodes().count());
+    let height = (nodes_a.max(nodes_b) as f32 / NODES_PER_ROW * NODE_HEIGHT).round();
+    let size = (CONTENT_WIDTH, height.clamp(CANVAS_HEIGHTS.0, CANVAS_HEIGHTS.1));
+    [0, 1].map(|side| {
+        let document = sides[side].run().document();
+        let mut list = DisplayList::default();
+        let mut sheet = Sheet { list: &mut list, area: Rect::from_size(size) };
+        draw_name(&mut sheet, side, &names[side]);
+        let Rect { x, y, width, height } = sheet.area;
+        let mut canvas = DisplayList::default();
+        draw_canvas(&mut Viewport::new(document), sides[side], (width, height), document.speed, &mut canvas);
+        for text in canvas.ground.texts.iter_mut().chain(&mut canvas.live.texts) {
+            text.text = translated(&text.text);
+        }
+        list.append(&canvas, Point::new(x, y), side);
+        let caption = format!("{} · {}", SIDE_LETTERS[side], translated(&names[side]));
+        Figure { caption, size, list, mermaid: to_mermaid(document) }
+    })
+}
+
+pub fn chart(chart: &PairedChart, outcome: &Outcome) -> Figure {
+    let mut list = DisplayList::default();
+    draw_plot(chart, outcome, Rect::from_size(CHART_SIZE), &mut list.over);
+    let caption = format!("{} · {} · {}", translated(&chart.title), legend(chart, 0), legend(chart, 1));
+    Figure { caption, size: CHART_SIZE, list, mermaid: xy_chart(chart, outcome.until) }
+}
+
+/// Writes a Mermaid XY chart. Its points are evenly spaced, and it cannot leave a gap.
+fn xy_chart(chart: &PairedChart, until: Time) -> String {
+    let [a, b] = SIDE_PENS.map(|pen| Report::THEME.rgba(pen.ink).css());
+    let mut text = format!(
+        "---\nconfig:\n  xyChart: {{ height: 260 }}\n  themeVariables: {{ xyChart: {{ plotColorPalette: \"{a}, {b}\" }} }}\n---\n"
+    );
+    let unit = if chart.unit.is_empty() { String::new() } else { format!("\"{}\" ", chart.unit.trim()) };
+    text += &format!("xychart-beta\n  x-axis \"s\" 0 --> {}\n", fixed(until.seconds(), 1));
+    text += &format!("  y-axis {unit}0 --> {}\n", fixed(chart.top(), 0));
+    for line in chart.lines.iter().filter(|line| !line.is_empty()) {
+        let steps = line.len() as u64;
+        let value = |step: u64| {
+            let point = line.iter().find(|(at, _)| at.0 >= until.0 / steps * step).or(line.last());
+            fixed(point.and_then(|(_, value)| *value).unwrap_or(0.0), 1)
+        };
+        text += &format!("  line [{}]\n", (0..=steps).map(value).collect::<Vec<_>>().join(", "));
+    }
+    text
+}

@@ -1,0 +1,119 @@
+//! The report of a comparison. `content` writes it as a list of blocks, which `markdown`, `html` and `image` lay out.
+
+mod content;
+mod events;
+mod figures;
+mod html;
+mod image;
+mod markdown;
+
+use std::rc::Rc;
+
+use crate::player::parts::Analysis;
+use crate::player::queries::outcome::Outcome;
+use crate::scenario::Problem;
+use crate::scene::Theme;
+use crate::sim::Time;
+
+use super::table::Table;
+use figures::Figure;
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum ReportFormat {
+    Html,
+    Markdown,
+    Png,
+    Svg,
+}
+
+impl ReportFormat {
+    pub const ALL: [ReportFormat; 4] = [Self::Html, Self::Markdown, Self::Png, Self::Svg];
+
+    pub fn extension(self) -> &'static str {
+        match self {
+            Self::Html => "html",
+            Self::Markdown => "md",
+            Self::Png => "png",
+            Self::Svg => "svg",
+        }
+    }
+}
+
+/// A finished report. Its texts are plain, and each format escapes them.
+pub struct Report {
+    title: String,
+    blocks: Vec<Block>,
+    /// The address of the comparison. It is only a fragment if the simulator's address is unknown.
+    url: String,
+}
+
+impl Report {
+    /// The theme of the files, which are printed and pasted into documents.
+    pub const THEME: Theme = Theme::Light;
+}
+
+enum Block {
+    Heading(String),
+    Paragraph(String),
+    /// Small print.
+    Note(String),
+    List(Vec<String>),
+    /// The largest changes.
+    Highlights(Vec<Highlight>),
+    Table(Table),
+    /// A run's canvas, at full width.
+    Design(Box<Figure>),
+    /// Charts, two in a row.
+    Charts(Vec<Figure>),
+    /// The label of a link to the report's URL.
+    Link(String),
+}
+
+struct Highlight {
+    name: String,
+    /// The value in A, an arrow, and the value in B.
+    values: String,
+    change: String,
+    is_better: bool,
+}
+
+/// Simulates the runs of a report, a little at a time.
+pub struct ReportBuilder {
+    analysis: Analysis,
+    /// The results, if an earlier analysis with the same end has them.
+    known: Option<Rc<Outcome>>,
+    /// The time at which the canvases are drawn.
+    drawn_at: Time,
+    designs: Option<[Figure; 2]>,
+}
+
+impl ReportBuilder {
+    /// `analysis` must be at its start.
+    pub fn new(analysis: Analysis, known: Option<Rc<Outcome>>) -> ReportBuilder {
+        let drawn_at = figures::time_to_draw(analysis.sides()).unwrap_or(analysis.until()).min(analysis.until());
+        ReportBuilder { analysis, known, drawn_at, designs: None }
+    }
+
+    pub fn analysis(&self) -> &Analysis {
+        &self.analysis
+    }
+
+    /// Takes up to `budget` steps on each side. Returns whether the runs are finished.
+    pub fn advance(&mut self, budget: u64) -> Result<bool, Problem> {
+        if self.designs.is_some() {
+            return self.analysis.advance(budget);
+        }
+        if self.analysis.advance_to(self.drawn_at, budget) {
+            self.designs = Some(figures::designs(self.analysis.sides()));
+        }
+        Ok(false)
+    }
+
+    /// Finishes the runs and writes the report. Its link starts with `base_url`.
+    pub fn finish(mut self, base_url: &str) -> Result<Report, Problem> {
+        while !self.advance(u64::MAX)? {}
+        let outcome = self.known.unwrap_or_else(|| Rc::new(self.analysis.outcome()));
+        let designs = self.designs.into_iter().flatten().collect();
+        Ok(content::write(self.analysis.sides(), &outcome, designs, self.drawn_at, base_url))
+    }
+}

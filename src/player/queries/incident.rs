@@ -1,0 +1,44 @@
+//! What happens to a run from outside, and how long a comparison must last to cover it.
+
+use crate::scenario::SimAction;
+use crate::sim::{CompactSort, Micros, Time};
+use crate::timeline::{MarkKind, Timeline};
+
+/// How long a comparison continues after the last scheduled action.
+pub const RECOVERY_TIME: Micros = Micros::secs(20);
+/// A document's duration and events extend a comparison up to this time. Only actions and the cursor go further.
+const MAX_DOCUMENT_TIME: Time = Time(Micros::secs(600).0);
+
+/// Returns the document's timed events and then the user's actions, including those after the cursor.
+pub fn scheduled_actions(timeline: &Timeline) -> Vec<(Time, &SimAction)> {
+    let mut actions = Vec::new();
+    for event in timeline.document().cues.iter().filter(|event| event.when.is_none()) {
+        actions.extend(event.then.iter().filter_map(|action| Some((event.at?, action))));
+    }
+    actions.extend(timeline.actions().iter().map(|timed| (timed.at, &timed.act)));
+    actions
+}
+
+/// Returns the distinct times of both runs' scheduled actions, and of the other faults so far, ascending.
+pub fn fault_times(sides: [&Timeline; 2]) -> Vec<Time> {
+    let mut times = Vec::new();
+    for side in sides {
+        times.extend(scheduled_actions(side).iter().map(|(at, _)| *at));
+        times.extend(side.marks().marks().iter().filter(|mark| mark.kind == MarkKind::Fault).map(|mark| mark.at));
+    }
+    times.compact_sort();
+    times.dedup();
+    times
+}
+
+/// Returns the whole second by which everything scheduled has happened and the run has had time to recover. An
+/// architecture runs for at least its duration, because its incident can be a traffic spike or a growing backlog.
+pub fn planned_end(timeline: &Timeline) -> Time {
+    let document = timeline.document();
+    let events = document.cues.iter().filter_map(|event| event.at);
+    let load_steps = document.load.iter().flat_map(|load| &load.steps).map(|step| step.at);
+    let in_document = events.chain(load_steps).filter(|at| *at <= MAX_DOCUMENT_TIME);
+    let last = in_document.chain(timeline.actions().last().map(|timed| timed.at)).max().unwrap_or_default();
+    let duration = if document.has_calls() { Time(document.length.0).min(MAX_DOCUMENT_TIME) } else { Time::ZERO };
+    Time(duration.max(last + RECOVERY_TIME).0.next_multiple_of(Micros::secs(1).0))
+}
