@@ -18,4 +18,4 @@ pub(crate) const STALE_READS: &str = "stale reads";
 pub(crate) const LOST_WRITES: &str = "writes lost to what they came after";
 /// The metrics of which each sample is harm done, with their labels in a comparison.
 pub(crate) const HARM_METRICS: [(&str, &str); 3] =
-    [("dead letters", "Dead letters"), (STALE_READS, "Stale reads"), (LOST_WRITES, "Lost writes")];
+    [(LOST_WRITES, "Lost writes"), (STALE_READS, "Stale reads"), ("dead letters", "Dead letters")];
