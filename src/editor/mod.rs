@@ -3,11 +3,15 @@
 //!
 //! The editor derives its forms from the schema and the component descriptions.
 
+mod autoscaling;
 mod catalog;
 mod defaults;
 mod design;
 mod edits;
 mod form;
+#[cfg(test)]
+mod incident_tests;
+mod labels;
 pub(crate) mod mermaid;
 mod palette;
 mod path;
@@ -30,6 +34,7 @@ use crate::sim::{Time, Value};
 pub use catalog::{Category, CheckEntry, are_compatible, compatible_kinds};
 pub use design::{Insertion, LinkForm, OBJECTIVES, Objective, Position};
 pub use form::{Control, FormRow};
+pub(crate) use labels::setting_label;
 pub use palette::{PALETTE, Preset};
 pub use references::RunNames;
 pub use regions::RegionEdit;

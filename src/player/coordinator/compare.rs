@@ -4,7 +4,7 @@ use std::rc::Rc;
 
 use crate::link::BaselineRun;
 use crate::player::action::CompareAction;
-use crate::player::parts::{Baseline, REPEAT_SEEDS, SHARED_SNAPSHOT_BUDGET, build_timeline};
+use crate::player::parts::{Baseline, SHARED_SNAPSHOT_BUDGET, build_timeline};
 use crate::scenario::{Document, Problem, SimAction};
 use crate::sim::Value;
 use crate::timeline::{MAX_SNAPSHOT_BYTES, Timeline};
@@ -23,27 +23,8 @@ impl Player {
             CompareAction::PinPrevious => self.pin_previous_version(),
             CompareAction::Unpin => self.pin(None),
             CompareAction::Lesson => self.compare_lesson_step(),
-            CompareAction::Repeat => self.repeat_comparison(REPEAT_SEEDS),
+            CompareAction::Repeat => self.repeat_comparison(),
         }
-    }
-
-    pub(in crate::player) fn baseline(&self) -> Option<&Baseline> {
-        self.baseline.as_deref()
-    }
-
-    /// Pauses, and starts to repeat both runs up to the cursor with this many seeds. Frames continue the work.
-    pub(crate) fn repeat_comparison(&mut self, seeds: usize) {
-        self.playback.stop(&mut self.timeline);
-        self.baseline.iter_mut().for_each(|baseline| baseline.start_repeats(&self.timeline, seeds));
-    }
-
-    /// Continues the repeats for one frame. Returns whether there was work to do.
-    pub(crate) fn advance_repeats(&mut self) -> bool {
-        let Some(baseline) = &mut self.baseline else { return false };
-        baseline.advance_repeats(&self.timeline).unwrap_or_else(|problem| {
-            self.notices.warn(problem.to_string());
-            true
-        })
     }
 
     pub(super) fn pin(&mut self, pinned: Option<&BaselineRun>) {
@@ -63,13 +44,17 @@ impl Player {
         });
     }
 
-    /// Moves the pinned run toward the cursor. Returns whether it is still behind.
-    pub(super) fn advance_baseline(&mut self) -> bool {
+    /// Moves the pinned run toward the cursor.
+    pub(super) fn advance_baseline(&mut self) {
         let at = self.destination();
-        self.baseline.as_mut().is_some_and(|baseline| {
+        if let Some(baseline) = &mut self.baseline {
             baseline.follow(at);
-            baseline.is_behind()
-        })
+            baseline.update_findings(&self.timeline);
+        }
+    }
+
+    pub(super) fn is_baseline_behind(&self) -> bool {
+        self.baseline.as_deref().is_some_and(Baseline::is_behind)
     }
 
     /// Sets a parameter from the start of the run, so that the two sides differ over their whole length.

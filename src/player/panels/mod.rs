@@ -10,8 +10,6 @@ pub mod comparison;
 #[cfg(target_arch = "wasm32")]
 pub mod fault_bars;
 pub mod guide;
-#[cfg(any(target_arch = "wasm32", test))]
-pub mod incident_charts;
 pub mod inspector;
 pub mod keys;
 pub mod lesson;
