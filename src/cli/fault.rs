@@ -22,7 +22,7 @@ pub struct Fault {
 
 #[derive(Debug, PartialEq, thiserror::Error)]
 pub enum FaultError {
-    #[error("expected slow, kill or pause and then a target, such as \"slow db x10 at 10s for 20s\"")]
+    #[error("expected slow, kill, pause or isolate and then a target, such as \"slow db x10 at 10s for 20s\"")]
     Form,
     #[error("expected \"at TIME\", \"for DURATION\" or, for slow, a factor from x1 to x1000, found \"{0}\"")]
     Word(String),
@@ -41,6 +41,7 @@ impl FromStr for Fault {
             "slow" => [DEFAULT_FACTOR, 1.0].map(|factor| SimAction::Slow { node: node(), factor }),
             "kill" => [SimAction::Kill { node: node(), disk: false }, SimAction::Restart { node: node() }],
             "pause" => [SimAction::Pause { node: node() }, SimAction::Resume { node: node() }],
+            "isolate" => [SimAction::Isolate { node: node() }, SimAction::Rejoin { node: node() }],
             _ => return Err(FaultError::Form),
         };
         let mut at = Time(DEFAULT_START.0);

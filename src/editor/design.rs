@@ -95,7 +95,7 @@ pub(super) const ARROW_SETTINGS: [(&str, &str); 8] = [
     ("choice", "Policy"),
 ];
 /// The further settings of an arrow to a database.
-const POOL_SETTINGS: [(&str, &str); 2] =
+pub(super) const POOL_SETTINGS: [(&str, &str); 2] =
     [("pool_size", "Connection pool per instance"), ("max_wait", "Max wait for a connection")];
 
 pub(super) fn parse(json: &str) -> Tree {

@@ -3,7 +3,7 @@
 use crate::model::KindInfo;
 use crate::systems::traffic::call_settings_kind;
 
-use super::design::ARROW_SETTINGS;
+use super::design::{ARROW_SETTINGS, POOL_SETTINGS};
 use super::palette::Preset;
 
 /// Returns the label of a setting of a component, or of a call if `kind` is `None`. `key` has the standard spelling.
@@ -15,8 +15,8 @@ pub(crate) fn setting_label(kind: Option<&KindInfo>, key: &str) -> Option<&'stat
         _ => kind.unwrap_or(call_settings_kind()).field(key).map_or(key, |field| field.name),
     };
     let labels: &[(&str, &'static str)] = match kind {
-        Some(kind) => &Preset::for_kind(kind.name)?.settings,
-        None => &ARROW_SETTINGS,
+        Some(kind) => Preset::for_kind(kind.name)?.settings,
+        None => &[&ARROW_SETTINGS[..], &POOL_SETTINGS].concat(),
     };
     labels.iter().find(|(path, _)| path.trim_start_matches("config.") == released).map(|(_, label)| *label)
 }

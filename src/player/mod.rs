@@ -68,7 +68,7 @@ pub use panels::status::{property_results, recent_event_announcement, state_anno
 #[cfg(target_arch = "wasm32")]
 pub(crate) use panels::timed_faults::{region_faults, timed_faults};
 #[cfg(target_arch = "wasm32")]
-pub(crate) use parts::REPEAT_SEEDS;
+pub(crate) use parts::{REPEAT_SEEDS, SIDE_NAME_HEIGHT};
 #[cfg(not(target_arch = "wasm32"))]
 pub(crate) use parts::{Analysis, Horizon};
 pub use parts::{

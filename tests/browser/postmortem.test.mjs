@@ -49,7 +49,7 @@ test("paste, break, fix and a before-and-after report take at most 12 actions", 
     () => page.locator(".selection").getByLabel("Ignore failures").check(),
     () => page.locator("#compare").click(),
     () => page.locator("#report").click(),
-    () => page.getByRole("button", { name: /HTML/ }).click(),
+    () => page.locator("#report-html").click(),
   ];
   for (const action of actions) await action();
   t.diagnostic(`${actions.length} actions`);

@@ -14,6 +14,9 @@ use super::viewport::Viewport;
 /// Each of two compared runs gets half of the snapshot budget.
 pub const SHARED_SNAPSHOT_BUDGET: usize = MAX_SNAPSHOT_BYTES / 2;
 
+/// The room for the name of a side at the top of its canvas, in pixels.
+pub(crate) const SIDE_NAME_HEIGHT: f32 = 22.0;
+
 /// Run A of a comparison, with its own canvas.
 pub struct Baseline {
     timeline: Timeline,
@@ -68,7 +71,7 @@ impl Baseline {
     pub fn draw(&mut self, (width, height): (f32, f32), main: &View, playback: &Playback, list: &mut DisplayList) {
         let world = &self.timeline.run().world;
         if (self.viewport.view().width, self.viewport.view().height) != (width, height) {
-            self.viewport.set_insets(Insets { top: 14.0, ..Insets::default() }, world);
+            self.viewport.set_insets(Insets { top: SIDE_NAME_HEIGHT, ..Insets::default() }, world);
             self.viewport.resize(width, height, world);
         }
         self.viewport.set_theme(main.theme);

@@ -40,3 +40,5 @@ pub use selection::{MAX_SELECTED, is_linked};
 pub use stops::{JumpPlan, Stops};
 pub use viewport::Viewport;
 pub use views::{LinkedViews, MAX_CHARTS, MAX_OPEN_VIEWS, Reschedule};
+#[cfg(target_arch = "wasm32")]
+pub(crate) use baseline::SIDE_NAME_HEIGHT;

@@ -8,7 +8,7 @@ use wasm_bindgen::JsCast;
 use web_sys::HtmlCanvasElement;
 use yew::prelude::*;
 
-use crate::player::Action;
+use crate::player::{Action, SIDE_NAME_HEIGHT};
 use crate::scene::Insets;
 use crate::ui::browser::dom;
 use crate::ui::browser::observers::{SizeObserver, ViewportObserver};
@@ -99,8 +99,9 @@ fn measure(canvas: &HtmlCanvasElement, session: &Session, renderer: &Renderer, e
     let (top, bottom) = match (width, height) {
         _ if cover == StageCover::StepWithBar => (if height < 400 { 34.0 } else { 44.0 }, 0.0),
         _ if cover == StageCover::Step => (if height < 400 { 4.0 } else { 24.0 }, 0.0),
+        // The notices of a comparison are beside the canvas.
+        _ if session.player().pinned().is_some() => (if embed { 0.0 } else { 48.0 } + SIDE_NAME_HEIGHT, 0.0),
         _ if embed => (0.0, 0.0),
-        _ if session.player().pinned().is_some() => (50.0, if height < 260 { 0.0 } else { 44.0 }),
         (..480, ..330) => (54.0, 6.0),
         (..480, _) => (54.0, 48.0),
         (..700, _) => (50.0, 74.0),
